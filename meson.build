@@ -79,6 +79,7 @@ mosaik_dep = declare_dependency(link_with: mosaik_lib, include_directories: inc,
 subdir('lib')
 subdir('clients')
 subdir('organisms')
+subdir('clients/host')
 subdir('bindings/guest-c')
 subdir('python/wasm')
 subdir('programs')

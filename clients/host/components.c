@@ -2,14 +2,10 @@
  *
  * A service is known by its line in organisms/all.c alone: an organism's is named by its [content],
  * and a module's has the module's name. */
-#include "components.h"
-#include "code.h"
-#include "program.h"
-#include "project.h"
-#include "restless.h"
-#include "up/emit.h"
+#include "host/components.h"
+#include "host/code/code.h"
+#include "host/emit.h"
 #include "known_services.h"
-#include "self.h"
 
 #include "compute/admission.h"
 #include "wasm/module.h"
@@ -23,12 +19,12 @@
 #include <mosaik/describe.h>
 #include <mosaik/standing.h>
 
-#include <stdlib.h>
 #include <string.h>
 
 #define CONFIG_MAX (1u << 20) /* it is given out in one message */
 
 struct adding {
+    struct host_io *io;
     const char *config;
     struct component_use use;
     struct mk_arena *arena;
@@ -67,11 +63,16 @@ static int components_load_beside(struct adding *a, struct mk_str path,
 {
     struct coa_coalition_file *f = mk_arena_take(a->arena, sizeof *f);
     const char *file = mk_files_beside(a->arena, a->config, path);
-    int rv = load_coalition(f, file);
+    struct mk_buf text = {0};
+    int rv = io_read(a->io, file, &text, fault);
 
+    if (rv == 0)
+        rv = coa_coalition_file_parse(f, file, mk_buf_bytes(&text), a->io->loader, fault);
+    mk_buf_done(&text);
     if (rv != 0)
         return MK_EMALFORMED;
-    coa_hosts_load(f, file, disk_loader());
+    io_warn_all(a->io, &f->warnings);
+    coa_hosts_load(f, file, a->io->loader);
     coa_coalition_derive(&f->config, ret_ids, NULL);
     if (a->use.net != NULL)
         rv = coa_know_issuers(f, ret_ids, mk_network_issuers(a->use.net), fault);
@@ -192,8 +193,8 @@ static struct mk_member_operators components_operators_of(struct adding *a,
 
 /* --- a service ------------------------------------------------------------------------------ */
 
-int load_settings(struct coa_start *io, const struct coa_service *service, const char *config,
-                  const struct coa_node_component *c, struct mk_arena *arena,
+int load_settings(struct host_io *io, struct coa_start *start, const struct coa_service *service,
+                  const char *config, const struct coa_node_component *c, struct mk_arena *arena,
                   struct mk_fault *fault)
 {
     const char *file = c->settings.p != NULL ? mk_files_beside(arena, config, c->settings) : config;
@@ -202,17 +203,17 @@ int load_settings(struct coa_start *io, const struct coa_service *service, const
     struct mk_bytes text;
     void *value;
 
-    io->folder = mk_files_beside(arena, file, MK_STR("."));
+    start->folder = mk_files_beside(arena, file, MK_STR("."));
     if (form->type == NULL && (c->settings.p != NULL || c->settings_table != NULL))
         return mk_fault(fault, MK_EINVALID, "%s: the service %s has no settings; remove `settings`",
                         file, service->type);
     if (form->type == NULL)
         return 0;
-    io->settings = value = mk_arena_take(arena, form->type->size);
+    start->settings = value = mk_arena_take(arena, form->type->size);
     if (c->settings_table != NULL)
         return coa_read_tree(value, form, c->settings_table, arena, fault);
     if (c->settings.p != NULL) {
-        if (load_kept(arena, file, &text, fault) != 0)
+        if (io_load(io, arena, file, &text, fault) != 0)
             return MK_EINVALID;
         return coa_read(value, form, file, mk_bytes_str(text), arena, fault);
     }
@@ -226,7 +227,7 @@ static int components_open_driver(struct adding *a, const struct coa_service *se
                                   struct coa_start s, struct mk_component_options *o,
                                   struct mk_fault *fault)
 {
-    int rv = load_settings(&s, service, a->config, a->c, a->arena, fault);
+    int rv = load_settings(a->io, &s, service, a->config, a->c, a->arena, fault);
 
     for (const char *const *role = service->beside; role != NULL && *role != NULL; role++) {
         if (mk_str_is(a->c->role, *role))
@@ -237,7 +238,7 @@ static int components_open_driver(struct adding *a, const struct coa_service *se
                       service->type, a->c->role.p);
     s.source = a->c->source.p != NULL ? mk_arena_str(a->arena, a->c->source).p : NULL;
     s.machine = o->machine;
-    s.program = self_executable();
+    s.program = a->io->executable != NULL ? a->io->executable() : NULL;
     return rv == 0 && service->driver != NULL ? service->driver(&o->driver, &s, fault) : rv;
 }
 
@@ -256,8 +257,8 @@ static int components_open_service(struct adding *a, const struct coa_service *s
     o->signs = service->signs;
     if (a->use.names_code != NULL && code_is_type(service->type))
         return 0;
-    rv = a->use.restless ? restless_new(&o->machine, service, s, fault)
-                         : service->machine(&o->machine, s, fault);
+    rv = a->use.machine != NULL ? a->use.machine(&o->machine, service, s, fault)
+                                : service->machine(&o->machine, s, fault);
     if (rv != 0)
         return rv;
     s->coalition = a->coalition;
@@ -364,8 +365,8 @@ static int components_keep_code(struct adding *a, const struct code_subject *s,
 {
     struct mk_fault ignored;
 
-    if (code_keep_chain(a->config, service, &ignored) == 0)
-        code_allow(a->config, s, &s->first, &ignored);
+    if (code_keep_chain(a->io, a->config, service, &ignored) == 0)
+        code_allow(a->io, a->config, s, &s->first, &ignored);
     return at->loop != NULL ? code_store_chain(at->loop, &at->deployment, service, fault) : 0;
 }
 
@@ -381,7 +382,7 @@ static int components_open_code(struct adding *a, struct coa_organism_file *f,
         a->use.names_code(a->use.arg, s);
         return 0;
     }
-    rv = code_runnable(&chain, a->config, s, a->use.released, a->arena, fault);
+    rv = code_runnable(a->io, &chain, a->config, s, a->use.released, a->arena, fault);
     if (rv == 0 && a->use.choose_code != NULL)
         a->use.choose_code(a->use.arg, &chain, at);
     if (rv == 0)
@@ -389,17 +390,6 @@ static int components_open_code(struct adding *a, struct coa_organism_file *f,
     if (rv == 0)
         rv = wasm_service_prepare(f->service, fault);
     return rv == 0 && a->use.node != NULL ? components_keep_code(a, s, at, f->service, fault) : rv;
-}
-
-static int components_parse(struct coa_organism_file *ret, const char *path, struct mk_fault *fault)
-{
-    struct mk_buf text = {0};
-    int rv = read_file(path, &text, fault);
-
-    if (rv == 0)
-        rv = coa_organism_file_read(ret, path, mk_buf_bytes(&text), disk_loader(), fault);
-    mk_buf_done(&text);
-    return rv;
 }
 
 /** Reads an organism's file, with its modules. *ret_skipped: `unopened` has got it. */
@@ -412,22 +402,21 @@ static int components_load(struct adding *a, struct coa_organism_file *f, bool *
     struct coa_organism_ids ids;
     struct code_subject s;
 
-    code_view_node(a->config);
-    x.status = components_parse(f, path, &why);
-    if (x.status != 0 && strstr(why.text, COA_CODE_PHRASE_UNREAD) == NULL) {
-        complain(STATUS_USAGE, "%s", why.text);
-        return MK_EMALFORMED;
-    }
+    io_enter_node(a->io, a->config);
+    x.status = io_load_organism(a->io, f, path, &why);
+    if (x.status != 0 && strstr(why.text, COA_CODE_PHRASE_UNREAD) == NULL)
+        return mk_fault(fault, MK_EMALFORMED, "%s", why.text);
     if (x.status == 0 && code_subject_of(&s, f)) {
         coa_organism_file_ids(f, &ids);
         x.label = f->config.name;
         x.deployment = ids.organism_id;
         x.status = components_open_code(
-            a, f, &s, &(struct code_places){a->config, path, a->use.loop, x.deployment}, &why);
+            a, f, &s, &(struct code_places){a->io, a->config, path, a->use.loop, x.deployment},
+            &why);
     }
     *ret_skipped = x.status != 0 && a->use.unopened != NULL;
     if (x.status == 0)
-        print_warnings(&f->warnings);
+        io_warn_all(a->io, &f->warnings);
     else if (*ret_skipped)
         a->use.unopened(a->use.arg, &x);
     else if (mk_id_is_zero(&x.deployment))
@@ -463,7 +452,7 @@ static int components_add_organism(struct adding *a, struct mk_component_options
                       (int)a->c->file.n, a->c->file.p);
     } else if (f->published != NULL && !is_described) {
         rv = mk_fault(fault, MK_ENOTSUP,
-                      "%.*s: " PROJECT_PHRASE_LAYOUTS_ONLY ", %s; name the organism's own "
+                      "%.*s: " COMPONENTS_PHRASE_LAYOUTS_ONLY ", %s; name the organism's own "
                       "program with --program, or as `program` in the node file",
                       (int)a->c->file.n, a->c->file.p, f->published->type);
     } else if (!is_described && (f->service == NULL || f->service->machine == NULL)) {
@@ -508,7 +497,7 @@ static int components_add_issuer(struct adding *a, struct mk_bytes record, struc
             fault, MK_EINVALID,
             "%s: the coalition file ships no ticket_issuer, or states no committee for it",
             a->config);
-    rv = load_settings(&s, &ticket_issuer_service, a->config, a->c, a->arena, fault);
+    rv = load_settings(a->io, &s, &ticket_issuer_service, a->config, a->c, a->arena, fault);
     if (rv != 0)
         return rv;
     o.root = ids.tickets_root;
@@ -524,13 +513,13 @@ static int components_add_issuer(struct adding *a, struct mk_bytes record, struc
     return rv != 0 ? rv : a->use.sign(a->use.arg, &o, fault);
 }
 
-int each_component(const char *config, const struct coa_node_file *file, struct component_use u,
-                   struct mk_arena *arena, struct mk_fault *fault)
+int each_component(struct host_io *io, const char *config, const struct coa_node_file *file,
+                   struct component_use u, struct mk_arena *arena, struct mk_fault *fault)
 {
     int rv = 0;
 
     for (size_t i = 0; i < file->n_components && rv == 0; i++) {
-        struct adding a = {config, u, arena, &file->components[i]};
+        struct adding a = {io, config, u, arena, &file->components[i]};
         struct mk_component_options o = {
             .replica = a.c->replica, .read_leases = a.c->read_leases, .found = u.found};
 
@@ -539,8 +528,8 @@ int each_component(const char *config, const struct coa_node_file *file, struct 
             continue;
         }
         if (a.c->deployment.p != NULL)
-            rv =
-                load_kept(arena, mk_files_beside(arena, config, a.c->deployment), &o.record, fault);
+            rv = io_load(io, arena, mk_files_beside(arena, config, a.c->deployment), &o.record,
+                         fault);
         if (rv == 0 && mk_str_is(a.c->component, ticket_issuer_service.type))
             rv = components_add_issuer(&a, o.record, fault);
         else if (rv == 0)

@@ -1,12 +1,15 @@
 /* components.h - the components of a node file, as the library wants them. */
-#ifndef PROGRAMS_COMPONENTS_H
-#define PROGRAMS_COMPONENTS_H
+#ifndef HOST_COMPONENTS_H
+#define HOST_COMPONENTS_H
 
-#include "code.h"
+#include "host/code/code.h"
 
 #include <coalition/service.h>
 #include <mosaik/issuance.h>
 #include <mosaik/node.h>
+
+/** Part of the fault for an organism of which this program knows only the layouts. */
+#define COMPONENTS_PHRASE_LAYOUTS_ONLY "this program lacks the code for its type"
 
 struct component_use;
 
@@ -27,7 +30,9 @@ struct component_use {
     void *arg;
     struct mk_network *net; /* learns issuers, and the organisms that ACLs name; NULL: none */
     bool drives;            /* components get their drivers */
-    bool restless;          /* their machines are those of restless.h */
+    /** If set, it makes the machines in the place of service->machine(). */
+    int (*machine)(struct mk_machine **ret, const struct coa_service *service,
+                   const struct coa_start *s, struct mk_fault *fault);
     /** Takes the place of `use` for a ticket issuer; o is lent. NULL: issuers are skipped. */
     int (*sign)(void *arg, struct mk_issuer_options *o, struct mk_fault *fault);
     bool found;           /* blank committees may be founded */
@@ -47,16 +52,17 @@ struct component_use {
 
 /** Calls u for each component; ends at its first error. Paths are seen from config's folder. What
  * components borrow for their life is taken from arena. */
-int each_component(const char *config, const struct coa_node_file *file, struct component_use u,
-                   struct mk_arena *arena, struct mk_fault *fault);
+int each_component(struct host_io *io, const char *config, const struct coa_node_file *file,
+                   struct component_use u, struct mk_arena *arena, struct mk_fault *fault);
 
 /** A signer is no service, but its settings are read like those of one. */
 extern const struct coa_service ticket_issuer_service;
 
-/** Sets io->settings, from the component's file or table or else the defaults, and io->folder. Lent
- * from arena. config: the node file. MK_EMALFORMED, MK_EINVALID with the place. */
-int load_settings(struct coa_start *io, const struct coa_service *service, const char *config,
-                  const struct coa_node_component *c, struct mk_arena *arena,
+/** Sets start->settings, from the component's file or table or else the defaults, and
+ * start->folder. Lent from arena. config: the node file. MK_EMALFORMED, MK_EINVALID with the place.
+ */
+int load_settings(struct host_io *io, struct coa_start *start, const struct coa_service *service,
+                  const char *config, const struct coa_node_component *c, struct mk_arena *arena,
                   struct mk_fault *fault);
 
 #endif

@@ -1,6 +1,6 @@
 /* emit.c - writes configs as TOML. The caller reads the output back and compares fingerprints, so a
  * mistake here cannot pass unseen. */
-#include "emit.h"
+#include "host/emit.h"
 #include "toml_out.h"
 
 #include <coalition/service.h>

@@ -1,6 +1,6 @@
 /* emit.h - a coalition file and an organism file written back as TOML, with other anchors. */
-#ifndef PROGRAMS_EMIT_H
-#define PROGRAMS_EMIT_H
+#ifndef HOST_EMIT_H
+#define HOST_EMIT_H
 
 #include <coalition/file.h>
 

@@ -1,27 +1,23 @@
 /* generations.c - see generations.h. */
-#include "generations.h"
-#include "project.h"
-#include "releases.h"
-#include "target.h"
+#include "host/generations.h"
+#include "host/releases.h"
 
 #include <coalition/bind.h>
 #include <internal/libc.h>
 #include <mosaik/roster.h>
 
 #include <string.h>
-#include <sys/stat.h>
 
-static void generations_scan(struct generations *g, const char *config, struct mk_str folder)
+void generations_scan(struct generations *g, const char *config, struct mk_str folder)
 {
     struct mk_buf found = {0};
-    struct mk_env *loop = NULL;
     struct releases *releases;
     const struct rotation_release *manifest;
     const char *name;
 
-    if (folder.p == NULL || mk_loop_open(&loop, NULL, NULL) != 0)
+    if (folder.p == NULL)
         return;
-    releases = releases_new(loop, config, &(struct coa_node_file){.releases = folder}, NULL);
+    releases = releases_new(g->io, config, &(struct coa_node_file){.releases = folder}, NULL);
     releases_scan_quietly(releases);
     while ((manifest = releases_get(releases, &name, g->n)) != NULL) {
         struct generation x = {mk_files_beside(&g->arena, config, mk_str_of(name))};
@@ -34,31 +30,37 @@ static void generations_scan(struct generations *g, const char *config, struct m
         g->v = mk_arena_copy(&g->arena, found.p, found.n);
     mk_buf_done(&found);
     releases_free(releases);
-    mk_loop_free(loop);
 }
 
-void generations_read(struct generations *ret, const char *path)
+static void generations_load_peer(struct generations *g)
 {
-    const enum target_kind kind = target_kind_of(path);
-    const char *config = file_in_folder(path, "node.toml");
+    struct mk_buf text = {0};
     struct mk_key key;
-    struct stat st;
 
-    *ret = (struct generations){0};
-    if (kind == TARGET_UP)
-        generations_scan(ret, file_in_folder(path, "local.toml"), MK_STR("releases"));
-    if (kind != TARGET_NODE && kind != TARGET_SOCIETY && kind != TARGET_FILE)
-        return;
-    /* A pipe can be read only once. */
-    if (stat(config, &st) != 0 || !S_ISREG(st.st_mode) || load_node(&ret->node, config, NULL) != 0)
-        return;
-    ret->config = config;
-    generations_scan(ret, config, ret->node.releases);
-    if (ret->node.sealing == NULL &&
-        load_key(&key, mk_files_beside(&ret->arena, config, ret->node.key), NULL) == 0) {
-        ret->peer = (struct mk_opt_peer){true, key.peer};
+    if (io_read(g->io, mk_files_beside(&g->arena, g->config, g->node.key), &text, NULL) == 0 &&
+        mk_key_parse(&key, mk_buf_bytes(&text), NULL) == 0) {
+        g->peer = (struct mk_opt_peer){true, key.peer};
         mk_key_done(&key);
     }
+    mk_buf_wipe(&text);
+}
+
+void generations_load(struct host_io *io, struct generations *ret, const char *config)
+{
+    struct mk_buf text = {0};
+    int rv = mk_files_read(io->files, &text, config, 0, COA_FILE_MAX, NULL); /* never a pipe */
+
+    *ret = (struct generations){io};
+    if (rv == 0)
+        rv = coa_node_file_parse(&ret->node, config, mk_buf_bytes(&text), NULL);
+    mk_buf_done(&text);
+    if (rv != 0)
+        return;
+    io_enter_node(io, config);
+    ret->config = config;
+    generations_scan(ret, config, ret->node.releases);
+    if (ret->node.sealing == NULL)
+        generations_load_peer(ret);
 }
 
 void generations_done(struct generations *g)
@@ -166,13 +168,13 @@ static const char *generations_first_file(struct generations *g, const struct ge
     return NULL;
 }
 
-bool generations_lacks_code(const char *file)
+bool generations_lacks_code(struct host_io *io, const char *file)
 {
     struct coa_coalition_file opened;
     struct mk_fault why;
 
-    if (coa_file_open(&opened, file, disk_loader(), &why) != 0)
-        return project_lacks_code(why.text);
+    if (coa_file_open(&opened, file, io->loader, &why) != 0)
+        return strstr(why.text, GENERATIONS_PHRASE_NO_CODE) != NULL;
     coa_coalition_file_done(&opened);
     return false;
 }
@@ -189,12 +191,12 @@ const char *generations_follow(struct generations *g, const char *file, const ch
         if (file == NULL) {
             next = generations_first_file(g, x);
         } else if (x->manifest.stage.tag == rotation_stage_Complete &&
-                   coa_file_open(&old, file, disk_loader(), NULL) == 0) {
+                   coa_file_open(&old, file, g->io->loader, NULL) == 0) {
             next = generations_successor(g, x, &old);
             coa_coalition_file_done(&old);
         }
         /* The older file still leads to the new deployment, through its operator. */
-        if (next != NULL && (file == NULL || !generations_lacks_code(next)))
+        if (next != NULL && (file == NULL || !generations_lacks_code(g->io, next)))
             file = next;
     }
     return file;

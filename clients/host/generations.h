@@ -2,10 +2,10 @@
  *
  * A node file keeps naming the first deployments. Commands that are given the node read its
  * releases too, so that they do not take a retired committee for its successor. */
-#ifndef PROGRAMS_GENERATIONS_H
-#define PROGRAMS_GENERATIONS_H
+#ifndef HOST_GENERATIONS_H
+#define HOST_GENERATIONS_H
 
-#include "program.h"
+#include "host/io.h"
 
 #include "rotation/release.h"
 
@@ -14,7 +14,10 @@ struct generation {
     struct rotation_release manifest;
 };
 
+#define GENERATIONS_PHRASE_NO_CODE "unknown content type"
+
 struct generations {
+    struct host_io *io;
     const char *config; /* the node file; NULL: the path is not a node's */
     struct coa_node_file node;
     struct mk_opt_peer peer; /* none: its key cannot be read, so any deployment may be its own */
@@ -23,9 +26,10 @@ struct generations {
     struct mk_arena arena;
 };
 
-/** path: a node's directory or file, or the directory of `up`. Anything else has no releases. It
- * prints nothing. End with generations_done(). */
-void generations_read(struct generations *ret, const char *path);
+/** config: a node file; borrowed. Anything else has no releases. End with generations_done(). */
+void generations_load(struct host_io *io, struct generations *ret, const char *config);
+/** Fills only g->v, from a folder beside that file. g->io must be set. */
+void generations_scan(struct generations *g, const char *config, struct mk_str folder);
 void generations_done(struct generations *g);
 
 /** Is the node one of its first members? */
@@ -40,6 +44,6 @@ const char *generations_stated_file(struct generations *g);
  * does not count. Lent from g. */
 const char *generations_follow(struct generations *g, const char *file, const char *except);
 /** Can only an organism's own program read that file of a release? */
-bool generations_lacks_code(const char *file);
+bool generations_lacks_code(struct host_io *io, const char *file);
 
 #endif

@@ -1,31 +1,16 @@
 /* host_change.c - see host_change.h. */
-#include "host_change.h"
-#include "later_hosts.h"
-#include "node_address.h"
-#include "operate/owners.h"
+#include "host/host_change.h"
+#include "host/later_hosts.h"
 
 #include <internal/gather.h>
 #include <internal/hosted.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
-#include <string.h>
-#include <strings.h>
-
 MK_STRUCT_DEFINE(host_change, "HostChange", HOST_CHANGE_TABLE)
 
-/** A proposal's body, checked; lent from the arena. */
-struct change {
-    const struct proposal_site *site;
-    const struct mk_proposal_header *header;
-    struct host_change body;
-    struct coa_contact joins; /* if body.joins is not empty */
-    struct mk_arena arena;
-};
-
-/* End with mk_arena_done(), also after a failure. */
-static int change_read(struct change *ret, const struct proposal_site *s,
-                       const struct mk_proposal_header *h, struct mk_fault *reterr)
+int change_read(struct change *ret, const struct proposal_site *s,
+                const struct mk_proposal_header *h, struct mk_fault *reterr)
 {
     struct host_change *c = &ret->body;
     int rv;
@@ -49,7 +34,7 @@ static int change_read(struct change *ret, const struct proposal_site *s,
     return 0;
 }
 
-static bool change_has_newcomer(const struct change *c)
+bool change_has_newcomer(const struct change *c)
 {
     return c->body.joins.n > 0;
 }
@@ -87,44 +72,19 @@ bool host_change_seats(const struct mk_proposal_header *h, const struct mk_peer 
     return seats;
 }
 
-int host_change_find(struct mk_peer *ret, const char *word, struct coa_contacts names,
-                     struct mk_peers members)
-{
-    const struct coa_contact *named = coa_contacts_named(names, mk_str_of(word));
-    const size_t digits = strlen(word);
-    const struct mk_peer *found = NULL;
-
-    for (const struct mk_peer *p = members.v; p < members.v + members.n; p++) {
-        if (named != NULL ? !mk_peer_eq(p, &named->peer)
-                          : digits < PEER_PREFIX_MIN || strncasecmp(MK_HEX(p), word, digits) != 0)
-            continue;
-        if (found != NULL && !mk_peer_eq(found, p))
-            return complain(STATUS_USAGE, "%s matches several members; give more digits", word);
-        found = p;
-    }
-    if (found == NULL)
-        return complain(STATUS_CHECK,
-                        "%s is not a present member of these committees; `coalition status` lists "
-                        "the members, and you can name one by the first %u digits of its key",
-                        word, PEER_PREFIX_MIN);
-    *ret = *found;
-    return 0;
-}
-
 /* --- in words --------------------------------------------------------------------------------- */
 
-static const char *change_label(const struct change *c, size_t i)
+const char *change_label(const struct change *c, size_t i)
 {
     return proposal_site_label(c->site, &c->header->committees.v[i].deployment);
 }
 
-static const char *change_leaver(struct change *c)
+const char *change_leaver(struct change *c)
 {
     return proposal_site_name(c->site, &c->body.leaves.v, &c->arena);
 }
 
-/* The contact that has the newcomer's name so far, unless it is the one that is replaced. */
-static const struct coa_contact *change_namesake(const struct change *c)
+const struct coa_contact *change_namesake(const struct change *c)
 {
     const struct coa_contact *other =
         change_has_newcomer(c)
@@ -199,107 +159,6 @@ static int change_summarise(const struct proposal_site *s, struct mk_buf *out,
     return rv;
 }
 
-struct mk_tolerance host_change_tolerance(const struct host_change *c,
-                                          const struct mk_tolerance *now, bool adds, bool removes)
-{
-    const size_t members = now->members + adds - removes;
-    const bool takes = c->takes_trust && now->rule == MK_TRUST_ALL &&
-                       now->members < MK_TRUST_MEMBERS_MIN && members >= MK_TRUST_MEMBERS_MIN;
-
-    return mk_tolerance_of(takes ? MK_TRUST_MAJORITY : now->rule, members);
-}
-
-static bool change_status_lists(const json_t *component, const struct mk_peer *peer)
-{
-    const json_t *roster = json_object_get(component, "roster");
-
-    for (size_t i = 0; i < json_array_size(roster); i++) {
-        const char *hex = json_string_value(json_array_get(roster, i));
-
-        if (hex != NULL && strcmp(hex, MK_HEX(peer)) == 0)
-            return true;
-    }
-    return false;
-}
-
-bool host_change_effect(const struct proposal_site *s, struct mk_tolerance *ret_now,
-                        struct mk_tolerance *ret_next, const struct mk_proposal_header *h, size_t i)
-{
-    const json_t *component = proposal_site_component(s, &h->committees.v[i].deployment);
-    struct change c;
-    const bool known = change_read(&c, s, h, NULL) == 0 && component != NULL;
-    const bool adds =
-        known && change_has_newcomer(&c) && !change_status_lists(component, &c.joins.peer);
-    const bool removes =
-        known && c.body.leaves.some && change_status_lists(component, &c.body.leaves.v);
-
-    if (adds || removes) {
-        *ret_now = owners_tolerance(component);
-        *ret_next = host_change_tolerance(&c.body, ret_now, adds, removes);
-    }
-    mk_arena_done(&c.arena);
-    return adds || removes;
-}
-
-void host_change_put_effects(const struct proposal_site *s, struct mk_buf *out,
-                             const struct mk_proposal_header *h)
-{
-    struct owners_effects all = {0};
-    struct mk_tolerance now, next;
-
-    for (size_t i = 0; i < h->committees.n; i++) {
-        const char *label = proposal_site_label(s, &h->committees.v[i].deployment);
-
-        if (label != NULL && host_change_effect(s, &now, &next, h, i))
-            owners_effects_add(&all, label, &now, &next);
-    }
-    owners_effects_finish(&all, out);
-}
-
-static void change_put_description(struct mk_buf *out, struct change *c)
-{
-    const struct coa_contact *namesake = change_namesake(c);
-
-    if (change_has_newcomer(c))
-        mk_buf_printf(out, "joins:    %s, key %s, at %s\n", c->joins.name.p, MK_HEX(&c->joins.peer),
-                      strchr(c->joins.address.p, '@') + 1);
-    if (c->body.leaves.some)
-        mk_buf_printf(out, "leaves:   %s, key %s%s\n", change_leaver(c), MK_HEX(&c->body.leaves.v),
-                      mk_peer_eq(&c->body.leaves.v, c->site->self) ? " (this is YOUR node)" : "");
-    if (change_has_newcomer(c))
-        mk_buf_put_str(out,
-                       "The new host gets a vote, and a copy of all data of those committees.\n");
-    for (size_t i = 0; i < c->header->committees.n; i++) {
-        if (change_label(c, i) == NULL)
-            mk_buf_printf(
-                out,
-                "Your consent also covers the deployment %.16s, if your node comes to run it.\n",
-                MK_HEX(&c->header->committees.v[i].deployment));
-    }
-    if (namesake != NULL)
-        mk_buf_printf(out, "Its name has belonged to another key so far, %.16s.\n",
-                      MK_HEX(&namesake->peer));
-    if (c->body.takes_trust && change_has_newcomer(c))
-        mk_buf_put_str(out, "A committee that gets its third member takes trust = \"majority\" "
-                            "permanently: no host can\nthen forge alone, and its operator's key no "
-                            "longer changes its members.\n");
-    host_change_put_effects(c->site, out, c->header);
-}
-
-static int change_describe(const struct proposal_site *s, struct mk_buf *out,
-                           const struct mk_proposal_view *v, struct mk_bytes content,
-                           struct mk_fault *reterr)
-{
-    struct change c;
-    const int rv = change_read(&c, s, &v->record.header, reterr);
-
-    (void)content;
-    if (rv == 0)
-        change_put_description(out, &c);
-    mk_arena_done(&c.arena);
-    return rv;
-}
-
 /* --- carrying it out -------------------------------------------------------------------------- */
 
 struct change_progress {
@@ -357,7 +216,7 @@ static int change_record_name(const struct change *c, struct mk_fault *reterr)
     if (!change_has_newcomer(c) || !change_is_seated(c->site, &c->joins.peer))
         return 0;
     c->site->files->read_ns = 0;
-    return later_hosts_put(p->dir, &c->joins, reterr);
+    return later_hosts_put(c->site->io, p->dir, &c->joins, reterr);
 }
 
 /* The committees are independent, so one that cannot change holds up no other. */
@@ -432,5 +291,5 @@ static void change_work(const struct proposal_site *s, const struct mk_proposal_
 const struct proposal_kind host_change_kind = {.name = "host",
                                                .from_strangers = true,
                                                .summarise = change_summarise,
-                                               .describe = change_describe,
+
                                                .work = change_work};

@@ -1,11 +1,9 @@
 /* host_change.h - proposals of the kind "host": one host joins some committees, one leaves them, or
  * both (spec/proposals.md). */
-#ifndef PROGRAMS_HOST_CHANGE_H
-#define PROGRAMS_HOST_CHANGE_H
+#ifndef HOST_HOST_CHANGE_H
+#define HOST_HOST_CHANGE_H
 
-#include "proposal_kinds.h"
-
-#include <internal/tolerance.h>
+#include "host/proposal_kinds.h"
 
 #define HOST_CHANGE_DAYS 30u /* until such a proposal expires */
 
@@ -27,19 +25,23 @@ bool host_change_seats(const struct mk_proposal_header *h, const struct mk_peer 
 /** Is it such a proposal, and done in every committee that the running node has not retired? */
 bool host_change_is_done(const struct proposal_site *s, const struct mk_proposal_header *h);
 
-/** What a committee tolerates after c, which adds a host to it, removes one, or both. */
-struct mk_tolerance host_change_tolerance(const struct host_change *c,
-                                          const struct mk_tolerance *now, bool adds, bool removes);
-/** The same for the i-th committee of h, by s->status. False: h does not change it. */
-bool host_change_effect(const struct proposal_site *s, struct mk_tolerance *ret_now,
-                        struct mk_tolerance *ret_next, const struct mk_proposal_header *h,
-                        size_t i);
-/** Appends that for all its committees, as lines. */
-void host_change_put_effects(const struct proposal_site *s, struct mk_buf *out,
-                             const struct mk_proposal_header *h);
-
-/** Finds a host by its name, or its peer id or the start of that. A status, after a complaint. */
-int host_change_find(struct mk_peer *ret, const char *word, struct coa_contacts names,
-                     struct mk_peers members);
+/** A proposal's body, checked; lent from the arena. */
+struct change {
+    const struct proposal_site *site;
+    const struct mk_proposal_header *header;
+    struct host_change body;
+    struct coa_contact joins; /* if body.joins is not empty */
+    struct mk_arena arena;
+};
+/** End with mk_arena_done(), also after a failure. */
+int change_read(struct change *ret, const struct proposal_site *s,
+                const struct mk_proposal_header *h, struct mk_fault *reterr);
+bool change_has_newcomer(const struct change *c);
+/** proposal_site_label() of its i-th committee. */
+const char *change_label(const struct change *c, size_t i);
+/** The name of the host that leaves; there must be one. */
+const char *change_leaver(struct change *c);
+/** The contact that has the newcomer's name so far, unless it is the one that is replaced. */
+const struct coa_contact *change_namesake(const struct change *c);
 
 #endif

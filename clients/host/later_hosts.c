@@ -1,6 +1,5 @@
 /* later_hosts.c - see later_hosts.h. */
-#include "later_hosts.h"
-#include "program.h"
+#include "host/later_hosts.h"
 
 #include <mosaik/text.h>
 
@@ -22,11 +21,11 @@ int later_hosts_decode(struct mk_str *io_text, const char *path, struct mk_fault
     return 0;
 }
 
-static int later_load(struct mk_str *ret, const char *path, struct mk_arena *a,
+static int later_load(struct host_io *io, struct mk_str *ret, const char *path, struct mk_arena *a,
                       struct mk_fault *reterr)
 {
     struct mk_buf text = {0};
-    const int rv = path_exists(path) ? read_file(path, &text, reterr) : 0;
+    const int rv = io_has(io, path) ? io_read(io, path, &text, reterr) : 0;
 
     *ret = mk_arena_keep(a, &text);
     return rv != 0 ? rv : later_hosts_decode(ret, path, reterr);
@@ -58,12 +57,12 @@ static int later_parse(struct coa_contacts *ret, const char *path, struct mk_str
     return 0;
 }
 
-int later_hosts_read(struct coa_contacts *ret, const char *dir, struct mk_arena *a,
-                     struct mk_fault *reterr)
+int later_hosts_read(struct host_io *io, struct coa_contacts *ret, const char *dir,
+                     struct mk_arena *a, struct mk_fault *reterr)
 {
     const char *path = mk_files_join(a, dir, MK_STR(LATER_HOSTS_FILE));
     struct mk_str text;
-    const int rv = later_load(&text, path, a, reterr);
+    const int rv = later_load(io, &text, path, a, reterr);
 
     return rv != 0 ? rv : later_parse(ret, path, text, a, reterr);
 }
@@ -99,7 +98,8 @@ static bool later_has(struct coa_contacts list, const struct coa_contact *host)
            mk_str_eq(known->address, host->address);
 }
 
-int later_hosts_put(const char *dir, const struct coa_contact *host, struct mk_fault *reterr)
+int later_hosts_put(struct host_io *io, const char *dir, const struct coa_contact *host,
+                    struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
     const char *path = mk_files_join(&a, dir, MK_STR(LATER_HOSTS_FILE));
@@ -111,13 +111,13 @@ int later_hosts_put(const char *dir, const struct coa_contact *host, struct mk_f
     int rv = coa_contact_parse(&checked, mk_str_of(line), reterr);
 
     if (rv == 0)
-        rv = later_load(&text, path, &a, reterr);
+        rv = later_load(io, &text, path, &a, reterr);
     if (rv == 0)
         rv = later_parse(&old, path, text, &a, reterr);
     if (rv == 0 && !later_has(old, &checked)) {
         later_put_others(&out, text, old, &checked);
         mk_buf_printf(&out, "%s\n", line);
-        rv = write_file(path, mk_buf_bytes(&out), 0644, reterr);
+        rv = io_write(io, path, mk_buf_bytes(&out), reterr);
     }
     mk_buf_done(&out);
     mk_arena_done(&a);

@@ -1,15 +1,11 @@
 /* node_outline.c - see node_outline.h. */
-#include "node_outline.h"
-#include "host_names.h"
-#include "later_hosts.h"
-#include "present.h"
-#include "target.h"
+#include "host/node_outline.h"
+#include "host/later_hosts.h"
+#include "host/present.h"
 
 #include <internal/carry.h>
 #include <internal/outline.h>
 #include <mosaik/text.h>
-
-#include <stdlib.h>
 
 /* Leaves room among a network's first contacts for those of the files. */
 #define OUTLINE_HINTS_MAX 32u
@@ -46,7 +42,7 @@ static void outline_take_rotated(struct outline_draft *d, struct mk_reference *i
     struct coa_coalition_file own;
     struct coa_component c;
 
-    if (coa_file_open(&own, path, disk_loader(), &(struct mk_fault){{0}}) != 0)
+    if (coa_file_open(&own, path, d->p->generations.io->loader, &(struct mk_fault){{0}}) != 0)
         return;
     if (coa_file_component(&c, &own, NULL, &d->arena, NULL) == 0) {
         io->deployment = c.reference.deployment;
@@ -98,13 +94,12 @@ static void outline_add_others(struct outline_draft *d)
     }
 }
 
-static void outline_publish(struct mk_node *node, struct present *p)
+static void outline_publish(struct mk_node *node, struct present *p, const char *agree_command)
 {
     const struct coa_coalition_file *f = p->opened_file;
     struct outline_draft d = {p};
     struct mk_outline_host *hosts = mk_arena_take(&d.arena, (p->hosts.n + 1) * sizeof *hosts);
     struct mk_outline o = {.hosts = hosts, .n_hosts = p->hosts.n};
-    char dir[PATH_MAX];
 
     for (size_t i = 0; i < p->hosts.n; i++) {
         hosts[i] =
@@ -119,15 +114,15 @@ static void outline_publish(struct mk_node *node, struct present *p)
     }
     outline_add_others(&d);
     o.parts = outline_parts(&d);
-    o.agree_command =
-        target_fill("coalition host agree @", realpath(p->dir, dir) != NULL ? dir : p->dir);
+    o.agree_command = agree_command;
     mk_node_set_outline(node, &o);
     mk_buf_done(&d.parts);
     mk_arena_done(&d.arena);
 }
 
 /* The file `hosts` counts by its bytes, since two changes may fall into one tick of the clock. */
-static struct mk_id outline_state(const char *config, const struct releases *releases)
+static struct mk_id outline_state(struct host_io *io, const char *config,
+                                  const struct releases *releases)
 {
     const struct rotation_release *manifest;
     struct mk_arena arena = {0};
@@ -135,7 +130,7 @@ static struct mk_id outline_state(const char *config, const struct releases *rel
     const char *folder;
     struct mk_id hash;
 
-    (void)read_file(mk_files_beside(&arena, config, MK_STR(LATER_HOSTS_FILE)), &state, NULL);
+    (void)io_read(io, mk_files_beside(&arena, config, MK_STR(LATER_HOSTS_FILE)), &state, NULL);
     for (size_t i = 0; (manifest = releases_get(releases, &folder, i)) != NULL; i++)
         mk_buf_printf(&state, "\n%s %u", folder, (unsigned)manifest->stage.tag);
     hash = mk_hash(mk_buf_bytes(&state));
@@ -144,24 +139,25 @@ static struct mk_id outline_state(const char *config, const struct releases *rel
     return hash;
 }
 
-bool node_outline_refresh(struct mk_id *io_seen, struct mk_node *node, const char *config,
+bool node_outline_refresh(struct host_io *io, struct mk_id *io_seen, struct mk_node *node,
+                          const char *config, const char *agree_command,
                           const struct releases *releases)
 {
-    const struct mk_id state = outline_state(config, releases);
+    const struct mk_id state = outline_state(io, config, releases);
     struct mk_fault why = {{0}};
     struct present p;
 
     if (mk_id_eq(&state, io_seen))
         return false;
     *io_seen = state;
-    if (present_read(&p, config, &why) != 0 && p.generations.config != NULL)
-        complain(STATUS_DONE, "warning: some hosts' names and addresses are missing: %s", why.text);
-    host_names_forget();
-    host_names_learn(p.hosts);
+    if (present_load(io, &p, config, &why) != 0 && p.generations.config != NULL)
+        io_warn(io, "some hosts' names and addresses are missing: %s", why.text);
+    if (io->names != NULL)
+        io->names(p.hosts);
     for (size_t i = 0; i < p.later.n && i < OUTLINE_HINTS_MAX; i++)
         mk_network_hint(mk_node_network(node), p.later.v[i].address, NULL);
     if (p.generations.config != NULL)
-        outline_publish(node, &p);
+        outline_publish(node, &p, agree_command);
     present_done(&p);
     return true;
 }
@@ -172,11 +168,11 @@ static bool outline_has_ended(void *present, const struct mk_id *stable_id,
     return present_has_ended(present, stable_id, deployment);
 }
 
-void node_outline_note_ended(struct mk_node *node, const char *config)
+void node_outline_note_ended(struct host_io *io, struct mk_node *node, const char *config)
 {
     struct present p;
 
-    (void)present_read(&p, config, NULL); /* node_outline_refresh() has reported any error */
+    (void)present_load(io, &p, config, NULL); /* node_outline_refresh() has reported any error */
     mk_node_note_ended(node, outline_has_ended, &p);
     present_done(&p);
 }

@@ -1,12 +1,9 @@
 /* node_proposals.c - see node_proposals.h. */
-#include "node_proposals.h"
-#include "host.h"
-#include "host_change.h"
-#include "later_hosts.h"
-#include "node_code.h"
-#include "node_log.h"
-#include "target.h"
-#include "upgrade/upgrade_member.h"
+#include "host/node_proposals.h"
+#include "host/host_change.h"
+#include "host/later_hosts.h"
+#include "host/code/node_code.h"
+#include "host/upgrade/upgrade_member.h"
 
 #include <mosaik/world.h>
 
@@ -57,8 +54,8 @@ static void proposals_hint_later_hosts(const struct node_proposals *p)
     struct mk_arena a = {0};
     struct mk_fault why;
 
-    if (later_hosts_read(&hosts, target_directory(p->site.config), &a, &why) != 0)
-        node_log_warn("proposal", "the later hosts are not dialed", why.text);
+    if (later_hosts_read(p->site.io, &hosts, io_folder_of(&a, p->site.config), &a, &why) != 0)
+        io_log_warning(p->site.io, "proposal", "the later hosts are not dialed", why.text);
     for (size_t i = hosts.n; i-- > 0;) {
         if (!mk_peer_eq(&hosts.v[i].peer, p->site.self))
             mk_network_hint(mk_node_network(p->site.node), hosts.v[i].address, NULL);
@@ -76,14 +73,15 @@ static void proposals_timer_cb(struct mk_timer *t)
     p->rested = true;
 }
 
-struct node_proposals *node_proposals_open(struct mk_env *loop, struct mk_node *node,
-                                           const char *config, const struct mk_key *key,
+struct node_proposals *node_proposals_open(struct host_io *io, struct mk_env *loop,
+                                           struct mk_node *node, const char *config,
+                                           const struct mk_key *key,
                                            struct upgrade_members *upgrades,
                                            const struct node_code *code)
 {
     struct node_proposals *p = mk_alloc(sizeof *p);
 
-    p->site = (struct proposal_site){config, &key->peer, loop, node, .files = &p->files};
+    p->site = (struct proposal_site){io, config, &key->peer, loop, node, .files = &p->files};
     p->site.proposals =
         mk_proposals_open(node, &(struct mk_proposals_options){proposals_admit_cb, p});
     p->site.upgrades = upgrades;
@@ -136,10 +134,10 @@ static bool proposals_offer_own(struct node_proposals *p, struct mk_bytes file, 
         rv = mk_proposals_add(p->site.proposals, &r, &why);
     }
     if (rv != 0 && !(rv == MK_ESTALE && host_change_is_done(&p->site, &r.header)))
-        node_log_warn("proposal",
-                      HOST_JOIN_FILE " is not offered; if this host still lacks a seat, run "
-                                     "`coalition host join` again",
-                      why.text);
+        io_log_warning(p->site.io, "proposal",
+                       HOST_JOIN_FILE " is not offered; if this host still lacks a seat, run "
+                                      "`coalition host join` again",
+                       why.text);
     return true;
 }
 
@@ -149,7 +147,7 @@ static void proposals_read_own(struct node_proposals *p)
     const char *path = mk_files_beside(&a, p->site.config, MK_STR(HOST_JOIN_FILE));
     struct mk_bytes file;
 
-    if (path_exists(path) && load_kept(&a, path, &file, NULL) == 0) {
+    if (io_has(p->site.io, path) && io_load(p->site.io, &a, path, &file, NULL) == 0) {
         const struct mk_id hash = mk_hash(file);
 
         if (!mk_id_eq(&hash, &p->joining) && proposals_offer_own(p, file, &a))

@@ -1,17 +1,20 @@
 /* node_proposals.h - a running node's side of proposals: it hands each to its kind, and offers the
  * proposal that `host join` has left in its directory. */
-#ifndef PROGRAMS_NODE_PROPOSALS_H
-#define PROGRAMS_NODE_PROPOSALS_H
+#ifndef HOST_NODE_PROPOSALS_H
+#define HOST_NODE_PROPOSALS_H
 
-#include <mosaik/node.h>
+#include "host/io.h"
+
+#define HOST_JOIN_FILE "join.proposal" /* of `host join`; it also stands for `node --join` */
 
 struct node_code;
 struct node_proposals;
 struct upgrade_members;
 
 /** Everything is borrowed; config is the path of the node file. Close it before the node. */
-struct node_proposals *node_proposals_open(struct mk_env *loop, struct mk_node *node,
-                                           const char *config, const struct mk_key *key,
+struct node_proposals *node_proposals_open(struct host_io *io, struct mk_env *loop,
+                                           struct mk_node *node, const char *config,
+                                           const struct mk_key *key,
                                            struct upgrade_members *upgrades,
                                            const struct node_code *code);
 /** Was the peer the proposer of an open proposal for that deployment in the last round, and did a

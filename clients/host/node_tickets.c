@@ -1,10 +1,6 @@
 /* node_tickets.c - see node_tickets.h. */
-#include "node_tickets.h"
-#include "issuer_remote.h"
-#include "node_log.h"
-#include "program.h"
-
-#include <internal/os.h>
+#include "host/node_tickets.h"
+#include "disk.h"
 
 static const char *node_tickets_path(const struct node_tickets *t, size_t i, struct mk_arena *arena)
 {
@@ -21,31 +17,32 @@ int node_tickets_read(struct node_tickets *t, const struct mk_bytes **ret, struc
     if (n > MK_WALLET_MAX)
         return mk_fault(reterr, MK_EINVALID, "%s: `tickets` names more than %u files", t->config,
                         MK_WALLET_MAX);
-    for (size_t i = 0; i < n && rv == 0; i++) {
-        const char *path = node_tickets_path(t, i, arena);
+    for (size_t i = 0; i < n; i++) {
+        const int status =
+            io_load(t->io, arena, node_tickets_path(t, i, arena), &v[i], rv == 0 ? reterr : NULL);
 
-        if (stat(path, &t->read[i]) != 0)
-            t->read[i] = (struct stat){0}; /* reading it says why */
-        rv = load_kept(arena, path, &v[i], reterr);
+        t->read[i] = status == 0 ? mk_hash(v[i]) : MK_ZERO_ID;
+        rv = rv != 0 ? rv : status;
     }
     *ret = v;
     return rv != 0 ? rv : mk_tickets_fit(v, n, reterr);
 }
 
-bool node_tickets_have_changed(const struct node_tickets *t)
+static bool node_tickets_have_changed(const struct node_tickets *t)
 {
     struct mk_arena arena = {0};
     bool changed = false;
 
     for (size_t i = 0; !changed && i < t->file->n_tickets; i++) {
-        const struct stat *was = &t->read[i];
-        struct stat is;
+        struct mk_bytes ticket;
+        struct mk_id hash;
 
         /* A missing file may be about to be replaced, so its ticket stays in use. */
-        changed = stat(node_tickets_path(t, i, &arena), &is) == 0 &&
-                  (is.st_ino != was->st_ino || is.st_size != was->st_size ||
-                   mk_os_modified(&is).tv_sec != mk_os_modified(was).tv_sec ||
-                   mk_os_modified(&is).tv_nsec != mk_os_modified(was).tv_nsec);
+        if (coa_disk_read(t->io->files, &ticket, node_tickets_path(t, i, &arena), COA_FILE_MAX,
+                          &arena, NULL) != 0)
+            continue;
+        hash = mk_hash(ticket);
+        changed = !mk_id_eq(&hash, &t->read[i]);
     }
     mk_arena_done(&arena);
     return changed;
@@ -61,23 +58,16 @@ void node_tickets_reload(struct node_tickets *t, struct mk_network *net)
     if (rv == 0)
         rv = mk_network_renew(net, tickets, t->file->n_tickets, &fault);
     if (rv == 0)
-        node_log_line(NULL,
-                      &(struct mk_log_line){
+        io_log(t->io, &(struct mk_log_line){
                           "tickets", .text = "the tickets' files changed: the new ones are shown"});
     else
-        node_log_warn("tickets", "the ticket files changed, but the old tickets stay in use",
-                      fault.text);
+        io_log_warning(t->io, "tickets",
+                       "the ticket files changed, but the old tickets stay in use", fault.text);
     mk_arena_done(&arena);
 }
 
-void node_tickets_request(struct node_tickets *t, struct mk_network *net, const bool *stop)
+void node_tickets_follow(struct node_tickets *t, struct mk_network *net)
 {
-    struct mk_arena arena = {0};
-    struct mk_fault fault = {{0}};
-
-    for (size_t i = 0; i < t->file->n_tickets && !*stop; i++) {
-        if (remote_renew(net, node_tickets_path(t, i, &arena), &t->retry_s[i], &fault) != 0)
-            node_log_warn("tickets", "a ticket is due and was not renewed", fault.text);
-    }
-    mk_arena_done(&arena);
+    if (node_tickets_have_changed(t))
+        node_tickets_reload(t, net);
 }

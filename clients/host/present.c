@@ -1,8 +1,8 @@
 /* present.c - see present.h. */
-#include "present.h"
-#include "later_hosts.h"
-#include "target.h"
+#include "host/present.h"
+#include "host/later_hosts.h"
 
+#include <coalition/report.h>
 #include <internal/libc.h>
 
 #include <string.h>
@@ -52,7 +52,7 @@ static const struct coa_coalition_file *present_open(struct present_reading *r, 
             return v[i].file;
     }
     x.file = mk_arena_take(r->arena, sizeof *x.file);
-    rv = coa_file_open(x.file, path, disk_loader(), &why);
+    rv = coa_file_open(x.file, path, r->p->generations.io->loader, &why);
     present_note(r, rv, &why);
     if (rv != 0)
         return NULL;
@@ -208,7 +208,7 @@ static void present_add_hosts(struct present_reading *r)
     struct coa_contact *newest_first;
     struct mk_fault why = {{0}};
 
-    present_note(r, later_hosts_read(&lines, p->dir, r->arena, &why), &why);
+    present_note(r, later_hosts_read(r->p->generations.io, &lines, p->dir, r->arena, &why), &why);
     newest_first = mk_arena_take(r->arena, (lines.n + 1) * sizeof *newest_first);
     for (size_t i = 0; i < lines.n; i++)
         newest_first[i] = lines.v[lines.n - 1 - i];
@@ -249,13 +249,27 @@ static bool present_is_empty(const struct coa_coalition_file *f)
     return !ships && f->config.organisms.n + f->config.lattices.n == 0;
 }
 
+const char *present_entry_file(struct host_io *io, const char *folder, struct mk_arena *a)
+{
+    static const char *const names[] = {"local.toml", COA_HANDSHAKE_ENTRY, "coalition.toml",
+                                        "lattice.toml", "ledger.toml"};
+
+    for (size_t i = 0; i < MK_COUNT(names); i++) {
+        const char *path = mk_files_join(a, folder, mk_str_of(names[i]));
+
+        if (io_has(io, path))
+            return path;
+    }
+    return NULL;
+}
+
 /* A host may have started with its own organism's file, and joined a coalition later. */
 static void present_choose_file(struct present_reading *r)
 {
     struct present *p = r->p;
-    const char *stated = target_stated_file(p->dir), *common;
+    const char *stated = present_entry_file(p->generations.io, p->dir, r->arena), *common;
 
-    if (strcmp(mk_file_name(p->generations.config), "node.toml") != 0 || stated == p->dir)
+    if (strcmp(mk_file_name(p->generations.config), "node.toml") != 0 || stated == NULL)
         stated = generations_stated_file(&p->generations);
     p->file = generations_follow(&p->generations, stated, NULL);
     p->opened_file = p->file != NULL ? present_open(r, p->file) : NULL;
@@ -272,30 +286,46 @@ static void present_choose_file(struct present_reading *r)
     }
 }
 
-int present_read(struct present *ret, const char *path, struct mk_fault *reterr)
+int present_complete(struct present *p, const char *path, struct mk_fault *reterr)
 {
-    struct generations *g = &ret->generations;
-    struct present_reading r = {ret, &g->arena, .fault = reterr};
+    struct generations *g = &p->generations;
+    struct present_reading r = {p, &g->arena, .fault = reterr};
 
-    *ret = (struct present){0};
-    generations_read(g, path);
     if (g->config == NULL)
         return mk_fault(reterr, MK_EINVALID, "%s is not a node's directory with a valid node.toml",
                         path);
-    ret->dir = target_directory(path);
+    p->dir = io_folder_of(r.arena, g->config);
     for (size_t i = 0; i < g->node.n_components; i++)
         present_add_stated(&r, &g->node.components[i]);
     for (size_t k = 0; k < g->n; k++) {
         for (size_t i = 0; i < g->v[k].manifest.components.n; i++)
             present_add_released(&r, &g->v[k], &g->v[k].manifest.components.v[i]);
     }
-    ret->n = r.components.n / sizeof *ret->v;
-    if (ret->n > 0)
-        ret->v = mk_arena_copy(r.arena, r.components.p, r.components.n);
+    p->n = r.components.n / sizeof *p->v;
+    if (p->n > 0)
+        p->v = mk_arena_copy(r.arena, r.components.p, r.components.n);
     mk_buf_done(&r.components);
     present_choose_file(&r);
     present_add_hosts(&r);
     return r.error;
+}
+
+int present_load(struct host_io *io, struct present *ret, const char *config,
+                 struct mk_fault *reterr)
+{
+    *ret = (struct present){0};
+    generations_load(io, &ret->generations, config);
+    return present_complete(ret, config, reterr);
+}
+
+const struct present_component *present_find(const struct present *p,
+                                             const struct mk_id *deployment)
+{
+    for (size_t i = 0; i < p->n; i++) {
+        if (mk_id_eq(&p->v[i].deployment, deployment))
+            return &p->v[i];
+    }
+    return NULL;
 }
 
 void present_done(struct present *p)

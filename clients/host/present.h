@@ -1,10 +1,10 @@
 /* present.h - what a node runs now, according to its directory: the components of its node file and
  * of its releases, without those that a complete rotation has retired. It asks no network, and so
  * cannot tell whether the node still has its seat in a committee. */
-#ifndef PROGRAMS_PRESENT_H
-#define PROGRAMS_PRESENT_H
+#ifndef HOST_PRESENT_H
+#define HOST_PRESENT_H
 
-#include "generations.h"
+#include "host/generations.h"
 
 #include <coalition/bind.h>
 #include <internal/contacts.h>
@@ -27,7 +27,7 @@ struct present {
     struct present_component *v;    /* those of the node file first, then oldest first */
     size_t n;
     /** The coalition file, or else organism file, after all complete rotations of it. NULL: no
-     * single file describes the node. See also present_view(). */
+     * single file describes the node. */
     const char *file;
     const struct coa_coalition_file *opened_file; /* NULL if there is none, or it cannot be read */
     /** Every host that the directory knows, former ones included, each with its newest name and
@@ -37,12 +37,20 @@ struct present {
     struct mk_buf opened;      /* the parsed files */
 };
 
-/** path: a node's directory or its node file. It prints nothing. MK_EINVALID: it is neither. If a
- * file cannot be read, it returns that error, and still lists all the rest. Always end with
- * present_done(), until which everything is lent. */
-int present_read(struct present *ret, const char *path, struct mk_fault *reterr);
+/** config: a node file; borrowed. MK_EINVALID: it is none. If another file cannot be read, it
+ * returns that error, and still lists all the rest. Always end with present_done(), until which
+ * everything is lent. */
+int present_load(struct host_io *io, struct present *ret, const char *config,
+                 struct mk_fault *reterr);
+/** The same, if p is zero but for its generations. path is for the message. */
+int present_complete(struct present *p, const char *path, struct mk_fault *reterr);
 void present_done(struct present *p);
 
+/** The file that a folder stands for, such as its coalition.toml; lent from a, or NULL. */
+const char *present_entry_file(struct host_io *io, const char *folder, struct mk_arena *a);
+/** Lent. NULL: the node does not run it. */
+const struct present_component *present_find(const struct present *p,
+                                             const struct mk_id *deployment);
 /** Could that file of the node file be read? */
 bool present_has_read(const struct present *p, const char *file);
 /** Has a complete rotation retired that deployment? */
@@ -51,8 +59,5 @@ bool present_has_ended(const struct present *p, const struct mk_id *stable_id,
 /** If the i-th organism of f was rotated by itself, and that is complete: its present file. Else
  * NULL. */
 const char *present_member_file(struct present *p, const struct coa_coalition_file *f, size_t i);
-/** p->file as commands read it: with the present file of each such member, and with the later hosts
- * and the node itself in `peers`. The edits exist only in this process (overlay.h). */
-const char *present_view(struct present *p);
 
 #endif

@@ -1,16 +1,14 @@
 /* proposal_kinds.c - see proposal_kinds.h. */
-#include "proposal_kinds.h"
-#include "host_change.h"
-#include "quorum_kind.h"
+#include "host/proposal_kinds.h"
+#include "host/host_change.h"
+#include "host/quorum_kind.h"
 #include "rotation/rosters.h"
-#include "rotation_kind.h"
-#include "upgrade/upgrade.h"
+#include "host/rotation_kind.h"
+#include "host/upgrade/upgrade.h"
 
 #include <internal/gather.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
-
-#include <string.h>
 
 #define KINDS_FILES_NS (5 * MK_S) /* strangers must not make a node parse its files at will */
 
@@ -36,7 +34,7 @@ const struct present *proposal_site_present(const struct proposal_site *s)
 
     if (f->read_ns == 0 || mk_now(s->loop) >= f->read_ns + KINDS_FILES_NS) {
         present_done(&f->present);
-        present_read(&f->present, s->config, NULL); /* it lists whatever it can read */
+        present_load(s->io, &f->present, s->config, NULL); /* it lists whatever it can read */
         f->read_ns = mk_max(mk_now(s->loop), 1);
     }
     return &f->present;
@@ -59,20 +57,6 @@ const char *proposal_site_name(const struct proposal_site *s, const struct mk_pe
                                struct mk_arena *a)
 {
     return rotation_host_name(proposal_site_present(s)->hosts, peer, a);
-}
-
-const json_t *proposal_site_component(const struct proposal_site *s, const struct mk_id *deployment)
-{
-    const json_t *all = json_object_get(s->status, "components");
-
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const json_t *c = json_array_get(all, i);
-
-        if (strcmp(text_at(c, "deployment"), MK_HEX(deployment)) == 0 &&
-            !json_is_object(json_object_get(c, "retired")))
-            return c;
-    }
-    return NULL;
 }
 
 const char *proposal_site_label(const struct proposal_site *s, const struct mk_id *deployment)

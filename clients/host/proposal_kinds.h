@@ -1,10 +1,11 @@
-/* proposal_kinds.h - what the program does with each kind of proposal (internal/proposals.h).
- * The table is in node/proposal_kinds.c. */
-#ifndef PROGRAMS_PROPOSAL_KINDS_H
-#define PROGRAMS_PROPOSAL_KINDS_H
+/* proposal_kinds.h - what a node does with each kind of proposal (internal/proposals.h).
+ * The table is in proposal_kinds.c. What an owner is shown is in the program's proposal_texts.h. */
+#ifndef HOST_PROPOSAL_KINDS_H
+#define HOST_PROPOSAL_KINDS_H
 
-#include "present.h"
+#include "host/present.h"
 
+#include <internal/json.h>
 #include <internal/proposals.h>
 
 struct host_additions;
@@ -18,6 +19,7 @@ struct proposal_files {
 
 /** The node on which a proposal is examined; all borrowed. */
 struct proposal_site {
+    struct host_io *io;
     const char *config; /* the path of its node file */
     const struct mk_peer *self;
     struct mk_env *loop;
@@ -28,9 +30,6 @@ struct proposal_site {
     json_t *status;                   /* the node's, in `host agree`; otherwise NULL */
     struct host_additions *additions; /* likewise; describe() fills it */
 };
-/** That committee in s->status, unless it is retired; lent, or NULL. */
-const json_t *proposal_site_component(const struct proposal_site *s,
-                                      const struct mk_id *deployment);
 /** The name of a committee. NULL: the node does not run it, or a rotation has retired it. */
 const char *proposal_site_label(const struct proposal_site *s, const struct mk_id *deployment);
 /** Appends the names of h's committees. */
@@ -57,18 +56,11 @@ struct proposal_kind {
     /** In the node, when a proposal arrives: appends one line, or refuses it. */
     int (*summarise)(const struct proposal_site *s, struct mk_buf *out,
                      const struct mk_proposal_header *h, struct mk_fault *reterr);
-    /** In `host agree`: appends whole lines that say what agreeing does. After an error the owner
-     * cannot agree. The caller indents the text, and escapes its control characters. */
-    int (*describe)(const struct proposal_site *s, struct mk_buf *out,
-                    const struct mk_proposal_view *v, struct mk_bytes content,
-                    struct mk_fault *reterr);
     /** In the node, at least every two seconds until the proposal ends, whether or not the owner
      * has agreed: see mk_proposal_agreed_by(). It must not run the loop. */
     void (*work)(const struct proposal_site *s, const struct mk_proposal_view *v);
     /** The same, afterwards, for work that may run the loop. May be NULL. */
     void (*work_slowly)(const struct proposal_site *s, const struct mk_proposal_view *v);
-    /** What `host agree` says once a quorum has agreed. NULL: it waits for the outcome. */
-    const char *afterwards;
 };
 
 /** NULL: this program does not know it. */

@@ -2,20 +2,10 @@
  *
  * The body is empty, since there is one quorum to raise to. A raise is never undone, so old consent
  * can do no harm, and a proposal is done wherever two thirds sign. */
-#include "quorum_kind.h"
-#include "host_change.h"
-#include "operate/owners.h"
-#include "target.h"
+#include "host/quorum_kind.h"
 
 #include <internal/gather.h>
-#include <internal/output.h>
 #include <mosaik/text.h>
-#include <mosaik/world.h>
-
-#include <stdio.h>
-#include <string.h>
-
-/* --- the kind --------------------------------------------------------------------------------- */
 
 static int quorum_summarise(const struct proposal_site *s, struct mk_buf *text,
                             const struct mk_proposal_header *h, struct mk_fault *reterr)
@@ -24,29 +14,6 @@ static int quorum_summarise(const struct proposal_site *s, struct mk_buf *text,
         return mk_fault(reterr, MK_EMALFORMED, "a raise of the quorum has no body or content");
     mk_buf_put_str(text, "raise the quorum to two thirds in ");
     proposal_site_put_committees(s, text, h);
-    return 0;
-}
-
-static int quorum_describe(const struct proposal_site *s, struct mk_buf *text,
-                           const struct mk_proposal_view *v, struct mk_bytes content,
-                           struct mk_fault *reterr)
-{
-    const struct mk_proposal_committees *all = &v->record.header.committees;
-    struct owners_effects effects = {0};
-
-    (void)content;
-    (void)reterr;
-    mk_buf_put_str(text, "Two thirds of the members must then sign, permanently. No id or file "
-                         "changes, and no host can\ngo back to release 0.5.0.\n");
-    for (size_t i = 0; i < all->n; i++) {
-        const json_t *c = proposal_site_component(s, &all->v[i].deployment);
-        const struct mk_tolerance now = owners_tolerance(c);
-        const struct mk_tolerance next = mk_tolerance_of(MK_TRUST_TWO_THIRDS, now.members);
-
-        if (now.rule == MK_TRUST_MAJORITY)
-            owners_effects_add(&effects, text_at(c, "component"), &now, &next);
-    }
-    owners_effects_finish(&effects, text);
     return 0;
 }
 
@@ -82,93 +49,5 @@ static void quorum_work(const struct proposal_site *s, const struct mk_proposal_
 
 const struct proposal_kind quorum_kind = {.name = "quorum",
                                           .summarise = quorum_summarise,
-                                          .describe = quorum_describe,
+
                                           .work = quorum_work};
-
-/* --- an owner's consent ----------------------------------------------------------------------- */
-
-static bool quorum_is_open_for(const struct mk_proposal_view *v,
-                               struct mk_proposal_committees committees)
-{
-    const struct mk_proposal_header *h = &v->record.header;
-    size_t same = 0;
-
-    for (size_t i = 0; i < h->committees.n; i++) {
-        for (size_t k = 0; k < committees.n; k++)
-            same += mk_id_eq(&h->committees.v[i].deployment, &committees.v[k].deployment);
-    }
-    return !v->ended && mk_str_is(h->kind, quorum_kind.name) && same == committees.n &&
-           same == h->committees.n;
-}
-
-static int quorum_agree(struct host_owner *o, struct mk_proposal_view *ret,
-                        struct mk_proposal_record r, struct mk_fault *reterr)
-{
-    mk_proposal_decide(&r, &o->key, /* agrees= */ true, mk_wall_ms(o->site.loop), &o->arena);
-    return mk_proposals_hand(&o->client, ret, &r, (struct mk_bytes){0}, (struct mk_bytes){0},
-                             &o->arena, reterr);
-}
-
-/* Two owners may have proposed the same at once. Agreeing to both lets either reach a quorum. */
-int quorum_consent(struct host_owner *o, struct mk_proposal_view *ret,
-                   struct mk_proposal_committees committees)
-{
-    const struct mk_proposal_header h = {.kind = mk_str_of(quorum_kind.name),
-                                         .expires_ms = mk_wall_ms(o->site.loop) +
-                                                       HOST_CHANGE_DAYS * MK_PROPOSAL_DAY_MS,
-                                         .committees = committees};
-    struct mk_proposal_views all = {0};
-    struct mk_fault why = {{0}};
-    bool found = false;
-    int rv = mk_proposals_list(&o->client, &all, &o->arena, &why);
-
-    for (size_t i = 0; rv == 0 && i < all.n; i++) {
-        struct mk_proposal_view v;
-
-        if (!quorum_is_open_for(&all.v[i], committees))
-            continue;
-        rv = quorum_agree(o, &v, all.v[i].record, &why);
-        if (rv == 0 && (!found || v.missing < ret->missing))
-            *ret = v;
-        found = true;
-    }
-    if (rv == 0 && !found)
-        rv = quorum_agree(o, ret, mk_proposal_sign(&h, &o->key), &why);
-    return host_owner_complain(o, rv, &why);
-}
-
-int quorum_offer(struct host_owner *o, const struct mk_proposal_header *change, bool asks)
-{
-    struct mk_proposal_committee v[MK_PROPOSAL_COMMITTEES_MAX];
-    struct mk_tolerance now, next, offered = {0};
-    struct mk_proposal_view raise = {0};
-    size_t n = 0;
-    int status;
-
-    for (size_t i = 0; i < change->committees.n; i++) {
-        const struct mk_proposal_committee *c = &change->committees.v[i];
-
-        if (!host_change_effect(&o->site, &now, &next, change, i) ||
-            !mk_tolerance_wants_raise(&now, &next))
-            continue;
-        asks =
-            asks && owners_raise_blocker(proposal_site_component(&o->site, &c->deployment)) == NULL;
-        offered = next;
-        v[n++] = *c;
-    }
-    if (n == 0)
-        return 0;
-    if (!asks || !owners_offer_raise(&offered))
-        return complain(STATUS_DONE,
-                        "warning: this change lets fewer hosts show two histories; `%s` proposes "
-                        "a quorum that makes up for it",
-                        target_fill("coalition host quorum @ two-thirds", o->dir));
-    status = quorum_consent(o, &raise, (struct mk_proposal_committees){v, n});
-    if (status == 0 && raise.missing > 0)
-        printf("You agree to the raise. It needs %u more of the owners, who are asked the same, or "
-               "run:\n  coalition host agree NODE %s\n",
-               raise.missing, MK_HEX(&raise.hash));
-    else if (status == 0)
-        puts("You agree to the raise, and so does a quorum.");
-    return status;
-}

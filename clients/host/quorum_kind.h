@@ -1,18 +1,10 @@
 /* quorum_kind.h - proposals of the kind "quorum": two thirds of the members of some committees are
  * to sign (spec/proposals.md). */
-#ifndef PROGRAMS_QUORUM_KIND_H
-#define PROGRAMS_QUORUM_KIND_H
+#ifndef HOST_QUORUM_KIND_H
+#define HOST_QUORUM_KIND_H
 
-#include "host_owner.h"
+#include "host/proposal_kinds.h"
 
 extern const struct proposal_kind quorum_kind;
-
-/** Agrees to each open proposal that raises the quorum of exactly these committees, or else makes
- * one. *ret is the one that lacks the fewest owners, lent from o. A status, after a complaint. */
-int quorum_consent(struct host_owner *o, struct mk_proposal_view *ret,
-                   struct mk_proposal_committees committees);
-/** If that change of hosts lets fewer members fork and a raise would help, offers one on a terminal
- * when `asks`, and otherwise names the command. A status, after a complaint. */
-int quorum_offer(struct host_owner *o, const struct mk_proposal_header *change, bool asks);
 
 #endif

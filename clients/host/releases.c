@@ -1,6 +1,5 @@
 /* releases.c - see releases.h. Paths are kept as a node file would state them. */
-#include "releases.h"
-#include "program.h"
+#include "host/releases.h"
 
 #include "atlas/earlier.h"
 #include "rotation/release.h"
@@ -15,10 +14,7 @@
 #include <mosaik/text.h>
 #include <mosaik/wallet.h>
 
-#include <dirent.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 struct release {
     struct release *next; /* oldest first */
@@ -41,7 +37,7 @@ struct hosted {
 };
 
 struct releases {
-    struct mk_env *loop;
+    struct host_io *io;
     const char *config;
     struct coa_node_file file;
     const struct mk_peer *peer;
@@ -65,7 +61,7 @@ static void releases_identify(struct releases *r, const struct coa_node_componen
 
     *h = (struct hosted){r->hosted, *entry};
     r->hosted = h;
-    if (coa_file_open(&f, mk_files_beside(&r->arena, r->config, entry->file), disk_loader(),
+    if (coa_file_open(&f, mk_files_beside(&r->arena, r->config, entry->file), r->io->loader,
                       NULL) != 0)
         return;
     coa_coalition_derive(&f.config, &ids, NULL);
@@ -79,12 +75,12 @@ static void releases_identify(struct releases *r, const struct coa_node_componen
     coa_coalition_file_done(&f);
 }
 
-struct releases *releases_new(struct mk_env *loop, const char *config,
+struct releases *releases_new(struct host_io *io, const char *config,
                               const struct coa_node_file *file, const struct mk_peer *peer)
 {
     struct releases *r = mk_alloc(sizeof *r);
 
-    *r = (struct releases){loop, config, *file, peer};
+    *r = (struct releases){io, config, *file, peer};
     for (size_t i = 0; file->releases.p != NULL && i < file->n_components; i++)
         releases_identify(r, &file->components[i]);
     return r;
@@ -134,7 +130,7 @@ static void releases_read(struct releases *r, struct release *x, struct mk_arena
     struct rotation_release manifest;
     struct mk_fault why = {{0}};
     struct mk_id hash;
-    int rv = rotation_release_read(r->loop, &manifest, path, scratch, &why);
+    int rv = rotation_release_read(r->io->files, &manifest, path, scratch, &why);
 
     if (rv == MK_ENOTFOUND)
         return;
@@ -142,13 +138,13 @@ static void releases_read(struct releases *r, struct release *x, struct mk_arena
                            : MK_BYTES(NULL, 0));
     if (mk_id_eq(&hash, &x->hash))
         return;
-    if (rv == 0 && rotation_release_check(r->loop, &manifest, path, &why) == 0) {
+    if (rv == 0 && rotation_release_check(r->io->files, &manifest, path, &why) == 0) {
         mk_datum_copy(&x->manifest, &rotation_release_type, &manifest, &r->arena);
         x->hash = hash;
         x->pending = true;
         x->freed = false;
     } else if (!r->quiet && strcmp(why.text, x->reported.text) != 0) {
-        complain(STATUS_DONE, "warning: a release is not used: %s", why.text);
+        io_warn(r->io, "a release is not used: %s", why.text);
     }
     x->reported = why;
 }
@@ -156,31 +152,28 @@ static void releases_read(struct releases *r, struct release *x, struct mk_arena
 void releases_scan(struct releases *r)
 {
     struct mk_arena scratch = {0};
-    struct dirent **names = NULL;
+    struct mk_files_entries all = {0};
     bool loose = false;
-    int n = 0;
 
     if (r->file.releases.p != NULL)
-        n = scandir(mk_files_beside(&scratch, r->config, r->file.releases), &names, NULL,
-                    alphasort);
-    for (int i = 0; i < n; i++) {
-        if (names[i]->d_name[0] != '.' && names[i]->d_type != DT_REG) {
+        all = mk_files_list(r->io->files, mk_files_beside(&scratch, r->config, r->file.releases),
+                            &scratch);
+    for (size_t i = 0; i < all.n; i++) {
+        if (all.v[i].name[0] != '.' && !all.v[i].is_regular) {
             struct release *x = releases_take(
-                r, mk_arena_printf(&scratch, "%s/%s", r->file.releases.p, names[i]->d_name));
+                r, mk_arena_printf(&scratch, "%s/%s", r->file.releases.p, all.v[i].name));
 
             releases_read(r, x, &scratch);
             releases_insert(r, x);
         }
-        loose |= strcmp(names[i]->d_name, ROTATION_MANIFEST) == 0;
-        free(names[i]);
+        loose |= strcmp(all.v[i].name, ROTATION_MANIFEST) == 0;
     }
     if (loose && !r->loose && !r->quiet)
-        complain(STATUS_DONE,
-                 "warning: %s/" ROTATION_MANIFEST
-                 " is not used: copy the rotation's folder there, not the files in it",
-                 r->file.releases.p);
+        io_warn(r->io,
+                "%s/" ROTATION_MANIFEST
+                " is not used: copy the rotation's folder there, not the files in it",
+                r->file.releases.p);
     r->loose = loose;
-    free(names);
     mk_arena_done(&scratch);
 }
 
@@ -235,9 +228,9 @@ static bool releases_free_predecessor(struct releases *r, const struct release *
     uint64_t grace_ms;
     bool done = !c->record.some || !rotation_release_has(&x->manifest, MK_STR(ROTATION_GRACE));
 
-    if (!done && rotation_release_grace(r->loop, &grace_ms, folder) == 0 &&
-        rotation_release_predecessor(r->loop, &from, &x->manifest, folder, &c->deployment, NULL) ==
-            0)
+    if (!done && rotation_release_grace(r->io->files, &grace_ms, folder) == 0 &&
+        rotation_release_predecessor(r->io->files, &from, &x->manifest, folder, &c->deployment,
+                                     NULL) == 0)
         done = !from.some || mk_node_free_carried(node, &from.v, grace_ms);
     mk_arena_done(&arena);
     return done;
@@ -298,7 +291,7 @@ static void releases_consider(struct releases *r, struct mk_buf *candidates, str
     struct mk_bytes ticket = {0};
     struct mk_claims claims;
 
-    load_kept(arena, mk_files_beside(arena, r->config, path), &ticket, NULL);
+    io_load(r->io, arena, mk_files_beside(arena, r->config, path), &ticket, NULL);
     if (mk_ticket_claims(&claims, ticket) && mk_peer_eq(&claims.sub, r->peer))
         c.need = releases_need(r, &claims.aud);
     else if (!stated)
@@ -323,8 +316,8 @@ static void releases_consider_members(struct releases *r, struct mk_buf *candida
 
         if (h->acl.clauses.n > 0 &&
             rotation_release_has(&x->manifest, MK_STR(ROTATION_COALITION)) &&
-            load_kept(arena, mk_files_beside(arena, r->config, mk_str_of(path)), &ticket, NULL) ==
-                0 &&
+            io_load(r->io, arena, mk_files_beside(arena, r->config, mk_str_of(path)), &ticket,
+                    NULL) == 0 &&
             mk_ticket_claims(&claims, ticket) && coa_acl_names_issuer(&h->acl, &claims.iss, false))
             releases_consider(r, candidates, mk_str_of(path), /* stated= */ false, arena);
     }
@@ -428,11 +421,10 @@ void releases_mark_founded(struct releases *r)
     struct mk_fault why = {{0}};
 
     for (struct hosted *h = r->hosted; h != NULL; h = h->next) {
-        if (h->mark != NULL && write_file(h->mark, MK_BYTES("", 0), 0644, &why) != 0 &&
-            !path_exists(h->mark))
-            complain(STATUS_DONE,
-                     "warning: %s; the permission to found stays until the release's next copy",
-                     why.text);
+        if (h->mark != NULL && io_write(r->io, h->mark, MK_BYTES("", 0), &why) != 0 &&
+            !io_has(r->io, h->mark))
+            io_warn(r->io, "%s; the permission to found stays until the release's next copy",
+                    why.text);
         h->mark = NULL;
     }
 }
@@ -442,7 +434,7 @@ void releases_mark_founded(struct releases *r)
 static void releases_reserve_seat(struct releases *r, const struct release *x,
                                   const struct rotation_component *c, struct mk_node *node)
 {
-    const bool ran_before = path_exists(releases_mark_path(r, &c->deployment));
+    const bool ran_before = io_has(r->io, releases_mark_path(r, &c->deployment));
 
     if (node != NULL)
         mk_node_reserve_seat(node, &c->deployment, ran_before ? 0 : x->manifest.started_ms);
@@ -453,7 +445,7 @@ static void releases_note_acl(struct releases *r, struct hosted *h)
     struct coa_coalition_file f;
 
     if (h->entry.component.p != NULL ||
-        coa_file_open(&f, mk_files_beside(&r->arena, r->config, h->entry.file), disk_loader(),
+        coa_file_open(&f, mk_files_beside(&r->arena, r->config, h->entry.file), r->io->loader,
                       NULL) != 0)
         return;
     if (f.alone != NULL)
@@ -489,7 +481,7 @@ static int releases_start_one(struct releases *r, struct release *x,
         if (mk_id_eq(&h->deployment, &c->deployment))
             return 0;
     }
-    rv = rotation_release_predecessor(r->loop, &from, &x->manifest,
+    rv = rotation_release_predecessor(r->io->files, &from, &x->manifest,
                                       mk_files_beside(&r->arena, r->config, mk_str_of(x->folder)),
                                       &c->deployment, reterr);
     if (rv != 0)
@@ -508,13 +500,13 @@ static int releases_start_one(struct releases *r, struct release *x,
         rotation_release_has(&x->manifest,
                              mk_str_of(rotation_addition_name(&r->arena, &c->deployment))))
         new.mark = releases_mark_path(r, &c->deployment);
-    if (new.mark != NULL && path_exists(new.mark))
+    if (new.mark != NULL && io_has(r->io, new.mark))
         new.mark = NULL;
     use.found = new.mark != NULL;
     use.released = true;
     if (!from.some)
         releases_reserve_seat(r, x, c, use.node);
-    rv = each_component(r->config, &only, use, &r->arena, reterr);
+    rv = each_component(r->io, r->config, &only, use, &r->arena, reterr);
     if (rv == 0 && from.some && use.node != NULL)
         mk_node_carry(use.node, &c->deployment, &from.v);
     if (rv != 0)
@@ -529,7 +521,8 @@ static int releases_spread(struct releases *r, struct mk_network *net, struct mk
                            struct mk_fault *reterr)
 {
     struct mk_bytes record;
-    int rv = load_kept(&r->arena, mk_files_beside(&r->arena, r->config, path), &record, reterr);
+    int rv =
+        io_load(r->io, &r->arena, mk_files_beside(&r->arena, r->config, path), &record, reterr);
 
     if (rv == 0)
         rv = mk_network_publish(net, record, reterr);
@@ -569,7 +562,7 @@ int releases_use_again(struct releases *r, const struct mk_id *deployment, struc
         const struct coa_node_file only = {.components = &h->entry, .n_components = 1};
 
         if (mk_id_eq(&h->deployment, deployment))
-            return each_component(r->config, &only, use, &r->arena, reterr);
+            return each_component(r->io, r->config, &only, use, &r->arena, reterr);
     }
     return mk_fault(reterr, MK_ENOTFOUND,
                     "its file has changed since the node started; restore it");

@@ -2,16 +2,16 @@
  *
  * Copying one there is the host's consent to run the deployments that name its key. Each takes the
  * settings of the component that it replaces. What the node file lists itself stays as listed. */
-#ifndef PROGRAMS_RELEASES_H
-#define PROGRAMS_RELEASES_H
+#ifndef HOST_RELEASES_H
+#define HOST_RELEASES_H
 
-#include "components.h"
+#include "host/components.h"
 
 struct releases;
 struct rotation_release;
 
 /** All borrowed. peer NULL: deployments count whoever their members are. Given. */
-struct releases *releases_new(struct mk_env *loop, const char *config,
+struct releases *releases_new(struct host_io *io, const char *config,
                               const struct coa_node_file *file, const struct mk_peer *peer);
 /** After its components have closed. NULL is fine. */
 void releases_free(struct releases *r);

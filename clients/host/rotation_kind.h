@@ -1,8 +1,12 @@
 /* rotation_kind.h - the kind of proposal that `coalition rotate` makes (rotation/proposal.h). */
-#ifndef PROGRAMS_ROTATION_KIND_H
-#define PROGRAMS_ROTATION_KIND_H
+#ifndef HOST_ROTATION_KIND_H
+#define HOST_ROTATION_KIND_H
 
-#include "proposal_kinds.h"
+#include "host/proposal_kinds.h"
+
+#define ROTATION_KIND_NO_RELEASES                                                             \
+    "this node takes no rotations; add releases = \"releases\" at the top of its node file, " \
+    "and restart it"
 
 extern const struct proposal_kind rotation_kind;
 

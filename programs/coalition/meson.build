@@ -23,21 +23,22 @@ coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_d
 coalition_src += files('image/boot.c', 'image/boot_child.c', 'image/boot_console.c', 'image/boot_input.c', 'image/check.c')
 coalition_src += files('image/assemble.c', 'image/build.c', 'image/contents.c',
   'image/debian.c', 'image/firmware.c', 'image/gather.c', 'image/kernel.c', 'image/measure.c', 'image/verify.c')
-coalition_src += files('node/cmd_relay.c', 'node/node_founding.c', 'node/node_guard.c', 'node/node_tickets.c')
+coalition_src += files('node/cmd_relay.c', 'node/node_founding.c', 'node/node_guard.c')
 coalition_src += files('node/host_configure.c', 'node/host_dir.c', 'node/host_init.c')
 coalition_src += files('node/host_founding.c', 'node/host_ports.c', 'node/host_public.c', 'node/host_progress.c', 'node/host_setup.c', 'node/host_start.c')
 coalition_src += files('files/compose_hosts.c', 'files/digests.c')
 subdir('build')
-coalition_src += files('code/code_allowed.c', 'code/code_files.c', 'code/code_service.c', 'code/code_view.c')
+coalition_src += files('code/code_view.c', 'code/code_wait.c', 'cli/program_io.c')
 subdir('determinism')
-coalition_src += files('node/host_additions.c')
-coalition_src += files('node/host_agree.c', 'node/host_change.c', 'node/host_owner.c', 'node/host_remove.c',
-  'node/host_join.c', 'node/join_survey.c', 'node/node_proposals.c', 'node/proposal_kinds.c',
-  'node/host_quorum.c', 'node/quorum_kind.c')
+coalition_src += files('node/change_text.c', 'node/host_additions.c', 'node/present_read.c', 'node/proposal_texts.c',
+  'node/quorum_consent.c', 'node/rotation_text.c')
+coalition_src += files('node/host_agree.c', 'node/host_owner.c', 'node/host_remove.c',
+  'node/host_join.c', 'node/join_survey.c',
+  'node/host_quorum.c')
 coalition_src += files('fork/choose.c', 'fork/cmd_fork.c', 'fork/fork_code.c', 'fork/new_node.c', 'fork/public.c', 'fork/report.c',
   'fork/source.c', 'fork/stage.c', 'fork/state.c', 'fork/survey.c')
-coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c', 'node/components.c',
-  'node/host_file.c', 'node/host_settings.c', 'node/init.c', 'node/node_log.c', 'node/releases.c')
+coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c',
+  'node/host_file.c', 'node/host_settings.c', 'node/init.c', 'node/node_log.c')
 coalition_src += files('operate/backup_directory.c', 'operate/backup_store.c', 'operate/backup_writer.c',
   'operate/restore_code.c', 'operate/restore_directory.c', 'operate/restore_files.c')
 coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'operate/backup_manifest.c',
@@ -48,17 +49,17 @@ coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'opera
   'operate/cmd_restore.c', 'operate/cmd_retire.c', 'operate/cmd_rotate.c', 'operate/cmd_status.c',
   'operate/cmd_tickets.c', 'operate/issuer.c', 'operate/issuer_remote.c', 'operate/recover.c',
   'operate/restore_survey.c', 'operate/revoke.c', 'operate/status_driver.c', 'operate/status_print.c')
-coalition_src += files('node/generations.c', 'node/later_hosts.c', 'node/node_keys.c', 'node/present.c')
-coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'node/node_outline.c', 'node/present_view.c',
+coalition_src += files('node/node_keys.c')
+coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'node/present_view.c',
   'operate/status_proposals.c')
-coalition_src += files('node/code_fetch.c', 'node/host_code.c', 'node/hosted_code.c', 'node/node_code.c')
-coalition_src += files('node/rotation_kind.c', 'operate/rotate_code.c', 'operate/draft_folder.c', 'operate/rotate_draft.c')
-coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_chain.c', 'upgrade/upgrade_files.c',
-  'upgrade/upgrade_history.c', 'upgrade/upgrade_kind.c', 'upgrade/upgrade_member.c', 'upgrade/upgrade_missed.c',
-  'upgrade/upgrade_offers.c', 'upgrade/upgrade_target.c', 'upgrade/upgrade_text.c')
+coalition_src += files('node/host_code.c')
+coalition_src += files('operate/rotate_code.c', 'operate/draft_folder.c', 'operate/rotate_draft.c')
+coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_describe.c',
+  'upgrade/upgrade_missed.c',
+  'upgrade/upgrade_target.c', 'upgrade/upgrade_text.c')
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
 coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c', 'operate/status_upgrade.c')
-coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/emit.c', 'up/supervise.c', 'up/up_advice.c',
+coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/supervise.c', 'up/up_advice.c',
   'up/up_dir.c', 'up/up_lattices.c', 'up/up_lay_out.c', 'up/up_members.c', 'up/up_nodes.c',
   'up/up_operators.c', 'up/up_parts.c', 'up/up_seats.c', 'up/up_tickets.c')
 coalition_src += files('cli/arguments.c', 'cli/catalog.c', 'cli/cmd_help.c', 'cli/commands.c', 'cli/help.c',
@@ -97,13 +98,13 @@ if get_option('units')
   coalition_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
 endif
 program_lib = static_library('program', coalition_src, coalition_generated, include_directories: [inc, units_inc],
-                             dependencies: [organisms_dep, mosaik_dep, jansson_dep])
-program_dep = declare_dependency(link_with: program_lib, dependencies: organisms_dep)
+                             dependencies: [host_dep, mosaik_dep, jansson_dep])
+program_dep = declare_dependency(link_with: program_lib, dependencies: host_dep)
 # The tests start it thousands of times, and loading the C++ library takes a fifth of each start.
 quick_start = share_with_tests and get_option('b_sanitize') == 'none' ? cc.get_supported_link_arguments('-static-libstdc++') : []
 coalition_exe = executable('coalition', 'main.c', objects: static_objects, dependencies: program_dep, link_args: quick_start,
                            install: true)
-program_objects = program_lib.extract_all_objects(recursive: false)
+program_objects = [program_lib.extract_all_objects(recursive: false), host_lib.extract_all_objects(recursive: false)]
 coalition_objects = [coalition_exe.extract_objects('main.c'), program_objects] # for the variants that tests link
 
 # The same code for authors of organisms in C (coalition/main.h).

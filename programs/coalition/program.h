@@ -113,6 +113,8 @@ int save_file(const char *path, struct mk_bytes content, unsigned mode);
 bool path_exists(const char *path);
 /** A loader that reads from the disk. */
 struct coa_loader *disk_loader(void);
+/** What clients/host needs of this process; static. */
+struct host_io *program_io(void);
 void print_warnings(const struct coa_warnings *w);
 /** print_json() of an object, which gets the warnings about TDX pins so far as `unpinned`. */
 void print_json_warned(json_t *taken);

@@ -15,9 +15,6 @@
 
 struct coa_node_program;
 
-/** Part of the complaint about an organism of which this program knows only the layouts. */
-#define PROJECT_PHRASE_LAYOUTS_ONLY "this program lacks the code for its type"
-
 /* --- project/switch.c ------------------------------------------------------------------------- */
 
 /** Keeps a copy of the command line, which parsing changes. */

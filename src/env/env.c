@@ -16,6 +16,8 @@
 #include "base/assert.h"
 #include "env/cipher.h"
 #include "env/proxy.h"
+#include <internal/folders.h>
+#include <internal/libc.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 #include <stdio.h>
@@ -279,6 +281,33 @@ int mk_files_write(struct mk_env *e, const char *path, unsigned flags, struct mk
 void mk_files_remove(struct mk_env *e, const char *path, unsigned flags)
 {
     e->ops->files->remove(e, path, flags);
+}
+
+bool mk_files_has(struct mk_env *e, const char *path)
+{
+    return e->ops->files->has(e, path);
+}
+
+static int env_compare_entries(const void *x, const void *y)
+{
+    const struct mk_files_entry *a = x, *b = y;
+
+    return strcmp(a->name, b->name);
+}
+
+struct mk_files_entries mk_files_list(struct mk_env *e, const char *folder, struct mk_arena *a)
+{
+    struct mk_files_entries all = {0};
+    struct mk_buf found = {0};
+
+    e->ops->files->list(e, &found, folder, a);
+    all.n = found.n / sizeof *all.v;
+    if (all.n > 0) {
+        mk_sort(found.p, all.n, sizeof *all.v, env_compare_entries);
+        all.v = mk_arena_copy(a, found.p, found.n);
+    }
+    mk_buf_done(&found);
+    return all;
 }
 
 /* --- disk ------------------------------------------------------------------- */

@@ -39,6 +39,9 @@ struct mk_files_ops {
     int (*write)(struct mk_env *e, const char *path, unsigned flags, struct mk_bytes content,
                  struct mk_fault *reterr);
     void (*remove)(struct mk_env *e, const char *path, unsigned flags);
+    bool (*has)(struct mk_env *e, const char *path);
+    /** Appends a struct mk_files_entry for each, in any order. */
+    void (*list)(struct mk_env *e, struct mk_buf *out, const char *folder, struct mk_arena *a);
 };
 
 struct mk_env_ops {

@@ -5,11 +5,13 @@
 #include "uv/uv_env.h"
 #include "uv/uv_secrets.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
 #include <internal/file_parts.h>
+#include <internal/folders.h>
 #include <internal/os.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/key.h>
@@ -339,4 +341,37 @@ static void files_remove(struct mk_env *e, const char *path, unsigned flags)
         unlinkat(files_base(e, flags), path, AT_REMOVEDIR);
 }
 
-const struct mk_files_ops mk_uv_files = {files_read, files_write, files_remove};
+static bool files_has(struct mk_env *e, const char *path)
+{
+    (void)e;
+    return access(path, F_OK) == 0;
+}
+
+static void files_list(struct mk_env *e, struct mk_buf *out, const char *folder, struct mk_arena *a)
+{
+    DIR *dir = opendir(folder);
+    const struct dirent *d;
+
+    (void)e;
+    if (dir == NULL)
+        return;
+    while ((d = readdir(dir)) != NULL) {
+        const struct mk_files_entry x = {mk_arena_str(a, mk_str_of(d->d_name)).p,
+                                         d->d_type == DT_REG};
+
+        if (strcmp(x.name, ".") != 0 && strcmp(x.name, "..") != 0)
+            mk_buf_put(out, &x, sizeof x);
+    }
+    closedir(dir);
+}
+
+const struct mk_files_ops mk_uv_files = {files_read, files_write, files_remove, files_has,
+                                         files_list};
+
+struct mk_env *mk_files_env(void)
+{
+    static const struct mk_env_ops only_files = {.files = &mk_uv_files};
+    static struct mk_uv_env e = {.base = {.ops = &only_files}};
+
+    return &e.base;
+}

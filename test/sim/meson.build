@@ -31,8 +31,8 @@ foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clock
 endforeach
 test('scenario_proposals',
   executable('scenario_proposals', 'scenario_proposals.c',
-             include_directories: [inc, include_directories('../../programs/coalition')],
-             dependencies: [program_dep, mosaik_dep, sim_dep, cmocka_dep],
+             include_directories: inc,
+             dependencies: [host_dep, mosaik_dep, sim_dep, cmocka_dep],
              link_args: blocking_calls),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_addresses',

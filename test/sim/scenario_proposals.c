@@ -6,7 +6,8 @@
  *   n5         a client, whose blocking calls run the world */
 #include "toy.h"
 
-#include "node/host_change.h"
+#include "disk.h"
+#include "host/host_change.h"
 #include "node/proposals/parts.h"
 
 #include <internal/gather.h>
@@ -642,9 +643,14 @@ static struct mk_proposal_record host_proposal(unsigned by, unsigned joins, cons
 static struct proposal_site site_of(unsigned node)
 {
     static struct proposal_files none;
+    static struct coa_disk_loader loader;
+    static struct host_io io;
 
+    loader = coa_disk_loader(world_node(s.w, node));
+    io = (struct host_io){loader.loop, &loader.base.loader};
     none.read_ns = mk_now(world_node(s.w, node));
-    return (struct proposal_site){"",
+    return (struct proposal_site){&io,
+                                  "",
                                   &s.keys[node].peer,
                                   world_node(s.w, node),
                                   host_at(node)->node,

@@ -7,7 +7,9 @@
 #include "world_int.h"
 #include "env/proxy.h"
 #include "env/cipher.h"
+#include "sim_disk.h"
 
+#include <internal/folders.h>
 #include <mosaik/files.h>
 
 #include <string.h>
@@ -284,7 +286,31 @@ static void sim_files_remove(struct mk_env *e, const char *path, unsigned flags)
     mk_unlink(e, sim_files_local(path));
 }
 
-static const struct mk_files_ops sim_files = {sim_files_read, sim_files_write, sim_files_remove};
+static bool sim_files_has(struct mk_env *e, const char *path)
+{
+    return sim_names_get(&sim_life_of(e)->node->disk->now, sim_files_local(path)) != NULL;
+}
+
+static void sim_files_list(struct mk_env *e, struct mk_buf *out, const char *folder,
+                           struct mk_arena *a)
+{
+    const struct sim_names *all = &sim_life_of(e)->node->disk->now;
+    char parent[MK_PATH_MAX];
+
+    for (size_t i = 0; i < all->n; i++) {
+        const char *path = all->a[i].path, *slash = strrchr(path, '/');
+        struct mk_files_entry x = {.is_regular = !all->a[i].inode->is_dir};
+
+        mk_path_parent(parent, path);
+        if (strcmp(parent, sim_files_local(folder)) != 0)
+            continue;
+        x.name = mk_arena_str(a, mk_str_of(slash != NULL ? slash + 1 : path)).p;
+        mk_buf_put(out, &x, sizeof x);
+    }
+}
+
+static const struct mk_files_ops sim_files = {sim_files_read, sim_files_write, sim_files_remove,
+                                              sim_files_has, sim_files_list};
 
 /* --- a life ------------------------------------------------------------------------------- */
 

@@ -10,8 +10,10 @@
  *
  * A node copies each module that it runs into that folder, and into its member's file store. A
  * handshake carries only the hash and the layouts. */
-#ifndef PROGRAMS_CODE_H
-#define PROGRAMS_CODE_H
+#ifndef HOST_CODE_H
+#define HOST_CODE_H
+
+#include "host/io.h"
 
 #include <coalition/service.h>
 #include <internal/code_key.h>
@@ -24,8 +26,9 @@ struct wasm_module;
 
 /* --- finding and keeping files (code/code_files.c) -------------------------------------------- */
 
-/** Where to look. Any field may be zero. */
+/** Where to look. Any field but the first may be zero. */
 struct code_places {
+    struct host_io *io;
     const char *node_file; /* CODE_FOLDER beside it */
     const char *file;      /* an organism's file or handshake: CODE_FOLDER and *.wasm beside it */
     struct mk_env *loop;   /* on the node's `dir`: the file store of `deployment` */
@@ -33,8 +36,9 @@ struct code_places {
 };
 /** Appends a regular file of at most WASM_FILE_MAX bytes. MK_ENOTFOUND, MK_EINVALID, MK_ELIMIT,
  * MK_EIO. */
-int code_read_file(struct mk_buf *out, const char *path, struct mk_fault *reterr);
-/** Appends the module or interpreter with that hash, and verifies it. It also looks at --program
+int code_read_file(struct host_io *io, struct mk_buf *out, const char *path,
+                   struct mk_fault *reterr);
+/** Appends the module or interpreter with that hash, and verifies it. It also looks at io->module
  * and beside that. It blocks. MK_ENOTFOUND says where it looked, and names a file that should have
  * had this hash but has another. */
 int code_find(struct mk_buf *out, const struct code_places *at, const struct mk_id *hash,
@@ -44,13 +48,16 @@ bool code_is_interpreter_of(const struct code_places *at, const struct mk_id *ha
                             struct mk_ids modules);
 /** Durably copies a module or an interpreter into CODE_FOLDER beside a file, such as a node file.
  * That allows nothing. MK_EINVALID, MK_ENOSPACE, MK_EIO. */
-int code_keep(const char *beside, struct mk_bytes module, struct mk_fault *reterr);
+int code_keep(struct host_io *io, const char *beside, struct mk_bytes module,
+              struct mk_fault *reterr);
 /** code_find() and code_keep() for a module and for the interpreter that it names. */
 int code_copy(const char *beside, const struct code_places *from, const struct mk_id *hash,
               struct mk_fault *reterr);
 /** code_keep() for a module of code_load() and its interpreter, or for all those of a service. */
-int code_keep_module(const char *beside, const struct wasm_module *m, struct mk_fault *reterr);
-int code_keep_chain(const char *beside, const struct coa_service *service, struct mk_fault *reterr);
+int code_keep_module(struct host_io *io, const char *beside, const struct wasm_module *m,
+                     struct mk_fault *reterr);
+int code_keep_chain(struct host_io *io, const char *beside, const struct coa_service *service,
+                    struct mk_fault *reterr);
 /** Puts those of a service into the file store of a member that does not run yet. */
 int code_store_chain(struct mk_env *loop, const struct mk_id *deployment,
                      const struct coa_service *service, struct mk_fault *reterr);
@@ -72,23 +79,24 @@ bool code_subject_of(struct code_subject *ret, const struct coa_organism_file *f
 
 /** The recorded chain, beginning with s->first; lent from a. It is empty if there is no record.
  * MK_EMALFORMED, MK_EIO. */
-int code_allowed(struct mk_ids *ret, const char *node_file, const struct code_subject *s,
-                 struct mk_arena *a, struct mk_fault *reterr);
+int code_allowed(struct host_io *io, struct mk_ids *ret, const char *node_file,
+                 const struct code_subject *s, struct mk_arena *a, struct mk_fault *reterr);
 /** Durably replaces the record. Call it only with the owner's consent, and after code_keep() of the
  * modules. MK_EINVALID: the chain does not begin with s->first; MK_ELIMIT; as code_keep(). */
-int code_allow_chain(const char *node_file, const struct code_subject *s, struct mk_ids chain,
-                     struct mk_fault *reterr);
+int code_allow_chain(struct host_io *io, const char *node_file, const struct code_subject *s,
+                     struct mk_ids chain, struct mk_fault *reterr);
 /** The same for one more module at the end, which may be s->first. Repeating it does no harm. */
-int code_allow(const char *node_file, const struct code_subject *s, const struct mk_id *hash,
-               struct mk_fault *reterr);
+int code_allow(struct host_io *io, const char *node_file, const struct code_subject *s,
+               const struct mk_id *hash, struct mk_fault *reterr);
 /** Gives the deployment a record of its own, unless it has one. A successor that starts without the
  * data may then take other modules. */
-int code_allow_apart(const char *node_file, const struct code_subject *s, struct mk_ids chain,
-                     struct mk_fault *reterr);
+int code_allow_apart(struct host_io *io, const char *node_file, const struct code_subject *s,
+                     struct mk_ids chain, struct mk_fault *reterr);
 /** As code_allowed(), but never empty. released: a release names the organism, and not the node
  * file. MK_EREFUSED: it may run no module. */
-int code_runnable(struct mk_ids *ret, const char *node_file, const struct code_subject *s,
-                  bool released, struct mk_arena *a, struct mk_fault *reterr);
+int code_runnable(struct host_io *io, struct mk_ids *ret, const char *node_file,
+                  const struct code_subject *s, bool released, struct mk_arena *a,
+                  struct mk_fault *reterr);
 
 /* --- services (code/code_service.c) ----------------------------------------------------------- */
 
@@ -100,45 +108,14 @@ int code_runnable(struct mk_ids *ret, const char *node_file, const struct code_s
  * code_allow() has the longer one. */
 int code_attach(struct coa_organism_file *io, const struct code_places *at, struct mk_ids chain,
                 struct mk_fault *reterr);
-/** If the file at path names a module, attaches that alone, and compiles it. Returns an exit
- * status, after a complaint. */
-int code_attach_ready(struct coa_organism_file *io, const char *path);
 /** Finds and reads a module, and links its interpreter; lent until the process ends. */
 int code_load(struct wasm_module **ret, const struct code_places *at, const struct mk_id *hash,
               struct mk_fault *reterr);
 /** The hashes of a service's modules, lent from a; empty for a native one. */
 struct mk_ids code_chain_of(const struct coa_service *service, struct mk_arena *a);
+/** Frees the modules and services, once nothing uses them. */
+void code_cache_done(struct code_cache *c);
 /** Is it the type of such a service? NULL is not. */
 bool code_is_type(const char *type);
-/** Has this process attached any module? */
-bool code_is_in_use(void);
-
-/* --- the command line (code/code_view.c) ------------------------------------------------------ */
-
-/** Lets the parser find modules. */
-void code_view_install(void);
-/** From now on the parser also looks beside this node file, and shows an organism with the layouts
- * of the newest module that the node may run. */
-void code_view_node(const char *node_file);
-const char *code_node_in_view(void); /* NULL: none */
-/** Makes it pass over that organism's modules above a revision. */
-void code_view_revision(const struct mk_id *stable_id, uint16_t revision);
-
-/** Reads the module that the command line names; path is borrowed. Returns an exit status, after a
- * complaint. The functions below give NULL or do nothing without one. */
-int code_give(const char *path);
-/** Organisms of its type are shown with its layouts, whichever module their files name. */
-void code_view_given_as_upgrade(void);
-const char *code_given_path(void);
-const struct coa_service *code_given_service(void);
-/** Appends an organism file for it, with default content; it must exist. name NULL: its type. */
-void code_put_given(struct mk_buf *out, const char *name);
-/** Sets `code` in an organism file's text. False: there is no module, or no [content]. */
-bool code_set_given(struct mk_buf *io_text);
-/** Returns the path, or a spelling of it under which loaders get an organism file that names the
- * given module. That is for the module's own path, and for an organism file without `code`. */
-const char *code_given_file(const char *path);
-/** Is it an organism's file or handshake that names a module? */
-bool code_is_named_in(const char *path);
 
 #endif

@@ -1,6 +1,5 @@
 /* code_allowed.c - the record of the modules that a node's owner allows (code.h). */
-#include "code/parts.h"
-#include "program.h"
+#include "host/code/parts.h"
 
 #include "organism/code.h"
 
@@ -13,8 +12,6 @@ struct allowed_named {
     struct allowed_named *next;
     const char *record;
 };
-static struct allowed_named *allowed_named;
-static struct mk_arena allowed_arena;
 
 bool code_subject_of(struct code_subject *ret, const struct coa_organism_file *f)
 {
@@ -37,12 +34,12 @@ static const char *allowed_path_of(struct mk_arena *a, const char *node_file,
     return mk_files_beside(a, node_file, mk_str_of(name));
 }
 
-static const char *allowed_path(struct mk_arena *a, const char *node_file,
+static const char *allowed_path(struct host_io *io, struct mk_arena *a, const char *node_file,
                                 const struct code_subject *s)
 {
     const char *own = allowed_path_of(a, node_file, &s->deployment, &s->first);
 
-    return path_exists(own) ? own : allowed_path_of(a, node_file, &s->stable_id, &s->first);
+    return io_has(io, own) ? own : allowed_path_of(a, node_file, &s->stable_id, &s->first);
 }
 
 static int allowed_parse(struct mk_ids *ret, const char *path, struct mk_str text,
@@ -68,13 +65,13 @@ static int allowed_parse(struct mk_ids *ret, const char *path, struct mk_str tex
     return 0;
 }
 
-int code_allowed(struct mk_ids *ret, const char *node_file, const struct code_subject *s,
-                 struct mk_arena *a, struct mk_fault *reterr)
+int code_allowed(struct host_io *io, struct mk_ids *ret, const char *node_file,
+                 const struct code_subject *s, struct mk_arena *a, struct mk_fault *reterr)
 {
-    const char *path = allowed_path(a, node_file, s);
+    const char *path = allowed_path(io, a, node_file, s);
     struct mk_fault why = {{0}};
     struct mk_buf text = {0};
-    int rv = code_read_file(&text, path, &why);
+    int rv = code_read_file(io, &text, path, &why);
 
     if (rv == 0) {
         rv = allowed_parse(ret, path, mk_buf_str(&text), s, a, reterr);
@@ -88,8 +85,8 @@ int code_allowed(struct mk_ids *ret, const char *node_file, const struct code_su
     return rv;
 }
 
-int code_allow_chain(const char *node_file, const struct code_subject *s, struct mk_ids chain,
-                     struct mk_fault *reterr)
+int code_allow_chain(struct host_io *io, const char *node_file, const struct code_subject *s,
+                     struct mk_ids chain, struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
     struct mk_buf text = {0};
@@ -103,30 +100,30 @@ int code_allow_chain(const char *node_file, const struct code_subject *s, struct
     mk_buf_put_str(&text, "# The WebAssembly modules that this node may run, oldest first.\n");
     for (size_t i = 0; i < chain.n; i++)
         mk_buf_printf(&text, "%s\n", MK_HEX(&chain.v[i]));
-    rv = code_write_file(allowed_path(&a, node_file, s), mk_buf_bytes(&text), reterr);
+    rv = io_write(io, allowed_path(io, &a, node_file, s), mk_buf_bytes(&text), reterr);
     mk_buf_done(&text);
     mk_arena_done(&a);
     return rv;
 }
 
-int code_allow_apart(const char *node_file, const struct code_subject *s, struct mk_ids chain,
-                     struct mk_fault *reterr)
+int code_allow_apart(struct host_io *io, const char *node_file, const struct code_subject *s,
+                     struct mk_ids chain, struct mk_fault *reterr)
 {
     const struct code_subject own = {s->deployment, s->first, s->deployment};
     struct mk_arena a = {0};
-    const bool exists = path_exists(allowed_path(&a, node_file, &own));
+    const bool exists = io_has(io, allowed_path(io, &a, node_file, &own));
 
     mk_arena_done(&a);
-    return exists ? 0 : code_allow_chain(node_file, &own, chain, reterr);
+    return exists ? 0 : code_allow_chain(io, node_file, &own, chain, reterr);
 }
 
-int code_allow(const char *node_file, const struct code_subject *s, const struct mk_id *hash,
-               struct mk_fault *reterr)
+int code_allow(struct host_io *io, const char *node_file, const struct code_subject *s,
+               const struct mk_id *hash, struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
     struct mk_buf longer = {0};
     struct mk_ids chain = {0};
-    int rv = code_allowed(&chain, node_file, s, &a, reterr);
+    int rv = code_allowed(io, &chain, node_file, s, &a, reterr);
 
     if (rv == 0 && !mk_id_among(hash, chain.v, chain.n)) {
         if (chain.n == 0)
@@ -135,40 +132,41 @@ int code_allow(const char *node_file, const struct code_subject *s, const struct
         if (!mk_id_among(hash, chain.v, chain.n))
             mk_buf_put(&longer, hash, sizeof *hash);
         chain = (struct mk_ids){(const void *)longer.p, longer.n / sizeof *hash};
-        rv = code_allow_chain(node_file, s, chain, reterr);
+        rv = code_allow_chain(io, node_file, s, chain, reterr);
     }
     mk_buf_done(&longer);
     mk_arena_done(&a);
     return rv;
 }
 
-static bool allowed_was_named(const char *record)
+static bool allowed_was_named(struct host_io *io, const char *record)
 {
-    const struct allowed_named *x = allowed_named;
+    const struct allowed_named *x = io->code.named;
 
     while (x != NULL && !mk_str_is(mk_str_of(x->record), record))
         x = x->next;
     return x != NULL;
 }
 
-int code_runnable(struct mk_ids *ret, const char *node_file, const struct code_subject *s,
-                  bool released, struct mk_arena *a, struct mk_fault *reterr)
+int code_runnable(struct host_io *io, struct mk_ids *ret, const char *node_file,
+                  const struct code_subject *s, bool released, struct mk_arena *a,
+                  struct mk_fault *reterr)
 {
-    const char *record = allowed_path(a, node_file, s);
-    const int rv = code_allowed(ret, node_file, s, a, reterr);
+    const char *record = allowed_path(io, a, node_file, s);
+    const int rv = code_allowed(io, ret, node_file, s, a, reterr);
 
     if (rv != 0 || ret->n > 0)
         return rv;
-    if (!allowed_was_named(record)) {
-        struct allowed_named named = {allowed_named};
+    if (!allowed_was_named(io, record)) {
+        struct allowed_named named = {io->code.named};
 
         if (released)
             return mk_fault(reterr, MK_EREFUSED,
                             "a release names the WebAssembly module %.16s, which the node's owner "
                             "has not allowed; to allow it, write its full hash to %s",
                             MK_HEX(&s->first), record);
-        named.record = mk_arena_printf(&allowed_arena, "%s", record);
-        allowed_named = mk_arena_copy(&allowed_arena, &named, sizeof named);
+        named.record = mk_arena_printf(&io->code.arena, "%s", record);
+        io->code.named = mk_arena_copy(&io->code.arena, &named, sizeof named);
     }
     *ret = (struct mk_ids){mk_arena_copy(a, &s->first, sizeof s->first), 1};
     return 0;

@@ -3,10 +3,11 @@
  * It reads the manifest, but compiles, runs and stores nothing. A running node serves the modules
  * that its owner has allowed (code.h) or offered, and their interpreters. To serve from a command,
  * see internal/code_transfer.h. */
-#ifndef PROGRAMS_CODE_FETCH_H
-#define PROGRAMS_CODE_FETCH_H
+#ifndef HOST_CODE_FETCH_H
+#define HOST_CODE_FETCH_H
 
-#include <coalition/file.h>
+#include "host/io.h"
+
 #include <internal/code_transfer.h>
 #include <internal/contacts.h>
 
@@ -30,9 +31,6 @@ struct code_fetch {
 /** For a node; x is borrowed until cb, which never comes from inside this call. It gives up after
  * timeout_ms without progress; with 0, never. */
 void code_fetch_start(struct code_fetch *x, uint32_t timeout_ms);
-/** For a command: runs the loop until the end, and says on standard error what it waits for, and
- * how far it is. Fails as `cb`. */
-int code_fetch_wait(struct code_fetch *x, uint32_t timeout_ms, struct mk_fault *reterr);
 /** One line for people, such as "fetches the module 3fa1c2d4e5f60718: 2 of 11 MiB" or "waits for
  * the module 3fa1c2d4e5f60718; south: nobody answered". Empty unless it is under way. */
 struct mk_fault code_fetch_progress(const struct code_fetch *x);
@@ -42,7 +40,7 @@ void code_fetch_done(struct code_fetch *x);
 /** Lets the node serve a module that code_keep() has stored, and its interpreter, to those who
  * decide on that deployment's proposals. It does not allow the node to run it. Fails as
  * code_keep(). */
-int code_offer(const char *node_file, const struct mk_id *deployment, const struct mk_id *hash,
-               struct mk_fault *reterr);
+int code_offer(struct host_io *io, const char *node_file, const struct mk_id *deployment,
+               const struct mk_id *hash, struct mk_fault *reterr);
 
 #endif

@@ -1,23 +1,16 @@
 /* code_files.c - finds WebAssembly modules on the disk by their hashes, and keeps copies (code.h).
  */
-#include "code/parts.h"
-#include "program.h"
+#include "host/code/parts.h"
 
-#include <internal/os.h>
 #include <internal/stored_files.h>
 #include <mosaik/text.h>
 
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #define FILES_SCANNED_MAX 64 /* modules in one folder, each of which is hashed */
 
 struct code_search {
+    struct host_io *io;
     const struct mk_id *hash;
     struct mk_buf found;
     struct mk_fault other; /* about the first file that was expected to have the hash */
@@ -48,38 +41,29 @@ const char *code_path(struct mk_arena *a, const char *beside, const struct mk_id
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-static int files_read_open(struct mk_buf *out, int fd, const char *path, struct mk_fault *reterr)
+/* The user may have a file of the name CODE_FOLDER. */
+static bool files_is_below_file(struct host_io *io, const char *path)
 {
-    struct stat st;
+    struct mk_buf nothing = {0};
+    struct mk_arena a = {0};
+    const int rv = mk_files_read(io->files, &nothing, io_folder_of(&a, path), 0, 0, NULL);
 
-    if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode))
-        return mk_fault(reterr, MK_EINVALID, "%s is not a regular file", path);
-    if ((uint64_t)st.st_size > WASM_FILE_MAX)
-        return mk_fault(reterr, MK_ELIMIT, "%s is larger than %u MiB, the limit of a module", path,
-                        WASM_FILE_MAX >> 20);
-    mk_buf_reserve(out, (size_t)st.st_size + 1);
-    for (size_t left = (size_t)st.st_size; left > 0;) {
-        const ssize_t n = mk_os_read(fd, out->p + out->n, left);
-
-        if (n <= 0)
-            return mk_fault(reterr, MK_EIO, "%s: %s", path, n < 0 ? strerror(errno) : "it shrank");
-        out->n += (size_t)n;
-        left -= (size_t)n;
-    }
-    return 0;
+    mk_buf_done(&nothing);
+    mk_arena_done(&a);
+    return rv == 0 || rv == MK_ELIMIT;
 }
 
-int code_read_file(struct mk_buf *out, const char *path, struct mk_fault *reterr)
+int code_read_file(struct host_io *io, struct mk_buf *out, const char *path,
+                   struct mk_fault *reterr)
 {
-    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK); /* it may be a pipe */
-    int rv;
+    const int rv = mk_files_read(io->files, out, path, 0, WASM_FILE_MAX, reterr);
 
-    if (fd < 0)
-        return mk_fault(reterr, errno == ENOENT || errno == ENOTDIR ? MK_ENOTFOUND : MK_EIO,
-                        "%s: %s", path, strerror(errno));
-    rv = files_read_open(out, fd, path, reterr);
-    close(fd);
-    return rv;
+    if (rv == MK_EINVALID)
+        return mk_fault(reterr, rv, "%s is not a regular file", path);
+    if (rv == MK_ELIMIT)
+        return mk_fault(reterr, rv, "%s is larger than %u MiB, the limit of a module", path,
+                        WASM_FILE_MAX >> 20);
+    return rv == MK_EIO && files_is_below_file(io, path) ? MK_ENOTFOUND : rv;
 }
 
 /* --- searching -------------------------------------------------------------------------------- */
@@ -91,7 +75,7 @@ static bool files_try(struct code_search *s, const char *path)
     int rv;
 
     mk_buf_clear(&s->found);
-    rv = code_read_file(&s->found, path, &why);
+    rv = code_read_file(s->io, &s->found, path, &why);
     if (rv == 0) {
         hash = mk_hash(mk_buf_bytes(&s->found));
         if (mk_id_eq(&hash, s->hash))
@@ -104,25 +88,19 @@ static bool files_try(struct code_search *s, const char *path)
     return false;
 }
 
-static int files_is_listed(const struct dirent *entry)
-{
-    return code_is_module_path(entry->d_name);
-}
-
 static bool files_try_folder(struct code_search *s, const char *beside)
 {
-    struct dirent **names = NULL;
-    const int n = scandir(mk_files_beside(&s->arena, beside, MK_STR(".")), &names, files_is_listed,
-                          alphasort);
-    bool found = false;
+    const struct mk_files_entries all =
+        mk_files_list(s->io->files, io_folder_of(&s->arena, beside), &s->arena);
 
-    for (int i = 0; i < n; i++) {
-        if (!found && i < FILES_SCANNED_MAX)
-            found = files_try(s, mk_files_beside(&s->arena, beside, mk_str_of(names[i]->d_name)));
-        free(names[i]);
+    for (size_t i = 0, tried = 0; i < all.n && tried < FILES_SCANNED_MAX; i++) {
+        if (!code_is_module_path(all.v[i].name))
+            continue;
+        if (files_try(s, mk_files_beside(&s->arena, beside, mk_str_of(all.v[i].name))))
+            return true;
+        tried++;
     }
-    free(names);
-    return found;
+    return false;
 }
 
 /* The store names a file by its hash and its size, and only the hash is known here. */
@@ -135,7 +113,7 @@ static bool files_try_store(struct code_search *s, const struct code_places *at)
 
 static bool files_search(struct code_search *s, const struct code_places *at)
 {
-    const char *given = code_given_path();
+    const char *given = at->io->module;
     const char *const kept[] = {at->node_file, at->file, given};
 
     if (given != NULL && files_try(s, given))
@@ -170,7 +148,7 @@ static int files_explain(struct code_search *s, const struct code_places *at,
 int code_find(struct mk_buf *out, const struct code_places *at, const struct mk_id *hash,
               struct mk_fault *reterr)
 {
-    struct code_search s = {hash};
+    struct code_search s = {at->io, hash};
     const int rv = files_search(&s, at) ? 0 : files_explain(&s, at, reterr);
 
     if (rv == 0)
@@ -201,19 +179,8 @@ bool code_is_interpreter_of(const struct code_places *at, const struct mk_id *ha
 
 /* --- keeping ---------------------------------------------------------------------------------- */
 
-int code_write_file(const char *path, struct mk_bytes content, struct mk_fault *reterr)
-{
-    struct mk_arena a = {0};
-    const char *folder = mk_arena_printf(&a, "%.*s", (int)(strrchr(path, '/') - path), path);
-    const int rv = mkdir_durably(folder, 0755) == 0 || errno == EEXIST
-                       ? write_file(path, content, 0644, reterr)
-                       : mk_fault(reterr, MK_EIO, "%s: %s", folder, strerror(errno));
-
-    mk_arena_done(&a);
-    return rv;
-}
-
-int code_keep(const char *beside, struct mk_bytes module, struct mk_fault *reterr)
+int code_keep(struct host_io *io, const char *beside, struct mk_bytes module,
+              struct mk_fault *reterr)
 {
     const struct mk_id hash = mk_hash(module);
     struct mk_arena a = {0};
@@ -221,18 +188,20 @@ int code_keep(const char *beside, struct mk_bytes module, struct mk_fault *reter
     const char *path = code_path(&a, beside, &hash);
     int rv = 0;
 
-    if (code_read_file(&kept, path, NULL) != 0 || !mk_bytes_eq(mk_buf_bytes(&kept), module))
-        rv = code_write_file(path, module, reterr);
+    if (code_read_file(io, &kept, path, NULL) != 0 || !mk_bytes_eq(mk_buf_bytes(&kept), module))
+        rv = io_write(io, path, module, reterr);
     mk_buf_done(&kept);
     mk_arena_done(&a);
     return rv;
 }
 
-int code_keep_module(const char *beside, const struct wasm_module *m, struct mk_fault *reterr)
+int code_keep_module(struct host_io *io, const char *beside, const struct wasm_module *m,
+                     struct mk_fault *reterr)
 {
-    const int rv = m->interpreter != NULL ? code_keep(beside, m->interpreter->bytes, reterr) : 0;
+    const int rv =
+        m->interpreter != NULL ? code_keep(io, beside, m->interpreter->bytes, reterr) : 0;
 
-    return rv != 0 ? rv : code_keep(beside, m->bytes, reterr);
+    return rv != 0 ? rv : code_keep(io, beside, m->bytes, reterr);
 }
 
 int code_copy(const char *beside, const struct code_places *from, const struct mk_id *hash,
@@ -241,17 +210,18 @@ int code_copy(const char *beside, const struct code_places *from, const struct m
     struct wasm_module *m;
     const int rv = code_load(&m, from, hash, reterr);
 
-    return rv != 0 ? rv : code_keep_module(beside, m, reterr);
+    return rv != 0 ? rv : code_keep_module(from->io, beside, m, reterr);
 }
 
-int code_keep_chain(const char *beside, const struct coa_service *service, struct mk_fault *reterr)
+int code_keep_chain(struct host_io *io, const char *beside, const struct coa_service *service,
+                    struct mk_fault *reterr)
 {
     struct wasm_module *const *chain;
     const size_t n = wasm_service_chain(service, &chain);
     int rv = 0;
 
     for (size_t i = 0; i < n && rv == 0; i++)
-        rv = code_keep_module(beside, chain[i], reterr);
+        rv = code_keep_module(io, beside, chain[i], reterr);
     return rv;
 }
 

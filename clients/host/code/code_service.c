@@ -2,8 +2,7 @@
  *
  * Machines and parsed files borrow a service, so modules and services are kept until the process
  * ends. Each is made once, and all organisms share an interpreter. */
-#include "code/parts.h"
-#include "program.h"
+#include "host/code/parts.h"
 
 #include <mosaik/text.h>
 
@@ -18,27 +17,24 @@ struct service_chain {
     struct mk_id digest; /* of its hashes */
     const struct coa_service *service;
 };
-static struct service_module *service_modules;
-static struct service_chain *service_chains;
-static struct mk_arena service_arena;
-static bool service_attached;
 
 /* --- modules ---------------------------------------------------------------------------------- */
 
-static struct wasm_module *service_known(const struct mk_id *hash, bool is_interpreter)
+static struct wasm_module *service_known(struct host_io *io, const struct mk_id *hash,
+                                         bool is_interpreter)
 {
-    for (const struct service_module *x = service_modules; x != NULL; x = x->next) {
+    for (const struct service_module *x = io->code.modules; x != NULL; x = x->next) {
         if (mk_id_eq(&x->module->id.hash, hash) && x->module->is_interpreter == is_interpreter)
             return x->module;
     }
     return NULL;
 }
 
-static void service_remember(struct wasm_module *m)
+static void service_remember(struct host_io *io, struct wasm_module *m)
 {
-    const struct service_module x = {service_modules, m};
+    const struct service_module x = {io->code.modules, m};
 
-    service_modules = mk_arena_copy(&service_arena, &x, sizeof x);
+    io->code.modules = mk_arena_copy(&io->code.arena, &x, sizeof x);
 }
 
 /* [content] has these keys besides the author's. */
@@ -59,10 +55,11 @@ static int service_check_keys(const struct wasm_module *m, struct mk_fault *rete
     return rv;
 }
 
-int code_adopt(struct wasm_module **ret, struct mk_bytes bytes, struct mk_fault *reterr)
+int code_adopt(struct host_io *io, struct wasm_module **ret, struct mk_bytes bytes,
+               struct mk_fault *reterr)
 {
     const struct mk_id hash = mk_hash(bytes);
-    struct wasm_module *m = service_known(&hash, false);
+    struct wasm_module *m = service_known(io, &hash, false);
     int rv = 0;
 
     if (m == NULL) {
@@ -70,7 +67,7 @@ int code_adopt(struct wasm_module **ret, struct mk_bytes bytes, struct mk_fault 
         if (rv == 0)
             rv = service_check_keys(m, reterr);
         if (rv == 0)
-            service_remember(m);
+            service_remember(io, m);
         else
             wasm_module_release(m);
     }
@@ -86,19 +83,19 @@ static int service_load_file(struct wasm_module **ret, const struct code_places 
     struct mk_buf bytes = {0};
     int rv;
 
-    *ret = service_known(hash, is_interpreter);
+    *ret = service_known(at->io, hash, is_interpreter);
     if (*ret != NULL)
         return 0;
     rv = code_find(&bytes, at, hash, reterr);
     if (rv != 0)
         return rv;
     rv = is_interpreter ? wasm_interpreter_read(ret, mk_buf_bytes(&bytes), &why)
-                        : code_adopt(ret, mk_buf_bytes(&bytes), &why);
+                        : code_adopt(at->io, ret, mk_buf_bytes(&bytes), &why);
     mk_buf_done(&bytes);
     if (rv != 0)
         return mk_fault(reterr, rv, "the module %.16s is unusable: %s", MK_HEX(hash), why.text);
     if (is_interpreter)
-        service_remember(*ret);
+        service_remember(at->io, *ret);
     return 0;
 }
 
@@ -124,14 +121,15 @@ int code_load(struct wasm_module **ret, const struct code_places *at, const stru
 
 /* --- services --------------------------------------------------------------------------------- */
 
-static int service_make(const struct coa_service **ret, struct wasm_module *const *modules,
-                        struct mk_ids chain, struct mk_fault *reterr)
+static int service_make(struct host_io *io, const struct coa_service **ret,
+                        struct wasm_module *const *modules, struct mk_ids chain,
+                        struct mk_fault *reterr)
 {
-    struct service_chain made = {service_chains,
+    struct service_chain made = {io->code.chains,
                                  mk_hash(MK_BYTES(chain.v, chain.n * sizeof *chain.v))};
     int rv;
 
-    for (const struct service_chain *x = service_chains; x != NULL; x = x->next) {
+    for (const struct service_chain *x = io->code.chains; x != NULL; x = x->next) {
         if (mk_id_eq(&x->digest, &made.digest)) {
             *ret = x->service;
             return 0;
@@ -141,8 +139,8 @@ static int service_make(const struct coa_service **ret, struct wasm_module *cons
     if (rv != 0)
         return rv;
     ((struct coa_service *)made.service)->type =
-        mk_arena_printf(&service_arena, COA_CODE_TYPE_PREFIX "%s", made.service->type);
-    service_chains = mk_arena_copy(&service_arena, &made, sizeof made);
+        mk_arena_printf(&io->code.arena, COA_CODE_TYPE_PREFIX "%s", made.service->type);
+    io->code.chains = mk_arena_copy(&io->code.arena, &made, sizeof made);
     *ret = made.service;
     return 0;
 }
@@ -157,7 +155,7 @@ int code_service(const struct coa_service **ret, const struct code_places *at, s
         rv = link ? code_load(&modules[i], at, &chain.v[i], reterr)
                   : service_load_file(&modules[i], at, &chain.v[i], false, reterr);
     if (rv == 0)
-        rv = service_make(ret, modules, chain, reterr);
+        rv = service_make(at->io, ret, modules, chain, reterr);
     mk_free(modules);
     return rv;
 }
@@ -187,32 +185,23 @@ int code_attach(struct coa_organism_file *io, const struct code_places *at, stru
                         "%s: its neutral form states a wrong size of the module; get the file or "
                         "the handshake again from its operator",
                         name);
-    service_attached = true;
+    at->io->code.is_in_use = true;
     return coa_code_attach(io, name, first, newest, reterr);
 }
 
-bool code_is_in_use(void)
+void code_cache_done(struct code_cache *c)
 {
-    return service_attached;
+    for (const struct service_chain *x = c->chains; x != NULL; x = x->next)
+        wasm_service_free(x->service);
+    for (const struct service_module *x = c->modules; x != NULL; x = x->next)
+        wasm_module_release(x->module);
+    mk_arena_done(&c->arena);
+    *c = (struct code_cache){0};
 }
 
 bool code_is_type(const char *type)
 {
     return type != NULL && mk_str_starts(mk_str_of(type), COA_CODE_TYPE_PREFIX);
-}
-
-int code_attach_ready(struct coa_organism_file *io, const char *path)
-{
-    struct mk_fault fault = {{0}};
-    int rv;
-
-    if (!coa_code_of(NULL, io->config.content))
-        return 0;
-    rv = code_attach(io, &(struct code_places){code_node_in_view(), path}, (struct mk_ids){0},
-                     &fault);
-    if (rv == 0)
-        rv = wasm_service_prepare(io->service, &fault);
-    return rv == 0 ? 0 : complain(STATUS_USAGE, "%s: %s", io->config.name.p, fault.text);
 }
 
 struct mk_ids code_chain_of(const struct coa_service *service, struct mk_arena *a)

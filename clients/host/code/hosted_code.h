@@ -1,12 +1,13 @@
 /* hosted_code.h - an organism of a node whose rules are a WebAssembly module, as its file describes
  * it: what the node and its owner's commands need to find, fetch and allow that code. */
-#ifndef PROGRAMS_HOSTED_CODE_H
-#define PROGRAMS_HOSTED_CODE_H
+#ifndef HOST_HOSTED_CODE_H
+#define HOST_HOSTED_CODE_H
 
-#include "code.h"
-#include "code_fetch.h"
+#include "host/code/code.h"
+#include "host/code/code_fetch.h"
 
 struct hosted_code {
+    struct host_io *io;
     const char *config; /* the node file, which need not exist yet; borrowed */
     const char *file;   /* the organism's */
     const char *name;   /* safe to print */
@@ -18,11 +19,11 @@ struct hosted_code {
 };
 
 /** False: the file names no module, or cannot be read. It prints nothing. Lent from a. */
-bool hosted_code_read(struct hosted_code *ret, const char *config, const char *file,
-                      struct mk_arena *a);
+bool hosted_code_read(struct host_io *io, struct hosted_code *ret, const char *config,
+                      const char *file, struct mk_arena *a);
 /** The same from a file that is open. path may be NULL. */
-bool hosted_code_of(struct hosted_code *ret, const char *config, const char *path,
-                    const struct coa_organism_file *f, struct mk_arena *a);
+bool hosted_code_of(struct host_io *io, struct hosted_code *ret, const char *config,
+                    const char *path, const struct coa_organism_file *f, struct mk_arena *a);
 
 /** The chain that the node may run, lent from a; empty: its owner has not consented.
  *
@@ -42,7 +43,7 @@ int hosted_code_keep(const struct hosted_code *c, const struct code_fetch *x,
 bool hosted_code_load(struct mk_buf *out, const struct code_places *at, struct mk_ids modules,
                       const struct mk_id *hash);
 /** The modules of code_offer() for that deployment; lent from a. */
-struct mk_ids hosted_code_offers(const char *config, const struct mk_id *deployment,
-                                 struct mk_arena *a);
+struct mk_ids hosted_code_offers(struct host_io *io, const char *config,
+                                 const struct mk_id *deployment, struct mk_arena *a);
 
 #endif

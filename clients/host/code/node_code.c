@@ -1,8 +1,6 @@
 /* node_code.c - see node_code.h. */
-#include "node_code.h"
-#include "hosted_code.h"
-#include "node_log.h"
-#include "program.h"
+#include "host/code/node_code.h"
+#include "host/code/hosted_code.h"
 
 #include "organism/code.h"
 #include "wasm/module.h"
@@ -46,12 +44,13 @@ struct node_code {
 
 static struct code_places gate_places(const struct gate *g)
 {
-    return (struct code_places){g->code.config, g->code.file, g->of->o.loop, g->code.deployment};
+    return (struct code_places){g->code.io, g->code.config, g->code.file, g->of->o.loop,
+                                g->code.deployment};
 }
 
 static void gate_log(const struct gate *g, bool warning, const char *text)
 {
-    node_log_line(NULL, &(struct mk_log_line){"code", mk_str_of(g->code.name), warning, text});
+    io_log(g->code.io, &(struct mk_log_line){"code", mk_str_of(g->code.name), warning, text});
 }
 
 /** Sets the state, and logs the text if it is new. */
@@ -128,9 +127,10 @@ static void gate_attach(struct gate *g, struct mk_ids chain, struct mk_arena *a)
 {
     const struct code_places at = gate_places(g);
     struct coa_organism_file f = {0};
-    struct mk_fault why = {"its file cannot be read"};
-    const int rv =
-        load_organism(&f, g->code.file) == 0 ? code_attach(&f, &at, chain, &why) : MK_EMALFORMED;
+    struct mk_fault why = {{0}};
+    const int rv = io_load_organism(at.io, &f, g->code.file, &why) == 0
+                       ? code_attach(&f, &at, chain, &why)
+                       : MK_EMALFORMED;
 
     if (rv == 0)
         g->service = f.service;
@@ -265,8 +265,9 @@ static bool gate_read_offered(void *arg, struct mk_buf *out, const struct mk_id 
 {
     const struct node_code *c = arg;
     struct mk_arena a = {0};
-    const bool found = hosted_code_load(out, &(struct code_places){c->o.config},
-                                        hosted_code_offers(c->o.config, deployment, &a), hash);
+    const bool found =
+        hosted_code_load(out, &(struct code_places){c->o.io, c->o.config},
+                         hosted_code_offers(c->o.io, c->o.config, deployment, &a), hash);
 
     mk_arena_done(&a);
     return found;
@@ -277,7 +278,7 @@ static void gate_report_stop(const struct gate *g, struct mk_code_report *io,
 {
     struct mk_ids allowed = {0};
 
-    code_allowed(&allowed, g->code.config, &g->code.subject, a, NULL);
+    code_allowed(g->code.io, &allowed, g->code.config, &g->code.subject, a, NULL);
     io->state = mk_id_among(lacked, allowed.v, allowed.n) ? MK_CODE_CATCHING_UP : MK_CODE_MISSED;
     io->module = *lacked;
 }
@@ -340,7 +341,7 @@ struct node_code *node_code_open(const struct node_code_options *o)
 {
     struct node_code *c = mk_alloc(sizeof *c);
 
-    code_view_node(o->config);
+    io_enter_node(o->io, o->config);
     c->o = *o;
     c->timer.cb = gate_on_timer;
     c->reporter.report = gate_report;
@@ -373,8 +374,8 @@ bool node_code_is_ready(struct node_code *c, const struct coa_node_component *en
     struct hosted_code code;
 
     if (entry->component.p != NULL ||
-        !hosted_code_read(&code, c->o.config, mk_files_beside(&c->arena, c->o.config, entry->file),
-                          &c->arena))
+        !hosted_code_read(c->o.io, &code, c->o.config,
+                          mk_files_beside(&c->arena, c->o.config, entry->file), &c->arena))
         return true;
     while (*at != NULL && !mk_id_eq(&(*at)->code.deployment, &code.deployment))
         at = &(*at)->next;

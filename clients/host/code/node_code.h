@@ -2,16 +2,16 @@
  *
  * An organism's member opens only when its owner has consented, its modules are here, and they are
  * compiled. Until then the node runs without it, and its status says what it waits for. */
-#ifndef PROGRAMS_NODE_CODE_H
-#define PROGRAMS_NODE_CODE_H
+#ifndef HOST_NODE_CODE_H
+#define HOST_NODE_CODE_H
 
-#include <coalition/file.h>
-#include <mosaik/node.h>
+#include "host/io.h"
 
 struct node_code;
 
 /** All borrowed. */
 struct node_code_options {
+    struct host_io *io;
     struct mk_env *loop;
     struct mk_node *node;
     const char *config;

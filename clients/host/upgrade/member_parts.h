@@ -2,12 +2,12 @@
  *
  * Nothing here is stored. Each round compares the open proposals, the code map and the allowed
  * chain, and takes the next step, so a restart needs no recovery. */
-#ifndef PROGRAMS_UPGRADE_MEMBER_PARTS_H
-#define PROGRAMS_UPGRADE_MEMBER_PARTS_H
+#ifndef HOST_UPGRADE_MEMBER_PARTS_H
+#define HOST_UPGRADE_MEMBER_PARTS_H
 
-#include "code_fetch.h"
-#include "upgrade/upgrade.h"
-#include "upgrade/upgrade_member.h"
+#include "host/code/code_fetch.h"
+#include "host/upgrade/upgrade.h"
+#include "host/upgrade/upgrade_member.h"
 
 #include <internal/reopen.h>
 

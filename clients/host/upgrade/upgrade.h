@@ -1,21 +1,17 @@
 /* upgrade.h - what the files of an upgrade to another WebAssembly module share
  * (docs/spec/proposals.md, "Upgrades").
  *
- *   cmd_upgrade.c     the command, which hands a proposal to the members
- *   upgrade_target.c  which organism the command means, and in whose name it acts
- *   upgrade_kind.c    the proposal, and what `host agree` shows of it
+ *   upgrade_kind.c    the proposal
  *   upgrade_member.c  in the node: makes each member run what its owner has agreed to, with
  *                     upgrade_offers.c and upgrade_chain.c
- *   upgrade_missed.c  in `host agree`: consent to modules that came into force without this host
  *   upgrade_history.c the node's note of which modules have been in force
- *   upgrade_files.c   proposed modules on the disk
- *   upgrade_text.c    how two modules differ */
-#ifndef PROGRAMS_UPGRADE_UPGRADE_H
-#define PROGRAMS_UPGRADE_UPGRADE_H
+ *   upgrade_files.c   proposed modules on the disk */
+#ifndef HOST_UPGRADE_UPGRADE_H
+#define HOST_UPGRADE_UPGRADE_H
 
-#include "code.h"
+#include "host/code/code.h"
 #include "organism/code.h"
-#include "proposal_kinds.h"
+#include "host/proposal_kinds.h"
 #include "wasm/module.h"
 
 /* --- the proposal (upgrade_kind.c) ------------------------------------------------------------ */
@@ -48,9 +44,9 @@ struct upgrade_history {
 };
 struct upgrade_history upgrade_history_of(const struct code_map *map, struct mk_arena *a);
 /** Lent from a. It is empty if the node has not written one, or if that is damaged. */
-struct upgrade_history upgrade_history_read(const char *config, const struct mk_id *deployment,
-                                            struct mk_arena *a);
-int upgrade_history_write(const char *config, const struct mk_id *deployment,
+struct upgrade_history upgrade_history_read(struct host_io *io, const char *config,
+                                            const struct mk_id *deployment, struct mk_arena *a);
+int upgrade_history_write(struct host_io *io, const char *config, const struct mk_id *deployment,
                           const struct upgrade_history *h, struct mk_fault *reterr);
 bool upgrade_history_eq(const struct upgrade_history *a, const struct upgrade_history *b);
 /** How many ids at the start of both lists are the same. */
@@ -64,38 +60,14 @@ size_t upgrade_common(struct mk_ids a, struct mk_ids b);
 int upgrade_load(struct wasm_module **ret, const struct code_places *at, const struct mk_id *hash,
                  bool linked, struct mk_fault *reterr);
 /** code_keep(), with a mark if the file is new. Empty bytes are skipped. */
-int upgrade_keep_proposed(const char *config, struct mk_bytes file, struct mk_fault *reterr);
+int upgrade_keep_proposed(struct host_io *io, const char *config, struct mk_bytes file,
+                          struct mk_fault *reterr);
 /** Deletes each marked file, unless it is among `wanted` or an interpreter of those. The files of
  * `in_force` lose their marks. */
-void upgrade_sweep(const char *config, struct mk_ids in_force, struct mk_ids wanted);
+void upgrade_sweep(struct host_io *io, const char *config, struct mk_ids in_force,
+                   struct mk_ids wanted);
 /** wasm_module_follows(), with advice for a revision that is taken. */
 int upgrade_check_fit(const struct wasm_module *older, const struct wasm_module *newer,
                       struct mk_fault *reterr);
-
-/* --- text (upgrade_text.c) -------------------------------------------------------------------- */
-
-/** Appends lines with both hashes, the limits, the interpreter and what `newer` adds. */
-void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
-                            const struct wasm_module *newer);
-bool upgrade_adds_layouts(const struct wasm_module *older, const struct wasm_module *newer);
-/** Appends lines on what consent means, and how to compare the module with its source. */
-void upgrade_put_caution(struct mk_buf *out);
-
-/* --- missed upgrades (upgrade_missed.c) ------------------------------------------------------- */
-
-/** What `host agree` was asked. */
-struct upgrade_missed_options {
-    const char *digits; /* of HASH; NULL: none was given */
-    bool is_whole, yes, refuse, list, json;
-};
-struct upgrade_missed {
-    size_t n;     /* organisms that wait for consent, and that HASH matches */
-    bool decided; /* the command has done its job */
-    json_t *json; /* an array; given */
-};
-/** Shows the modules in force that the node's owner has not allowed, and stores a consent. A
- * status, after a complaint. */
-int upgrade_missed_agree(struct upgrade_missed *ret, const struct proposal_site *s, const char *dir,
-                         const struct upgrade_missed_options *o);
 
 #endif

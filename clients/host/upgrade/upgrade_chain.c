@@ -4,8 +4,7 @@
  *
  * A module leaves the chain only after a withdrawal has gone through the log. Until then a member
  * that is behind cannot know that the module has not begun. */
-#include "target.h"
-#include "upgrade/member_parts.h"
+#include "host/upgrade/member_parts.h"
 
 #include <internal/hosted.h>
 #include <mosaik/text.h>
@@ -224,7 +223,7 @@ static void chain_reopen(struct upgrade_round *r, struct mk_ids chain)
         mk_arena_copy(&r->arena, m->running.v, m->running.n * sizeof *m->running.v), m->running.n};
     struct mk_fault why = {{0}};
 
-    if (code_allow_chain(node->config, &m->subject, chain, &why) != 0) {
+    if (code_allow_chain(r->node->io, node->config, &m->subject, chain, &why) != 0) {
         chain_fail(r, "the consent cannot be stored", &why);
         return;
     }
@@ -232,7 +231,7 @@ static void chain_reopen(struct upgrade_round *r, struct mk_ids chain)
                 m->is_replica ? "replica" : "member", MK_HEX(&chain.v[chain.n - 1]));
     if (node->reopen(node->arg, &m->deployment, &why) != 0) {
         chain_fail(r, "the member does not open with the module", &why);
-        if (code_allow_chain(node->config, &m->subject, before, &why) != 0 ||
+        if (code_allow_chain(r->node->io, node->config, &m->subject, before, &why) != 0 ||
             node->reopen(node->arg, &m->deployment, &why) != 0)
             node->failed(node->arg, why.text);
     }
@@ -293,8 +292,7 @@ static struct mk_ids chain_catch_up(struct upgrade_round *r, struct mk_ids allow
                     "its %s, because the committee now runs a WebAssembly module "
                     "that you have not agreed to; review it with `%s`, and its hash is %s",
                     m->is_replica ? "replica serves no added map or stream" : "member has stopped",
-                    target_fill("coalition host agree @", target_directory(r->node->config)),
-                    MK_HEX(&m->told));
+                    r->node->agree_command, MK_HEX(&m->told));
     }
     return allowed;
 }
@@ -365,7 +363,8 @@ void upgrade_chain_work(struct upgrade_round *r)
         return;
     }
     /* Only then does somebody else change the record: the owner, with `host agree`. */
-    if (r->stopped && code_allowed(&allowed, r->node->config, &m->subject, &r->arena, &why) != 0) {
+    if (r->stopped &&
+        code_allowed(r->node->io, &allowed, r->node->config, &m->subject, &r->arena, &why) != 0) {
         chain_fail(r, "the allowed modules cannot be read", &why);
         return;
     }

@@ -1,14 +1,10 @@
 /* upgrade_files.c - see upgrade.h. A file's mark is the empty file <hash>.proposed. It is written
  * first and deleted last, so that a crash leaves no proposed file without one. */
-#include "program.h"
-#include "upgrade/upgrade.h"
+#include "host/upgrade/upgrade.h"
 
 #include <mosaik/text.h>
 
-#include <dirent.h>
-#include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #define PROPOSED_SUFFIX ".proposed"
 
@@ -53,7 +49,8 @@ static const char *proposed_mark(struct mk_arena *a, const char *config, const s
         a, config, mk_str_of(mk_arena_printf(a, CODE_FOLDER "/%s" PROPOSED_SUFFIX, MK_HEX(hash))));
 }
 
-int upgrade_keep_proposed(const char *config, struct mk_bytes file, struct mk_fault *reterr)
+int upgrade_keep_proposed(struct host_io *io, const char *config, struct mk_bytes file,
+                          struct mk_fault *reterr)
 {
     const struct mk_id hash = mk_hash(file);
     struct mk_arena a = {0};
@@ -61,40 +58,38 @@ int upgrade_keep_proposed(const char *config, struct mk_bytes file, struct mk_fa
 
     if (file.n == 0)
         return 0;
-    if (!path_exists(code_path(&a, config, &hash)))
-        rv = write_file(proposed_mark(&a, config, &hash), MK_BYTES("", 0), 0644, reterr);
+    if (!io_has(io, code_path(&a, config, &hash)))
+        rv = io_write(io, proposed_mark(&a, config, &hash), MK_BYTES("", 0), reterr);
     mk_arena_done(&a);
-    return rv != 0 ? rv : code_keep(config, file, reterr);
+    return rv != 0 ? rv : code_keep(io, config, file, reterr);
 }
 
 /* --- deleting --------------------------------------------------------------------------------- */
 
-static int proposed_is_mark(const struct dirent *e)
+static bool proposed_is_mark(const char *name)
 {
-    return strlen(e->d_name) == MK_ID_HEX - 1 + strlen(PROPOSED_SUFFIX) &&
-           strcmp(e->d_name + MK_ID_HEX - 1, PROPOSED_SUFFIX) == 0;
+    return strlen(name) == MK_ID_HEX - 1 + strlen(PROPOSED_SUFFIX) &&
+           strcmp(name + MK_ID_HEX - 1, PROPOSED_SUFFIX) == 0;
 }
 
 /* The marks of code_offer(), for any deployment. */
-static void proposed_remove_offers(const char *config, const struct mk_id *hash, struct mk_arena *a)
+static void proposed_remove_offers(struct host_io *io, const char *config, const struct mk_id *hash,
+                                   struct mk_arena *a)
 {
     const char *folder = mk_files_beside(a, config, MK_STR(CODE_FOLDER));
     const char *ending = mk_arena_printf(a, "-%s.offered", MK_HEX(hash));
-    struct dirent **names = NULL;
-    const int n = scandir(folder, &names, NULL, NULL);
+    const struct mk_files_entries all = mk_files_list(io->files, folder, a);
 
-    for (int i = 0; i < n; i++) {
-        if (strstr(names[i]->d_name, ending) != NULL)
-            unlink(mk_files_join(a, folder, mk_str_of(names[i]->d_name)));
-        free(names[i]);
+    for (size_t i = 0; i < all.n; i++) {
+        if (strstr(all.v[i].name, ending) != NULL)
+            mk_files_remove(io->files, mk_files_join(a, folder, mk_str_of(all.v[i].name)), 0);
     }
-    free(names);
 }
 
-static void proposed_sweep_one(const char *config, const struct mk_id *hash, struct mk_ids in_force,
-                               struct mk_ids wanted)
+static void proposed_sweep_one(struct host_io *io, const char *config, const struct mk_id *hash,
+                               struct mk_ids in_force, struct mk_ids wanted)
 {
-    const struct code_places at = {.node_file = config};
+    const struct code_places at = {io, .node_file = config};
     struct mk_arena a = {0};
     bool stays = mk_id_among(hash, in_force.v, in_force.n);
 
@@ -103,28 +98,27 @@ static void proposed_sweep_one(const char *config, const struct mk_id *hash, str
         return;
     stays = stays || code_is_interpreter_of(&at, hash, in_force);
     if (!stays) {
-        proposed_remove_offers(config, hash, &a);
-        unlink(code_path(&a, config, hash));
+        proposed_remove_offers(io, config, hash, &a);
+        mk_files_remove(io->files, code_path(&a, config, hash), 0);
     }
-    unlink(proposed_mark(&a, config, hash));
+    mk_files_remove(io->files, proposed_mark(&a, config, hash), 0);
     mk_arena_done(&a);
 }
 
-void upgrade_sweep(const char *config, struct mk_ids in_force, struct mk_ids wanted)
+void upgrade_sweep(struct host_io *io, const char *config, struct mk_ids in_force,
+                   struct mk_ids wanted)
 {
-    struct dirent **names = NULL;
     struct mk_arena a = {0};
-    const int n =
-        scandir(mk_files_beside(&a, config, MK_STR(CODE_FOLDER)), &names, proposed_is_mark, NULL);
+    const struct mk_files_entries all =
+        mk_files_list(io->files, mk_files_beside(&a, config, MK_STR(CODE_FOLDER)), &a);
 
-    for (int i = 0; i < n; i++) {
+    for (size_t i = 0; i < all.n; i++) {
         struct mk_id hash;
 
-        if (mk_id_unhex(&hash, (struct mk_str){names[i]->d_name, MK_ID_HEX - 1}) == 0)
-            proposed_sweep_one(config, &hash, in_force, wanted);
-        free(names[i]);
+        if (proposed_is_mark(all.v[i].name) &&
+            mk_id_unhex(&hash, (struct mk_str){all.v[i].name, MK_ID_HEX - 1}) == 0)
+            proposed_sweep_one(io, config, &hash, in_force, wanted);
     }
-    free(names);
     mk_arena_done(&a);
 }
 

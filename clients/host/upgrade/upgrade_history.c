@@ -1,7 +1,6 @@
 /* upgrade_history.c - see upgrade.h. The file has a hash on each line, and may end with the line
  * "failed HASH TIME". */
-#include "program.h"
-#include "upgrade/upgrade.h"
+#include "host/upgrade/upgrade.h"
 
 #include <mosaik/text.h>
 
@@ -30,15 +29,15 @@ struct upgrade_history upgrade_history_of(const struct code_map *map, struct mk_
     return h;
 }
 
-struct upgrade_history upgrade_history_read(const char *config, const struct mk_id *deployment,
-                                            struct mk_arena *a)
+struct upgrade_history upgrade_history_read(struct host_io *io, const char *config,
+                                            const struct mk_id *deployment, struct mk_arena *a)
 {
     struct upgrade_history h = {0};
     struct mk_bytes text;
     struct mk_id *v;
     int rv = 0;
 
-    if (load_kept(a, history_path(config, deployment, a), &text, NULL) != 0)
+    if (io_load(io, a, history_path(config, deployment, a), &text, NULL) != 0)
         return h;
     h.modules.v = v = mk_arena_take(a, (text.n / MK_ID_HEX + 2) * sizeof *v);
     for (struct mk_str rest = mk_bytes_str(text); rv == 0 && rest.n > 0;) {
@@ -47,12 +46,12 @@ struct upgrade_history upgrade_history_read(const char *config, const struct mk_
         if (!mk_str_skip(&line, HISTORY_FAILED))
             rv = mk_id_unhex(&v[h.modules.n++], line);
         else if ((rv = mk_id_unhex(&h.failed, mk_str_cut(&line, ' '))) == 0)
-            rv = parse_u64(&h.failed_ms, mk_arena_str(a, line).p, UINT64_MAX);
+            rv = mk_str_u64(&h.failed_ms, line, UINT64_MAX);
     }
     return rv == 0 ? h : (struct upgrade_history){0};
 }
 
-int upgrade_history_write(const char *config, const struct mk_id *deployment,
+int upgrade_history_write(struct host_io *io, const char *config, const struct mk_id *deployment,
                           const struct upgrade_history *h, struct mk_fault *reterr)
 {
     struct mk_buf text = {0};
@@ -63,7 +62,7 @@ int upgrade_history_write(const char *config, const struct mk_id *deployment,
         mk_buf_printf(&text, "%s\n", MK_HEX(&h->modules.v[i]));
     if (!mk_id_is_zero(&h->failed))
         mk_buf_printf(&text, HISTORY_FAILED "%s %" PRIu64 "\n", MK_HEX(&h->failed), h->failed_ms);
-    rv = write_file(history_path(config, deployment, &a), mk_buf_bytes(&text), 0644, reterr);
+    rv = io_write(io, history_path(config, deployment, &a), mk_buf_bytes(&text), reterr);
     mk_buf_done(&text);
     mk_arena_done(&a);
     return rv;

@@ -1,7 +1,5 @@
 /* upgrade_member.c - the node's members that run a module, and their histories (member_parts.h). */
-#include "node/node_log.h"
-#include "target.h"
-#include "upgrade/member_parts.h"
+#include "host/upgrade/member_parts.h"
 
 #include <internal/hosted.h>
 #include <mosaik/text.h>
@@ -29,7 +27,7 @@ void upgrade_log(const struct upgrade_member *m, bool warning, const char *fmt, 
     va_start(ap, fmt);
     (void)vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    node_log_line(NULL, &(struct mk_log_line){"upgrade", mk_str_of(m->label), warning, text});
+    io_log(m->places.io, &(struct mk_log_line){"upgrade", mk_str_of(m->label), warning, text});
 }
 
 /* --- the list --------------------------------------------------------------------------------- */
@@ -95,7 +93,9 @@ static struct upgrade_member *member_add(struct upgrade_members *u,
     struct upgrade_member *m = mk_alloc(sizeof *m);
 
     *m = (struct upgrade_member){u->all, o->deployment, {o->stable_id, *first, o->deployment}};
-    m->history = upgrade_history_read(u->node.config, &o->deployment, &m->history_arena);
+    m->places.io = u->node.io;
+    m->history =
+        upgrade_history_read(u->node.io, u->node.config, &o->deployment, &m->history_arena);
     u->all = m;
     return m;
 }
@@ -177,14 +177,14 @@ static void member_sweep(const struct upgrade_members *u)
     for (const struct upgrade_member *m = u->all; m != NULL; m = m->next) {
         struct mk_ids allowed = {0};
 
-        code_allowed(&allowed, u->node.config, &m->subject, &a, NULL);
+        code_allowed(u->node.io, &allowed, u->node.config, &m->subject, &a, NULL);
         member_put_ids(&in_force, m->history.modules);
         member_put_ids(&wanted, allowed);
         member_put_ids(&wanted, m->running);
         for (const struct upgrade_offer *o = m->offers; o != NULL; o = o->next)
             member_put_ids(&wanted, (struct mk_ids){&o->terms.module, 1});
     }
-    upgrade_sweep(u->node.config, member_ids_in(&in_force), member_ids_in(&wanted));
+    upgrade_sweep(u->node.io, u->node.config, member_ids_in(&in_force), member_ids_in(&wanted));
     mk_buf_done(&in_force);
     mk_buf_done(&wanted);
     mk_arena_done(&a);
@@ -203,7 +203,7 @@ static void member_take_history(struct upgrade_round *r, const struct code_map *
         mk_arena_done(&arena);
         return;
     }
-    if (upgrade_history_write(r->node->config, &m->deployment, &h, &why) != 0)
+    if (upgrade_history_write(r->node->io, r->node->config, &m->deployment, &h, &why) != 0)
         upgrade_log(m, /* warning= */ true, "%s; fix that, and restart the node", why.text);
     mk_arena_done(&m->history_arena);
     m->history_arena = arena;
@@ -267,7 +267,7 @@ static void member_set_apart(const struct upgrade_members *u, struct upgrade_mem
 
     if (m->is_apart || now < m->retry_ns)
         return;
-    m->is_apart = code_allow_apart(u->node.config, &m->subject, m->running, &why) == 0;
+    m->is_apart = code_allow_apart(u->node.io, u->node.config, &m->subject, m->running, &why) == 0;
     if (m->is_apart)
         return;
     m->retry_ns = now + MEMBER_RETRY_NS;
@@ -305,7 +305,7 @@ static bool member_work(struct upgrade_members *u, struct upgrade_member *m,
 
     if (!mk_node_member_view(s->node, &view, &m->deployment))
         return false;
-    m->places = (struct code_places){u->node.config, NULL, s->loop, m->deployment};
+    m->places = (struct code_places){u->node.io, u->node.config, NULL, s->loop, m->deployment};
     if (view.copy != NULL)
         return member_work_as_replica(&r, &view);
     if (view.retired && !view.withholds && m->running.n > 1)

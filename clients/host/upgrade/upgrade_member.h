@@ -1,14 +1,15 @@
 /* upgrade_member.h - a running node's side of upgrades. */
-#ifndef PROGRAMS_UPGRADE_MEMBER_H
-#define PROGRAMS_UPGRADE_MEMBER_H
+#ifndef HOST_UPGRADE_MEMBER_H
+#define HOST_UPGRADE_MEMBER_H
 
-#include "proposal_kinds.h"
+#include "host/proposal_kinds.h"
 
 struct upgrade_members;
 
 /** What the node does for them. */
 struct upgrade_node {
-    const char *config; /* borrowed */
+    struct host_io *io; /* borrowed, like the texts */
+    const char *config, *agree_command;
     /** Closes that member, and opens it with the chain that is allowed now. It runs the loop. */
     int (*reopen)(void *arg, const struct mk_id *deployment, struct mk_fault *reterr);
     /** A member is closed and cannot be opened, so the node must end. */

@@ -3,7 +3,7 @@
  * A module is fetched before consent, since its owner must be shown the real file, and the proposer
  * may be gone by then. It is only stored and parsed. Of each proposer, only the oldest proposal is
  * fetched unasked, which bounds what one of them can put on the disk. */
-#include "upgrade/member_parts.h"
+#include "host/upgrade/member_parts.h"
 
 #include <mosaik/text.h>
 
@@ -47,8 +47,10 @@ static void offers_fetched_cb(struct code_fetch *x, int status, const struct mk_
             o->invalid = *fault;
     }
     if (status == 0 && offers_needs(m, &x->hash) &&
-        (upgrade_keep_proposed(m->places.node_file, mk_buf_bytes(&x->interpreter), &why) != 0 ||
-         upgrade_keep_proposed(m->places.node_file, mk_buf_bytes(&x->module), &why) != 0))
+        (upgrade_keep_proposed(m->places.io, m->places.node_file, mk_buf_bytes(&x->interpreter),
+                               &why) != 0 ||
+         upgrade_keep_proposed(m->places.io, m->places.node_file, mk_buf_bytes(&x->module), &why) !=
+             0))
         upgrade_log(m, /* warning= */ true, "the module %.16s is not stored: %s", MK_HEX(&x->hash),
                     why.text);
     if (status == 0 && mk_id_eq(&m->incomplete, &x->hash))
@@ -100,7 +102,7 @@ static bool offers_is_first_of_proposer(const struct upgrade_member *m,
 
 static bool offers_is_stored(struct upgrade_round *r, const struct mk_id *module)
 {
-    return path_exists(code_path(&r->arena, r->node->config, module));
+    return io_has(r->node->io, code_path(&r->arena, r->node->config, module));
 }
 
 /* lacking has the modules of proposals. */
@@ -137,7 +139,8 @@ static void offers_verify(struct upgrade_round *r, struct upgrade_offer *o)
         rv = upgrade_load(&older, at, &o->terms.replaces, /* linked= */ false, &why);
     if (rv == 0)
         rv = upgrade_check_fit(older, newer, &why);
-    if (rv == 0 && code_offer(at->node_file, &at->deployment, &o->terms.module, &why) != 0)
+    if (rv == 0 &&
+        code_offer(r->node->io, at->node_file, &at->deployment, &o->terms.module, &why) != 0)
         upgrade_log(r->member, /* warning= */ true, "the module is not passed on: %s", why.text);
     o->verified = rv == 0;
     if (rv != 0 && rv != MK_ENOTFOUND && rv != MK_EIO)

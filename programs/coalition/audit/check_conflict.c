@@ -1,10 +1,10 @@
 /* check_conflict.c - `coalition check conflict FILE... --trust FILE`: whether signed statements of
  * a committee exclude each other, and who signed both (mosaik/conflict.h). */
 #include "check.h"
-#include "components.h"
+#include "host/components.h"
 #include "node/node_guard.h"
 #include "node_keys.h"
-#include "releases.h"
+#include "host/releases.h"
 
 #include <coalition/bind.h>
 #include <mosaik/conflict.h>
@@ -105,9 +105,9 @@ static int conflict_read_store(struct conflict_case *c, const char *config,
         return rv;
     c->found = false;
     use.loop = c->loop;
-    releases = releases_new(c->loop, config, f, NULL);
+    releases = releases_new(program_io(), config, f, NULL);
     c->limits = f->rules;
-    rv = each_component(config, f, use, &c->arena, fault);
+    rv = each_component(program_io(), config, f, use, &c->arena, fault);
     releases_scan(releases);
     if (rv == 0)
         rv = releases_start(releases, use, fault);

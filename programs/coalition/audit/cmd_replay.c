@@ -9,7 +9,7 @@
  * With --live, what the committees certify is compared with their logs (replay_audit.c). */
 #include "node/node_guard.h"
 #include "node_keys.h"
-#include "releases.h"
+#include "host/releases.h"
 #include "replay_audit.h"
 #include "replay_chain.h"
 #include "restless.h"
@@ -88,7 +88,7 @@ static void replay_note_unopened(void *arg, const struct component_unopened *x)
     struct replaying *all = arg;
 
     if (!x->entry->replica && x->status != MK_EREFUSED && all->n + all->n_unread < REPLAYS_MAX &&
-        !x->use->restless)
+        x->use->machine == NULL)
         replay_note_unread(all,
                            &(struct mk_component_options){x->label, .deployment = x->deployment},
                            /* empty= */ false, x->why);
@@ -192,13 +192,13 @@ static int replay_open_state(struct replaying *all, const char *config,
 static int replay_each(struct replaying *all, const char *config, const struct coa_node_file *f,
                        struct component_use use, struct mk_fault *fault)
 {
-    struct releases *releases = releases_new(all->loop, config, f, NULL);
+    struct releases *releases = releases_new(program_io(), config, f, NULL);
     struct mk_arena arena = {0};
     int rv;
 
     use.loop = all->loop;
     use.unopened = replay_note_unopened;
-    rv = each_component(config, f, use, &arena, fault);
+    rv = each_component(program_io(), config, f, use, &arena, fault);
     releases_scan(releases);
     all->released = true;
     if (rv == 0)
@@ -229,7 +229,8 @@ static int replay_member(struct replaying *all, const char *member, struct mk_fa
     }
     if (rv == 0 && all->snapshots)
         rv = replay_each(all, config, &f,
-                         (struct component_use){replay_restless, all, .restless = true}, fault);
+                         (struct component_use){replay_restless, all, .machine = restless_new},
+                         fault);
     coa_node_file_done(&f);
     return rv;
 }

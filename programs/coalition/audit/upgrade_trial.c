@@ -4,7 +4,7 @@
 #include "operate/backup.h"
 #include "organism/offline.h"
 #include "project.h"
-#include "releases.h"
+#include "host/releases.h"
 #include "target.h"
 #include "upgrade.h"
 #include "upgrade/upgrade.h"
@@ -170,7 +170,7 @@ static void trial_choose_code(void *arg, struct mk_ids *io, const struct code_pl
 {
     struct trial *t = arg;
     const struct mk_ids history =
-        upgrade_history_read(at->node_file, &at->deployment, &t->arena).modules;
+        upgrade_history_read(program_io(), at->node_file, &at->deployment, &t->arena).modules;
     struct wasm_module *const *given;
     struct wasm_module *m = NULL;
     size_t n = history.n > 0 ? mk_max(upgrade_common(history, *io), 1) : io->n;
@@ -240,7 +240,7 @@ static int trial_components(struct trial *t, const char *config, const struct co
 {
     const struct component_use use = {trial_component, t, .choose_code = trial_choose_code,
                                       .loop = t->loop};
-    struct releases *releases = releases_new(t->loop, config, f, NULL);
+    struct releases *releases = releases_new(program_io(), config, f, NULL);
     struct coa_rule_limits *limits = &t->progress->limits;
     int rv;
 
@@ -248,7 +248,7 @@ static int trial_components(struct trial *t, const char *config, const struct co
     node_guard_override(limits);
     limits->time_ms = t->options->timeout_ms != 0 ? t->options->timeout_ms : limits->time_ms;
     organism_guard_set_limits(limits);
-    rv = each_component(config, f, use, &t->arena, reterr);
+    rv = each_component(program_io(), config, f, use, &t->arena, reterr);
     releases_scan(releases);
     if (rv == 0)
         rv = releases_start(releases, use, reterr);

@@ -8,7 +8,9 @@ int build_read_file(struct mk_buf *out, const char *path)
 {
     struct mk_fault why;
 
-    return code_read_file(out, path, &why) == 0 ? 0 : complain(STATUS_USAGE, "%s", why.text);
+    return code_read_file(program_io(), out, path, &why) == 0
+               ? 0
+               : complain(STATUS_USAGE, "%s", why.text);
 }
 
 int build_read_module(struct wasm_module **ret, const char *path)

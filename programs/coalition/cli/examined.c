@@ -127,7 +127,7 @@ static void examined_add_released(struct opening *o, const struct generation *x,
 
     if (old == NULL && !generations_runs(&e->node.generations, c))
         return;
-    if (old != NULL && generations_lacks_code(file)) {
+    if (old != NULL && generations_lacks_code(program_io(), file)) {
         examined_add_successor(e, old, c);
         return;
     }

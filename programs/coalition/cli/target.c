@@ -114,13 +114,7 @@ const char *target_kind_text(enum target_kind kind)
 
 const char *target_directory(const char *path)
 {
-    const char *slash = strrchr(path, '/');
-
-    if (target_is_directory(path))
-        return path;
-    if (slash == NULL)
-        return ".";
-    return mk_arena_printf(&target_arena, "%.*s", slash == path ? 1 : (int)(slash - path), path);
+    return target_is_directory(path) ? path : io_folder_of(&target_arena, path);
 }
 
 const char *target_default_agent(void)
@@ -151,15 +145,13 @@ static const char *target_file_of_node(const char *path)
 
 const char *target_stated_file(const char *path)
 {
-    static const char *const names[] = {"local.toml", COA_HANDSHAKE_ENTRY, "coalition.toml",
-                                        "lattice.toml", "ledger.toml"};
+    const char *entry;
 
     if (!target_is_directory(path))
         return path;
-    for (size_t i = 0; i < MK_COUNT(names); i++) {
-        if (target_has(path, names[i]))
-            return file_in_folder(path, names[i]);
-    }
+    entry = present_entry_file(program_io(), path, &target_arena);
+    if (entry != NULL)
+        return entry;
     return target_kind_of(path) == TARGET_NODE ? target_file_of_node(path) : path;
 }
 

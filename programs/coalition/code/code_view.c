@@ -2,10 +2,11 @@
  *
  * A file names only its first module. If it belongs to a node, commands see the layouts of the
  * newest one that the node may run, so they follow an upgrade without a new file. */
-#include "code/parts.h"
+#include "host/code/parts.h"
 #include "overlay.h"
 #include "program.h"
 #include "toml_out.h"
+#include "code.h"
 
 #include <coalition/changes.h>
 #include <mosaik/text.h>
@@ -21,8 +22,8 @@ struct view_limit {
     uint16_t revision;
 };
 
-static const char *view_given, *view_node;
-static struct wasm_module *view_module; /* of view_given */
+static const char *view_node;
+static struct wasm_module *view_module; /* of code_given_path() */
 static bool view_given_is_upgrade;
 static struct view_limit *view_limits;
 static struct mk_arena view_arena;
@@ -52,7 +53,7 @@ void code_view_revision(const struct mk_id *stable_id, uint16_t revision)
 /* A text that came from a peer has no folder to search. */
 static struct code_places view_places(const char *name)
 {
-    return (struct code_places){view_node, path_exists(name) ? name : NULL};
+    return (struct code_places){program_io(), view_node, path_exists(name) ? name : NULL};
 }
 
 static int view_find_first(const struct coa_service **ret, uint64_t *ret_size, const char *name,
@@ -113,7 +114,7 @@ static const struct coa_service *view_newest(const char *name, const struct coa_
     }
     at.node_file = member != NULL ? member : at.node_file;
     if (at.file != NULL && at.node_file != NULL && code_subject_of(&s, f) &&
-        code_allowed(&chain, at.node_file, &s, &a, &ignored) == 0 && chain.n > 1 &&
+        code_allowed(program_io(), &chain, at.node_file, &s, &a, &ignored) == 0 && chain.n > 1 &&
         code_service(&service, &at, chain, /* link= */ false, &ignored) == 0) {
         chain.n = view_in_force(service, &s.stable_id);
         code_service(&service, &at, chain, /* link= */ false, &ignored);
@@ -144,12 +145,12 @@ int code_give(const char *path)
     struct mk_buf bytes = {0};
     int status = 0;
 
-    if (code_read_file(&bytes, path, &fault) != 0)
+    if (code_read_file(program_io(), &bytes, path, &fault) != 0)
         status = complain(STATUS_USAGE, "%s", fault.text);
-    else if (code_adopt(&view_module, mk_buf_bytes(&bytes), &fault) != 0)
+    else if (code_adopt(program_io(), &view_module, mk_buf_bytes(&bytes), &fault) != 0)
         status = complain(STATUS_USAGE, "%s: %s", path, fault.text);
     else
-        view_given = path;
+        program_io()->module = path;
     mk_buf_done(&bytes);
     return status;
 }
@@ -161,7 +162,7 @@ void code_view_given_as_upgrade(void)
 
 const char *code_given_path(void)
 {
-    return view_given;
+    return program_io()->module;
 }
 
 const struct coa_service *code_given_service(void)
@@ -169,7 +170,8 @@ const struct coa_service *code_given_service(void)
     const struct coa_service *service = NULL;
 
     if (view_module != NULL)
-        code_service(&service, &(struct code_places){0}, (struct mk_ids){&view_module->id.hash, 1},
+        code_service(&service, &(struct code_places){program_io()},
+                     (struct mk_ids){&view_module->id.hash, 1},
                      /* link= */ false, NULL);
     return service;
 }
@@ -208,8 +210,8 @@ static bool view_names_module(const char *path, struct mk_bytes text)
 bool code_is_named_in(const char *path)
 {
     struct mk_buf text = {0};
-    const bool names =
-        code_read_file(&text, path, NULL) == 0 && view_names_module(path, mk_buf_bytes(&text));
+    const bool names = code_read_file(program_io(), &text, path, NULL) == 0 &&
+                       view_names_module(path, mk_buf_bytes(&text));
 
     mk_buf_done(&text);
     return names;
@@ -246,9 +248,23 @@ const char *code_given_file(const char *path)
         view_need_defaults(path);
         code_put_given(&text, NULL);
     }
-    if (is_module || (view_module != NULL && code_read_file(&text, path, NULL) == 0 &&
+    if (is_module || (view_module != NULL && code_read_file(program_io(), &text, path, NULL) == 0 &&
                       !view_names_module(path, mk_buf_bytes(&text)) && code_set_given(&text)))
         path = coa_overlay_add(path, mk_buf_bytes(&text));
     mk_buf_done(&text);
     return path;
+}
+
+int code_attach_ready(struct coa_organism_file *io, const char *path)
+{
+    struct mk_fault fault = {{0}};
+    int rv;
+
+    if (!coa_code_of(NULL, io->config.content))
+        return 0;
+    rv = code_attach(io, &(struct code_places){program_io(), code_node_in_view(), path},
+                     (struct mk_ids){0}, &fault);
+    if (rv == 0)
+        rv = wasm_service_prepare(io->service, &fault);
+    return rv == 0 ? 0 : complain(STATUS_USAGE, "%s: %s", io->config.name.p, fault.text);
 }

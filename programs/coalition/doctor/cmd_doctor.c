@@ -3,6 +3,7 @@
 #include "doctor.h"
 #include "host_names.h"
 #include "project.h"
+#include "host/components.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -72,12 +73,13 @@ static void doctor_take_complaint(const char *event, const char *text)
     struct doctor *d = doctor_running;
 
     /* doctor_check_program() reports the cause. */
-    if (error && (project_lacks_code(text) || strstr(text, PROJECT_PHRASE_LAYOUTS_ONLY) != NULL) &&
+    if (error &&
+        (project_lacks_code(text) || strstr(text, COMPONENTS_PHRASE_LAYOUTS_ONLY) != NULL) &&
         doctor_missing_program(d) != NULL) {
         d->program = project_of_node(&d->arena, d->config);
         return;
     }
-    if (error && strstr(text, PROJECT_PHRASE_LAYOUTS_ONLY) != NULL && d->config != NULL &&
+    if (error && strstr(text, COMPONENTS_PHRASE_LAYOUTS_ONLY) != NULL && d->config != NULL &&
         project_of_node(&d->arena, d->config) != NULL) {
         doctor_note(d, DOCTOR_FILES, DOCTOR_SKIPPED,
                     mk_arena_printf(&d->arena, "for all checks, run `%s doctor @`",

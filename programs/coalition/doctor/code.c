@@ -1,6 +1,6 @@
 /* code.c - the checks of organisms whose rules are a WebAssembly module. They compile nothing. */
 #include "doctor.h"
-#include "hosted_code.h"
+#include "host/code/hosted_code.h"
 #include "present.h"
 
 #include "wasm/module.h"
@@ -33,7 +33,8 @@ static bool code_check_file(struct doctor *d, struct mk_buf *out, const struct h
     const char *path = code_path(&d->arena, d->config, hash);
     struct mk_fault unused;
 
-    if (code_find(out, &(struct code_places){d->config, code->file}, hash, &unused) == 0)
+    if (code_find(out, &(struct code_places){program_io(), d->config, code->file}, hash, &unused) ==
+        0)
         return true;
     doctor_note(d, DOCTOR_CODE, DOCTOR_WARNING,
                 "when the node starts, it gets the file again from its data or from another host",
@@ -70,7 +71,8 @@ void doctor_check_code_files(struct doctor *d)
         struct mk_ids chain = {0};
         struct hosted_code code;
 
-        if (c->kind != NULL || !hosted_code_read(&code, d->config, c->file, &d->arena))
+        if (c->kind != NULL ||
+            !hosted_code_read(program_io(), &code, d->config, c->file, &d->arena))
             continue;
         code_check_engine(d);
         if (hosted_code_chain(&chain, &code, c->release != NULL, &d->arena, &why) != 0)

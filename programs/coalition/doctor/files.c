@@ -1,7 +1,7 @@
 /* files.c - the checks that need only the disk: permissions, space, a node's files and backups. */
 #include "doctor.h"
 #include "supervisor/supervisor.h"
-#include "later_hosts.h"
+#include "host/later_hosts.h"
 #include "operate/restore.h"
 
 #include <errno.h>
@@ -171,7 +171,7 @@ static void files_check_node(struct doctor *d, const char *config)
         d->own_address = files_address_of(d, &all.peer);
     else if (d->kind == TARGET_NODE)
         d->own_address = files_own_address(d);
-    if (later_hosts_read(&later, target_directory(config), &d->arena, &fault) != 0)
+    if (later_hosts_read(program_io(), &later, target_directory(config), &d->arena, &fault) != 0)
         complain_of(MK_EINVALID, &fault);
     if (all.bad_settings.text[0] != '\0')
         complain_of(MK_EINVALID, &all.bad_settings);

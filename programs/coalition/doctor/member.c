@@ -3,7 +3,7 @@
 #include "gateway/daemon/share.h"
 #include "gateway/directory/mandate.h"
 #include "gateway/directory/queue_files.h"
-#include "generations.h"
+#include "present.h"
 #include "society/contacts.h"
 
 #include <mosaik/text.h>

@@ -169,7 +169,8 @@ static void compose_find_module(struct composing *c, struct coa_organism_file *f
     struct mk_fault ignored;
 
     if (coa_code_of(NULL, f->config.content))
-        code_attach(f, &(struct code_places){.file = c->base}, (struct mk_ids){0}, &ignored);
+        code_attach(f, &(struct code_places){program_io(), .file = c->base}, (struct mk_ids){0},
+                    &ignored);
 }
 
 static int compose_read_file(struct composing *c)

@@ -1,6 +1,6 @@
 /* compose_hosts.c - see compose.h. */
 #include "compose.h"
-#include "later_hosts.h"
+#include "host/later_hosts.h"
 #include "toml_out.h"
 
 #include <coalition/changes.h>

@@ -14,7 +14,7 @@
 #define PROGRAMS_FORK_H
 
 #include "forking.h"
-#include "generations.h"
+#include "present.h"
 #include "node_keys.h"
 
 #include <coalition/bind.h>

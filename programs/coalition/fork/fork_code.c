@@ -8,7 +8,7 @@
 int fork_code_open(struct fork *f, struct fork_part *p, struct mk_fault *reterr)
 {
     struct coa_organism_file *file = (struct coa_organism_file *)p->component.organism;
-    const struct code_places at = {f->config, p->entry.file.p, f->from,
+    const struct code_places at = {program_io(), f->config, p->entry.file.p, f->from,
                                    p->component.reference.deployment};
     struct code_subject s;
     struct mk_ids chain;
@@ -16,7 +16,7 @@ int fork_code_open(struct fork *f, struct fork_part *p, struct mk_fault *reterr)
 
     if (!code_subject_of(&s, file))
         return 0;
-    rv = code_allowed(&chain, f->config, &s, &f->arena, reterr);
+    rv = code_allowed(program_io(), &chain, f->config, &s, &f->arena, reterr);
     if (rv == 0)
         rv = code_attach(file, &at, chain, reterr);
     if (rv == 0)
@@ -57,9 +57,9 @@ int fork_code_write(struct fork *f, struct fork_part *p)
         return 0;
     wasm_service_chain(p->service, &chain);
     for (size_t i = 0; i < p->code.n && rv == 0; i++)
-        rv = code_keep_module(config, chain[i], &fault);
+        rv = code_keep_module(program_io(), config, chain[i], &fault);
     if (rv == 0)
-        rv = code_allow_chain(config, &s, p->code, &fault);
+        rv = code_allow_chain(program_io(), config, &s, p->code, &fault);
     fork_note(p, "It runs %s.", fork_code_text(f, p));
     return complain_of(rv, &fault);
 }

@@ -2,13 +2,13 @@
  *
  * Settings do not declare which of their texts are paths. So each text that names a file in the
  * source counts as one, and that file is copied. */
-#include "components.h"
+#include "host/components.h"
 #include "fork/fork.h"
 #include "node/host.h"
 #include "operate/backup.h"
 #include "project.h"
 #include "toml_out.h"
-#include "up/emit.h"
+#include "host/emit.h"
 
 #include <internal/libc.h>
 #include <mosaik/attest.h>
@@ -89,7 +89,7 @@ static int new_put_settings(struct fork *f, struct mk_buf *line, const struct co
 
     if (entry->settings.p == NULL && entry->settings_table == NULL)
         return 0;
-    rv = load_settings(&start, service, f->config, entry, &f->arena, &fault);
+    rv = load_settings(program_io(), &start, service, f->config, entry, &f->arena, &fault);
     if (rv != 0)
         return complain_of(rv, &fault);
     value = mk_arena_take(&f->arena, service->settings.type->size);

@@ -6,7 +6,7 @@
  * An ACL may name the coalition's ticket root, which follows from the organisms' names. So the
  * organisms are drafted first, and get the new root before they are written. */
 #include "fork/fork.h"
-#include "up/emit.h"
+#include "host/emit.h"
 
 #include <coalition/report.h>
 #include <internal/calls.h>

@@ -1,10 +1,10 @@
 /* source.c - opens the node or the backup that is forked, and lists what it has run (fork.h). */
 #include "fork/fork.h"
 #include "known_services.h"
-#include "later_hosts.h"
+#include "host/later_hosts.h"
 #include "node/host.h"
 #include "operate/restore.h"
-#include "releases.h"
+#include "host/releases.h"
 #include "target.h"
 
 #include <internal/contacts.h>
@@ -136,9 +136,9 @@ static int source_list(struct fork *f, struct mk_fault *reterr)
         source_resolve_entry(f, &v[i]);
     }
     node.components = v;
-    releases = releases_new(f->from, f->config, &node, NULL);
+    releases = releases_new(program_io(), f->config, &node, NULL);
     releases_scan(releases);
-    rv = each_component(f->config, &node, use, &f->arena, reterr);
+    rv = each_component(program_io(), f->config, &node, use, &f->arena, reterr);
     if (rv == 0)
         rv = releases_start(releases, use, reterr);
     releases_free(releases);
@@ -150,7 +150,7 @@ static void source_gather_hosts(struct fork *f)
 {
     struct mk_arena *a = &f->arena;
 
-    later_hosts_read(&f->hosts, mk_files_beside(a, f->config, MK_STR(".")), a, NULL);
+    later_hosts_read(program_io(), &f->hosts, mk_files_beside(a, f->config, MK_STR(".")), a, NULL);
     f->hosts = coa_contacts_merge(f->hosts, f->generations.node.peers, a);
     for (const struct fork_part *p = f->parts; p != NULL; p = p->next)
         f->hosts = coa_contacts_merge(f->hosts, coa_file_contacts(&p->file, a), a);

@@ -1,18 +1,12 @@
 /* cmd_node.c - `coalition node CONFIG`: one node in the foreground. */
 #include "attest.h"
-#include "components.h"
 #include "host.h"
-#include "node_code.h"
 #include "node_founding.h"
 #include "node_guard.h"
 #include "node_log.h"
 #include "node_keys.h"
-#include "node_outline.h"
-#include "node_proposals.h"
-#include "node_tickets.h"
 #include "program.h"
-#include "releases.h"
-#include "upgrade/upgrade_member.h"
+#include "issuer_remote.h"
 
 #include "signer/images/image_node.h"
 #include "society/society.h"
@@ -22,9 +16,7 @@
 #include <internal/guard.h>
 #include <internal/local_network.h>
 #include <internal/os.h>
-#include <internal/reopen.h>
 #include <mosaik/gitignore.h>
-#include <mosaik/handover.h>
 #include <mosaik/reach.h>
 #include <mosaik/loop.h>
 #include <mosaik/member.h>
@@ -33,16 +25,16 @@
 #include <mosaik/wallet.h>
 #include <mosaik/encryption.h>
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#define NODE_ROUND_MS 2000u /* at most, between two looks at its files */
+#define NODE_AGREE "coalition host agree @"
 #define LOG_RETRY_MS 50u
 #define YIELD_MS 2000u /* to hand over leadership before it stops */
 
-struct running {
+struct node_process {
     struct coa_node_file file;
     const char *config, *http; /* http: of --http, or NULL */
     struct mk_arena arena;
@@ -53,28 +45,20 @@ struct running {
     struct signer_node_keys *sealing; /* NULL without [sealing] */
     bool found, join, set_aside, renew_tickets, log_json;
     struct mk_fault failed; /* why the node ended by itself */
-    struct component_use use;
-    struct releases *releases;
-    struct upgrade_members *upgrades;
-    struct mk_id outline; /* see node_outline_refresh() */
-    struct node_proposals *proposals;
-    struct node_code *code;
-    size_t n_unread; /* entries of the node file that were left out for a missing module */
+    struct running run;
     struct node_tickets tickets;
+    uint64_t renew_s[MK_WALLET_MAX]; /* when to ask the issuer of each ticket again */
     struct node_founding founding;
-    struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
-    unsigned n_signers;
     struct society_replica *replica;
     struct society_node *society; /* NULL: the folder is no society's */
-    const char *found_mark;       /* see host_found_mark(); NULL: there is none */
     uint64_t no_route_ns;         /* when it may next warn of the local network */
     bool stop;
 };
 
-static void node_say(struct running *r, const char *event, const char *fmt, ...)
+static void node_say(struct node_process *r, const char *event, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 
-static void node_say(struct running *r, const char *event, const char *fmt, ...)
+static void node_say(struct node_process *r, const char *event, const char *fmt, ...)
 {
     struct mk_log_line line = {.event = event};
     char text[512];
@@ -89,7 +73,7 @@ static void node_say(struct running *r, const char *event, const char *fmt, ...)
 
 static void node_stop_cb(void *arg, int signo)
 {
-    struct running *r = arg;
+    struct node_process *r = arg;
 
     (void)signo;
     r->stop = true;
@@ -97,7 +81,7 @@ static void node_stop_cb(void *arg, int signo)
 
 static void node_failed_cb(void *arg, const char *why)
 {
-    struct running *r = arg;
+    struct node_process *r = arg;
 
     snprintf(r->failed.text, sizeof r->failed.text, "%s", why);
     r->stop = true;
@@ -105,74 +89,15 @@ static void node_failed_cb(void *arg, const char *why)
 
 static bool node_is_wanted(void *arg)
 {
-    const struct running *r = arg;
+    const struct node_process *r = arg;
 
-    return r->stop || society_node_is_due(r->society) || node_proposals_are_due(r->proposals) ||
-           node_code_is_due(r->code) || node_founding_is_due(&r->founding, r->node);
+    return r->stop || society_node_is_due(r->society) || running_is_due(&r->run) ||
+           node_founding_is_due(&r->founding, r->node);
 }
 
 /* --- while it runs ---------------------------------------------------------------------------- */
 
-static int node_start_entry(struct running *r, const struct coa_node_component *c,
-                            struct mk_fault *fault)
-{
-    struct coa_node_file only = r->file;
-
-    only.components = c;
-    only.n_components = 1;
-    return each_component(r->config, &only, r->use, &r->arena, fault);
-}
-
-static bool node_may_start_released(void *arg, const struct coa_node_component *c)
-{
-    const struct running *r = arg;
-
-    return node_code_is_ready(r->code, c, /* of_release= */ true);
-}
-
-static bool node_backs_proposer(void *arg, const struct mk_id *deployment,
-                                const struct mk_peer *peer)
-{
-    const struct running *r = arg;
-
-    return node_proposals_back(r->proposals, deployment, peer);
-}
-
-/** Starts the organisms whose code has become ready. */
-static void node_take_code(struct running *r)
-{
-    const struct coa_node_component *c;
-    struct mk_fault fault;
-
-    if (node_code_work(r->code))
-        releases_resume(r->releases);
-    while ((c = node_code_next_ready(r->code)) != NULL) {
-        if (node_start_entry(r, c, &fault) != 0)
-            node_code_fail(r->code, c, &fault);
-    }
-    if (node_code_is_hopeless(r->code, r->file.n_components, &fault))
-        node_failed_cb(r, fault.text);
-}
-
-/** A release that cannot start leaves the node's other components running. */
-static void node_take_releases(struct running *r)
-{
-    struct mk_fault fault;
-    bool changed;
-
-    releases_scan(r->releases);
-    changed = node_outline_refresh(&r->outline, r->node, r->config, r->releases);
-    if (releases_tickets(r->releases, &r->file))
-        node_tickets_reload(&r->tickets, mk_node_network(r->node));
-    if (releases_start(r->releases, r->use, &fault) != 0)
-        node_log_warn("release", "a deployment was not started; fix it and restart", fault.text);
-    if (changed)
-        node_outline_note_ended(r->node, r->config);
-    releases_carry_cards(r->releases, r->node);
-    releases_free_carried(r->releases, r->node);
-}
-
-static void node_serve_society(struct running *r)
+static void node_serve_society(struct node_process *r)
 {
     struct mk_buf news = {0};
 
@@ -183,152 +108,65 @@ static void node_serve_society(struct running *r)
     mk_buf_done(&news);
 }
 
-static void node_warn_of_local_network(struct running *r)
+static void node_warn_of_local_network(struct node_process *r)
 {
     if (!mk_loop_lacked_local_route(r->loop) || mk_now(r->loop) < r->no_route_ns)
         return;
     r->no_route_ns = mk_now(r->loop) + MK_LOCAL_NETWORK_LOG_S * MK_S;
-    node_log_warn("network", "there is no route to a host in the local network",
-                  "if that machine is on, see " MK_LOCAL_NETWORK_SETTING);
+    io_log_warning(program_io(), "network", "there is no route to a host in the local network",
+                   "if that machine is on, see " MK_LOCAL_NETWORK_SETTING);
 }
 
-static void node_run_until_stopped(struct running *r)
+static void node_renew_tickets(struct node_process *r)
 {
-    r->releases = releases_new(r->loop, r->config, &r->file, &r->key.peer);
-    releases_set_gate(r->releases, node_may_start_released, r);
-    node_take_releases(r);
-    r->proposals = node_proposals_open(r->loop, r->node, r->config, &r->key, r->upgrades, r->code);
+    struct mk_network *net = mk_node_network(r->node);
+    struct mk_arena arena = {0};
+    struct mk_fault fault = {{0}};
+
+    for (size_t i = 0; i < r->file.n_tickets && !r->stop; i++) {
+        if (remote_renew(net, mk_files_beside(&arena, r->config, r->file.tickets[i]),
+                         &r->renew_s[i], &fault) != 0)
+            io_log_warning(program_io(), "tickets", "a ticket is due and was not renewed",
+                           fault.text);
+    }
+    mk_arena_done(&arena);
+    node_tickets_follow(&r->tickets, net);
+}
+
+static void node_run_until_stopped(struct node_process *r)
+{
+    running_begin(&r->run);
     for (;;) {
         mk_loop_run_until(r->loop, node_is_wanted, r,
-                          node_log_flush() ? NODE_ROUND_MS : LOG_RETRY_MS);
+                          node_log_flush() ? RUNNING_ROUND_MS : LOG_RETRY_MS);
         node_founding_work(&r->founding, r->node, r->config, &r->file);
         if (r->stop)
             return;
-        node_proposals_work(r->proposals);
-        node_take_code(r);
-        node_take_releases(r);
+        running_work(&r->run);
         node_warn_of_local_network(r);
         if (r->renew_tickets)
-            node_tickets_request(&r->tickets, mk_node_network(r->node), &r->stop);
-        if (node_tickets_have_changed(&r->tickets))
-            node_tickets_reload(&r->tickets, mk_node_network(r->node));
-        if (r->found_mark != NULL && r->n_unread == 0 && mk_node_ready(r->node, NULL) &&
-            unlink(r->found_mark) == 0)
-            r->found_mark = NULL;
-        if (releases_may_found(r->releases) && mk_node_ready(r->node, NULL))
-            releases_mark_founded(r->releases);
+            node_renew_tickets(r);
         node_serve_society(r);
     }
 }
 
 /* --- the node --------------------------------------------------------------------------------- */
 
-static bool node_lacks_ticket(const struct running *r, const struct mk_component_options *o)
-{
-    size_t n;
-    const struct mk_bytes *tickets = mk_network_tickets(mk_node_network(r->node), &n);
-    struct mk_claims claims;
-
-    if (o->replica || o->roster->peers.n == 1)
-        return false;
-    for (size_t i = 0; i < n; i++)
-        if (mk_ticket_claims(&claims, tickets[i]) && mk_id_eq(&claims.aud, &o->stable_id))
-            return false;
-    for (size_t i = 0; i < o->acl->clauses.n; i++)
-        if (o->acl->clauses.v[i].tag == mk_acl_clause_RecogniseOwnIssuer)
-            return true;
-    return false;
-}
-
-/* These are only warnings: the node's other components must run, and tickets can come later. */
-static void node_warn_of_mismatches(struct running *r, const struct mk_component_options *o)
-{
-    struct mk_log_line line = {"mismatch", o->label, .warning = true};
-    struct mk_deployment record;
-
-    if (o->record.n > 0 &&
-        mk_decode(&record, &mk_deployment_type, o->record, &r->arena, NULL) == 0 &&
-        !mk_id_eq(&record.deployment, &o->deployment) &&
-        mk_handover_next(&record, &o->stable_id) == NULL) {
-        line.text = "its `deployment` was signed for another deployment than its file describes; "
-                    "restore the file if it was edited, or sign a new one with `coalition deploy`";
-        node_log_line(r, &line);
-    }
-    if (node_lacks_ticket(r, o)) {
-        line.text =
-            "none of the node's `tickets` is for this component, so the other members will refuse "
-            "it; restore the file if it was edited, or get one with `coalition tickets issue`";
-        node_log_line(r, &line);
-    }
-}
-
-static int node_open_guard(struct running *r, struct mk_fault *fault)
+static int node_open_guard(struct node_process *r, struct mk_fault *fault)
 {
     return node_guard_open(&r->file.rules, mk_files_beside(&r->arena, r->config, r->file.dir),
                            fault);
 }
 
-static int node_add_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
+static int node_adding_cb(void *arg, const struct mk_component_options *o, struct mk_fault *fault)
 {
-    /* A driver that never started cannot be stopped. The process ends after such a refusal, and
-     * this reference tells leak checkers that the driver is not lost. */
-    static struct mk_driver *volatile unstarted __attribute__((used, unused));
-    struct running *r = arg;
-    int rv;
+    struct node_process *r = arg;
 
-    upgrade_members_note(r->upgrades, o);
-    node_warn_of_mismatches(r, o);
-    o->found |= r->found;
-    o->join = r->join;
     node_founding_note(&r->founding, o);
-    rv = code_is_type(o->type) ? node_open_guard(r, fault) : 0;
-    if (rv == 0)
-        rv = mk_node_add(r->node, o, fault);
-    if (rv != 0)
-        unstarted = o->driver;
-    return rv;
+    return code_is_type(o->type) ? node_open_guard(r, fault) : 0;
 }
 
-/* Its new machine exists before the old member closes. */
-static int node_replace_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
-{
-    struct running *r = arg;
-    const int rv = mk_node_remove_member(r->node, &o->deployment, fault);
-
-    if (rv != 0)
-        o->machine->ops->free(o->machine);
-    return rv != 0 ? rv : node_add_component(r, o, fault);
-}
-
-static int node_reopen_member(void *arg, const struct mk_id *deployment, struct mk_fault *fault)
-{
-    struct running *r = arg;
-    struct component_use use = r->use;
-
-    use.use = node_replace_component;
-    use.unopened = NULL;
-    return releases_use_again(r->releases, deployment, use, fault);
-}
-
-static void node_log_signer(void *arg, bool warning, const char *text)
-{
-    node_log_line(arg, &(struct mk_log_line){"tickets", MK_STR("ticket_issuer"), warning, text});
-}
-
-/* A network knows at most MK_ISSUER_ROOTS_MAX roots, and has one signer for each. */
-static int node_add_signer(void *arg, struct mk_issuer_options *o, struct mk_fault *fault)
-{
-    struct running *r = arg;
-    int rv;
-
-    o->log = node_log_signer;
-    o->log_arg = r;
-    rv = mk_issuer_signer_open(mk_node_network(r->node), r->signers + r->n_signers, o, fault);
-    r->n_signers += rv == 0;
-    return rv;
-}
-
-static int node_set_reach(struct running *r, struct mk_fault *fault)
+static int node_set_reach(struct node_process *r, struct mk_fault *fault)
 {
     const struct coa_node_file *f = &r->file;
     int rv = f->proxy.p != NULL ? mk_loop_set_proxy(r->loop, f->proxy.p, fault) : 0;
@@ -345,7 +183,7 @@ static void node_tell_of_sealing(void *r, const char *text)
     node_log_line(r, &(struct mk_log_line){.event = "sealing", .warning = true, .text = text});
 }
 
-static int node_open_loop(struct running *r, struct mk_fault *fault)
+static int node_open_loop(struct node_process *r, struct mk_fault *fault)
 {
     struct mk_key key = {0};
     int rv = mk_loop_open(&r->loop, mk_files_beside(&r->arena, r->config, r->file.dir), fault);
@@ -363,7 +201,7 @@ static int node_open_loop(struct running *r, struct mk_fault *fault)
 
 /* A sealed key opens only on the loop. Any other is read first, so that a mistake leaves no folder.
  */
-static int node_open_key_and_loop(struct running *r, struct mk_fault *fault)
+static int node_open_key_and_loop(struct node_process *r, struct mk_fault *fault)
 {
     const char *path = mk_files_beside(&r->arena, r->config, r->file.key);
     int rv = r->sealing == NULL ? load_key(&r->key, path, fault) : 0;
@@ -377,7 +215,7 @@ static int node_open_key_and_loop(struct running *r, struct mk_fault *fault)
     return node_key_read(r->loop, &r->key, r->sealing, r->config, r->file.key, fault);
 }
 
-static int node_open(struct running *r, struct mk_fault *fault)
+static int node_open(struct node_process *r, struct mk_fault *fault)
 {
     const struct mk_bytes *tickets = NULL;
     struct mk_str *hints = mk_arena_take(&r->arena, (r->file.peers.n + 1) * sizeof *hints);
@@ -399,7 +237,7 @@ static int node_open(struct running *r, struct mk_fault *fault)
 
     for (size_t i = 0; i < r->file.peers.n; i++)
         hints[i] = r->file.peers.v[i].address;
-    r->tickets = (struct node_tickets){r->config, &r->file};
+    r->tickets = (struct node_tickets){program_io(), r->config, &r->file};
     rv = node_tickets_read(&r->tickets, &tickets, &r->arena, fault);
     if (rv != 0)
         return rv;
@@ -420,17 +258,10 @@ static int node_open(struct running *r, struct mk_fault *fault)
     return rv == 0 ? node_set_reach(r, fault) : rv;
 }
 
-static void node_close_all(struct running *r)
+static void node_close_all(struct node_process *r)
 {
-    while (r->n_signers > 0)
-        mk_issuer_signer_close(r->signers[--r->n_signers]);
+    running_close(&r->run);
     node_founding_done(&r->founding);
-    node_code_close(r->code);
-    r->code = NULL;
-    node_proposals_close(r->proposals);
-    r->proposals = NULL;
-    upgrade_members_free(r->upgrades);
-    r->upgrades = NULL;
     society_node_close(r->society);
     r->society = NULL;
     society_replica_close(r->replica);
@@ -439,31 +270,32 @@ static void node_close_all(struct running *r)
     if (r->loop != NULL)
         mk_loop_turn(r->loop, 0); /* what closing left for the end of a turn */
     mk_loop_free(r->loop);
+    running_done(&r->run);
     credentials_attest_done(&r->attest);
     mk_key_done(&r->key);
     r->node = NULL;
     r->loop = NULL;
 }
 
-static const char *node_folder_of(struct running *r, const char *path)
+static const char *node_folder_of(struct node_process *r, const char *path)
 {
     const char *slash = strrchr(path, '/');
 
     return slash != NULL ? mk_arena_printf(&r->arena, "%.*s", (int)(slash - path), path) : ".";
 }
 
-static bool node_has_beside(struct running *r, const char *name)
+static bool node_has_beside(struct node_process *r, const char *name)
 {
     return path_exists(mk_files_beside(&r->arena, r->config, mk_str_of(name)));
 }
 
-static int node_open_society(struct running *r, struct mk_fault *fault)
+static int node_open_society(struct node_process *r, struct mk_fault *fault)
 {
     const bool is_host = node_has_beside(r, "node.key") && node_has_beside(r, "membership.json");
     struct society_node_options o = {.loop = r->loop,
                                      .node = r->node,
                                      .key = &r->key,
-                                     .signer = r->n_signers > 0 ? r->signers[0] : NULL,
+                                     .signer = r->run.n_signers > 0 ? r->run.signers[0] : NULL,
                                      .listen = r->file.listen.p,
                                      .log = node_log_line,
                                      .log_arg = r};
@@ -481,30 +313,10 @@ static int node_open_society(struct running *r, struct mk_fault *fault)
     return society_node_open(&r->society, &o, fault);
 }
 
-/* A hand-written file cannot be read without its module. The other components still run. */
-static int node_start_entries(struct running *r, struct mk_fault *fault)
+static int node_open_all(struct node_process *r, struct mk_fault *fault)
 {
-    int rv = 0;
-
-    r->n_unread = 0;
-    for (size_t i = 0; rv == 0 && i < r->file.n_components; i++) {
-        if (node_code_is_ready(r->code, &r->file.components[i], /* of_release= */ false))
-            rv = node_start_entry(r, &r->file.components[i], fault);
-        if (rv != 0 && strstr(fault->text, COA_CODE_PHRASE_UNREAD) != NULL &&
-            ++r->n_unread < r->file.n_components) {
-            node_log_warn("code", "an organism does not run until you fix this and restart",
-                          fault->text);
-            *fault = (struct mk_fault){{0}};
-            rv = 0;
-        }
-    }
-    return rv;
-}
-
-static int node_open_all(struct running *r, struct mk_fault *fault)
-{
-    struct component_use use = {
-        .use = node_add_component, .sign = node_add_signer, .arg = r, .drives = true};
+    const char *dir = target_directory(r->config);
+    char absolute[PATH_MAX];
     int rv = node_open(r, fault);
 
     if (rv == 0)
@@ -512,22 +324,27 @@ static int node_open_all(struct running *r, struct mk_fault *fault)
     if (rv != 0)
         return rv;
     wasm_engine_set_fallback_cache(mk_files_beside(&r->arena, r->config, r->file.dir));
-    use.loop = r->loop;
-    use.net = mk_node_network(r->node);
-    use.node = r->node;
-    r->upgrades = upgrade_members_new(
-        &(struct upgrade_node){r->config, node_reopen_member, node_failed_cb, r});
-    r->use = use;
-    r->code = node_code_open(
-        &(struct node_code_options){r->loop, r->node, r->config, node_backs_proposer, r});
-    rv = node_start_entries(r, fault);
-    if (rv == 0 && node_code_is_hopeless(r->code, r->file.n_components, fault))
-        rv = MK_ENOTSUP;
+    r->run = (struct running){.io = program_io(),
+                              .loop = r->loop,
+                              .node = r->node,
+                              .config = r->config,
+                              .file = &r->file,
+                              .key = &r->key,
+                              .tickets = &r->tickets,
+                              .found = r->found,
+                              .join = r->join,
+                              .agree_command = target_fill(NODE_AGREE, dir),
+                              .page_agree_command = target_fill(
+                                  NODE_AGREE, realpath(dir, absolute) != NULL ? absolute : dir),
+                              .adding = node_adding_cb,
+                              .failed = node_failed_cb,
+                              .arg = r};
+    rv = running_open(&r->run, fault);
     return rv != 0 ? rv : node_open_society(r, fault);
 }
 
 /* The log or a snapshot is damaged, and we are told to begin anew in that case. */
-static int node_reopen(struct running *r, struct mk_fault *fault)
+static int node_reopen(struct node_process *r, struct mk_fault *fault)
 {
     struct mk_fault why = *fault;
     int rv;
@@ -541,7 +358,7 @@ static int node_reopen(struct running *r, struct mk_fault *fault)
     return rv == 0 ? node_open_all(r, fault) : rv;
 }
 
-static int node_run(struct running *r)
+static int node_run(struct node_process *r)
 {
     struct mk_fault fault = {{0}};
     char hex[MK_ID_HEX];
@@ -581,7 +398,7 @@ static int node_run(struct running *r)
     return fault.text[0] != '\0' ? complain_of(rv, &fault) : (int)status_of(rv);
 }
 
-static void node_parse(struct running *r, int argc, char **argv)
+static void node_parse(struct node_process *r, int argc, char **argv)
 {
     const char *format = "text";
     const struct cli_option options[] = {
@@ -620,20 +437,9 @@ static void node_parse(struct running *r, int argc, char **argv)
         wrong_usage("--log is \"%s\"; it must be text or json", format);
 }
 
-static void node_read_found_mark(struct running *r)
-{
-    const char *path =
-        host_found_mark(&r->arena, mk_files_beside(&r->arena, r->config, r->file.dir));
-
-    if (!path_exists(path))
-        return;
-    r->found_mark = path;
-    r->found = true;
-}
-
 int cmd_node(int argc, char **argv)
 {
-    struct running r = {0};
+    struct node_process r = {0};
     struct mk_fault fault = {{0}};
     int rv;
 
@@ -646,10 +452,7 @@ int cmd_node(int argc, char **argv)
     node_guard_override(&r.file.rules);
     if (r.http != NULL)
         r.file.http = mk_str_of(r.http);
-    node_read_found_mark(&r);
-    r.join |= node_has_beside(&r, HOST_JOIN_FILE);
     rv = node_run(&r);
-    releases_free(r.releases);
     signer_node_keys_free(r.sealing);
     coa_node_file_done(&r.file);
     mk_arena_done(&r.arena);

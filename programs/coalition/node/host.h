@@ -3,6 +3,7 @@
 #define PROGRAMS_HOST_H
 
 #include "program.h"
+#include "host/running.h"
 
 #define HOST_DIR "/var/lib/coalition" /* the working directory of coalition.service */
 #define HOST_PEER_PORT "7700"
@@ -10,7 +11,7 @@
 #define HOST_RELEASES "releases"
 #define HOST_KEY "node.key"
 #define HOST_CONFIG "node.toml"
-#define HOST_JOIN_FILE "join.proposal" /* of `host join`; it also stands for `node --join` */
+
 #define HOST_LIST_MAX 16u
 
 /* --- the verbs, each with a row in cli/commands.c and an entry in help/run.txt ---------------- */
@@ -60,10 +61,7 @@ const char *host_address(struct mk_arena *arena, const char *typed);
 /** Where a node listens by default if others dial it at this address, which has a port. */
 const char *host_listen_address(struct mk_arena *arena, const char *address);
 
-/** The path of a file in a node's `dir` that stands for --found until the node is first ready. It
- * lies with the data, so a node that has lost its disk never founds a committee again. */
-const char *host_found_mark(struct mk_arena *arena, const char *dir);
-/** Writes that file, for the node whose directory is dir. */
+/** Writes host_found_mark() for the node whose directory is dir. */
 int host_allow_founding(const char *dir);
 /** Records that the key in dir was just created; says whether that record still holds; and removes
  * it, which must happen before the node first runs. */

@@ -10,29 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-static const char *additions_folder(const struct proposal_site *s, struct mk_arena *a)
-{
-    return mk_files_beside(a, s->config, proposal_site_present(s)->generations.node.releases);
-}
-
-static const char *additions_consent_path(const struct proposal_site *s,
-                                          const struct mk_id *proposal,
-                                          const struct mk_id *deployment, struct mk_arena *a)
-{
-    return mk_arena_printf(a, "%s/.agreed-%s-%s", additions_folder(s, a), MK_HEX(proposal),
-                           MK_HEX(deployment));
-}
-
-/* A release with another deployment of that stable id would count as replacing the node's own. */
-static bool additions_is_known(const struct present *p, const struct mk_reference *added)
-{
-    for (size_t i = 0; i < p->n; i++) {
-        if (mk_id_eq(&p->v[i].stable_id, &added->stable_id))
-            return true;
-    }
-    return generations_has_ended(&p->generations, &added->stable_id, &added->deployment);
-}
-
 static bool additions_lacks_program(const struct coa_organism_file *f)
 {
     return f->published != NULL && !coa_code_of(NULL, f->config.content);
@@ -114,18 +91,4 @@ int host_additions_accept(const struct proposal_site *s, const struct mk_id *pro
         status = save_file(additions_consent_path(s, proposal, &v[i], &a), MK_BYTES("", 0), 0644);
     mk_arena_done(&a);
     return status;
-}
-
-/* A release is written several times, and keeps an organism that it has had once. */
-bool host_additions_allow(const struct proposal_site *s, const struct mk_id *proposal,
-                          const char *folder, const struct mk_reference *added)
-{
-    struct mk_arena a = {0};
-    const bool allows =
-        path_exists(host_path(&a, folder, rotation_addition_name(&a, &added->deployment))) ||
-        (path_exists(additions_consent_path(s, proposal, &added->deployment, &a)) &&
-         !additions_is_known(proposal_site_present(s), added));
-
-    mk_arena_done(&a);
-    return allows;
 }

@@ -1,11 +1,9 @@
-/* host_additions.h - an owner's consent to run the organisms that a rotation adds.
- *
- * The signed decision is not enough: earlier releases describe the same proposal as only listing
- * them. So `host agree` leaves a file in `releases` for each organism that it said would run. */
+/* host_additions.h - the side of `host agree` of host/additions.h. */
 #ifndef PROGRAMS_HOST_ADDITIONS_H
 #define PROGRAMS_HOST_ADDITIONS_H
 
-#include "proposal_kinds.h"
+#include "proposal_texts.h"
+#include "host/additions.h"
 
 #include <coalition/bind.h>
 
@@ -21,8 +19,5 @@ int host_additions_offer(const struct proposal_site *s, const struct coa_compone
                          struct mk_fault *reterr);
 /** Stores the consent to s->additions, and the program that they need. A status. */
 int host_additions_accept(const struct proposal_site *s, const struct mk_id *proposal);
-/** In the node: does that organism belong into the proposal's release, which is in that folder? */
-bool host_additions_allow(const struct proposal_site *s, const struct mk_id *proposal,
-                          const char *folder, const struct mk_reference *added);
 
 #endif

@@ -7,11 +7,11 @@
 #include "confirm.h"
 #include "host.h"
 #include "host_additions.h"
-#include "host_change.h"
+#include "change_text.h"
 #include "host_code.h"
 #include "host_owner.h"
 #include "prompt.h"
-#include "quorum_kind.h"
+#include "quorum_consent.h"
 #include "rotation/proposal.h"
 #include "target.h"
 #include "upgrade/upgrade.h"
@@ -57,7 +57,7 @@ static int agree_describe(struct agreeing *a, struct mk_str *ret, const struct m
                           struct mk_fault *reterr)
 {
     const struct mk_proposal_header *h = &v->record.header;
-    const struct proposal_kind *kind = proposal_kind_of(h->kind);
+    const struct proposal_text *kind = proposal_text_of(h->kind);
     struct mk_buf content = {0}, text = {0};
     int rv;
 
@@ -292,7 +292,7 @@ static int agree_await(struct agreeing *a, struct mk_proposal_view *io)
 
 static int agree_store(struct agreeing *a, struct mk_proposal_view *io)
 {
-    const struct proposal_kind *kind = proposal_kind_of(io->record.header.kind);
+    const struct proposal_text *kind = proposal_text_of(io->record.header.kind);
     const bool too_late =
         mk_proposal_agreed_by(&io->record, a->owner.site.self) && io->missing == 0;
     struct mk_proposal_record r = io->record;

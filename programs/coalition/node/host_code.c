@@ -87,7 +87,8 @@ static int consent_get(struct mk_buf *out, const struct hosted_code *code, struc
 int host_code_explain(struct mk_buf *out, const struct hosted_code *code,
                       const struct mk_code_sources *from, struct mk_fault *reterr)
 {
-    struct consent_fetch f = {{*from, code->subject.first}, {{code->config}, {code->config}}};
+    struct consent_fetch f = {{*from, code->subject.first},
+                              {{program_io(), code->config}, {program_io(), code->config}}};
     struct mk_fault why = {{0}};
     int rv = wasm_engine_load(NULL, reterr);
 
@@ -226,8 +227,9 @@ static struct mk_code_sources consent_sources(struct consenting *x, struct hoste
 static int consent_show(struct consenting *x, const struct hosted_code *code,
                         const struct mk_id *hash)
 {
-    struct consent_fetch f = {{.hash = *hash},
-                              {{code->config, code->file}, {.file = x->c->source}}};
+    struct consent_fetch f = {
+        {.hash = *hash},
+        {{program_io(), code->config, code->file}, {program_io(), .file = x->c->source}}};
     const bool accepted = consent_is_accepted(x, hash), is_here = consent_is_here(&f);
     struct mk_fault why = {{0}};
     struct mk_buf text = {0};
@@ -295,7 +297,7 @@ static int consent_record(struct consenting *x)
     int rv = 0;
 
     for (const struct consent_item *o = x->v; rv == 0 && o < x->v + x->n; o++)
-        rv = code_allow_chain(o->code.config, &o->code.subject, o->chain, &why);
+        rv = code_allow_chain(program_io(), o->code.config, &o->code.subject, o->chain, &why);
     return complain_of(rv, &why);
 }
 
@@ -356,8 +358,8 @@ static int consent_add(struct consenting *x, const struct hosted_code *code)
     struct consent_item *o = &x->v[x->n];
     struct mk_fault why = {{0}};
     struct mk_ids allowed = {0};
-    int status =
-        complain_of(code_allowed(&allowed, code->config, &code->subject, &x->arena, &why), &why);
+    int status = complain_of(
+        code_allowed(program_io(), &allowed, code->config, &code->subject, &x->arena, &why), &why);
 
     *o = (struct consent_item){*code, {&o->code.subject.first, 1}};
     o->code.hosts = coa_contacts_merge(x->c->hosts, code->hosts, &x->arena);
@@ -383,7 +385,7 @@ int host_consent_to_files(const struct host_consent *c, struct mk_bytes paths)
     for (size_t at = 0; status == 0 && at < paths.n; at += strlen((const char *)paths.p + at) + 1) {
         const char *path = (const char *)paths.p + at;
 
-        status = hosted_code_read(&code, c->config, path, &x.arena)
+        status = hosted_code_read(program_io(), &code, c->config, path, &x.arena)
                      ? consent_add(&x, &code)
                      : complain(STATUS_CHECK, "%s has changed; run the command again", path);
     }
@@ -404,7 +406,8 @@ int host_consent_to_waiting(const struct host_consent *c, bool *ret_done, const 
         struct mk_fault unused; /* the node reports it */
         struct mk_ids chain;
 
-        if (o->kind == NULL && hosted_code_read(&code, c->config, o->file, &x.arena) &&
+        if (o->kind == NULL &&
+            hosted_code_read(program_io(), &code, c->config, o->file, &x.arena) &&
             hosted_code_chain(&chain, &code, o->release != NULL, &x.arena, &unused) == 0 &&
             chain.n == 0 && (hash == NULL || mk_id_eq(hash, &code.subject.first)))
             status = consent_add(&x, &code);
@@ -433,12 +436,12 @@ int host_consent_to_waiting(const struct host_consent *c, bool *ret_done, const 
 static int consent_keep_given(const char *config, const char *source, const struct mk_id *hash,
                               struct mk_fault *reterr)
 {
-    const struct code_places at = {config, source};
+    const struct code_places at = {program_io(), config, source};
     struct mk_buf bytes = {0};
     int rv = code_copy(config, &at, hash, reterr);
 
     if (rv == MK_ENOTFOUND && code_find(&bytes, &at, hash, reterr) == 0)
-        rv = code_keep(config, mk_buf_bytes(&bytes), reterr);
+        rv = code_keep(program_io(), config, mk_buf_bytes(&bytes), reterr);
     mk_buf_done(&bytes);
     return rv;
 }

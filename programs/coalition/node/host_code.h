@@ -6,7 +6,7 @@
 #ifndef PROGRAMS_HOST_CODE_H
 #define PROGRAMS_HOST_CODE_H
 
-#include "hosted_code.h"
+#include "host/code/hosted_code.h"
 #include "program.h"
 
 /** All borrowed. */

@@ -16,11 +16,6 @@
 
 #define FOUNDING_NEW_KEY "never-started"
 
-const char *host_found_mark(struct mk_arena *arena, const char *dir)
-{
-    return mk_arena_printf(arena, "%s/found-once", dir);
-}
-
 int host_allow_founding(const char *dir)
 {
     struct mk_arena arena = {0};

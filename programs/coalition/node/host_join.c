@@ -3,10 +3,10 @@
  *
  * The node file is written last, so a directory that has one is complete. */
 #include "host.h"
-#include "host_change.h"
+#include "change_text.h"
 #include "host_code.h"
 #include "join_survey.h"
-#include "later_hosts.h"
+#include "host/later_hosts.h"
 #include "operate/owners.h"
 #include "target.h"
 
@@ -175,9 +175,9 @@ static int join_write(struct joining *j)
     int rv = 0, status;
 
     for (size_t i = 0; rv == 0 && i < j->survey.members.n; i++)
-        rv = later_hosts_put(j->plan.dir, &j->survey.members.v[i], &why);
+        rv = later_hosts_put(program_io(), j->plan.dir, &j->survey.members.v[i], &why);
     if (rv == 0)
-        rv = later_hosts_put(j->plan.dir, &j->wish.self, &why);
+        rv = later_hosts_put(program_io(), j->plan.dir, &j->wish.self, &why);
     status = complain_of(rv, &why);
     if (status == 0)
         status = host_make_folder(join_path(j, HOST_RELEASES));

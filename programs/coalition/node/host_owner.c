@@ -50,10 +50,10 @@ int host_owner_open(struct host_owner *ret, const char *dir)
     struct mk_fault why = {{0}};
     int rv;
 
-    *ret = (struct host_owner){
-        .dir = dir,
-        .site = {file_in_folder(dir, HOST_CONFIG), &ret->key.peer, .files = &ret->files},
-        .client = {.as = &ret->key, .timeout_ms = OWNER_ASK_MS}};
+    *ret = (struct host_owner){.dir = dir,
+                               .site = {program_io(), file_in_folder(dir, HOST_CONFIG),
+                                        &ret->key.peer, .files = &ret->files},
+                               .client = {.as = &ret->key, .timeout_ms = OWNER_ASK_MS}};
     if (target_kind_of(ret->site.config) != TARGET_FILE)
         return target_refuse(dir, "a node file");
     rv = owner_load(ret);

@@ -3,7 +3,7 @@
 #ifndef PROGRAMS_HOST_OWNER_H
 #define PROGRAMS_HOST_OWNER_H
 
-#include "proposal_kinds.h"
+#include "proposal_texts.h"
 
 struct host_owner {
     const char *dir;   /* as the user named it */

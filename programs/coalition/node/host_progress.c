@@ -3,7 +3,7 @@
  * It uses the node's status, which every release serves: the node may be an organism's program that
  * was built with an older one. */
 #include "agent.h"
-#include "host_change.h"
+#include "change_text.h"
 #include "host_start.h"
 #include "node_address.h"
 #include "operate/status_proposals.h"

@@ -2,9 +2,9 @@
  * committees that the owner's node runs. */
 #include "confirm.h"
 #include "host.h"
-#include "host_change.h"
+#include "change_text.h"
 #include "operate/owners.h"
-#include "quorum_kind.h"
+#include "quorum_consent.h"
 
 #include <mosaik/text.h>
 

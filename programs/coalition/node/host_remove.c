@@ -2,10 +2,10 @@
  * that it shares with the owner's node. */
 #include "confirm.h"
 #include "host.h"
-#include "host_change.h"
+#include "change_text.h"
 #include "host_owner.h"
 #include "operate/owners.h"
-#include "quorum_kind.h"
+#include "quorum_consent.h"
 
 #include <mosaik/text.h>
 #include <mosaik/world.h>

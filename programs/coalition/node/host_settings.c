@@ -1,6 +1,6 @@
 /* host_settings.c - what `host configure` finds of a component that is this host's alone: its
  * settings, and the role of its key (host.h). */
-#include "components.h"
+#include "host/components.h"
 #include "host.h"
 
 #include <mosaik/text.h>
@@ -77,8 +77,8 @@ static int settings_check(const struct host_wish *w, const char *path, const cha
                                                                    : (struct mk_str){0}};
     struct mk_fault fault = {{0}};
 
-    if (load_settings(&(struct coa_start){0}, w->service, path != NULL ? path : w->file, &c, arena,
-                      &fault) != 0)
+    if (load_settings(program_io(), &(struct coa_start){0}, w->service,
+                      path != NULL ? path : w->file, &c, arena, &fault) != 0)
         return path != NULL ? complain(STATUS_USAGE, "%s", fault.text)
                             : complain(STATUS_USAGE, "%s; write them into %s", fault.text, own);
     if (path == NULL && w->member && settings_field(w->service->settings.type, "seat") != NULL)

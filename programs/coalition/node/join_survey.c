@@ -1,6 +1,6 @@
 /* join_survey.c - see join_survey.h. */
 #include "join_survey.h"
-#include "host_change.h"
+#include "change_text.h"
 #include "operate/owners.h"
 
 #include <internal/code_key.h>

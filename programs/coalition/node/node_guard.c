@@ -35,7 +35,7 @@ static bool node_guard_is_needed(void)
     for (const struct coa_service *const *s = coa_added_services(); *s != NULL; s++)
         if (organism_of(*s) != NULL)
             return true;
-    return code_is_in_use();
+    return program_io()->code.is_in_use;
 }
 
 int node_guard_open(const struct coa_rule_limits *limits, const char *dir, struct mk_fault *reterr)

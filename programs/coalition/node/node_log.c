@@ -145,11 +145,3 @@ void node_log_open(bool json)
     complain_through(log_complaint);
     atexit(log_drain);
 }
-
-void node_log_warn(const char *event, const char *what, const char *why)
-{
-    char text[512];
-
-    snprintf(text, sizeof text, "%s: %.400s", what, why);
-    node_log_line(NULL, &(struct mk_log_line){event, .warning = true, .text = text});
-}

@@ -8,8 +8,6 @@
 void node_log_open(bool json);
 /** For mk_node_options.log; arg is not used. */
 void node_log_line(void *arg, const struct mk_log_line *line);
-/** Logs the warning "WHAT: WHY". */
-void node_log_warn(const char *event, const char *what, const char *why);
 /** Writes as much of the backlog as fits now. True: nothing is left. */
 bool node_log_flush(void);
 

@@ -5,7 +5,7 @@
 #include "chronicle/history.h"
 #include "node/node_guard.h"
 #include "organism/code.h"
-#include "releases.h"
+#include "host/releases.h"
 #include "society/records.h"
 
 #include <internal/stored_files.h>
@@ -112,9 +112,9 @@ int backup_load_logs(json_t *io_unloaded, const char *node_file, const char *fol
         rv = store_loop_open(&l.loop, folder, key, &why);
     use.loop = l.loop;
     if (rv == 0)
-        rv = each_component(node_file, &file, use, &arena, &why);
+        rv = each_component(program_io(), node_file, &file, use, &arena, &why);
     if (rv == 0) { /* a node runs on beside a release that it cannot read */
-        releases = releases_new(l.loop, node_file, &file, NULL);
+        releases = releases_new(program_io(), node_file, &file, NULL);
         releases_scan(releases);
         releases_start(releases, use, &why);
     }

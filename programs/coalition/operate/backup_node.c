@@ -1,9 +1,9 @@
 /* backup_node.c - what a node file says about its node: files, components, peers (backup.h). */
 #include "backup.h"
-#include "later_hosts.h"
+#include "host/later_hosts.h"
 #include "node/host.h"
 #include "present.h"
-#include "releases.h"
+#include "host/releases.h"
 #include "target.h"
 #include "known_services.h"
 
@@ -69,7 +69,8 @@ static void backup_note_later_hosts(struct backup_node *n)
 {
     struct coa_contacts hosts = {0};
 
-    if (later_hosts_read(&hosts, target_directory(n->path), &n->arena, NULL) == 0 && hosts.n == 0)
+    if (later_hosts_read(program_io(), &hosts, target_directory(n->path), &n->arena, NULL) == 0 &&
+        hosts.n == 0)
         return;
     backup_note_file(n, MK_STR(LATER_HOSTS_FILE));
     for (size_t i = 0; i < hosts.n; i++)
@@ -173,7 +174,8 @@ static int backup_note_with_settings(void *arg, struct mk_component_options *o,
 
     if (service != NULL && service->settings.type != NULL &&
         (file.p != NULL || x->component->settings_table != NULL || !o->replica) &&
-        load_settings(&start, service, n->path, x->component, &n->arena, &n->bad_settings) == 0)
+        load_settings(program_io(), &start, service, n->path, x->component, &n->arena,
+                      &n->bad_settings) == 0)
         backup_each_text(service->settings.type, start.settings, backup_note_text, arg);
     return backup_note_component(n, o, fault);
 }
@@ -187,7 +189,7 @@ static int backup_note_one(struct backup_node *n, const struct coa_node_componen
     alone.components = c;
     alone.n_components = 1;
     return each_component(
-        n->path, &alone,
+        program_io(), n->path, &alone,
         (struct component_use){backup_note_with_settings, &noting, .names_code = backup_skip_code},
         &n->arena, reterr);
 }
@@ -240,22 +242,16 @@ static int backup_note_all(struct backup_node *n, struct mk_fault *reterr)
 static void backup_note_releases(struct backup_node *n)
 {
     struct mk_fault fault = {{0}};
-    struct releases *releases = NULL;
-    struct mk_env *loop = NULL;
-    int rv = mk_loop_open(&loop, NULL, &fault);
+    struct releases *releases = releases_new(program_io(), n->path, &n->file, &n->peer);
+    int rv;
 
-    if (rv == 0) {
-        releases = releases_new(loop, n->path, &n->file, &n->peer);
-        releases_scan(releases);
-        rv = releases_start(
-            releases,
-            (struct component_use){backup_note_component, n, .names_code = backup_skip_code},
-            &fault);
-    }
+    releases_scan(releases);
+    rv = releases_start(
+        releases, (struct component_use){backup_note_component, n, .names_code = backup_skip_code},
+        &fault);
     if (rv != 0)
         complain(STATUS_DONE, "warning: %s", fault.text);
     releases_free(releases);
-    mk_loop_free(loop);
 }
 
 static void backup_note_retired(struct backup_node *n)

@@ -2,8 +2,8 @@
  *
  * It reads the restored files themselves, since whoever made the backup wrote its manifest. */
 #include "code.h"
-#include "components.h"
-#include "releases.h"
+#include "host/components.h"
+#include "host/releases.h"
 #include "restore.h"
 
 #include <mosaik/loop.h>
@@ -22,7 +22,8 @@ static void restore_note_chain(void *arg, const struct code_subject *s)
     struct mk_ids chain = {&s->first, 1}, allowed = {0};
     struct mk_fault ignored;
 
-    if (code_allowed(&allowed, c->config, s, c->arena, &ignored) == 0 && allowed.n > 0)
+    if (code_allowed(program_io(), &allowed, c->config, s, c->arena, &ignored) == 0 &&
+        allowed.n > 0)
         chain = allowed;
     json_decref(c->chain);
     c->chain = json_array();
@@ -63,21 +64,17 @@ void restore_find_code(struct restore *r, const char *config)
     struct coa_node_file file = {0};
     struct mk_fault ignored = {{0}};
     struct releases *releases;
-    struct mk_env *loop = NULL;
 
     r->code = c.found;
     if (load_node(&file, config, &ignored) != 0 || !restore_has_code(r, config, &file)) {
         coa_node_file_done(&file);
         return;
     }
-    each_component(config, &file, use, &r->arena, &ignored);
-    if (mk_loop_open(&loop, NULL, &ignored) == 0) {
-        releases = releases_new(loop, config, &file, NULL);
-        releases_scan_quietly(releases);
-        releases_start(releases, use, &ignored);
-        releases_free(releases);
-    }
-    mk_loop_free(loop);
+    each_component(program_io(), config, &file, use, &r->arena, &ignored);
+    releases = releases_new(program_io(), config, &file, NULL);
+    releases_scan_quietly(releases);
+    releases_start(releases, use, &ignored);
+    releases_free(releases);
     coa_node_file_done(&file);
     json_decref(c.chain);
 }

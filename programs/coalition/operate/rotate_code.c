@@ -1,6 +1,6 @@
 /* rotate_code.c - see rotate_code.h. */
 #include "rotate_code.h"
-#include "hosted_code.h"
+#include "host/code/hosted_code.h"
 #include "present.h"
 #include "program.h"
 #include "target.h"
@@ -38,20 +38,22 @@ static int offer_organism(struct offering *o, const char *path, const struct coa
     struct hosted_code code;
     int rv;
 
-    if (!hosted_code_of(&code, o->config, path, f, &o->arena) || offer_runs_already(o, &code) ||
-        !offer_is_on_known_hosts(o, &code))
+    if (!hosted_code_of(program_io(), &code, o->config, path, f, &o->arena) ||
+        offer_runs_already(o, &code) || !offer_is_on_known_hosts(o, &code))
         return 0;
-    rv = code_copy(o->config, &(struct code_places){o->config, path}, &code.subject.first, &why);
+    rv = code_copy(o->config, &(struct code_places){program_io(), o->config, path},
+                   &code.subject.first, &why);
     if (rv == MK_ENOTFOUND)
-        rv = code_copy(o->config, &(struct code_places){o->config, o->new}, &code.subject.first,
-                       &why);
+        rv = code_copy(o->config, &(struct code_places){program_io(), o->config, o->new},
+                       &code.subject.first, &why);
     if (rv == MK_ENOTFOUND && o->warns)
         complain(STATUS_DONE,
                  "warning: the owners cannot fetch the code of %s from your node, and need its "
                  "file for `host agree --program FILE`: %s",
                  code.name, why.text);
     for (size_t i = 0; rv == 0 && i < o->node.n; i++)
-        rv = code_offer(o->config, &o->node.v[i].deployment, &code.subject.first, &why);
+        rv = code_offer(program_io(), o->config, &o->node.v[i].deployment, &code.subject.first,
+                        &why);
     return rv == MK_ENOTFOUND ? 0 : complain_of(rv, &why);
 }
 

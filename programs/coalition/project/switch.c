@@ -121,7 +121,7 @@ const struct cli_option *project_option(const char *command)
 bool project_lacks_code(const char *complaint)
 {
     return !mk_str_starts(mk_str_of(complaint), "warning: ") &&
-           strstr(complaint, "unknown content type") != NULL;
+           strstr(complaint, GENERATIONS_PHRASE_NO_CODE) != NULL;
 }
 
 const char *project_advice(void)

@@ -105,7 +105,7 @@ static int dir_publish_layouts(struct up *u, const struct part *p)
 
     if (coa_service_of(coa_services, mk_str_of(p->service->type)) != NULL)
         return 0;
-    rv = code_keep_chain(path, p->service, &fault);
+    rv = code_keep_chain(program_io(), path, p->service, &fault);
     if (rv == 0)
         rv = read_file(path, &text, &fault);
     if (rv == 0)

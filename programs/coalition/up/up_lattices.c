@@ -1,6 +1,6 @@
 /* up_lattices.c - the lattices that a coalition file names by `config`. Their organisms run like
  * those of --with, and DIR gets a lattice file for each. */
-#include "emit.h"
+#include "host/emit.h"
 #include "up.h"
 #include "toml_out.h"
 

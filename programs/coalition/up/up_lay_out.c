@@ -9,7 +9,7 @@
  *   DIR/releases/            for the folders of `coalition rotate`
  *   DIR/tdx-emulator         with --tdx-emulator: where it is
  *   DIR/<component>.deployment   the signed Deployment that nodes spread */
-#include "emit.h"
+#include "host/emit.h"
 #include "up.h"
 
 #include <mosaik/deployment.h>

@@ -3,7 +3,7 @@
  * Each member, and each replica that a service wants `beside` its committee, has a place
  * DIR/<name>. That is the folder of a node; but a key can live in one process only, so where a key
  * of seats/ has several places, the later ones are files that name the first. */
-#include "components.h"
+#include "host/components.h"
 #include "up.h"
 #include "toml_out.h"
 

@@ -1,5 +1,5 @@
 /* up_seats.c - what `coalition up` finds beside a part's file: keys in seats/, and settings. */
-#include "components.h"
+#include "host/components.h"
 #include "up.h"
 
 #include <internal/libc.h>
@@ -89,7 +89,8 @@ int up_find_settings(struct up *u, const struct part *p, const char *seat, const
     if (realpath(own, path) != NULL || realpath(common, path) != NULL)
         c.settings = mk_arena_str(&u->arena, mk_str_of(path));
     *ret = c.settings.p;
-    if (load_settings(&(struct coa_start){0}, p->service, p->path, &c, &u->arena, &fault) == 0)
+    if (load_settings(program_io(), &(struct coa_start){0}, p->service, p->path, &c, &u->arena,
+                      &fault) == 0)
         return 0;
     if (*ret != NULL)
         return complain(STATUS_USAGE, "%s", fault.text);

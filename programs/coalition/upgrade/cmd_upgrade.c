@@ -56,7 +56,7 @@ static int propose_read_module(struct proposing *p)
     struct mk_buf file = {0};
     int status = 0;
 
-    if (code_read_file(&file, path, &why) != 0)
+    if (code_read_file(program_io(), &file, path, &why) != 0)
         status = complain(STATUS_USAGE, "%s", why.text);
     else if (wasm_module_read(&p->newer, mk_buf_bytes(&file), &why) != 0)
         status =
@@ -71,8 +71,8 @@ static int propose_find_interpreter(struct proposing *p)
     struct mk_fault why = {{0}};
 
     if (id->size == 0 || mk_id_eq(&id->hash, &p->older->interpreter_id.hash) ||
-        code_find(&p->interpreter, &(struct code_places){.file = p->words.v[1]}, &id->hash, &why) ==
-            0)
+        code_find(&p->interpreter, &(struct code_places){program_io(), .file = p->words.v[1]},
+                  &id->hash, &why) == 0)
         return 0;
     return complain(STATUS_CHECK, "%s needs another interpreter: %s", p->words.v[1], why.text);
 }
@@ -221,9 +221,10 @@ static int propose_send(struct proposing *p)
         status = propose_hand(p, &r);
     if (status != 0 || t->owner == NULL)
         return status;
-    rv = upgrade_keep_proposed(t->owner->site.config, mk_buf_bytes(&p->interpreter), &why);
+    rv = upgrade_keep_proposed(program_io(), t->owner->site.config, mk_buf_bytes(&p->interpreter),
+                               &why);
     if (rv == 0)
-        rv = upgrade_keep_proposed(t->owner->site.config, p->newer->bytes, &why);
+        rv = upgrade_keep_proposed(program_io(), t->owner->site.config, p->newer->bytes, &why);
     return complain_of(rv, &why);
 }
 

@@ -31,13 +31,15 @@ static const struct mk_id *missed_newest(const struct missed *m)
 static bool missed_find(struct missed *ret, const char *config, const struct present_component *c,
                         struct mk_arena *a)
 {
-    const struct mk_ids history = upgrade_history_read(config, &c->deployment, a).modules;
+    const struct mk_ids history =
+        upgrade_history_read(program_io(), config, &c->deployment, a).modules;
     struct mk_ids allowed = {0};
 
     if (history.n < 2)
         return false;
     *ret = (struct missed){c, {c->stable_id, history.v[0], c->deployment}, history};
-    code_allowed(&allowed, config, &ret->subject, a, NULL); /* a damaged record is replaced */
+    code_allowed(program_io(), &allowed, config, &ret->subject, a,
+                 NULL); /* a damaged record is replaced */
     ret->allowed = mk_max(upgrade_common(history, allowed), 1);
     return ret->allowed < history.n;
 }
@@ -45,7 +47,7 @@ static bool missed_find(struct missed *ret, const char *config, const struct pre
 /* Each is shown, since the member runs them all while it catches up. */
 static void missed_describe(struct missed *io, const char *config, struct mk_arena *a)
 {
-    const struct code_places at = {.node_file = config};
+    const struct code_places at = {program_io(), .node_file = config};
     struct wasm_module *older = NULL;
     struct mk_buf text = {0};
 
@@ -106,7 +108,7 @@ static int missed_store(const struct missed *m, const char *config, bool json)
 
     if (m->status != 0)
         return complain(STATUS_CHECK, "you cannot agree to it: %s", m->why.text);
-    rv = code_allow_chain(config, &m->subject, m->history, &why);
+    rv = code_allow_chain(program_io(), config, &m->subject, m->history, &why);
     if (rv == 0 && !json)
         printf("You agree. Your node compiles the code, and %s then catches up.\n",
                m->component->name);

@@ -313,7 +313,8 @@ int upgrade_target_history(struct upgrade_target *t, struct upgrade_history *ret
     *ret = (struct upgrade_history){0};
     while (status == 0) {
         if (t->owner != NULL)
-            *ret = upgrade_history_read(t->owner->site.config, &t->deployment, &t->arena);
+            *ret = upgrade_history_read(program_io(), t->owner->site.config, &t->deployment,
+                                        &t->arena);
         else
             status = aim_certified_history(t, ret, timeout_ms);
         if (status != 0 || ret->modules.n > 0)
@@ -353,9 +354,10 @@ int upgrade_target_module(struct upgrade_target *t, struct wasm_module **ret,
     struct aim_fetch f = {{aim_fetched_cb, *hash, WASM_FILE_MAX}, ret};
 
     if (t->owner != NULL)
-        return complain_of(upgrade_load(ret, &(struct code_places){t->owner->site.config}, hash,
-                                        /* linked= */ false, &f.why),
-                           &f.why);
+        return complain_of(
+            upgrade_load(ret, &(struct code_places){program_io(), t->owner->site.config}, hash,
+                         /* linked= */ false, &f.why),
+            &f.why);
     f.status = mk_code_fetch(&f.file, &from, timeout_ms);
     while (f.status == 0 && !f.ended)
         mk_loop_turn(t->loop, AIM_PAUSE_MS);

@@ -1,0 +1,17 @@
+# Its names are short, so it is installed only inside libcoalition_program, which prefixes them.
+host_src = files('additions.c', 'components.c', 'emit.c', 'generations.c', 'host_change.c', 'io.c', 'later_hosts.c',
+  'node_outline.c', 'node_proposals.c', 'node_tickets.c', 'present.c', 'proposal_kinds.c', 'quorum_kind.c',
+  'releases.c', 'rotation_kind.c', 'running.c')
+host_src += files('code/code_allowed.c', 'code/code_fetch.c', 'code/code_files.c', 'code/code_service.c',
+  'code/hosted_code.c', 'code/node_code.c')
+host_src += files('upgrade/upgrade_chain.c', 'upgrade/upgrade_files.c', 'upgrade/upgrade_history.c',
+  'upgrade/upgrade_kind.c', 'upgrade/upgrade_member.c', 'upgrade/upgrade_offers.c')
+if get_option('units')
+  names = []
+  foreach file : host_src
+    names += fs.parent(file) / fs.name(file)
+  endforeach
+  host_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
+endif
+host_lib = static_library('host', host_src, include_directories: units_inc, dependencies: [organisms_dep, jansson_dep])
+host_dep = declare_dependency(link_with: host_lib, dependencies: organisms_dep)

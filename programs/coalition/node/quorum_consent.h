@@ -1,0 +1,16 @@
+/* quorum_consent.h - an owner's side of raising the quorum (host/quorum_kind.h). */
+#ifndef PROGRAMS_NODE_QUORUM_CONSENT_H
+#define PROGRAMS_NODE_QUORUM_CONSENT_H
+
+#include "host/quorum_kind.h"
+#include "host_owner.h"
+
+/** Agrees to each open proposal that raises the quorum of exactly these committees, or else makes
+ * one. *ret is the one that lacks the fewest owners, lent from o. A status, after a complaint. */
+int quorum_consent(struct host_owner *o, struct mk_proposal_view *ret,
+                   struct mk_proposal_committees committees);
+/** If that change of hosts lets fewer members fork and a raise would help, offers one on a terminal
+ * when `asks`, and otherwise names the command. A status, after a complaint. */
+int quorum_offer(struct host_owner *o, const struct mk_proposal_header *change, bool asks);
+
+#endif

@@ -1,0 +1,41 @@
+/* upgrade.h - the commands' side of host/upgrade/upgrade.h.
+ *
+ *   cmd_upgrade.c       the command, which hands a proposal to the members
+ *   upgrade_target.c    which organism the command means, and in whose name it acts
+ *   upgrade_describe.c  what `host agree` shows of a proposal
+ *   upgrade_missed.c    in `host agree`: consent to modules that came into force without this host
+ *   upgrade_text.c      how two modules differ */
+#ifndef PROGRAMS_UPGRADE_UPGRADE_H
+#define PROGRAMS_UPGRADE_UPGRADE_H
+
+#include "code.h"
+#include "host/upgrade/upgrade.h"
+#include "proposal_texts.h"
+
+/* --- text (upgrade_text.c) -------------------------------------------------------------------- */
+
+/** Appends lines with both hashes, the limits, the interpreter and what `newer` adds. */
+void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
+                            const struct wasm_module *newer);
+bool upgrade_adds_layouts(const struct wasm_module *older, const struct wasm_module *newer);
+/** Appends lines on what consent means, and how to compare the module with its source. */
+void upgrade_put_caution(struct mk_buf *out);
+
+/* --- missed upgrades (upgrade_missed.c) ------------------------------------------------------- */
+
+/** What `host agree` was asked. */
+struct upgrade_missed_options {
+    const char *digits; /* of HASH; NULL: none was given */
+    bool is_whole, yes, refuse, list, json;
+};
+struct upgrade_missed {
+    size_t n;     /* organisms that wait for consent, and that HASH matches */
+    bool decided; /* the command has done its job */
+    json_t *json; /* an array; given */
+};
+/** Shows the modules in force that the node's owner has not allowed, and stores a consent. A
+ * status, after a complaint. */
+int upgrade_missed_agree(struct upgrade_missed *ret, const struct proposal_site *s, const char *dir,
+                         const struct upgrade_missed_options *o);
+
+#endif
