@@ -159,6 +159,7 @@ CLAUSES: dict[str, tuple[int, Callable[[Table], bytes]]] = {
     'requester-acl': (8, lambda c: unhex(c['module'])),
     'attestation': (9, lambda c: bytes([c['level']])),
     'peers': (10, lambda c: seq(sorted(map(unhex, c['peers'])))),
+    'listed': (17, lambda c: seq(sorted(map(unhex, c['peers'])))),
     'own-issuer': (11, lambda c: b''),
     'own-compute': (12, lambda c: b''),
     'own-requesters': (13, lambda c: b''),

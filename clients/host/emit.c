@@ -122,6 +122,10 @@ static void emit_clause(struct mk_buf *out, const struct mk_acl_clause *c)
         mk_buf_put_str(out, "require = \"peers\", ");
         emit_hex_list(out, "peers", c->u.peer_list.peers.v, c->u.peer_list.peers.n);
         return;
+    case mk_acl_clause_Listed:
+        mk_buf_put_str(out, "require = \"listed\", ");
+        emit_hex_list(out, "peers", c->u.listed.peers.v, c->u.listed.peers.n);
+        return;
     case mk_acl_clause_RecogniseOwnIssuer:
         mk_buf_put_str(out, "require = \"own-issuer\"");
         return;

@@ -7,6 +7,7 @@
 #include "web/json.h"
 
 #include <coalition/report.h>
+#include <internal/access.h>
 #include <internal/code_key.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
@@ -345,6 +346,26 @@ static void explain_successor(struct explaining *x, const struct coa_part *old,
         explain_issuers(x, was != NULL ? &was->foreign : &none, &is->foreign);
 }
 
+/* Even an unchanged ACL admits other keys once the log's changes are gone. */
+static void explain_writers(struct explaining *x, const struct rotation_move *m)
+{
+    const struct coa_part *old = m->change.before;
+    const struct mk_peer_list *first =
+        mk_acl_first_writers(m->change.after->component.reference.acl);
+    const bool was_listed =
+        old != NULL && mk_acl_first_writers(old->component.reference.acl) != NULL;
+
+    if (was_listed && first != NULL && m->carries)
+        return;
+    if (was_listed)
+        mk_buf_put_str(x->out, "  it FORGETS which writers were admitted or excluded in its log\n");
+    if (first == NULL)
+        return;
+    mk_buf_put_str(
+        x->out, "  its log lists the writers; a host or its driver writes only if it is listed\n");
+    explain_peers(x, "first writer", first, &(struct mk_peer_list){0});
+}
+
 static void explain_listed(struct explaining *x, const struct coa_part *old,
                            const struct coa_part *new)
 {
@@ -386,8 +407,10 @@ static void explain_move(struct explaining *x, const struct rotation_move *m,
     if (old != NULL && m->starts && !m->ends)
         mk_buf_put_str(x->out, "  it takes the role and your node's settings of ANOTHER organism, "
                                "which keeps running\n");
-    if (new != NULL && m->starts)
+    if (new != NULL && m->starts) {
         explain_successor(x, old, new, present);
+        explain_writers(x, m);
+    }
 }
 
 static bool explain_is_started(const struct rotation *r, const struct mk_reference *new)

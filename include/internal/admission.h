@@ -12,7 +12,8 @@ enum mk_admission_answer {
     MK_ADMISSION_LATER, /* the peer should ask again */
 };
 
-/** Gates consult it first for every clause that recognises the issuer `root`. */
+/** A list in a log. Gates consult a society's first for every clause that recognises the issuer
+ * `root`, and a member's own for the clause Listed. */
 struct mk_admitter {
     struct mk_id root;
     /** It may lower *io_until_ms, and gives a reason for DENIED and LATER. */

@@ -14,7 +14,8 @@
  *   5  the rules that keep a committee with a healthy quorum serving (spec/committees.md)
  *   6  results are compared before they are signed; unlisted members; reserved seats;
  *      Ballot: a quorum skips an input whose rule does not finish; erased commits
- *   7  a Propose raises the quorum; an observed commit whose run is skipped becomes a gap. A group
+ *   7  Access: a quorum changes the writers or the operator;
+ *      a Propose raises the quorum; an observed commit whose run is skipped becomes a gap. A group
  *      enters this level only for such a change, or if its author's machine observes. So all others
  *      can still admit a member of release 0.5.0, or go back to it */
 #ifndef INTERNAL_LEVELS_H
@@ -50,5 +51,6 @@
 #define MK_PROTOCOL_ROTATION_QUORUM 6u /* a rotation can found the successor with a quorum */
 #define MK_PROTOCOL_RAISE 7u
 #define MK_PROTOCOL_LOSSES 7u
+#define MK_PROTOCOL_ACCESS 7u
 
 #endif

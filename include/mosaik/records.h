@@ -277,7 +277,8 @@ MK_STRUCT_DECLARE(mk_clause_roots, MK_CLAUSE_ROOTS_TABLE)
     F(S, OwnRequesterAcl, 13, mk_unit, own_requester_acl)               \
     F(S, GateReaders, 14, mk_unit, gate_readers)                        \
     F(S, RecogniseAnyIssuer, 15, mk_clause_roots, recognise_any_issuer) \
-    F(S, PeerTdxInSet, 16, mk_clause_tdx_set, peer_tdx_in_set)
+    F(S, PeerTdxInSet, 16, mk_clause_tdx_set, peer_tdx_in_set)          \
+    F(S, Listed, 17, mk_clause_peers, listed) /* the first writers; the log has the rest */
 MK_ENUM_DECLARE(mk_acl_clause, MK_ACL_CLAUSE_TABLE)
 MK_SEQ_DECLARE(mk_acl_clauses, mk_acl_clause)
 

@@ -35,11 +35,13 @@ struct mk_replay_surface {
     struct mk_id commit, state; /* as in a head */
 };
 
+struct mk_acl_composition;
 struct mk_replay_options {
     struct mk_id stable_id, deployment;
     const struct mk_roster *roster; /* the first one; copied */
     struct mk_machine *machine;     /* taken */
     struct mk_trust trust;
+    const struct mk_acl_composition *acl; /* copied; needed if it has the clause Listed */
 };
 
 /** Opens the log below e's directory, read-only, and applies all of it. Blocks.

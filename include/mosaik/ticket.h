@@ -81,6 +81,7 @@ struct mk_standing {
  * hosts (VerifyPeerTdx, PeerTdxInSet). */
 enum mk_scope { MK_SCOPE_COMMITTEE, MK_SCOPE_WRITE, MK_SCOPE_READ, MK_SCOPE_HOST };
 
+struct mk_admitter;
 struct mk_gate {
     const struct mk_acl_composition *acl; /* borrowed */
     struct mk_id stable_id;               /* of the component: a ticket's aud */
@@ -88,6 +89,7 @@ struct mk_gate {
     struct mk_issuers *issuers; /* borrowed; may be NULL */
     struct mk_attestation *attestation; /* borrowed; NULL: this node verifies no quotes */
     struct mk_standing *standing;       /* borrowed; NULL: no organism's cards are followed */
+    struct mk_admitter *writers; /* borrowed; a member's list for the clause Listed, or NULL */
 };
 
 /** The verdict. When admitted, expires_ms is when to judge again (UINT64_MAX: never). */

@@ -9,7 +9,8 @@ int coa_copy_open(struct mk_env *from, struct coa_copy *ret, const struct coa_se
                   const struct coa_start *start, const struct mk_roster *first,
                   const struct mk_trust *trust, struct mk_fault *reterr)
 {
-    struct mk_replay_options o = {start->stable_id, start->deployment, first, .trust = *trust};
+    struct mk_replay_options o = {start->stable_id, start->deployment, first, .trust = *trust,
+                                  .acl = start->organism != NULL ? &start->organism->acl : NULL};
     struct mk_replay *replay = NULL;
     int rv = MK_EIO;
 

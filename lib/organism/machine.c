@@ -8,6 +8,7 @@
 #include "organism/state_limit.h"
 #include "organism/succession.h"
 
+#include <internal/access.h>
 #include <internal/apply.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
@@ -440,6 +441,8 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
         return mk_refuse(a, "starting: the members have not agreed on the time yet; try again");
     if (tag == ORGANISM_TAG_APPROVE && m->organism->n_modules > 0)
         return organism_succession_approve(m, a, in);
+    if (mk_apply_require_writer(a) != 0)
+        return MK_EREFUSED;
     organism_run_begin(&r, m, mk_apply_surfaces(a), ORGANISM_COMMAND);
     r.context.sender = mk_apply_sender(a);
     r.context.from_member = mk_roster_has(mk_apply_roster(a), r.context.sender);

@@ -70,7 +70,7 @@ bool agent_is_named(const struct component *c, const char *name);
 /** Fetches its config if the file lacks it. A status, after a complaint that names what there is.
  */
 int agent_find(struct agent *a, const char *name, struct component *ret);
-/** Does a `peers` clause of its ACL leave this peer out? NULL stands for a fresh key. */
+/** Does its file show that a list leaves this peer out? NULL stands for a fresh key. */
 bool agent_excludes(const struct component *c, const struct mk_peer *peer);
 /** Finds, binds, waits. */
 int agent_bond(struct agent *a, const char *name, uint32_t timeout_ms,

@@ -35,6 +35,8 @@ coalition_src += files('node/change_text.c', 'node/host_additions.c', 'node/pres
 coalition_src += files('node/host_agree.c', 'node/host_owner.c', 'node/host_remove.c',
   'node/host_join.c', 'node/join_survey.c',
   'node/host_quorum.c')
+coalition_src += files('node/access_text.c', 'node/host_operator.c', 'operate/access_request.c', 'operate/access_target.c',
+  'operate/cmd_writers.c')
 coalition_src += files('fork/choose.c', 'fork/cmd_fork.c', 'fork/fork_code.c', 'fork/new_node.c', 'fork/public.c', 'fork/report.c',
   'fork/source.c', 'fork/stage.c', 'fork/state.c', 'fork/survey.c')
 coalition_src += files('node/cmd_host.c', 'node/cmd_node.c', 'node/cmd_page.c',

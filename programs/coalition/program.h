@@ -58,6 +58,7 @@ int cmd_doctor(int argc, char **argv);
 int cmd_committee(int argc, char **argv);
 int cmd_conflicts(int argc, char **argv);
 int cmd_handover(int argc, char **argv);
+int cmd_writers(int argc, char **argv);
 int cmd_upgrade(int argc, char **argv);
 int cmd_retire(int argc, char **argv);
 int cmd_bind(int argc, char **argv);

@@ -24,6 +24,9 @@ const char *coa_own_clause_rule(const struct mk_acl_clause *c, enum coa_own own)
         return "an own-* clause is allowed only in a module or the ticket issuer";
     if (c->tag == mk_acl_clause_RecogniseOwnIssuer && own == COA_OWN_ISSUER)
         return "the ticket issuer cannot be gated by its own tickets";
+    /* Their deployments start afresh with each fingerprint, which would undo every exclusion. */
+    if (c->tag == mk_acl_clause_Listed && own != COA_OWN_FORBIDDEN)
+        return "only an organism can keep its writers in its log; use the clause `peers`";
     return NULL;
 }
 

@@ -273,8 +273,8 @@ static bool handshake_wants_tickets(const struct coa_organism_file *f)
     for (size_t i = 0; i < f->config.acl.clauses.n; i++) {
         const struct mk_acl_clause *c = &f->config.acl.clauses.v[i];
 
-        if (c->tag != mk_acl_clause_PeerList && c->tag != mk_acl_clause_GateReaders &&
-            !handshake_gated_by_tdx(c))
+        if (c->tag != mk_acl_clause_PeerList && c->tag != mk_acl_clause_Listed &&
+            c->tag != mk_acl_clause_GateReaders && !handshake_gated_by_tdx(c))
             return true;
     }
     return false;

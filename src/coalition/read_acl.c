@@ -125,6 +125,8 @@ static const struct field attestation_fields[] = {
     REQUIRE, {"level", coa_read_u8, ACL_AT(attestation_floor.level), true, 0, 4}};
 static const struct field peers_fields[] = {
     REQUIRE, {"peers", acl_read_peers, ACL_AT(peer_list.peers), true}};
+static const struct field listed_fields[] = {REQUIRE,
+                                             {"peers", acl_read_peers, ACL_AT(listed.peers), true}};
 static const struct field any_fields[] = {
     REQUIRE, {"roots", acl_read_roots, ACL_AT(recognise_any_issuer.roots), true}};
 
@@ -146,6 +148,7 @@ static const struct clause_kind {
     {"requester-acl", mk_acl_clause_RequesterAcl, FIELDS(requester_fields)},
     {"attestation", mk_acl_clause_AttestationFloor, FIELDS(attestation_fields)},
     {"peers", mk_acl_clause_PeerList, FIELDS(peers_fields)},
+    {"listed", mk_acl_clause_Listed, FIELDS(listed_fields)},
     {"own-issuer", mk_acl_clause_RecogniseOwnIssuer, FIELDS(own_fields)},
     {"own-compute", mk_acl_clause_OwnComputeModule, FIELDS(own_fields)},
     {"own-requesters", mk_acl_clause_OwnRequesterAcl, FIELDS(own_fields)},
@@ -174,7 +177,7 @@ static int acl_find_kind(struct reader *r, const struct coa_tree *n, const struc
         r, require->at,
         "unknown clause \"%s\"; expected one of issuer, any-issuer, own-issuer, tdx, peer-tdx, "
         "tdx-in, peer-tdx-in, jwt, reputation, settlement, compute-module, requester-acl, "
-        "attestation, peers, own-compute, own-requesters, readers",
+        "attestation, peers, own-compute, own-requesters, readers, listed",
         require->text.p);
 }
 

@@ -293,6 +293,7 @@ static struct mk_image *carry_image(struct mk_state *s, const struct mk_carry *c
                               .index = s->retirement.index,
                               .level = (uint16_t)fixed->level,
                               .time_ms = fixed->time_ms,
+                              .access = mk_access_carry(s, &c->founding.default_operator),
                               .ancestry.steps = carry_next_steps(s, fixed->epoch, arena),
                               .surfaces = s->surfaces};
     next->surfaces.v = mk_arena_copy(arena, s->surfaces.v, s->surfaces.n * sizeof *s->surfaces.v);

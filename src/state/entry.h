@@ -4,6 +4,7 @@
 
 #include "collections/seal.h"
 
+#include <internal/access.h>
 #include <mosaik/evidence.h>
 #include <mosaik/handover.h>
 #include <mosaik/machine.h>
@@ -144,6 +145,12 @@ MK_STRUCT_DECLARE(mk_run_place, MK_RUN_PLACE_TABLE)
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(mk_skip_ballot, MK_SKIP_BALLOT_TABLE)
 
+/* From protocol 7 on: signed by a quorum, over mk_access_message(). */
+#define MK_SIGNED_ACCESS_TABLE(F, S) \
+    F(S, mk_access_change, change)   \
+    F(S, mk_peer_signatures, signatures)
+MK_STRUCT_DECLARE(mk_signed_access, MK_SIGNED_ACCESS_TABLE)
+
 #define MK_LOGGED_TABLE(F, S)                         \
     F(S, Genesis, 0, mk_founding, genesis)            \
     F(S, Advance, 1, mk_advance, advance)             \
@@ -161,7 +168,8 @@ MK_STRUCT_DECLARE(mk_skip_ballot, MK_SKIP_BALLOT_TABLE)
     F(S, Handover, 13, mk_handover, handover)         \
     F(S, Carried, 14, mk_carried, carried)            \
     F(S, Ballot, 15, mk_skip_ballot, ballot)          \
-    F(S, Settled, 16, mk_sealed, settled)
+    F(S, Settled, 16, mk_sealed, settled)             \
+    F(S, Access, 17, mk_signed_access, access)
 MK_ENUM_DECLARE(mk_logged, MK_LOGGED_TABLE)
 
 #endif

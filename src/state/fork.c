@@ -83,6 +83,7 @@ int mk_state_fork(struct mk_state *s, const struct mk_fork_options *o, struct mk
     s->raised = 0;
     s->log = MK_ZERO_ID;
     s->n_handovers = 0;
+    mk_access_fork(&s->access);
     mk_buf_clear(&s->corrections);
     mk_sessions_done(&s->sessions);
     mk_sessions_init(&s->sessions, seed);

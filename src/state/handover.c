@@ -15,6 +15,8 @@ struct mk_handovers mk_state_handovers(const struct mk_state *s)
 
 struct mk_opt_peer mk_state_operator(const struct mk_state *s)
 {
+    if (s->access.appointed.some && s->access.appointed_handovers == s->n_handovers)
+        return s->access.appointed;
     if (s->n_handovers > 0)
         return (struct mk_opt_peer){true, s->handovers[s->n_handovers - 1].successor.operator};
     return s->founded ? s->founding.default_operator : (struct mk_opt_peer){0};
@@ -91,9 +93,12 @@ int mk_handover_check(const struct mk_state *s, const struct mk_handover *h,
     return 0;
 }
 
+/* A snapshot has only the last appointment, so the handovers before that need not form a chain. */
 static bool handover_take(struct mk_state *s, const struct mk_handover *h)
 {
-    if (mk_handover_check(s, h, NULL) != 0)
+    const bool is_past = s->access.appointed.some && s->n_handovers < s->access.appointed_handovers;
+
+    if (is_past ? !handover_is_signed(s, h) : mk_handover_check(s, h, NULL) != 0)
         return false;
     if (s->handovers == NULL)
         s->handovers = mk_arena_take(&s->handovers_mem, MK_HANDOVERS_MAX * sizeof *s->handovers);

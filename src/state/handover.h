@@ -16,8 +16,8 @@ void mk_apply_handover(struct mk_state *s, const struct mk_handover *h, struct m
 struct mk_handovers mk_state_handovers(const struct mk_state *s);
 /** The present one; none before the founding. */
 struct mk_opt_peer mk_state_operator(const struct mk_state *s);
-/** Replaces them by pc(mk_handovers), or by none if that is empty. The Founding and the level must
- * be restored first. MK_EMALFORMED. */
+/** Replaces them by pc(mk_handovers), or by none if that is empty. The Founding, the level and
+ * the access changes must be restored first. MK_EMALFORMED. */
 int mk_handovers_restore(struct mk_state *s, struct mk_bytes pc);
 
 #endif

@@ -42,9 +42,11 @@
 #define IMAGE_LEAN (1u << 24)
 /* Set there once something was erased. The erasures follow the votes. */
 #define IMAGE_ERASED (1u << 25)
+/* Set there once a quorum has changed the writers or the operator. That follows the tally. */
+#define IMAGE_ACCESS (1u << 26)
 #define IMAGE_FLAGS                                                                          \
     ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED | \
-     IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN | IMAGE_ERASED)
+     IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN | IMAGE_ERASED | IMAGE_ACCESS)
 #define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
@@ -83,6 +85,7 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
                                   (s->retirement.fixed.n > 0 ? IMAGE_FIXED : 0) |
                                   (s->room_votes.n > 0 ? IMAGE_ROOM : 0) |
                                   (s->surfaces.lean ? IMAGE_LEAN : 0) |
+                                  (s->access.version > 0 ? IMAGE_ACCESS : 0) |
                                   (s->surfaces.erased_at != 0 ? IMAGE_ERASED : 0) |
                                   (mk_tally_is_empty(&s->tally) ? 0 : IMAGE_TALLY));
     mk_revisions_snapshot(s, out);
@@ -97,6 +100,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
     image_put_part(out, s->founded ? mk_buf_bytes(&s->founding_pc) : MK_BYTES(NULL, 0));
     if (!mk_tally_is_empty(&s->tally))
         mk_tally_snapshot(&s->tally, out);
+    if (s->access.version > 0)
+        mk_access_snapshot(&s->access, out);
     if (s->n_handovers > 0) {
         const struct mk_handovers all = mk_state_handovers(s);
 
@@ -566,7 +571,7 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
                              struct heads *heads)
 {
     const bool sealed = (flags & IMAGE_SEALED) != 0;
-    struct mk_bytes founding, handovers = {0}, corrections = {0}, votes = {0};
+    struct mk_bytes founding, changes = {0}, handovers = {0}, corrections = {0}, votes = {0};
 
     if (!sealed && mk_trust_tolerates_liars(&s->trust, s->first.epoch))
         return MK_EMALFORMED;
@@ -586,6 +591,9 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
     s->tally = (struct mk_tally){s->tally.recent, s->tally.ballots};
     if ((flags & IMAGE_TALLY) != 0 &&
         (s->level < MK_PROTOCOL_SKIPS || !mk_tally_restore(&s->tally, image_get_part(in))))
+        return MK_EMALFORMED;
+    if (((flags & IMAGE_ACCESS) != 0 && (changes = image_get_part(in)).n == 0) ||
+        !mk_access_restore(&s->access, changes))
         return MK_EMALFORMED;
     if ((flags & IMAGE_HANDED) != 0 && (handovers = image_get_part(in)).n == 0)
         return MK_EMALFORMED;

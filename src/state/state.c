@@ -46,6 +46,7 @@ struct mk_state *mk_state_new(const struct mk_state_options *o)
     mk_rosters_init(s, o->roster);
     mk_sessions_init(&s->sessions, o->seed);
     mk_writes_init(s);
+    mk_access_init(&s->access, o->acl);
     s->retain = o->retain;
     s->only_replays = o->only_replays;
     mk_surfaces_init(&s->surfaces, ops->surfaces, ops->n_surfaces, &s->stable_id, &s->deployment);
@@ -61,6 +62,7 @@ void mk_state_free(struct mk_state *s)
     mk_surfaces_done(&s->surfaces);
     mk_sessions_done(&s->sessions);
     mk_writes_done(s);
+    mk_access_done(&s->access);
     mk_runs_done(s);
     mk_tally_done(&s->tally);
     s->machine->ops->free(s->machine);
@@ -204,6 +206,11 @@ static int state_refuse_retired(struct mk_apply *a)
     return rv;
 }
 
+bool mk_state_bars(const struct mk_state *s, const struct mk_peer *sender)
+{
+    return mk_state_omits_writer(s, sender) && !mk_roster_has(&s->roster, sender);
+}
+
 void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_applied *ret)
 {
     struct mk_apply *a = &s->apply;
@@ -212,6 +219,8 @@ void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_appl
     mk_apply_begin(a, s, s->index, &x->sender);
     if (mk_state_retired(s))
         rv = state_refuse_retired(a);
+    else if (mk_state_bars(s, &x->sender))
+        rv = mk_refuse(a, MK_ACCESS_UNLISTED);
     else if (mk_headroom_take_vote(s, &x->sender, x->command))
         rv = 0;
     else
@@ -368,6 +377,9 @@ static void state_apply_logged(struct mk_state *s, const struct mk_logged *e,
         break;
     case mk_logged_Handover:
         mk_apply_handover(s, &e->u.handover, ret);
+        break;
+    case mk_logged_Access:
+        mk_apply_access(s, &e->u.access, ret);
         break;
     case mk_logged_Carried:
         mk_apply_carried(s, &e->u.carried, ret);

@@ -13,6 +13,7 @@
  *                     Write     signed commands, each with a receipt (writes.h)
  *                     Admit     who may write them (admissions.h)
  *                     Handover  the next operator (handover.h)
+ *                     Access    a quorum's change of the writers or the operator (access.h)
  *                     Carried   the certificate of an inherited state (carry.h)
  *                     Ballot    a vote to skip an input; Settled: none is undecided (skips.h)
  *
@@ -52,6 +53,7 @@ struct mk_state_options {
     uint16_t newest;                /* protocol that is known; 0: this build's */
     struct mk_retention retain;     /* more than declared; changes nothing that is decided either */
     bool only_replays;              /* no member runs it, so it can cast no vote */
+    const struct mk_acl_composition *acl; /* for its first writers; copied; may be NULL */
 };
 struct mk_state *mk_state_new(const struct mk_state_options *o);
 void mk_state_free(struct mk_state *s); /* NULL is fine */

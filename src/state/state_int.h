@@ -7,6 +7,7 @@
 #define STATE_STATE_INT_H
 
 #include "base/assert.h"
+#include "state/access.h"
 #include "state/admissions.h"
 #include "state/carry.h"
 #include "state/handover.h"
@@ -77,6 +78,7 @@ struct mk_state {
     struct mk_handover *handovers;
     size_t n_handovers;
     struct mk_arena handovers_mem;
+    struct mk_access access;
     struct mk_retirement retirement;
     struct mk_ancestry ancestry;
     struct mk_surfaces surfaces;
@@ -96,6 +98,8 @@ void mk_apply_note_commit(struct mk_apply *a, unsigned surface);
 /** Takes a Founding's bytes as the state's. MK_EMALFORMED; MK_EINVALID: not this component's. */
 int mk_state_found(struct mk_state *s, struct mk_bytes founding);
 
+/** Is that sender neither a listed writer nor a member? */
+bool mk_state_bars(const struct mk_state *s, const struct mk_peer *sender);
 /** Lets the machine apply a command, and leaves its outcome in s->outcome. */
 void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_applied *ret);
 

@@ -199,6 +199,8 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
     const struct mk_execute x = {io->sender, c->session, c->number, c->command};
     bool member = mk_roster_has(&s->roster, &x.sender);
 
+    if (mk_state_bars(s, &x.sender)) /* before it can take a session */
+        return writes_turn_away(s, MK_EREFUSED, MK_ACCESS_UNLISTED);
     if (!member && mk_state_admitted_ms(s, &x.sender) == 0 && !MK_PLANTED(UNADMITTED_WRITE))
         return writes_turn_away(s, MK_EREFUSED, "the log holds no admission of this writer");
     if (c->end_ms <= s->time_ms && !MK_PLANTED(ENDLESS_WRITE))

@@ -11,6 +11,7 @@
 #include "tickets/book.h"
 #include "tickets/standing.h"
 #include "tickets/times.h"
+#include <internal/access.h>
 #include <mosaik/issuance.h>
 #include <mosaik/standing.h>
 #include <mosaik/text.h>
@@ -126,10 +127,10 @@ static int gate_tickets(struct gate_case *c, const struct mk_id *root, uint64_t 
     return rv == 0 && !admitted ? MK_EREFUSED : rv;
 }
 
-static int gate_issuer(struct gate_case *c, const struct mk_id *root, uint64_t *end,
-                       struct mk_fault *reterr)
+/* A list in a log decides, or leaves it to the tickets of that root. x may be NULL. */
+static int gate_ask_list(struct gate_case *c, struct mk_admitter *x, const struct mk_id *root,
+                         uint64_t *end, struct mk_fault *reterr)
 {
-    struct mk_admitter *x = mk_issuers_admitter(c->gate->issuers, root);
     uint64_t listed_ms = UINT64_MAX, ticket_ms = UINT64_MAX;
     const enum mk_admission_answer answer =
         x != NULL ? x->ask(x, &listed_ms, &c->gate->stable_id, c->bearer, c->scope, reterr)
@@ -142,6 +143,24 @@ static int gate_issuer(struct gate_case *c, const struct mk_id *root, uint64_t *
     if (rv == 0)
         *end = mk_min(listed_ms, ticket_ms);
     return rv;
+}
+
+static int gate_issuer(struct gate_case *c, const struct mk_id *root, uint64_t *end,
+                       struct mk_fault *reterr)
+{
+    return gate_ask_list(c, mk_issuers_admitter(c->gate->issuers, root), root, end, reterr);
+}
+
+/* The state machine decides which of a member's commands need a place on the list. */
+static int gate_listed(struct gate_case *c, uint64_t *end, struct mk_fault *reterr)
+{
+    if (c->member)
+        return 0;
+    if (c->scope == MK_SCOPE_COMMITTEE)
+        return mk_fault(reterr, MK_EREFUSED, "the peer is not a host");
+    if (c->gate->writers == NULL)
+        return mk_fault(reterr, MK_EREFUSED, "only the committee's members have the list");
+    return gate_ask_list(c, c->gate->writers, &MK_ZERO_ID, end, reterr);
 }
 
 static int gate_any_issuer(struct gate_case *c, const struct mk_issuer_roots *roots, uint64_t *end,
@@ -370,6 +389,8 @@ static int gate_clause(struct gate_case *c, const struct mk_acl_clause *clause, 
         return gate_jwt(c, &clause->u.require_jwt, end, reterr);
     case mk_acl_clause_PeerList:
         return gate_peer_list(c, &clause->u.peer_list.peers, reterr);
+    case mk_acl_clause_Listed:
+        return gate_listed(c, end, reterr);
     case mk_acl_clause_GateReaders:
         return 0; /* says whom the other clauses judge */
     case mk_acl_clause_RequireTdx:
@@ -469,7 +490,7 @@ bool mk_acl_omits(const struct mk_acl_composition *acl, const struct mk_peer *pe
             (peer == NULL || !mk_peer_among(peer, list->v, list->n)))
             return true;
     }
-    return false;
+    return mk_acl_first_writers(acl) != NULL;
 }
 
 static bool gate_is_about_quotes(const struct mk_acl_clause *clause)

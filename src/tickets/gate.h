@@ -4,11 +4,12 @@
 
 #include <mosaik/ticket.h>
 
-/** As mk_gate_judge(), for a member of the component's committee, which PeerList clauses admit.
- * Every other clause applies: a peer can meet those by itself, but a list cannot be changed. */
+/** As mk_gate_judge(), for a member of the component's committee, which PeerList and Listed
+ * admit. Every other clause applies: a peer can meet those by itself, but a list cannot be changed.
+ */
 void mk_gate_judge_member(const struct mk_gate *g, struct mk_verdict *ret,
                           const struct mk_bearer *bearer, enum mk_scope scope, uint64_t now_ms);
-/** Does a PeerList clause leave this peer out? With NULL: is there such a clause at all? */
+/** Does a list leave this peer out as a host? Listed names no hosts. With NULL: is there a list? */
 bool mk_acl_omits(const struct mk_acl_composition *acl, const struct mk_peer *peer);
 /** Does whatever meets the clauses of `new` about quotes also meet those of `old`? */
 bool mk_acl_keeps_attestation(const struct mk_acl_composition *old,

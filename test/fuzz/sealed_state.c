@@ -3,6 +3,7 @@
 #include "targets.h"
 
 #include "base/protocol.h"
+#include "state/access.h"
 #include "state/admissions.h"
 #include "state/image.h"
 #include "state/writes.h"
@@ -58,11 +59,15 @@ static struct mk_state *sealed_state(void)
     static const struct mk_surface_spec stream = {MK_SURFACE_STREAM, "s", .value = &mk_u8_type};
     static const struct mk_machine_ops ops = {"sealed",           1, &stream, 1, sealed_apply,
                                               .free = sealed_free};
+    const struct mk_roster *roster = sealed_roster();
+    const struct mk_acl_clause listed = {mk_acl_clause_Listed,
+                                         .u.listed.peers = {&sealed_peers[SEALED_KEYS - 1], 1}};
+    const struct mk_acl_composition acl = {{&listed, 1}};
     struct mk_machine *m = mk_alloc(sizeof *m);
 
     m->ops = &ops;
     return mk_state_new(&(struct mk_state_options){
-        .roster = sealed_roster(), .trust = {MK_TRUST_MAJORITY, 1}, .machine = m});
+        .roster = roster, .trust = {MK_TRUST_MAJORITY, 1}, .machine = m, .acl = &acl});
 }
 
 /* --- a log ------------------------------------------------------------------------------------ */
@@ -101,6 +106,9 @@ static void sealed_sign(struct mk_logged *e)
     } else if (e->tag == mk_logged_Propose) {
         mk_proposal_message(&m, &e->u.propose.roster);
         sealed_sign_all(e->u.propose.signatures, &m);
+    } else if (e->tag == mk_logged_Access) {
+        mk_access_message(&m, &MK_ZERO_ID, &e->u.access.change);
+        sealed_sign_all(e->u.access.signatures, &m);
     } else if (e->tag == mk_logged_Write) {
         mk_write_sign(&e->u.write, sealed_key_of(&e->u.write.sender), &MK_ZERO_ID);
     } else if (e->tag == mk_logged_Handover) {
@@ -205,6 +213,10 @@ static void sealed_put_lawful(struct fuzz_random *r, struct mk_buf *out)
         {mk_logged_Advance, .u.advance = {k[0], 1}},
         {mk_logged_Advance, .u.advance = {k[1], 2}},
         {mk_logged_Write, .u.write = {{commands, 2}, .sender = *writer}},
+        {mk_logged_Level, .u.level = {MK_PROTOCOL_TRUST + 1}},
+        {mk_logged_Level, .u.level = {MK_PROTOCOL_TRUST + 2}},
+        {mk_logged_Access,
+         .u.access = {{0, {k, 1}, {writer, 1}, {fuzz_below(r, 2) == 0, k[0]}}, {signers, 2}}},
         {mk_logged_Propose,
          .u.propose = {{.epoch = 2, .previous = mk_roster_id(roster), .peers = {k, 4}},
                        {signers, 2}}},

@@ -26,6 +26,7 @@ unit_tests = {
   'description': [],
   'later_surfaces': [],
   'writes': [],
+  'access': [],
   'surface': [],
   'sync': [],
   'transactions': ['log_bed.c'],

@@ -72,7 +72,8 @@ static int conflict_add_file(struct conflict_case *c, const char *path)
 static int conflict_replay(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     struct conflict_case *c = arg;
-    struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster, o->machine, o->trust};
+    struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster,
+                                   o->machine,   o->trust,      o->acl};
     struct mk_replay *r;
     int rv;
 

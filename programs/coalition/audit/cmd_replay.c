@@ -102,7 +102,8 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
                                    .deployment = o->deployment,
                                    .roster = o->roster,
                                    .machine = o->machine,
-                                   .trust = o->trust};
+                                   .trust = o->trust,
+                                   .acl = o->acl};
     struct mk_fault why = {{0}};
     char name[MK_FAULT_MAX];
     struct mk_id lacked;
@@ -144,7 +145,8 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
 static int replay_restless(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     struct replaying *all = arg;
-    struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster, o->machine, o->trust};
+    struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster,
+                                   o->machine,   o->trust,      o->acl};
     const struct replayed *x = all->v, *end = all->v + all->n;
     struct mk_replay_step at, other;
     struct mk_replay *again = NULL;

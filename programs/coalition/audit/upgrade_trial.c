@@ -199,8 +199,8 @@ static bool trial_wants(const struct trial *t, const struct mk_component_options
 
 static int trial_component(void *arg, struct mk_component_options *o, struct mk_fault *reterr)
 {
-    const struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster, o->machine,
-                                         o->trust};
+    const struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster,
+                                         o->machine,   o->trust,      o->acl};
     const struct mk_machine *m = mk_machine_innermost(o->machine);
     struct trial *t = arg;
     struct mk_replay *replay = NULL;

@@ -11,6 +11,7 @@
 
 #include <coalition/members.h>
 #include <coalition/service.h>
+#include <internal/access.h>
 #include <internal/bond_hosts.h>
 #include <internal/calls.h>
 #include <internal/code_status.h>
@@ -426,7 +427,7 @@ bool agent_excludes(const struct component *c, const struct mk_peer *peer)
             (peer == NULL || !mk_peer_among(peer, list->peers.v, list->peers.n)))
             return true;
     }
-    return false;
+    return peer == NULL && mk_acl_first_writers(acl) != NULL;
 }
 
 int agent_bond_open(struct agent *a, const char *name, struct component *ret_component,

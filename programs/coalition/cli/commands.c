@@ -53,6 +53,7 @@ const struct command builtin_commands[] = {
     {"host configure", cmd_host_configure},
     {"host init", cmd_host_init},
     {"host join", cmd_host_join},
+    {"host operator", cmd_host_operator},
     {"host quorum", cmd_host_quorum},
     {"host remove", cmd_host_remove},
     {"host start", cmd_host_start},
@@ -86,6 +87,7 @@ const struct command builtin_commands[] = {
     {"verify", cmd_verify},
     {"version", cmd_version},
     {"watch", cmd_watch},
+    {"writers", cmd_writers},
     {0},
 };
 

@@ -65,7 +65,7 @@ void complain_through(void (*print)(const char *event, const char *text))
     complaint_printer = print;
 }
 
-static char program_unlisted_advice[256];
+static char program_unlisted_advice[256], program_writer_advice[256];
 
 void complain_as_client(const struct mk_peer *peer)
 {
@@ -78,6 +78,11 @@ void complain_as_client(const struct mk_peer *peer)
             "; ask the operator to admit this key with `coalition rotate NODE --component NAME "
             "--admit %s --key KEY -o DIR`",
             MK_HEX(peer));
+    if (peer == NULL)
+        memcpy(program_writer_advice, program_unlisted_advice, sizeof program_writer_advice);
+    else
+        snprintf(program_writer_advice, sizeof program_writer_advice,
+                 "; ask an owner to run `coalition writers NODE --admit %s`", MK_HEX(peer));
 }
 
 /* A member's refusal and a decoder's fault know nothing of this program's options. */
@@ -89,6 +94,8 @@ static const char *program_advice(const char *complaint)
         return project_advice();
     if (strstr(complaint, "PeerList: the peer is not listed") != NULL)
         return program_unlisted_advice;
+    if (strstr(complaint, "Listed: the peer is not among the writers") != NULL)
+        return program_writer_advice;
     if (strstr(complaint, "retired, replacement ") != NULL && strchr(complaint, ';') == NULL)
         return "; ask the operator for the new handshake";
     if (strstr(complaint, ": not a ticket") != NULL)

@@ -68,6 +68,10 @@ static void compose_parse(struct composing *c, int argc, char **argv)
          .text = c->modules, .count = &c->n_modules, .max = COA_MODULE_KINDS},
         {"admit", 'a', "PEER", "Let this key write too, or everybody with `all`; may be repeated",
          .text = c->hosts.admits, .count = &c->hosts.n_admits, .max = COMPOSE_ADMITS_MAX},
+        {"listed", 0, NULL,
+         "Keep the organism's writers in its log, so that `writers` changes them without a "
+         "rotation",
+         .given = &c->hosts.listed},
         {0},
     };
     const struct syntax syntax = {
@@ -86,6 +90,10 @@ static void compose_parse(struct composing *c, int argc, char **argv)
     if (c->is_coalition && c->n_modules == 0 && c->hosts.n_admits > 0)
         wrong_usage("--admit names a coalition's writers only for a --module; each organism has "
                     "its own list");
+    if (c->is_coalition && c->hosts.listed)
+        complain(STATUS_DONE, "warning: --listed has no effect on a coalition or its modules; give "
+                              "it to `compose organism`");
+    c->hosts.listed &= !c->is_coalition;
     if (c->hosts.quorum != NULL &&
         (c->hosts.n_words == 0 || strcmp(c->hosts.quorum, "two-thirds") != 0))
         wrong_usage("--quorum goes with --hosts, and must be two-thirds");
@@ -96,7 +104,7 @@ static void compose_parse(struct composing *c, int argc, char **argv)
 /** Do the options say who runs it or who may write? */
 static bool compose_is_for_hosts(const struct composing *c)
 {
-    return c->hosts.n_words > 0 || c->hosts.n_admits > 0 || c->n_modules > 0;
+    return c->hosts.n_words > 0 || c->hosts.n_admits > 0 || c->n_modules > 0 || c->hosts.listed;
 }
 
 static int compose_read_operator(struct composing *c)
@@ -114,7 +122,7 @@ static int compose_read_operator(struct composing *c)
     if (c->operator_ != NULL && mk_peer_unhex(&peer, mk_str_of(c->operator_)) == 0)
         compose_hosts_admit(&c->hosts, &peer);
     if (c->operator_ == NULL &&
-        (c->hosts.n_words > 0 || (c->n_modules > 0 && c->hosts.n_admits == 0)))
+        (c->hosts.n_words > 0 || c->hosts.listed || (c->n_modules > 0 && c->hosts.n_admits == 0)))
         wrong_usage("name the operator with --key FILE, after `coalition key new FILE`");
     return 0;
 }
@@ -205,9 +213,9 @@ static int compose_read_base(struct composing *c)
         return complain(STATUS_USAGE,
                         "%s: %s is not an author's organism with sources, so it takes no members",
                         c->words.v[3], c->base);
-    if (status == 0 && c->base_has_acl && c->hosts.n_admits > 0)
-        return complain(STATUS_USAGE, "--admit: %s has an `acl` of its own; change that instead",
-                        c->base);
+    if (status == 0 && c->base_has_acl && (c->hosts.n_admits > 0 || c->hosts.listed))
+        return complain(STATUS_USAGE, "%s: %s has an `acl` of its own; change that instead",
+                        c->hosts.listed ? "--listed" : "--admit", c->base);
     return status;
 }
 
@@ -565,6 +573,11 @@ static void compose_explain_writers(const struct composing *c)
 
     if (c->base_has_acl)
         printf("The `acl` of %s says who may write to it.\n", c->base);
+    else if (c->hosts.listed)
+        printf(
+            "Everybody may read it. Only its operator%s may write, until the owners admit others "
+            "with `coalition writers`.\n",
+            c->hosts.n_admits > 0 ? " and the keys of --admit" : "");
     else if (c->hosts.open)
         printf("Everybody who reaches a host may read and write %s.\n", what);
     else

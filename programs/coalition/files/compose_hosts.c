@@ -98,6 +98,8 @@ int compose_hosts_read(struct compose_hosts *h)
                 "--admit %s: expected `all`, or a peer id as `coalition key show` prints it",
                 h->admits[i]);
     }
+    if (h->open && h->listed)
+        wrong_usage("--listed and `--admit all` exclude each other");
     return status;
 }
 
@@ -119,7 +121,7 @@ const char *compose_hosts_acl(const struct compose_hosts *h)
 
     if (h->open)
         return "[]";
-    mk_buf_put_str(&out, "[{ require = \"peers\", peers = [\n");
+    mk_buf_printf(&out, "[{ require = \"%s\", peers = [\n", h->listed ? "listed" : "peers");
     for (size_t i = 0; i < h->writers.n / sizeof *writers; i++)
         mk_buf_printf(&out, "    \"%s\",\n", MK_HEX(&writers[i]));
     mk_buf_put_str(&out, "] }]");

@@ -140,6 +140,8 @@ static struct mk_acl_composition public_acl(struct fork *f, const struct mk_acl_
         if (c->tag == mk_acl_clause_PeerList) {
             public_admit(f, &c->u.peer_list.peers, &f->key.peer);
             public_admit(f, &c->u.peer_list.peers, &f->operator_);
+        } else if (c->tag == mk_acl_clause_Listed) {
+            public_admit(f, &c->u.listed.peers, &f->operator_);
         } else if (c->tag == mk_acl_clause_ReputationFloor) {
             public_follow_organism(f, &c->u.reputation_floor.organism);
         } else if (c->tag == mk_acl_clause_MarketSettlement) {

@@ -21,6 +21,7 @@ int cmd_host_configure(int argc, char **argv);
 int cmd_host_join(int argc, char **argv);
 int cmd_host_agree(int argc, char **argv);
 int cmd_host_remove(int argc, char **argv);
+int cmd_host_operator(int argc, char **argv);
 int cmd_host_quorum(int argc, char **argv);
 int cmd_host_start(int argc, char **argv);
 int cmd_host_stop(int argc, char **argv);

@@ -57,8 +57,8 @@ static void backup_note_unopened(void *arg, const struct component_unopened *x)
 
 static int backup_load_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
-    const struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster, o->machine,
-                                         o->trust};
+    const struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster,
+                                         o->machine,   o->trust,      o->acl};
     struct loading *l = arg;
     struct mk_replay *replay = NULL;
     struct mk_fault why = {{0}};

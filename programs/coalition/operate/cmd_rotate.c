@@ -1,4 +1,5 @@
 /* cmd_rotate.c - `coalition rotate`: the command line of clients/rotation. */
+#include "access_request.h"
 #include "agent.h"
 #include "confirm.h"
 #include "rotate_code.h"
@@ -116,6 +117,8 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
          .text = d->admit.v, .count = &d->admit.n, .max = DRAFT_REPEATS_MAX},
         {"exclude", 0, "PEER", "Propose to remove this peer from an ACL; may be repeated",
          .text = d->exclude.v, .count = &d->exclude.n, .max = DRAFT_REPEATS_MAX},
+        {"listed", 0, NULL, "Propose to keep an organism's writers in its log from now on",
+         .given = &d->listed},
         {"component", 'c', "NAME", "The component whose ACL changes", .text = &d->component},
         {"propose", 0, NULL, "Ask the owners to agree to NEW or --end; nobody copies DIR",
          .given = &o->propose},
@@ -349,6 +352,28 @@ static int rotate_open(struct rotate_input *in, struct agent *a)
                : rotate_connect(in, a, in->o.loader != NULL ? old : in->o.before, &in->reach);
 }
 
+/* A listed organism's writers change by a log entry, so DIR stays unused. */
+static int rotate_change_writers(const struct rotate_input *in)
+{
+    const struct rotate_draft *d = &in->draft;
+
+    if (in->empty || in->o.until != ROTATION_RECORD)
+        wrong_usage(
+            "the organism is listed, so this is no rotation; leave out --empty and --until");
+    return access_request_run(
+        &(struct access_request){.path = in->o.before,
+                                 .component = d->component,
+                                 .key = in->operators.files[0],
+                                 .admit = d->admit.v,
+                                 .exclude = d->exclude.v,
+                                 .n_admit = d->admit.n,
+                                 .n_exclude = d->exclude.n,
+                                 .timeout_ms = in->has_timeout ? in->o.timeout_ms : 0,
+                                 .json = in->words.json,
+                                 .withdraw = in->withdraw,
+                                 .dry_run = in->o.dry_run});
+}
+
 int cmd_rotate(int argc, char **argv)
 {
     struct rotate_input in = {.o = {.grace_ms = ROTATION_DAY_MS,
@@ -361,6 +386,9 @@ int cmd_rotate(int argc, char **argv)
     int status;
 
     rotate_parse(&in, argc, argv);
+    if (in.draft.admit.n + in.draft.exclude.n > 0 && !in.draft.listed &&
+        access_target_is_listed(in.o.before, in.draft.component))
+        return rotate_change_writers(&in);
     rotate_resolve_paths(&in, &arena);
     in.left_behind = json_array();
     in.o.deliver = in.deliver != NULL ? rotate_deliver : NULL;

@@ -22,6 +22,8 @@ static struct mk_str draft_request(struct rotate_draft *d)
     mk_buf_put_str(&text, draft_is_wanted(d) ? "OLD" : "OLD NEW");
     if (d->component != NULL)
         mk_buf_printf(&text, " --component %s", d->component);
+    if (d->listed)
+        mk_buf_put_str(&text, " --listed");
     for (size_t k = 0; k < MK_COUNT(lists); k++) {
         for (unsigned i = 0; i < lists[k]->n; i++)
             mk_buf_printf(&text, " --%s %s", names[k], lists[k]->v[i]);
@@ -129,7 +131,7 @@ int draft_open(struct rotate_draft *d, struct rotation_options *io)
     int status;
 
     io->lists_only = d->add.n + d->remove.n > 0;
-    io->news_is_optional = d->admit.n + d->exclude.n > 0 && io->coalition == NULL;
+    io->news_is_optional = (d->admit.n + d->exclude.n > 0 || d->listed) && io->coalition == NULL;
     d->request = draft_request(d);
     (void)target_file(io->before); /* a node may know hosts that came after the draft */
     if (draft_has_begun(d, io->folder))

@@ -33,7 +33,8 @@ struct drafting {
 
 bool draft_is_wanted(const struct rotate_draft *d)
 {
-    const bool members = d->add.n + d->remove.n > 0, writers = d->admit.n + d->exclude.n > 0;
+    const bool members = d->add.n + d->remove.n > 0,
+               writers = d->admit.n + d->exclude.n > 0 || d->listed;
 
     if (members && writers)
         wrong_usage("change the members and an ACL in separate rotations");
@@ -213,9 +214,10 @@ static size_t draft_index_of(const json_t *list, const struct mk_peer *peer)
     return i;
 }
 
-static int draft_peer(struct drafting *x, struct mk_peer *ret, const char *word)
+int draft_read_peer(struct mk_peer *ret, struct coa_contacts known, const char *word,
+                    struct mk_fault *reterr)
 {
-    const struct coa_contact *named = coa_contacts_named(x->known, mk_str_of(word));
+    const struct coa_contact *named = coa_contacts_named(known, mk_str_of(word));
     struct coa_contact contact;
 
     if (named == NULL && coa_contact_parse(&contact, mk_str_of(word), NULL) == 0)
@@ -223,15 +225,15 @@ static int draft_peer(struct drafting *x, struct mk_peer *ret, const char *word)
     if (named != NULL)
         *ret = named->peer;
     else if (mk_peer_unhex(ret, mk_str_of(word)) != 0)
-        return mk_fault(&x->fault, MK_EINVALID,
+        return mk_fault(reterr, MK_EINVALID,
                         "%s is not a peer id; its owner gets those 64 hex digits from `coalition "
                         "key show FILE`",
                         word);
     return 0;
 }
 
-/** Replaces the list's placeholder by the next one, or adds the first. */
-static void draft_renew_placeholder(json_t *list)
+/** Removes the list's placeholder, and returns the next one. */
+static struct mk_peer draft_take_placeholder(json_t *list)
 {
     struct mk_peer last = {{0}}, peer;
 
@@ -243,8 +245,7 @@ static void draft_renew_placeholder(json_t *list)
             last = peer;
         json_array_remove(list, i);
     }
-    last = rotation_next_placeholder(&last);
-    json_array_append_new(list, json_string(MK_HEX(&last)));
+    return rotation_next_placeholder(&last);
 }
 
 static bool draft_edit_list(struct drafting *x, json_t *list)
@@ -257,9 +258,13 @@ static bool draft_edit_list(struct drafting *x, json_t *list)
     }
     for (size_t i = 0; i < x->n_excludes; i++)
         shrinks |= json_array_remove(list, draft_index_of(list, &x->excludes[i])) == 0;
-    if (shrinks)
-        draft_renew_placeholder(list);
-    return grows || shrinks;
+    if (shrinks || x->d->listed) {
+        const struct mk_peer next = draft_take_placeholder(list);
+
+        if (!x->d->listed || json_array_size(list) == 0)
+            json_array_append_new(list, json_string(MK_HEX(&next)));
+    }
+    return grows || shrinks || x->d->listed;
 }
 
 static const char *draft_list_text(struct drafting *x, const json_t *list)
@@ -289,11 +294,14 @@ static int draft_edit_acl(struct drafting *x, const char *table)
 
         if (list != NULL && unchanged != 0)
             unchanged = MK_EEXISTS;
-        if (rv != 0 || list == NULL || !draft_edit_list(x, list))
+        if (rv != 0 || list == NULL || strcmp(text_at(clause, "require"), "peers") != 0 ||
+            !draft_edit_list(x, list))
             continue;
         unchanged = 0;
         rv = draft_set(x, table, mk_arena_printf(x->arena, "acl.%zu.peers", i),
                        draft_list_text(x, list));
+        if (rv == 0 && x->d->listed)
+            rv = draft_set(x, table, mk_arena_printf(x->arena, "acl.%zu.require", i), "\"listed\"");
     }
     json_decref(root);
     return rv != 0 ? rv : unchanged;
@@ -471,9 +479,10 @@ static int draft_edit_writers(struct drafting *x, const char *table, const char 
     int rv = 0;
 
     for (; rv == 0 && x->n_admits < d->admit.n; x->n_admits++)
-        rv = draft_peer(x, &x->admits[x->n_admits], d->admit.v[x->n_admits]);
+        rv = draft_read_peer(&x->admits[x->n_admits], x->known, d->admit.v[x->n_admits], &x->fault);
     for (; rv == 0 && x->n_excludes < d->exclude.n; x->n_excludes++)
-        rv = draft_peer(x, &x->excludes[x->n_excludes], d->exclude.v[x->n_excludes]);
+        rv = draft_read_peer(&x->excludes[x->n_excludes], x->known, d->exclude.v[x->n_excludes],
+                             &x->fault);
     if (rv == 0)
         rv = draft_edit_acl(x, table);
     if (rv == MK_ENOTFOUND)
@@ -547,7 +556,7 @@ static int draft_writers(struct drafting *x)
     if (rv == 0)
         rv = rotation_ask_rosters(x->loop, &present, 1, x->known, x->o->timeout_ms, x->arena,
                                   &x->fault);
-    if (rv == 0)
+    if (rv == 0 && !x->d->listed)
         rv = draft_check_excluded(x, &present);
     if (rv != 0)
         return rv;

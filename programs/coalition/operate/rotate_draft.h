@@ -18,6 +18,7 @@ struct draft_words {
 struct rotate_draft {
     struct draft_words add, remove, admit, exclude;
     const char *component;
+    bool listed; /* the list of peers moves into the log */
     /* private */
     struct rotation_bundle files; /* not saved yet */
     struct mk_str request;
@@ -26,6 +27,9 @@ struct rotate_draft {
 
 /** Do the options ask for a new file? Ends the program if they do not fit together. */
 bool draft_is_wanted(const struct rotate_draft *d);
+/** A peer id, a contact, or the name of a known host. MK_EINVALID. */
+int draft_read_peer(struct mk_peer *ret, struct coa_contacts known, const char *word,
+                    struct mk_fault *reterr);
 /** Reads the old files into d->files, and makes the new ones if they are wanted. It writes nothing.
  */
 int draft_make(struct rotate_draft *d, const struct rotation_options *o);

@@ -104,6 +104,8 @@ pub enum AclClause<'a> {
     RecogniseAnyIssuer(&'a [UniqueId]),
     /// Whoever serves must show any of these.
     PeerTdxInSet(&'a [Measurements]),
+    /// These first writers, and those that a quorum of the hosts admits later.
+    Listed(&'a [PeerId]),
 }
 
 impl AclClause<'_> {
@@ -139,6 +141,7 @@ impl AclClause<'_> {
                 h
             }
             Self::PeerTdxInSet(any) => set(h.varint(16), any),
+            Self::Listed(peers) => encode_peers(h.varint(17), peers),
         };
     }
 }

@@ -55,29 +55,35 @@ static uint16_t level_automatic(const struct mk_group *g)
     return mk_state_skips_observed(g->st) ? known.newest : mk_protocols_automatic(known);
 }
 
-int mk_group_can_raise(const struct mk_group *g, struct mk_fault *reterr)
+int mk_level_can_enter(const struct mk_group *g, uint16_t wanted, const char *purpose,
+                       struct mk_fault *reterr)
 {
     const uint16_t level = mk_state_level(g->st);
-    const struct mk_member *late = level_behind(g, MK_PROTOCOL_RAISE);
+    const struct mk_member *late = level_behind(g, wanted);
 
-    if (level >= MK_PROTOCOL_RAISE)
+    if (level >= wanted)
         return 0;
     if (late != NULL && late->up)
         return mk_fault(reterr, MK_EREFUSED,
-                        "member %.16s runs release 0.5.0 or earlier, which cannot raise the "
-                        "quorum; its owner must upgrade it first",
-                        MK_HEX(&late->peer));
+                        "member %.16s runs release 0.5.0 or earlier, which does not support %s; "
+                        "its owner must upgrade it first",
+                        MK_HEX(&late->peer), purpose);
     if (late != NULL)
         return mk_fault(reterr, MK_EREFUSED,
-                        "raising the quorum needs every member, and %.16s " MK_PHRASE_UNLINKED
+                        "%s needs every member, and %.16s " MK_PHRASE_UNLINKED
                         "; start it or replace it first",
-                        MK_HEX(&late->peer));
-    if (level < MK_PROTOCOL_RAISE - 1 || mk_net_protocols(g->net).newest < MK_PROTOCOL_RAISE)
+                        purpose, MK_HEX(&late->peer));
+    if (level < wanted - 1 || mk_net_protocols(g->net).newest < wanted)
         return mk_fault(reterr, MK_EREFUSED,
-                        "the group works at protocol %u, and raising the quorum needs %u; upgrade "
-                        "and start every member first",
-                        level, MK_PROTOCOL_RAISE);
+                        "the group works at protocol %u, and %s needs %u; upgrade and start every "
+                        "member first",
+                        level, purpose, wanted);
     return 0;
+}
+
+int mk_group_can_raise(const struct mk_group *g, struct mk_fault *reterr)
+{
+    return mk_level_can_enter(g, MK_PROTOCOL_RAISE, "raising the quorum", reterr);
 }
 
 /* Do all members know a later protocol, or later rules of the machine? */

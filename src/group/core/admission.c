@@ -7,12 +7,18 @@
 #include "group/core/admission.h"
 
 #include "group/core/core.h"
+#include "group/core/order.h"
+#include "state/access.h"
 #include "state/carry.h"
+#include "state/retirement.h"
 #include "tickets/gate.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#define ADMISSION_LOOKAHEAD                                                                       \
+    1024u                          /* unapplied entries that are searched for a change of writers \
+                                    */
 #define ADMISSION_REASON_KEPT 110u /* bytes before a hint, so that both fit an outcome's rule */
 
 void mk_admission_note(struct mk_group *g, const struct mk_verdict *v)
@@ -39,7 +45,58 @@ void mk_admission_note(struct mk_group *g, const struct mk_verdict *v)
 void mk_admission_close(struct mk_group *g)
 {
     mk_free(g->admission.refusals);
-    g->admission = (struct mk_admission_part){0};
+    g->admission = (struct mk_admission_part){g->admission.writers};
+}
+
+bool mk_admission_list_is_behind(const struct mk_group *g)
+{
+    const uint64_t applied = mk_state_index(g->st);
+    uint64_t last;
+
+    if (mk_state_retired(g->st) || mk_carry_has_successor(g))
+        return false;
+    if (!g->order.is_open || !mk_order_is(g, MK_ORDER_CAUGHT_UP))
+        return true;
+    last = mk_order_index(g, MK_ORDER_LAST);
+    for (uint64_t i = applied + 1; i <= last; i++) {
+        if (i > applied + ADMISSION_LOOKAHEAD ||
+            mk_order_entry_is(mk_order_entry(g, i), mk_logged_Access))
+            return true;
+    }
+    return false;
+}
+
+bool mk_admission_is_premature(const struct mk_group *g, const struct mk_verdict *v,
+                               const struct mk_peer *peer)
+{
+    return !v->admitted && mk_state_is_listed(g->st) &&
+           g->acl.clauses.v[v->clause].tag == mk_acl_clause_Listed &&
+           (!mk_state_omits_writer(g->st, peer) || mk_admission_list_is_behind(g));
+}
+
+/* Every client is checked as a writer too, and LATER would end a mere reader's conversation. So a
+ * write is put off only when it comes (requests/exec.c). */
+/* NOLINTNEXTLINE(readability-non-const-parameter): it implements mk_admitter */
+static enum mk_admission_answer admission_ask_list(struct mk_admitter *x, uint64_t *io_until_ms,
+                                                   const struct mk_id *stable_id,
+                                                   const struct mk_bearer *b, enum mk_scope scope,
+                                                   struct mk_fault *reterr)
+{
+    const struct mk_group *g = mk_container_of(x, struct mk_group, admission.writers);
+
+    (void)io_until_ms;
+    (void)stable_id;
+    if (!mk_state_omits_writer(g->st, &b->peer))
+        return MK_ADMISSION_GRANTED;
+    mk_fault(reterr, MK_EREFUSED, MK_ACCESS_UNLISTED);
+    return scope == MK_SCOPE_READ && mk_admission_list_is_behind(g) ? MK_ADMISSION_LATER
+                                                                    : MK_ADMISSION_DENIED;
+}
+
+struct mk_admitter *mk_admission_writers(struct mk_group *g)
+{
+    g->admission.writers.ask = admission_ask_list;
+    return &g->admission.writers;
 }
 
 static bool admission_is_behind(const struct mk_group *g)

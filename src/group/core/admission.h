@@ -11,6 +11,13 @@ struct mk_member;
 /** Counts the verdict if it is a refusal. */
 void mk_admission_note(struct mk_group *g, const struct mk_verdict *v);
 void mk_admission_close(struct mk_group *g);
+/** For the gate; lent from g. */
+struct mk_admitter *mk_admission_writers(struct mk_group *g);
+/** Could the committee have changed its writers in entries that this member has not applied? */
+bool mk_admission_list_is_behind(const struct mk_group *g);
+/** Is it a refusal by such a list, or of a peer that has been listed since? */
+bool mk_admission_is_premature(const struct mk_group *g, const struct mk_verdict *v,
+                               const struct mk_peer *peer);
 /** As mk_group_judge(), without counting a refusal. */
 void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
                           const struct mk_bearer *b, enum mk_scope scope);

@@ -2,11 +2,13 @@
 #include "group/core/handover.h"
 
 #include "group/core/order.h"
+#include "state/access.h"
 
 #include <string.h>
 
-#define FACT_OPERATOR "operator" /* u8: hand-overs so far, and the peer that the last one names */
+#define FACT_OPERATOR "operator" /* u8: changes of the operator so far, and the present one */
 #define FACT_BYTES (1 + sizeof(struct mk_peer))
+_Static_assert(MK_HANDOVERS_MAX + MK_ACCESS_OPERATORS_MAX <= UINT8_MAX, "the count is one byte");
 
 int mk_group_hand_over(struct mk_group *g, const struct mk_handover *h, struct mk_fault *reterr)
 {
@@ -26,7 +28,7 @@ struct mk_handovers mk_group_handovers(const struct mk_group *g)
     return mk_state_handovers(g->st);
 }
 
-/* How many hand-overs the stored operator follows; 0 leaves *ret as it is. */
+/* How many changes the stored operator follows; 0 leaves *ret as it is. */
 static unsigned handover_stored(const struct mk_group *g, struct mk_opt_peer *ret)
 {
     struct mk_bytes fact;
@@ -50,7 +52,7 @@ struct mk_opt_peer mk_group_operator(const struct mk_group *g)
 
 void mk_group_note_operator(struct mk_group *g)
 {
-    const size_t n = mk_state_handovers(g->st).n;
+    const size_t n = mk_state_handovers(g->st).n + mk_state_appointments(g->st);
     struct mk_opt_peer peer;
     uint8_t fact[FACT_BYTES] = {(uint8_t)n};
     uint64_t lsn = 0;

@@ -229,7 +229,8 @@ MK_STRUCT_DECLARE(mk_run_stance, MK_RUN_STANCE_TABLE)
     F(S, Querying, 40, mk_bool, querying)                 \
     F(S, Ballot, 41, mk_skip_ballot, ballot)              \
     F(S, Stance, 42, mk_run_stance, stance)               \
-    F(S, InForce, 43, mk_blob, in_force)
+    F(S, InForce, 43, mk_blob, in_force)                  \
+    F(S, Access, 44, mk_signed_access, access)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------
@@ -305,17 +306,18 @@ MK_STRUCT_DECLARE(mk_operate_recover, MK_OPERATE_RECOVER_TABLE)
     F(S, mk_removal_request, request) \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(mk_operate_remove, MK_OPERATE_REMOVE_TABLE)
-#define MK_OPERATE_TABLE(F, S)                            \
-    F(S, Propose, 0, mk_operate_propose, propose)         \
-    F(S, Transfer, 1, mk_operate_transfer, transfer)      \
-    F(S, Check, 2, mk_operate_check, check)               \
-    F(S, Retire, 3, mk_operate_retire, retire)            \
-    F(S, Recover, 4, mk_id, recover) /* the deployment */ \
-    F(S, RecoverBy, 5, mk_operate_recover, recover_by)    \
-    F(S, Evidence, 6, mk_operate_evidence, evidence)      \
-    F(S, SetAside, 7, mk_operate_evidence, set_aside)     \
-    F(S, Remove, 8, mk_operate_remove, remove)            \
-    F(S, Handover, 9, mk_handover, handover) /* answered as Retire is */
+#define MK_OPERATE_TABLE(F, S)                                           \
+    F(S, Propose, 0, mk_operate_propose, propose)                        \
+    F(S, Transfer, 1, mk_operate_transfer, transfer)                     \
+    F(S, Check, 2, mk_operate_check, check)                              \
+    F(S, Retire, 3, mk_operate_retire, retire)                           \
+    F(S, Recover, 4, mk_id, recover) /* the deployment */                \
+    F(S, RecoverBy, 5, mk_operate_recover, recover_by)                   \
+    F(S, Evidence, 6, mk_operate_evidence, evidence)                     \
+    F(S, SetAside, 7, mk_operate_evidence, set_aside)                    \
+    F(S, Remove, 8, mk_operate_remove, remove)                           \
+    F(S, Handover, 9, mk_handover, handover) /* answered as Retire is */ \
+    F(S, Access, 10, mk_id, access)          /* the deployment; answered with an AccessView */
 MK_ENUM_DECLARE(mk_operate, MK_OPERATE_TABLE)
 
 #endif /* GROUP_WIRE_H */

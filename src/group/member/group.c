@@ -138,7 +138,8 @@ static void group_copy_options(struct mk_group *g, const struct mk_group_options
                                o->own_issuer,
                                o->issuers,
                                o->witness != NULL ? mk_witness_attestation(o->witness) : NULL,
-                               o->standing};
+                               o->standing,
+                               mk_admission_writers(g)};
     group_keep_tickets(g, o);
     g->options.found = o->found;
     g->options.join = o->join;
@@ -227,6 +228,7 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
                                   .stable_id = o->stable_id,
                                   .roster = o->roster,
                                   .trust = o->trust,
+                                  .acl = o->acl,
                                   .machine = o->machine,
                                   .newest = mk_net_protocols(net).newest};
 

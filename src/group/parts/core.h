@@ -5,6 +5,8 @@
 #include "group/parts/limits.h"
 #include "group/parts/order.h"
 
+#include <internal/admission.h>
+
 struct mk_conv;
 struct mk_coursing;
 struct mk_member;
@@ -42,8 +44,9 @@ struct mk_members_part {
     uint64_t forward_ids; /* the last id of a request to another member */
 };
 
-/** The latest refusal by each clause. */
+/** The gate's way to the listed writers, and the latest refusal by each clause. */
 struct mk_admission_part {
+    struct mk_admitter writers;
     struct mk_refusal *refusals; /* room for MK_REFUSALS_MAX; NULL before the first */
     unsigned n_refusals;
 };

@@ -2,6 +2,7 @@
  *
  * A follower sends an input as the member message of the same name and type. A kind without a row
  * below is logged only if the leader itself submits it. Commands have waiters (commands.c). */
+#include "group/admin/access.h"
 #include "group/admin/admin.h"
 #include "group/core/core.h"
 #include "group/core/handover.h"
@@ -57,6 +58,8 @@ static void inputs_request(struct mk_member *m, const struct mk_logged *e)
         (void)mk_group_check(m->g, e->u.check.nonce, NULL);
     else if (e->tag == mk_logged_Retire)
         (void)mk_group_retire(m->g, &e->u.retire, NULL);
+    else if (e->tag == mk_logged_Access)
+        (void)mk_group_change_access(m->g, &e->u.access, NULL);
     else
         (void)mk_group_hand_over(m->g, &e->u.handover, NULL);
 }
@@ -79,6 +82,7 @@ static const struct inputs_route {
     {INPUTS_KIND(Check), inputs_request, .since = MK_PROTOCOL_CHECK},
     {INPUTS_KIND(Retire), inputs_request},
     {INPUTS_KIND(Handover), inputs_request},
+    {INPUTS_KIND(Access), inputs_request, .since = MK_PROTOCOL_ACCESS},
 };
 
 static const struct inputs_route *inputs_route_of(const struct mk_logged *e)

@@ -107,8 +107,10 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_orde
         mk_found_compare(g);
     if (a.kind == mk_logged_Revise)
         mk_revise_applied(g);
-    if (a.kind == mk_logged_Handover)
+    if (a.kind == mk_logged_Handover || a.kind == mk_logged_Access)
         mk_group_note_operator(g);
+    if (a.kind == mk_logged_Access && !a.refused)
+        mk_group_rejudge(g);
     if (a.certified_change && mk_state_tolerates_liars(g->st))
         mk_snap_again(g); /* who knows of this change believes no older snapshot but its Propose */
     if (mk_state_tolerates_liars(g->st))

@@ -38,13 +38,14 @@ struct round {
 /* --- judging -----------------------------------------------------------------------------------
  */
 
+/* The state itself enforces the clause Listed. */
 static bool admit_is_open(const struct mk_group *g)
 {
     for (size_t i = 0; i < g->acl.clauses.n; i++) {
         unsigned tag = g->acl.clauses.v[i].tag;
 
         if (tag != mk_acl_clause_GateReaders && tag != mk_acl_clause_VerifyPeerTdx &&
-            tag != mk_acl_clause_PeerTdxInSet)
+            tag != mk_acl_clause_PeerTdxInSet && tag != mk_acl_clause_Listed)
             return false;
     }
     return true;
@@ -68,6 +69,8 @@ static bool admit_verdict(struct mk_group *g, const struct mk_admit_judge *j, st
         return false;
     /* Not as a member: a member needs no admission, and this one would outlast its removal. */
     mk_gate_judge(&g->gate, v, &bearer, MK_SCOPE_WRITE, now_ms);
+    if (mk_admission_is_premature(g, v, &j->writer))
+        return false;
     mk_admission_note(g, v);
     if (v->admitted)
         ret->share =

@@ -272,11 +272,21 @@ void mk_exec_waiter_done(struct mk_waiter *w)
     mk_waiter_free(w);
 }
 
-static void exec_deny(struct mk_exec_conv *x, uint64_t id)
+static int exec_refusal(struct mk_exec_conv *x, struct mk_fault *reterr)
 {
+    if (mk_admission_is_premature(x->g, &x->denied, mk_link_peer(x->conv->link)))
+        return mk_fault(reterr, MK_ENOTLEADER, "this member's list of writers may be out of date");
     mk_admission_name_successor(x->g, &x->denied);
     mk_admission_note(x->g, &x->denied);
-    exec_plain_error(x, id, MK_EREFUSED, x->denied.reason);
+    return mk_fault(reterr, MK_EREFUSED, "%s", x->denied.reason);
+}
+
+static void exec_deny(struct mk_exec_conv *x, uint64_t id)
+{
+    struct mk_fault why;
+    const int rv = exec_refusal(x, &why);
+
+    exec_plain_error(x, id, rv, why.text);
 }
 
 void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id)
@@ -342,11 +352,8 @@ static int exec_write_check(struct mk_exec_conv *x, const struct mk_exec_write *
 {
     struct mk_group *g = x->g;
 
-    if (!(w->write.barrier ? x->may_read : x->may_write)) {
-        mk_admission_name_successor(g, &x->denied);
-        mk_admission_note(g, &x->denied);
-        return mk_fault(reterr, MK_EREFUSED, "%s", x->denied.reason);
-    }
+    if (!(w->write.barrier ? x->may_read : x->may_write))
+        return exec_refusal(x, reterr);
     if (x->n_waiting + w->ids.n > MK_EXECUTING_MAX)
         return mk_fault(reterr, MK_EFULL, "too many commands of this client in flight");
     if (mk_state_tolerates_liars(g->st))

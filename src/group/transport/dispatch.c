@@ -144,6 +144,7 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
     case mk_member_message_Check:
     case mk_member_message_Retire:
     case mk_member_message_Handover:
+    case mk_member_message_Access:
     case mk_member_message_SeatSignature:
     case mk_member_message_Raft:
     case mk_member_message_Placement:

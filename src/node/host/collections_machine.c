@@ -585,6 +585,8 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
         rv = collections_archived(&c, command);
     else if (collections_take_prefix(m, &command, MK_AUTHORED_ADMINS_PREFIX))
         rv = collections_list_admins(&c, command);
+    else if (mk_apply_require_writer(a) != 0)
+        rv = mk_fault(&fault, MK_EREFUSED, "%s", a->rule);
     else if (collections_take_prefix(m, &command, MK_AUTHORED_ERASE_PREFIX))
         rv = collections_erase(&c, command);
     else if (c.surfaces->versioned && command.n > 0 && command.p[0] == MK_REQUEST_PREFIX)

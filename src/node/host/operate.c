@@ -5,10 +5,12 @@
  * granted only to the present operator, and its members, as the link proves
  * them. */
 #include "group/group.h"
+#include "group/admin/access.h"
 #include "group/certificates/conflicts.h"
 #include "group/core/handover.h"
 #include "state/state.h"
 #include "state/retirement.h"
+#include "node/host/newest.h"
 #include "node/node.h"
 
 #include <stdio.h>
@@ -100,6 +102,19 @@ static int operate_remove(struct mk_host *h, struct mk_buf *answer,
     return rv;
 }
 
+/* Anybody may ask, as anybody may read the ACL in a file. */
+static int operate_access(const struct mk_host *h, struct mk_buf *answer, struct mk_fault *fault)
+{
+    struct mk_access_view view;
+    struct mk_arena arena = {0};
+    const int rv = mk_group_access(h->group, &view, &arena, fault);
+
+    if (rv == 0)
+        mk_encode(answer, &mk_access_view_type, &view);
+    mk_arena_done(&arena);
+    return rv;
+}
+
 static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
 {
     switch ((enum mk_operate_tag)o->tag) {
@@ -111,6 +126,8 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
         return &o->u.retire.deployment;
     case mk_operate_Handover:
         return &o->u.handover.successor.deployment;
+    case mk_operate_Access:
+        return &o->u.access;
     case mk_operate_Evidence:
         return &o->u.evidence.deployment;
     case mk_operate_SetAside:
@@ -130,7 +147,8 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
 static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct mk_operate *o,
                             struct mk_buf *out, struct mk_fault *fault)
 {
-    struct mk_host *h = mk_node_host_of(n, operate_deployment_of(o));
+    struct mk_host *h = o->tag == mk_operate_Access ? mk_node_newest_host(n, &o->u.access)
+                                                    : mk_node_host_of(n, operate_deployment_of(o));
 
     if (h == NULL)
         return mk_fault(fault, MK_ENOTFOUND, "that deployment " MK_PHRASE_NOT_RUN);
@@ -145,6 +163,8 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
         return mk_group_retire(h->group, &o->u.retire.retire, fault);
     case mk_operate_Handover:
         return mk_group_hand_over(h->group, &o->u.handover, fault);
+    case mk_operate_Access:
+        return operate_access(h, out, fault);
     case mk_operate_Evidence:
         return operate_evidence(h, c, &o->u.evidence, /* set_aside= */ false, out, fault);
     case mk_operate_SetAside:

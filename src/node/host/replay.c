@@ -327,6 +327,7 @@ int mk_replay_open(struct mk_env *e, struct mk_replay **ret, const struct mk_rep
                                   .stable_id = o->stable_id,
                                   .roster = o->roster,
                                   .trust = o->trust,
+                                  .acl = o->acl,
                                   .only_replays = true,
                                   .machine = o->machine};
     int rv;

@@ -5,9 +5,12 @@
 #include <internal/gather.h>
 
 #include "collections/signatures.h"
+#include "group/admin/access.h"
+#include "node/host/newest.h"
 #include "node/proposals/parts.h"
 #include "state/retirement.h"
 
+#include <internal/carry.h>
 #include <internal/hosted.h>
 #include <stdio.h>
 
@@ -212,6 +215,47 @@ int mk_gather_retirement(struct mk_node *n, const struct mk_id *deployment,
     mk_buf_done(&x.message);
     return rv != 0 ? rv
                    : mk_group_retire(h->group, &(struct mk_retire){*marker, {x.v, x.n}}, reterr);
+}
+
+bool mk_hosted_access(struct mk_node *n, const char **ret_name, uint64_t *ret_version,
+                      const struct mk_id *deployment)
+{
+    const struct mk_host *h = mk_node_newest_host(n, deployment);
+
+    if (h == NULL)
+        return false;
+    *ret_name = h->label.p;
+    *ret_version = mk_group_access_version(h->group);
+    return true;
+}
+
+int mk_gather_access(struct mk_node *n, const struct mk_id *deployment,
+                     const struct mk_access_change *c, const struct mk_proposal_record *r,
+                     struct mk_fault *reterr)
+{
+    const struct mk_host *h = mk_node_newest_host(n, deployment);
+    struct gathering x = {.n = 0};
+    struct mk_hosted present;
+    bool over;
+    int rv;
+
+    if (h == NULL || !mk_hosted_state(n, &present, &h->deployment))
+        return mk_fault(reterr, MK_ENOTFOUND, "that deployment " MK_PHRASE_NOT_RUN);
+    rv = mk_group_check_access(h->group, c, reterr);
+    if (rv == MK_ERETIRED && !mk_marker_carries(mk_group_marker(h->group, &over)))
+        return MK_EREFUSED;
+    if (rv == 0)
+        rv = mk_seating_check_consent(n, &present, r, reterr);
+    if (rv != 0)
+        return rv;
+    x.deployment = h->deployment;
+    mk_access_message(&x.message, &x.deployment, c);
+    x.subject = mk_hash(mk_buf_bytes(&x.message));
+    rv = gather_quorum(n, &x, reterr);
+    mk_buf_done(&x.message);
+    if (rv != 0)
+        return rv;
+    return mk_group_change_access(h->group, &(struct mk_signed_access){*c, {x.v, x.n}}, reterr);
 }
 
 bool mk_signature_pool_has_rival(const struct mk_node *n, const struct mk_roster *next)

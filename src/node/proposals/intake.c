@@ -11,6 +11,8 @@
 #define INTAKE_SKEW_MS MK_PROPOSAL_DAY_MS /* by which a proposer's clock may be ahead */
 #define INTAKE_UPLOAD_NS (120 * MK_S)     /* without a chunk */
 #define INTAKE_OWN_FACTOR 4u              /* the owner may also have refused many */
+/* So many proposals that were carried out count as one, since each new writer leaves one. */
+#define INTAKE_DONE_PER_PLACE 32u
 
 /** Content that is arriving in chunks; each caller has at most one. */
 struct intake_upload {
@@ -115,18 +117,23 @@ static bool intake_is_self(const struct intake *x, const struct mk_peer *peer)
     return mk_peer_eq(peer, mk_network_peer(x->p->node->network));
 }
 
+static bool intake_is_done(const struct mk_stored_proposal *s)
+{
+    return s->outcome.n > 0 && !mk_str_starts(s->outcome, MK_PROPOSAL_NOT_DONE);
+}
+
 /* Has that insider room for r, beside its other proposals? */
 static bool intake_has_room(const struct intake *x, const struct mk_peer *sponsor,
                             const struct mk_proposal_record *r)
 {
     const uint64_t factor = intake_is_self(x, sponsor) ? INTAKE_OWN_FACTOR : 1;
-    uint64_t n = 1, bytes = intake_bytes_of(r);
+    uint64_t n = 1, done = 0, bytes = intake_bytes_of(r);
 
     mk_list_each_of (const struct mk_proposal_entry, e, &x->p->entries, node) {
         if (!e->is.sponsor.some || !mk_peer_eq(&e->is.sponsor.v, sponsor) ||
             mk_id_eq(&e->hash, &x->hash))
             continue;
-        n++;
+        n += !intake_is_done(&e->is) || ++done % INTAKE_DONE_PER_PLACE == 0;
         bytes += intake_bytes_of(&e->is.record);
     }
     return n <= factor * MK_PROPOSAL_SPONSORED_MAX && bytes <= factor * MK_PROPOSAL_SPONSORED_BYTES;

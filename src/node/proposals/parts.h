@@ -98,6 +98,13 @@ void mk_proposals_spread_close(struct mk_proposals *p);
 /** That proposal has changed, so every member is offered it again. */
 void mk_proposals_spread(struct mk_proposals *p, const struct mk_id *hash);
 
+/* --- seating.c -------------------------------------------------------------------------------- */
+
+struct mk_hosted;
+/** MK_ENOMAJORITY unless this node's owner and a quorum of that committee agree to r. */
+int mk_seating_check_consent(struct mk_node *n, const struct mk_hosted *c,
+                             const struct mk_proposal_record *r, struct mk_fault *reterr);
+
 /* --- gather.c --------------------------------------------------------------------------------- */
 
 void mk_signature_pool_open(struct mk_node *n);

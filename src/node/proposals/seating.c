@@ -120,8 +120,8 @@ static int seating_check_size(const struct mk_hosted *c, const struct mk_roster 
 }
 
 /* A signature stays valid for the whole epoch, so none is made for a change that may not come. */
-static int seating_check_consent(struct mk_node *n, const struct mk_hosted *c,
-                                 const struct mk_proposal_record *r, struct mk_fault *reterr)
+int mk_seating_check_consent(struct mk_node *n, const struct mk_hosted *c,
+                             const struct mk_proposal_record *r, struct mk_fault *reterr)
 {
     const size_t quorum = mk_trust_quorum(&c->trust, c->roster);
     const size_t agreed = mk_proposal_count(r, c->roster);
@@ -152,7 +152,7 @@ int mk_gather_seating(struct mk_node *n, const struct mk_seating *s,
         c.roster->epoch < s->committee.epoch)
         return mk_fault(reterr, MK_ENOTFOUND, "this node is not a current member of the committee");
     next = seating_next(h, s, peers);
-    rv = seating_check_consent(n, &c, r, reterr);
+    rv = mk_seating_check_consent(n, &c, r, reterr);
     if (rv == 0)
         rv = seating_check_size(&c, &next, reterr);
     if (rv != 0)
@@ -184,7 +184,7 @@ int mk_gather_raise(struct mk_node *n, const struct mk_id *deployment,
         return mk_fault(reterr, MK_ERETIRED, "the committee is retired");
     if (c.trust.rule != MK_TRUST_MAJORITY)
         return mk_fault(reterr, MK_EREFUSED, "the committee lacks trust = \"majority\"");
-    rv = r != NULL ? seating_check_consent(n, &c, r, reterr) : 0;
+    rv = r != NULL ? mk_seating_check_consent(n, &c, r, reterr) : 0;
     /* A raise that cannot be made must not hold up the change of hosts that would allow it. */
     if (rv == 0)
         rv = mk_group_can_raise(mk_node_host_of(n, deployment)->group, reterr);

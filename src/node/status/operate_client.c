@@ -273,3 +273,15 @@ int mk_node_recover_by(struct mk_network *n, struct mk_str address, const struct
     mk_buf_done(&message);
     return rv != 0 ? rv : operate_request(n, address, &o, timeout_ms, reterr);
 }
+
+int mk_node_ask_access(struct mk_network *n, struct mk_access_view *ret, struct mk_str address,
+                       const struct mk_id *deployment, uint32_t timeout_ms, struct mk_arena *a,
+                       struct mk_fault *reterr)
+{
+    const struct mk_operate o = {.tag = mk_operate_Access, .u.access = *deployment};
+    struct mk_buf answer = {0};
+    const int rv = operate_ask(n, &answer, address, &o, timeout_ms, reterr);
+    const struct mk_bytes pc = mk_arena_keep_bytes(a, &answer);
+
+    return rv != 0 ? rv : mk_decode(ret, &mk_access_view_type, pc, a, reterr);
+}
