@@ -20,4 +20,4 @@ organisms_heavy += {'carry_freed': files('test/live_carry_freed.py')}
 organisms_heavy += {'present_hosts': files('test/live_present_hosts.py')}
 organisms_heavy += {'propose': files('test/live_propose.py'), 'propose_files': files('test/live_propose_files.py')}
 organisms_live += {'writers': files('test/live_writers.py')}
-organisms_heavy += {'writers_history': files('test/live_writers_history.py')}
+organisms_heavy += {'writers_history': files('test/live_writers_history.py'), 'writers_load': files('test/live_writers_load.py')}

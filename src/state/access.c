@@ -131,6 +131,12 @@ uint64_t mk_state_access_version(const struct mk_state *s)
     return s->access.version;
 }
 
+bool mk_state_is_appointed(const struct mk_state *s, const struct mk_peer *peer)
+{
+    return s->access.appointed.some && s->access.appointed_handovers == s->n_handovers &&
+           mk_peer_eq(&s->access.appointed.v, peer);
+}
+
 size_t mk_state_appointments(const struct mk_state *s)
 {
     return access_replaced(&s->access).n;

@@ -32,6 +32,8 @@ bool mk_state_is_listed(const struct mk_state *s);
 /** Does it have the clause, and is that peer not a writer now? */
 bool mk_state_omits_writer(const struct mk_state *s, const struct mk_peer *peer);
 uint64_t mk_state_access_version(const struct mk_state *s);
+/** Is it the present operator, and was it named by a quorum? */
+bool mk_state_is_appointed(const struct mk_state *s, const struct mk_peer *peer);
 size_t mk_state_appointments(const struct mk_state *s);
 /** Lent from arena. */
 struct mk_access_view mk_state_access(const struct mk_state *s, struct mk_arena *arena);

@@ -15,7 +15,7 @@ struct mk_handovers mk_state_handovers(const struct mk_state *s)
 
 struct mk_opt_peer mk_state_operator(const struct mk_state *s)
 {
-    if (s->access.appointed.some && s->access.appointed_handovers == s->n_handovers)
+    if (mk_state_is_appointed(s, &s->access.appointed.v))
         return s->access.appointed;
     if (s->n_handovers > 0)
         return (struct mk_opt_peer){true, s->handovers[s->n_handovers - 1].successor.operator};

@@ -220,7 +220,7 @@ def admit(hosts):
     """a writer is admitted and the data is kept, while East's host runs without its owner"""
     owners['east'].run('coalition host start node')
     owners['south'].host.env['WRITER'] = (hosts.client.home / 'writer.id').read_text().strip()
-    hosts.client.run('coalition call site pledges add \'{"name": "bob", "amount": 1}\' --key writer.key', 'not listed', status=1)
+    hosts.client.run('coalition call site pledges add \'{"name": "bob", "amount": 1}\' --key writer.key', 'not among the writers', status=1)
     follow(ADMIT)
     integrators[0].goes_on()
     Integrator(hosts.client, 'writer.key', 'second')
@@ -229,10 +229,10 @@ def admit(hosts):
 
 
 def returns(_):
-    """East agrees to both rotations afterwards, and votes in the new committees"""
+    """East agrees to the rotation afterwards, and votes in the new committee"""
     east = owners['east']
-    until(lambda: east.run('coalition host agree node') and len(list(east.home.glob('node/releases/*/release.json'))) == 2,
-          "East's releases")
+    until(lambda: east.run('coalition host agree node') and len(list(east.home.glob('node/releases/*/release.json'))) == 1,
+          "East's release")
     healthy('north', owners)
     healthy('east', owners)
 

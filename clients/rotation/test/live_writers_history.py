@@ -27,6 +27,7 @@ def conversion():
     found()
     fails(1, '--listed', 'writers', 'north')
     change('host', 'operator', 'north', peers['heir'], '--component', 'berths', '--yes')
+    assert writes('heir')
     rotate(OWNERS, 'north', '--component', 'berths', '--listed', *HEIR, '-o', 'last')
     await_rotations()
     assert checked('get', 'site', '7', *WAIT).strip() == 'Albatross'

@@ -10,6 +10,7 @@
 #include "target.h"
 #include "toml_out.h"
 #include "known_services.h"
+#include "organism/definition.h"
 
 #include <coalition/bind.h>
 #include <coalition/changes.h>
@@ -478,6 +479,15 @@ static int compose_edit_base(struct composing *c)
     return rv != 0 ? complain(STATUS_USAGE, "%s: %s", c->base, fault.text) : 0;
 }
 
+/* A driver sends its commands with its host's key. */
+static bool compose_lists_hosts(const struct composing *c)
+{
+    const struct organism *o =
+        c->hosts.listed && c->service != NULL ? organism_of(c->service) : NULL;
+
+    return o != NULL && o->author->driver != NULL;
+}
+
 static int compose_text(struct composing *c)
 {
     struct mk_fault fault;
@@ -487,6 +497,8 @@ static int compose_text(struct composing *c)
         status = compose_edit_base(c);
     else
         compose_begin(c);
+    for (size_t i = 0; compose_lists_hosts(c) && i < c->hosts.n; i++)
+        compose_hosts_admit(&c->hosts, &c->hosts.v[i].peer);
     if (status == 0 && !c->is_coalition)
         status = compose_hosts_apply(&c->hosts, &c->text);
     if (status == 0 && !c->is_coalition && compose_is_for_hosts(c) && !c->base_has_acl)
@@ -575,8 +587,9 @@ static void compose_explain_writers(const struct composing *c)
         printf("The `acl` of %s says who may write to it.\n", c->base);
     else if (c->hosts.listed)
         printf(
-            "Everybody may read it. Only its operator%s may write, until the owners admit others "
+            "Everybody may read it. Only its operator%s%s may write, until the owners admit others "
             "with `coalition writers`.\n",
+            compose_lists_hosts(c) ? " and, for its driver, these hosts" : "",
             c->hosts.n_admits > 0 ? " and the keys of --admit" : "");
     else if (c->hosts.open)
         printf("Everybody who reaches a host may read and write %s.\n", what);

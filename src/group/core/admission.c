@@ -142,13 +142,25 @@ void mk_admission_name_successor(const struct mk_group *g, struct mk_verdict *io
         memcpy(io->reason + mk_min(strlen(io->reason), ADMISSION_REASON_KEPT), hint, sizeof hint);
 }
 
+/* A fixed list cannot name an operator whom a quorum chose later. That one must write to a module
+ * during the rotation that lists it. */
+void mk_admission_of_client(const struct mk_group *g, struct mk_verdict *ret,
+                            const struct mk_bearer *b, enum mk_scope scope)
+{
+    if (scope != MK_SCOPE_COMMITTEE && !mk_state_is_listed(g->st) &&
+        mk_state_is_appointed(g->st, &b->peer))
+        mk_gate_judge_member(&g->gate, ret, b, scope, mk_wall_ms(g->env));
+    else
+        mk_gate_judge(&g->gate, ret, b, scope, mk_wall_ms(g->env));
+}
+
 void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
                           const struct mk_bearer *b, enum mk_scope scope)
 {
     if (admission_is_member(g, &b->peer, scope))
         mk_gate_judge_member(&g->gate, ret, b, scope, mk_wall_ms(g->env));
     else
-        mk_gate_judge(&g->gate, ret, b, scope, mk_wall_ms(g->env));
+        mk_admission_of_client(g, ret, b, scope);
     mk_admission_name_successor(g, ret);
 }
 

@@ -18,6 +18,9 @@ bool mk_admission_list_is_behind(const struct mk_group *g);
 /** Is it a refusal by such a list, or of a peer that has been listed since? */
 bool mk_admission_is_premature(const struct mk_group *g, const struct mk_verdict *v,
                                const struct mk_peer *peer);
+/** The gate's verdict, as if the peer were no member. */
+void mk_admission_of_client(const struct mk_group *g, struct mk_verdict *ret,
+                            const struct mk_bearer *b, enum mk_scope scope);
 /** As mk_group_judge(), without counting a refusal. */
 void mk_admission_verdict(const struct mk_group *g, struct mk_verdict *ret,
                           const struct mk_bearer *b, enum mk_scope scope);

@@ -68,7 +68,7 @@ static bool admit_verdict(struct mk_group *g, const struct mk_admit_judge *j, st
     if (mk_gate_wants_quote(&g->acl, MK_SCOPE_WRITE) && mk_net_link(g->outer, &j->writer) == NULL)
         return false;
     /* Not as a member: a member needs no admission, and this one would outlast its removal. */
-    mk_gate_judge(&g->gate, v, &bearer, MK_SCOPE_WRITE, now_ms);
+    mk_admission_of_client(g, v, &bearer, MK_SCOPE_WRITE);
     if (mk_admission_is_premature(g, v, &j->writer))
         return false;
     mk_admission_note(g, v);
