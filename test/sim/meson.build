@@ -8,6 +8,8 @@ sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
 blocking_calls = ['-Wl,--wrap=mk_loop_run_until']
 # What a program needs that links liars/signatures.c.
 cheap_signatures = ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message']
+# The same for plain_links.c.
+plain_links = ['-Wl,--wrap=mk_tls_open,--wrap=mk_tls_close,--wrap=mk_chan_tls,--wrap=mk_chan_tls_name']
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
                   'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c'],
                   'ended': ['epochs_bed.c'], 'files': ['files_bed.c'], 'admission': ['issuer_bed.c', 'outsider.c'],
@@ -94,4 +96,5 @@ test('swarm_days', find_program('sh'), args: ['-c', 'exec "$0" --seed 1 --days "
      suite: ['sim', 'alone'], timeout: 3600)
 test('swarm_planted', swarm, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 900, priority: 1)
 subdir('liars')
+subdir('pairs')
 subdir('skips')

@@ -159,6 +159,8 @@ static void event_fire(struct world *w, struct sim_event *ev)
     if (l != NULL)
         sim_life_end_turn(l);
     w->running = NULL;
+    if (l != NULL && l->after_turn != NULL)
+        l->after_turn(l);
     if (w->on_step != NULL)
         w->on_step(w->on_step_arg);
 }

@@ -143,6 +143,8 @@ struct sim_life {
     struct mk_list socks, dirty, listeners, files, inputs, casts, children;
     bool vouched;
     struct mk_peer self;
+    struct sim_thread *threads;
+    void (*after_turn)(struct sim_life *l); /* runs them; may be NULL */
 };
 
 static inline struct sim_life *sim_life_of(struct mk_env *e)

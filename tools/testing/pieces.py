@@ -105,7 +105,7 @@ def test_pieces(stage: Stage, test: Test, env: dict[str, str]) -> Iterator[Piece
         for a, b in ranges(int(env.get('SIM_FROM') or 1), int(env['SIM_SEEDS']), SWARM_SEEDS):
             yield MesonPiece(stage, f'swarm_range {a}-{b}', {'SIM_FROM': str(a), 'SIM_SEEDS': str(b)},
                              tests=['swarm_range'])
-    elif stage.name == 'liveness':
+    elif stage.name in ('liveness', 'pairs'):
         for a, b in ranges(int(env.get('SIM_FROM') or 1), int(env['SIM_SEEDS']), SWARM_SEEDS):
             yield MesonPiece(stage, f'{name} {a}-{b}', {'SIM_FROM': str(a), 'SIM_SEEDS': str(b)}, tests=[name])
     elif name == 'liars_four_full':

@@ -85,6 +85,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('valgrind', suites=('unit',), builds_all=True),
     Stage('swarm', 'build-release', tests=('swarm_1', 'swarm_2', 'swarm_days'), defaults={'SWARM_SEEDS': '10000'}),
     Stage('liveness', tests=('liveness_default_range', 'liveness_trust_range'), defaults={'SIM_SEEDS': '5000'}),
+    Stage('pairs', tests=('pairs_range',), defaults={'SIM_SEEDS': '1000'}),
     Stage('liars', tests=('liars_four_full', 'liars_seven_full', 'liars_three_full', 'liars_honest_full')),
     Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
     Stage('caps', tests=('caps_odd', 'caps_even')),
@@ -99,8 +100,8 @@ STAGES = {stage.name: stage for stage in (
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
-NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'liars', 'year', 'caps', 'released', 'differential',
-           'team', 'operators', 'soak', 'writes', 'package', 'fuzz', 'repeat')
+NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'pairs', 'liars', 'year', 'caps', 'released',
+           'differential', 'team', 'operators', 'soak', 'writes', 'package', 'fuzz', 'repeat')
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
 VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'DIFFERENTIAL_SEEDS', 'EVM_NODE', 'HUNT_SEEDS', 'LEDGER_FAULT_S',

@@ -26,7 +26,7 @@ static void bed_remove(void)
     (void)nftw(bed_folder, bed_remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }
 
-bool bed_begin(void)
+bool bed_find_engine(void)
 {
     glob_t installed = {0};
 
@@ -34,13 +34,19 @@ bool bed_begin(void)
              &installed) == 0)
         setenv("COALITION_WASMTIME", installed.gl_pathv[0], 0);
     globfree(&installed);
-    if (getenv("COALITION_WASMTIME") == NULL || mkdtemp(bed_folder) == NULL) {
-        puts("1..0 # SKIP needs Wasmtime: tools/outside install wasmtime");
+    if (getenv("COALITION_WASMTIME") == NULL || mkdtemp(bed_folder) == NULL)
         return false;
-    }
     (void)atexit(bed_remove);
     setenv("COALITION_CODE_CACHE", bed_folder, 1);
     return true;
+}
+
+bool bed_begin(void)
+{
+    if (bed_find_engine())
+        return true;
+    puts("1..0 # SKIP needs Wasmtime: tools/outside install wasmtime");
+    return false;
 }
 
 const char *bed_cache(void)

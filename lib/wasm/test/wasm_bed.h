@@ -10,6 +10,8 @@ enum { BED_PLAIN, BED_SORTED, BED_ITEMS }; /* u8>u8, ordered u64>u8, and a strea
 enum { BED_PUT, BED_TRY };                 /* the query Try has the same number */
 
 /** Finds the engine, and gives this process a cache of its own. False: there is no engine. */
+bool bed_find_engine(void);
+/** The same, and without one it prints that the test is skipped. */
 bool bed_begin(void);
 const char *bed_cache(void);
 

@@ -1,0 +1,10 @@
+if not cc.has_header_symbol('stdlib.h', '__GLIBC__') # for makecontext()
+  subdir_done()
+endif
+pairs = executable('pairs', 'checks.c', 'faults.c', 'files.c', 'hosts.c', 'main.c', 'notes.c', 'plan.c', 'proposals.c', 'rotations.c',
+  'toml_cache.c', '../liars/signatures.c', '../plain_links.c', '../sim_host.c', '../threads.c', root / 'lib/wasm/test/wasm_bed.c',
+  c_args: '-DWASM_BED_ROOT="@0@"'.format(root), include_directories: [inc, include_directories('../../unit')],
+  dependencies: [host_dep, sim_dep, cmocka_dep],
+  link_args: blocking_calls + cheap_signatures + plain_links + ['-Wl,--wrap=coa_toml_parse_scanned'])
+# tools/nightly runs this once for each range of seeds.
+test('pairs_range', pairs, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)
