@@ -143,6 +143,7 @@ int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_j
     uint64_t deadline = mk_now(r->o->loop) + r->o->timeout_ms * MK_MS;
     struct mk_survey *survey = mk_survey_new(r->o->network);
     uint32_t pause_ms = COMMITTEES_AGAIN_MIN_MS;
+    bool was_cut_off = false;
     int rv;
 
     mk_survey_add(survey, of);
@@ -151,6 +152,13 @@ int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_j
 
         committees_look(r, &v, survey, committees_left_ms(r, deadline),
                         pause_ms >= COMMITTEES_AGAIN_MAX_MS);
+        /* Our own links return one by one, and a member that still has followers may be last. */
+        if (was_cut_off && v.n_answered > 0 && v.n_answered < v.health.n) {
+            was_cut_off = false;
+            pause_ms = COMMITTEES_AGAIN_MAX_MS;
+            continue;
+        }
+        was_cut_off = v.n_answered == 0;
         v.left_ms = committees_left_ms(r, deadline);
         rv = judge(r, &v, arg);
         if (rv != MK_ETIMEDOUT || committees_left_ms(r, deadline) <= 2 * pause_ms)
