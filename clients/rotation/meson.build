@@ -4,8 +4,8 @@ organisms_src += files('carry.c', 'markers.c')
 organisms_src += files('explain.c', 'follow.c', 'objections.c', 'propose.c', 'rosters.c', 'terms.c', 'texts.c', 'withdraw.c')
 organisms_headers += 'rotation/rotation.h'
 organisms_tests += {'rotation_files': files('test/test_files.c'),
-                    'rotation_outages': files('test/test_outages.c', 'test/hosts.c'),
-                    'rotation_year': files('test/test_year.c', 'test/hosts.c')}
+                    'rotation_outages': files('test/test_outages.c', 'test/hosts.c', '../../test/sim/sim_host.c'),
+                    'rotation_year': files('test/test_year.c', 'test/hosts.c', '../../test/sim/sim_host.c')}
 organisms_live += {'rotate': files('test/live_rotate.py'), 'standalone': files('test/live_standalone.py'),
                    'rotation_health': files('test/live_health.py')}
 organisms_heavy += {'carry': files('test/live_carry.py'), 'carry_images': files('test/live_carry_images.py'),

@@ -30,7 +30,8 @@ organisms_longest = ['compute_revision', 'signer', 'board', 'board_edits', 'boar
 foreach name, sources : organisms_tests
   replaces = name in organisms_blocking or name in ['services', 'starter']
   exe = executable('test_' + name, sources, include_directories: organisms_test_inc,
-                   dependencies: [replaces ? organisms_dep : product_dep, organisms_beds],
+                   dependencies: [name in ['rotation_year', 'rotation_outages'] ? host_dep : [],
+                                  replaces ? organisms_dep : product_dep, organisms_beds],
                    link_args: name in organisms_blocking ? blocking_calls : [])
   test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300, priority: name in organisms_longest ? 1 : 0)
   if name == 'issuer'

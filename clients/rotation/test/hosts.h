@@ -1,5 +1,5 @@
-/* hosts.h - three simulated nodes that run whatever is delivered to them, as `releases` makes a
- * real node do. Their files lie on the disk of a fourth node, the shelf. */
+/* hosts.h - three simulated nodes, which do a round of work whenever a release is delivered. The
+ * test's own files lie on the disk of a fourth node, the shelf. */
 #ifndef ROTATION_TEST_HOSTS_H
 #define ROTATION_TEST_HOSTS_H
 
@@ -9,17 +9,12 @@
 
 #define HOSTS 3u
 #define SHELF HOSTS
-#define HOSTS_RELEASES_MAX 16u
 
 struct hosts {
     struct world *w;
     struct mk_key keys[HOSTS];
     const char *committee;            /* as TOML */
     struct coa_service_loader loader; /* of the shelf */
-    const char *first;                /* the coalition file that they begin with */
-    const char *releases[HOSTS_RELEASES_MAX];
-    unsigned n_releases;
-    bool take_proposals; /* they store them, and no owner decides */
     struct mk_arena arena;
     struct mk_fault fault;
 };
@@ -33,7 +28,7 @@ void hosts_init(struct hosts *h, struct world *w);
 void hosts_boot(struct hosts *h, const char *first);
 /** Copies a file to the shelf, if it exists. */
 void hosts_shelve(struct hosts *h, struct mk_env *from, const char *path);
-/** Copies a release, and has the nodes take it. folder is borrowed. */
+/** Copies a release, and has the nodes take it. */
 void hosts_deliver(struct hosts *h, struct mk_env *from, const char *folder);
 
 #endif

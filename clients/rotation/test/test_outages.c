@@ -94,7 +94,6 @@ static void outage_set_up(void)
 
     t = (struct outages){0};
     hosts_init(&t.h, w);
-    t.h.take_proposals = true;
     mk_key_from_seed(&t.operator_, (const uint8_t[32]){'o'});
     mk_key_from_seed(&t.user, (const uint8_t[32]){'u'});
     world_boot(w, OPERATOR, &agent, &t.operator_);

@@ -322,6 +322,8 @@ static void year_entry_cb(void *file, const struct chronicle_entry *e)
     if (e->seq <= y.told)
         return;
     assert_int_equal(e->seq, ++y.told);
+    if (!mk_peer_eq(&e->author, &y.operator_.peer))
+        return; /* the members' drivers also record what they observe */
     assert_true(e->kind.tag == chronicle_kind_Advisory || chronicle_is_authoritative(e, file));
     mk_buf_printf(&y.story, "%s ", chronicle_kind_type.fields[e->kind.tag].name);
 }
