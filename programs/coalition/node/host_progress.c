@@ -9,6 +9,7 @@
 #include "operate/status_proposals.h"
 #include "present.h"
 #include "supervisor/supervisor.h"
+#include "health.h"
 
 #include <internal/code_hooks.h>
 #include <internal/code_status.h>
@@ -178,7 +179,7 @@ static void progress_ask(struct host_progress *io, const struct progress_view *v
     for (size_t i = 0; i < json_array_size(components); i++) {
         const json_t *c = json_array_get(components, i);
 
-        if (!json_is_object(json_object_get(c, "retired")) && !flag_at(c, "ended"))
+        if (!health_has_ended(c))
             progress_add_component(io, v, c);
     }
     for (size_t i = 0; i < json_array_size(json_object_get(status, "wasm")); i++)

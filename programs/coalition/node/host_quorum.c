@@ -5,6 +5,7 @@
 #include "change_text.h"
 #include "operate/owners.h"
 #include "quorum_consent.h"
+#include "health.h"
 
 #include <mosaik/text.h>
 
@@ -27,7 +28,7 @@ static bool raise_is_chosen(struct raising *r, const json_t *component)
 {
     bool named = r->n_components == 0;
 
-    if (json_is_object(json_object_get(component, "retired")))
+    if (health_has_ended(component))
         return false;
     for (unsigned i = 0; i < r->n_components; i++) {
         if (strcmp(r->components[i], text_at(component, "component")) == 0)

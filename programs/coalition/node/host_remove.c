@@ -6,6 +6,7 @@
 #include "host_owner.h"
 #include "operate/owners.h"
 #include "quorum_consent.h"
+#include "health.h"
 
 #include <mosaik/text.h>
 #include <mosaik/world.h>
@@ -31,7 +32,7 @@ static bool remove_is_chosen(const struct removing *r, const json_t *component)
 
     for (unsigned i = 0; i < r->n_components; i++)
         named |= strcmp(r->components[i], text_at(component, "component")) == 0;
-    return named && !json_is_object(json_object_get(component, "retired"));
+    return named && !health_has_ended(component);
 }
 
 /* Appends the peers of a component's roster, and returns all of the buffer's. */

@@ -1,5 +1,6 @@
 /* proposal_texts.c - see proposal_texts.h. */
 #include "proposal_texts.h"
+#include "health.h"
 
 #include <mosaik/text.h>
 
@@ -25,8 +26,7 @@ const json_t *proposal_site_component(const struct proposal_site *s, const struc
     for (size_t i = 0; i < json_array_size(all); i++) {
         const json_t *c = json_array_get(all, i);
 
-        if (strcmp(text_at(c, "deployment"), MK_HEX(deployment)) == 0 &&
-            !json_is_object(json_object_get(c, "retired")))
+        if (strcmp(text_at(c, "deployment"), MK_HEX(deployment)) == 0 && !health_has_ended(c))
             return c;
     }
     return NULL;
