@@ -1,6 +1,7 @@
 /* excerpt.c - a stream's items with their proof: fetched from a bond, judged by a file (ffi.h). */
 #include "ffi/private.h"
 
+#include <coalition/signers.h>
 #include <coalition/bind.h>
 #include <coalition/service.h>
 #include <mosaik/excerpt.h>
@@ -68,6 +69,9 @@ int mkf_file_check_excerpt(const struct mkf_file *f, const char *component, cons
         rv = mk_decode(&e, &mk_excerpt_type, MK_BYTES(excerpt, n), &arena, mkf_fault(err));
     if (rv == 0)
         rv = mk_excerpt_check(&e, &spec, &c.reference, mkf_fault(err));
+    if (rv == 0)
+        rv = coa_excerpt_check_signers(NULL, &e, mkf_parsed(f), &c.reference.stable_id,
+                                       mkf_fault(err));
     mk_arena_done(&arena);
     return rv;
 }

@@ -4,9 +4,9 @@
 #include "known_services.h"
 
 #include "atlas/earlier.h"
-#include "organism/former.h"
 #include "organism/provenance.h"
 
+#include <coalition/signers.h>
 #include <coalition/members.h>
 #include <coalition/report.h>
 #include <coalition/service.h>
@@ -273,8 +273,7 @@ int mkf_proof_check(const uint8_t *proof, size_t n, const char *path, const char
         rv = coa_proof_check(&proven, MK_BYTES(proof, n), &f, component, &rules, &arena,
                              mkf_fault(err));
     if (rv == 0)
-        rv =
-            organism_refuse_former(NULL, MK_BYTES(proof, n), &f, &proven.stable_id, mkf_fault(err));
+        rv = coa_proof_check_signers(NULL, MK_BYTES(proof, n), &f, mkf_fault(err));
     if (rv == 0)
         *ret = files_proven(&proven);
     coa_coalition_file_done(&f);

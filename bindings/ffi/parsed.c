@@ -1,7 +1,7 @@
 /* parsed.c - a file that is read once: what it states, and proofs judged by it (ffi.h). */
 #include "ffi/private.h"
-#include "organism/former.h"
 
+#include <coalition/signers.h>
 #include <coalition/bind.h>
 #include <mosaik/proof.h>
 
@@ -148,8 +148,7 @@ int mkf_file_check_entry(const struct mkf_file *f, const uint8_t *proof, size_t 
     int rv = coa_proof_check(&p, MK_BYTES(proof, n), &f->file, NULL, NULL, &arena, mkf_fault(err));
 
     if (rv == 0)
-        rv = organism_refuse_former(NULL, MK_BYTES(proof, n), &f->file, &p.stable_id,
-                                    mkf_fault(err));
+        rv = coa_proof_check_signers(NULL, MK_BYTES(proof, n), &f->file, mkf_fault(err));
     if (rv == 0) {
         const struct mk_id surface = mk_surface_id(&p.surface, &p.stable_id);
 

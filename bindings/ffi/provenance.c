@@ -1,8 +1,8 @@
 /* provenance.c - which WebAssembly module runs an organism, and which wrote a result (ffi.h). */
 #include "ffi/private.h"
-#include "organism/former.h"
 #include "organism/provenance.h"
 
+#include <coalition/signers.h>
 #include <inttypes.h>
 
 static void provenance_put_origin(struct mk_buf *out, const struct code_origin *o)
@@ -108,8 +108,7 @@ int mkf_code_proof_check(const uint8_t *proof, size_t n, const char *path, const
         rv = organism_code_proof_check(&origin, MK_BYTES(proof, n), &f, component, &rules, &arena,
                                        mkf_fault(err));
     if (rv == 0)
-        rv =
-            organism_refuse_former(NULL, MK_BYTES(proof, n), &f, &origin.stable_id, mkf_fault(err));
+        rv = coa_proof_check_signers(NULL, MK_BYTES(proof, n), &f, mkf_fault(err));
     if (rv == 0)
         *ret = provenance_checked(&origin, &f, &arena);
     coa_coalition_file_done(&f);

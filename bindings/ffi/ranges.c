@@ -1,8 +1,8 @@
 /* ranges.c - pages of ordered maps, and their proofs (ffi.h). */
 #include "ffi/private.h"
 #include "organism/encoded.h"
-#include "organism/former.h"
 
+#include <coalition/signers.h>
 #include <coalition/bind.h>
 #include <mosaik/range_read.h>
 
@@ -108,8 +108,7 @@ int mkf_file_check_range(const struct mkf_file *f, const uint8_t *proof, size_t 
                                   mkf_fault(err));
 
     if (rv == 0)
-        rv = organism_refuse_former(NULL, MK_BYTES(proof, n), mkf_parsed(f), &p.stable_id,
-                                    mkf_fault(err));
+        rv = coa_proof_check_signers(NULL, MK_BYTES(proof, n), mkf_parsed(f), mkf_fault(err));
     if (rv == 0 && query != NULL)
         rv = organism_range_parse(&range, &p.surface, MK_BYTES(query, n_query), &arena,
                                   mkf_fault(err));

@@ -50,6 +50,7 @@ struct coa_notes {
     bool config_optional;                     /* config may be absent; `up` runs it if it is not */
     struct mk_str unreadable;                 /* why config could not be read; p NULL: no error */
     struct mk_peers hosts;                    /* a society's later hosts (coa_file_open()) */
+    struct mk_bytes ancestry;                 /* of an organism file in a handshake; unverified */
 };
 
 /** What counts for a component: whatever notes state, and the rest from fallback. With NULL, the

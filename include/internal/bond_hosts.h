@@ -8,6 +8,7 @@
 struct coa_coalition_file;
 struct coa_loader;
 struct coa_organism_file;
+struct mk_proof;
 
 #define COA_HOSTS_FILE "roster.json"
 
@@ -39,8 +40,8 @@ void mk_rosters_forget(struct mk_env *e, struct mk_str file, const struct mk_ros
 int mk_reference_advance(struct mk_env *e, struct mk_reference *io, struct mk_arena *a);
 /** Compares a proof that mk_proof_check() has accepted with the roster changes that are stored for
  * this user. MK_ESIGNATURE: they show that its signers were no longer the committee. ret_warning
- * is empty, unless only those of a file in another folder show that. */
-int mk_proof_check_stored(struct mk_env *e, struct mk_fault *ret_warning, struct mk_bytes proof,
+ * is written if only those of a file in another folder show that. */
+int mk_proof_check_stored(struct mk_env *e, struct mk_fault *ret_warning, const struct mk_proof *p,
                           const struct mk_reference *anchor, struct mk_fault *reterr);
 
 #endif

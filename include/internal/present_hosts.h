@@ -35,6 +35,7 @@ struct coa_present_hosts {
     struct mk_id stable_id;
     const struct coa_contact *v;
     size_t n;
+    struct mk_bytes ancestry; /* of its deployment (internal/ancestry.h), or empty */
 };
 /** coa_handshake_make(), with these hosts in the roll call instead of the first rosters. */
 int coa_handshake_make_present(struct coa_handshake *ret, const char *path,

@@ -143,6 +143,10 @@ struct mk_reference {
     /** The path of the file that it was read from, or empty. A loop without a directory remembers
      * later rosters separately for each folder of such files. */
     struct mk_str origin;
+    /** A proof may also be of an earlier or later deployment that has the same state. References
+     * from files have it. A state machine must not set it without a new revision. */
+    bool spans_rotations;
+    struct mk_bytes ancestry; /* a handshake's signed chain from the earlier ones, or empty */
 };
 
 /* --- bonds ---------------------------------------------------------------------------------- */

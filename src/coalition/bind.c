@@ -98,6 +98,8 @@ void coa_organism_binding(const struct coa_coalition_file *f, size_t i, struct m
         r.deployed_content = ids.content_hash;
         r.acl = &own->config.acl;
         r.hosts = notes.hosts;
+        r.spans_rotations = r.operator_.some; /* without one, a file binds one deployment alone */
+        r.ancestry = own->notes.ancestry;
         coa_roster_of(committee, &ids.organism_id, &r.roster, arena);
     }
     bind_put_addresses(&r, committee, arena);

@@ -15,6 +15,7 @@ struct handshake {
     json_t *facts;
     json_t *missing;
     json_t *files;                             /* of coa_published_gather() */
+    json_t *ancestry;                          /* hex by deployment; NULL: there is none */
     const struct coa_service *const *services; /* set by the caller; may be NULL */
     const struct coa_present_hosts *present;   /* likewise */
     size_t n_present;

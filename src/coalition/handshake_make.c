@@ -40,6 +40,8 @@ static void handshake_render(struct coa_handshake *ret, struct handshake *h)
     coa_handshake_page(&page, h, link);
     json_object_set_new(h->facts, "missing", h->missing);
     json_object_set_new(h->facts, "files", h->files);
+    if (h->ancestry != NULL)
+        json_object_set_new(h->facts, "ancestry", h->ancestry);
     mk_json_dump(&json, h->facts, JSON_INDENT(2));
     mk_buf_put_u8(&json, '\n');
     for (size_t i = 0; i < n; i++)
@@ -64,6 +66,7 @@ static int handshake_finish(struct coa_handshake *ret, struct handshake *h, stru
     rv = coa_published_gather(h->files, path, loader, reterr);
     if (rv != 0) {
         json_decref(h->files);
+        json_decref(h->ancestry);
         json_decref(h->missing);
         json_decref(h->facts);
         return rv;
@@ -84,6 +87,27 @@ static struct coa_contacts handshake_lattice_contacts(const struct coa_lattice_f
     for (unsigned i = 0; i < COA_LATTICE_ORGANISMS; i++)
         all = coa_contacts_merge(all, f->organisms[i]->notes.committee, a);
     return all;
+}
+
+/* f may be NULL. One that was read from a handshake passes that one's ancestry on. */
+static void handshake_add_ancestry(struct handshake *h, const struct coa_organism_file *f)
+{
+    struct coa_organism_ids ids;
+    struct mk_bytes pc;
+
+    if (f == NULL)
+        return;
+    coa_organism_file_ids(f, &ids);
+    pc = f->notes.ancestry;
+    for (size_t i = 0; i < h->n_present; i++) {
+        if (mk_id_eq(&h->present[i].stable_id, &ids.stable_id) && h->present[i].ancestry.n > 0)
+            pc = h->present[i].ancestry;
+    }
+    if (pc.n == 0)
+        return;
+    if (h->ancestry == NULL)
+        h->ancestry = json_object();
+    json_object_set_new(h->ancestry, MK_HEX(&ids.organism_id), json_hex(pc.p, pc.n));
 }
 
 static int handshake_parse(struct coa_handshake *ret, struct handshake h, const char *path,
@@ -107,6 +131,8 @@ static int handshake_parse(struct coa_handshake *ret, struct handshake h, const 
             return rv;
         h.contacts = coa_file_contacts(&coalition, a);
         coa_handshake_coalition(&h, &coalition);
+        for (size_t i = 0; coalition.organisms != NULL && i < coalition.config.organisms.n; i++)
+            handshake_add_ancestry(&h, coalition.organisms[i].organism);
         rv = handshake_finish(ret, &h, coalition.warnings, path, loader, reterr);
         coa_coalition_file_done(&coalition);
         break;
@@ -116,6 +142,7 @@ static int handshake_parse(struct coa_handshake *ret, struct handshake h, const 
             return rv;
         h.contacts = coa_contacts_merge(organism.peers, organism.notes.committee, a);
         coa_handshake_organism(&h, &organism);
+        handshake_add_ancestry(&h, &organism);
         rv = handshake_finish(ret, &h, organism.warnings, path, loader, reterr);
         coa_organism_file_done(&organism);
         break;

@@ -88,6 +88,28 @@ int coa_published_check(const struct published *p, const char *name, const char 
                     name, key);
 }
 
+const struct published *coa_published_of(struct coa_loader *l)
+{
+    const struct coa_service_loader *base =
+        l != NULL && l->load == coa_service_load
+            ? mk_container_of(l, struct coa_service_loader, loader)
+            : NULL;
+
+    return base != NULL && base->files.load == published_load
+               ? mk_container_of(l, struct published, base.loader)
+               : NULL;
+}
+
+struct mk_bytes coa_published_ancestry(const struct published *p, const struct mk_id *deployment,
+                                       struct mk_arena *arena)
+{
+    const json_t *hex = json_object_get(json_object_get(p->facts, "ancestry"), MK_HEX(deployment));
+    const size_t n = json_string_length(hex) / 2;
+    uint8_t *bytes = mk_arena_take(arena, n + 1);
+
+    return MK_BYTES(bytes, n > 0 && mk_unhex(bytes, n, json_string_value(hex), 2 * n) == 0 ? n : 0);
+}
+
 void coa_published_close(struct published *p)
 {
     json_decref(p->facts);

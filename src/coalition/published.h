@@ -22,6 +22,11 @@ int coa_published_open(struct published *ret, const char *name, struct mk_bytes 
 /** MK_EMALFORMED: a handshake states another id under that key than its files give. */
 int coa_published_check(const struct published *p, const char *name, const char *key,
                         const struct mk_id *id, struct mk_fault *reterr);
+/** The handshake whose files a loader (may be NULL) gives, or NULL. */
+const struct published *coa_published_of(struct coa_loader *l);
+/** What it states as that deployment's ancestry, or nothing. Lent from arena. */
+struct mk_bytes coa_published_ancestry(const struct published *p, const struct mk_id *deployment,
+                                       struct mk_arena *arena);
 void coa_published_close(struct published *p);
 
 /** Appends {name, text} of the file at path, and then of each that it names, to the array `files`.

@@ -526,10 +526,12 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
         (!mk_str_is(in->content.type, "agent") || coa_code_of(NULL, ret->config.content)))
         rv = coa_reader_fail(&r, coa_tree_key(&root, MK_STR("life"))->at,
                              "only an agent has [life]");
-    if (rv == 0 && handshake.facts != NULL) {
+    if (rv == 0 && coa_published_of(r.loader) != NULL) {
         struct coa_organism_ids ids;
 
         coa_organism_file_ids(ret, &ids);
+        ret->notes.ancestry =
+            coa_published_ancestry(coa_published_of(r.loader), &ids.organism_id, r.arena);
         rv = coa_published_check(&handshake, name, "organism_id", &ids.organism_id, reterr);
     }
     coa_published_close(&handshake);

@@ -24,7 +24,8 @@ struct mk_roster_changes mk_handovers_prepend(struct mk_discovery *d, const stru
                                               struct mk_roster_changes chain, size_t most,
                                               struct mk_arena *arena);
 /** Checks the way from the anchor to a proof's certificate (proof_check.c). Rules of
- * organisms replicate its verdicts (anchor.c), so it must not accept more or less than it does. */
+ * organisms replicate its verdicts (anchor.c), so without `spans_rotations` it must not accept
+ * more or less than it does. */
 int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
                        const struct mk_reference *anchor, struct mk_fault *reterr);
 

@@ -5,6 +5,8 @@ mosaik_src += files('client/addresses.c',
   'client/network.c', 'client/peers.c', 'client/probe.c', 'client/quoting.c', 'client/renew.c', 'client/request.c',
   'client/revocations.c', 'client/rosters.c', 'client/standing.c', 'client/stream.c', 'client/succession.c',
   'client/strangers.c', 'client/transaction.c')
+mosaik_src += files('client/ancestors.c', 'client/history.c', 'host/history.c', 'proof/ancestry_chain.c',
+  'proof/ancestry_check.c')
 mosaik_src += files('code/download.c', 'code/report.c', 'code/server.c', 'code/wire.c')
 mosaik_src += files('host/carry.c', 'host/certified.c', 'host/collections_machine.c', 'host/countdown.c',
   'host/driver.c', 'host/driver_metrics.c', 'host/driver_page.c', 'host/host.c', 'host/hosted.c', 'host/member.c',

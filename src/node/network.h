@@ -133,9 +133,11 @@ struct mk_bond {
     struct mk_estimate time; /* of its committee */
     uint64_t records_due_ns; /* mk_bond_wait() expects Deployments until then; 0: not yet */
     struct mk_bond_probe probe;
-    struct mk_succession *succession; /* while it is bound */
-    struct mk_bond_carried *carried;  /* client/carried.c; NULL until it is needed */
-    struct mk_stranger *strangers;    /* client/strangers.c; likewise */
+    struct mk_succession *succession;    /* while it is bound */
+    struct mk_bond_carried *carried;     /* client/carried.c; NULL until it is needed */
+    struct mk_stranger *strangers;       /* client/strangers.c; likewise */
+    struct mk_bond_ancestors *ancestors; /* client/ancestors.c; likewise */
+    bool omits_ancestry;
 
     struct mk_list parts;
     struct mk_bond_watch *watches;

@@ -111,6 +111,7 @@ struct mk_node {
     struct mk_service operate;
     struct mk_service describe; /* protocol "config" */
     struct mk_service carried;  /* host/carry.c */
+    struct mk_history *past;    /* host/history.c */
     bool has_successors;        /* a member has inherited its state */
     struct mk_store_wait purge; /* host/freed.c */
     struct mk_relaying *relaying;

@@ -92,6 +92,7 @@ unit_tests = {
   'node_refusals': ['node_bed.c'],
   'node_tickets': ['node_bed.c'],
   'proof': ['proof_bed.c'],
+  'ancestry': [],
   'page_proof': ['proof_bed.c'],
   'quote': ['vectors.c'],
   'records': [],

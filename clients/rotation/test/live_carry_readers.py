@@ -178,15 +178,15 @@ def running(h):
 
 
 def proofs(_):
-    """a proof verifies against its deployment's file, and both sides are told which that is"""
+    """the old file verifies both proofs; a handshake that was made from a file has no ancestry, and says what to do"""
     checked('handshake', 'books1.toml', '-o', 'site1', *PYTHON)
-    status, _, err = run('get', 'site0', 'amount', '--proof', 'after.proof', *WAIT)
-    assert status == 0 and 'whoever verifies it needs' in err, err
-    assert not run('get', 'site1', 'amount', '--proof', 'after.proof', *WAIT).err
-    for proof, right, wrong in ('before.proof', 'site0', 'site1'), ('after.proof', 'site1', 'site0'):
-        deployment = ask('check', 'proof', proof, '--trust', right)['deployment']
-        fails(1, f'another deployment, {deployment}', 'check', 'proof', proof, '--trust', wrong)
-        fails(1, "get that deployment's file", 'check', 'proof', proof, '--trust', wrong)
+    for site in 'site0', 'site1':
+        assert not run('get', site, 'amount', '--proof', 'after.proof', *WAIT).err
+        checked('check', 'proof', 'after.proof', '--trust', 'site0')
+        checked('check', 'proof', 'after.proof', '--trust', 'site1')
+    deployment = ask('check', 'proof', 'before.proof', '--trust', 'site0')['deployment']
+    fails(1, f'another deployment, {deployment}', 'check', 'proof', 'before.proof', '--trust', 'site1')
+    fails(1, "get that deployment's file", 'check', 'proof', 'before.proof', '--trust', 'site1')
 
 
 def replica(h):

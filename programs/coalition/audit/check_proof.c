@@ -4,8 +4,8 @@
 #include "code_origin.h"
 #include "collection.h"
 #include "key_range.h"
-#include "organism/former.h"
 
+#include <coalition/signers.h>
 #include <coalition/bind.h>
 #include <mosaik/range_read.h>
 #include <mosaik/text.h>
@@ -237,8 +237,7 @@ static int proof_verify(const struct proof_input *in, const struct coa_coalition
     if (rv == MK_ENOTFOUND)
         return complain(STATUS_USAGE, "%s: %s", in->trust, fault.text);
     if (rv == 0)
-        rv = organism_refuse_former(&warning, bytes, trusted,
-                                    is_page ? &page.stable_id : &proven.stable_id, &fault);
+        rv = coa_proof_check_signers(&warning, bytes, trusted, &fault);
     if (warning.text[0] != '\0')
         complain(STATUS_DONE, "warning: %s", warning.text);
     if (rv == 0)

@@ -8,6 +8,7 @@
 #include "known_services.h"
 
 #include <coalition/service.h>
+#include <internal/ancestry.h>
 #include <internal/calls.h>
 #include <internal/bond_hosts.h>
 #include <internal/proof_types.h>
@@ -255,6 +256,8 @@ static int entry_bond_asking(struct entry_call *c, const struct mk_op *nothing,
 
     if (rv != 0)
         return rv;
+    if (c->proof == NULL)
+        mk_bond_omit_ancestry(*ret);
     mk_bond_status(*ret, &before);
     c->proving.cb = entry_found_cb;
     c->newest.sent = entry_asks_newest(c, *ret) && entry_ask_newest(c, *ret, nothing) == 0;
@@ -422,14 +425,14 @@ int entry_save_proof(const char *path, struct mk_bytes proof, struct mk_arena *a
     return save_file(path, MK_BYTES(line, 2 * proof.n + 1), 0644);
 }
 
-/* The bond follows a carried state, and a verifier does not. */
+/* Members of 0.5.0 and read replicas give no chain that leads a verifier there. */
 static void entry_warn_of_outdated_file(const struct entry_call *c, const struct mk_proof *p)
 {
     const struct mk_reference *file = &c->bound.reference;
     const struct mk_id *proven = &p->certificate.head.deployment;
 
     if (file->has_version0 && !mk_id_eq(&file->deployment, proven) &&
-        (file->trust.rule != MK_TRUST_ALL || !p->record.some))
+        !mk_proof_is_anchored(p, file))
         (void)complain(0,
                        "the proof is of deployment %.16s, which has replaced that of your file; "
                        "whoever verifies it needs the operator's file or handshake of that one",

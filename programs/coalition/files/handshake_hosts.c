@@ -10,6 +10,7 @@
 #include "present.h"
 #include "target.h"
 
+#include <internal/ancestry.h>
 #include <internal/present_hosts.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/text.h>
@@ -23,6 +24,7 @@ struct handshake_census {
     struct mk_buf peers;      /* struct coa_contact */
     struct mk_buf committees; /* struct coa_present_hosts */
     json_t *unconfirmed;
+    uint32_t timeout_ms;
 };
 
 static struct coa_contacts handshake_peers(const struct handshake_census *c)
@@ -89,6 +91,19 @@ static uint16_t handshake_revision_of(const struct health *h)
     return (uint16_t)number_of(own, "in_force");
 }
 
+static struct mk_bytes handshake_ancestry(struct handshake_census *c, struct mk_reference r)
+{
+    struct mk_bond *bond = NULL;
+    struct mk_bytes pc = {0};
+
+    r.operator_.some = false; /* the bond stays on the file's deployment */
+    if (mk_bond_open(c->agent.net, &bond, &r, NULL) == 0 &&
+        mk_bond_ancestry_wait(bond, &pc, c->timeout_ms, NULL) == 0 && pc.n > 0)
+        pc = mk_arena_bytes(&c->agent.arena, pc);
+    mk_bond_close(bond);
+    return pc;
+}
+
 static void handshake_add_committee(struct handshake_census *c, const struct mk_reference *r,
                                     size_t index)
 {
@@ -116,6 +131,8 @@ static void handshake_add_committee(struct handshake_census *c, const struct mk_
             "has missed a rotation, run `coalition host agree %s`, and repeat",
             (int)r->label.n, r->label.p, target_fill("@", c->node.dir));
     if (2 * answered > h.n) {
+        if (r->spans_rotations)
+            found.ancestry = handshake_ancestry(c, *r);
         mk_buf_put(&c->committees, &found, sizeof found);
     } else if (h.n > 0) {
         json_array_append_new(c->unconfirmed, json_text(r->label));
@@ -143,7 +160,7 @@ static void handshake_add_others(struct handshake_census *c)
     }
 }
 
-static void handshake_survey(struct handshake_census *c, uint32_t timeout_ms)
+static void handshake_survey(struct handshake_census *c)
 {
     struct component *v;
     const size_t n = agent_components(&c->agent, &v);
@@ -151,7 +168,7 @@ static void handshake_survey(struct handshake_census *c, uint32_t timeout_ms)
     c->survey = mk_survey_new(c->agent.net);
     for (size_t i = 0; i < n; i++)
         mk_survey_add(c->survey, &v[i].reference);
-    mk_survey_ask(c->survey, timeout_ms);
+    mk_survey_ask(c->survey, c->timeout_ms);
     for (size_t i = 0; i < n; i++)
         handshake_add_committee(c, &v[i].reference, i);
     handshake_add_others(c);
@@ -189,7 +206,7 @@ static void handshake_warn_of_rotation(const struct present *node)
 int handshake_of_node(struct coa_handshake *ret, json_t *unconfirmed, const char *dir,
                       uint32_t timeout_ms)
 {
-    struct handshake_census c = {.unconfirmed = unconfirmed};
+    struct handshake_census c = {.unconfirmed = unconfirmed, .timeout_ms = timeout_ms};
     const char *path = target_file(dir);
     struct mk_fault why = {{0}};
     const int rv = present_read(&c.node, dir, &why);
@@ -201,7 +218,7 @@ int handshake_of_node(struct coa_handshake *ret, json_t *unconfirmed, const char
         complain(STATUS_DONE, "warning: %s", why.text);
     if (status == 0) {
         handshake_warn_of_rotation(&c.node);
-        handshake_survey(&c, timeout_ms);
+        handshake_survey(&c);
         status = handshake_make_present(&c, ret, path);
     }
     mk_survey_free(c.survey);

@@ -18,6 +18,7 @@
 #include "env/shared.h"
 #include "net/redial.h"
 #include "node/client/addresses.h"
+#include "node/client/ancestors.h"
 #include "node/client/carried.h"
 #include "node/client/strangers.h"
 #include "node/network.h"
@@ -263,6 +264,7 @@ static void bond_leave(struct mk_bond *b)
     mk_bond_remember(b, true);
     mk_bond_compare_rosters(b);
     mk_client_close(b->client);
+    mk_ancestors_close(b);
     mk_reader_memory_free(b->memory);
     bond_unwant_members(b);
     mk_arena_done(&b->deployed);
@@ -540,6 +542,8 @@ void mk_reference_copy(struct mk_reference *ret, const struct mk_reference *r,
     ret->label = mk_arena_str(arena, r->label);
     if (r->origin.n > 0)
         ret->origin = mk_arena_str(arena, r->origin);
+    if (r->ancestry.n > 0)
+        ret->ancestry = mk_arena_bytes(arena, r->ancestry);
     ret->addresses = bond_copy_texts(arena, r->addresses, r->n_addresses);
     ret->through = bond_copy_texts(arena, r->through, r->n_through);
     if (r->acl != NULL) {

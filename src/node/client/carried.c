@@ -10,6 +10,7 @@
 
 #include "node/client/strangers.h"
 #include "node/evidence.h"
+#include "node/proof/ancestry.h"
 #include "reader/carried.h"
 
 #include <mosaik/distance.h>
@@ -264,12 +265,6 @@ static void carried_end_round(struct mk_bond_carried *x)
     mk_bond_advance(b);
 }
 
-/* Whoever relies on attestation must see and accept other requirements, by taking the new file. */
-static bool carried_relies_on_quotes(const struct mk_bond *b)
-{
-    return b->reference.acl != NULL && mk_gate_wants_quote(b->reference.acl, MK_SCOPE_COMMITTEE);
-}
-
 static void carried_note_departure(struct mk_bond_carried *x)
 {
     struct carried_past *past = &x->past;
@@ -295,7 +290,8 @@ static void carried_move(struct mk_bond_carried *x)
 
     MK_ASSERT(rv == 0);
     mk_bond_remember_successor(x->bond, &c);
-    if (!c.carry.other_attestation || !carried_relies_on_quotes(x->bond)) {
+    mk_bond_store_successor(x->bond, &c);
+    if (!c.carry.other_attestation || !mk_reference_relies_on_quotes(&x->bond->reference)) {
         carried_note_departure(x);
         mk_buf_put(&x->past.ancestors, &c.carry.from, sizeof c.carry.from);
         mk_bond_inherit(x->bond, &c.carry);
@@ -372,7 +368,7 @@ static bool carried_has_something_to_lose(const struct mk_bond *b)
         if (part->is_lease)
             return true;
     }
-    return mk_client_is_busy(b->client) || carried_relies_on_quotes(b);
+    return mk_client_is_busy(b->client) || mk_reference_relies_on_quotes(&b->reference);
 }
 
 bool mk_carried_defers(struct mk_bond *b, uint64_t version)
@@ -423,7 +419,8 @@ static void carried_recall(struct mk_bond *b)
     struct mk_buf pc = {0};
     struct mk_carried c;
 
-    if (carried_may_move(b) && mk_bond_recall_successor(b, &pc) &&
+    if (carried_may_move(b) &&
+        (mk_bond_recall_successor(b, &pc) || mk_bond_stored_successor(b, &pc)) &&
         mk_decode(&c, &mk_carried_type, mk_buf_bytes(&pc), &arena, NULL) == 0)
         carried_take_next(carried_of(b), &c);
     mk_buf_done(&pc);

@@ -38,4 +38,10 @@ void mk_bond_refuse_successor(struct mk_bond *b);
 bool mk_bond_recall_successor(const struct mk_bond *b, struct mk_buf *ret);
 void mk_bond_remember_successor(const struct mk_bond *b, const struct mk_carried *c);
 
+/* --- rosters.c -------------------------------------------------------------------------------- */
+
+/** The same in the user's store. It gives a successor only if members have been replaced since. */
+bool mk_bond_stored_successor(const struct mk_bond *b, struct mk_buf *ret);
+void mk_bond_store_successor(struct mk_bond *b, const struct mk_carried *c);
+
 #endif

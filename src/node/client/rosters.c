@@ -1,6 +1,7 @@
 /* rosters.c - the verified roster changes of readers that have no directory, such as commands.
  *
  *     ~/.local/state/coalition/rosters/<chain>/<roster id>     the change that ends that roster
+ *     ~/.local/state/coalition/rosters/<chain>/successor       the Carried that ends the chain
  *     ~/.local/state/coalition/rosters/<roster id>             the last chain that got such a
  * change
  *
@@ -15,7 +16,9 @@
  * user which founds the committee anew, and never because of what a peer says. */
 #include "collections/hosts.h"
 #include "env/shared.h"
+#include "node/client/carried.h"
 #include "node/network.h"
+#include "node/proof/ancestry.h"
 
 #include <internal/carry.h>
 #include <internal/bond_hosts.h>
@@ -23,6 +26,7 @@
 #include <mosaik/files.h>
 #include <mosaik/proof.h>
 #include <mosaik/text.h>
+#include <mosaik/values.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -108,6 +112,103 @@ static bool rosters_follow(struct mk_env *e, struct mk_reader_memory *m, const c
     return mk_reader_epoch(m) > before;
 }
 
+static const char *rosters_successor_path(const char *folder, struct mk_arena *a)
+{
+    return mk_arena_printf(a, "%s/successor", folder);
+}
+
+/** What is stored of one deployment. */
+struct rosters_stage {
+    const char *folder;
+    struct mk_roster first, last;
+    struct mk_trust trust;          /* of the last */
+    struct mk_roster_change change; /* the first one, if the two differ */
+    const struct mk_carried *carried;
+    const struct rosters_stage *next;
+};
+
+static void rosters_read_stage(struct mk_env *e, struct rosters_stage *io, struct mk_arena *a)
+{
+    struct mk_roster_change change;
+    struct mk_buf pc = {0};
+
+    io->last = io->first;
+    if (io->folder == NULL)
+        return;
+    while (rosters_read(e, &change, rosters_path(io->folder, &io->last, a), a) &&
+           mk_trust_check_change(&io->trust, &change, &io->last, NULL) == 0) {
+        if (io->last.epoch == io->first.epoch)
+            io->change = change;
+        io->last = change.roster;
+    }
+    (void)mk_files_read(e, &pc, rosters_successor_path(io->folder, a), 0, CHANGE_MAX, NULL);
+    io->carried = mk_decode_in(a, &mk_carried_type, mk_arena_keep_bytes(a, &pc));
+    if (io->carried != NULL && mk_carried_follows(io->carried, &io->last, &io->trust, NULL) != 0)
+        io->carried = NULL;
+}
+
+/* That deployment and its successors. */
+static const struct rosters_stage *rosters_stages(struct mk_env *e, struct mk_id origin,
+                                                  struct mk_roster first, struct mk_trust trust,
+                                                  struct mk_arena *a)
+{
+    const struct rosters_stage *all = NULL, **end = &all;
+
+    for (size_t i = 0; i <= MK_CARRY_STEPS_MAX; i++) {
+        struct rosters_stage *s = mk_arena_take(a, sizeof *s);
+
+        *s = (struct rosters_stage){rosters_folder(e, origin, &first, a), first, .trust = trust};
+        rosters_read_stage(e, s, a);
+        *end = s;
+        end = &s->next;
+        if (s->carried == NULL)
+            break;
+        first = s->carried->carry.founding.roster;
+        trust = mk_trust_join(&s->trust, &s->carried->carry.trust);
+    }
+    return all;
+}
+
+/* The first one from s on whose roster has changed, or NULL. */
+static const struct rosters_stage *rosters_changed(const struct rosters_stage *s)
+{
+    while (s != NULL && s->last.epoch == s->first.epoch)
+        s = s->next;
+    return s;
+}
+
+/* Until then the old members are as good as the new ones, and may have restored an old backup. */
+bool mk_bond_stored_successor(const struct mk_bond *b, struct mk_buf *ret)
+{
+    struct mk_env *e = b->network->env;
+    struct mk_arena a = {0};
+    const char *folder = rosters_bond_folder(b, &a);
+    const struct rosters_stage *s = NULL;
+    bool has;
+
+    if (folder != NULL && mk_files_exists(e, rosters_successor_path(folder, &a), 0))
+        s = rosters_stages(e, b->origin, b->component.roster, b->component.trust, &a);
+    has = s != NULL && rosters_changed(s->next) != NULL;
+    if (has)
+        mk_encode(ret, &mk_carried_type, s->carried);
+    mk_arena_done(&a);
+    return has;
+}
+
+void mk_bond_store_successor(struct mk_bond *b, const struct mk_carried *c)
+{
+    struct mk_arena a = {0};
+    const char *folder = rosters_bond_folder(b, &a);
+    struct rosters_stage s = {folder, b->component.roster, .trust = b->component.trust};
+
+    rosters_read_stage(b->network->env, &s, &a);
+    if (folder != NULL && (s.carried == NULL || !mk_id_eq(&s.carried->carry.founding.deployment,
+                                                          &c->carry.founding.deployment)))
+        (void)mk_files_write(b->network->env, rosters_successor_path(folder, &a), 0,
+                             mk_encode_in(&a, &mk_carried_type, c), NULL);
+    mk_arena_done(&a);
+}
+
 void mk_bond_recall_rosters(struct mk_bond *b)
 {
     struct mk_env *e = b->network->env;
@@ -143,6 +244,8 @@ void mk_rosters_forget(struct mk_env *e, struct mk_str file, const struct mk_ros
     const char *folder = rosters_folder(e, mk_env_folder_id(e, file), first, &a);
     struct mk_roster_change change = {.roster = *first};
 
+    if (folder != NULL)
+        mk_files_remove(e, rosters_successor_path(folder, &a), 0);
     for (bool goes_on = folder != NULL; goes_on;) {
         const char *path = rosters_path(folder, &change.roster, &a);
         const uint64_t epoch = change.roster.epoch;
@@ -295,33 +398,74 @@ static bool rosters_contradict(struct mk_env *e, const char *folder, const struc
     return contradict;
 }
 
-int mk_proof_check_stored(struct mk_env *e, struct mk_fault *ret_warning, struct mk_bytes proof,
+static int rosters_refuse(const char *folder, const struct mk_fault *why, struct mk_fault *reterr)
+{
+    return mk_fault(reterr, MK_ESIGNATURE,
+                    "it contradicts the roster changes that are stored in %s; %s", folder,
+                    why->text);
+}
+
+/* The proof is of the deployment s. */
+static int rosters_check_within(struct mk_env *e, struct mk_fault *ret_warning,
+                                const struct rosters_stage *s, const struct mk_proof *p,
+                                struct mk_arena *a, struct mk_fault *reterr)
+{
+    const struct mk_head *head = &p->certificate.head;
+    const struct rosters_stage *later = rosters_changed(s->next);
+    const bool has_changes = p->chain.n > 0 && head->epoch > s->first.epoch;
+    const char *other = rosters_other_folder(
+        e, s->folder, has_changes ? &p->chain.v[p->chain.n - 1].roster : &s->first, a);
+    struct mk_fault why;
+
+    if (rosters_contradict(e, s->folder, &s->first, p, &why))
+        return rosters_refuse(s->folder, &why, reterr);
+    if (later != NULL && mk_ancestry_check_before(head, &later->change, &why) != 0)
+        return rosters_refuse(later->folder, &why, reterr);
+    if (rosters_contradict(e, other, &s->first, p, &why))
+        mk_fault(ret_warning, 0, ENDED_ELSEWHERE, other);
+    return 0;
+}
+
+/* The proof is of a deployment before all that are stored, or it must descend from the newest
+ * roster. Former members could sign a second successor. */
+static int rosters_check_beyond(const struct rosters_stage *all, const struct mk_proof *p,
+                                struct mk_reference anchor, struct mk_fault *reterr)
+{
+    const struct rosters_stage *oldest = rosters_changed(all), *newest = oldest;
+    struct mk_fault why;
+
+    if (oldest == NULL ||
+        mk_ancestry_check_before(&p->certificate.head, &oldest->change, &why) == 0)
+        return 0;
+    while (rosters_changed(newest->next) != NULL)
+        newest = rosters_changed(newest->next);
+    anchor.roster = newest->last;
+    anchor.trust = newest->trust;
+    anchor.ancestry.n = 0;
+    return mk_proof_is_anchored(p, &anchor) ? 0 : rosters_refuse(newest->folder, &why, reterr);
+}
+
+int mk_proof_check_stored(struct mk_env *e, struct mk_fault *ret_warning, const struct mk_proof *p,
                           const struct mk_reference *anchor, struct mk_fault *reterr)
 {
-    const struct mk_roster *first = NULL;
+    const struct mk_id origin = mk_env_folder_id(e, anchor->origin);
+    const struct rosters_stage *all = NULL, *s;
+    struct mk_reference moved = *anchor;
     struct mk_arena a = {0};
-    struct mk_fault why;
-    struct mk_proof p;
-    int rv = mk_proof_decode_origin(&p, proof, &a, reterr);
+    int rv = 0;
 
-    *ret_warning = (struct mk_fault){{0}};
-    if (rv == 0 && anchor->has_version0 &&
-        mk_id_eq(&anchor->deployment, &p.certificate.head.deployment))
-        first = &anchor->roster;
-    else if (rv == 0 && p.record.some)
-        first = &p.record.v.roster;
-    if (first != NULL) {
-        const char *own = rosters_folder(e, mk_env_folder_id(e, anchor->origin), first, &a);
-        const char *other = rosters_other_folder(
-            e, own, p.chain.n > 0 ? &p.chain.v[p.chain.n - 1].roster : first, &a);
-
-        if (rosters_contradict(e, own, first, &p, &why))
-            rv = mk_fault(reterr, MK_ESIGNATURE,
-                          "it contradicts the roster changes that are stored in %s; %s", own,
-                          why.text);
-        else if (rosters_contradict(e, other, first, &p, &why))
-            mk_fault(ret_warning, 0, ENDED_ELSEWHERE, other);
+    if (anchor->has_version0)
+        all = rosters_stages(e, origin, anchor->roster, anchor->trust, &a);
+    for (s = all; s != NULL && !mk_id_eq(&s->first.deployment, &p->certificate.head.deployment);)
+        s = s->next;
+    if (s == NULL && mk_ancestry_move_anchor(&moved, p, &a, NULL) == 0) {
+        rv = rosters_check_beyond(all, p, *anchor, reterr);
+        s = rosters_stages(e, origin, moved.roster, moved.trust, &a);
+    } else if (s == NULL && p->record.some) {
+        s = rosters_stages(e, origin, p->record.v.roster, (struct mk_trust){0}, &a);
     }
+    if (rv == 0 && s != NULL)
+        rv = rosters_check_within(e, ret_warning, s, p, &a, reterr);
     mk_arena_done(&a);
     return rv;
 }

@@ -10,9 +10,10 @@
 #include "group/core/restraints.h"
 #include "group/files/files.h"
 #include "group/roster/carry.h"
+#include "node/host/history.h"
 
 #define FACT_NEEDLESS "needless-since" /* pc(u64): when the grace began, in Unix milliseconds */
-#define FACT_FREED "freed"             /* the stable id; it is all that remains of the group */
+#define FACT_FREED "freed"             /* the stable id */
 
 static const struct mk_carry_step *freed_step(const struct mk_host *h, const struct mk_id *from)
 {
@@ -36,19 +37,9 @@ static struct mk_host *freed_successor(struct mk_node *n, struct mk_bytes stable
     return NULL;
 }
 
-/* Empty: there is no such fact. */
-static struct mk_bytes freed_fact(struct mk_store *s, const struct mk_id *deployment,
-                                  const char *key)
-{
-    const struct mk_store_group *disk = mk_store_find(s, deployment);
-    struct mk_bytes fact;
-
-    return disk != NULL && mk_store_get(disk, &fact, key) == 0 ? fact : MK_BYTES(NULL, 0);
-}
-
 bool mk_store_has_freed(struct mk_store *s, const struct mk_id *deployment)
 {
-    return freed_fact(s, deployment, FACT_FREED).n > 0;
+    return mk_history_fact(s, deployment, FACT_FREED).n > 0;
 }
 
 bool mk_node_has_freed(struct mk_node *n, const struct mk_id *deployment)
@@ -60,8 +51,9 @@ struct mk_host *mk_node_host_or_successor(struct mk_node *n, const struct mk_id 
 {
     struct mk_host *h = mk_node_host_of(n, deployment);
 
-    return h != NULL ? h
-                     : freed_successor(n, freed_fact(n->store, deployment, FACT_FREED), deployment);
+    return h != NULL
+               ? h
+               : freed_successor(n, mk_history_fact(n->store, deployment, FACT_FREED), deployment);
 }
 
 /* A snapshot is referenced only once its file is durable. All groups share one log, so that
@@ -125,11 +117,16 @@ static void freed_delete(struct mk_host *old)
     const struct mk_id stable_id = old->stable_id;
     struct mk_store_group *disk = old->group->disk;
     struct mk_node *n = old->of;
+    struct mk_buf first = {0};
 
+    mk_encode(&first, &mk_roster_type, &old->roster);
     mk_node_log(n, old, "freed", /* warning= */ false, MK_PHRASE_FREED);
     mk_host_close(old);
-    if (mk_store_remove(disk, NULL) == 0)
+    if (mk_store_remove(disk, NULL) == 0) {
         mk_store_put(disk, NULL, FACT_FREED, MK_ID_BYTES(&stable_id));
+        mk_store_put(disk, NULL, MK_FACT_FIRST_ROSTER, mk_buf_bytes(&first));
+    }
+    mk_buf_done(&first);
     mk_store_wait_cancel(&n->purge);
     n->purge.cb = freed_purged;
     mk_store_purge(n->store, &n->purge);
@@ -146,8 +143,8 @@ bool mk_node_free_carried(struct mk_node *n, const struct mk_id *deployment, uin
 
     if (old == NULL)
         return mk_node_has_freed(n, deployment);
-    has_begun = mk_decode(&since_ms, &mk_u64_type, freed_fact(n->store, deployment, FACT_NEEDLESS),
-                          NULL, NULL) == 0;
+    has_begun = mk_decode(&since_ms, &mk_u64_type,
+                          mk_history_fact(n->store, deployment, FACT_NEEDLESS), NULL, NULL) == 0;
     if ((has_begun && mk_sub_sat(now_ms, since_ms) < grace_ms) || !freed_is_needless(old))
         return false;
     if (has_begun)

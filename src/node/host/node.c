@@ -10,6 +10,7 @@
 #include "group/roster/carry.h"
 #include "node/host/carry.h"
 #include "node/host/freed.h"
+#include "node/host/history.h"
 #include "node/status.h"
 
 #include "collections/certificate.h"
@@ -196,6 +197,7 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
         mk_fault(reterr, rv, "http: %s", why.text);
         goto err_network;
     }
+    mk_history_open(n);
     mk_relaying_open(n);
     mk_signature_pool_open(n);
     *ret = n;
@@ -235,6 +237,7 @@ void mk_node_close(struct mk_node *n)
     mk_net_unserve(&n->operate);
     mk_signature_pool_close(n);
     mk_relaying_close(n);
+    mk_history_close(n);
     mk_network_close(n->network);
     mk_store_close(n->store, NULL, NULL);
     mk_env_node_end(n->env);

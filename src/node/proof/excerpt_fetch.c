@@ -5,6 +5,7 @@
  * first commits are kept whole, and all of them as links. */
 #include <mosaik/excerpt.h>
 
+#include "node/client/ancestors.h"
 #include "node/evidence.h"
 
 struct gathering {
@@ -62,12 +63,15 @@ static void excerpt_finish(struct gathering *g, const struct mk_certificate *c)
                            .first = c->head.index - n_links + 1,
                            .items = {(void *)g->items.p, g->items.n / sizeof(struct mk_bytes)}};
     struct mk_exhibit way = {0};
+    struct mk_proof_chain chain;
     struct mk_buf proof = {0};
 
     mk_exhibit_certify(&way, g->bond, c, &g->payloads);
+    chain =
+        mk_ancestors_add(g->bond, (struct mk_proof_chain){way.chain.v, way.chain.n}, &g->payloads);
     mk_encode(&proof, &mk_excerpt_proof_type,
               &(struct mk_excerpt_proof){.record = way.record,
-                                         .chain = {way.chain.v, way.chain.n},
+                                         .chain = chain,
                                          .certificate = *c,
                                          .before = g->before,
                                          .links = {(void *)g->links.p, n_links}});
@@ -100,7 +104,11 @@ static void excerpt_commit(struct mk_follow *f, uint64_t index, struct mk_bytes 
 
         mk_buf_put(&g->items, &item, sizeof item);
     }
-    if (index == c->head.index)
+    if (index != c->head.index)
+        return;
+    if (mk_ancestors_again_ms(g->bond, g->timer.at_ns) > 0)
+        g->part.rebind(&g->part);
+    else
         excerpt_finish(g, c);
 }
 
@@ -128,6 +136,7 @@ static int excerpt_follow(struct gathering *g)
     if (mk_id_eq(&g->deployment, bound))
         o = (struct mk_follow_options){.from = mk_from_After, .after.index = g->first - 1};
     excerpt_forget(g);
+    (void)mk_ancestors_ask(g->bond);
     return mk_bond_follow(g->bond, &g->follow, g->spec, o, &cbs, g);
 }
 

@@ -8,6 +8,7 @@
 #include "collections/certificate.h"
 #include "collections/view.h"
 #include "node/evidence.h"
+#include "node/proof/ancestry.h"
 
 #include <internal/growth.h>
 #include <internal/proof_types.h>
@@ -268,8 +269,8 @@ static int proof_first_roster(const struct mk_roster **ret, struct mk_trust *ret
     return 0;
 }
 
-int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
-                       const struct mk_reference *anchor, struct mk_fault *reterr)
+static int proof_certified_in_place(unsigned *ret_members, const struct mk_proof *p,
+                                    const struct mk_reference *anchor, struct mk_fault *reterr)
 {
     const struct mk_roster *first, *roster;
     struct mk_trust trust;
@@ -287,6 +288,29 @@ int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
     }
     *ret_members = (unsigned)roster->peers.n;
     return mk_trust_check_certificate(&trust, &p->certificate, roster, reterr);
+}
+
+int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
+                       const struct mk_reference *anchor, struct mk_fault *reterr)
+{
+    struct mk_reference moved = *anchor;
+    struct mk_arena arena = {0};
+    int rv = proof_certified_in_place(ret_members, p, anchor, reterr);
+
+    if (rv != MK_EREFUSED)
+        return rv;
+    rv = mk_ancestry_move_anchor(&moved, p, &arena, reterr);
+    if (rv == 0)
+        rv = proof_certified_in_place(ret_members, p, &moved, reterr);
+    mk_arena_done(&arena);
+    return rv == MK_ENOTFOUND ? MK_EREFUSED : rv;
+}
+
+bool mk_proof_is_anchored(const struct mk_proof *p, const struct mk_reference *anchor)
+{
+    unsigned members;
+
+    return mk_proof_certified(&members, p, anchor, NULL) == 0;
 }
 
 static int proof_entry(struct mk_proven *io, const struct mk_proof *p, struct mk_fault *reterr)

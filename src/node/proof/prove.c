@@ -5,6 +5,7 @@
 #include <mosaik/proof.h>
 
 #include "collections/view.h"
+#include "node/client/ancestors.h"
 #include "node/evidence.h"
 
 #include <string.h>
@@ -15,6 +16,7 @@ struct proving {
     struct mk_bond *bond;
     const struct mk_surface_spec *spec;
     struct mk_bytes key;
+    uint64_t max_age_ms, deadline_ns;
     struct mk_buf *out;
     struct mk_proving *user; /* of mk_collection_prove(); NULL once it is canceled */
 };
@@ -54,7 +56,7 @@ static struct mk_proof_chain prove_chain(struct mk_bond *b, const struct mk_opt_
         v[n - 1 - i] = *mk_reader_change(b->memory, epoch - i);
     chain = mk_handovers_prepend(b->network->discovery, &b->reference.operator_.v, record,
                                  (struct mk_roster_changes){v, n}, MK_PROOF_CHAIN_MAX, arena);
-    return (struct mk_proof_chain){chain.v, chain.n};
+    return mk_ancestors_add(b, (struct mk_proof_chain){chain.v, chain.n}, arena);
 }
 
 struct mk_proof mk_proof_origin(struct mk_bond *b, const struct mk_surface_spec *spec,
@@ -99,11 +101,28 @@ static int prove_put(struct proving *w, struct mk_opt_blob stored, const struct 
     return rv;
 }
 
+static int prove_ask(struct proving *w, uint32_t timeout_ms)
+{
+    const struct mk_id surface = mk_surface_id(w->spec, &w->bond->reference.stable_id);
+    struct mk_id element;
+
+    (void)mk_ancestors_ask(w->bond);
+    w->deadline_ns = mk_now(w->bond->network->env) + timeout_ms * MK_MS;
+    w->get.order = mk_surface_order(w->spec);
+    return mk_client_get(w->bond->client, &w->get, &surface,
+                         w->spec->kind == MK_SURFACE_SET ? mk_element_key(&element, w->key)
+                                                         : w->key,
+                         w->max_age_ms, timeout_ms);
+}
+
 static void prove_cb(struct mk_get *g, int status, struct mk_bytes value,
                      const struct mk_certificate *c, const struct mk_fault *fault)
 {
     struct proving *w = mk_container_of(g, struct proving, get);
+    const uint32_t again_ms = c != NULL ? mk_ancestors_again_ms(w->bond, w->deadline_ns) : 0;
 
+    if (again_ms > 0 && prove_ask(w, again_ms) == 0)
+        return;
     if (fault != NULL)
         w->wait.fault = *fault;
     w->wait.status = c != NULL ? prove_put(w, (struct mk_opt_blob){status == 0, value}, c) : status;
@@ -150,7 +169,6 @@ int mk_collection_prove_wait(struct mk_bond *b, const struct mk_surface_spec *sp
                              struct mk_buf *out, struct mk_fault *reterr)
 {
     struct proving w = {.get = {.cb = prove_cb}, .bond = b, .spec = spec, .key = key, .out = out};
-    struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id), element;
     int rv;
 
     if (!mk_surface_keyed(spec->kind))
@@ -158,10 +176,8 @@ int mk_collection_prove_wait(struct mk_bond *b, const struct mk_surface_spec *sp
     rv = mk_bond_wait_to_prove(b, &timeout_ms, reterr);
     if (rv != 0)
         return rv;
-    if (spec->kind == MK_SURFACE_SET)
-        key = mk_element_key(&element, key);
-    w.get.order = mk_surface_order(spec);
-    rv = mk_client_get(b->client, &w.get, &surface, key, max_age_ms, timeout_ms);
+    w.max_age_ms = max_age_ms;
+    rv = prove_ask(&w, timeout_ms);
     if (rv != 0)
         return mk_fault(reterr, rv, "%s: %s", spec->name, mk_strerror(rv));
     while (!w.wait.done)
@@ -179,6 +195,8 @@ static void prove_deliver(struct mk_get *g, int status, struct mk_bytes value,
     if (w->user != NULL) {
         w->out = &proof;
         prove_cb(g, status, value, c, fault);
+        if (!w->wait.done)
+            return;
         w->user->impl = NULL;
         w->user->cb(w->user, w->wait.status, mk_buf_bytes(&proof), &w->wait.fault);
     }
@@ -189,7 +207,6 @@ static void prove_deliver(struct mk_get *g, int status, struct mk_bytes value,
 int mk_collection_prove(struct mk_bond *b, struct mk_proving *p, const struct mk_surface_spec *spec,
                         struct mk_bytes key, uint64_t max_age_ms, uint32_t timeout_ms)
 {
-    struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id), element;
     struct proving *w;
     int rv;
 
@@ -201,10 +218,8 @@ int mk_collection_prove(struct mk_bond *b, struct mk_proving *p, const struct mk
     *w = (struct proving){.get.cb = prove_deliver, .bond = b, .spec = spec, .user = p};
     if (key.n > 0)
         w->key = MK_BYTES(memcpy(w + 1, key.p, key.n), key.n);
-    if (spec->kind == MK_SURFACE_SET)
-        key = mk_element_key(&element, key);
-    w->get.order = mk_surface_order(spec);
-    rv = mk_client_get(b->client, &w->get, &surface, key, max_age_ms, timeout_ms);
+    w->max_age_ms = max_age_ms;
+    rv = prove_ask(w, timeout_ms);
     if (rv == 0)
         p->impl = w;
     else

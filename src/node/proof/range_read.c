@@ -2,6 +2,7 @@
  * (reader/lookup.c) chooses the member and verifies its answer. */
 #include <mosaik/range_read.h>
 
+#include "node/client/ancestors.h"
 #include "node/client/interrupt.h"
 #include "node/evidence.h"
 #include "node/range_page.h"
@@ -12,7 +13,19 @@ struct range_job {
     const struct mk_surface_spec *spec;
     struct mk_range_reading *user;
     bool with_proof;
+    uint64_t max_age_ms, deadline_ns;
 };
+
+static int range_ask(struct range_job *job, const struct mk_range *range, uint32_t timeout_ms)
+{
+    const struct mk_id surface = mk_surface_id(job->spec, &job->bond->reference.stable_id);
+
+    if (job->with_proof)
+        (void)mk_ancestors_ask(job->bond);
+    job->deadline_ns = mk_now(job->bond->network->env) + timeout_ms * MK_MS;
+    return mk_client_get_range(job->bond->client, &job->get, &surface, range, job->max_age_ms,
+                               timeout_ms);
+}
 
 static int range_put_proof(struct mk_buf *out, const struct range_job *job,
                            const struct mk_certificate *c, struct mk_arena *arena,
@@ -56,8 +69,12 @@ static void range_get_cb(struct mk_get *g, int status, struct mk_bytes value,
     struct mk_buf proof = {0};
     struct mk_range_page page;
     struct mk_fault why;
+    const uint32_t again_ms =
+        status == 0 && job->with_proof ? mk_ancestors_again_ms(job->bond, job->deadline_ns) : 0;
 
     (void)value;
+    if (again_ms > 0 && range_ask(job, g->range, again_ms) == 0)
+        return;
     why.text[0] = '\0';
     if (status == 0) {
         page = range_page_of(job, c, &arena);
@@ -75,7 +92,6 @@ static void range_get_cb(struct mk_get *g, int status, struct mk_bytes value,
 int mk_range_read(struct mk_bond *b, struct mk_range_reading *r, const struct mk_surface_spec *spec,
                   const struct mk_range_request *request)
 {
-    const struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id);
     struct range_job *job;
     int rv;
 
@@ -88,9 +104,9 @@ int mk_range_read(struct mk_bond *b, struct mk_range_reading *r, const struct mk
                               .bond = b,
                               .spec = spec,
                               .user = r,
-                              .with_proof = request->with_proof};
-    rv = mk_client_get_range(b->client, &job->get, &surface, &request->range, request->max_age_ms,
-                             request->timeout_ms);
+                              .with_proof = request->with_proof,
+                              .max_age_ms = request->max_age_ms};
+    rv = range_ask(job, &request->range, request->timeout_ms);
     if (rv == 0)
         r->impl = job;
     else
