@@ -17,6 +17,7 @@ struct upgrade_offer {
     struct mk_id hash;
     struct upgrade_terms terms;
     struct mk_peer proposer;
+    uint64_t expires_ms;
     uint64_t decided; /* the number of the owner's decision; 0: there is none */
     bool agreed;
     uint32_t missing;

@@ -245,7 +245,19 @@ static unsigned chain_rank(const struct upgrade_round *r, const struct upgrade_o
     return r->stopped && mk_id_eq(&o->terms.module, &r->lacked) ? 2 : o->missing == 0;
 }
 
-/* Of several that the owner has agreed to: one that has a quorum, or else the owner's latest. */
+/* Of two that the owner has agreed to: one that has a quorum, or else the owner's latest. If both
+ * have one, all nodes must choose the same, or their approvals may stay split. */
+static bool chain_prefers(const struct upgrade_round *r, const struct upgrade_offer *a,
+                          const struct upgrade_offer *b)
+{
+    if (chain_rank(r, a) != chain_rank(r, b))
+        return chain_rank(r, a) > chain_rank(r, b);
+    if (a->missing > 0)
+        return a->decided > b->decided;
+    return a->expires_ms != b->expires_ms ? a->expires_ms > b->expires_ms
+                                          : mk_id_cmp(&a->hash, &b->hash) > 0;
+}
+
 static const struct upgrade_offer *chain_successor(const struct upgrade_round *r,
                                                    const struct mk_id *replaces,
                                                    const struct mk_id *module)
@@ -256,8 +268,7 @@ static const struct upgrade_offer *chain_successor(const struct upgrade_round *r
         if (!o->agreed || !o->verified || !mk_id_eq(&o->terms.replaces, replaces) ||
             (module != NULL && !mk_id_eq(&o->terms.module, module)))
             continue;
-        if (best == NULL || chain_rank(r, o) > chain_rank(r, best) ||
-            (chain_rank(r, o) == chain_rank(r, best) && o->decided > best->decided))
+        if (best == NULL || chain_prefers(r, o, best))
             best = o;
     }
     return best;

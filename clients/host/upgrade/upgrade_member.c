@@ -149,7 +149,7 @@ void upgrade_members_offer(struct upgrade_members *u, const struct mk_proposal_v
         at = &(*at)->next;
     if (*at == NULL) {
         *at = mk_alloc(sizeof **at);
-        **at = (struct upgrade_offer){NULL, v->hash, terms, h->proposer};
+        **at = (struct upgrade_offer){NULL, v->hash, terms, h->proposer, h->expires_ms};
     }
     (*at)->decided = d != NULL ? mk_max(d->number, 1) : 0;
     (*at)->agreed = d != NULL && d->agrees;
