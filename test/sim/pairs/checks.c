@@ -26,6 +26,7 @@ void checks_await(const char *(*complaint)(void), const char *what)
     const char *why;
 
     pairs_say(CHECKER, "CHECKS that %s", what);
+    world_run(scene.w, 1); /* hosts that were just started open */
     while ((why = complaint()) != NULL) {
         if (world_time(scene.w) > start + PATIENCE_MS)
             pairs_fail("expected that %s, but %s", what, why);
@@ -341,7 +342,6 @@ static void checks_fail_one_host(void)
     checks_await(checks_new_client, "a new client works while one host is down");
     checks_await(checks_degraded, "each committee works while one host is down");
     hosts_start(i);
-    world_run(scene.w, 100);
 }
 
 void checks_before(void)

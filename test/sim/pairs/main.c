@@ -97,6 +97,7 @@ static void pairs_play(void)
         checks_await(pairs_unfinished, "both changes end while the host is down");
     else
         world_run(scene.w, world_chaos(scene.w, PAIRS_OUTAGE_MS));
+    scene.owner_is_back = plan_count(UPGRADE) > 0 && plan_needs_all(); /* its member has stopped */
     if (!scene.is_lost)
         hosts_start(scene.down);
     checks_await(pairs_unfinished, "both changes end");
@@ -116,7 +117,9 @@ static bool pairs_passes(uint64_t seed, bool has_engine)
         pairs_say(CHECKER, "passed; the world's hash is %016" PRIx64, world_hash(scene.w));
         _exit(0);
     }
-    return child > 0 && waitpid(child, &status, 0) == child && status == 0;
+    if (child > 0 && waitpid(child, &status, 0) == child && WIFSIGNALED(status))
+        printf("# it ended by signal %d\n", WTERMSIG(status));
+    return status == 0;
 }
 
 static uint64_t pairs_number(const char *text, uint64_t otherwise)

@@ -96,6 +96,8 @@ bool plan_is_rotation(const struct planned *c);
 /** Bits of the hosts after both changes; and of those that run an added organism. */
 unsigned plan_last_hosts(void);
 unsigned plan_lasting_hosts(void);
+/** Must every member run for one of the changes? */
+bool plan_needs_all(void);
 /** Can both changes be made without that host, whichever comes first? */
 bool plan_spares_down_host(void);
 

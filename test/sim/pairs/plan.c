@@ -47,12 +47,14 @@ static bool plan_has_quorum(void)
 }
 
 /* A committee enters a new protocol level only when it has heard from every member. */
+bool plan_needs_all(void)
+{
+    return plan_count(RAISE_QUORUM) > 0 || (plan_count(NEW_OPERATOR) > 0 && !scene.is_listed);
+}
+
 bool plan_spares_down_host(void)
 {
-    const bool needs_all =
-        plan_count(RAISE_QUORUM) > 0 || (plan_count(NEW_OPERATOR) > 0 && !scene.is_listed);
-
-    return plan_has_quorum() && !needs_all;
+    return plan_has_quorum() && !plan_needs_all();
 }
 
 static void plan_draw_change(struct planned *c, unsigned index, bool has_engine)
