@@ -236,8 +236,40 @@ static bool releases_free_predecessor(struct releases *r, const struct release *
     return done;
 }
 
-void releases_free_carried(struct releases *r, struct mk_node *node)
+/* Only a successor that a release brought, and that is not retired itself, takes cards. */
+static bool releases_owes_cards(const struct releases *r, struct mk_node *node,
+                                const struct hosted *old, const struct mk_id *successor)
 {
+    for (const struct release *x = r->all; x != NULL; x = x->next) {
+        for (size_t i = 0; i < x->manifest.components.n; i++) {
+            const struct rotation_component *c = &x->manifest.components.v[i];
+
+            if (mk_id_eq(&c->deployment, successor) && c->replaces.some &&
+                mk_id_eq(&c->replaces.v, &old->stable_id))
+                return x->manifest.stage.tag != rotation_stage_Complete ||
+                       (!mk_node_successor_of(node, &(struct mk_id){{0}}, successor) &&
+                        !atlas_has_carried(node, &old->deployment, successor));
+        }
+    }
+    return false;
+}
+
+/* An Atlas has only its cards. Every other component may hold data that exists nowhere else. */
+static void releases_free_atlases(struct releases *r, struct mk_node *node)
+{
+    struct mk_id successor;
+
+    for (const struct hosted *h = r->hosted; h != NULL; h = h->next) {
+        if (mk_str_is(h->entry.component, "atlas") && !mk_node_has_freed(node, &h->deployment) &&
+            mk_node_successor_of(node, &successor, &h->deployment) &&
+            !releases_owes_cards(r, node, h, &successor))
+            (void)mk_node_free_retired(node, &h->deployment);
+    }
+}
+
+void releases_free_retired(struct releases *r, struct mk_node *node)
+{
+    releases_free_atlases(r, node);
     for (struct release *x = r->all; x != NULL; x = x->next) {
         if (x->freed || x->manifest.stage.tag != rotation_stage_Complete)
             continue;

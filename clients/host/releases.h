@@ -41,9 +41,8 @@ int releases_use_again(struct releases *r, const struct mk_id *deployment, struc
                        struct mk_fault *reterr);
 /** Reports the cards of each replaced Atlas to its successor (atlas/earlier.h). */
 void releases_carry_cards(struct releases *r, struct mk_node *node);
-/** Frees the retired copies whose rotation is complete and has kept their state (internal/freed.h).
- */
-void releases_free_carried(struct releases *r, struct mk_node *node);
+/** Frees the retired copies whose data is kept elsewhere (internal/freed.h). */
+void releases_free_retired(struct releases *r, struct mk_node *node);
 /** Was a component started from a release that permits founding, and is it not marked yet? */
 bool releases_may_found(const struct releases *r);
 /** Call it when all components are founded. No later start founds them again, even if the copy

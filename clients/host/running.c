@@ -1,10 +1,13 @@
 /* running.c - see running.h. */
 #include "host/running.h"
 #include "host/code/node_code.h"
+#include "host/handshakes.h"
 #include "host/node_outline.h"
 #include "host/releases.h"
 #include "host/upgrade/upgrade_member.h"
 
+#include <internal/following.h>
+#include <internal/freed.h>
 #include <internal/reopen.h>
 #include <mosaik/handover.h>
 #include <mosaik/member.h>
@@ -228,10 +231,14 @@ static void running_take_releases(struct running *r)
     if (releases_start(r->releases, r->use, &fault) != 0)
         io_log_warning(r->io, "release", "a deployment was not started; fix it and restart",
                        fault.text);
-    if (changed)
+    if (changed) {
         node_outline_note_ended(r->io, r->node, r->config);
+        mk_node_drop_handshakes(r->node);
+    }
     releases_carry_cards(r->releases, r->node);
-    releases_free_carried(r->releases, r->node);
+    mk_node_keep_history(r->node);
+    releases_free_retired(r->releases, r->node);
+    handshakes_offer(r->io, r->node, r->config);
 }
 
 static void running_end_founding(struct running *r)
@@ -256,7 +263,8 @@ void running_begin(struct running *r)
 
 bool running_is_due(const struct running *r)
 {
-    return node_proposals_are_due(r->proposals) || node_code_is_due(r->code);
+    return node_proposals_are_due(r->proposals) || node_code_is_due(r->code) ||
+           mk_node_wants_handshake(r->node, &(struct mk_id){{0}});
 }
 
 void running_work(struct running *r)

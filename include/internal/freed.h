@@ -1,17 +1,34 @@
-/* freed.h - deleting a node's copy of a deployment whose state has been carried
- * (spec/committees.md, "Carrying the state"). It is not installed. */
+/* freed.h - deleting a node's copy of a retired deployment
+ * (spec/committees.md, "Freeing a copy"). It is not installed. */
 #ifndef INTERNAL_FREED_H
 #define INTERNAL_FREED_H
 
 #include <mosaik/node.h>
 
 /** Why mk_replay_open() finds no log of such a deployment. */
-#define MK_PHRASE_FREED "this retired copy was deleted, since its successor has the state"
+#define MK_PHRASE_FREED "this retired copy was deleted, since its successor has the data"
 
+/** How long a copy waits for a member that has not started the successor. */
+#define MK_FREED_ABSENT_MS (UINT64_C(7) * 24 * 3600 * 1000)
+/** How long it waits for its last readers, and for the certificates of its marker. */
+#define MK_FREED_READERS_MS 60000u
+/** How long one that was not carried stays after its marker's time, for the rotation's last steps.
+ */
+#define MK_FREED_RETIRED_MS 600000u
+
+/** Stores the certified markers of retired deployments, and gets those of earlier ones from fellow
+ * members. Call it regularly. */
+void mk_node_keep_history(struct mk_node *n);
 /** Closes the member of that deployment and deletes its log and snapshots, if a successor here has
  * made them needless for grace_ms. Call it regularly, but not from the loop. Returns whether the
  * copy is gone. */
 bool mk_node_free_carried(struct mk_node *n, const struct mk_id *deployment, uint64_t grace_ms);
+/** The same for one that was not carried, and whose maps are small enough to be kept with its
+ * marker. The caller knows that it has no other data, and that the successor needs no more of it.
+ */
+bool mk_node_free_retired(struct mk_node *n, const struct mk_id *deployment);
+/** The deployment that its stored marker names. False: there is none. */
+bool mk_node_successor_of(struct mk_node *n, struct mk_id *ret, const struct mk_id *deployment);
 /** Has that happened, in this run or an earlier one? mk_node_add() then gives MK_ERETIRED. */
 bool mk_node_has_freed(struct mk_node *n, const struct mk_id *deployment);
 

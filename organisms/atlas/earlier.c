@@ -116,6 +116,10 @@ static void earlier_report(struct earlier_round *r, struct atlas_earlier_card ca
 
     if (r->n_sent == ATLAS_CARRIER_BATCH || !earlier_is_lacking(r, &c.u.carry))
         return;
+    if (r->carrier == NULL) { /* it only counts */
+        r->n_sent++;
+        return;
+    }
     mk_network_sign(network, ATLAS_CARRY_TAG, r->to,
                     mk_encode_in(&r->arena, &atlas_earlier_card_type, &card), &c.u.carry.signature);
     slot = &r->carrier->slots[r->n_sent++];
@@ -172,6 +176,19 @@ void atlas_carry(struct atlas_carrier *c, struct mk_node *node, const struct mk_
     if (earlier_is_ready(&r))
         earlier_report_all(&r);
     mk_arena_done(&r.arena);
+}
+
+bool atlas_has_carried(struct mk_node *node, const struct mk_id *from, const struct mk_id *to)
+{
+    struct earlier_round r = {NULL, node, from, to};
+
+    if (!mk_hosted_state(node, &r.old, from) || !mk_hosted_state(node, &r.new, to) ||
+        !atlas_is_machine(r.old.machine) || !atlas_is_machine(r.new.machine) || r.new.replaying ||
+        r.new.machine->revision < ATLAS_REVISION_EARLIER)
+        return false;
+    earlier_report_all(&r);
+    mk_arena_done(&r.arena);
+    return r.n_sent == 0;
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */

@@ -43,5 +43,7 @@ struct atlas_carrier {
  * regularly. It does nothing if `from` has retired in favour of another Atlas. */
 void atlas_carry(struct atlas_carrier *c, struct mk_node *node, const struct mk_id *from,
                  const struct mk_id *to);
+/** Does `to` run here, and need no further report of the cards of `from`? */
+bool atlas_has_carried(struct mk_node *node, const struct mk_id *from, const struct mk_id *to);
 
 #endif

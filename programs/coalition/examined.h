@@ -34,6 +34,8 @@ void examined_close(struct examined *e);
 /** agent_find() among all files. Of several generations, it takes the oldest. */
 int examined_find(struct examined *e, const char *name, struct examined_committee *ret);
 
+/** Is it a file or a handshake, which no release keeps up to date? */
+bool examined_may_be_old(const struct examined *e);
 /** Asks the members of all committees at once; given. NULL if no file has opened. */
 struct mk_survey *examined_survey(const struct examined *e, uint32_t timeout_ms);
 /** health_read() of the i-th committee. */

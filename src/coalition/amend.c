@@ -97,7 +97,8 @@ static int amend_member(struct amending *x, const struct coa_amended_member *m,
     int rv;
 
     if (x->handshake.facts != NULL) {
-        path = mk_arena_printf(&x->arena, "rotated-%zu.toml", m->index + 1);
+        path =
+            mk_arena_printf(&x->arena, "rotated-%zu.toml", json_array_size(amend_carried_files(x)));
         json_array_append_new(amend_carried_files(x), json_pack("{s:s, s:o}", "name", path, "text",
                                                                 json_text(mk_bytes_str(m->text))));
     }

@@ -137,6 +137,7 @@ struct mk_bond {
     struct mk_bond_carried *carried;     /* client/carried.c; NULL until it is needed */
     struct mk_stranger *strangers;       /* client/strangers.c; likewise */
     struct mk_bond_ancestors *ancestors; /* client/ancestors.c; likewise */
+    struct mk_bond_ended *ended;         /* client/ended.c; likewise */
     bool omits_ancestry;
 
     struct mk_list parts;

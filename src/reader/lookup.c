@@ -214,6 +214,19 @@ static void lookups_reject(struct mk_lookups *l, struct get *g, int rv,
         lookup_get_fail(g, rv, fault);
 }
 
+/* For a reader that pins the content hash. mk_retired_fault() cannot say it: states hold its text.
+ */
+static void lookup_name_successor(struct mk_fault *io, struct mk_bytes marker)
+{
+    const struct mk_fault said = *io;
+    struct mk_retirement_marker m;
+
+    if (mk_decode(&m, &mk_retirement_marker_type, marker, NULL, NULL) == 0 &&
+        mk_carry_is_marker(&m))
+        mk_fault(io, 0, "%s; its content hash is %s", said.text,
+                 MK_HEX(&m.replacement.v.content_hash.v));
+}
+
 static void lookups_got_gone(struct mk_lookups *l, const struct mk_gone *m)
 {
     const struct mk_head *head = &m->certificate.head;
@@ -239,6 +252,8 @@ static void lookups_got_gone(struct mk_lookups *l, const struct mk_gone *m)
     }
     if (rv == 0)
         rv = mk_retired_fault(&fault, m->marker);
+    if (rv == MK_ERETIRED)
+        lookup_name_successor(&fault, m->marker);
     if (rv == MK_ERETIRED && mk_marker_carries(m->marker))
         mk_chooser_advise(&l->chooser, &fault);
     lookups_reject(l, g, rv, &fault);

@@ -3,6 +3,8 @@
 #include "host_names.h"
 #include "target.h"
 
+#include <internal/following.h>
+
 #include <string.h>
 
 struct opening {
@@ -244,10 +246,17 @@ int examined_find(struct examined *e, const char *name, struct examined_committe
     return agent_find(ret->agent, name, &ret->component);
 }
 
+bool examined_may_be_old(const struct examined *e)
+{
+    return e->node.generations.config == NULL && e->node.generations.n == 0;
+}
+
 struct mk_survey *examined_survey(const struct examined *e, uint32_t timeout_ms)
 {
     struct mk_survey *s = e->n_agents > 0 ? mk_survey_new(e->agents->net) : NULL;
 
+    if (s != NULL && examined_may_be_old(e))
+        mk_survey_follow(s, MK_FOLLOW_IF_GONE);
     for (size_t i = 0; i < e->n; i++)
         mk_survey_add(s, &e->v[i].component.reference);
     if (s != NULL)

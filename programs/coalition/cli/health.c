@@ -60,7 +60,7 @@ bool health_is_retired(const struct health *h)
         if (health_has_ended(h->members[i].component))
             return true;
     }
-    return false;
+    return h->verdict.retired;
 }
 
 const char *health_own_problem(const json_t *component)

@@ -10,6 +10,7 @@
 #include "atlas/atlas.h"
 #include "chronicle/notice.h"
 
+#include <internal/following.h>
 #include <internal/carry.h>
 #include <mosaik/archive.h>
 #include <mosaik/issuance.h>
@@ -282,6 +283,10 @@ static void watch_component(struct watch *w, struct watched *x)
     watch_deployment(w, x, &st);
     if (!x->ended && st.state == MK_BOND_FAILED) {
         watch_say(w, "failed", x->name, st.text, ACTION_ASK);
+        x->ended = true;
+    }
+    if (!x->ended && mk_bond_has_ended(x->bond)) {
+        watch_say(w, "retired", x->name, st.text, "Stop using it. " ACTION_ASK);
         x->ended = true;
     }
     if (!x->ended && x->surface != NULL)

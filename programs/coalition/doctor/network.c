@@ -13,6 +13,7 @@
 #include "operate/status_results.h"
 #include "operate/status_upgrade.h"
 
+#include <internal/following.h>
 #include <internal/stored_files.h>
 #include <internal/reach.h>
 #include <internal/roots.h>
@@ -422,7 +423,8 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
                                             MK_HEX(&c->component.reference.deployment)),
                             json_true());
     else if (retired)
-        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING, "ask its operator for the present file",
+        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING,
+                    d->config != NULL ? "ask its operator for the present file" : MK_ADVICE_FOLLOW,
                     "%s is retired", name);
     else if (h->n > 0 && v->why[0] != '\0' && !differ && !undecided)
         doctor_note(d, DOCTOR_COMMITTEES,
@@ -451,6 +453,41 @@ static void network_note_members(struct round *r, const struct health *h, bool r
         json_object_set_new(r->deployments, text_at(h->best->component, "deployment"), json_true());
 }
 
+static bool network_is_proposed(const struct doctor *d, const json_t *node)
+{
+    const json_t *all = json_object_get(node, "proposals");
+
+    for (size_t i = 0; d->own_address != NULL && i < json_array_size(all); i++) {
+        if (strncmp(text_at(json_array_get(all, i), "proposer"), d->own_address, MK_ID_HEX - 1) ==
+            0)
+            return true;
+    }
+    return false;
+}
+
+/* Only members are surveyed, so nothing else would notice a host that is none. */
+static void network_check_seat(struct doctor *d, const struct present *node, const struct health *h,
+                               const struct mk_reference *r)
+{
+    const bool joins = h->best != NULL && network_is_proposed(d, h->best->node);
+    bool runs = false;
+
+    for (size_t i = 0; i < node->n; i++)
+        runs |= !node->v[i].replica && mk_id_eq(&node->v[i].deployment, &r->deployment);
+    for (unsigned i = 0; i < h->n; i++) {
+        if (network_is_peer(h->members[i].node, d->own_address))
+            return;
+    }
+    if (runs && d->kind == TARGET_NODE && d->own_address != NULL && h->verdict.majority &&
+        !health_is_retired(h))
+        doctor_note(d, DOCTOR_COMMITTEES, joins ? DOCTOR_WARNING : DOCTOR_PROBLEM,
+                    joins ? "a quorum of the owners must run `coalition host agree`"
+                          : "if it was removed, stop it with `coalition host stop @`, or take that "
+                            "component out of its node file; `coalition host join` asks for a seat",
+                    "this host is not a member of %.*s%s", (int)r->label.n, r->label.p,
+                    joins ? " yet" : "");
+}
+
 static void network_survey(struct doctor *d, struct round *r)
 {
     struct mk_survey *survey;
@@ -465,6 +502,7 @@ static void network_survey(struct doctor *d, struct round *r)
         examined_health(&h, &e, survey, i);
         network_note_members(r, &h, e.v[i].has_successor && health_is_retired(&h));
         network_check_committee(d, r, &h, &e.v[i]);
+        network_check_seat(d, &e.node, &h, &e.v[i].component.reference);
         health_done(&h);
     }
     mk_survey_free(survey);

@@ -14,7 +14,7 @@
 struct handshake_input {
     struct words words; /* FILE */
     const char *dir;
-    bool strict;
+    bool strict, follow;
     uint32_t timeout_ms;
 };
 
@@ -24,7 +24,9 @@ static void handshake_parse(struct handshake_input *in, int argc, char **argv)
         {"output", 'o', "DIR", "Where to write both files (default: the current directory)",
          .text = &in->dir},
         {"strict", 's', NULL, "Exit with status 1 if any fact is not stated", .given = &in->strict},
-        {"timeout", 't', "S", "How long to wait for the hosts, if FILE is a node (default: 5s)",
+        {"follow", 0, NULL, "FILE is an old handshake; get the present one from its hosts",
+         .given = &in->follow},
+        {"timeout", 't', "S", "How long to wait for the hosts, if they are asked (default: 5s)",
          .ms = &in->timeout_ms},
         {0},
     };
@@ -86,6 +88,8 @@ static int handshake_make(const struct handshake_input *in, struct coa_handshake
         return STATUS_USAGE;
     if (target_kind_of(path) == TARGET_NODE)
         return handshake_of_node(ret, unconfirmed, path, in->timeout_ms);
+    if (in->follow)
+        return handshake_followed(ret, unconfirmed, path, in->timeout_ms);
     if (coa_handshake_make(ret, target_file(path), disk_loader(), &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     print_warnings(&ret->warnings);

@@ -5,6 +5,7 @@
 #include "code.h"
 #include "handshake_hosts.h"
 #include "agent.h"
+#include "followed.h"
 #include "health.h"
 #include "overlay.h"
 #include "present.h"
@@ -25,6 +26,7 @@ struct handshake_census {
     struct mk_buf committees; /* struct coa_present_hosts */
     json_t *unconfirmed;
     uint32_t timeout_ms;
+    bool lists_former; /* the file's `peers` have all former hosts, some without a name */
 };
 
 static struct coa_contacts handshake_peers(const struct handshake_census *c)
@@ -155,7 +157,7 @@ static void handshake_add_others(struct handshake_census *c)
     for (size_t i = 0; doubts && i < c->node.later.n; i++)
         handshake_add_peer(c, c->node.later.v[i].address);
     for (size_t i = 0; i < stated.n; i++) {
-        if (doubts || stated.v[i].name.n == 0)
+        if (doubts || (stated.v[i].name.n == 0 && !c->lists_former))
             handshake_add_peer(c, stated.v[i].address);
     }
 }
@@ -203,6 +205,15 @@ static void handshake_warn_of_rotation(const struct present *node)
     }
 }
 
+static void handshake_census_done(struct handshake_census *c)
+{
+    mk_survey_free(c->survey);
+    agent_close(&c->agent);
+    present_done(&c->node);
+    mk_buf_done(&c->peers);
+    mk_buf_done(&c->committees);
+}
+
 int handshake_of_node(struct coa_handshake *ret, json_t *unconfirmed, const char *dir,
                       uint32_t timeout_ms)
 {
@@ -221,10 +232,28 @@ int handshake_of_node(struct coa_handshake *ret, json_t *unconfirmed, const char
         handshake_survey(&c);
         status = handshake_make_present(&c, ret, path);
     }
-    mk_survey_free(c.survey);
-    agent_close(&c.agent);
-    present_done(&c.node);
-    mk_buf_done(&c.peers);
-    mk_buf_done(&c.committees);
+    handshake_census_done(&c);
+    return status;
+}
+
+int handshake_followed(struct coa_handshake *ret, json_t *unconfirmed, const char *path,
+                       uint32_t timeout_ms)
+{
+    struct handshake_census c = {
+        .node.dir = path, .unconfirmed = unconfirmed, .timeout_ms = timeout_ms};
+    int status = follow_handshake(&path, timeout_ms);
+
+    if (status == 0)
+        status = agent_open(&c.agent, path, NULL);
+    if (status == 0) {
+        c.node.opened_file = &c.agent.file;
+        c.node.hosts = coa_file_contacts(&c.agent.file, &c.agent.arena);
+        c.lists_former = true;
+        handshake_survey(&c);
+        status = c.committees.n > 0 ? handshake_make_present(&c, ret, path)
+                                    : complain(STATUS_TIMEOUT, "no committee of %s answers; %s",
+                                               c.node.dir, agent_silence_advice(&c.agent));
+    }
+    handshake_census_done(&c);
     return status;
 }

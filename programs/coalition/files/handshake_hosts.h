@@ -11,5 +11,8 @@
  * majority answers, and appends that one's name to `unconfirmed`. A status. */
 int handshake_of_node(struct coa_handshake *ret, json_t *unconfirmed, const char *dir,
                       uint32_t timeout_ms);
+/** The same for an old handshake (followed.h). */
+int handshake_followed(struct coa_handshake *ret, json_t *unconfirmed, const char *path,
+                       uint32_t timeout_ms);
 
 #endif

@@ -4,6 +4,7 @@
  * handshake gives, and the Deployments beside it. Settings are not, since they can start commands.
  * The folder is named after the files' hash, so those of a running node are never replaced. */
 #include "host.h"
+#include "host/handshakes.h"
 #include "target.h"
 
 #include <coalition/report.h>
@@ -12,8 +13,6 @@
 #include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
-
-#define PUBLIC_FOLDER "public"
 
 int host_public_read(struct host_public *ret, const char *source, const char *dir,
                      struct mk_arena *arena)
@@ -36,7 +35,7 @@ int host_public_read(struct host_public *ret, const char *source, const char *di
     hash = mk_hash(mk_buf_bytes(&text));
     mk_buf_done(&text);
     *ret = (struct host_public){.source = source, .dir = dir, .files = files};
-    ret->folder = mk_arena_printf(arena, PUBLIC_FOLDER "/%.16s", MK_HEX(&hash));
+    ret->folder = mk_arena_printf(arena, HOST_PUBLIC_FOLDER "/%.16s", MK_HEX(&hash));
     ret->first = mk_arena_printf(arena, "%s/%s/%s", dir, ret->folder,
                                  text_at(json_array_get(files, 0), "name"));
     return 0;
@@ -74,7 +73,7 @@ static int public_copy_deployments(const char *from, const char *to, struct mk_a
 int host_public_write(const struct host_public *p, struct mk_arena *arena)
 {
     const char *folder = host_path(arena, p->dir, p->folder);
-    int status = host_make_folder(host_path(arena, p->dir, PUBLIC_FOLDER));
+    int status = host_make_folder(host_path(arena, p->dir, HOST_PUBLIC_FOLDER));
 
     if (status == 0)
         status = host_make_folder(folder);

@@ -1,9 +1,11 @@
 /* join_survey.c - see join_survey.h. */
 #include "join_survey.h"
 #include "change_text.h"
+#include "followed.h"
 #include "operate/owners.h"
 
 #include <internal/code_key.h>
+#include <internal/following.h>
 #include <mosaik/issuance.h>
 #include <mosaik/text.h>
 #include <mosaik/wallet.h>
@@ -78,10 +80,13 @@ static int survey_ask(struct join_survey *s, uint32_t timeout_ms)
         mk_survey_ask(asked, (uint32_t)mk_min(ms, left_until(deadline)));
         all = true;
         for (size_t i = 0; status == 0 && i < s->n; i++) {
+            struct mk_reference next;
             struct health h;
 
             health_read(&h, asked, i, &s->v[i].component.reference, /* any_deployment= */ false);
-            if (h.best != NULL && survey_can_run(&s->v[i]))
+            s->v[i].retired = mk_survey_moved(asked, i, &next) || mk_survey_ended(asked, i) != NULL;
+            s->v[i].answered |= s->v[i].retired;
+            if (h.best != NULL && survey_can_run(&s->v[i]) && !s->v[i].retired)
                 status = survey_read(s, &s->v[i], &h);
             all &= s->v[i].answered || !survey_can_run(&s->v[i]);
             health_done(&h);
@@ -177,6 +182,18 @@ static int survey_find_leaver(struct join_survey *s, const struct join_wish *w)
     return status;
 }
 
+/* A name must be unique only among the hosts that share a committee with those that are joined. */
+static bool survey_meets_chosen(const struct join_survey *s, const struct join_committee *c)
+{
+    for (const struct join_committee *m = s->v; !c->retired && m < s->v + s->n; m++) {
+        for (size_t i = 0; m->chosen && i < m->roster.n; i++) {
+            if (survey_has(c, &m->roster.v[i]))
+                return true;
+        }
+    }
+    return false;
+}
+
 static int survey_check_name(const struct join_survey *s, const struct join_wish *w)
 {
     const struct coa_contact *other = coa_contacts_named(s->names, w->self.name);
@@ -185,7 +202,7 @@ static int survey_check_name(const struct join_survey *s, const struct join_wish
         (s->leaves.some && mk_peer_eq(&other->peer, &s->leaves.v)))
         return 0;
     for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
-        if (!c->retired && survey_has(c, &other->peer))
+        if (survey_meets_chosen(s, c) && survey_has(c, &other->peer))
             return complain(STATUS_CHECK,
                             "a member of %s is called %.*s; choose another --name, or add "
                             "--replaces %.*s",
@@ -261,7 +278,7 @@ static int survey_list(struct join_survey *s, const struct join_wish *w)
     return status;
 }
 
-int join_survey(struct join_survey *ret, const struct join_wish *w)
+static int survey_open(struct join_survey *ret, const struct join_wish *w)
 {
     int status;
 
@@ -269,15 +286,43 @@ int join_survey(struct join_survey *ret, const struct join_wish *w)
     status = examined_open(&ret->examined, w->handshake, NULL, 0);
     if (status == 0)
         status = survey_list(ret, w);
-    if (status == 0)
-        status = survey_ask(ret, w->timeout_ms);
+    return status != 0 ? status : survey_ask(ret, w->timeout_ms);
+}
+
+/* A host that has joined since may have the name of the one that is to leave. */
+static bool survey_is_outdated(const struct join_survey *s, const struct join_wish *w)
+{
+    const struct coa_contact *named =
+        w->replaces != NULL ? coa_contacts_named(s->names, mk_str_of(w->replaces)) : NULL;
+    bool has_changed = false, is_known = w->replaces == NULL;
+
+    for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
+        if (c->retired && (w->n_components == 0 || survey_is_named(c, w)))
+            return true;
+        has_changed |= c->epoch > 1;
+        is_known |= survey_has(c, &w->self.peer) || (named != NULL && survey_has(c, &named->peer));
+    }
+    return has_changed && !is_known && s->examined.agents->file.lattice == NULL;
+}
+
+int join_survey(struct join_survey *ret, struct join_wish *w)
+{
+    int status = survey_open(ret, w);
+
+    if (status == 0 && survey_is_outdated(ret, w)) {
+        join_survey_done(ret);
+        *ret = (struct join_survey){0};
+        status = follow_handshake(&w->handshake, w->timeout_ms);
+        if (status == 0)
+            status = survey_open(ret, w);
+    }
     if (status == 0)
         status = survey_check_answers(ret, w);
     if (status == 0 && w->replaces != NULL)
         status = survey_find_leaver(ret, w);
     if (status == 0)
-        status = survey_check_name(ret, w);
-    return status != 0 ? status : survey_choose(ret, w);
+        status = survey_choose(ret, w);
+    return status != 0 ? status : survey_check_name(ret, w);
 }
 
 void join_survey_done(struct join_survey *s)

@@ -37,8 +37,9 @@ struct join_survey {
     struct mk_arena arena;
 };
 
-/** A status, after a complaint. Always end with join_survey_done(). */
-int join_survey(struct join_survey *ret, const struct join_wish *w);
+/** It replaces an outdated w->handshake with the present one. A status, after a complaint. Always
+ * end with join_survey_done(). */
+int join_survey(struct join_survey *ret, struct join_wish *w);
 void join_survey_done(struct join_survey *s);
 /** Complains of the chosen committees whose ACL wants a ticket that dir lacks, and warns of other
  * clauses that a member must meet. A status. */

@@ -7,6 +7,8 @@
 #include "node_address.h"
 #include "removal.h"
 
+#include <internal/following.h>
+#include <mosaik/reference.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -173,8 +175,11 @@ static int committee_run(struct committee_input *in, struct agent *a, struct com
                                              in->json,
                                              in->timeout_ms});
     v.survey = mk_survey_new(a->net);
+    mk_survey_follow(v.survey, in->follows ? MK_FOLLOW_IF_GONE : MK_FOLLOW_NEVER);
     mk_survey_add(v.survey, &c.reference);
     status = committee_reach(in, a, &c, &v, deadline);
+    if (mk_survey_moved(v.survey, 0, &c.reference))
+        mk_reference_copy(&c.reference, (struct mk_reference[]){c.reference}, &a->arena);
     if (status == 0)
         status = committee_change(in, a, &c, &v, deadline);
     if (status == 0 && !in->check && !in->signing.message)
@@ -192,6 +197,7 @@ static int committee_run_chosen(struct committee_input *in, struct examined *e)
     struct examined_committee named;
     int status = 0;
 
+    in->follows = examined_may_be_old(e);
     committee_resolve_peer(&in->to, &e->node.generations.arena);
     for (unsigned i = 0; i < in->n_add; i++)
         committee_read_newcomer(&in->add[i], in->adding[i]);

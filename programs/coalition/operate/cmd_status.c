@@ -207,6 +207,8 @@ static json_t *status_reason_of(const struct health *h, const struct seen *s)
     const char *more = s->other != NULL && s->answered == 0 ? s->other : s->why;
     const char *between = s->answered > 0 ? "; " : ": ";
 
+    if (h->n == 0 && h->verdict.retired)
+        return json_string(h->verdict.why);
     if (s->nodes > 0 && s->answered == 0 && s->other == NULL)
         return status_reason_not_run(s);
     return json_sprintf("%s%s%s", why, why[0] != '\0' && more != NULL ? between : "",
@@ -320,7 +322,7 @@ static void status_print_spanned(const json_t *s, const json_t *all)
 
     printf("%s %-12s %lld of %lld members answered", flag_at(s, "module") ? "module  " : "organism",
            status_name_among(s, all, name), number_of(s, "answered"), number_of(s, "members"));
-    if (flag_at(s, "retired"))
+    if (flag_at(s, "retired") && number_of(s, "members") > 0)
         printf(", retired");
     else if (flag_at(s, "retiring"))
         printf(", retired (it still answers lookups)");

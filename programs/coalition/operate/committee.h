@@ -25,6 +25,7 @@ struct committee_input {
     enum mk_trust_rule takes; /* with the next roster */
     bool transfer, check, recover, accept_loss, wait, trace, json, timeout_given;
     uint32_t timeout_ms;
+    bool follows;               /* `file` may be from before a rotation */
     bool has_successor;         /* of the committee at hand; it is shown too */
     const struct present *node; /* of `file`; NULL if that has the committee's successor */
 };

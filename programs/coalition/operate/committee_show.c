@@ -65,6 +65,8 @@ int committee_reach(const struct committee_input *in, struct agent *a, const str
     uint64_t until = in->wait || in->timeout_given ? deadline : deadline_in(FIRST_LOOK_MS);
 
     while (!committee_survey(c, v, left_until(until))) {
+        if (v->health.verdict.retired)
+            return complain(STATUS_CHECK, "%s is %s", in->component, v->health.verdict.why);
         if (left_until(until) <= 1)
             return complain(STATUS_TIMEOUT, "no member of %s answers; %s", in->component,
                             agent_silence_advice(a));

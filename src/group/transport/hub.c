@@ -23,7 +23,7 @@
 static struct mk_hub_reader *hub_find_reader(struct mk_hub *h, const struct mk_id *deployment)
 {
     mk_list_each_of (struct mk_hub_reader, r, &h->readers, node) {
-        if (mk_id_eq(&r->deployment, deployment))
+        if (r->serve != NULL && mk_id_eq(&r->deployment, deployment))
             return r;
     }
     return NULL;
@@ -80,6 +80,19 @@ static unsigned hub_no_such(const struct mk_hub *h, const struct mk_id *asked,
         snprintf(detail, MK_REASON_MAX, "deployment %.16s " MK_PHRASE_NOT_RUN "%s", MK_HEX(asked),
                  stable_id != NULL ? ", nor another one of this component" : "");
     return MK_CLOSE_OTHER_DEPLOYMENT;
+}
+
+static unsigned hub_accept_other(struct mk_hub *h, struct mk_conv *c, const struct mk_id *asked,
+                                 const struct mk_id *stable_id,
+                                 const struct mk_surface_hello *hello, char detail[MK_REASON_MAX])
+{
+    const unsigned close = hub_no_such(h, asked, stable_id, detail);
+
+    mk_list_each_of (struct mk_hub_reader, r, &h->readers, node) {
+        if (r->accept_other != NULL)
+            return r->accept_other(r, c, asked, hello, detail);
+    }
+    return close;
 }
 
 /* A peer that is no longer on the roster, or not yet, serves nobody. */
@@ -220,7 +233,7 @@ static unsigned hub_accept_exec(struct mk_service *s, struct mk_conv *c, struct 
     if (mk_decode(&hello, &mk_exec_hello_type, first, &arena, &f) != 0)
         close = hub_malformed(&f, detail);
     else if ((g = hub_find_served(h, &hello.deployment)) == NULL)
-        close = hub_no_such(h, &hello.deployment, &hello.stable_id, detail);
+        close = hub_accept_other(h, c, &hello.deployment, &hello.stable_id, NULL, detail);
     else if (hub_is_outside(g, detail))
         close = MK_CLOSE_NOT_READY;
     else
@@ -245,7 +258,7 @@ static unsigned hub_accept_surface(struct mk_service *s, struct mk_conv *c, stru
     else if ((r = hub_find_reader(h, &hello.deployment)) != NULL)
         close = mk_serve_accept(r->serve, c, &hello, detail);
     else if ((g = hub_find_served(h, &hello.deployment)) == NULL)
-        close = hub_no_such(h, &hello.deployment, &hello.stable_id, detail);
+        close = hub_accept_other(h, c, &hello.deployment, &hello.stable_id, &hello, detail);
     else if (hub_is_outside(g, detail) || mk_group_refuses_readers(g, detail))
         close = MK_CLOSE_NOT_READY;
     else

@@ -10,6 +10,7 @@
 struct mk_group;
 struct mk_hub;
 struct mk_serve;
+struct mk_surface_hello;
 
 void mk_hub_init(struct mk_group *g);
 /** MK_EEXISTS: the net has a group of this deployment already. */
@@ -22,6 +23,11 @@ struct mk_hub_reader {
     struct mk_hub *hub;
     struct mk_id deployment;
     struct mk_serve *serve; /* borrowed */
+    /** In place of the last two: gets the readers of all deployments that nobody serves here, and
+     * their clients with hello NULL. As mk_service.accept; detail has the hub's own refusal. */
+    unsigned (*accept_other)(struct mk_hub_reader *r, struct mk_conv *c,
+                             const struct mk_id *deployment, const struct mk_surface_hello *hello,
+                             char detail[MK_REASON_MAX]);
 };
 /** MK_EEXISTS: the net has the deployment already. */
 int mk_hub_add_reader(struct mk_env *e, struct mk_net *net, struct mk_hub_reader *r);

@@ -62,8 +62,6 @@ static void ancestors_on_answer(struct mk_history_download *d, int status, struc
 
 static void ancestors_ask_member(struct mk_bond *b, size_t i)
 {
-    const struct mk_history_topic topic = {mk_history_topic_Ancestry,
-                                           .u.ancestry = b->component.deployment};
     struct mk_bond_ancestors *x = b->ancestors;
     struct ancestors_source *s = &x->sources[i];
     const uint64_t now = mk_now(b->network->env);
@@ -73,7 +71,8 @@ static void ancestors_ask_member(struct mk_bond *b, size_t i)
         *s = (struct ancestors_source){{.cb = ancestors_on_answer}, b, b->members[i]};
     }
     if (!s->has_answered && s->download.conv == NULL && now >= s->due_ns &&
-        mk_history_download(&s->download, mk_net_link(b->network->net, &s->peer), topic) == 0 &&
+        mk_history_download(&s->download, mk_net_link(b->network->net, &s->peer),
+                            MK_HISTORY_ANCESTRY, &b->component.deployment) == 0 &&
         s->due_ns == 0)
         x->until_ns = now + mk_bond_patience_ms(b, ANCESTORS_PATIENCE_MS, ANCESTORS_TRIPS) * MK_MS;
 }

@@ -20,6 +20,7 @@
 #include "node/client/addresses.h"
 #include "node/client/ancestors.h"
 #include "node/client/carried.h"
+#include "node/client/ended.h"
 #include "node/client/strangers.h"
 #include "node/network.h"
 #include "node/request.h"
@@ -265,6 +266,7 @@ static void bond_leave(struct mk_bond *b)
     mk_bond_compare_rosters(b);
     mk_client_close(b->client);
     mk_ancestors_close(b);
+    mk_bond_ended_close(b);
     mk_reader_memory_free(b->memory);
     bond_unwant_members(b);
     mk_arena_done(&b->deployed);

@@ -2,9 +2,11 @@
  * until it is. */
 #include "node/network.h"
 #include "node/client/carried.h"
+#include "node/client/ended.h"
 #include "node/request.h"
 
 #include <internal/bond_hosts.h>
+#include <internal/following.h>
 #include <mosaik/distance.h>
 
 #include <stdio.h>
@@ -52,6 +54,10 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
         snprintf(out, cap,
                  "no Deployment of this stable id, signed by the operator that the file names, is "
                  "known yet");
+        return;
+    }
+    if (mk_bond_ended_text(b) != NULL) {
+        snprintf(out, cap, "%s", mk_bond_ended_text(b));
         return;
     }
     if (b->said[0][0] != '\0') {
@@ -148,6 +154,17 @@ static bool bond_is_elsewhere(const struct mk_bond *b)
     return true;
 }
 
+/* The operator's Deployment may yet move a bond that rebinds. */
+bool mk_bond_has_ended(const struct mk_bond *b)
+{
+    bool has =
+        b->state == MK_BOND_CONNECTING && mk_bond_ended_text(b) != NULL && !b->component.rebinds;
+
+    for (size_t i = 0; has && i < b->n_members; i++)
+        has = !bond_may_yet_answer(b, &b->members[i]);
+    return has;
+}
+
 /* A member is linked: it is asked whether it runs this deployment. */
 static bool bond_settled(void *arg)
 {
@@ -155,7 +172,7 @@ static bool bond_settled(void *arg)
 
     if (mk_carried_is_asking(b) && b->state != MK_BOND_READY && b->state != MK_BOND_FAILED)
         return false;
-    if (bond_is_elsewhere(b))
+    if (bond_is_elsewhere(b) || mk_bond_has_ended(b))
         return true;
     if (b->state == MK_BOND_READY && !b->probe.known && mk_bond_through_linked(b) == 0)
         mk_bond_probe_begin(b);
@@ -205,6 +222,9 @@ int mk_bond_wait(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr
     if (b->state == MK_BOND_FAILED)
         return mk_fault(reterr, b->error, "%s", b->why.text);
     bond_explain(b, text, sizeof text);
+    if (mk_bond_ended_text(b) != NULL)
+        return mk_fault(reterr, MK_ERETIRED, "%.*s: %s", (int)b->reference.label.n,
+                        b->reference.label.p, text);
     if (bond_is_elsewhere(b))
         return mk_fault(reterr, MK_EUNREACHABLE,
                         "%.*s: not run by any member that can be reached: %s",

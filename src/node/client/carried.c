@@ -8,6 +8,7 @@
  * answered or time is up. */
 #include "node/client/carried.h"
 
+#include "node/client/ended.h"
 #include "node/client/strangers.h"
 #include "node/evidence.h"
 #include "node/proof/ancestry.h"
@@ -80,7 +81,7 @@ static bool carried_must_report(const struct mk_bond *b)
         if (part->outdated != NULL)
             return b->bound && !b->component.rebinds;
     }
-    return false;
+    return b->bound && b->reference.content_hash.some && b->state == MK_BOND_CONNECTING;
 }
 
 bool mk_bond_continues(const struct mk_bond *b, const struct mk_id *deployment)
@@ -136,6 +137,8 @@ static void carried_take_next(struct mk_bond_carried *x, const struct mk_carried
         carried_wake(x, 0);
         return;
     }
+    if (b->reference.content_hash.some)
+        mk_bond_ended_by_pin(x->bond, &c->carry);
     mk_list_each_of (struct mk_bond_part, part, &b->parts, node) {
         if (part->outdated != NULL)
             part->outdated(part, &c->carry.founding.deployment);
@@ -227,7 +230,7 @@ static void carried_begin_round(struct mk_bond_carried *x)
     x->complete = x->n_open > 0 && (x->complete || x->n_open > b->n_members / 2);
     /* A stranger that knows of no successor proves nothing, so it completes no round. */
     for (unsigned i = 0; i < MK_STRANGERS_MAX; i++) {
-        if (mk_stranger_peer(b, i) != NULL && carried_may_move(b))
+        if (mk_stranger_peer(b, i) != NULL && (carried_may_move(b) || carried_must_report(b)))
             carried_ask_on(x, mk_stranger_link(b, mk_stranger_peer(b, i)));
     }
     carried_wake(x, x->n_open > 0 ? mk_bond_patience_ms(b, CARRIED_ROUND_MS, CARRIED_TRIPS) : 0);

@@ -3,7 +3,6 @@
 
 #include "node/proof/ancestry.h"
 
-MK_ENUM_DEFINE(mk_history_topic, "HistoryTopic", MK_HISTORY_TOPIC_TABLE)
 MK_STRUCT_DEFINE(mk_history_question, "HistoryQuestion", MK_HISTORY_QUESTION_TABLE)
 
 static int history_ask(struct mk_history_download *d, struct mk_link *link);
@@ -47,10 +46,10 @@ static int history_ask(struct mk_history_download *d, struct mk_link *link)
 }
 
 int mk_history_download(struct mk_history_download *d, struct mk_link *link,
-                        struct mk_history_topic topic)
+                        enum mk_history_topic topic, const struct mk_id *deployment)
 {
     mk_history_cancel(d);
-    d->question = (struct mk_history_question){topic, 0};
+    d->question = (struct mk_history_question){(uint8_t)topic, *deployment, 0};
     return link != NULL ? history_ask(d, link) : MK_EUNREACHABLE;
 }
 

@@ -11,12 +11,17 @@
 #define MK_HISTORY_PROTO "history"
 #define MK_HISTORY_PAGE (64u << 10)
 
-#define MK_HISTORY_TOPIC_TABLE(F, S)                                                 \
-    F(S, Ancestry, 0, mk_id, ancestry) /* pc(Ancestry), or nothing if it has none */ \
-    F(S, First, 1, mk_id, first)       /* pc(Roster): the `first` of that */
-MK_ENUM_DECLARE(mk_history_topic, MK_HISTORY_TOPIC_TABLE)
+/* An empty answer says that there is no such thing. */
+enum mk_history_topic {
+    MK_HISTORY_ANCESTRY,  /* pc(Ancestry) */
+    MK_HISTORY_FIRST,     /* pc(Roster): its first one */
+    MK_HISTORY_FROM,      /* pc(Tombstones): its own, and its successors' */
+    MK_HISTORY_BEFORE,    /* pc(Tombstones) that lead to it */
+    MK_HISTORY_HANDSHAKE, /* the JSON of its own, or of a module's coalition */
+};
 #define MK_HISTORY_QUESTION_TABLE(F, S) \
-    F(S, mk_history_topic, topic)       \
+    F(S, mk_u8, topic)                  \
+    F(S, mk_id, deployment)             \
     F(S, mk_u32, page)
 MK_STRUCT_DECLARE(mk_history_question, MK_HISTORY_QUESTION_TABLE)
 
@@ -30,7 +35,7 @@ struct mk_history_download {
 };
 /** 0 and later cb. MK_EUNREACHABLE: link is NULL. MK_EFULL. */
 int mk_history_download(struct mk_history_download *d, struct mk_link *link,
-                        struct mk_history_topic topic);
+                        enum mk_history_topic topic, const struct mk_id *deployment);
 /** No cb follows. Fine if it is not under way. */
 void mk_history_cancel(struct mk_history_download *d);
 

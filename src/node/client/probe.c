@@ -48,6 +48,10 @@ static void probe_greeting_closed(struct mk_conv *c, unsigned close, const char 
     p->greeting = NULL;
     p->close = close;
     snprintf(p->detail, sizeof p->detail, "%s", detail != NULL ? detail : "");
+    /* A tombstone answers for a freed deployment. A bond that can move is not ready there. */
+    if (close == MK_CLOSE_REFUSED && mk_str_starts(mk_str_of(p->detail), MK_CARRY_RULE) &&
+        mk_carried_expect(mk_container_of(p, struct mk_bond, probe)))
+        p->close = MK_CLOSE_OTHER_DEPLOYMENT;
     if (strstr(p->detail, MK_PHRASE_EARLIER_EPOCH) != NULL)
         mk_container_of(p, struct mk_bond, probe)->contradicted = true;
 }

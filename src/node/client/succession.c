@@ -14,6 +14,7 @@
 #include "collections/hosts.h"
 #include "group/core/wire.h"
 #include "node/client/carried.h"
+#include "node/client/ended.h"
 #include "node/client/strangers.h"
 #include "node/network.h"
 
@@ -118,9 +119,11 @@ static void succession_scout_closed(struct mk_conv *c, unsigned close, const cha
 {
     struct scout *s = c->owner;
 
-    (void)close;
     (void)detail;
     s->conv = NULL;
+    if (close == MK_CLOSE_OTHER_DEPLOYMENT &&
+        (mk_bond_linked(s->bond) == 0 || s->bond->probe.elsewhere))
+        mk_bond_ended_ask(s->bond, mk_stranger_link(s->bond, &s->peer));
     succession_scout_end(s);
     if (s->asks_stranger) /* it may have joined only a successor */
         mk_carried_doubt(s->bond);

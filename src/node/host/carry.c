@@ -3,7 +3,6 @@
 
 #include "group/core/core.h"
 #include "group/roster/carry.h"
-#include "node/host/history.h"
 #include "reader/carried.h"
 
 #include <internal/carry.h>
@@ -37,8 +36,6 @@ void mk_host_find_predecessors(struct mk_host *h)
     const struct mk_carry_steps steps = mk_group_ancestry(h->group);
 
     h->of->has_successors |= steps.n > 0;
-    if (steps.n > 0 && steps.v[0].changes.n > 0)
-        mk_history_wake(h->of);
     for (size_t i = 0; i < steps.n; i++) {
         const struct mk_host *old = mk_node_host_of(h->of, &steps.v[i].from);
 

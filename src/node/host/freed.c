@@ -1,18 +1,27 @@
 /* freed.c - see freed.h.
  *
  * The successor's state has every predecessor's roster changes and certificate, so it leads clients
- * on from an old file, and refills members. A host that has not started the successor yet needs the
- * old members, so the grace begins only when all have been seen there. */
+ * on from an old file, and refills members. A host that has not started the successor yet takes its
+ * seat with the old members' help even if the successor has no leader. So the grace begins only
+ * when all have been seen there, or after a week. */
 #include "node/host/freed.h"
 
 #include "group/certificates/conflicts.h"
 #include "group/core/core.h"
 #include "group/core/restraints.h"
+#include "group/files/disk.h"
 #include "group/files/files.h"
 #include "group/roster/carry.h"
 #include "node/host/history.h"
+#include "node/host/tombstones.h"
+
+#include <internal/json.h>
+#include <mosaik/text.h>
+
+#include <string.h>
 
 #define FACT_NEEDLESS "needless-since" /* pc(u64): when the grace began, in Unix milliseconds */
+#define FACT_WAITS "waits-since"       /* the same, for an absent member */
 #define FACT_FREED "freed"             /* the stable id */
 
 static const struct mk_carry_step *freed_step(const struct mk_host *h, const struct mk_id *from)
@@ -47,28 +56,82 @@ bool mk_node_has_freed(struct mk_node *n, const struct mk_id *deployment)
     return mk_store_has_freed(n->store, deployment);
 }
 
-struct mk_host *mk_node_host_or_successor(struct mk_node *n, const struct mk_id *deployment)
+bool mk_node_successor_of(struct mk_node *n, struct mk_id *ret, const struct mk_id *deployment)
 {
-    struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_arena arena = {0};
+    const struct mk_tombstone *t = mk_tombstone_of(n, deployment, &arena);
+    const bool has = t != NULL && mk_tombstone_successor(t) != NULL;
 
-    return h != NULL
-               ? h
-               : freed_successor(n, mk_history_fact(n->store, deployment, FACT_FREED), deployment);
+    if (has)
+        *ret = *mk_tombstone_successor(t);
+    mk_arena_done(&arena);
+    return has;
 }
 
-/* A snapshot is referenced only once its file is durable. All groups share one log, so that
- * reference becomes durable no later than the old group's removal. */
-static bool freed_holds_state(const struct mk_host *next)
+struct mk_host *mk_node_host_or_successor(struct mk_node *n, const struct mk_id *deployment)
+{
+    struct mk_id id = *deployment;
+
+    for (unsigned i = 0; i < MK_TOMBSTONE_CHAIN_MAX && mk_node_has_freed(n, &id); i++) {
+        struct mk_host *h = freed_successor(n, mk_history_fact(n->store, &id, FACT_FREED), &id);
+
+        if (h != NULL || !mk_node_successor_of(n, &id, &id))
+            return h;
+    }
+    return mk_node_host_of(n, &id);
+}
+
+void mk_node_put_freed(json_t *status, struct mk_node *n)
+{
+    json_t *all = json_array();
+    const struct mk_id *id;
+
+    for (size_t cursor = 0; (id = mk_store_next(n->store, &cursor)) != NULL;) {
+        if (mk_node_has_freed(n, id))
+            json_array_append_new(all, json_id(id));
+    }
+    if (json_array_size(all) > 0)
+        json_object_set(status, "freed", all);
+    json_decref(all);
+}
+
+/* --- the conditions --------------------------------------------------------------------------- */
+
+/* Starts the period at the first call. */
+static bool freed_has_lasted(const struct mk_host *old, const char *key, uint64_t ms)
+{
+    const uint64_t now_ms = mk_wall_ms(old->of->env);
+    uint64_t since_ms = now_ms;
+
+    if (mk_decode(&since_ms, &mk_u64_type, mk_history_fact(old->of->store, &old->deployment, key),
+                  NULL, NULL) == 0)
+        return mk_sub_sat(now_ms, since_ms) >= ms;
+    mk_fact_put(old->group, key, &mk_u64_type, &now_ms);
+    return ms == 0;
+}
+
+static bool freed_is_working(const struct mk_host *next)
 {
     const struct mk_group *g = next->group;
-    struct mk_store_state stored;
     struct mk_group_status status;
 
     mk_group_status(g, &status);
-    mk_store_state(g->disk, &stored);
     return mk_host_founded(next) && status.has_leader && mk_group_may(g, MK_RELY) &&
-           stored.snapshot_index > 0 && mk_store_damage(g->disk)[0] == '\0' &&
-           !mk_store_is_blocked(g->store);
+           mk_store_damage(g->disk)[0] == '\0' && !mk_store_is_blocked(g->store);
+}
+
+/* A snapshot is referenced only once its file is durable. All groups share one log, so that
+ * reference becomes durable no later than the old group's removal. The successor copies stored
+ * files from the old folder. */
+static bool freed_holds_state(const struct mk_host *next)
+{
+    struct mk_filestore_status files = {0};
+    struct mk_store_state stored;
+
+    mk_store_state(next->group->disk, &stored);
+    if (mk_group_filestore(next->group) != NULL)
+        mk_filestore_status(mk_group_filestore(next->group), &files);
+    return stored.snapshot_index > 0 && files.missing == 0;
 }
 
 static bool freed_all_have_moved(const struct mk_group *g)
@@ -93,15 +156,34 @@ static bool freed_is_certified(const struct mk_host *old, const struct mk_host *
                             mk_group_trust(old->group)->rule, NULL) == 0;
 }
 
-/* Stored files and the evidence of a conflict are no part of the carried state. */
-static bool freed_is_needless(const struct mk_host *old)
+/* The evidence of a conflict exists nowhere else. */
+static bool freed_is_needless(const struct mk_host *old, const struct mk_host *next)
 {
-    const struct mk_host *next =
-        freed_successor(old->of, MK_ID_BYTES(&old->stable_id), &old->deployment);
+    return next != old && mk_group_conflicts(old->group) == 0 && freed_is_working(next) &&
+           (freed_all_have_moved(next->group) ||
+            freed_has_lasted(old, FACT_WAITS, MK_FREED_ABSENT_MS));
+}
 
-    return next != NULL && next != old && mk_group_filestore(old->group) == NULL &&
-           mk_group_conflicts(old->group) == 0 && freed_holds_state(next) &&
-           freed_all_have_moved(next->group) && freed_is_certified(old, next);
+/* --- deleting --------------------------------------------------------------------------------- */
+
+static void freed_list_file(void *names, const char *name)
+{
+    mk_buf_put(names, name, strlen(name) + 1);
+}
+
+static void freed_delete_files(struct mk_node *n, const struct mk_id *deployment)
+{
+    const struct mk_file_path folder = mk_file_folder(deployment);
+    struct mk_buf names = {0}, path = {0};
+
+    (void)mk_dir_list(n->env, folder.text, freed_list_file, &names);
+    for (size_t at = 0; at < names.n; at += strlen((const char *)names.p + at) + 1) {
+        mk_buf_clear(&path);
+        mk_buf_printf(&path, "%s/%s", folder.text, (const char *)names.p + at);
+        (void)mk_unlink(n->env, mk_buf_text(&path));
+    }
+    mk_buf_done(&names);
+    mk_buf_done(&path);
 }
 
 /* After a failure, the log's files keep their size, and later entries use the room. */
@@ -111,22 +193,25 @@ static void freed_purged(struct mk_store_wait *w, int status)
     (void)status;
 }
 
-/* One turn's records are one frame, so no crash leaves the group empty without the fact. */
-static void freed_delete(struct mk_host *old)
+/* One turn's records are one frame, so no crash leaves the group empty without the facts. t may be
+ * NULL. */
+static void freed_delete(struct mk_host *old, const struct mk_tombstone *t, struct mk_arena *arena)
 {
     const struct mk_id stable_id = old->stable_id;
+    const struct mk_bytes first = mk_encode_in(arena, &mk_roster_type, &old->roster);
+    const struct mk_bytes tombstone =
+        t != NULL ? mk_encode_in(arena, &mk_tombstone_type, t) : MK_BYTES(NULL, 0);
     struct mk_store_group *disk = old->group->disk;
     struct mk_node *n = old->of;
-    struct mk_buf first = {0};
 
-    mk_encode(&first, &mk_roster_type, &old->roster);
     mk_node_log(n, old, "freed", /* warning= */ false, MK_PHRASE_FREED);
+    mk_history_serve_freed(n);
     mk_host_close(old);
     if (mk_store_remove(disk, NULL) == 0) {
         mk_store_put(disk, NULL, FACT_FREED, MK_ID_BYTES(&stable_id));
-        mk_store_put(disk, NULL, MK_FACT_FIRST_ROSTER, mk_buf_bytes(&first));
+        mk_store_put(disk, NULL, MK_FACT_FIRST_ROSTER, first);
+        mk_store_put(disk, NULL, MK_FACT_TOMBSTONE, tombstone);
     }
-    mk_buf_done(&first);
     mk_store_wait_cancel(&n->purge);
     n->purge.cb = freed_purged;
     mk_store_purge(n->store, &n->purge);
@@ -134,22 +219,59 @@ static void freed_delete(struct mk_host *old)
     mk_env_return_memory(n->env);
 }
 
+/* Only a committee with a leader can still certify its marker. */
+static void freed_try_carried(struct mk_host *old, uint64_t grace_ms, struct mk_arena *arena)
+{
+    const struct mk_host *next =
+        freed_successor(old->of, MK_ID_BYTES(&old->stable_id), &old->deployment);
+    const struct mk_tombstone *t;
+    struct mk_group_status status;
+
+    if (next == NULL || !freed_is_needless(old, next) || !freed_holds_state(next) ||
+        !freed_has_lasted(old, FACT_NEEDLESS, grace_ms) || !freed_is_certified(old, next))
+        return;
+    t = mk_tombstone_keep(old, arena);
+    mk_group_status(old->group, &status);
+    if ((status.readers == 0 && (t != NULL || !status.has_leader)) ||
+        freed_has_lasted(old, FACT_NEEDLESS, MK_FREED_READERS_MS))
+        freed_delete(old, t, arena);
+}
+
+/* The files go last, so a call after a crash finishes that. */
 bool mk_node_free_carried(struct mk_node *n, const struct mk_id *deployment, uint64_t grace_ms)
 {
     struct mk_host *old = mk_node_host_of(n, deployment);
-    const uint64_t now_ms = mk_wall_ms(n->env);
-    uint64_t since_ms = 0;
-    bool has_begun;
+    struct mk_arena arena = {0};
 
-    if (old == NULL)
-        return mk_node_has_freed(n, deployment);
-    has_begun = mk_decode(&since_ms, &mk_u64_type,
-                          mk_history_fact(n->store, deployment, FACT_NEEDLESS), NULL, NULL) == 0;
-    if ((has_begun && mk_sub_sat(now_ms, since_ms) < grace_ms) || !freed_is_needless(old))
-        return false;
-    if (has_begun)
-        freed_delete(old);
-    else
-        mk_fact_put(old->group, FACT_NEEDLESS, &mk_u64_type, &now_ms);
-    return has_begun;
+    if (old != NULL)
+        freed_try_carried(old, grace_ms, &arena);
+    mk_arena_done(&arena);
+    if (mk_node_has_freed(n, deployment))
+        freed_delete_files(n, deployment);
+    return mk_node_has_freed(n, deployment);
+}
+
+static void freed_try_retired(struct mk_host *old, struct mk_tombstone t, struct mk_arena *arena)
+{
+    const struct mk_retirement_instant *at = &t.marker.effective_at;
+    const struct mk_id *successor = mk_tombstone_successor(&t);
+    const struct mk_host *next =
+        successor != NULL ? mk_node_host_or_successor(old->of, successor) : NULL;
+
+    if (next != NULL && at->tag == mk_retirement_instant_AtTimestamp &&
+        mk_sub_sat(mk_wall_ms(old->of->env), at->u.at_timestamp.unix_ms) >= MK_FREED_RETIRED_MS &&
+        freed_is_needless(old, next) && mk_tombstone_add_entries(&t, old, arena))
+        freed_delete(old, &t, arena);
+}
+
+bool mk_node_free_retired(struct mk_node *n, const struct mk_id *deployment)
+{
+    struct mk_host *old = mk_node_host_of(n, deployment);
+    struct mk_arena arena = {0};
+    const struct mk_tombstone *t = old != NULL ? mk_tombstone_keep(old, &arena) : NULL;
+
+    if (t != NULL)
+        freed_try_retired(old, *t, &arena);
+    mk_arena_done(&arena);
+    return mk_node_has_freed(n, deployment);
 }

@@ -11,5 +11,7 @@ bool mk_store_has_freed(struct mk_store *s, const struct mk_id *deployment);
 /** The member of that deployment or, once that is freed, of its newest successor; lent. NULL: there
  * is neither. */
 struct mk_host *mk_node_host_or_successor(struct mk_node *n, const struct mk_id *deployment);
+/** Adds `freed` to a node's status, unless it is empty. */
+void mk_node_put_freed(struct json_t *status, struct mk_node *n);
 
 #endif

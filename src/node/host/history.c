@@ -2,26 +2,13 @@
 #include "node/host/history.h"
 
 #include "group/roster/carry.h"
-#include "node/client/history.h"
+#include "node/host/tombstones.h"
 #include "node/proof/ancestry.h"
 
-#include <mosaik/text.h>
-#include <mosaik/values.h>
+#include <internal/following.h>
+#include <internal/freed.h>
 
 #include <stdio.h>
-
-#define HISTORY_PAUSE_MIN_MS 250u /* between questions; it doubles */
-#define HISTORY_PAUSE_MAX_MS 60000u
-
-struct mk_history {
-    struct mk_node *node;
-    struct mk_service service;
-    struct mk_history_download download;
-    struct mk_id wanted; /* the id of the roster that it asks for */
-    struct mk_timer timer;
-    uint64_t pause_ms;
-    size_t turn;
-};
 
 struct mk_bytes mk_history_fact(struct mk_store *s, const struct mk_id *deployment, const char *key)
 {
@@ -45,6 +32,71 @@ static struct mk_ancestry_first history_first(struct mk_node *n, const struct mk
     return first;
 }
 
+/* --- handshakes ------------------------------------------------------------------------------- */
+
+struct history_handshake {
+    struct mk_list node;
+    struct mk_id deployment;
+    bool is_made;
+    struct mk_buf text;
+};
+
+static struct history_handshake *history_wanted(struct mk_node *n)
+{
+    mk_list_each_of (struct history_handshake, h, &n->past->handshakes, node) {
+        if (!h->is_made)
+            return h;
+    }
+    return NULL;
+}
+
+bool mk_node_wants_handshake(struct mk_node *n, struct mk_id *ret_deployment)
+{
+    const struct history_handshake *h = history_wanted(n);
+
+    if (h != NULL)
+        *ret_deployment = h->deployment;
+    return h != NULL;
+}
+
+void mk_node_offer_handshake(struct mk_node *n, struct mk_bytes text)
+{
+    struct history_handshake *h = history_wanted(n);
+
+    MK_ASSERT(h != NULL);
+    h->is_made = true;
+    mk_buf_put(&h->text, text.p, text.n);
+}
+
+void mk_node_drop_handshakes(struct mk_node *n)
+{
+    mk_list_each_of (struct history_handshake, h, &n->past->handshakes, node) {
+        mk_list_del(&h->node);
+        mk_buf_done(&h->text);
+        mk_free(h);
+    }
+}
+
+static bool history_handshake(struct mk_node *n, struct mk_bytes *ret,
+                              const struct mk_id *deployment)
+{
+    struct history_handshake *wanted;
+
+    if (mk_node_host_of(n, deployment) == NULL)
+        return true;
+    mk_list_each_of (struct history_handshake, h, &n->past->handshakes, node) {
+        if (!mk_id_eq(&h->deployment, deployment))
+            continue;
+        if (h->text.n > 0)
+            *ret = mk_buf_bytes(&h->text);
+        return h->is_made;
+    }
+    wanted = mk_alloc(sizeof *wanted);
+    wanted->deployment = *deployment;
+    mk_list_add_tail(&n->past->handshakes, &wanted->node);
+    return false;
+}
+
 /* --- answering -------------------------------------------------------------------------------- */
 
 static bool history_ancestry(struct mk_node *n, struct mk_bytes *ret,
@@ -63,21 +115,33 @@ static bool history_ancestry(struct mk_node *n, struct mk_bytes *ret,
     return a.steps.v[a.steps.n - 1].carried.some;
 }
 
+/* False: ask again later. */
 static bool history_answer(struct mk_node *n, struct mk_bytes *ret,
-                           const struct mk_history_topic *topic, struct mk_arena *arena)
+                           const struct mk_history_question *q, struct mk_arena *arena)
 {
-    struct mk_ancestry_first first;
+    struct mk_ancestry_first first = {0};
+    struct mk_tombstones all = {0};
 
-    switch (topic->tag) {
-    case mk_history_topic_Ancestry:
-        return history_ancestry(n, ret, &topic->u.ancestry, arena);
-    case mk_history_topic_First:
-        first = history_first(n, &topic->u.first, arena);
-        if (first.some)
-            *ret = mk_encode_in(arena, &mk_roster_type, &first.v);
-        return first.some;
+    switch ((enum mk_history_topic)q->topic) {
+    case MK_HISTORY_ANCESTRY:
+        return history_ancestry(n, ret, &q->deployment, arena);
+    case MK_HISTORY_HANDSHAKE:
+        return history_handshake(n, ret, &q->deployment);
+    case MK_HISTORY_FIRST:
+        first = history_first(n, &q->deployment, arena);
+        break;
+    case MK_HISTORY_FROM:
+        all = mk_tombstones_from(n, &q->deployment, arena);
+        break;
+    case MK_HISTORY_BEFORE:
+        all = mk_tombstones_before(n, &q->deployment, arena);
+        break;
     }
-    return false;
+    if (first.some)
+        *ret = mk_encode_in(arena, &mk_roster_type, &first.v);
+    if (all.n > 0)
+        *ret = mk_encode_in(arena, &mk_tombstones_type, &all);
+    return true;
 }
 
 static void history_on_message(struct mk_conv *c, struct mk_bytes m)
@@ -97,10 +161,11 @@ static unsigned history_accept(struct mk_service *s, struct mk_conv *c, struct m
     struct mk_arena arena = {0};
 
     if (mk_decode(&q, &mk_history_question_type, first, NULL, NULL) != 0) {
-        (void)snprintf(detail, MK_REASON_MAX, "history is opened with a topic and a page");
+        (void)snprintf(detail, MK_REASON_MAX,
+                       "history is opened with a topic, a deployment and a page");
         return MK_CLOSE_MALFORMED;
     }
-    if (history_answer(n, &all, &q.topic, &arena)) {
+    if (history_answer(n, &all, &q, &arena)) {
         const size_t at = (size_t)mk_min((uint64_t)q.page * MK_HISTORY_PAGE, all.n);
 
         c->cbs = &cbs;
@@ -112,92 +177,57 @@ static unsigned history_accept(struct mk_service *s, struct mk_conv *c, struct m
     return close;
 }
 
-/* --- asking fellow members -------------------------------------------------------------------- */
+/* --- opening ---------------------------------------------------------------------------------- */
 
-static void history_on_first(struct mk_history_download *d, int status, struct mk_bytes answer)
+static unsigned history_accept_freed(struct mk_hub_reader *r, struct mk_conv *c,
+                                     const struct mk_id *deployment,
+                                     const struct mk_surface_hello *hello,
+                                     char detail[MK_REASON_MAX])
 {
-    struct mk_history *x = mk_container_of(d, struct mk_history, download);
+    struct mk_history *x = mk_container_of(r, struct mk_history, hub);
     struct mk_arena arena = {0};
-    const struct mk_roster *r = status == 0 ? mk_decode_in(&arena, &mk_roster_type, answer) : NULL;
-    const struct mk_id id = r != NULL ? mk_roster_id(r) : MK_ZERO_ID;
+    const struct mk_tombstone *t = mk_node_has_freed(x->node, deployment)
+                                       ? mk_tombstone_of(x->node, deployment, &arena)
+                                       : NULL;
+    const unsigned close = t != NULL ? mk_tombstone_accept(&x->readers, c, t, hello, detail)
+                                     : MK_CLOSE_OTHER_DEPLOYMENT;
 
-    if (r != NULL && mk_id_eq(&id, &x->wanted) &&
-        mk_id_eq(&r->deployment, &d->question.topic.u.first) &&
-        mk_store_put(mk_store_group(x->node->store, &r->deployment), NULL, MK_FACT_FIRST_ROSTER,
-                     answer) == 0)
-        mk_history_wake(x->node);
     mk_arena_done(&arena);
+    return close;
 }
 
-/* Without a change, the first roster is the one that the step's certificate names. */
-static bool history_lacks_first(const struct mk_host *h)
+void mk_history_serve_freed(struct mk_node *n)
 {
-    const struct mk_carry_steps steps = mk_group_ancestry(h->group);
-
-    return steps.n > 0 && steps.v[0].changes.n > 0 &&
-           mk_node_host_of(h->of, &steps.v[0].from) == NULL &&
-           mk_history_fact(h->of->store, &steps.v[0].from, MK_FACT_FIRST_ROSTER).n == 0;
-}
-
-/* Goes round all pairs of a lacking component and a linked member, and returns their number. */
-static size_t history_ask_next(struct mk_history *x, bool *ret_lacks)
-{
-    size_t n = 0;
-
-    mk_list_each_of (const struct mk_host, h, &x->node->hosts, node) {
-        const struct mk_carry_step *oldest = mk_group_ancestry(h->group).v;
-        const struct mk_peers *peers = &mk_group_roster(h->group)->peers;
-
-        for (size_t i = 0; i < peers->n && history_lacks_first(h); i++) {
-            struct mk_link *link = mk_net_link(x->node->network->net, &peers->v[i]);
-
-            *ret_lacks = true;
-            if (link == NULL || n++ != x->turn)
-                continue;
-            x->wanted = oldest->changes.v[0].roster.previous;
-            (void)mk_history_download(
-                &x->download, link,
-                (struct mk_history_topic){mk_history_topic_First, .u.first = oldest->from});
-        }
-    }
-    return n;
-}
-
-static void history_timer_cb(struct mk_timer *t)
-{
-    struct mk_history *x = mk_container_of(t, struct mk_history, timer);
-    bool lacks = false;
-    const size_t n = history_ask_next(x, &lacks);
-
-    x->turn = x->turn + 1 < n ? x->turn + 1 : 0;
-    if (lacks)
-        mk_timer_start(x->node->env, t, mk_now(x->node->env) + x->pause_ms * MK_MS);
-    x->pause_ms = mk_min(2 * x->pause_ms, HISTORY_PAUSE_MAX_MS);
-}
-
-void mk_history_wake(struct mk_node *n)
-{
-    n->past->pause_ms = HISTORY_PAUSE_MIN_MS;
-    mk_timer_start(n->env, &n->past->timer, mk_now(n->env));
+    if (n->past->hub.hub == NULL)
+        (void)mk_hub_add_reader(n->env, n->network->net, &n->past->hub);
 }
 
 void mk_history_open(struct mk_node *n)
 {
+    const struct mk_id *id;
     int rv;
 
     n->past = mk_alloc(sizeof *n->past);
     *n->past = (struct mk_history){n,
                                    {.proto = MK_HISTORY_PROTO, .accept = history_accept},
-                                   .download.cb = history_on_first,
-                                   .timer.cb = history_timer_cb};
+                                   .hub.accept_other = history_accept_freed};
+    mk_list_init(&n->past->readers);
+    mk_list_init(&n->past->handshakes);
     rv = mk_net_serve(n->network->net, &n->past->service);
     MK_ASSERT(rv == 0);
+    for (size_t cursor = 0; (id = mk_store_next(n->store, &cursor)) != NULL;) {
+        if (mk_node_has_freed(n, id))
+            mk_history_serve_freed(n);
+    }
 }
 
 void mk_history_close(struct mk_node *n)
 {
     mk_history_cancel(&n->past->download);
-    mk_timer_stop(&n->past->timer);
+    mk_tombstone_dismiss_all(&n->past->readers);
+    mk_hub_remove_reader(&n->past->hub);
     mk_net_unserve(&n->past->service);
+    mk_node_drop_handshakes(n);
+    mk_buf_done(&n->past->asked);
     mk_free(n->past);
 }

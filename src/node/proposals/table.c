@@ -226,6 +226,7 @@ static json_t *table_json_of(const struct mk_proposals *p, const struct mk_propo
     }
     json_object_set_new(o, "hash", json_id(&v->hash));
     json_object_set_new(o, "kind", json_text(r->header.kind));
+    json_object_set_new(o, "proposer", json_string(MK_HEX(&r->header.proposer)));
     json_object_set_new(o, "summary", json_text(v->summary));
     mk_json_u64(o, "needed", json_array_size(agreed) + v->missing);
     json_object_set_new(o, "agreed", agreed);

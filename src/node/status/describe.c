@@ -93,6 +93,9 @@ static bool describe_says_retired(struct mk_bytes status, const struct mk_id *de
         retired |= json_equal(json_object_get(c, "deployment"), wanted) &&
                    json_is_object(json_object_get(c, "retired"));
     }
+    all = json_object_get(node, "freed");
+    for (size_t i = 0; i < json_array_size(all); i++)
+        retired |= json_equal(json_array_get(all, i), wanted);
     json_decref(wanted);
     json_decref(node);
     return retired;

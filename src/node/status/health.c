@@ -3,6 +3,7 @@
  * "Healthy" means that one more member may be stopped. The Raft configuration cannot tell that: it
  * lists a stopped member as a voter. So each member must answer for itself, and the leader must
  * hear it too. A driver that keeps data beside the log says whether it has all of it. */
+#include <internal/following.h>
 #include <internal/code.h>
 #include <internal/code_status.h>
 #include <internal/skips.h>
@@ -528,8 +529,16 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
     struct health_member members[MK_ROSTER_MAX];
     const struct mk_status_answer *a;
     unsigned connected = 0;
+    struct mk_reference successor = *r;
     char hex[MK_ID_HEX];
 
+    if (mk_survey_ended(s, committee) != NULL) {
+        *ret = (struct mk_health){.best = -1, .retired = true};
+        health_say(ret, "%s", mk_survey_ended(s, committee));
+        return;
+    }
+    if (mk_survey_moved(s, committee, &successor))
+        r = &successor;
     if (any_deployment && r->has_version0) { /* after a rotation, nodes run several */
         mk_survey_health(s, ret, committee, r, /* any_deployment= */ false);
         if (ret->best >= 0)

@@ -4,6 +4,7 @@
 #include "collections/certificate.h"
 #include "node/status/stall.h"
 #include "node/host/carry.h"
+#include "node/host/freed.h"
 #include "collections/surface.h"
 #include "group/core/room.h"
 #include "group/transport/replica.h"
@@ -475,6 +476,7 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json)
     mk_list_each_of (struct mk_host, h, &n->hosts, node)
         json_array_append_new(components, status_component_of(h));
     json_object_set_new(o, "components", components);
+    mk_node_put_freed(o, n);
     mk_list_each_of (struct mk_mirror, m, &n->mirrors, node)
         json_array_append_new(replicas, status_replica_of(m));
     json_object_set_new(o, "replicas", replicas);

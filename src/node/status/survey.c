@@ -9,10 +9,13 @@
  * or a relay that refuses guests), a member that is linked to it passes the question on
  * (forward.c). */
 #include "net/path.h"
+#include "node/client/ended.h"
 #include "node/status.h"
+#include "node/status/pursuit.h"
 #include "node/status/question.h"
 #include <mosaik/survey.h>
 
+#include <internal/following.h>
 #include <internal/json.h>
 #include <stdio.h>
 #include <string.h>
@@ -42,6 +45,8 @@ struct survey_committee {
     uint64_t epoch;
     struct survey_node *members[MK_ROSTER_MAX];
     size_t n_members;
+    struct mk_pursuit pursuit;
+    bool has_moved, has_ended;
 };
 
 struct mk_survey {
@@ -50,6 +55,7 @@ struct mk_survey {
     size_t n_nodes;
     struct survey_committee *committees;
     size_t n_committees;
+    enum mk_following following;
 };
 
 static void survey_reset(struct survey_node *node)
@@ -253,11 +259,54 @@ static bool survey_poll_node(struct mk_survey *s, const struct survey_committee 
     return done;
 }
 
+static bool survey_is_gone(const struct mk_survey *s, const struct survey_committee *c)
+{
+    for (size_t i = 0; i < c->n_members; i++) {
+        const struct mk_question *q = &c->members[i]->question;
+
+        if (survey_component(c, c->members[i]) != NULL ||
+            (!q->done && mk_net_link(s->network->net, &q->peer) != NULL))
+            return false;
+    }
+    return true;
+}
+
+/* Returns whether the pursuit has nothing more to say. */
+static bool survey_pursue(struct mk_survey *s, struct survey_committee *c)
+{
+    const struct mk_bond *ahead = c->pursuit.bond;
+    struct mk_reference next;
+
+    if (ahead == NULL || c->bond == NULL || ahead->state == MK_BOND_FAILED ||
+        (s->following == MK_FOLLOW_IF_GONE && !c->has_moved && !survey_is_gone(s, c)))
+        return true;
+    if (!mk_pursuit_poll(&c->pursuit))
+        return false;
+    if (!mk_id_eq(&ahead->component.deployment, &c->bond->component.deployment)) {
+        next = ahead->reference;
+        next.operator_.some = false;
+        next.deployment = ahead->component.deployment;
+        next.roster = ahead->component.roster;
+        next.trust = ahead->component.trust;
+        mk_bond_close(c->bond);
+        c->bond = NULL;
+        c->has_moved = mk_bond_open(s->network, &c->bond, &next, NULL) == 0;
+        c->has_ended = false;
+        c->epoch = 0;
+        return false;
+    }
+    c->has_ended = mk_bond_ended_text(ahead) != NULL &&
+                   (s->following == MK_FOLLOW_ALWAYS || survey_is_gone(s, c));
+    return true;
+}
+
 /* Returns whether all members of the newest roster have answered. */
 static bool survey_poll(struct mk_survey *s, struct survey_committee *c)
 {
-    bool moved, done = true;
+    bool moved, done = survey_pursue(s, c);
 
+    if (c->has_ended)
+        return true;
     if (c->bond != NULL)
         survey_move(s, c, mk_bond_newest_roster(c->bond));
     if (c->bond != NULL && !mk_reader_is_confirmed(c->bond->memory))
@@ -312,9 +361,11 @@ void mk_survey_ask(struct mk_survey *s, uint32_t timeout_ms)
 
     for (size_t i = 0; i < s->n_nodes; i++)
         survey_reset(s->nodes[i]);
-    for (size_t i = 0; i < s->n_committees; i++)
+    for (size_t i = 0; i < s->n_committees; i++) {
+        s->committees[i].pursuit.n_asked = 0;
         if (s->committees[i].bond != NULL)
             mk_succession_doubt(s->committees[i].bond);
+    }
     do {
         mk_loop_run_until(env, survey_done, s, (uint32_t)mk_min(left_ms, SURVEY_TURN_MS));
         left_ms = mk_sub_sat(deadline, mk_clock(env)) / MK_MS;
@@ -329,7 +380,8 @@ void mk_survey_ask(struct mk_survey *s, uint32_t timeout_ms)
 const struct mk_status_answer *mk_survey_member(const struct mk_survey *s, size_t committee,
                                                 size_t i)
 {
-    if (committee >= s->n_committees || i >= s->committees[committee].n_members)
+    if (committee >= s->n_committees || s->committees[committee].has_ended ||
+        i >= s->committees[committee].n_members)
         return NULL;
     return &s->committees[committee].members[i]->answer;
 }
@@ -383,6 +435,8 @@ void mk_survey_add(struct mk_survey *s, const struct mk_reference *r)
     file.operator_.some = file.content_hash.some = false;
     if (mk_bond_open(s->network, &c.bond, &file, NULL) != 0)
         c.bond = NULL;
+    if (s->following != MK_FOLLOW_NEVER)
+        mk_pursuit_open(&c.pursuit, s->network, r);
     s->committees = mk_realloc(s->committees, (s->n_committees + 1) * sizeof c);
     s->committees[s->n_committees++] = c;
 }
@@ -399,8 +453,10 @@ void mk_survey_free(struct mk_survey *s)
 {
     if (s == NULL)
         return;
-    for (size_t i = 0; i < s->n_committees; i++)
+    for (size_t i = 0; i < s->n_committees; i++) {
         mk_bond_close(s->committees[i].bond);
+        mk_bond_close(s->committees[i].pursuit.bond);
+    }
     for (size_t i = 0; i < s->n_nodes; i++) {
         mk_discovery_unwant(s->network->discovery, &s->nodes[i]->question.peer);
         survey_reset(s->nodes[i]);
@@ -409,4 +465,51 @@ void mk_survey_free(struct mk_survey *s)
     mk_free(s->committees);
     mk_free(s->nodes);
     mk_free(s);
+}
+
+/* --- internal/following.h --------------------------------------------------------------------- */
+
+void mk_survey_follow(struct mk_survey *s, enum mk_following when)
+{
+    s->following = when;
+}
+
+bool mk_survey_moved(const struct mk_survey *s, size_t committee, struct mk_reference *io)
+{
+    const struct mk_reference *next;
+
+    if (committee >= s->n_committees || !s->committees[committee].has_moved)
+        return false;
+    next = &s->committees[committee].bond->reference;
+    io->deployment = next->deployment;
+    io->roster = next->roster;
+    io->trust = next->trust;
+    return true;
+}
+
+const char *mk_survey_ended(const struct mk_survey *s, size_t committee)
+{
+    return committee < s->n_committees && s->committees[committee].has_ended
+               ? mk_bond_ended_text(s->committees[committee].pursuit.bond)
+               : NULL;
+}
+
+bool mk_survey_leads_to(const struct mk_survey *s, size_t committee, const struct mk_reference *r)
+{
+    return mk_pursuit_leads_to(&s->committees[committee].pursuit, r);
+}
+
+int mk_survey_handshake(struct mk_survey *s, struct mk_buf *out, size_t committee, size_t i,
+                        uint32_t timeout_ms)
+{
+    const struct survey_committee *c = &s->committees[committee];
+    struct mk_opt_peer from = {.some = true};
+
+    if (c->pursuit.bond == NULL ||
+        (c->has_ended ? !mk_pursuit_source(&c->pursuit, &from, i) : i >= c->n_members))
+        return MK_ENOTFOUND;
+    if (!c->has_ended)
+        from.v = c->members[i]->question.peer;
+    return from.some ? mk_pursuit_handshake(&c->pursuit, out, &from.v, timeout_ms)
+                     : MK_EUNREACHABLE;
 }
