@@ -6,7 +6,7 @@ from pathlib import Path
 
 import coalition
 from clocks import clock_variables, set_clock
-from harbour_bed import OPERATOR, await_complete, await_healthy, compose, found, launch, newcomer, own_status, prepare, replace
+from changing_bed import OPERATOR, await_complete, await_healthy, compose, found, launch, newcomer, own_status, prepare, replace
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, fails, key
 from started_bed import address, agree, main, rotate, start, start_all
