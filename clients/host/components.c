@@ -289,6 +289,10 @@ static int components_use(struct adding *a, const struct coa_service *service, s
         o->almanac = &almanac->reference;
     founding->deployment = roster->deployment;
     founding->roster = *roster;
+    /* A release also names a host that the committee gets later. */
+    o->join = a->use.released && a->use.net != NULL &&
+              !mk_roster_has(roster, mk_network_peer(a->use.net));
+    o->found &= !o->join;
     o->roster = roster;
     o->founding = founding;
     o->trust = notes->trust;

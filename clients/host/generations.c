@@ -19,9 +19,11 @@ void generations_scan(struct generations *g, const char *config, struct mk_str f
         return;
     releases = releases_new(g->io, config, &(struct coa_node_file){.releases = folder}, NULL);
     releases_scan_quietly(releases);
-    while ((manifest = releases_get(releases, &name, g->n)) != NULL) {
+    for (size_t i = 0; (manifest = releases_get(releases, &name, i)) != NULL; i++) {
         struct generation x = {mk_files_beside(&g->arena, config, mk_str_of(name))};
 
+        if (rotation_release_has(manifest, MK_STR(ROTATION_ABANDONED)))
+            continue;
         mk_datum_copy(&x.manifest, &rotation_release_type, manifest, &g->arena);
         mk_buf_put(&found, &x, sizeof x);
         g->n++;

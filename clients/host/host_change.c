@@ -9,8 +9,8 @@
 
 MK_STRUCT_DEFINE(host_change, "HostChange", HOST_CHANGE_TABLE)
 
-int change_read(struct change *ret, const struct proposal_site *s,
-                const struct mk_proposal_header *h, struct mk_fault *reterr)
+static int change_decode(struct change *ret, const struct proposal_site *s,
+                         const struct mk_proposal_header *h, struct mk_fault *reterr)
 {
     struct host_change *c = &ret->body;
     int rv;
@@ -44,6 +44,63 @@ static struct mk_seating change_seating(const struct change *c, size_t i)
     return (struct mk_seating){c->header->committees.v[i],
                                change_has_newcomer(c) ? &c->joins.peer : NULL,
                                c->body.leaves.some ? &c->body.leaves.v : NULL, c->body.takes_trust};
+}
+
+/** The successor with the same hosts, once a rotation has retired that committee; else NULL. */
+static const struct mk_id *change_successor(struct change *c, const struct mk_id *old)
+{
+    const struct generations *g = &proposal_site_present(c->site)->generations;
+    struct mk_retirement_marker marker;
+    const struct mk_opt_id *named = &marker.replacement.v.deployment;
+    const bool is_marked = c->site->node != NULL && mk_hosted_marker(c->site->node, &marker, old) &&
+                           marker.replacement.some && named->some;
+
+    for (size_t k = 0; k < g->n; k++) {
+        const struct rotation_release *m = &g->v[k].manifest;
+
+        for (size_t i = 0; i < m->components.n; i++) {
+            const struct mk_id *new = &m->components.v[i].deployment;
+
+            if ((m->stage.tag == rotation_stage_Complete ||
+                 (is_marked && mk_id_eq(&named->v, new))) &&
+                rotation_release_has(m, mk_str_of(rotation_succession_name(&c->arena, old, new))))
+                return new;
+        }
+    }
+    return NULL;
+}
+
+/* A change that is not done when its committee retires applies to the successor. One that is done
+ * gets there with the rotation. */
+static void change_follow_rotations(struct change *c)
+{
+    struct mk_proposal_header *h = mk_arena_copy(&c->arena, c->header, sizeof *h);
+    struct mk_proposal_committee *v =
+        mk_arena_copy(&c->arena, h->committees.v, h->committees.n * sizeof *v);
+    const size_t n_releases = proposal_site_present(c->site)->generations.n;
+
+    h->committees.v = v;
+    c->header = h;
+    for (size_t i = 0; i < h->committees.n; i++) {
+        for (size_t k = 0; k < n_releases; k++) {
+            const struct mk_seating s = change_seating(c, i);
+            const struct mk_id *next = change_successor(c, &v[i].deployment);
+
+            if (next == NULL || (c->site->node != NULL && mk_seating_is_done(c->site->node, &s)))
+                break;
+            v[i] = (struct mk_proposal_committee){*next};
+        }
+    }
+}
+
+int change_read(struct change *ret, const struct proposal_site *s,
+                const struct mk_proposal_header *h, struct mk_fault *reterr)
+{
+    const int rv = change_decode(ret, s, h, reterr);
+
+    if (rv == 0 && s != NULL)
+        change_follow_rotations(ret);
+    return rv;
 }
 
 struct mk_proposal_record host_change_propose(const struct host_change *c,
@@ -154,7 +211,7 @@ static int change_summarise(const struct proposal_site *s, struct mk_buf *out,
     else if (rv == 0)
         mk_buf_printf(out, "add the new host %s to ", c.joins.name.p);
     if (rv == 0)
-        proposal_site_put_committees(s, out, h);
+        proposal_site_put_committees(s, out, c.header);
     mk_arena_done(&c.arena);
     return rv;
 }
@@ -254,7 +311,10 @@ static void change_advance(struct change *c, const struct mk_proposal_view *v)
         mk_buf_printf(&text, "the new host's name is not stored: %s", why.text);
         mk_proposals_note(s->proposals, &v->hash, mk_buf_text(&text));
     } else if (x.open == 0 && x.done > 0) {
-        proposal_site_finish(s, v);
+        struct mk_proposal_view now = *v;
+
+        now.record.header = *c->header;
+        proposal_site_finish(s, &now);
     } else if (x.open == 0) {
         mk_proposals_end(s->proposals, &v->hash,
                          MK_PROPOSAL_NOT_DONE

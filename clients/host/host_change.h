@@ -28,7 +28,7 @@ bool host_change_is_done(const struct proposal_site *s, const struct mk_proposal
 /** A proposal's body, checked; lent from the arena. */
 struct change {
     const struct proposal_site *site;
-    const struct mk_proposal_header *header;
+    const struct mk_proposal_header *header; /* with the committees that it applies to now */
     struct host_change body;
     struct coa_contact joins; /* if body.joins is not empty */
     struct mk_arena arena;

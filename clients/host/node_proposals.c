@@ -73,11 +73,10 @@ static void proposals_timer_cb(struct mk_timer *t)
     p->rested = true;
 }
 
-struct node_proposals *node_proposals_open(struct host_io *io, struct mk_env *loop,
-                                           struct mk_node *node, const char *config,
-                                           const struct mk_key *key,
-                                           struct upgrade_members *upgrades,
-                                           const struct node_code *code)
+struct node_proposals *
+node_proposals_open(struct host_io *io, struct mk_env *loop, struct mk_node *node,
+                    const char *config, const struct mk_key *key, struct upgrade_members *upgrades,
+                    const struct node_code *code, struct rotation_submission *submission)
 {
     struct node_proposals *p = mk_alloc(sizeof *p);
 
@@ -85,6 +84,7 @@ struct node_proposals *node_proposals_open(struct host_io *io, struct mk_env *lo
     p->site.proposals =
         mk_proposals_open(node, &(struct mk_proposals_options){proposals_admit_cb, p});
     p->site.upgrades = upgrades;
+    p->site.submission = submission;
     p->key = key;
     p->code = code;
     p->timer.cb = proposals_timer_cb;
@@ -102,6 +102,12 @@ void node_proposals_close(struct node_proposals *p)
     present_done(&p->files.present);
     mk_buf_done(&p->backed);
     mk_free(p);
+}
+
+void node_proposals_reread(struct node_proposals *p)
+{
+    if (p != NULL)
+        p->files.read_ns = 0;
 }
 
 bool node_proposals_are_due(const struct node_proposals *p)
@@ -178,6 +184,14 @@ bool node_proposals_back(const struct node_proposals *p, const struct mk_id *dep
     return false;
 }
 
+static void proposals_defer(struct node_proposals *p, const struct mk_proposal_view *v)
+{
+    struct mk_proposal_view copy;
+
+    mk_datum_copy(&copy, &mk_proposal_view_type, v, &p->slow_arena);
+    mk_buf_put(&p->slow, &copy, sizeof copy);
+}
+
 static void proposals_work_cb(void *arg, const struct mk_proposal_view *v)
 {
     struct node_proposals *p = arg;
@@ -197,20 +211,27 @@ static void proposals_work_cb(void *arg, const struct mk_proposal_view *v)
     } else if (kind != NULL) {
         kind->work(&p->site, v);
     }
-    if (kind != NULL && kind->work_slowly != NULL) {
-        struct mk_proposal_view copy;
+    if (kind != NULL && kind->work_slowly != NULL)
+        proposals_defer(p, v);
+}
 
-        mk_datum_copy(&copy, &mk_proposal_view_type, v, &p->slow_arena);
-        mk_buf_put(&p->slow, &copy, sizeof copy);
-    }
+static void proposals_failed_cb(void *arg, const struct mk_proposal_view *v)
+{
+    const struct proposal_kind *kind = proposal_kind_of(v->record.header.kind);
+
+    if (kind != NULL && kind->clean_up != NULL)
+        proposals_defer(arg, v);
 }
 
 static void proposals_work_slowly(struct node_proposals *p)
 {
     const struct mk_proposal_view *v = (const void *)p->slow.p;
 
-    for (size_t i = 0; i < p->slow.n / sizeof *v; i++)
-        proposal_kind_of(v[i].record.header.kind)->work_slowly(&p->site, &v[i]);
+    for (size_t i = 0; i < p->slow.n / sizeof *v; i++) {
+        const struct proposal_kind *kind = proposal_kind_of(v[i].record.header.kind);
+
+        (v[i].ended ? kind->clean_up : kind->work_slowly)(&p->site, &v[i]);
+    }
     mk_buf_done(&p->slow);
     mk_arena_done(&p->slow_arena);
 }
@@ -224,6 +245,7 @@ void node_proposals_work(struct node_proposals *p)
         p->busy_rounds--;
     mk_buf_clear(&p->backed);
     mk_proposals_each(p->site.proposals, proposals_work_cb, p);
+    mk_proposals_each_failed(p->site.proposals, proposals_failed_cb, p);
     if (upgrade_members_work(p->site.upgrades, &p->site))
         p->busy_rounds = mk_max(p->busy_rounds, 1);
     proposals_work_slowly(p);

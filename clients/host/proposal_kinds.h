@@ -9,6 +9,7 @@
 #include <internal/proposals.h>
 
 struct host_additions;
+struct rotation_submission;
 struct upgrade_members;
 
 /** The node's files, as they were last read. All zero is valid. */
@@ -26,9 +27,10 @@ struct proposal_site {
     struct mk_node *node;           /* NULL in `host agree` */
     struct mk_proposals *proposals; /* likewise */
     struct proposal_files *files;
-    struct upgrade_members *upgrades; /* NULL in `host agree` */
-    json_t *status;                   /* the node's, in `host agree`; otherwise NULL */
-    struct host_additions *additions; /* likewise; describe() fills it */
+    struct upgrade_members *upgrades;       /* NULL in `host agree` */
+    json_t *status;                         /* the node's, in `host agree`; otherwise NULL */
+    struct host_additions *additions;       /* likewise; describe() fills it */
+    struct rotation_submission *submission; /* NULL in `host agree` */
 };
 /** The name of a committee. NULL: the node does not run it, or a rotation has retired it. */
 const char *proposal_site_label(const struct proposal_site *s, const struct mk_id *deployment);
@@ -61,6 +63,8 @@ struct proposal_kind {
     void (*work)(const struct proposal_site *s, const struct mk_proposal_view *v);
     /** The same, afterwards, for work that may run the loop. May be NULL. */
     void (*work_slowly)(const struct proposal_site *s, const struct mk_proposal_view *v);
+    /** Likewise for one that has ended without being done, until it expires. May be NULL. */
+    void (*clean_up)(const struct proposal_site *s, const struct mk_proposal_view *v);
 };
 
 /** NULL: this program does not know it. */

@@ -8,6 +8,8 @@
 #include <coalition/changes.h>
 #include <internal/carry.h>
 #include <internal/freed.h>
+#include <internal/hosted.h>
+#include <internal/reopen.h>
 #include <internal/reserved.h>
 #include <mosaik/redeploy.h>
 #include <mosaik/roster.h>
@@ -34,6 +36,9 @@ struct hosted {
     struct mk_id stable_id, deployment;
     const char *mark;              /* to write once it is founded; NULL: none is due */
     struct mk_acl_composition acl; /* of an organism that a release brought; else empty */
+    const struct release *release; /* NULL: it is of the node file */
+    struct mk_id file;             /* the hash of the file that it was started from */
+    bool carries;
 };
 
 struct releases {
@@ -226,7 +231,9 @@ static bool releases_free_predecessor(struct releases *r, const struct release *
     const char *folder = mk_files_beside(&arena, r->config, mk_str_of(x->folder));
     struct mk_opt_id from;
     uint64_t grace_ms;
-    bool done = !c->record.some || !rotation_release_has(&x->manifest, MK_STR(ROTATION_GRACE));
+    bool done =
+        !(c->record.some || rotation_release_has(&x->manifest, MK_STR(ROTATION_DETACHED))) ||
+        !rotation_release_has(&x->manifest, MK_STR(ROTATION_GRACE));
 
     if (!done && rotation_release_grace(r->io->files, &grace_ms, folder) == 0 &&
         rotation_release_predecessor(r->io->files, &from, &x->manifest, folder, &c->deployment,
@@ -500,6 +507,63 @@ void releases_resume(struct releases *r)
     }
 }
 
+/** The hash of the file with which x has this node run a deployment; zero if it does not. */
+static struct mk_id releases_file_of(const struct releases *r, const struct release *x,
+                                     const struct mk_id *deployment)
+{
+    const struct rotation_release *m = &x->manifest;
+
+    for (size_t i = 0; i < m->components.n; i++) {
+        const struct rotation_component *c = &m->components.v[i];
+
+        for (size_t k = 0; mk_id_eq(&c->deployment, deployment) && k < m->files.n; k++) {
+            if (mk_str_eq(m->files.v[k].name, c->file) && releases_names_us(r, c))
+                return m->files.v[k].hash;
+        }
+    }
+    return MK_ZERO_ID;
+}
+
+/* Its rotation was abandoned, or it waits for a state and has been given other hosts. */
+static bool releases_is_outdated(const struct releases *r, const struct hosted *h,
+                                 struct mk_node *node)
+{
+    struct mk_hosted unused;
+    struct mk_id file;
+
+    if (h->release == NULL || !h->release->pending)
+        return false;
+    file = releases_file_of(r, h->release, &h->deployment);
+    if (rotation_release_has(&h->release->manifest, MK_STR(ROTATION_ABANDONED)))
+        return mk_id_is_zero(&file);
+    return h->carries && !mk_id_eq(&file, &h->file) &&
+           !mk_hosted_state(node, &unused, &h->deployment);
+}
+
+/* Another release may have the same deployment, and then starts it again. */
+static int releases_stop_outdated(struct releases *r, struct mk_node *node, struct mk_fault *reterr)
+{
+    int rv = 0;
+
+    for (struct hosted **at = &r->hosted; rv == 0 && *at != NULL;) {
+        const struct hosted *h = *at;
+
+        if (!releases_is_outdated(r, h, node)) {
+            at = &(*at)->next;
+            continue;
+        }
+        *at = h->next;
+        if (h->carries || !mk_node_free_abandoned(node, &h->deployment))
+            rv = mk_node_remove_member(node, &h->deployment, reterr);
+        for (struct release *x = r->all; x != NULL; x = x->next) {
+            const struct mk_id file = releases_file_of(r, x, &h->deployment);
+
+            x->pending |= !mk_id_is_zero(&file);
+        }
+    }
+    return rv;
+}
+
 static int releases_start_one(struct releases *r, struct release *x,
                               const struct rotation_component *c, struct component_use use,
                               struct mk_fault *reterr)
@@ -518,6 +582,9 @@ static int releases_start_one(struct releases *r, struct release *x,
                                       &c->deployment, reterr);
     if (rv != 0)
         return rv;
+    new.release = x;
+    new.file = releases_file_of(r, x, &c->deployment);
+    new.carries = from.some;
     new.entry.file = releases_path(r, x, c->file);
     new.entry.component =
         c->component.some ? mk_arena_str(&r->arena, c->component.v) : (struct mk_str){0};
@@ -563,7 +630,7 @@ static int releases_spread(struct releases *r, struct mk_network *net, struct mk
 
 int releases_start(struct releases *r, struct component_use use, struct mk_fault *reterr)
 {
-    int last = 0;
+    int last = use.node != NULL ? releases_stop_outdated(r, use.node, reterr) : 0;
 
     if (use.node != NULL && r->file.releases.p != NULL)
         mk_node_date_log(use.node);

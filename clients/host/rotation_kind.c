@@ -5,12 +5,17 @@
 
 #include "rotation/proposal.h"
 
+#include <internal/gather.h>
+#include <internal/libc.h>
 #include <mosaik/text.h>
+
+#include <string.h>
 
 static int rotation_kind_summarise(const struct proposal_site *s, struct mk_buf *text,
                                    const struct mk_proposal_header *h, struct mk_fault *reterr)
 {
     const struct present *p;
+    bool has_seat = false;
     size_t named = 0;
 
     if (h->body.n > 0 || h->content.size == 0)
@@ -21,16 +26,20 @@ static int rotation_kind_summarise(const struct proposal_site *s, struct mk_buf 
     for (size_t i = 0; i < h->committees.n; i++) {
         const struct present_component *c = present_find(p, &h->committees.v[i].deployment);
 
+        has_seat |= mk_seating_is_done(
+            s->node, &(struct mk_seating){{h->committees.v[i].deployment}, s->self});
         if (c != NULL)
             mk_buf_printf(text, "%s%s", named++ == 0 ? " of " : ", ", c->name);
     }
-    return proposal_site_check_epochs(s, h, reterr);
+    /* A host that waits for a seat knows only the first rosters. */
+    return has_seat ? proposal_site_check_epochs(s, h, reterr) : 0;
 }
 
 struct rotation_kind_release {
     const struct proposal_site *site;
     const struct mk_id *proposal;
     const char *folder;
+    struct mk_arena arena;
 };
 
 static bool rotation_kind_may_found(void *arg, const struct mk_reference *added)
@@ -68,60 +77,117 @@ static int rotation_kind_read(const struct proposal_site *s, struct mk_buf *text
     return rv != 0 ? mk_fault(reterr, rv, "its content cannot be read: %s", mk_strerror(rv)) : 0;
 }
 
+static bool rotation_kind_has_elsewhere(void *arg, const struct mk_id *deployment)
+{
+    const struct rotation_kind_release *x = arg;
+    const struct present *p = proposal_site_present(x->site);
+    const struct present_component *own = present_find(p, deployment);
+    bool has = own != NULL && own->release == NULL;
+
+    for (size_t k = 0; k < p->generations.n; k++) {
+        const struct generation *g = &p->generations.v[k];
+
+        for (size_t i = 0; i < g->manifest.components.n; i++)
+            has |= mk_id_eq(&g->manifest.components.v[i].deployment, deployment) &&
+                   strcmp(mk_file_name(g->folder), mk_file_name(x->folder)) != 0;
+    }
+    return has;
+}
+
+/* The node's files may be read again while a rotation runs the loop. */
+static struct coa_contacts rotation_kind_copy_hosts(struct coa_contacts hosts, struct mk_arena *a)
+{
+    struct coa_contact *v = mk_arena_take(a, (hosts.n + 1) * sizeof *v);
+
+    for (size_t i = 0; i < hosts.n; i++) {
+        v[i] = hosts.v[i];
+        v[i].name = mk_arena_str(a, v[i].name);
+        v[i].address = mk_arena_str(a, v[i].address);
+    }
+    return (struct coa_contacts){v, hosts.n};
+}
+
+/** False: the node takes no releases. ret is lent from x. */
+static bool rotation_kind_follower(struct rotation_kind_release *x, struct rotation_follower *ret)
+{
+    const struct proposal_site *s = x->site;
+    const struct present *p = proposal_site_present(s);
+    const struct coa_node_file *file = &p->generations.node;
+    struct mk_arena *a = &x->arena;
+
+    if (file->releases.p == NULL)
+        return false;
+    x->folder = mk_arena_printf(a, "%s/proposal-%.16s",
+                                mk_files_beside(a, s->config, file->releases), MK_HEX(x->proposal));
+    *ret = (struct rotation_follower){
+        s->loop,
+        s->node,
+        x->folder,
+        .allow_code = rotation_kind_allow_code,
+        .may_found = rotation_kind_may_found,
+        .has_elsewhere = rotation_kind_has_elsewhere,
+        .arg = x,
+        .hosts = rotation_kind_copy_hosts(p->hosts, a),
+        .archive =
+            mk_arena_printf(a, "%s/%.16s.chronicle",
+                            mk_files_beside(a, s->config, MK_STR("archives")), MK_HEX(x->proposal)),
+        .proposals = s->proposals,
+        .submission = s->submission};
+    return true;
+}
+
 static void rotation_kind_follow(const struct proposal_site *s, const struct mk_proposal_view *v)
 {
-    const struct mk_str releases = proposal_site_present(s)->generations.node.releases;
-    struct rotation_kind_release release = {s, &v->hash};
-    struct rotation_follower f = {s->loop, s->node, .allow_code = rotation_kind_allow_code,
-                                  .may_found = rotation_kind_may_found, .arg = &release};
-    struct mk_buf terms = {0}, update = {0};
-    struct mk_arena arena = {0};
+    struct rotation_kind_release x = {s, &v->hash};
     struct mk_fault said = {ROTATION_KIND_NO_RELEASES};
-    int rv = releases.p != NULL ? 0 : MK_EINVALID;
+    struct mk_buf terms = {0}, update = {0};
+    struct rotation_follower f;
+    int rv = rotation_kind_follower(&x, &f) ? 0 : MK_EINVALID;
 
     if (rv == 0)
         rv = rotation_kind_read(s, &terms, v, &v->record.header.content, &said);
-    if (rv == 0)
+    if (rv == 0 && v->record.update.some)
         rv = rotation_kind_read(s, &update, v, &v->record.update.v.content, &said);
-    if (rv == 0) {
-        f.folder = mk_arena_printf(&arena, "%s/proposal-%.16s",
-                                   mk_files_beside(&arena, s->config, releases), MK_HEX(&v->hash));
-        release.folder = f.folder;
-        rv = rotation_follow(&f, &v->record.header, mk_buf_bytes(&terms), mk_buf_bytes(&update),
-                             &said);
-    }
+    if (rv == 0)
+        rv = rotation_follow(&f, &v->record, mk_buf_bytes(&terms), mk_buf_bytes(&update), &said);
     if (rv == 0)
         mk_proposals_end(s->proposals, &v->hash, said.text);
     else if (rv == MK_ECONFLICT)
         mk_proposals_end(s->proposals, &v->hash,
-                         mk_arena_printf(&arena, MK_PROPOSAL_NOT_DONE "%s", said.text));
+                         mk_arena_printf(&x.arena, MK_PROPOSAL_NOT_DONE "%s", said.text));
     else
         mk_proposals_note(s->proposals, &v->hash, said.text);
     mk_buf_done(&terms);
     mk_buf_done(&update);
-    mk_arena_done(&arena);
+    mk_arena_done(&x.arena);
 }
 
-static bool rotation_kind_has_work(const struct proposal_site *s, const struct mk_proposal_view *v)
+static void rotation_kind_clean_up(const struct proposal_site *s, const struct mk_proposal_view *v)
 {
-    return mk_proposal_agreed_by(&v->record, s->self) && v->record.update.some;
+    struct rotation_kind_release x = {s, &v->hash};
+    struct rotation_follower f;
+    struct mk_fault said = {{0}};
+
+    if (rotation_kind_follower(&x, &f) && rotation_abandon(&f, &v->record, &said) != MK_ENOTFOUND)
+        mk_proposals_note(s->proposals, &v->hash, said.text);
+    mk_arena_done(&x.arena);
+}
+
+static bool rotation_kind_has_work(const struct mk_proposal_view *v)
+{
+    return v->record.decisions.n > 0 || v->record.update.some;
 }
 
 static void rotation_kind_work(const struct proposal_site *s, const struct mk_proposal_view *v)
 {
-    if (!v->record.update.some)
-        mk_proposals_note(s->proposals, &v->hash,
-                          v->missing > 0 ? "waits for the owners"
-                                         : "a quorum has agreed; waits for the operator to run or "
-                                           "repeat `coalition rotate`");
-    else if (!mk_proposal_agreed_by(&v->record, s->self))
-        mk_proposals_note(s->proposals, &v->hash, "the rotation has begun without this node");
+    if (!rotation_kind_has_work(v))
+        mk_proposals_note(s->proposals, &v->hash, "waits for the owners");
 }
 
 static void rotation_kind_work_slowly(const struct proposal_site *s,
                                       const struct mk_proposal_view *v)
 {
-    if (rotation_kind_has_work(s, v))
+    if (rotation_kind_has_work(v))
         rotation_kind_follow(s, v);
 }
 
@@ -130,4 +196,5 @@ const struct proposal_kind rotation_kind = {
     .summarise = rotation_kind_summarise,
     .work = rotation_kind_work,
     .work_slowly = rotation_kind_work_slowly,
+    .clean_up = rotation_kind_clean_up,
 };

@@ -68,7 +68,7 @@ static int running_add_component(void *arg, struct mk_component_options *o, stru
     upgrade_members_note(r->upgrades, o);
     running_warn_of_mismatches(r, o);
     o->found |= r->found;
-    o->join = r->join;
+    o->join |= r->join;
     rv = r->adding != NULL ? r->adding(r->arg, o, fault) : 0;
     if (rv == 0)
         rv = mk_node_add(r->node, o, fault);
@@ -234,6 +234,7 @@ static void running_take_releases(struct running *r)
     if (changed) {
         node_outline_note_ended(r->io, r->node, r->config);
         mk_node_drop_handshakes(r->node);
+        node_proposals_reread(r->proposals);
     }
     releases_carry_cards(r->releases, r->node);
     mk_node_keep_history(r->node);
@@ -257,8 +258,8 @@ void running_begin(struct running *r)
     r->releases = releases_new(r->io, r->config, r->file, &r->key->peer);
     releases_set_gate(r->releases, running_may_start_released, r);
     running_take_releases(r);
-    r->proposals =
-        node_proposals_open(r->io, r->loop, r->node, r->config, r->key, r->upgrades, r->code);
+    r->proposals = node_proposals_open(r->io, r->loop, r->node, r->config, r->key, r->upgrades,
+                                       r->code, &r->submission);
 }
 
 bool running_is_due(const struct running *r)

@@ -12,6 +12,7 @@
 #include "host/components.h"
 #include "host/node_proposals.h"
 #include "host/node_tickets.h"
+#include "rotation/proposal.h"
 
 #define RUNNING_ROUND_MS 2000u
 
@@ -35,6 +36,7 @@ struct running {
 
     struct component_use use;
     struct releases *releases;
+    struct rotation_submission submission;
     struct upgrade_members *upgrades;
     struct mk_id outline; /* see node_outline_refresh() */
     struct node_proposals *proposals;

@@ -40,7 +40,8 @@ const struct coa_organism_file *rotation_new_code(const struct rotation_move *m,
 {
     const struct coa_component *new = m->starts && !m->carries ? &m->change.after->component : NULL;
 
-    return new != NULL &&new->organism != NULL &&mk_roster_has(&new->reference.roster, host) &&
+    return new != NULL &&new->organism != NULL &&
+                   (m->joins || mk_roster_has(&new->reference.roster, host)) &&
                    coa_code_of(NULL, new->organism->config.content)
                ? new->organism
                : NULL;

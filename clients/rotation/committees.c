@@ -60,7 +60,6 @@ static void committees_hear(struct rotation_view *v, const struct mk_status_answ
     for (; at > 0 && v->clocks_ms[at - 1] > clock_ms; at--)
         v->clocks_ms[at] = v->clocks_ms[at - 1];
     v->clocks_ms[at] = clock_ms;
-    v->marked |= json_is_object(json_object_get(c, "retired"));
     v->n_marked += json_is_object(json_object_get(c, "retired"));
     v->readers += web_get_number(c, "readers");
     v->clients += web_get_number(c, "clients");
@@ -74,6 +73,21 @@ static bool committees_is_recent(const struct mk_status_answer *a)
 
     json_decref(node);
     return recent;
+}
+
+bool rotation_has_freed(const struct mk_status_answer *a, const struct mk_id *deployment)
+{
+    json_t *node = a->status == 0 ? web_parse(mk_buf_bytes(&a->json), NULL) : NULL;
+    const json_t *all = json_object_get(node, "freed");
+    bool has = false;
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const char *id = json_string_value(json_array_get(all, i));
+
+        has |= id != NULL && strcmp(id, MK_HEX(deployment)) == 0;
+    }
+    json_decref(node);
+    return has;
 }
 
 static void committees_forget_absence(struct rotation *r, const struct mk_peer *peer)
@@ -129,7 +143,10 @@ static void committees_look(struct rotation *r, struct rotation_view *v, struct 
             v->best = mk_survey_route(survey, 0, i);
         if (v->health.members[i].component >= 0)
             committees_hear(v, a, (size_t)v->health.members[i].component);
+        else
+            v->n_marked += rotation_has_freed(a, &v->of->deployment);
     }
+    v->marked = v->n_marked > 0;
 }
 
 static uint32_t committees_left_ms(const struct rotation *r, uint64_t deadline_ns)

@@ -492,7 +492,18 @@ static int explain_addition(struct explaining *x, struct rotation_move *m)
     return 0;
 }
 
-static int explain_moves(struct explaining *x)
+static void explain_later_hosts(struct explaining *x, const struct mk_proposal_header *h,
+                                const struct rotation_roster *present)
+{
+    for (size_t i = 0; i < h->committees.n; i++) {
+        if (mk_id_eq(&h->committees.v[i].deployment, &present->of->deployment) &&
+            h->committees.v[i].epoch < present->epoch)
+            mk_buf_put_str(x->out, "  its committee has changed since the proposal; if these were "
+                                   "its hosts then, the successor gets the same changes\n");
+    }
+}
+
+static int explain_moves(struct explaining *x, const struct mk_proposal_header *h)
 {
     struct rotation *r = x->r;
     struct rotation_roster *present =
@@ -509,7 +520,10 @@ static int explain_moves(struct explaining *x)
     if (rv == 0)
         rv = rotation_find_objection(r, x->owner, present);
     for (struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+        m->joins = m->ends && coa_contacts_find(present->members, x->owner->self) != NULL;
         explain_move(x, m, m->ends ? present++ : NULL);
+        if (m->ends && m->starts)
+            explain_later_hosts(x, h, present - 1);
         rv = explain_code(x, m);
         if (rv == 0)
             rv = explain_addition(x, m);
@@ -543,7 +557,7 @@ static int explain_all(struct explaining *x, const struct mk_proposal_header *h,
                   explain_name(x, r->before.file.config.instance_name));
     if (r->after.path != NULL)
         explain_diff(x);
-    rv = explain_moves(x);
+    rv = explain_moves(x, h);
     if (r->after.path != NULL)
         explain_new_files(x);
     mk_buf_printf(x->out,
@@ -585,6 +599,17 @@ static bool explain_is_organism_file(const struct rotation_owner *owner, const c
     return alone;
 }
 
+/* Only the added organisms are left to decide on. */
+static int explain_rest(struct explaining *x, struct mk_fault *reterr)
+{
+    int rv = 0;
+
+    mk_buf_put_str(x->out, "Your node has followed the quorum, and the rotation is complete.\n");
+    for (struct rotation_move *m = x->r->moves; rv == 0 && m < x->r->moves_end; m++)
+        rv = explain_addition(x, m);
+    return rv != 0 ? mk_fault(reterr, rv, "%s", x->r->fault->text) : 0;
+}
+
 /* A node plans from the proposer's old files. So those must give the same plan as the owner's. */
 int rotation_explain(const struct rotation_owner *owner, struct mk_buf *out,
                      const struct mk_proposal_header *h, struct mk_bytes terms,
@@ -595,8 +620,10 @@ int rotation_explain(const struct rotation_owner *owner, struct mk_buf *out,
     const bool alone = p.r.before.file.alone != NULL;
     const size_t start = out->n;
 
+    if (rv == 0 && owner->has_followed)
+        rv = explain_rest(&(struct explaining){owner, &p.r, out}, reterr);
     rotation_proposed_close(&p);
-    if (rv != 0)
+    if (rv != 0 || owner->has_followed)
         return rv;
     rv = mk_fault(reterr, MK_EREFUSED,
                   "this node's present files do not describe what it replaces. If a later "

@@ -35,10 +35,13 @@ struct rotation_side {
 /** A part of the files, and what the rotation does to it. */
 struct rotation_move {
     struct coa_change change;
-    bool starts;  /* `after` is deployed */
-    bool ends;    /* `before` is retired */
-    bool carries; /* and `after` starts from its state */
-    bool founds;  /* `after` is only listed, but this node's owner has agreed to run it */
+    bool starts;      /* `after` is deployed */
+    bool ends;        /* `before` is retired */
+    bool carries;     /* and `after` starts from its state */
+    bool founds;      /* `after` is only listed, but this node's owner has agreed to run it */
+    bool has_run;     /* and it has a log on other hosts, so this node must not found it */
+    bool keeps_hosts; /* changes of the hosts of `before` also apply to `after` */
+    bool joins;       /* this node runs `after` without being on its first roster */
 };
 
 #define ROTATION_JOURNAL_TABLE(F, S)                                        \
@@ -80,6 +83,9 @@ struct rotation {
     struct rotation_proposal *proposal;   /* NULL: it has none, or none yet */
     struct mk_peer absent[MK_ROSTER_MAX]; /* members that have let a survey time out */
     size_t n_absent;
+    struct rotation_bundle *bundle; /* has the files; NULL: they are on the disk */
+    bool is_detached, is_abandoned;
+    struct mk_buf *presigned; /* takes a struct mk_bytes for each entry, instead of a Chronicle */
 };
 
 /* --- files.c ---------------------------------------------------------------------------------- */
@@ -168,6 +174,8 @@ int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_j
 /** For a judge that concludes something from what the members do not report: MK_ETIMEDOUT unless
  * most of their nodes have answered. */
 int rotation_need_answers(struct rotation *r, const struct rotation_view *v);
+/** Has that node freed its copy of a retired deployment? */
+bool rotation_has_freed(const struct mk_status_answer *a, const struct mk_id *deployment);
 void rotation_pause(struct rotation *r, uint32_t ms);
 /** Tells the network the peers and issuers of all files. */
 int rotation_introduce(struct rotation *r);
@@ -214,6 +222,8 @@ int rotation_await_carried(struct rotation *r, const struct rotation_move *m);
 /** The marker that ends m's old deployment. One that keeps the state follows from the files alone;
  * any other takes effect at effective_ms. */
 struct mk_retirement_marker rotation_marker(const struct rotation_move *m, uint64_t effective_ms);
+/** How long the old deployments stay after their markers. */
+uint64_t rotation_grace_ms(const struct rotation *r);
 /** Has it committed, unless there is a marker already. */
 int rotation_mark(struct rotation *r, const struct rotation_move *m);
 int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference *of);
@@ -223,6 +233,49 @@ int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference 
 /** Fails if the new committee is a copy of the old one's first roster that is out of date. */
 int rotation_check_committee(struct rotation *r, const struct rotation_view *old,
                              const struct mk_reference *new);
+
+/** An old committee as it is now. */
+struct rotation_predecessor {
+    bool is_known;           /* otherwise the rest is zero */
+    struct mk_roster roster; /* only its epoch and peers; none if this node has freed its copy */
+    struct mk_trust trust;
+    bool is_marked;
+    struct mk_opt_id successor;   /* that the marker names */
+    struct mk_opt_peer operator_; /* if the members were asked */
+};
+/** Asks the members of m's old committee once. */
+struct rotation_predecessor rotation_ask_predecessor(struct rotation *r,
+                                                     const struct rotation_move *m);
+/** The contacts of those hosts of m, from `known` or from the network. MK_ETIMEDOUT. */
+int rotation_find_contacts(struct rotation *r, struct coa_contacts *ret,
+                           const struct rotation_move *m, struct mk_peers hosts,
+                           struct coa_contacts known);
+bool rotation_has_peers(const struct mk_roster *roster, struct mk_peers peers);
+
+/* --- rebase.c --------------------------------------------------------------------------------- */
+
+/** Does m carry its state to other hosts or another trust than the old committee has now? */
+bool rotation_needs_rebase(const struct rotation_move *m, const struct rotation_predecessor *old);
+/** Puts a `committee` and a trust rule into the new file of m. It plans again, so m becomes
+ * invalid; the moves keep their places. */
+int rotation_rebase(struct rotation *r, const struct rotation_move *m, const char *committee,
+                    uint8_t rule);
+/** For the operator of a proposal: does that wherever it is needed. */
+int rotation_rebase_files(struct rotation *r);
+bool rotation_was_rebased(struct rotation *r);
+
+/* --- detach.c --------------------------------------------------------------------------------- */
+
+/** MK_EINVALID, MK_EREFUSED: the nodes cannot carry this rotation out alone. */
+int rotation_check_detach(struct rotation *r);
+/** Signs the mandate, and hands it to the members. */
+int rotation_detach(struct rotation *r);
+bool rotation_was_detached(struct rotation *r);
+
+/* --- consent.c -------------------------------------------------------------------------------- */
+
+/** Would that host run other rules than before? */
+bool rotation_needs_own_consent(const struct rotation *r, const struct mk_peer *host);
 
 /* --- terms.c ---------------------------------------------------------------------------------- */
 
@@ -267,12 +320,16 @@ int rotation_read_proposal(struct rotation *r);
 /** Makes it if need be, and hands it to the members. 0: a quorum agrees; ROTATION_PROPOSED. */
 int rotation_propose(struct rotation *r);
 int rotation_wait_for_owners(struct rotation *r, uint64_t wait_ms);
+/** Does the note of most members on the proposal begin with that? */
+bool rotation_most_members_say(struct rotation *r, const char *note);
+/** The stage of the release in the folder. */
+int rotation_read_stage(struct rotation *r, struct rotation_update *ret);
 /** Sends the stage of the folder's release. due may be NULL. */
 int rotation_send_stage(struct rotation *r, const struct rotation_due *due, bool complete);
 /** MK_EREFUSED if the proposal has ended since the last run, perhaps through another folder. */
 int rotation_check_resumed(struct rotation *r);
 /** Asks the members to sign the marker, and waits until they have committed it. */
-int rotation_request_marker(struct rotation *r, const struct mk_reference *old);
+int rotation_request_marker(struct rotation *r, const struct rotation_move *m);
 /** After a timeout, reports what each member waits for. Returns MK_ETIMEDOUT with the same fault,
  * or MK_EREFUSED if most members have ended the proposal without the change. */
 int rotation_note_members(struct rotation *r);
@@ -306,6 +363,7 @@ int rotation_write_handshake(struct rotation *r);
 
 int rotation_check_seal(struct rotation *r);
 int rotation_tell_announcement(struct rotation *r);
+int rotation_tell_withdrawal(struct rotation *r);
 int rotation_seal(struct rotation *r);
 /** Does the seal put `continues` into the new file? */
 bool rotation_continues_log(struct rotation *r);

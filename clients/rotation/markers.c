@@ -15,6 +15,17 @@ struct mk_retirement_marker rotation_marker(const struct rotation_move *m, uint6
                         : coa_retired(coa_at_timestamp(effective_ms));
 }
 
+uint64_t rotation_grace_ms(const struct rotation *r)
+{
+    bool is_needed = !r->o->grace_is_default;
+
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++)
+        is_needed |= m->ends && !(m->carries &&
+                                  mk_bytes_eq(m->change.before->component.organism->config.content,
+                                              m->change.after->component.organism->config.content));
+    return is_needed ? r->o->grace_ms : 0;
+}
+
 static int markers_read(struct rotation *r, const struct rotation_view *v, void *marked)
 {
     *(bool *)marked = v->marked;
@@ -72,6 +83,6 @@ static int markers_commit(struct rotation *r, const struct rotation_move *m)
 int rotation_mark(struct rotation *r, const struct rotation_move *m)
 {
     if (r->proposal != NULL)
-        return rotation_request_marker(r, &m->change.before->component.reference);
+        return rotation_request_marker(r, m);
     return markers_commit(r, m);
 }

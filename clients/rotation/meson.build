@@ -1,6 +1,7 @@
 organisms_src += files('cards.c', 'committees.c', 'files.c', 'losses.c', 'package.c', 'plan.c', 'release.c', 'run.c',
                        'steps.c', 'story.c', 'tickets.c')
 organisms_src += files('carry.c', 'markers.c')
+organisms_src += files('abandon.c', 'consent.c', 'cutover.c', 'detach.c', 'logs.c', 'predecessors.c', 'rebase.c')
 organisms_src += files('explain.c', 'follow.c', 'objections.c', 'propose.c', 'rosters.c', 'terms.c', 'texts.c', 'withdraw.c')
 organisms_headers += 'rotation/rotation.h'
 organisms_tests += {'rotation_files': files('test/test_files.c'),
@@ -22,3 +23,5 @@ organisms_heavy += {'present_hosts': files('test/live_present_hosts.py')}
 organisms_heavy += {'propose': files('test/live_propose.py'), 'propose_files': files('test/live_propose_files.py')}
 organisms_live += {'writers': files('test/live_writers.py')}
 organisms_heavy += {'writers_history': files('test/live_writers_history.py'), 'writers_load': files('test/live_writers_load.py')}
+organisms_heavy += {'consent': files('test/live_consent.py'), 'detach': files('test/live_detach.py'),
+                    'later_hosts': files('test/live_later_hosts.py'), 'withdraw': files('test/live_withdraw.py')}

@@ -45,7 +45,7 @@ static int objections_check_successor(struct rotation *r, const struct rotation_
                         "the new %s has the stable id of an organism that this node runs, and that "
                         "the rotation does not replace; it needs another name",
                         new->label.p);
-    if (same && !(ours && rotation_same_committee(running, new)))
+    if (same && !(ours && (m->carries || rotation_same_committee(running, new))))
         return mk_fault(r->fault, MK_EREFUSED,
                         "this node already runs the new %s with other hosts, trust or operator; if "
                         "that is from a withdrawn rotation, remove its folder from `releases` and "

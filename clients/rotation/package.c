@@ -156,9 +156,24 @@ static int package_files(struct package *p)
 
 /* --- the manifest ----------------------------------------------------------------------------- */
 
+static struct mk_peers package_with_self(struct rotation *r, struct mk_peers sorted)
+{
+    const struct mk_peer *self = mk_network_peer(r->o->network);
+    struct mk_peer *v = mk_arena_take(&r->arena, (sorted.n + 1) * sizeof *v);
+    /* The node looks only for itself, so a full list may lose a peer. */
+    const size_t n = mk_min(sorted.n, MK_ROSTER_MAX - 1);
+    size_t at = n;
+
+    memcpy(v, sorted.v, n * sizeof *v);
+    for (; at > 0 && mk_peer_cmp(&v[at - 1], self) > 0; at--)
+        v[at] = v[at - 1];
+    v[at] = *self;
+    return (struct mk_peers){v, n + 1};
+}
+
 static void package_component(struct package *p, const struct mk_reference *of,
                               const struct coa_organism_file *organism,
-                              const struct coa_part *replaced)
+                              const struct coa_part *replaced, bool joins)
 {
     struct rotation *r = p->r;
     const char *name = rotation_record_name(r, &of->deployment);
@@ -169,6 +184,8 @@ static void package_component(struct package *p, const struct mk_reference *of,
                                    .peers = of->roster.peers};
     struct mk_bytes record;
 
+    if (joins)
+        c.peers = package_with_self(r, c.peers);
     if (replaced != NULL)
         c.replaces = (struct mk_opt_id){true, replaced->ref.stable_id};
     if (rotation_read(r->o->loop, &record, rotation_path(r, name), &r->arena, NULL) == 0) {
@@ -190,28 +207,35 @@ static int package_predecessor(struct package *p, const struct coa_change *c)
     return rotation_write(r, name, id);
 }
 
-static int package_addition(struct package *p, const struct coa_component *c)
+static int package_flag(struct package *p, const char *name)
 {
-    const char *name = rotation_addition_name(&p->r->arena, &c->reference.deployment);
-
-    package_component(p, &c->reference, c->organism, NULL);
     package_list(p, name, MK_BYTES("", 0));
     return rotation_write(p->r, name, MK_BYTES("", 0));
 }
 
-static int package_grace(struct package *p)
+/* The file records that the release has the organism. Only a listed one permits founding it. */
+static int package_addition(struct package *p, const struct rotation_move *m)
+{
+    const struct coa_component *c = &m->change.after->component;
+    const char *name = rotation_addition_name(&p->r->arena, &c->reference.deployment);
+
+    package_component(p, &c->reference, c->organism, NULL, /* joins= */ false);
+    return m->has_run ? rotation_write(p->r, name, MK_BYTES("", 0)) : package_flag(p, name);
+}
+
+static int package_terms(struct package *p)
 {
     struct rotation *r = p->r;
-    const struct mk_bytes ms = mk_str_bytes(
-        mk_str_of(mk_arena_printf(&r->arena, "%llu\n", (unsigned long long)r->o->grace_ms)));
+    const struct mk_bytes ms =
+        mk_str_bytes(mk_str_of(mk_arena_printf(&r->arena, "%" PRIu64 "\n", rotation_grace_ms(r))));
+    int rv = r->is_detached ? package_flag(p, ROTATION_DETACHED) : 0;
 
-    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        if (m->carries) {
-            package_list(p, ROTATION_GRACE, ms);
-            return rotation_write(r, ROTATION_GRACE, ms);
-        }
-    }
-    return 0;
+    if (rv == 0 && r->is_abandoned)
+        rv = package_flag(p, ROTATION_ABANDONED);
+    if (rv != 0 || !r->ends)
+        return rv;
+    package_list(p, ROTATION_GRACE, ms);
+    return rotation_write(r, ROTATION_GRACE, ms);
 }
 
 static int package_manifest(struct package *p, enum rotation_stage_tag stage)
@@ -220,18 +244,20 @@ static int package_manifest(struct package *p, enum rotation_stage_tag stage)
     struct rotation_release release = {r->journal.started_ms, {stage}};
 
     if (rotation_starts_signers(r))
-        package_component(p, &r->after.issuer, NULL, NULL);
+        package_component(p, &r->after.issuer, NULL, NULL, /* joins= */ false);
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         const struct coa_change *c = &m->change;
-        const int rv = m->carries  ? package_predecessor(p, c)
-                       : m->founds ? package_addition(p, &c->after->component)
-                                   : 0;
+        int rv = m->carries ? package_predecessor(p, c) : m->founds ? package_addition(p, m) : 0;
 
+        if (rv == 0 && m->keeps_hosts)
+            rv = package_flag(
+                p, rotation_succession_name(&r->arena, &c->before->component.reference.deployment,
+                                            &c->after->component.reference.deployment));
         if (rv != 0)
             return rv;
         if (m->starts && stage != rotation_stage_Signing)
             package_component(p, &c->after->component.reference, c->after->component.organism,
-                              c->before);
+                              c->before, m->joins);
         if (m->ends && !coa_change_stays(c))
             mk_buf_put(&p->ends, &c->before->ref.stable_id, sizeof(struct mk_id));
     }
@@ -249,7 +275,7 @@ int rotation_deliver(struct rotation *r, enum rotation_stage_tag stage)
     int rv = package_files(&p);
 
     if (rv == 0)
-        rv = package_grace(&p);
+        rv = package_terms(&p);
     if (rv == 0)
         rv = package_manifest(&p, stage);
     mk_buf_done(&p.files);

@@ -2,7 +2,8 @@
  *
  * Owners agree to the terms: the old and the new files, and the options that affect them. The
  * operator then sends stages. A stage has no files, so each node writes its own release from the
- * terms. It adds only what cannot be known in advance, and the node verifies each such part. */
+ * terms. It adds only what cannot be known in advance, and the node verifies each such part.
+ * With --detach, a mandate takes the place of all stages. */
 #ifndef ROTATION_PROPOSAL_H
 #define ROTATION_PROPOSAL_H
 
@@ -48,6 +49,19 @@ MK_SEQ_DECLARE(rotation_blobs, mk_blob)
     F(S, rotation_opt_due, due)
 MK_STRUCT_DECLARE(rotation_update, ROTATION_UPDATE_TABLE)
 
+/** The only update of a detached rotation. Any host can read it before the owners have agreed, so
+ * it has nothing that acts on an old deployment or its readers. */
+#define ROTATION_MANDATE_TABLE(F, S) \
+    F(S, rotation_update, update)    \
+    F(S, rotation_blobs, entries) /* signed drafts for the new Chronicle */
+MK_STRUCT_DECLARE(rotation_mandate, ROTATION_MANDATE_TABLE)
+
+/* How the notes begin that the operator's command acts on. */
+#define ROTATION_NOTE_DECIDED "a quorum has agreed; waits for the operator"
+#define ROTATION_NOTE_ABSENT "the rotation has begun without this node"
+#define ROTATION_NOTE_COMPLETE "the rotation is complete"
+#define ROTATION_NOTE_RETIRING "retiring "
+
 /** What an owner knows without the proposer; all borrowed. */
 struct rotation_owner {
     struct mk_env *loop;
@@ -57,6 +71,7 @@ struct rotation_owner {
     const struct mk_reference *running; /* what the node runs, as its files state it */
     size_t n_running;
     uint64_t newest_ms; /* when the rotation began that brought those files, or 0 */
+    bool has_followed;  /* the rotation is complete on this node, by the decision of a quorum */
     const struct mk_peer *self;
     /** Appends a description of the WebAssembly module with which the node would start that
      * organism. After an error the owner cannot agree. */
@@ -77,7 +92,13 @@ int rotation_explain(const struct rotation_owner *owner, struct mk_buf *out,
                      const struct mk_proposal_header *h, struct mk_bytes terms,
                      struct mk_fault *reterr);
 
-/** A node whose owner has agreed; all borrowed. */
+/** A node's command that is under way. All zero is a valid one; it must outlive the node. */
+struct rotation_submission {
+    struct mk_exec exec;
+    bool is_busy;
+};
+
+/** A node that has the proposal; all borrowed. */
 struct rotation_follower {
     struct mk_env *loop;
     struct mk_node *node;
@@ -86,12 +107,24 @@ struct rotation_follower {
     int (*allow_code)(void *arg, const struct coa_organism_file *f, struct mk_fault *reterr);
     /** Has the owner agreed to a description in which offer_founding() accepted that organism? */
     bool (*may_found)(void *arg, const struct mk_reference *added);
+    /** Has the node that deployment from its node file, or from another release that is not
+     * abandoned? */
+    bool (*has_elsewhere)(void *arg, const struct mk_id *deployment);
     void *arg;
+    struct coa_contacts hosts;
+    const char *archive; /* the folder for a copy of the old Chronicle */
+    struct mk_proposals *proposals;
+    struct rotation_submission *submission;
 };
-/** Writes the release as far as the stage is valid, and signs a marker that is due. It may run the
- * loop for a second. Call it regularly until it returns 0, or MK_ECONFLICT because another rotation
- * has won. reterr says what was done, what it waits for (MK_ETIMEDOUT), or what is wrong. */
-int rotation_follow(const struct rotation_follower *f, const struct mk_proposal_header *h,
+/** If the owner or a quorum has consented, it writes the release as far as the update (may be
+ * empty) is valid, and signs what is due. It may run the loop for seconds. Call it regularly until
+ * it returns 0, or MK_ECONFLICT because another rotation has won or the operator has changed.
+ * reterr says what was done, what it waits for (MK_ETIMEDOUT), or what is wrong. */
+int rotation_follow(const struct rotation_follower *f, const struct mk_proposal_record *proposal,
                     struct mk_bytes terms, struct mk_bytes update, struct mk_fault *reterr);
+/** The same after a withdrawal or MK_ECONFLICT, until the proposal expires: it retires and drops
+ * what the rotation has started. MK_ENOTFOUND: there is nothing to do. */
+int rotation_abandon(const struct rotation_follower *f, const struct mk_proposal_record *proposal,
+                     struct mk_fault *reterr);
 
 #endif

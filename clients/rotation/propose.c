@@ -35,11 +35,34 @@ int rotation_plan_as_proposed(struct rotation *r, const struct rotation_terms *t
     return rv;
 }
 
+/* rebase.c may have put later hosts into the files. */
+static int propose_match_files(struct rotation *r, bool *ret_same,
+                               const struct rotation_proposal *p)
+{
+    struct rotation_proposed proposed = {.o.loop = r->o->loop};
+    struct mk_id outcome;
+    int rv;
+
+    if (!rotation_was_rebased(r)) {
+        rv = rotation_plan_as_proposed(r, &p->terms);
+        outcome = rotation_outcome(r);
+        *ret_same = mk_id_eq(&outcome, &p->terms.outcome);
+        return rv;
+    }
+    rv = rotation_proposed_open(&proposed, &p->record.header, p->content, NULL, r->fault);
+    r->keeps_changed = proposed.r.keeps_changed;
+    if (rv == 0)
+        rv = rotation_plan(r);
+    *ret_same = rv == 0 && rotation_is_same_but_for_committees(r, &proposed.r);
+    rotation_proposed_close(&proposed);
+    return rv;
+}
+
 /* What the owners saw stays as it was: a later run cannot change it. */
 int rotation_read_proposal(struct rotation *r)
 {
     struct rotation_proposal *p = mk_arena_take(&r->arena, sizeof *p);
-    struct mk_id outcome;
+    bool same = false;
     int rv;
 
     if (!r->o->propose || !r->ends)
@@ -53,12 +76,10 @@ int rotation_read_proposal(struct rotation *r)
     if (rv == MK_ENOTFOUND)
         return 0;
     rv = rv != 0 ? rv : propose_parse(r, p);
-    rv = rv != 0 ? rv : rotation_plan_as_proposed(r, &p->terms);
+    rv = rv != 0 ? rv : propose_match_files(r, &same, p);
     if (rv != 0)
         return rv;
-    outcome = rotation_outcome(r);
-    if (!mk_id_eq(&outcome, &p->terms.outcome) ||
-        !mk_peer_eq(&p->record.header.proposer, &r->o->keys.v[0].peer))
+    if (!same || !mk_peer_eq(&p->record.header.proposer, &r->o->keys.v[0].peer))
         return mk_fault(r->fault, MK_EINVALID,
                         "%s has proposed another rotation; give the same files, key and options as "
                         "before, or use another folder",
@@ -92,18 +113,37 @@ static int propose_state_terms(struct rotation *r, struct rotation_terms *t)
     t->lists_only = o->lists_only;
     t->started_ms = r->journal.started_ms;
     t->window_ms = r->journal.window_ms;
-    t->grace_ms = o->grace_ms;
+    t->grace_ms = rotation_grace_ms(r);
     t->outcome = rotation_outcome(r);
     return rv != 0 ? rv : mk_validate(&rotation_terms_type, t, r->fault);
 }
 
-static int propose_read_epoch(struct rotation *r, const struct rotation_view *v, void *ret)
+static int propose_read_roster(struct rotation *r, const struct rotation_view *v, void *ret)
 {
-    *(uint64_t *)ret = v->health.epoch;
+    struct mk_peer *peers = mk_arena_take(&r->arena, MK_ROSTER_MAX * sizeof *peers);
+
+    for (unsigned i = 0; i < v->health.n; i++)
+        peers[i] = v->health.members[i].peer;
+    *(struct mk_roster *)ret =
+        (struct mk_roster){.epoch = v->health.epoch, .peers = {peers, v->health.n}};
     return rotation_need_answers(r, v);
 }
 
-/* By these epochs, the members tell which hosts have been removed since the proposal. */
+/* A draft has the hosts of a moment ago. If they differ, a change has just been committed. */
+static int propose_read_epoch(struct rotation *r, uint64_t *ret, const struct rotation_move *m)
+{
+    struct mk_roster present = {0};
+    const int rv =
+        rotation_await(r, &m->change.before->component.reference, propose_read_roster, &present);
+    const bool is_behind =
+        r->o->is_draft && m->starts &&
+        !rotation_has_peers(&m->change.after->component.reference.roster, present.peers);
+
+    *ret = mk_sub_sat(present.epoch, is_behind);
+    return rv;
+}
+
+/* By these epochs, the members tell which hosts have come and gone since the proposal. */
 static int propose_read_committees(struct rotation *r, struct mk_proposal_committees *ret)
 {
     struct mk_proposal_committee *v =
@@ -115,8 +155,7 @@ static int propose_read_committees(struct rotation *r, struct mk_proposal_commit
         if (!m->ends)
             continue;
         v[n].deployment = m->change.before->component.reference.deployment;
-        rv = rotation_await(r, &m->change.before->component.reference, propose_read_epoch,
-                            &v[n++].epoch);
+        rv = propose_read_epoch(r, &v[n++].epoch, m);
     }
     if (rv == 0)
         *ret = (struct mk_proposal_committees){v, n};
@@ -271,13 +310,22 @@ static bool propose_agrees(const struct propose_round *x, const struct mk_peer *
     return d != NULL && d->agrees;
 }
 
+/* A quorum's decision still binds a host after the committee has grown. */
+static bool propose_follows(const struct propose_round *x, const struct propose_host *h)
+{
+    return propose_agrees(x, &h->peer) ||
+           (h->status == 0 && mk_str_starts(h->view.note, ROTATION_NOTE_DECIDED));
+}
+
 /* A host of no old committee gets no proposal. Its owner consents by copying the folder. */
 static size_t propose_lacking(const struct propose_round *x, const struct mk_roster *roster,
                               size_t needed)
 {
-    for (size_t i = 0; needed > 0 && i < roster->peers.n; i++)
-        needed -= propose_host_of(x, &roster->peers.v[i]) == NULL ||
-                  propose_agrees(x, &roster->peers.v[i]);
+    for (size_t i = 0; needed > 0 && i < roster->peers.n; i++) {
+        const struct propose_host *h = propose_host_of(x, &roster->peers.v[i]);
+
+        needed -= h == NULL || propose_follows(x, h);
+    }
     return needed;
 }
 
@@ -376,7 +424,7 @@ static void propose_name_outsiders(struct rotation *r, const struct propose_roun
         const struct mk_reference *new = m->starts ? &m->change.after->component.reference : NULL;
 
         for (size_t i = 0; new != NULL &&i < new->roster.peers.n; i++) {
-            if (propose_host_of(x, &new->roster.peers.v[i]) == NULL)
+            if (!r->o->is_draft && propose_host_of(x, &new->roster.peers.v[i]) == NULL)
                 rotation_note(
                     r, "%s, a host of %s, gets no proposal: copy %s into its `releases`",
                     rotation_host_name(rotation_hosts(r), &new->roster.peers.v[i], &r->arena),
@@ -401,7 +449,7 @@ int rotation_propose(struct rotation *r)
                       "the window stays %s, as proposed; to shorten it, repeat this command with "
                       "--withdraw, and then propose again in another folder",
                       rotation_duration(&r->arena, r->proposal->terms.window_ms));
-    if (rv == 0 && propose_count_lacking(r, &x) > 0) {
+    if (rv == 0 && !r->is_detached && propose_count_lacking(r, &x) > 0) {
         r->o->report(r->o->arg, "proposed", r->step, MK_HEX(&r->proposal->hash));
         rv = ROTATION_PROPOSED;
     } else if (rv == 0) {
@@ -440,6 +488,30 @@ int rotation_wait_for_owners(struct rotation *r, uint64_t wait_ms)
     return rv;
 }
 
+static bool propose_lacks_consent(struct rotation *r, const struct propose_round *x,
+                                  const struct propose_host *h)
+{
+    if (propose_agrees(x, &h->peer))
+        return false;
+    if (h->status == 0)
+        return mk_str_starts(h->view.note, ROTATION_NOTE_ABSENT);
+    return propose_decision(x, &h->peer) != NULL || rotation_needs_own_consent(r, &h->peer);
+}
+
+bool rotation_most_members_say(struct rotation *r, const char *note)
+{
+    struct propose_round x = {0};
+    size_t n = 0;
+    bool most;
+
+    (void)propose_hand(r, &x);
+    for (const struct propose_host *h = x.hosts; h < x.hosts + x.n; h++)
+        n += h->status == 0 && mk_str_starts(h->view.note, note);
+    most = 2 * n > x.n;
+    propose_round_done(&x);
+    return most;
+}
+
 /* A member's note is a stranger's text, so it is quoted. */
 int rotation_note_members(struct rotation *r)
 {
@@ -452,7 +524,7 @@ int rotation_note_members(struct rotation *r)
     for (const struct propose_host *h = x.hosts; h < x.hosts + x.n; h++) {
         struct mk_buf said = {0};
 
-        if (h->status == 0 && !propose_agrees(&x, &h->peer))
+        if (h->status == 0 && propose_lacks_consent(r, &x, h))
             mk_buf_put_str(&said, "its owner has not agreed");
         else
             mk_print_json_str(&said, h->status == 0 ? h->view.note : mk_str_of(h->fault.text));
@@ -479,7 +551,7 @@ void rotation_note_absent_owners(struct rotation *r)
 
     propose_hand(r, &x);
     for (const struct propose_host *h = x.hosts; x.n_reached > 0 && h < x.hosts + x.n; h++) {
-        if (!propose_agrees(&x, &h->peer))
+        if (propose_lacks_consent(r, &x, h))
             rotation_note(r,
                           "%s does not run the new deployments until its owner agrees: coalition "
                           "host agree NODE %s",
@@ -531,8 +603,8 @@ static void propose_add_member_tickets(struct rotation *r, struct mk_buf *ticket
     mk_buf_done(&hosts);
 }
 
-/** The stage of the release in the folder. A rotation that starts nothing has no release. */
-static int propose_read_stage(struct rotation *r, struct rotation_update *ret)
+/* A rotation that starts nothing has no release. */
+int rotation_read_stage(struct rotation *r, struct rotation_update *ret)
 {
     struct rotation_release release = {.stage = {rotation_stage_Running}};
     struct mk_buf records = {0}, tickets = {0};
@@ -585,8 +657,11 @@ int rotation_send_update(struct rotation *r, struct mk_bytes update, bool cancel
 int rotation_send_stage(struct rotation *r, const struct rotation_due *due, bool complete)
 {
     struct rotation_update u;
-    const int rv = propose_read_stage(r, &u);
+    int rv;
 
+    if (r->is_detached) /* a stage would replace the mandate */
+        return 0;
+    rv = rotation_read_stage(r, &u);
     if (complete)
         u.stage.tag = rotation_stage_Complete;
     if (due != NULL)
@@ -607,11 +682,15 @@ static int propose_is_marked(struct rotation *r, const struct rotation_view *v, 
                     v->of->label.p);
 }
 
-int rotation_request_marker(struct rotation *r, const struct mk_reference *old)
+int rotation_request_marker(struct rotation *r, const struct rotation_move *m)
 {
-    const struct rotation_due due = {old->deployment,
-                                     rotation_time_ms(r, old) + r->proposal->terms.grace_ms};
-    const int rv = rotation_send_stage(r, &due, /* complete= */ false);
+    const struct mk_reference *old = &m->change.before->component.reference;
+    struct rotation_due due = {old->deployment};
+    int rv;
 
+    if (r->is_detached) /* the members have finished, and may have freed it */
+        return 0;
+    due.effective_ms = rotation_time_ms(r, old) + r->proposal->terms.grace_ms;
+    rv = rotation_send_stage(r, &due, /* complete= */ false);
     return rv != 0 ? rv : rotation_await(r, old, propose_is_marked, NULL);
 }

@@ -98,6 +98,12 @@ const char *rotation_addition_name(struct mk_arena *a, const struct mk_id *deplo
     return mk_arena_printf(a, "%.16s.added", MK_HEX(deployment));
 }
 
+const char *rotation_succession_name(struct mk_arena *a, const struct mk_id *old,
+                                     const struct mk_id *new)
+{
+    return mk_arena_printf(a, "%.16s.follows-%.32s", MK_HEX(new), MK_HEX(old));
+}
+
 int rotation_release_grace(struct mk_env *e, uint64_t *ret_ms, const char *folder)
 {
     struct mk_arena arena = {0};

@@ -8,7 +8,9 @@
 
 #include <mosaik/records.h>
 
-#define ROTATION_GRACE "grace" /* in milliseconds; only a release that keeps a state has it */
+#define ROTATION_GRACE "grace"         /* in milliseconds; a release of 0.5.0 lacks it */
+#define ROTATION_DETACHED "detached"   /* empty: the nodes carry it out without the operator */
+#define ROTATION_ABANDONED "abandoned" /* empty: its deployments replace nothing */
 #define ROTATION_MANIFEST "release.json"
 #define ROTATION_COALITION "coalition.toml"
 
@@ -64,6 +66,9 @@ int rotation_release_predecessor(struct mk_env *e, struct mk_opt_id *ret,
                                  const struct mk_id *deployment, struct mk_fault *reterr);
 /** The empty file that permits founding an added organism at any stage; lent from a. */
 const char *rotation_addition_name(struct mk_arena *a, const struct mk_id *deployment);
+/** The empty file that says that changes of old's hosts also apply to new; lent from a. */
+const char *rotation_succession_name(struct mk_arena *a, const struct mk_id *old,
+                                     const struct mk_id *new);
 /** Reads ROTATION_GRACE. Fails as rotation_release_read() does. */
 int rotation_release_grace(struct mk_env *e, uint64_t *ret_ms, const char *folder);
 /** Where a bearer's ticket for a component is, if it has one; lent from a. */

@@ -4,11 +4,13 @@
 #include "toml_out.h"
 #include "web/json.h"
 
+#include <internal/carry.h>
 #include <internal/pause.h>
 #include <mosaik/text.h>
 
 #define ROSTERS_FIRST_ASK_MS 500u
 #define ROSTERS_PAUSE_MS 100u
+#define ROSTERS_TRACE_MS 2000u
 #define ROSTERS_ADDRESSES_MAX 8u /* as many as a node may advertise */
 
 const char *rotation_host_name(struct coa_contacts known, const struct mk_peer *peer,
@@ -73,7 +75,7 @@ const char *rotation_rule_of(const json_t *component)
 }
 
 struct rosters_tally {
-    size_t running, retired, trusts[MK_TRUST_TWO_THIRDS + 1];
+    size_t answered, running, retired, trusts[MK_TRUST_TWO_THIRDS + 1];
     struct mk_peer operators[MK_ROSTER_MAX];
     size_t n_operators;
 };
@@ -118,10 +120,14 @@ static void rosters_read(struct rotation_roster *io, const struct mk_survey *s, 
         members[i] = rosters_contact(s, committee, i, &h.members[i].peer, known, a);
         if (h.members[i].component >= 0)
             rosters_hear(&t, mk_survey_member(s, committee, i), (size_t)h.members[i].component);
+        else
+            t.retired += rotation_has_freed(mk_survey_member(s, committee, i), &io->of->deployment);
+        t.answered += mk_survey_member(s, committee, i)->status == 0;
     }
     io->members = (struct coa_contacts){members, h.n};
     io->operator_ = rosters_operator(&t, h.n);
-    io->confirmed = 2 * t.running > h.n;
+    io->epoch = h.epoch;
+    io->confirmed = 2 * (io->is_planned ? t.answered : t.running) > h.n;
     io->retired = 2 * t.retired > h.n;
     io->trust = io->of->trust.rule;
     for (unsigned k = io->trust; k < MK_COUNT(t.trusts); k++) {
@@ -162,6 +168,142 @@ int rotation_ask_rosters(struct mk_env *loop, struct rotation_roster *v, size_t 
     }
     mk_survey_free(survey);
     mk_network_close(net);
+    return 0;
+}
+
+/* --- an old committee ------------------------------------------------------------------------- */
+
+bool rotation_has_peers(const struct mk_roster *roster, struct mk_peers peers)
+{
+    bool same = roster->peers.n == peers.n;
+
+    for (size_t i = 0; same && i < peers.n; i++)
+        same = mk_roster_has(roster, &peers.v[i]);
+    return same;
+}
+
+/** The deployment that a member's marker names; zero if it names none. False: it has no marker. */
+static bool rosters_successor_at(const struct rotation_view *v, struct mk_id *ret, unsigned i)
+{
+    const int index = v->health.members[i].component;
+    json_t *node =
+        index >= 0 ? web_parse(mk_buf_bytes(&mk_survey_member(v->survey, 0, i)->json), NULL) : NULL;
+    const json_t *c = json_array_get(json_object_get(node, "components"), (size_t)index);
+    const json_t *marker = json_object_get(json_object_get(c, "retired"), "marker");
+    const bool is_marked = marker != NULL;
+
+    if (mk_id_unhex(ret, mk_str_of(web_get_text(json_object_get(marker, "replacement"),
+                                                "deployment"))) != 0)
+        *ret = MK_ZERO_ID;
+    json_decref(node);
+    return is_marked;
+}
+
+static int rosters_read_predecessor(struct rotation *r, const struct rotation_view *v, void *arg)
+{
+    struct mk_peer *peers = mk_arena_take(&r->arena, MK_ROSTER_MAX * sizeof *peers);
+    struct rotation_roster present = {v->of};
+    struct rotation_predecessor *ret = arg;
+    struct mk_id named[MK_ROSTER_MAX];
+    size_t n = 0;
+
+    rosters_read(&present, v->survey, 0, (struct coa_contacts){0}, &r->arena);
+    if (!present.confirmed)
+        return 0;
+    *ret = (struct rotation_predecessor){true,
+                                         {.epoch = v->health.epoch, .peers = {peers, v->health.n}},
+                                         {(uint8_t)present.trust, 1},
+                                         .operator_ = present.operator_};
+    for (unsigned i = 0; i < v->health.n; i++) {
+        size_t same = 1;
+
+        peers[i] = v->health.members[i].peer;
+        if (!rosters_successor_at(v, &named[n], i))
+            continue;
+        for (size_t k = 0; k < n; k++)
+            same += mk_id_eq(&named[k], &named[n]);
+        if (same >= mk_trust_to_forge(&ret->trust, &ret->roster)) {
+            ret->is_marked = true;
+            ret->successor = (struct mk_opt_id){!mk_id_is_zero(&named[n]), named[n]};
+        }
+        n++;
+    }
+    return 0;
+}
+
+/* The members may have freed the old copy. Its successor has the certificate of the handover. */
+static struct rotation_predecessor rosters_trace(struct rotation *r, const struct mk_reference *old)
+{
+    const uint64_t deadline = mk_now(r->o->loop) + ROSTERS_TRACE_MS * MK_MS;
+    struct rotation_predecessor found = {0};
+    struct mk_roster_changes chain;
+    struct mk_carry_facts facts;
+    struct mk_bond *bond = NULL;
+    struct mk_bytes carried;
+
+    if (mk_bond_open(r->o->network, &bond, old, NULL) != 0)
+        return found;
+    while (!found.is_known && mk_now(r->o->loop) < deadline) {
+        (void)mk_bond_trace(bond);
+        rotation_pause(r, ROSTERS_PAUSE_MS);
+        if (mk_bond_departure(bond, &old->deployment, &chain, &carried) &&
+            mk_carry_read(&facts, mk_arena_bytes(&r->arena, carried), &r->arena) == 0)
+            found =
+                (struct rotation_predecessor){true,
+                                              {.epoch = UINT32_MAX, .peers = facts.roster.peers},
+                                              facts.trust,
+                                              true,
+                                              {true, facts.roster.deployment}};
+    }
+    mk_bond_close(bond);
+    return found;
+}
+
+struct rotation_predecessor rotation_ask_predecessor(struct rotation *r,
+                                                     const struct rotation_move *m)
+{
+    const struct mk_reference *old = &m->change.before->component.reference;
+    struct rotation_predecessor found = {0};
+
+    rotation_await(r, old, rosters_read_predecessor, &found);
+    return found.is_known || m->change.before->component.is_module ? found : rosters_trace(r, old);
+}
+
+static int rosters_add_contacts(struct rotation *r, const struct rotation_view *v, void *arg)
+{
+    struct rotation_roster present = {v->of};
+    struct coa_contacts *io = arg;
+
+    rosters_read(&present, v->survey, 0, *io, &r->arena);
+    for (size_t i = 0; i < present.members.n; i++) {
+        if (present.members.v[i].address.n > 0)
+            *io =
+                coa_contacts_merge(*io, (struct coa_contacts){&present.members.v[i], 1}, &r->arena);
+    }
+    return 0;
+}
+
+int rotation_find_contacts(struct rotation *r, struct coa_contacts *ret,
+                           const struct rotation_move *m, struct mk_peers hosts,
+                           struct coa_contacts known)
+{
+    struct coa_contact *v = mk_arena_take(&r->arena, (hosts.n + 1) * sizeof *v);
+    const struct mk_reference *asked[] = {&m->change.before->component.reference,
+                                          &m->change.after->component.reference};
+    size_t n_asked = 0;
+
+    for (size_t i = 0; i < hosts.n; i++) {
+        const struct coa_contact *c;
+
+        while ((c = coa_contacts_find(known, &hosts.v[i])) == NULL && n_asked < MK_COUNT(asked))
+            rotation_await(r, asked[n_asked++], rosters_add_contacts, &known);
+        if (c == NULL)
+            return mk_fault(r->fault, MK_ETIMEDOUT,
+                            "no address is known of %.16s, a new host of %s; start it",
+                            MK_HEX(&hosts.v[i]), asked[0]->label.p);
+        v[i] = *c;
+    }
+    *ret = (struct coa_contacts){v, hosts.n};
     return 0;
 }
 

@@ -17,6 +17,8 @@ struct rotation_roster {
     struct mk_opt_peer operator_;  /* that a majority reports; a handover changes no file */
     bool confirmed;                /* a majority of them answered, and runs it */
     bool retired;                  /* a majority has its marker */
+    uint64_t epoch;
+    bool is_planned; /* the caller sets this if it need not run; answers then confirm it */
 };
 
 /** Asks under a fresh key until each is confirmed, or the time is up; blocks. `known` gives names,

@@ -86,6 +86,8 @@ struct rotation_options {
     bool news_is_optional; /* it goes on if `coalition` refuses the announcement */
     bool any_old_operator; /* the caller checks who operates the old deployments */
     struct coa_loader *loader; /* of all files, for a dry run; NULL: the disk */
+    bool detach;           /* with `propose`: the nodes take the steps from `deploy` to `retire` */
+    bool grace_is_default; /* it becomes 0 if the successors have all that the old copies have */
 };
 
 /** From rotation_run(): the members have the proposal, but too few owners have agreed yet. It was

@@ -1,5 +1,5 @@
 /* run.c - opens a rotation, and takes its steps as the journal says. */
-#include "rotation/internal.h"
+#include "rotation/propose.h"
 
 #include <mosaik/member.h>
 #include <stdio.h>
@@ -102,6 +102,8 @@ static int run_read_journal(struct rotation *r)
     if (rv == MK_ENOTFOUND)
         *j = (struct rotation_journal){r->plan, .started_ms = mk_wall_ms(r->o->loop),
                                        .window_ms = run_default_window_ms(r)};
+    else if (rv == 0 && rotation_was_rebased(r))
+        j->plan = r->plan; /* the files are compared with the proposal instead */
     else if (rv != 0 || (rv = run_plan_as_begun(r)) != 0)
         return rv;
     if (r->o->window_ms != NULL)
@@ -183,22 +185,78 @@ static int run_resume(struct rotation *r, const struct rotation_options *o)
     return rv == 0 ? rotation_read_proposal(r) : rv;
 }
 
+/** Takes the steps from `first` to `last`, but none after --until. */
+static int run_steps(struct rotation *r, unsigned first, unsigned last)
+{
+    int rv = 0;
+
+    for (unsigned step = first; rv == 0 && step <= mk_min(last, r->o->until); step++) {
+        r->step = step;
+        rv = run_step(r);
+        if (rv == 0 && step == ROTATION_CHECK && r->journal.steps_done <= ROTATION_RETIRE)
+            run_warn(r);
+    }
+    return rv;
+}
+
+static int run_begin(struct rotation *r)
+{
+    const unsigned done = r->journal.steps_done;
+    const bool was_detached = r->proposal != NULL && rotation_was_detached(r);
+    int rv = r->o->dry_run ? 0 : rotation_introduce(r);
+
+    r->is_detached = was_detached || (r->o->detach && r->ends && done < ROTATION_RETIRE);
+    if (rv == 0 && was_detached && r->o->until < ROTATION_RETIRE)
+        rv = mk_fault(r->fault, MK_EINVALID,
+                      "--until cannot stop a rotation that the nodes carry out; use --withdraw");
+    if (rv == 0 && r->is_detached && !was_detached)
+        rv = rotation_check_detach(r);
+    if (rv == 0 && !r->o->dry_run && r->proposal != NULL && done > ROTATION_CHECK &&
+        done <= ROTATION_RETIRE)
+        rv = rotation_check_resumed(r);
+    return rv;
+}
+
+/** Hands the rotation to the nodes. *ret_leaves: the command has nothing to do until they finish.
+ */
+static int run_detach(struct rotation *r, bool *ret_leaves)
+{
+    int rv = 0;
+
+    *ret_leaves = false;
+    if (!r->is_detached || r->o->dry_run || r->journal.steps_done > ROTATION_RETIRE)
+        return 0;
+    if (rotation_most_members_say(r, ROTATION_NOTE_COMPLETE)) {
+        r->journal.steps_done = ROTATION_RETIRE;
+        return 0;
+    }
+    if (!rotation_was_detached(r))
+        rv = rotation_detach(r);
+    *ret_leaves = true;
+    if (rv == 0 && !r->o->detach) {
+        mk_fault(r->fault, 0, "the nodes carry this rotation out, and have not finished");
+        return rotation_note_members(r);
+    }
+    if (rv == 0)
+        run_report(r, "detached", MK_HEX(&r->proposal->hash));
+    return rv;
+}
+
 int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
 {
     struct rotation r;
+    bool leaves = false;
     int rv = run_resume(&r, o);
 
-    if (rv == 0 && !o->dry_run)
-        rv = rotation_introduce(&r);
-    if (rv == 0 && !o->dry_run && r.proposal != NULL && r.journal.steps_done > ROTATION_CHECK &&
-        r.journal.steps_done <= ROTATION_RETIRE)
-        rv = rotation_check_resumed(&r);
-    for (unsigned step = 0; rv == 0 && step <= o->until && step < ROTATION_STEPS; step++) {
-        r.step = step;
-        rv = run_step(&r);
-        if (rv == 0 && step == ROTATION_CHECK && r.journal.steps_done <= ROTATION_RETIRE)
-            run_warn(&r);
-    }
+    if (rv == 0)
+        rv = run_begin(&r);
+    if (rv == 0)
+        rv = run_steps(&r, ROTATION_CHECK, ROTATION_TICKETS);
+    if (rv == 0)
+        rv = run_detach(&r, &leaves);
+    if (rv != 0 || leaves)
+        return rotation_close(&r, rv, reterr);
+    rv = run_steps(&r, ROTATION_DEPLOY, ROTATION_RECORD);
     if (rv == 0 && r.journal.steps_done >= ROTATION_STEPS && r.starts && r.proposal == NULL)
         rotation_note(
             &r, "send %s, as it is now, to the operators of any hosts that lack this last copy",

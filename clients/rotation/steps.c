@@ -19,7 +19,8 @@ static int steps_works_and_fits(struct rotation *r, const struct rotation_view *
     const struct rotation_move *m = move;
     const int rv = steps_works(r, v, NULL);
 
-    if (rv != 0 || !m->starts || v->marked)
+    /* Once it is proposed, the members apply later changes of hosts to the successor. */
+    if (rv != 0 || !m->starts || v->marked || r->proposal != NULL)
         return rv;
     return rotation_check_committee(r, v, &m->change.after->component.reference);
 }
@@ -130,7 +131,9 @@ static int steps_await_successor(struct rotation *r, const struct rotation_move 
 
     if (rv != 0)
         return rv;
-    return r->step == ROTATION_CHECK ? rotation_check_carry(r, m) : rotation_await_ready(r, m);
+    if (r->step != ROTATION_CHECK)
+        return rotation_await_ready(r, m);
+    return r->proposal == NULL ? rotation_check_carry(r, m) : 0;
 }
 
 /* The Deployment is signed only once the successor runs. From then on, the nodes may free the old
@@ -164,7 +167,7 @@ static int steps_await_new(struct rotation *r, rotation_judge *judge)
 
 static int steps_check(struct rotation *r)
 {
-    int rv = 0;
+    int rv = rotation_rebase_files(r);
 
     for (struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         if (m->ends)
@@ -186,7 +189,7 @@ static int steps_announce(struct rotation *r)
     int rv = rotation_tell_announcement(r);
 
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
-        if (m->ends)
+        if (m->ends && !r->is_detached) /* the owners may still refuse */
             rv = rotation_mark_card(r, &m->change, /* retired= */ false);
     }
     return rv;
@@ -216,8 +219,10 @@ static int steps_prepare(struct rotation *r)
 
 static int steps_deploy(struct rotation *r)
 {
-    int rv = rotation_deliver(r, rotation_stage_Founding);
+    int rv = rotation_rebase_files(r);
 
+    if (rv == 0)
+        rv = rotation_deliver(r, rotation_stage_Founding);
     if (rv == 0)
         rv = steps_await_new(r, steps_runs);
     return rv != 0 ? rv : rotation_deliver(r, rotation_stage_Running);
@@ -227,6 +232,8 @@ static int steps_publish(struct rotation *r)
 {
     int rv = r->republishes ? rotation_tell_publication(r) : 0;
 
+    if (rv == 0)
+        rv = rotation_rebase_files(r);
     if (rv == 0)
         rv = rotation_carry_cards(r);
     return rv != 0 ? rv : rotation_write_handshake(r);
@@ -265,24 +272,29 @@ static int steps_spread(struct rotation *r, const struct rotation_move *m)
                            : rotation_await(r, old, steps_is_read_out, NULL);
 
     if (rv == 0)
-        rv = rotation_gossip(r, old);
+        rv = rotation_gossip(r, m->carries ? new : old);
     if (rv == 0)
         rv = rotation_sign_record(r, &record, new);
     if (rv == 0 && record.n > 0)
         rv = mk_network_publish(r->o->network, record, r->fault);
     if (rv == 0)
         rv = rotation_gossip(r, new);
-    return rv != 0 ? rv : rotation_gossip(r, old);
+    return rv != 0 || m->carries ? rv : rotation_gossip(r, old);
 }
 
-static int steps_retire_organism(struct rotation *r, const struct rotation_move *m)
+/* The marker fixes the hosts of a carried state, so the files are updated after it. */
+static int steps_retire_organism(struct rotation *r, size_t i)
 {
-    const struct coa_change *c = &m->change;
-    int rv = rotation_mark(r, m);
+    int rv = rotation_mark(r, &r->moves[i]);
+    const struct rotation_move *m;
 
+    if (rv == 0)
+        rv = rotation_rebase_files(r);
     if (rv != 0)
         return rv;
-    return coa_change_stays(c) ? steps_spread(r, m) : rotation_mark_card(r, c, /* retired= */ true);
+    m = &r->moves[i];
+    return coa_change_stays(&m->change) ? steps_spread(r, m)
+                                        : rotation_mark_card(r, &m->change, /* retired= */ true);
 }
 
 /* Only a log that still answers can be copied, and only a retired one cannot grow any more. */
@@ -313,12 +325,18 @@ static bool steps_ends_chronicle(const struct rotation_move *m)
 /* An old Chronicle that has no successor stays until it has recorded the others' end. */
 static int steps_retire(struct rotation *r)
 {
-    int rv = steps_await_new(r, steps_runs);
+    int rv = rotation_rebase_files(r);
 
-    for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
+    if (rv == 0 && !r->is_detached)
+        rv = steps_await_new(r, steps_runs);
+    for (size_t i = 0; rv == 0 && r->moves + i < r->moves_end; i++) {
+        const struct rotation_move *m = &r->moves[i];
+
         if (m->ends && !m->change.before->component.is_module && !steps_has_moved(r, m))
-            rv = steps_retire_organism(r, m);
+            rv = steps_retire_organism(r, i);
     }
+    if (rv == 0 && r->after.path != NULL && (r->is_detached || rotation_was_rebased(r)))
+        rv = rotation_write_handshake(r);
     if (rv == 0)
         rv = rotation_carry_cards(r); /* those that changed during the window */
     for (const struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {

@@ -8,8 +8,9 @@
 #include <mosaik/refusal.h>
 #include <mosaik/text.h>
 
-#define STORY_NONCE_BYTES 6u          /* so that JSON shows it as a number */
-#define STORY_IMAGES_MAX 8u           /* of one side, in an advisory */
+#define STORY_NONCE_BYTES 6u /* so that JSON shows it as a number */
+#define STORY_IMAGES_MAX 8u  /* of one side, in an advisory */
+#define STORY_WITHDRAWN "Withdrawn: "
 #define STORY_REPEATED "author_nonce" /* the rule by which a chronicle refuses a repeat */
 
 static uint64_t story_nonce(const struct rotation *r, uint8_t kind, const struct mk_id *subject)
@@ -22,7 +23,8 @@ static uint64_t story_nonce(const struct rotation *r, uint8_t kind, const struct
     mk_hasher_put(&h, r->plan.b, sizeof r->plan.b);
     mk_hasher_put(&h, subject->b, sizeof subject->b);
     mk_hasher_put(&h, &kind, sizeof kind);
-    if (!r->republishes) /* one log may see the same change again, after it was undone */
+    /* One log may see the same change again, after it was undone or withdrawn. */
+    if (!r->republishes || (r->proposal != NULL && r->step <= ROTATION_SEAL))
         mk_hasher_put_u64le(&h, r->journal.started_ms);
     id = mk_hasher_end(&h);
     for (unsigned i = 0; i < STORY_NONCE_BYTES; i++)
@@ -42,11 +44,18 @@ static int story_append(struct rotation *r, const struct rotation_side *home,
 
     if (!rotation_ships(home, COA_CHRONICLE))
         return 0;
+    d.payload = mk_encode_in(&r->arena, chronicle_payload_type_of(&d.kind), value);
+    chronicle_draft_sign(&d, &home->ids.modules[COA_CHRONICLE].module_id,
+                         key != NULL ? key : &r->o->keys.v[0]);
+    if (r->presigned != NULL) {
+        const struct mk_bytes draft = mk_encode_in(&r->arena, &chronicle_draft_type, &d);
+
+        mk_buf_put(r->presigned, &draft, sizeof draft);
+        return 0;
+    }
     rv = rotation_bind_module(r, home, COA_CHRONICLE);
     if (rv != 0)
         return rv;
-    d.payload = mk_encode_in(&r->arena, chronicle_payload_type_of(&d.kind), value);
-    chronicle_draft_sign(&d, &r->bound, key != NULL ? key : &r->o->keys.v[0]);
     rv = chronicle_append_wait(r->bond, &seq, &d, r->o->timeout_ms, r->fault);
     if (rv == MK_EREFUSED && mk_fault_is(r->fault, STORY_REPEATED))
         return 0;
@@ -85,15 +94,34 @@ static int story_warn_users(struct rotation *r, const struct coa_change *c)
     return story_append(r, r->old_home, chronicle_kind_Advisory, &a.component.stable_id, &a);
 }
 
+static struct mk_component_ref story_subject(const struct rotation *r)
+{
+    const struct mk_component_ref whole = {MK_COMPONENT_COALITION,
+                                           r->old_home->file.config.instance_name,
+                                           r->old_home->ids.coalition_id};
+
+    return r->before.file.alone != NULL ? r->moves->change.before->ref : whole;
+}
+
+/* It ends with the id in the seal, so that a later rotation can tell which seal is void. */
+int rotation_tell_withdrawal(struct rotation *r)
+{
+    const struct chronicle_advisory a = {
+        story_subject(r),
+        mk_str_of(mk_arena_printf(
+            &r->arena,
+            STORY_WITHDRAWN "%s. The present file stays in force; do not use the planned one, %s",
+            r->summary, MK_HEX(&r->successor)))};
+
+    return story_append(r, r->old_home, chronicle_kind_Advisory, &r->successor, &a);
+}
+
 int rotation_tell_announcement(struct rotation *r)
 {
     const struct rotation_side *home = r->old_home;
-    const struct mk_component_ref whole = {MK_COMPONENT_COALITION, home->file.config.instance_name,
-                                           home->ids.coalition_id};
     const struct chronicle_coalition_retired end = {
         {r->after.path != NULL, r->after.file.config.instance_name}};
-    struct chronicle_advisory a = {r->before.file.alone != NULL ? r->moves->change.before->ref
-                                                                : whole};
+    struct chronicle_advisory a = {story_subject(r)};
     struct mk_buf text = {0};
     int rv;
 
@@ -103,6 +131,8 @@ int rotation_tell_announcement(struct rotation *r)
     if (r->ends)
         mk_buf_printf(&text, " The old deployments retire after a window of %s.",
                       rotation_duration(&r->arena, r->journal.window_ms));
+    if (r->is_detached)
+        mk_buf_put_str(&text, " It takes place only if a quorum of the owners agrees.");
     if (r->o->notes != NULL)
         mk_buf_printf(&text, " %s", r->o->notes);
     a.text = mk_arena_keep(&r->arena, &text);
@@ -134,6 +164,7 @@ static int story_open_old(struct rotation *r, struct old_log *ret)
 struct seals {
     struct coa_opt_continuation ours; /* the log as it was with the seal for this successor */
     uint64_t other;                   /* the seq of a seal for another one; 0: none */
+    struct mk_id other_id;
 };
 
 static void story_note_seal(struct rotation *r, struct seals *io, const struct chronicle_log *log,
@@ -147,10 +178,26 @@ static void story_note_seal(struct rotation *r, struct seals *io, const struct c
         mk_decode(&p, &chronicle_published_type, e.payload, NULL, NULL) != 0 || !p.previous.some ||
         !mk_id_eq(&p.previous.v, &r->before.ids.coalition_id))
         return;
-    if (mk_id_eq(&p.coalition, &r->successor))
+    if (mk_id_eq(&p.coalition, &r->successor)) {
         io->ours = (struct coa_opt_continuation){true, chronicle_log_state(log, index + 1)};
-    else
+    } else {
         io->other = e.seq;
+        io->other_id = p.coalition;
+    }
+}
+
+static void story_note_withdrawal(struct rotation *r, struct seals *io,
+                                  const struct chronicle_entry *e)
+{
+    const struct mk_opt_peer *by = &r->before.file.operator;
+    struct chronicle_advisory a;
+
+    if (io->other != 0 && e->kind.tag == chronicle_kind_Advisory && by->some &&
+        mk_peer_eq(&e->author, &by->v) &&
+        mk_decode(&a, &chronicle_advisory_type, e->payload, NULL, NULL) == 0 &&
+        mk_str_starts(a.text, STORY_WITHDRAWN) &&
+        strstr(mk_arena_str(&r->arena, a.text).p, MK_HEX(&io->other_id)) != NULL)
+        io->other = 0;
 }
 
 static int story_find_seals(struct rotation *r, struct seals *ret)
@@ -163,6 +210,9 @@ static int story_find_seals(struct rotation *r, struct seals *ret)
     if (rv == 0)
         rv = chronicle_copy_load_sound(&copy, &log.trust, &log.source, &r->arena, r->fault);
     for (uint64_t i = 0; rv == 0 && i < copy.log.size; i++) {
+        const struct chronicle_entry e = chronicle_log_entry(&copy.log, i);
+
+        story_note_withdrawal(r, ret, &e);
         story_note_seal(r, ret, &copy.log, i);
         rv = chronicle_copy_status(&copy, r->fault);
     }

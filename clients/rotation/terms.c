@@ -12,6 +12,7 @@ MK_STRUCT_DEFINE(rotation_due, "RotationDue", ROTATION_DUE_TABLE)
 MK_OPTION_DEFINE(rotation_opt_due, rotation_due)
 MK_SEQ_DEFINE(rotation_blobs, mk_blob, TERMS_ITEMS_MAX, 0)
 MK_STRUCT_DEFINE(rotation_update, "RotationUpdate", ROTATION_UPDATE_TABLE)
+MK_STRUCT_DEFINE(rotation_mandate, "RotationMandate", ROTATION_MANDATE_TABLE)
 
 static void terms_put_committee(struct mk_buf *out, const struct mk_reference *of)
 {
@@ -166,6 +167,7 @@ int rotation_proposed_open(struct rotation_proposed *p, const struct mk_proposal
     terms_set_options(p, h);
     p->o.any_old_operator = own != NULL;
     rv = rotation_open(&p->r, &p->o);
+    p->r.bundle = &p->files;
     p->r.journal =
         (struct rotation_journal){.started_ms = t->started_ms, .window_ms = t->window_ms};
     if (rv == 0)

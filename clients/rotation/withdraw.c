@@ -5,6 +5,8 @@
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 
+#define WITHDRAW_WAIT_MS 10000u /* for the markers of the new deployments */
+
 static int withdraw_fetch(struct rotation *r, struct mk_bytes *ret,
                           const struct mk_proposals_client *c, const struct mk_id *hash,
                           const struct mk_proposal_content *content)
@@ -133,49 +135,73 @@ static int withdraw_find_without_folder(struct rotation *r)
                     r->o->folder);
 }
 
-/* Without the journal, the last update and the markers show how far the rotation has come. */
-static int withdraw_is_retiring(struct rotation *r, bool *ret)
+/* Without the journal, the last update and the members show how far the rotation has come. */
+static bool withdraw_is_retiring(struct rotation *r)
 {
-    const struct rotation_proposal *p = r->proposal;
-    struct rotation_update u = {0};
-    bool retires;
-    int rv = 0;
+    struct rotation_update u;
 
-    if (p->record.update.some)
-        rv = mk_decode(&u, &rotation_update_type, p->update, &r->arena, r->fault);
-    retires = u.due.some || u.stage.tag == rotation_stage_Complete;
-    for (const struct rotation_move *m = r->moves; rv == 0 && !retires && m < r->moves_end; m++) {
-        if (m->ends)
-            rv = rotation_is_marked(r, &retires, &m->change.before->component.reference);
+    if (mk_decode(&u, &rotation_update_type, r->proposal->update, &r->arena, NULL) == 0 &&
+        (u.due.some || u.stage.tag == rotation_stage_Complete))
+        return true;
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        if (m->ends && rotation_ask_predecessor(r, m).is_marked)
+            return true;
     }
-    if (rv == 0)
-        *ret = retires;
-    return rv;
+    return rotation_most_members_say(r, ROTATION_NOTE_RETIRING);
+}
+
+static int withdraw_has_stopped(struct rotation *r, const struct rotation_view *v, void *unused)
+{
+    (void)unused;
+    if (v->marked || v->health.with_log == 0)
+        return 0;
+    if (v->left_ms > mk_sub_sat(r->o->timeout_ms, WITHDRAW_WAIT_MS))
+        return MK_ETIMEDOUT;
+    return MK_ENOMAJORITY;
+}
+
+/* The proposal has ended in any case, so these failures are only reported. */
+static void withdraw_tell_users(struct rotation *r, bool was_announced)
+{
+    r->journal.started_ms = r->proposal->terms.started_ms;
+    if (was_announced && rotation_tell_withdrawal(r) != 0)
+        rotation_note(r, "the Chronicle has not recorded it (%s); tell integrators yourself",
+                      r->fault->text);
+    for (const struct rotation_move *m = r->moves; was_announced && m < r->moves_end; m++) {
+        if (m->starts && !m->carries &&
+            rotation_await(r, &m->change.after->component.reference, withdraw_has_stopped, NULL) !=
+                0)
+            rotation_note(r,
+                          "the new %s still accepts writes; the nodes' logs say what its "
+                          "retirement waits for",
+                          m->change.after->ref.role.p);
+    }
+    if (r->starts)
+        rotation_note(r,
+                      "the nodes retire the new deployments that have started, and drop them after "
+                      "the grace; on a node of 0.5.0, remove releases/proposal-%.16s and restart",
+                      MK_HEX(&r->proposal->hash));
 }
 
 int rotation_cancel_proposal(struct rotation *r)
 {
-    bool retires = r->journal.steps_done > ROTATION_DRAIN;
     int rv = r->proposal == NULL ? withdraw_find_without_folder(r) : 0;
+    bool was_announced;
 
-    MK_ASSERT(rv != 0 || r->proposal != NULL);
-    if (rv == 0 && !retires && r->proposal->has_no_folder)
-        rv = withdraw_is_retiring(r, &retires);
     if (rv != 0)
         return rv;
-    if (retires)
+    MK_ASSERT(r->proposal != NULL);
+    if (r->journal.steps_done > ROTATION_DRAIN ||
+        ((r->proposal->has_no_folder || rotation_was_detached(r)) && withdraw_is_retiring(r)))
         return mk_fault(
             r->fault, MK_EREFUSED,
             "the old deployments are being retired, or have retired; finish the rotation");
     if (r->proposal->has_no_folder)
         rotation_note(r, "%s has no proposal, but the members have this one for the change: %s",
                       r->o->folder, MK_HEX(&r->proposal->hash));
+    was_announced = r->journal.steps_done > ROTATION_ANNOUNCE || r->proposal->update.n > 0;
     rv = rotation_send_update(r, MK_BYTES(NULL, 0), /* cancels= */ true);
-    /* Nodes do not stop them, or the operator alone could end a deployment that holds data. */
-    if (rv == 0 && r->starts)
-        rotation_note(r,
-                      "new deployments that have started keep running: each owner whose node has "
-                      "releases/proposal-%.16s must remove that folder and restart the node",
-                      MK_HEX(&r->proposal->hash));
+    if (rv == 0)
+        withdraw_tell_users(r, was_announced);
     return rv;
 }

@@ -27,6 +27,9 @@ bool mk_node_free_carried(struct mk_node *n, const struct mk_id *deployment, uin
  * marker. The caller knows that it has no other data, and that the successor needs no more of it.
  */
 bool mk_node_free_retired(struct mk_node *n, const struct mk_id *deployment);
+/** The same for the successor of an abandoned rotation, once its retirement is in effect. Its maps
+ * are kept only if they fit. */
+bool mk_node_free_abandoned(struct mk_node *n, const struct mk_id *deployment);
 /** The deployment that its stored marker names. False: there is none. */
 bool mk_node_successor_of(struct mk_node *n, struct mk_id *ret, const struct mk_id *deployment);
 /** Has that happened, in this run or an earlier one? mk_node_add() then gives MK_ERETIRED. */

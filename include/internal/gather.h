@@ -19,6 +19,10 @@ int mk_gather_roster(struct mk_node *n, const struct mk_roster *next, enum mk_tr
 /** Also MK_EEXISTS: the marker is committed. */
 int mk_gather_retirement(struct mk_node *n, const struct mk_id *deployment,
                          const struct mk_retirement_marker *marker, struct mk_fault *reterr);
+/** Tells the other members that this one will never sign the retirement that a proposal asks for.
+ * 0: so many have said the same that the rest, with the members that may lie, are no quorum. */
+int mk_gather_renunciation(struct mk_node *n, const struct mk_id *deployment,
+                           const struct mk_id *proposal, struct mk_fault *reterr);
 /** Takes a member's signature over the roster of that id, which arrived some other way. */
 void mk_gather_hear(struct mk_node *n, const struct mk_id *roster,
                     const struct mk_peer_signature *signature);
@@ -40,7 +44,8 @@ bool mk_seating_was_agreed(struct mk_node *n, const struct mk_seating *s,
 bool mk_seating_roster(struct mk_node *n, const struct mk_roster **ret,
                        const struct mk_id *deployment);
 /** mk_gather_roster() for the present roster with that change. It signs only while this member and
- * a quorum agree to r, and the new host is linked. Also MK_EEXISTS: it is done; MK_ERETIRED. */
+ * a quorum agree to r, and the new host is linked. r is NULL where the caller has the consent. Also
+ * MK_EEXISTS: it is done; MK_ERETIRED. */
 int mk_gather_seating(struct mk_node *n, const struct mk_seating *s,
                       const struct mk_proposal_record *r, struct mk_fault *reterr);
 /** mk_gather_roster() for the present peers with a quorum of two thirds. It signs only while the
@@ -48,6 +53,14 @@ int mk_gather_seating(struct mk_node *n, const struct mk_seating *s,
  * owner's consent. Also MK_EEXISTS: two thirds sign already; MK_ERETIRED. */
 int mk_gather_raise(struct mk_node *n, const struct mk_id *deployment,
                     const struct mk_proposal_record *r, struct mk_fault *reterr);
+/** The roster that the node knows for that epoch, also of a retired committee; lent as above. An
+ * epoch before the first gives the first. NULL: it has not reached it, or runs no such member. */
+const struct mk_roster *mk_seating_roster_at(struct mk_node *n,
+                                             const struct mk_proposal_committee *at);
+/** mk_gather_roster() for the next change of hosts or of the quorum that a committee has made since
+ * that epoch, and its successor has not. Also MK_EEXISTS: none is left for this node. */
+int mk_gather_succession(struct mk_node *n, const struct mk_proposal_committee *since,
+                         const struct mk_id *successor, struct mk_fault *reterr);
 /** Can that committee certify a write? Also 0 if the node is not its member, or it is retired.
  * MK_ETIMEDOUT: it is stalled, with the cause and the next command; MK_ENOMAJORITY: not yet. */
 int mk_seating_check_service(struct mk_node *n, const struct mk_id *deployment,

@@ -163,6 +163,9 @@ bool mk_proposals_changed(const struct mk_proposals *p);
  * the functions below, but must not run the loop. */
 void mk_proposals_each(struct mk_proposals *p,
                        void (*cb)(void *arg, const struct mk_proposal_view *v), void *arg);
+/** The same for those that have ended with MK_PROPOSAL_NOT_DONE, until they expire. */
+void mk_proposals_each_failed(struct mk_proposals *p,
+                              void (*cb)(void *arg, const struct mk_proposal_view *v), void *arg);
 /** Stores a proposal of this node's own key, without content, and offers it to the members until it
  * ends. The node need not be a member yet. Fails as mk_proposals_hand(). */
 int mk_proposals_add(struct mk_proposals *p, const struct mk_proposal_record *r,
@@ -170,6 +173,8 @@ int mk_proposals_add(struct mk_proposals *p, const struct mk_proposal_record *r,
 /** Appends the content of a proposal or of its update. MK_ENOTFOUND, MK_ECORRUPT, MK_EIO. */
 int mk_proposals_read(struct mk_proposals *p, struct mk_buf *out, const struct mk_id *hash,
                       const struct mk_proposal_content *content);
+/** False: it has ended or expired, perhaps since its view was taken. */
+bool mk_proposals_is_open(struct mk_proposals *p, const struct mk_id *hash);
 /** Sets the view's `note`, and logs it if it is new. */
 void mk_proposals_note(struct mk_proposals *p, const struct mk_id *hash, const char *note);
 /** This node has nothing more to do for it, also after a restart. Until it expires, it is still

@@ -211,7 +211,7 @@ def add(hosts):
     owners['north'].receive(west.home / 'tides')
     owners['east'].crash()
     assert follow(ADD) <= 5
-    west.run('coalition atlas publish node --member tides --key west.key --hint https://west.example')
+    west.eventually('coalition atlas publish node --member tides --key west.key --hint https://west.example', 'west.example')
     west.eventually('coalition atlas list node', 'https://south.example\nhttps://west.example')
     integrators[0].goes_on()
 
@@ -224,15 +224,13 @@ def admit(hosts):
     follow(ADMIT)
     integrators[0].goes_on()
     Integrator(hosts.client, 'writer.key', 'second')
-    assert not any((owners['east'].home / 'node/releases').glob('*/release.json')), 'a release ran without consent'
     assert not integrators[0].said('failed'), integrators[0].said('failed')
 
 
 def returns(_):
-    """East agrees to the rotation afterwards, and votes in the new committee"""
+    """East's host has followed the rotation without its owner, and votes in the new committee"""
     east = owners['east']
-    until(lambda: east.run('coalition host agree node') and len(list(east.home.glob('node/releases/*/release.json'))) == 1,
-          "East's release")
+    until(lambda: len(list(east.home.glob('node/releases/*/release.json'))) == 1, "East's release")
     healthy('north', owners)
     healthy('east', owners)
 

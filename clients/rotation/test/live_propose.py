@@ -69,7 +69,7 @@ def propose(*words):
     return re.search('coalition host agree NODE ([0-9a-f]{64})', out)[1]
 
 
-def carried_out(*words):
+def carried_out(*words, without=()):
     """One command of the operator's, and one of three owners. Returns the hash, and what the last owner saw."""
     with subprocess.Popen([PROGRAM, 'rotate', *words, '--json', *WAIT], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                           stderr=subprocess.PIPE, text=True) as process:
@@ -81,7 +81,7 @@ def carried_out(*words):
         finally:
             process.kill()
     assert process.returncode == 0 and 'the rotation is complete' in out, (out, err)
-    assert re.findall(r'(\w+) does not run the new deployments', out) == ['west'], out
+    assert re.findall(r'(\w+) does not run the new deployments', out) == list(without), out
     return proposal, shown[-1]
 
 
@@ -161,15 +161,17 @@ def lost_folder():
 
 
 def admit():
-    """a writer is admitted and the data is kept, while West's host is off"""
-    kill('west')
+    """a writer is admitted and the data is kept, although West refuses and its host is off"""
     words = 'north', '--component', 'pledges', '--admit', keys['writer'], '--key', 'south.key', '-o', 'may'
     assert f'--admit {keys["writer"]}' in pledge('writer', 1)[2]
     fails(1, 'a fresh key', 'call', 'site', 'pledges', 'add', '{"name": "ann", "amount": 1}', *WAIT)
     assert 'a dry run' in checked('rotate', *words, '--dry-run') and not Path('may').exists()
     waiting = run('rotate', *words, '--timeout', '2')[1]
     assert re.search('it needs 3 more of .*east', waiting), waiting
-    keys['may'], shown = carried_out(*words)
+    checked('host', 'agree', 'west', propose(*words), '--refuse', *WAIT)
+    until(lambda: 'refused:' in checked('host', 'agree', 'north', '--list'), "West's refusal")
+    kill('west')
+    keys['may'], shown = carried_out(*words, without=['west'])
     for part in 'its data is kept', f'admits: {keys["writer"]}', 'The window is 0s':
         assert part in shown, shown
     assert 'NEW' not in shown and 'NO LONGER' not in shown and re.search('hosts: .*east', shown), shown
@@ -187,6 +189,7 @@ def add():
     words = 'north', '--add', organism('tides'), '--key', 'north.key', '-o', 'june', '--window', '6s'
     before = checked('chronicle', 'list', 'site', *WAIT)
     keys['june'] = proposal = propose(*words)
+    checked('host', 'agree', 'west', proposal, '--refuse', *WAIT)
     shown = agree('north', proposal)
     assert 'member-added: organism tides' in shown and 'The window is 6s' in shown and not re.search('member-content|OTHER|The new files', shown), shown
     agree('south', proposal)
@@ -276,7 +279,7 @@ def remove():
 
 
 def catch_up():
-    """West agrees to all three later, without the operator; its node then stands in for South's"""
+    """West agrees later, without the operator; its node then stands in for South's"""
     assert releases('west') == []
     for command in 'status', 'committee':
         said = ''.join(run(command, 'west')[1:])
@@ -284,7 +287,8 @@ def catch_up():
     assert 'a deployment of pledges that has retired' in run('handshake', 'west', '-o', 'stale')[2]
     assert 'does not run the successor' not in checked('status', 'north', *WAIT)
     for month in 'may', 'june', 'july':
-        agree('west', keys[month])
+        if month != 'july':  # it has not refused that one
+            agree('west', keys[month])
         says('west', f'{keys[month][:16]}: the rotation is complete')
     checked('committee', 'west', '--wait', *WAIT)
     kill('south')
@@ -336,8 +340,9 @@ def handover():
     for name in OWNERS:
         agree(name, proposal)
     hand_over('pledges', 'south', 'north')
-    fails(1, 'since it has been handed over', 'host', 'agree', 'east', proposal, '--yes')
-    stalls('and not the proposer', *former)
+    for name in OWNERS:
+        says(name, f'{proposal[:16]}: not done: the operator of pledges is')
+    fails(1, 'the change was NOT made', 'rotate', *former, '--timeout', '3')
     fails(2, 'no --key is that of its `operator`', 'rotate', *words, '--key', 'south.key', '-o', 'october')
     _, shown = carried_out(*words, '--key', 'north.key', '-o', 'october')
     assert f'operator: {keys["north"]} (CHANGED)' in shown, shown
@@ -356,37 +361,11 @@ def handover():
     checked(*card, '--key', 'north.key')
 
 
-def late_host():
-    """owners are warned that a new host misses an open rotation's committees, which then wait until it has joined them"""
-    words = 'north', '--remove', 'currents', '--key', 'south.key', '--window', '0', '--force', '-o', 'december'
-    proposal = propose(*words)
-    for name in OWNERS:
-        agree(name, proposal)
-    checked('rotate', *words, '--until', 'publish', *WAIT)
-    kill('west')
-    address, options = place()
-
-    def join(handshake, *more):
-        change = ask('host', 'join', handshake, '--at', address, '--name', 'west', '--replaces', 'west', '--dir', 'new-west', *options, *more)
-        start('new-west')
-        answers = [run('host', 'agree', name, change['hash'], *WAIT) for name in OWNERS]
-        assert [status for status, _, _ in answers] == [0, 0, 0], answers
-        return answers[0][2]
-
-    checked('handshake', 'north', '-o', 'winter')
-    assert f'the rotation {proposal[:16]} is open' in join('winter')
-    stalls('was removed after the proposal', *words)
-    kill('new-west')
-    assert 'warning' not in join('december/handshake', '--force')
-    assert 'the rotation is complete' in checked('rotate', *words, *WAIT)
-    checked('committee', 'north', '--wait', *WAIT)
-
-
 with tempfile.TemporaryDirectory(prefix='propose-') as scratch:
     os.chdir(scratch)
     os.environ['HOME'] = scratch
     try:
-        failed = play((founding, lost_folder, admit, add, cards, remove, catch_up, exclude, competing, handover, late_host), go_on=False)
+        failed = play((founding, lost_folder, admit, add, cards, remove, catch_up, exclude, competing, handover), go_on=False)
         for owner in nodes if failed else ():
             print(owner, Path(f'{owner}.log').read_text(encoding='utf-8')[-2500:], file=sys.stderr)
     finally:

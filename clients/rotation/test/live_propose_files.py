@@ -99,22 +99,17 @@ def false_plan(h):
 def removed_host(h):
     """a host that is removed after the consent does not come back, and the successor cannot be proposed with other hosts"""
     north, south, east = h.hosts
-
-    def remove_east():
-        agree(south, ask('host', 'remove', str(north.folder), east.peer, '--component', 'notes', '--yes')['hash'])
-
     words = 'rotate', 'notes.toml', 'twin.toml', '--propose', '--empty', '--key', 'operator.key', '-o', 'back', '--window', '0'
     proposal = propose(*words)
     for host in h.hosts:
         agree(host, proposal)
     checked(*words, '--until', 'check', *WAIT)
-    remove_east()
+    agree(south, ask('host', 'remove', str(north.folder), east.peer, '--component', 'notes', '--yes')['hash'])
     checked(*words, '--until', 'drain', *WAIT)
-    fails(3, 'was removed after the proposal', *words, '--timeout', '3')
     edit('twin.toml', 'pair.toml', (f', "{east.address}"', ''))
     assert 'already runs the new notes with other hosts' in listed(h, 'notes.toml', 'pair.toml', '--empty')
-    remove_east()
     assert 'the rotation is complete' in checked(*words, *WAIT)
+    assert east.peer not in checked('committee', 'twin.toml', '--wait', *WAIT)
 
 
 def second_start(h):

@@ -402,6 +402,16 @@ static void network_check_tolerance(struct doctor *d, const char *name, const js
     mk_buf_done(&text);
 }
 
+/* Its predecessor still does the work, and is checked by itself. */
+static bool network_awaits_state(const struct health *h)
+{
+    bool awaits = false;
+
+    for (unsigned i = 0; i < h->n; i++)
+        awaits |= flag_at(json_object_get(h->members[i].component, "carry"), "before_marker");
+    return awaits && h->verdict.with_log == 0;
+}
+
 static void network_check_committee(struct doctor *d, struct round *r, const struct health *h,
                                     const struct examined_committee *c)
 {
@@ -426,7 +436,7 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING,
                     d->config != NULL ? "ask its operator for the present file" : MK_ADVICE_FOLLOW,
                     "%s is retired", name);
-    else if (h->n > 0 && v->why[0] != '\0' && !differ && !undecided)
+    else if (h->n > 0 && v->why[0] != '\0' && !differ && !undecided && !network_awaits_state(h))
         doctor_note(d, DOCTOR_COMMITTEES,
                     v->majority && !v->edited && !v->writes_blocked ? DOCTOR_WARNING
                                                                     : DOCTOR_PROBLEM,

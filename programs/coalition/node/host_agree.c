@@ -12,7 +12,6 @@
 #include "host_owner.h"
 #include "prompt.h"
 #include "quorum_consent.h"
-#include "rotation/proposal.h"
 #include "target.h"
 #include "upgrade/upgrade.h"
 
@@ -324,39 +323,6 @@ static int agree_store(struct agreeing *a, struct mk_proposal_view *io)
     return 0;
 }
 
-static bool agree_share_a_committee(const struct mk_proposal_header *a,
-                                    const struct mk_proposal_header *b)
-{
-    for (size_t i = 0; i < a->committees.n; i++) {
-        for (size_t k = 0; k < b->committees.n; k++) {
-            if (mk_id_eq(&a->committees.v[i].deployment, &b->committees.v[k].deployment))
-                return true;
-        }
-    }
-    return false;
-}
-
-/* A rotation fixes its hosts when it is proposed. The change is allowed all the same, since the old
- * committee may need it to last until the rotation ends. */
-static void agree_warn_of_rotations(struct agreeing *a, const struct mk_proposal_header *change)
-{
-    struct mk_proposal_views all = {0};
-    struct mk_fault unused;
-
-    if (a->refuse || !mk_str_is(change->kind, host_change_kind.name) ||
-        mk_proposals_list(&a->owner.client, &all, &a->arena, &unused) != 0)
-        return;
-    for (const struct mk_proposal_view *v = all.v; v < all.v + all.n; v++) {
-        if (!v->ended && mk_str_is(v->record.header.kind, ROTATION_KIND) &&
-            agree_share_a_committee(change, &v->record.header))
-            complain(STATUS_DONE,
-                     "warning: the rotation %.16s is open, and its new committees keep the former "
-                     "hosts; repeat this change with its new handshake, or have it withdrawn if it "
-                     "keeps data (docs/how-to/rotation.md)",
-                     MK_HEX(&v->hash));
-    }
-}
-
 /* Shows it, and stores the decision if that is confirmed, or else the owner says so. */
 static int agree_decide(struct agreeing *a, struct mk_proposal_view *io, bool confirmed)
 {
@@ -368,7 +334,6 @@ static int agree_decide(struct agreeing *a, struct mk_proposal_view *io, bool co
         return agree_report_end(a, io);
     if (rv != 0 && !a->refuse)
         return confirmed ? complain(STATUS_CHECK, "you cannot agree to it: %s", why.text) : 0;
-    agree_warn_of_rotations(a, &io->record.header);
     if (!confirmed && !coa_prompt_ask(stdin, a->refuse ? "Refuse it?" : "Agree?")) {
         agree_say(a, "Nothing was stored.");
         return 0;

@@ -6,6 +6,7 @@
 #include "host/rotation_kind.h"
 #include "rotation/proposal.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -17,6 +18,22 @@ static uint64_t rotation_text_started_ms(const struct present *p, const char *re
             return p->generations.v[i].manifest.started_ms;
     }
     return 0;
+}
+
+/** The release that the node has written for that proposal, if it is complete; else NULL. */
+static const struct rotation_release *
+rotation_text_followed(const struct present *p, const struct mk_id *proposal, struct mk_arena *a)
+{
+    const char *name = mk_arena_printf(a, "proposal-%.16s", MK_HEX(proposal));
+
+    for (size_t i = 0; i < p->generations.n; i++) {
+        const struct generation *g = &p->generations.v[i];
+
+        if (strcmp(mk_file_name(g->folder), name) == 0 &&
+            g->manifest.stage.tag == rotation_stage_Complete)
+            return &g->manifest;
+    }
+    return NULL;
 }
 
 struct rotation_text_code {
@@ -81,6 +98,7 @@ static int rotation_text_describe(const struct proposal_site *s, struct mk_buf *
     struct mk_arena arena = {0};
     const char **files = mk_arena_take(&arena, (2 * h->committees.n + 1) * sizeof *files);
     struct mk_reference *running;
+    const struct rotation_release *followed;
     struct present p;
     struct rotation_text_code code = {s, &p};
     size_t n = 0;
@@ -101,6 +119,10 @@ static int rotation_text_describe(const struct proposal_site *s, struct mk_buf *
         code.deployment = c->deployment;
         owner.newest_ms = mk_max(owner.newest_ms, rotation_text_started_ms(&p, c->release));
     }
+    followed = rotation_text_followed(&p, &v->hash, &arena);
+    if (followed != NULL && followed->components.n > 0)
+        code.deployment = followed->components.v[0].deployment;
+    owner.has_followed = followed != NULL;
     owner.running = running;
     owner.files = files;
     owner.hosts = p.hosts;
@@ -123,5 +145,5 @@ const struct proposal_text rotation_proposal_text = {
     .kind = &rotation_kind,
     .describe = rotation_text_describe,
     .afterwards = "Your node follows the rotation by itself. If the operator's `coalition rotate` "
-                  "has stopped before it was complete, they must repeat it.",
+                  "has stopped before it was complete, and had no --detach, they must repeat it.",
 };

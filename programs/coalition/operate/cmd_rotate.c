@@ -39,7 +39,7 @@ struct rotate_input {
     const char *reissue[ROTATE_REPEATS_MAX + 1], *retire[ROTATE_REPEATS_MAX + 1];
     unsigned n_reissue, n_retire;
     uint64_t window_ms;
-    bool has_window, end, keep_state, empty;
+    bool has_window, has_grace, end, keep_state, empty;
     bool has_timeout, withdraw, uses_draft;
     struct rotate_draft draft;
     json_t *left_behind; /* for the first event; NULL once that is printed */
@@ -75,6 +75,12 @@ static void rotate_check_input(struct rotate_input *in)
         wrong_usage("give either NEW or --end, or one of --add, --remove, --admit and --exclude");
     in->o.is_draft = drafts;
     in->o.propose |= drafts;
+    in->o.grace_is_default = !in->has_grace;
+    if (in->o.detach && !in->o.propose)
+        wrong_usage("--detach needs --propose");
+    if (in->o.detach && (in->o.until != ROTATION_RECORD || in->deliver != NULL))
+        wrong_usage(
+            "with --detach the nodes take the steps, so give neither --until nor --deliver");
     if (in->withdraw && in->o.dry_run)
         wrong_usage("give either --withdraw or --dry-run");
     if (in->withdraw && !in->o.propose)
@@ -122,6 +128,8 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
         {"component", 'c', "NAME", "The component whose ACL changes", .text = &d->component},
         {"propose", 0, NULL, "Ask the owners to agree to NEW or --end; nobody copies DIR",
          .given = &o->propose},
+        {"detach", 0, NULL, "Exit once it is proposed; the nodes carry it out when a quorum agrees",
+         .given = &o->detach},
         {"withdraw", 0, NULL, "End the proposal that the same command has made",
          .given = &in->withdraw},
         {"dry-run", 'n', NULL, "Print the steps, and change nothing", .given = &o->dry_run},
@@ -138,8 +146,8 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
          .given = &in->has_window, .take = rotate_take_duration, .to = &in->window_ms},
         {"grace", 0, "DURATION",
          "How long a retired deployment answers lookups, or stays on the nodes if its data was "
-         "kept (default: 24h)",
-         .take = rotate_take_duration, .to = &o->grace_ms},
+         "kept (default: 24h, or 0 if only ACLs change)",
+         .given = &in->has_grace, .take = rotate_take_duration, .to = &o->grace_ms},
         {"notes", 0, "TEXT", "Add this to the announcement", .text = &o->notes},
         {"retire", 0, "MEMBER", "Also retire this departing member; may be repeated",
          .text = in->retire, .count = &in->n_retire, .max = ROTATE_REPEATS_MAX},
@@ -184,6 +192,11 @@ static void rotate_report(void *arg, const char *event, enum rotation_step step,
         printf("It is proposed, and nothing changes until a quorum agrees. Each owner runs:\n"
                "  coalition host agree NODE %s\n"
                "You may interrupt the wait; the same command resumes it.\n",
+               text);
+    else if (strcmp(event, "detached") == 0)
+        printf("It is proposed, and the nodes carry it out once a quorum agrees. Each owner runs:\n"
+               "  coalition host agree NODE %s\n"
+               "`coalition status` shows how far it is.\n",
                text);
     else if (strcmp(event, "skipped") == 0)
         printf("%-9s done earlier\n", name);
@@ -370,6 +383,7 @@ static int rotate_change_writers(const struct rotate_input *in)
                                  .n_exclude = d->exclude.n,
                                  .timeout_ms = in->has_timeout ? in->o.timeout_ms : 0,
                                  .json = in->words.json,
+                                 .detach = in->o.detach,
                                  .withdraw = in->withdraw,
                                  .dry_run = in->o.dry_run});
 }

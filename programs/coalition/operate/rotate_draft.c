@@ -28,6 +28,7 @@ struct drafting {
     struct mk_buf text; /* of the new main file */
     struct mk_peer admits[DRAFT_REPEATS_MAX], excludes[DRAFT_REPEATS_MAX];
     size_t n_admits, n_excludes;
+    bool renews; /* lists get a new placeholder, even if nobody is excluded */
     struct mk_fault fault;
 };
 
@@ -184,22 +185,6 @@ static int draft_put_listed_operator(struct drafting *x, const struct rotation_r
                      mk_arena_printf(x->arena, "\"%s\"", present));
 }
 
-/* A new fingerprint deploys every module again. */
-static int draft_put_modules(struct drafting *x)
-{
-    struct rotation_roster *v;
-    size_t n;
-    int rv = draft_ask(x, &v, &n, /* modules= */ true);
-
-    for (size_t i = 0; rv == 0 && i < n; i++)
-        rv = draft_put_committee(x, v[i].of->label.p, &v[i]);
-    if (rv == 0)
-        rv = draft_ask(x, &v, &n, /* modules= */ false);
-    for (size_t i = 0; rv == 0 && i < n; i++)
-        rv = draft_put_listed_operator(x, &v[i]);
-    return rv;
-}
-
 /* --- an ACL ----------------------------------------------------------------------------------- */
 
 static size_t draft_index_of(const json_t *list, const struct mk_peer *peer)
@@ -250,7 +235,7 @@ static struct mk_peer draft_take_placeholder(json_t *list)
 
 static bool draft_edit_list(struct drafting *x, json_t *list)
 {
-    bool grows = false, shrinks = false;
+    bool grows = false, shrinks = x->renews;
 
     for (size_t i = 0; i < x->n_admits; i++) {
         if (draft_index_of(list, &x->admits[i]) == json_array_size(list))
@@ -305,6 +290,69 @@ static int draft_edit_acl(struct drafting *x, const char *table)
     }
     json_decref(root);
     return rv != 0 ? rv : unchanged;
+}
+
+/* An operator who came after the file must be able to write to the new module. */
+static int draft_admit_operator(struct drafting *x, const struct rotation_roster *r)
+{
+    int rv;
+
+    if (!r->operator_.some || mk_peer_eq(&r->operator_.v, &r->of->operator_.v))
+        return 0;
+    x->admits[0] = r->operator_.v;
+    x->n_admits = 1;
+    x->n_excludes = 0;
+    rv = draft_edit_acl(x, r->of->label.p);
+    return rv == MK_ENOTFOUND || rv == MK_EEXISTS ? 0 : rv;
+}
+
+static bool draft_is_spent(struct drafting *x, const char *module)
+{
+    struct coa_component c;
+    struct rotation_roster planned = {&c.reference, .is_planned = true};
+    struct coa_coalition_file new;
+    struct mk_fault later; /* the rotation reports it */
+
+    if (coa_coalition_file_parse(&new, "", mk_buf_bytes(&x->text), NULL, &later) != 0)
+        return false;
+    if (coa_file_component(&c, &new, module, x->arena, &later) == 0)
+        (void)rotation_ask_rosters(x->loop, &planned, 1, x->known, x->o->timeout_ms, x->arena,
+                                   &later);
+    coa_coalition_file_done(&new);
+    return planned.retired;
+}
+
+/* The same change may have been withdrawn before, and its deployments are retired for good. Without
+ * a list of peers, the step `check` says so. */
+static int draft_avoid_spent_ids(struct drafting *x, const char *module)
+{
+    int rv = 0;
+
+    x->n_admits = x->n_excludes = 0;
+    x->renews = true;
+    while (rv == 0 && draft_is_spent(x, module))
+        rv = draft_edit_acl(x, module);
+    return rv == MK_ENOTFOUND ? 0 : rv;
+}
+
+/* A new fingerprint deploys every module again. */
+static int draft_put_modules(struct drafting *x)
+{
+    struct rotation_roster *v;
+    size_t n;
+    int rv = draft_ask(x, &v, &n, /* modules= */ true);
+
+    for (size_t i = 0; rv == 0 && i < n; i++)
+        rv = draft_put_committee(x, v[i].of->label.p, &v[i]);
+    for (size_t i = 0; rv == 0 && i < n; i++)
+        rv = draft_admit_operator(x, &v[i]);
+    if (rv == 0 && n > 0)
+        rv = draft_avoid_spent_ids(x, v[0].of->label.p);
+    if (rv == 0)
+        rv = draft_ask(x, &v, &n, /* modules= */ false);
+    for (size_t i = 0; rv == 0 && i < n; i++)
+        rv = draft_put_listed_operator(x, &v[i]);
+    return rv;
 }
 
 /* --- members ---------------------------------------------------------------------------------- */

@@ -195,7 +195,8 @@ static void freed_purged(struct mk_store_wait *w, int status)
 
 /* One turn's records are one frame, so no crash leaves the group empty without the facts. t may be
  * NULL. */
-static void freed_delete(struct mk_host *old, const struct mk_tombstone *t, struct mk_arena *arena)
+static void freed_delete(struct mk_host *old, const struct mk_tombstone *t, const char *why,
+                         struct mk_arena *arena)
 {
     const struct mk_id stable_id = old->stable_id;
     const struct mk_bytes first = mk_encode_in(arena, &mk_roster_type, &old->roster);
@@ -204,7 +205,7 @@ static void freed_delete(struct mk_host *old, const struct mk_tombstone *t, stru
     struct mk_store_group *disk = old->group->disk;
     struct mk_node *n = old->of;
 
-    mk_node_log(n, old, "freed", /* warning= */ false, MK_PHRASE_FREED);
+    mk_node_log(n, old, "freed", /* warning= */ false, "%s", why);
     mk_history_serve_freed(n);
     mk_host_close(old);
     if (mk_store_remove(disk, NULL) == 0) {
@@ -234,7 +235,7 @@ static void freed_try_carried(struct mk_host *old, uint64_t grace_ms, struct mk_
     mk_group_status(old->group, &status);
     if ((status.readers == 0 && (t != NULL || !status.has_leader)) ||
         freed_has_lasted(old, FACT_NEEDLESS, MK_FREED_READERS_MS))
-        freed_delete(old, t, arena);
+        freed_delete(old, t, MK_PHRASE_FREED, arena);
 }
 
 /* The files go last, so a call after a crash finishes that. */
@@ -261,7 +262,7 @@ static void freed_try_retired(struct mk_host *old, struct mk_tombstone t, struct
     if (next != NULL && at->tag == mk_retirement_instant_AtTimestamp &&
         mk_sub_sat(mk_wall_ms(old->of->env), at->u.at_timestamp.unix_ms) >= MK_FREED_RETIRED_MS &&
         freed_is_needless(old, next) && mk_tombstone_add_entries(&t, old, arena))
-        freed_delete(old, &t, arena);
+        freed_delete(old, &t, MK_PHRASE_FREED, arena);
 }
 
 bool mk_node_free_retired(struct mk_node *n, const struct mk_id *deployment)
@@ -272,6 +273,26 @@ bool mk_node_free_retired(struct mk_node *n, const struct mk_id *deployment)
 
     if (t != NULL)
         freed_try_retired(old, *t, &arena);
+    mk_arena_done(&arena);
+    return mk_node_has_freed(n, deployment);
+}
+
+bool mk_node_free_abandoned(struct mk_node *n, const struct mk_id *deployment)
+{
+    struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_arena arena = {0};
+    const struct mk_tombstone *kept = h != NULL ? mk_tombstone_keep(h, &arena) : NULL;
+    struct mk_id successor;
+    bool over = false;
+
+    if (kept != NULL && mk_group_marker(h->group, &over).n > 0 && over &&
+        !mk_group_carries_to(h->group, &successor) && mk_group_conflicts(h->group) == 0) {
+        struct mk_tombstone full = *kept;
+
+        freed_delete(h, mk_tombstone_add_entries(&full, h, &arena) ? &full : kept,
+                     "this copy was deleted, since its rotation was abandoned", &arena);
+        freed_delete_files(n, deployment);
+    }
     mk_arena_done(&arena);
     return mk_node_has_freed(n, deployment);
 }

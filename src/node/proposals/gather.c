@@ -24,6 +24,7 @@ struct gather_heard {
     struct mk_peer signer;
     struct mk_gathered is;
     uint64_t at_ns;
+    bool is_roster; /* known only of this member's own */
 };
 
 struct mk_signature_pool {
@@ -57,8 +58,8 @@ static const struct gather_heard *gather_find(const struct mk_signature_pool *g,
     return NULL;
 }
 
-static void gather_keep(struct mk_signature_pool *g, const struct mk_peer *signer,
-                        const struct mk_gathered *x)
+static struct gather_heard *gather_keep(struct mk_signature_pool *g, const struct mk_peer *signer,
+                                        const struct mk_gathered *x)
 {
     struct gather_heard *oldest = NULL, *added = mk_alloc(sizeof *added);
     size_t n = 0;
@@ -75,6 +76,7 @@ static void gather_keep(struct mk_signature_pool *g, const struct mk_peer *signe
         gather_forget(oldest);
     *added = (struct gather_heard){.signer = *signer, .is = *x, .at_ns = mk_now(g->node->env)};
     mk_list_add_tail(&g->heard, &added->node);
+    return added;
 }
 
 void mk_gather_hear(struct mk_node *n, const struct mk_id *roster,
@@ -139,6 +141,7 @@ struct gathering {
     struct mk_buf message;
     struct mk_peer_signature v[MK_ROSTER_MAX];
     size_t n;
+    bool is_roster;
 };
 
 static void gather_sign(struct mk_node *n, const struct gathering *x, const struct mk_roster *to)
@@ -150,7 +153,7 @@ static void gather_sign(struct mk_node *n, const struct gathering *x, const stru
     if (own != NULL && mk_now(n->env) < own->at_ns + GATHER_RESEND_NS)
         return;
     mk_sign(&n->network->key, mk_buf_bytes(&x->message), &made.signature);
-    gather_keep(n->signatures, self, &made);
+    gather_keep(n->signatures, self, &made)->is_roster = x->is_roster;
     for (size_t i = 0; i < to->peers.n; i++) {
         struct mk_link *link = mk_net_link(n->network->net, &to->peers.v[i]);
         struct mk_conv *c;
@@ -188,7 +191,7 @@ static int gather_quorum(struct mk_node *n, struct gathering *x, struct mk_fault
 int mk_gather_roster(struct mk_node *n, const struct mk_roster *next, enum mk_trust_rule takes,
                      struct mk_fault *reterr)
 {
-    struct gathering x = {next->deployment, mk_roster_id(next)};
+    struct gathering x = {next->deployment, mk_roster_id(next), .is_roster = true};
     int rv;
 
     mk_trust_proposal_message(&x.message, next, takes);
@@ -258,13 +261,36 @@ int mk_gather_access(struct mk_node *n, const struct mk_id *deployment,
     return mk_group_change_access(h->group, &(struct mk_signed_access){*c, {x.v, x.n}}, reterr);
 }
 
+int mk_gather_renunciation(struct mk_node *n, const struct mk_id *deployment,
+                           const struct mk_id *proposal, struct mk_fault *reterr)
+{
+    struct gathering x = {*deployment};
+    struct mk_hosted c;
+    size_t needed;
+    int rv;
+
+    mk_buf_put_str(&x.message, "mosaik.proposal.renounce.v1");
+    mk_encode(&x.message, &mk_id_type, deployment);
+    mk_encode(&x.message, &mk_id_type, proposal);
+    x.subject = mk_hash(mk_buf_bytes(&x.message));
+    rv = gather_quorum(n, &x, reterr);
+    mk_buf_done(&x.message);
+    if (rv == MK_ENOTFOUND || !mk_hosted_state(n, &c, deployment))
+        return MK_ENOTFOUND;
+    needed = c.roster->peers.n - mk_trust_quorum(&c.trust, c.roster) +
+             mk_trust_to_forge(&c.trust, c.roster);
+    return x.n >= needed
+               ? 0
+               : mk_fault(reterr, MK_ENOMAJORITY,
+                          "%zu of the %zu members that are needed have confirmed it", x.n, needed);
+}
+
 bool mk_signature_pool_has_rival(const struct mk_node *n, const struct mk_roster *next)
 {
     const struct mk_id subject = mk_roster_id(next);
 
     mk_list_each_of (const struct gather_heard, h, &n->signatures->heard, node) {
-        if (mk_peer_eq(&h->signer, mk_network_peer(n->network)) &&
-            mk_id_eq(&h->is.deployment, &next->deployment) &&
+        if (h->is_roster && mk_id_eq(&h->is.deployment, &next->deployment) &&
             mk_id_cmp(&h->is.subject, &subject) < 0 && mk_now(n->env) < h->at_ns + 3 * MK_S)
             return true;
     }

@@ -81,6 +81,16 @@ bool mk_seating_roster(struct mk_node *n, const struct mk_roster **ret,
     return true;
 }
 
+const struct mk_roster *mk_seating_roster_at(struct mk_node *n,
+                                             const struct mk_proposal_committee *at)
+{
+    const struct mk_host *h = mk_node_host_of(n, &at->deployment);
+
+    if (h == NULL || at->epoch > mk_group_roster(h->group)->epoch)
+        return NULL;
+    return seating_roster_at(h, mk_max(at->epoch, h->roster.epoch));
+}
+
 static int seating_order(const void *a, const void *b)
 {
     return mk_peer_cmp(a, b);
@@ -152,7 +162,7 @@ int mk_gather_seating(struct mk_node *n, const struct mk_seating *s,
         c.roster->epoch < s->committee.epoch)
         return mk_fault(reterr, MK_ENOTFOUND, "this node is not a current member of the committee");
     next = seating_next(h, s, peers);
-    rv = mk_seating_check_consent(n, &c, r, reterr);
+    rv = r != NULL ? mk_seating_check_consent(n, &c, r, reterr) : 0;
     if (rv == 0)
         rv = seating_check_size(&c, &next, reterr);
     if (rv != 0)
@@ -195,6 +205,59 @@ int mk_gather_raise(struct mk_node *n, const struct mk_id *deployment,
     if (mk_signature_pool_has_rival(n, &next))
         return mk_fault(reterr, MK_EFULL, "a change of its hosts comes first");
     return mk_gather_roster(n, &next, MK_TRUST_TWO_THIRDS, reterr);
+}
+
+/* A host that the successor has had, or has dropped, is left alone. So its own changes hold too. */
+static struct mk_seating seating_inherited(const struct mk_host *old,
+                                           const struct mk_proposal_committee *since,
+                                           const struct mk_host *next)
+{
+    const struct mk_roster *wanted = mk_group_roster(old->group);
+    const struct mk_roster *has = mk_group_roster(next->group);
+    struct mk_seating s = {{next->deployment},
+                           .takes_trust = mk_group_trust(old->group)->rule != MK_TRUST_ALL &&
+                                          mk_group_trust(old->group)->since > since->epoch};
+
+    for (size_t i = 0; s.joins == NULL && i < wanted->peers.n; i++) {
+        const struct mk_peer *host = &wanted->peers.v[i];
+
+        if (!seating_history_of(next, &(struct mk_seating){s.committee, host}).joined)
+            s.joins = host;
+    }
+    for (size_t i = 0; s.leaves == NULL && i < has->peers.n; i++) {
+        const struct mk_peer *host = &has->peers.v[i];
+
+        if (!mk_roster_has(wanted, host) &&
+            seating_history_of(old, &(struct mk_seating){*since, .leaves = host}).left &&
+            !seating_history_of(next, &(struct mk_seating){s.committee, .leaves = host}).left)
+            s.leaves = host;
+    }
+    return s;
+}
+
+int mk_gather_succession(struct mk_node *n, const struct mk_proposal_committee *since,
+                         const struct mk_id *successor, struct mk_fault *reterr)
+{
+    const struct mk_host *old = mk_node_host_of(n, &since->deployment);
+    const struct mk_roster *present;
+    const struct mk_host *next;
+    struct mk_seating s;
+
+    if (old == NULL || !mk_seating_roster(n, &present, successor) ||
+        !mk_roster_has(present, mk_network_peer(n->network)))
+        return MK_EEXISTS;
+    next = mk_node_host_of(n, successor);
+    /* The operator alone can change such a roster, and must not gain that power over the next. */
+    if (mk_group_trust(old->group)->rule == MK_TRUST_ALL &&
+        mk_group_trust(next->group)->rule != MK_TRUST_ALL)
+        return MK_EEXISTS;
+    s = seating_inherited(old, since, next);
+    if (s.joins != NULL || s.leaves != NULL)
+        return mk_gather_seating(n, &s, NULL, reterr);
+    if (mk_group_raised(old->group) > since->epoch &&
+        mk_group_trust(next->group)->rule == MK_TRUST_MAJORITY)
+        return mk_gather_raise(n, successor, NULL, reterr);
+    return MK_EEXISTS;
 }
 
 int mk_seating_check_service(struct mk_node *n, const struct mk_id *deployment,

@@ -200,6 +200,22 @@ static void spread_note_links(const struct spread_round *r, const struct mk_grou
     }
 }
 
+/* A host that waits for a seat in that committee must learn of its successor. */
+static void spread_find_applicants(const struct spread_round *r, const struct mk_id *deployment)
+{
+    mk_list_each_of (const struct mk_proposal_entry, e, &r->p->entries, node) {
+        const struct mk_proposal_header *h = &e->is.record.header;
+
+        for (size_t i = 0; e->is.outcome.n == 0 && h->content.size == 0 && i < h->committees.n;
+             i++) {
+            if (mk_id_eq(&h->committees.v[i].deployment, deployment) &&
+                !mk_proposals_is_insider(r->p, h, &h->proposer) &&
+                mk_proposals_is_backed(r->p, &e->is.record))
+                spread_need(r, &h->proposer);
+        }
+    }
+}
+
 static void spread_find_recipients(struct mk_proposals *p, const struct mk_proposal_entry *e)
 {
     const struct mk_proposal_committees *all = &e->is.record.header.committees;
@@ -213,6 +229,8 @@ static void spread_find_recipients(struct mk_proposals *p, const struct mk_propo
             spread_need(&r, &roster->peers.v[k]);
         if (h != NULL)
             spread_note_links(&r, h->group);
+        if (e->is.record.header.content.size > 0)
+            spread_find_applicants(&r, &all->v[i].deployment);
         if (roster != NULL && spread_is_newcomers(p, e) &&
             !mk_roster_has(roster, mk_network_peer(p->node->network)))
             mk_discovery_find(p->node->network->discovery, &h->deployment, spread_candidate_cb, &r);

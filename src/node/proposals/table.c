@@ -3,6 +3,7 @@
 #include "node/proposals/parts.h"
 
 #include <internal/gather.h>
+#include <mosaik/text.h>
 #include <string.h>
 
 #define TABLE_STRANGER_NS (60 * MK_S) /* a newcomer repeats its offer every few seconds */
@@ -189,7 +190,8 @@ static uint32_t table_missing(const struct mk_proposals *p, const struct mk_prop
     uint64_t most = 0;
 
     for (size_t i = 0; i < r->header.committees.n; i++) {
-        const struct mk_host *h = mk_node_host_of(p->node, &r->header.committees.v[i].deployment);
+        const struct mk_host *h =
+            mk_node_host_or_successor(p->node, &r->header.committees.v[i].deployment);
         const struct mk_roster *roster = h != NULL ? mk_group_roster(h->group) : NULL;
 
         if (roster != NULL)
@@ -287,21 +289,40 @@ bool mk_proposals_changed(const struct mk_proposals *p)
     return p->changed;
 }
 
-void mk_proposals_each(struct mk_proposals *p,
+static bool table_has_failed(const struct mk_proposals *p, const struct mk_proposal_entry *e)
+{
+    return mk_str_starts(e->is.outcome, MK_PROPOSAL_NOT_DONE) && !table_has_expired(p, e);
+}
+
+static void table_each(struct mk_proposals *p,
+                       bool (*is_wanted)(const struct mk_proposals *p,
+                                         const struct mk_proposal_entry *e),
                        void (*cb)(void *arg, const struct mk_proposal_view *v), void *arg)
 {
-    p->changed = false;
     mk_list_each_of (const struct mk_proposal_entry, e, &p->entries, node) {
         struct mk_proposal_view lent, copy; /* cb may replace the entry's memory */
         struct mk_arena a = {0};
 
-        if (!table_is_open(p, e))
+        if (!is_wanted(p, e))
             continue;
         lent = mk_proposals_view(p, e);
         mk_datum_copy(&copy, &mk_proposal_view_type, &lent, &a);
         cb(arg, &copy);
         mk_arena_done(&a);
     }
+}
+
+void mk_proposals_each(struct mk_proposals *p,
+                       void (*cb)(void *arg, const struct mk_proposal_view *v), void *arg)
+{
+    p->changed = false;
+    table_each(p, table_is_open, cb, arg);
+}
+
+void mk_proposals_each_failed(struct mk_proposals *p,
+                              void (*cb)(void *arg, const struct mk_proposal_view *v), void *arg)
+{
+    table_each(p, table_has_failed, cb, arg);
 }
 
 /* A cut may have split a character, and a datum's text must be UTF-8. */
@@ -314,6 +335,13 @@ struct mk_fault mk_proposal_line(struct mk_str text)
     for (n = strlen(line.text); !mk_utf8_valid(line.text, n);)
         line.text[--n] = '\0';
     return line;
+}
+
+bool mk_proposals_is_open(struct mk_proposals *p, const struct mk_id *hash)
+{
+    const struct mk_proposal_entry *e = mk_proposals_find(p, hash);
+
+    return e != NULL && table_is_open(p, e);
 }
 
 void mk_proposals_note(struct mk_proposals *p, const struct mk_id *hash, const char *note)

@@ -1,0 +1,178 @@
+/* predecessors.c - what a node knows of the committees that a rotation ends, and how their present
+ * hosts change its plan. */
+#include "rotation/following.h"
+#include "rotation/rosters.h"
+
+#include <internal/freed.h>
+
+const json_t *rotation_own_status(const struct following *x, const struct mk_id *deployment)
+{
+    const json_t *all = json_object_get(x->status, "components");
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        if (strcmp(web_get_text(json_array_get(all, i), "deployment"), MK_HEX(deployment)) == 0)
+            return json_array_get(all, i);
+    }
+    return NULL;
+}
+
+bool rotation_is_member(const struct following *x, struct mk_hosted *ret,
+                        const struct mk_reference *of)
+{
+    return mk_hosted_state(x->f->node, ret, &of->deployment) && mk_roster_has(ret->roster, x->self);
+}
+
+struct mk_proposal_committee rotation_named(const struct following *x,
+                                            const struct rotation_move *m)
+{
+    const struct mk_proposal_committees *all = &x->record->header.committees;
+    struct mk_proposal_committee named = {follow_old(m)->deployment};
+
+    for (size_t i = 0; i < all->n; i++) {
+        if (mk_id_eq(&all->v[i].deployment, &named.deployment))
+            named = all->v[i];
+    }
+    return named;
+}
+
+/** The deployment that took over old's state, if this node runs it or a later one. */
+static bool predecessors_find_heir(const struct following *x, struct mk_id *ret,
+                                   const struct mk_reference *old)
+{
+    const json_t *all = json_object_get(x->status, "components");
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *c = json_array_get(all, i);
+        const json_t *line = json_object_get(c, "carried_from");
+        const char *next = web_get_text(c, "deployment");
+
+        if (strcmp(web_get_text(c, "stable_id"), MK_HEX(&old->stable_id)) != 0)
+            continue;
+        for (size_t k = json_array_size(line); k-- > 0;) {
+            const char *from = json_string_value(json_array_get(line, k));
+
+            if (strcmp(from, MK_HEX(&old->deployment)) == 0)
+                return mk_id_unhex(ret, mk_str_of(next)) == 0;
+            next = from;
+        }
+    }
+    return false;
+}
+
+static struct rotation_predecessor predecessors_find(struct following *x,
+                                                     const struct rotation_move *m)
+{
+    const struct mk_id *id = &follow_old(m)->deployment;
+    struct rotation_predecessor found = {.is_known = true};
+    struct mk_retirement_marker marker;
+    struct rotation *r = &x->p.r;
+    struct mk_hosted own;
+
+    if (predecessors_find_heir(x, &found.successor.v, follow_old(m)) ||
+        (mk_node_has_freed(x->f->node, id) &&
+         mk_node_successor_of(x->f->node, &found.successor.v, id))) {
+        found.is_marked = found.successor.some = true;
+        return found;
+    }
+    /* A member without a leader may be the last one that still has its copy. */
+    if (!mk_hosted_state(x->f->node, &own, id) ||
+        !json_is_string(json_object_get(rotation_own_status(x, id), "leader"))) {
+        found =
+            x->encoded.n > 0 ? rotation_ask_predecessor(r, m) : (struct rotation_predecessor){0};
+        if (found.is_marked || !mk_hosted_state(x->f->node, &own, id))
+            return found;
+    }
+    found.is_known = true;
+    mk_datum_copy(&found.roster, &mk_roster_type, own.roster, &r->arena);
+    found.trust = own.trust;
+    found.is_marked = mk_hosted_marker(x->f->node, &marker, id);
+    if (found.is_marked && marker.replacement.some)
+        found.successor = marker.replacement.v.deployment;
+    return found;
+}
+
+bool rotation_has_succeeded(const struct following *x, const struct rotation_move *m)
+{
+    const struct mk_opt_id *named = &x->old[m - x->p.r.moves].successor;
+
+    return m->starts && named->some && mk_id_eq(&named->v, &follow_new(m)->deployment);
+}
+
+int rotation_check_rivals(struct following *x)
+{
+    struct rotation *r = &x->p.r;
+
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        if (m->starts && x->old[m - r->moves].successor.some && !rotation_has_succeeded(x, m))
+            return mk_fault(r->fault, MK_ECONFLICT, "another rotation has replaced %s",
+                            follow_old(m)->label.p);
+    }
+    return 0;
+}
+
+/* The hosts are stored, since a member replays earlier rosters after a restart, and frees its copy.
+ */
+static int predecessors_rebase(struct following *x, size_t i)
+{
+    const struct rotation_predecessor *old = &x->old[i];
+    struct rotation_learned *l = &x->learned[i];
+    struct rotation *r = &x->p.r;
+    struct coa_contacts hosts = {0};
+    int rv = l->epoch != 0 ? rotation_rebase(r, &r->moves[i],
+                                             mk_arena_str(&r->arena, l->committee).p, l->rule)
+                           : 0;
+
+    if (rv != 0 || !rotation_needs_rebase(&r->moves[i], old) ||
+        old->roster.epoch <= mk_max(l->epoch, rotation_named(x, &r->moves[i]).epoch))
+        return rv;
+    rv = rotation_find_contacts(r, &hosts, &r->moves[i], old->roster.peers,
+                                coa_contacts_merge(x->f->hosts, rotation_hosts(r), &r->arena));
+    if (rv != 0)
+        return rv;
+    l->epoch = old->roster.epoch;
+    l->committee = mk_str_of(rotation_committee_text(hosts, &r->arena));
+    l->rule = old->trust.rule;
+    return rotation_rebase(r, &r->moves[i], l->committee.p, l->rule);
+}
+
+/* A host that waits for a seat knows only the first roster, and the members decide on its seat. */
+static void predecessors_place_self(struct following *x, struct rotation_move *m,
+                                    struct rotation_learned *io)
+{
+    const struct mk_proposal_committee named = rotation_named(x, m);
+    const struct mk_roster *then = mk_seating_roster_at(x->f->node, &named);
+    const struct mk_roster *first = &follow_new(m)->roster;
+    const struct mk_roster *unused;
+    const bool applies =
+        mk_seating_roster(x->f->node, &unused, &named.deployment) &&
+        !mk_seating_is_done(x->f->node, &(struct mk_seating){{named.deployment}, x->self}) &&
+        !mk_roster_has(first, x->self) && rotation_has_succeeded(x, m);
+    struct mk_hosted own;
+
+    io->keeps_hosts |=
+        m->carries || applies || (then != NULL && rotation_has_peers(then, first->peers));
+    io->joins |=
+        applies || (io->keeps_hosts && !m->carries && rotation_is_member(x, &own, follow_old(m)));
+    m->keeps_hosts = io->keeps_hosts;
+    m->joins = io->joins && !mk_roster_has(first, x->self);
+}
+
+int rotation_look_at_predecessors(struct following *x)
+{
+    struct rotation *r = &x->p.r;
+    const size_t n = x->memory.moves.n;
+    int rv = 0;
+
+    x->old = mk_arena_take(&r->arena, (n + 1) * sizeof *x->old);
+    for (size_t i = 0; rv == 0 && i < n; i++) {
+        if (r->moves[i].ends)
+            x->old[i] = predecessors_find(x, &r->moves[i]);
+        if (r->moves[i].carries)
+            rv = predecessors_rebase(x, i);
+    }
+    for (size_t i = 0; rv == 0 && i < n; i++) {
+        if (r->moves[i].ends && r->moves[i].starts)
+            predecessors_place_self(x, &r->moves[i], &x->learned[i]);
+    }
+    return rv;
+}

@@ -1,0 +1,67 @@
+"""What the nodes do with the successors of a withdrawn rotation. The cases build on each other."""
+from owners_bed import OPERATOR, OWNERS, adding, admitting, agreed, finish, found, problems, propose, says, uses
+from live_bed import ask, checked, run
+from rotation_bed import WAIT, fails
+from started_bed import main, start
+from tap import until
+
+CARD = '--member', 'berths', *OPERATOR, *WAIT
+
+
+def begin(*words: str) -> str:
+    proposal = agreed(propose(*words))
+    checked('rotate', *words, '--until', 'publish', *WAIT)
+    return proposal
+
+
+def running(name: str) -> set[str]:
+    return {c['deployment'] for node in ask('status', name, '--node', name, *WAIT)['nodes'] for c in node['components']}
+
+
+def waiting_successor() -> None:
+    """one that waits for a state is dropped at once, and can be proposed again"""
+    found('atlas')
+    words, before = admitting('ann'), running('north')
+    begin(*words)
+    assert running('north') > before
+    checked('rotate', *words, '--withdraw', *WAIT)
+    until(lambda: running('north') == before, 'the successor to stop')
+    begin(*words[:-1], 'again')
+    finish(*words[:-1], 'again')
+    uses('ann')
+
+
+def running_successor() -> None:
+    """users of the new Atlas are sent back although a host is down; all drop it, and the change can be made later"""
+    words, before = ('--grace', '6s', *adding('tides', '1h')), running('north')
+    proposal = begin(*words)
+    checked('atlas', 'publish', 'tides/handshake', *CARD)
+    checked('host', 'stop', 'east')
+    assert 'still accepts' not in checked('rotate', *words, '--withdraw', *WAIT)
+    fails(1, 'retired, replacement atlas', 'atlas', 'publish', 'tides/handshake', *CARD)
+    checked('atlas', 'publish', 'site', *CARD)
+    says('north', proposal, 'are dropped')
+    start('east')
+    for name in OWNERS:
+        says(name, proposal, 'are dropped')
+    until(lambda: all(running(name) <= before for name in OWNERS), 'the successor to stop')
+    assert not problems('east'), problems('east')
+    again = ['0' if word == '1h' else word for word in words[:-1]]
+    begin(*again, 'later')
+    finish(*again, 'later')
+
+
+def late_withdrawal() -> None:
+    """after the window, an absent member may have signed the old marker, so the successor stays until it returns"""
+    words = 'north', '--remove', 'tides', '--window', '0', *OPERATOR, '-o', 'less'
+    proposal = begin(*words)
+    checked('host', 'stop', 'east')
+    assert 'still accepts writes' in run('rotate', *words, '--withdraw', '--timeout', '4').out
+    says('north', proposal, '2 of the 3 members that are needed have confirmed')
+    start('east')
+    says('north', proposal, 'has retired')
+    checked('committee', 'north', '-c', 'atlas', '--wait', *WAIT)
+    assert not [line for line in problems('north') if 'tides' not in line], problems('north')
+
+
+main([waiting_successor, running_successor, late_withdrawal])
