@@ -43,14 +43,6 @@ static struct mk_env *checks_new_machine(void)
     return world_node(scene.w, CHECKER);
 }
 
-static struct mk_network *checks_connect(struct mk_env *e, const struct mk_key *key)
-{
-    struct mk_network *net;
-
-    MUST(mk_network_open(e, &net, &(struct mk_network_options){key}, &scene.fault));
-    return net;
-}
-
 static struct mk_bond *checks_bind_on(struct mk_env *e, struct mk_network *net)
 {
     struct mk_reference notes;
@@ -64,7 +56,7 @@ static struct mk_bond *checks_bind_on(struct mk_env *e, struct mk_network *net)
 
 static struct mk_bond *checks_bind(struct mk_env *e, const struct mk_key *key)
 {
-    return checks_bind_on(e, checks_connect(e, key));
+    return checks_bind_on(e, hosts_connect(e, key));
 }
 
 static int checks_put(struct mk_bond *b, struct mk_fault *reterr)
@@ -137,7 +129,7 @@ static const char *checks_new_client(void)
 
 void checks_admitted(struct mk_env *e, struct planned *c)
 {
-    struct mk_network *net = checks_connect(e, &c->key);
+    struct mk_network *net = hosts_connect(e, &c->key);
     struct mk_bond *bond = checks_bind_on(e, net);
 
     for (unsigned i = 0; i < HOSTS_MAX; i++) {
@@ -188,7 +180,7 @@ static bool checks_is_added(const struct present_component *c)
 
 static struct mk_health checks_verdict(const struct present *p, const struct present_component *c)
 {
-    struct mk_network *net = checks_connect(checks_new_machine(), NULL);
+    struct mk_network *net = hosts_connect(checks_new_machine(), NULL);
     struct mk_survey *survey;
     struct mk_health h;
 
@@ -282,20 +274,33 @@ static const char *checks_changes_hold(void)
     return why;
 }
 
+/* A retired Atlas stays for some minutes, and a retired copy with a file store for ever. */
+static bool checks_is_kept(const json_t *component)
+{
+    const bool is_atlas =
+        strcmp(json_string_value(json_object_get(component, "component")), "atlas") == 0;
+
+    return (is_atlas || scene.is_wasm) && (json_is_object(json_object_get(component, "retired")) ||
+                                           json_is_true(json_object_get(component, "ended")));
+}
+
 static const char *checks_no_copies(void)
 {
     for (unsigned i = 0; i < HOSTS_MAX; i++) {
         const size_t wanted =
             COMMITTEES + ((plan_lasting_hosts() & BIT(i)) != 0 ? plan_count(ADD_ORGANISM) : 0);
         struct mk_buf text = {0};
-        json_t *status;
-        size_t n;
+        json_t *status, *c;
+        size_t n = 0, k;
 
         if ((plan_last_hosts() & BIT(i)) == 0)
             continue;
         mk_node_status(hosts_at(i)->run.node, &text);
         status = json_loadb((const char *)text.p, text.n, 0, NULL);
-        n = json_array_size(json_object_get(status, "components"));
+        json_array_foreach(json_object_get(status, "components"), k, c)
+        {
+            n += !checks_is_kept(c);
+        }
         json_decref(status);
         mk_buf_done(&text);
         if (n != wanted)

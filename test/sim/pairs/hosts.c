@@ -25,6 +25,14 @@ struct sim_host *hosts_at(unsigned i)
     return m != NULL && m->is_open ? &m->host : NULL;
 }
 
+struct mk_network *hosts_connect(struct mk_env *e, const struct mk_key *key)
+{
+    struct mk_network *net;
+
+    MUST(mk_network_open(e, &net, &(struct mk_network_options){key}, &scene.fault));
+    return net;
+}
+
 struct mk_proposals_client hosts_client(struct mk_network *net, unsigned i)
 {
     return (struct mk_proposals_client){net, mk_str_of(strchr(files_contact(i), '=') + 1),
@@ -91,9 +99,8 @@ static void hosts_agree(struct machine *m, const struct mk_proposals_client *cli
 static void hosts_run_owner(struct mk_env *e, void *arg)
 {
     struct machine *m = arg;
-    struct mk_proposals_client client = hosts_client(NULL, m->index);
+    struct mk_proposals_client client = hosts_client(hosts_connect(e, NULL), m->index);
 
-    MUST(mk_network_open(e, &client.network, &(struct mk_network_options){0}, &scene.fault));
     for (;;) {
         mk_loop_pause(e, (uint32_t)world_workload(scene.w, OWNER_PAUSE_MAX_MS));
         if (m->index != scene.absent || scene.owner_is_back)

@@ -26,7 +26,7 @@ enum { PROPOSER = HOSTS_MAX, WRITER = PROPOSER + CHANGES, CHECKER, MACHINES };
 #define BIT(i) (1u << (i))
 
 #define REQUEST_MS 5000u
-#define PATIENCE_MS 180000u
+#define PATIENCE_MS 120000u
 
 enum committee { ATLAS, NOTES, COMMITTEES };
 extern const char *const committee_names[COMMITTEES];
@@ -59,7 +59,8 @@ struct planned {
     unsigned attempt;
     bool is_drafted, is_withdrawing, is_done;
     const struct mk_key *signer;
-    struct mk_id added; /* the deployment of ADD_ORGANISM */
+    struct mk_id added;    /* the deployment of ADD_ORGANISM */
+    struct mk_id detached; /* the proposal of a rotation that is left to the nodes */
     struct mk_fault waits;
 };
 
@@ -135,6 +136,8 @@ struct mk_env *hosts_configure(unsigned i, struct rotation_texts files, bool fou
 void hosts_start(unsigned i);
 /** NULL while it does not run. Lent until the caller blocks. */
 struct sim_host *hosts_at(unsigned i);
+/** A client's network. key NULL: a fresh one. */
+struct mk_network *hosts_connect(struct mk_env *e, const struct mk_key *key);
 struct mk_proposals_client hosts_client(struct mk_network *net, unsigned i);
 
 /** What `coalition handshake` would find on the host HOME. */
@@ -151,6 +154,8 @@ struct outlook hosts_look(struct mk_env *e);
 /** They block. False: the product has refused it, for the reason in c->waits. */
 bool proposals_attempt(struct mk_env *e, struct planned *c);
 bool rotations_attempt(struct mk_env *e, struct planned *c);
+/** The same, for a proposal that has been made. */
+bool proposals_await_end(struct mk_env *e, struct planned *c, const struct mk_id *hash);
 
 /* --- faults.c and checks.c -------------------------------------------------------------------- */
 

@@ -123,30 +123,30 @@ static bool proposals_hand(const struct proposing *p, const struct mk_proposal_r
     return rv == 0;
 }
 
-static bool proposals_await_end(const struct proposing *p, const struct mk_proposal_record *r)
+bool proposals_await_end(struct mk_env *e, struct planned *c, const struct mk_id *hash)
 {
-    const struct mk_id hash = mk_proposal_hash(&r->header);
+    struct mk_proposals_client client = hosts_client(hosts_connect(e, NULL), HOME);
     struct mk_proposal_view v = {0};
 
     while (!v.ended) {
-        mk_loop_pause(p->loop, 1000);
-        if (mk_proposals_show(&p->client, &v, &hash, &scene.arena, &p->change->waits) == 0)
-            mk_fault(&p->change->waits, 0, "%.*s", (int)v.note.n, v.note.p);
+        mk_loop_pause(e, 1000);
+        if (mk_proposals_show(&client, &v, hash, &scene.arena, &c->waits) == 0)
+            mk_fault(&c->waits, 0, "%.*s", (int)v.note.n, v.note.p);
     }
+    mk_network_close(client.network);
     return !mk_str_starts(v.note, MK_PROPOSAL_NOT_DONE);
 }
 
 bool proposals_attempt(struct mk_env *e, struct planned *c)
 {
-    struct proposing p = {e, c, hosts_look(e), hosts_client(NULL, HOME)};
-    struct mk_proposal_record r;
+    struct proposing p = {e, c, hosts_look(e), hosts_client(hosts_connect(e, NULL), HOME)};
+    const struct mk_proposal_record r = proposals_make(&p);
+    const struct mk_id hash = mk_proposal_hash(&r.header);
     bool is_done;
 
-    MUST(mk_network_open(e, &p.client.network, &(struct mk_network_options){0}, &scene.fault));
-    r = proposals_make(&p);
     if (c->joins != NOBODY)
         proposals_start_newcomer(&p, &r);
-    is_done = (c->joins != NOBODY || proposals_hand(&p, &r)) && proposals_await_end(&p, &r);
+    is_done = (c->joins != NOBODY || proposals_hand(&p, &r)) && proposals_await_end(e, c, &hash);
     mk_network_close(p.client.network);
     if (is_done && c->kind == ADMIT)
         checks_admitted(e, c);

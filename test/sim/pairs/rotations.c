@@ -107,6 +107,8 @@ static void rotations_report(void *arg, const char *event, enum rotation_step st
     struct rotating *r = arg;
 
     r->is_finished |= strcmp(event, "finished") == 0;
+    if (strcmp(event, "detached") == 0)
+        MUST(mk_id_unhex(&r->change->detached, mk_str_of(text)));
     if (strcmp(event, "skipped") != 0)
         pairs_say(PROPOSER + r->change->index, "rotate %s %s: %s", rotation_step_name(step), event,
                   text);
@@ -124,8 +126,7 @@ static int rotations_call(struct rotating *r, const struct mk_key *key,
     struct mk_fault why = {{0}};
     int rv;
 
-    MUST(
-        mk_network_open(r->o.loop, &r->o.network, &(struct mk_network_options){key}, &scene.fault));
+    r->o.network = hosts_connect(r->o.loop, key);
     MUST(mk_network_hint(r->o.network, hosts_client(NULL, HOME).address, &scene.fault));
     rv = call(&r->o, &why);
     mk_network_close(r->o.network);
@@ -145,9 +146,11 @@ static bool rotations_may_resume(int rv)
 
 static int rotations_run(struct rotating *r)
 {
-    for (;;) {
+    while (mk_id_is_zero(&r->change->detached)) {
         int rv = rotations_call(r, r->change->signer, rotation_run);
 
+        if (rv == 0 && !mk_id_is_zero(&r->change->detached))
+            break;
         if (rv == 0 && (r->is_finished || r->change->kind == WITHDRAW))
             return 0;
         if (rv == ROTATION_PROPOSED)
@@ -156,6 +159,7 @@ static int rotations_run(struct rotating *r)
             return rv;
         mk_loop_pause(r->o.loop, (uint32_t)world_workload(scene.w, 3000));
     }
+    return proposals_await_end(r->o.loop, r->change, &r->change->detached) ? 0 : MK_EREFUSED;
 }
 
 static int rotations_withdraw(struct rotating *r)
@@ -188,6 +192,7 @@ bool rotations_attempt(struct mk_env *e, struct planned *c)
         .report = rotations_report,
         .arg = &r,
         .propose = true,
+        .detach = c->detaches,
         .is_draft = c->edit != CHANGE_SETTING,
         .lists_only = r.which == ATLAS};
     while (!c->is_drafted && !rotations_draft(&r))
