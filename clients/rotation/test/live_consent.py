@@ -2,7 +2,7 @@
 import json
 from pathlib import Path
 
-from owners_bed import OPERATOR, admitting, agreed, finish, found, problems, propose, release, says, uses
+from proposals_bed import OPERATOR, admitting, agreed, finish, found, problems, propose, release, says, uses
 from live_bed import checked, run
 from rotation_bed import WAIT, edit
 from started_bed import main, start
@@ -55,7 +55,7 @@ def other_hosts() -> None:
 def new_rules() -> None:
     """so do other rules, and a late consent does not start the window again"""
     new = 'other.toml'
-    Path(new).write_text(Path('bob/new/organism.toml').read_text(encoding='utf-8') + '\n[content]\ndepth = 9\n', encoding='utf-8')
+    Path(new).write_text(Path('bob/new/organism.toml').read_text(encoding='utf-8') + '\n[content]\nhex = "09"\n', encoding='utf-8')
     words = 'bob/new/organism.toml', new, '--propose', '--empty', '--window', '1h', *OPERATOR, '-o', 'other'
     proposal = agreed(propose(*words))
     checked('rotate', *words, '--until', 'publish', *WAIT)

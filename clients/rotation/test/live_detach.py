@@ -3,7 +3,7 @@ import shutil
 import time
 from pathlib import Path
 
-from owners_bed import OPERATOR, OWNERS, adding, admitting, agreed, finish, found, problems, propose, release, says, uses
+from proposals_bed import OPERATOR, OWNERS, adding, admitting, agreed, finish, found, problems, propose, release, says, uses
 from live_bed import checked, run
 from rotation_bed import WAIT, fails
 from started_bed import main, start_all

@@ -1,7 +1,7 @@
 """Changes of hosts beside two open rotations: one keeps the map's state, and one deploys a new Atlas. The cases build on each other."""
 import re
 
-from owners_bed import adding, admitting, agreed, applies, finish, found, has_hosts, propose, says, uses
+from proposals_bed import adding, admitting, agreed, applies, finish, found, has_hosts, propose, says, uses
 from live_bed import checked
 from rotation_bed import WAIT
 from started_bed import main

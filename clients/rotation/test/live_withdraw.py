@@ -1,5 +1,5 @@
 """What the nodes do with the successors of a withdrawn rotation. The cases build on each other."""
-from owners_bed import OPERATOR, OWNERS, adding, admitting, agreed, finish, found, problems, propose, says, uses
+from proposals_bed import OPERATOR, OWNERS, adding, admitting, agreed, finish, found, problems, propose, says, uses
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, fails
 from started_bed import main, start
