@@ -115,12 +115,14 @@ static bool abandon_is_too_late(const struct following *x)
     return false;
 }
 
-static int abandon_finish_instead(struct following *x)
+static int abandon_finish_instead(struct following *x, bool has_lost)
 {
     int rv;
 
     x->must_finish = x->p.r.is_detached = true;
-    rv = rotation_follow_advance(x);
+    rv = has_lost ? mk_fault(x->p.r.fault, 0,
+                             "a part of it is done, so its new deployments keep running")
+                  : rotation_follow_advance(x);
     x->memory.is_closed = rv == 0;
     return rv != 0 ? rv : rotation_save_memory(x);
 }
@@ -132,7 +134,7 @@ static int abandon_round(struct following *x)
     int rv;
 
     if (abandon_is_too_late(x))
-        return abandon_finish_instead(x);
+        return abandon_finish_instead(x, has_lost);
     r->is_abandoned = true;
     rv = r->starts && x->memory.abandoned_ms == 0 ? abandon_begin(x) : 0;
     if (rv != 0)

@@ -89,19 +89,25 @@ bool rotation_is_decided(struct following *x)
     return asked > 0 && given == asked;
 }
 
+static bool consent_drops_trust(const struct following *x, const struct rotation_move *m)
+{
+    const uint64_t epoch = mk_max(rotation_named(x, m).epoch, 1);
+
+    return mk_trust_tolerates_liars(&x->old[m - x->p.r.moves].trust, epoch) &&
+           !mk_trust_tolerates_liars(&follow_new(m)->trust, 1);
+}
+
 /* The old files are the proposer's, so what the node runs now is taken from the node. */
 static bool consent_keeps_hosts(const struct following *x)
 {
     const struct rotation *r = &x->p.r;
 
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        const bool drops_trust = m->starts && !mk_trust_tolerates_liars(&follow_new(m)->trust, 1) &&
-                                 m->ends &&
-                                 mk_trust_tolerates_liars(&x->old[m - r->moves].trust,
-                                                          mk_max(rotation_named(x, m).epoch, 1));
+        const bool has_run = m->ends && consent_has_run(x, m);
 
-        if (m->starts && (m->joins || mk_roster_has(&follow_new(m)->roster, x->self)) &&
-            (!m->keeps_hosts || !consent_has_run(x, m) || drops_trust))
+        if (!m->starts || !(has_run || mk_roster_has(&follow_new(m)->roster, x->self)))
+            continue;
+        if (!has_run || !m->keeps_hosts || consent_drops_trust(x, m))
             return false;
     }
     return !rotation_starts_signers(r) || !mk_roster_has(&r->after.issuer.roster, x->self) ||

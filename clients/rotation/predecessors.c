@@ -103,7 +103,8 @@ int rotation_check_rivals(struct following *x)
     struct rotation *r = &x->p.r;
 
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        if (m->starts && x->old[m - r->moves].successor.some && !rotation_has_succeeded(x, m))
+        if ((m->starts || m->change.after == NULL) && x->old[m - r->moves].successor.some &&
+            !rotation_has_succeeded(x, m))
             return mk_fault(r->fault, MK_ECONFLICT, "another rotation has replaced %s",
                             follow_old(m)->label.p);
     }

@@ -5,6 +5,7 @@
 #include "web/json.h"
 
 #include <internal/carry.h>
+#include <internal/following.h>
 #include <internal/pause.h>
 #include <mosaik/text.h>
 
@@ -208,6 +209,7 @@ static int rosters_read_predecessor(struct rotation *r, const struct rotation_vi
     size_t n = 0;
 
     rosters_read(&present, v->survey, 0, (struct coa_contacts){0}, &r->arena);
+    ret->is_marked = v->marked; /* only a reason to ask for a proof, unless it is confirmed below */
     if (!present.confirmed)
         return 0;
     *ret = (struct rotation_predecessor){true,
@@ -231,9 +233,11 @@ static int rosters_read_predecessor(struct rotation *r, const struct rotation_vi
     return 0;
 }
 
-/* The members may have freed the old copy. Its successor has the certificate of the handover. */
-static struct rotation_predecessor rosters_trace(struct rotation *r, const struct mk_reference *old)
+/* The members may have freed the old copy. They keep its marker, and the certificate of a carried
+ * state. */
+static struct rotation_predecessor rosters_trace(struct rotation *r, const struct rotation_move *m)
 {
+    const struct mk_reference *old = &m->change.before->component.reference;
     const uint64_t deadline = mk_now(r->o->loop) + ROSTERS_TRACE_MS * MK_MS;
     struct rotation_predecessor found = {0};
     struct mk_roster_changes chain;
@@ -254,6 +258,9 @@ static struct rotation_predecessor rosters_trace(struct rotation *r, const struc
                                               facts.trust,
                                               true,
                                               {true, facts.roster.deployment}};
+        else if (!m->carries && mk_bond_ended_for(bond).some)
+            found = (struct rotation_predecessor){true, .is_marked = true,
+                                                  .successor = mk_bond_ended_for(bond)};
     }
     mk_bond_close(bond);
     return found;
@@ -266,7 +273,7 @@ struct rotation_predecessor rotation_ask_predecessor(struct rotation *r,
     struct rotation_predecessor found = {0};
 
     rotation_await(r, old, rosters_read_predecessor, &found);
-    return found.is_known || m->change.before->component.is_module ? found : rosters_trace(r, old);
+    return found.is_known || !found.is_marked ? found : rosters_trace(r, m);
 }
 
 static int rosters_add_contacts(struct rotation *r, const struct rotation_view *v, void *arg)

@@ -217,6 +217,21 @@ static int run_begin(struct rotation *r)
     return rv;
 }
 
+/* After a later rotation, this one's Deployments and cards would point readers back. */
+static int run_catch_up(struct rotation *r)
+{
+    bool is_outdated = false;
+    int rv = 0;
+
+    for (const struct rotation_move *m = r->moves; rv == 0 && !is_outdated && m < r->moves_end;
+         m++) {
+        if (m->starts)
+            rv = rotation_is_marked(r, &is_outdated, &m->change.after->component.reference);
+    }
+    r->journal.steps_done = is_outdated ? ROTATION_STEPS : ROTATION_RETIRE;
+    return rv;
+}
+
 /** Hands the rotation to the nodes. *ret_leaves: the command has nothing to do until they finish.
  */
 static int run_detach(struct rotation *r, bool *ret_leaves)
@@ -226,10 +241,8 @@ static int run_detach(struct rotation *r, bool *ret_leaves)
     *ret_leaves = false;
     if (!r->is_detached || r->o->dry_run || r->journal.steps_done > ROTATION_RETIRE)
         return 0;
-    if (rotation_most_members_say(r, ROTATION_NOTE_COMPLETE)) {
-        r->journal.steps_done = ROTATION_RETIRE;
-        return 0;
-    }
+    if (rotation_most_members_say(r, ROTATION_NOTE_COMPLETE))
+        return run_catch_up(r);
     if (!rotation_was_detached(r))
         rv = rotation_detach(r);
     *ret_leaves = true;

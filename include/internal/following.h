@@ -10,6 +10,8 @@
 /** Does no member serve the bond, and is it proven that its deployment has retired? Its status
  * then names the successor. */
 bool mk_bond_has_ended(const struct mk_bond *b);
+/** The deployment that its own marker names, if that is proven in the same way. */
+struct mk_opt_id mk_bond_ended_for(const struct mk_bond *b);
 
 /* --- surveys; results are lent until the loop runs again -------------------------------------- */
 

@@ -53,10 +53,10 @@ def other_hosts() -> None:
 
 
 def new_rules() -> None:
-    """so do other rules, and a late consent does not start the window again"""
-    new = 'other.toml'
-    Path(new).write_text(Path('bob/new/organism.toml').read_text(encoding='utf-8') + '\n[content]\nhex = "09"\n', encoding='utf-8')
-    words = 'bob/new/organism.toml', new, '--propose', '--empty', '--window', '1h', *OPERATOR, '-o', 'other'
+    """so does a module that the host has not run, and a late consent does not start the window again"""
+    checked('compose', 'coalition', 'harbour', 'bob/new/organism.toml', '--module', 'atlas', '--module', 'chronicle', *OPERATOR,
+            '--hosts', 'north.host', 'south.host', 'east.host', '-o', 'other.toml')
+    words = 'north', 'other.toml', '--propose', '--window', '1h', *OPERATOR, '-o', 'other'
     proposal = agreed(propose(*words))
     checked('rotate', *words, '--until', 'publish', *WAIT)
     progress = release('east', proposal).with_name('progress.json')

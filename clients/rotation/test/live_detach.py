@@ -4,8 +4,8 @@ import time
 from pathlib import Path
 
 from proposals_bed import OPERATOR, OWNERS, adding, admitting, agreed, finish, found, problems, propose, release, says, uses
-from live_bed import checked, run
-from rotation_bed import WAIT, fails
+from live_bed import ask, checked, run
+from rotation_bed import WAIT, fails, key
 from started_bed import main, start_all
 
 
@@ -26,7 +26,7 @@ def writer() -> None:
     assert propose(*words) == proposal
     fails(3, 'waits for the owners', 'rotate', *words[:-1])
     assert not any(release(name, proposal).exists() for name in OWNERS)
-    shutil.rmtree('ann')
+    Path('ann').rename('kept')
     completes(agreed(proposal, 'south'))
     uses('ann')
 
@@ -69,6 +69,9 @@ def excluded() -> None:
         uses('bob', site)
         assert run('put', site, '9', 'Tern', '-c', 'berths', '--key', 'ann.key', *WAIT).status == 1
     checked('status', 'newest', *WAIT)
+    finish('north', '-c', 'berths', '--admit', ann, *OPERATOR, '-o', 'kept')
+    assert not list(Path('kept').glob('*.deployment')), 'an outdated rotation signs nothing'
+    fails(1, 'another rotation has replaced', 'rotate', 'berths.toml', '--end', '--propose', *OPERATOR, '-o', 'stale', *WAIT)
 
 
 def withdrawn() -> None:
@@ -82,7 +85,22 @@ def withdrawn() -> None:
         checked('rotate', *again, '--withdraw', *WAIT)
         says('east', proposal, 'the new chronicle has retired')
     assert checked('chronicle', 'list', 'north', *WAIT).count('Withdrawn') == 2
-    propose(*adding('fogs', '0'), '--detach')
+    words = *adding('fogs', '0'), '--detach'
+    propose(*words)
+    checked('rotate', *words, '--withdraw', *WAIT)
 
 
-main([writer, member, repeated, excluded, withdrawn])
+def lost_key() -> None:
+    """an operator whom the owners name ends the former one's rotation, and can rotate modules that do not list it"""
+    former = agreed(propose(*adding('gales', '1h'), '--detach'))
+    says('north', former, 'is still open')
+    heir = key('heir')
+    for module in 'atlas', 'chronicle':
+        says('north', agreed(ask('host', 'operator', 'north', heir, '-c', module, '--detach')['text'], 'south'), 'the change is made')
+    says('east', former, 'has retired')
+    words = [word.replace('operator.key', 'heir.key') for word in adding('swells', '0')]
+    completes(agreed(propose(*words, '--detach')))
+    finish(*words)
+
+
+main([writer, member, repeated, excluded, withdrawn, lost_key])

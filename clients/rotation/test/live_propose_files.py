@@ -157,7 +157,7 @@ def tickets(h):
     agree(leaves, proposal)
     assert 'the rotation is complete' in checked(*words, *WAIT)
     assert len(list(stays.folder.glob('releases/proposal-*/tickets/*/*'))) == 1
-    assert not list(leaves.folder.glob('releases/proposal-*/tickets')) and not list(other.folder.glob(f'releases/proposal-{proposal[:16]}'))
+    assert not list(leaves.folder.glob('releases/proposal-*/tickets')) and not list(other.folder.glob(f'releases/proposal-{proposal[:16]}/release.json'))
 
 
 def end(h):

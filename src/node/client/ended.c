@@ -14,7 +14,7 @@ struct mk_bond_ended {
         struct mk_bond *bond;
         uint64_t until_ns;
     } sources[ENDED_SOURCES];
-    const struct mk_tombstone *newest;
+    const struct mk_tombstone *first, *newest;
     size_t n_verified;
     struct mk_trust trust;
     struct mk_fault text;
@@ -61,6 +61,7 @@ static void ended_on_answer(struct mk_history_download *d, int status, struct mk
     }
     mk_arena_done(&x->arena);
     x->arena = arena;
+    x->first = all.v;
     x->newest = newest;
     x->n_verified = (size_t)(newest - all.v) + 1;
     x->trust = trust;
@@ -121,6 +122,15 @@ const struct mk_tombstone *mk_bond_ended_tombstone(const struct mk_bond *b,
         return NULL;
     *ret_trust = b->ended->trust;
     return b->ended->newest;
+}
+
+struct mk_opt_id mk_bond_ended_for(const struct mk_bond *b)
+{
+    const struct mk_id *next = b->ended != NULL && b->ended->first != NULL
+                                   ? mk_tombstone_successor(b->ended->first)
+                                   : NULL;
+
+    return next != NULL ? (struct mk_opt_id){true, *next} : (struct mk_opt_id){0};
 }
 
 void mk_bond_ended_close(struct mk_bond *b)
