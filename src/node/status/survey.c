@@ -249,8 +249,16 @@ static void survey_stop_forwarding(struct survey_node *node)
 static bool survey_poll_node(struct mk_survey *s, const struct survey_committee *c,
                              struct survey_node *node)
 {
-    bool done = mk_question_poll(&node->question, "status", MK_BYTES(NULL, 0));
+    bool done;
 
+    /* A node has no link to itself, and would count its own member as absent. */
+    if (s->network->tell != NULL && mk_peer_eq(&node->question.peer, mk_network_peer(s->network))) {
+        if (!node->question.done)
+            mk_network_status(s->network, &node->answer.json);
+        node->question.asked = node->question.done = true;
+        return true;
+    }
+    done = mk_question_poll(&node->question, "status", MK_BYTES(NULL, 0));
     if (!node->question.asked)
         return done || survey_forward(s, c, node);
     survey_stop_forwarding(node);
