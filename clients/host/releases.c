@@ -38,7 +38,7 @@ struct hosted {
     struct mk_acl_composition acl; /* of an organism that a release brought; else empty */
     const struct release *release; /* NULL: it is of the node file */
     struct mk_id file;             /* the hash of the file that it was started from */
-    bool carries;
+    struct mk_opt_id from;         /* the deployment whose state it takes over */
 };
 
 struct releases {
@@ -536,7 +536,7 @@ static bool releases_is_outdated(const struct releases *r, const struct hosted *
     file = releases_file_of(r, h->release, &h->deployment);
     if (rotation_release_has(&h->release->manifest, MK_STR(ROTATION_ABANDONED)))
         return mk_id_is_zero(&file);
-    return h->carries && !mk_id_eq(&file, &h->file) &&
+    return h->from.some && !mk_id_eq(&file, &h->file) &&
            !mk_hosted_state(node, &unused, &h->deployment);
 }
 
@@ -553,7 +553,7 @@ static int releases_stop_outdated(struct releases *r, struct mk_node *node, stru
             continue;
         }
         *at = h->next;
-        if (h->carries || !mk_node_free_abandoned(node, &h->deployment))
+        if (h->from.some || !mk_node_free_abandoned(node, &h->deployment))
             rv = mk_node_remove_member(node, &h->deployment, reterr);
         for (struct release *x = r->all; x != NULL; x = x->next) {
             const struct mk_id file = releases_file_of(r, x, &h->deployment);
@@ -564,12 +564,25 @@ static int releases_stop_outdated(struct releases *r, struct mk_node *node, stru
     return rv;
 }
 
+static int releases_open(struct releases *r, const struct hosted *h, struct component_use use,
+                         struct mk_fault *reterr)
+{
+    const struct coa_node_file only = {.components = &h->entry, .n_components = 1};
+    int rv;
+
+    use.found = h->mark != NULL;
+    use.released = h->release != NULL;
+    rv = each_component(r->io, r->config, &only, use, &r->arena, reterr);
+    if (rv == 0 && h->from.some && use.node != NULL)
+        mk_node_carry(use.node, &h->deployment, &h->from.v);
+    return rv;
+}
+
 static int releases_start_one(struct releases *r, struct release *x,
                               const struct rotation_component *c, struct component_use use,
                               struct mk_fault *reterr)
 {
     struct hosted new = {r->hosted, releases_inherit(r, c), c->stable_id, c->deployment};
-    const struct coa_node_file only = {.components = &new.entry, .n_components = 1};
     struct mk_opt_id from;
     int rv;
 
@@ -584,7 +597,7 @@ static int releases_start_one(struct releases *r, struct release *x,
         return rv;
     new.release = x;
     new.file = releases_file_of(r, x, &c->deployment);
-    new.carries = from.some;
+    new.from = from;
     new.entry.file = releases_path(r, x, c->file);
     new.entry.component =
         c->component.some ? mk_arena_str(&r->arena, c->component.v) : (struct mk_str){0};
@@ -601,13 +614,9 @@ static int releases_start_one(struct releases *r, struct release *x,
         new.mark = releases_mark_path(r, &c->deployment);
     if (new.mark != NULL && io_has(r->io, new.mark))
         new.mark = NULL;
-    use.found = new.mark != NULL;
-    use.released = true;
     if (!from.some)
         releases_reserve_seat(r, x, c, use.node);
-    rv = each_component(r->io, r->config, &only, use, &r->arena, reterr);
-    if (rv == 0 && from.some && use.node != NULL)
-        mk_node_carry(use.node, &c->deployment, &from.v);
+    rv = releases_open(r, &new, use, reterr);
     if (rv != 0)
         return rv;
     releases_note_acl(r, &new);
@@ -658,10 +667,8 @@ int releases_use_again(struct releases *r, const struct mk_id *deployment, struc
     for (size_t i = 0; !is_identified && i < r->file.n_components; i++)
         releases_identify(r, &r->file.components[i]);
     for (struct hosted *h = r->hosted; h != NULL; h = h->next) {
-        const struct coa_node_file only = {.components = &h->entry, .n_components = 1};
-
         if (mk_id_eq(&h->deployment, deployment))
-            return each_component(r->io, r->config, &only, use, &r->arena, reterr);
+            return releases_open(r, h, use, reterr);
     }
     return mk_fault(reterr, MK_ENOTFOUND,
                     "its file has changed since the node started; restore it");

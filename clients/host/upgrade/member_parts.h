@@ -94,6 +94,9 @@ void upgrade_offers_work(struct upgrade_round *r, bool retired);
 
 /** Compiles, records, reopens and approves, or undoes that. It may run the loop. */
 void upgrade_chain_work(struct upgrade_round *r);
+/** Reopens a member that has no state yet with the chain that is allowed now. An upgrade during a
+ * rotation changes that chain, and the successor needs it to read the state that it takes over. */
+void upgrade_chain_follow_record(struct upgrade_round *r);
 /** Forgets what was under way, since the member has closed. */
 void upgrade_chain_reset(struct upgrade_member *m);
 

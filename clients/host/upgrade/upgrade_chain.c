@@ -392,3 +392,17 @@ void upgrade_chain_work(struct upgrade_round *r)
     if (chain_prepare(r, wanted) && chain_has_turn(r))
         chain_reopen(r, wanted);
 }
+
+void upgrade_chain_follow_record(struct upgrade_round *r)
+{
+    struct upgrade_member *m = r->member;
+    struct mk_ids allowed = {0};
+
+    if (mk_now(r->site->loop) < m->retry_ns ||
+        code_allowed(r->node->io, &allowed, r->node->config, &m->subject, &r->arena, NULL) != 0 ||
+        allowed.n == 0 || chain_eq(allowed, m->running))
+        return;
+    r->busy = true;
+    if (chain_prepare(r, allowed))
+        chain_reopen(r, allowed);
+}

@@ -323,6 +323,8 @@ static bool member_work(struct upgrade_members *u, struct upgrade_member *m,
     upgrade_offers_work(&r, view.retired);
     if (!view.retired && (r.current || r.stopped) && m->history.modules.n > 0)
         upgrade_chain_work(&r);
+    else if (m->history.modules.n == 0 && !mk_hosted_state(s->node, &hosted, &m->deployment))
+        upgrade_chain_follow_record(&r);
     mk_arena_done(&r.arena);
     return r.busy;
 }
