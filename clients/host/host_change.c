@@ -46,30 +46,6 @@ static struct mk_seating change_seating(const struct change *c, size_t i)
                                c->body.leaves.some ? &c->body.leaves.v : NULL, c->body.takes_trust};
 }
 
-/** The successor with the same hosts, once a rotation has retired that committee; else NULL. */
-static const struct mk_id *change_successor(struct change *c, const struct mk_id *old)
-{
-    const struct generations *g = &proposal_site_present(c->site)->generations;
-    struct mk_retirement_marker marker;
-    const struct mk_opt_id *named = &marker.replacement.v.deployment;
-    const bool is_marked = c->site->node != NULL && mk_hosted_marker(c->site->node, &marker, old) &&
-                           marker.replacement.some && named->some;
-
-    for (size_t k = 0; k < g->n; k++) {
-        const struct rotation_release *m = &g->v[k].manifest;
-
-        for (size_t i = 0; i < m->components.n; i++) {
-            const struct mk_id *new = &m->components.v[i].deployment;
-
-            if ((m->stage.tag == rotation_stage_Complete ||
-                 (is_marked && mk_id_eq(&named->v, new))) &&
-                rotation_release_has(m, mk_str_of(rotation_succession_name(&c->arena, old, new))))
-                return new;
-        }
-    }
-    return NULL;
-}
-
 /* A change that is not done when its committee retires applies to the successor. One that is done
  * gets there with the rotation. */
 static void change_follow_rotations(struct change *c)
@@ -84,7 +60,8 @@ static void change_follow_rotations(struct change *c)
     for (size_t i = 0; i < h->committees.n; i++) {
         for (size_t k = 0; k < n_releases; k++) {
             const struct mk_seating s = change_seating(c, i);
-            const struct mk_id *next = change_successor(c, &v[i].deployment);
+            const struct mk_id *next =
+                proposal_site_successor(c->site, &v[i].deployment, &c->arena);
 
             if (next == NULL || (c->site->node != NULL && mk_seating_is_done(c->site->node, &s)))
                 break;

@@ -7,6 +7,7 @@
 #include "host/rotation_kind.h"
 #include "host/upgrade/upgrade.h"
 
+#include <internal/hosted.h>
 #include <internal/gather.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
@@ -82,6 +83,30 @@ void proposal_site_put_committees(const struct proposal_site *s, struct mk_buf *
     if (known < h->committees.n)
         mk_buf_printf(text, "%s%zu that this node does not run", known > 0 ? ", and " : "",
                       h->committees.n - known);
+}
+
+const struct mk_id *proposal_site_successor(const struct proposal_site *s, const struct mk_id *old,
+                                            struct mk_arena *a)
+{
+    const struct generations *g = &proposal_site_present(s)->generations;
+    struct mk_retirement_marker marker;
+    const struct mk_opt_id *named = &marker.replacement.v.deployment;
+    const bool is_marked = s->node != NULL && mk_hosted_marker(s->node, &marker, old) &&
+                           marker.replacement.some && named->some;
+
+    for (size_t k = 0; k < g->n; k++) {
+        const struct rotation_release *m = &g->v[k].manifest;
+
+        for (size_t i = 0; i < m->components.n; i++) {
+            const struct mk_id *new = &m->components.v[i].deployment;
+
+            if ((m->stage.tag == rotation_stage_Complete ||
+                 (is_marked && mk_id_eq(&named->v, new))) &&
+                rotation_release_has(m, mk_str_of(rotation_succession_name(a, old, new))))
+                return new;
+        }
+    }
+    return NULL;
 }
 
 void proposal_site_finish(const struct proposal_site *s, const struct mk_proposal_view *v)

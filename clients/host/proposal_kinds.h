@@ -37,6 +37,9 @@ const char *proposal_site_label(const struct proposal_site *s, const struct mk_i
 /** Appends the names of h's committees. */
 void proposal_site_put_committees(const struct proposal_site *s, struct mk_buf *out,
                                   const struct mk_proposal_header *h);
+/** The successor with the same hosts, once a rotation has retired that committee; else NULL. */
+const struct mk_id *proposal_site_successor(const struct proposal_site *s, const struct mk_id *old,
+                                            struct mk_arena *a);
 /** Ends a proposal whose roster changes are all made, once each committee can certify a write.
  * Until then its note begins with PROPOSAL_UNCERTIFIED, or PROPOSAL_STALLED and the remedy. */
 void proposal_site_finish(const struct proposal_site *s, const struct mk_proposal_view *v);

@@ -17,7 +17,7 @@ static int quorum_summarise(const struct proposal_site *s, struct mk_buf *text,
     return 0;
 }
 
-static void quorum_work(const struct proposal_site *s, const struct mk_proposal_view *v)
+static void quorum_advance(const struct proposal_site *s, const struct mk_proposal_view *v)
 {
     const struct mk_proposal_committees *all = &v->record.header.committees;
     struct mk_buf note = {0};
@@ -45,6 +45,27 @@ static void quorum_work(const struct proposal_site *s, const struct mk_proposal_
     else
         mk_proposals_end(s->proposals, &v->hash, MK_PROPOSAL_NOT_DONE "its committees are retired");
     mk_buf_done(&note);
+}
+
+/* The raise also applies to the successor of a committee that has retired since. */
+static void quorum_work(const struct proposal_site *s, const struct mk_proposal_view *v)
+{
+    const size_t n_releases = proposal_site_present(s)->generations.n;
+    struct mk_proposal_committees all = v->record.header.committees;
+    struct mk_arena a = {0};
+    struct mk_proposal_committee *newest = mk_arena_copy(&a, all.v, all.n * sizeof *all.v);
+    struct mk_proposal_view now = *v;
+
+    for (struct mk_proposal_committee *c = newest; c < newest + all.n; c++) {
+        const struct mk_id *next;
+
+        for (size_t k = 0;
+             k < n_releases && (next = proposal_site_successor(s, &c->deployment, &a)) != NULL; k++)
+            c->deployment = *next;
+    }
+    now.record.header.committees.v = newest;
+    quorum_advance(s, &now);
+    mk_arena_done(&a);
 }
 
 const struct proposal_kind quorum_kind = {.name = "quorum",
