@@ -172,12 +172,28 @@ static int abandon_read(struct following *x, struct mk_bytes *ret, const char *n
                          MK_PROPOSAL_CONTENT_MAX, &x->p.arena, reterr);
 }
 
+/* A host that was away has nothing to drop, but the others may need its word. One that followed the
+ * rotation under 0.5.0 has a release, and no record of what it has signed. */
+static void abandon_answer_others(struct following *x)
+{
+    const struct mk_proposal_header *h = &x->record->header;
+    const struct mk_id proposal = mk_proposal_hash(h);
+    const char *release = mk_files_join(&x->p.arena, x->f->folder, MK_STR(ROTATION_MANIFEST));
+
+    if (x->memory.has_signed || (!x->memory.is_dropped && mk_files_exists(x->f->loop, release, 0)))
+        return;
+    for (size_t i = 0; i < h->committees.n; i++)
+        mk_gather_answer_renunciation(x->f->node, &h->committees.v[i].deployment, &proposal);
+}
+
 int rotation_abandon(const struct rotation_follower *f, const struct mk_proposal_record *proposal,
                      struct mk_fault *reterr)
 {
     struct following x;
     int rv = rotation_follow_open(&x, f, proposal, reterr);
 
+    if (rv == 0)
+        abandon_answer_others(&x);
     if (rv == 0 && !abandon_has_work(&x))
         rv = MK_ENOTFOUND;
     if (rv == 0)

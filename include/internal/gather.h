@@ -23,6 +23,9 @@ int mk_gather_retirement(struct mk_node *n, const struct mk_id *deployment,
  * 0: so many have said the same that the rest, with the members that may lie, are no quorum. */
 int mk_gather_renunciation(struct mk_node *n, const struct mk_id *deployment,
                            const struct mk_id *proposal, struct mk_fault *reterr);
+/** Sends the same signature, but only while another member is gathering them. */
+void mk_gather_answer_renunciation(struct mk_node *n, const struct mk_id *deployment,
+                                   const struct mk_id *proposal);
 /** Takes a member's signature over the roster of that id, which arrived some other way. */
 void mk_gather_hear(struct mk_node *n, const struct mk_id *roster,
                     const struct mk_peer_signature *signature);

@@ -18,6 +18,8 @@
 #define GATHER_PER_SIGNER 256u
 #define GATHER_KEEP_NS (15 * MK_S)
 #define GATHER_RESEND_NS (900 * MK_MS)
+#define GATHER_ASKED_NS (3 * MK_S)
+#define GATHER_ANSWER_PAUSE_NS (10 * MK_S)
 
 struct gather_heard {
     struct mk_list node;
@@ -261,18 +263,43 @@ int mk_gather_access(struct mk_node *n, const struct mk_id *deployment,
     return mk_group_change_access(h->group, &(struct mk_signed_access){*c, {x.v, x.n}}, reterr);
 }
 
-int mk_gather_renunciation(struct mk_node *n, const struct mk_id *deployment,
-                           const struct mk_id *proposal, struct mk_fault *reterr)
+static struct gathering gather_renunciation_of(const struct mk_id *deployment,
+                                               const struct mk_id *proposal)
 {
     struct gathering x = {*deployment};
-    struct mk_hosted c;
-    size_t needed;
-    int rv;
 
     mk_buf_put_str(&x.message, "mosaik.proposal.renounce.v1");
     mk_encode(&x.message, &mk_id_type, deployment);
     mk_encode(&x.message, &mk_id_type, proposal);
     x.subject = mk_hash(mk_buf_bytes(&x.message));
+    return x;
+}
+
+/* The pause is longer than a request counts, so that two who only answer fall silent. */
+void mk_gather_answer_renunciation(struct mk_node *n, const struct mk_id *deployment,
+                                   const struct mk_id *proposal)
+{
+    struct gathering x = gather_renunciation_of(deployment, proposal);
+    const struct gather_heard *own =
+        gather_find(n->signatures, mk_network_peer(n->network), &x.subject);
+    const uint64_t now = mk_now(n->env);
+    bool is_asked = false;
+
+    mk_list_each_of (const struct gather_heard, h, &n->signatures->heard, node)
+        is_asked |= mk_id_eq(&h->is.subject, &x.subject) && now < h->at_ns + GATHER_ASKED_NS;
+    if (is_asked && (own == NULL || now >= own->at_ns + GATHER_ANSWER_PAUSE_NS))
+        (void)gather_quorum(n, &x, NULL);
+    mk_buf_done(&x.message);
+}
+
+int mk_gather_renunciation(struct mk_node *n, const struct mk_id *deployment,
+                           const struct mk_id *proposal, struct mk_fault *reterr)
+{
+    struct gathering x = gather_renunciation_of(deployment, proposal);
+    struct mk_hosted c;
+    size_t needed;
+    int rv;
+
     rv = gather_quorum(n, &x, reterr);
     mk_buf_done(&x.message);
     if (rv == MK_ENOTFOUND || !mk_hosted_state(n, &c, deployment))
