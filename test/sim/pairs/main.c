@@ -50,7 +50,7 @@ static void pairs_propose(struct mk_env *e, void *arg)
     while (!c->is_done) {
         c->is_done = plan_is_rotation(c) ? rotations_attempt(e, c) : proposals_attempt(e, c);
         pairs_say(PROPOSER + c->index, "%s: %s", c->is_done ? "DONE" : "REFUSED", c->waits.text);
-        c->is_drafted = c->is_withdrawing = false;
+        c->is_withdrawing = false;
         c->detached = MK_ZERO_ID;
         if (!c->is_done && ++c->attempt == PAIRS_ATTEMPTS)
             pairs_fail("change %u is refused every time: %s", c->index, c->waits.text);

@@ -57,7 +57,7 @@ struct planned {
     bool detaches;
     /* Its progress, which outlasts a crash of the proposer. */
     unsigned attempt;
-    bool is_drafted, is_withdrawing, is_done;
+    bool is_withdrawing, is_done;
     const struct mk_key *signer;
     struct mk_id added;    /* the deployment of ADD_ORGANISM */
     struct mk_id detached; /* the proposal of a rotation that is left to the nodes */

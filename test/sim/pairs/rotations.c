@@ -126,6 +126,7 @@ static int rotations_call(struct rotating *r, const struct mk_key *key,
     struct mk_fault why = {{0}};
     int rv;
 
+    r->o.keys = (struct rotation_keys){r->change->signer, 1};
     r->o.network = hosts_connect(r->o.loop, key);
     MUST(mk_network_hint(r->o.network, hosts_client(NULL, HOME).address, &scene.fault));
     rv = call(&r->o, &why);
@@ -147,8 +148,12 @@ static bool rotations_may_resume(int rv)
 static int rotations_run(struct rotating *r)
 {
     while (mk_id_is_zero(&r->change->detached)) {
-        int rv = rotations_call(r, r->change->signer, rotation_run);
+        int rv;
 
+        while (!mk_files_has(r->o.loop, TEXT("%s/" ROTATION_PROPOSAL, r->o.folder)) &&
+               !rotations_draft(r))
+            mk_loop_pause(r->o.loop, 1000);
+        rv = rotations_call(r, r->change->signer, rotation_run);
         if (rv == 0 && !mk_id_is_zero(&r->change->detached))
             break;
         if (rv == 0 && (r->is_finished || r->change->kind == WITHDRAW))
@@ -195,10 +200,6 @@ bool rotations_attempt(struct mk_env *e, struct planned *c)
         .detach = c->detaches,
         .is_draft = c->edit != CHANGE_SETTING,
         .lists_only = r.which == ATLAS};
-    while (!c->is_drafted && !rotations_draft(&r))
-        mk_loop_pause(e, 1000);
-    c->is_drafted = true;
-    r.o.keys = (struct rotation_keys){c->signer, 1};
     if (!c->is_withdrawing)
         rv = rotations_run(&r);
     if (rv == 0 && c->kind == WITHDRAW)
