@@ -1,5 +1,4 @@
 /* records.c - descriptors of the shared records, and their rules between fields. */
-#include <internal/access.h>
 #include <mosaik/machine.h>
 #include <mosaik/range.h>
 #include <mosaik/records.h>
@@ -153,22 +152,15 @@ static const char *records_clause_rule(const struct mk_acl_clause *c)
     }
 }
 
-const struct mk_peer_list *mk_acl_first_writers(const struct mk_acl_composition *acl)
-{
-    for (size_t i = 0; acl != NULL && i < acl->clauses.n; i++) {
-        if (acl->clauses.v[i].tag == mk_acl_clause_Listed)
-            return &acl->clauses.v[i].u.listed.peers;
-    }
-    return NULL;
-}
-
 int mk_acl_check(const struct mk_acl_composition *acl, struct mk_fault *reterr)
 {
+    unsigned n_listed = 0;
+
     for (size_t i = 0; i < acl->clauses.n; i++) {
         const struct mk_acl_clause *c = &acl->clauses.v[i];
         const char *rule = records_clause_rule(c);
 
-        if (c->tag == mk_acl_clause_Listed && &c->u.listed.peers != mk_acl_first_writers(acl))
+        if (c->tag == mk_acl_clause_Listed && ++n_listed > 1)
             rule = "an ACL has at most one clause `listed`";
         if (rule != NULL)
             return mk_fault(reterr, MK_EMALFORMED, "clause %zu: %s", i + 1, rule);

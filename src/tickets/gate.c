@@ -481,6 +481,15 @@ void mk_gate_judge_member(const struct mk_gate *g, struct mk_verdict *ret,
         (struct gate_case){g, bearer, scope, now_ms, .again_ms = UINT64_MAX, .member = true}, ret);
 }
 
+const struct mk_peer_list *mk_acl_first_writers(const struct mk_acl_composition *acl)
+{
+    for (size_t i = 0; acl != NULL && i < acl->clauses.n; i++) {
+        if (acl->clauses.v[i].tag == mk_acl_clause_Listed)
+            return &acl->clauses.v[i].u.listed.peers;
+    }
+    return NULL;
+}
+
 bool mk_acl_omits(const struct mk_acl_composition *acl, const struct mk_peer *peer)
 {
     for (size_t i = 0; i < acl->clauses.n; i++) {
