@@ -393,10 +393,41 @@ static bool propose_is_withdrawn(const struct rotation *r, const struct propose_
     return cancelled;
 }
 
+/** One member's reason, if most of them have ended the proposal as not done; else NULL. */
+static const struct mk_str *propose_failure(const struct propose_round *x)
+{
+    const struct mk_str *reason = NULL;
+    size_t n = 0;
+
+    for (size_t i = 0; i < x->n; i++) {
+        const struct propose_host *h = &x->hosts[i];
+
+        if (h->status == 0 && h->view.ended && mk_str_starts(h->view.note, MK_PROPOSAL_NOT_DONE)) {
+            reason = &h->view.note;
+            n++;
+        }
+    }
+    return 2 * n > x->n ? reason : NULL;
+}
+
+static int propose_refuse_failed(struct rotation *r, struct mk_str reason)
+{
+    struct mk_buf quoted = {0};
+
+    mk_print_json_str(&quoted, reason);
+    return mk_fault(r->fault, MK_EREFUSED,
+                    "the change was NOT made: most members have ended this proposal (%.200s); "
+                    "propose it again in another folder",
+                    mk_arena_keep(&r->arena, &quoted).p);
+}
+
 static int propose_check_open(struct rotation *r, const struct propose_round *x)
 {
     const bool cancelled = propose_is_withdrawn(r, x);
+    const struct mk_str *failure = propose_failure(x);
 
+    if (!cancelled && failure != NULL)
+        return propose_refuse_failed(r, *failure);
     if (!cancelled && mk_wall_ms(r->o->loop) < r->proposal->record.header.expires_ms)
         return 0;
     return mk_fault(r->fault, MK_EREFUSED, "the proposal %s; propose it again in another folder",
@@ -410,7 +441,8 @@ int rotation_check_resumed(struct rotation *r)
     int rv = 0;
 
     (void)propose_hand(r, &x);
-    if (r->journal.steps_done < ROTATION_RETIRE || propose_is_withdrawn(r, &x))
+    if (r->journal.steps_done < ROTATION_RETIRE || propose_is_withdrawn(r, &x) ||
+        propose_failure(&x) != NULL)
         rv = propose_check_open(r, &x);
     propose_round_done(&x);
     return rv;
@@ -517,7 +549,6 @@ int rotation_note_members(struct rotation *r)
 {
     const struct mk_fault why = *r->fault;
     struct propose_round x = {0};
-    size_t n_failed = 0;
     bool failed;
 
     propose_hand(r, &x);
@@ -531,10 +562,8 @@ int rotation_note_members(struct rotation *r)
         rotation_note(r, "%s: %s", rotation_host_name(rotation_hosts(r), &h->peer, &x.arena),
                       mk_buf_text(&said));
         mk_buf_done(&said);
-        n_failed +=
-            h->status == 0 && h->view.ended && mk_str_starts(h->view.note, MK_PROPOSAL_NOT_DONE);
     }
-    failed = 2 * n_failed > x.n;
+    failed = propose_failure(&x) != NULL;
     propose_round_done(&x);
     if (failed)
         return mk_fault(r->fault, MK_EREFUSED,
@@ -682,6 +711,20 @@ static int propose_is_marked(struct rotation *r, const struct rotation_view *v, 
                     v->of->label.p);
 }
 
+/* The marker may be that of another rotation, which the members have not noticed yet. */
+static int propose_check_winner(struct rotation *r, const struct rotation_move *m)
+{
+    const struct mk_reference *new = &m->change.after->component.reference;
+    const struct mk_opt_id named = rotation_ask_predecessor(r, m).successor;
+
+    if (!named.some || mk_id_eq(&named.v, &new->deployment))
+        return 0;
+    return mk_fault(r->fault, MK_EREFUSED,
+                    "the change was NOT made: another rotation has replaced %s; propose it again "
+                    "in another folder",
+                    new->label.p);
+}
+
 int rotation_request_marker(struct rotation *r, const struct rotation_move *m)
 {
     const struct mk_reference *old = &m->change.before->component.reference;
@@ -692,5 +735,7 @@ int rotation_request_marker(struct rotation *r, const struct rotation_move *m)
         return 0;
     due.effective_ms = rotation_time_ms(r, old) + r->proposal->terms.grace_ms;
     rv = rotation_send_stage(r, &due, /* complete= */ false);
-    return rv != 0 ? rv : rotation_await(r, old, propose_is_marked, NULL);
+    if (rv == 0)
+        rv = rotation_await(r, old, propose_is_marked, NULL);
+    return rv != 0 || !m->starts ? rv : propose_check_winner(r, m);
 }
