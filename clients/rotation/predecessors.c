@@ -143,9 +143,9 @@ static void predecessors_place_self(struct following *x, struct rotation_move *m
     const struct mk_proposal_committee named = rotation_named(x, m);
     const struct mk_roster *then = mk_seating_roster_at(x->f->node, &named);
     const struct mk_roster *first = &follow_new(m)->roster;
-    const struct mk_roster *unused;
     const bool applies =
-        mk_seating_roster(x->f->node, &unused, &named.deployment) &&
+        mk_seating_roster_at(x->f->node, &(struct mk_proposal_committee){named.deployment}) !=
+            NULL &&
         !mk_seating_is_done(x->f->node, &(struct mk_seating){{named.deployment}, x->self}) &&
         !mk_roster_has(first, x->self) && rotation_has_succeeded(x, m);
     struct mk_hosted own;
