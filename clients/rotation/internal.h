@@ -240,9 +240,13 @@ struct rotation_predecessor {
     struct mk_roster roster; /* only its epoch and peers; none if this node has freed its copy */
     struct mk_trust trust;
     bool is_marked;
-    struct mk_opt_id successor;   /* that the marker names */
-    struct mk_opt_peer operator_; /* if the members were asked */
+    struct mk_opt_id successor;       /* that the marker names */
+    struct mk_opt_peer operator_;     /* if the members were asked */
+    struct mk_opt_peer next_operator; /* in the successor's file, if the handover was traced */
 };
+/** Reads the certificate of the handover of m's state; blocks for up to two seconds. */
+struct rotation_predecessor rotation_trace_predecessor(struct rotation *r,
+                                                       const struct rotation_move *m);
 /** Asks the members of m's old committee once. */
 struct rotation_predecessor rotation_ask_predecessor(struct rotation *r,
                                                      const struct rotation_move *m);

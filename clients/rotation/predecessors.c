@@ -94,8 +94,39 @@ static struct rotation_predecessor predecessors_find(struct following *x,
 bool rotation_has_succeeded(const struct following *x, const struct rotation_move *m)
 {
     const struct mk_opt_id *named = &x->old[m - x->p.r.moves].successor;
+    const struct mk_opt_peer *by = &x->old[m - x->p.r.moves].next_operator;
 
-    return m->starts && named->some && mk_id_eq(&named->v, &follow_new(m)->deployment);
+    return m->starts && named->some && mk_id_eq(&named->v, &follow_new(m)->deployment) &&
+           (!by->some || mk_peer_eq(&by->v, &follow_new(m)->operator_.v));
+}
+
+/* A new operator may have proposed the same change again. No id covers the operator, so the marker
+ * fits both proposals, but only one file fits the state. */
+static int predecessors_identify_winner(struct following *x, const struct rotation_move *m)
+{
+    struct rotation *r = &x->p.r;
+    struct rotation_predecessor *old = &x->old[m - r->moves];
+    const struct mk_id *own = &follow_old(m)->deployment;
+    struct mk_retirement_marker marker;
+    struct mk_opt_peer last = old->operator_;
+    struct rotation_predecessor traced;
+
+    if (!rotation_has_succeeded(x, m) || old->next_operator.some ||
+        x->progress.stage.tag == rotation_stage_Complete)
+        return 0;
+    if (mk_hosted_marker(x->f->node, &marker, own))
+        last.some =
+            mk_peer_unhex(&last.v,
+                          mk_str_of(web_get_text(rotation_own_status(x, own), "operator"))) == 0;
+    if (last.some && mk_peer_eq(&last.v, &x->record->header.proposer))
+        return 0;
+    traced = rotation_trace_predecessor(r, m);
+    old->next_operator = traced.next_operator;
+    if (traced.is_known || !last.some || follow_new(m)->roster.peers.n == 1)
+        return 0;
+    return mk_fault(r->fault, MK_ETIMEDOUT,
+                    "waits for the other hosts to show which rotation has replaced %s",
+                    follow_old(m)->label.p);
 }
 
 int rotation_check_rivals(struct following *x)
@@ -169,6 +200,8 @@ int rotation_look_at_predecessors(struct following *x)
         if (r->moves[i].ends)
             x->old[i] = predecessors_find(x, &r->moves[i]);
         if (r->moves[i].carries)
+            rv = predecessors_identify_winner(x, &r->moves[i]);
+        if (rv == 0 && r->moves[i].carries)
             rv = predecessors_rebase(x, i);
     }
     for (size_t i = 0; rv == 0 && i < n; i++) {

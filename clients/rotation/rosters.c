@@ -235,7 +235,8 @@ static int rosters_read_predecessor(struct rotation *r, const struct rotation_vi
 
 /* The members may have freed the old copy. They keep its marker, and the certificate of a carried
  * state. */
-static struct rotation_predecessor rosters_trace(struct rotation *r, const struct rotation_move *m)
+struct rotation_predecessor rotation_trace_predecessor(struct rotation *r,
+                                                       const struct rotation_move *m)
 {
     const struct mk_reference *old = &m->change.before->component.reference;
     const uint64_t deadline = mk_now(r->o->loop) + ROSTERS_TRACE_MS * MK_MS;
@@ -257,7 +258,8 @@ static struct rotation_predecessor rosters_trace(struct rotation *r, const struc
                                               {.epoch = UINT32_MAX, .peers = facts.roster.peers},
                                               facts.trust,
                                               true,
-                                              {true, facts.roster.deployment}};
+                                              {true, facts.roster.deployment},
+                                              .next_operator = facts.first_operator};
         else if (!m->carries && mk_bond_ended_for(bond).some)
             found = (struct rotation_predecessor){true, .is_marked = true,
                                                   .successor = mk_bond_ended_for(bond)};
@@ -273,7 +275,7 @@ struct rotation_predecessor rotation_ask_predecessor(struct rotation *r,
     struct rotation_predecessor found = {0};
 
     rotation_await(r, old, rosters_read_predecessor, &found);
-    return found.is_known || !found.is_marked ? found : rosters_trace(r, m);
+    return found.is_known || !found.is_marked ? found : rotation_trace_predecessor(r, m);
 }
 
 static int rosters_add_contacts(struct rotation *r, const struct rotation_view *v, void *arg)

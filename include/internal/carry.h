@@ -46,6 +46,7 @@ struct mk_carry_facts {
     struct mk_id content_hash; /* this and the rest are the successor's */
     struct mk_roster roster;
     struct mk_trust trust;
+    struct mk_opt_peer first_operator;
 };
 /** Verifies nothing. *ret is lent from arena. MK_EMALFORMED. */
 int mk_carry_read(struct mk_carry_facts *ret, struct mk_bytes carried, struct mk_arena *arena);

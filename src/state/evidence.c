@@ -409,8 +409,12 @@ static struct mk_carry_facts evidence_facts_of(const struct mk_carry *c, struct 
     for (size_t i = 0; i < c->earlier.n; i++)
         v[i] = c->earlier.v[i];
     v[c->earlier.n] = c->from;
-    return (struct mk_carry_facts){v, c->earlier.n + 1, c->content_hash, c->founding.roster,
-                                   c->trust};
+    return (struct mk_carry_facts){v,
+                                   c->earlier.n + 1,
+                                   c->content_hash,
+                                   c->founding.roster,
+                                   c->trust,
+                                   c->founding.default_operator};
 }
 
 int mk_carry_read(struct mk_carry_facts *ret, struct mk_bytes carried, struct mk_arena *arena)
