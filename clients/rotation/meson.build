@@ -18,6 +18,7 @@ organisms_heavy += {'absent': files('test/live_absent.py'),
                     'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}
 organisms_heavy += {'carry_settings': files('test/live_carry_settings.py')}
 organisms_heavy += {'first_handshake': files('test/live_first_handshake.py')}
+organisms_heavy += {'pairs': files('test/live_pairs.py'), 'ten_rotations': files('test/live_ten_rotations.py')}
 organisms_heavy += {'carry_freed': files('test/live_carry_freed.py')}
 organisms_heavy += {'present_hosts': files('test/live_present_hosts.py')}
 organisms_heavy += {'propose': files('test/live_propose.py'), 'propose_files': files('test/live_propose_files.py')}

@@ -43,4 +43,8 @@ int mk_evidence_feed_bursts(struct mk_bond *b, struct mk_evidence_feed **ret,
                             void (*burst)(struct mk_evidence_feed *g, struct mk_burst *burst),
                             void *owner);
 
+/** As `after` of mk_evidence_feed_open(): only later commits, or else the retirement marker. A
+ * freed deployment still gives that. */
+#define MK_EVIDENCE_NEWEST UINT64_MAX
+
 #endif

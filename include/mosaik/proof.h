@@ -9,9 +9,11 @@
  *     the anchor's roster, or the one in a Deployment that the anchor's operator signed
  *       -> changes of the roster -> certificate -> root of the trie -> the key, or its absence
  *
+ * An anchor from a file also spans the rotations that kept the state (`spans_rotations`).
+ *
  * A proof shows what held at one version. It cannot show that nothing happened since: a later
  * write, roster or Deployment is invisible to it, so a majority of an earlier roster that has kept
- * its keys can still sign one. */
+ * its keys can still sign one. coalition/signers.h refuses those that this user knows of. */
 #ifndef MOSAIK_PROOF_H
 #define MOSAIK_PROOF_H
 

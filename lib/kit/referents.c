@@ -8,6 +8,7 @@
 #include "known_services.h"
 
 #include <coalition/service.h>
+#include <internal/evidence.h>
 #include <mosaik/describe.h>
 #include <mosaik/evidence.h>
 #include <mosaik/reference.h>
@@ -141,7 +142,7 @@ static void referents_read_marker(struct referent *m, uint64_t now_ns)
     }
     m->surface.spec = &m->spec;
     m->feed_until_ns = now_ns + REFERENTS_READ_NS;
-    mk_evidence_feed_open(m->bond, &m->feed, &m->surface, 0, NULL, &cbs, m);
+    mk_evidence_feed_open(m->bond, &m->feed, &m->surface, MK_EVIDENCE_NEWEST, &MK_ZERO_ID, &cbs, m);
 }
 
 static void referents_look(struct referent *m, struct mk_host *h)

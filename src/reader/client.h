@@ -134,7 +134,7 @@ struct mk_follow_options {
     struct mk_id surface;
     enum mk_surface_kind kind;
     struct mk_id schema;   /* digest of the surface's types */
-    enum mk_from_tag from; /* maps: Snapshot or After; streams: Oldest, Newest or After */
+    enum mk_from_tag from; /* After, Newest, and Snapshot of maps or Oldest of streams */
     struct mk_from_after after;
     /** With After, for an owner that needs every commit. Each member is asked before a gap is
      * accepted, and a map's changes continue after a gap as a stream does. A backlog of any size is

@@ -303,7 +303,7 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
                    struct mk_client_report *report)
 {
     struct mk_follow *f;
-    bool map = mk_surface_keyed(o->kind) && o->from != mk_from_After;
+    bool map = mk_surface_keyed(o->kind) && o->from != mk_from_After && o->from != mk_from_Newest;
 
     if (map != (o->from == mk_from_Snapshot) || o->from == mk_from_Lookups ||
         o->from == mk_from_Ranges ||

@@ -148,6 +148,10 @@ def carried_and_forked():
     propose('north', 'third')
     must('backup', 'north', '-o', 'monday', '--with-key')
     rotate('june', '--keep-state', 'north', 'south')
+    until(lambda: all(len({p.parent for p in Path(host).glob('state/files/*/*')}) == 1 and ask('status', '--node', host)['nodes'][0]['freed']
+                      for host in ('north', 'south')), 'the old copies and their files to go')
+    kill('north')
+    start('north')
     assert history('north') == [first, second] and author('north') == (1, first)
     assert add('north') == 11
     until(lambda: author('north') == (11, second), 'the proof of a later write')

@@ -363,3 +363,39 @@ void bed_free(struct bed *b)
     world_free(b->w);
     mk_free(b);
 }
+
+void bed_reboot(struct bed *b, unsigned member)
+{
+    world_kill(b->w, member);
+    world_restart(b->w, member);
+}
+
+void bed_carry_all(struct bed *b, unsigned from, unsigned members)
+{
+    bed_prepare(b, members);
+    bed_carry(b, from);
+    bed_await_client(b, from + 1);
+    bed_check(b, from + 1);
+}
+
+struct catching_up {
+    struct bed_client client;
+    uint64_t items;
+};
+
+static bool has_items(void *arg)
+{
+    const struct catching_up *c = arg;
+
+    return c->client.items == c->items;
+}
+
+void bed_check_new_client(struct bed *b, unsigned node, unsigned file,
+                          const struct mk_feed_cursor *from)
+{
+    struct catching_up c = {.items = b->client.items};
+
+    bed_client_open(b, &c.client, node, bed_reference(b, file), from);
+    assert_true(world_run_until(b->w, has_items, &c, PATIENCE_MS));
+    bed_client_close(&c.client);
+}

@@ -77,6 +77,13 @@ void bed_await_client(struct bed *b, unsigned deployment);
 /** Stops the writer. Then all members that run the deployment have its count, and one state. */
 void bed_check(struct bed *b, unsigned deployment);
 
+/** bed_prepare(), bed_carry(), bed_await_client() and bed_check(). */
+void bed_carry_all(struct bed *b, unsigned from, unsigned members);
+void bed_reboot(struct bed *b, unsigned member);
+/** A new client with that deployment's file reads the whole feed, or the rest of it, once. */
+void bed_check_new_client(struct bed *b, unsigned node, unsigned file,
+                          const struct mk_feed_cursor *from);
+
 /** from: NULL, or the cursor to resume after. */
 void bed_client_open(struct bed *b, struct bed_client *c, unsigned node, struct mk_reference r,
                      const struct mk_feed_cursor *from);

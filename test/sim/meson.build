@@ -41,10 +41,12 @@ test('scenario_addresses',
   executable('scenario_addresses', 'scenario_addresses.c', 'liars/signatures.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
-test('scenario_carry',
-  executable('scenario_carry', 'scenario_carry.c', 'carry_bed.c', 'liars/signatures.c', include_directories: inc,
-             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
-  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+foreach name : ['scenario_carry', 'scenario_freed']
+  test(name,
+    executable(name, name + '.c', 'carry_bed.c', 'liars/signatures.c', include_directories: inc,
+               dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
+    protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+endforeach
 test('scenario_leaders',
   executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take'),

@@ -13,7 +13,6 @@
 #include "state/state_int.h"
 
 #include <internal/carry.h>
-#include <internal/freed.h>
 #include <mosaik/consistency.h>
 #include <mosaik/deployment.h>
 
@@ -31,12 +30,6 @@
 #define PATIENCE_MS 60000u
 #define THREE 7u
 #define FOUR 15u
-
-static void reboot(struct bed *b, unsigned member)
-{
-    world_kill(b->w, member);
-    world_restart(b->w, member);
-}
 
 struct request {
     struct mk_exec exec;
@@ -69,42 +62,11 @@ static void execute(struct bed *b, const char *command)
     assert_int_equal(execute_as(b, &b->client, command), 0);
 }
 
-static void carry_all(struct bed *b, unsigned from, unsigned members)
-{
-    bed_prepare(b, members);
-    bed_carry(b, from);
-    bed_await_client(b, from + 1);
-    bed_check(b, from + 1);
-}
-
 static bool is_bound_to(const struct bed *b, const struct bed_client *c, unsigned deployment)
 {
     const struct mk_id id = bed_reference(b, deployment).deployment;
 
     return mk_id_eq(&c->bond->component.deployment, &id);
-}
-
-struct catching_up {
-    struct bed_client client;
-    uint64_t items;
-};
-
-static bool has_items(void *arg)
-{
-    const struct catching_up *c = arg;
-
-    return c->client.items == c->items;
-}
-
-/* A new client with that deployment's file reads the whole feed, or the rest of it, once. */
-static void assert_new_client_reads(struct bed *b, unsigned node, unsigned file,
-                                    const struct mk_feed_cursor *from)
-{
-    struct catching_up c = {.items = b->client.items};
-
-    bed_client_open(b, &c.client, node, bed_reference(b, file), from);
-    assert_true(world_run_until(b->w, has_items, &c, PATIENCE_MS));
-    bed_client_close(&c.client);
 }
 
 static void test_three_carries_keep_everything_and_clients_follow(void **state)
@@ -117,21 +79,21 @@ static void test_three_carries_keep_everything_and_clients_follow(void **state)
         execute(b, "bulk 1");
         execute(b, "bulk 2");
         assert_true(mk_feed_cursor(b->client.feed, &first));
-        carry_all(b, 0, THREE);
+        bed_carry_all(b, 0, THREE);
         assert_true(mk_feed_cursor(b->client.feed, &second));
-        carry_all(b, 1, THREE);
-        carry_all(b, 2, THREE);
+        bed_carry_all(b, 1, THREE);
+        bed_carry_all(b, 2, THREE);
         assert_int_equal(mk_map_count(mk_group_surfaces(bed_group(b, 0, 3)), 0), 128);
-        assert_new_client_reads(b, BED_CLIENT + 1, 0, NULL);
-        assert_new_client_reads(b, BED_CLIENT + 2, 0, &second);
+        bed_check_new_client(b, BED_CLIENT + 1, 0, NULL);
+        bed_check_new_client(b, BED_CLIENT + 2, 0, &second);
         for (unsigned i = 0; i < 3; i++) { /* all drop the old deployments */
             b->members[i].oldest = 3;
-            reboot(b, i);
+            bed_reboot(b, i);
         }
         bed_await_client(b, 3);
         bed_check(b, 3);
-        assert_new_client_reads(b, BED_CLIENT + 3, 0, &first);
-        assert_new_client_reads(b, BED_CLIENT + 4, 3, &first);
+        bed_check_new_client(b, BED_CLIENT + 3, 0, &first);
+        bed_check_new_client(b, BED_CLIENT + 4, 3, &first);
         bed_free(b);
     }
 }
@@ -235,7 +197,7 @@ static void test_a_command_whose_answer_was_lost_is_applied_once(void **state)
             bed_await_voter(b, i, 1);
         for (unsigned i = 0; i < 3; i++) { /* so only the successor can give the first answer */
             b->members[i].oldest = 1;
-            reboot(b, i);
+            bed_reboot(b, i);
         }
         world_heal(b->w);
         bed_await_client(b, 1);
@@ -256,10 +218,10 @@ static void test_an_absent_member_takes_its_seat_later(void **state)
         if (is_off)
             world_kill(b->w, 3);
         bed_await_client(b, 0);
-        carry_all(b, 0, THREE);
+        bed_carry_all(b, 0, THREE);
         for (unsigned i = 0; i < 3 && old_is_dropped; i++) {
             b->members[i].oldest = 1;
-            reboot(b, i);
+            bed_reboot(b, i);
         }
         world_run(b->w, 5000);
         bed_release(b, 3);
@@ -297,7 +259,7 @@ static void test_an_ordered_map_is_carried_and_fetched_by_an_empty_member(void *
 
         execute(b, "bulk 2");
         execute(b, "bulk 10");
-        carry_all(b, 0, THREE);
+        bed_carry_all(b, 0, THREE);
         world_crash(b->w, 2);
         world_lose_disk(b->w, 2);
         b->members[2].oldest = 1;
@@ -323,7 +285,7 @@ static void test_no_raft_id_begins_twice(void **state)
         struct bed *b = bed_new(how, 3, how % 2);
         uint64_t used;
 
-        carry_all(b, 0, THREE);
+        bed_carry_all(b, 0, THREE);
         used = bed_group(b, 2, 1)->found.raft_id;
         world_crash(b->w, 2);
         if (how < 2) {
@@ -351,13 +313,13 @@ static void test_a_log_from_a_backup_does_not_vote_with_its_id_again(void **stat
 
     (void)state;
     assert_int_equal(mk_stored_mark_old_log(world_node(b->w, 1), &old, NULL), 0);
-    reboot(b, 1); /* restored before the marker: that is forgotten once it has caught up */
+    bed_reboot(b, 1); /* restored before the marker: that is forgotten once it has caught up */
     b->client.writes = false;
-    carry_all(b, 0, 3);
+    bed_carry_all(b, 0, 3);
     world_run(b->w, 2000);
     assert_int_equal(mk_stored_mark_old_log(world_node(b->w, 2), &old, NULL), 0);
     used = bed_group(b, 2, 0)->found.raft_id;
-    reboot(b, 2);
+    bed_reboot(b, 2);
     bed_release(b, 2);
     bed_check(b, 1);
     assert_int_not_equal(bed_group(b, 2, 1)->found.raft_id, used);
@@ -564,7 +526,7 @@ static void test_a_release_cannot_make_the_successor_start_empty(void **state)
     for (unsigned i = 0; i < 3; i++)
         b->members[i].founds_empty = true;
     b->members[0].oldest = 1; /* so only its own record tells the founder what it has signed */
-    reboot(b, 0);
+    bed_reboot(b, 0);
     world_run(b->w, 1000);
     assert_true(mk_carry_waits(bed_group(b, 0, 1)));
     bed_release(b, 1);
@@ -607,7 +569,7 @@ static void test_a_marker_that_would_strand_the_state_is_refused(void **state)
     struct mk_retirement_marker m;
 
     (void)state;
-    carry_all(b, 0, THREE);
+    bed_carry_all(b, 0, THREE);
     for (unsigned i = 0; i < MK_COUNT(wrong); i++)
         wrong[i] = bed_reference(b, i == 0 ? 0 : 2);
     wrong[1].roster.peers.n--;
@@ -674,7 +636,7 @@ static void test_the_old_file_never_gives_an_outdated_value(void **state)
 
     (void)state;
     execute(b, "set k old");
-    carry_all(b, 0, THREE);
+    bed_carry_all(b, 0, THREE);
     execute(b, "set k new");
     for (unsigned whole_map = 0; whole_map < 2; whole_map++) {
         struct bed_client c;
@@ -700,17 +662,17 @@ static void test_a_peer_that_only_the_successor_admits_can_use_the_old_file(void
 
         b->first_acl.clauses = (struct mk_acl_clauses){clauses, 1 + how / 2};
         for (unsigned i = 0; i < 3; i++)
-            reboot(b, i);
+            bed_reboot(b, i);
         bed_await_client(b, 0);
         bed_client_open(b, &c, BED_CLIENT + 1, bed_reference(b, 0), NULL);
         mk_feed_close(c.feed);
         c.feed = NULL;
         assert_int_equal(execute_as(b, &c, "set k early"), MK_EREFUSED);
-        carry_all(b, 0, THREE);
+        bed_carry_all(b, 0, THREE);
         world_run(b->w, 6000); /* until the client asks members that refused it again */
         assert_int_equal(execute_as(b, &c, "set k late"), 0);
         bed_client_close(&c);
-        assert_new_client_reads(b, BED_CLIENT + 2, 0, NULL);
+        bed_check_new_client(b, BED_CLIENT + 2, 0, NULL);
         bed_free(b);
     }
 }
@@ -728,15 +690,15 @@ static void test_the_old_file_needs_only_one_member_of_its_deployment(void **sta
         const struct mk_acl_clause only_first = {
             mk_acl_clause_PeerList, .u.peer_list = {{mk_network_peer(b->client.network), 1}}};
 
-        carry_all(b, 0, THREE);
+        bed_carry_all(b, 0, THREE);
         for (unsigned i = 1; i < 3; i++) {
             b->members[i].oldest = 1;
-            reboot(b, i);
+            bed_reboot(b, i);
         }
         b->first_acl.clauses = (struct mk_acl_clauses){&only_first, refuses};
         b->members[0].oldest = refuses;
         if (restarts)
-            reboot(b, 0);
+            bed_reboot(b, 0);
         if (refuses) /* the node finds the pair in either order */
             bed_open_late(b, 0, 0);
         bed_await_client(b, 1);
@@ -775,7 +737,7 @@ static void test_a_pinned_file_stays(void **state)
     struct bed_client c;
 
     (void)state;
-    carry_all(b, 0, THREE);
+    bed_carry_all(b, 0, THREE);
     pinned.content_hash = (struct mk_opt_id){true, pinned.deployed_content};
     bed_client_open(b, &c, BED_CLIENT + 1, pinned, NULL);
     assert_int_equal(execute_as(b, &c, "add 0"), MK_ERETIRED);
@@ -822,10 +784,10 @@ static void test_a_member_opens_after_its_node_has_heard_of_another_deployment(v
         struct bed *b = bed_new(1, 3, /* majority= */ true);
         struct mk_buf record = record_of(b, 0, version);
 
-        carry_all(b, 0, THREE);
+        bed_carry_all(b, 0, THREE);
         publish(b, 1);
         b->members[2].oldest = 1;
-        reboot(b, 2);
+        bed_reboot(b, 2);
         assert_true(world_run_until(b->w, knows_a_deployment, b, PATIENCE_MS));
         b->first_record = mk_buf_bytes(&record);
         bed_open_late(b, 2, 0);
@@ -848,8 +810,8 @@ static void test_deployments_neither_cancel_calls_nor_move_a_client_back(void **
     world_resume(b->w, BED_CLIENT);
     publish(b, 1); /* it comes before the client has heard of the marker */
     bed_await_client(b, 1);
-    carry_all(b, 1, THREE);
-    carry_all(b, 2, THREE);
+    bed_carry_all(b, 1, THREE);
+    bed_carry_all(b, 2, THREE);
     publish(b, 2);
     world_run(b->w, 100);
     assert_true(is_bound_to(b, &b->client, 3));
@@ -897,7 +859,7 @@ static void test_an_evidence_feed_repeats_nothing_or_ends_with_advice(void **sta
         assert_int_equal(mk_bond_open(b->client.network, &bond, &first, NULL), 0);
         mk_evidence_feed_open(bond, &feed, &surface, 0, NULL, &cbs, &c);
         assert_true(world_run_until(b->w, has_cited, &c, PATIENCE_MS));
-        carry_all(b, 0, THREE);
+        bed_carry_all(b, 0, THREE);
         publish(b, 1);
         c.wanted = b->client.items;
         assert_true(world_run_until(b->w, has_cited, &c, PATIENCE_MS));
@@ -907,97 +869,6 @@ static void test_an_evidence_feed_repeats_nothing_or_ends_with_advice(void **sta
             assert_int_equal(c.last, c.wanted);
         mk_evidence_feed_close(feed);
         mk_bond_close(bond);
-        bed_free(b);
-    }
-}
-
-/* --- freeing the retired copy ----------------------------------------------------------------- */
-
-/* The first call may only begin the grace. */
-static bool frees(struct bed *b, unsigned member, unsigned deployment, uint64_t grace_ms)
-{
-    const struct mk_id id = bed_reference(b, deployment).deployment;
-
-    (void)mk_node_free_carried(b->members[member].node, &id, grace_ms);
-    return mk_node_free_carried(b->members[member].node, &id, grace_ms);
-}
-
-static void test_a_copy_is_freed_only_after_all_have_moved_and_the_grace(void **state)
-{
-    struct bed *b = bed_new(1, 3, /* majority= */ true);
-
-    (void)state;
-    bed_prepare(b, 3);
-    assert_false(frees(b, 0, 0, 0));
-    bed_carry(b, 0);
-    bed_await_client(b, 1);
-    bed_check(b, 1);
-    assert_false(frees(b, 0, 0, 0));
-    world_run(b->w, 20000);
-    bed_release(b, 2);
-    bed_check(b, 1);
-    world_run(b->w, 1000);
-    assert_false(frees(b, 0, 0, 10000));
-    world_run(b->w, 5000);
-    assert_false(frees(b, 0, 0, 10000));
-    reboot(b, 0);
-    world_run(b->w, 5000);
-    assert_true(frees(b, 0, 0, 10000));
-    assert_false(frees(b, 0, 1, 0));
-    bed_free(b);
-}
-
-static void test_a_copy_is_freed_only_for_a_certified_and_whole_successor(void **state)
-{
-    struct bed *b = bed_new(1, 3, /* majority= */ true);
-    struct mk_opt_carried *held, good;
-    struct mk_host *next;
-
-    (void)state;
-    carry_all(b, 0, THREE);
-    world_run(b->w, 2000);
-    held = (struct mk_opt_carried *)&mk_group_ancestry(bed_group(b, 0, 1)).v[0].carried;
-    good = *held;
-    held->some = false;
-    assert_false(frees(b, 0, 0, 0));
-    *held = good;
-    held->v.signatures.n = 1;
-    assert_false(frees(b, 0, 0, 0));
-    *held = good;
-    next = mk_node_host_of(b->members[0].node, &bed_group(b, 0, 1)->deployment);
-    next->stable_id.b[0] ^= 1;
-    assert_false(frees(b, 0, 0, 0));
-    next->stable_id.b[0] ^= 1;
-    assert_true(frees(b, 0, 0, 0));
-    mk_store_set_damage(bed_group(b, 1, 1)->disk, NULL, "a bit has turned");
-    assert_false(frees(b, 1, 0, 0));
-    bed_free(b);
-}
-
-static void test_copies_are_freed_through_crashes_and_the_first_file_still_works(void **state)
-{
-    (void)state;
-    for (unsigned seed = 0; seed < 8; seed++) {
-        struct bed *b = bed_new(seed, 3, seed % 2);
-
-        for (unsigned d = 0; d < 3; d++) {
-            carry_all(b, d, THREE);
-            for (unsigned i = 0; i < 3; i++) {
-                world_run(b->w, 2000);
-                assert_true(frees(b, i, d, 0));
-                world_run(b->w, (uint64_t)(seed / 2) * i);
-                world_crash(b->w, i);
-                world_restart(b->w, i);
-                world_run(b->w, 3000);
-                assert_true(frees(b, i, d, 0));
-                assert_null(bed_group(b, i, d));
-            }
-        }
-        b->members[1].loses_newest = true;
-        reboot(b, 1);
-        bed_await_client(b, 3);
-        bed_check(b, 3);
-        assert_new_client_reads(b, BED_CLIENT + 1, 0, NULL);
         bed_free(b);
     }
 }
@@ -1027,9 +898,6 @@ int main(void)
         cmocka_unit_test(test_a_member_opens_after_its_node_has_heard_of_another_deployment),
         cmocka_unit_test(test_deployments_neither_cancel_calls_nor_move_a_client_back),
         cmocka_unit_test(test_an_evidence_feed_repeats_nothing_or_ends_with_advice),
-        cmocka_unit_test(test_a_copy_is_freed_only_after_all_have_moved_and_the_grace),
-        cmocka_unit_test(test_a_copy_is_freed_only_for_a_certified_and_whole_successor),
-        cmocka_unit_test(test_copies_are_freed_through_crashes_and_the_first_file_still_works),
         cmocka_unit_test(test_each_member_is_killed_at_each_step),
     };
 

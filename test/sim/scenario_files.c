@@ -6,6 +6,8 @@
 #include <internal/hosted.h>
 #include <mosaik/member.h>
 
+#include <internal/freed.h>
+
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -718,6 +720,29 @@ static void test_a_successor_inherits_the_files(void **state)
     files_bed_free(b);
 }
 
+static void test_the_old_files_are_freed_only_once_the_successor_has_them(void **state)
+{
+    struct files_bed *b = three(56);
+    const struct files_file f = files_attach(b, MIB);
+    const struct mk_id old = files_group(b, 0)->deployment;
+    struct mk_node *node = b->members[0].node;
+    struct mk_buf content = {0};
+
+    (void)state;
+    files_await_holders(b, ALL, &f);
+    world_disk_fail(b->w, 0, MK_FILE_FOLDER "/", MK_ENOSPACE, 1000);
+    files_carry(b);
+    world_run(b->w, 3000);
+    assert_true(mk_node_free_carried(b->members[1].node, &old, 0));
+    assert_false(mk_node_free_carried(node, &old, 0));
+    world_disk_fail(b->w, 0, MK_FILE_FOLDER "/", MK_ENOSPACE, 0);
+    files_await_holders(b, ALL, &f);
+    assert_true(mk_node_free_carried(node, &old, 0));
+    assert_int_equal(mk_filestore_load(node->env, &content, &old, &f.id), MK_ENOTFOUND);
+    files_await_holders(b, ALL, &f);
+    files_bed_free(b);
+}
+
 /* --- random faults ---------------------------------------------------------------------------- */
 
 static void disturb(struct world *w, void *bed)
@@ -812,6 +837,7 @@ int main(void)
         cmocka_unit_test(test_the_only_holder_leaves_only_if_it_is_gone),
         cmocka_unit_test(test_a_lost_file_holds_up_no_roster_change),
         cmocka_unit_test(test_a_successor_inherits_the_files),
+        cmocka_unit_test(test_the_old_files_are_freed_only_once_the_successor_has_them),
         cmocka_unit_test(test_random_faults_lose_nothing_and_leave_nothing),
     };
 

@@ -4,7 +4,7 @@ import os
 import shutil
 import tempfile
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -79,3 +79,15 @@ def newcomer(site: str = 'first') -> Iterator[Path]:
         yield Path(shutil.copytree(site, Path.home() / 'site'))
     finally:
         os.environ.update(before)
+
+
+def usage(name: str) -> tuple[float, float]:
+    """The anonymous memory of the host's processes, and the disk space of its directory, in MiB."""
+    folder, memory = str(Path(name).resolve()), 0
+    for process in Path('/proc').glob('[0-9]*'):
+        with suppress(OSError):
+            if any(str(fd.readlink()).startswith(folder + '/') for fd in (process / 'fd').iterdir()):
+                memory += int((process / 'status').read_text(encoding='utf-8').split('RssAnon:')[1].split()[0])
+    if memory == 0:
+        raise ProcessLookupError(name)
+    return memory / 1024, sum(p.stat().st_blocks for p in Path(name).rglob('*')) / 2048

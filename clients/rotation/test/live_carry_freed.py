@@ -6,7 +6,7 @@ import tempfile
 from functools import partial
 from pathlib import Path
 
-from live_bed import checked, run
+from live_bed import ask, checked, run
 from rotation_bed import WAIT, key
 from started_bed import init, main, rotate, start, start_all
 from tap import until
@@ -123,4 +123,18 @@ def grace() -> None:
     first_handshake_works()
 
 
-main([founding, freed, restarted, early_backup, all_disks_lost, grace])
+def older_folder() -> None:
+    """a folder as release 0.5.0 wrote it states no grace, and frees nothing"""
+    checked('host', 'stop', 'north')
+    path = next(p for p in Path('north/releases').glob('*/grace') if int(p.read_text(encoding='utf-8')) > 0)
+    manifest = json.loads(path.with_name('release.json').read_text(encoding='utf-8'))
+    manifest['files'] = [file for file in manifest['files'] if file['name'] != 'grace']
+    path.with_name('release.json').write_text(json.dumps(manifest), encoding='utf-8')
+    path.write_text('0\n', encoding='utf-8')
+    start('north', '--wait')
+    rotate(OWNERS, *admission('september', '0'))
+    until(lambda: len(ask('status', '--node', 'north')['nodes'][0]['freed']) >= 4, "August's copy to go")
+    assert copies('north') == 2
+
+
+main([founding, freed, restarted, early_backup, all_disks_lost, grace, older_folder])

@@ -54,12 +54,12 @@ def rotate(owners, *words):
     return out
 
 
-def main(cases):
+def main(cases, go_on=False):
     with tempfile.TemporaryDirectory(prefix='owners-') as scratch:
         os.chdir(scratch)
         os.environ['HOME'] = scratch
         try:
-            failed = play(cases, go_on=False)
+            failed = play(cases, go_on=go_on)
             for log in Path().glob('*/*.log') if failed else ():
                 print(log, log.read_text(encoding='utf-8')[-2000:], file=sys.stderr)
         finally:

@@ -359,7 +359,9 @@ static void feed_part_rebind(struct mk_bond_part *p)
         g->follow = NULL;
         return;
     }
-    if (keyed && !o.thorough)
+    if (g->after == MK_EVIDENCE_NEWEST && !o.thorough)
+        o.from = mk_from_Newest;
+    else if (keyed && !o.thorough)
         o.from = mk_from_Snapshot;
     else if (moved && mk_bond_continues(g->bond, &g->reached.deployment))
         o.after = (struct mk_from_after){g->reached.index, g->reached.commit};
