@@ -6,6 +6,7 @@ import json
 import os
 import random
 import re
+import tempfile
 import threading
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -192,13 +193,12 @@ def case_of(seed: int) -> Callable[[], None]:
     harbour, writer = Harbour(seed), Writer()
 
     def case() -> None:
-        Path(str(seed)).mkdir()
-        with contextlib.chdir(str(seed)):
+        with contextlib.chdir(tempfile.mkdtemp(dir='.')):
             try:
                 harbour.play(writer)
             except Exception:
                 for log in Path().glob('*/host.log'):
-                    print(*(f'# {log.parent}: {line}' for line in log.read_text(encoding='utf-8').splitlines() if 'proposal' in line or 'warning' in line), sep='\n')
+                    print(*(f'# {log.parent}: {line}' for line in log.read_text(encoding='utf-8').splitlines()[-40:]), sep='\n')
                 raise
             finally:
                 writer.stopping.set()
