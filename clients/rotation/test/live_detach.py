@@ -37,6 +37,8 @@ def member() -> None:
     shutil.rmtree('tides')
     began = time.monotonic()
     says('north', agreed(proposal), 'is still open')
+    checked('handshake', release('north', proposal).with_name('coalition.toml'), '-o', 'next', *WAIT)
+    checked('atlas', 'list', 'next', *WAIT)
     checked('atlas', 'publish', 'site', '--member', 'berths', '--hint', 'https://berths.example', *OPERATOR, *WAIT)
     for name in OWNERS:
         checked('host', 'stop', name)

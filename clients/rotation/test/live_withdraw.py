@@ -1,5 +1,7 @@
 """What the nodes do with the successors of a withdrawn rotation. The cases build on each other."""
-from proposals_bed import OPERATOR, OWNERS, adding, admitting, agreed, finish, found, problems, propose, says, uses
+import json
+
+from proposals_bed import OPERATOR, OWNERS, adding, admitting, agreed, finish, found, problems, propose, release, says, uses
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, fails
 from started_bed import main, start
@@ -64,4 +66,21 @@ def late_withdrawal() -> None:
     assert not [line for line in problems('north') if 'tides' not in line], problems('north')
 
 
-main([waiting_successor, running_successor, late_withdrawal])
+def withheld_marker() -> None:
+    """members that have signed the old marker keep the successor, and finish the rotation if that marker turns up"""
+    words = adding('winds', '1h')
+    proposal = begin(*words)
+    for name in 'north', 'south':
+        says(name, proposal, 'is still open')
+        memory = release(name, proposal).with_name('memory.json')
+        memory.write_text(json.dumps({**json.loads(memory.read_text(encoding='utf-8')), 'has_signed': True}), encoding='utf-8')
+    assert 'still accepts writes' in run('rotate', *words, '--withdraw', '--timeout', '4').out
+    says('north', proposal, 'has signed the retirement of an old')
+    retire = 'retire', 'winds/old/coalition.toml', 'atlas', '--reason', 'rotation', '--to', 'winds/new/coalition.toml:atlas', '--at', '2020-01-01T00:00:00Z'
+    signatures = [checked(*retire, '--message', '--key', f'{name}/node.key').strip() for name in ('north', 'south')]
+    checked(*retire, *(f'--signature={signature}' for signature in signatures), *WAIT)
+    says('east', proposal, 'the rotation is complete')
+    checked('atlas', 'publish', 'east', '--member', 'winds', '--key', 'winds.key', *WAIT)
+
+
+main([waiting_successor, running_successor, late_withdrawal, withheld_marker])
