@@ -133,13 +133,11 @@ static int steps_is_unspent(struct rotation *r, const struct rotation_view *v, v
 /* One that inherits a state has the old members, and cannot run before the old one is retired. */
 static int steps_await_successor(struct rotation *r, const struct rotation_move *m)
 {
-    const int rv = rotation_await(r, &m->change.after->component.reference, steps_is_unspent, NULL);
+    int rv = r->step == ROTATION_CHECK && r->proposal == NULL ? rotation_check_carry(r, m) : 0;
 
-    if (rv != 0)
-        return rv;
-    if (r->step != ROTATION_CHECK)
-        return rotation_await_ready(r, m);
-    return r->proposal == NULL ? rotation_check_carry(r, m) : 0;
+    if (rv == 0)
+        rv = rotation_await(r, &m->change.after->component.reference, steps_is_unspent, NULL);
+    return rv != 0 || r->step == ROTATION_CHECK ? rv : rotation_await_ready(r, m);
 }
 
 /* The Deployment is signed only once the successor runs. From then on, the nodes may free the old

@@ -77,7 +77,7 @@ def withheld_marker() -> None:
     assert 'still accepts writes' in run('rotate', *words, '--withdraw', '--timeout', '4').out
     says('north', proposal, 'has signed the retirement of an old')
     retire = 'retire', 'winds/old/coalition.toml', 'atlas', '--reason', 'rotation', '--to', 'winds/new/coalition.toml:atlas', '--at', '2020-01-01T00:00:00Z'
-    signatures = [checked(*retire, '--message', '--key', f'{name}/node.key').strip() for name in ('north', 'south')]
+    signatures = [checked(*retire, '--message', '--key', f'{name}/node.key').split()[-1] for name in ('north', 'south')]
     checked(*retire, *(f'--signature={signature}' for signature in signatures), *WAIT)
     says('east', proposal, 'the rotation is complete')
     checked('atlas', 'publish', 'east', '--member', 'winds', '--key', 'winds.key', *WAIT)
