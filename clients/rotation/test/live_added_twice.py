@@ -25,6 +25,7 @@ def not_founded() -> None:
     for name in 'north', 'south':
         shutil.rmtree(f'{name}/state')
     start_all(OWNERS)
+    checked('committee', 'harbour.toml', '--wait', *WAIT)
 
     words = 'harbour.toml', '--add', 'quays=quays.toml', '--window', '0', *OPERATOR, '-o', 'june'
     proposal = agreed(propose(*words))

@@ -37,10 +37,12 @@ def adding(name: str, window: str) -> tuple[str, ...]:
 
 
 def propose(*words: str) -> str:
-    status, out, err = run('rotate', *words, *(WAIT if '--detach' in words else ('--timeout', '2')))
-    found_hash = re.search('host agree NODE ([0-9a-f]{64})', out)
-    assert found_hash and status == (0 if '--detach' in words else 3), (status, out, err)
-    return found_hash[1]
+    """Returns the hash. On a busy machine, one short run may end before it has proposed."""
+    def hashes() -> list[str]:
+        status, out, err = run('rotate', *words, *(WAIT if '--detach' in words else ('--timeout', '2')))
+        assert status == (0 if '--detach' in words else 3), (status, out, err)
+        return re.findall('host agree NODE ([0-9a-f]{64})', out)
+    return str(until(hashes, 'the proposal')[0])
 
 
 def agreed(proposal: str, *owners: str) -> str:
