@@ -247,6 +247,8 @@ struct rotation_predecessor {
 /** Reads the certificate of the handover of m's state; blocks for up to two seconds. */
 struct rotation_predecessor rotation_trace_predecessor(struct rotation *r,
                                                        const struct rotation_move *m);
+/** A rotation_judge that fills one, if a majority runs the committee. Always 0. */
+int rotation_read_predecessor(struct rotation *r, const struct rotation_view *v, void *arg);
 /** Asks the members of m's old committee once. */
 struct rotation_predecessor rotation_ask_predecessor(struct rotation *r,
                                                      const struct rotation_move *m);

@@ -154,8 +154,8 @@ static int predecessors_rebase(struct following *x, size_t i)
                                              mk_arena_str(&r->arena, l->committee).p, l->rule)
                            : 0;
 
-    if (rv != 0 || !rotation_needs_rebase(&r->moves[i], old) ||
-        old->roster.epoch <= mk_max(l->epoch, rotation_named(x, &r->moves[i]).epoch))
+    if (rv != 0 || !rotation_needs_rebase(&r->moves[i], old) || old->roster.epoch <= l->epoch ||
+        old->roster.epoch < rotation_named(x, &r->moves[i]).epoch)
         return rv;
     rv = rotation_find_contacts(r, &hosts, &r->moves[i], old->roster.peers,
                                 coa_contacts_merge(x->f->hosts, rotation_hosts(r), &r->arena));

@@ -118,28 +118,27 @@ static int propose_state_terms(struct rotation *r, struct rotation_terms *t)
     return rv != 0 ? rv : mk_validate(&rotation_terms_type, t, r->fault);
 }
 
-static int propose_read_roster(struct rotation *r, const struct rotation_view *v, void *ret)
+static int propose_read_roster(struct rotation *r, const struct rotation_view *v, void *arg)
 {
-    struct mk_peer *peers = mk_arena_take(&r->arena, MK_ROSTER_MAX * sizeof *peers);
+    struct rotation_predecessor *ret = arg;
 
-    for (unsigned i = 0; i < v->health.n; i++)
-        peers[i] = v->health.members[i].peer;
-    *(struct mk_roster *)ret =
-        (struct mk_roster){.epoch = v->health.epoch, .peers = {peers, v->health.n}};
+    *ret = (struct rotation_predecessor){.roster.epoch = v->health.epoch};
+    rotation_read_predecessor(r, v, ret);
     return rotation_need_answers(r, v);
 }
 
-/* A draft has the hosts of a moment ago. If they differ, a change has just been committed. */
+/* A draft has the committee of a moment ago. If it differs, a change has just been committed. */
 static int propose_read_epoch(struct rotation *r, uint64_t *ret, const struct rotation_move *m)
 {
-    struct mk_roster present = {0};
+    const struct mk_reference *new = m->starts ? &m->change.after->component.reference : NULL;
+    struct rotation_predecessor present = {0};
     const int rv =
         rotation_await(r, &m->change.before->component.reference, propose_read_roster, &present);
-    const bool is_behind =
-        r->o->is_draft && m->starts &&
-        !rotation_has_peers(&m->change.after->component.reference.roster, present.peers);
+    const bool is_behind = r->o->is_draft && new != NULL &&present.is_known &&
+                           (!rotation_has_peers(&new->roster, present.roster.peers) ||
+                            new->trust.rule < present.trust.rule);
 
-    *ret = mk_sub_sat(present.epoch, is_behind);
+    *ret = mk_sub_sat(present.roster.epoch, is_behind);
     return rv;
 }
 

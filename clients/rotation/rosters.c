@@ -200,7 +200,7 @@ static bool rosters_successor_at(const struct rotation_view *v, struct mk_id *re
     return is_marked;
 }
 
-static int rosters_read_predecessor(struct rotation *r, const struct rotation_view *v, void *arg)
+int rotation_read_predecessor(struct rotation *r, const struct rotation_view *v, void *arg)
 {
     struct mk_peer *peers = mk_arena_take(&r->arena, MK_ROSTER_MAX * sizeof *peers);
     struct rotation_roster present = {v->of};
@@ -274,7 +274,7 @@ struct rotation_predecessor rotation_ask_predecessor(struct rotation *r,
     const struct mk_reference *old = &m->change.before->component.reference;
     struct rotation_predecessor found = {0};
 
-    rotation_await(r, old, rosters_read_predecessor, &found);
+    rotation_await(r, old, rotation_read_predecessor, &found);
     return found.is_known || !found.is_marked ? found : rotation_trace_predecessor(r, m);
 }
 
