@@ -1,7 +1,8 @@
 /* main.c - runs the seeds, each in a process of its own (pairs.h).
  *
  *   pairs          the seeds from SIM_FROM to SIM_SEEDS, as TAP
- *   pairs SEED     one seed, with the logs of all machines */
+ *   pairs SEED     one seed, with the logs of all machines
+ *   pairs SEED...  several, without the logs */
 #include "pairs.h"
 
 #include <inttypes.h>
@@ -126,7 +127,7 @@ static bool pairs_passes(uint64_t seed, bool has_engine)
 static uint64_t pairs_number(const char *text, uint64_t otherwise)
 {
     if (text != NULL && mk_str_u64(&otherwise, mk_str_of(text), UINT32_MAX) != 0) {
-        (void)fputs("usage: [SIM_FROM=1] [SIM_SEEDS=12] pairs [SEED]\n", stderr);
+        (void)fputs("usage: [SIM_FROM=1] [SIM_SEEDS=12] pairs [SEED...]\n", stderr);
         exit(2);
     }
     return otherwise;
@@ -134,18 +135,20 @@ static uint64_t pairs_number(const char *text, uint64_t otherwise)
 
 int main(int argc, char **argv)
 {
-    const uint64_t first = pairs_number(argc > 1 ? argv[1] : getenv("SIM_FROM"), 1);
-    const uint64_t n = argc > 1 ? 1 : mk_sub_sat(pairs_number(getenv("SIM_SEEDS"), 12) + 1, first);
+    const uint64_t first = pairs_number(getenv("SIM_FROM"), 1);
+    const uint64_t n = argc > 1 ? (uint64_t)argc - 1
+                                : mk_sub_sat(pairs_number(getenv("SIM_SEEDS"), 12) + 1, first);
     bool has_engine, all = true;
 
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
-    scene.verbose = argc > 1;
+    scene.verbose = argc == 2;
     has_engine = notes_define();
     printf("1..%" PRIu64 "\n", n + !has_engine);
     for (uint64_t i = 0; i < n; i++) {
-        const bool passes = pairs_passes(first + i, has_engine);
+        const uint64_t seed = argc > 1 ? pairs_number(argv[1 + i], 0) : first + i;
+        const bool passes = pairs_passes(seed, has_engine);
 
-        printf("%sok %" PRIu64 " - seed %" PRIu64 "\n", passes ? "" : "not ", i + 1, first + i);
+        printf("%sok %" PRIu64 " - seed %" PRIu64 "\n", passes ? "" : "not ", i + 1, seed);
         all &= passes;
     }
     if (!has_engine)

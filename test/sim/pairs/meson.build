@@ -6,5 +6,9 @@ pairs = executable('pairs', 'checks.c', 'faults.c', 'files.c', 'hosts.c', 'main.
   c_args: '-DWASM_BED_ROOT="@0@"'.format(root), include_directories: [inc, include_directories('../../unit')],
   dependencies: [host_dep, sim_dep, cmocka_dep],
   link_args: blocking_calls + cheap_signatures + plain_links + ['-Wl,--wrap=coa_toml_parse_scanned'])
+test('pairs', pairs, protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=6'], suite: 'sim', timeout: 900)
+# Each of these has shown a bug.
+test('pairs_regressions', pairs, args: ['9', '16', '26', '27', '43', '50', '88', '191', '265', '354', '388'], protocol: 'tap',
+     suite: ['sim', 'heavy'], timeout: 900)
 # tools/nightly runs this once for each range of seeds.
 test('pairs_range', pairs, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)

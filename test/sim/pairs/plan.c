@@ -52,9 +52,18 @@ bool plan_needs_all(void)
     return plan_count(RAISE_QUORUM) > 0 || (plan_count(NEW_OPERATOR) > 0 && !scene.is_listed);
 }
 
+/* A new Atlas is founded by a majority of the proposed hosts, and one that has left may not help.
+ */
+static bool plan_may_lack_founders(void)
+{
+    return (scene.changes[0].edit == ADD_ORGANISM || scene.changes[1].edit == ADD_ORGANISM) &&
+           2 * (unsigned)__builtin_popcount(plan_lasting_hosts() & ~BIT(scene.down)) <=
+               scene.n_first;
+}
+
 bool plan_spares_down_host(void)
 {
-    return plan_has_quorum() && !plan_needs_all();
+    return plan_has_quorum() && !plan_needs_all() && !plan_may_lack_founders();
 }
 
 static void plan_draw_change(struct planned *c, unsigned index, bool has_engine)
