@@ -1,4 +1,5 @@
-if not cc.has_header_symbol('stdlib.h', '__GLIBC__') # for makecontext()
+# makecontext() is not in musl, and the sanitizers would have to be told of each change of stack.
+if not cc.has_header_symbol('stdlib.h', '__GLIBC__') or get_option('b_sanitize') != 'none'
   subdir_done()
 endif
 pairs = executable('pairs', 'checks.c', 'faults.c', 'files.c', 'hosts.c', 'main.c', 'notes.c', 'plan.c', 'proposals.c', 'rotations.c',
