@@ -26,6 +26,7 @@ bool fuzz_proof(const uint8_t *p, size_t n)
     int rv;
 
     anchor.operator_ = b->by_operator.operator_;
+    anchor.spans_rotations = true;
     rv = mk_proof_check(&proven, MK_BYTES(p, n), &anchor, NULL, &arena, &fault);
     FUZZ_CHECK(rv == 0 ? proof_bed_is_true(b, &proven) : fault.text[0] != '\0');
     mk_arena_done(&arena);

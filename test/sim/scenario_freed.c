@@ -268,6 +268,46 @@ static void test_a_reader_delays_it_for_a_minute_and_then_still_gets_the_marker(
     bed_free(b);
 }
 
+struct write {
+    struct mk_exec exec;
+    struct mk_wait wait;
+};
+
+static void written(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                    const struct mk_fault *fault)
+{
+    (void)outcome;
+    (void)fault;
+    mk_container_of(x, struct write, exec)->wait = (struct mk_wait){true, status};
+}
+
+static void test_a_command_whose_answer_was_lost_is_not_called_refused(void **state)
+{
+    const struct mk_bytes command = mk_str_bytes(MK_STR("add 0"));
+    struct bed *b = bed_new(1, 3, /* majority= */ true);
+    struct mk_bond *bond = pinned_bond(b);
+    struct write lost = {.exec.cb = written}, late = lost;
+
+    (void)state;
+    bed_prepare(b, THREE);
+    bed_check(b, 0);
+    assert_int_equal(mk_execute(bond, &lost.exec, command, MK_STEP_CERTIFIED, 120000), 0);
+    while (*bed_counters(bed_group(b, 0, 0)) <= b->client.count)
+        assert_true(world_step(b->w));
+    world_isolate(b->w, BED_CLIENT);
+    bed_carry(b, 0);
+    world_run(b->w, 60000);
+    assert_true(frees(b, 0, 0, 0) && frees(b, 1, 0, 0) && frees(b, 2, 0, 0));
+    world_heal(b->w);
+    assert_true(world_run_until(b->w, mk_wait_done, &lost.wait, 60000));
+    assert_int_equal(lost.wait.status, MK_EUNKNOWN);
+    assert_int_equal(mk_execute(bond, &late.exec, command, MK_STEP_CERTIFIED, 10000), 0);
+    assert_true(world_run_until(b->w, mk_wait_done, &late.wait, 20000));
+    assert_int_equal(late.wait.status, MK_ERETIRED);
+    mk_bond_close(bond);
+    bed_free(b);
+}
+
 /* Its successor starts empty. */
 static struct bed *retired(void)
 {
@@ -358,6 +398,7 @@ int main(void)
         cmocka_unit_test(test_a_copy_stays_while_its_successor_may_skip_an_input),
         cmocka_unit_test(test_a_copy_with_evidence_of_a_conflict_stays),
         cmocka_unit_test(test_a_reader_delays_it_for_a_minute_and_then_still_gets_the_marker),
+        cmocka_unit_test(test_a_command_whose_answer_was_lost_is_not_called_refused),
         cmocka_unit_test(test_data_that_exists_nowhere_else_stays),
         cmocka_unit_test(test_only_a_quorums_tombstone_counts_and_only_for_its_members),
     };

@@ -334,6 +334,29 @@ static void test_other_attestation_stops_who_relies_on_it(void **state)
     expect(prove(), first, "attestation");
 }
 
+/* Whatever a byte of a handshake's ancestry becomes, it leads to no other committee. */
+static void test_no_changed_byte_admits_strangers(void **state)
+{
+    const struct mk_roster strangers = {h.ids[0], 1, .peers = {h.peers + KEYS - MEMBERS, MEMBERS}};
+    const struct mk_proof forged = prove_as(present_head(), &strangers, false);
+    struct mk_reference r;
+    uint8_t *bytes;
+
+    (void)state;
+    replace_host();
+    rotate();
+    r = handshake(1);
+    r.ancestry.p = bytes = mk_arena_copy(&h.arena, r.ancestry.p, r.ancestry.n);
+    for (size_t i = 0; i < r.ancestry.n; i++) {
+        bytes[i] ^= 1;
+        expect(forged, r, "");
+        assert_int_not_equal(mk_ancestry_read(&(struct mk_ancestors){0}, r.ancestry, &r.roster,
+                                              &r.trust, &h.arena, NULL),
+                             0);
+        bytes[i] ^= 1;
+    }
+}
+
 #define CASE(f) cmocka_unit_test_setup_teardown(f, begin, end)
 
 int main(void)
@@ -347,6 +370,7 @@ int main(void)
         CASE(test_a_false_first_roster_is_refused),
         CASE(test_a_majority_cannot_lower_two_thirds),
         CASE(test_former_members_prove_nothing_new),
+        CASE(test_no_changed_byte_admits_strangers),
         CASE(test_a_pin_stops_and_learns_the_new_value),
         CASE(test_other_attestation_stops_who_relies_on_it),
     };

@@ -34,7 +34,7 @@ def filled() -> None:
     with coalition.Agent(key=coalition.read_key('operator.key')) as agent:
         bond = agent.bind_file('berths.toml')
         for batch in itertools.count():  # a young host has only its log; a snapshot also holds the retained commits
-            if batch >= 150 and any(Path('north').glob('state/snap/*/*')):
+            if batch >= 150 and any(p.stat().st_size > 30e6 for p in Path('north').glob('state/snap/*/*')):
                 break
             entries = {batch % 150 * 10 + i: os.urandom(10000).hex() for i in range(10)}
             coalition.Transaction(bond).then(bond.surface('ships')).extend(entries).commit(PATIENCE)

@@ -10,5 +10,6 @@ mod layouts;
 mod organisms;
 mod producers;
 mod ranges;
+mod rotations;
 mod rules;
 mod support;

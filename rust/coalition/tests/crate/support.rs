@@ -5,7 +5,7 @@ use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, mpsc};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use std::{env, fs, thread};
 
 use coalition::{ErrorKind, File, Network, NetworkBuilder};
@@ -66,6 +66,16 @@ impl Folder {
     /// The words must have no blanks in them.
     pub fn coalition(&self, line: &str) -> String {
         self.output(program(), &line.split_whitespace().collect::<Vec<_>>())
+    }
+
+    /// The same, again while the command says that it has to wait.
+    pub fn eventually(&self, line: &str) -> String {
+        let (mut command, began) = (program(), Instant::now());
+        command.args(line.split_whitespace()).current_dir(&self.0);
+        while command.output().unwrap().status.code() == Some(3) && began.elapsed() < PATIENCE {
+            thread::sleep(Duration::from_millis(100));
+        }
+        self.coalition(line)
     }
 
     pub fn example(&self, name: &str, args: &[&str]) -> String {
