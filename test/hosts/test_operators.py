@@ -170,7 +170,7 @@ def start(hosts):
     founding, use = START.split('## 8. ')
     assert follow(founding) == 12
     follow(use)
-    owners['north'].run('coalition call site pledges add \'{"name": "ann", "amount": 1}\' --key north.key', 'not listed', status=1)
+    owners['north'].run('coalition call site pledges add \'{"name": "ann", "amount": 1}\' --key north.key', 'not among the writers', status=1)
     hosts.client = client(hosts, 'client.example', owners['north'].home / 'site')
     hosts.client.run('coalition key new writer.key >writer.id')
     # Until another writer is admitted, the integrator is South's own program.

@@ -10,7 +10,7 @@ from started_bed import init, main, start_all
 
 def not_founded() -> None:
     """the erased hosts are a quorum, but find the third one's log and start no second history"""
-    init(*OWNERS)
+    contacts = init(*OWNERS)
     key('operator')
     hosts = '--hosts', *(f'{name}.host' for name in OWNERS)
     Path('map.toml').write_text(MAP, encoding='utf-8')
@@ -19,11 +19,12 @@ def not_founded() -> None:
     checked('compose', 'coalition', 'harbour', 'berths.toml', '--module', 'atlas', *OPERATOR, *hosts, '-o', 'harbour.toml')
     start_all(OWNERS, 'quays.toml', '--wait', '--dir')
     checked('put', 'quays.toml', '7', 'Albatross', *OPERATOR, *WAIT)
-    for name in OWNERS:
+    for name, contact in zip(OWNERS, contacts):
         checked('host', 'stop', name)
-        checked('host', 'configure', 'harbour.toml', *(['quays.toml'] if name == 'east' else []), '--dir', name, '--found', '--force')
-    for name in 'north', 'south':
-        shutil.rmtree(f'{name}/state')
+        if name != 'east':
+            shutil.rmtree(f'{name}/state')
+        checked('host', 'configure', 'harbour.toml', *(['quays.toml'] if name == 'east' else []), '--dir', name,
+                '--listen', contact.split('@')[1], '--found', '--force')
     start_all(OWNERS)
     checked('committee', 'harbour.toml', '--wait', *WAIT)
 
