@@ -292,6 +292,7 @@ static int components_use(struct adding *a, const struct coa_service *service, s
     /* A release also names a host that the committee gets later. */
     o->join = a->use.released && a->use.net != NULL &&
               !mk_roster_has(roster, mk_network_peer(a->use.net));
+    o->join |= a->use.has_run;
     o->found &= !o->join;
     o->roster = roster;
     o->founding = founding;

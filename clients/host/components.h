@@ -48,6 +48,7 @@ struct component_use {
     void (*choose_code)(void *arg, struct mk_ids *io, const struct code_places *at);
     struct mk_env *loop; /* on the node's `dir`, where modules may be; NULL: unknown */
     bool released;       /* the entry comes from a release, and not from the node file */
+    bool has_run;        /* elsewhere, so it is only joined, even by a node that may found others */
 };
 
 /** Calls u for each component; ends at its first error. Paths are seen from config's folder. What

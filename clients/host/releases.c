@@ -564,6 +564,15 @@ static int releases_stop_outdated(struct releases *r, struct mk_node *node, stru
     return rv;
 }
 
+/* Unlike the manifest, the folder also has the file of one that must not be founded. */
+static bool releases_is_addition(struct releases *r, const struct hosted *h)
+{
+    const struct mk_str name = mk_str_of(rotation_addition_name(&r->arena, &h->deployment));
+
+    return h->release != NULL &&
+           io_has(r->io, mk_files_beside(&r->arena, r->config, releases_path(r, h->release, name)));
+}
+
 static int releases_open(struct releases *r, const struct hosted *h, struct component_use use,
                          struct mk_fault *reterr)
 {
@@ -571,6 +580,7 @@ static int releases_open(struct releases *r, const struct hosted *h, struct comp
     int rv;
 
     use.found = h->mark != NULL;
+    use.has_run = !use.found && releases_is_addition(r, h);
     use.released = h->release != NULL;
     rv = each_component(r->io, r->config, &only, use, &r->arena, reterr);
     if (rv == 0 && h->from.some && use.node != NULL)

@@ -67,7 +67,7 @@ static int running_add_component(void *arg, struct mk_component_options *o, stru
 
     upgrade_members_note(r->upgrades, o);
     running_warn_of_mismatches(r, o);
-    o->found |= r->found;
+    o->found |= r->found && !o->join;
     o->join |= r->join;
     rv = r->adding != NULL ? r->adding(r->arg, o, fault) : 0;
     if (rv == 0)
