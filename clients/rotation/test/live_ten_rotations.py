@@ -51,6 +51,7 @@ def rotated() -> None:
     until(lambda: len(list(Path('north').glob('state/snap/*/*'))) <= 2, 'their snapshots to go')
     for (memory, disk), (old_memory, old_disk) in zip(measure(), before):
         assert memory < 1.1 * old_memory and disk < 1.1 * old_disk
+        assert disk < 80  # one snapshot of 44 MiB, and a short log
 
 
 def proofs() -> None:
