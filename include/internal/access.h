@@ -17,10 +17,10 @@ struct mk_proposal_record;
 MK_SEQ_DECLARE(mk_access_keys, mk_peer) /* sorted and distinct */
 /** It applies only while nothing that it names has changed after `version`. So it applies once, old
  * consent cannot undo a later change, and changes of different keys do not wait for each other. */
-#define MK_ACCESS_CHANGE_TABLE(F, S) \
-    F(S, mk_u64, version)            \
-    F(S, mk_access_keys, admit)      \
-    F(S, mk_access_keys, exclude)    \
+#define MK_ACCESS_CHANGE_TABLE(F, S)                              \
+    F(S, mk_u64, version) /* of the view that its proposer saw */ \
+    F(S, mk_access_keys, admit)                                   \
+    F(S, mk_access_keys, exclude)                                 \
     F(S, mk_opt_peer, next_operator)
 MK_STRUCT_DECLARE(mk_access_change, MK_ACCESS_CHANGE_TABLE)
 

@@ -83,7 +83,7 @@ datum_types = custom_target('datum_types', output: 'datum_types.inc',
             root / 'include', root / 'src', root / 'lib', root / 'organisms', root / 'clients',
             meson.current_source_dir()],
   build_always_stale: true)
-fuzz_deps = [organisms_dep, mosaik_dep, sim_dep, jansson_dep]
+fuzz_deps = [host_dep, organisms_dep, mosaik_dep, sim_dep, jansson_dep]
 if get_option('fuzz') and get_option('b_sanitize').contains('undefined')
   fuzz_deps += declare_dependency(sources: files('null_offset.c'),
                                   link_args: '-Wl,--wrap=__ubsan_handle_pointer_overflow')

@@ -1,5 +1,6 @@
 /* host_code.c - see host_code.h. */
 #include "host_code.h"
+#include "code.h"
 #include "agent.h"
 #include "code_summary.h"
 #include "host.h"
