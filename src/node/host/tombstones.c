@@ -1,6 +1,7 @@
 /* tombstones.c - see tombstones.h. */
 #include "node/host/tombstones.h"
 
+#include "group/core/core.h"
 #include "group/roster/roster.h"
 #include "node/host/history.h"
 
