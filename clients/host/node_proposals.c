@@ -1,6 +1,7 @@
 /* node_proposals.c - see node_proposals.h. */
 #include "host/node_proposals.h"
 #include "host/host_change.h"
+#include "host/access_kind.h"
 #include "host/later_hosts.h"
 #include "host/code/node_code.h"
 #include "host/upgrade/upgrade_member.h"
@@ -43,7 +44,7 @@ static int proposals_admit_cb(void *arg, struct mk_buf *summary, const struct mk
     if (by_stranger && !kind->from_strangers)
         return mk_fault(reterr, MK_EREFUSED,
                         "only a member or the operator of a committee may propose a %s",
-                        kind->name);
+                        kind == &access_kind ? "change of access" : kind->name);
     return kind->summarise(&p->site, summary, h, reterr);
 }
 

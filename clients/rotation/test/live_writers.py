@@ -13,7 +13,7 @@ def founding():
     found('--listed')
     checked('get', 'site', '7', '--proof', 'first.proof', *WAIT)
     assert listed('north') == listed('site') == {'operator', 'ann'}
-    fails(1, f'coalition writers NODE --admit {peers["bob"]}', 'put', 'site', '1', 'x', '--key', 'bob.key', *WAIT)
+    fails(1, f'coalition writers NODE --component NAME --admit {peers["bob"]}', 'put', 'site', '1', 'x', '--key', 'bob.key', *WAIT)
     checked('host', 'stop', 'east')
     assert not writes('east/node')
 

@@ -3,7 +3,7 @@ import re
 import shutil
 from pathlib import Path
 
-from live_bed import ask, checked
+from live_bed import ask, checked, run
 from rotation_bed import WAIT, edit, fails
 from started_bed import address, agree, main, rotate, start
 from tap import until
@@ -28,12 +28,19 @@ def conversion():
     fails(1, '--listed', 'writers', 'north')
     change('host', 'operator', 'north', peers['heir'], '--component', 'berths', '--yes')
     assert writes('heir')
+    shutil.copytree('east', 'outdated/east', ignore=shutil.ignore_patterns('state'))
     rotate(OWNERS, 'north', '--component', 'berths', '--listed', *HEIR, '-o', 'last')
     await_rotations()
     assert checked('get', 'site', '7', *WAIT).strip() == 'Albatross'
     checked('backup', 'east', '-o', 'early.backup')
     change('writers', 'north', '--admit', peers['bob'], '--exclude', peers['ann'])
     stays_out('north')
+
+
+def outdated_node():
+    """`doctor` tells a node that missed the rotation so, and suggests no fork"""
+    until(lambda: 'a rotation has replaced berths' in run('doctor', 'outdated/east').out, 'the copies to be freed')
+    assert 'coalition fork' not in run('doctor', 'outdated/east').out
 
 
 def restored():
@@ -91,4 +98,4 @@ def forked():
     assert writes('cat', 'fork')
 
 
-main([conversion, restored, rotated, emptied, replaced, forked])
+main([conversion, outdated_node, restored, rotated, emptied, replaced, forked])

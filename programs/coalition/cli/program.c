@@ -82,7 +82,8 @@ void complain_as_client(const struct mk_peer *peer)
         memcpy(program_writer_advice, program_unlisted_advice, sizeof program_writer_advice);
     else
         snprintf(program_writer_advice, sizeof program_writer_advice,
-                 "; ask an owner to run `coalition writers NODE --admit %s`", MK_HEX(peer));
+                 "; ask an owner to run `coalition writers NODE --component NAME --admit %s`",
+                 MK_HEX(peer));
 }
 
 /* A member's refusal and a decoder's fault know nothing of this program's options. */

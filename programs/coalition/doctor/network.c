@@ -412,12 +412,31 @@ static bool network_awaits_state(const struct health *h)
     return awaits && h->verdict.with_log == 0;
 }
 
+/* A node that missed a rotation still names the deployment that the others have deleted. */
+static bool network_is_freed(const struct health *h, const struct mk_id *deployment)
+{
+    json_t *wanted = json_id(deployment);
+    unsigned n = 0;
+
+    for (unsigned i = 0; i < h->n; i++) {
+        const json_t *all = json_object_get(h->members[i].node, "freed");
+        bool has = false;
+
+        for (size_t k = 0; k < json_array_size(all); k++)
+            has |= json_equal(json_array_get(all, k), wanted);
+        n += has;
+    }
+    json_decref(wanted);
+    return 2 * n > h->n;
+}
+
 static void network_check_committee(struct doctor *d, struct round *r, const struct health *h,
                                     const struct examined_committee *c)
 {
     const struct mk_health *v = &h->verdict;
     const char *name = mk_arena_str(&d->arena, c->component.reference.label).p;
-    const bool retired = health_is_retired(h);
+    const bool is_freed = network_is_freed(h, &c->component.reference.deployment);
+    const bool retired = health_is_retired(h) || is_freed;
     json_t *conflict = status_conflict_of(h, &c->component.reference.trust);
     const bool differ = network_check_results(d, name, status_results_of(h));
     const bool undecided =
@@ -432,6 +451,11 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
                             mk_arena_printf(&d->arena, "%s@%.16s", name,
                                             MK_HEX(&c->component.reference.deployment)),
                             json_true());
+    else if (is_freed && d->config != NULL)
+        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
+                    "if this host was removed, stop it with `coalition host stop @`; otherwise see "
+                    "`coalition host agree @`",
+                    "a rotation has replaced %s, and this node lacks the successor", name);
     else if (retired)
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING,
                     d->config != NULL ? "ask its operator for the present file" : MK_ADVICE_FOLLOW,
