@@ -49,6 +49,19 @@ static int commands_choose_rosters(struct coa_tool *t, struct door_catalog *cata
     return 0;
 }
 
+static int commands_add_earlier(struct coa_tool *t, struct verifier_trust *io,
+                                const struct door_catalog *catalog, struct mk_fault *reterr)
+{
+    if (coa_tool_has(t, "--newest"))
+        return mk_fault(reterr, MK_EINVALID,
+                        "--newest refuses the proofs that --earlier accepts; give only one");
+    if (!verifier_trust_add_ancestries(io, catalog, &t->arena))
+        return mk_fault(reterr, MK_EINVALID,
+                        "this file leads to no earlier deployment; leave out --earlier, or use a "
+                        "handshake from `coalition handshake NODE`");
+    return 0;
+}
+
 static int commands_export(struct coa_tool *t)
 {
     const char *file = coa_tool_word(t, "FILE", 0);
@@ -63,8 +76,11 @@ static int commands_export(struct coa_tool *t)
         rv = commands_choose_rosters(t, &catalog, &fault);
     if (rv == 0) {
         trust = verifier_trust_of(&catalog, &t->arena);
-        rv = mk_validate(&verifier_trust_type, &trust, &fault);
+        if (coa_tool_has(t, "--earlier"))
+            rv = commands_add_earlier(t, &trust, &catalog, &fault);
     }
+    if (rv == 0)
+        rv = mk_validate(&verifier_trust_type, &trust, &fault);
     if (rv == 0 && trust.anchors.n == 0)
         rv = mk_fault(&fault, MK_EINVALID,
                       "%s states no committee and no operator; use the published handshake, or "
@@ -102,10 +118,10 @@ static const char *const export_help[] = {
     "-o: Where to write the trust file (default: only print the fingerprint)",
     "--with: Include an agent or organism that the coalition does not list",
     "--newest: Start from the newest rosters that you have verified; earlier proofs then fail",
-    NULL};
+    "--earlier: Also accept proofs from before the rotations that kept the data", NULL};
 
 static const struct coa_command commands[] = {
-    {"trust export", "FILE [-o TRUST] [--with FILE...] [--newest]",
+    {"trust export", "FILE [-o TRUST] [--with FILE...] [--newest] [--earlier]",
      "Write the public keys that verify proofs; print their fingerprint.", "fingerprint",
      commands_export, export_help, true},
     {"trust check", "PROOF TRUST FINGERPRINT", "Check a proof offline against a trust fingerprint.",

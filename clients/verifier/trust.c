@@ -1,6 +1,8 @@
 /* trust.c - the trust file and its fingerprint (verifier.h). */
 #include "verifier/verifier.h"
 
+#include <internal/ancestry.h>
+
 #include <ctype.h>
 
 #define ANCHORS_MAX 4096u
@@ -61,6 +63,60 @@ struct verifier_trust verifier_trust_of(const struct door_catalog *c, struct mk_
     return t;
 }
 
+/* An ancestry makes former members trusted, so the fingerprint must cover it. Its hex is therefore
+ * in the roles of further anchors, with this id. They have no keys, so they verify nothing. */
+static struct mk_id trust_ancestry_id(const struct mk_id *stable_id)
+{
+    return mk_derive(stable_id, MK_STR("trust.ancestry"));
+}
+
+bool verifier_trust_add_ancestries(struct verifier_trust *io, const struct door_catalog *c,
+                                   struct mk_arena *a)
+{
+    const size_t before = io->anchors.n, piece = MK_TEXT_MAX / 2;
+    struct mk_buf anchors = {0};
+
+    mk_buf_put(&anchors, io->anchors.v, before * sizeof *io->anchors.v);
+    for (const struct door_component *k = c->components; k != NULL; k = k->next) {
+        const struct mk_reference *r = &k->reference;
+
+        for (size_t at = 0; at < r->ancestry.n && mk_reference_looks_back(r); at += piece) {
+            const size_t n = mk_min(piece, r->ancestry.n - at);
+            const char *hex = mk_arena_hex(a, r->ancestry.p + at, n);
+            const struct verifier_anchor row = {{hex, 2 * n}, trust_ancestry_id(&r->stable_id)};
+
+            mk_buf_put(&anchors, &row, sizeof row);
+            io->anchors.n++;
+        }
+    }
+    io->anchors.v = mk_arena_copy(a, anchors.p, anchors.n);
+    mk_buf_done(&anchors);
+    return io->anchors.n > before;
+}
+
+static struct mk_bytes trust_ancestry_of(const struct verifier_trust *t, size_t anchor,
+                                         struct mk_arena *a)
+{
+    const struct mk_id *stable_id = &t->anchors.v[anchor].stable_id;
+    const struct mk_id id = trust_ancestry_id(stable_id);
+    struct mk_buf hex = {0};
+    uint8_t *pc;
+    size_t n;
+
+    for (size_t i = 0; i < t->anchors.n; i++) {
+        const struct verifier_anchor *row = &t->anchors.v[i];
+
+        if (i < anchor && mk_id_eq(&row->stable_id, stable_id))
+            break; /* duplicates must not multiply the memory that a file takes */
+        if (i > anchor && mk_id_eq(&row->stable_id, &id))
+            mk_buf_put(&hex, row->role.p, row->role.n);
+    }
+    pc = mk_arena_take(a, hex.n / 2 + 1);
+    n = hex.n > 0 && mk_unhex(pc, hex.n / 2, (const char *)hex.p, hex.n) == 0 ? hex.n / 2 : 0;
+    mk_buf_done(&hex);
+    return MK_BYTES(pc, n);
+}
+
 /* For coa_surface.grown, which is ignored unless it extends the row's own layout. */
 static struct mk_str trust_grown_layout(const struct verifier_trust *t, size_t row,
                                         enum verifier_layouts layouts)
@@ -96,6 +152,8 @@ void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog 
                                                   .roster = a->founding.v.roster,
                                                   .operator_ = a->operator_key,
                                                   .trust = a->trust}};
+        components[i].reference.spans_rotations = a->operator_key.some;
+        components[i].reference.ancestry = trust_ancestry_of(t, i, &ret->arena);
         ret->components = &components[i];
     }
     for (size_t i = 0; i < t->surfaces.n; i++) {

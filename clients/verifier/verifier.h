@@ -43,6 +43,10 @@ MK_STRUCT_DECLARE(verifier_trust, VERIFIER_TRUST_TABLE)
 
 /** The components of a catalog that state a committee or an operator. Lent from c and a. */
 struct verifier_trust verifier_trust_of(const struct door_catalog *c, struct mk_arena *a);
+/** Adds the components' ancestries, which lead back to earlier deployments. Lent from a. False:
+ * none has one. */
+bool verifier_trust_add_ancestries(struct verifier_trust *io, const struct door_catalog *c,
+                                   struct mk_arena *a);
 /** How a catalog decodes the values of a surface that may have grown. */
 enum verifier_layouts {
     VERIFIER_FIRST_STRICT, /* by the first layout, which is the only one that is certified */

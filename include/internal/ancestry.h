@@ -14,5 +14,7 @@ int mk_bond_ancestry_wait(struct mk_bond *b, struct mk_bytes *ret, uint32_t time
 void mk_bond_omit_ancestry(struct mk_bond *b);
 /** Does the anchor lead to the committee that signed the proof's certificate? */
 bool mk_proof_is_anchored(const struct mk_proof *p, const struct mk_reference *anchor);
+/** Does it accept proofs of the deployments in its `ancestry`? */
+bool mk_reference_looks_back(const struct mk_reference *r);
 
 #endif

@@ -111,6 +111,19 @@ def one_trust_file() -> None:
             assert coalition.check_proof(Path(proof).read_text(encoding='utf-8'), site).value == 'Albatross'
 
 
+def exported() -> None:
+    """an exported trust file verifies later proofs, and earlier ones only if its fingerprint covers them"""
+    def accepted(*words: str) -> tuple[str, list[str]]:
+        fingerprint = checked('trust', 'export', *words, '-o', ''.join(words) + '.trust').strip()
+        return fingerprint, [proof for proof in proofs if run('trust', 'check', proof, ''.join(words) + '.trust', fingerprint).status == 0]
+
+    assert accepted('first')[1] == accepted('last', '--earlier')[1] == proofs
+    narrow, later = accepted('last')
+    assert later == proofs[-4:]
+    fails(1, 'does not match', 'trust', 'check', proofs[0], 'last--earlier.trust', narrow)
+    assert 'no earlier deployment' in run('trust', 'export', 'first', '--earlier').err
+
+
 def commands() -> None:
     """a new user of the first handshake writes, reads and examines the present committee"""
     for words in ('put', '8', 'Petrel', *BERTHS, '--key', 'june.key'), ('get', '8', *BERTHS), ('get', *BERTHS), ('status',), ('doctor',), ('committee', *BERTHS):
@@ -176,4 +189,4 @@ def former_members() -> None:
     assert run('get', 'first', '7', *BERTHS, '--timeout', '2').status == 3
 
 
-main([founding, freed_organism, freed_atlas, replaced, one_trust_file, commands, pins, followed, false_files, removed, former_members])
+main([founding, freed_organism, freed_atlas, replaced, one_trust_file, exported, commands, pins, followed, false_files, removed, former_members])

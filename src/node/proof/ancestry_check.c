@@ -163,15 +163,20 @@ static int ancestry_find_signers(struct ancestry_place *ret, const struct mk_anc
     return 0;
 }
 
+/* A certificate does not say which content or attestation its predecessor had. */
+bool mk_reference_looks_back(const struct mk_reference *r)
+{
+    return r->spans_rotations && r->ancestry.n > 0 && !r->content_hash.some &&
+           !mk_reference_relies_on_quotes(r);
+}
+
 static int ancestry_go_back(struct ancestry_place *ret, const struct mk_reference *anchor,
                             const struct mk_head *head, struct mk_arena *arena,
                             struct mk_fault *reterr)
 {
     struct mk_ancestors a = {0};
 
-    /* A certificate does not say which content or attestation its predecessor had. */
-    if (anchor->ancestry.n == 0 || anchor->content_hash.some ||
-        mk_reference_relies_on_quotes(anchor))
+    if (!mk_reference_looks_back(anchor))
         return MK_ENOTFOUND;
     if (mk_ancestry_read(&a, anchor->ancestry, &anchor->roster, &anchor->trust, arena, reterr) != 0)
         return MK_ESIGNATURE;
