@@ -60,7 +60,8 @@ struct mk_excerpt_fetch {
  *
  *  spec        a stream; borrowed.
  *  deployment  the one in which `first` counts; copied. If another is bound, the excerpt begins at
- *              its oldest item. Zero: whichever is bound first.
+ *              its oldest item, unless the bond has followed the same state there. Zero: whichever
+ * is bound first.
  *
  * 0 and later cb; else MK_EINVALID (no stream, or first is 0), or why the bond has failed. */
 int mk_excerpt_fetch(struct mk_bond *b, struct mk_excerpt_fetch *f,

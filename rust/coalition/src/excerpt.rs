@@ -25,7 +25,8 @@ impl<T: Datum> Stream<T> {
     /// The items from index `first` on, or `None` if that one does not come within `wait`.
     ///
     /// It begins later if earlier items are not retained. If `first` counts in a `deployment` that
-    /// has been replaced, it begins at the oldest item of the new one.
+    /// has been replaced, it begins at the oldest item of the new one, unless the bond has followed
+    /// a rotation that kept the data.
     pub async fn excerpt(
         &self,
         deployment: Option<UniqueId>,

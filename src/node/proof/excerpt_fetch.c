@@ -6,6 +6,7 @@
 #include <mosaik/excerpt.h>
 
 #include "node/client/ancestors.h"
+#include "node/client/carried.h"
 #include "node/evidence.h"
 
 struct gathering {
@@ -133,7 +134,7 @@ static int excerpt_follow(struct gathering *g)
 
     if (mk_id_is_zero(&g->deployment))
         g->deployment = *bound;
-    if (mk_id_eq(&g->deployment, bound))
+    if (mk_bond_continues(g->bond, &g->deployment))
         o = (struct mk_follow_options){.from = mk_from_After, .after.index = g->first - 1};
     excerpt_forget(g);
     (void)mk_ancestors_ask(g->bond);
@@ -175,13 +176,14 @@ int mk_excerpt_fetch(struct mk_bond *b, struct mk_excerpt_fetch *f,
     if (b->state == MK_BOND_FAILED)
         return b->error;
     g = mk_alloc(sizeof *g);
-    *g = (struct gathering){.part = {.rebind = excerpt_rebind, .end = excerpt_unbound},
-                            .bond = b,
-                            .request = f,
-                            .timer.cb = excerpt_expire,
-                            .spec = spec,
-                            .deployment = *deployment,
-                            .first = first};
+    *g = (struct gathering){
+        .part = {.rebind = excerpt_rebind, .end = excerpt_unbound, .follows_state = true},
+        .bond = b,
+        .request = f,
+        .timer.cb = excerpt_expire,
+        .spec = spec,
+        .deployment = *deployment,
+        .first = first};
     f->impl = g;
     mk_list_add_tail(&b->parts, &g->part.node);
     mk_timer_start(env, &g->timer, mk_now(env) + timeout_ms * MK_MS);
