@@ -10,6 +10,8 @@
 
 /** How long a copy waits for a member that has not started the successor. */
 #define MK_FREED_ABSENT_MS (UINT64_C(7) * 24 * 3600 * 1000)
+/** Replaces a grace of 0 if the member has met a peer of release 0.5.0 or earlier. */
+#define MK_FREED_OLDER_MS (UINT64_C(24) * 3600 * 1000)
 /** How long it waits for its last readers, and for the certificates of its marker. */
 #define MK_FREED_READERS_MS 60000u
 /** How long one that was not carried stays after its marker's time, for the rotation's last steps.

@@ -3,6 +3,7 @@ mosaik_src += files('certificates/completed.c', 'certificates/conflicts.c', 'cer
   'certificates/overdue.c', 'certificates/recorded.c', 'certificates/rejoin.c', 'certificates/results.c',
   'certificates/seals.c', 'certificates/sightings.c', 'certificates/stall.c', 'certificates/testimony.c',
   'certificates/withheld.c')
+mosaik_src += files('core/older.c')
 mosaik_src += files('core/admission.c', 'core/code.c', 'core/course.c', 'core/facts.c', 'core/handover.c',
   'core/life.c', 'core/members.c', 'core/notices.c', 'core/order.c', 'core/outbox.c', 'core/removals.c',
   'core/restraints.c', 'core/room.c', 'core/rosters.c', 'core/send.c', 'core/shown.c', 'core/time.c', 'core/trusted.c',

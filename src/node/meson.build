@@ -8,7 +8,7 @@ mosaik_src += files('client/addresses.c',
 mosaik_src += files('client/ancestors.c', 'client/history.c', 'host/history.c', 'proof/ancestry_chain.c',
   'proof/ancestry_check.c')
 mosaik_src += files('client/ended.c', 'host/history_sync.c', 'host/tombstone_serve.c', 'host/tombstones.c',
-  'proof/tombstone.c', 'status/pursuit.c')
+  'host/tombstone_exec.c', 'proof/tombstone.c', 'status/pursuit.c')
 mosaik_src += files('code/download.c', 'code/report.c', 'code/server.c', 'code/wire.c')
 mosaik_src += files('host/carry.c', 'host/certified.c', 'host/collections_machine.c', 'host/countdown.c',
   'host/driver.c', 'host/driver_metrics.c', 'host/driver_page.c', 'host/host.c', 'host/hosted.c', 'host/member.c',

@@ -416,22 +416,3 @@ void mk_component_copy(struct mk_component *ret, const struct mk_component *c,
     ret->roster.peers.v =
         mk_arena_copy(arena, c->roster.peers.v, c->roster.peers.n * sizeof *c->roster.peers.v);
 }
-
-static bool chooser_says_retired(const struct mk_choice *c)
-{
-    return c->close == MK_CLOSE_REFUSED && mk_str_starts(mk_str_of(c->detail), "retired");
-}
-
-bool mk_chooser_is_retired(struct mk_chooser *c, struct mk_fault *ret)
-{
-    const struct mk_peers *peers = chooser_newest_peers(c);
-    const bool is = chooser_count(c, peers, chooser_says_retired) > peers->n / 2;
-
-    for (size_t i = 0; is && i < peers->n; i++) {
-        const struct mk_choice *choice = chooser_choice_of(c, &peers->v[i]);
-
-        if (chooser_says_retired(choice))
-            mk_fault(ret, 0, "%s%s", mk_chooser_advice(c).text, choice->detail);
-    }
-    return is;
-}

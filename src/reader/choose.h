@@ -85,7 +85,5 @@ struct mk_wire_tickets mk_component_tickets(const struct mk_component *c,
 /** Deep copy of a component; tickets and peers into arena. */
 void mk_component_copy(struct mk_component *ret, const struct mk_component *c,
                        struct mk_arena *arena);
-/** Has a majority refused because it has freed the retired deployment? Then *ret has its words. */
-bool mk_chooser_is_retired(struct mk_chooser *c, struct mk_fault *ret);
 
 #endif

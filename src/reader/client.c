@@ -195,8 +195,6 @@ void mk_client_move(struct mk_client *c)
 
 static void client_lose_member(struct mk_client *c, unsigned close, const char *detail, bool lied)
 {
-    mk_list_each_of (struct mk_client_call, k, &c->calls, node)
-        k->unanswered |= k->exposed && !k->query && !k->barrier && close != MK_CLOSE_REFUSED;
     client_leave_member(c);
     mk_chooser_failed(&c->chooser, &c->peer, close, detail, lied);
 }
@@ -328,19 +326,16 @@ static void client_refuse_calls(struct mk_client *c)
 {
     struct mk_fault fault;
     int status = mk_chooser_why(&c->chooser, &fault);
-    const bool is_freed = status == MK_EREFUSED && mk_chooser_is_retired(&c->chooser, &fault);
 
     for (unsigned n = c->n_calls; n > 0 && !c->closed && !mk_list_empty(&c->calls); n--) {
         struct mk_client_call *k = mk_container_of(c->calls.next, struct mk_client_call, node);
 
         mk_client_session_give(c, k->session, /* known= */ false);
         k->session = NULL;
-        /* A freed deployment has no session left that could tell. */
-        k->inherited |= k->unanswered && is_freed;
         if (k->sent && status != MK_EREFUSED)
             client_call_end_unanswered(k, MK_ETIMEDOUT, &fault);
         else
-            mk_client_call_end(k, is_freed && !k->inherited ? MK_ERETIRED : status, NULL, &fault);
+            mk_client_call_end(k, status, NULL, &fault);
     }
 }
 

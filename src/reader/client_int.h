@@ -114,7 +114,6 @@ struct mk_client_call {
     bool sent;        /* ever */
     bool exposed;     /* the present deployment was sent the command, not only a Time request */
     bool retired;     /* the present deployment has said that it did not apply it */
-    bool unanswered;  /* a member that may have applied it went away */
     bool inherited;   /* an earlier deployment may have applied it */
     int last;         /* status of the last "ask again" */
     char said[MK_CALL_SAID_MAX];

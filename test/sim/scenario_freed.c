@@ -5,10 +5,12 @@
 #include "group/group_int.h"
 #include "group/roster/carry.h"
 #include "node/host/tombstones.h"
+#include "node/proof/ancestry.h"
 #include "state/state_int.h"
 
 #include <internal/evidence.h>
 #include <internal/freed.h>
+#include <mosaik/excerpt.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -281,30 +283,138 @@ static void written(struct mk_exec *x, int status, const struct mk_outcome *outc
     mk_container_of(x, struct write, exec)->wait = (struct mk_wait){true, status};
 }
 
-static void test_a_command_whose_answer_was_lost_is_not_called_refused(void **state)
+static void write_begin(struct mk_bond *bond, struct write *w, uint32_t timeout_ms)
 {
-    const struct mk_bytes command = mk_str_bytes(MK_STR("add 0"));
-    struct bed *b = bed_new(1, 3, /* majority= */ true);
-    struct mk_bond *bond = pinned_bond(b);
-    struct write lost = {.exec.cb = written}, late = lost;
+    *w = (struct write){.exec.cb = written};
+    assert_int_equal(
+        mk_execute(bond, &w->exec, mk_str_bytes(MK_STR("add 0")), MK_STEP_CERTIFIED, timeout_ms),
+        0);
+}
 
-    (void)state;
+static int write_end(struct bed *b, struct write *w)
+{
+    assert_true(world_run_until(b->w, mk_wait_done, &w->wait, 120000));
+    return w->wait.status;
+}
+
+/* The client hears nothing from when its command is applied until the copies are gone. */
+static int write_across_freeing(struct bed *b, struct mk_bond *bond)
+{
+    struct write w;
+
     bed_prepare(b, THREE);
     bed_check(b, 0);
-    assert_int_equal(mk_execute(bond, &lost.exec, command, MK_STEP_CERTIFIED, 120000), 0);
+    write_begin(bond, &w, 120000);
     while (*bed_counters(bed_group(b, 0, 0)) <= b->client.count)
         assert_true(world_step(b->w));
     world_isolate(b->w, BED_CLIENT);
     bed_carry(b, 0);
     world_run(b->w, 60000);
     assert_true(frees(b, 0, 0, 0) && frees(b, 1, 0, 0) && frees(b, 2, 0, 0));
+    world_run(b->w, 1000);
+    for (unsigned i = 0; i < 3; i++)
+        bed_reboot(b, i);
+    assert_false(w.wait.done);
     world_heal(b->w);
-    assert_true(world_run_until(b->w, mk_wait_done, &lost.wait, 60000));
-    assert_int_equal(lost.wait.status, MK_EUNKNOWN);
-    assert_int_equal(mk_execute(bond, &late.exec, command, MK_STEP_CERTIFIED, 10000), 0);
-    assert_true(world_run_until(b->w, mk_wait_done, &late.wait, 20000));
-    assert_int_equal(late.wait.status, MK_ERETIRED);
+    return write_end(b, &w);
+}
+
+static void test_only_a_command_that_was_not_applied_is_called_retired(void **state)
+{
+    (void)state;
+    for (unsigned majority = 0; majority < 2; majority++) {
+        struct bed *b = bed_new(1, 3, majority);
+        struct mk_bond *bond = pinned_bond(b);
+        struct write late;
+
+        assert_int_equal(write_across_freeing(b, bond), MK_ETIMEDOUT);
+        for (unsigned i = 0; i < 3; i++) {
+            write_begin(bond, &late, 10000);
+            assert_int_equal(write_end(b, &late), MK_ERETIRED);
+        }
+        mk_bond_close(bond);
+        bed_free(b);
+    }
+}
+
+static void test_a_client_that_follows_gets_its_lost_answer(void **state)
+{
+    (void)state;
+    for (unsigned majority = 0; majority < 2; majority++) {
+        struct bed *b = bed_new(1, 3, majority);
+        const struct mk_reference first = bed_reference(b, 0);
+        struct mk_bond *bond;
+
+        assert_int_equal(mk_bond_open(b->client.network, &bond, &first, NULL), 0);
+        assert_int_equal(write_across_freeing(b, bond), 0);
+        assert_int_equal(*bed_counters(bed_group(b, 0, 1)), b->client.count + 1);
+        mk_bond_close(bond);
+        bed_free(b);
+    }
+}
+
+struct fetch {
+    struct mk_excerpt_fetch request;
+    struct mk_wait wait;
+    struct mk_excerpt excerpt;
+    struct mk_arena *arena;
+};
+
+static void fetched(struct mk_excerpt_fetch *request, int status, const struct mk_excerpt *excerpt,
+                    const struct mk_fault *fault)
+{
+    struct fetch *f = mk_container_of(request, struct fetch, request);
+
+    (void)fault;
+    assert_int_equal(status, 0);
+    mk_datum_copy(&f->excerpt, &mk_excerpt_type, excerpt, f->arena);
+    f->wait.done = true;
+}
+
+/* By a new reader with the first file. */
+static struct mk_excerpt excerpt_from(struct bed *b, uint64_t index, struct mk_arena *arena)
+{
+    struct mk_reference first = bed_reference(b, 0);
+    struct fetch f = {.request.cb = fetched, .arena = arena};
+    struct mk_bond *bond;
+
+    first.spans_rotations = true;
+    assert_int_equal(mk_bond_open(b->client.network, &bond, &first, NULL), 0);
+    assert_int_equal(
+        mk_excerpt_fetch(bond, &f.request, &cluster_surfaces[1], &first.deployment, index, 20000),
+        0);
+    assert_true(world_run_until(b->w, mk_wait_done, &f.wait, 30000));
     mk_bond_close(bond);
+    return f.excerpt;
+}
+
+static void test_the_first_and_the_last_file_verify_each_others_excerpts(void **state)
+{
+    const struct mk_surface_spec *ticks = &cluster_surfaces[1];
+    struct bed *b = bed_new(1, 3, /* majority= */ true);
+    struct mk_reference first = bed_reference(b, 0), last = bed_reference(b, 2);
+    struct mk_arena arena = {0};
+    struct mk_excerpt early = excerpt_from(b, 2, &arena), late;
+
+    (void)state;
+    for (unsigned d = 0; d < 2; d++) {
+        bed_carry_all(b, d, THREE);
+        assert_int_equal(excerpt_from(b, b->client.count, &arena).first, b->client.count);
+        world_run(b->w, 2000);
+        assert_true(frees(b, 0, d, 0) && frees(b, 1, d, 0) && frees(b, 2, d, 0));
+    }
+    late = excerpt_from(b, 2, &arena);
+    assert_int_equal(late.first, 2);
+    assert_true(mk_bytes_eq(early.items.v[0], late.items.v[0]));
+    assert_int_equal(mk_excerpt_check(&late, ticks, &first, NULL), MK_EREFUSED);
+    first.spans_rotations = last.spans_rotations = true;
+    assert_int_equal(mk_excerpt_check(&late, ticks, &first, NULL), 0);
+    assert_int_equal(mk_excerpt_check(&early, ticks, &last, NULL), MK_EREFUSED);
+    last.ancestry = mk_encode_in(
+        &arena, &mk_ancestors_type,
+        &(struct mk_ancestors){{true, first.roster}, mk_group_ancestry(bed_group(b, 0, 2))});
+    assert_int_equal(mk_excerpt_check(&early, ticks, &last, NULL), 0);
+    mk_arena_done(&arena);
     bed_free(b);
 }
 
@@ -398,7 +508,9 @@ int main(void)
         cmocka_unit_test(test_a_copy_stays_while_its_successor_may_skip_an_input),
         cmocka_unit_test(test_a_copy_with_evidence_of_a_conflict_stays),
         cmocka_unit_test(test_a_reader_delays_it_for_a_minute_and_then_still_gets_the_marker),
-        cmocka_unit_test(test_a_command_whose_answer_was_lost_is_not_called_refused),
+        cmocka_unit_test(test_only_a_command_that_was_not_applied_is_called_retired),
+        cmocka_unit_test(test_a_client_that_follows_gets_its_lost_answer),
+        cmocka_unit_test(test_the_first_and_the_last_file_verify_each_others_excerpts),
         cmocka_unit_test(test_data_that_exists_nowhere_else_stays),
         cmocka_unit_test(test_only_a_quorums_tombstone_counts_and_only_for_its_members),
     };

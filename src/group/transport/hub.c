@@ -5,6 +5,7 @@
 
 #include "group/core/core.h"
 #include "group/core/hub_int.h"
+#include "group/core/older.h"
 #include "group/core/room.h"
 #include "group/raft/raft.h"
 #include "group/readers/serve.h"
@@ -109,6 +110,13 @@ static unsigned hub_malformed(const struct mk_fault *f, char detail[MK_REASON_MA
 {
     snprintf(detail, MK_REASON_MAX, "first message: %.200s", f->text);
     return MK_CLOSE_MALFORMED;
+}
+
+static unsigned hub_note_peer(struct mk_group *g, const struct mk_link *link, unsigned close)
+{
+    if (close == 0)
+        mk_older_note(g, link);
+    return close;
 }
 
 static unsigned hub_accept_group(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
@@ -224,6 +232,7 @@ static unsigned hub_accept_exec(struct mk_service *s, struct mk_conv *c, struct 
                                 char detail[MK_REASON_MAX])
 {
     struct mk_hub *h = mk_container_of(s, struct mk_hub, exec);
+    const struct mk_link *link = c->link;
     struct mk_arena arena = {0};
     struct mk_exec_hello hello;
     struct mk_fault f = {{0}};
@@ -237,7 +246,7 @@ static unsigned hub_accept_exec(struct mk_service *s, struct mk_conv *c, struct 
     else if (hub_is_outside(g, detail))
         close = MK_CLOSE_NOT_READY;
     else
-        close = mk_exec_accept(g, c, &hello, detail);
+        close = hub_note_peer(g, link, mk_exec_accept(g, c, &hello, detail));
     mk_arena_done(&arena);
     return close;
 }
@@ -246,6 +255,7 @@ static unsigned hub_accept_surface(struct mk_service *s, struct mk_conv *c, stru
                                    char detail[MK_REASON_MAX])
 {
     struct mk_hub *h = mk_container_of(s, struct mk_hub, surface);
+    const struct mk_link *link = c->link;
     struct mk_arena arena = {0};
     struct mk_surface_hello hello;
     struct mk_fault f = {{0}};
@@ -262,7 +272,7 @@ static unsigned hub_accept_surface(struct mk_service *s, struct mk_conv *c, stru
     else if (hub_is_outside(g, detail) || mk_group_refuses_readers(g, detail))
         close = MK_CLOSE_NOT_READY;
     else
-        close = mk_serve_accept(g->serve, c, &hello, detail);
+        close = hub_note_peer(g, link, mk_serve_accept(g->serve, c, &hello, detail));
     mk_arena_done(&arena);
     return close;
 }

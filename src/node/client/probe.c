@@ -48,12 +48,20 @@ static void probe_greeting_closed(struct mk_conv *c, unsigned close, const char 
     p->greeting = NULL;
     p->close = close;
     snprintf(p->detail, sizeof p->detail, "%s", detail != NULL ? detail : "");
-    /* A tombstone answers for a freed deployment. A bond that can move is not ready there. */
-    if (close == MK_CLOSE_REFUSED && mk_str_starts(mk_str_of(p->detail), MK_CARRY_RULE) &&
-        mk_carried_expect(mk_container_of(p, struct mk_bond, probe)))
-        p->close = MK_CLOSE_OTHER_DEPLOYMENT;
     if (strstr(p->detail, MK_PHRASE_EARLIER_EPOCH) != NULL)
         mk_container_of(p, struct mk_bond, probe)->contradicted = true;
+}
+
+/* Only the tombstone of a carried state speaks first. A bond that can move is not ready there. */
+static void probe_greeting_answered(struct mk_conv *c, struct mk_bytes m)
+{
+    struct mk_bond_probe *p = c->owner;
+
+    mk_conv_consumed(c, m.n);
+    if (!mk_carried_expect(mk_container_of(p, struct mk_bond, probe)))
+        return;
+    probe_greeting_closed(c, MK_CLOSE_OTHER_DEPLOYMENT, MK_CARRY_RULE);
+    mk_conv_close(c, MK_CLOSE_NONE, NULL);
 }
 
 static void probe_behind_closed(struct mk_conv *c, unsigned close, const char *detail)
@@ -76,7 +84,7 @@ static void probe_behind_closed(struct mk_conv *c, unsigned close, const char *d
 
 static int probe_greet(struct mk_bond *b, struct mk_link *link)
 {
-    static const struct mk_conv_cbs greeting = {.message = probe_no_message,
+    static const struct mk_conv_cbs greeting = {.message = probe_greeting_answered,
                                                 .closed = probe_greeting_closed};
     static const struct mk_conv_cbs behind = {.message = probe_no_message,
                                               .closed = probe_behind_closed};

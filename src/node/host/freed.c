@@ -8,6 +8,7 @@
 
 #include "group/certificates/conflicts.h"
 #include "group/core/core.h"
+#include "group/core/older.h"
 #include "group/core/restraints.h"
 #include "group/files/disk.h"
 #include "group/files/files.h"
@@ -202,6 +203,7 @@ static void freed_delete(struct mk_host *old, const struct mk_tombstone *t, cons
     const struct mk_bytes first = mk_encode_in(arena, &mk_roster_type, &old->roster);
     const struct mk_bytes tombstone =
         t != NULL ? mk_encode_in(arena, &mk_tombstone_type, t) : MK_BYTES(NULL, 0);
+    const struct mk_bytes sessions = mk_tombstone_sessions(old, arena);
     struct mk_store_group *disk = old->group->disk;
     struct mk_node *n = old->of;
 
@@ -212,6 +214,7 @@ static void freed_delete(struct mk_host *old, const struct mk_tombstone *t, cons
         mk_store_put(disk, NULL, FACT_FREED, MK_ID_BYTES(&stable_id));
         mk_store_put(disk, NULL, MK_FACT_FIRST_ROSTER, first);
         mk_store_put(disk, NULL, MK_FACT_TOMBSTONE, tombstone);
+        mk_store_put(disk, NULL, MK_FACT_SESSIONS, sessions);
     }
     mk_store_wait_cancel(&n->purge);
     n->purge.cb = freed_purged;
@@ -228,6 +231,8 @@ static void freed_try_carried(struct mk_host *old, uint64_t grace_ms, struct mk_
     const struct mk_tombstone *t;
     struct mk_group_status status;
 
+    if (grace_ms == 0 && mk_older_was_met(old->group))
+        grace_ms = MK_FREED_OLDER_MS;
     if (next == NULL || !freed_is_needless(old, next) || !freed_holds_state(next) ||
         !freed_has_lasted(old, FACT_NEEDLESS, grace_ms) || !freed_is_certified(old, next))
         return;

@@ -189,8 +189,10 @@ static unsigned history_accept_freed(struct mk_hub_reader *r, struct mk_conv *c,
     const struct mk_tombstone *t = mk_node_has_freed(x->node, deployment)
                                        ? mk_tombstone_of(x->node, deployment, &arena)
                                        : NULL;
-    const unsigned close = t != NULL ? mk_tombstone_accept(&x->readers, c, t, hello, detail)
-                                     : MK_CLOSE_OTHER_DEPLOYMENT;
+    const unsigned close = t == NULL ? MK_CLOSE_OTHER_DEPLOYMENT
+                           : hello == NULL
+                               ? mk_tombstone_accept_client(x->node, c, t)
+                               : mk_tombstone_accept_reader(&x->guests, c, t, hello, detail);
 
     mk_arena_done(&arena);
     return close;
@@ -211,7 +213,7 @@ void mk_history_open(struct mk_node *n)
     *n->past = (struct mk_history){n,
                                    {.proto = MK_HISTORY_PROTO, .accept = history_accept},
                                    .hub.accept_other = history_accept_freed};
-    mk_list_init(&n->past->readers);
+    mk_list_init(&n->past->guests);
     mk_list_init(&n->past->handshakes);
     rv = mk_net_serve(n->network->net, &n->past->service);
     MK_ASSERT(rv == 0);
@@ -224,7 +226,7 @@ void mk_history_open(struct mk_node *n)
 void mk_history_close(struct mk_node *n)
 {
     mk_history_cancel(&n->past->download);
-    mk_tombstone_dismiss_all(&n->past->readers);
+    mk_tombstone_dismiss_all(&n->past->guests);
     mk_hub_remove_reader(&n->past->hub);
     mk_net_unserve(&n->past->service);
     mk_node_drop_handshakes(n);

@@ -13,7 +13,7 @@ struct mk_history {
     struct mk_node *node;
     struct mk_service service;
     struct mk_hub_reader hub; /* for the clients of freed deployments */
-    struct mk_list readers;
+    struct mk_list guests;
     struct mk_list handshakes;
 
     /* history_sync.c */

@@ -1,4 +1,4 @@
-/* tombstone_serve.c - answers the clients of a freed deployment from its tombstone, in the messages
+/* tombstone_serve.c - answers the readers of a freed deployment from its tombstone, in the messages
  * that its members would send. So those of every release still learn the marker. */
 #include "node/host/tombstones.h"
 #include "state/retirement.h"
@@ -23,16 +23,14 @@ static const struct mk_last_head *tombstone_head(const struct mk_tombstone *t,
 /* --- look-ups --------------------------------------------------------------------------------- */
 
 struct tombstone_reader {
-    struct mk_list node;
-    struct mk_conv *conv;
+    struct mk_tombstone_guest guest;
     bool asks_ranges;
     struct mk_gone gone;
-    struct mk_arena arena;
 };
 
-static void tombstone_on_closed(struct mk_conv *c, unsigned close, const char *detail)
+void mk_tombstone_on_closed(struct mk_conv *c, unsigned close, const char *detail)
 {
-    struct tombstone_reader *r = c->owner;
+    struct mk_tombstone_guest *r = c->owner;
 
     (void)close;
     (void)detail;
@@ -41,9 +39,9 @@ static void tombstone_on_closed(struct mk_conv *c, unsigned close, const char *d
     mk_free(r);
 }
 
-static void tombstone_dismiss(struct mk_conv *c, unsigned close)
+void mk_tombstone_dismiss(struct mk_conv *c, unsigned close)
 {
-    tombstone_on_closed(c, close, NULL);
+    mk_tombstone_on_closed(c, close, NULL);
     mk_conv_close(c, close, NULL);
 }
 
@@ -61,13 +59,13 @@ static void tombstone_on_lookup(struct mk_conv *c, struct mk_bytes m)
     r->gone.id = r->asks_ranges ? range.id : key.id;
     if (rv != 0 ||
         !tombstone_send(c, (struct mk_surface_message){mk_surface_message_Gone, .u.gone = r->gone}))
-        tombstone_dismiss(c, rv != 0 ? MK_CLOSE_MALFORMED : MK_CLOSE_SLOW);
+        mk_tombstone_dismiss(c, rv != 0 ? MK_CLOSE_MALFORMED : MK_CLOSE_SLOW);
 }
 
-void mk_tombstone_dismiss_all(struct mk_list *readers)
+void mk_tombstone_dismiss_all(struct mk_list *guests)
 {
-    mk_list_each_of (struct tombstone_reader, r, readers, node)
-        tombstone_dismiss(r->conv, MK_CLOSE_SHUTDOWN);
+    mk_list_each_of (struct mk_tombstone_guest, r, guests, node)
+        mk_tombstone_dismiss(r->conv, MK_CLOSE_SHUTDOWN);
 }
 
 /* --- followers -------------------------------------------------------------------------------- */
@@ -122,15 +120,16 @@ static bool tombstone_greet(struct mk_conv *c, const struct mk_tombstone *t, str
 
 /* --- opening ---------------------------------------------------------------------------------- */
 
-static void tombstone_explain(const struct mk_tombstone *t, struct mk_bytes marker,
-                              char detail[MK_REASON_MAX])
+void mk_tombstone_explain(const struct mk_tombstone *t, char detail[MK_REASON_MAX])
 {
+    struct mk_arena arena = {0};
     struct mk_fault why;
 
     if (mk_carry_is_marker(&t->marker))
         mk_fault(&why, 0, MK_CARRY_RULE ": deployment %s", MK_HEX(mk_tombstone_successor(t)));
     else
-        mk_retired_fault(&why, marker);
+        mk_retired_fault(&why, mk_encode_in(&arena, &mk_retirement_marker_type, &t->marker));
+    mk_arena_done(&arena);
     (void)snprintf(detail, MK_REASON_MAX, "%.*s", (int)MK_REASON_MAX - 1, why.text);
 }
 
@@ -138,9 +137,9 @@ static void tombstone_explain(const struct mk_tombstone *t, struct mk_bytes mark
 static unsigned tombstone_refusal(const struct mk_conv *c, const struct mk_tombstone *t,
                                   const struct mk_surface_hello *hello)
 {
-    const struct mk_last_head *last = hello != NULL ? tombstone_head(t, &hello->surface) : NULL;
+    const struct mk_last_head *last = tombstone_head(t, &hello->surface);
 
-    if (hello == NULL || mk_link_protocols(c->link).newest < MK_PROTOCOL_RETIRE)
+    if (mk_link_protocols(c->link).newest < MK_PROTOCOL_RETIRE)
         return MK_CLOSE_REFUSED;
     if (last == NULL)
         return mk_carry_is_marker(&t->marker) ? MK_CLOSE_OTHER_DEPLOYMENT : MK_CLOSE_NOT_FOUND;
@@ -149,12 +148,13 @@ static unsigned tombstone_refusal(const struct mk_conv *c, const struct mk_tombs
                : MK_CLOSE_NONE;
 }
 
-unsigned mk_tombstone_accept(struct mk_list *readers, struct mk_conv *c,
-                             const struct mk_tombstone *t, const struct mk_surface_hello *hello,
-                             char detail[MK_REASON_MAX])
+unsigned mk_tombstone_accept_reader(struct mk_list *guests, struct mk_conv *c,
+                                    const struct mk_tombstone *t,
+                                    const struct mk_surface_hello *hello,
+                                    char detail[MK_REASON_MAX])
 {
     static const struct mk_conv_cbs cbs = {.message = tombstone_on_lookup,
-                                           .closed = tombstone_on_closed};
+                                           .closed = mk_tombstone_on_closed};
     struct mk_arena arena = {0};
     const struct mk_bytes marker = mk_encode_in(&arena, &mk_retirement_marker_type, &t->marker);
     unsigned close = tombstone_refusal(c, t, hello);
@@ -164,18 +164,17 @@ unsigned mk_tombstone_accept(struct mk_list *readers, struct mk_conv *c,
     if (close == MK_CLOSE_NONE && !tombstone_greet(c, t, marker, hello))
         close = MK_CLOSE_BUSY;
     if (close != MK_CLOSE_NONE) {
-        tombstone_explain(t, marker, detail);
+        mk_tombstone_explain(t, detail);
         mk_arena_done(&arena);
         return close;
     }
     last = tombstone_head(t, &hello->surface);
     r = mk_alloc(sizeof *r);
-    *r = (struct tombstone_reader){.conv = c,
+    *r = (struct tombstone_reader){.guest = {.conv = c, .arena = arena},
                                    .asks_ranges = hello->from.tag == mk_from_Ranges,
-                                   .gone = {.before = last->before, .marker = marker},
-                                   .arena = arena};
-    mk_datum_copy(&r->gone.certificate, &mk_certificate_type, &last->certificate, &r->arena);
-    mk_list_add_tail(readers, &r->node);
+                                   .gone = {.before = last->before, .marker = marker}};
+    mk_datum_copy(&r->gone.certificate, &mk_certificate_type, &last->certificate, &r->guest.arena);
+    mk_list_add_tail(guests, &r->guest.node);
     c->owner = r;
     c->cbs = &cbs;
     return MK_CLOSE_NONE;

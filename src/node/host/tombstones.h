@@ -6,6 +6,8 @@
 #include "node/proof/tombstone.h"
 
 #define MK_FACT_TOMBSTONE "tombstone" /* pc(Tombstone) */
+/* Varints: the latest end of a forgotten session, and then each session's key and last number. */
+#define MK_FACT_SESSIONS "last-sessions"
 
 /* --- tombstones.c; results are lent from arena, and until the loop runs again ----------------- */
 
@@ -29,10 +31,32 @@ void mk_tombstones_take(const struct mk_host *h, struct mk_tombstones all);
 
 /* --- tombstone_serve.c ------------------------------------------------------------------------ */
 
-/** Answers a reader of a freed deployment, or a client if hello is NULL, as mk_service.accept. */
-unsigned mk_tombstone_accept(struct mk_list *readers, struct mk_conv *c,
-                             const struct mk_tombstone *t, const struct mk_surface_hello *hello,
-                             char detail[MK_REASON_MAX]);
-void mk_tombstone_dismiss_all(struct mk_list *readers);
+/** The first field of the owner of each conversation with a tombstone. */
+struct mk_tombstone_guest {
+    struct mk_list node;
+    struct mk_conv *conv;
+    struct mk_arena arena;
+};
+
+/** Answers a reader of a freed deployment, as mk_service.accept. */
+unsigned mk_tombstone_accept_reader(struct mk_list *guests, struct mk_conv *c,
+                                    const struct mk_tombstone *t,
+                                    const struct mk_surface_hello *hello,
+                                    char detail[MK_REASON_MAX]);
+void mk_tombstone_dismiss_all(struct mk_list *guests);
+/** Frees the conversation's owner. */
+void mk_tombstone_on_closed(struct mk_conv *c, unsigned close, const char *detail);
+/** The same, and closes it. */
+void mk_tombstone_dismiss(struct mk_conv *c, unsigned close);
+/** The text of its members' MK_ERETIRED. */
+void mk_tombstone_explain(const struct mk_tombstone *t, char detail[MK_REASON_MAX]);
+
+/* --- tombstone_exec.c ------------------------------------------------------------------------- */
+
+/** The value of MK_FACT_SESSIONS, lent from arena. Empty: they are too many. */
+struct mk_bytes mk_tombstone_sessions(const struct mk_host *h, struct mk_arena *arena);
+/** Answers an "exec" conversation for a freed deployment. Returns 0, or the close code. */
+unsigned mk_tombstone_accept_client(struct mk_node *n, struct mk_conv *c,
+                                    const struct mk_tombstone *t);
 
 #endif
