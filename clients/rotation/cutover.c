@@ -3,6 +3,7 @@
 #include "rotation/following.h"
 
 #include <coalition/retirement.h>
+#include <mosaik/text.h>
 
 #define CUTOVER_SLACK_MS 900000U /* by which a marker's grace may differ from the agreed one */
 #define CUTOVER_FINE_MS 5000U
@@ -229,16 +230,18 @@ int rotation_retire_old(struct following *x)
     struct rotation *r = &x->p.r;
     const struct rotation_move *next = cutover_next(x);
     struct mk_hosted old;
+    char date[MK_DATE_TEXT];
     int rv = rotation_open_window(x);
+    const uint64_t since_ms = mk_max(x->progress.ready_ms, r->journal.started_ms);
 
     if (rv == 0)
         rv = rotation_append_entries(x);
     if (rv != 0)
         return rv;
-    if (mk_sub_sat(mk_wall_ms(r->o->loop), mk_max(x->progress.ready_ms, r->journal.started_ms)) <
-        r->journal.window_ms)
-        return mk_fault(r->fault, MK_ETIMEDOUT, "the agreed window of %s is still open",
-                        rotation_duration(&r->arena, r->journal.window_ms));
+    if (mk_sub_sat(mk_wall_ms(r->o->loop), since_ms) < r->journal.window_ms)
+        return mk_fault(r->fault, MK_ETIMEDOUT, "the agreed window of %s is still open, until %s",
+                        rotation_duration(&r->arena, r->journal.window_ms),
+                        mk_date_text((since_ms + r->journal.window_ms) / 1000, date));
     if (next != NULL && rotation_is_member(x, &old, follow_old(next)))
         return cutover_sign(x, next);
     return mk_fault(r->fault, MK_ETIMEDOUT, "waits for the %s to finish the rotation",

@@ -19,6 +19,7 @@ struct explaining {
     const struct rotation_owner *owner;
     struct rotation *r;
     struct mk_buf *out;
+    const struct rotation_roster *present; /* of each deployment that ends */
     bool founds; /* of any move; the owner may then be naming another program */
 };
 
@@ -46,6 +47,84 @@ static const char *explain_name(struct explaining *x, struct mk_str name)
     return mk_arena_keep(&x->r->arena, &text).p;
 }
 
+/* --- what is in force already ----------------------------------------------------------------- */
+
+/* A change of the operator edits no file. Only the owner's own node is believed about it. */
+static bool explain_obeys(const struct explaining *x, const struct mk_reference *old,
+                          const struct mk_opt_peer *peer)
+{
+    const json_t *all = json_object_get(x->owner->status, "components");
+
+    for (size_t i = 0; peer->some && i < json_array_size(all); i++) {
+        const json_t *c = json_array_get(all, i);
+
+        if (strcmp(web_get_text(c, "deployment"), MK_HEX(&old->deployment)) == 0)
+            return strcmp(web_get_text(c, "operator"), MK_HEX(&peer->v)) == 0;
+    }
+    return false;
+}
+
+static bool explain_keeps_operator(const struct explaining *x, const struct coa_part *old,
+                                   const struct coa_part *new)
+{
+    return old != NULL && explain_obeys(x, &old->component.reference, &new->ref.operator);
+}
+
+/* Whoever has been given all modules operates the coalition. */
+static bool explain_keeps_coalition_operator(const struct explaining *x)
+{
+    bool keeps = false;
+
+    for (const struct rotation_move *m = x->r->moves; m < x->r->moves_end; m++) {
+        const struct coa_part *old = m->change.before;
+
+        if (old == NULL || !old->component.is_module)
+            continue;
+        if (!explain_obeys(x, &old->component.reference, &x->r->after.file.operator))
+            return false;
+        keeps = true;
+    }
+    return keeps;
+}
+
+static bool explain_keeps_hosts(const struct rotation_roster *present, const struct coa_part *new)
+{
+    const struct mk_roster *next = &new->component.reference.roster;
+    bool keeps = present->confirmed && present->members.n == next->peers.n;
+
+    for (size_t i = 0; keeps && i < present->members.n; i++)
+        keeps = mk_roster_has(next, &present->members.v[i].peer);
+    return keeps;
+}
+
+/** Does that line of `diff` only bring the files up to date? Members may share a role. */
+static bool explain_is_in_force(struct explaining *x, const char *kind, const char *component)
+{
+    const bool of_operator =
+        strcmp(kind, "operator-changed") == 0 || strcmp(kind, "member-operator-changed") == 0;
+    const struct rotation_roster *next = x->present;
+    size_t named = 0, kept = 0;
+
+    if (of_operator && strcmp(component, "coalition") == 0)
+        return explain_keeps_coalition_operator(x);
+    for (const struct rotation_move *m = x->r->moves; m < x->r->moves_end; m++) {
+        const struct coa_part *old = m->change.before, *new = m->change.after;
+        const struct rotation_roster *present = m->ends ? next++ : NULL;
+        struct mk_str name = mk_str_of(component);
+
+        if (old == NULL || new == NULL ||
+            mk_str_skip(&name, "organism ") == new->component.is_module ||
+            !mk_str_eq(name, new->ref.role))
+            continue;
+        named++;
+        if (of_operator)
+            kept += explain_keeps_operator(x, old, new);
+        else if (present != NULL && strcmp(kind, "first-roster-changed") == 0)
+            kept += explain_keeps_hosts(present, new);
+    }
+    return named > 0 && kept == named;
+}
+
 static void explain_diff(struct explaining *x)
 {
     struct mk_buf text = {0};
@@ -57,8 +136,11 @@ static void explain_diff(struct explaining *x)
     mk_buf_put_str(x->out, "Compared with this node's files:\n");
     json_array_foreach(json_object_get(diff, "rotations"), i, change)
     {
-        mk_buf_printf(x->out, "  %s: %s\n", web_get_text(change, "kind"),
-                      web_get_text(change, "component"));
+        const char *kind = web_get_text(change, "kind");
+        const char *component = web_get_text(change, "component");
+
+        if (!explain_is_in_force(x, kind, component))
+            mk_buf_printf(x->out, "  %s: %s\n", kind, component);
     }
     if (x->r->republishes)
         mk_buf_put_str(x->out,
@@ -288,7 +370,7 @@ static const char *explain_fate(const struct rotation_move *m)
     if (old->is_module && old->kind == COA_CHRONICLE)
         return "is deployed again, and continues the old log";
     if (old->is_module && old->kind == COA_ATLAS)
-        return "is deployed again; hosts that stay carry its cards over";
+        return "is deployed again; if its hosts stay, " ROTATION_CARDS_FATE;
     return "is deployed again and starts EMPTY: its data is LOST";
 }
 
@@ -336,7 +418,8 @@ static void explain_successor(struct explaining *x, const struct coa_part *old,
     const struct coa_organism_file *was = old != NULL ? old->component.organism : NULL;
     const struct coa_organism_file *is = new->component.organism;
 
-    explain_operator(x, old != NULL ? &old->ref.operator: NULL, &new->ref.operator);
+    if (!explain_keeps_operator(x, old, new))
+        explain_operator(x, old != NULL ? &old->ref.operator: NULL, &new->ref.operator);
     explain_hosts(x, &new->component.reference, present);
     if (is != NULL && (was == NULL || !mk_bytes_eq(was->config.content, is->config.content)))
         explain_content(x, new, was != NULL);
@@ -376,7 +459,12 @@ static void explain_listed(struct explaining *x, const struct coa_part *old,
         mk_buf_printf(x->out, "%s is listed with ANOTHER file than this node has, or with none\n",
                       explain_name(x, old->ref.role));
     }
-    if (is->some && !(was->some && mk_peer_eq(&was->v, &is->v)))
+    if (!is->some || explain_same_peer(was, is))
+        return;
+    if (explain_keeps_operator(x, old, new))
+        mk_buf_printf(x->out, "%s is listed with the operator that it already has\n",
+                      explain_name(x, old->ref.role));
+    else
         mk_buf_printf(x->out, "%s is listed with ANOTHER operator: %s\n",
                       explain_name(x, old->ref.role), explain_peer(x, &is->v));
 }
@@ -432,20 +520,22 @@ static void explain_other_committees(struct explaining *x)
 
     for (size_t i = 0; i < n_new; i++) {
         const struct mk_reference *is = &new[i].reference, *was = NULL;
+        bool same_hosts, same_operator;
 
         for (size_t k = 0; k < n_old; k++)
             was = mk_id_eq(&old[k].reference.stable_id, &is->stable_id) ? &old[k].reference : was;
-        if (explain_is_started(r, is) ||
-            (was == NULL ? !is->has_version0
-                         : rotation_same_committee(was, is) &&
-                               explain_same_peer(&was->operator_, &is->operator_)))
+        same_hosts = was != NULL ? rotation_same_committee(was, is) : !is->has_version0;
+        same_operator = was == NULL || explain_same_peer(&was->operator_, &is->operator_) ||
+                        explain_obeys(x, was, &is->operator_);
+        if (explain_is_started(r, is) || (same_hosts && same_operator))
             continue;
         mk_buf_printf(x->out, "%s is listed with %s\n", explain_name(x, is->label),
                       was != NULL ? "OTHER hosts, trust or operator than in this node's files"
                                   : "these hosts");
-        if (was != NULL)
+        if (!same_operator)
             explain_operator(x, &was->operator_, &is->operator_);
-        explain_hosts(x, is, NULL);
+        if (!same_hosts)
+            explain_hosts(x, is, NULL);
     }
 }
 
@@ -503,7 +593,7 @@ static void explain_later_hosts(struct explaining *x, const struct mk_proposal_h
     }
 }
 
-static int explain_moves(struct explaining *x, const struct mk_proposal_header *h)
+static int explain_ask(struct explaining *x)
 {
     struct rotation *r = x->r;
     struct rotation_roster *present =
@@ -517,8 +607,16 @@ static int explain_moves(struct explaining *x, const struct mk_proposal_header *
     }
     rv = rotation_ask_rosters(x->owner->loop, present, n, x->owner->hosts, EXPLAIN_ASK_MS,
                               &r->arena, r->fault);
-    if (rv == 0)
-        rv = rotation_find_objection(r, x->owner, present);
+    x->present = present;
+    return rv != 0 ? rv : rotation_find_objection(r, x->owner, present);
+}
+
+static int explain_moves(struct explaining *x, const struct mk_proposal_header *h)
+{
+    struct rotation *r = x->r;
+    const struct rotation_roster *present = x->present;
+    int rv = 0;
+
     for (struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         m->joins = m->ends && coa_contacts_find(present->members, x->owner->self) != NULL;
         explain_move(x, m, m->ends ? present++ : NULL);
@@ -536,7 +634,8 @@ static void explain_new_files(struct explaining *x)
     const struct coa_coalition_file *old = &x->r->before.file, *new = &x->r->after.file;
 
     if (old->alone == NULL) {
-        if (!explain_same_peer(&old->operator, & new->operator))
+        if (!explain_same_peer(&old->operator, & new->operator) &&
+            !explain_keeps_coalition_operator(x))
             mk_buf_printf(x->out, "The coalition's operator CHANGES to %s\n",
                           new->operator.some ? explain_peer(x, &new->operator.v) : "nobody");
         explain_other_committees(x);
@@ -550,14 +649,15 @@ static int explain_all(struct explaining *x, const struct mk_proposal_header *h,
                        const struct rotation_terms *t)
 {
     struct rotation *r = x->r;
-    int rv;
+    int rv = explain_ask(x);
 
     mk_buf_printf(x->out, "Its operator %s proposes to %s %s.\n", explain_peer(x, &h->proposer),
                   r->after.path != NULL ? "rotate" : "END",
                   explain_name(x, r->before.file.config.instance_name));
     if (r->after.path != NULL)
         explain_diff(x);
-    rv = explain_moves(x, h);
+    if (rv == 0)
+        rv = explain_moves(x, h);
     if (r->after.path != NULL)
         explain_new_files(x);
     mk_buf_printf(x->out,

@@ -385,10 +385,9 @@ static int follow_round(struct following *x)
         return rv;
     if (x->encoded.n == 0)
         return mk_fault(r->fault, MK_ETIMEDOUT, "%s",
-                        !is_decided ? "waits for the owners"
-                        : takes_part
-                            ? ROTATION_NOTE_DECIDED " to run or repeat `coalition rotate`"
-                            : "a quorum has agreed, but this node needs its owner's consent");
+                        !is_decided  ? "waits for the owners"
+                        : takes_part ? ROTATION_NOTE_DECIDED " to run or repeat `coalition rotate`"
+                                     : ROTATION_NOTE_NEEDS_OWNER);
     return takes_part ? rotation_follow_advance(x) : follow_stand_by(x, is_decided);
 }
 

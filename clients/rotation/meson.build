@@ -17,6 +17,7 @@ organisms_heavy += {'carry_readers': files('test/live_carry_readers.py')}
 organisms_heavy += {'absent': files('test/live_absent.py'),
                     'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}
 organisms_heavy += {'carry_settings': files('test/live_carry_settings.py')}
+organisms_heavy += {'new_operator': files('test/live_new_operator.py')}
 organisms_heavy += {'first_handshake': files('test/live_first_handshake.py')}
 organisms_heavy += {'pairs': files('test/live_pairs.py'), 'ten_rotations': files('test/live_ten_rotations.py')}
 organisms_heavy += {'carry_freed': files('test/live_carry_freed.py')}

@@ -61,6 +61,11 @@ MK_STRUCT_DECLARE(rotation_mandate, ROTATION_MANDATE_TABLE)
 #define ROTATION_NOTE_ABSENT "the rotation has begun without this node"
 #define ROTATION_NOTE_COMPLETE "the rotation is complete"
 #define ROTATION_NOTE_RETIRING "retiring "
+#define ROTATION_NOTE_NEEDS_OWNER "a quorum has agreed, but this node needs its owner's consent"
+
+/* The operator and the owners are told the same about a new Atlas. */
+#define ROTATION_CARDS_FATE \
+    "its cards stay readable as earlier cards until their operators sign them again"
 
 /** What an owner knows without the proposer; all borrowed. */
 struct rotation_owner {
@@ -70,8 +75,9 @@ struct rotation_owner {
     struct coa_contacts hosts;
     const struct mk_reference *running; /* what the node runs, as its files state it */
     size_t n_running;
-    uint64_t newest_ms; /* when the rotation began that brought those files, or 0 */
-    bool has_followed;  /* the rotation is complete on this node, by the decision of a quorum */
+    const struct json_t *status; /* of the owner's node; may be NULL */
+    uint64_t newest_ms;          /* when the rotation began that brought those files, or 0 */
+    bool has_followed; /* the rotation is complete on this node, by the decision of a quorum */
     const struct mk_peer *self;
     /** Appends a description of the WebAssembly module with which the node would start that
      * organism. After an error the owner cannot agree. */

@@ -129,6 +129,8 @@ static void run_warn(struct rotation *r)
             rotation_describe_carry(r, m);
         else if (m->starts && m->ends && !m->change.after->component.is_module)
             rotation_note(r, "the new %s starts empty", m->change.after->ref.role.p);
+        else if (m->starts && m->ends && m->change.after->component.kind == COA_ATLAS)
+            rotation_note(r, "the old atlas ends; " ROTATION_CARDS_FATE);
         else if (rotation_loses(m))
             rotation_note(r, "the old %s ends, and its data is left behind",
                           m->change.before->ref.role.p);

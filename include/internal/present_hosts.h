@@ -35,7 +35,8 @@ struct coa_present_hosts {
     struct mk_id stable_id;
     const struct coa_contact *v;
     size_t n;
-    struct mk_bytes ancestry; /* of its deployment (internal/ancestry.h), or empty */
+    struct mk_bytes ancestry;        /* of its deployment (internal/ancestry.h), or empty */
+    const struct mk_peer *operator_; /* that most of them obey; NULL if unknown */
 };
 /** coa_handshake_make(), with these hosts in the roll call instead of the first rosters. */
 int coa_handshake_make_present(struct coa_handshake *ret, const char *path,

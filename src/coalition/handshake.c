@@ -171,14 +171,32 @@ static void handshake_describe_tdx(struct part *p)
     json_decref(list);
 }
 
+/** The key that has replaced `first` as the part's operator, or NULL. */
+static const struct mk_peer *handshake_later_operator(const struct part *p,
+                                                      const struct mk_peer *first)
+{
+    for (size_t i = 0; first != NULL && i < p->h->n_present; i++) {
+        const struct coa_present_hosts *now = &p->h->present[i];
+
+        if (mk_id_eq(&now->stable_id, &p->stable_id) && now->operator_ != NULL &&
+            !mk_peer_eq(now->operator_, first))
+            return now->operator_;
+    }
+    return NULL;
+}
+
+/* `operator` stays the first one, since a new host checks the Founding against its files. */
 static void handshake_describe_operator(struct part *p)
 {
     const struct mk_peer *owner = p->notes.operator.some ? &p->notes.operator.v : p->owner;
+    const struct mk_peer *later = handshake_later_operator(p, owner);
     json_t *name = handshake_stated(p->notes.operator_name);
 
     handshake_state(p, "operator", owner != NULL ? json_id(owner) : NULL, p->needs & NEED_OPERATOR);
+    if (later != NULL)
+        json_object_set_new(p->o, "present_operator", json_id(later));
     if (p->role[0] != '\0')
-        handshake_enlist(p->h, owner, name, p->role);
+        handshake_enlist(p->h, later != NULL ? later : owner, later != NULL ? NULL : name, p->role);
     handshake_state(p, "operator_name", name, false);
 }
 

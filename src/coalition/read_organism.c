@@ -242,8 +242,9 @@ static int organism_take_native(struct reader *r, const struct organism_input *i
                         in->content.type.p, r->reterr != NULL ? r->reterr->text : "it differs");
     if (neutral == MK_EMALFORMED && !known)
         return coa_reader_fail(r, in->content.table->at,
-                               COA_UNKNOWN_CONTENT " \"%s\", and its neutral form %s; get the file "
-                                                   "or the handshake again from its operator",
+                               COA_UNKNOWN_CONTENT
+                               " \"%s\", and its neutral form %s; compose an edited "
+                               "file again, or ask its operator for it",
                                in->content.type.p, why.text);
     return neutral == 0 ? 0 : rv;
 }

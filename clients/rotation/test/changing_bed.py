@@ -48,12 +48,12 @@ def await_healthy(name: str) -> None:
     until(lambda: run('committee', name, '--timeout', '3').status == 0, f'the committees of {name} to be healthy')
 
 
-def replace(name: str, owners: tuple[str, ...]) -> None:
+def replace(name: str, owners: tuple[str, ...], *options: str) -> None:
     """A new machine takes the host's name and address. It has only the first handshake."""
     checked('host', 'stop', name)
     shutil.rmtree(name)
     with newcomer() as site:
-        proposal = ask('host', 'join', site, '--at', place_of(name), '--name', name, '--replaces', name, '--dir', name, *WAIT)['hash']
+        proposal = ask('host', 'join', site, '--at', place_of(name), '--name', name, '--replaces', name, '--dir', name, *options, *WAIT)['hash']
     launch(name)
     for owner in owners:
         if owner != name:

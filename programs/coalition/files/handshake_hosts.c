@@ -106,6 +106,22 @@ static struct mk_bytes handshake_ancestry(struct handshake_census *c, struct mk_
     return pc;
 }
 
+/** The operator that a majority reports, or NULL. Lent from a. */
+static const struct mk_peer *handshake_operator_of(const struct health *h, struct mk_arena *a)
+{
+    for (unsigned i = 0; i < h->n; i++) {
+        const struct mk_str said = mk_str_of(text_at(h->members[i].component, "operator"));
+        struct mk_peer peer;
+        unsigned same = 0;
+
+        for (unsigned k = 0; k < h->n; k++)
+            same += mk_str_is(said, text_at(h->members[k].component, "operator"));
+        if (2 * same > h->n && mk_peer_unhex(&peer, said) == 0)
+            return mk_arena_copy(a, &peer, sizeof peer);
+    }
+    return NULL;
+}
+
 static void handshake_add_committee(struct handshake_census *c, const struct mk_reference *r,
                                     size_t index)
 {
@@ -133,6 +149,7 @@ static void handshake_add_committee(struct handshake_census *c, const struct mk_
             "has missed a rotation, run `coalition host agree %s`, and repeat",
             (int)r->label.n, r->label.p, target_fill("@", c->node.dir));
     if (2 * answered > h.n) {
+        found.operator_ = handshake_operator_of(&h, &c->agent.arena);
         if (r->spans_rotations)
             found.ancestry = handshake_ancestry(c, *r);
         mk_buf_put(&c->committees, &found, sizeof found);

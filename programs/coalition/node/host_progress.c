@@ -8,6 +8,7 @@
 #include "node_address.h"
 #include "operate/status_proposals.h"
 #include "present.h"
+#include "rotation/proposal.h"
 #include "supervisor/supervisor.h"
 #include "health.h"
 
@@ -268,6 +269,19 @@ static void progress_print_waiting(const struct host_progress *p)
              "every owner. If not, the files differ.");
 }
 
+static bool progress_needs_owner(const struct host_progress *p)
+{
+    const json_t *all = json_object_get(p->status, "proposals");
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const struct mk_str note = mk_str_of(text_at(json_array_get(all, i), "note"));
+
+        if (mk_str_is(note, ROTATION_NOTE_ABSENT) || mk_str_is(note, ROTATION_NOTE_NEEDS_OWNER))
+            return true;
+    }
+    return false;
+}
+
 /* Retired committees do not count as waiting, so such a node looks ready. */
 static void progress_print_missed(const struct host_progress *p, const char *dir)
 {
@@ -275,8 +289,10 @@ static void progress_print_missed(const struct host_progress *p, const char *dir
     const char *commands = status_missed_rotations(p->status, dir, &a);
 
     if (commands != NULL)
-        printf("The other owners have agreed to a rotation, and this node takes no part in it "
-               "until you do. Review and accept it with %s.\n",
+        printf("The other owners have agreed to a rotation%s. Review and accept it with %s.\n",
+               progress_needs_owner(p) ? ", and this node takes no part in it until you do"
+                                       : ". This node follows them, except where `coalition "
+                                         "status` says that it needs your consent",
                commands);
     mk_arena_done(&a);
 }

@@ -124,6 +124,7 @@ static int rotation_text_describe(const struct proposal_site *s, struct mk_buf *
         code.deployment = followed->components.v[0].deployment;
     owner.has_followed = followed != NULL;
     owner.running = running;
+    owner.status = s->status;
     owner.files = files;
     owner.hosts = p.hosts;
     owner.self = s->self;

@@ -6,6 +6,7 @@
 #include "rotate_draft.h"
 #include "signing.h"
 
+#include "rotation/proposal.h"
 #include "rotation/rotation.h"
 #include "target.h"
 
@@ -220,10 +221,9 @@ static void rotate_warn_of_loss(void *arg, const struct rotation_loss *l)
         mk_buf_printf(&size, "commits: %" PRIu64, l->commits);
     complain(STATUS_DONE, "warning: the data of %s (%s) will not be carried over%s", l->name,
              l->measured ? mk_buf_text(&size) : "size unknown: no member answered",
-             l->keeps_own_cards
-                 ? ", except the cards that your keys can sign; the others stay as earlier cards"
-             : l->replaced ? ", so its successor starts empty"
-                           : ", since it ends without a successor");
+             l->keeps_own_cards ? " in full: " ROTATION_CARDS_FATE
+             : l->replaced      ? ", so its successor starts empty"
+                                : ", since it ends without a successor");
     if (l->can_be_kept && in->o.state == ROTATION_STATE_UNSTATED)
         complain(STATUS_DONE,
                  "warning: give --keep-state to keep the data of %s, or --empty to confirm this",

@@ -7,6 +7,7 @@
 #include <mosaik/text.h>
 
 #define DRAFT_REQUEST "request.txt" /* the options that made the files; written after them */
+#define DRAFT_GIVEN ", where NEW has the hash "
 
 static const char *draft_path(struct rotate_draft *d, const char *folder, const char *name)
 {
@@ -20,6 +21,11 @@ static struct mk_str draft_request(struct rotate_draft *d)
     struct mk_buf text = {0};
 
     mk_buf_put_str(&text, draft_is_wanted(d) ? "OLD" : "OLD NEW");
+    if (d->given.n > 0) {
+        const struct mk_id hash = mk_hash(mk_str_bytes(d->given));
+
+        mk_buf_printf(&text, DRAFT_GIVEN "%.16s", MK_HEX(&hash));
+    }
     if (d->component != NULL)
         mk_buf_printf(&text, " --component %s", d->component);
     if (d->listed)
@@ -44,27 +50,32 @@ static void draft_use_saved(struct rotate_draft *d, struct rotation_options *io)
 {
     io->loader = NULL;
     io->before = draft_saved(d, io->folder, "old");
-    if (!draft_is_wanted(d))
+    if (!draft_writes_new(d))
         return;
     io->after = draft_saved(d, io->folder, "new");
     io->coalition = draft_saved(d, io->folder, "coalition");
 }
 
-static int draft_resume(struct rotate_draft *d, struct rotation_options *io)
+static struct mk_str draft_saved_request(struct rotate_draft *d, const char *folder)
 {
     struct mk_bytes saved = mk_str_bytes(MK_STR("begun without a proposal"));
-    struct mk_str request;
 
-    if (path_exists(draft_path(d, io->folder, DRAFT_REQUEST)))
-        load_kept(&d->arena, draft_path(d, io->folder, DRAFT_REQUEST), &saved, NULL);
-    request = mk_str_trim(mk_bytes_str(saved));
+    if (path_exists(draft_path(d, folder, DRAFT_REQUEST)))
+        load_kept(&d->arena, draft_path(d, folder, DRAFT_REQUEST), &saved, NULL);
+    return mk_str_trim(mk_bytes_str(saved));
+}
+
+static int draft_resume(struct rotate_draft *d, struct rotation_options *io)
+{
+    const struct mk_str request = draft_saved_request(d, io->folder);
+
     if (!mk_str_eq(request, d->request))
         return complain(STATUS_USAGE,
                         "%s belongs to another rotation (%.*s); repeat that command, or choose "
                         "another folder",
                         io->folder, (int)request.n, request.p);
     draft_use_saved(d, io);
-    if (io->before == NULL || (draft_is_wanted(d) && io->after == NULL))
+    if (io->before == NULL || (draft_writes_new(d) && io->after == NULL))
         return complain(STATUS_USAGE, "%s has lost its folder old or new; restore it", io->folder);
     return 0;
 }
@@ -125,13 +136,46 @@ bool draft_is_used(struct rotate_draft *d, const struct rotation_options *o)
     return stale == NULL;
 }
 
+/* Two organism files that name the proposer are used as they are written. */
+static bool draft_must_adapt(struct rotate_draft *d, const struct rotation_options *o)
+{
+    struct coa_coalition_file old = {0};
+    bool must = false;
+
+    if (draft_has_begun(d, o->folder))
+        return mk_str_starts(draft_saved_request(d, o->folder), "OLD NEW" DRAFT_GIVEN);
+    if (coa_file_open(&old, target_openable(o->before), disk_loader(), NULL) == 0)
+        must = old.alone == NULL || !mk_peer_eq(&old.alone->notes.operator.v, &o->keys.v[0].peer) ||
+               (o->state == ROTATION_STATE_KEEP && target_kind_of(o->before) != TARGET_FILE);
+    coa_coalition_file_done(&old);
+    return must;
+}
+
+/** Sets d->given if NEW is an organism file that needs a draft. */
+static int draft_read_given(struct rotate_draft *d, const struct rotation_options *o)
+{
+    struct rotation_texts new;
+    struct mk_fault fault;
+
+    if (!o->propose || o->after == NULL || !draft_must_adapt(d, o))
+        return 0;
+    if (rotation_texts_gather(&new, o->after, disk_loader(), &d->arena, &fault) != 0)
+        return complain(STATUS_USAGE, "%s", fault.text);
+    if (mk_str_is(new.v[0].name, "organism.toml"))
+        d->given = new.v[0].text;
+    return 0;
+}
+
 int draft_open(struct rotate_draft *d, struct rotation_options *io)
 {
     const char *stale;
-    int status;
+    int status = draft_read_given(d, io);
 
+    if (status != 0)
+        return status;
+    io->is_draft |= d->given.n > 0 && io->state == ROTATION_STATE_KEEP;
     io->lists_only = d->add.n + d->remove.n > 0;
-    io->news_is_optional = (d->admit.n + d->exclude.n > 0 || d->listed) && io->coalition == NULL;
+    io->news_is_optional = draft_writes_new(d) && !io->lists_only && io->coalition == NULL;
     d->request = draft_request(d);
     (void)target_file(io->before); /* a node may know hosts that came after the draft */
     if (draft_has_begun(d, io->folder))
@@ -142,7 +186,7 @@ int draft_open(struct rotate_draft *d, struct rotation_options *io)
     status = target_need_file(io->before);
     if (status == 0)
         status = draft_make(d, io);
-    if (status != 0 || !draft_is_wanted(d)) {
+    if (status != 0 || !draft_writes_new(d)) {
         io->before = target_openable(io->before);
         return status;
     }

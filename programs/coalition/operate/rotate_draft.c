@@ -44,6 +44,11 @@ bool draft_is_wanted(const struct rotate_draft *d)
     return members || writers;
 }
 
+bool draft_writes_new(const struct rotate_draft *d)
+{
+    return d->given.n > 0 || draft_is_wanted(d);
+}
+
 /** TABLE.KEY, or KEY if table is empty. */
 static const char *draft_key(struct drafting *x, const char *table, const char *key)
 {
@@ -611,6 +616,46 @@ static int draft_writers(struct drafting *x)
     return c.is_module ? draft_put_modules(x) : draft_put_committee(x, table, &present);
 }
 
+/* --- an organism file as NEW ------------------------------------------------------------------ */
+
+static int draft_find_given(struct drafting *x, struct coa_component *ret)
+{
+    struct coa_coalition_file new;
+    int rv;
+
+    if (x->old.alone != NULL)
+        return coa_file_component(ret, &x->old, NULL, x->arena, &x->fault);
+    rv = coa_file_open(&new, x->o->after, disk_loader(), &x->fault);
+    if (rv == 0 && coa_file_component(ret, &x->old, MK_HEX(&new.config.organisms.v[0].stable_id),
+                                      x->arena, NULL) != 0)
+        rv = mk_fault(&x->fault, MK_EINVALID,
+                      "the coalition does not list the organism of %s; keep the member's `name`, "
+                      "or list a new member with --add",
+                      x->o->after);
+    coa_coalition_file_done(&new);
+    return rv != 0 ? rv : draft_select_member(x, ret);
+}
+
+/* Kept data stays with the present hosts. Otherwise the hosts in NEW are part of the change. The
+ * step `check` reports a committee that is silent or has retired. */
+static int draft_from_given(struct drafting *x)
+{
+    struct coa_component c = {0};
+    struct rotation_roster present = {&c.reference};
+    int rv = draft_find_given(x, &c);
+
+    mk_buf_clear(&x->text);
+    mk_buf_put(&x->text, x->d->given.p, x->d->given.n);
+    if (rv == 0 && c.reference.has_version0)
+        rv = rotation_ask_rosters(x->loop, &present, 1, x->known, x->o->timeout_ms, x->arena,
+                                  &x->fault);
+    if (rv != 0)
+        return rv;
+    return x->o->is_draft && present.confirmed && !present.retired
+               ? draft_put_committee(x, "", &present)
+               : draft_put_operator(x, "", &present);
+}
+
 /* --- the whole draft ------------------------------------------------------------------------- */
 
 static int draft_write_new(struct drafting *x)
@@ -627,7 +672,10 @@ static int draft_write_new(struct drafting *x)
     x->known = coa_file_contacts(&x->old, x->arena);
     *new = files->texts[ROTATION_OLD];
     mk_buf_put(&x->text, new->v[0].text.p, new->v[0].text.n);
-    rv = x->d->add.n + x->d->remove.n > 0 ? draft_members(x) : draft_writers(x);
+    if (x->d->given.n > 0)
+        rv = draft_from_given(x);
+    else
+        rv = x->d->add.n + x->d->remove.n > 0 ? draft_members(x) : draft_writers(x);
     if (rv == 0)
         rotation_texts_put(
             new, (struct rotation_text){new->v[0].name, mk_arena_keep(x->arena, &x->text)},
@@ -645,7 +693,7 @@ int draft_make(struct rotate_draft *d, const struct rotation_options *o)
                                disk_loader(), &d->arena, &x.fault) != 0
              ? MK_EINVALID
              : 0;
-    if (rv == 0 && draft_is_wanted(d))
+    if (rv == 0 && draft_writes_new(d))
         rv = draft_write_new(&x);
     mk_buf_done(&x.text);
     coa_coalition_file_done(&x.old);

@@ -20,6 +20,7 @@ struct rotate_draft {
     const char *component;
     bool listed; /* the list of peers moves into the log */
     /* private */
+    struct mk_str given; /* an organism file as NEW, if the draft starts from that; else empty */
     struct rotation_bundle files; /* not saved yet */
     struct mk_str request;
     struct mk_arena arena;
@@ -27,6 +28,8 @@ struct rotate_draft {
 
 /** Do the options ask for a new file? Ends the program if they do not fit together. */
 bool draft_is_wanted(const struct rotate_draft *d);
+/** Does the rotation use DIR/new? Valid after draft_open(). */
+bool draft_writes_new(const struct rotate_draft *d);
 /** A peer id, a contact, or the name of a known host. MK_EINVALID. */
 int draft_read_peer(struct mk_peer *ret, struct coa_contacts known, const char *word,
                     struct mk_fault *reterr);
@@ -38,8 +41,9 @@ int draft_make(struct rotate_draft *d, const struct rotation_options *o);
 
 /** It is for a proposal, and where OLD is a node, unless an earlier release began the rotation. */
 bool draft_is_used(struct rotate_draft *d, const struct rotation_options *o);
-/** Points io at the files of an earlier run, or else at a new draft in memory. With a hand-written
- * NEW, only OLD is copied. It asks the committees for their members, and writes nothing. */
+/** Points io at the files of an earlier run, or else at a new draft in memory. A hand-written NEW
+ * is copied only if it needs a draft. It asks the committees for their members, and writes nothing.
+ */
 int draft_open(struct rotate_draft *d, struct rotation_options *io);
 /** Writes a new draft into the folder, and points io at that. */
 int draft_save(struct rotate_draft *d, struct rotation_options *io);

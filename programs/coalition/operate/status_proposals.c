@@ -15,6 +15,15 @@ static const char *status_agreed_at(const json_t *proposal, size_t i)
     return peer != NULL ? peer : "";
 }
 
+static const char *status_one_line(const char *text, struct mk_arena *a)
+{
+    struct mk_buf out = {0};
+
+    for (const char *c = text; *c != '\0'; c++)
+        mk_buf_put_u8(&out, *c == '\n' || *c == '\t' ? ' ' : (uint8_t)*c);
+    return mk_arena_keep(a, &out).p;
+}
+
 /* The summary is the proposer's text. It comes last and stays on its line, so that it cannot pass
  * for anything that this program says. */
 const char *status_proposal_text(const json_t *proposal, struct mk_arena *a)
@@ -30,9 +39,8 @@ const char *status_proposal_text(const json_t *proposal, struct mk_arena *a)
         mk_buf_printf(&out, name != NULL ? "%s%s" : "%s%.16s", i == 0 ? " (" : ", ",
                       name != NULL ? name : peer);
     }
-    mk_buf_printf(&out, "%s: ", n > 0 ? ")" : "");
-    for (const char *c = text_at(proposal, "summary"); *c != '\0'; c++)
-        mk_buf_put_u8(&out, *c == '\n' || *c == '\t' ? ' ' : (uint8_t)*c);
+    mk_buf_printf(&out, "%s: %s", n > 0 ? ")" : "",
+                  status_one_line(text_at(proposal, "summary"), a));
     return mk_arena_keep(a, &out).p;
 }
 
@@ -62,6 +70,8 @@ void status_print_proposals(const json_t *node, const char *dir)
         printf("%s\n", status_proposal_text(p, &arena));
         if (command != NULL)
             printf("  if its proposer confirms the hash, agree with `%s`\n", command);
+        if (text_at(p, "note")[0] != '\0')
+            printf("  now: %s\n", status_one_line(text_at(p, "note"), &arena));
     }
     mk_arena_done(&arena);
 }

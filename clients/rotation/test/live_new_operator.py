@@ -1,0 +1,104 @@
+"""What operators and owners do and see after a lost key and a host were replaced. The cases build on each other."""
+import json
+import re
+import time
+from datetime import datetime
+from pathlib import Path
+
+from changing_bed import OPERATOR, await_healthy, prepare, replace
+from live_bed import ask, checked, run
+from proposals_bed import OWNERS, agreed, finish, propose, says
+from rotation_bed import WAIT, edit, fails, key
+from started_bed import agree, main, start, start_all
+from tap import until
+
+HOSTS = '--hosts', *(f'{name}.host' for name in OWNERS)
+HEIR = '--key', 'heir.key'
+KEEP = '--propose', '--keep-state', '--detach'
+PROGRAM = '--program', 'pledges/pledges.py'
+
+
+def peer(name: str) -> str:
+    return str(ask('key', 'show', f'{name}.key')['peer'])
+
+
+def compose(limit: int, *options: str, name: str = 'pledges') -> str:
+    checked('compose', 'organism', name, './pledges', '--set', f'limit={limit}', *options, '--listed', *HOSTS, '-o', f'{limit}.toml')
+    return f'{limit}.toml'
+
+
+def call(what: str, *options: str, **arguments: object) -> str:
+    return str(checked('call', 'north', 'pledges', what, json.dumps(arguments), *options, *WAIT))
+
+
+def completes(*words: str) -> None:
+    proposal = agreed(propose(*words))
+    for name in OWNERS:
+        says(name, proposal, 'the rotation is complete')
+    await_healthy('north')
+
+
+def name_heir(component: str) -> None:
+    proposal = agreed(ask('host', 'operator', 'north', peer('heir'), '-c', component, '--detach')['text'], 'south')
+    for name in OWNERS:
+        says(name, proposal, 'the change is made')
+
+
+def handshake() -> None:
+    """a handshake shows the present operator, and a new host can join with it"""
+    checked('new', 'organism', 'pledges', '--lang', 'python')
+    prepare(OWNERS)
+    checked('compose', 'coalition', 'harbour', compose(100, *OPERATOR), '--module=atlas', '--module=chronicle', *OPERATOR, *HOSTS, '-o', 'harbour.toml')
+    start_all(OWNERS, 'harbour.toml', *PROGRAM, '--dir')
+    call('add', *OPERATOR, name='ann', amount=60)
+    heir = key('heir')
+    for component in 'pledges', 'atlas', 'chronicle':
+        name_heir(component)
+    checked('handshake', 'north', '-o', 'first')
+    facts = json.loads(Path('first/harbour.json').read_text(encoding='utf-8'))
+    for part in facts['organisms'][0], facts['modules'][0]:
+        assert (part['operator'], part['present_operator']) == (peer('operator'), heir), part
+    assert [len(row['roles']) for row in facts['operators'] if row['operator'] == heir] == [3], facts['operators']
+    replace('east', OWNERS, *PROGRAM)
+
+
+def mistakes() -> None:
+    """an edited file, another organism and the former key are refused"""
+    edit('100.toml', 'edited.toml', ('= 100', '= 200'))
+    fails(2, 'compose an edited file again', 'rotate', 'north', 'edited.toml', *KEEP, *HEIR, '-o', 'no')
+    fails(2, 'does not list', 'rotate', 'north', compose(1, *HEIR, name='other'), *KEEP, *HEIR, '-o', 'no')
+    fails(2, peer('heir'), 'rotate', 'north', compose(2, *OPERATOR), *KEEP, *OPERATOR, '-o', 'no')
+
+
+def settings() -> None:
+    """the new operator changes a setting from the first file and from a node, though NEW names a replaced host"""
+    assert 'its state is kept' in checked('rotate', 'first', compose(200, *HEIR), *KEEP, *HEIR, '-o', 'no', '--dry-run')
+    completes('100.toml', '200.toml', *KEEP, *HEIR, '-o', 'may')
+    before = checked('chronicle', 'list', 'north', *WAIT)
+    words = *KEEP, *HEIR, '-o', 'june'
+    completes('north', compose(500, *HEIR), *words)
+    finish('north', '500.toml', *words)
+    fails(2, 'belongs to another rotation', 'rotate', 'north', '200.toml', *words)
+    assert checked('chronicle', 'list', 'north', *WAIT) != before
+    call('add', *HEIR, name='ann', amount=400)
+    assert int(call('total', *HEIR, name='ann')) == 460
+
+
+def modules() -> None:
+    """owners are shown only what changes, when the window ends, and that a node follows the quorum"""
+    writer = key('writer')
+    words = 'north', '-c', 'atlas', '--admit', writer, *HEIR, '-o', 'july', '--window', '1h', '--detach'
+    fate = 'its cards stay readable as earlier cards'
+    assert fate in run('rotate', *words, '--dry-run').err
+    proposal = propose(*words)
+    shown = agree('north', proposal)
+    assert f'admits: {writer}' in shown and fate in shown, shown
+    assert not re.search('OTHER|CHANGE|operator-changed|roster-changed|hosts:.*[0-9a-f]{16}', shown), shown
+    agree('south', proposal)
+    end = until(lambda: re.search(r'now: .* still open, until (\S+)', run('status', 'north').out), 'the window')[1]
+    assert 3000 < datetime.strptime(end, '%Y-%m-%dT%H:%M:%S%z').timestamp() - time.time() <= 3600, end
+    says('east', proposal, 'is still open')
+    assert 'This node follows them' in start('east')
+
+
+main([handshake, mistakes, settings, modules])
