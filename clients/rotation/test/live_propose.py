@@ -345,7 +345,7 @@ def handover():
     fails(1, 'the change was NOT made', 'rotate', *former, '--timeout', '3')
     fails(2, 'no --key is that of its `operator`', 'rotate', *words, '--key', 'south.key', '-o', 'october')
     _, shown = carried_out(*words, '--key', 'north.key', '-o', 'october')
-    assert f'operator: {keys["north"]} (CHANGED)' in shown, shown
+    assert f'Its operator {keys["north"]} proposes' in shown and 'CHANGED' not in shown, shown
     assert pledge('writer', 1)[0] == 0
 
     checked('deploy', 'north', '--component', 'atlas', '--take-over', '--key', 'writer.key', '-o', 'unlisted.deployment')
@@ -355,7 +355,7 @@ def handover():
     checked('handshake', 'north', '-o', 'handed')
     words = 'handed', '--add', organism('currents'), '--window', '0', '--force', '-o', 'november'
     fails(2, 'no --key is that of its `operator`', 'rotate', *words, '--key', 'north.key')
-    assert f"The coalition's operator CHANGES to {keys['south']}" in carried_out(*words, '--key', 'south.key')[1]
+    assert 'CHANGE' not in carried_out(*words, '--key', 'south.key')[1]
     card = 'atlas', 'publish', 'november/handshake', '--member', 'pledges', *WAIT
     fails(1, "not this member's operator", *card, '--key', 'south.key')
     checked(*card, '--key', 'north.key')
