@@ -84,6 +84,19 @@ def settings() -> None:
     assert int(call('total', *HEIR, name='ann')) == 460
 
 
+def real_change() -> None:
+    """a listed operator that the node does not obey is still a warning"""
+    stranger = key('stranger')
+    propose('north', '-c', 'atlas', '--admit', stranger, *HEIR, '-o', 'draft')
+    text = Path('draft/new/coalition.toml').read_text(encoding='utf-8')
+    head, row, rest = text.partition('[[organism]]')
+    Path('draft/new/other.toml').write_text(head + row + rest.replace(peer('heir'), stranger, 1), encoding='utf-8')
+    proposal = propose('draft/old/coalition.toml', 'draft/new/other.toml', '--propose', *HEIR, '-o', 'other')
+    shown = until(lambda: run('host', 'agree', 'north', proposal, '--list').out, 'the proposal')
+    for warning in 'member-operator-changed', f'ANOTHER operator: {stranger}', f'{stranger} (CHANGED)':
+        assert warning in shown, shown
+
+
 def modules() -> None:
     """owners are shown only what changes, when the window ends, and that a node follows the quorum"""
     writer = key('writer')
@@ -101,4 +114,4 @@ def modules() -> None:
     assert 'This node follows them' in start('east')
 
 
-main([handshake, mistakes, settings, modules])
+main([handshake, mistakes, settings, real_change, modules])
