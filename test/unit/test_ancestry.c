@@ -121,13 +121,13 @@ static void rotate(void)
 }
 
 /* It passes through the released encoding. */
-static struct mk_proof prove_as(struct mk_head head, const struct mk_roster *signers, bool whole)
+static struct mk_proof prove_as(struct mk_head head, const struct mk_roster *signers)
 {
     struct mk_proof p = {.surface = MK_STR("s"), .certificate.head = head};
     struct mk_buf message = {0}, chain = {0};
 
     if (h.n > 0) {
-        p.chain = mk_ancestry_pack((struct mk_carry_steps){h.steps, h.n}, whole, &h.arena);
+        p.chain = mk_ancestry_pack((struct mk_carry_steps){h.steps, h.n}, &h.arena);
         mk_buf_put(&chain, p.chain.v, p.chain.n * sizeof *p.chain.v);
     }
     mk_buf_put(&chain, h.changes[h.n], h.steps[h.n].changes.n * sizeof *p.chain.v);
@@ -145,7 +145,7 @@ static struct mk_proof prove_as(struct mk_head head, const struct mk_roster *sig
 
 static struct mk_proof prove(void)
 {
-    return prove_as(present_head(), &h.roster, false);
+    return prove_as(present_head(), &h.roster);
 }
 
 static struct mk_reference handshake(size_t i)
@@ -191,7 +191,7 @@ static void test_every_handshake_verifies_every_proof(void **state)
     }
 }
 
-static void test_many_rotations_add_few_certificates(void **state)
+static void test_a_proof_spans_many_rotations(void **state)
 {
     const struct mk_proof first = prove();
     struct mk_proof last;
@@ -200,14 +200,13 @@ static void test_many_rotations_add_few_certificates(void **state)
     while (h.n < STEPS)
         rotate();
     last = prove();
-    assert_int_equal(mk_ancestry_unpack(last.chain, &h.arena).n, 3);
+    assert_int_equal(mk_ancestry_unpack(last.chain, &h.arena).n, STEPS);
     for (size_t k = 0; k <= h.n; k++) {
         struct mk_reference r = handshake(k);
 
         r.ancestry.n = 0;
         expect(last, r, NULL);
     }
-    expect(prove_as(present_head(), &h.roster, true), handshake(0), NULL);
     expect(first, handshake(h.n), NULL);
 }
 
@@ -226,7 +225,7 @@ static void test_a_minority_links_nothing(void **state)
     const struct mk_proof old = prove();
 
     (void)state;
-    for (unsigned i = 0; i < 2; i++) { /* the second certificate stands for both */
+    for (unsigned i = 0; i < 2; i++) {
         rotate();
         h.steps[i].carried.v.signatures.n--;
         expect(prove(), handshake(0), "2 signatures");
@@ -255,7 +254,7 @@ static void test_the_operator_links_no_committee_of_its_own(void **state)
     p = prove();
     p.record = (struct mk_opt_deployment){true, {.deployment = h.ids[2], .roster = h.roster}};
     mk_deployment_sign(&p.record.v, &h.keys[OPERATOR]);
-    expect(p, handshake(0), "names another committee");
+    expect(p, handshake(0), "not of the newest roster");
 }
 
 static void test_a_false_first_roster_is_refused(void **state)
@@ -266,7 +265,7 @@ static void test_a_false_first_roster_is_refused(void **state)
     replace_host();
     rotate();
     h.firsts[0].peers.v += KEYS - MEMBERS;
-    expect(prove_as(head, &h.firsts[0], false), handshake(1), "continues another roster");
+    expect(prove_as(head, &h.firsts[0]), handshake(1), "continues another roster");
 }
 
 static void test_a_majority_cannot_lower_two_thirds(void **state)
@@ -291,14 +290,14 @@ static void test_former_members_prove_nothing_new(void **state)
     rotate();
     replace_host();
     rotate();
-    expect(prove_as(head, &h.firsts[0], false), handshake(2), NULL);
+    expect(prove_as(head, &h.firsts[0]), handshake(2), NULL);
     head.time_ms++;
-    expect(prove_as(head, &h.firsts[0], false), handshake(2), "replaced its signers");
+    expect(prove_as(head, &h.firsts[0]), handshake(2), "replaced its signers");
     head.time_ms--;
     head.index += 2;
-    expect(prove_as(head, &h.firsts[0], false), handshake(2), "replaced its signers");
+    expect(prove_as(head, &h.firsts[0]), handshake(2), "replaced its signers");
     head.epoch++;
-    expect(prove_as(head, &h.firsts[0], false), handshake(2), "no such epoch");
+    expect(prove_as(head, &h.firsts[0]), handshake(2), "no such epoch");
 }
 
 static void test_a_pin_stops_and_learns_the_new_value(void **state)
@@ -327,18 +326,21 @@ static void test_other_attestation_stops_who_relies_on_it(void **state)
     last = handshake(2);
     first.acl = last.acl = &acl;
     expect(old, last, "another deployment");
-    expect(prove_as(present_head(), &h.roster, true), first, NULL);
+    expect(prove(), first, NULL);
     h.steps[0].carried.v.carry.other_attestation = true;
     sign_step(0);
-    expect(prove_as(present_head(), &h.roster, true), first, "attestation");
     expect(prove(), first, "attestation");
+    first.acl = NULL; /* a trust file */
+    expect(prove(), first, "attestation");
+    h.steps[0] = h.steps[1]; /* the prover leaves that step out */
+    expect(prove(), first, "another deployment");
 }
 
 /* Whatever a byte of a handshake's ancestry becomes, it leads to no other committee. */
 static void test_no_changed_byte_admits_strangers(void **state)
 {
     const struct mk_roster strangers = {h.ids[0], 1, .peers = {h.peers + KEYS - MEMBERS, MEMBERS}};
-    const struct mk_proof forged = prove_as(present_head(), &strangers, false);
+    const struct mk_proof forged = prove_as(present_head(), &strangers);
     struct mk_reference r;
     uint8_t *bytes;
 
@@ -363,7 +365,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         CASE(test_every_handshake_verifies_every_proof),
-        CASE(test_many_rotations_add_few_certificates),
+        CASE(test_a_proof_spans_many_rotations),
         CASE(test_a_state_machines_anchor_follows_nothing),
         CASE(test_a_minority_links_nothing),
         CASE(test_the_operator_links_no_committee_of_its_own),

@@ -44,7 +44,7 @@ static void ancestors_take(struct mk_bond *b, struct mk_bytes answer)
     mk_arena_done(&x->arena);
     x->pc = pc;
     x->rank = 2 * a.steps.n + a.first.some;
-    x->entries = mk_ancestry_pack(a.steps, mk_reference_relies_on_quotes(&b->reference), &arena);
+    x->entries = mk_ancestry_pack(a.steps, &arena);
     x->is_complete = a.steps.v[0].carried.v.carry.earlier.n == 0 &&
                      (a.first.some || a.steps.v[0].changes.n == 0);
     x->arena = arena;

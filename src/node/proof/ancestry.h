@@ -40,10 +40,8 @@ bool mk_reference_relies_on_quotes(const struct mk_reference *r);
 
 /* --- ancestry_chain.c ------------------------------------------------------------------------- */
 
-/** The steps that a verifier with any of their files needs, as entries of a proof's chain. whole:
- * for one that relies on quotes. Lent from arena. */
-struct mk_proof_chain mk_ancestry_pack(struct mk_carry_steps steps, bool whole,
-                                       struct mk_arena *arena);
+/** The steps as entries of a proof's chain. Lent from arena. */
+struct mk_proof_chain mk_ancestry_pack(struct mk_carry_steps steps, struct mk_arena *arena);
 /** The unverified steps in a proof's chain, or none. Lent from arena. */
 struct mk_carry_steps mk_ancestry_unpack(struct mk_proof_chain chain, struct mk_arena *arena);
 

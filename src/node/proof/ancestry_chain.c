@@ -12,24 +12,6 @@
 
 static const struct mk_id chain_tag = {"mosaik.ancestry.v1"};
 
-/* A certificate names its latest predecessors. While the roster stays the same, it is as good as
- * theirs, so a hundred admitted writers add four certificates to a proof. */
-static struct mk_carry_steps chain_thin(struct mk_carry_steps all, struct mk_arena *arena)
-{
-    struct mk_carry_step *v = mk_arena_take(arena, all.n * sizeof *v);
-    size_t n = 0, skipped = 0;
-
-    for (size_t i = 0; i < all.n; i++) {
-        const bool is_implied = i + 1 < all.n && all.v[i].changes.n + all.v[i + 1].changes.n == 0 &&
-                                skipped < all.v[i + 1].carried.v.carry.earlier.n;
-
-        skipped = is_implied ? skipped + 1 : 0;
-        if (!is_implied)
-            v[n++] = all.v[i];
-    }
-    return (struct mk_carry_steps){v, n};
-}
-
 static struct mk_head chain_head(size_t place, struct mk_bytes piece)
 {
     struct mk_id ids[4] = {{{(uint8_t)place}}};
@@ -42,11 +24,9 @@ static struct mk_head chain_head(size_t place, struct mk_bytes piece)
                             .index = piece.n};
 }
 
-struct mk_proof_chain mk_ancestry_pack(struct mk_carry_steps steps, bool whole,
-                                       struct mk_arena *arena)
+struct mk_proof_chain mk_ancestry_pack(struct mk_carry_steps steps, struct mk_arena *arena)
 {
-    const struct mk_carry_steps needed = whole ? steps : chain_thin(steps, arena);
-    const struct mk_bytes pc = mk_encode_in(arena, &mk_carry_steps_type, &needed);
+    const struct mk_bytes pc = mk_encode_in(arena, &mk_carry_steps_type, &steps);
     const size_t n_heads = (pc.n + CHAIN_PIECE - 1) / CHAIN_PIECE;
     const size_t n = (n_heads + MK_HEADS_MAX - 1) / MK_HEADS_MAX;
     const struct mk_peers anybody = {steps.v[0].carried.v.carry.founding.roster.peers.v, 1};

@@ -189,10 +189,11 @@ static int ancestry_go_back(struct ancestry_place *ret, const struct mk_referenc
 
 /* --- forward to a proof ----------------------------------------------------------------------- */
 
+/* A trust file has no ACL, so its holder may rely on quotes too. */
 static int ancestry_check_successor(const struct mk_reference *anchor, const struct mk_carry *c,
-                                    bool skips, struct mk_fault *reterr)
+                                    struct mk_fault *reterr)
 {
-    if (mk_reference_relies_on_quotes(anchor) && (skips || c->other_attestation))
+    if (c->other_attestation && (anchor->acl == NULL || mk_reference_relies_on_quotes(anchor)))
         return mk_fault(reterr, MK_EREFUSED,
                         "it is for a later deployment with other attestation requirements; get "
                         "the new handshake, and check its `acl`");
@@ -206,17 +207,14 @@ static int ancestry_go_forward(struct ancestry_place *io, const struct mk_refere
     const struct mk_carry_steps steps = mk_ancestry_unpack(p->chain, arena);
 
     for (size_t i = 0; i < steps.n && steps.v[i].carried.some; i++) {
-        const struct mk_carried *carried = &steps.v[i].carried.v;
-        const struct mk_carry *c = &carried->carry;
-        const bool skips = !mk_id_eq(&c->from, &io->roster.deployment);
+        const struct mk_carry *c = &steps.v[i].carried.v.carry;
         int rv;
 
-        if (skips && !mk_id_among(&io->roster.deployment, c->earlier.v, c->earlier.n))
+        if (!mk_id_eq(&c->from, &io->roster.deployment))
             continue; /* it is for a verifier with an older file */
-        rv = skips ? mk_carried_check(carried, &io->roster.peers, io->trust.rule, reterr)
-                   : ancestry_check_step(io, &steps.v[i], reterr);
+        rv = ancestry_check_step(io, &steps.v[i], reterr);
         if (rv == 0)
-            rv = ancestry_check_successor(anchor, c, skips, reterr);
+            rv = ancestry_check_successor(anchor, c, reterr);
         if (rv != 0)
             return rv;
         io->roster = c->founding.roster;
