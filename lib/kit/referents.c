@@ -27,6 +27,7 @@ struct referent {
     struct mk_evidence_surface surface;
     struct mk_evidence_feed *feed;
     uint64_t feed_until_ns;
+    unsigned n_reads;
     struct mk_arena arena, marker_arena; /* the first holds the spec */
 };
 
@@ -142,7 +143,9 @@ static void referents_read_marker(struct referent *m, uint64_t now_ns)
     }
     m->surface.spec = &m->spec;
     m->feed_until_ns = now_ns + REFERENTS_READ_NS;
-    mk_evidence_feed_open(m->bond, &m->feed, &m->surface, MK_EVIDENCE_NEWEST, &MK_ZERO_ID, &cbs, m);
+    /* Members give a map's marker only after its snapshot, and a freed copy only without one. */
+    mk_evidence_feed_open(m->bond, &m->feed, &m->surface,
+                          m->n_reads++ % 2 == 0 ? 0 : MK_EVIDENCE_NEWEST, &MK_ZERO_ID, &cbs, m);
 }
 
 static void referents_look(struct referent *m, struct mk_host *h)

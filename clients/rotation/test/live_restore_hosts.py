@@ -49,7 +49,7 @@ def history():
     for name in 'north', 'south':
         agree(name, joining['hash'])
     checked('committee', 'north', '--wait', *WAIT)
-    rotate(HOSTS, 'north', '--component', 'work', '--admit', key('writer'), '--key', 'operator.key', '-o', 'june')
+    rotate(HOSTS, 'north', '--component', 'work', '--admit', key('writer'), '--key', 'operator.key', '-o', 'june', '--grace', '1d')
     checked('handshake', 'north', '-o', 'site')
     post('after the rotation')
     assert 'before the rotation' in checked('board', 'list', 'site', *WAIT)
@@ -102,7 +102,7 @@ def all_at_once():
 
 
 def before_a_rotation():
-    """a backup from before a rotation: the consent of its proposer comes back, and an owner who gave none is told how to"""
+    """a backup from before a rotation: the consent of its proposer comes back, and a host whose owner gave none follows the quorum"""
     for name in 'north', 'west':
         checked('backup', name, '-o', f'{name}.3', '--with-key')
     rotate(('north', 'south'), 'north', '--component', 'work', '--admit', key('second'), '--key', 'operator.key', '-o', 'july')
@@ -110,8 +110,6 @@ def before_a_rotation():
         lose(name)
         checked('restore', f'{name}.3', name)
         start(name)
-        if name == 'west':
-            agree(name, until(lambda: re.search(r'accept it with `coalition host agree west (\w+)`', start('west')), 'the advice')[1])
         until(lambda: run('handshake', name, '-o', 'site').status == 0 and run('committee', name).status == 0
               and len(list(Path(name, 'releases').glob('proposal-*'))) == 2, f'{name} to run the successor')
 

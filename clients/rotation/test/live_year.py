@@ -153,13 +153,13 @@ def audit(h):
 
 
 def decommission(h):
-    """once the nodes drop the old deployments, an integrator's time-out says why"""
+    """once the nodes drop the old deployments, an integrator is told where the present file is"""
     for host in h.hosts:
         host.stop()
         shutil.rmtree(host.folder / 'releases/to-5')
         host.start()
     checked('atlas', 'list', '6.toml', *WAIT)
-    fails(3, 'get the present one from https://harbour.example/news', 'atlas', 'list', '5.toml', *WAIT)
+    fails(1, 'get the present one from https://harbour.example/news', 'atlas', 'list', '5.toml', *WAIT)
 
 
 main([publish, add_a_member, rotate_content, retire_a_member, upgrade_modules, rotate_the_issuer, rename, audit,

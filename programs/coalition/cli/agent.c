@@ -468,6 +468,9 @@ int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *
                         fault.text,
                         a->file.publish.change_channel.p != NULL ? a->file.publish.change_channel.p
                                                                  : "its operator");
+    if (rv == MK_ERETIRED && a->file.publish.change_channel.p != NULL)
+        return complain(status_of(rv), "%s, or get the present one from %s", fault.text,
+                        a->file.publish.change_channel.p);
     if (a->society_advice != NULL && status_of(rv) == STATUS_TIMEOUT)
         return complain(STATUS_TIMEOUT, "%s; %s", fault.text, a->society_advice);
     if (a->shortcut != NULL && status_of(rv) == STATUS_TIMEOUT)
