@@ -392,8 +392,10 @@ static void call_run(struct mk_task *t)
     }
     if (c->result == NULL && !c->sending)
         call_step(c);
-    if (c->result == NULL && !door_before(c, c->limit_ms))
+    if (c->result == NULL && !door_before(c, c->limit_ms)) {
         door_fail(c, "unreachable", "no certified answer within %u ms", c->timeout_ms);
+        door_member_explain_outage(c);
+    }
     call_blame_download(c);
     if (!c->answered_locally)
         c->door->answer_offline(c);
