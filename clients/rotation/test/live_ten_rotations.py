@@ -55,13 +55,13 @@ def rotated() -> None:
 
 
 def proofs() -> None:
-    """the first and the last handshake verify each other's proofs, which have hardly grown"""
+    """the first and the last handshake verify each other's proofs, which grow by one certificate a rotation"""
     checked('handshake', 'north', '-o', 'last')
     with newcomer() as site:
         checked('get', site, '7', *BERTHS, '--proof', 'new.proof', *WAIT)
     checked('check', 'proof', 'new.proof', '--trust', 'first')
     checked('check', 'proof', 'old.proof', '--trust', 'last')
-    assert Path('new.proof').stat().st_size < Path('old.proof').stat().st_size + 4000
+    assert Path('new.proof').stat().st_size < Path('old.proof').stat().st_size + 10 * 2000
 
 
 main([filled, rotated, proofs])
