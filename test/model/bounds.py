@@ -35,6 +35,7 @@ CARRY = 'true_state true_successor one_life never_empty'
 WRITES = 'authentic at_most_once sessions_end admitted timely answered fresh'
 FOUNDING = 'one_founding one_disk'
 SKIP = 'result_stays skips_agree good_runs'
+SIMPLEX = 'one_chain honest_clear block_kept fresh_reads'
 
 
 def each(clauses: str, broken: str) -> dict[str, str]:
@@ -130,6 +131,25 @@ BOUNDS = [
           without=each('no_record', 'certificate_stays')),
     Bound('skip', THREE + 'liars=1 attempts=2', fails='result_stays good_runs'),
 
+    Bound('simplex', FOUR + 'liars=1 views=3', SIMPLEX + ' view_ends', reaches='abandoned revived',
+          without=each('no_notarized_parent no_skipped_gap no_first_block no_unless_skipped no_unless_finalized '
+                       'no_finalization no_durable_vote no_stored_skip', 'one_chain')
+          | each('no_notarization no_skip_after_notarize', 'view_ends')
+          | {'no_stored_block': 'block_kept', 'no_stored_notarization': 'fresh_reads'}),
+    Bound('simplex', FOUR + 'liars=1 views=3 wipes=1', SIMPLEX, reaches='rejoined',
+          without=each('no_entry no_silence no_fresh_seat no_final_seat', 'one_chain')),
+    Bound('simplex', THREE + 'views=3 wipes=1', SIMPLEX),
+    Bound('simplex', THREE + 'liars=1 views=3', 'honest_clear liar_named view_ends', fails='one_chain'),
+    Bound('simplex', FIVE + 'liars=1 views=3 wipes=1', SIMPLEX),
+    Bound('simplex', 'members=5 quorum=3 liars=1 views=3', fails='one_chain'),
+
+    Bound('reconfigure', FOUR + 'liars=1 runs=3', 'one_change goes_on', reaches='skipped_first outvoted',
+          without=each('no_pause no_open_ballots no_certainty no_settled_quorum no_voiding no_skip_count no_retry',
+                       'goes_on')
+          | each('no_own_result', 'one_change')),
+    Bound('reconfigure', THREE + 'runs=2', 'one_change goes_on'),
+    Bound('reconfigure', FIVE + 'liars=1 runs=1', 'one_change goes_on'),
+
     Bound('founding', FOUR + 'young=4', FOUNDING + ' completes', nightly=True),
     Bound('founding', FOUR + 'wipes=2', FOUNDING, nightly=True),
     Bound('log', FOUR + DEEPER + 'liars=1 wipes=1', LOG, nightly=True),
@@ -142,6 +162,9 @@ BOUNDS = [
     Bound('removal', FOUR + 'liars=1 rounds=1 orders=4 wipes=2', REMOVAL, nightly=True),
     Bound('removal', FOUR + 'liars=1 rounds=2 orders=2 wipes=1', REMOVAL, nightly=True),
     Bound('roster', FOUR + WHOLE_CHANGE + 'liars=1 replaced=2 wipes=1', ROSTER, nightly=True),
+    Bound('simplex', FOUR + 'liars=1 views=4 wipes=2', SIMPLEX, nightly=True),
+    Bound('simplex', FIVE + 'liars=2 views=4 wipes=1', SIMPLEX, nightly=True),
+    Bound('simplex', SEVEN + 'liars=2 views=4', SIMPLEX + ' view_ends', nightly=True),
     Bound('skip', FOUR + 'liars=1 attempts=2 wipes=1', SKIP, nightly=True),
     Bound('skip', FOUR + 'liars=1 attempts=3', SKIP + ' goes_on', nightly=True),
     Bound('writes', FOUR + 'liars=1 life=1 horizon=2 commands=3 reads=1', WRITES, nightly=True),

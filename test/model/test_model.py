@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks the Promela models of docs/explanation/trust.md with spin. TAP.
+"""Checks the Promela models of docs/explanation/trust.md and docs/spec/simplex.md with spin. TAP.
 
     test_model.py [--nightly] [MODEL...]       the runs of bounds.py
     test_model.py --show MODEL SETTING...      one run, and the steps of its counter-example
@@ -80,15 +80,18 @@ def cases_of(bound: Bound) -> Iterator[Callable[[Verifiers], None]]:
 
 def every_clause_is_needed(_: Verifiers) -> None:
     """each rule has a clause, and each clause breaks a property that holds with it at the same bound"""
-    rules = set()
+    trust: set[int] = set()
+    simplex: set[int] = set()
     for model in {bound.model for bound in BOUNDS}:
+        rules = simplex if model in ('simplex', 'reconfigure') else trust
         shown = {clause for bound in BOUNDS if bound.model == model and not bound.nightly
                  for clause, name in bound.without.items() if name in bound.holds.split()}
         for clause, comment in declared(model).items():
             if clause.startswith('no_'):
                 assert clause in shown, f'no run leaves out {clause} of {model}.pml'
                 rules.add(int(comment.partition(':')[0]))
-    assert rules == set(range(1, 13)), rules
+    assert trust == set(range(1, 13)), trust
+    assert simplex == set(range(1, 10)), simplex
 
 
 def show(verifiers: Verifiers, model: str, settings: str) -> None:
