@@ -59,6 +59,12 @@ enum mk_planted {
     MK_PLANTED_EARLY_ANSWER,       /* an expensive run is answered before its result is agreed */
     MK_PLANTED_IGNORED_ANSWER,     /* a member that may have answered does not prevent a skip */
     MK_PLANTED_UNSETTLED_CHANGE,   /* a roster change may follow an undecided run */
+
+    MK_PLANTED_SIMPLEX_EARLY_VOTE,     /* a vote is sent before it is durable */
+    MK_PLANTED_SIMPLEX_FORGOTTEN_SKIP, /* a restart forgets a vote to skip */
+    MK_PLANTED_SIMPLEX_UNCHECKED_GAP,  /* a block may pass over views that were not skipped */
+    MK_PLANTED_SIMPLEX_EARLY_REJOIN,   /* a member that lost its disk votes at once */
+    MK_PLANTED_SIMPLEX_OTHER_EPOCH,    /* a vote does not name its instance */
 };
 
 #ifdef MK_PLANTED_BUGS

@@ -1,0 +1,81 @@
+/* fetch.c - asks for the block that chain.c lacks, and answers such requests.
+ *
+ * A quorum has stored each notarized block, so an honest member has it or a later snapshot. Every
+ * request goes to the next member, so one that answers slowly delays only its own share. An answer
+ * includes ancestors: at one block for each round trip, nobody could catch up with a busy group. */
+#include "simplex/simplex_int.h"
+
+static void fetch_ask_next(struct mk_simplex *s)
+{
+    struct mk_simplex_fetch f = {s->chain.wanted, s->committed.view};
+
+    for (unsigned step = 1; step <= s->c.n; step++) {
+        unsigned member = (s->fetch.member + step) % s->c.n;
+
+        if (s->links & ~s->fetch.asked & MK_SIMPLEX_BIT(member)) {
+            s->fetch.member = member;
+            s->fetch.asked |= MK_SIMPLEX_BIT(member);
+            s->fetch.answered = false;
+            s->fetch.until = s->turn.now + s->turn.timeout;
+            mk_simplex_send(s, member,
+                            (struct mk_simplex_body){mk_simplex_body_Fetch, .u.fetch = f});
+            return;
+        }
+    }
+}
+
+/* Once all have been asked in vain, the next round waits for the timeout. */
+uint64_t mk_simplex_fetch_turn(struct mk_simplex *s)
+{
+    bool lacks = mk_simplex_chain_lacks_block(s);
+
+    if (!lacks || s->turn.now >= s->fetch.until)
+        s->fetch.asked = 0;
+    if (lacks && (s->fetch.asked == 0 || s->fetch.answered))
+        fetch_ask_next(s);
+    return s->fetch.asked != 0 ? s->fetch.until : UINT64_MAX;
+}
+
+/* Blocks are checked by their hashes, so a late answer is as good as any. */
+void mk_simplex_fetch_answered(struct mk_simplex *s, unsigned peer, struct mk_simplex_blocks blocks)
+{
+    bool progress = false;
+
+    for (size_t i = 0; i < blocks.n; i++)
+        progress |= mk_simplex_chain_offer(s, &blocks.v[i]);
+    if (s->fetch.asked == 0 || peer != s->fetch.member || s->fetch.answered)
+        return;
+    s->fetch.answered = true;
+    if (progress)
+        s->fetch.asked = 0;
+    else if (blocks.n == 0)
+        s->c.ops->missing(s->c.arg, peer);
+}
+
+static bool fetch_find(struct mk_simplex *s, struct mk_simplex_block *ret,
+                       const struct mk_simplex_ref *ref)
+{
+    const struct mk_simplex_held *h = mk_simplex_chain_find(s, ref);
+
+    if (h == NULL)
+        return ref->view <= s->committed.view && s->c.ops->load(s->c.arg, ret, ref);
+    *ret = h->block;
+    return true;
+}
+
+void mk_simplex_fetch_serve(struct mk_simplex *s, unsigned peer, const struct mk_simplex_fetch *f)
+{
+    struct mk_simplex_block *blocks = mk_alloc(MK_SIMPLEX_CHAIN_MAX * sizeof *blocks);
+    struct mk_simplex_ref next = f->block;
+    size_t n = 0, bytes = 0;
+
+    while (n < MK_SIMPLEX_CHAIN_MAX && next.view > f->above && fetch_find(s, &blocks[n], &next)) {
+        bytes += mk_encoded_len(&mk_simplex_block_type, &blocks[n]);
+        if (n > 0 && bytes > MK_SIMPLEX_PAYLOAD_MAX)
+            break;
+        next = blocks[n++].parent;
+    }
+    mk_simplex_send(s, peer,
+                    (struct mk_simplex_body){mk_simplex_body_Chain, .u.chain = {{blocks, n}}});
+    mk_free(blocks);
+}

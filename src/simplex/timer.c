@@ -1,0 +1,87 @@
+/* timer.c - when to skip a view, and when to be idle (docs/spec/simplex.md, "Timers").
+ *
+ * Only progress depends on this file. The rules are safe whenever a timer ends. */
+#include "base/assert.h"
+#include "simplex/simplex_int.h"
+
+#define TIMER_DOUBLINGS_MAX 6u /* beyond that, the owner's timeout must follow the network */
+
+/* The timeout doubles with each view since the last finalization. */
+static uint64_t timer_length(const struct mk_simplex *s)
+{
+    uint64_t views = s->view - s->finalized.view - 1;
+
+    MK_ASSERT(s->turn.timeout > 0 && s->turn.timeout < UINT64_MAX >> (TIMER_DOUBLINGS_MAX + 1));
+    return s->turn.timeout << (views < TIMER_DOUBLINGS_MAX ? views : TIMER_DOUBLINGS_MAX);
+}
+
+static bool timer_follows_skip(const struct mk_simplex *s)
+{
+    return mk_simplex_view_cert(s, s->view - 1, mk_simplex_kind_Skip) != NULL;
+}
+
+/* Does anybody wait for a block of this view? A vote counts, since its member may have an input
+ * that the others lack. */
+static bool timer_is_awaited(const struct mk_simplex *s)
+{
+    const struct mk_simplex_view *v = mk_simplex_view_find(s, s->view);
+
+    return s->turn.waiting || timer_follows_skip(s) ||
+           v->tally[mk_simplex_kind_Notarize].voters != 0 ||
+           v->tally[mk_simplex_kind_Skip].voters != 0;
+}
+
+/* Is a finalization missing, for the view before this one or for the base? */
+static bool timer_is_unsettled(const struct mk_simplex *s)
+{
+    return s->finalized.view + 1 < s->view || s->finalized.view < s->committed.view;
+}
+
+/* One vote makes a leader present again, so there is no blacklist. */
+static bool timer_leader_is_absent(const struct mk_simplex *s)
+{
+    unsigned leader = mk_simplex_leader(s, s->view);
+
+    return leader != s->c.self && !mk_simplex_view_find(s, s->view)->proposed &&
+           (!(s->links & MK_SIMPLEX_BIT(leader)) || s->timer.silent[leader] > s->c.n);
+}
+
+void mk_simplex_timer_enter(struct mk_simplex *s)
+{
+    s->timer.runs = false;
+    for (unsigned member = 0; member < s->c.n; member++)
+        if (s->timer.silent[member] <= s->c.n)
+            s->timer.silent[member]++;
+}
+
+bool mk_simplex_timer_has_ended(const struct mk_simplex *s)
+{
+    return s->timer.runs && (s->turn.now >= s->timer.started + timer_length(s) ||
+                             (timer_is_awaited(s) && timer_leader_is_absent(s)));
+}
+
+/* Only a finalization lets the group become idle. That of a notarized view is usually on its way,
+ * and an empty block at once would need another after it. So the leader waits half of its time. */
+bool mk_simplex_timer_needs_block(const struct mk_simplex *s)
+{
+    return s->timer.runs &&
+           (timer_follows_skip(s) || s->turn.now >= s->timer.started + timer_length(s) / 2);
+}
+
+uint64_t mk_simplex_timer_turn(struct mk_simplex *s)
+{
+    uint64_t now = s->turn.now, length = timer_length(s);
+
+    if (!s->timer.runs)
+        s->timer.started = s->timer.repaired = now;
+    s->timer.runs = timer_is_awaited(s) || timer_is_unsettled(s);
+    if (!s->timer.runs)
+        return UINT64_MAX;
+    if (now >= s->timer.repaired + length) {
+        s->timer.repaired = now;
+        mk_simplex_send_repair(s, s->links);
+    }
+    if (mk_simplex_leader(s, s->view) == s->c.self && now < s->timer.started + length / 2)
+        return s->timer.started + length / 2;
+    return s->timer.repaired + length;
+}
