@@ -28,25 +28,30 @@ static struct mk_simplex_held *chain_push(struct mk_simplex_list *list,
     return h;
 }
 
-static void chain_drop_through(struct mk_simplex_list *list, uint64_t view)
+static void chain_drop(struct mk_simplex_list *list, struct mk_simplex_held **at)
 {
-    for (struct mk_simplex_held **at = &list->first; *at != NULL;) {
-        struct mk_simplex_held *h = *at;
+    struct mk_simplex_held *h = *at;
 
-        if (h->ref.view > view) {
-            at = &h->next;
-            continue;
-        }
-        *at = h->next;
-        list->bytes -= sizeof *h + h->block.payload.n;
-        mk_free(h);
-    }
+    *at = h->next;
+    list->bytes -= sizeof *h + h->block.payload.n;
+    mk_free(h);
+}
+
+/* Keeps the first blocks, until they have that many bytes. */
+static void chain_truncate(struct mk_simplex_list *list, size_t bytes)
+{
+    struct mk_simplex_held **at = &list->first;
+
+    for (size_t kept = 0; *at != NULL && kept < bytes; at = &(*at)->next)
+        kept += sizeof **at + (*at)->block.payload.n;
+    while (*at != NULL)
+        chain_drop(list, at);
 }
 
 void mk_simplex_chain_free(struct mk_simplex *s)
 {
-    chain_drop_through(&s->chain.proposed, UINT64_MAX);
-    chain_drop_through(&s->chain.path, UINT64_MAX);
+    chain_truncate(&s->chain.proposed, 0);
+    chain_truncate(&s->chain.path, 0);
 }
 
 /* --- proposed blocks -------------------------------------------------------------------------- */
@@ -97,12 +102,12 @@ bool mk_simplex_chain_lacks_block(const struct mk_simplex *s)
     return s->chain.wanted.view > s->committed.view;
 }
 
-/* b is the wanted block. A full path is forgotten: b is known to be final without it, and its
- * descendants are fetched again once it is committed. */
+/* b is the wanted block. A full path loses its newer half, which has proved the older half and
+ * is fetched again once that is committed. */
 static void chain_extend(struct mk_simplex *s, const struct mk_simplex_block *b)
 {
     if (s->chain.path.bytes >= s->c.block_bytes)
-        chain_drop_through(&s->chain.path, UINT64_MAX);
+        chain_truncate(&s->chain.path, s->c.block_bytes / 2);
     chain_push(&s->chain.path, &s->chain.wanted, b);
     s->chain.wanted = b->parent;
 }
@@ -127,8 +132,12 @@ void mk_simplex_chain_start(struct mk_simplex *s, const struct mk_simplex_ref *b
 {
     MK_ASSERT(base->view >= s->committed.view);
     s->committed = s->chain.wanted = *base;
-    chain_drop_through(&s->chain.proposed, s->committed.view);
-    chain_drop_through(&s->chain.path, UINT64_MAX);
+    for (struct mk_simplex_held **at = &s->chain.proposed.first; *at != NULL;)
+        if ((*at)->ref.view <= s->committed.view)
+            chain_drop(&s->chain.proposed, at);
+        else
+            at = &(*at)->next;
+    chain_truncate(&s->chain.path, 0);
 }
 
 static void chain_deliver(struct mk_simplex *s, const struct mk_simplex_held *h)

@@ -9,8 +9,9 @@
 #include "base/planted.h"
 #include "simplex/simplex_int.h"
 
-#define RULES_PENDING_MAX 16u /* ancestors that the owner is shown; usually there is one at most \
-                               */
+#define RULES_PENDING_MAX                                                  \
+    16u /* ancestors that the owner is shown; usually there is one at most \
+         */
 
 unsigned mk_simplex_leader(const struct mk_simplex *s, uint64_t view)
 {
