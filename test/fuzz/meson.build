@@ -63,6 +63,7 @@ fuzz_src = files(
   'samples.c', 'shapes.c',
   'services.c', '../organisms/script.c', '../organisms/twins.c',
   'signer.c',
+  'simplex.c', '../unit/simplex_world.c',
   'small_parsers.c',
   'surfaces.c',
   'targets.c',

@@ -21,6 +21,8 @@ unit_tests = {
   'store_damage': ['store_bed.c'],
   'store_purge': ['store_bed.c'],
   'store_snapshots': ['store_bed.c'],
+  'simplex': ['simplex_world.c'],
+  'simplex_twins': ['simplex_world.c'],
   'skips': [],
   'state': [],
   'description': [],
@@ -145,3 +147,5 @@ endforeach
 # The faults of the Raft library, uncured: random seeds must find them.
 test('consensus_hunt', unit_exes['consensus_chaos'], args: ['--hunt', '20000'], protocol: 'tap',
      suite: ['sim', 'nightly'], timeout: 600)
+test('simplex_twins_all', unit_exes['simplex_twins'], args: ['--all'], protocol: 'tap',
+     env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: ['sim', 'nightly'], timeout: 1800)
