@@ -1,4 +1,4 @@
-mosaik_src += files('admin/access.c', 'admin/code_in_force.c', 'admin/described.c', 'admin/level.c', 'admin/operate.c', 'admin/revise.c')
+mosaik_src += files('admin/access.c', 'admin/stating.c', 'admin/code_in_force.c', 'admin/described.c', 'admin/level.c', 'admin/operate.c', 'admin/revise.c')
 mosaik_src += files('certificates/completed.c', 'certificates/conflicts.c', 'certificates/heads.c',
   'certificates/overdue.c', 'certificates/recorded.c', 'certificates/rejoin.c', 'certificates/results.c',
   'certificates/seals.c', 'certificates/sightings.c', 'certificates/stall.c', 'certificates/testimony.c',

@@ -164,6 +164,16 @@ static bool carry_is_settled(const struct mk_state *s)
     return settled;
 }
 
+/* An untrusted log allows equal seats, but no member accepts a Founding that has them. */
+static bool carry_has_equal_seats(const struct mk_state *s)
+{
+    for (size_t i = 0; mk_state_log_is_untrusted(s) && i < s->roster.peers.n; i++)
+        for (size_t k = 0; k < i; k++)
+            if (s->seats[i] == s->seats[k])
+                return true;
+    return false;
+}
+
 int mk_carry_check_marker(const struct mk_state *s, const struct mk_retirement_marker *m,
                           struct mk_fault *reterr)
 {
@@ -184,6 +194,8 @@ int mk_carry_check_marker(const struct mk_state *s, const struct mk_retirement_m
         why = "the successor's `committee` and `trust` must be the present ones";
     else if (!carry_is_settled(s))
         why = "a change of the committee is under way; try again when it is complete";
+    else if (carry_has_equal_seats(s))
+        why = "the members' disks need different ids; replace the member that copies another's";
     return why == NULL ? 0 : mk_fault(reterr, MK_EREFUSED, "retire: to keep the state, %s", why);
 }
 

@@ -151,6 +151,35 @@ MK_STRUCT_DECLARE(mk_skip_ballot, MK_SKIP_BALLOT_TABLE)
     F(S, mk_peer_signatures, signatures)
 MK_STRUCT_DECLARE(mk_signed_access, MK_SIGNED_ACCESS_TABLE)
 
+/* The rest is only for an untrusted log (statements.h). `machine` is the hash of a name. */
+#define MK_KNOWN_REVISION_TABLE(F, S) \
+    F(S, mk_id, machine)              \
+    F(S, mk_u16, revision)
+MK_STRUCT_DECLARE(mk_known_revision, MK_KNOWN_REVISION_TABLE)
+MK_SEQ_DECLARE(mk_known_revisions, mk_known_revision)
+#define MK_KNOWS_TABLE(F, S) \
+    F(S, mk_u16, protocol)   \
+    F(S, mk_known_revisions, revisions)
+MK_STRUCT_DECLARE(mk_knows, MK_KNOWS_TABLE)
+#define MK_CLAIM_TABLE(F, S)        \
+    F(S, Knows, 0, mk_knows, knows) \
+    F(S, Seat, 1, mk_u64, seat)     \
+    F(S, Check, 2, mk_u64, nonce)   \
+    F(S, Settled, 3, mk_unit, settled)
+MK_ENUM_DECLARE(mk_claim, MK_CLAIM_TABLE)
+#define MK_SIGNED_CLAIM_TABLE(F, S) \
+    F(S, mk_peer, member)           \
+    F(S, mk_u64, applied)           \
+    F(S, mk_claim, claim)           \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(mk_signed_claim, MK_SIGNED_CLAIM_TABLE)
+MK_SEQ_DECLARE(mk_new_seats, mk_signed_claim)
+/* A proposal, with the Seat of each peer that it adds. */
+#define MK_RECONFIGURE_TABLE(F, S) \
+    F(S, mk_proposal, proposal)    \
+    F(S, mk_new_seats, seats)
+MK_STRUCT_DECLARE(mk_reconfigure, MK_RECONFIGURE_TABLE)
+
 #define MK_LOGGED_TABLE(F, S)                         \
     F(S, Genesis, 0, mk_founding, genesis)            \
     F(S, Advance, 1, mk_advance, advance)             \
@@ -169,7 +198,9 @@ MK_STRUCT_DECLARE(mk_signed_access, MK_SIGNED_ACCESS_TABLE)
     F(S, Carried, 14, mk_carried, carried)            \
     F(S, Ballot, 15, mk_skip_ballot, ballot)          \
     F(S, Settled, 16, mk_sealed, settled)             \
-    F(S, Access, 17, mk_signed_access, access)
+    F(S, Access, 17, mk_signed_access, access)        \
+    F(S, Statement, 18, mk_signed_claim, statement)   \
+    F(S, Reconfigure, 19, mk_reconfigure, reconfigure)
 MK_ENUM_DECLARE(mk_logged, MK_LOGGED_TABLE)
 
 #endif

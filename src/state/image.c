@@ -44,9 +44,11 @@
 #define IMAGE_ERASED (1u << 25)
 /* Set there once a quorum has changed the writers or the operator. That follows the tally. */
 #define IMAGE_ACCESS (1u << 26)
+/* Set there once a member's statement has counted in this epoch. They follow the access changes. */
+#define IMAGE_STATEMENTS (1u << 27)
 #define IMAGE_FLAGS                                                                          \
     ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED | \
-     IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN | IMAGE_ERASED | IMAGE_ACCESS)
+     IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN | IMAGE_ERASED | IMAGE_ACCESS | IMAGE_STATEMENTS)
 #define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
@@ -86,6 +88,7 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
                                   (s->room_votes.n > 0 ? IMAGE_ROOM : 0) |
                                   (s->surfaces.lean ? IMAGE_LEAN : 0) |
                                   (s->access.version > 0 ? IMAGE_ACCESS : 0) |
+                                  (s->statements.rows != NULL ? IMAGE_STATEMENTS : 0) |
                                   (s->surfaces.erased_at != 0 ? IMAGE_ERASED : 0) |
                                   (mk_tally_is_empty(&s->tally) ? 0 : IMAGE_TALLY));
     mk_revisions_snapshot(s, out);
@@ -102,6 +105,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
         mk_tally_snapshot(&s->tally, out);
     if (s->access.version > 0)
         mk_access_snapshot(&s->access, out);
+    if (s->statements.rows != NULL)
+        mk_statements_snapshot(s, out);
     if (s->n_handovers > 0) {
         const struct mk_handovers all = mk_state_handovers(s);
 
@@ -594,6 +599,8 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
         return MK_EMALFORMED;
     if (((flags & IMAGE_ACCESS) != 0 && (changes = image_get_part(in)).n == 0) ||
         !mk_access_restore(&s->access, changes))
+        return MK_EMALFORMED;
+    if ((flags & IMAGE_STATEMENTS) != 0 && !mk_statements_restore(s, image_get_part(in)))
         return MK_EMALFORMED;
     if ((flags & IMAGE_HANDED) != 0 && (handovers = image_get_part(in)).n == 0)
         return MK_EMALFORMED;

@@ -151,15 +151,11 @@ const struct mk_run_note *mk_state_abandoned_last(const struct mk_state *s)
     return note != NULL && note->abandoned ? note : NULL;
 }
 
-void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_applied *ret)
+static void revision_begin(struct mk_state *s, struct mk_machine *m, const struct mk_revise *r,
+                           struct mk_applied *ret)
 {
-    struct mk_machine *m = revision_machine(s->machine, r->machine);
     struct mk_fault unknown;
 
-    ret->refused = s->level < MK_PROTOCOL_REVISIONS || mk_state_retired(s) ||
-                   r->revision != (m != NULL ? m->revision : 0) + 1;
-    if (ret->refused || revision_applies_to_code(s, m, r, ret))
-        return;
     if (m == NULL || r->revision > m->ops->revision) {
         revision_unknown(&unknown, m, r);
         ret->refused = revision_passes_unknown(s, m, unknown.text);
@@ -181,6 +177,22 @@ void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_ap
         MK_ASSERT(!s->apply.mutated);
         revision_set(s, m, (uint16_t)(r->revision - 1));
     }
+}
+
+void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_applied *ret)
+{
+    struct mk_machine *m = revision_machine(s->machine, r->machine);
+
+    ret->refused = s->level < MK_PROTOCOL_REVISIONS || mk_state_retired(s) ||
+                   r->revision != (m != NULL ? m->revision : 0) + 1 ||
+                   r->revision > mk_state_common_revision(s, r->machine);
+    if (ret->refused || revision_applies_to_code(s, m, r, ret))
+        return;
+    revision_begin(s, m, r, ret);
+    if (ret->refused) /* skipped; one member must not be able to repeat the upgrade */
+        mk_statements_void(s, mk_claim_Knows);
+    else
+        mk_statements_note_upgrade(s);
 }
 
 void mk_revisions_snapshot(const struct mk_state *s, struct mk_buf *out)

@@ -58,6 +58,7 @@ void mk_rosters_reset(struct mk_state *s)
     mk_rosters_done(s);
     s->roster = s->first;
     s->changing = false;
+    mk_statements_done(&s->statements);
     memset(s->seats, 0, sizeof s->seats);
     memset(s->last_ms, 0, sizeof s->last_ms);
     s->membership_index = 0;
@@ -357,6 +358,7 @@ void mk_rosters_begin(struct mk_state *s, const struct mk_roster *next, enum mk_
         roster_take_trust(s, takes);
     s->changing = true;
     s->tally.n_ballots = 0;
+    mk_statements_done(&s->statements);
     s->membership_index = s->index;
     for (unsigned i = 0; i < mk_state_n_signed(s); i++)
         if (!mk_state_is_dormant(s, i))

@@ -145,6 +145,8 @@ bool mk_state_foresee(struct mk_state *s, uint64_t index, struct mk_bytes entry)
 
     if (!mk_state_foresees(entry) || index <= s->index)
         return true;
+    if (mk_state_log_is_untrusted(s) && entry.p[1] != mk_logged_Ballot)
+        return true; /* it will be refused, and must not hide a skip */
     if (s->runs.foreseen.n == RUNS_FORESEEN_MAX * sizeof next)
         return false;
     if (mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &none, NULL) != 0)

@@ -217,27 +217,29 @@ void mk_session_bind(struct mk_session *x, uint64_t end_ms, const struct mk_id *
     x->command = *command;
 }
 
-static bool sessions_fits(struct mk_cap cap, uint64_t own, bool member)
+static bool sessions_fits(struct mk_cap cap, uint64_t own, size_t parts)
 {
-    return member ? cap.used < cap.allowed + mk_cap_reserve(&cap) : mk_cap_has_share(&cap, own, 1);
+    if (parts == 1)
+        return cap.used < cap.allowed + mk_cap_reserve(&cap);
+    return mk_cap_has_share(&cap, own, 1) || (parts > 1 && own < mk_cap_reserve(&cap) / parts);
 }
 
 static bool sessions_has_room(const struct mk_sessions *s, const struct mk_peer *peer,
-                              uint64_t session, bool member)
+                              uint64_t session, size_t parts)
 {
     const struct mk_session_peer *p = sessions_find_owner(s, peer);
     const struct mk_cap count = {.used = s->table.n, .allowed = MK_SESSIONS_MAX};
     const struct mk_cap bytes = {.used = s->bytes, .allowed = MK_SESSIONS_BYTES_MAX};
 
-    return sessions_fits(bytes, p != NULL ? p->bytes : 0, member) &&
-           (sessions_fits(count, p != NULL ? p->n : 0, member) ||
+    return sessions_fits(bytes, p != NULL ? p->bytes : 0, parts) &&
+           (sessions_fits(count, p != NULL ? p->n : 0, parts) ||
             mk_sessions_find(s, peer, session) != NULL);
 }
 
 bool mk_sessions_make_room(struct mk_sessions *s, const struct mk_peer *peer, uint64_t session,
-                           uint64_t now_ms, bool member)
+                           uint64_t now_ms, size_t parts)
 {
-    while (!sessions_has_room(s, peer, session, member)) {
+    while (!sessions_has_room(s, peer, session, parts)) {
         struct mk_session *x = sessions_oldest(s);
 
         if (x->end_ms > now_ms && !MK_PLANTED(EARLY_EVICTION))

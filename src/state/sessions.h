@@ -99,10 +99,11 @@ struct mk_session *mk_sessions_find(const struct mk_sessions *s, const struct mk
 /** Its last command was signed, with that end. */
 void mk_session_bind(struct mk_session *x, uint64_t end_ms, const struct mk_id *command);
 /** For a signed command, instead of trimming: forgets the least recently used while their ends have
- * passed, until the peer is within its share (mosaik/cap.h). A member has the reserve instead.
+ * passed, until the peer is within its share (mosaik/cap.h). A member may also use the reserve,
+ * which is divided into `parts`: 0 for other peers, and 1 if one member may fill the whole table.
  * false: there is no room. */
 bool mk_sessions_make_room(struct mk_sessions *s, const struct mk_peer *peer, uint64_t session,
-                           uint64_t now_ms, bool member);
+                           uint64_t now_ms, size_t parts);
 /** Forgets the least recently used above the limits, never the one just kept. fair: of a peer that
  * has more than its share first (base/protocol.h, MK_PROTOCOL_SESSIONS). */
 void mk_sessions_trim(struct mk_sessions *s, bool fair);

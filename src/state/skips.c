@@ -242,8 +242,10 @@ void mk_apply_ballot(struct mk_state *s, const struct mk_skip_ballot *b, struct 
 {
     ret->refused = !mk_state_takes_ballots(s) || !mk_skip_ballot_is_signed(b, &s->deployment) ||
                    !mk_tally_count(&s->tally, s, s->index, b);
-    if (mk_tally_decided(&s->tally, s->index) != NULL)
-        mk_runs_decided(s, mk_tally_decided(&s->tally, s->index));
+    if (mk_tally_decided(&s->tally, s->index) == NULL)
+        return;
+    mk_runs_decided(s, mk_tally_decided(&s->tally, s->index));
+    mk_statements_void(s, mk_claim_Settled); /* later runs may now end otherwise */
 }
 
 bool mk_state_needs_settled(const struct mk_state *s)
@@ -271,10 +273,13 @@ bool mk_state_would_change(const struct mk_state *s, struct mk_bytes entry)
 {
     struct mk_arena arena = {0};
     struct mk_logged e;
+    const bool untrusted = mk_state_log_is_untrusted(s);
     const bool changes =
-        entry.n > 1 && entry.p[1] == mk_logged_Propose &&
+        entry.n > 1 && entry.p[1] == (untrusted ? mk_logged_Statement : mk_logged_Propose) &&
         mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &arena, NULL) == 0 &&
-        mk_state_is_settled_for(s, s->index + 1) && mk_proposal_check(s, &e.u.propose, NULL) == 0;
+        (untrusted ? mk_reconfigure_awaits(s, &e.u.statement)
+                   : mk_state_is_settled_for(s, s->index + 1) &&
+                         mk_proposal_check(s, &e.u.propose, NULL) == 0);
 
     mk_arena_done(&arena);
     return changes;

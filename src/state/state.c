@@ -44,6 +44,9 @@ struct mk_state *mk_state_new(const struct mk_state_options *o)
         s->level = MK_PROTOCOL_SKIPS;
     s->newest = o->newest != 0 ? o->newest : mk_protocols.newest;
     mk_rosters_init(s, o->roster);
+    s->untrusted_log = o->untrusted_log;
+    if (mk_state_log_is_untrusted(s)) /* or one member could withhold the rules of lower levels */
+        s->level = MK_PROTOCOL_STATEMENTS;
     mk_sessions_init(&s->sessions, o->seed);
     mk_writes_init(s);
     mk_access_init(&s->access, o->acl);
@@ -65,6 +68,7 @@ void mk_state_free(struct mk_state *s)
     mk_access_done(&s->access);
     mk_runs_done(s);
     mk_tally_done(&s->tally);
+    mk_statements_done(&s->statements);
     s->machine->ops->free(s->machine);
     mk_buf_done(&s->corrections);
     mk_buf_done(&s->room_votes);
@@ -315,10 +319,11 @@ static uint64_t state_due_heads(struct mk_state *s)
 /* One step at a time; what is there already changes nothing. */
 static void state_apply_level(struct mk_state *s, uint16_t protocol, struct mk_applied *ret)
 {
-    ret->refused = !s->founded || protocol != s->level + 1;
+    ret->refused = !s->founded || protocol != s->level + 1 || protocol > mk_state_common_level(s);
     if (ret->refused)
         return;
     s->level = protocol;
+    mk_statements_note_upgrade(s);
     if (protocol <= s->newest)
         return;
     mk_fault(&s->beyond, MK_ENOTSUP,
@@ -393,7 +398,45 @@ static void state_apply_logged(struct mk_state *s, const struct mk_logged *e,
     case mk_logged_Check:
         state_apply_check(s, e->u.check.nonce, ret);
         break;
+    case mk_logged_Statement:
+        mk_apply_statement(s, &e->u.statement, ret);
+        break;
+    case mk_logged_Reconfigure:
+        mk_apply_reconfigure(s, &e->u.reconfigure, ret);
+        break;
     }
+}
+
+/* A new kind also needs a row in spec/entries.md, which says why it is safe in an untrusted log. */
+static bool state_takes(const struct mk_state *s, enum mk_logged_tag kind)
+{
+    switch (kind) {
+    case mk_logged_Execute:
+    case mk_logged_Seat:
+    case mk_logged_SignedSeat:
+    case mk_logged_Propose:
+    case mk_logged_Check:
+    case mk_logged_Settled:
+        return !mk_state_log_is_untrusted(s); /* they rely on a leader's checks */
+    case mk_logged_Statement:
+    case mk_logged_Reconfigure:
+        return mk_state_log_is_untrusted(s);
+    case mk_logged_Advance:
+    case mk_logged_Level:
+    case mk_logged_Retire:
+    case mk_logged_Revise:
+    case mk_logged_Write:
+    case mk_logged_Admit:
+    case mk_logged_Handover:
+    case mk_logged_Carried:
+    case mk_logged_Access:
+        return !mk_state_is_paused(s);
+    case mk_logged_Genesis:
+    case mk_logged_Changed:
+    case mk_logged_Ballot:
+        break;
+    }
+    return true;
 }
 
 /* A lying first leader can put anything in the place of the Founding. */
@@ -415,7 +458,7 @@ void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
     mk_runs_begin_entry(s, entry);
     if (entry.n < 1 ||
         mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &arena, NULL) != 0 ||
-        state_is_premature(s, &e))
+        state_is_premature(s, &e) || !state_takes(s, (enum mk_logged_tag)e.tag))
         ret->refused = true;
     else
         state_apply_logged(s, &e, ret);

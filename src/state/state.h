@@ -16,6 +16,7 @@
  *                     Access    a quorum's change of the writers or the operator (access.h)
  *                     Carried   the certificate of an inherited state (carry.h)
  *                     Ballot    a vote to skip an input; Settled: none is undecided (skips.h)
+ *                     Statement, Reconfigure   only in an untrusted log (statements.h)
  *
  * An entry that is malformed or refused changes nothing but, for a command, its
  * session. */
@@ -54,6 +55,7 @@ struct mk_state_options {
     struct mk_retention retain;     /* more than declared; changes nothing that is decided either */
     bool only_replays;              /* no member runs it, so it can cast no vote */
     const struct mk_acl_composition *acl; /* for its first writers; copied; may be NULL */
+    bool untrusted_log; /* under a trust, any member can commit any entry (statements.h) */
 };
 struct mk_state *mk_state_new(const struct mk_state_options *o);
 void mk_state_free(struct mk_state *s); /* NULL is fine */

@@ -14,6 +14,7 @@
 #include "state/retirement.h"
 #include "state/runs_int.h"
 #include "state/state.h"
+#include "state/statements_int.h"
 
 #include <mosaik/evidence.h>
 
@@ -60,7 +61,7 @@ struct mk_state {
     struct mk_fault beyond;        /* what mk_applied.beyond points to */
     bool halted, wants_compaction; /* requests.c */
     char rule[MK_RULE_NAME_MAX];   /* likewise */
-    bool only_replays;
+    bool only_replays, untrusted_log;
     bool is_trial; /* a Revise entry needs no approvals (mk_state_begin_trial()) */
     uint64_t time_ms;
     struct mk_retention retain;
@@ -85,6 +86,7 @@ struct mk_state {
     struct mk_sessions sessions;
     struct mk_writes writes;
     struct mk_tally tally;
+    struct mk_stated statements;
     struct mk_local_runs runs;
     struct mk_buf outcome; /* of the last command */
     struct mk_apply apply; /* its buffers are used again and again */

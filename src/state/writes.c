@@ -198,6 +198,7 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
 {
     const struct mk_execute x = {io->sender, c->session, c->number, c->command};
     bool member = mk_roster_has(&s->roster, &x.sender);
+    const size_t parts = mk_state_log_is_untrusted(s) ? s->roster.peers.n : 1;
 
     if (mk_state_bars(s, &x.sender)) /* before it can take a session */
         return writes_turn_away(s, MK_EREFUSED, MK_ACCESS_UNLISTED);
@@ -205,7 +206,7 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
         return writes_turn_away(s, MK_EREFUSED, "the log holds no admission of this writer");
     if (c->end_ms <= s->time_ms && !MK_PLANTED(ENDLESS_WRITE))
         return writes_ended(s, c);
-    if (!mk_sessions_make_room(&s->sessions, &x.sender, x.session, s->time_ms, member))
+    if (!mk_sessions_make_room(&s->sessions, &x.sender, x.session, s->time_ms, member ? parts : 0))
         return writes_turn_away(s, MK_EFULL,
                                 "full: too many sessions have written in the last minutes; try "
                                 "again later, and keep one client open for many commands");

@@ -21,6 +21,7 @@ organisms_tests += {'services': [files('test_services.c'), starter[0], starter[1
                     'starter': [starter[0], starter[1], starter[4]]}
 
 organisms_tests += {'issuer_transfer': files('test_issuer_transfer.c')}
+organisms_tests += {'entries': files('test_entries.c', '../sim/liars/arbitrary.c')}
 organisms_tests += {'issuer': files('test_issuer.c'), 'one_member': files('test_one_member.c')}
 organisms_tests += {'ed25519': files('test_ed25519.c'), 'trace': files('test_trace.c')}
 

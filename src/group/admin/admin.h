@@ -19,8 +19,18 @@ int mk_level_can_enter(const struct mk_group *g, uint16_t wanted, const char *pu
 bool mk_level_takes_part(const struct mk_member *m);
 void mk_level_checked(struct mk_group *g, uint64_t index, uint64_t nonce);
 
+/* --- stating.c -------------------------------------------------------------------------------- */
+
+void mk_stating_turn(struct mk_group *g);
+uint64_t mk_stating_deadline(const struct mk_group *g);
+/** Asks for a Check until one with that nonce is applied. */
+void mk_stating_want_check(struct mk_group *g, uint64_t nonce);
+void mk_stating_checked(struct mk_group *g, uint64_t nonce); /* any Check was applied */
+
 /* --- revise.c --------------------------------------------------------------------------------- */
 
+/** The newest revision of that layer to which this member is ready to go. */
+uint16_t mk_revise_offered(const struct mk_group *g, const struct mk_machine *x);
 void mk_revise_greet(struct mk_group *g, struct mk_member *m);
 void mk_revise_received(struct mk_group *g, struct mk_member *m, const struct mk_revises *known);
 /** Do all members know a revision that is not in force? */

@@ -22,6 +22,7 @@
 #include "group/roster/reserved.h"
 #include "group/roster/unlisted.h"
 #include "state/skips.h"
+#include "state/statements.h"
 
 #include <stdio.h>
 
@@ -52,6 +53,8 @@ static uint16_t level_automatic(const struct mk_group *g)
 {
     const struct mk_protocols known = mk_net_protocols(g->net);
 
+    if (mk_state_log_is_untrusted(g->st))
+        return (uint16_t)mk_min(known.newest, mk_state_common_level(g->st));
     return mk_state_skips_observed(g->st) ? known.newest : mk_protocols_automatic(known);
 }
 
@@ -103,6 +106,7 @@ void mk_level_turn(struct mk_group *g)
     struct mk_logged e = {.tag = mk_logged_Level, .u.level = {mk_state_level(g->st)}};
     uint64_t now = mk_now(g->env);
 
+    mk_stating_turn(g);
     if (!level_due(g) || now < g->level.propose_ns || !mk_order_is(g, MK_ORDER_READY) ||
         mk_state_founding(g->st) == NULL)
         return;
@@ -119,7 +123,8 @@ void mk_level_turn(struct mk_group *g)
 
 uint64_t mk_level_deadline(const struct mk_group *g)
 {
-    return g->level.propose_ns != 0 && level_due(g) ? g->level.propose_ns : UINT64_MAX;
+    return mk_min(mk_stating_deadline(g),
+                  g->level.propose_ns != 0 && level_due(g) ? g->level.propose_ns : UINT64_MAX);
 }
 
 unsigned mk_level_judge(const struct mk_member *m, uint16_t theirs, uint16_t newest,
@@ -169,7 +174,10 @@ int mk_group_check(struct mk_group *g, uint64_t nonce, struct mk_fault *reterr)
                         : late->up   ? " does not know that yet"
                                      : " is away");
     }
-    return mk_order_submit(g, &e, reterr);
+    if (!mk_state_log_is_untrusted(g->st))
+        return mk_order_submit(g, &e, reterr);
+    mk_stating_want_check(g, nonce);
+    return 0;
 }
 
 bool mk_group_checked(const struct mk_group *g, struct mk_group_check *ret)

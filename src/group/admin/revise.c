@@ -18,6 +18,7 @@
 #include "state/retirement.h"
 #include "state/revision.h"
 #include "state/runs.h"
+#include "state/statements.h"
 
 #include <internal/code_hooks.h>
 #include <string.h>
@@ -105,8 +106,7 @@ bool mk_group_failed_upgrade(const struct mk_group *g, uint16_t *ret_revision,
 
 /* --- proposing -------------------------------------------------------------------------------- */
 
-/* The newest revision of that layer to which this member is ready to go. */
-static uint16_t revise_offered(const struct mk_group *g, const struct mk_machine *x)
+uint16_t mk_revise_offered(const struct mk_group *g, const struct mk_machine *x)
 {
     if (x->inner == NULL && mk_machine_code_hooks(x) != NULL)
         return 0; /* its revisions begin by approvals in the log */
@@ -122,7 +122,8 @@ void mk_revise_greet(struct mk_group *g, struct mk_member *m)
     memset(m->revisions, 0, sizeof m->revisions);
     for (const struct mk_machine *x = mk_state_machine(g->st); x != NULL; x = x->inner) {
         MK_ASSERT(msg.u.revisions.n < MK_MACHINE_LAYERS_MAX);
-        v[msg.u.revisions.n++] = (struct mk_revise){mk_str_of(x->ops->name), revise_offered(g, x)};
+        v[msg.u.revisions.n++] =
+            (struct mk_revise){mk_str_of(x->ops->name), mk_revise_offered(g, x)};
     }
     if (mk_min(m->newest, mk_net_protocols(g->net).newest) >= MK_PROTOCOL_REVISIONS)
         mk_member_send(m, &msg);
@@ -142,10 +143,12 @@ void mk_revise_received(struct mk_group *g, struct mk_member *m, const struct mk
 /* The newest revision of that layer that this member and all others know. */
 static uint16_t revise_common(const struct mk_group *g, const struct mk_machine *x, unsigned layer)
 {
-    uint16_t common = revise_offered(g, x);
+    uint16_t common = mk_revise_offered(g, x);
 
     if (x->inner == NULL && revise_is_half_replaced(g))
         return x->revision;
+    if (mk_state_log_is_untrusted(g->st))
+        return (uint16_t)mk_min(common, mk_state_common_revision(g->st, mk_str_of(x->ops->name)));
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 

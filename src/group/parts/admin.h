@@ -17,6 +17,13 @@ struct mk_level_part {
     struct mk_group_check check;
 };
 
+/** This member's statements in an untrusted log. */
+struct mk_stating_part {
+    uint64_t claim_ns;     /* no statement is submitted before */
+    uint64_t support_ns;   /* nor is another member's Check supported */
+    uint64_t wanted_nonce; /* of the operator's Check, until that is applied */
+};
+
 /** What the host has decided about the operator and a retirement.
  * Also used by core, requests. */
 struct mk_operate_part {

@@ -183,6 +183,7 @@ struct mk_group {
     struct mk_quiet_part quiet;
     struct mk_marks_part marks;
     struct mk_apply_part apply;
+    struct mk_stating_part stating;
     struct mk_level_part level;
     struct mk_operate_part operate;
     struct mk_placement_part placement;

@@ -24,7 +24,7 @@ struct mk_snap_check_part {
 };
 
 /** The member's own snapshots.
- * Also used by core, certificates, skips, upkeep, raft, member. */
+ * Also used by core, certificates, admin, skips, upkeep, raft, member. */
 struct mk_snap_take_part {
     struct mk_snapping *running; /* NULL: none is being taken */
     uint64_t index;              /* of the last one */

@@ -91,6 +91,8 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_orde
     /* The Check of a snapshot has no nonce, and must not hide that of an operator. */
     if (a.check && (a.nonce != 0 || !mk_state_tolerates_liars(g->st)) && !mk_state_in_doubt(g->st))
         mk_level_checked(g, index, a.nonce);
+    if (a.check)
+        mk_stating_checked(g, a.nonce);
     if (a.membership)
         mk_reseat_applied(g);
     if ((a.epoch || a.certified_change) && index > g->heads.caught_up)
@@ -155,7 +157,9 @@ static bool apply_must_yield(struct mk_group *g, uint64_t applied)
 static bool apply_is_prepared(struct mk_group *g, const struct mk_order_entry *e)
 {
     if (!mk_state_tolerates_liars(g->st) ||
-        (!mk_order_entry_is(*e, mk_logged_Check) && !mk_order_entry_is(*e, mk_logged_Propose)))
+        (!mk_order_entry_is(*e, mk_logged_Check) && !mk_order_entry_is(*e, mk_logged_Propose) &&
+         !mk_order_entry_is(*e, mk_logged_Statement) &&
+         !mk_order_entry_is(*e, mk_logged_Reconfigure)))
         return true;
     return mk_versions_prepare(mk_state_surfaces(g->st), APPLY_SLICE_KEYS);
 }

@@ -17,6 +17,7 @@
 #include "group/core/wake.h"
 #include "group/snapshots/snapshots.h"
 #include "state/image.h"
+#include "state/statements.h"
 
 #include <string.h>
 
@@ -77,13 +78,17 @@ static void check_use_frozen(struct mk_group *g)
 static void check_ask(struct mk_group *g)
 {
     uint64_t now = mk_now(g->env);
+    struct mk_logged e;
 
     if (g->snap_check.ask_ns == 0)
         g->snap_check.ask_ns = mk_order_is(g, MK_ORDER_TAKES_DUE) ? now : now + ASK_NS;
     if (now < g->snap_check.ask_ns)
         return;
     g->snap_check.ask_ns = now + ASK_NS;
-    (void)mk_order_submit(g, &(struct mk_logged){mk_logged_Check}, NULL);
+    if (mk_state_claim(g->st, mk_net_self(g->net), mk_claim_Check) != NULL)
+        return;
+    e = mk_check_request(g->st, g->key, 0);
+    (void)mk_order_submit(g, &e, NULL);
 }
 
 bool mk_snap_check_can_seal(const struct mk_group *g)
@@ -91,6 +96,11 @@ bool mk_snap_check_can_seal(const struct mk_group *g)
     return mk_order_is(g, MK_ORDER_AVAILABLE) && mk_state_draft(g->st) == NULL &&
            !mk_seals_stalled(g) && mk_group_may(g, MK_CHECKPOINT) &&
            g->life.state != MK_GROUP_OUTSIDE;
+}
+
+bool mk_snap_check_is_ready(const struct mk_group *g)
+{
+    return g->snap_check.image == NULL && !mk_snap_is_busy(g) && mk_snap_check_can_seal(g);
 }
 
 void mk_snap_check_turn(struct mk_group *g)

@@ -80,6 +80,8 @@ int mk_snap_fill(struct mk_group *g, uint64_t index, struct mk_filling **ret,
 void mk_snap_check_freeze(struct mk_group *g);
 void mk_snap_check_sealed(struct mk_group *g, const struct mk_sealed *s);
 bool mk_snap_check_can_seal(const struct mk_group *g); /* a Check would be, as far as we know */
+/** Could it seal and write a snapshot now, without giving up another? */
+bool mk_snap_check_is_ready(const struct mk_group *g);
 void mk_snap_check_turn(struct mk_group *g);
 uint64_t mk_snap_check_deadline(const struct mk_group *g);
 void mk_snap_check_stop(struct mk_group *g); /* forgets what is frozen */
