@@ -59,6 +59,13 @@ void mk_simplex_admit(struct mk_simplex *s)
     s->admitted = true;
 }
 
+void mk_simplex_retire(struct mk_simplex *s)
+{
+    if (!s->retired) /* no later message would pass the finalization on */
+        mk_simplex_send_again(s, s->links);
+    s->retired = true;
+}
+
 int mk_simplex_jump(struct mk_simplex *s, const struct mk_simplex_ref *base)
 {
     if (base->view <= s->committed.view)

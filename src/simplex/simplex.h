@@ -93,6 +93,11 @@ int mk_simplex_restore(struct mk_simplex *s, const struct mk_simplex_record *r);
  * loss. Call this once that payload is committed, or is part of a `base`. */
 void mk_simplex_admit(struct mk_simplex *s);
 
+/** The owner needs no block after the committed one. The member no longer votes or runs a timer, so
+ * a liar cannot keep the instance busy. It still serves peers that are behind. This is not stored,
+ * and may be repeated. */
+void mk_simplex_retire(struct mk_simplex *s);
+
 /** Continues after `base`, whose effect the owner has from a snapshot. The owner must have verified
  * that the block is final, and must store the snapshot's reference before any further record.
  * MK_ESTALE: it is committed already. MK_EINVALID: it is after status.finalized; try later. */

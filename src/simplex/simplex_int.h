@@ -55,7 +55,7 @@ struct mk_simplex {
     struct mk_simplex_turn turn; /* the latest */
     uint64_t links;              /* peers */
     uint64_t durable;            /* a sequence number */
-    bool admitted, forked;
+    bool admitted, retired, forked;
 
     uint64_t view;
     struct mk_simplex_ref finalized, committed;

@@ -74,7 +74,7 @@ uint64_t mk_simplex_timer_turn(struct mk_simplex *s)
 
     if (!s->timer.runs)
         s->timer.started = s->timer.repaired = now;
-    s->timer.runs = timer_is_awaited(s) || timer_is_unsettled(s);
+    s->timer.runs = !s->retired && (timer_is_awaited(s) || timer_is_unsettled(s));
     if (!s->timer.runs)
         return UINT64_MAX;
     if (now >= s->timer.repaired + length) {

@@ -15,7 +15,7 @@
 bool mk_simplex_is_voting(const struct mk_simplex *s)
 {
     return s->c.self < s->c.n && (s->admitted || MK_PLANTED(SIMPLEX_EARLY_REJOIN)) &&
-           s->finalized.view >= s->committed.view && !s->forked;
+           s->finalized.view >= s->committed.view && !s->retired && !s->forked;
 }
 
 bool mk_simplex_has_voted(const struct mk_simplex_view *v, mk_simplex_kind_d kind)

@@ -531,6 +531,28 @@ static void a_leader_without_a_link_is_skipped_until_it_returns(void **state)
     done(w);
 }
 
+static void retired_members_only_serve_those_behind(void **state)
+{
+    struct sx_world *w = four(0);
+
+    (void)state;
+    w->node[3].liar = true; /* its link stays up */
+    sx_stop(&w->node[3]);
+    commit_many(w, 3);
+    for (unsigned i = 0; i < 3; i++) {
+        mk_simplex_retire(w->node[i].core);
+        propose(&w->node[i], 4, sx_tip(&w->node[i]).ref);
+        sx_give_vote(&w->node[i], 3, sx_vote(w, 3, SX_SKIP, VIEW(4)));
+    }
+    sx_start(&w->node[3]);
+    sx_run(w, PROMPTLY);
+    assert_int_equal(sx_tip(&w->node[3]).ref.view, 3);
+    mk_simplex_retire(w->node[3].core);
+    assert_true(sx_rests(w, 2 * SX_TIMEOUT));
+    assert_int_equal(sx_view(w), 4);
+    done(w);
+}
+
 static void timeouts_double_until_a_slow_network_commits(void **state)
 {
     struct sx_world *w = four(0x1);
@@ -642,6 +664,7 @@ int main(void)
         cmocka_unit_test(a_commit_without_its_records_is_corrupt),
         cmocka_unit_test(a_write_takes_three_delays_and_two_syncs),
         cmocka_unit_test(a_leader_without_a_link_is_skipped_until_it_returns),
+        cmocka_unit_test(retired_members_only_serve_those_behind),
         cmocka_unit_test(timeouts_double_until_a_slow_network_commits),
         cmocka_unit_test(back_pressure_withholds_votes_except_for_empty_blocks),
         cmocka_unit_test(a_member_catches_up_with_a_busy_group_in_bounded_memory),
