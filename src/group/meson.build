@@ -28,6 +28,10 @@ mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c'
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.c', 'roster/ended.c', 'roster/epoch.c',
   'roster/found.c', 'roster/lineage.c', 'roster/replace.c', 'roster/reseat.c', 'roster/reserved.c', 'roster/slots.c',
   'roster/unlisted.c')
+mosaik_src += files('simplex/blocks.c', 'simplex/change.c', 'simplex/driver.c', 'simplex/epochs.c', 'simplex/formats.c',
+  'simplex/instance.c', 'simplex/journal.c', 'simplex/links.c', 'simplex/log.c', 'simplex/payload.c',
+  'simplex/queues.c', 'simplex/reads.c', 'simplex/seat.c', 'simplex/snapshots.c', 'simplex/start.c', 'simplex/status.c',
+  'simplex/submit.c', 'simplex/transfer.c')
 mosaik_src += files('skips/bypass.c', 'skips/doubts.c', 'skips/rewind.c', 'skips/stances.c')
 mosaik_src += files('snapshots/snap_carry.c', 'snapshots/snap_check.c', 'snapshots/snap_fetch.c',
   'snapshots/snap_give.c', 'snapshots/snap_judge.c', 'snapshots/snap_load.c', 'snapshots/snap_take.c')

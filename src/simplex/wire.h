@@ -5,9 +5,9 @@
 #include <mosaik/datum.h>
 
 #define MK_SIMPLEX_MEMBERS_MAX 15u
-#define MK_SIMPLEX_PAYLOAD_MAX ((1u << 20) + 3072) /* bytes; a block's record fits the store */
-#define MK_SIMPLEX_BATCH_MAX 16u                   /* certificates, or votes, in one message */
-#define MK_SIMPLEX_CHAIN_MAX 1024u                 /* blocks in one message */
+#define MK_SIMPLEX_PAYLOAD_MAX (512u << 10) /* bytes; a block fits a message of a link */
+#define MK_SIMPLEX_BATCH_MAX 16u            /* certificates, or votes, in one message */
+#define MK_SIMPLEX_CHAIN_MAX 1024u          /* blocks in one message */
 #define MK_SIMPLEX_MESSAGE_MAX (MK_SIMPLEX_PAYLOAD_MAX + (20u << 10)) /* bytes of an honest one */
 
 /* Names a block. All zeros name the genesis, which is final from the start. */

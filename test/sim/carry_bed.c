@@ -1,5 +1,6 @@
 /* carry_bed.c - see carry_bed.h. */
 #include "carry_bed.h"
+#include "group/core/order.h"
 #include "group/group_int.h"
 
 #include "state/retirement.h"
@@ -178,7 +179,7 @@ static bool is_voter(void *arg)
     const struct mk_group *g = bed_group(a->b, a->member, a->deployment);
 
     return (g->life.state == MK_GROUP_FOLLOWING || g->life.state == MK_GROUP_LEADING) &&
-           g->drive.leader != 0 && !g->rejoin.sign_wait &&
+           mk_order_is(g, MK_ORDER_AVAILABLE) && !g->rejoin.sign_wait &&
            mk_state_level(g->st) >= MK_PROTOCOL_CARRY &&
            bed_counters((struct mk_group *)g)[0] >= a->count;
 }

@@ -338,7 +338,7 @@ static bool check_generation(struct cluster *c, struct process *p, const struct 
 {
     if (s->generation > c->checks->generation)
         begin_generation(c, s->generation);
-    if (s->removable && (p->group->drive.raft == NULL || !is_compared(p))) {
+    if (s->removable && (!p->group->order.is_open || !is_compared(p))) {
         p->checked = p->time_ms = p->blank_at = p->conf_last = 0;
         return false;
     }
@@ -367,7 +367,6 @@ static void check_step(void *arg)
             continue;
         if (s.removable && !excused(c, s.why))
             cluster_violation("member %u stopped: %s", i, s.why);
-        check_leader(c, i, &s);
         check_vote(p, &s);
         check_state(c, p, s.applied);
         check_time(p, s.time_ms);
@@ -378,6 +377,9 @@ static void check_step(void *arg)
         check_certificates(c, p);
         check_conflict(c, p);
         check_queue(p);
+        if (p->group->simplex != NULL) /* the rest are rules of Raft */
+            continue;
+        check_leader(c, i, &s);
         check_complete(c, i, &s);
         check_changes(c, p, &s);
     }

@@ -290,6 +290,9 @@ int cluster_leader(struct cluster *c)
 
     for (unsigned i = 0; i < c->n; i++) {
         glance(c, i, &s);
+        /* Under Simplex a later member leads only if it has lost the earlier ones. */
+        if (s.state == MK_GROUP_LEADING && cluster_group(c, i)->simplex != NULL)
+            s.term = s.commit * CLUSTER_MEMBERS_MAX + i;
         if (s.state == MK_GROUP_LEADING && s.term > term) {
             leader = (int)i;
             term = s.term;

@@ -3,6 +3,7 @@
  * again. */
 #include "faults.h"
 #include "checks.h"
+#include "group/core/order.h"
 #include "group/group_int.h"
 #include "prng.h"
 
@@ -553,6 +554,31 @@ static unsigned node_of_peer(struct cluster *c, const struct mk_peer *peer)
     return 0;
 }
 
+static void quorums_add_roster(struct cluster *c, const struct mk_roster *r, struct quorums *q)
+{
+    unsigned set = 0;
+
+    for (size_t i = 0; i < r->peers.n; i++)
+        set |= node_of_peer(c, &r->peers.v[i]);
+    quorums_add(q, set, (unsigned)r->peers.n);
+}
+
+/* A member votes only once its present disk is seated, and the old roster until a change ends. */
+static void quorums_of_simplex(struct cluster *c, const struct mk_group *g, struct quorums *q)
+{
+    const struct mk_roster *before = mk_state_roster_before(g->st);
+
+    quorums_add_roster(c, &g->reseat.roster, q);
+    quorums_add_roster(c, before != NULL ? before : &g->reseat.roster, q);
+    for (unsigned i = 0; i < c->n; i++) {
+        if ((c->wiped >> i & 1) == 0 ||
+            (cluster_group(c, i) != NULL && mk_order_is(cluster_group(c, i), MK_ORDER_HAS_LOG)))
+            continue;
+        q->sets[q->n - 1] &= ~(1u << i);
+        q->sets[q->n - 2] &= ~(1u << i);
+    }
+}
+
 static void quorums_of(struct cluster *c, const struct mk_group *g, struct quorums *q)
 {
     const struct mk_configuration *conf = mk_consensus_configuration(g->drive.raft);
@@ -562,10 +588,7 @@ static void quorums_of(struct cluster *c, const struct mk_group *g, struct quoru
         if (conf->servers[i].role == MK_SERVER_VOTER)
             set |= node_of_raft(c, conf->servers[i].id);
     quorums_add(q, set, mk_configuration_voters(conf));
-    set = 0;
-    for (size_t i = 0; i < g->reseat.roster.peers.n; i++)
-        set |= node_of_peer(c, &g->reseat.roster.peers.v[i]);
-    quorums_add(q, set, (unsigned)g->reseat.roster.peers.n);
+    quorums_add_roster(c, &g->reseat.roster, q);
     q->changing = q->changing || mk_consensus_changing(g->drive.raft) != 0;
 }
 
@@ -602,6 +625,8 @@ static unsigned choose_out(struct cluster *c)
     for (unsigned i = 0; i < c->n; i++)
         if (cluster_group(c, i) != NULL && cluster_group(c, i)->drive.raft != NULL)
             quorums_of(c, cluster_group(c, i), &q);
+        else if (cluster_group(c, i) != NULL && cluster_group(c, i)->order.is_open)
+            quorums_of_simplex(c, cluster_group(c, i), &q);
     if (q.n == 0)
         return 0;
     out = ((1u << c->n) - 1) & ~q.any;

@@ -147,7 +147,7 @@ static bool holds_entries_back(void *arg)
 {
     const struct mk_group *g = leader_of(arg);
 
-    return g != NULL && mk_core_thrifty_deadline(g->drive.raft) != UINT64_MAX;
+    return g != NULL && g->simplex == NULL && mk_core_thrifty_deadline(g->drive.raft) != UINT64_MAX;
 }
 
 static bool has_logged(void *arg)
@@ -276,6 +276,8 @@ static bool has_changed(void *arg)
 
     if (g == NULL || roster_at(x->c, g) != x->wanted || mk_state_draft(g->st) != NULL)
         return false;
+    if (g->simplex != NULL) /* the whole roster votes from the change on */
+        return true;
     for (unsigned i = 0; i < x->c->n; i++) {
         const struct mk_server *s = mk_configuration_find(mk_consensus_configuration(g->drive.raft),
                                                           mk_state_seat(g->st, &x->c->peers[i]));

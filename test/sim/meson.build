@@ -49,6 +49,10 @@ foreach name : ['scenario_carry', 'scenario_carry_liars', 'scenario_carry_reader
                dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 endforeach
+test('scenario_simplex',
+  executable('scenario_simplex', 'scenario_simplex.c', 'liars/signatures.c', include_directories: inc,
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_leaders',
   executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take'),
@@ -93,6 +97,12 @@ test('swarm_trust', swarm, args: ['--trust'], protocol: 'tap', env: ['SIM_SEEDS=
 foreach name, args : {'liveness_default': ['--liveness'], 'liveness_trust': ['--liveness', '--trust']}
   test(name, swarm, args: args, protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=20'], suite: 'sim', timeout: 900)
   test(name + '_range', swarm, args: args, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)
+endforeach
+swarm_cheap = executable('swarm_cheap', 'liars/signatures.c', objects: swarm.extract_all_objects(recursive: false),
+  include_directories: inc, dependencies: [product_dep, sim_dep], link_args: cheap_signatures)
+foreach name, args : {'simplex_swarm': ['--trust'], 'simplex_liveness': ['--liveness', '--trust']}
+  test(name, swarm_cheap, args: args, protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SIM_FROM=1', 'SIM_SEEDS=24'],
+       suite: ['sim', 'heavy'], timeout: 900)
 endforeach
 test('swarm_usage', find_program('sh'), args: ['-c', '"$0" --help && { "$0" --bogus; test $? = 2; }', swarm], suite: 'sim')
 test('swarm_once', swarm, args: ['--once'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900, priority: 1)

@@ -1,5 +1,6 @@
 /* Raising the quorum of a running committee, and stalls (spec/trust.md). */
 #include "cluster.h"
+#include "group/core/order.h"
 #include "group/raft/raft_int.h"
 #include "group/certificates/seals.h"
 #include "group/certificates/stall.h"
@@ -105,7 +106,10 @@ static void three_of_five_sign_nothing(void **state)
     assert_false(mk_group_stall(g, &stall));
     world_run(c->w, MK_STALL_MS + 1000);
     assert_int_equal(g->heads.n_signed, signatures);
-    assert_true(mk_group_stall(g, &stall) && !stall.by_leader && stall.n_unsigning == 2);
+    /* Simplex orders nothing without the quorum, so it has no commit that could be stalled. */
+    assert_true(g->simplex != NULL
+                    ? !mk_order_is(g, MK_ORDER_AVAILABLE)
+                    : mk_group_stall(g, &stall) && !stall.by_leader && stall.n_unsigning == 2);
     assert_false(mk_group_certifies(g));
     cluster_free(c);
 }

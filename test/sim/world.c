@@ -507,3 +507,15 @@ void world_free(struct world *w)
     mk_heap_done(&w->heap);
     mk_free(w);
 }
+
+static bool uses_simplex;
+
+void world_use_simplex(bool yes)
+{
+    uses_simplex = yes;
+}
+
+bool world_uses_simplex(void)
+{
+    return uses_simplex || getenv("SIM_SIMPLEX") != NULL;
+}

@@ -207,4 +207,9 @@ bool world_input(struct world *w, unsigned i, const char *name, const char *text
 /** Ends it with status. */
 bool world_input_end(struct world *w, unsigned i, const char *name, int status);
 
+/** In processes that boot from now on, Simplex orders the committees that are founded with a trust.
+ * SIM_SIMPLEX in the environment does the same. */
+void world_use_simplex(bool yes);
+bool world_uses_simplex(void);
+
 #endif

@@ -45,3 +45,8 @@ bool mk_order_can_cut(struct mk_group *g, uint64_t index)
     mk_buf_done(&s.position);
     return rv == 0;
 }
+
+bool mk_group_settled(const struct mk_group *g)
+{
+    return mk_order_is(g, MK_ORDER_SETTLED);
+}

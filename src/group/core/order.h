@@ -2,9 +2,10 @@
  *
  *   input --submit--> the ordering --commits--> entries, the same on every member --> apply.c
  *
- * This is all that the rest of a member knows of the protocol that orders the log. raft/ implements
- * it. An ordering may lose an input, or log it twice. So whoever submits one repeats it until the
- * state shows its effect, and the state refuses any repeat that would have an effect.
+ * This is all that the rest of a member knows of the protocol that orders the log. raft/ and
+ * simplex/ implement it. An ordering may lose an input, or log it twice. So whoever submits one
+ * repeats it until the state shows its effect, and the state refuses any repeat that would have an
+ * effect.
  *
  * The ordering publishes a few values in g->order (parts/order.h), such as whether it is open and
  * the committed index. It is a higher layer than most of a member, so it answers by plain calls. */
@@ -51,10 +52,11 @@ struct mk_order_snapshot {
     struct mk_snap_info info; /* of its file, once that is known */
     struct mk_buf position;   /* the ordering's own state at that index; the member frees it */
     uint64_t branch;
-    unsigned trailing;                /* entries that stay below one of our own */
-    uint64_t lsn;                     /* of the record that makes it the stored one */
-    uint64_t from;                    /* the seat of the member that it is fetched from */
-    const struct mk_filling *content; /* of a fetched one */
+    unsigned trailing;                 /* entries that stay below one of our own */
+    uint64_t lsn;                      /* of the record that makes it the stored one */
+    uint64_t from;                     /* the seat of the member that it is fetched from */
+    const struct mk_filling *content;  /* of a fetched one */
+    const struct mk_log_point *sealed; /* likewise; zeros under the default trust */
 };
 
 /** Each step may be refused with an error. */
@@ -99,6 +101,7 @@ enum mk_order_fact {
     MK_ORDER_PASSIVE,    /* it only receives entries */
     MK_ORDER_BUSY,       /* it has written or sent something in this turn */
     MK_ORDER_IDLE,       /* the whole committee rests */
+    MK_ORDER_SETTLED,    /* exactly the roster votes, and no change is under way */
     MK_ORDER_MARKS_FAST, /* somebody may wait for certificates, here or elsewhere */
     /* Of another member. */
     MK_ORDER_TAKES_PART, /* it is sent the log */

@@ -30,6 +30,7 @@ struct mk_group_event;
 struct mk_order_ops;
 struct mk_process;
 struct mk_removal;
+struct mk_sx;
 
 /** Another member, or this one, as seen from here. */
 struct mk_member {
@@ -172,6 +173,7 @@ struct mk_group {
     struct mk_restored_part restored;
     struct mk_prepare_part prepare;
     struct mk_order_part order;
+    struct mk_sx *simplex; /* NULL: Raft orders the log */
     struct mk_voters_part voters;
     struct mk_voter_news_part voter_news;
     struct mk_notices_part notices;

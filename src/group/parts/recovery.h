@@ -5,7 +5,7 @@
 #include "group/parts/limits.h"
 
 /** A log that comes from a backup.
- * Also used by core, requests, roster, raft, member. */
+ * Also used by core, requests, roster, raft, member, simplex. */
 struct mk_restored_part {
     uint64_t epoch; /* the newest in that log; 0: it was never restored */
     uint64_t lsn;   /* of that fact */

@@ -61,7 +61,7 @@ struct mk_pacing_part {
 };
 
 /** Reads that are not answered yet.
- * Also used by replication, raft, member. */
+ * Also used by replication, raft, member, simplex. */
 struct mk_query_part {
     struct mk_list all;
     unsigned n;

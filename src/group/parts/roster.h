@@ -5,7 +5,7 @@
 #include "group/parts/limits.h"
 
 /** This disk's identity, and the Founding.
- * Also used by core, certificates, skips, recovery, raft, transport, member. */
+ * Also used by core, certificates, skips, recovery, raft, transport, member, simplex. */
 struct mk_found_part {
     uint64_t raft_id;
     bool named;     /* the Raft id is durable: it may be named on links */

@@ -24,7 +24,7 @@ struct mk_snap_check_part {
 };
 
 /** The member's own snapshots.
- * Also used by core, certificates, admin, skips, upkeep, raft, member. */
+ * Also used by core, certificates, admin, skips, upkeep, raft, member, simplex. */
 struct mk_snap_take_part {
     struct mk_snapping *running; /* NULL: none is being taken */
     uint64_t index;              /* of the last one */
@@ -45,7 +45,7 @@ struct mk_snap_give_part {
 };
 
 /** Snapshots received from others.
- * Also used by core, roster, skips, raft, member. */
+ * Also used by core, roster, skips, raft, member, simplex. */
 struct mk_snap_fetch_part {
     struct mk_fetching *running; /* NULL: none */
     struct mk_installing *installing;

@@ -99,6 +99,8 @@ bool mk_raft_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_
         return g->drive.busy;
     case MK_ORDER_IDLE:
         return g->quiet.resting;
+    case MK_ORDER_SETTLED:
+        return mk_voters_are_settled(g);
     case MK_ORDER_MARKS_FAST:
         return mk_marks_awaited(g);
     case MK_ORDER_TAKES_PART:

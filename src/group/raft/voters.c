@@ -410,7 +410,7 @@ bool mk_voters_need(const struct mk_member *m)
     return (m->remembered && voters_are_unaccounted(m->g)) || voters_in_configuration(m->g, m);
 }
 
-bool mk_group_settled(const struct mk_group *g)
+bool mk_voters_are_settled(const struct mk_group *g)
 {
     const struct mk_configuration *c;
 

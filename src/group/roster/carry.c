@@ -60,6 +60,11 @@ bool mk_carry_waits(const struct mk_group *g)
            g->life.state == MK_GROUP_BLANK;
 }
 
+bool mk_carry_has_founded(const struct mk_group *g)
+{
+    return mk_store_get(g->disk, &(struct mk_bytes){0}, FACT_CARRIED) == 0;
+}
+
 bool mk_group_carries_to(const struct mk_group *g, struct mk_id *ret)
 {
     return mk_state_carries(g->st, ret);

@@ -38,6 +38,8 @@ void mk_carry_turn(struct mk_group *g);
 uint64_t mk_carry_deadline(const struct mk_group *g);
 /** Is g blank, and waiting for its predecessor's state? Then it takes part in no other founding. */
 bool mk_carry_waits(const struct mk_group *g);
+/** Did the committee begin with a carried state? Known once the member has its Founding. */
+bool mk_carry_has_founded(const struct mk_group *g);
 /** Sends a blank member the certificate, if there is one. */
 void mk_carry_give(struct mk_group *g, struct mk_member *m);
 void mk_carry_received(struct mk_member *m, const struct mk_carried *c);

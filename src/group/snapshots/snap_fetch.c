@@ -174,9 +174,10 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
         (void)fetch_tell(g, MK_SNAPSHOT_ABANDONED, index);
         fetch_disk_refuses(g, status);
     } else if ((rv = mk_snap_judge_whole(g, index, &f->sealed, f->filling, &why)) != 0 ||
-               g->ordering->snapshot(g, MK_SNAPSHOT_RECEIVED,
-                                     &(struct mk_order_snapshot){index, .from = f->from,
-                                                                 .content = f->filling}) != 0) {
+               g->ordering->snapshot(
+                   g, MK_SNAPSHOT_RECEIVED,
+                   &(struct mk_order_snapshot){index, .from = f->from, .content = f->filling,
+                                               .sealed = &f->sealed.point}) != 0) {
         fetch_reject(g, rv, why.text);
     } else if (g->snap_fetch.beside) {
         g->snap_fetch.beside(g, index, &f->info, &f->sealed);

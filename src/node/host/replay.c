@@ -7,6 +7,7 @@
 #include "group/files/offline.h"
 #include "group/certificates/conflicts.h"
 #include "group/raft/fork.h"
+#include "group/simplex/driver.h"
 #include "state/image.h"
 #include "store/snap_source.h"
 #include "group/admin/described.h"
@@ -216,7 +217,7 @@ static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
 
     if (e->index <= mk_state_index(r->state))
         return 0; /* kept behind the snapshot, for followers */
-    if (e->index >= r->until)
+    if (e->index >= r->until || e->type == MK_SX_RECORD)
         return 0;
     if (e->index != mk_state_index(r->state) + 1)
         return mk_fault(r->reterr, MK_ECORRUPT, "entry %" PRIu64 " is missing",
@@ -327,6 +328,7 @@ int mk_replay_open(struct mk_env *e, struct mk_replay **ret, const struct mk_rep
                                   .stable_id = o->stable_id,
                                   .roster = o->roster,
                                   .trust = o->trust,
+                                  .untrusted_log = mk_sx_is_chosen(e, &o->trust, o->roster),
                                   .acl = o->acl,
                                   .only_replays = true,
                                   .machine = o->machine};

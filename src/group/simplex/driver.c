@@ -1,0 +1,248 @@
+/* driver.c - passes each call of core/order.h to the file of this folder that handles it. */
+#include "env/shared.h"
+#include "group/core/core.h"
+#include "group/core/restraints.h"
+#include "group/core/wake.h"
+#include "group/requests/pending.h"
+#include "group/simplex/driver_int.h"
+#include "net/bulk.h"
+#include "state/statements.h"
+
+bool mk_sx_is_chosen(const struct mk_env *e, const struct mk_trust *trust,
+                     const struct mk_roster *first)
+{
+    return mk_env_tests_simplex(e) && mk_trust_tolerates_liars(trust, first->epoch);
+}
+
+/* --- messages and events ---------------------------------------------------------------------- */
+
+static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg)
+{
+    struct mk_sx_peer *p = &m->g->simplex->peers[m->i];
+
+    switch ((enum mk_sx_message_tag)msg->tag) {
+    case mk_sx_message_Core:
+        mk_sx_instances_receive(m, &msg->u.core);
+        break;
+    case mk_sx_message_Input:
+        mk_sx_queue_received(m, &msg->u.input);
+        break;
+    case mk_sx_message_AskHighest:
+        p->asks = msg->u.ask_highest;
+        break;
+    case mk_sx_message_Highest:
+        p->highest = msg->u.highest;
+        break;
+    case mk_sx_message_AskSnapshot:
+        mk_sx_transfer_asked(m);
+        break;
+    case mk_sx_message_Snapshot:
+        mk_sx_transfer_offered(m, &msg->u.snapshot);
+        break;
+    case mk_sx_message_Prepare:
+        mk_sx_change_received(m, &msg->u.prepare);
+        break;
+    case mk_sx_message_Seat:
+        mk_sx_change_seated(m, &msg->u.seat);
+        break;
+    }
+}
+
+static void driver_greet(struct mk_sx *x, struct mk_member *m)
+{
+    mk_conv_widen(m->conv, MK_SX_QUEUE_BYTES);
+    x->peers[m->i].relayed = 0;
+    x->reads.again_ns = 0;
+    mk_sx_instances_link(m, true);
+    mk_sx_change_greet(m);
+}
+
+static void driver_receive(struct mk_member *m, const struct mk_member_message *outer)
+{
+    struct mk_group *g = m->g;
+    struct mk_arena arena = {0};
+    struct mk_fault why = {{0}};
+    struct mk_sx_message msg;
+
+    if (outer->tag != mk_member_message_Raft || !g->order.is_open || g->restored.listens ||
+        g->life.state == MK_GROUP_FAILED)
+        return;
+    if (!m->founded) { /* it got its log between its hello and ours, and has not greeted again */
+        m->founded = true;
+        driver_greet(g->simplex, m);
+    }
+    if (mk_decode(&msg, &mk_sx_message_type, outer->u.raft, &arena, &why) == 0)
+        driver_dispatch(m, &msg);
+    else
+        mk_member_drop(m, MK_CLOSE_MALFORMED, why.text);
+    mk_arena_done(&arena);
+    mk_group_wake(g);
+}
+
+static void driver_forget(struct mk_sx_peer *p)
+{
+    mk_sx_queue_clear(&p->queue);
+    mk_buf_done(&p->offer);
+    *p = (struct mk_sx_peer){0};
+    mk_list_init(&p->queue.inputs);
+}
+
+/* A member votes to skip only on a sealed entry, and in doubt it cannot seal a state. */
+static void driver_help_to_seal(struct mk_sx *x, uint64_t index)
+{
+    if (index <= x->g->seals.sealed.point.index || mk_sx_log_at(x, index) == NULL ||
+        !mk_sx_takes_part(x))
+        return;
+    for (const struct mk_sx_entry *e; (e = mk_sx_log_at(x, index)) != NULL; index++)
+        if (e->type == MK_SX_INPUT && (e->blob->p[0] & MK_ENTRY_MARK) != 0 &&
+            mk_sx_input_rank(MK_BYTES(e->blob->p + 1, e->blob->n - 1)) == MK_SX_PLAIN)
+            return;
+    (void)mk_sx_queue_own(x, MK_BYTES("", 0));
+}
+
+static void driver_notify(struct mk_group *g, const struct mk_order_event *e)
+{
+    struct mk_sx *x = g->simplex;
+
+    if (e->kind == MK_ORDER_MEMBER_UP || e->kind == MK_ORDER_MEMBER_FOUNDED) {
+        driver_greet(x, e->member);
+    } else if (e->kind == MK_ORDER_MEMBER_DOWN) {
+        mk_sx_instances_link(e->member, false);
+        driver_forget(&x->peers[e->member->i]);
+    } else if (e->kind == MK_ORDER_SEATS || e->kind == MK_ORDER_RESUMED) {
+        mk_group_wake(g);
+    } else if (e->kind == MK_ORDER_MARK_WANTED) {
+        driver_help_to_seal(x, e->n);
+    } else if (e->kind == MK_ORDER_LOG_PINNED && x->current != NULL) {
+        mk_sx_journal_rewrite(x);
+    }
+}
+
+/* --- the turn --------------------------------------------------------------------------------- */
+
+static void driver_route_commands(struct mk_sx *x)
+{
+    struct mk_group *g = x->g;
+
+    if (x->was_available != mk_sx_is_available(x)) {
+        x->was_available = !x->was_available;
+        mk_pending_routes_changed(g);
+        mk_group_changed(g);
+    }
+    if (x->queues.has_refused) {
+        x->queues.has_refused = false;
+        mk_pending_release(g);
+    }
+    (void)mk_pending_reroute(g);
+}
+
+static void driver_commit(struct mk_sx *x)
+{
+    x->deadline = UINT64_MAX;
+    mk_sx_transfer_turn(x);
+    if (x->g->life.state == MK_GROUP_FAILED)
+        return;
+    driver_route_commands(x);
+    mk_sx_queues_relay(x);
+    mk_sx_instances_turn(x);
+    x->was_waiting = mk_sx_queues_wait(x);
+    mk_sx_journal_flush(x);
+}
+
+static void driver_after_applying(struct mk_sx *x)
+{
+    struct mk_group *g = x->g;
+
+    mk_sx_reads_turn(x);
+    if (mk_group_may(g, MK_SUBMIT)) {
+        mk_sx_seat_turn(x);
+        mk_sx_change_turn(x);
+    }
+    /* No further snapshot will be taken, and the records alone hold an old part of the store. */
+    if (g->snap_take.behind && x->current != NULL && x->log.snapshot == mk_sx_last(x))
+        mk_sx_journal_rewrite(x);
+}
+
+/* No event reports that a link answers again, or that roster/epoch.c has waited long enough. */
+static void driver_plan_next_turn(struct mk_sx *x)
+{
+    struct mk_group *g = x->g;
+    bool polls = x->was_available && mk_state_is_paused(g->st);
+
+    for (unsigned i = 0; i < g->members.n; i++)
+        polls = polls || (g->members.v[i]->up && !mk_member_is_live(g->members.v[i]));
+    if (polls)
+        mk_sx_wake_at(x, mk_now(g->env) + MK_SX_POLL_NS);
+    if (x->was_waiting != mk_sx_queues_wait(x))
+        mk_group_wake(g);
+}
+
+static void driver_create(struct mk_group *g)
+{
+    struct mk_sx *x = mk_alloc(sizeof *x);
+
+    x->g = g;
+    x->log.first = 1;
+    x->deadline = UINT64_MAX;
+    mk_list_init(&x->journal.records);
+    mk_list_init(&x->journal.syncs);
+    for (size_t i = 0; i < MK_COUNT(x->peers); i++)
+        mk_list_init(&x->peers[i].queue.inputs);
+    g->simplex = x;
+}
+
+static void driver_run(struct mk_group *g, enum mk_order_phase phase)
+{
+    if (phase == MK_ORDER_CREATE)
+        driver_create(g);
+    else if (phase == MK_ORDER_TURN_COMMITS)
+        driver_commit(g->simplex);
+    else if (phase == MK_ORDER_TURN_APPLIED)
+        driver_after_applying(g->simplex);
+    else if (phase == MK_ORDER_TURN_SIGNED)
+        driver_plan_next_turn(g->simplex);
+}
+
+static uint64_t driver_deadline(const struct mk_group *g)
+{
+    return g->simplex->deadline;
+}
+
+static void driver_close(struct mk_group *g)
+{
+    struct mk_sx *x = g->simplex;
+
+    mk_sx_change_close(x);
+    mk_sx_transfer_end(x);
+    mk_sx_journal_close(x);
+    mk_sx_instance_free(&x->previous);
+    mk_sx_instance_free(&x->current);
+    for (size_t i = 0; i < MK_COUNT(x->peers); i++)
+        driver_forget(&x->peers[i]);
+    mk_sx_log_drop_below(x, mk_sx_last(x) + 1);
+    mk_free(x->log.v);
+    mk_free(x);
+    g->simplex = NULL;
+    g->order.is_open = false;
+}
+
+const struct mk_order_ops mk_simplex_ordering = {
+    .begin = mk_sx_begin,
+    .open = mk_sx_open,
+    .close = driver_close,
+    .submit = mk_sx_submit,
+    .is_lost = mk_sx_is_lost,
+    .read = mk_sx_read,
+    .entry = mk_sx_entry,
+    .snapshot = mk_sx_snapshot,
+    .receive = driver_receive,
+    .notify = driver_notify,
+    .run = driver_run,
+    .deadline = driver_deadline,
+    .index = mk_sx_index,
+    .holds = mk_sx_holds,
+    .hub = mk_sx_hub,
+    .stored_by = mk_sx_stored_by,
+    .describe = mk_sx_describe,
+    .warn = mk_sx_warn,
+};

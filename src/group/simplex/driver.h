@@ -1,0 +1,20 @@
+/* driver.h - orders a committee's log by Simplex (docs/spec/simplex.md, "The driver"). */
+#ifndef GROUP_SIMPLEX_DRIVER_H
+#define GROUP_SIMPLEX_DRIVER_H
+
+#include "group/core/order.h"
+
+/** The types of its entries in the store. An input has the same type as in a Raft log. */
+enum mk_sx_stored {
+    MK_SX_INPUT = 1,
+    MK_SX_HEADER = 4, /* begins a finalized block; the state skips it */
+    MK_SX_RECORD = 5, /* of the core; these follow the log, and are not part of it */
+};
+
+extern const struct mk_order_ops mk_simplex_ordering;
+
+/** Does Simplex order the committee with that trust and first roster? Only in tests so far. */
+bool mk_sx_is_chosen(const struct mk_env *e, const struct mk_trust *trust,
+                     const struct mk_roster *first);
+
+#endif

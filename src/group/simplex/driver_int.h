@@ -1,0 +1,276 @@
+/* driver_int.h - what the files of Simplex's driver share. Their prefix is mk_sx_.
+ *
+ *   inputs --> queues.c --payload--> instance.c (the core) --finalized--> blocks.c --> log.c
+ *                                        |                                              |
+ *                                        +--votes, certificates--> journal.c <--entries-+
+ */
+#ifndef GROUP_SIMPLEX_DRIVER_INT_H
+#define GROUP_SIMPLEX_DRIVER_INT_H
+
+#include "collections/seal.h"
+#include "group/simplex/driver.h"
+#include "group/simplex/formats.h"
+#include "simplex/simplex.h"
+
+#define MK_SX_WEIGHT_MAX 1024u /* commands and other inputs of a block */
+/* A queue that has reached either limit takes no more. */
+#define MK_SX_QUEUE_BYTES ((size_t)4 << 20)
+#define MK_SX_QUEUE_INPUTS 4096u
+#define MK_SX_POLL_NS (100 * MK_MS) /* for a condition whose end causes no event */
+
+/** The run of the protocol that orders one epoch. */
+struct mk_sx_instance {
+    struct mk_sx *x;
+    struct mk_id id;
+    struct mk_roster roster;
+    struct mk_peer peers[MK_ROSTER_MAX];
+    struct mk_trust trust;
+    struct mk_simplex_ref tip; /* its last block in the log */
+    uint64_t end;              /* the index of the Changed that has ended it; 0: none has */
+    struct mk_simplex *core;   /* NULL until its first turn */
+};
+
+struct mk_sx_entry {
+    enum mk_sx_stored type;
+    struct mk_blob *blob;
+    uint64_t epoch, view; /* of the last header up to here; zeros if that is not kept */
+    uint64_t bytes;       /* a running sum of the entries' sizes */
+    struct mk_id input;   /* the hash of an input without its frame byte */
+    struct mk_id log;     /* the hash of the log up to here; only after the snapshot */
+};
+
+struct mk_sx_queue {
+    struct mk_list inputs;
+    size_t n, bytes;
+};
+
+/** What is kept for a member's slot while its conversation lasts. */
+struct mk_sx_peer {
+    struct mk_sx_queue queue;
+    uint64_t relayed;             /* the number of the last own input that it was sent */
+    bool needs_repair;            /* it may have missed messages of the core */
+    uint64_t asks;                /* its round of reads that is not answered yet; 0: none */
+    struct mk_sx_highest highest; /* its last answer */
+    struct mk_buf offer;          /* pc(AnchoredSnapshot), until it is tried */
+    uint64_t snapshot_size;       /* that it has claimed */
+};
+
+struct mk_sx {
+    struct mk_group *g;
+    struct mk_sx_instance *current;  /* NULL while the log is empty */
+    struct mk_sx_instance *previous; /* for members that have missed its end; or NULL */
+    struct mk_sx_peer peers[MK_MEMBERS_MAX];
+    struct mk_buf payload;           /* of a proposal; lent to the core */
+    struct mk_arena loaded;          /* old payloads; lent to the core */
+    uint64_t deadline;               /* of the next turn */
+    uint64_t opened_at;              /* the last index then */
+    bool was_available, was_waiting; /* in the last turn of the core */
+    struct {
+        struct mk_sx_entry *v;
+        size_t n, room;
+        uint64_t first, snapshot;
+        struct mk_id base; /* the hash of the log at the snapshot */
+    } log;
+    struct {
+        struct mk_list records;
+        struct mk_list syncs;
+        uint64_t sequence, written; /* of the last record, and the last one given to the store */
+        uint64_t stored, durable;   /* indices of the log */
+        uint64_t synced;            /* the sequence number of the last durable record */
+        uint64_t lsn;
+    } journal;
+    struct {
+        uint64_t number;  /* of the last own input */
+        bool has_refused; /* a command, for lack of room */
+    } queues;
+    struct {
+        uint64_t round, again_ns;
+        bool is_asking, is_wanted;
+        uint64_t goal; /* the index that the first round has given; 0: none has ended */
+    } reads;
+    struct {
+        uint64_t stuck_at; /* the last index when a member lacked the blocks after it */
+        uint64_t ask_ns;
+        unsigned giver;             /* the slot that was tried last */
+        struct mk_buf fetched;      /* pc(AnchoredSnapshot); empty: no fetch runs */
+        struct mk_log_point sealed; /* of the state that was fetched last */
+        bool is_verified;
+    } transfer;
+    struct {
+        bool is_admitted;
+        uint64_t again_ns;
+    } seat;
+    struct mk_sx_change *change; /* NULL: none is being prepared */
+};
+
+static inline uint64_t mk_sx_last(const struct mk_sx *x)
+{
+    return x->log.first + x->log.n - 1;
+}
+
+/** Asks for a turn at that time. Each turn forgets the earlier requests. */
+static inline void mk_sx_wake_at(struct mk_sx *x, uint64_t ns)
+{
+    x->deadline = mk_min(x->deadline, ns);
+}
+
+/* --- payload.c -------------------------------------------------------------------------------- */
+
+/** The inputs of a payload are in this order. A snapshot can be taken only at an ANCHORED one. */
+enum mk_sx_rank { MK_SX_PLAIN, MK_SX_ANCHORED, MK_SX_ENDING };
+
+/* An input is a pc(Logged), or empty for a bare mark. */
+enum mk_sx_rank mk_sx_input_rank(struct mk_bytes input);
+unsigned mk_sx_input_weight(struct mk_bytes input);
+bool mk_sx_input_is_command(struct mk_bytes input);
+bool mk_sx_input_is_valid(struct mk_bytes input);
+void mk_sx_payload_put(struct mk_buf *out, struct mk_bytes input);
+/** Takes the first input off *io. false: there is no whole one. */
+bool mk_sx_payload_next(struct mk_bytes *io, struct mk_bytes *ret);
+bool mk_sx_payload_is_valid(struct mk_bytes payload);
+
+/* --- log.c ------------------------------------------------------------------------------------ */
+
+/** Lent until the log changes; NULL: it is not kept. */
+const struct mk_sx_entry *mk_sx_log_at(const struct mk_sx *x, uint64_t index);
+/** bytes are copied. false: it is no entry of this driver. */
+bool mk_sx_log_append(struct mk_sx *x, enum mk_sx_stored type, struct mk_bytes bytes);
+/** Empties the log, which then continues the member's present state. */
+void mk_sx_log_reset(struct mk_sx *x);
+void mk_sx_log_drop_below(struct mk_sx *x, uint64_t first);
+/** The hash of the log up to an index that is not before the snapshot. */
+struct mk_id mk_sx_log_hash(const struct mk_sx *x, uint64_t index);
+/** The index of that block's header, which is lent like an entry; 0: it is not kept. */
+uint64_t mk_sx_log_find(const struct mk_sx *x, struct mk_sx_header *ret, uint64_t epoch,
+                        uint64_t view);
+
+/* --- blocks.c --------------------------------------------------------------------------------- */
+
+/** Appends the next finalized block of the current instance, which that may end. */
+void mk_sx_block_append(struct mk_sx *x, const struct mk_simplex_ref *ref,
+                        const struct mk_simplex_block *b);
+/** Appends the entries of a valid payload, or of its tail, for the current instance's tip. */
+void mk_sx_block_expand(struct mk_sx *x, struct mk_bytes payload);
+/** Appends the payload that the entries from `index` to the end of their block came from. */
+void mk_sx_block_collect(const struct mk_sx *x, struct mk_buf *out, uint64_t index);
+void mk_sx_anchor_put(struct mk_buf *out, const struct mk_simplex_ref *block, struct mk_bytes tail);
+/** The block that the anchor at that index names. false: there is no anchor. */
+bool mk_sx_anchor_get(const struct mk_sx *x, struct mk_simplex_ref *ret, uint64_t index);
+
+/* --- journal.c -------------------------------------------------------------------------------- */
+
+/** r is copied. Returns its sequence number. */
+uint64_t mk_sx_journal_add(struct mk_sx *x, const struct mk_simplex_record *r);
+/** Takes a record from the store. false: it is malformed. */
+bool mk_sx_journal_recover(struct mk_sx *x, struct mk_bytes pc);
+bool mk_sx_journal_is_durable(const struct mk_sx_instance *in); /* all its records are */
+/** Gives a new core its records. The errors are those of mk_simplex_restore(). */
+int mk_sx_journal_replay(struct mk_sx_instance *in);
+/** A block that is not in the log, lent until the next flush. false: there is none. */
+bool mk_sx_journal_block(const struct mk_sx_instance *in, struct mk_simplex_block *ret,
+                         const struct mk_simplex_ref *ref);
+/** Writes the new entries and records, and lets the member apply those entries. */
+void mk_sx_journal_flush(struct mk_sx *x);
+/** The same, and writes all that the store has once more. */
+void mk_sx_journal_rewrite(struct mk_sx *x);
+void mk_sx_journal_close(struct mk_sx *x);
+
+/* --- epochs.c --------------------------------------------------------------------------------- */
+
+/** Replaces all instances by the one that continues the member's present state, after `tip`. */
+void mk_sx_epoch_resume(struct mk_sx *x, const struct mk_simplex_ref *tip);
+/** The input is the log's last entry. If it ends the current instance, the next one begins. */
+void mk_sx_epoch_follow(struct mk_sx *x, struct mk_bytes input);
+void mk_sx_instance_free(struct mk_sx_instance **io); /* leaves NULL, which is fine too */
+unsigned mk_sx_quorum(const struct mk_sx_instance *in);
+
+/* --- instance.c ------------------------------------------------------------------------------- */
+
+void mk_sx_instances_turn(struct mk_sx *x);
+void mk_sx_instances_receive(struct mk_member *m, const struct mk_simplex_message *msg);
+void mk_sx_instances_link(struct mk_member *m, bool up);
+void mk_sx_instances_durable(struct mk_sx *x, uint64_t sequence);
+/** Of the current instance; zeros if that does not run. */
+struct mk_simplex_status mk_sx_status(const struct mk_sx *x);
+
+/* --- links.c ---------------------------------------------------------------------------------- */
+
+/** false: m is not linked or its link is congested, and the message is dropped. */
+bool mk_sx_send(struct mk_member *m, const struct mk_sx_message *msg);
+void mk_sx_send_all(struct mk_sx *x, const struct mk_sx_message *msg);
+bool mk_sx_is_linked(const struct mk_member *m); /* and it has a log */
+bool mk_sx_has_room(const struct mk_member *m);  /* for messages that can wait */
+bool mk_sx_is_available(const struct mk_sx *x);  /* a quorum answers */
+uint64_t mk_sx_timeout_ns(const struct mk_sx *x);
+
+/* --- queues.c --------------------------------------------------------------------------------- */
+
+/** Queues a copy of an input of this member. false: the queue is full, or the input too large. */
+bool mk_sx_queue_own(struct mk_sx *x, struct mk_bytes input);
+bool mk_sx_queue_has_own(const struct mk_sx *x, struct mk_bytes input);
+void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in);
+void mk_sx_queue_clear(struct mk_sx_queue *q);
+/** The input of that hash is in the log. */
+void mk_sx_queues_remove(struct mk_sx *x, const struct mk_id *hash);
+void mk_sx_queues_relay(struct mk_sx *x);
+bool mk_sx_queues_wait(const struct mk_sx *x); /* something could be proposed */
+/** Fills x->payload with inputs that are in none of the `pending` payloads. */
+void mk_sx_queues_draw(struct mk_sx *x, const struct mk_bytes *pending, size_t n_pending);
+/** false: too much is not applied or not sealed yet to vote for that valid payload. */
+bool mk_sx_queues_accept(const struct mk_sx *x, struct mk_bytes payload);
+
+/* --- submit.c, start.c, snapshots.c, status.c: as in struct mk_order_ops ---------------------- */
+
+int mk_sx_submit(struct mk_group *g, struct mk_order_input *in, struct mk_fault *reterr);
+bool mk_sx_is_lost(struct mk_group *g, struct mk_order_input *in);
+int mk_sx_begin(struct mk_group *g, struct mk_order_snapshot *first);
+int mk_sx_open(struct mk_group *g, enum mk_order_start start, const struct mk_order_snapshot *first,
+               struct mk_fault *reterr);
+int mk_sx_snapshot(struct mk_group *g, enum mk_snapshot_step step, struct mk_order_snapshot *s);
+struct mk_order_entry mk_sx_entry(const struct mk_group *g, uint64_t index);
+uint64_t mk_sx_index(const struct mk_group *g, enum mk_order_index which);
+bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_member *m);
+struct mk_member *mk_sx_hub(struct mk_group *g);
+uint64_t mk_sx_stored_by(const struct mk_member *m);
+void mk_sx_describe(const struct mk_group *g, struct mk_group_status *io);
+bool mk_sx_warn(const struct mk_group *g, bool of_disk, char ret[MK_REASON_MAX]);
+
+/** Is it live, with the disk of its seat, and no longer rejoining? m may be NULL. */
+bool mk_sx_can_sign(const struct mk_member *m);
+/** The stored snapshot, lent until the next one. false: there is none, or it is malformed. */
+bool mk_sx_snapshot_stored(const struct mk_sx *x, struct mk_sx_snapshot *ret);
+struct mk_order_snapshot mk_sx_snapshot_file(const struct mk_sx_snapshot *s);
+
+/* --- transfer.c ------------------------------------------------------------------------------- */
+
+void mk_sx_transfer_asked(struct mk_member *m);
+void mk_sx_transfer_offered(struct mk_member *m, const struct mk_sx_snapshot *s);
+/** Could a snapshot of that size from m be honest? */
+bool mk_sx_transfer_allows(const struct mk_sx *x, const struct mk_member *m, uint64_t size);
+void mk_sx_transfer_end(struct mk_sx *x);
+void mk_sx_transfer_turn(struct mk_sx *x);
+
+/* --- reads.c ---------------------------------------------------------------------------------- */
+
+void mk_sx_read(struct mk_group *g, struct mk_query *q);
+void mk_sx_reads_turn(struct mk_sx *x);
+
+/* --- seat.c ----------------------------------------------------------------------------------- */
+
+/** Stores that this disk has every vote that the member may still need. The store's errors. */
+int mk_sx_seat_admit(struct mk_sx *x);
+/** Is this member on the roster that orders, or on the one that is about to? */
+bool mk_sx_takes_part(const struct mk_sx *x);
+void mk_sx_seat_turn(struct mk_sx *x);
+
+/* --- change.c --------------------------------------------------------------------------------- */
+
+/** Prepares a verified change, or cancels one; p is copied. MK_EREFUSED: it could not finish. */
+int mk_sx_change_submit(struct mk_sx *x, const struct mk_proposal *p, struct mk_fault *reterr);
+void mk_sx_change_received(struct mk_member *m, const struct mk_proposal *p);
+void mk_sx_change_seated(struct mk_member *m, const struct mk_signed_claim *seat);
+void mk_sx_change_greet(struct mk_member *m);
+void mk_sx_change_turn(struct mk_sx *x);
+void mk_sx_change_close(struct mk_sx *x);
+
+#endif

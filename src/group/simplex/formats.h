@@ -1,0 +1,58 @@
+/* formats.h - what the driver stores and sends besides the core's records and messages. */
+#ifndef GROUP_SIMPLEX_FORMATS_H
+#define GROUP_SIMPLEX_FORMATS_H
+
+#include "simplex/wire.h"
+#include "state/entry.h"
+
+#define MK_SX_ANCHOR_TAG 0x7fu     /* no kind of Logged, so the state only hashes the entry */
+#define MK_SX_TAIL_MAX (64u << 10) /* bytes of a payload that follow an anchored input */
+
+MK_BLOB_DECLARE(mk_sx_tail)
+
+/* `invalid` is the payload if it broke the rules and so gave no entries. */
+#define MK_SX_HEADER_TABLE(F, S) \
+    F(S, mk_u64, epoch)          \
+    F(S, mk_simplex_ref, block)  \
+    F(S, mk_simplex_ref, parent) \
+    F(S, mk_simplex_payload, invalid)
+MK_STRUCT_DECLARE(mk_sx_header, MK_SX_HEADER_TABLE)
+
+/* A snapshot, its block, and the rest of that block's payload. `log` is the hash of the log before
+ * the anchor, and `entry` the hash of the entry at `index`. A first state has a block of zeros. */
+#define MK_SX_SNAPSHOT_TABLE(F, S) \
+    F(S, mk_u64, index)            \
+    F(S, mk_u64, size)             \
+    F(S, mk_id, hash)              \
+    F(S, mk_simplex_ref, block)    \
+    F(S, mk_sx_tail, tail)         \
+    F(S, mk_id, log)               \
+    F(S, mk_id, entry)
+MK_STRUCT_DECLARE(mk_sx_snapshot, MK_SX_SNAPSHOT_TABLE)
+
+/* pc(Logged). A copy in the log after entry `after` makes it unnecessary. */
+#define MK_SX_INPUT_TABLE(F, S) \
+    F(S, mk_u64, after)         \
+    F(S, mk_simplex_payload, bytes)
+MK_STRUCT_DECLARE(mk_sx_input, MK_SX_INPUT_TABLE)
+
+/* The highest view that the sender has seen notarized, in answer to AskHighest(round). */
+#define MK_SX_HIGHEST_TABLE(F, S) \
+    F(S, mk_u64, round)           \
+    F(S, mk_u64, epoch)           \
+    F(S, mk_u64, view)
+MK_STRUCT_DECLARE(mk_sx_highest, MK_SX_HIGHEST_TABLE)
+
+/* It travels as the bytes of the member message Raft. Seat is a newcomer's answer to Prepare. */
+#define MK_SX_MESSAGE_TABLE(F, S)               \
+    F(S, Core, 0, mk_simplex_message, core)     \
+    F(S, Input, 1, mk_sx_input, input)          \
+    F(S, AskHighest, 2, mk_u64, ask_highest)    \
+    F(S, Highest, 3, mk_sx_highest, highest)    \
+    F(S, AskSnapshot, 4, mk_unit, ask_snapshot) \
+    F(S, Snapshot, 5, mk_sx_snapshot, snapshot) \
+    F(S, Prepare, 6, mk_proposal, prepare)      \
+    F(S, Seat, 7, mk_signed_claim, seat)
+MK_ENUM_DECLARE(mk_sx_message, MK_SX_MESSAGE_TABLE)
+
+#endif

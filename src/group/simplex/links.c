@@ -1,0 +1,66 @@
+/* links.c - sending to the other members, and what their links allow. */
+#include "group/core/core.h"
+#include "group/simplex/driver_int.h"
+
+#define LINKS_ROOM_BYTES (256u << 10) /* held for a member; above it, inputs and repairs wait */
+#define LINKS_HELD_MAX (MK_OUTBOX_MAX / 2)
+#define LINKS_TIMEOUT_MS 300u
+#define LINKS_TIMEOUT_TRIPS 4u
+#define LINKS_TIMEOUT_SYNCS 4u
+#define LINKS_SYNC_MAX_NS (2 * MK_S) /* a disk that hung once must not delay later views */
+
+_Static_assert(MK_SIMPLEX_MESSAGE_MAX < MK_WIRE_RAFT_MAX, "the core's messages fit a link");
+
+bool mk_sx_is_linked(const struct mk_member *m)
+{
+    return m->up && m->founded;
+}
+
+bool mk_sx_has_room(const struct mk_member *m)
+{
+    return m->out.held.n - m->out.at <= LINKS_ROOM_BYTES;
+}
+
+bool mk_sx_send(struct mk_member *m, const struct mk_sx_message *msg)
+{
+    struct mk_buf pc = {0};
+
+    if (!m->up || m->out.held.n - m->out.at > LINKS_HELD_MAX)
+        return false;
+    mk_encode(&pc, &mk_sx_message_type, msg);
+    mk_member_send(
+        m, &(struct mk_member_message){mk_member_message_Raft, .u.raft = mk_buf_bytes(&pc)});
+    mk_buf_done(&pc);
+    return true;
+}
+
+void mk_sx_send_all(struct mk_sx *x, const struct mk_sx_message *msg)
+{
+    for (unsigned i = 0; i < x->g->members.n; i++)
+        (void)mk_sx_send(x->g->members.v[i], msg);
+}
+
+bool mk_sx_is_available(const struct mk_sx *x)
+{
+    unsigned n = 0;
+
+    if (x->current == NULL || x->g->restored.listens || x->g->life.state == MK_GROUP_FAILED)
+        return false;
+    for (size_t i = 0; i < x->current->roster.peers.n; i++) {
+        const struct mk_member *m = mk_members_find(x->g, &x->current->peers[i]);
+
+        n += mk_member_is_live(m) && (m->founded || m->i == x->g->members.self);
+    }
+    return n >= mk_sx_quorum(x->current);
+}
+
+/* By the nearest majority, since a liar can make its own link look as long as it likes. */
+uint64_t mk_sx_timeout_ns(const struct mk_sx *x)
+{
+    const struct mk_group *g = x->g;
+    const uint32_t least_ms =
+        g->options.election_ms > 0 ? g->options.election_ms : LINKS_TIMEOUT_MS;
+
+    return mk_link_patience_ns(mk_members_majority_link(g), least_ms, LINKS_TIMEOUT_TRIPS) +
+           LINKS_TIMEOUT_SYNCS * mk_min(mk_store_sync_ns(g->store), LINKS_SYNC_MAX_NS);
+}

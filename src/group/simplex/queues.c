@@ -1,0 +1,263 @@
+/* queues.c - inputs that wait for a block.
+ *
+ * A member sends its inputs to all, and each keeps a bounded queue for each sender. A leader draws
+ * from the queues in turn, so a sender that floods delays only itself. An input stays until it is
+ * finalized. A queue ends with its sender's conversation, and is sent again on the next one. */
+#include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/wake.h"
+#include "group/simplex/driver_int.h"
+#include "state/statements.h"
+
+#include <string.h>
+
+#define QUEUES_LOOK_BACK 4096u /* entries that are searched for an input that comes late */
+#define QUEUES_BACKLOG_BYTES (64u << 20)
+
+struct queues_input {
+    struct mk_list node;
+    struct mk_id hash;
+    uint64_t number; /* of an own one */
+    bool is_taken;   /* by the proposal that is being made, or by an ancestor */
+    struct mk_bytes bytes;
+    uint8_t p[];
+};
+
+static struct queues_input *queues_find(const struct mk_sx_queue *q, const struct mk_id *hash)
+{
+    mk_list_each_of (struct queues_input, in, &q->inputs, node) {
+        if (mk_id_eq(&in->hash, hash))
+            return in;
+    }
+    return NULL;
+}
+
+static void queues_drop(struct mk_sx_queue *q, struct queues_input *in)
+{
+    q->n--;
+    q->bytes -= in->bytes.n;
+    mk_list_del(&in->node);
+    mk_free(in);
+}
+
+void mk_sx_queue_clear(struct mk_sx_queue *q)
+{
+    mk_list_each_of (struct queues_input, in, &q->inputs, node)
+        queues_drop(q, in);
+}
+
+void mk_sx_queues_remove(struct mk_sx *x, const struct mk_id *hash)
+{
+    for (unsigned i = 0; i < x->g->members.n; i++) {
+        struct queues_input *in = queues_find(&x->peers[i].queue, hash);
+
+        if (in != NULL)
+            queues_drop(&x->peers[i].queue, in);
+    }
+}
+
+/* --- adding ----------------------------------------------------------------------------------- */
+
+static bool queues_is_logged(const struct mk_sx *x, const struct mk_id *hash, uint64_t after)
+{
+    const struct mk_sx_entry *e;
+
+    after = mk_max(after, mk_sub_sat(mk_sx_last(x), QUEUES_LOOK_BACK));
+    for (uint64_t i = mk_sx_last(x); i > after && (e = mk_sx_log_at(x, i)) != NULL; i--)
+        if (mk_id_eq(&e->input, hash))
+            return true;
+    return false;
+}
+
+/* Room does not depend on the input's size, so a small one never overtakes a large one. */
+static bool queues_add(struct mk_sx *x, unsigned slot, struct mk_bytes input, uint64_t after)
+{
+    const bool is_own = slot == x->g->members.self;
+    /* Commands leave room for the member's other inputs, and a receiver may be behind. */
+    const size_t parts = !is_own ? 1 : mk_sx_input_is_command(input) ? 4 : 2;
+    const struct mk_id hash = mk_hash(input);
+    struct mk_sx_queue *q = &x->peers[slot].queue;
+    struct queues_input *in;
+
+    if (queues_find(q, &hash) != NULL || queues_is_logged(x, &hash, after))
+        return true;
+    if (!mk_sx_input_is_valid(input) || q->n >= MK_SX_QUEUE_INPUTS / parts ||
+        q->bytes >= MK_SX_QUEUE_BYTES / parts)
+        return false;
+    in = mk_alloc(sizeof *in + input.n);
+    in->hash = hash;
+    in->number = is_own ? ++x->queues.number : 0;
+    in->bytes = MK_BYTES(in->p, input.n);
+    if (input.n > 0)
+        memcpy(in->p, input.p, input.n);
+    mk_list_add_tail(&q->inputs, &in->node);
+    q->n++;
+    q->bytes += input.n;
+    mk_group_wake(x->g);
+    return true;
+}
+
+bool mk_sx_queue_own(struct mk_sx *x, struct mk_bytes input)
+{
+    return queues_add(x, x->g->members.self, input, mk_state_index(x->g->st));
+}
+
+bool mk_sx_queue_has_own(const struct mk_sx *x, struct mk_bytes input)
+{
+    const struct mk_id hash = mk_hash(input);
+
+    return queues_find(&x->peers[x->g->members.self].queue, &hash) != NULL;
+}
+
+void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in)
+{
+    struct mk_sx *x = m->g->simplex;
+
+    if (x->current != NULL && (m->in_roster || mk_roster_has(&x->current->roster, &m->peer)))
+        (void)queues_add(x, m->i, in->bytes, in->after);
+}
+
+static void queues_relay_to(struct mk_sx *x, struct mk_member *m)
+{
+    struct mk_sx_peer *p = &x->peers[m->i];
+
+    mk_list_each_of (struct queues_input, in, &x->peers[x->g->members.self].queue.inputs, node) {
+        const struct mk_sx_message msg = {mk_sx_message_Input,
+                                          .u.input = {mk_sx_last(x), in->bytes}};
+
+        if (in->number <= p->relayed)
+            continue;
+        if (!mk_sx_has_room(m) || !mk_sx_send(m, &msg)) {
+            mk_sx_wake_at(x, mk_now(x->g->env) + MK_SX_POLL_NS);
+            return;
+        }
+        p->relayed = in->number;
+    }
+}
+
+/* An observer could never propose them. */
+void mk_sx_queues_relay(struct mk_sx *x)
+{
+    for (unsigned i = 0; i < x->g->members.n && x->current != NULL; i++) {
+        struct mk_member *m = x->g->members.v[i];
+
+        if (mk_sx_is_linked(m) && x->peers[i].relayed < x->queues.number &&
+            mk_roster_has(&x->current->roster, &m->peer))
+            queues_relay_to(x, m);
+    }
+}
+
+/* --- proposing -------------------------------------------------------------------------------- */
+
+static bool queues_is_overloaded(const struct mk_sx *x)
+{
+    const struct mk_sx_entry *next = mk_sx_log_at(x, mk_state_index(x->g->st) + 1);
+
+    return mk_seals_stalled(x->g) ||
+           (next != NULL && x->log.v[x->log.n - 1].bytes - next->bytes > QUEUES_BACKLOG_BYTES);
+}
+
+/* Ballots and other small inputs must pass during an overload, since they may end it. */
+static bool queues_can_wait(struct mk_bytes input)
+{
+    return mk_sx_input_is_command(input) || input.n > MK_SX_TAIL_MAX / 2;
+}
+
+bool mk_sx_queues_accept(const struct mk_sx *x, struct mk_bytes payload)
+{
+    if (!queues_is_overloaded(x))
+        return true;
+    for (struct mk_bytes rest = payload, input; mk_sx_payload_next(&rest, &input);)
+        if (queues_can_wait(input))
+            return false;
+    return payload.n <= MK_SX_TAIL_MAX;
+}
+
+static bool queues_hold_commands(const struct mk_sx *x)
+{
+    return mk_state_is_paused(x->g->st) || queues_is_overloaded(x);
+}
+
+bool mk_sx_queues_wait(const struct mk_sx *x)
+{
+    const bool holds = queues_hold_commands(x);
+
+    for (unsigned i = 0; i < x->g->members.n; i++) {
+        mk_list_each_of (struct queues_input, in, &x->peers[i].queue.inputs, node) {
+            if (!holds || !queues_can_wait(in->bytes))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* Several members may have sent the same input. */
+static void queues_mark_taken(struct mk_sx *x, struct mk_id hash)
+{
+    for (unsigned i = 0; i < x->g->members.n; i++) {
+        struct queues_input *in = queues_find(&x->peers[i].queue, &hash);
+
+        if (in != NULL)
+            in->is_taken = true;
+    }
+}
+
+struct queues_draft {
+    struct mk_buf ranks[MK_SX_ENDING + 1];
+    struct mk_list *next[MK_MEMBERS_MAX];
+    size_t room; /* bytes */
+    unsigned weight;
+};
+
+static bool queues_fits(const struct queues_draft *d, struct mk_bytes input)
+{
+    const size_t n = sizeof(uint32_t) + input.n;
+
+    if (n > d->room || d->weight + mk_sx_input_weight(input) > MK_SX_WEIGHT_MAX)
+        return false;
+    return mk_sx_input_rank(input) == MK_SX_PLAIN ||
+           d->ranks[MK_SX_ANCHORED].n + d->ranks[MK_SX_ENDING].n + n <= MK_SX_TAIL_MAX;
+}
+
+/* false: that queue has no more, or its next input does not fit. */
+static bool queues_draw_one(struct mk_sx *x, struct queues_draft *d, unsigned slot)
+{
+    for (; d->next[slot] != &x->peers[slot].queue.inputs; d->next[slot] = d->next[slot]->next) {
+        const struct queues_input *in = mk_container_of(d->next[slot], struct queues_input, node);
+
+        if (in->is_taken)
+            continue;
+        if (!queues_fits(d, in->bytes))
+            return false;
+        mk_sx_payload_put(&d->ranks[mk_sx_input_rank(in->bytes)], in->bytes);
+        d->room -= sizeof(uint32_t) + in->bytes.n;
+        d->weight += mk_sx_input_weight(in->bytes);
+        queues_mark_taken(x, in->hash);
+        return true;
+    }
+    return false;
+}
+
+void mk_sx_queues_draw(struct mk_sx *x, const struct mk_bytes *pending, size_t n_pending)
+{
+    const bool holds = queues_hold_commands(x);
+    const unsigned n = x->g->members.n;
+    struct queues_draft d = {.room = holds ? MK_SX_TAIL_MAX : MK_SIMPLEX_PAYLOAD_MAX};
+
+    for (unsigned i = 0; i < n; i++) {
+        d.next[i] = x->peers[i].queue.inputs.next;
+        mk_list_each_of (struct queues_input, in, &x->peers[i].queue.inputs, node)
+            in->is_taken = holds && queues_can_wait(in->bytes);
+    }
+    for (size_t i = 0; i < n_pending; i++)
+        for (struct mk_bytes rest = pending[i], input; mk_sx_payload_next(&rest, &input);)
+            queues_mark_taken(x, mk_hash(input));
+    /* Its own queue is first, so even the largest input has room once in each round of leaders. */
+    for (unsigned slot = x->g->members.self, misses = 0; misses < n; slot = (slot + 1) % n)
+        misses = queues_draw_one(x, &d, slot) ? 0 : misses + 1;
+    for (size_t i = 0; i < MK_COUNT(d.ranks); i++) {
+        mk_buf_put(&x->payload, d.ranks[i].p, d.ranks[i].n);
+        mk_buf_done(&d.ranks[i]);
+    }
+    MK_ASSERT(mk_sx_payload_is_valid(mk_buf_bytes(&x->payload)));
+}

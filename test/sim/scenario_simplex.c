@@ -1,0 +1,425 @@
+/* Committees whose log is ordered by Simplex: src/group/simplex. */
+#include "cluster.h"
+#include "group/core/core.h"
+#include "group/simplex/driver_int.h"
+#include "state/image.h"
+#include "toy.h"
+
+#include <internal/fork.h>
+#include <mosaik/replay.h>
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define SOON_MS 10000u
+#define LATER_MS 60000u
+
+static struct cluster *founded(struct cluster_options o)
+{
+    struct cluster *c;
+
+    o.n = o.n != 0 ? o.n : 4;
+    o.trust = MK_TRUST_MAJORITY;
+    c = cluster_new(&o);
+    assert_true(cluster_until_ready(c, SOON_MS));
+    assert_non_null(cluster_group(c, 0)->simplex);
+    assert_true(cluster_write_many(c, o.clients > 0 ? 0 : 5)); /* clients use the same keys */
+    assert_true(cluster_until_equal(c, SOON_MS));
+    return c;
+}
+
+static void finish(struct cluster *c)
+{
+    assert_int_equal(cluster_set(c, "last", "write", LATER_MS), 0);
+    assert_true(cluster_until_equal(c, LATER_MS));
+    assert_true(cluster_until_certified(c, LATER_MS));
+    cluster_check_durable(c);
+    cluster_free(c);
+}
+
+static struct mk_sx *driver(struct cluster *c, unsigned i)
+{
+    return cluster_group(c, i)->simplex;
+}
+
+/* Member `other` as member i knows it. */
+static struct mk_member *slot(struct cluster *c, unsigned i, unsigned other)
+{
+    return mk_member_of_peer(cluster_group(c, i), &c->peers[other]);
+}
+
+static void tell(struct cluster *c, unsigned from, unsigned to, struct mk_sx_message msg)
+{
+    assert_true(mk_sx_send(slot(c, from, to), &msg));
+}
+
+/* --- crashes ---------------------------------------------------------------------------------- */
+
+static void any_one_member_may_be_down(void **state)
+{
+    (void)state;
+    for (unsigned n = 3; n <= 5; n++) {
+        struct cluster *c = founded((struct cluster_options){.seed = n, .n = n});
+
+        for (unsigned i = 0; i < n; i++) {
+            world_crash(c->w, i);
+            assert_true(cluster_write_many(c, 2 * n));
+            world_restart(c->w, i);
+            assert_true(cluster_until_equal(c, LATER_MS));
+        }
+        finish(c);
+    }
+}
+
+static void power_fails_on_all_at_each_step_of_a_write(void **state)
+{
+    (void)state;
+    for (unsigned steps = 0; steps < 120; steps += 3) {
+        struct cluster *c =
+            founded((struct cluster_options){.seed = steps, .snapshot_entries = 24});
+
+        assert_int_equal(cluster_set(c, "before", "kept", SOON_MS), 0);
+        assert_int_equal(cluster_command(c, 1, "set during open", 0), MK_ETIMEDOUT);
+        for (unsigned i = 0; i < steps; i++)
+            world_step(c->w);
+        for (unsigned i = 0; i < c->n; i++)
+            world_crash(c->w, i);
+        for (unsigned i = 0; i < c->n; i++)
+            world_restart(c->w, i);
+        assert_true(cluster_write_many(c, 4));
+        for (unsigned i = 0; i < c->n; i++)
+            assert_int_equal(mk_sx_status(driver(c, i)).convicted, 0);
+        finish(c);
+    }
+}
+
+static void a_member_that_missed_the_last_block_catches_up_and_all_rest(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 1});
+    uint64_t view;
+
+    (void)state;
+    world_isolate(c->w, 3);
+    for (unsigned i = 0; i < 3; i++)
+        world_break(c->w, i, 3);
+    assert_int_equal(cluster_set(c, "missed", "1", SOON_MS), 0);
+    world_run(c->w, SOON_MS);
+    world_heal(c->w);
+    assert_true(cluster_until_equal(c, LATER_MS));
+    world_run(c->w, SOON_MS);
+    view = mk_sx_status(driver(c, 0)).view;
+    world_run(c->w, LATER_MS);
+    for (unsigned i = 0; i < c->n; i++) {
+        assert_int_equal(mk_sx_status(driver(c, i)).view, view);
+        assert_int_equal(driver(c, i)->deadline, UINT64_MAX);
+    }
+    finish(c);
+}
+
+static void a_lost_disk_votes_only_after_its_seat(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 2});
+
+    (void)state;
+    world_kill(c->w, 2);
+    world_kill(c->w, 3);
+    cluster_lose_disk(c, 3);
+    assert_int_equal(cluster_command(c, 0, "set too few", SOON_MS), MK_ETIMEDOUT);
+    assert_string_equal(cluster_value(c, 3, "k4"), "4");
+    assert_false(mk_sx_status(driver(c, 3)).voting);
+    world_restart(c->w, 2);
+    assert_true(cluster_until_state(c, 3, MK_GROUP_FOLLOWING, LATER_MS));
+    world_kill(c->w, 1);
+    assert_true(cluster_write_many(c, 5));
+    world_restart(c->w, 1);
+    finish(c);
+}
+
+/* --- queues and blocks ------------------------------------------------------------------------ */
+
+static void a_flood_fills_only_its_senders_queue(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 3});
+    static uint8_t junk[100000] = {mk_logged_Write};
+    uint64_t view;
+
+    (void)state;
+    for (unsigned to = 0; to < 3; to++) {
+        const struct mk_sx_queue *q = &driver(c, to)->peers[3].queue;
+
+        for (junk[2] = 0; junk[2] < 100; junk[2]++)
+            mk_sx_queue_received(slot(c, to, 3), &(struct mk_sx_input){0, {junk, sizeof junk}});
+        assert_in_range(q->bytes, MK_SX_QUEUE_BYTES, MK_SX_QUEUE_BYTES + sizeof junk);
+    }
+    view = mk_sx_status(driver(c, 0)).view;
+    assert_int_equal(cluster_set(c, "honest", "1", SOON_MS), 0);
+    assert_in_range(mk_sx_status(driver(c, 0)).view, view, view + c->n + 1);
+    assert_true(driver(c, 0)->peers[3].queue.n > 0);
+    finish(c);
+}
+
+/* Each input is only its tag. */
+static bool is_valid_payload(const uint8_t *tags, size_t n, size_t cut)
+{
+    struct mk_buf payload = {0};
+    bool is_valid;
+
+    for (size_t i = 0; i < n; i++)
+        mk_sx_payload_put(&payload, MK_BYTES(&tags[i], 1));
+    is_valid = mk_sx_payload_is_valid(MK_BYTES(payload.p, payload.n - cut));
+    mk_buf_done(&payload);
+    return is_valid;
+}
+
+static void a_payload_that_breaks_a_rule_is_invalid(void **state)
+{
+    const uint8_t sorted[] = {mk_logged_Write, mk_logged_Statement, mk_logged_Changed};
+    uint8_t many[MK_SX_WEIGHT_MAX + 1];
+
+    (void)state;
+    memset(many, mk_logged_Advance, sizeof many);
+    assert_true(is_valid_payload(sorted, 3, 0));
+    assert_true(is_valid_payload(many, sizeof many - 1, 0));
+    assert_false(is_valid_payload(many, sizeof many, 0));
+    assert_false(is_valid_payload(sorted, 3, 1));
+    assert_false(is_valid_payload((uint8_t[]){mk_logged_Changed, mk_logged_Statement}, 2, 0));
+    assert_false(is_valid_payload((uint8_t[]){mk_logged_Reconfigure, mk_logged_Write}, 2, 0));
+    assert_false(is_valid_payload((uint8_t[]){mk_logged_Genesis}, 1, 0));
+    assert_false(is_valid_payload((uint8_t[]){MK_SX_ANCHOR_TAG}, 1, 0));
+}
+
+/* --- snapshots -------------------------------------------------------------------------------- */
+
+/* Member 3 is down, and the others no longer have the blocks that it lacks. */
+static struct cluster *left_behind(uint64_t seed)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = seed, .snapshot_entries = 40});
+
+    world_kill(c->w, 3);
+    assert_true(cluster_write_many(c, 80));
+    world_run(c->w, SOON_MS);
+    return c;
+}
+
+static void a_member_far_behind_installs_a_snapshot_and_votes(void **state)
+{
+    struct cluster *c = left_behind(4);
+
+    (void)state;
+    world_kill(c->w, 2);
+    world_restart(c->w, 3);
+    assert_int_equal(cluster_set(c, "needs", "3", LATER_MS), 0);
+    world_restart(c->w, 2);
+    assert_true(cluster_until_equal(c, LATER_MS));
+    assert_true(cluster_group(c, 3)->snap_fetch.n_installed > 0);
+    world_crash(c->w, 3);
+    world_restart(c->w, 3);
+    finish(c);
+}
+
+static bool has_refused_the_block(void *c)
+{
+    return strstr(cluster_group(c, 3)->notices.doubt, "a false block") != NULL;
+}
+
+static void a_true_snapshot_with_a_false_block_or_tail_is_refused(void **state)
+{
+    (void)state;
+    for (unsigned lie = 0; lie < 2; lie++) {
+        struct cluster *c = left_behind(5);
+        struct mk_sx_snapshot s;
+        struct mk_buf pc = {0};
+
+        assert_true(mk_sx_snapshot_stored(driver(c, 2), &s));
+        if (lie == 0)
+            s.block.view--;
+        else
+            s.tail = MK_BYTES("\0\0\0\0", 4);
+        mk_encode(&pc, &mk_sx_snapshot_type, &s);
+        assert_int_equal(mk_store_set_snapshot(cluster_group(c, 2)->disk, NULL, s.index,
+                                               mk_buf_bytes(&pc), s.index + 1, false),
+                         0);
+        mk_buf_done(&pc);
+        world_partition(c->w, 0x3);
+        world_restart(c->w, 3);
+        assert_true(world_run_until(c->w, has_refused_the_block, c, LATER_MS));
+        assert_int_equal(cluster_group(c, 3)->snap_fetch.n_installed, 0);
+        world_heal(c->w);
+        finish(c);
+    }
+}
+
+static void a_huge_snapshot_needs_a_second_members_word(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 6});
+    const struct mk_sx_message huge = {mk_sx_message_Snapshot, .u.snapshot.size = UINT64_C(1)
+                                                                                  << 36};
+
+    (void)state;
+    for (unsigned from = 1; from <= 2; from++) {
+        tell(c, from, 0, huge);
+        world_run(c->w, 100);
+        assert_int_equal(mk_sx_transfer_allows(driver(c, 0), slot(c, 0, 1), huge.u.snapshot.size),
+                         from == 2);
+    }
+    finish(c);
+}
+
+/* --- reads ------------------------------------------------------------------------------------ */
+
+static void reads_are_linearizable_beside_a_member_that_is_cut_off(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 7, .clients = 4});
+
+    (void)state;
+    cluster_workload(c, 3, 20);
+    for (unsigned i = 0; i < c->n; i++) {
+        const uint64_t side = 1u << i | 1u << c->n;
+
+        world_run(c->w, 2000);
+        world_partition(c->w, side);
+        cluster_snatch(c, side);
+        world_run(c->w, 2000);
+        cluster_snatch(c, 0);
+        world_heal(c->w);
+    }
+    cluster_workload_stop(c);
+    world_run(c->w, SOON_MS);
+    assert_true(cluster_operations(c) > 100);
+    cluster_check_history(c);
+    finish(c);
+}
+
+/* --- rosters ---------------------------------------------------------------------------------- */
+
+struct epoch_wait {
+    struct cluster *c;
+    unsigned i;
+    uint64_t epoch;
+};
+
+static bool orders_epoch(void *arg)
+{
+    const struct epoch_wait *w = arg;
+    const struct mk_sx_instance *in = driver(w->c, w->i)->current;
+
+    return in != NULL && in->roster.epoch == w->epoch;
+}
+
+static void until_epoch(struct cluster *c, unsigned i, uint64_t epoch)
+{
+    assert_true(world_run_until(c->w, orders_epoch, &(struct epoch_wait){c, i, epoch}, LATER_MS));
+}
+
+static void the_whole_roster_is_replaced_while_clients_write(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 8, .spares = 4, .clients = 2});
+    const unsigned rosters[] = {0x1e, 0x3e, 0x1c, 0xe0};
+
+    (void)state;
+    cluster_workload(c, 3, 50);
+    for (unsigned i = 0; i < MK_COUNT(rosters); i++) {
+        assert_int_equal(cluster_propose(c, rosters[i]), 0);
+        until_epoch(c, (unsigned)__builtin_ctz(rosters[i]), 2 + i);
+        world_run(c->w, 3000);
+        assert_int_equal(cluster_set(c, "after", "change", SOON_MS), 0);
+    }
+    cluster_workload_stop(c);
+    world_run(c->w, SOON_MS);
+    cluster_check_history(c);
+    finish(c);
+}
+
+static bool has_a_draft(void *c)
+{
+    return mk_state_draft(cluster_group(c, 0)->st) != NULL;
+}
+
+/* Member 3 never returns, so the old roster has no vote to spare. */
+static void power_fails_on_all_at_each_step_of_a_change(void **state)
+{
+    (void)state;
+    for (unsigned steps = 0; steps < 400; steps += 9) {
+        struct cluster *c = founded((struct cluster_options){.seed = steps, .spares = 1});
+
+        world_kill(c->w, 3);
+        assert_int_equal(cluster_propose(c, 0x17), 0);
+        assert_true(world_run_until(c->w, has_a_draft, c, LATER_MS));
+        for (unsigned i = 0; i < steps; i++)
+            world_step(c->w);
+        for (unsigned i = 0; i < c->n; i++) {
+            if (i == 3)
+                continue;
+            world_crash(c->w, i);
+            world_restart(c->w, i);
+        }
+        until_epoch(c, 4, 2);
+        finish(c);
+    }
+}
+
+static void a_changed_without_its_quorums_ends_nothing(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 9});
+    struct mk_logged e = {mk_logged_Changed};
+
+    (void)state;
+    e.u.changed.roster =
+        (struct mk_roster){c->deployment, 2, mk_roster_id(&c->roster), {c->peers, 3}};
+    assert_int_equal(mk_order_submit(cluster_group(c, 3), &e, NULL), 0);
+    assert_true(cluster_write_many(c, 8));
+    assert_int_equal(driver(c, 3)->peers[3].queue.n, 0);
+    assert_int_equal(driver(c, 0)->current->roster.epoch, 1);
+    finish(c);
+}
+
+/* --- stored logs ------------------------------------------------------------------------------ */
+
+static void a_stored_log_replays_to_the_members_state(void **state)
+{
+    struct cluster *c = left_behind(10);
+    const struct mk_replay_options o = {.stable_id = c->stable_id,
+                                        .deployment = c->deployment,
+                                        .roster = &c->roster,
+                                        .trust = cluster_trust(c),
+                                        .machine = toy_new()};
+    const struct mk_id hash = mk_image_hash(cluster_group(c, 0)->st, &(uint64_t){0});
+    struct mk_id replayed;
+    struct mk_replay *r;
+    uint64_t index;
+
+    (void)state;
+    assert_int_equal(mk_replay_open(cluster_process(c, 0)->env, &r, &o, NULL), 0);
+    mk_replay_position(r, &index, &replayed);
+    assert_in_range(mk_replay_snapshot(r), 1, index - 1);
+    assert_int_equal(index, mk_sx_last(driver(c, 0)));
+    assert_memory_equal(&replayed, &hash, sizeof hash);
+    mk_replay_close(r);
+    cluster_free(c);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(any_one_member_may_be_down),
+        cmocka_unit_test(power_fails_on_all_at_each_step_of_a_write),
+        cmocka_unit_test(a_member_that_missed_the_last_block_catches_up_and_all_rest),
+        cmocka_unit_test(a_lost_disk_votes_only_after_its_seat),
+        cmocka_unit_test(a_flood_fills_only_its_senders_queue),
+        cmocka_unit_test(a_payload_that_breaks_a_rule_is_invalid),
+        cmocka_unit_test(a_member_far_behind_installs_a_snapshot_and_votes),
+        cmocka_unit_test(a_true_snapshot_with_a_false_block_or_tail_is_refused),
+        cmocka_unit_test(a_huge_snapshot_needs_a_second_members_word),
+        cmocka_unit_test(reads_are_linearizable_beside_a_member_that_is_cut_off),
+        cmocka_unit_test(the_whole_roster_is_replaced_while_clients_write),
+        cmocka_unit_test(power_fails_on_all_at_each_step_of_a_change),
+        cmocka_unit_test(a_changed_without_its_quorums_ends_nothing),
+        cmocka_unit_test(a_stored_log_replays_to_the_members_state),
+    };
+
+    world_use_simplex(true);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
