@@ -295,7 +295,7 @@ static void a_wrong_or_misplaced_block_is_fetched_elsewhere(void **state)
     struct sx_world *w = node->w;
     struct mk_simplex_block first = sx_block(w, 1, GENESIS),
                             second = sx_block(w, 2, sx_ref(w, first));
-    struct mk_simplex_block wrong[] = {sx_block(w, 2, GENESIS), first};
+    struct mk_simplex_block wrong[] = {{2, GENESIS, second.payload}, first};
 
     (void)state;
     propose(node, 2, GENESIS);
@@ -427,6 +427,42 @@ static void a_vote_is_neither_sent_nor_counted_before_its_sync(void **state)
     done(node->w);
 }
 
+/* The rule for a lost disk rests on this. */
+static void no_vote_is_cast_up_to_the_finalized_view(void **state)
+{
+    struct sx_node *node = alone();
+
+    (void)state;
+    certify(node, SX_NOTARIZE, VIEW(1));
+    certify(node, SX_FINALIZE, propose(node, 2, VIEW(1)));
+    assert_false(votes(node, SX_NOTARIZE, 2));
+    done(node->w);
+}
+
+static void a_vote_to_skip_names_no_block(void **state)
+{
+    struct sx_node *node = alone();
+    struct mk_simplex_vote vote = {.says = {SX_SKIP, VIEW(1)}};
+    struct mk_id digest = mk_simplex_digest(&node->w->config.instance, &vote.says);
+
+    (void)state;
+    node->w->config.ops->sign(&node->w->node[0], &vote.signature, &digest);
+    assert_int_equal(sx_give_vote(node, 0, vote), MK_EMALFORMED);
+    done(node->w);
+}
+
+static void a_vote_after_its_certificate_is_still_evidence(void **state)
+{
+    struct sx_node *node = alone();
+
+    (void)state;
+    sx_give_vote(node, 0, sx_vote(node->w, 0, SX_SKIP, VIEW(1)));
+    sx_give_cert(node, 1, sx_cert(node->w, 0xe, SX_FINALIZE, VIEW(1)));
+    sx_give_vote(node, 0, sx_vote(node->w, 0, SX_FINALIZE, VIEW(1)));
+    assert_int_equal(sx_status(node).convicted, 0x1);
+    done(node->w);
+}
+
 static void conflicting_certificates_stop_a_member_for_good(void **state)
 {
     struct sx_node *node = alone();
@@ -553,6 +589,79 @@ static void retired_members_only_serve_those_behind(void **state)
     done(w);
 }
 
+static void a_leader_whose_votes_come_last_is_not_skipped(void **state)
+{
+    struct sx_node *node = alone();
+
+    (void)state;
+    for (uint64_t view = 1; view <= 8; view++) {
+        sx_give_cert(node, 1, sx_cert(node->w, 0xe, SX_SKIP, VIEW(view)));
+        sx_give_vote(node, 0, sx_vote(node->w, 0, SX_SKIP, VIEW(view)));
+    }
+    assert_false(votes(node, SX_SKIP, 9));
+    done(node->w);
+}
+
+static void a_certificate_is_passed_on_at_once(void **state)
+{
+    struct sx_world *w = four(0x1);
+
+    (void)state;
+    certify(&w->node[3], SX_SKIP, VIEW(1));
+    sx_run(w, 2);
+    assert_int_equal(sx_status(&w->node[1]).view, 2);
+    done(w);
+}
+
+static void a_new_link_gets_the_proposal(void **state)
+{
+    struct sx_world *w = four(0);
+
+    (void)state;
+    w->loss = 100;
+    assert_false(sx_commits(w, 2));
+    sx_heal(w);
+    sx_run(w, 6);
+    assert_int_equal(sx_tip(&w->node[3]).ref.view, 1);
+    done(w);
+}
+
+static void a_vote_to_skip_wakes_the_group_and_a_stale_one_is_answered(void **state)
+{
+    struct sx_world *w = four(0x8);
+    struct mk_simplex_vote vote = sx_vote(w, 3, SX_SKIP, VIEW(1));
+
+    (void)state;
+    sx_give_vote(&w->node[0], 3, vote);
+    assert_true(sx_rests(w, 2 * SX_TIMEOUT));
+    assert_int_equal(sx_tip(&w->node[1]).ref.view, 1);
+    w->messages = 0;
+    sx_give_vote(&w->node[0], 3, vote);
+    assert_true(sx_rests(w, 2));
+    assert_int_equal(w->messages, 1);
+    done(w);
+}
+
+static void an_empty_block_finalizes_those_that_fill_the_memory(void **state)
+{
+    struct sx_node *node = alone();
+    struct mk_simplex_block empty = {.view = 2};
+
+    (void)state;
+    node->w->config.block_bytes = 1;
+    restart(node);
+    node->w->inputs++;
+    empty.parent = propose(node, 1, GENESIS);
+    certify(node, SX_NOTARIZE, empty.parent);
+    sx_give_block(node, 1, empty);
+    assert_true(votes(node, SX_NOTARIZE, 2));
+    certify(node, SX_FINALIZE, sx_ref(node->w, empty));
+    sx_run(node->w, 1);
+    assert_int_equal(sx_status(node).block_bytes, 0);
+    assert_true(sx_status(node).idle);
+    done(node->w);
+}
+
 static void timeouts_double_until_a_slow_network_commits(void **state)
 {
     struct sx_world *w = four(0x1);
@@ -658,6 +767,9 @@ int main(void)
         cmocka_unit_test(malformed_certificates_and_votes_are_refused),
         cmocka_unit_test(a_block_needs_its_leader_and_its_certificates),
         cmocka_unit_test(a_vote_is_neither_sent_nor_counted_before_its_sync),
+        cmocka_unit_test(no_vote_is_cast_up_to_the_finalized_view),
+        cmocka_unit_test(a_vote_to_skip_names_no_block),
+        cmocka_unit_test(a_vote_after_its_certificate_is_still_evidence),
         cmocka_unit_test(conflicting_certificates_stop_a_member_for_good),
         cmocka_unit_test(a_chain_without_the_committed_block_stops_a_member),
         cmocka_unit_test(a_base_alone_gives_no_vote),
@@ -665,6 +777,11 @@ int main(void)
         cmocka_unit_test(a_write_takes_three_delays_and_two_syncs),
         cmocka_unit_test(a_leader_without_a_link_is_skipped_until_it_returns),
         cmocka_unit_test(retired_members_only_serve_those_behind),
+        cmocka_unit_test(a_leader_whose_votes_come_last_is_not_skipped),
+        cmocka_unit_test(a_certificate_is_passed_on_at_once),
+        cmocka_unit_test(a_new_link_gets_the_proposal),
+        cmocka_unit_test(a_vote_to_skip_wakes_the_group_and_a_stale_one_is_answered),
+        cmocka_unit_test(an_empty_block_finalizes_those_that_fill_the_memory),
         cmocka_unit_test(timeouts_double_until_a_slow_network_commits),
         cmocka_unit_test(back_pressure_withholds_votes_except_for_empty_blocks),
         cmocka_unit_test(a_member_catches_up_with_a_busy_group_in_bounded_memory),
