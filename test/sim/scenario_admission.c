@@ -1,6 +1,7 @@
 /* scenario_admission.c - writers and readers whose tickets are missing, expired or not yet valid.
  */
 #include "outsider.h"
+#include "raft_only.h"
 
 #include "base/planted.h"
 #include "group/group_int.h"
@@ -244,7 +245,7 @@ int main(void)
         cmocka_unit_test(test_one_member_does_not_admit_for_all),
         cmocka_unit_test(test_an_admission_ends_with_the_ticket_and_without_a_reader),
         cmocka_unit_test(test_only_writing_renews_an_admission),
-        cmocka_unit_test(test_a_write_that_meets_a_new_revocation_list_is_admitted),
+        RAFT_ONLY(test_a_write_that_meets_a_new_revocation_list_is_admitted),
         cmocka_unit_test(test_a_writers_ticket_begins),
         cmocka_unit_test(test_a_reader_without_a_ticket),
         cmocka_unit_test(test_a_readers_ticket_expires),

@@ -1,6 +1,7 @@
 /* A deployment hands its state to the next one: through crashes at each step, with absent
  * members, and while a client with the first file writes and follows a feed. */
 #include "carry_steps.h"
+#include "group/core/order.h"
 
 static void test_three_carries_keep_everything_and_clients_follow(void **state)
 {
@@ -53,7 +54,7 @@ static bool has_reached(void *arg)
                                  p->copy != NULL && p->copy->info.size > 0,
                                  p->has_signed,
                                  g->found.known,
-                                 g->drive.raft != NULL,
+                                 g->order.is_open,
                                  steps.n > 0 && steps.v[0].carried.some};
 
     for (enum step step = v->step; step < STEPS; step++) {
@@ -196,7 +197,7 @@ static void test_an_ordered_map_is_carried_and_fetched_by_an_empty_member(void *
         bed_await_client(b, 1);
         bed_check(b, 1);
         world_run(b->w, 1000);
-        assert_true(mk_consensus_snapshot(bed_group(b, 2, 1)->drive.raft) > 0);
+        assert_true(mk_order_index(bed_group(b, 2, 1), MK_ORDER_SNAPSHOT) > 0);
         for (unsigned i = 0; i < 3; i++) {
             assert_is_in_order(mk_group_surfaces(bed_group(b, i, 1)), 129);
             hashes[i] = mk_trie_root(&bed_group(b, i, 1)->st->surfaces.v[0].map);

@@ -7,6 +7,7 @@
 #include "reader/client_int.h"
 #include "reader/newest.h"
 #include "readers.h"
+#include "raft_only.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -272,7 +273,7 @@ int main(void)
         cmocka_unit_test(test_a_false_acknowledgement_stops_counting),
         cmocka_unit_test(test_the_newest_version_includes_the_writes_of_others),
         cmocka_unit_test(test_only_a_surface_id_is_logged_as_a_barrier),
-        cmocka_unit_test(test_the_leader_checks_a_forwarded_barrier),
+        RAFT_ONLY(test_the_leader_checks_a_forwarded_barrier),
         cmocka_unit_test(test_readers_have_a_bounded_share_of_barriers),
     };
 

@@ -387,6 +387,7 @@ static void test_a_member_that_is_only_behind_keeps_its_log(void **state)
         t.c->rogues = MEMBER(away);
         world_run(t.c->w, 3000);
         assert_true(cluster_write_many(t.c, 5));
+        assert_true(cluster_until_ready(t.c, 30000));
         assert_int_equal(cluster_propose(t.c, 0x1f), 0);
         t.rosters[++t.epoch] = 0x1f;
         epochs_until_recovered(&t, 0x1f & ~MEMBER(away));

@@ -8,6 +8,7 @@
 #include "group/upkeep/warning.h"
 #include "group/core/clocks.h"
 #include "group/certificates/results.h"
+#include "raft_only.h"
 
 #include <inttypes.h>
 #include <setjmp.h>
@@ -474,7 +475,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(an_edited_rule_stops_each_member_until_it_is_restored),
         cmocka_unit_test(an_edit_that_changes_no_past_result_is_accepted),
-        cmocka_unit_test(a_log_of_an_earlier_release_is_checked_too),
+        RAFT_ONLY(a_log_of_an_earlier_release_is_checked_too),
         cmocka_unit_test(a_result_is_durable_before_it_is_signed),
         cmocka_unit_test(a_removal_signs_no_edited_history),
         cmocka_unit_test(a_split_signs_nothing_and_can_be_corrected),

@@ -114,7 +114,8 @@ static void a_member_that_missed_the_last_block_catches_up_and_all_rest(void **s
     world_run(c->w, LATER_MS);
     for (unsigned i = 0; i < c->n; i++) {
         assert_int_equal(mk_sx_status(driver(c, i)).view, view);
-        assert_int_equal(driver(c, i)->deadline, UINT64_MAX);
+        assert_true(mk_order_is(cluster_group(c, i), MK_ORDER_IDLE));
+        assert_false(driver(c, i)->reads.is_asking);
     }
     finish(c);
 }
@@ -250,6 +251,28 @@ static void a_true_snapshot_with_a_false_block_or_tail_is_refused(void **state)
         world_heal(c->w);
         finish(c);
     }
+}
+
+static bool is_giving(void *c)
+{
+    return slot(c, 1, 3)->giving != NULL;
+}
+
+/* Member 0 greets with the seat of member 1, and offers nothing. */
+static void a_false_seat_does_not_divert_a_transfer(void **state)
+{
+    struct cluster *c = left_behind(11);
+    struct mk_group *liar = cluster_group(c, 0);
+    const uint64_t index = driver(c, 0)->log.snapshot;
+
+    (void)state;
+    world_kill(c->w, 2);
+    liar->found.raft_id = cluster_group(c, 1)->found.raft_id;
+    assert_int_equal(
+        mk_store_set_snapshot(liar->disk, NULL, index, MK_BYTES("", 1), index + 1, false), 0);
+    world_restart(c->w, 3);
+    assert_true(world_run_until(c->w, is_giving, c, LATER_MS));
+    cluster_free(c);
 }
 
 static void a_huge_snapshot_needs_a_second_members_word(void **state)
@@ -412,6 +435,7 @@ int main(void)
         cmocka_unit_test(a_payload_that_breaks_a_rule_is_invalid),
         cmocka_unit_test(a_member_far_behind_installs_a_snapshot_and_votes),
         cmocka_unit_test(a_true_snapshot_with_a_false_block_or_tail_is_refused),
+        cmocka_unit_test(a_false_seat_does_not_divert_a_transfer),
         cmocka_unit_test(a_huge_snapshot_needs_a_second_members_word),
         cmocka_unit_test(reads_are_linearizable_beside_a_member_that_is_cut_off),
         cmocka_unit_test(the_whole_roster_is_replaced_while_clients_write),

@@ -1,6 +1,7 @@
 /* scenario_unlisted.c - members that the ACL's list of peers leaves out (spec/committees.md,
  * "Unlisted members"). Members are written as bits: 0x0b is members 0, 1 and 3. */
 #include "outsider.h"
+#include "raft_only.h"
 
 #include "collections/certificate.h"
 #include "group/group_int.h"
@@ -417,9 +418,9 @@ int main(void)
         cmocka_unit_test(test_a_restart_does_not_bring_a_removed_host_back),
         cmocka_unit_test(test_a_removed_host_cannot_keep_its_slot),
         cmocka_unit_test(test_a_leaving_host_forwards_no_command),
-        cmocka_unit_test(test_an_older_member_is_named),
+        RAFT_ONLY(test_an_older_member_is_named),
         cmocka_unit_test(test_an_older_leader_cannot_seat_for_the_operator),
-        cmocka_unit_test(test_owners_seat_a_peer_without_a_leader),
+        RAFT_ONLY(test_owners_seat_a_peer_without_a_leader),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,6 +7,7 @@
 #include "group/requests/exec.h"
 #include "group/signed.h"
 #include "readers.h"
+#include "raft_only.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -596,7 +597,7 @@ static void test_slow_disks_are_no_censorship(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_turn_is_one_entry),
+        RAFT_ONLY(test_a_turn_is_one_entry),
         cmocka_unit_test(test_a_client_without_the_key),
         cmocka_unit_test(test_an_idle_committee_that_has_grown_takes_the_trust),
         cmocka_unit_test(test_the_trust_is_refused_until_a_quorum_signs),
@@ -606,12 +607,12 @@ int main(void)
         cmocka_unit_test(test_rest_and_wrong_clocks),
         cmocka_unit_test(test_a_command_outlasts_its_end),
         cmocka_unit_test(test_histories_through_crashes),
-        cmocka_unit_test(test_a_member_uses_anothers_name),
+        RAFT_ONLY(test_a_member_uses_anothers_name),
         cmocka_unit_test(test_a_member_answers_for_the_committee),
         cmocka_unit_test(test_a_member_keeps_the_certificate_of_a_commit_back),
         cmocka_unit_test(test_a_barrier_excludes_old_proofs),
-        cmocka_unit_test(test_a_leader_passes_a_command_over),
-        cmocka_unit_test(test_a_leader_passes_a_clock_reading_over),
+        RAFT_ONLY(test_a_leader_passes_a_command_over),
+        RAFT_ONLY(test_a_leader_passes_a_clock_reading_over),
         cmocka_unit_test(test_slow_disks_are_no_censorship),
     };
 

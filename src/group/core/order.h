@@ -55,6 +55,7 @@ struct mk_order_snapshot {
     unsigned trailing;                 /* entries that stay below one of our own */
     uint64_t lsn;                      /* of the record that makes it the stored one */
     uint64_t from;                     /* the seat of the member that it is fetched from */
+    struct mk_member *giver;           /* that member, if known: a liar can name any seat */
     const struct mk_filling *content;  /* of a fetched one */
     const struct mk_log_point *sealed; /* likewise; zeros under the default trust */
 };
@@ -91,18 +92,20 @@ enum mk_order_index {
 
 enum mk_order_fact {
     /* Of this member. */
-    MK_ORDER_AVAILABLE,  /* the committee can commit, as far as is known here */
-    MK_ORDER_READY,      /* an input would leave at once */
-    MK_ORDER_TAKES_DUE,  /* it should submit the inputs that every member sees to be due */
-    MK_ORDER_HAS_LOG,    /* it votes with a log of its own */
-    MK_ORDER_ALONE,      /* its vote alone commits */
-    MK_ORDER_CAUGHT_UP,  /* it has applied what the others had committed a moment ago */
-    MK_ORDER_INHERITED,  /* as the hub, it has applied all that was committed before */
-    MK_ORDER_PASSIVE,    /* it only receives entries */
-    MK_ORDER_BUSY,       /* it has written or sent something in this turn */
-    MK_ORDER_IDLE,       /* the whole committee rests */
-    MK_ORDER_SETTLED,    /* exactly the roster votes, and no change is under way */
-    MK_ORDER_MARKS_FAST, /* somebody may wait for certificates, here or elsewhere */
+    MK_ORDER_AVAILABLE,   /* the committee can commit, as far as is known here */
+    MK_ORDER_READY,       /* an input would leave at once */
+    MK_ORDER_TAKES_DUE,   /* it should submit the inputs that every member sees to be due */
+    MK_ORDER_HAS_LOG,     /* it votes with a log of its own */
+    MK_ORDER_ALONE,       /* its vote alone commits */
+    MK_ORDER_CAUGHT_UP,   /* it has applied what the others had committed a moment ago */
+    MK_ORDER_WAS_CURRENT, /* that has held at some time since it started */
+    MK_ORDER_GETS_LOG,    /* another member sends it new entries */
+    MK_ORDER_INHERITED,   /* as the hub, it has applied all that was committed before */
+    MK_ORDER_PASSIVE,     /* it only receives entries */
+    MK_ORDER_BUSY,        /* it has written or sent something in this turn */
+    MK_ORDER_IDLE,        /* the whole committee rests */
+    MK_ORDER_SETTLED,     /* exactly the roster votes, and no change is under way */
+    MK_ORDER_MARKS_FAST,  /* somebody may wait for certificates, here or elsewhere */
     /* Of another member. */
     MK_ORDER_TAKES_PART, /* it is sent the log */
     MK_ORDER_NEEDS_SLOT, /* it may take part, although it is not on the roster */

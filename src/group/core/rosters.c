@@ -112,7 +112,7 @@ bool mk_rosters_ever_had(const struct mk_group *g, const struct mk_peer *peer)
 
 bool mk_standby_names(const struct mk_group *g, const struct mk_peer *peer)
 {
-    return mk_peer_among(peer, g->order.standby, g->order.n_standby);
+    return mk_peer_among(peer, g->standby.v, g->standby.n);
 }
 
 bool mk_rosters_expect(const struct mk_group *g, const struct mk_peer *peer)

@@ -9,11 +9,9 @@ struct mk_blob;
 /** What the ordering publishes.
  * Also used by all. */
 struct mk_order_part {
-    bool is_open;                          /* the member is founded, and has its log */
-    uint64_t committed;                    /* entries up to it may be applied */
-    const struct mk_roster *next_roster;   /* of a change that is being prepared here; or NULL */
-    struct mk_peer standby[MK_ROSTER_MAX]; /* peers that copy the log without a vote */
-    size_t n_standby;
+    bool is_open;                        /* the member is founded, and has its log */
+    uint64_t committed;                  /* entries up to it may be applied */
+    const struct mk_roster *next_roster; /* of a change that is being prepared here; or NULL */
 };
 
 /** When an input was last passed on, to which seat, and how often it was passed over. */

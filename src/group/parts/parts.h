@@ -172,6 +172,7 @@ struct mk_group {
     struct mk_ended_part ended;
     struct mk_restored_part restored;
     struct mk_prepare_part prepare;
+    struct mk_standby_part standby;
     struct mk_order_part order;
     struct mk_sx *simplex; /* NULL: Raft orders the log */
     struct mk_voters_part voters;

@@ -72,4 +72,11 @@ struct mk_epoch_part {
     uint64_t awaited, await_ns; /* the epoch whose new peers the leader waits for, and until when */
 };
 
+/** Peers that copy the log without a vote.
+ * Also used by core, raft. */
+struct mk_standby_part {
+    struct mk_peer v[MK_ROSTER_MAX];
+    size_t n;
+};
+
 #endif

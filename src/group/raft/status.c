@@ -91,6 +91,12 @@ bool mk_raft_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_
         return mk_role_votes_alone(g);
     case MK_ORDER_CAUGHT_UP:
         return mk_catch_up_is_done(g);
+    case MK_ORDER_WAS_CURRENT:
+        return mk_catch_up_was_done(g);
+    case MK_ORDER_GETS_LOG:
+        return mk_member_is_live(mk_member_leader(g)) &&
+               mk_configuration_find(mk_consensus_configuration(g->drive.raft), g->found.raft_id) !=
+                   NULL;
     case MK_ORDER_INHERITED:
         return mk_catch_up_has_inherited(g);
     case MK_ORDER_PASSIVE:

@@ -24,7 +24,6 @@
 #include "group/core/wake.h"
 #include "group/raft/prepare.h"
 #include "group/raft/raft_int.h"
-#include "group/raft/standby.h"
 #include "group/readers/serve.h"
 #include "group/recovery/mend.h"
 #include "group/requests/exec.h"
@@ -410,6 +409,21 @@ bool mk_voters_need(const struct mk_member *m)
     return (m->remembered && voters_are_unaccounted(m->g)) || voters_in_configuration(m->g, m);
 }
 
+/* The learners that are on standby. */
+static unsigned voters_count_standby(const struct mk_group *g)
+{
+    const struct mk_configuration *c = mk_consensus_configuration(g->drive.raft);
+    unsigned n = 0;
+
+    for (size_t i = 0; i < g->standby.n; i++) {
+        const struct mk_member *m = mk_members_find(g, &g->standby.v[i]);
+        const struct mk_server *s = m != NULL ? mk_configuration_find(c, m->raft_id) : NULL;
+
+        n += s != NULL && s->role == MK_SERVER_LEARNER && !m->in_roster;
+    }
+    return n;
+}
+
 bool mk_voters_are_settled(const struct mk_group *g)
 {
     const struct mk_configuration *c;
@@ -418,7 +432,7 @@ bool mk_voters_are_settled(const struct mk_group *g)
         mk_state_founding(g->st) == NULL || mk_consensus_changing(g->drive.raft) != 0)
         return false;
     c = mk_consensus_configuration(g->drive.raft);
-    if (c->n != g->reseat.roster.peers.n + mk_standby_count(g) ||
+    if (c->n != g->reseat.roster.peers.n + voters_count_standby(g) ||
         mk_configuration_voters(c) != g->reseat.roster.peers.n)
         return false;
     for (size_t i = 0; i < g->reseat.roster.peers.n; i++)

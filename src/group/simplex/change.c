@@ -22,6 +22,7 @@ struct mk_sx_change {
     struct mk_buf seats[MK_ROSTER_MAX]; /* encoded, by place on the next roster */
     uint64_t present_ns;                /* when all who are needed were last seen */
     uint64_t ask_ns;
+    uint64_t probe; /* the round of reads.c that the signers must have answered */
     enum mk_trust_rule takes;
     bool is_submitted;
 };
@@ -49,8 +50,14 @@ static void change_drop(struct mk_sx *x)
 
 /* --- whether it can finish -------------------------------------------------------------------- */
 
+/* A link outlives its peer for some seconds, so the last check asks for a fresh answer too. */
+static bool change_can_sign(const struct mk_member *m, uint64_t probe)
+{
+    return mk_sx_can_sign(m) && m->g->simplex->peers[m->i].highest.round >= probe;
+}
+
 static int change_check_roster(struct mk_group *g, const struct mk_trust *trust,
-                               const struct mk_roster *r, struct mk_fault *reterr)
+                               const struct mk_roster *r, uint64_t probe, struct mk_fault *reterr)
 {
     const struct mk_peer *absent = NULL;
     size_t signers = 0;
@@ -62,7 +69,7 @@ static int change_check_roster(struct mk_group *g, const struct mk_trust *trust,
             return mk_fault(reterr, MK_EREFUSED,
                             "roster: %.16s is new and " MK_PHRASE_UNLINKED "; start it first",
                             MK_HEX(p));
-        if (is_new || mk_sx_can_sign(mk_members_find(g, p)))
+        if (is_new || change_can_sign(mk_members_find(g, p), probe))
             signers++;
         else
             absent = p;
@@ -78,15 +85,15 @@ static int change_check_roster(struct mk_group *g, const struct mk_trust *trust,
 }
 
 static int change_check(struct mk_group *g, const struct mk_roster *next, enum mk_trust_rule takes,
-                        struct mk_fault *reterr)
+                        uint64_t probe, struct mk_fault *reterr)
 {
     struct mk_trust trust = *mk_state_trust(g->st);
     int rv;
 
     if (mk_state_would_raise(g->st, takes))
         trust.rule = MK_TRUST_TWO_THIRDS;
-    rv = change_check_roster(g, &trust, &g->reseat.roster, reterr);
-    return rv != 0 ? rv : change_check_roster(g, &trust, next, reterr);
+    rv = change_check_roster(g, &trust, &g->reseat.roster, probe, reterr);
+    return rv != 0 ? rv : change_check_roster(g, &trust, next, probe, reterr);
 }
 
 /* --- requests --------------------------------------------------------------------------------- */
@@ -107,6 +114,7 @@ static void change_begin(struct mk_sx *x, const struct mk_proposal *p)
     x->change = mk_alloc(sizeof *x->change);
     mk_datum_copy(&x->change->proposal, &mk_proposal_type, p, &x->change->mem);
     x->change->takes = mk_proposal_takes(g->st, p);
+    x->change->probe = x->reads.round + 1;
     x->change->present_ns = mk_now(g->env);
     g->order.next_roster = &x->change->proposal.roster;
     for (size_t i = 0; i < p->roster.peers.n; i++)
@@ -120,7 +128,7 @@ int mk_sx_change_submit(struct mk_sx *x, const struct mk_proposal *p, struct mk_
     int rv = 0;
 
     if (mk_group_proposal_valid(g, p)) {
-        rv = change_check(g, &p->roster, mk_proposal_takes(g->st, p), reterr);
+        rv = change_check(g, &p->roster, mk_proposal_takes(g->st, p), 0, reterr);
         if (rv == 0)
             rv = mk_filestore_check_roster(g->files, &p->roster, MK_ROSTER_ACCEPT, reterr);
         if (rv == 0)
@@ -233,10 +241,13 @@ void mk_sx_change_turn(struct mk_sx *x)
     if (now >= c->ask_ns) {
         c->ask_ns = now + mk_sx_timeout_ns(x);
         if (change_ask_newcomers(g, c) &&
-            change_check(g, &c->proposal.roster, c->takes, NULL) == 0) {
+            change_check(g, &c->proposal.roster, c->takes, c->probe, NULL) == 0) {
             c->present_ns = now;
+            c->probe = x->reads.round + 1;
             change_try_to_log(g, c);
         }
+        x->reads.is_wanted = true;
+        mk_group_wake(g);
     }
     mk_sx_wake_at(x, c->ask_ns);
 }

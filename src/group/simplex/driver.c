@@ -8,6 +8,8 @@
 #include "net/bulk.h"
 #include "state/statements.h"
 
+#define DRIVER_HUB_NS (3 * MK_S) /* between looks at whether the hub still answers */
+
 bool mk_sx_is_chosen(const struct mk_env *e, const struct mk_trust *trust,
                      const struct mk_roster *first)
 {
@@ -163,7 +165,8 @@ static void driver_after_applying(struct mk_sx *x)
         mk_sx_journal_rewrite(x);
 }
 
-/* No event reports that a link answers again, or that roster/epoch.c has waited long enough. */
+/* No event reports that a link falls silent or answers again, or that roster/epoch.c has waited
+ * long enough. */
 static void driver_plan_next_turn(struct mk_sx *x)
 {
     struct mk_group *g = x->g;
@@ -173,6 +176,8 @@ static void driver_plan_next_turn(struct mk_sx *x)
         polls = polls || (g->members.v[i]->up && !mk_member_is_live(g->members.v[i]));
     if (polls)
         mk_sx_wake_at(x, mk_now(g->env) + MK_SX_POLL_NS);
+    if (mk_order_remote_hub(g) != NULL)
+        mk_sx_wake_at(x, mk_now(g->env) + DRIVER_HUB_NS);
     if (x->was_waiting != mk_sx_queues_wait(x))
         mk_group_wake(g);
 }

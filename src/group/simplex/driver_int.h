@@ -86,7 +86,8 @@ struct mk_sx {
     struct {
         uint64_t round, again_ns;
         bool is_asking, is_wanted;
-        uint64_t goal; /* the index that the first round has given; 0: none has ended */
+        uint64_t goal;       /* the index from the first round since a quorum returned; 0: none */
+        uint64_t first_goal; /* the first such since the start */
     } reads;
     struct {
         uint64_t stuck_at; /* the last index when a member lacked the blocks after it */

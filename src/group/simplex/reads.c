@@ -68,6 +68,8 @@ static bool reads_is_confirmed(const struct mk_sx *x)
 static void reads_end_round(struct mk_sx *x)
 {
     x->reads.is_asking = false;
+    if (x->reads.first_goal == 0)
+        x->reads.first_goal = mk_sx_last(x);
     if (x->reads.goal == 0) {
         x->reads.goal = mk_sx_last(x);
         mk_group_changed(x->g);

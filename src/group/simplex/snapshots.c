@@ -1,5 +1,4 @@
 /* snapshots.c - the driver's part in a snapshot: naming its block, and cutting the log. */
-#include "group/core/core.h"
 #include "group/simplex/driver_int.h"
 
 bool mk_sx_snapshot_stored(const struct mk_sx *x, struct mk_sx_snapshot *ret)
@@ -72,8 +71,7 @@ int mk_sx_snapshot(struct mk_group *g, enum mk_snapshot_step step, struct mk_ord
         *s = mk_sx_snapshot_file(&stored);
         return 0;
     case MK_SNAPSHOT_OFFERED:
-        return mk_sx_transfer_allows(x, mk_member_of_raft(g, s->from), s->info.size) ? 0
-                                                                                     : MK_ELIMIT;
+        return mk_sx_transfer_allows(x, s->giver, s->info.size) ? 0 : MK_ELIMIT;
     case MK_SNAPSHOT_ABANDONED:
         mk_sx_transfer_end(x);
         return 0;

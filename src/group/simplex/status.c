@@ -83,6 +83,7 @@ bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_me
 
     switch (fact) {
     case MK_ORDER_AVAILABLE:
+    case MK_ORDER_GETS_LOG:
         return mk_sx_is_available(x);
     case MK_ORDER_READY:
     case MK_ORDER_TAKES_DUE:
@@ -93,6 +94,8 @@ bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_me
     case MK_ORDER_CAUGHT_UP:
     case MK_ORDER_INHERITED:
         return x->reads.goal != 0 && mk_state_index(g->st) >= x->reads.goal;
+    case MK_ORDER_WAS_CURRENT:
+        return x->reads.first_goal != 0 && mk_state_index(g->st) >= x->reads.first_goal;
     case MK_ORDER_IDLE:
         return mk_sx_status(x).idle &&
                mk_now(g->env) >= g->apply.moved_ns + g->options.quiet_ms * MK_MS;

@@ -119,9 +119,10 @@ static void transfer_fetch_next(struct mk_sx *x)
         if (!transfer_decode(&s, offer) || s.index <= mk_sx_last(x))
             continue;
         file = mk_sx_snapshot_file(&s);
+        file.giver = g->members.v[slot];
         x->transfer.fetched = *offer;
         *offer = (struct mk_buf){0};
-        mk_snap_fetch(g, &file, g->members.v[slot]->raft_id);
+        mk_snap_fetch(g, &file, file.giver->raft_id);
     }
 }
 

@@ -68,7 +68,8 @@ void mk_bypass_ask(struct mk_group *g)
 void mk_bypass_offered(struct mk_member *m, const struct mk_snap_offer *offer)
 {
     struct mk_group *g = m->g;
-    const struct mk_order_snapshot s = {offer->index, {.size = offer->bytes, .hash = offer->hash}};
+    const struct mk_order_snapshot s = {
+        offer->index, {.size = offer->bytes, .hash = offer->hash}, .giver = m};
 
     if (g->bypass.ask_ns == 0 || m->i != g->bypass.asked || !mk_state_in_doubt(g->st) ||
         mk_snap_is_busy(g) || offer->index < bypass_least(g) || !mk_order_can_cut(g, offer->index))

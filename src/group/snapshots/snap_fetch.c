@@ -45,6 +45,7 @@ enum fetch_stage { FETCH_TABLE, FETCH_KEPT, FETCH_CHUNKS, FETCH_FINISHING, FETCH
 struct mk_fetching {
     struct mk_group *g;
     uint64_t index, from;
+    struct mk_member *giver; /* NULL: whoever names the seat `from` */
     struct mk_snap_info info;
     enum fetch_stage stage;
     bool paused;
@@ -69,6 +70,11 @@ struct mk_installing {
     uint64_t index;
     struct mk_store_wait wait;
 };
+
+static struct mk_member *fetch_giver(const struct mk_fetching *f)
+{
+    return f->giver != NULL ? f->giver : mk_member_of_raft(f->g, f->from);
+}
 
 /* --- the end of a fetch -------------------------------------------------------------------- */
 
@@ -147,8 +153,7 @@ static void fetch_reject(struct mk_group *g, int rv, const char *why)
     struct mk_fetching *f = g->snap_fetch.running;
 
     if (rv != 0 && rv != MK_ESTALE)
-        mk_warning_doubt(g, mk_member_of_raft(g, f->from),
-                         "sent a snapshot that is refused: %.160s", why);
+        mk_warning_doubt(g, fetch_giver(f), "sent a snapshot that is refused: %.160s", why);
     (void)fetch_tell(g, MK_SNAPSHOT_ABANDONED, f->index);
     fetch_forget(g);
     mk_group_wake(g);
@@ -243,7 +248,7 @@ static uint64_t fetch_ahead(const struct mk_fetching *f)
 static bool fetch_want(struct mk_group *g, uint64_t offset)
 {
     struct mk_fetching *f = g->snap_fetch.running;
-    struct mk_member *m = mk_member_of_raft(g, f->from);
+    struct mk_member *m = fetch_giver(f);
     struct mk_member_message msg = {
         .tag = mk_member_message_SnapWant,
         .u.snap_want = {.index = f->index, .offset = offset},
@@ -402,8 +407,8 @@ static int fetch_new(struct mk_group *g, const struct mk_order_snapshot *meta, u
     f->info = meta->info;
     if (f->info.size <= MK_SNAP_MAX &&
         g->ordering->snapshot(g, MK_SNAPSHOT_OFFERED,
-                              &(struct mk_order_snapshot){meta->index, meta->info, .from = from}) ==
-            0)
+                              &(struct mk_order_snapshot){meta->index, meta->info, .from = from,
+                                                          .giver = meta->giver}) == 0)
         rv = mk_snap_resume(g->disk, &f->writer, &f->there, meta->index, f->info.size);
     if (rv != 0) {
         mk_free(f);
@@ -412,6 +417,7 @@ static int fetch_new(struct mk_group *g, const struct mk_order_snapshot *meta, u
     f->g = g;
     f->index = meta->index;
     f->from = from;
+    f->giver = meta->giver;
     f->n = mk_snap_chunks(f->info.size);
     f->filling = mk_state_fill(g->st);
     f->work = (struct mk_work){.run = fetch_kept_run, .done = fetch_kept_done};
@@ -457,11 +463,12 @@ void mk_snap_fetch(struct mk_group *g, const struct mk_order_snapshot *meta, uin
         fetch_disk_refuses(g, rv);
         return;
     }
-    if (g->snap_fetch.running->from != from) {
+    if (g->snap_fetch.running->from != from || g->snap_fetch.running->giver != meta->giver) {
         fetch_close(g->snap_fetch.running);
         g->snap_fetch.running->asked = g->snap_fetch.running->have;
     }
     g->snap_fetch.running->from = from;
+    g->snap_fetch.running->giver = meta->giver;
     g->snap_fetch.running->paused = false;
     g->snap_fetch.running->heard_ns = mk_now(g->env);
     if (g->snap_fetch.running->stage == FETCH_WHOLE) {
@@ -531,7 +538,7 @@ void mk_snap_chunk_received(struct mk_group *g, struct mk_member *m, const struc
 {
     struct mk_fetching *f = g->snap_fetch.running;
 
-    if (f == NULL || mk_member_of_raft(g, f->from) != m || c->index != f->index)
+    if (f == NULL || fetch_giver(f) != m || c->index != f->index)
         return;
     f->heard_ns = mk_now(g->env);
     if (c->bytes.n == 0) { /* it is not there any more */
@@ -551,7 +558,7 @@ void mk_snap_link_lost(struct mk_group *g, struct mk_member *m)
 {
     struct mk_fetching *f = g->snap_fetch.running;
 
-    if (f == NULL || mk_member_of_raft(g, f->from) != m)
+    if (f == NULL || fetch_giver(f) != m)
         return;
     fetch_close(f);
     if (fetch_is_running(f))
@@ -561,7 +568,7 @@ void mk_snap_link_lost(struct mk_group *g, struct mk_member *m)
 /* When the giver counts as silent. */
 static uint64_t fetch_stall_ns(const struct mk_fetching *f)
 {
-    const struct mk_member *m = mk_member_of_raft(f->g, f->from);
+    const struct mk_member *m = fetch_giver(f);
     const struct mk_conv *c = f->conv != NULL ? f->conv : m != NULL ? m->conv : NULL;
     uint64_t heard;
 

@@ -11,7 +11,7 @@
 #include "group/transport/replica.h"
 #include "group/files/files.h"
 #include "group/core/handover.h"
-#include "group/raft/standby.h"
+#include "group/roster/standby.h"
 #include "group/certificates/conflicts.h"
 #include "node/host/carry.h"
 #include "node/host/countdown.h"

@@ -7,7 +7,7 @@
 #include "group/files/files.h"
 #include "group/member/replaying.h"
 #include "group/parts/parts.h"
-#include "group/raft/standby.h"
+#include "group/roster/standby.h"
 #include "node/node.h"
 
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment)

@@ -5,8 +5,8 @@
  * work now; if not, the answer is 503 and says what it waits for, a line per component. A node that
  * is not ready should get no traffic; one that is not alive should be started again. */
 #include "group/files/files.h"
-#include "group/raft/catch_up.h"
-#include "group/raft/standby.h"
+#include "group/core/order.h"
+#include "group/roster/standby.h"
 #include "node/code/report.h"
 #include "node/host/carry.h"
 #include "node/caps.h"
@@ -181,7 +181,7 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
             mk_host_put_name(h, out);
             mk_buf_printf(out, ": %s%s%s\n", mk_group_state_name(st.state),
                           st.why[0] != '\0' ? ": " : "", st.why);
-        } else if (st.state == MK_GROUP_FOLLOWING && !mk_catch_up_was_done(h->group)) {
+        } else if (st.state == MK_GROUP_FOLLOWING && !mk_order_is(h->group, MK_ORDER_WAS_CURRENT)) {
             mk_host_put_name(h, out);
             mk_buf_put_str(out, ": catching up with the leader\n");
             ready = false;

@@ -1,4 +1,4 @@
-/* standby.h - peers that copy a committee's log as Raft learners, without being on its roster.
+/* standby.h - peers that copy a committee's log without being on its roster.
  *
  * The list is local and not stored. The leader's list decides who gets the log, and a peer that
  * finds itself in its own list reports itself as a replica. */
@@ -13,7 +13,5 @@
 void mk_standby_set(struct mk_group *g, const struct mk_peer *peers, size_t n);
 /** Is this member on standby, linked to the leader, and caught up with it? */
 bool mk_standby_is_current(const struct mk_group *g);
-/** How many learners of the Raft configuration are listed. */
-unsigned mk_standby_count(const struct mk_group *g);
 
 #endif
