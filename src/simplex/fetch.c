@@ -16,12 +16,20 @@ static void fetch_ask_next(struct mk_simplex *s)
             s->fetch.member = member;
             s->fetch.asked |= MK_SIMPLEX_BIT(member);
             s->fetch.answered = false;
+            s->fetch.view = s->view;
             s->fetch.until = s->turn.now + s->turn.timeout;
             mk_simplex_send(s, member,
                             (struct mk_simplex_body){mk_simplex_body_Fetch, .u.fetch = f});
             return;
         }
     }
+}
+
+/* A view takes a round trip, so an answer is late by the next one. A member that is far behind
+ * waits longer, since its answers are large. */
+static bool fetch_is_late(const struct mk_simplex *s)
+{
+    return s->view > s->fetch.view && s->view <= s->committed.view + 2 * (uint64_t)s->c.n;
 }
 
 /* Once all have been asked in vain, the next round waits for the timeout. */
@@ -31,7 +39,7 @@ uint64_t mk_simplex_fetch_turn(struct mk_simplex *s)
 
     if (!lacks || s->turn.now >= s->fetch.until)
         s->fetch.asked = 0;
-    if (lacks && (s->fetch.asked == 0 || s->fetch.answered))
+    if (lacks && (s->fetch.asked == 0 || s->fetch.answered || fetch_is_late(s)))
         fetch_ask_next(s);
     return s->fetch.asked != 0 ? s->fetch.until : UINT64_MAX;
 }
@@ -43,12 +51,12 @@ void mk_simplex_fetch_answered(struct mk_simplex *s, unsigned peer, struct mk_si
 
     for (size_t i = 0; i < blocks.n; i++)
         progress |= mk_simplex_chain_offer(s, &blocks.v[i]);
+    if (progress && (s->fetch.asked & MK_SIMPLEX_BIT(peer)))
+        s->fetch.asked = 0;
     if (s->fetch.asked == 0 || peer != s->fetch.member || s->fetch.answered)
         return;
     s->fetch.answered = true;
-    if (progress)
-        s->fetch.asked = 0;
-    else if (blocks.n == 0)
+    if (blocks.n == 0)
         s->c.ops->missing(s->c.arg, peer);
 }
 

@@ -72,6 +72,7 @@ struct mk_simplex {
         uint64_t asked;  /* members, since the last progress or timeout */
         bool answered;
         uint64_t until;
+        uint64_t view; /* of the last request */
     } fetch;
     struct {
         bool runs;
