@@ -371,6 +371,20 @@ static bool is_record(void *ret, const char *tag, const struct mk_type *type, st
            mk_decode(ret, type, MK_BYTES(rest.p, rest.n), &none, NULL) == 0;
 }
 
+/* A statement of a Seat counts as the SignedSeat of that id. */
+static void claim_signed(struct audit *a, unsigned member, struct mk_str rest)
+{
+    struct mk_reader in = {(const uint8_t *)rest.p, rest.n};
+    struct mk_buf m = {0};
+
+    (void)mk_read_bytes(&in, sizeof(struct mk_id) + 2 * sizeof(uint64_t));
+    if (mk_read_varint(&in) != mk_claim_Seat)
+        return;
+    mk_seat_message(&m, &a->c->deployment, mk_read_varint(&in));
+    statement_sign(a, member, mk_buf_bytes(&m));
+    mk_buf_done(&m);
+}
+
 static void on_signature(void *arg, const struct mk_peer *signer, struct mk_bytes message,
                          const struct mk_roster_change *change)
 {
@@ -385,6 +399,8 @@ static void on_signature(void *arg, const struct mk_peer *signer, struct mk_byte
     news.is_head = is_record(&news.head, "mosaik.head.v1", &mk_head_type, message);
     if (mk_str_skip(&text, "mosaik.confirm.v1"))
         a->ended[news.member] = a->sealed_in[news.member];
+    if (mk_str_skip(&text, "mosaik.statement.v1"))
+        claim_signed(a, news.member, text);
     if (change != NULL)
         change_signed(a, &s, change);
     if (news.is_head)
@@ -452,6 +468,9 @@ void audit_check_disks(const struct audit *a)
             cluster_violation("member %u does not open: %s", i, p->failed);
         if (p != NULL && mk_store_damage(p->group->disk)[0] != 0)
             cluster_violation("member %u gives up a sound log", i);
+        if (p != NULL && world_uses_simplex() && !a->may_fork &&
+            p->group->life.state == MK_GROUP_FAILED)
+            cluster_violation("member %u stops: %s", i, p->group->life.failure);
     }
 }
 

@@ -27,7 +27,7 @@ void audit_allow_roster(struct audit *a, unsigned members);
 void audit_applied(struct audit *a, const struct process *p);
 /** A client was told that its command is certified. */
 void audit_acknowledged(struct audit *a, uint64_t serial);
-/** No honest member has erased its log. */
+/** No honest member has erased its log. On Simplex none has stopped either. */
 void audit_check_disks(const struct audit *a);
 /** Every acknowledged command is in the history that is certified last. */
 void audit_check_kept(const struct audit *a);

@@ -4,8 +4,10 @@
 #include "group/core/core.h"
 #include "group/raft/raft_int.h"
 #include "group/signed.h"
+#include "group/simplex/driver_int.h"
 #include "ledger.h"
 #include "state/image.h"
+#include "tactics.h"
 #include "usurp.h"
 
 #include <string.h>
@@ -27,7 +29,7 @@ struct mk_group *face_group(const struct liars *l, const struct face *f)
 
     if (p == NULL || p->group == NULL || p->group->life.state == MK_GROUP_FAILED)
         return NULL;
-    return p->group->drive.raft != NULL ? p->group : NULL;
+    return p->group->order.is_open ? p->group : NULL;
 }
 
 void face_kill(struct liars *l, struct face *f)
@@ -88,7 +90,7 @@ struct mk_group *face_lead(struct liars *l, struct face *f)
     f->usurps = true;
     if (face_group(l, f) == NULL)
         return NULL;
-    if (!leads(&x)) {
+    if (!world_uses_simplex() && !leads(&x)) {
         l->counts->told[LIE_USURPATION]++;
         if (!world_run_until(l->c->w, leads, &x, LEAD_MS))
             return NULL;
@@ -157,11 +159,13 @@ static void tick(struct world *w, void *arg)
             continue;
         if (g->rejoin.sign_wait)
             mk_rejoin_end(g);
-        if (f->usurps)
+        if (f->usurps && !world_uses_simplex())
             keep_leading(l, f, g);
         if (f->answers)
             answer_clients(l, g);
     }
+    if (world_uses_simplex())
+        tactics_tick(l);
     world_after(w, TICK_MS, tick, l);
 }
 
@@ -173,7 +177,10 @@ void face_log(struct liars *l, struct mk_group *g, enum lie lie, const struct mk
 
     mk_buf_put_u8(&b, MK_ENTRY_MARK);
     mk_encode(&b, &mk_logged_type, e);
-    mk_batch_add(g, mk_blob_new(b.p, b.n));
+    if (world_uses_simplex())
+        (void)mk_sx_queue_own(g->simplex, MK_BYTES(b.p + 1, b.n - 1));
+    else
+        mk_batch_add(g, mk_blob_new(b.p, b.n));
     if (lie != LIES) {
         mk_buf_put(&l->baits, &(struct bait){mk_hash(MK_BYTES(b.p + 1, b.n - 1)), lie},
                    sizeof(struct bait));
@@ -182,15 +189,15 @@ void face_log(struct liars *l, struct mk_group *g, enum lie lie, const struct mk
     mk_buf_done(&b);
 }
 
-static void take_bait(struct liars *l, const struct mk_entry *e)
+static void take_bait(struct liars *l, struct mk_order_entry e)
 {
     struct bait *v = (struct bait *)(void *)l->baits.p;
     size_t n = l->baits.n / sizeof *v;
     struct mk_id hash;
 
-    if (n == 0 || e == NULL || e->type != MK_ENTRY_COMMAND || e->blob->n == 0)
+    if (n == 0 || !e.is_input || e.bytes.n == 0)
         return;
-    hash = mk_hash(MK_BYTES(e->blob->p + 1, e->blob->n - 1));
+    hash = mk_hash(MK_BYTES(e.bytes.p + 1, e.bytes.n - 1));
     for (size_t i = 0; i < n; i++) {
         if (!mk_id_eq(&v[i].hash, &hash))
             continue;
@@ -260,7 +267,7 @@ void liars_applied(struct liars *l, struct process *p, uint64_t index)
 
     MK_ASSERT(g != NULL);
     if ((l->members >> p->i & 1) == 0) {
-        take_bait(l, mk_consensus_entry(g->drive.raft, index));
+        take_bait(l, mk_order_entry(g, index));
         note_log(&l->logs[p->i], index, mk_state_log_hash(g->st));
         return;
     }
@@ -285,6 +292,7 @@ struct liars *liars_new(struct cluster *c, struct audit *a, unsigned members,
         world_disk_copy(c->w, BACKUP_NODE + l->n_liars - 1, i, NULL);
     }
     l->n_faces = l->n_liars;
+    tactics_begin(l);
     world_after(c->w, TICK_MS, tick, l);
     return l;
 }
@@ -304,6 +312,14 @@ bool liars_have_wiped(const struct liars *l)
     return l->wiped;
 }
 
+bool liars_are_broken(const struct liars *l)
+{
+    for (unsigned i = 0; i < l->n_faces; i++)
+        if (face_group(l, &l->faces[i]) != NULL)
+            return false;
+    return l->forged.n > 0;
+}
+
 void liars_free(struct liars *l)
 {
     struct mk_state **forged = (struct mk_state **)(void *)l->forged.p;
@@ -312,6 +328,8 @@ void liars_free(struct liars *l)
         mk_state_free(forged[i]);
     for (unsigned i = 0; i < CLUSTER_MEMBERS_MAX; i++)
         mk_buf_done(&l->logs[i]);
+    tactics_begin(NULL);
+    mk_buf_done(&l->echoes);
     mk_buf_done(&l->forged);
     mk_buf_done(&l->baits);
     mk_free(l);

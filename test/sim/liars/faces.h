@@ -17,6 +17,7 @@ struct face {
     bool answers;      /* it tells clients that their commands are certified */
     void (*forge)(struct liars *l, struct mk_state *s); /* what it does to its next snapshot */
     uint64_t usurped_ms;
+    unsigned tactics, victims; /* bits, by enum lie and by place on the roster */
 };
 
 /** A false entry, until an honest member applies it. */
@@ -36,6 +37,8 @@ struct liars {
     struct mk_buf baits;
     struct mk_buf logs[CLUSTER_MEMBERS_MAX]; /* of honest members: the log hash, by index */
     struct mk_buf forged;                    /* states that snapshots were made of */
+    struct mk_buf echoes;                    /* tactics.c */
+    size_t next_kind;
 };
 
 static inline uint64_t liars_draw(struct liars *l, uint64_t below)
@@ -52,7 +55,7 @@ void face_kill(struct liars *l, struct face *f);
 void face_boot(struct liars *l, struct face *f);
 /** One more face of that liar, on a copy of its disk; not booted. */
 struct face *face_twin(struct liars *l, const struct face *of);
-/** Makes it the leader. NULL: it cannot be. */
+/** Makes it the leader, if the protocol has a stable one. NULL: it cannot be. */
 struct mk_group *face_lead(struct liars *l, struct face *f);
 /** As the leader, it logs that entry. */
 void face_log(struct liars *l, struct mk_group *g, enum lie lie, const struct mk_logged *e);

@@ -1,5 +1,6 @@
 /* ledger.c - see ledger.h. */
 #include "ledger.h"
+#include "world.h"
 #include "collections/history.h"
 #include "state/state_int.h"
 
@@ -45,14 +46,15 @@ static void ledger_free(struct mk_machine *m)
 
 struct mk_machine *ledger_new(void)
 {
-    static const struct mk_machine_ops ops = {.name = "ledger",
-                                              .version = 1,
-                                              .surfaces = ledger_surfaces,
-                                              .n_surfaces = LEDGER_SURFACES,
-                                              .apply = ledger_apply,
-                                              .free = ledger_free};
+    static struct mk_machine_ops ops = {.name = "ledger",
+                                        .version = 1,
+                                        .surfaces = ledger_surfaces,
+                                        .n_surfaces = LEDGER_SURFACES,
+                                        .apply = ledger_apply,
+                                        .free = ledger_free};
     struct mk_machine *m = mk_alloc(sizeof *m);
 
+    ops.revision = world_uses_simplex(); /* which the members' statements must bring */
     m->ops = &ops;
     return m;
 }

@@ -28,6 +28,15 @@ enum lie {
     LIE_FORGETTING,
     LIE_USURPATION,
     LIE_COSIGNING,
+    /* Only on Simplex (tactics.h). */
+    LIE_SILENCE,
+    LIE_NO_BLOCKS,
+    LIE_CENSORSHIP,
+    LIE_EQUIVOCATION,
+    LIE_ALL_VOTES,
+    LIE_LATER_VIEWS,
+    LIE_ENTRIES,
+    LIE_ONLY_ORDERING,
     LIES
 };
 
@@ -56,7 +65,13 @@ void liars_write(struct liars *l);
 /** Have two honest members applied different logs? */
 bool liars_have_split(const struct liars *l);
 bool liars_have_wiped(const struct liars *l);
+/** Have all stopped, after a restart from a snapshot that they forged? */
+bool liars_are_broken(const struct liars *l);
 
+/** Each liar is one process again, with the disk of any of its faces, and behaves. */
+void liars_regroup(struct liars *l);
+
+bool lie_fits_protocol(enum lie lie);
 const char *lie_name(enum lie lie);
 
 #endif

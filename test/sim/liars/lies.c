@@ -5,6 +5,7 @@
 #include "ledger.h"
 #include "state/state_int.h"
 #include "state/writes.h"
+#include "tactics.h"
 #include "writers.h"
 
 #include <mosaik/cap.h>
@@ -16,7 +17,7 @@
 
 static void run(struct liars *l, uint64_t ms)
 {
-    world_run(l->c->w, ms);
+    world_run(l->c->w, world_uses_simplex() ? 3 * ms : ms); /* some views end by a timeout */
 }
 
 static uint64_t wall_ms(const struct liars *l)
@@ -83,7 +84,8 @@ static void write_own(struct liars *l, struct face *f)
     struct mk_group *g = face_group(l, f);
     struct written w;
 
-    for (uint64_t n = 1 + liars_draw(l, 2); n > 0 && g != NULL && mk_group_leads(g); n--) {
+    for (uint64_t n = 1 + liars_draw(l, 2);
+         n > 0 && g != NULL && (world_uses_simplex() || mk_group_leads(g)); n--) {
         write_as(l, &w, g->key, wall_ms(l) + MK_WRITE_LIFE_MS, UINT64_MAX);
         face_log(l, g, LIES, &w.entry);
     }
@@ -294,6 +296,7 @@ static void forge_roster(struct liars *l, struct mk_state *s)
     s->before = s->roster;
     s->roster = s->draft.roster;
     s->changing = true;
+    mk_statements_done(&s->statements);
 }
 
 /* A member is away while the leader cuts its log behind a forged snapshot. */
@@ -311,6 +314,12 @@ static void invent_snapshot(struct liars *l, struct face *f, struct mk_group *g)
     f->forge = forgeries[liars_draw(l, MK_COUNT(forgeries))];
     mk_snap_vacate(g);
     mk_group_snapshot(g);
+    for (unsigned i = 0; world_uses_simplex() && i < l->c->n; i++) { /* any may serve the blocks */
+        if (cluster_group(l->c, i) == NULL)
+            continue;
+        mk_snap_vacate(cluster_group(l->c, i));
+        mk_group_snapshot(cluster_group(l->c, i));
+    }
     run(l, 2 * MOMENT_MS);
     forged = f->forge == NULL;
     f->forge = NULL;
@@ -415,6 +424,8 @@ static void split_begin(struct liars *l, const struct split *s, bool usurps)
         }
         face_boot(l, f);
     }
+    if (world_uses_simplex() && usurps)
+        tactics_draw(l);
     for (unsigned i = 0; i < l->c->n && s->apart; i++)
         for (unsigned j = 0; j < i; j++)
             if ((l->members & (1u << i | 1u << j)) == 0 && s->side[i] != s->side[j])
@@ -600,7 +611,25 @@ static const struct {
     [LIE_FORGETTING] = {"a forgotten disk", forget, 2},
     [LIE_USURPATION] = {"leading without votes"},
     [LIE_COSIGNING] = {"signing whatever others sign"},
+    [LIE_SILENCE] = {"silence towards some or all"},
+    [LIE_NO_BLOCKS] = {"votes, but no blocks"},
+    [LIE_CENSORSHIP] = {"blocks without the others' inputs"},
+    [LIE_EQUIVOCATION] = {"several blocks for one view"},
+    [LIE_ALL_VOTES] = {"voting as each member does"},
+    [LIE_LATER_VIEWS] = {"blocks and false certificates of later views"},
+    [LIE_ENTRIES] = {"arbitrary and replayed entries"},
+    [LIE_ONLY_ORDERING] = {"votes, but no results, signatures or snapshots"},
 };
+
+/* On Simplex nobody leads for long, and a liar cannot make honest logs differ, unless it can fork.
+ */
+bool lie_fits_protocol(enum lie lie)
+{
+    return world_uses_simplex()
+               ? lie != LIE_USURPATION && lie != LIE_ACCUSATION && lie != LIE_TWO_LOGS &&
+                     lie != LIE_ALL_LOGS && lie != LIE_COSIGNING
+               : lie < LIE_SILENCE;
+}
 
 const char *lie_name(enum lie lie)
 {
@@ -619,8 +648,7 @@ enum lie liars_draw_lie(struct liars *l)
     return lie;
 }
 
-/* Each liar is one process again, with the disk of any of its faces, and behaves. */
-static void regroup(struct liars *l)
+void liars_regroup(struct liars *l)
 {
     struct face *kept = &l->faces[l->n_liars + liars_draw(l, l->n_faces - l->n_liars + 1)];
     bool twins = l->n_faces > l->n_liars;
@@ -652,7 +680,9 @@ void liars_tell(struct liars *l, enum lie lie)
     struct face *f = &l->faces[liars_draw(l, l->n_liars)];
     struct mk_group *g = NULL;
 
-    regroup(l);
+    liars_regroup(l);
+    if (world_uses_simplex())
+        tactics_draw(l);
     if (lies[lie].leads && (g = face_lead(l, f)) == NULL)
         return;
     lies[lie].tell(l, f, g);

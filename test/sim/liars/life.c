@@ -1,8 +1,12 @@
 /* life.c - see life.h. */
 #include "life.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
 #include "group/snapshots/snapshots.h"
 #include "group/raft/removal/removal_int.h"
 #include "ledger.h"
+#include "state/statements.h"
+#include "tactics.h"
 #include "writers.h"
 
 #include <mosaik/conflict.h>
@@ -15,6 +19,8 @@
 
 #define PATIENCE_MS 60000u
 #define FLOOD_EVERY 5000u /* seeds */
+#define LONG_EVERY 250u   /* seeds */
+#define OPERATORS_NONCE 424242u
 #define GIVE_UP_MS 3000u
 #define REST_MS 660000u /* longer than an admission lasts */
 
@@ -136,7 +142,7 @@ static bool has_prepared(void *arg)
 {
     int leader = cluster_leader(arg);
 
-    return leader < 0 || cluster_group(arg, (unsigned)leader)->prepare.change == NULL;
+    return leader < 0 || cluster_group(arg, (unsigned)leader)->order.next_roster == NULL;
 }
 
 /* The owners replace an honest member with the second spare, through whoever leads. */
@@ -163,7 +169,7 @@ static void storm(struct life *x, bool changes_members)
     x->liars = liars_new(x->c, x->audit, x->liar_bits, &tally.lies);
     if (change == 0)
         liars_may_wipe(x->liars);
-    if (x->c->o.seed % FLOOD_EVERY == 7 && x->mode->n == 4)
+    if (x->c->o.seed % FLOOD_EVERY == 7 && x->mode->n == 4 && !world_uses_simplex())
         liars_tell(x->liars, LIE_FLOOD);
     for (uint64_t n = 2 + draw(x, 4); n > 0; n--) {
         mishap(x);
@@ -443,6 +449,108 @@ static void live_honestly(struct life *x)
     audit_check_kept(x->audit);
 }
 
+/* --- beside liars that stay ------------------------------------------------------------------- */
+
+static bool all_vote(void *arg)
+{
+    struct life *x = arg;
+
+    for (unsigned i = 0; i < x->c->n; i++) {
+        const struct mk_group *g = cluster_group(x->c, i);
+
+        if (has(honest(x), i) &&
+            (g == NULL || !mk_order_is(g, MK_ORDER_HAS_LOG) || g->order.next_roster != NULL ||
+             mk_state_is_paused(g->st) || mk_state_roster(g->st)->epoch != audit_epoch(x->audit)))
+            return false;
+    }
+    return true;
+}
+
+/* Each honest member is linked to the others, and has applied as much as they have. */
+static bool all_are_level(void *arg)
+{
+    struct life *x = arg;
+    const struct mk_group *first = cluster_group(x->c, (unsigned)__builtin_ctz(honest(x)));
+
+    if (!all_vote(x))
+        return false;
+    for (unsigned i = 0; i < x->c->n; i++) {
+        const struct mk_group *g = cluster_group(x->c, i);
+
+        for (unsigned k = 0; has(honest(x), i) && k < x->c->n; k++)
+            if (has(honest(x), k) && (!mk_member_is_live(mk_members_find(g, &x->c->peers[k])) ||
+                                      mk_state_index(g->st) != mk_state_index(first->st)))
+                return false;
+    }
+    return true;
+}
+
+static void serve_beside_liars(struct life *x)
+{
+    tactics_draw(x->liars);
+    liars_write(x->liars);
+    world_run(x->c->w, draw(x, 300));
+    demand(x,
+           bounds_check_input(x->c, x->audit, draw_member(x, honest(x)), PATIENCE_MS, &tally.peaks),
+           "an honest member's input");
+    tally.events[EVENT_SERVED]++;
+    for (unsigned i = 0; i < x->c->n; i++)
+        if (has(honest(x), i))
+            bounds_check_space(x->c, i, &tally.peaks);
+}
+
+static bool is_revised(void *group)
+{
+    return mk_state_machine(((struct mk_group *)group)->st)->revision == 1;
+}
+
+static bool is_checked(void *group)
+{
+    struct mk_group_check check;
+
+    return mk_group_checked(group, &check) && check.nonce == OPERATORS_NONCE;
+}
+
+static void check_beside_liars(struct life *x)
+{
+    struct mk_group *g = cluster_group(x->c, draw_member(x, honest(x)));
+
+    demand(x,
+           mk_group_check(g, OPERATORS_NONCE, NULL) == 0 &&
+               world_run_until(x->c->w, is_checked, g, PATIENCE_MS),
+           "the operator's check");
+}
+
+static void live_beside_liars(struct life *x)
+{
+    demand(x, world_run_until(x->c->w, is_revised, cluster_group(x->c, 0), PATIENCE_MS),
+           "the revision");
+    storm(x, true);
+    start(x, ((1u << x->mode->n) - 1) & ~x->liar_bits); /* a leaving member orders until the end */
+    heal(x);
+    mend_links(x);
+    tally.events[EVENT_WIPE] += liars_have_wiped(x->liars);
+    /* Until it has rejoined, a wiped member is one fault too many. */
+    if (liars_have_wiped(x->liars) && !world_run_until(x->c->w, all_vote, x, GIVE_UP_MS)) {
+        tally.events[EVENT_TRUCE]++;
+        liars_regroup(x->liars);
+        if (!world_run_until(x->c->w, all_vote, x, PATIENCE_MS) && liars_are_broken(x->liars)) {
+            tally.events[EVENT_TOO_FEW]++;
+            return;
+        }
+    }
+    demand_writes(x, "certified writes beside the liars");
+    demand(x, world_run_until(x->c->w, all_are_level, x, PATIENCE_MS), "all catch up");
+    for (unsigned n = x->c->o.seed % LONG_EVERY == 0 ? 1000 : 4; n > 0; n--)
+        serve_beside_liars(x);
+    if (draw(x, 4) == 0)
+        check_beside_liars(x);
+    if (liars_have_split(x->liars))
+        cluster_violation("honest members have applied different logs");
+    audit_check_kept(x->audit);
+    tally.events[EVENT_REPLACEMENT] += audit_epoch(x->audit) > 1;
+}
+
 /* --- a seed ----------------------------------------------------------------------------------- */
 
 #define BIT(event) (1u << EVENT_##event)
@@ -454,6 +562,15 @@ static const struct mode modes[] = {
     {"three", 3, 1, MK_TRUST_MAJORITY, live_with_forks, 100, 2000, BIT(FORK) | BIT(CONVICTION)},
     {"honest", 4, 0, MK_TRUST_MAJORITY, live_honestly, 40, 1000,
      BIT(WIPE) | BIT(SNAPSHOT) | BIT(REPLACEMENT) | BIT(UPGRADE) | BIT(REST)},
+};
+
+#define BESIDE_LIARS (BIT(CRASH) | BIT(PARTITION) | BIT(SERVED))
+
+static const struct mode simplex_modes[] = {
+    {"four", 4, 1, MK_TRUST_MAJORITY, live_beside_liars, 100, 5000,
+     BESIDE_LIARS | BIT(WIPE) | BIT(REPLACEMENT)},
+    {"seven", 7, 2, MK_TRUST_TWO_THIRDS, live_beside_liars, 40, 1000, BESIDE_LIARS},
+    {"three", 3, 1, MK_TRUST_MAJORITY, live_with_forks, 100, 2000, BIT(FORK) | BIT(CONVICTION)},
 };
 
 static void applied(void *arg, uint64_t index)
@@ -505,6 +622,8 @@ static void found(struct life *x, uint64_t seed, bool print)
                                 .machine = ledger_new,
                                 .applied = applied};
 
+    if (m->live == live_beside_liars && o.snapshot_entries == 0)
+        o.snapshot_entries = BOUNDS_SNAPSHOT_ENTRIES;
     list_peers(x, o.n + o.spares);
     x->c = cluster_new(&o);
     world_hash_bytes(x->c->w, false); /* their lengths tell two runs apart */
@@ -521,9 +640,12 @@ static void found(struct life *x, uint64_t seed, bool print)
 
 const struct mode *life_mode(const char *name)
 {
-    for (size_t i = 0; i < MK_COUNT(modes); i++)
-        if (strcmp(name, modes[i].name) == 0)
-            return &modes[i];
+    const struct mode *v = world_uses_simplex() ? simplex_modes : modes;
+    const size_t n = world_uses_simplex() ? MK_COUNT(simplex_modes) : MK_COUNT(modes);
+
+    for (size_t i = 0; i < n; i++)
+        if (strcmp(name, v[i].name) == 0)
+            return &v[i];
     return NULL;
 }
 

@@ -1,9 +1,10 @@
 /* life.h - one seed of the swarm of liars. It founds a committee in which a minority may lie, lets
  * some members lie beside crashes and partitions, and has the owners remove them. The audit judges
- * every signature meanwhile. */
+ * every signature meanwhile. On Simplex the liars stay, and the others must serve beside them. */
 #ifndef SIM_LIARS_LIFE_H
 #define SIM_LIARS_LIFE_H
 
+#include "bounds.h"
 #include "liars.h"
 
 /** What happened, besides lies. */
@@ -22,6 +23,9 @@ enum event {
     EVENT_REPLACEMENT,
     EVENT_UPGRADE,
     EVENT_REST,
+    EVENT_SERVED,
+    EVENT_TRUCE,
+    EVENT_TOO_FEW,
     EVENTS
 };
 
@@ -40,6 +44,7 @@ struct tally {
     struct lie_counts lies;
     uint64_t events[EVENTS];
     uint64_t writes, certificates;
+    struct peaks peaks;
 };
 
 extern struct tally tally; /* of all lives so far */

@@ -1,12 +1,21 @@
 swarm_liars = executable('swarm_liars',
   'audit.c', 'faces.c', 'ledger.c', 'lies.c', 'life.c', 'signatures.c', 'swarm.c', 'usurp.c', 'writers.c',
+  'arbitrary.c', 'bounds.c', 'tactics.c', '../../fuzz/datum.c', '../../fuzz/random.c',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep],
-  link_args: cheap_signatures)
+  link_args: [cheap_signatures, '-Wl,--wrap=mk_simplex_new,--wrap=mk_member_send,--wrap=mk_member_send_all'])
 foreach mode : ['four', 'seven', 'three', 'honest']
   test('liars_' + mode, swarm_liars, args: [mode], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
   test('liars_' + mode + '_full', swarm_liars, args: [mode, '--full'], protocol: 'tap',
        suite: ['sim', 'alone'], timeout: 14400)
 endforeach
+foreach mode : ['four', 'seven', 'three']
+  test('liars_simplex_' + mode, swarm_liars, args: [mode], env: ['SIM_SIMPLEX=1'], protocol: 'tap',
+       suite: ['sim', 'heavy'], timeout: 900)
+  test('liars_simplex_' + mode + '_full', swarm_liars, args: [mode, '--full'], env: ['SIM_SIMPLEX=1'],
+       protocol: 'tap', suite: ['sim', 'alone'], timeout: 14400)
+endforeach
+# A liar withheld its block from one member, and then ignored that member's request for it.
+test('liars_simplex_sample', swarm_liars, args: ['four', '--seed', '30'], env: ['SIM_SIMPLEX=1'], suite: 'sim')
 # A member that had confirmed a removal sealed a first Seat of the ended epoch when its pause was over.
 test('liars_late_seal', swarm_liars, args: ['four', '--seed', '5377'], suite: 'sim')
 test('liars_planted', swarm_liars, args: ['four', '--hunt'], protocol: 'tap', suite: ['sim', 'nightly'],

@@ -25,6 +25,9 @@ static const char *const event_names[EVENTS] = {
     [EVENT_REPLACEMENT] = "members replaced",
     [EVENT_UPGRADE] = "upgrades that took the trust",
     [EVENT_REST] = "rests",
+    [EVENT_SERVED] = "inputs certified within 2n views, beside active liars",
+    [EVENT_TRUCE] = "times that a wiped member needed the liars' votes to rejoin",
+    [EVENT_TOO_FEW] = "of these, without progress: the liars had stopped on forged snapshots",
 };
 
 static const struct mode *mode;
@@ -35,8 +38,9 @@ static uint64_t run(uint64_t seed)
 {
     static char again[160];
 
-    snprintf(again, sizeof again, "test/sim/liars/swarm_liars %s --seed %" PRIu64 "%s%s",
-             mode->name, seed, bug != NULL ? " --bug " : "", bug != NULL ? bug->name : "");
+    snprintf(again, sizeof again, "%stest/sim/liars/swarm_liars %s --seed %" PRIu64 "%s%s",
+             world_uses_simplex() ? "SIM_SIMPLEX=1 " : "", mode->name, seed,
+             bug != NULL ? " --bug " : "", bug != NULL ? bug->name : "");
     cluster_again = again;
     return life_run(mode, seed, print);
 }
@@ -46,9 +50,12 @@ static uint64_t run(uint64_t seed)
 /* false: something that this mode is there for never happened. */
 static bool report(void)
 {
+    const struct peaks *p = &tally.peaks;
     bool all = true;
 
     for (enum lie lie = 0; lie < LIES && mode->n_liars > 0; lie++) {
+        if (!lie_fits_protocol(lie))
+            continue;
         printf("# %8" PRIu64 " told, %8" PRIu64 " chances: %s\n", tally.lies.told[lie],
                tally.lies.chances[lie], lie_name(lie));
         all =
@@ -61,6 +68,12 @@ static bool report(void)
             printf("# %8" PRIu64 " %s\n", tally.events[e], event_names[e]);
         all = all && (tally.events[e] > 0 || !needed);
     }
+    if (tally.events[EVENT_SERVED] > 0)
+        printf("# at most %" PRIu64 " views and %" PRIu64 " ms for an input; a member kept %" PRIu64
+               " views, %" PRIu64 " bytes of blocks, %" PRIu64 " entries and %" PRIu64
+               " bytes of disk\n",
+               p->views_to_certify, p->ms_to_certify, p->views, p->block_bytes, p->entries,
+               p->disk_bytes);
     return all;
 }
 
@@ -113,7 +126,8 @@ static const char usage[] =
     "usage: swarm_liars MODE [--full]        a sample or all seeds; or LIARS_FROM to LIARS_SEEDS\n"
     "       swarm_liars MODE --seed N [--print] [--bug NAME]\n"
     "       swarm_liars MODE --hunt [--bug NAME]   rules switched off, until each is caught\n"
-    "MODE is four, seven, three or honest. --ed25519 uses real signatures.\n";
+    "MODE is four, seven, three or honest. --ed25519 uses real signatures.\n"
+    "With SIM_SIMPLEX=1 the first three run on Simplex.\n";
 
 int main(int argc, char **argv)
 {
