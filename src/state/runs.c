@@ -147,7 +147,8 @@ bool mk_state_foresee(struct mk_state *s, uint64_t index, struct mk_bytes entry)
         return true;
     if (mk_state_log_is_untrusted(s) && entry.p[1] != mk_logged_Ballot)
         return true; /* it will be refused, and must not hide a skip */
-    if (s->runs.foreseen.n == RUNS_FORESEEN_MAX * sizeof next)
+    s->runs.foreseen_cut = s->runs.foreseen.n == RUNS_FORESEEN_MAX * sizeof next;
+    if (s->runs.foreseen_cut)
         return false;
     if (mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &none, NULL) != 0)
         return true;
@@ -167,6 +168,7 @@ bool mk_state_foresee(struct mk_state *s, uint64_t index, struct mk_bytes entry)
 void mk_state_forget_foreseen(struct mk_state *s)
 {
     mk_buf_done(&s->runs.foreseen);
+    s->runs.foreseen_cut = false;
 }
 
 /* Counts one foreseen entry. A vote ends with its disk's seat, which the state does not know yet.
@@ -183,17 +185,34 @@ static const struct mk_skip *runs_count_ahead(struct mk_tally *t, const struct m
     return NULL;
 }
 
+static bool runs_foresees_ballot_on(const struct mk_state *s, uint64_t index)
+{
+    size_t n;
+    const struct runs_foreseen *v = runs_foreseen(s, &n);
+
+    for (size_t i = 0; i < n; i++)
+        if (v[i].ballot.place.index == index)
+            return true;
+    return false;
+}
+
+/* In an untrusted log, a faulty member can hide a skip behind many ballots, or by voting with a
+ * seat that the state does not know yet. It cannot hide the honest votes otherwise. */
+static bool runs_skip_may_be_hidden(const struct mk_state *s)
+{
+    return mk_state_log_is_untrusted(s) &&
+           (s->runs.foreseen_cut || runs_foresees_ballot_on(s, s->index));
+}
+
 /* The index at which the foreseen ballots skip the present run; 0: they do not. */
 static uint64_t runs_look_ahead(const struct mk_state *s, const struct mk_run_id *id)
 {
-    size_t n, first = 0;
+    size_t n;
     const struct runs_foreseen *v = runs_foreseen(s, &n);
     struct mk_tally tally;
     uint64_t index = 0;
 
-    while (first < n && v[first].ballot.place.index != id->index)
-        first++;
-    if (first == n)
+    if (!runs_foresees_ballot_on(s, id->index))
         return 0;
     tally = mk_tally_copy(&s->tally);
     for (size_t i = 0; i < n; i++) {
@@ -404,7 +423,7 @@ static bool runs_is_covered(const struct mk_state *s, uint64_t index)
 static unsigned runs_factor(const struct mk_state *s)
 {
     if (runs_is_covered(s, s->runs.recorded))
-        return 0;
+        return runs_skip_may_be_hidden(s) ? RUNS_FACTOR_MAX : 0;
     if (runs_is_covered(s, s->runs.completed) || s->runs.id.attempt > 1)
         return RUNS_FACTOR_MAX;
     return s->runs.id.attempt == 1 ? 10 : 1;

@@ -40,6 +40,7 @@ struct mk_local_runs {
     bool alone;
     uint64_t completed, recorded;
     struct mk_buf notes, foreseen;
+    bool foreseen_cut; /* the last ballot that was shown had no room */
     /* Of the present entry. */
     struct mk_bytes entry;
     uint32_t n_entered;

@@ -1,6 +1,8 @@
 /* skips.c and runs.c: which ballots count, and what a decision does to a member's doubts. */
 #include "base/protocol.h"
 #include "state/runs.h"
+#include "state/statements.h"
+#include "state/writes.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -82,6 +84,8 @@ static struct bed {
     struct member slow, fast; /* the first abandons every x */
 } bed;
 
+static bool untrusted_log; /* of the next bed */
+
 static void member_open(struct member *m, const char *abandons)
 {
     static const struct mk_machine_ops ops = {.name = "counter",
@@ -96,6 +100,7 @@ static void member_open(struct member *m, const char *abandons)
     m->s = mk_state_new(&(struct mk_state_options){.deployment = bed.roster.deployment,
                                                    .roster = &bed.roster,
                                                    .trust = bed.trust,
+                                                   .untrusted_log = untrusted_log,
                                                    .machine = &m->counter->base});
     mk_state_snapshot(m->s, &m->empty);
 }
@@ -174,6 +179,7 @@ static int open_bed(void **state)
 static int close_bed(void **state)
 {
     (void)state;
+    untrusted_log = false;
     member_close(&bed.slow);
     member_close(&bed.fast);
     for (unsigned i = 0; i < LOG_MAX; i++)
@@ -454,6 +460,52 @@ static void limits_rise_with_each_attempt_and_end_at_a_recorded_result(void **st
     assert_int_equal(bed.fast.counter->factor, 0);
 }
 
+/* The factor of the last run, for a member that has recorded a result at the end of the log. */
+static unsigned factor_in_replay(unsigned other_ballots)
+{
+    const struct mk_logged junk = ballot(0, (struct mk_run_place){0}, 0, false);
+    struct mk_buf entry = {0};
+    struct member late;
+    unsigned factor;
+
+    mk_buf_put_u8(&entry, 0);
+    mk_encode(&entry, &mk_logged_type, &junk);
+    member_open(&late, "x");
+    mk_state_recall(late.s, bed.n, bed.n);
+    for (uint64_t i = 1; i <= bed.n + other_ballots; i++)
+        (void)mk_state_foresee(late.s, i, mk_buf_bytes(i <= bed.n ? &bed.log[i] : &entry));
+    catch_up(&late);
+    assert_int_equal(late.counter->started, 1);
+    assert_true(same_state(&late, &bed.slow));
+    factor = late.counter->factor;
+    member_close(&late);
+    mk_buf_done(&entry);
+    return factor;
+}
+
+/* A liar hides it behind many ballots, or by voting with a new seat. */
+static void a_run_has_a_limit_if_its_skip_may_be_hidden(void **state)
+{
+    const struct mk_write_command x = {1, 1, MK_WRITE_LIFE_MS, MK_BYTES("x", 1)};
+    struct mk_logged e = {mk_logged_Write, .u.write.commands = {&x, 1}};
+
+    close_bed(state);
+    untrusted_log = true;
+    open_at(MK_TRUST_MAJORITY, MK_PROTOCOL_SKIPS);
+    mk_write_sign(&e.u.write, &bed.keys[0], &bed.roster.deployment);
+    assert_true(append(e));
+    assert_int_equal(factor_in_replay(10), 0);
+    assert_int_equal(factor_in_replay(5000), 100);
+
+    assert_true(append(mk_statement_seat(bed.slow.s, &bed.keys[0], 99)));
+    e = ballot(0, doubt(0), 0, false);
+    e.u.ballot.raft_id = 99;
+    mk_skip_ballot_sign(&e.u.ballot, &bed.keys[0], &bed.roster.deployment);
+    assert_true(append(e) && vote(1, doubt(0)) && vote(2, doubt(0)));
+    assert_int_equal(mk_state_n_skips(bed.slow.s), 1);
+    assert_int_equal(factor_in_replay(0), 100);
+}
+
 static void more_bad_runs_than_doubts_are_decided_in_rounds(void **state)
 {
     char many[MK_DOUBTS_MAX + 3] = {0};
@@ -513,6 +565,7 @@ int main(void)
         TEST(a_later_member_starts_no_run_that_it_foresees_skipped),
         TEST(a_false_hint_is_found_out),
         TEST(limits_rise_with_each_attempt_and_end_at_a_recorded_result),
+        TEST(a_run_has_a_limit_if_its_skip_may_be_hidden),
         TEST(more_bad_runs_than_doubts_are_decided_in_rounds),
         TEST(a_halt_in_doubt_waits_for_the_decision),
         cmocka_unit_test_teardown(an_earlier_protocol_has_no_limits_and_halts, close_bed),
