@@ -60,11 +60,11 @@ struct mk_sx {
     struct mk_sx_instance *current;  /* NULL while the log is empty */
     struct mk_sx_instance *previous; /* for members that have missed its end; or NULL */
     struct mk_sx_peer peers[MK_MEMBERS_MAX];
-    struct mk_buf payload;           /* of a proposal; lent to the core */
-    struct mk_arena loaded;          /* old payloads; lent to the core */
-    uint64_t deadline;               /* of the next turn */
-    uint64_t opened_at;              /* the last index then */
-    bool was_available, was_waiting; /* in the last turn of the core */
+    struct mk_buf payload;                     /* of a proposal; lent to the core */
+    struct mk_arena loaded;                    /* old payloads; lent to the core */
+    uint64_t deadline;                         /* of the next turn */
+    uint64_t opened_at;                        /* the last index then */
+    bool was_available, was_waiting, has_sent; /* in the last turn of the core */
     struct {
         struct mk_sx_entry *v;
         size_t n, room;

@@ -60,6 +60,7 @@ static void instance_send(void *arg, unsigned peer, const struct mk_simplex_mess
     const struct mk_sx_instance *in = arg;
     struct mk_member *m = instance_member(in, peer);
 
+    in->x->has_sent = true;
     if (m != NULL && !mk_sx_send(m, &(struct mk_sx_message){mk_sx_message_Core, .u.core = *msg})) {
         in->x->peers[m->i].needs_repair = true;
         mk_sx_wake_at(in->x, mk_now(m->g->env) + MK_SX_POLL_NS);
@@ -242,6 +243,7 @@ static void instance_turn(struct mk_sx *x, struct mk_sx_instance *in)
 
 void mk_sx_instances_turn(struct mk_sx *x)
 {
+    x->has_sent = false;
     if (x->previous != NULL && x->previous->end <= x->log.snapshot)
         mk_sx_instance_free(&x->previous);
     instance_start(x->previous);

@@ -109,9 +109,10 @@ bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_me
         return x->current != NULL ? mk_roster_has(&x->current->roster, &m->peer) : m->remembered;
     case MK_ORDER_LOST_DISK:
         return status_lost_disk(m);
+    case MK_ORDER_BUSY: /* a long run must not hold back a vote that the others need to start it */
+        return x->has_sent;
     case MK_ORDER_ALONE:
     case MK_ORDER_PASSIVE:
-    case MK_ORDER_BUSY:
     case MK_ORDER_SENDS_SOON:
         break;
     }
