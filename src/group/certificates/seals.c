@@ -20,9 +20,11 @@
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
 #include "group/core/core.h"
+#include "group/core/order.h"
 #include "group/core/restraints.h"
 #include "group/core/wake.h"
 #include "state/runs.h"
+#include "state/statements.h"
 
 #include <string.h>
 
@@ -75,6 +77,20 @@ static void seals_note_durable(struct mk_group *g, const struct mk_log_point *p)
     g->seals.durable_epoch = p->epoch;
 }
 
+/* A snapshot that bypassed a run may be sealed beyond all that this member has applied itself. If
+ * it ends an epoch, no later point is sealed until the change is signed, which needs these seals.
+ */
+static void seals_note_snapshot(struct mk_group *g, uint64_t durable_index)
+{
+    struct mk_sealed_copy s;
+
+    if (!mk_state_log_is_untrusted(g->st) || !mk_fact_get_sealed(g, &s, FACT_SNAPSHOT_SEALS) ||
+        s.point.index <= g->seals.sealed.point.index || s.point.index > durable_index)
+        return;
+    g->seals.sealed = s;
+    seals_note_durable(g, &s.point);
+}
+
 void mk_seals_open(struct mk_group *g)
 {
     struct mk_arena none = {0};
@@ -84,6 +100,7 @@ void mk_seals_open(struct mk_group *g)
         (void)mk_decode(&g->seals.own, &mk_log_point_type, pc, &none, NULL);
     if (mk_fact_get_sealed(g, &g->seals.sealed, FACT_SEALED))
         seals_note_durable(g, &g->seals.sealed.point);
+    seals_note_snapshot(g, /* durable_index= */ UINT64_MAX);
 }
 
 uint64_t mk_seals_floor(const struct mk_group *g)
@@ -372,6 +389,7 @@ static void seals_drop_all(struct mk_group *g)
 void mk_seals_rewound(struct mk_group *g)
 {
     seals_drop_all(g);
+    seals_note_snapshot(g, mk_order_index(g, MK_ORDER_SNAPSHOT));
 }
 
 void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s)

@@ -3,9 +3,11 @@
 #include "group/core/core.h"
 #include "group/raft/raft_int.h"
 #include "group/certificates/results.h"
+#include "group/core/order.h"
 #include "jobs.h"
 #include "liars/usurp.h"
 #include "state/runs.h"
+#include "state/statements.h"
 
 #include <string.h>
 
@@ -48,16 +50,27 @@ static struct mk_group *liar_group(const struct liar *l)
 {
     struct mk_group *g = cluster_group(l->c, l->member);
 
-    return g != NULL && g->life.state != MK_GROUP_FAILED && g->drive.raft != NULL ? g : NULL;
+    return g != NULL && g->life.state != MK_GROUP_FAILED && g->order.is_open ? g : NULL;
 }
 
 /* --- ballots ---------------------------------------------------------------------------------- */
 
+/* Can it have any entry logged? */
+static bool liar_proposes(struct mk_group *g)
+{
+    return g->simplex != NULL || mk_group_leads(g);
+}
+
 static void liar_log(struct mk_group *g, const struct mk_skip_ballot *b)
 {
-    struct mk_member *leader = mk_member_leader(g);
+    struct mk_member *leader;
     struct mk_buf entry = {0};
 
+    if (g->simplex != NULL) {
+        (void)mk_order_submit(g, &(struct mk_logged){mk_logged_Ballot, .u.ballot = *b}, NULL);
+        return;
+    }
+    leader = mk_member_leader(g);
     if (leader != NULL)
         mk_member_send(leader,
                        &(struct mk_member_message){mk_member_message_Ballot, .u.ballot = *b});
@@ -93,7 +106,7 @@ static void liar_vote(struct liar *l, struct mk_group *g)
                               mk_member_message_Stance,
                               .u.stance = {l->wanted.skips, l->wanted.index, l->wanted.number,
                                            (uint8_t)liar_draw(l, MK_STANCE_ANSWERED + 1)}});
-    if (!mk_group_leads(g))
+    if (!liar_proposes(g))
         return;
     if (n_old > 0) {
         liar_log(g, &old[n_old - 1 - liar_draw(l, mk_min(n_old, 4))]);
@@ -136,6 +149,13 @@ static void liar_act(struct world *w, void *arg)
     for (size_t i = 0; g != NULL && i < l->echoes.n / sizeof *v; i++)
         liar_echo(l, g, &v[i]);
     mk_buf_clear(&l->echoes);
+    if (g != NULL && mk_state_held_roster(g->st) != NULL &&
+        mk_state_claim(g->st, &g->key->peer, mk_claim_Settled) == NULL) { /* even in doubt */
+        const struct mk_logged e =
+            mk_statement_sign(g->st, g->key, (struct mk_claim){mk_claim_Settled});
+
+        (void)mk_order_submit(g, &e, NULL);
+    }
     if (g != NULL && !l->waits && l->lies > 0 && liar_draw(l, 2) == 0) {
         l->lies--;
         liar_vote(l, g);
@@ -213,7 +233,7 @@ void liar_lead(struct liar *l)
 {
     struct mk_group *g = liar_group(l);
 
-    if (g != NULL && !mk_group_leads(g))
+    if (g != NULL && !liar_proposes(g))
         (void)mk_group_transfer(g, &l->c->peers[l->member]);
 }
 
@@ -226,7 +246,7 @@ void liar_revive_votes(struct liar *l)
     liar_lead(l);
     world_run(l->c->w, MOMENT_MS);
     g = liar_group(l);
-    for (size_t at = 0; g != NULL && mk_group_leads(g) && at < l->ballots.n;
+    for (size_t at = 0; g != NULL && liar_proposes(g) && at < l->ballots.n;
          at += sizeof(struct mk_skip_ballot)) {
         struct mk_skip_ballot b;
 

@@ -1,5 +1,6 @@
 /* life.c - see life.h. */
 #include "life.h"
+#include "group/core/order.h"
 #include "group/group_int.h"
 #include "liars/signatures.h"
 #include "outcomes.h"
@@ -86,12 +87,11 @@ static uint64_t patience_ms(const struct life *x)
 static void print_entry(const struct life *x, const struct process *p, uint64_t index)
 {
     struct mk_state *s = p->group->st;
-    const struct mk_entry *e = mk_consensus_entry(p->group->drive.raft, index);
+    const struct mk_order_entry e = mk_order_entry(p->group, index);
     const struct mk_skip_ballot *own = mk_state_ballot(s, &x->c->peers[p->i]);
 
     printf("%7" PRIu64 " member %u applies %" PRIu64 " of kind %d: %" PRIu64 " skips",
-           world_time(x->w), p->i, index,
-           e != NULL && e->type == MK_ENTRY_COMMAND && e->blob->n > 1 ? e->blob->p[1] : -1,
+           world_time(x->w), p->i, index, e.is_input && e.bytes.n > 1 ? e.bytes.p[1] : -1,
            mk_state_n_skips(s));
     if (mk_state_in_doubt(s))
         printf(", in doubt from %" PRIu64 "%s", mk_state_doubt_index(s),
@@ -275,7 +275,7 @@ static void snapshot(struct life *x)
     for (unsigned i = 0; i < x->c->n; i++) {
         struct mk_group *g = cluster_group(x->c, i);
 
-        if (g == NULL || g->drive.raft == NULL)
+        if (g == NULL || !g->order.is_open)
             continue;
         mk_snap_vacate(g);
         mk_group_snapshot(g);
@@ -286,6 +286,10 @@ static void lie(struct life *x)
 {
     const unsigned victim = draw_member(x, honest(x));
 
+    if (world_uses_simplex()) { /* it leads in its turn anyway, and there is only one log */
+        liar_revive_votes(x->liar);
+        return;
+    }
     if (draw(x, 6) > 0) {
         say(x, "the lead is asked for by liar", x->liar_member);
         liar_lead(x->liar);
@@ -321,6 +325,8 @@ static void fault(struct life *x)
         lie(x);
     } else if (what < 11 && may_lose_member(x)) {
         (what == 9 ? wipe : replace)(x, i);
+    } else if (what < 11 && x->liar != NULL && world_uses_simplex() && x->next == x->roster) {
+        replace(x, draw_member(x, honest(x)));
     } else {
         send_some(x);
     }
@@ -372,7 +378,7 @@ static bool is_settled(const struct life *x)
         if (has(honest(x), i) &&
             (g == NULL || mk_clock(g->env) > mk_now(g->env) || mk_state_in_doubt(g->st) ||
              g->rejoin.sign_wait || jobs_has_timers(mk_state_machine(g->st)) ||
-             mk_state_index(g->st) != mk_consensus_last(l->drive.raft) ||
+             mk_state_index(g->st) != mk_order_index(l, MK_ORDER_LAST) ||
              (g->life.state != MK_GROUP_FOLLOWING && g->life.state != MK_GROUP_LEADING)))
             return false;
     }
@@ -396,10 +402,10 @@ static void pursue_replacement(struct life *x)
     }
 }
 
-/* A lying leader can always stop a committee, so it is deposed. It may lie on as a follower. */
+/* A lying leader can always stop Raft, so it is deposed. It may lie on as a follower. */
 static void poll(struct life *x)
 {
-    if (x->liar != NULL && cluster_leader(x->c) == (int)x->liar_member)
+    if (x->liar != NULL && !world_uses_simplex() && cluster_leader(x->c) == (int)x->liar_member)
         world_kill(x->w, x->liar_member);
     pursue_replacement(x);
     world_run(x->w, POLL_MS);
@@ -537,7 +543,7 @@ static void found(struct life *x, uint64_t seed)
     x->limit_ms = limits_ms[seed % MK_COUNT(limits_ms)];
     x->c = jobs_open((struct cluster_options){.seed = seed,
                                               .n = k->n,
-                                              .spares = !k->liar,
+                                              .spares = !k->liar || world_uses_simplex(),
                                               .trust = k->trust,
                                               .snapshot_entries = seed % 7 < 2 ? 12 : 0,
                                               .applied = applied},

@@ -1,12 +1,15 @@
 /* Skipping an input, in the cases that a seeded life seldom or never reaches. */
 #include "base/protocol.h"
+#include "group/core/order.h"
 #include "group/group_int.h"
 #include "group/upkeep/undecided.h"
 #include "group/requests/ask.h"
 #include "jobs.h"
 #include "outcomes.h"
+#include "raft_only.h"
 #include "senders.h"
 #include "state/runs.h"
+#include "state/statements.h"
 
 #include <inttypes.h>
 #include <setjmp.h>
@@ -103,9 +106,9 @@ static bool all_agree(void *members)
 
         if ((bits >> i & 1) == 0)
             continue;
-        if (g == NULL || g->drive.raft == NULL || mk_group_withholds(g) ||
+        if (g == NULL || !g->order.is_open || mk_group_withholds(g) ||
             mk_group_level(g) < MK_PROTOCOL_SKIPS ||
-            mk_state_index(g->st) < mk_consensus_last(g->drive.raft))
+            mk_state_index(g->st) < mk_order_index(g, MK_ORDER_LAST))
             return false;
         hash = mk_state_hash(g->st);
         if (!mk_id_is_zero(&first) && !mk_id_eq(&first, &hash))
@@ -525,6 +528,48 @@ static void a_roster_changes_among_bad_inputs(void **state)
     }
 }
 
+static bool holds_change(void *member)
+{
+    return mk_state_held_roster(state_of(*(unsigned *)member)) != NULL;
+}
+
+static bool has_ended_epoch(void *member)
+{
+    const struct mk_group *g = cluster_group(c, *(unsigned *)member);
+
+    return g != NULL && mk_state_draft(g->st) != NULL;
+}
+
+/* The newcomer fails, so the next roster needs the member that cannot finish the last run. */
+static void a_member_signs_a_change_that_it_reached_by_a_snapshot(void **state)
+{
+    unsigned other = 1, small = 3;
+
+    (void)state;
+    if (!world_uses_simplex())
+        skip();
+    for (unsigned restarts = 0; restarts < 2; restarts++) {
+        (void)found((struct cluster_options){1, 4, 1, .trust = MK_TRUST_MAJORITY}, LIMIT_MS);
+        world_kill(c->w, small);
+        assert_int_equal(await(send_job(other, (struct job){JOB_GOOD, 5})), 0);
+        assert_int_equal(cluster_propose(c, 0x1e), 0);
+        run_until(holds_change, &other);
+        world_kill(c->w, 4);
+        jobs_host(small)->slowness = HOPELESS;
+        jobs_start(small);
+        run_until(has_ended_epoch, &small);
+        assert_int_equal(cluster_group(c, small)->bypass.fetched,
+                         mk_state_change_index(state_of(small)));
+        if (restarts > 0) {
+            world_crash(c->w, small);
+            jobs_start(small);
+        }
+        run_until(is_in_second_epoch, NULL);
+        expect_writes(small);
+        end();
+    }
+}
+
 static void remove_after_open_run(struct job j, uint64_t n_skips)
 {
     const unsigned stay =
@@ -554,7 +599,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_quorum_spends_the_time_limit_at_once),
-        cmocka_unit_test(a_follower_that_hears_first_does_not_double_the_outage),
+        RAFT_ONLY(a_follower_that_hears_first_does_not_double_the_outage),
         cmocka_unit_test(a_committee_of_one_skips_alone),
         cmocka_unit_test(a_small_host_fetches_a_snapshot),
         cmocka_unit_test(a_member_that_once_completed_a_run_waits_ever_longer),
@@ -563,9 +608,10 @@ int main(void)
         cmocka_unit_test(a_member_reports_an_answer_that_only_it_could_compute),
         cmocka_unit_test(a_steady_flow_of_expensive_runs_starves_no_query),
         cmocka_unit_test(a_query_never_shows_a_run_that_is_then_skipped),
-        cmocka_unit_test(a_leader_that_drops_ballots_is_replaced),
+        RAFT_ONLY(a_leader_that_drops_ballots_is_replaced),
         cmocka_unit_test(a_roster_changes_among_bad_inputs),
-        cmocka_unit_test(a_removal_decides_a_run_whose_votes_were_never_logged),
+        cmocka_unit_test(a_member_signs_a_change_that_it_reached_by_a_snapshot),
+        RAFT_ONLY(a_removal_decides_a_run_whose_votes_were_never_logged),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,7 +19,8 @@ static uint64_t run(uint64_t seed)
 {
     static char again[160];
 
-    (void)snprintf(again, sizeof again, "test/sim/skips/swarm_skips --seed %" PRIu64 "%s%s%s", seed,
+    (void)snprintf(again, sizeof again, "%stest/sim/skips/swarm_skips --seed %" PRIu64 "%s%s%s",
+                   world_uses_simplex() ? "SIM_SIMPLEX=1 " : "", seed,
                    options.liar ? " --liar" : "", bug != NULL ? " --bug " : "",
                    bug != NULL ? bug->name : "");
     cluster_again = again;
@@ -35,7 +36,7 @@ static bool report(void)
     const struct {
         uint64_t n;
         const char *what;
-        bool without_liar;
+        bool without_liar, only_raft;
     } rows[] = {{c->ran[JOB_GOOD], "good jobs ran"},
                 {c->ran[JOB_BORDERLINE], "borderline jobs ran"},
                 {c->skipped[JOB_BORDERLINE], "borderline jobs were skipped"},
@@ -64,12 +65,13 @@ static bool report(void)
                 {c->lies.reports, "of its reports"},
                 {c->lies.replays, "old ballots that it logged again"},
                 {c->lies.forgeries, "ballots that it forged"},
-                {c->lies.forks, "times that it showed a member another log"}};
+                {c->lies.forks, "times that it showed a member another log", .only_raft = true}};
     bool all = true;
 
     for (size_t i = 0; i < MK_COUNT(rows); i++) {
         printf("# %8" PRIu64 " %s\n", rows[i].n, rows[i].what);
-        all = all && (rows[i].n > 0 || (rows[i].without_liar && options.liar));
+        all = all && (rows[i].n > 0 || (rows[i].without_liar && options.liar) ||
+                      (rows[i].only_raft && world_uses_simplex()));
     }
     return all;
 }
