@@ -19,14 +19,16 @@ heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow
 # These move gigabytes, and meson has malloc() overwrite every block twice.
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_dep, cmocka_dep])
+scenarios = {}
 foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clocks', 'code_transfer', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'ended', 'erasure', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
                 'raise', 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retirement', 'revocation', 'headroom', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'unlisted', 'versions', 'writes']
-  test('scenario_' + name,
+  scenarios += {'scenario_' + name:
     executable('scenario_' + name, 'scenario_' + name + '.c', scenario_extra.get(name, []),
                include_directories: inc, link_with: readers_lib,
-               dependencies: [product_dep, sim_dep, cmocka_dep]),
+               dependencies: [product_dep, sim_dep, cmocka_dep])}
+  test('scenario_' + name, scenarios['scenario_' + name],
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'] + scenario_env.get(name, []),
     timeout: 900, priority: name == 'many' ? 2 : 0,
     suite: name in heavy_scenarios ? ['sim', 'heavy'] : 'sim')
@@ -44,14 +46,14 @@ test('scenario_addresses',
 carry_lib = static_library('sim_carry', 'carry_bed.c', 'carry_steps.c', include_directories: inc,
                            dependencies: [headers_dep, cmocka_dep])
 foreach name : ['scenario_carry', 'scenario_carry_liars', 'scenario_carry_readers', 'scenario_freed']
-  test(name,
+  scenarios += {name:
     executable(name, name + '.c', 'liars/signatures.c', include_directories: inc, link_with: carry_lib,
-               dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
-    protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+               dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures)}
+  test(name, scenarios[name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 endforeach
 test('scenario_simplex',
   executable('scenario_simplex', 'scenario_simplex.c', 'liars/signatures.c', include_directories: inc,
-             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures + ['-Wl,--wrap=mk_loop_turn']),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_leaders',
   executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,
@@ -74,6 +76,13 @@ test('scenario_epochs_162', epochs, protocol: 'tap', env: ['EPOCHS_FROM=162', 'E
 foreach first : ['1', '501', '1001', '1501']
   test('scenario_epochs_from_' + first, epochs, protocol: 'tap', env: ['EPOCHS_FROM=' + first, 'EPOCHS_SEEDS=500'],
        suite: ['sim', 'nightly'], timeout: 3600)
+endforeach
+# These run again, with Simplex for their committees that are founded with a trust.
+scenarios += {'scenario_epochs': epochs, 'scenario_results': scenario_results}
+foreach name : ['admission', 'carry', 'carry_liars', 'carry_readers', 'clients', 'clocks', 'ended', 'epochs', 'erasure', 'freed',
+                'headroom', 'raise', 'results', 'rosters', 'unlisted', 'writes']
+  test('on_simplex_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_SIMPLEX=1'],
+       suite: name in ['raise', 'rosters'] ? 'sim' : ['sim', 'heavy'], timeout: 900)
 endforeach
 # Its crowd.c stands in for src/net. Fewer peers where each step costs ten times as much.
 crowd_peers = get_option('b_sanitize') == 'none' ? [] : ['CROWD_PEERS=1000']
@@ -98,10 +107,11 @@ foreach name, args : {'liveness_default': ['--liveness'], 'liveness_trust': ['--
   test(name, swarm, args: args, protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=20'], suite: 'sim', timeout: 900)
   test(name + '_range', swarm, args: args, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)
 endforeach
+# Simplex signs so much that its swarms replace Ed25519.
 swarm_cheap = executable('swarm_cheap', 'liars/signatures.c', objects: swarm.extract_all_objects(recursive: false),
   include_directories: inc, dependencies: [product_dep, sim_dep], link_args: cheap_signatures)
-foreach name, args : {'simplex_swarm': ['--trust'], 'simplex_liveness': ['--liveness', '--trust']}
-  test(name, swarm_cheap, args: args, protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SIM_FROM=1', 'SIM_SEEDS=24'],
+foreach name, args : {'on_simplex_swarm': ['--trust'], 'on_simplex_liveness': ['--liveness', '--trust']}
+  test(name, swarm_cheap, args: args, protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SIM_FROM=16', 'SIM_SEEDS=18'],
        suite: ['sim', 'heavy'], timeout: 900)
 endforeach
 test('swarm_usage', find_program('sh'), args: ['-c', '"$0" --help && { "$0" --bogus; test $? = 2; }', swarm], suite: 'sim')

@@ -204,6 +204,37 @@ static void test_every_disk_is_purged(void **state)
     }
 }
 
+/* A member that hears nothing keeps its copy of the input, in a queue and perhaps in a block. */
+static void test_simplex_never_logs_a_queued_copy_again(void **state)
+{
+    (void)state;
+    world_use_simplex(true);
+    for (unsigned writes = 0; writes < 4; writes++) { /* they decide who leads */
+        const unsigned deaf = 0;
+        struct cluster *c = cluster_with_secret(
+            (struct cluster_options){.seed = 20, .n = 4, .trust = MK_TRUST_MAJORITY});
+
+        assert_true(cluster_write_many(c, writes));
+        for (unsigned i = 1; i < c->n; i++)
+            world_cut(c->w, i, deaf);
+        assert_int_equal(post_secret(c, deaf), MK_ETIMEDOUT);
+        assert_int_equal(cluster_command(c, 1, "erase 2", MINUTE_MS), 0);
+        world_run(c->w, MINUTE_MS);
+        world_disk_speed(c->w, deaf, 100000, 100001); /* it leads before it has the snapshot */
+        world_heal(c->w);
+        for (unsigned i = 0; i < 300 && cluster_group(c, deaf)->snap_fetch.n_installed == 0; i++) {
+            assert_int_equal(cluster_command(c, 1, "set k v", MINUTE_MS), 0);
+            world_run(c->w, 40);
+        }
+        assert_purged(c, deaf);
+        assert_true(cluster_write_many(c, c->n));
+        for (unsigned i = 0; i < c->n; i++)
+            assert_purged(c, i);
+        cluster_free(c);
+    }
+    world_use_simplex(false);
+}
+
 static void test_a_retry_is_not_applied_again(void **state)
 {
     struct cluster *c = cluster_with_secret((struct cluster_options){.seed = 7});
@@ -300,6 +331,7 @@ int main(void)
         cmocka_unit_test(test_a_burst_costs_few_snapshots),
         cmocka_unit_test(test_a_replica_drops_it),
         cmocka_unit_test(test_an_old_member_prevents_it),
+        cmocka_unit_test(test_simplex_never_logs_a_queued_copy_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

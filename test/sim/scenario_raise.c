@@ -99,6 +99,7 @@ static void three_of_five_sign_nothing(void **state)
     (void)state;
     raise_quorum(c);
     certifies(c, 1);
+    world_run(c->w, 100); /* its receipt is signed too */
     g = leader_of(c);
     for (unsigned k = 1; k <= 2; k++)
         world_crash(c->w, ((unsigned)cluster_leader(c) + k) % c->n);

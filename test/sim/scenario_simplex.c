@@ -2,6 +2,7 @@
 #include "cluster.h"
 #include "group/core/core.h"
 #include "group/simplex/driver_int.h"
+#include "simplex/simplex_int.h"
 #include "state/image.h"
 #include "toy.h"
 
@@ -96,6 +97,48 @@ static void power_fails_on_all_at_each_step_of_a_write(void **state)
     }
 }
 
+static void a_restarted_member_remembers_its_vote_to_skip(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 12});
+    struct mk_simplex_status before;
+    unsigned i;
+
+    (void)state;
+    world_run(c->w, SOON_MS);
+    before = mk_sx_status(driver(c, 0));
+    i = (before.leader + 1) % c->n;
+    world_isolate(c->w, i);
+    assert_int_equal(cluster_command(c, i, "set alone 1", 2000), MK_ETIMEDOUT);
+    for (unsigned rewrites = 0; rewrites < 2; rewrites++) {
+        const struct mk_simplex_view *v;
+
+        world_crash(c->w, i);
+        world_restart(c->w, i);
+        world_run(c->w, 50);
+        v = mk_simplex_view_find(driver(c, i)->current->core, before.view);
+        assert_true(v != NULL && mk_simplex_has_voted(v, mk_simplex_kind_Skip));
+        MK_ORDER_NOTIFY(cluster_group(c, i), MK_ORDER_LOG_PINNED);
+        world_run(c->w, 50);
+    }
+    world_heal(c->w);
+    finish(c);
+}
+
+static void no_vote_leaves_before_it_is_durable(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 13});
+    uint64_t view;
+
+    (void)state;
+    world_run(c->w, SOON_MS);
+    view = mk_sx_status(driver(c, 0)).view;
+    for (unsigned i = 2; i < c->n; i++)
+        world_disk_speed(c->w, i, 3000000, 3000001);
+    assert_int_equal(cluster_command(c, 0, "set slow 1", 2500), MK_ETIMEDOUT);
+    assert_int_equal(mk_sx_status(driver(c, 0)).view, view);
+    finish(c);
+}
+
 static void a_member_that_missed_the_last_block_catches_up_and_all_rest(void **state)
 {
     struct cluster *c = founded((struct cluster_options){.seed = 1});
@@ -140,6 +183,20 @@ static void a_lost_disk_votes_only_after_its_seat(void **state)
 }
 
 /* --- queues and blocks ------------------------------------------------------------------------ */
+
+static void the_largest_commands_pass_slow_links(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 14});
+    static char command[MK_COMMAND_MAX] = "fill ";
+
+    (void)state;
+    memset(command + 5, 'x', sizeof command - 6);
+    world_link(c->w, WORLD_ALL, WORLD_ALL, (struct world_link){20000, 25000, 0, 250000});
+    for (unsigned i = 0; i < 8; i++) /* more than its queue takes */
+        assert_int_equal(cluster_command(c, 1, command, 0), MK_ETIMEDOUT);
+    assert_int_equal(cluster_command(c, 1, command, LATER_MS), 0);
+    finish(c);
+}
 
 static void a_flood_fills_only_its_senders_queue(void **state)
 {
@@ -401,7 +458,54 @@ static void a_changed_without_its_quorums_ends_nothing(void **state)
 
 /* --- stored logs ------------------------------------------------------------------------------ */
 
-static void a_stored_log_replays_to_the_members_state(void **state)
+static void all_members_return_from_backups(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 15, .snapshot_entries = 40});
+
+    (void)state;
+    for (unsigned i = 0; i < c->n; i++) { /* each of another time */
+        assert_true(cluster_write_many(c, 9));
+        world_run(c->w, 100);
+        world_disk_copy(c->w, c->n + i, i, NULL);
+    }
+    for (unsigned i = 0; i < c->n; i++)
+        world_crash(c->w, i);
+    for (unsigned i = 0; i < c->n; i++)
+        cluster_restore(c, i, c->n + i, ~0u, true);
+    finish(c);
+}
+
+static struct world *forking;
+
+/* A fork turns its own loop. NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl*): the linker's name
+ */
+void __wrap_mk_loop_turn(struct mk_env *e, uint32_t ms);
+void __wrap_mk_loop_turn(struct mk_env *e, uint32_t ms)
+{
+    (void)e, (void)ms;
+    assert_true(world_step(forking));
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl*) */
+
+/* A fork has one member and the default trust, so Raft orders it. */
+static void assert_forks(struct cluster *c, struct mk_replay *r)
+{
+    const struct mk_id id = mk_id_of_text(MK_STR("a fork"));
+    const struct mk_roster alone = {id, 1, .peers = {c->peers, 1}};
+    const struct mk_replay_options o = {
+        .stable_id = id, .deployment = id, .roster = &alone, .machine = toy_new()};
+    const uint64_t commits = mk_replay_content(r)->v[CLUSTER_MAP].index;
+    struct mk_env *e = world_node(c->w, c->n);
+    struct mk_replay *forked;
+
+    forking = c->w;
+    assert_int_equal(mk_replay_fork(r, e, &(struct mk_fork_options){id, {id, alone}}, NULL), 0);
+    assert_int_equal(mk_replay_open(e, &forked, &o, NULL), 0);
+    assert_int_equal(mk_replay_content(forked)->v[CLUSTER_MAP].index, commits);
+    mk_replay_close(forked);
+}
+
+static void a_stored_log_replays_and_forks(void **state)
 {
     struct cluster *c = left_behind(10);
     const struct mk_replay_options o = {.stable_id = c->stable_id,
@@ -420,6 +524,7 @@ static void a_stored_log_replays_to_the_members_state(void **state)
     assert_in_range(mk_replay_snapshot(r), 1, index - 1);
     assert_int_equal(index, mk_sx_last(driver(c, 0)));
     assert_memory_equal(&replayed, &hash, sizeof hash);
+    assert_forks(c, r);
     mk_replay_close(r);
     cluster_free(c);
 }
@@ -429,8 +534,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(any_one_member_may_be_down),
         cmocka_unit_test(power_fails_on_all_at_each_step_of_a_write),
+        cmocka_unit_test(a_restarted_member_remembers_its_vote_to_skip),
+        cmocka_unit_test(no_vote_leaves_before_it_is_durable),
         cmocka_unit_test(a_member_that_missed_the_last_block_catches_up_and_all_rest),
         cmocka_unit_test(a_lost_disk_votes_only_after_its_seat),
+        cmocka_unit_test(the_largest_commands_pass_slow_links),
         cmocka_unit_test(a_flood_fills_only_its_senders_queue),
         cmocka_unit_test(a_payload_that_breaks_a_rule_is_invalid),
         cmocka_unit_test(a_member_far_behind_installs_a_snapshot_and_votes),
@@ -441,7 +549,8 @@ int main(void)
         cmocka_unit_test(the_whole_roster_is_replaced_while_clients_write),
         cmocka_unit_test(power_fails_on_all_at_each_step_of_a_change),
         cmocka_unit_test(a_changed_without_its_quorums_ends_nothing),
-        cmocka_unit_test(a_stored_log_replays_to_the_members_state),
+        cmocka_unit_test(all_members_return_from_backups),
+        cmocka_unit_test(a_stored_log_replays_and_forks),
     };
 
     world_use_simplex(true);

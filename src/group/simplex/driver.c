@@ -44,6 +44,9 @@ static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg
     case mk_sx_message_Prepare:
         mk_sx_change_received(m, &msg->u.prepare);
         break;
+    case mk_sx_message_SyncTime:
+        p->sync_ns = msg->u.sync_ns;
+        break;
     case mk_sx_message_Seat:
         mk_sx_change_seated(m, &msg->u.seat);
         break;
@@ -145,6 +148,7 @@ static void driver_commit(struct mk_sx *x)
     if (x->g->life.state == MK_GROUP_FAILED)
         return;
     driver_route_commands(x);
+    mk_sx_tell_sync_time(x);
     mk_sx_queues_relay(x);
     mk_sx_instances_turn(x);
     x->was_waiting = mk_sx_queues_wait(x);

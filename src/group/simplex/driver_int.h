@@ -47,12 +47,13 @@ struct mk_sx_queue {
 /** What is kept for a member's slot while its conversation lasts. */
 struct mk_sx_peer {
     struct mk_sx_queue queue;
-    uint64_t relayed;             /* the number of the last own input that it was sent */
-    bool needs_repair;            /* it may have missed messages of the core */
-    uint64_t asks;                /* its round of reads that is not answered yet; 0: none */
-    struct mk_sx_highest highest; /* its last answer */
-    struct mk_buf offer;          /* pc(AnchoredSnapshot), until it is tried */
-    uint64_t snapshot_size;       /* that it has claimed */
+    uint64_t relayed;               /* the number of the last own input that it was sent */
+    bool needs_repair;              /* it may have missed messages of the core */
+    uint64_t asks;                  /* its round of reads that is not answered yet; 0: none */
+    struct mk_sx_highest highest;   /* its last answer */
+    struct mk_buf offer;            /* pc(AnchoredSnapshot), until it is tried */
+    uint64_t snapshot_size;         /* that it has claimed */
+    uint64_t sync_ns, told_sync_ns; /* of its disk, and what it knows of ours */
 };
 
 struct mk_sx {
@@ -202,6 +203,7 @@ void mk_sx_send_all(struct mk_sx *x, const struct mk_sx_message *msg);
 bool mk_sx_is_linked(const struct mk_member *m); /* and it has a log */
 bool mk_sx_has_room(const struct mk_member *m);  /* for messages that can wait */
 bool mk_sx_is_available(const struct mk_sx *x);  /* a quorum answers */
+void mk_sx_tell_sync_time(struct mk_sx *x);
 uint64_t mk_sx_timeout_ns(const struct mk_sx *x);
 
 /* --- queues.c --------------------------------------------------------------------------------- */

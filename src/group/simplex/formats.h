@@ -52,7 +52,8 @@ MK_STRUCT_DECLARE(mk_sx_highest, MK_SX_HIGHEST_TABLE)
     F(S, AskSnapshot, 4, mk_unit, ask_snapshot) \
     F(S, Snapshot, 5, mk_sx_snapshot, snapshot) \
     F(S, Prepare, 6, mk_proposal, prepare)      \
-    F(S, Seat, 7, mk_signed_claim, seat)
+    F(S, Seat, 7, mk_signed_claim, seat)        \
+    F(S, SyncTime, 8, mk_u64, sync_ns)
 MK_ENUM_DECLARE(mk_sx_message, MK_SX_MESSAGE_TABLE)
 
 #endif

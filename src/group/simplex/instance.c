@@ -243,9 +243,14 @@ static void instance_turn(struct mk_sx *x, struct mk_sx_instance *in)
 
 void mk_sx_instances_turn(struct mk_sx *x)
 {
+    struct mk_store_state disk;
+
     x->has_sent = false;
-    if (x->previous != NULL && x->previous->end <= x->log.snapshot)
+    mk_store_state(x->g->disk, &disk);
+    if (x->previous != NULL && x->previous->end <= disk.snapshot_index) {
         mk_sx_instance_free(&x->previous);
+        mk_sx_journal_rewrite(x); /* without its void blocks, before a purge begins */
+    }
     instance_start(x->previous);
     instance_start(x->current);
     instance_repair_links(x);

@@ -7,7 +7,8 @@
 #define LINKS_TIMEOUT_MS 300u
 #define LINKS_TIMEOUT_TRIPS 4u
 #define LINKS_TIMEOUT_SYNCS 4u
-#define LINKS_SYNC_MAX_NS (2 * MK_S) /* a disk that hung once must not delay later views */
+#define LINKS_SYNC_MAX_NS (4 * MK_S)    /* a disk that hung once must not delay later views */
+#define LINKS_SYNC_STEP_NS (20 * MK_MS) /* a smaller change is not worth a message */
 
 _Static_assert(MK_SIMPLEX_MESSAGE_MAX < MK_WIRE_RAFT_MAX, "the core's messages fit a link");
 
@@ -54,6 +55,41 @@ bool mk_sx_is_available(const struct mk_sx *x)
     return n >= mk_sx_quorum(x->current);
 }
 
+void mk_sx_tell_sync_time(struct mk_sx *x)
+{
+    const struct mk_group *g = x->g;
+    const uint64_t ns = mk_store_sync_ns(g->store);
+    struct mk_sx_peer *self = &x->peers[g->members.self];
+
+    self->sync_ns = ns;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        uint64_t *told = &x->peers[i].told_sync_ns;
+
+        if (mk_max(ns, *told) > mk_min(ns, *told) * 3 / 2 + LINKS_SYNC_STEP_NS &&
+            mk_sx_is_linked(g->members.v[i]) &&
+            mk_sx_send(g->members.v[i],
+                       &(struct mk_sx_message){mk_sx_message_SyncTime, .u.sync_ns = ns}))
+            *told = ns;
+    }
+}
+
+/* The slowest disk of the fastest quorum. A liar's counts only while its vote is needed. */
+static uint64_t links_quorum_sync_ns(const struct mk_sx *x)
+{
+    const size_t quorum = mk_group_quorum(x->g);
+    uint64_t sorted[MK_MEMBERS_MAX] = {0};
+    size_t n = 0, at;
+
+    for (unsigned i = 0; i < x->g->members.n; i++) {
+        if (!x->g->members.v[i]->in_roster || !mk_member_is_live(x->g->members.v[i]))
+            continue;
+        for (at = n++; at > 0 && sorted[at - 1] > x->peers[i].sync_ns; at--)
+            sorted[at] = sorted[at - 1];
+        sorted[at] = x->peers[i].sync_ns;
+    }
+    return mk_min(sorted[quorum - 1], LINKS_SYNC_MAX_NS);
+}
+
 /* By the nearest majority, since a liar can make its own link look as long as it likes. */
 uint64_t mk_sx_timeout_ns(const struct mk_sx *x)
 {
@@ -62,5 +98,5 @@ uint64_t mk_sx_timeout_ns(const struct mk_sx *x)
         g->options.election_ms > 0 ? g->options.election_ms : LINKS_TIMEOUT_MS;
 
     return mk_link_patience_ns(mk_members_majority_link(g), least_ms, LINKS_TIMEOUT_TRIPS) +
-           LINKS_TIMEOUT_SYNCS * mk_min(mk_store_sync_ns(g->store), LINKS_SYNC_MAX_NS);
+           LINKS_TIMEOUT_SYNCS * links_quorum_sync_ns(x);
 }

@@ -113,6 +113,9 @@ void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in)
 {
     struct mk_sx *x = m->g->simplex;
 
+    /* The sender is so far behind that its input may have been logged, erased and cut since. */
+    if (in->after < mk_min(mk_state_surfaces(m->g->st)->erased_at, x->log.first - 1))
+        return;
     if (x->current != NULL && (m->in_roster || mk_roster_has(&x->current->roster, &m->peer)))
         (void)queues_add(x, m->i, in->bytes, in->after);
 }
@@ -173,9 +176,10 @@ bool mk_sx_queues_accept(const struct mk_sx *x, struct mk_bytes payload)
     return payload.n <= MK_SX_TAIL_MAX;
 }
 
+/* A member that has been away does not know yet which of its commands are in the log. */
 static bool queues_hold_commands(const struct mk_sx *x)
 {
-    return mk_state_is_paused(x->g->st) || queues_is_overloaded(x);
+    return x->reads.goal == 0 || mk_state_is_paused(x->g->st) || queues_is_overloaded(x);
 }
 
 bool mk_sx_queues_wait(const struct mk_sx *x)
