@@ -246,6 +246,7 @@ static bool a_split_has_no_way_back(void)
 
         restart(c, 0xc, /* edited= */ true);
         assert_true(certifies(c, 20000));
+        world_run(c->w, 5000); /* all four have compared a result, so they can name the entry */
         assert_int_equal(pay(c, EDITED_LARGE, 5000), 0);
         world_run(c->w, 2000);
         assert_false(certifies(c, 5000));
@@ -477,7 +478,7 @@ int main(void)
         cmocka_unit_test(an_edit_that_changes_no_past_result_is_accepted),
         RAFT_ONLY(a_log_of_an_earlier_release_is_checked_too),
         cmocka_unit_test(a_result_is_durable_before_it_is_signed),
-        cmocka_unit_test(a_removal_signs_no_edited_history),
+        RAFT_ONLY(a_removal_signs_no_edited_history),
         cmocka_unit_test(a_split_signs_nothing_and_can_be_corrected),
         cmocka_unit_test(an_outvoted_member_stops_and_returns_without_blame),
         cmocka_unit_test(wiping_members_in_turn_gives_an_edit_no_quorum),

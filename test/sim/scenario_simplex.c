@@ -458,6 +458,28 @@ static void a_changed_without_its_quorums_ends_nothing(void **state)
 
 /* --- stored logs ------------------------------------------------------------------------------ */
 
+/* The only case in which `restore` keeps a log. The lost views must not be decided again. */
+static void a_lone_backup_among_empty_disks_finalizes_nothing(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 16});
+    uint64_t last;
+
+    (void)state;
+    world_run(c->w, SOON_MS);
+    last = mk_sx_last(driver(c, 0));
+    world_disk_copy(c->w, c->n, 0, NULL);
+    assert_true(cluster_write_many(c, 9));
+    for (unsigned i = 0; i < c->n; i++)
+        world_crash(c->w, i);
+    cluster_restore(c, 0, c->n, ~0u, true);
+    for (unsigned i = 1; i < c->n; i++)
+        cluster_lose_disk(c, i);
+    assert_int_equal(cluster_command(c, 0, "set k other", LATER_MS), MK_ETIMEDOUT);
+    for (unsigned i = 0; i < c->n; i++)
+        assert_int_equal(mk_sx_last(driver(c, i)), last);
+    cluster_free(c);
+}
+
 static void all_members_return_from_backups(void **state)
 {
     struct cluster *c = founded((struct cluster_options){.seed = 15, .snapshot_entries = 40});
@@ -549,6 +571,7 @@ int main(void)
         cmocka_unit_test(the_whole_roster_is_replaced_while_clients_write),
         cmocka_unit_test(power_fails_on_all_at_each_step_of_a_change),
         cmocka_unit_test(a_changed_without_its_quorums_ends_nothing),
+        cmocka_unit_test(a_lone_backup_among_empty_disks_finalizes_nothing),
         cmocka_unit_test(all_members_return_from_backups),
         cmocka_unit_test(a_stored_log_replays_and_forks),
     };
