@@ -14,6 +14,7 @@ static struct mk_machine *revision_machine(struct mk_machine *m, struct mk_str n
 {
     struct mk_machine *found = NULL;
 
+    MK_ASSERT(m != NULL);
     for (; m != NULL; m = m->inner)
         if (mk_str_is(name, m->ops->name))
             found = m;

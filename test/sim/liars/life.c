@@ -526,6 +526,7 @@ static void live_beside_liars(struct life *x)
     demand(x, world_run_until(x->c->w, is_revised, cluster_group(x->c, 0), PATIENCE_MS),
            "the revision");
     storm(x, true);
+    /* NOLINTNEXTLINE(clang-analyzer-core.UndefinedBinaryOperatorResult): n is at most 7 */
     start(x, ((1u << x->mode->n) - 1) & ~x->liar_bits); /* a leaving member orders until the end */
     heal(x);
     mend_links(x);
