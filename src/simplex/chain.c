@@ -9,7 +9,9 @@
 
 #include <string.h>
 
-#define CHAIN_BEHIND_MAX 256u /* proposed blocks in finalized views that wait for an ancestor */
+/* Proposed blocks in finalized views that wait for an ancestor. Any limit is correct. This one lets
+ * a member vote on through a short fetch, and keeps the list cheap to search. */
+#define CHAIN_BEHIND_MAX 256u
 
 static struct mk_simplex_held *chain_push(struct mk_simplex_list *list,
                                           const struct mk_simplex_ref *ref,
@@ -50,6 +52,7 @@ static void chain_truncate(struct mk_simplex_list *list, size_t bytes)
 
 void mk_simplex_chain_free(struct mk_simplex *s)
 {
+    mk_buf_done(&s->chain.goals);
     chain_truncate(&s->chain.proposed, 0);
     chain_truncate(&s->chain.path, 0);
 }
@@ -67,15 +70,17 @@ struct mk_simplex_held *mk_simplex_chain_find(const struct mk_simplex *s,
 }
 
 /* Only a commit frees blocks, and it may take one more block to finalize them. So an empty block
- * has room even beyond the limit of bytes, unless the commit only waits for a fetch. */
+ * has room even beyond the limit of bytes, unless the commit only waits for a fetch. Blocks of
+ * the few later views do not count, or a liar could take the room of the leaders before it. */
 bool mk_simplex_chain_has_room(const struct mk_simplex *s, bool for_payload)
 {
-    size_t behind = 0;
+    size_t behind = 0, bytes = 0;
 
-    for (const struct mk_simplex_held *h = s->chain.proposed.first; h != NULL; h = h->next)
+    for (const struct mk_simplex_held *h = s->chain.proposed.first; h != NULL; h = h->next) {
         behind += h->ref.view <= s->finalized.view;
-    return behind < CHAIN_BEHIND_MAX &&
-           (!for_payload || s->chain.proposed.bytes < s->c.block_bytes);
+        bytes += h->ref.view <= s->view ? sizeof *h + h->block.payload.n : 0;
+    }
+    return behind < CHAIN_BEHIND_MAX && (!for_payload || bytes < s->c.block_bytes);
 }
 
 struct mk_simplex_held *mk_simplex_chain_hold(struct mk_simplex *s,
@@ -102,12 +107,37 @@ bool mk_simplex_chain_lacks_block(const struct mk_simplex *s)
     return s->chain.wanted.view > s->committed.view;
 }
 
-/* b is the wanted block. A full path loses its newer half, which has proved the older half and
- * is fetched again once that is committed. */
+/* A full path loses its newer half, which has proved the older half. Its end is kept as a goal, so
+ * that half is fetched only once more, however far the chain has grown by then. */
+static void chain_halve_path(struct mk_simplex *s)
+{
+    const struct mk_simplex_held *end = s->chain.path.first;
+
+    MK_ASSERT(end != NULL);
+    while (end->next != NULL)
+        end = end->next;
+    mk_buf_put(&s->chain.goals, &end->ref, sizeof end->ref);
+    chain_truncate(&s->chain.path, s->c.block_bytes / 2);
+}
+
+static struct mk_simplex_ref chain_next_goal(struct mk_simplex *s)
+{
+    struct mk_simplex_ref goal;
+
+    while (s->chain.goals.n > 0) {
+        s->chain.goals.n -= sizeof goal;
+        memcpy(&goal, s->chain.goals.p + s->chain.goals.n, sizeof goal);
+        if (goal.view > s->committed.view)
+            return goal;
+    }
+    return s->finalized;
+}
+
+/* b is the wanted block. */
 static void chain_extend(struct mk_simplex *s, const struct mk_simplex_block *b)
 {
     if (s->chain.path.bytes >= s->c.block_bytes)
-        chain_truncate(&s->chain.path, s->c.block_bytes / 2);
+        chain_halve_path(s);
     chain_push(&s->chain.path, &s->chain.wanted, b);
     s->chain.wanted = b->parent;
 }
@@ -171,7 +201,7 @@ void mk_simplex_chain_commit(struct mk_simplex *s)
                 return; /* fetch.c asks for it */
             chain_extend(s, &h->block);
         } else if (s->chain.path.first == NULL) {
-            s->chain.wanted = s->finalized;
+            s->chain.wanted = chain_next_goal(s);
         } else if (mk_simplex_ref_eq(&s->chain.wanted, &s->committed)) {
             chain_commit_path(s);
         } else {

@@ -26,7 +26,8 @@ static void fetch_ask_next(struct mk_simplex *s)
 }
 
 /* A view takes a round trip, so an answer is late by the next one. A member that is far behind
- * waits longer, since its answers are large. */
+ * waits longer, since its answers are large. 2n views are enough to ask every member, with as many
+ * to spare for views that were skipped before. */
 static bool fetch_is_late(const struct mk_simplex *s)
 {
     return s->view > s->fetch.view && s->view <= s->committed.view + 2 * (uint64_t)s->c.n;
@@ -60,6 +61,7 @@ void mk_simplex_fetch_answered(struct mk_simplex *s, unsigned peer, struct mk_si
         s->c.ops->missing(s->c.arg, peer);
 }
 
+/* The path is not searched: a block that this member voted for is among the proposed ones. */
 static bool fetch_find(struct mk_simplex *s, struct mk_simplex_block *ret,
                        const struct mk_simplex_ref *ref)
 {

@@ -1,17 +1,17 @@
 /* rules.c - the rules of Simplex (docs/spec/simplex.md, "Rules").
  *
- * Why they are safe: any two quorums share an honest member. So a view has at most one notarized
- * block (rule 3), and a finalized view has no skip certificate (rules 4 and 5). A later block can
- * pass over only skipped views (rules 2 and 3), so it descends from every finalized block.
+ * Why they are safe: two quorums share 2q - n members, and fewer than that are assumed to lie. So a
+ * view has at most one notarized block (rule 3), and a finalized view has no skip certificate
+ * (rules 4 and 5). A later block can pass over only skipped views (rules 2 and 3), so it descends
+ * from every finalized block.
  *
  * Events only add to what is known. Each turn then tests the rules against that, so the order in
  * which blocks, votes and certificates arrive does not matter. */
 #include "base/planted.h"
 #include "simplex/simplex_int.h"
 
-#define RULES_PENDING_MAX                                                  \
-    16u /* ancestors that the owner is shown; usually there is one at most \
-         */
+/* Ancestors that the owner is shown. It may propose the inputs of older ones again. */
+#define RULES_PENDING_MAX 16u
 
 unsigned mk_simplex_leader(const struct mk_simplex *s, uint64_t view)
 {

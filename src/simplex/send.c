@@ -71,6 +71,7 @@ void mk_simplex_send_repair(struct mk_simplex *s, uint64_t peers)
 
 /* The peers that have something to get now. A liar can complete a certificate for one member
  * alone, so one that ends a view is passed on at once, or with a vote that only waits for the disk.
+ * (A member whose disk hangs counts as faulty, and still repeats everything at its timeout.)
  * A finalization can wait for any next message: the timer of a peer that lacks it still runs. */
 static uint64_t send_urgent(const struct mk_simplex *s)
 {

@@ -66,16 +66,6 @@ void mk_simplex_retire(struct mk_simplex *s)
     s->retired = true;
 }
 
-int mk_simplex_jump(struct mk_simplex *s, const struct mk_simplex_ref *base)
-{
-    if (base->view <= s->committed.view)
-        return MK_ESTALE;
-    if (base->view >= s->finalized.view && !mk_simplex_ref_eq(base, &s->finalized))
-        return MK_EINVALID;
-    mk_simplex_chain_start(s, base);
-    return 0;
-}
-
 /* --- events ----------------------------------------------------------------------------------- */
 
 static int simplex_receive_body(struct mk_simplex *s, unsigned peer,
@@ -135,6 +125,7 @@ void mk_simplex_link(struct mk_simplex *s, unsigned peer, bool up)
 
 void mk_simplex_durable(struct mk_simplex *s, uint64_t sequence)
 {
+    MK_ASSERT(sequence != UINT64_MAX); /* the number of records that could not be stored */
     if (sequence > s->durable)
         s->durable = sequence;
 }

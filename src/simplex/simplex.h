@@ -33,8 +33,8 @@ struct mk_simplex_ops {
                    const struct mk_signature *signature);
 
     /** Appends a record, and returns its sequence number for mk_simplex_durable(). Records must
-     * become durable in order. After a failure, return UINT64_MAX from then on. A record may be
-     * deleted once its mk_simplex_record_view() is LESS than the view of a durable `base`. */
+     * become durable in order. After a failure, return UINT64_MAX and stop the member. A record may
+     * be deleted once its mk_simplex_record_view() is LESS than the view of a durable `base`. */
     uint64_t (*store)(void *arg, const struct mk_simplex_record *r);
     /** Sends to a linked peer. Messages may be lost, repeated or reordered. An idle instance
      * repeats nothing, so after a loss call mk_simplex_link() again once the link has room. */
@@ -54,8 +54,8 @@ struct mk_simplex_ops {
     /** Finds a committed block for a peer; its payload is lent until mk_simplex_receive() returns.
      * false: it is no longer kept. */
     bool (*load)(void *arg, struct mk_simplex_block *ret, const struct mk_simplex_ref *ref);
-    /** That member claims to lack a finalized block that is needed here. It may have a snapshot
-     * for mk_simplex_jump(). Fetching continues, so this repeats about once in each timeout. */
+    /** That member claims to lack a finalized block that is needed here. It may have a snapshot,
+     * with which the owner starts the instance anew. This repeats about once in each timeout. */
     void (*missing)(void *arg, unsigned member);
 
     /** The member has signed both votes, which conflict. Called once for each member. */
@@ -68,7 +68,9 @@ struct mk_simplex_config {
     struct mk_id instance;
     unsigned n, quorum; /* n / 2 < quorum <= n <= MK_SIMPLEX_MEMBERS_MAX */
     unsigned self;      /* a peer; n or more for an observer */
-    /* The last block whose effect the owner has, as in a snapshot. Zeros at the beginning. */
+    /* The last block whose effect the owner has, as in a snapshot. Zeros at the beginning. One from
+     * `commit` must not become durable before the records up to that call: they may hold the only
+     * copy of its finalization. One from a peer must be verified to be final. */
     struct mk_simplex_ref base;
     size_t block_bytes; /* limit of proposed blocks in memory, and of fetched ones; 0: 64 MiB */
     const struct mk_simplex_ops *ops; /* borrowed; all are required */
@@ -98,15 +100,12 @@ void mk_simplex_admit(struct mk_simplex *s);
  * and may be repeated. */
 void mk_simplex_retire(struct mk_simplex *s);
 
-/** Continues after `base`, whose effect the owner has from a snapshot. The owner must have verified
- * that the block is final, and must store the snapshot's reference before any further record.
- * MK_ESTALE: it is committed already. MK_EINVALID: it is after status.finalized; try later. */
-int mk_simplex_jump(struct mk_simplex *s, const struct mk_simplex_ref *base);
-
 /* --- events; a turn must follow, and one is enough for many ----------------------------------- */
 
 /** m comes from mk_decode(), and is copied. MK_ESTALE: it is of another instance. MK_EMALFORMED:
- * no honest peer sends that; the rest of the message was ignored. */
+ * no honest peer sends that; the rest of the message was ignored.
+ *
+ * A small message can cause a large answer. The owner limits that by the room on the link. */
 int mk_simplex_receive(struct mk_simplex *s, unsigned peer, const struct mk_simplex_message *m);
 /** A link came up or went down. Each call with `up` makes both ends repeat what they know. */
 void mk_simplex_link(struct mk_simplex *s, unsigned peer, bool up);
@@ -115,8 +114,9 @@ void mk_simplex_durable(struct mk_simplex *s, uint64_t sequence);
 
 struct mk_simplex_turn {
     uint64_t now;
-    uint64_t timeout; /* of a view before doubling; at least six message delays and four syncs */
-    bool waiting;     /* an input waits to be committed */
+    /* Of a view, before doubling: 1 to 2^56. It should cover six message delays and four syncs. */
+    uint64_t timeout;
+    bool waiting; /* an input waits to be committed */
 };
 /** Applies the rules. Returns the time of the next turn if no event comes; UINT64_MAX: none. */
 uint64_t mk_simplex_turn(struct mk_simplex *s, const struct mk_simplex_turn *t);
@@ -129,7 +129,8 @@ uint64_t mk_simplex_turn(struct mk_simplex *s, const struct mk_simplex_turn *t);
  * NULL: there is none, which counts as view 0. */
 const struct mk_simplex_cert *mk_simplex_highest(const struct mk_simplex *s);
 /** An event: a certificate from any source; c is copied. After 0, its view or a later one will be
- * committed without further input. MK_EMALFORMED: it is invalid. */
+ * committed without further input, unless the instance is retired or forked.
+ * MK_EMALFORMED: it is invalid. */
 int mk_simplex_learn(struct mk_simplex *s, const struct mk_simplex_cert *c);
 
 /* --- status ----------------------------------------------------------------------------------- */

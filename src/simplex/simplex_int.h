@@ -66,6 +66,7 @@ struct mk_simplex {
         struct mk_simplex_list proposed; /* in views after `committed` */
         struct mk_simplex_list path;     /* finalized descendants of `wanted`, oldest first */
         struct mk_simplex_ref wanted;    /* equals `committed` if no block is missing */
+        struct mk_buf goals; /* a stack of finalized blocks' refs, where later paths start */
     } chain;
     struct {
         unsigned member; /* asked last */

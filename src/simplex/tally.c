@@ -171,7 +171,8 @@ void mk_simplex_tally_count(struct mk_simplex *s, struct mk_simplex_view *v, uns
 }
 
 /* A vote that follows its certificate is worth verifying only as evidence, or to show that its
- * member is active well before timer.c would skip it. */
+ * member is active. timer.c skips it after n silent views; half of that leaves time for a late
+ * vote. */
 static bool tally_is_redundant(const struct mk_simplex *s, unsigned member,
                                const struct mk_simplex_statement *st)
 {

@@ -37,7 +37,9 @@ static bool timer_is_unsettled(const struct mk_simplex *s)
     return s->finalized.view + 1 < s->view || s->finalized.view < s->committed.view;
 }
 
-/* One vote makes a leader present again, so there is no blacklist. */
+/* An absent leader is skipped at once, or each of its turns would cost a timeout. It is absent if
+ * it has no link, or has not voted for a whole round of leaders. A mistake, as before the links are
+ * up after a restart, costs only this member's vote to finalize one view. */
 static bool timer_leader_is_absent(const struct mk_simplex *s)
 {
     unsigned leader = mk_simplex_leader(s, s->view);

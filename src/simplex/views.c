@@ -1,7 +1,8 @@
 /* views.c - which views are kept in memory (docs/spec/simplex.md, "Bounds").
  *
  * The window reaches from a little before the finalized view to a little after the present one.
- * Only a certificate moves either end, so liars alone cannot widen it. */
+ * Only a certificate moves either end, so liars alone cannot widen it. It does grow while views
+ * end without a finalization: a fixed limit could prevent the one that empties it. */
 #include "simplex/simplex_int.h"
 
 #include <string.h>

@@ -249,6 +249,7 @@ static bool on_load(void *arg, struct mk_simplex_block *ret, const struct mk_sim
     for (size_t i = node->snapshot; i < SX_COUNT(node->chain, *chain); i++)
         if (mk_simplex_ref_eq(&chain[i].ref, ref)) {
             *ret = chain[i].block;
+            node->w->loads++;
             return true;
         }
     return false;
@@ -398,12 +399,13 @@ static void install_snapshot(struct sx_node *node, const struct sx_node *from)
 {
     const struct sx_commit *chain = SX_ITEMS(from->chain, struct sx_commit);
 
-    if (from->snapshot == 0 || mk_simplex_jump(node->core, &chain[from->snapshot - 1].ref) != 0)
+    if (from->snapshot <= SX_COUNT(node->chain, *chain))
         return;
     node->chain.n = 0;
     mk_buf_put(&node->chain, chain, from->snapshot * sizeof *chain);
     sx_snapshot(node);
-    admit_if_seated(node);
+    sx_stop(node);
+    sx_start(node);
     node->w->jumps++;
 }
 

@@ -68,7 +68,7 @@ struct sx_world {
     struct mk_buf in_flight[SX_DELAY_MAX];
     struct mk_buf chain; /* of struct mk_simplex_ref: the first commit at each height */
     struct mk_arena arena;
-    uint64_t messages, verifications, jumps;
+    uint64_t messages, verifications, loads, jumps;
     bool forked;
     const char *broken; /* the first other check that failed */
 };

@@ -280,7 +280,6 @@ static void nobody_follows_the_claim_of_a_far_view(void **state)
     moved.says.block.view = 1000001;
     assert_int_equal(sx_give_cert(node, 0, moved), MK_EMALFORMED);
     assert_int_equal(sx_give_vote(node, 0, sx_vote(w, 0, SX_SKIP, moved.says.block)), 0);
-    assert_int_equal(mk_simplex_jump(node->core, &moved.says.block), MK_EINVALID);
     propose(node, 1000001, VIEW(1000000));
     assert_true(sx_rests(w, 1));
     assert_int_equal(sx_view(w), 1);
@@ -651,13 +650,14 @@ static void an_empty_block_finalizes_those_that_fill_the_memory(void **state)
     node->w->config.block_bytes = 1;
     restart(node);
     node->w->inputs++;
+    propose(node, 3, GENESIS); /* a later leader's block takes no room from this one */
     empty.parent = propose(node, 1, GENESIS);
     certify(node, SX_NOTARIZE, empty.parent);
     sx_give_block(node, 1, empty);
     assert_true(votes(node, SX_NOTARIZE, 2));
     certify(node, SX_FINALIZE, sx_ref(node->w, empty));
     sx_run(node->w, 1);
-    assert_int_equal(sx_status(node).block_bytes, 0);
+    assert_int_equal(sx_tip(node).ref.view, 2);
     assert_true(sx_status(node).idle);
     done(node->w);
 }
@@ -707,6 +707,7 @@ static void a_member_catches_up_with_a_busy_group_in_bounded_memory(void **state
         assert_in_range(sx_status(behind).block_bytes, 0, 2 * w->config.block_bytes);
     }
     assert_true(sx_commits(w, PROMPTLY));
+    assert_in_range(w->loads, 1, 2 * SX_COUNT(w->chain, struct mk_simplex_ref));
     done(w);
 }
 

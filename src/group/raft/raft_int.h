@@ -72,8 +72,8 @@ void mk_reads_begin(struct mk_group *g, struct mk_query *q);
 
 void mk_voters_signed(struct mk_group *g, struct mk_member *m, const struct mk_signature *s);
 /** What we are (voter, joining, outside); as leader, the next step. Part of the turn. */
-bool mk_voters_are_settled(const struct mk_group *g);
 void mk_voters_turn(struct mk_group *g);
+bool mk_voters_are_settled(const struct mk_group *g);
 /** Something that steps depend on is another: links, ids, the role. */
 void mk_voters_look(struct mk_group *g);
 uint64_t mk_voters_deadline(const struct mk_group *g);

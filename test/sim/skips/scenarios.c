@@ -546,8 +546,7 @@ static void a_member_signs_a_change_that_it_reached_by_a_snapshot(void **state)
     unsigned other = 1, small = 3;
 
     (void)state;
-    if (!world_uses_simplex())
-        skip();
+    world_use_simplex(true);
     for (unsigned restarts = 0; restarts < 2; restarts++) {
         (void)found((struct cluster_options){1, 4, 1, .trust = MK_TRUST_MAJORITY}, LIMIT_MS);
         world_kill(c->w, small);
@@ -568,6 +567,7 @@ static void a_member_signs_a_change_that_it_reached_by_a_snapshot(void **state)
         expect_writes(small);
         end();
     }
+    world_use_simplex(false);
 }
 
 static void remove_after_open_run(struct job j, uint64_t n_skips)
