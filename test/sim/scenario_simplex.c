@@ -551,9 +551,54 @@ static void a_stored_log_replays_and_forks(void **state)
     cluster_free(c);
 }
 
+/* What all four owners sign to get the members from `first` to `last`. */
+static struct mk_proposal signed_by_all(struct cluster *c, struct mk_peer_signature v[4],
+                                        unsigned first, unsigned last)
+{
+    const struct mk_proposal p = {
+        {c->deployment, 2, mk_roster_id(&c->roster), {c->peers + first, last - first + 1}}, {v, 4}};
+    struct mk_buf m = {0};
+
+    mk_proposal_message(&m, &p.roster);
+    for (unsigned i = 0; i < 4; i++) {
+        v[i].peer = c->peers[i];
+        mk_sign(&c->keys[i], mk_buf_bytes(&m), &v[i].signature);
+    }
+    mk_buf_done(&m);
+    return p;
+}
+
+/* The owners once asked for member 5, which has gone, and cancelled that. Member 0 is the hub. */
+static void replayed_requests_do_not_keep_a_liar_on_the_roster(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 1, .spares = 2});
+    struct mk_peer_signature v[3][4];
+    const struct mk_proposal old[] = {signed_by_all(c, v[0], 0, 5), signed_by_all(c, v[1], 0, 3)};
+    const struct mk_proposal wanted = signed_by_all(c, v[2], 1, 4);
+
+    (void)state;
+    world_kill(c->w, 5);
+    world_run(c->w, LATER_MS);
+    for (unsigned step = 0; mk_group_roster(cluster_group(c, 1))->epoch == 1; step++) {
+        assert_true(step < 100);
+        if (step == 4)
+            assert_int_equal(mk_group_propose(cluster_group(c, 1), &wanted, NULL), 0);
+        for (unsigned i = 1; i < 4; i++) { /* as a member, and as a client */
+            tell(c, 0, i,
+                 (struct mk_sx_message){mk_sx_message_Prepare, .u.prepare = old[step % 2]});
+            (void)mk_group_propose(cluster_group(c, i), &old[step % 2], NULL);
+        }
+        world_run(c->w, 50);
+        mk_sx_change_close(driver(c, 0));
+    }
+    assert_true(mk_rosters_are_equal(mk_group_roster(cluster_group(c, 1)), &wanted.roster));
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(replayed_requests_do_not_keep_a_liar_on_the_roster),
         cmocka_unit_test(any_one_member_may_be_down),
         cmocka_unit_test(power_fails_on_all_at_each_step_of_a_write),
         cmocka_unit_test(a_restarted_member_remembers_its_vote_to_skip),

@@ -104,6 +104,36 @@ static bool change_is_prepared(const struct mk_sx *x, const struct mk_proposal *
            x->change->takes == mk_proposal_takes(x->g->st, p);
 }
 
+/* Notes a verified request, and says whether it has come before in this epoch. */
+static bool change_note_request(struct mk_sx *x, const struct mk_proposal *p)
+{
+    struct mk_buf *seen = &x->requests.ids, message = {0};
+    struct mk_id id = MK_ZERO_ID; /* of a cancellation */
+
+    if (x->requests.epoch != x->g->reseat.roster.epoch)
+        mk_buf_done(seen);
+    x->requests.epoch = x->g->reseat.roster.epoch;
+    if (mk_group_proposal_valid(x->g, p)) {
+        mk_trust_proposal_message(&message, &p->roster, mk_proposal_takes(x->g->st, p));
+        id = mk_hash(mk_buf_bytes(&message));
+        mk_buf_done(&message);
+    }
+    if (mk_id_among(&id, (const struct mk_id *)(const void *)seen->p, seen->n / sizeof id))
+        return true;
+    mk_buf_put(seen, &id, sizeof id);
+    return false;
+}
+
+/* The owners' signatures have no date, so a liar can repeat any request of this epoch, as a member
+ * or as a client. A repeat therefore never displaces a change that can finish. */
+static bool change_admits(struct mk_sx *x, const struct mk_proposal *p)
+{
+    const struct mk_sx_change *c = x->change;
+
+    return !change_note_request(x, p) || c == NULL || change_is_prepared(x, p) ||
+           change_check(x->g, &c->proposal.roster, c->takes, 0, NULL) != 0;
+}
+
 static void change_begin(struct mk_sx *x, const struct mk_proposal *p)
 {
     struct mk_group *g = x->g;
@@ -127,6 +157,9 @@ int mk_sx_change_submit(struct mk_sx *x, const struct mk_proposal *p, struct mk_
     struct mk_group *g = x->g;
     int rv = 0;
 
+    if (!change_admits(x, p))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "roster: another change is under way; wait for it, or stop its new node");
     if (mk_group_proposal_valid(g, p)) {
         rv = change_check(g, &p->roster, mk_proposal_takes(g->st, p), 0, reterr);
         if (rv == 0)
@@ -160,10 +193,11 @@ void mk_sx_change_received(struct mk_member *m, const struct mk_proposal *p)
     if (!m->in_roster)
         return;
     if (!mk_group_proposal_valid(g, p)) {
-        if (mk_prepare_is_cancel(g, p))
+        if (mk_prepare_is_cancel(g, p) && change_admits(g->simplex, p))
             change_drop(g->simplex);
     } else if (g->members.v[g->members.self]->in_roster) {
-        change_begin(g->simplex, p);
+        if (change_admits(g->simplex, p))
+            change_begin(g->simplex, p);
     } else if (mk_roster_has(&p->roster, mk_net_self(g->net)) &&
                mk_order_is(g, MK_ORDER_CAUGHT_UP)) {
         change_offer_seat(m);

@@ -222,6 +222,7 @@ static void driver_close(struct mk_group *g)
     struct mk_sx *x = g->simplex;
 
     mk_sx_change_close(x);
+    mk_buf_done(&x->requests.ids);
     mk_sx_transfer_end(x);
     mk_sx_journal_close(x);
     mk_sx_instance_free(&x->previous);

@@ -102,6 +102,10 @@ struct mk_sx {
         bool is_admitted;
         uint64_t again_ns;
     } seat;
+    struct {
+        uint64_t epoch;
+        struct mk_buf ids; /* of the roster changes that were asked for in it */
+    } requests;
     struct mk_sx_change *change; /* NULL: none is being prepared */
 };
 
