@@ -45,7 +45,8 @@ uint64_t mk_simplex_fetch_turn(struct mk_simplex *s)
     return s->fetch.asked != 0 ? s->fetch.until : UINT64_MAX;
 }
 
-/* Blocks are checked by their hashes, so a late answer is as good as any. */
+/* Blocks are checked by their hashes, so a late answer is as good as any. Only progress from a
+ * member that was asked begins a new round, or unasked blocks could cause a request each. */
 void mk_simplex_fetch_answered(struct mk_simplex *s, unsigned peer, struct mk_simplex_blocks blocks)
 {
     bool progress = false;

@@ -30,6 +30,7 @@ void mk_simplex_send(struct mk_simplex *s, unsigned peer, struct mk_simplex_body
             if (send_take(&t->cert_unsent, peer))
                 certs[m.certs.n++] = t->cert;
             if (send_take(&t->own_unsent, peer)) {
+                /* Rule 7. This form of assertion lets a planted bug pass, to show its harm. */
                 MK_ASSERT_RULE(t->own_state == MK_SIMPLEX_RELEASED);
                 votes[m.votes.n++] = t->own;
             }

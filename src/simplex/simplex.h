@@ -70,7 +70,8 @@ struct mk_simplex_config {
     unsigned self;      /* a peer; n or more for an observer */
     /* The last block whose effect the owner has, as in a snapshot. Zeros at the beginning. One from
      * `commit` must not become durable before the records up to that call: they may hold the only
-     * copy of its finalization. One from a peer must be verified to be final. */
+     * copy of its finalization. One from a peer must be attested by an honest member that durably
+     * holds such a finalization, since this member does not vote until it has received one. */
     struct mk_simplex_ref base;
     size_t block_bytes; /* limit of proposed blocks in memory, and of fetched ones; 0: 64 MiB */
     const struct mk_simplex_ops *ops; /* borrowed; all are required */
@@ -114,7 +115,9 @@ void mk_simplex_durable(struct mk_simplex *s, uint64_t sequence);
 
 struct mk_simplex_turn {
     uint64_t now;
-    /* Of a view, before doubling: 1 to 2^56. It should cover six message delays and four syncs. */
+    /* Of a view, before doubling: 1 to 2^56. It should cover six message delays and four syncs.
+     * It MUST exceed a round trip: that of a fetch never doubles, and an answer that comes after it
+     * does not cause `missing`. */
     uint64_t timeout;
     bool waiting; /* an input waits to be committed */
 };
@@ -130,7 +133,8 @@ uint64_t mk_simplex_turn(struct mk_simplex *s, const struct mk_simplex_turn *t);
 const struct mk_simplex_cert *mk_simplex_highest(const struct mk_simplex *s);
 /** An event: a certificate from any source; c is copied. After 0, its view or a later one will be
  * committed without further input, unless the instance is retired or forked.
- * MK_EMALFORMED: it is invalid. */
+ * MK_EMALFORMED: it is invalid. 0 does not vouch for its signatures: they are not verified if its
+ * statement is certified already, or its view is long finalized. */
 int mk_simplex_learn(struct mk_simplex *s, const struct mk_simplex_cert *c);
 
 /* --- status ----------------------------------------------------------------------------------- */

@@ -70,7 +70,7 @@ struct mk_simplex {
     } chain;
     struct {
         unsigned member; /* asked last */
-        uint64_t asked;  /* members, since the last progress or timeout */
+        uint64_t asked;  /* members of this round, which their progress or a timeout ends */
         bool answered;
         uint64_t until;
         uint64_t view; /* of the last request */

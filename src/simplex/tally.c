@@ -110,6 +110,7 @@ static void tally_keep(struct mk_simplex *s, const struct mk_simplex_cert *c)
     t->certified = true;
     t->cert = *c;
     t->cert.signatures.v = memcpy(mk_alloc(size), c->signatures.v, size);
+    /* The finalization that is passed on makes older certificates useless to a peer. */
     t->cert_unsent = v->number > s->finalized.view ? s->links : 0;
     mk_simplex_rules_certified(s, &c->says);
 }

@@ -4,11 +4,12 @@
 
 #include <mosaik/datum.h>
 
-#define MK_SIMPLEX_MEMBERS_MAX 15u
+#define MK_SIMPLEX_MEMBERS_MAX 15u          /* the largest roster; `signers` has a bit for each */
 #define MK_SIMPLEX_PAYLOAD_MAX (512u << 10) /* bytes; a block fits a message of a link */
-#define MK_SIMPLEX_BATCH_MAX 16u            /* certificates, or votes, in one message */
-#define MK_SIMPLEX_CHAIN_MAX 1024u          /* blocks in one message */
-#define MK_SIMPLEX_MESSAGE_MAX (MK_SIMPLEX_PAYLOAD_MAX + (20u << 10)) /* bytes of an honest one */
+#define MK_SIMPLEX_BATCH_MAX 16u   /* certificates, or votes, in a message; any number works */
+#define MK_SIMPLEX_CHAIN_MAX 1024u /* blocks in a message; limits the work for one Fetch */
+/* Bytes of an honest message. Full batches of certificates and votes take under 18 KiB. */
+#define MK_SIMPLEX_MESSAGE_MAX (MK_SIMPLEX_PAYLOAD_MAX + (20u << 10))
 
 /* Names a block. All zeros name the genesis, which is final from the start. */
 #define MK_SIMPLEX_REF_TABLE(F, S) \
