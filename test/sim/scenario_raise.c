@@ -1,8 +1,10 @@
 /* Raising the quorum of a running committee, and stalls (spec/trust.md). */
 #include "cluster.h"
+#include "group/core/order.h"
 #include "group/raft/raft_int.h"
 #include "group/certificates/seals.h"
 #include "group/certificates/stall.h"
+#include "raft_only.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -97,6 +99,7 @@ static void three_of_five_sign_nothing(void **state)
     (void)state;
     raise_quorum(c);
     certifies(c, 1);
+    world_run(c->w, 100); /* its receipt is signed too */
     g = leader_of(c);
     for (unsigned k = 1; k <= 2; k++)
         world_crash(c->w, ((unsigned)cluster_leader(c) + k) % c->n);
@@ -105,7 +108,10 @@ static void three_of_five_sign_nothing(void **state)
     assert_false(mk_group_stall(g, &stall));
     world_run(c->w, MK_STALL_MS + 1000);
     assert_int_equal(g->heads.n_signed, signatures);
-    assert_true(mk_group_stall(g, &stall) && !stall.by_leader && stall.n_unsigning == 2);
+    /* Simplex orders nothing without the quorum, so it has no commit that could be stalled. */
+    assert_true(g->simplex != NULL
+                    ? !mk_order_is(g, MK_ORDER_AVAILABLE)
+                    : mk_group_stall(g, &stall) && !stall.by_leader && stall.n_unsigning == 2);
     assert_false(mk_group_certifies(g));
     cluster_free(c);
 }
@@ -189,8 +195,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_raise_outlasts_snapshots_restarts_and_lost_disks),
         cmocka_unit_test(three_of_five_sign_nothing),
-        cmocka_unit_test(a_forced_removal_then_takes_two_thirds),
-        cmocka_unit_test(a_raise_below_its_level_is_refused),
+        RAFT_ONLY(a_forced_removal_then_takes_two_thirds),
+        RAFT_ONLY(a_raise_below_its_level_is_refused),
         cmocka_unit_test(a_healthy_committee_reports_no_stall),
     };
 

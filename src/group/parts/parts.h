@@ -30,6 +30,7 @@ struct mk_group_event;
 struct mk_order_ops;
 struct mk_process;
 struct mk_removal;
+struct mk_sx;
 
 /** Another member, or this one, as seen from here. */
 struct mk_member {
@@ -171,7 +172,9 @@ struct mk_group {
     struct mk_ended_part ended;
     struct mk_restored_part restored;
     struct mk_prepare_part prepare;
+    struct mk_standby_part standby;
     struct mk_order_part order;
+    struct mk_sx *simplex; /* NULL: Raft orders the log */
     struct mk_voters_part voters;
     struct mk_voter_news_part voter_news;
     struct mk_notices_part notices;
@@ -183,6 +186,7 @@ struct mk_group {
     struct mk_quiet_part quiet;
     struct mk_marks_part marks;
     struct mk_apply_part apply;
+    struct mk_stating_part stating;
     struct mk_level_part level;
     struct mk_operate_part operate;
     struct mk_placement_part placement;

@@ -5,7 +5,7 @@
 #include "group/parts/limits.h"
 
 /** This disk's identity, and the Founding.
- * Also used by core, certificates, skips, recovery, raft, transport, member. */
+ * Also used by core, certificates, skips, recovery, raft, transport, member, simplex. */
 struct mk_found_part {
     uint64_t raft_id;
     bool named;     /* the Raft id is durable: it may be named on links */
@@ -70,6 +70,13 @@ struct mk_epoch_part {
     uint64_t vouched; /* epoch of the change that we signed */
     uint64_t change_ns;
     uint64_t awaited, await_ns; /* the epoch whose new peers the leader waits for, and until when */
+};
+
+/** Peers that copy the log without a vote.
+ * Also used by core, raft. */
+struct mk_standby_part {
+    struct mk_peer v[MK_ROSTER_MAX];
+    size_t n;
 };
 
 #endif
