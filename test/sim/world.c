@@ -517,5 +517,7 @@ void world_use_simplex(bool yes)
 
 bool world_uses_simplex(void)
 {
-    return uses_simplex || getenv("SIM_SIMPLEX") != NULL;
+    const char *setting = getenv("SIM_SIMPLEX");
+
+    return uses_simplex || (setting != NULL && strcmp(setting, "1") == 0);
 }

@@ -53,6 +53,7 @@ static bool report(void)
     const struct peaks *p = &tally.peaks;
     bool all = true;
 
+    printf("# ordered by %s\n", world_uses_simplex() ? "Simplex" : "Raft");
     for (enum lie lie = 0; lie < LIES && mode->n_liars > 0; lie++) {
         if (!lie_fits_protocol(lie))
             continue;
@@ -88,6 +89,10 @@ static int many(const struct hunt_swarm *s, bool full)
     uint64_t to = hunt_env("LIARS_SEEDS", full ? mode->full : mode->sample);
     bool all;
 
+    if (to < from) {
+        fputs("LIARS_SEEDS is the last seed, so it must not be below LIARS_FROM\n", stderr);
+        return 2;
+    }
     printf("1..1\n");
     hunt_play_seeds(s, from, to);
     all = report();
@@ -127,7 +132,7 @@ static const char usage[] =
     "       swarm_liars MODE --seed N [--print] [--bug NAME]\n"
     "       swarm_liars MODE --hunt [--bug NAME]   rules switched off, until each is caught\n"
     "MODE is four, seven, three or honest. --ed25519 uses real signatures.\n"
-    "With SIM_SIMPLEX=1 the first three run on Simplex.\n";
+    "With SIM_SIMPLEX=1 the first three run on Simplex, without --hunt.\n";
 
 int main(int argc, char **argv)
 {
@@ -150,7 +155,7 @@ int main(int argc, char **argv)
             understood = strcmp(argv[i], "--seed") == 0 && i + 1 < argc &&
                          mk_str_u64(&seed, mk_str_of(argv[++i]), UINT64_MAX) == 0;
     }
-    if (mode == NULL || !understood) {
+    if (mode == NULL || !understood || (hunting && world_uses_simplex())) {
         fputs(usage, stderr);
         return 2;
     }
