@@ -27,6 +27,7 @@ MK_OPTION_DEFINE(mk_opt_reconfigure, mk_reconfigure)
 #define MK_STORED_STATEMENTS_TABLE(F, S) \
     F(S, mk_stored_claims, rows)         \
     F(S, mk_u64, n_checks)               \
+    F(S, mk_u64, checked_at)             \
     F(S, mk_u64, upgraded_at)            \
     F(S, mk_opt_reconfigure, held)
 MK_STRUCT_DECLARE(mk_stored_statements, MK_STORED_STATEMENTS_TABLE)
@@ -214,7 +215,16 @@ static void statements_check(struct mk_state *s, struct mk_applied *ret)
             statements_row(s, (s->statements.n_checks + i) % n, mk_claim_Check)->claim.u.nonce;
     ret->check = true;
     s->statements.n_checks++;
-    mk_statements_void(s, mk_claim_Check);
+    s->statements.checked_at = s->index;
+    for (size_t i = 0; i < n; i++)
+        statements_put(s, i, mk_claim_Check, statements_row(s, i, mk_claim_Check)->since, NULL);
+}
+
+/* Any later check satisfies such a request. One with a nonce must outlast both, or frequent
+ * snapshots could overtake it every time. */
+static bool statements_wants_any_check(const struct mk_claim *c)
+{
+    return c->tag == mk_claim_Check && c->u.nonce == 0;
 }
 
 static bool statements_is_timely(const struct mk_state *s, size_t slot, const struct mk_claim *c)
@@ -235,6 +245,10 @@ bool mk_statement_counts(const struct mk_state *s, const struct mk_signed_claim 
 {
     const int slot = mk_roster_slot(&s->roster, &x->member);
 
+    if (statements_wants_any_check(&x->claim) &&
+        (x->applied < s->statements.checked_at ||
+         mk_state_claim(s, &x->member, mk_claim_Check) != NULL))
+        return false;
     return slot >= 0 && statements_is_timely(s, (size_t)slot, &x->claim) &&
            mk_statement_is_valid(s, x, statements_row(s, (size_t)slot, x->claim.tag)->since);
 }
@@ -247,7 +261,11 @@ void mk_apply_statement(struct mk_state *s, const struct mk_signed_claim *x, str
     if (ret->refused)
         return;
     ret->sender = x->member;
-    statements_put(s, slot, x->claim.tag, s->index, &x->claim);
+    statements_put(s, slot, x->claim.tag,
+                   statements_wants_any_check(&x->claim)
+                       ? statements_row(s, slot, mk_claim_Check)->since
+                       : s->index,
+                   &x->claim);
     switch ((enum mk_claim_tag)x->claim.tag) {
     case mk_claim_Knows:
         break;
@@ -270,7 +288,7 @@ void mk_statements_snapshot(const struct mk_state *s, struct mk_buf *out)
     const struct mk_stated *all = &s->statements;
     struct mk_stored_claim v[STATEMENTS_ROWS_MAX];
     struct mk_stored_statements x = {
-        {v, s->roster.peers.n * MK_CLAIM_TOPICS}, all->n_checks, all->upgraded_at};
+        {v, s->roster.peers.n * MK_CLAIM_TOPICS}, all->n_checks, all->checked_at, all->upgraded_at};
 
     for (size_t i = 0; i < x.rows.n; i++)
         v[i] =
@@ -296,6 +314,7 @@ bool mk_statements_restore(struct mk_state *s, struct mk_bytes pc)
                        c->some ? &c->v : NULL);
     }
     s->statements.n_checks = x.n_checks;
+    s->statements.checked_at = x.checked_at;
     s->statements.upgraded_at = x.upgraded_at;
     if (good && x.held.some)
         mk_reconfigure_hold(s, &x.held.v);

@@ -9,7 +9,7 @@
 /** Of the present epoch; all zero is empty. */
 struct mk_stated {
     struct mk_claim_row *rows; /* by topic and place in the roster; allocated on first use */
-    uint64_t n_checks;
+    uint64_t n_checks, checked_at;
     uint64_t upgraded_at; /* the last Level or Revise that counted */
     struct mk_reconfigure *held;
     struct mk_arena held_mem;

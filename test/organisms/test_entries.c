@@ -533,6 +533,18 @@ static void test_each_member_gets_its_check(void **state)
     assert_true(served > 0);
 }
 
+static void test_snapshots_do_not_overtake_a_nonce(void **state)
+{
+    const struct mk_logged wanted = check(3, 7), any = check(3, 0);
+
+    (void)state;
+    assert_true(counts(any) && !counts(any));
+    assert_true(counts(check(2, 0)) && t.last.check);
+    assert_true(counts(wanted) && !counts(check(3, 0)));
+    assert_true(counts(check(2, 0)) && t.last.nonce == 7);
+    assert_false(counts(wanted) || counts(any));
+}
+
 static void test_a_newcomer_must_have_caught_up(void **state)
 {
     struct mk_logged forged = seat(LIAR, 14), early = addition(seat(NEWCOMER, 14));
@@ -615,6 +627,7 @@ int main(void)
         WITH_TOY(test_a_seat_can_be_neither_taken_nor_undone),
         WITH_TOY(test_equal_seats_are_not_carried),
         WITH_TOY(test_each_member_gets_its_check),
+        WITH_TOY(test_snapshots_do_not_overtake_a_nonce),
         WITH_TOY(test_a_newcomer_must_have_caught_up),
         WITH_TOY(test_a_change_cannot_reseat_a_member),
         WITH_TOY(test_a_change_waits_for_an_undecided_run),
