@@ -45,12 +45,15 @@ const struct board_place *board_place_of_record(const struct mk_surfaces *s,
                                                 const struct mk_id *task, const struct mk_id *hash,
                                                 struct mk_arena *arena)
 {
-    const struct board_places all = board_bucket_of(s, task, arena);
+    struct mk_arena scratch = {0}; /* a bucket has no limit, and one command makes many lookups */
+    const struct board_places all = board_bucket_of(s, task, &scratch);
+    const struct board_place *found = NULL;
 
-    for (size_t i = 0; i < all.n; i++)
+    for (size_t i = 0; i < all.n && found == NULL; i++)
         if (mk_id_eq(&all.v[i].hash, hash))
-            return &all.v[i];
-    return NULL;
+            found = mk_arena_copy(arena, &all.v[i], sizeof *found);
+    mk_arena_done(&scratch);
+    return found;
 }
 
 struct board_segment *board_segment_at(const struct mk_surfaces *s, uint32_t number,

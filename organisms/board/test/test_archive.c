@@ -366,6 +366,27 @@ static void test_a_crowded_bucket_keeps_every_task_and_name(void **state)
         assert_int_equal(bed_place(&bed, &v[i].card.id, BOARD_NAME_BYTES).size > 0, i % 40 != 0);
 }
 
+/* A host chooses the ids that it offers, and one command looks up hundreds of them. */
+static void test_a_lookup_keeps_no_copy_of_its_bucket(void **state)
+{
+    static struct board_archived v[3 * BOARD_PAGE_ENTRIES];
+    struct mk_id id = id_of(1);
+    struct mk_arena arena = {0};
+
+    (void)state;
+    for (unsigned i = 0; i < MK_COUNT(v); i++) {
+        id.b[BOARD_NAME_BYTES] = (uint8_t)i;
+        v[i] = old_record(id, TEXT("old"));
+    }
+    assert_int_equal(offer(&hosts[0], v, MK_COUNT(v)), 0);
+    bed_settle(&bed);
+    const struct board_place place = bed_place(&bed, &id, sizeof id);
+
+    assert_non_null(board_place_of_record(twins_surfaces(bed.t), &id, &place.hash, &arena));
+    assert_in_range(arena.used, sizeof place, 2 * sizeof place);
+    mk_arena_done(&arena);
+}
+
 static void test_an_earlier_transfer_applies_to_adopted_records(void **state)
 {
     const struct mk_id task = id_of(9999);
@@ -401,6 +422,7 @@ int main(void)
         TEST(test_a_statement_displaces_no_task_and_takes_no_name),
         TEST(test_malformed_offers_are_refused),
         TEST(test_a_crowded_bucket_keeps_every_task_and_name),
+        TEST(test_a_lookup_keeps_no_copy_of_its_bucket),
         TEST(test_an_earlier_transfer_applies_to_adopted_records),
     };
 
