@@ -362,6 +362,31 @@ void test_a_renter_does_without_revision_1(void **state)
     scene_close();
 }
 
+/* revision.c shows that a request with such a nonce is refused without its needs. */
+void test_required_needs_cannot_be_left_out(void **state)
+{
+    const struct compute_needs needs = {{&MK_STR("direct.v1"), 1}};
+    struct compute_renter *renter;
+    struct compute_request request;
+    struct mk_arena arena = {0};
+    struct mk_bytes key, value;
+    struct tally tally = {0};
+
+    (void)state;
+    w = world_new(1);
+    scene_open("x", "");
+    renter = scene_rent(&tally, 0);
+    assert_int_equal(compute_renter_need(renter, &needs, /* required= */ true, NULL), 0);
+    world_run(w, 3000);
+    assert_true(
+        mk_map_next(sim_committee_surfaces(c), COMPUTE_REQUESTS, &(struct mk_id){0}, &key, &value));
+    assert_int_equal(mk_decode(&request, &compute_request_type, value, &arena, NULL), 0);
+    assert_int_equal(request.nonce >> 32, COMPUTE_LIMITED_NONCE >> 32);
+    mk_arena_done(&arena);
+    compute_renter_close(renter);
+    scene_close();
+}
+
 void test_closing_withdraws_the_request(void **state)
 {
     (void)state;
