@@ -739,6 +739,7 @@ static void test_the_old_files_are_freed_only_once_the_successor_has_them(void *
     files_await_holders(b, ALL, &f);
     assert_true(mk_node_free_carried(node, &old, 0));
     assert_int_equal(mk_filestore_load(node->env, &content, &old, &f.id), MK_ENOTFOUND);
+    mk_buf_done(&content);
     files_await_holders(b, ALL, &f);
     files_bed_free(b);
 }
