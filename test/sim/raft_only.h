@@ -17,6 +17,9 @@ static inline void raft_only_skip(void **state)
 }
 
 /** In place of cmocka_unit_test(): SIM_SIMPLEX skips the case. */
-#define RAFT_ONLY(f) {#f, world_uses_simplex() ? raft_only_skip : (f)}
+#define RAFT_ONLY(f)                                    \
+    {                                                   \
+#f, world_uses_simplex() ? raft_only_skip : (f) \
+    }
 
 #endif
