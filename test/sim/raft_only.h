@@ -17,9 +17,8 @@ static inline void raft_only_skip(void **state)
 }
 
 /** In place of cmocka_unit_test(): SIM_SIMPLEX skips the case. */
-#define RAFT_ONLY(f)                                    \
-    {                                                   \
-#f, world_uses_simplex() ? raft_only_skip : (f) \
-    }
+/* clang-format off */
+#define RAFT_ONLY(f) {#f, world_uses_simplex() ? raft_only_skip : (f)}
+/* clang-format on */
 
 #endif
