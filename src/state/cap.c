@@ -5,11 +5,13 @@
  * The rule and its refusals are replicated state, so changing them takes a revision of each machine
  * that calls mk_cap_admit(). */
 #include <mosaik/cap.h>
+#include <mosaik/distrust.h>
 #include <mosaik/handover.h>
 
 #include "base/assert.h"
 
 #include <internal/apply.h>
+#include <internal/member_cap.h>
 
 #include <inttypes.h>
 
@@ -118,4 +120,28 @@ int mk_cap_admit(struct mk_apply *a, const struct mk_cap *cap, const struct mk_p
                          cap->allowed, cap->name, cap->remedy);
     return mk_refuse(a, "full: %" PRIu64 " of %" PRIu64 " %s are in use; %s", cap->used,
                      cap->allowed, cap->name, cap->remedy);
+}
+
+uint64_t mk_cap_member_limit(const struct mk_apply *a, uint64_t allowed)
+{
+    const struct mk_roster *roster = mk_apply_roster(a);
+    uint64_t liars;
+
+    if (!mk_apply_tolerates_liars(a) || mk_apply_sender(a) == NULL ||
+        !mk_roster_has(roster, mk_apply_sender(a)))
+        return UINT64_MAX;
+    liars = mk_max(mk_trust_to_forge(mk_apply_trust(a), roster), 2) - 1;
+    return mk_max(allowed / (2 * liars), 1);
+}
+
+int mk_cap_admit_member(struct mk_apply *a, const struct mk_cap *cap, uint64_t sent, uint64_t more)
+{
+    const uint64_t limit = mk_cap_member_limit(a, cap->allowed);
+
+    if (cap_fits(sent, more, limit))
+        return 0;
+    return mk_refuse(a,
+                     "full: a member of the committee may fill %" PRIu64 " of %" PRIu64
+                     " %s; send this from a node that is not a member",
+                     limit, cap->allowed, cap->name);
 }
