@@ -187,6 +187,9 @@ uint16_t mk_state_common_revision(const struct mk_state *s, struct mk_str machin
 
     for (size_t i = 0; mk_state_log_is_untrusted(s) && common > 0 && i < s->roster.peers.n; i++)
         common = mk_min(common, statements_revision(statements_row(s, i, mk_claim_Knows), machine));
+    for (const struct mk_machine *m = s->machine; m != NULL; m = m->inner)
+        if (mk_str_is(machine, m->ops->name))
+            common = mk_max(common, m->ops->baseline);
     return (uint16_t)common;
 }
 
