@@ -141,6 +141,9 @@ struct coa_service {
     /** If `command` has a variant `Own` that holds only bytes: the type of those bytes. Callers are
      * then offered these commands instead of the other variants. */
     const struct mk_type *own_command;
+    /** Set if the machine takes its content from any one member, unverified: what to use instead.
+     * A file that asks for majority trust then gets a warning that ends with this text. */
+    const char *unverified;
 };
 
 /** The fields `specs` and `n_specs`, of an array. */
