@@ -2,7 +2,8 @@
 #include "twins.h"
 
 #include "base/protocol.h"
-#include "state/state.h"
+#include "state/state_int.h"
+#include "state/writes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -72,6 +73,10 @@ struct mk_bytes twins_apply(struct twins *t, const struct mk_logged *logged)
     mk_state_apply(t->plain, ++t->index, mk_buf_bytes(&entry), &a);
     mk_state_apply(t->restored, t->index, mk_buf_bytes(&entry), &b);
     mk_buf_done(&entry);
+    if (logged->tag == mk_logged_Write && !a.refused && !b.refused) {
+        a.outcome = a.commands->outcome;
+        b.outcome = b.commands->outcome;
+    }
     twins_expect(t, logged->tag == mk_logged_Execute || !a.refused, "the group refused the entry");
     twins_expect(t, mk_bytes_eq(a.outcome, b.outcome), "the restored replica has another outcome");
     twins_restore(t);
@@ -95,6 +100,35 @@ void twins_revise(struct twins *t)
                                mk_logged_Revise,
                                .u.revise = {mk_str_of(m->ops->name), (uint16_t)(m->revision + 1)}});
     }
+}
+
+void twins_distrust(struct twins *t)
+{
+    t->plain->trust = t->restored->trust = (struct mk_trust){MK_TRUST_MAJORITY, 1};
+}
+
+void twins_remove(struct twins *t)
+{
+    struct mk_key keys[TWINS_MEMBERS] = {t->members[0], t->members[1], t->stranger};
+    struct mk_peer_signature signatures[TWINS_MEMBERS];
+    struct mk_peer peers[TWINS_MEMBERS];
+    const struct mk_roster next = {.deployment = t->roster.deployment,
+                                   .epoch = 2,
+                                   .previous = mk_roster_id(&t->roster),
+                                   .peers = {peers, TWINS_MEMBERS}};
+    struct mk_buf message = {0};
+
+    qsort(keys, TWINS_MEMBERS, sizeof *keys, twins_key_order);
+    for (unsigned i = 0; i < TWINS_MEMBERS; i++)
+        peers[i] = keys[i].peer;
+    mk_trust_proposal_message(&message, &next, MK_TRUST_ALL);
+    for (unsigned i = 0; i < TWINS_MEMBERS; i++) {
+        signatures[i].peer = t->peers[i];
+        mk_sign(&t->members[i], mk_buf_bytes(&message), &signatures[i].signature);
+    }
+    mk_buf_done(&message);
+    twins_apply(t, &(struct mk_logged){mk_logged_Propose,
+                                       .u.propose = {next, {signatures, TWINS_MEMBERS}}});
 }
 
 static void twins_found(struct twins *t)
@@ -185,9 +219,16 @@ int twins_execute(struct twins *t, const struct mk_key *sender, struct mk_bytes 
 {
     struct mk_logged logged = {mk_logged_Execute,
                                .u.execute = {sender->peer, ++t->number, 1, command}};
-    struct mk_bytes outcome = twins_apply(t, &logged);
+    const struct mk_write_command one = {
+        .session = t->number, .number = 1, .end_ms = t->now_ms + 1000, .command = command};
     struct mk_fault fault = {{0}};
+    struct mk_bytes outcome;
 
+    if (mk_state_tolerates_liars(t->plain)) {
+        logged = (struct mk_logged){mk_logged_Write, .u.write = {{&one, 1}}};
+        mk_write_sign(&logged.u.write, sender, &t->roster.deployment);
+    }
+    outcome = twins_apply(t, &logged);
     outcome.p = mk_arena_copy(&t->arena, outcome.p, outcome.n);
     twins_must(t, mk_decode(&t->outcome, &mk_outcome_type, outcome, &t->arena, &fault), &fault);
     return -(int)t->outcome.status;
