@@ -15,5 +15,8 @@ uint64_t mk_cap_member_limit(const struct mk_apply *a, uint64_t allowed);
  * does not record senders passes cap->used, and then one member can use up the part of all.
  * Returns 0, or the result of mk_refuse() with a text that begins "full:". */
 int mk_cap_admit_member(struct mk_apply *a, const struct mk_cap *cap, uint64_t sent, uint64_t more);
+/** For a table in which even a few invented keys do harm: such a member may send entries only for
+ * its own key. Returns 0, or the result of mk_refuse(). */
+int mk_cap_admit_own_key(struct mk_apply *a, const struct mk_peer *key);
 
 #endif

@@ -358,6 +358,7 @@ void *lattice_machine_new(size_t size, const struct lattice_rules *rules, const 
                                      .restore = machine_restore,
                                      .free = society_machine_free,
                                      .revision = rules->revision,
+                                     .baseline = rules->baseline,
                                      .caps = rules->caps != NULL ? machine_caps : NULL};
     m->state.machine.ops = &m->ops;
     m->rules = rules;

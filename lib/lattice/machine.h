@@ -50,6 +50,7 @@ struct lattice_rules {
     /** As mk_machine_ops.revision. Revision 0 takes the commands up to the tag `last_unrevised`. */
     uint16_t revision;
     uint32_t last_unrevised;
+    uint16_t baseline; /* as in mk_machine_ops */
 };
 
 /** The first field of an organism's machine. */

@@ -23,6 +23,8 @@ void span_cards_learn(struct span *s, const struct span_attested *x)
 
 bool span_cards_cover(const struct span *s, const struct span_datum *d)
 {
+    if (s->frame.attested_bps == 0 || d->role == SPAN_CLOCK || d->role == SPAN_FABRIC)
+        return true;
     for (size_t i = 0; i < d->n_signers; i++) {
         const struct span_card *card = coa_table_find(&s->cards, &d->signers[i]);
 

@@ -183,6 +183,22 @@ static void driver_report_gap(struct span_driver *d, struct span_source *src)
     }
 }
 
+/* A commit that lacks votes for a loss (losses.c) is sent at once, by the peers that have none. */
+static bool driver_has_turn(const struct span_driver *d, const struct span_source *src,
+                            const struct span_waiting *w)
+{
+    const struct mk_roster *r = mk_host_roster(d->host);
+    const struct span_skip gap = driver_gap(src, w);
+    const struct span_loss_vote own = {gap.member, gap.surface, *mk_host_peer(d->host),
+                                       gap.deployment, gap.next};
+    const size_t votes = gap.next > gap.after ? span_loss_votes(d->span, r, own) : 0;
+
+    if (votes > 0 && votes < mk_trust_to_forge(mk_host_trust(d->host), r))
+        return !span_loss_has_vote(d->span, &own);
+    /* A burst takes many commands, which the others leave to a leader that makes progress. */
+    return driver_may_send(d, w->burst != NULL ? driver_stalled_ns(src, w) : w->since_ns);
+}
+
 /* The source's first commit, if this peer is to send it now. */
 static const struct span_waiting *driver_first(const struct span_driver *d,
                                                const struct span_source *src)
@@ -192,9 +208,8 @@ static const struct span_waiting *driver_first(const struct span_driver *d,
     if (w == NULL || src->sent != NULL || src->handed_over || src->grown ||
         (w->burst != NULL && !src->runs))
         return NULL;
-    /* A burst takes many commands, which the others leave to a leader that makes progress. */
-    return driver_may_send(d, w->burst != NULL ? driver_stalled_ns(src, w) : w->since_ns) &&
-                   !driver_is_held(d, src, w) && !driver_gap_may_close(d, src, w)
+    return driver_has_turn(d, src, w) && !driver_is_held(d, src, w) &&
+                   !driver_gap_may_close(d, src, w)
                ? w
                : NULL;
 }

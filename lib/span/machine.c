@@ -86,7 +86,7 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
          c->tag == span_command_Carry) &&
         !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: only this organism's own committee observes and seals");
-    /* A liar can hold the revision back, and have commits dropped by the old rules. */
+    /* By the rules of revision 0, a liar could have commits dropped. */
     if (c->tag == span_command_Observe && span_revision(s) == 0 && mk_apply_tolerates_liars(a))
         return mk_refuse(a, "revision: under a trust nothing is observed before revision 1; "
                             "upgrade and start every member");
@@ -261,6 +261,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
     s->missing = (struct coa_table){&span_missing_type, COA_KEY_SIZE(span_missing, number)};
     s->consents = (struct coa_table){&span_consent_type, COA_KEY_SIZE(span_consent, peer)};
     s->lineage = (struct coa_table){&span_lineage_type, COA_KEY_SIZE(span_lineage, deployment)};
+    s->losses = (struct coa_table){&span_loss_vote_type, COA_KEY_SIZE(span_loss_vote, peer)};
     rv = machine_configure(s, frame, reterr);
     if (rv != 0) {
         machine_free(&s->machine);
@@ -279,7 +280,8 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                                      .advanced = machine_advanced,
                                      .waits_for = machine_waits_for,
                                      .free = machine_free,
-                                     .revision = SPAN_REVISION_RUNS,
+                                     .revision = SPAN_REVISION_LOSSES,
+                                     .baseline = SPAN_REVISION_LOSSES,
                                      .revised = machine_revised,
                                      .caps = machine_caps};
     s->machine = (struct mk_machine){.ops = &s->ops, .inner = machine};

@@ -4,6 +4,7 @@
  * Deployments that the operator signed; drivers send the ones that they find for known members. */
 #include "span/state.h"
 
+#include <internal/member_cap.h>
 #include <mosaik/handover.h>
 #include <mosaik/roster.h>
 #include <string.h>
@@ -253,6 +254,9 @@ static int member_check_new(const struct span *s, struct mk_apply *a, const stru
         !span_sent_by_operator(a))
         return mk_refuse(a, "enrol: only this organism's operator adds a %s; use its key",
                          span_role_label(s, e->role));
+    if (span_distrusts_peers(s, a) && !span_sent_by_operator(a) &&
+        mk_cap_admit_own_key(a, &e->record.operator) != 0)
+        return MK_EREFUSED;
     return member_check_voices(s, a, e->role, &e->record.operator);
 }
 

@@ -196,8 +196,16 @@ static bool observe_for_frame(struct span *s, const struct span_datum *d)
     return d->role == SPAN_CLOCK || d->role == SPAN_FABRIC;
 }
 
+static bool observe_loses_data(const struct span *s, const struct span_datum *d)
+{
+    return !d->commit->marker &&
+           (!span_cards_cover(s, d) ||
+            (s->rules.backlog_room != NULL && s->rules.backlog_room(s->inner) == 0));
+}
+
 void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
-               struct span_cursor *cursor, const struct span_datum *d, struct span_counts *counts)
+               struct span_cursor *cursor, const struct span_datum *d, uint64_t through,
+               struct span_counts *counts)
 {
     const struct mk_resolved *c = d->commit;
 
@@ -207,13 +215,15 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
     }
     if (span_allowance(s, seat) == 0)
         return;
+    if (observe_loses_data(s, d) && !span_loss_agree(s, a, seat, cursor, c->index, through))
+        return;
     span_pass(s, a, seat, cursor, c);
     seat->activity.heard = span_now(s);
     if (observe_for_frame(s, d))
         counts->taken++;
     else if (observe_paced(s, seat) && !observe_within_rate(&seat->activity, s->progress.time_ms))
         counts->flood++;
-    else if (s->frame.attested_bps > 0 && !span_cards_cover(s, d))
+    else if (!span_cards_cover(s, d))
         counts->unattested++;
     else
         observe_for_organism(s, a, seat, d, counts);
@@ -259,7 +269,7 @@ static void observe_one(struct span *s, struct mk_apply *a, const struct observe
     for (size_t i = 0; i < d.n_signers; i++)
         signers[i] = e->certificate.signatures.v[i].peer;
     d.value = span_value_of(&o->commit, mk_apply_arena(a));
-    span_take(s, a, seat, cursor, &d, counts);
+    span_take(s, a, seat, cursor, &d, e->certificate.head.index, counts);
 }
 
 void span_answer_counts(struct span *s, struct mk_apply *a, const struct span_counts *counts)

@@ -65,8 +65,20 @@ struct coa_range span_checkpoints_of(const struct span *s, const struct span_sea
         COA_KEY_SIZE(span_checkpoint, surface));
 }
 
+/* The commits before a checkpoint are judged by its signers, whoever sends them. */
+static bool run_may_keep(struct span *s, const struct mk_apply *a, const struct running *r,
+                         uint64_t index)
+{
+    const struct span_datum d = {.role = (enum span_role)r->seat->member.role,
+                                 .signers = r->signers,
+                                 .n_signers = r->n_signers};
+
+    return span_cards_cover(s, &d) ||
+           span_loss_agree(s, a, r->seat, r->cursor, index, r->run->after + r->n);
+}
+
 /* Keeps the run's checkpoints that lie ahead of the cursor, and drops those that do not. */
-static void run_keep_checkpoints(struct span *s, const struct running *r)
+static void run_keep_checkpoints(struct span *s, const struct mk_apply *a, const struct running *r)
 {
     const struct span_run *run = r->run;
     const struct coa_range old = span_checkpoints_of(s, r->seat, run->surface);
@@ -80,7 +92,8 @@ static void run_keep_checkpoints(struct span *s, const struct running *r)
     for (size_t i = 0; i < r->n; i++) {
         const uint64_t index = run->after + i;
 
-        if (index % SPAN_CHECKPOINT_STEP == 0 && index > r->cursor->index)
+        if (index % SPAN_CHECKPOINT_STEP == 0 && index > r->cursor->index &&
+            run_may_keep(s, a, r, index))
             coa_table_put(&s->checkpoints, &(struct span_checkpoint){run->member,
                                                                      run->surface,
                                                                      index,
@@ -218,7 +231,7 @@ static void run_take(struct span *s, struct mk_apply *a, const struct running *r
         c.payload = run->items.v[i];
         if (mk_evidence_clock(r->cited, c.index, c.marker, c.payload, &c.pointer.clock) == 0) {
             d.value = span_value_of(&c, mk_apply_arena(a));
-            span_take(s, a, r->seat, r->cursor, &d, counts);
+            span_take(s, a, r->seat, r->cursor, &d, run->after + run->items.n, counts);
             cited = c.pointer;
             cites = true;
         } else {
@@ -257,7 +270,7 @@ int span_apply_run(struct span *s, struct mk_apply *a, struct mk_bytes in)
         r.seat->activity.bars |= SPAN_FORKED;
     } else {
         run_take(s, a, &r, &counts);
-        run_keep_checkpoints(s, &r);
+        run_keep_checkpoints(s, a, &r);
     }
     span_answer_counts(s, a, &counts);
     return 0;

@@ -110,6 +110,8 @@ void span_snapshot(const struct mk_machine *m, struct mk_buf *out)
         coa_table_save(&s->consents, out);
         coa_table_save(&s->lineage, out);
     }
+    if (m->revision >= SPAN_REVISION_LOSSES)
+        coa_table_save(&s->losses, out);
     mk_encode(out, &span_saved_type, &saved);
     mk_buf_done(&inner);
     mk_arena_done(&arena);
@@ -128,6 +130,7 @@ void span_clear(struct span *s)
     coa_table_clear(&s->missing);
     coa_table_clear(&s->consents);
     coa_table_clear(&s->lineage);
+    coa_table_clear(&s->losses);
     s->progress = (struct span_progress){0};
 }
 
@@ -209,6 +212,8 @@ int span_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault
         coa_table_load(&span_of(m)->consents, &in);
         coa_table_load(&span_of(m)->lineage, &in);
     }
+    if (m->revision >= SPAN_REVISION_LOSSES)
+        coa_table_load(&span_of(m)->losses, &in);
     if (in.failed)
         return mk_fault(reterr, MK_EMALFORMED,
                         "snapshot: the observer framework's state is damaged");

@@ -255,7 +255,7 @@ struct span_rules {
      * and a gap is only counted. The frame itself sets it for SPAN_CLOCK. */
     bool recent_only[SPAN_ROLES];
     /** How many commits of a backlog the machine has room for in one command. At 0 the driver waits
-     * up to a minute, and then goes on regardless. May be NULL. */
+     * up to a minute, and then goes on regardless. Replicated. May be NULL. */
     size_t (*backlog_room)(const struct mk_machine *m);
     /** Must this member's commits wait? Its cursor then stays. Replicated. May be NULL. */
     bool (*holds)(const struct mk_machine *m, const struct mk_id *stable_id);
@@ -271,6 +271,7 @@ struct span_rules {
 
 #define SPAN_REVISION_RUNS 3u   /* from which backlogs are observed whole, and gaps reported */
 #define SPAN_REVISION_GROWTH 3u /* from which fields that a source has added are skipped */
+#define SPAN_REVISION_LOSSES 4u /* from which no peer that may lie has data dropped alone */
 /** In key(): reports the commit as a gap of its own. */
 void span_report_unreadable(struct span *s, struct mk_apply *a, const struct mk_resolved *c);
 /** The revision of the frame's rules that is in force (machine.h). */

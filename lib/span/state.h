@@ -6,6 +6,7 @@
  *   vacancies.c  how seats come back      gaps.c      who may pass over commits
  *   runs.c     backlogs of any length      missing.c   what was passed over
  *   carry.c    members that keep their state
+ *   losses.c   who may have data dropped
  *   late.c     machines that begin to observe with a revision
  *
  * Whatever has a fixed size is a datum, so the codec writes and checks it in snapshots. */
@@ -76,6 +77,15 @@ MK_STRUCT_DECLARE(span_barred, SPAN_BARRED_TABLE)
     F(S, mk_u64, after)        \
     F(S, mk_u64, next)
 MK_STRUCT_DECLARE(span_gap, SPAN_GAP_TABLE)
+
+/** A peer would observe a member's commits up to `through`, although that loses data. */
+#define SPAN_LOSS_VOTE_TABLE(F, S) \
+    F(S, mk_member_id, member)     \
+    F(S, mk_u8, surface)           \
+    F(S, mk_peer, peer)            \
+    F(S, mk_id, deployment)        \
+    F(S, mk_u64, through)
+MK_STRUCT_DECLARE(span_loss_vote, SPAN_LOSS_VOTE_TABLE)
 
 /* A Run travels as this number followed by pc(Run), since pc(Evidenced) has no room for the largest
  * items. No pc(Evidenced) begins with it, and organisms' unwrapped commands lie above it. */
@@ -188,6 +198,7 @@ struct span {
     struct coa_table barred;                                  /* of span_barred; from revision 1 */
     struct coa_table gaps;                                    /* of span_gap; from revision 1 */
     struct coa_table checkpoints, missing, consents, lineage; /* from SPAN_REVISION_RUNS */
+    struct coa_table losses;                                  /* from SPAN_REVISION_LOSSES */
 };
 
 static inline struct span *span_of(const struct mk_machine *m)
@@ -269,9 +280,11 @@ bool span_cursor_has_hash(const struct span_cursor *cursor);
 size_t span_allowance(const struct span *s, const struct span_seat *seat);
 /** Do a certified commit and the last one observed belong to different histories? */
 bool span_contradicts(const struct span_cursor *last, const struct mk_exhibit *e);
-/** Takes one proven commit of the surface at `cursor`, and counts what became of it. */
+/** Takes one proven commit of the surface at `cursor`, and counts what became of it.
+ * `through` is the last commit that its sender offers with these signers. */
 void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
-               struct span_cursor *cursor, const struct span_datum *d, struct span_counts *counts);
+               struct span_cursor *cursor, const struct span_datum *d, uint64_t through,
+               struct span_counts *counts);
 /** Moves the cursor to c, if that lies ahead, and reports a gap before it. A commit without a
  * clock, such as a removal from a map, needs no more than that. */
 void span_pass(struct span *s, struct mk_apply *a, const struct span_seat *seat,
@@ -295,6 +308,17 @@ bool span_gap_reported(const struct span *s, const struct mk_peer *by, const str
 bool span_may_skip(const struct span *s, const struct mk_trust *trust, const struct mk_roster *r,
                    const struct span_skip *gap);
 void span_gaps_forget(struct span *s, const struct mk_member_id *member);
+
+/* losses.c */
+/** May a minority lie, and is SPAN_REVISION_LOSSES in force? */
+bool span_distrusts_peers(const struct span *s, const struct mk_apply *a);
+/** Has its peer cast that vote, or one that goes further? */
+bool span_loss_has_vote(const struct span *s, const struct span_loss_vote *vote);
+/** How many peers of r have. */
+size_t span_loss_votes(const struct span *s, const struct mk_roster *r, struct span_loss_vote like);
+/** Casts the sender's vote up to `through`. Returns whether commit `index` now has enough. */
+bool span_loss_agree(struct span *s, const struct mk_apply *a, const struct span_seat *seat,
+                     const struct span_cursor *cursor, uint64_t index, uint64_t through);
 
 /* runs.c */
 void span_run_put(struct mk_buf *out, const struct span_run *run);
@@ -337,6 +361,7 @@ void span_cases_clear(struct span *s);
 
 /* cards.c */
 void span_cards_learn(struct span *s, const struct span_attested *x);
+/** Has each signer a card, or does the role need none? */
 bool span_cards_cover(const struct span *s, const struct span_datum *d);
 
 /* snapshot.c */

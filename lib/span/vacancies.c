@@ -123,6 +123,8 @@ static void vacancy_clear(struct span *s, struct span_seat *seat)
                            coa_table_range(&s->checkpoints, &barred.member, sizeof barred.member));
     coa_table_remove_range(&s->lineage,
                            coa_table_range(&s->lineage, &barred.member, sizeof barred.member));
+    coa_table_remove_range(&s->losses,
+                           coa_table_range(&s->losses, &barred.member, sizeof barred.member));
     span_seat_done(seat);
     coa_table_remove(&s->seated, &barred.member);
 }

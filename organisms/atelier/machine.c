@@ -370,6 +370,7 @@ int atelier_machine_new(struct mk_machine **ret, const struct coa_start *s, stru
                                                .stage = machine_fix,
                                                .abandon = machine_abandon,
                                                .revision = 1,
+                                               .baseline = 1,
                                                .last_unrevised = atelier_command_Built};
     struct atelier *m = lattice_machine_new(sizeof *m, &rules, s);
 

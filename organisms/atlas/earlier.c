@@ -57,7 +57,8 @@ int atlas_apply_carry(struct mk_apply *ap, const struct atlas_carried_card *by)
         return rv;
     if (atlas_count_vote(
             ap, &next.votes,
-            (struct atlas_vote){by->peer, earlier_digest(&by->earlier, mk_apply_arena(ap))}))
+            (struct atlas_vote){by->peer, earlier_digest(&by->earlier, mk_apply_arena(ap))}) >=
+        mk_trust_to_forge(mk_apply_trust(ap), mk_apply_roster(ap)))
         next = (struct atlas_earlier){{true, by->earlier}};
     return mk_apply_set(ap, ATLAS_EARLIER, key, &next);
 }

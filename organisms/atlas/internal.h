@@ -11,6 +11,7 @@
 #define ATLAS_OBSERVED 1u
 #define ATLAS_EARLIER 2u
 #define ATLAS_REVISION_EARLIER 2u
+#define ATLAS_REVISION_FRESH 3u /* from which old votes cannot be used again */
 
 /** atlas_surfaces keeps the length that it was released with. */
 extern const struct mk_surface_spec atlas_revised_surfaces[3];
@@ -23,14 +24,15 @@ bool atlas_is_machine(const struct mk_machine *m);
 bool atlas_is_by_operator(const struct mk_machine *m, const struct atlas_card *card);
 
 /** Puts a member's vote in place of its last one, and drops those of former members; lent from ap.
- * Returns whether so many now have this digest that one of them is honest. */
-bool atlas_count_vote(struct mk_apply *ap, struct atlas_votes *io, struct atlas_vote vote);
+ * Returns how many now have this digest. */
+size_t atlas_count_vote(struct mk_apply *ap, struct atlas_votes *io, struct atlas_vote vote);
 bool atlas_has_vote(const struct atlas_votes *votes, struct atlas_vote vote);
 /** Applies the command Carry, of a card that passes atlas_is_by_operator(). */
 int atlas_apply_carry(struct mk_apply *ap, const struct atlas_carried_card *by);
 
 /** Applies the command Report, about a member of the catalogue. */
-int atlas_apply_report(struct mk_apply *ap, const struct atlas_signed_report *by);
+int atlas_apply_report(struct mk_apply *ap, uint16_t revision,
+                       const struct atlas_signed_report *by);
 
 /** The part of a member's driver that reports. Set the first two fields; free `referents`. */
 struct atlas_observer {

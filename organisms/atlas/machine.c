@@ -8,6 +8,7 @@
 #include "atlas/internal.h"
 
 #include <internal/libc.h>
+#include <mosaik/distrust.h>
 #include <mosaik/handover.h>
 
 #include <stdlib.h>
@@ -178,7 +179,7 @@ static int atlas_set_operator(struct atlas *a, struct mk_apply *ap,
 static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct mk_bytes command)
 {
     static const uint32_t last[] = {atlas_command_SetOperator, atlas_command_Report,
-                                    atlas_command_Carry};
+                                    atlas_command_Carry, atlas_command_Carry};
     struct atlas *a = mk_container_of(machine, struct atlas, machine);
     const struct atlas_command *c =
         mk_apply_command_until(ap, &atlas_command_type, last[machine->revision], command);
@@ -190,13 +191,18 @@ static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct m
         return atlas_publish(a, ap, &c->u.publish);
     if (c->tag == atlas_command_SetOperator)
         return atlas_set_operator(a, ap, &c->u.set_operator);
+    /* A vote's signature never expires, but the write that brings it counts once. */
+    if (machine->revision >= ATLAS_REVISION_FRESH && mk_apply_tolerates_liars(ap) &&
+        !mk_peer_eq(mk_apply_sender(ap),
+                    c->tag == atlas_command_Carry ? &c->u.carry.peer : &c->u.report.peer))
+        return mk_refuse(ap, "sender: only the member that signed this may send it");
     if (c->tag == atlas_command_Carry && !atlas_is_by_operator(machine, &c->u.carry.earlier.card))
         return mk_refuse(ap, "card: not by the operator of a member of this coalition");
     if (c->tag == atlas_command_Carry)
         return atlas_apply_carry(ap, &c->u.carry);
     if (atlas_find(a, &c->u.report.report.member) == NULL)
         return mk_refuse(ap, "member: not in this coalition's catalogue");
-    return atlas_apply_report(ap, &c->u.report);
+    return atlas_apply_report(ap, machine->revision, &c->u.report);
 }
 
 /* --- founding, snapshot ---------------------------------------------------------------------- */
@@ -287,7 +293,8 @@ static void atlas_free(struct mk_machine *machine)
 static const struct mk_machine_ops atlas_ops = {
     .name = "atlas",
     .version = 2,  /* 2: a stale version is refused by MK_ESTALE */
-    .revision = 2, /* 1: Report and `observed`; 2: Carry and `earlier` */
+    .revision = 3, /* 1: Report and `observed`; 2: Carry and `earlier`; 3: fresh votes */
+    .baseline = 3,
     .surfaces = atlas_revised_surfaces,
     .n_surfaces = MK_COUNT(atlas_revised_surfaces),
     .apply = atlas_apply,

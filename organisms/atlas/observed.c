@@ -69,7 +69,7 @@ static struct mk_id observed_digest(const struct atlas_report *r, struct mk_aren
     return mk_hash(mk_encode_in(a, &atlas_report_type, r));
 }
 
-bool atlas_count_vote(struct mk_apply *ap, struct atlas_votes *io, struct atlas_vote vote)
+size_t atlas_count_vote(struct mk_apply *ap, struct atlas_votes *io, struct atlas_vote vote)
 {
     const struct mk_roster *roster = mk_apply_roster(ap);
     struct atlas_vote *votes = mk_arena_take(mk_apply_arena(ap), MK_ROSTER_MAX * sizeof *votes);
@@ -85,7 +85,7 @@ bool atlas_count_vote(struct mk_apply *ap, struct atlas_votes *io, struct atlas_
         votes[n++] = *v;
     }
     *io = (struct atlas_votes){votes, n};
-    return alike >= mk_trust_to_forge(mk_apply_trust(ap), roster);
+    return alike;
 }
 
 bool atlas_has_vote(const struct atlas_votes *votes, struct atlas_vote vote)
@@ -98,7 +98,16 @@ bool atlas_has_vote(const struct atlas_votes *votes, struct atlas_vote vote)
     return false;
 }
 
-int atlas_apply_report(struct mk_apply *ap, const struct atlas_signed_report *by)
+/** Reports do not show which of two operators is the later. So one honest member is not enough for
+ * a hand-over: it may have missed the last ones. */
+static size_t observed_votes_needed(const struct mk_apply *ap, uint16_t revision, bool hands_over)
+{
+    if (hands_over && revision >= ATLAS_REVISION_FRESH && mk_apply_tolerates_liars(ap))
+        return mk_trust_quorum(mk_apply_trust(ap), mk_apply_roster(ap));
+    return mk_trust_to_forge(mk_apply_trust(ap), mk_apply_roster(ap));
+}
+
+int atlas_apply_report(struct mk_apply *ap, uint16_t revision, const struct atlas_signed_report *by)
 {
     const struct atlas_report *r = &by->report;
     const struct mk_member_id key = mk_member_id_of(&r->member);
@@ -114,7 +123,8 @@ int atlas_apply_report(struct mk_apply *ap, const struct atlas_signed_report *by
     if (!observed_is_news(r, &next))
         return 0;
     if (atlas_count_vote(ap, &next.votes,
-                         (struct atlas_vote){by->peer, observed_digest(r, mk_apply_arena(ap))}))
+                         (struct atlas_vote){by->peer, observed_digest(r, mk_apply_arena(ap))}) >=
+        observed_votes_needed(ap, revision, observed_is_handed_over(r, &next)))
         next = observed_with(r, &next);
     return mk_apply_set(ap, ATLAS_OBSERVED, &key, &next);
 }

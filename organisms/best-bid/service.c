@@ -182,7 +182,8 @@ static int service_machine(struct mk_machine **ret, const struct coa_start *s,
                                      .snapshot = service_snapshot,
                                      .restore = service_restore,
                                      .free = service_free,
-                                     .revision = 1};
+                                     .revision = 1,
+                                     .baseline = 1};
     m->machine.ops = &m->ops;
     *ret = mk_evidenced_machine_new(&m->machine, &hooks);
     return 0;

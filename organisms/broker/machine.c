@@ -66,7 +66,7 @@ int broker_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
 {
     static const struct mk_machine_ops ops = {SOCIETY_OPS("broker", broker_all_surfaces),
                                               .query = society_query_length, .revision = 2,
-                                              .caps = machine_caps};
+                                              .baseline = 2, .caps = machine_caps};
     static const struct span_rules rules = {
         .cited = {[SPAN_VOICE] = {{&voice_surfaces[VOICE_ANSWERS], "seq"}},
                   [SPAN_JUDGE] = {{&unseal_surfaces[UNSEAL_POOL], "slot"}},

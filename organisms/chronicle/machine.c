@@ -603,6 +603,7 @@ static const struct mk_machine_ops machine_ops = {
     .waits_for = machine_waits_for,
     .free = machine_free,
     .revision = 1,
+    .baseline = 1,
     .revised = machine_revised,
     .caps = machine_caps,
     .share = machine_share,

@@ -230,7 +230,7 @@ int correlate_machine_new(struct mk_machine **ret, const struct correlate *conte
                           struct mk_fault *reterr)
 {
     static const struct mk_machine_ops ops = {SOCIETY_OPS("correlate", correlate_all_surfaces),
-                                              .revision = 1};
+                                              .revision = 1, .baseline = 1};
     struct correlator *c;
     int rv = correlate_check(content, reterr);
 

@@ -236,6 +236,7 @@ int fabric_machine_open(struct mk_machine **ret, const struct coa_start *start,
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
                                               .revision = 2,
+                                              .baseline = 2,
                                               .caps = machine_caps};
     struct coa_verifier verifier;
     struct fabric_machine *f;

@@ -4,6 +4,8 @@
 
 #include "unseal/unseal.h"
 
+#include <mosaik/distrust.h>
+
 #include <string.h>
 
 #define PAIR_MAX 128u /* bytes of a surface's name */
@@ -176,14 +178,39 @@ static struct coa_range router_offers(const struct router *r, const struct mk_id
     return coa_table_range(&r->offers, intent, sizeof *intent);
 }
 
-static void router_close(struct router *r, struct mk_id id)
+static void router_release_share(struct router *r, const struct intents_origin *origin)
 {
-    const struct intents_origin *origin = coa_table_find(&r->origins, &id);
     struct intents_share *share =
         origin != NULL ? coa_table_find(&r->shares, &origin->sender) : NULL;
 
     if (share != NULL && --share->open == 0)
         coa_table_remove(&r->shares, share);
+}
+
+static bool router_distrusts(const struct router *r, const struct mk_apply *a)
+{
+    return r->base.machine.revision >= 2 && mk_apply_tolerates_liars(a);
+}
+
+/* A member sees an intent early, and could publish it first in order to withdraw it. Nothing shows
+ * which of two senders has copied the other, so the intent then belongs to neither. */
+static void router_note_repeat(struct router *r, const struct mk_apply *a, const struct mk_id *id,
+                               const struct mk_peer *sender)
+{
+    struct intents_origin *origin = coa_table_find(&r->origins, id);
+    struct intents_share *share;
+
+    if (origin == NULL || !router_distrusts(r, a) || mk_peer_eq(&origin->sender, sender))
+        return;
+    router_release_share(r, origin);
+    origin->sender = (struct mk_peer){{0}};
+    share = coa_table_ensure(&r->shares, &(struct intents_share){origin->sender});
+    share->open++;
+}
+
+static void router_close(struct router *r, struct mk_id id)
+{
+    router_release_share(r, coa_table_find(&r->origins, &id));
     coa_table_remove(&r->origins, &id);
     coa_table_remove_range(&r->offers, router_offers(r, &id));
     coa_table_remove(&r->terms, &id);
@@ -197,7 +224,9 @@ static int router_withdraw(struct router *r, struct mk_apply *a, const struct mk
     if (origin == NULL)
         return mk_refuse(a, "intent: it is not open");
     if (!mk_peer_eq(&origin->sender, mk_apply_sender(a)) && !span_sent_by_operator(a))
-        return mk_refuse(a, "sender: use the key that published it, or that of the operator");
+        return mk_refuse(a, "sender: use the key that published it, or that of the operator%s",
+                         router_distrusts(r, a) ? "; if two keys published it, only the operator's"
+                                                : "");
     router_close(r, *id);
     return 0;
 }
@@ -250,6 +279,7 @@ static int router_publish(struct router *r, struct span *s, struct mk_apply *a,
             r->restart_ms = mk_apply_time_ms(a) + COA_SECOND_MS;
         router_admit(r, s, &x, sender);
     }
+    router_note_repeat(r, a, &x.open.id, sender);
     mk_apply_answer(a, &mk_id_type, &x.open.id);
     return 0;
 }
@@ -303,6 +333,7 @@ static bool router_take_order(struct router *r, struct span *s, const struct mk_
 
     memcpy(&voice, &pool->member, sizeof pool->member);
     x.open.seen = (struct mk_opt_evidence_pointer){true, *pool};
+    router_note_repeat(r, a, &x.open.id, &voice);
     if (router_knows(r, &x.open.id) || router_rule(r, a, &x) != NULL)
         return true;
     if (r->base.machine.revision > 0 && !mk_cap_has_share(&cap, router_held_by(r, &voice), 1))
@@ -548,8 +579,11 @@ static int router_new(struct mk_machine **ret, const struct coa_start *start,
                       struct mk_fault *reterr)
 {
     static const struct mk_machine_ops ops = {SOCIETY_OPS("intents", intents_all_surfaces),
-                                              .query = router_query, .revision = 1,
-                                              .revised = router_revised, .caps = router_caps};
+                                              .query = router_query,
+                                              .revision = 2,
+                                              .baseline = 2,
+                                              .revised = router_revised,
+                                              .caps = router_caps};
     struct span_rules rules = {.cited[SPAN_VOICE] = {{&unseal_surfaces[UNSEAL_POOL], "slot"}},
                                .key = router_observe,
                                .seal = router_end_window,

@@ -314,8 +314,8 @@ int ledger_service_machine(struct mk_machine **ret, const struct coa_start *star
                            struct mk_fault *reterr)
 {
     static const struct mk_machine_ops ops = {SOCIETY_OPS("ledger", ledger_all_surfaces),
-                                              .revision = 1, .revised = machine_revised,
-                                              .caps = machine_caps};
+                                              .revision = 1, .baseline = 1,
+                                              .revised = machine_revised, .caps = machine_caps};
     struct span_rules rules = {.cited[SPAN_VOICE] = {tally_evidence},
                                .key = machine_observe,
                                .metrics = machine_metrics,

@@ -295,6 +295,7 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
                                               .revision = 1,
+                                              .baseline = 1,
                                               .revised = market_list_all,
                                               .caps = machine_caps};
     static const struct span_rules rules = {

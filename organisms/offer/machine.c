@@ -3,6 +3,7 @@
 #include "offer/internal.h"
 
 #include <internal/libc.h>
+#include <internal/member_cap.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -76,6 +77,9 @@ static int machine_bid(struct offer *m, struct mk_apply *a, const struct offer_b
     rv = lattice_check_slot(&m->base, a, b->slot);
     if (rv == 0)
         rv = lattice_check_signed(&m->base, a, &offer_bid_type, b);
+    /* A few invented bidders with spoiled bundles would end every auction. */
+    if (rv == 0 && m->base.state.machine.revision >= 3)
+        rv = mk_cap_admit_own_key(a, &b->peer);
     if (rv != 0)
         return rv;
     if (known != NULL && b->version <= known->version)
@@ -273,7 +277,8 @@ int offer_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
                                                .n_stages = 3,
                                                .stage = machine_stage,
                                                .abandon = machine_abandon,
-                                               .revision = 2,
+                                               .revision = 3,
+                                               .baseline = 3,
                                                .last_unrevised = offer_command_Shares};
     struct offer *m = lattice_machine_new(sizeof *m, &rules, s);
 

@@ -342,5 +342,6 @@ int oracle_fleet_machine_new(struct mk_machine **ret, struct mk_bytes content, u
     ops.name = "fleet";
     ops.apply = oracle_fleet_apply;
     ops.revision = 1;
+    ops.baseline = 1;
     return oracle_open(ret, content, &ops, max_age_ms, reterr);
 }

@@ -4,6 +4,7 @@
 
 #include "price-oracle/price_oracle.h"
 #include "sources/child.h"
+#include "table.h"
 
 #define PRICE_ORACLE_EVM_KEY_LABEL "evm-key"
 #define PRICE_ORACLE_DEFAULT_K 3
@@ -96,11 +97,13 @@ struct price_oracle_machine {
     struct price_oracle_seat seats[MK_ROSTER_MAX]; /* each member's last observation */
     struct mk_buf quotes[MK_ROSTER_MAX];           /* the memory of their quotes */
     size_t n_seats;
+    struct coa_table
+        earlier; /* of price_oracle_seat: the one before, if its round was still open */
     struct price_oracle_quoted (*quoted)[PRICE_ORACLE_REMEMBERED]; /* no part of the state */
 };
 int price_oracle_machine_new(struct mk_machine **ret, const struct coa_start *s,
                              struct mk_fault *reterr);
-/** How many members of the roster last observed this round. */
+/** How many members of the roster have observed this open round. */
 size_t price_oracle_observers(const struct price_oracle_machine *m, const struct mk_roster *roster,
                               uint64_t round);
 /** Appends what a member signs, after the tag and the deployment. */

@@ -4,7 +4,12 @@
  * one of its observers moves on, because the machine keeps only each member's last observation.
  *
  * From revision 1 a member whose clock was ahead may go back to the present round. And a sole
- * member may commit a round's prices in place of its quotes, which then never reach the log. */
+ * member may commit a round's prices in place of its quotes, which then never reach the log.
+ *
+ * A liar could complete a majority with an empty observation, and close the round before the last
+ * honest quotes come. So from revision 2, where a minority may lie, a round stays open while those
+ * could decide a source, until enough members have moved on that one is honest. The machine then
+ * keeps two observations of each member. */
 #include "price-oracle/internal.h"
 
 #include <mosaik/distrust.h>
@@ -15,10 +20,18 @@
 #define MACHINE_OF(m) mk_container_of(m, struct price_oracle_machine, machine)
 #define OVERTAKEN_MS 10000u /* an observation so little below the last one was only delayed */
 
-static bool machine_observed(const struct price_oracle_seat *seat, const struct mk_roster *roster,
-                             uint64_t round)
+/* NULL unless the member in that seat is on the roster and has observed the round. */
+static const struct price_oracle_quotes *machine_quotes(const struct price_oracle_machine *m,
+                                                        size_t at, const struct mk_roster *roster,
+                                                        uint64_t round)
 {
-    return seat->observation.round == round && mk_roster_has(roster, &seat->peer);
+    const struct price_oracle_seat *seat = &m->seats[at];
+
+    if (seat->observation.round != round)
+        seat = coa_table_find(&m->earlier, &seat->peer);
+    if (seat == NULL || seat->observation.round != round || !mk_roster_has(roster, &seat->peer))
+        return NULL;
+    return &seat->observation.quotes;
 }
 
 size_t price_oracle_observers(const struct price_oracle_machine *m, const struct mk_roster *roster,
@@ -27,7 +40,7 @@ size_t price_oracle_observers(const struct price_oracle_machine *m, const struct
     size_t n = 0;
 
     for (size_t i = 0; i < m->n_seats; i++)
-        n += machine_observed(&m->seats[i], roster, round);
+        n += machine_quotes(m, i, roster, round) != NULL;
     return n;
 }
 
@@ -49,24 +62,33 @@ static size_t machine_least_reports(const struct mk_apply *a)
     return mk_apply_tolerates_liars(a) ? 2 * mk_max(liars, 1) + 1 : 0;
 }
 
+/* Gives the members' prices of a source, and returns their number. */
+static size_t machine_reports(const struct price_oracle_machine *m, mk_i128_d ret[MK_ROSTER_MAX],
+                              const struct mk_roster *roster, uint64_t round, uint16_t source)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < m->n_seats; i++) {
+        const struct price_oracle_quotes *quotes = machine_quotes(m, i, roster, round);
+        const struct price_oracle_quote *q;
+
+        if (quotes == NULL || quotes->n == 0)
+            continue;
+        q = bsearch(&source, quotes->v, quotes->n, sizeof *q, machine_quote_order);
+        if (q != NULL)
+            ret[n++] = q->price;
+    }
+    return n;
+}
+
 /* The committee's value of a source in the round that has just closed. */
 static mk_i128_d machine_value(const struct price_oracle_machine *m, const struct mk_apply *a,
                                uint16_t source)
 {
     const struct mk_roster *roster = mk_apply_roster(a);
     mk_i128_d seen[MK_ROSTER_MAX];
-    size_t n = 0;
+    const size_t n = machine_reports(m, seen, roster, m->progress.closed, source);
 
-    for (size_t i = 0; i < m->n_seats; i++) {
-        const struct price_oracle_quotes *quotes = &m->seats[i].observation.quotes;
-        const struct price_oracle_quote *q;
-
-        if (quotes->n == 0 || !machine_observed(&m->seats[i], roster, m->progress.closed))
-            continue;
-        q = bsearch(&source, quotes->v, quotes->n, sizeof *q, machine_quote_order);
-        if (q != NULL)
-            seen[n++] = q->price;
-    }
     if (n < machine_least_reports(a))
         return 0;
     return price_oracle_agree(seen, n, m->content.seen_by, roster->peers.n);
@@ -113,7 +135,37 @@ static void machine_count_round(struct price_oracle_progress *p, uint64_t round,
     p->closed = round;
 }
 
-/* False: the round is closed already, or fewer than `needed` members have observed it. */
+static bool machine_distrusts(const struct price_oracle_machine *m, const struct mk_apply *a)
+{
+    return m->machine.revision >= 2 && mk_apply_tolerates_liars(a);
+}
+
+/* Must the round wait, since the `missing` members could still make a source count? */
+static bool machine_awaits_quotes(const struct price_oracle_machine *m, const struct mk_apply *a,
+                                  uint64_t round, size_t missing)
+{
+    const struct mk_roster *r = mk_apply_roster(a);
+    const size_t needed =
+        mk_max(machine_least_reports(a),
+               m->content.seen_by > 0 ? m->content.seen_by : mk_roster_majority(r));
+    mk_i128_d seen[MK_ROSTER_MAX];
+    size_t moved_on = 0;
+
+    for (size_t i = 0; i < m->n_seats; i++)
+        moved_on += m->seats[i].observation.round > round && mk_roster_has(r, &m->seats[i].peer);
+    if (missing == 0 || moved_on >= mk_trust_to_forge(mk_apply_trust(a), r))
+        return false;
+    for (size_t i = 0; i < m->catalog.n; i++) {
+        const size_t n = machine_reports(m, seen, r, round, (uint16_t)i);
+
+        if (round % m->catalog.v[i].pair->every == 0 && n < needed && n + missing >= needed)
+            return true;
+    }
+    return false;
+}
+
+/* Closes the round unless it awaits quotes. False: it was closed already, or fewer than `needed`
+ * members have observed it. */
 static bool machine_close(struct price_oracle_machine *m, struct mk_apply *a, uint64_t round,
                           size_t needed)
 {
@@ -121,6 +173,9 @@ static bool machine_close(struct price_oracle_machine *m, struct mk_apply *a, ui
 
     if (round <= m->progress.closed || observers < needed)
         return false;
+    if (machine_distrusts(m, a) &&
+        machine_awaits_quotes(m, a, round, mk_apply_roster(a)->peers.n - observers))
+        return true;
     machine_count_round(&m->progress, round, observers == mk_apply_roster(a)->peers.n);
     for (unsigned i = 0; i < m->content.pairs.n; i++) {
         if (round % m->content.pairs.v[i].every == 0)
@@ -128,6 +183,18 @@ static bool machine_close(struct price_oracle_machine *m, struct mk_apply *a, ui
         first_source += m->content.pairs.v[i].sources.n;
     }
     return true;
+}
+
+/* The first round after that one from which a member has moved on; 0: there is none. */
+static uint64_t machine_next_left(const struct price_oracle_machine *m, uint64_t after)
+{
+    uint64_t next = 0;
+
+    for (const struct price_oracle_seat *s = coa_table_oldest(&m->earlier); s != NULL;
+         s = coa_table_newer(s))
+        if (s->observation.round > after && (next == 0 || s->observation.round < next))
+            next = s->observation.round;
+    return next;
 }
 
 /* --- observations --- */
@@ -218,7 +285,14 @@ static int machine_observe(struct price_oracle_machine *m, struct mk_apply *a,
     if (rule != NULL)
         return mk_refuse(a, "%s", rule);
     machine_close(m, a, last, mk_roster_majority(mk_apply_roster(a)));
+    if (machine_distrusts(m, a) && last > m->progress.closed)
+        coa_table_put(&m->earlier, &m->seats[at]);
+    else if (at < m->n_seats)
+        coa_table_remove(&m->earlier, &m->seats[at].peer);
     machine_keep(m, at, &(struct price_oracle_seat){*mk_apply_sender(a), *o});
+    for (uint64_t left = machine_next_left(m, m->progress.closed); left != 0;
+         left = machine_next_left(m, left))
+        machine_close(m, a, left, mk_roster_majority(mk_apply_roster(a)));
     machine_close(m, a, o->round, mk_apply_roster(a)->peers.n);
     return 0;
 }
@@ -339,8 +413,22 @@ static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
 {
     const struct price_oracle_machine *m = MACHINE_OF(base);
 
+    if (base->revision >= 2)
+        coa_table_save(&m->earlier, out);
     mk_encode(out, &price_oracle_state_type,
               &(struct price_oracle_state){m->progress, {m->seats, m->n_seats}});
+}
+
+static bool machine_restore_earlier(struct price_oracle_machine *m, struct mk_reader *in)
+{
+    coa_table_clear(&m->earlier);
+    if (m->machine.revision >= 2)
+        coa_table_load(&m->earlier, in);
+    for (const struct price_oracle_seat *s = coa_table_oldest(&m->earlier); s != NULL;
+         s = coa_table_newer(s))
+        if (machine_observation_rule(m, &s->observation) != NULL)
+            return false;
+    return !in->failed;
 }
 
 static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
@@ -349,8 +437,12 @@ static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
     struct price_oracle_machine *m = MACHINE_OF(base);
     struct price_oracle_state state = {0};
     struct mk_arena arena = {0};
-    int rv = mk_decode(&state, &price_oracle_state_type, snapshot, &arena, reterr);
+    struct mk_reader in = {snapshot.p, snapshot.n};
+    int rv;
 
+    if (!machine_restore_earlier(m, &in))
+        return mk_fault(reterr, MK_EMALFORMED, "snapshot: the earlier observations are damaged");
+    rv = mk_decode(&state, &price_oracle_state_type, MK_BYTES(in.p, in.n), &arena, reterr);
     m->progress = state.progress;
     m->n_seats = 0;
     for (size_t i = 0; rv == 0 && i < state.seats.n; i++) {
@@ -374,6 +466,7 @@ static void machine_free(struct mk_machine *base)
 
     for (size_t i = 0; i < MK_ROSTER_MAX; i++)
         mk_buf_done(&m->quotes[i]);
+    coa_table_clear(&m->earlier);
     mk_arena_done(&m->arena);
     mk_free(m);
 }
@@ -386,6 +479,7 @@ int price_oracle_machine_new(struct mk_machine **ret, const struct coa_start *s,
 
     (void)reterr;
     mk_datum_copy(&m->content, &price_oracle_content_type, s->content, &m->arena);
+    m->earlier = (struct coa_table){&price_oracle_seat_type, sizeof(struct mk_peer)};
     m->stable_id = s->stable_id;
     m->quoted = mk_arena_take(&m->arena, m->content.pairs.n * sizeof *m->quoted);
     m->catalog = price_oracle_catalog_of(&m->content, &m->arena);
@@ -402,7 +496,8 @@ int price_oracle_machine_new(struct mk_machine **ret, const struct coa_start *s,
                                      .snapshot = machine_snapshot,
                                      .restore = machine_restore,
                                      .free = machine_free,
-                                     .revision = 1};
+                                     .revision = 2,
+                                     .baseline = 2};
     m->machine.ops = &m->ops;
     *ret = &m->machine;
     return 0;

@@ -174,6 +174,7 @@ int relay_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
                                                .caps = machine_caps,
                                                .describe = machine_describe,
                                                .revision = 1,
+                                               .baseline = 1,
                                                .last_unrevised = relay_command_Delivered};
     struct relay *m = lattice_machine_new(sizeof *m, &rules, s);
 

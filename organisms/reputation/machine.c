@@ -307,6 +307,7 @@ int reputation_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
                                               .revision = 2,
+                                              .baseline = 2,
                                               .caps = machine_caps};
     const struct reputation *c = s->content;
     struct reputation_machine *r = mk_alloc(sizeof *r);

@@ -197,6 +197,7 @@ int tally_machine_new(struct mk_machine **ret, const struct coa_start *s, struct
                                                .caps = machine_caps,
                                                .describe = machine_describe,
                                                .revision = 1,
+                                               .baseline = 1,
                                                .last_unrevised = tally_command_Attest};
     struct tally *m = lattice_machine_new(sizeof *m, &rules, s);
 

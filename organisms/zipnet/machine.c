@@ -3,6 +3,7 @@
 #include "zipnet/internal.h"
 
 #include <internal/libc.h>
+#include <internal/member_cap.h>
 #include <mosaik/collection.h>
 
 #include <inttypes.h>
@@ -103,6 +104,9 @@ static int machine_join(struct zipnet *m, struct mk_apply *a, const struct zipne
         return MK_ESTALE;
     }
     rv = lattice_check_signed(&m->base, a, &zipnet_join_type, j);
+    /* Invented clients end every round once they outnumber those who are present. */
+    if (rv == 0 && lattice_is_revised(&m->base))
+        rv = mk_cap_admit_own_key(a, &j->peer);
     if (rv == 0)
         rv = machine_check_key(m, a, j);
     if (rv != 0)
@@ -314,7 +318,10 @@ int zipnet_machine_new(struct mk_machine **ret, const struct coa_start *s, struc
                                                .describe = machine_describe,
                                                .n_stages = 2,
                                                .stage = machine_open,
-                                               .abandon = machine_abandon};
+                                               .abandon = machine_abandon,
+                                               .revision = 1,
+                                               .baseline = 1,
+                                               .last_unrevised = zipnet_command_Leave};
     struct zipnet *m = lattice_machine_new(sizeof *m, &rules, s);
 
     (void)reterr;

@@ -145,3 +145,11 @@ int mk_cap_admit_member(struct mk_apply *a, const struct mk_cap *cap, uint64_t s
                      " %s; send this from a node that is not a member",
                      limit, cap->allowed, cap->name);
 }
+
+int mk_cap_admit_own_key(struct mk_apply *a, const struct mk_peer *key)
+{
+    if (mk_cap_member_limit(a, 1) == UINT64_MAX || mk_peer_eq(mk_apply_sender(a), key))
+        return 0;
+    return mk_refuse(a, "sender: a member of the committee may send this only for its own key; "
+                        "send it with the key that signed it");
+}

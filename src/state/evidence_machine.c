@@ -250,6 +250,7 @@ struct mk_machine *mk_evidenced_machine_new(struct mk_machine *inner,
         .waits_for = inner->ops->waits_for != NULL ? evidenced_waits_for : NULL,
         .free = evidenced_free,
         .revision = 2,
+        .baseline = 2,
         .caps = evidenced_caps};
     x->machine = (struct mk_machine){.ops = &x->ops, .inner = inner};
     return &x->machine;

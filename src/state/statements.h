@@ -35,7 +35,8 @@ struct mk_logged mk_check_request(const struct mk_state *s, const struct mk_key 
 const struct mk_claim *mk_state_claim(const struct mk_state *s, const struct mk_peer *member,
                                       enum mk_claim_tag topic);
 unsigned mk_state_n_claims(const struct mk_state *s, enum mk_claim_tag topic);
-/** The newest that every member has stated. UINT16_MAX unless the log is untrusted. */
+/** The newest that every member has stated, and at least the machine's baseline. UINT16_MAX unless
+ * the log is untrusted. */
 uint16_t mk_state_common_level(const struct mk_state *s);
 uint16_t mk_state_common_revision(const struct mk_state *s, struct mk_str machine);
 

@@ -359,7 +359,16 @@ static void appoint(unsigned i)
 
 /* --- arbitrary entries ------------------------------------------------------------------------ */
 
-/* Only the liar's own readings, commands, ballots and statements may count. */
+static bool is_within_baseline(const struct mk_logged *e)
+{
+    for (const struct mk_machine *m = t.s->machine; m != NULL; m = m->inner)
+        if (e->tag == mk_logged_Revise && mk_str_is(e->u.revise.machine, m->ops->name))
+            return e->u.revise.revision <= m->ops->baseline;
+    return false;
+}
+
+/* Only the liar's own readings, commands, ballots and statements may count, and revisions that
+ * every build knows. */
 static void lie(struct mk_logged e)
 {
     const uint64_t skips = mk_state_n_skips(t.s);
@@ -370,7 +379,8 @@ static void lie(struct mk_logged e)
 
     if (fuzz_below(&t.random, 32) == 0)
         entry.n = fuzz_below(&t.random, entry.n);
-    if (apply(entry) && (!mk_peer_eq(by, &t.peers[LIAR]) || e.tag == mk_logged_SignedSeat))
+    if (apply(entry) && !is_within_baseline(&e) &&
+        (!mk_peer_eq(by, &t.peers[LIAR]) || e.tag == mk_logged_SignedSeat))
         fail_msg("a false %s counts", mk_logged_type.fields[e.tag].name);
     assert_false(t.last.check || t.last.epoch || mk_state_in_doubt(t.s));
     assert_int_equal(t.last.outcome.n, 0); /* which would answer another writer's command */

@@ -182,6 +182,20 @@ static void quote(void)
         sim_committee_say(t.source, 0, mk_encode_in(&t.arena, &price_command_type, &c)), 0);
 }
 
+static void quote_burst(uint64_t until)
+{
+    struct price_quote v[32];
+    const struct price_command c = {price_command_Quotes, .u.quotes = {v, MK_COUNT(v)}};
+
+    while (t.quotes < until) {
+        for (size_t i = 0; i < MK_COUNT(v); i++)
+            v[i] = (struct price_quote){0, 108000 + ++t.quotes,
+                                        mk_host_time_ms(sim_committee_host(t.source, 0))};
+        assert_int_equal(
+            sim_committee_say(t.source, 0, mk_encode_in(&t.arena, &price_command_type, &c)), 0);
+    }
+}
+
 static void open_source(void)
 {
     t.source =
@@ -338,6 +352,35 @@ static void test_commits_that_are_gone_are_passed_over(void **state)
     assert_int_equal(frame()->progress.lost, 1);
 }
 
+/* No key has a card. The burst needs checkpoints. */
+static void test_unattested_commits_are_dropped_without_a_pause(void **state)
+{
+    uint64_t began;
+
+    (void)state;
+    open_source();
+    found_observer(&correlate_service, CORRELATE);
+    quote();
+    AWAIT(frame()->progress.counts.taken == 1);
+    sim_committee_recover(t.c);
+    for (unsigned i = 0; i < MEMBERS; i++) {
+        span_of(host(i)->machine)->frame.attested_bps = 1;
+        span_of(host(i)->machine)->rules.recent_only[SPAN_VOICE] = false;
+    }
+    quote();
+    began = world_time(t.w);
+    AWAIT(frame()->progress.counts.unattested == 1);
+    assert_true(world_time(t.w) - began < 1500);
+
+    for (unsigned i = 0; i < MEMBERS; i++)
+        span_source_pause(mk_container_of(host(i)->driver, struct span_driver, driver)->sources[0],
+                          "a test");
+    quote_burst(SPAN_CHECKPOINT_STEP + 100);
+    AWAIT(frame()->checkpoints.n > 0);
+    AWAIT(frame()->progress.counts.unattested == t.quotes - 1);
+    assert_int_equal(frame()->progress.lost, 0);
+}
+
 /* --- what drivers sign ------------------------------------------------------------------------ */
 
 static void test_no_checkpoint_is_cosigned_before_it_is_sealed(void **state)
@@ -418,6 +461,7 @@ int main(void)
         TEST(test_the_frame_observes_nothing_at_revision_0),
         TEST(test_one_member_cannot_pass_over_a_commit),
         TEST(test_commits_that_are_gone_are_passed_over),
+        TEST(test_unattested_commits_are_dropped_without_a_pause),
         TEST(test_no_checkpoint_is_cosigned_before_it_is_sealed),
         TEST(test_one_member_sets_no_price_and_an_unsealed_one_gets_no_voucher),
     };
