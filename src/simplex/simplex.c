@@ -104,11 +104,6 @@ int mk_simplex_receive(struct mk_simplex *s, unsigned peer, const struct mk_simp
     return rv;
 }
 
-int mk_simplex_learn(struct mk_simplex *s, const struct mk_simplex_cert *c)
-{
-    return mk_simplex_tally_cert(s, c);
-}
-
 void mk_simplex_link(struct mk_simplex *s, unsigned peer, bool up)
 {
     MK_ASSERT(peer < MK_SIMPLEX_PEERS_MAX && peer != s->c.self);

@@ -125,17 +125,12 @@ struct mk_simplex_turn {
 uint64_t mk_simplex_turn(struct mk_simplex *s, const struct mk_simplex_turn *t);
 
 /* --- linearizable reads ----------------------------------------------------------------------- */
-/* Ask a quorum of members with status.voting for mk_simplex_highest(). Pass each answer to
- * mk_simplex_learn(), and read once status.committed has reached the highest of their views. */
+/* Ask a quorum of members with status.voting for mk_simplex_highest(), and read once
+ * status.committed has reached the highest of their views. */
 
 /** The notarization or finalization of the highest view, lent until the next event or turn.
  * NULL: there is none, which counts as view 0. */
 const struct mk_simplex_cert *mk_simplex_highest(const struct mk_simplex *s);
-/** An event: a certificate from any source; c is copied. After 0, its view or a later one will be
- * committed without further input, unless the instance is retired or forked.
- * MK_EMALFORMED: it is invalid. 0 does not vouch for its signatures: they are not verified if its
- * statement is certified already, or its view is long finalized. */
-int mk_simplex_learn(struct mk_simplex *s, const struct mk_simplex_cert *c);
 
 /* --- status ----------------------------------------------------------------------------------- */
 

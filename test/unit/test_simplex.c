@@ -374,7 +374,7 @@ static void malformed_certificates_and_votes_are_refused(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof bad / sizeof *bad; i++)
-        assert_int_equal(mk_simplex_learn(node->core, &bad[i]), MK_EMALFORMED);
+        assert_int_equal(sx_give_cert(node, 0, bad[i]), MK_EMALFORMED);
     assert_int_equal(sx_give_vote(node, 4, sx_vote(w, 4, SX_SKIP, VIEW(1))), MK_EMALFORMED);
     for (unsigned i = 0; i < 3; i++)
         assert_int_equal(sx_give_vote(node, 0, vote), 0);

@@ -63,7 +63,7 @@ static unsigned audit(struct sx_world *w)
                 struct mk_simplex_record r = sx_record(node, i);
 
                 if (r.fact.tag == mk_simplex_fact_Cert && mk_simplex_record_view(&r) == view)
-                    assert_int_equal(mk_simplex_learn(auditor->core, &r.fact.u.cert), 0);
+                    assert_int_equal(sx_give_cert(auditor, 0, r.fact.u.cert), 0);
             }
     return sx_status(auditor).forked ? sx_status(auditor).convicted : 0;
 }
