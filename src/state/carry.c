@@ -164,16 +164,6 @@ static bool carry_is_settled(const struct mk_state *s)
     return settled;
 }
 
-/* An untrusted log allows equal seats, but no member accepts a Founding that has them. */
-static bool carry_has_equal_seats(const struct mk_state *s)
-{
-    for (size_t i = 0; mk_state_log_is_untrusted(s) && i < s->roster.peers.n; i++)
-        for (size_t k = 0; k < i; k++)
-            if (s->seats[i] == s->seats[k])
-                return true;
-    return false;
-}
-
 int mk_carry_check_marker(const struct mk_state *s, const struct mk_retirement_marker *m,
                           struct mk_fault *reterr)
 {
@@ -194,8 +184,6 @@ int mk_carry_check_marker(const struct mk_state *s, const struct mk_retirement_m
         why = "the successor's `committee` and `trust` must be the present ones";
     else if (!carry_is_settled(s))
         why = "a change of the committee is under way; try again when it is complete";
-    else if (carry_has_equal_seats(s))
-        why = "the members' disks need different ids; replace the member that copies another's";
     return why == NULL ? 0 : mk_fault(reterr, MK_EREFUSED, "retire: to keep the state, %s", why);
 }
 
@@ -209,6 +197,12 @@ struct carry_fixed {
     struct mk_reader sessions;
 };
 
+uint64_t mk_carry_distinct_seat(uint64_t seat, size_t position)
+{
+    _Static_assert(MK_ROSTER_MAX <= 0xf, "a position fits the low four bits");
+    return (seat & ~UINT64_C(0xf)) | (position + 1);
+}
+
 void mk_carry_fix(struct mk_state *s, const struct mk_retirement_marker *m)
 {
     struct mk_buf *out = &s->retirement.fixed;
@@ -219,7 +213,8 @@ void mk_carry_fix(struct mk_state *s, const struct mk_retirement_marker *m)
     mk_buf_put_u64le(out, s->time_ms);
     mk_buf_put_u64le(out, s->roster.epoch);
     for (size_t i = 0; i < s->roster.peers.n; i++)
-        mk_buf_put_u64le(out, s->seats[i]);
+        mk_buf_put_u64le(out, mk_state_log_is_untrusted(s) ? mk_carry_distinct_seat(s->seats[i], i)
+                                                           : s->seats[i]);
     mk_sessions_snapshot(&s->sessions, out);
     if (mk_state_tolerates_liars(s))
         mk_sessions_snapshot_ends(&s->sessions, out);

@@ -62,6 +62,9 @@ bool mk_refusal_carries(struct mk_str text);
 /** What mk_retire_check() adds for a marker that carries. MK_EREFUSED. */
 int mk_carry_check_marker(const struct mk_state *s, const struct mk_retirement_marker *m,
                           struct mk_fault *reterr);
+/** The successor's seat for that place on the roster, where the log is untrusted. A member may have
+ * copied another's seat there, and those of a Founding must differ. */
+uint64_t mk_carry_distinct_seat(uint64_t seat, size_t position);
 /** The marker was just applied: records what changes afterwards and the successor needs. */
 void mk_carry_fix(struct mk_state *s, const struct mk_retirement_marker *m);
 /** Is it retired by a marker that carries? Then *ret_successor (may be NULL) is that deployment. */

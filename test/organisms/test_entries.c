@@ -516,17 +516,6 @@ static void test_a_seat_can_be_neither_taken_nor_undone(void **state)
     assert_false(counts(withheld) || counts(redated) || counts(seat(1, 31)));
 }
 
-static void test_equal_seats_are_not_carried(void **state)
-{
-    const struct mk_retirement_marker m = mk_carry_marker(
-        &(struct mk_reference){.deployment = {{1}}, .roster = t.first, .trust = t.s->trust});
-
-    (void)state;
-    assert_int_equal(mk_carry_check_marker(t.s, &m, NULL), 0);
-    assert_true(counts(seat(LIAR, 11)));
-    assert_int_equal(mk_carry_check_marker(t.s, &m, NULL), MK_EREFUSED);
-}
-
 static void test_each_member_gets_its_check(void **state)
 {
     unsigned served = 0;
@@ -635,7 +624,6 @@ int main(void)
         WITH_TOY(test_an_upgrade_needs_every_present_build),
         WITH_TOY(test_a_skipped_upgrade_needs_new_statements),
         WITH_TOY(test_a_seat_can_be_neither_taken_nor_undone),
-        WITH_TOY(test_equal_seats_are_not_carried),
         WITH_TOY(test_each_member_gets_its_check),
         WITH_TOY(test_snapshots_do_not_overtake_a_nonce),
         WITH_TOY(test_a_newcomer_must_have_caught_up),

@@ -1,5 +1,6 @@
 /* Neither a lying member nor the operator can change or lose a state that is carried. */
 #include "carry_steps.h"
+#include "state/statements.h"
 
 /* --- false states ----------------------------------------------------------------------------- */
 
@@ -202,6 +203,31 @@ static void test_a_marker_that_would_strand_the_state_is_refused(void **state)
     bed_free(b);
 }
 
+/* Only Simplex logs such a seat. The liar then leaves, so the successor needs its victim's vote. */
+static void test_a_copied_seat_does_not_keep_the_state_back(void **state)
+{
+    const bool used_simplex = world_uses_simplex();
+    struct mk_logged copy;
+    struct mk_group *victim;
+    struct bed *b;
+
+    (void)state;
+    world_use_simplex(true);
+    b = bed_new(1, 4, /* majority= */ true);
+    bed_prepare(b, FOUR);
+    world_kill(b->w, 3);
+    victim = bed_group(b, 1, 0);
+    copy = mk_statement_seat(victim->st, &b->keys[3], victim->found.raft_id);
+    assert_int_equal(mk_order_submit(victim, &copy, NULL), 0);
+    world_run(b->w, 2000);
+    assert_int_equal(mk_state_seat(victim->st, &b->peers[3]), victim->found.raft_id);
+    bed_carry(b, 0);
+    bed_await_client(b, 1);
+    bed_check(b, 1);
+    bed_free(b);
+    world_use_simplex(used_simplex);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -212,6 +238,7 @@ int main(void)
         cmocka_unit_test(test_a_release_cannot_make_the_successor_start_empty),
         cmocka_unit_test(test_a_marker_does_not_capture_another_component),
         cmocka_unit_test(test_a_marker_that_would_strand_the_state_is_refused),
+        cmocka_unit_test(test_a_copied_seat_does_not_keep_the_state_back),
     };
 
     if (getenv("CARRY_ONLY") != NULL)

@@ -385,6 +385,20 @@ static void carry_store_certificate(struct mk_carrying *x)
     }
 }
 
+/* The seat that f gives this disk; 0: it names another disk. */
+static uint64_t carry_own_seat(const struct mk_carrying *x, const struct mk_founding *f)
+{
+    const uint64_t old = x->old->found.raft_id;
+
+    for (size_t i = 0; i < f->roster.peers.n; i++) {
+        const uint64_t seat = f->raft_ids.v[i];
+
+        if (mk_peer_eq(&f->roster.peers.v[i], &x->g->key->peer))
+            return seat == old || seat == mk_carry_distinct_seat(old, i) ? seat : 0;
+    }
+    return 0;
+}
+
 /* One turn's records are one frame, so a crash leaves all of these or none. */
 static void carry_install(struct mk_carrying *x)
 {
@@ -395,7 +409,7 @@ static void carry_install(struct mk_carrying *x)
     MK_ASSERT(mk_carry_id_is_unused(x->old));
     carry_note_used(x->old);
     carry_store_certificate(x);
-    mk_found_inherit(g, &x->p.own.founding, x->old->found.raft_id);
+    mk_found_inherit(g, &x->p.own.founding, carry_own_seat(x, &x->p.own.founding));
     rv = g->ordering->begin(g, &first);
     if (rv != 0) {
         mk_group_fail(g, rv, "the carried state could not be stored");
@@ -422,11 +436,7 @@ static bool carry_is_seated(const struct mk_carrying *x)
     if (old == NULL || !old->found.known || !mk_carry_id_is_unused(old) ||
         mk_rosters_epoch(g) > g->plan.roster.epoch)
         return false;
-    for (size_t i = 0; i < f->roster.peers.n; i++) {
-        if (mk_peer_eq(&f->roster.peers.v[i], &g->key->peer))
-            return f->raft_ids.v[i] == old->found.raft_id;
-    }
-    return false;
+    return carry_own_seat(x, f) != 0;
 }
 
 /* The others may need this member's vote, and a member that joins has none until they give it one.
