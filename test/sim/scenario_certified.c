@@ -1,6 +1,7 @@
 /* scenario_certified.c - certified writes share batches, proofs and messages, and a client still
  * believes only what is proven. */
 #include "readers.h"
+#include "raft_only.h"
 
 #include "group/group_int.h"
 #include "group/certificates/seals.h"
@@ -58,7 +59,8 @@ static struct reader *begin(enum mk_trust_rule trust, uint16_t protocol)
     assert_int_equal(reader_execute(r, calls, "set a 1", MK_WANT_CERTIFIED), 0);
     world_run(c->w, 1500);
     assert_int_equal(reader_execute(r, calls, "set a 2", MK_WANT_CERTIFIED), 0);
-    assert_true(mk_peer_eq(&r->client->peer, &c->peers[cluster_leader(c)]));
+    assert_true(cluster_group(c, 0)->simplex != NULL || /* any member serves as well */
+                mk_peer_eq(&r->client->peer, &c->peers[cluster_leader(c)]));
     memset(&tap, 0, sizeof tap);
     tap.client = r->client->conv->cbs;
     tap.cbs = *tap.client;
@@ -233,7 +235,8 @@ static void test_writes_commit_and_say_so_while_no_certificate_comes(void **stat
     struct reader *r = begin(MK_TRUST_MAJORITY, MK_PROTOCOL_NEWEST);
 
     (void)state;
-    mk_seals_pause(leader_of(r), true);
+    for (unsigned i = 0; i < r->c->n; i++)
+        mk_seals_pause(cluster_group(r->c, i), mk_peer_eq(&r->client->peer, &r->c->peers[i]));
     start(r, 0, MK_WANT_CERTIFIED);
     world_run(r->c->w, 3);
     for (unsigned i = 1; i <= 20; i++)
@@ -270,7 +273,7 @@ int main(void)
         cmocka_unit_test(test_an_older_client_gets_a_proof_for_each_command),
         cmocka_unit_test(test_the_proof_of_an_expired_call_is_shared),
         cmocka_unit_test(test_an_uncovered_answer_sends_the_client_elsewhere),
-        cmocka_unit_test(test_only_certified_writes_wait_for_the_batch_before),
+        RAFT_ONLY(test_only_certified_writes_wait_for_the_batch_before),
         cmocka_unit_test(test_writes_commit_and_say_so_while_no_certificate_comes),
         cmocka_unit_test(test_a_client_that_moves_leaves_no_interest_behind),
     };

@@ -4,7 +4,7 @@
 #include "toy.h"
 
 #include "group/core/core.h"
-#include "group/raft/raft_int.h"
+#include "group/core/order.h"
 #include "group/requests/ask.h"
 #include "group/requests/pacing.h"
 #include "reader/client_int.h"
@@ -332,12 +332,12 @@ static void test_a_member_cannot_name_a_sender(void **state)
     (void)state;
     msg.u.forward = (struct mk_forward){
         1, MK_READ_LINEAR, {.sender = c->client_keys[0].peer, .command = MK_BYTES("w 0", 3)}};
-    assert_true(mk_member_send(mk_member_leader(liar), &msg));
+    assert_true(mk_member_send(mk_order_remote_hub(liar), &msg));
     world_run(c->w, 100);
     assert_int_equal(scene.runs, 1);
     assert_false(scene.has_sender);
     msg.u.forward.query = MK_FORWARD_ASK;
-    assert_true(mk_member_send(mk_member_leader(liar), &msg));
+    assert_true(mk_member_send(mk_order_remote_hub(liar), &msg));
     world_run(c->w, 100);
     assert_true(scene.has_sender && mk_peer_eq(&scene.sender, mk_net_self(liar->net)));
     cluster_free(c);

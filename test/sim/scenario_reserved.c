@@ -2,6 +2,7 @@
  * seats"). Members are written as bits: 0x0e is members 1, 2 and 3. */
 #include "cluster.h"
 #include "prng.h"
+#include "raft_only.h"
 
 #include "base/protocol.h"
 #include "group/group_int.h"
@@ -117,11 +118,13 @@ static void test_any_member_may_come_late(void **state)
             world_crash(c->w, late);
         accept_release(c, FOUR & ~(1u << late));
         works(c, "1");
-        assert_int_equal(level_of(c), mk_protocols_automatic(mk_protocols));
+        assert_int_equal(level_of(c), k >= 4 && world_uses_simplex()
+                                          ? MK_PROTOCOL_STATEMENTS
+                                          : mk_protocols_automatic(mk_protocols));
         assert_true(cluster_write_many(c, 50));
         c->o.unfounded = true;
         accept_release(c, 1u << late);
-        assert_true(cluster_until_state(c, late, MK_GROUP_FOLLOWING, PATIENCE_MS));
+        assert_true(world_run_until(c->w, all_vote, c, PATIENCE_MS));
         assert_true(holds_reserved(c, late));
         finish(c);
     }
@@ -317,7 +320,7 @@ int main(void)
         cmocka_unit_test(test_lost_disks_found_nothing),
         cmocka_unit_test(test_members_remember_who_has_held_a_seat),
         cmocka_unit_test(test_a_late_member_after_a_roster_change),
-        cmocka_unit_test(test_older_members),
+        RAFT_ONLY(test_older_members),
         cmocka_unit_test(test_a_liar_misleads_nobody),
         cmocka_unit_test(test_crashes_at_any_step),
     };

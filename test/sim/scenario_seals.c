@@ -11,6 +11,7 @@
 #include "group/roster/roster.h"
 #include "group/snapshots/snapshots.h"
 #include "group/certificates/seals.h"
+#include "raft_only.h"
 #include "state/image.h"
 #include "state/state_int.h"
 
@@ -158,7 +159,7 @@ static void a_group_that_cannot_seal_keeps_its_log_and_refuses_writes(void **sta
     assert_int_equal(cluster_set(c, "late", "yes", 3000), 0);
     mk_group_snapshot(g);
     world_run(c->w, 25000);
-    assert_int_equal(mk_consensus_snapshot(g->drive.raft), 0);
+    assert_int_equal(mk_order_index(g, MK_ORDER_SNAPSHOT), 0);
     assert_int_equal(cluster_set(c, "refused", "no", 40000), MK_ETIMEDOUT);
     cluster_status(c, leader, &s);
     assert_non_null(strstr(s.why, "no quorum seals"));
@@ -168,7 +169,7 @@ static void a_group_that_cannot_seal_keeps_its_log_and_refuses_writes(void **sta
     assert_false(g->snap_take.behind);
     world_crash(c->w, leader);
     world_restart(c->w, leader);
-    assert_int_equal(mk_consensus_last(cluster_group(c, leader)->drive.raft), s.last);
+    assert_int_equal(mk_order_index(cluster_group(c, leader), MK_ORDER_LAST), s.last);
 
     for (unsigned k = 0; k < 2; k++)
         mk_seals_pause(cluster_group(c, paused[k]), false);
@@ -229,7 +230,9 @@ static bool is_installed(enum mk_trust_rule trust,
     else
         mk_group_snapshot(f.g);
     world_run(c->w, 1000);
-    assert_true(mk_consensus_snapshot(f.g->drive.raft) > 0);
+    assert_true(mk_order_index(f.g, MK_ORDER_SNAPSHOT) > 0);
+    if (f.g->simplex != NULL) /* it would ask the honest members too */
+        world_partition(c->w, 1u << liar | 1u << victim);
     world_restart(c->w, victim);
     stop_checking(c);
     world_run(c->w, 3000);
@@ -237,7 +240,10 @@ static bool is_installed(enum mk_trust_rule trust,
     if (!installed) {
         assert_true(cluster_warns(c, victim, "sent a snapshot that is refused"));
         assert_int_equal(cluster_group(c, victim)->epoch.vouched, 0);
-        assert_int_equal(mk_group_transfer(f.g, &c->peers[(liar + 2) % 4]), 0);
+        if (f.g->simplex != NULL)
+            world_heal(c->w);
+        else
+            assert_int_equal(mk_group_transfer(f.g, &c->peers[(liar + 2) % 4]), 0);
         world_run(c->w, 1000);
         still_certifies(c);
     }
@@ -681,7 +687,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(heads_wait_for_a_sealed_point),
-        cmocka_unit_test(a_seal_outlasts_a_crash),
+        RAFT_ONLY(a_seal_outlasts_a_crash),
         cmocka_unit_test(a_group_that_cannot_seal_keeps_its_log_and_refuses_writes),
         cmocka_unit_test(a_leader_cannot_invent_a_state),
         cmocka_unit_test(a_leader_cannot_invent_a_roster),
@@ -689,10 +695,10 @@ int main(void)
         cmocka_unit_test(the_state_hash_covers_all_that_a_machine_reads),
         cmocka_unit_test(a_check_walks_a_large_map_in_slices),
         cmocka_unit_test(an_ended_epoch_has_one_snapshot),
-        cmocka_unit_test(a_seat_needs_its_peers_signature),
-        cmocka_unit_test(a_member_that_lost_its_disk_counts_as_down),
+        RAFT_ONLY(a_seat_needs_its_peers_signature),
+        RAFT_ONLY(a_member_that_lost_its_disk_counts_as_down),
         cmocka_unit_test(wiped_members_are_not_founded_anew),
-        cmocka_unit_test(a_leaders_word_erases_and_stops_nothing),
+        RAFT_ONLY(a_leaders_word_erases_and_stops_nothing),
         cmocka_unit_test(a_damaged_member_is_refilled_once_a_quorum_is_there),
         cmocka_unit_test(a_file_changes_no_trust),
         cmocka_unit_test(the_log_hash_covers_the_history_before_the_trust),

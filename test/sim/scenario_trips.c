@@ -91,6 +91,12 @@ static void test_a_certified_write_takes_three_round_trips(void **state)
     }
 }
 
+/* Simplex adds half a round trip, and one more for a write that waits for the next view. */
+static unsigned sealed_write_max_ms(unsigned rtt)
+{
+    return (world_uses_simplex() ? 52 : 38) * rtt / 10;
+}
+
 /* Seals add half a round trip. The pauses let the group rest, and its time fall behind. */
 static void test_a_sealed_write_takes_three_and_a_half_round_trips(void **state)
 {
@@ -100,17 +106,22 @@ static void test_a_sealed_write_takes_three_and_a_half_round_trips(void **state)
     for (unsigned k = 0; k < 4; k += unit_stride()) {
         const struct cluster_options o = {
             .seed = 3500 + k, .n = 4 + k % 2, .trust = MK_TRUST_MAJORITY};
-        unsigned rtt = k < 2 ? 160 : 600;
+        unsigned rtt = k < 2 ? 160 : 600, waited = 0;
         struct reader *r = client_of(founded_with(&o, link_of(rtt, 0)), link_of(rtt, 0));
 
         write_ms(r, "set k 3", MK_WANT_CERTIFIED);
         for (unsigned i = 0; i < MK_COUNT(pauses_ms); i++) {
+            uint64_t ms;
+
             world_run(r->c->w, pauses_ms[i]);
-            assert_in_range(write_ms(r, i % 2 ? "set k 1" : "set k 2", MK_WANT_CERTIFIED), 3 * rtt,
-                            38 * rtt / 10);
+            ms = write_ms(r, i % 2 ? "set k 1" : "set k 2", MK_WANT_CERTIFIED);
+            assert_in_range(ms, 3 * rtt, sealed_write_max_ms(rtt));
+            waited += ms > 42 * rtt / 10;
         }
+        assert_in_range(waited, 0, 2);
         world_run(r->c->w, 400000); /* so far behind that the time must advance first */
-        assert_in_range(write_ms(r, "set k 4", MK_WANT_CERTIFIED), 3 * rtt, 7 * rtt);
+        assert_in_range(write_ms(r, "set k 4", MK_WANT_CERTIFIED), 3 * rtt,
+                        (world_uses_simplex() ? 10 : 7) * rtt);
         assert_int_equal(r->n_said, 0);
         finish(r);
     }
@@ -121,7 +132,7 @@ static void test_sealed_writes_are_no_slower_beside_others(void **state)
 {
     const struct cluster_options o = {.seed = 3510, .n = 4, .trust = MK_TRUST_MAJORITY};
     struct reader *r = client_of(founded_with(&o, link_of(160, 0)), link_of(160, 0));
-    const unsigned gap_ms = 8, most = 38 * 160 / 10 / gap_ms;
+    const unsigned gap_ms = 8, most = sealed_write_max_ms(160) / gap_ms;
     static struct call calls[300];
 
     (void)state;
