@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+MK_STRUCT_DEFINE(mk_signed_votes, "Votes", MK_SIGNED_VOTES_TABLE)
 MK_ENUM_DEFINE(mk_statement, "Statement", MK_STATEMENT_TABLE)
 MK_SEQ_DEFINE(mk_statements, mk_statement, MK_DOSSIER_STATEMENTS_MAX, 0)
 MK_SEQ_DEFINE(mk_run_links, mk_chain_link, MK_RUN_MAX, 0)
@@ -53,8 +54,22 @@ struct mk_id mk_dossier_id(const struct mk_dossier *d)
     return dossier_take_hash(&pc);
 }
 
+struct mk_id mk_votes_instance(const struct mk_id *deployment, uint64_t epoch,
+                               const struct mk_id *origin)
+{
+    struct mk_buf name = {0};
+
+    mk_buf_put_str(&name, "mosaik.simplex.instance.v1");
+    mk_buf_put(&name, deployment->b, sizeof deployment->b);
+    mk_buf_put_u64le(&name, epoch);
+    mk_buf_put(&name, origin->b, sizeof origin->b);
+    return dossier_take_hash(&name);
+}
+
 const struct mk_id *mk_statement_deployment(const struct mk_statement *s)
 {
+    if (s->tag == mk_statement_Votes)
+        return &s->u.votes.deployment;
     if (s->tag == mk_statement_Change)
         return &s->u.change.roster.deployment;
     return s->tag == mk_statement_Sealed ? &s->u.sealed.point.deployment
@@ -63,6 +78,8 @@ const struct mk_id *mk_statement_deployment(const struct mk_statement *s)
 
 uint64_t mk_statement_epoch(const struct mk_statement *s)
 {
+    if (s->tag == mk_statement_Votes)
+        return s->u.votes.epoch;
     if (s->tag == mk_statement_Change)
         return s->u.change.roster.epoch - 1;
     return s->tag == mk_statement_Sealed ? s->u.sealed.point.epoch : s->u.certificate.head.epoch;
@@ -129,6 +146,15 @@ static enum mk_relation dossier_relate_changes(const struct mk_roster_change *a,
     return mk_id_eq(&x, &y) ? MK_UNRELATED : MK_EXCLUDE;
 }
 
+static enum mk_relation dossier_relate_votes(const struct mk_signed_votes *a,
+                                             const struct mk_signed_votes *b, struct mk_gap *ret)
+{
+    if (!mk_simplex_conflict(&a->says, &b->says) || !mk_id_eq(&a->origin, &b->origin))
+        return MK_UNRELATED;
+    *ret = (struct mk_gap){0};
+    return MK_EXCLUDE;
+}
+
 enum mk_relation mk_statements_relate(const struct mk_statement *a, const struct mk_statement *b,
                                       struct mk_gap *ret)
 {
@@ -140,6 +166,9 @@ enum mk_relation mk_statements_relate(const struct mk_statement *a, const struct
     if (!mk_id_eq(mk_statement_deployment(a), mk_statement_deployment(b)) ||
         (!certificates && mk_statement_epoch(a) != mk_statement_epoch(b)))
         return MK_UNRELATED;
+    if (a->tag == mk_statement_Votes || b->tag == mk_statement_Votes)
+        return a->tag == b->tag ? dossier_relate_votes(&a->u.votes, &b->u.votes, ret)
+                                : MK_UNRELATED;
     if (a->tag == mk_statement_Change && b->tag == a->tag)
         return dossier_relate_changes(&a->u.change, &b->u.change, ret);
     if (b->tag == mk_statement_Change)

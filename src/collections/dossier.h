@@ -4,6 +4,7 @@
 #define COLLECTIONS_DOSSIER_H
 
 #include "collections/seal.h"
+#include "simplex/wire.h"
 
 #include <mosaik/conflict.h>
 #include <mosaik/evidence.h>
@@ -16,10 +17,25 @@
 #define MK_DOSSIER_CROSSINGS_MAX 128u
 #define MK_RUN_MAX 10000u /* links */
 
+/** Equal votes of Simplex: a certificate, or a single one. The first three fields give the
+ * instance. */
+#define MK_SIGNED_VOTES_TABLE(F, S)  \
+    F(S, mk_id, deployment)          \
+    F(S, mk_u64, epoch)              \
+    F(S, mk_id, origin)              \
+    F(S, mk_simplex_statement, says) \
+    F(S, mk_peer_signatures, signatures)
+MK_STRUCT_DECLARE(mk_signed_votes, MK_SIGNED_VOTES_TABLE)
+
+/** An instance's id. It shows a judge without the Founding for which roster a vote was cast. */
+struct mk_id mk_votes_instance(const struct mk_id *deployment, uint64_t epoch,
+                               const struct mk_id *origin);
+
 #define MK_STATEMENT_TABLE(F, S)                      \
     F(S, Certificate, 0, mk_certificate, certificate) \
     F(S, Sealed, 1, mk_sealed, sealed)                \
-    F(S, Change, 2, mk_roster_change, change)
+    F(S, Change, 2, mk_roster_change, change)         \
+    F(S, Votes, 3, mk_signed_votes, votes)
 MK_ENUM_DECLARE(mk_statement, MK_STATEMENT_TABLE)
 MK_SEQ_DECLARE(mk_statements, mk_statement)
 

@@ -6,7 +6,7 @@
  * The dossier may come from a liar. Bad signatures are passed over, a run counts only where it
  * leads to a signed hash, and a pair needs two quorums: under a lying leader an honest member seals
  * logs that never get one. Two heads of one index are the exception, as no honest member signs
- * those unless the committee has forked. */
+ * those unless the committee has forked. So are two conflicting votes, which nothing excuses. */
 #include "collections/certificate.h"
 #include "collections/dossier.h"
 #include "collections/surface.h"
@@ -37,8 +37,25 @@ enum judge_link { LINK_UNKNOWN, LINK_AGREE, LINK_CONTRADICT };
 
 /* --- signatures ------------------------------------------------------------------------------- */
 
+static const struct mk_peer_signatures *judge_signatures_of(const struct mk_statement *s)
+{
+    if (s->tag == mk_statement_Votes)
+        return &s->u.votes.signatures;
+    return s->tag == mk_statement_Sealed ? &s->u.sealed.signatures : &s->u.certificate.signatures;
+}
+
+static bool judge_is_good_vote(const struct mk_signed_votes *v, const struct mk_peer_signature *x)
+{
+    const struct mk_id instance = mk_votes_instance(&v->deployment, v->epoch, &v->origin);
+    const struct mk_id digest = mk_simplex_digest(&instance, &v->says);
+
+    return mk_verify(&x->peer, MK_BYTES(digest.b, sizeof digest.b), &x->signature) == 0;
+}
+
 static bool judge_is_good(const struct mk_statement *s, const struct mk_peer_signature *x)
 {
+    if (s->tag == mk_statement_Votes)
+        return judge_is_good_vote(&s->u.votes, x);
     if (s->tag == mk_statement_Sealed)
         return mk_log_point_verify(&s->u.sealed.point, &x->peer, &x->signature) == 0;
     return mk_head_verify(&s->u.certificate.head, &x->peer, &x->signature) == 0;
@@ -46,9 +63,7 @@ static bool judge_is_good(const struct mk_statement *s, const struct mk_peer_sig
 
 static void judge_count(const struct judge *j, struct judged *io, const struct mk_roster *r)
 {
-    const struct mk_peer_signatures *all = io->s.tag == mk_statement_Sealed
-                                               ? &io->s.u.sealed.signatures
-                                               : &io->s.u.certificate.signatures;
+    const struct mk_peer_signatures *all = judge_signatures_of(&io->s);
     struct judged got = {.s = io->s};
 
     for (const struct mk_peer_signature *x = all->v; x < all->v + all->n; x++)
@@ -206,7 +221,7 @@ static enum mk_blame judge_blame(const struct judge *j, const struct judge_pair 
 {
     enum mk_blame blame = MK_BLAME_GUILTY;
 
-    for (size_t i = 0; i < j->d->crossings.n; i++)
+    for (size_t i = 0; i < j->d->crossings.n && p->low->s.tag != mk_statement_Votes; i++)
         if (mk_peer_eq(&j->d->crossings.v[i].member, member)) {
             enum mk_blame b = judge_crossing(j, p, i);
 
@@ -237,6 +252,16 @@ static void judge_name(struct mk_conflict *c, const struct mk_peer *peer, enum m
     c->n_signers += at == c->n_signers;
 }
 
+static void judge_describe_votes(char *out, size_t n, const struct mk_simplex_statement *says)
+{
+    if (says->kind == mk_simplex_kind_Skip)
+        snprintf(out, n, "a vote to skip view %" PRIu64, says->block.view);
+    else
+        snprintf(out, n, "a vote to %s block %.8s in view %" PRIu64,
+                 says->kind == mk_simplex_kind_Finalize ? "finalize" : "notarize",
+                 MK_HEX(&says->block.hash), says->block.view);
+}
+
 static void judge_describe(char *out, size_t n, const struct mk_statement *s)
 {
     const struct mk_head *h = &s->u.certificate.head;
@@ -247,6 +272,8 @@ static void judge_describe(char *out, size_t n, const struct mk_statement *s)
     else if (s->tag == mk_statement_Sealed)
         snprintf(out, n, "the log sealed at entry %" PRIu64 " (%.8s)", s->u.sealed.point.index,
                  MK_HEX(&s->u.sealed.point.log));
+    else if (s->tag == mk_statement_Votes)
+        judge_describe_votes(out, n, &s->u.votes.says);
     else
         snprintf(out, n, "a roster change to epoch %" PRIu64, s->u.change.roster.epoch);
 }
@@ -280,6 +307,15 @@ static struct judge_pair judge_pair_of(const struct judged *low, const struct ju
                                              high->s.tag == mk_statement_Change};
 }
 
+static bool judge_needs_no_quorum(const struct mk_statement *a, const struct mk_statement *b)
+{
+    if (a->tag != b->tag)
+        return false;
+    return a->tag == mk_statement_Votes ||
+           (a->tag == mk_statement_Certificate &&
+            mk_heads_conflict(&a->u.certificate.head, &b->u.certificate.head));
+}
+
 static void judge_two(struct judge *j, const struct judged *a, const struct judged *b)
 {
     bool quorums = a->quorum && b->quorum;
@@ -288,8 +324,7 @@ static void judge_two(struct judge *j, const struct judged *a, const struct judg
     struct judge_pair p;
     struct mk_gap gap = {0};
 
-    if (!quorums && (a->s.tag != mk_statement_Certificate || b->s.tag != a->s.tag ||
-                     !mk_heads_conflict(&a->s.u.certificate.head, &b->s.u.certificate.head)))
+    if (!quorums && !judge_needs_no_quorum(&a->s, &b->s))
         return;
     link = judge_link(j, a, b, &gap);
     if (link == LINK_AGREE)

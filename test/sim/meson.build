@@ -55,6 +55,10 @@ test('scenario_simplex',
   executable('scenario_simplex', 'scenario_simplex.c', 'liars/signatures.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures + ['-Wl,--wrap=mk_loop_turn']),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+test('scenario_simplex_liars',
+  executable('scenario_simplex_liars', 'scenario_simplex_liars.c', 'liars/signatures.c', include_directories: inc,
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_leaders',
   executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take'),
@@ -79,8 +83,8 @@ foreach first : ['1', '501', '1001', '1501']
 endforeach
 # These run again, with Simplex for their committees that are founded with a trust. CI allows no skipped case.
 scenarios += {'scenario_epochs': epochs, 'scenario_results': scenario_results}
-foreach name : ['admission', 'carry', 'carry_liars', 'carry_readers', 'clients', 'clocks', 'ended', 'epochs', 'erasure', 'freed',
-                'headroom', 'raise', 'results', 'rosters', 'unlisted', 'writes']
+foreach name : ['admission', 'carry', 'carry_liars', 'carry_readers', 'certified', 'clients', 'clocks', 'ended', 'epochs', 'erasure', 'freed',
+                'headroom', 'queries', 'raise', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
   test('on_simplex_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_SIMPLEX=1'],
        suite: name in ['carry_liars', 'rosters'] ? 'sim' : ['sim', 'heavy'], timeout: 900)
 endforeach

@@ -346,9 +346,15 @@ void mk_conflicts_submit(struct mk_group *g, const struct mk_certificate *a,
 {
     const struct mk_statement v[] = {{.tag = mk_statement_Certificate, .u.certificate = *a},
                                      {.tag = mk_statement_Certificate, .u.certificate = *b}};
+
+    mk_conflicts_submit_pair(g, v);
+}
+
+void mk_conflicts_submit_pair(struct mk_group *g, const struct mk_statement pair[2])
+{
     struct mk_arena arena = {0};
 
-    conflicts_consider(g, NULL, &(struct mk_dossier){{v, 2}}, MK_FINDING_EQUIVOCATION, &arena);
+    conflicts_consider(g, NULL, &(struct mk_dossier){{pair, 2}}, MK_FINDING_EQUIVOCATION, &arena);
     mk_arena_done(&arena);
 }
 

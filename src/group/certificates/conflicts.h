@@ -19,6 +19,7 @@ void mk_conflicts_suspect(struct mk_group *g);
 /** Keeps the pair if it proves something new. */
 void mk_conflicts_submit(struct mk_group *g, const struct mk_certificate *a,
                          const struct mk_certificate *b);
+void mk_conflicts_submit_pair(struct mk_group *g, const struct mk_statement pair[2]);
 /** As mk_group_fail() with MK_ECONFLICT, once the others have had time to answer. */
 void mk_conflicts_stop(struct mk_group *g, const char *why);
 void mk_conflicts_greet(struct mk_member *m);
@@ -56,6 +57,12 @@ bool mk_testimony_refutes(struct mk_group *g, const struct mk_gap *gap, struct m
 /** It is about to leave its log for that point. */
 void mk_testimony_crosses(struct mk_group *g, enum mk_crossing_kind kind,
                           const struct mk_sealed *to);
+/* The certificates that Simplex's driver keeps, numbered from 0 without a gap. */
+#define MK_TESTIMONY_VOTES_MAX 1024u
+void mk_testimony_put_votes(struct mk_group *g, unsigned number, const struct mk_statement *s);
+/** Lent from arena. false: there is none. */
+bool mk_testimony_get_votes(const struct mk_store_group *disk, struct mk_statement *ret,
+                            unsigned number, struct mk_arena *arena);
 /** The statements and crossings in a store. Lent from arena. */
 struct mk_dossier mk_testimony_stored(const struct mk_store_group *disk, struct mk_arena *arena);
 

@@ -9,10 +9,12 @@
 #include "group/core/core.h"
 #include "group/core/order.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define FACT_CERTIFICATES "certificates" /* pc(Seq(Statement)) */
 #define FACT_CROSSINGS "crossings"       /* pc(Seq(Crossing)), the oldest first */
+#define FACT_VOTES "votes.%u"            /* pc(Statement) */
 
 #define CROSSINGS_KEPT 16u
 #define CHANGES_SHOWN 8u
@@ -27,6 +29,26 @@ static void testimony_read(const struct mk_store_group *disk, void *ret, const c
         memset(ret, 0, type->size);
 }
 
+void mk_testimony_put_votes(struct mk_group *g, unsigned number, const struct mk_statement *s)
+{
+    char fact[MK_STORE_KEY_MAX];
+
+    snprintf(fact, sizeof fact, FACT_VOTES, number);
+    mk_fact_put(g, fact, &mk_statement_type, s);
+}
+
+bool mk_testimony_get_votes(const struct mk_store_group *disk, struct mk_statement *ret,
+                            unsigned number, struct mk_arena *arena)
+{
+    char fact[MK_STORE_KEY_MAX];
+
+    if (number >= MK_TESTIMONY_VOTES_MAX)
+        return false;
+    snprintf(fact, sizeof fact, FACT_VOTES, number);
+    testimony_read(disk, ret, fact, &mk_statement_type, arena);
+    return ret->tag == mk_statement_Votes;
+}
+
 struct mk_dossier mk_testimony_stored(const struct mk_store_group *disk, struct mk_arena *arena)
 {
     static const char *const points[] = {FACT_SEALED, FACT_SNAPSHOT_SEALS};
@@ -36,7 +58,8 @@ struct mk_dossier mk_testimony_stored(const struct mk_store_group *disk, struct 
 
     testimony_read(disk, &d.statements, FACT_CERTIFICATES, &mk_statements_type, arena);
     testimony_read(disk, &d.crossings, FACT_CROSSINGS, &mk_crossings_type, arena);
-    v = mk_arena_take(arena, (d.statements.n + MK_COUNT(points)) * sizeof *v);
+    v = mk_arena_take(arena,
+                      (d.statements.n + MK_COUNT(points) + MK_TESTIMONY_VOTES_MAX) * sizeof *v);
     for (n = 0; n < d.statements.n; n++)
         v[n] = d.statements.v[n];
     for (size_t i = 0; i < MK_COUNT(points); i++) {
@@ -44,6 +67,8 @@ struct mk_dossier mk_testimony_stored(const struct mk_store_group *disk, struct 
         testimony_read(disk, &v[n].u.sealed, points[i], &mk_sealed_type, arena);
         n += v[n].u.sealed.point.index != 0;
     }
+    for (unsigned i = 0; mk_testimony_get_votes(disk, &v[n], i, arena); i++)
+        n++;
     d.statements = (struct mk_statements){v, n};
     return d;
 }

@@ -41,6 +41,12 @@ static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg
     case mk_sx_message_Snapshot:
         mk_sx_transfer_offered(m, &msg->u.snapshot);
         break;
+    case mk_sx_message_AskCerts:
+        mk_sx_evidence_asked(m, &msg->u.ask_certs);
+        break;
+    case mk_sx_message_Certs:
+        mk_sx_evidence_answered(m, &msg->u.certs);
+        break;
     case mk_sx_message_Prepare:
         mk_sx_change_received(m, &msg->u.prepare);
         break;
@@ -58,6 +64,7 @@ static void driver_greet(struct mk_sx *x, struct mk_member *m)
     mk_conv_widen(m->conv, MK_SX_QUEUE_BYTES);
     x->peers[m->i].relayed = 0;
     x->reads.again_ns = 0;
+    mk_sx_evidence_ask(m);
     mk_sx_instances_link(m, true);
     mk_sx_change_greet(m);
 }
@@ -224,6 +231,7 @@ static void driver_close(struct mk_group *g)
     mk_sx_change_close(x);
     mk_buf_done(&x->requests.ids);
     mk_sx_transfer_end(x);
+    mk_sx_evidence_close(x);
     mk_sx_journal_close(x);
     mk_sx_instance_free(&x->previous);
     mk_sx_instance_free(&x->current);

@@ -21,10 +21,11 @@
 /** The run of the protocol that orders one epoch. */
 struct mk_sx_instance {
     struct mk_sx *x;
-    struct mk_id id;
+    struct mk_id origin, id;
     struct mk_roster roster;
     struct mk_peer peers[MK_ROSTER_MAX];
     struct mk_trust trust;
+    bool has_forked;
     struct mk_simplex_ref tip; /* its last block in the log */
     uint64_t end;              /* the index of the Changed that has ended it; 0: none has */
     struct mk_simplex *core;   /* NULL until its first turn */
@@ -97,7 +98,10 @@ struct mk_sx {
         struct mk_buf fetched;      /* pc(AnchoredSnapshot); empty: no fetch runs */
         struct mk_log_point sealed; /* of the state that was fetched last */
         bool is_verified;
+        uint64_t began_ns, began_bytes; /* of the giver's turn */
+        unsigned n_slow;                /* turns that were ended since the last installation */
     } transfer;
+    struct mk_sx_evidence *evidence; /* NULL until its first use */
     struct {
         bool is_admitted;
         uint64_t again_ns;
@@ -198,6 +202,20 @@ void mk_sx_instances_link(struct mk_member *m, bool up);
 void mk_sx_instances_durable(struct mk_sx *x, uint64_t sequence);
 /** Of the current instance; zeros if that does not run. */
 struct mk_simplex_status mk_sx_status(const struct mk_sx *x);
+
+/* --- evidence.c ------------------------------------------------------------------------------- */
+
+/** Stores a valid certificate, and reports a conflict with an earlier one. */
+void mk_sx_evidence_keep(const struct mk_sx_instance *in, const struct mk_simplex_cert *c);
+/** Reports conflicting votes of the member at that place on the roster. */
+void mk_sx_evidence_accuse(const struct mk_sx_instance *in, unsigned member,
+                           const struct mk_simplex_vote *a, const struct mk_simplex_vote *b);
+/** Asks for the certificates that are not compared yet. */
+void mk_sx_evidence_ask(struct mk_member *m);
+void mk_sx_evidence_ask_all(struct mk_sx *x);
+void mk_sx_evidence_asked(struct mk_member *m, const struct mk_sx_span *span);
+void mk_sx_evidence_answered(struct mk_member *m, const struct mk_sx_certs *answer);
+void mk_sx_evidence_close(struct mk_sx *x);
 
 /* --- links.c ---------------------------------------------------------------------------------- */
 

@@ -10,8 +10,6 @@
 
 #include <string.h>
 
-#define EPOCHS_TAG "mosaik.simplex.instance.v1"
-
 unsigned mk_sx_quorum(const struct mk_sx_instance *in)
 {
     return (unsigned)mk_trust_quorum(&in->trust, &in->roster);
@@ -24,10 +22,10 @@ static struct mk_sx_instance *epochs_new(struct mk_sx *x, const struct mk_roster
     struct mk_sx_instance *in = mk_alloc(sizeof *in);
     struct mk_buf name = {0};
 
-    mk_buf_put_str(&name, EPOCHS_TAG);
     mk_encode(&name, &mk_founding_type, &x->g->found.founding);
     mk_encode(&name, &mk_roster_type, r);
-    *in = (struct mk_sx_instance){x, mk_hash(mk_buf_bytes(&name)), *r, .trust = trust};
+    *in = (struct mk_sx_instance){x, mk_hash(mk_buf_bytes(&name)), .roster = *r, .trust = trust};
+    in->id = mk_votes_instance(&r->deployment, r->epoch, &in->origin);
     mk_buf_done(&name);
     MK_ASSERT(r->peers.n <= MK_COUNT(in->peers));
     in->roster.peers.v = memcpy(in->peers, r->peers.v, r->peers.n * sizeof *in->peers);

@@ -2,6 +2,7 @@
 #ifndef GROUP_SIMPLEX_FORMATS_H
 #define GROUP_SIMPLEX_FORMATS_H
 
+#include "collections/dossier.h"
 #include "simplex/wire.h"
 #include "state/entry.h"
 
@@ -43,6 +44,29 @@ MK_STRUCT_DECLARE(mk_sx_input, MK_SX_INPUT_TABLE)
     F(S, mk_u64, view)
 MK_STRUCT_DECLARE(mk_sx_highest, MK_SX_HIGHEST_TABLE)
 
+#define MK_SX_POSITION_TABLE(F, S) \
+    F(S, mk_u64, epoch)            \
+    F(S, mk_u64, view)
+MK_STRUCT_DECLARE(mk_sx_position, MK_SX_POSITION_TABLE)
+
+#define MK_SX_SPAN_TABLE(F, S)  \
+    F(S, mk_sx_position, after) \
+    F(S, mk_sx_position, up_to)
+MK_STRUCT_DECLARE(mk_sx_span, MK_SX_SPAN_TABLE)
+
+/* The sender's kept certificates, in answer to AskCerts(span). It may end before that span does. */
+#define MK_SX_CERTS_TABLE(F, S) \
+    F(S, mk_sx_position, up_to) \
+    F(S, mk_statements, certs)
+MK_STRUCT_DECLARE(mk_sx_certs, MK_SX_CERTS_TABLE)
+
+/* Stored: how far that member's answers have reached. */
+#define MK_SX_COMPARED_TABLE(F, S) \
+    F(S, mk_peer, member)          \
+    F(S, mk_sx_position, up_to)
+MK_STRUCT_DECLARE(mk_sx_compared, MK_SX_COMPARED_TABLE)
+MK_SEQ_DECLARE(mk_sx_comparisons, mk_sx_compared)
+
 /* It travels as the bytes of the member message Raft. Seat is a newcomer's answer to Prepare. */
 #define MK_SX_MESSAGE_TABLE(F, S)               \
     F(S, Core, 0, mk_simplex_message, core)     \
@@ -53,7 +77,9 @@ MK_STRUCT_DECLARE(mk_sx_highest, MK_SX_HIGHEST_TABLE)
     F(S, Snapshot, 5, mk_sx_snapshot, snapshot) \
     F(S, Prepare, 6, mk_proposal, prepare)      \
     F(S, Seat, 7, mk_signed_claim, seat)        \
-    F(S, SyncTime, 8, mk_u64, sync_ns)
+    F(S, SyncTime, 8, mk_u64, sync_ns)          \
+    F(S, AskCerts, 9, mk_sx_span, ask_certs)    \
+    F(S, Certs, 10, mk_sx_certs, certs)
 MK_ENUM_DECLARE(mk_sx_message, MK_SX_MESSAGE_TABLE)
 
 #endif

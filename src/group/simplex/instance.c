@@ -3,7 +3,9 @@
  * The previous epoch's instance runs beside the current one until a snapshot covers its end. A
  * member that has missed its last blocks can so fetch them, and the new roster may need its vote.
  */
+#include "group/certificates/conflicts.h"
 #include "group/core/core.h"
+#include "group/roster/diverged.h"
 #include "group/simplex/driver_int.h"
 
 _Static_assert(MK_ROSTER_MAX + MK_MEMBERS_MAX <= MK_SIMPLEX_PEERS_MAX, "each slot can observe");
@@ -52,6 +54,8 @@ static uint64_t instance_store(void *arg, const struct mk_simplex_record *r)
 {
     const struct mk_sx_instance *in = arg;
 
+    if (r->fact.tag == mk_simplex_fact_Cert)
+        mk_sx_evidence_keep(in, &r->fact.u.cert);
     return mk_sx_journal_add(in->x, r);
 }
 
@@ -125,6 +129,7 @@ static void instance_evidence(void *arg, unsigned member, const struct mk_simple
     const struct mk_sx_instance *in = arg;
 
     MK_ASSERT(mk_simplex_conflict(&a->says, &b->says));
+    mk_sx_evidence_accuse(in, member, a, b);
     mk_warning_doubt(in->x->g, instance_member(in, member),
                      "has signed conflicting votes in view %llu: replace it",
                      (unsigned long long)a->says.block.view);
@@ -241,6 +246,38 @@ static void instance_turn(struct mk_sx *x, struct mk_sx_instance *in)
     mk_sx_wake_at(x, mk_simplex_turn(in->core, &t));
 }
 
+/* No entry is ever replaced, so a log that has passed that point with another hash is false. */
+static bool instance_misses_end(const struct mk_sx_instance *in, const struct mk_roster_change *c)
+{
+    struct mk_log_point end;
+    struct mk_id hash;
+
+    if (!mk_change_end(c, &end) || mk_sx_last(in->x) < end.index)
+        return false;
+    if (in->x->log.snapshot > end.index)
+        return !mk_ended_is_applied(in->x->g, c);
+    hash = mk_sx_log_hash(in->x, end.index);
+    return !mk_id_eq(&hash, &end.log);
+}
+
+/* Former members keep their keys, and can finalize anything in their epoch. Its certified end says
+ * which history counts. Without one, only the owners can choose. */
+static void instance_check_history(struct mk_sx_instance *in)
+{
+    struct mk_group *g = in->x->g;
+    const struct mk_roster_change *end = mk_ended_change(g, in->roster.epoch + 1);
+
+    if (mk_sx_status(in->x).forked && !in->has_forked) {
+        in->has_forked = true;
+        mk_sx_evidence_ask_all(in->x);
+    }
+    if (end != NULL && (in->has_forked || instance_misses_end(in, end)))
+        mk_diverged_note(g, "a former roster has finalized entries that the committee never had");
+    else if (in->has_forked)
+        mk_conflicts_stop(g, "too many members have signed conflicting votes, and the log has "
+                             "forked: keep all data directories, and compare them");
+}
+
 void mk_sx_instances_turn(struct mk_sx *x)
 {
     struct mk_store_state disk;
@@ -258,7 +295,6 @@ void mk_sx_instances_turn(struct mk_sx *x)
     instance_turn(x, x->current);
     mk_arena_done(&x->loaded);
     mk_buf_done(&x->payload);
-    if (mk_sx_status(x).forked)
-        mk_life_stop(x->g, "too many members have signed conflicting votes, and the log has "
-                           "forked: keep all data directories, and compare them");
+    if (x->current != NULL)
+        instance_check_history(x->current);
 }

@@ -1,7 +1,10 @@
 /* transfer.c - catching up by a snapshot, when the others no longer have the blocks.
  *
  *   ask all for their snapshots --> fetch one, from each member in turn --> its state is sealed
- *   --> the sealed hash of the log has its anchor --> install it, and append its block's tail */
+ *   --> the sealed hash of the log has its anchor --> install it, and append its block's tail
+ *
+ * A giver that is too slow loses its turn to the next one. The cause may be this member's own link,
+ * so each such turn doubles the time allowed, until an honest giver meets it. */
 #include "group/core/core.h"
 #include "group/replication/replication.h"
 #include "group/requests/pending.h"
@@ -9,6 +12,10 @@
 #include "group/snapshots/snapshots.h"
 
 #define TRANSFER_FREE_BYTES (UINT64_C(64) << 20) /* of a snapshot, on one member's word */
+/* A giver has one period, and one more for each step that arrives. */
+#define TRANSFER_PERIOD_NS (5 * MK_S)
+#define TRANSFER_STEP_BYTES (UINT64_C(16) << 20)
+#define TRANSFER_DOUBLINGS_MAX 12u
 
 static bool transfer_decode(struct mk_sx_snapshot *ret, const struct mk_buf *pc)
 {
@@ -83,6 +90,8 @@ static void transfer_install(struct mk_sx *x, const struct mk_sx_snapshot *s)
     mk_sx_epoch_resume(x, &s->block);
     mk_sx_block_expand(x, s->tail);
     mk_sx_journal_rewrite(x);
+    mk_sx_evidence_ask_all(x); /* the log that it has left may have been a fork */
+    x->transfer.n_slow = 0;
     /* The snapshot may cover queued inputs, and their text may have been erased since. */
     for (unsigned i = 0; i < g->members.n; i++)
         mk_sx_queue_clear(&x->peers[i].queue);
@@ -106,6 +115,30 @@ static void transfer_finish(struct mk_sx *x)
     mk_sx_transfer_end(x);
 }
 
+static uint64_t transfer_bytes(const struct mk_sx *x)
+{
+    return x->g->snap_fetch.bytes + x->g->snap_fetch.kept_bytes;
+}
+
+static uint64_t transfer_deadline_ns(const struct mk_sx *x)
+{
+    const uint64_t steps = (transfer_bytes(x) - x->transfer.began_bytes) / TRANSFER_STEP_BYTES;
+
+    return x->transfer.began_ns +
+           (steps + 1) * (TRANSFER_PERIOD_NS << mk_min(x->transfer.n_slow, TRANSFER_DOUBLINGS_MAX));
+}
+
+static bool transfer_has_other_offer(const struct mk_sx *x)
+{
+    struct mk_sx_snapshot s;
+
+    for (unsigned i = 0; i < x->g->members.n; i++)
+        if (i != x->transfer.giver && transfer_decode(&s, &x->peers[i].offer) &&
+            s.index > mk_sx_last(x))
+            return true;
+    return false;
+}
+
 static void transfer_fetch_next(struct mk_sx *x)
 {
     struct mk_group *g = x->g;
@@ -122,6 +155,8 @@ static void transfer_fetch_next(struct mk_sx *x)
         file.giver = g->members.v[slot];
         x->transfer.fetched = *offer;
         *offer = (struct mk_buf){0};
+        x->transfer.began_ns = mk_now(g->env);
+        x->transfer.began_bytes = transfer_bytes(x);
         mk_snap_fetch(g, &file, file.giver->raft_id);
     }
 }
@@ -132,7 +167,8 @@ static bool transfer_may_be_needed(const struct mk_sx *x)
 
     for (unsigned i = 0; i < x->g->members.n; i++)
         is_linked = is_linked || mk_sx_is_linked(x->g->members.v[i]);
-    return is_linked && (x->current == NULL || x->transfer.stuck_at == mk_sx_last(x) ||
+    return is_linked && (x->current == NULL || x->transfer.fetched.n > 0 ||
+                         x->transfer.stuck_at == mk_sx_last(x) ||
                          mk_rosters_epoch(x->g) > x->current->roster.epoch);
 }
 
@@ -144,13 +180,21 @@ void mk_sx_transfer_turn(struct mk_sx *x)
         transfer_finish(x);
     if (x->g->snap_fetch.running == NULL)
         mk_sx_transfer_end(x);
-    if (x->transfer.fetched.n > 0 || x->g->snap_fetch.installing != NULL ||
-        x->g->life.state == MK_GROUP_FAILED || !transfer_may_be_needed(x))
+    if (x->transfer.fetched.n > 0 && now < transfer_deadline_ns(x)) {
+        mk_sx_wake_at(x, transfer_deadline_ns(x));
+        return;
+    }
+    if (x->g->snap_fetch.installing != NULL || x->g->life.state == MK_GROUP_FAILED ||
+        !transfer_may_be_needed(x))
         return;
     if (now >= x->transfer.ask_ns) {
         x->transfer.ask_ns = now + mk_sx_timeout_ns(x);
         mk_sx_send_all(x, &(struct mk_sx_message){mk_sx_message_AskSnapshot});
     }
     mk_sx_wake_at(x, x->transfer.ask_ns);
+    if (x->transfer.fetched.n > 0 && transfer_has_other_offer(x)) {
+        x->transfer.n_slow++;
+        mk_sx_transfer_end(x); /* the chunks stay if the next giver has the same snapshot */
+    }
     transfer_fetch_next(x);
 }

@@ -466,6 +466,8 @@ void mk_snap_fetch(struct mk_group *g, const struct mk_order_snapshot *meta, uin
     if (g->snap_fetch.running->from != from || g->snap_fetch.running->giver != meta->giver) {
         fetch_close(g->snap_fetch.running);
         g->snap_fetch.running->asked = g->snap_fetch.running->have;
+        if (g->snap_fetch.running->stage == FETCH_TABLE) /* a part cannot be verified */
+            mk_buf_clear(&g->snap_fetch.running->table);
     }
     g->snap_fetch.running->from = from;
     g->snap_fetch.running->giver = meta->giver;

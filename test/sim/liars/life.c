@@ -337,8 +337,8 @@ static void judge(struct life *x)
     }
     if (!audit_forked(x->audit))
         return;
-    if (whole && !convicted)
-        cluster_violation("a fork convicts nobody, although the logs are whole: %s", verdict.what);
+    if ((whole || world_uses_simplex()) && !convicted) /* its certificates outlast the log */
+        cluster_violation("a fork convicts nobody: %s", verdict.what);
     tally.events[EVENT_FORK]++;
     tally.events[EVENT_CONVICTION] += convicted;
 }
