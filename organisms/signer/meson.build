@@ -16,7 +16,7 @@ organisms_src += files('images/image_derive.c', 'images/image_holder.c', 'images
   'images/image_node.c', 'images/image_sealed.c')
 organisms_src += files('machine/batches.c', 'machine/binding.c', 'machine/ceremony.c', 'machine/jobs.c',
   'machine/machine.c', 'machine/market.c', 'machine/pages.c', 'machine/signing.c', 'machine/snapshot.c',
-  'machine/speakers.c', 'machine/validators.c')
+  'machine/notices.c', 'machine/speakers.c', 'machine/validators.c')
 organisms_src += files('os/os.c')
 organisms_heavy += {'signer_audit': files('test/live_audit.py')}
 organisms_tests += {'signer_revision': files('test/test_revision.c')}
@@ -27,7 +27,8 @@ organisms_heavy += {'validator_table': files('test/live_table.py')}
 organisms_vectors += files('test/vectors_keys.c', 'test/vectors_signing.c')
 organisms_bench += {'signer': files('bench/requests.c')}
 organisms_tests += {'signer': files('test/bed.c', 'test/ceremonies.c', 'test/lives.c', 'test/partials.c',
-                                    'test/requests.c', 'test/table.c', 'test/images.c', 'test/together.c')}
+                                    'test/requests.c', 'test/table.c', 'test/images.c', 'test/together.c',
+                                    'test/one_member.c')}
 organisms_tests += {'signer_chain': files('test/test_chain.c')}
 organisms_tests += {'signer_interchange': files('test/test_interchange.c')}
 organisms_heavy += {'validator_migration': files('test/live_migration.py')}

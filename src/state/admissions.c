@@ -4,6 +4,8 @@
 
 #include "state/state_int.h"
 
+#include <internal/admitted.h>
+
 #include <string.h>
 
 const struct mk_peer mk_anybody;
@@ -91,6 +93,19 @@ uint64_t mk_state_admitted_ms(const struct mk_state *s, const struct mk_peer *wr
     if (x == NULL)
         x = admissions_find(&s->writes.admissions, writer);
     return x != NULL ? x->until_ms : 0;
+}
+
+bool mk_apply_sender_is_admitted(struct mk_apply *a)
+{
+    if (a->sender == NULL || !mk_roster_has(&a->s->roster, a->sender))
+        return true;
+    a->s->writes.admissions.of_members = true;
+    return mk_state_admitted_ms(a->s, a->sender) != 0 && !mk_state_omits_writer(a->s, a->sender);
+}
+
+bool mk_state_admits_members(const struct mk_state *s)
+{
+    return s->writes.admissions.of_members;
 }
 
 void mk_admissions_snapshot(const struct mk_admissions *a, struct mk_buf *out)

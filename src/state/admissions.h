@@ -19,6 +19,7 @@
 extern const struct mk_peer mk_anybody;
 
 struct mk_admissions {
+    bool of_members; /* the machine asks for them; not replicated */
     struct mk_table table;
     struct mk_list order; /* the earliest end first */
 };
@@ -42,5 +43,7 @@ uint64_t mk_admit_until_ms(const struct mk_state *s, const struct mk_admit_share
 
 /** Until when the log admits this writer; 0: it does not. */
 uint64_t mk_state_admitted_ms(const struct mk_state *s, const struct mk_peer *writer);
+/** Has the machine asked whether a member is admitted (internal/admitted.h)? Not replicated. */
+bool mk_state_admits_members(const struct mk_state *s);
 
 #endif

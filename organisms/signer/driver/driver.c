@@ -103,11 +103,13 @@ void signer_say(struct signer_driver *d, struct signer_word word)
     d->n_words++;
 }
 
-void signer_say_absent(struct signer_driver *d, const struct mk_id *from, uint16_t holders)
+void signer_say_absent(struct signer_driver *d, struct signer_topic topic, const struct mk_id *from,
+                       uint16_t holders)
 {
     uint16_t numbers[MK_ROSTER_MAX];
     struct signer_absent absent = {*from, {numbers, 0}};
 
+    holders &= ~signer_notice_of(d->m, topic, mk_host_peer(d->host)).absent;
     THRESHOLD_EACH (i, holders & ~THRESHOLD_ONE(signer_holder_number(d->m, mk_host_peer(d->host))))
         numbers[absent.holders.n++] = (uint16_t)i;
     if (absent.holders.n > 0)

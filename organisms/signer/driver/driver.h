@@ -240,7 +240,9 @@ struct signer_signed_word signer_sign_word(struct signer_driver *d, const struct
 bool signer_has_room(const struct signer_driver *d);
 /** Adds a word to this step's command, if that has room. */
 void signer_say(struct signer_driver *d, struct signer_word word);
-void signer_say_absent(struct signer_driver *d, const struct mk_id *from, uint16_t holders);
+/** Names those of the holders whom it has not named in this topic yet. */
+void signer_say_absent(struct signer_driver *d, struct signer_topic topic, const struct mk_id *from,
+                       uint16_t holders);
 /** Signs a record whose last field is its signature or signatures. */
 struct mk_signature signer_host_sign(struct signer_driver *d, const char *tag,
                                      const struct mk_type *type, const void *record);

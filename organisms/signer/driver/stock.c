@@ -133,7 +133,7 @@ static void stock_speak_on(struct signer_driver *d, const struct signer_batch *b
                signer_is_overdue(d, p->since_ms,
                                  mk_host_patience_ms(d->host, SIGNER_WAIT_MS, SIGNER_WAIT_TRIPS) *
                                      d->key->k)) {
-        signer_say_absent(d, &b->context, awaited);
+        signer_say_absent(d, SIGNER_BATCH_TOPIC(b), &b->context, awaited);
     }
 }
 

@@ -394,7 +394,8 @@ static void task_speak(struct signer_driver *d, struct task *t, const struct sig
                 d, t->since_ms,
                 (uint64_t)mk_host_patience_ms(d->host, SIGNER_WAIT_MS, SIGNER_WAIT_TRIPS)
                     << doublings))
-            signer_say_absent(d, &t->binding, job->bound & ~signer_exchange_senders(d, job));
+            signer_say_absent(d, SIGNER_JOB_TOPIC(job), &t->binding,
+                              job->bound & ~signer_exchange_senders(d, job));
     }
 }
 

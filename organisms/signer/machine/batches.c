@@ -38,6 +38,7 @@ void signer_batch_view(const struct signer_machine *m, struct threshold_batch *r
 static void batches_remove(struct signer_machine *m, const struct signer_batch *b)
 {
     coa_table_remove_range(&m->said, coa_table_range(&m->said, &b->context, sizeof b->context));
+    signer_notices_drop(m, &b->context);
     coa_table_remove(&m->batches, b);
     m->unsettled = true;
 }

@@ -33,21 +33,32 @@ struct signer_job *signer_job_bound_as(const struct signer_machine *m, const str
     return NULL;
 }
 
-const char *signer_name_absent(struct signer_machine *m, const struct signer_absent *w)
+const char *signer_name_absent(struct signer_machine *m, const struct mk_peer *witness,
+                               const struct signer_absent *w)
 {
     const struct signer_batch *batch = coa_table_find(&m->batches, &w->request);
     const struct signer_job *job = signer_job_bound_as(m, &w->request);
     struct signer_holders h = signer_holders_of(m, signer_roster(m));
-    uint16_t awaited = 0;
+    struct signer_topic topic;
+    uint16_t awaited, named = 0;
 
-    if (job != NULL && job->disputed.n == 0)
+    if (job != NULL && job->disputed.n == 0) {
         awaited = job->bound;
-    else if (batch != NULL && batch->step < SIGNER_BATCH_READY)
+        topic = SIGNER_JOB_TOPIC(job);
+    } else if (batch != NULL && batch->step < SIGNER_BATCH_READY) {
         awaited = batch->signers & ~batch->spoken;
+        topic = SIGNER_BATCH_TOPIC(batch);
+    } else {
+        return NULL;
+    }
     for (size_t i = 0; i < w->holders.n; i++) {
         if (threshold_has(awaited & h.awake, w->holders.v[i]))
-            h.speakers[w->holders.v[i]]->absent = m->unsettled = true;
+            named |= THRESHOLD_ONE(w->holders.v[i]);
     }
+    if (signer_distrusts_members(m))
+        named = signer_notices_absent(m, topic, witness, named);
+    THRESHOLD_EACH (i, named)
+        h.speakers[i]->absent = m->unsettled = true;
     return NULL;
 }
 
@@ -156,6 +167,20 @@ void signer_release(struct signer_machine *m, uint16_t holders)
             signer_unbind(job);
     }
     signer_batches_drop(m, holders);
+    m->unsettled = true;
+}
+
+void signer_release_booted(struct signer_machine *m, const struct mk_peer *peer)
+{
+    uint16_t holder = THRESHOLD_ONE(signer_holder_number(m, peer));
+
+    for (size_t i = 0; i < m->jobs.n; i++) {
+        struct signer_job *job = coa_table_at(&m->jobs, i);
+
+        if ((job->bound & holder) != 0)
+            signer_job_rebooted(m, job, peer);
+    }
+    signer_batches_drop(m, holder);
     m->unsettled = true;
 }
 

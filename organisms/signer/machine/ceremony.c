@@ -238,31 +238,36 @@ const char *signer_ceremony_join(struct signer_machine *m, const struct signer_s
 
 /* --- Deal ------------------------------------------------------------------------------------- */
 
-/* False: the last dealer made a coefficient cancel, so that the record would not decode. */
-static bool ceremony_draft(struct signer_machine *m, const struct threshold_ceremony *c)
+/* False: a dealer made a coefficient cancel. It need not be the last, since deals can be seen
+ * before they are logged. But it cannot make all its shares fit, so a complaint identifies it. */
+static bool ceremony_draft_decodes(const struct signer_machine *m)
+{
+    struct mk_point points[THRESHOLD_HOLDERS_MAX];
+
+    return threshold_points(m->key.suite, points, m->key.k,
+                            signer_record_of(m, SIGNER_DRAFT)->commitments) == 0;
+}
+
+static void ceremony_draft(struct signer_machine *m, const struct threshold_ceremony *c)
 {
     const struct signer_record *current = signer_record_of(m, SIGNER_CURRENT);
     struct threshold_deal deals[THRESHOLD_SLOTS];
-    struct mk_point points[THRESHOLD_HOLDERS_MAX];
     struct mk_peer room[MK_ROSTER_MAX];
     struct mk_buf commitments = {0};
     struct signer_record draft = {.epoch = current != NULL ? current->epoch + 1 : 1,
                                   .scheme = m->key.content.scheme,
                                   .threshold = m->key.content.threshold,
                                   .holders = ceremony_holders(m, room)};
-    bool decodes;
 
     signer_ceremony_deals(m, deals);
     threshold_commitments(c, &commitments, deals, m->state.attempt.dealt);
     draft.commitments = mk_buf_bytes(&commitments);
     draft.transcript = threshold_transcript(c, deals, m->state.attempt.dealt);
-    decodes = threshold_points(c->suite, points, c->k, draft.commitments) == 0;
     coa_table_put(&m->records,
                   &(struct signer_kept_record){SIGNER_DRAFT, m->key.deployment, draft});
     ceremony_begin_step(m);
     signer_pages_next(m);
     mk_buf_done(&commitments);
-    return decodes;
 }
 
 /* Returns the rule that the deal breaks. */
@@ -279,7 +284,12 @@ static const char *ceremony_take_deal(struct signer_machine *m, unsigned dealer,
         return rule;
     coa_table_put(&m->deals, &(struct signer_dealt){(uint8_t)dealer, *deal});
     m->state.attempt.dealt |= THRESHOLD_ONE(dealer);
-    return m->deals.n < needed || ceremony_draft(m, &c) ? NULL : "encoding";
+    if (m->deals.n < needed)
+        return NULL;
+    ceremony_draft(m, &c);
+    return m->base.machine.revision >= SIGNER_REVISION_DISTRUST || ceremony_draft_decodes(m)
+               ? NULL
+               : "encoding";
 }
 
 const char *signer_ceremony_deal(struct signer_machine *m, const struct mk_peer *peer,
@@ -397,7 +407,10 @@ static void ceremony_complete(struct signer_machine *m)
         signatures[i - 1] = (struct mk_peer_signature){ceremony_seat(m, i)->peer,
                                                        ceremony_seat(m, i)->good_signature};
     record.signatures = (struct mk_peer_signatures){signatures, m->seats.n};
-    ceremony_install(m, &record, &m->key.deployment);
+    if (ceremony_draft_decodes(m))
+        ceremony_install(m, &record, &m->key.deployment);
+    else
+        signer_ceremony_end(m);
 }
 
 /* The peer's number, if the ceremony waits for its verdict on the deals. */
@@ -498,6 +511,15 @@ static bool ceremony_may_name_source(const struct signer_machine *m)
                               threshold_number(signer_roster(m), sender) != 0);
 }
 
+/* Before revision 2 a member could name a source, which then excluded an import for good. */
+void signer_ceremony_forget_source(struct signer_machine *m)
+{
+    if (signer_record_of(m, SIGNER_SOURCE) == NULL || m->paging.pages > 0)
+        return;
+    signer_ceremony_end(m);
+    coa_table_remove(&m->records, &(uint8_t){SIGNER_SOURCE});
+}
+
 const char *signer_ceremony_adopt(struct signer_machine *m, const struct signer_adopt *adopt)
 {
     const struct signer_record *r = &adopt->record;
@@ -515,6 +537,8 @@ const char *signer_ceremony_adopt(struct signer_machine *m, const struct signer_
         ceremony_install(m, r, &m->twin);
         return NULL;
     }
+    if (signer_distrusts_members(m) && !mk_apply_is_operator(m->apply, mk_apply_sender(m->apply)))
+        return "key: only the operator says from where the key is carried; use its key";
     if (!ceremony_may_name_source(m))
         return "key: only the operator or a member says from where the key is carried";
     signer_ceremony_end(m);

@@ -58,6 +58,7 @@ static void jobs_finish(struct signer_machine *m, struct signer_job *job,
     society_publish(m->apply, SIGNER_OUTCOMES, &outcome);
     coa_table_put(&m->finished, &(struct signer_finished){job->id, m->state.time_ms,
                                                           job->request.reply, signature});
+    signer_notices_drop(m, &job->id);
     coa_table_remove(&m->paths, &job->id);
     coa_table_remove(&m->jobs, job);
 }
@@ -353,6 +354,31 @@ const char *signer_jobs_combined_many(struct signer_machine *m, struct signer_co
     return rule;
 }
 
+/* Ends a dispute in which no further proof can come. Some partial is wrong, so a single one without
+ * a proof is. Of several, any may be that of an honest holder who has restarted. */
+static void jobs_conclude(struct signer_machine *m, struct signer_job *job)
+{
+    uint16_t unproved = job->bound & ~job->proved;
+
+    if (unproved == 0 || (unproved & ~signer_notices_rebooted(m, job)) != 0)
+        return;
+    if (threshold_count(unproved) == 1)
+        signer_blame_holders(m, unproved, "partial");
+    signer_unbind(job);
+    m->unsettled = true;
+}
+
+void signer_job_rebooted(struct signer_machine *m, struct signer_job *job,
+                         const struct mk_peer *peer)
+{
+    if (job->disputed.n > 0 && signer_distrusts_members(m)) {
+        signer_notices_boot(m, job, peer);
+        jobs_conclude(m, job);
+    } else {
+        signer_unbind(job);
+    }
+}
+
 const char *signer_jobs_prove(struct signer_machine *m, unsigned holder,
                               const struct signer_prove *w)
 {
@@ -372,6 +398,7 @@ const char *signer_jobs_prove(struct signer_machine *m, unsigned holder,
         job->proved |= THRESHOLD_ONE(holder);
     else
         signer_blame_holders(m, THRESHOLD_ONE(holder), "proof");
+    jobs_conclude(m, job);
     signer_signing_free(s);
     return NULL;
 }
@@ -410,7 +437,8 @@ void signer_jobs_advance(struct signer_machine *m)
                                      .u.timeout = {(uint16_t)job->disputed.n}};
 
         if (job->disputed.n > 0 && now >= job->prove_by_ms) {
-            signer_blame_holders(m, job->bound & ~job->proved, "silent");
+            signer_blame_holders(m, job->bound & ~job->proved & ~signer_notices_rebooted(m, job),
+                                 "silent");
             signer_unbind(job);
         }
         if (job->disputed.n == 0 && now >= job->request.deadline_ms) {

@@ -1,18 +1,36 @@
 /* machine.c - a signer's commands, its time and its queries (machine.h).
  *
  * The log only orders. Words, requests and orders count by their own signatures, whoever sent them.
+ * Where a minority may lie the sender matters too, since a member writes without passing the ACL.
  */
 #include "signer/machine/machine.h"
 
+#include <internal/admitted.h>
 #include <mosaik/handover.h>
 
 #include <string.h>
+
+static const char machine_unadmitted[] =
+    "tickets: the ACL has not admitted this member as a writer; use a key that it admits";
 
 const struct signer_record *signer_record_of(const struct signer_machine *m, enum signer_role role)
 {
     const struct signer_kept_record *kept = coa_table_find(&m->records, &(uint8_t){role});
 
     return kept != NULL ? &kept->record : NULL;
+}
+
+bool signer_distrusts_members(const struct signer_machine *m)
+{
+    return m->base.machine.revision >= SIGNER_REVISION_DISTRUST &&
+           mk_apply_tolerates_liars(m->apply);
+}
+
+bool signer_is_sender(const struct signer_machine *m, const struct mk_peer *peer)
+{
+    const struct mk_peer *sender = mk_apply_sender(m->apply);
+
+    return sender != NULL && mk_peer_eq(sender, peer);
 }
 
 void signer_publish_event(struct signer_machine *m, struct signer_event event)
@@ -104,6 +122,8 @@ static const char *machine_apply_order(struct signer_machine *m, const struct si
     case signer_order_Reshare:
         if (m->key.content.key.n == 0)
             return "key: a twin makes one key and nothing else";
+        if (signer_distrusts_members(m))
+            signer_ceremony_forget_source(m);
         m->state.ordered = true;
         break;
     }
@@ -146,8 +166,18 @@ static void machine_apply_words(struct signer_machine *m, struct signer_word_lis
         mk_answer(m->apply, MK_BYTES(first, strlen(first)));
 }
 
+/* These raise guards and fill caps before any holder has checked a ticket. */
+static bool machine_asks_to_sign(const struct signer_command *c)
+{
+    return c->tag == signer_command_Request || c->tag == signer_command_LeafRequest ||
+           c->tag == signer_command_Duties;
+}
+
 static const char *machine_dispatch(struct signer_machine *m, const struct signer_command *c)
 {
+    if (machine_asks_to_sign(c) && signer_distrusts_members(m) &&
+        !mk_apply_sender_is_admitted(m->apply))
+        return machine_unadmitted;
     switch ((enum signer_command_tag)c->tag) {
     case signer_command_Card:
         return signer_market_card(m, &c->u.card);
@@ -217,7 +247,8 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
         rule = machine_dispatch(m, &c);
     if (rule != NULL) {
         mk_refuse(a, "%.150s", rule);
-        return rule == signer_rule_too_early ? MK_ESTALE : MK_EREFUSED;
+        return rule == signer_rule_too_early || rule == machine_unadmitted ? MK_ESTALE
+                                                                           : MK_EREFUSED;
     }
     signer_follow_roster(m);
     signer_settle(m);
@@ -386,9 +417,17 @@ static void machine_revised(struct mk_machine *base, struct mk_apply *a)
 {
     struct signer_machine *m = SIGNER_MACHINE_OF(base);
 
+    if (base->revision != 1)
+        return;
     m->apply = a;
     signer_market_revised(m);
     signer_pages_publish(m, 0);
+}
+
+static void machine_free(struct mk_machine *base)
+{
+    coa_table_clear(&SIGNER_MACHINE_OF(base)->notices);
+    society_machine_free(base);
 }
 
 static const struct mk_machine_ops machine_ops = {
@@ -398,12 +437,14 @@ static const struct mk_machine_ops machine_ops = {
     .n_surfaces = SIGNER_ALL_SURFACES,
     .apply = machine_apply,
     .query = machine_query,
-    .snapshot = society_machine_snapshot,
+    .snapshot = signer_snapshot,
     .restore = signer_restore,
     .advanced = machine_advanced,
     .waits_for = machine_waits_for,
-    .free = society_machine_free,
-    .revision = 1, /* an operator has a share of the providers; a validator's chain and table */
+    .free = machine_free,
+    /* Revision 1 gave an operator a share of the providers, and a validator its chain and table. */
+    .revision = 2,
+    .baseline = 2,
     .revised = machine_revised,
     .caps = machine_caps,
 };
@@ -440,5 +481,6 @@ struct mk_machine *signer_machine_new(const struct signer_key *k)
     MACHINE_TABLE(m, validators, signer_validator, key);
     MACHINE_TABLE(m, pages, signer_page_row, number);
     MACHINE_TABLE(m, paths, signer_job_path, id);
+    m->notices = (struct coa_table){&signer_notice_type, COA_KEY_SIZE(signer_notice, peer)};
     return &m->base.machine;
 }

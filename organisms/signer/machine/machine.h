@@ -5,6 +5,7 @@
  *   binding.c    who signs, with which nonces   batches.c   ECDSA presignatures
  *   market.c     providers and their levels     signing.c   one job's arithmetic, in any scheme
  *   validators.c the table's keys and guards    pages.c     their shares
+ *   notices.c    members' reports on jobs
  *
  * A function that returns a text returns NULL, or the rule by which it refused and changed nothing.
  */
@@ -16,7 +17,9 @@
 #include "threshold/ecdsa.h"
 
 #include <mosaik/cap.h>
+#include <mosaik/distrust.h>
 
+#define SIGNER_REVISION_DISTRUST 2u /* from which no rule rests on one member's word */
 #define SIGNER_NONCES_WORD_MAX 128u
 #define SIGNER_NONCES_STOCK_MAX 1024u
 #define SIGNER_PROOF_MS (10000u + SIGNER_HEARTBEAT_MS) /* for a Reveal or a Prove */
@@ -106,6 +109,14 @@ MK_STRUCT_DECLARE(signer_batch, SIGNER_BATCH_TABLE)
     F(S, signer_data, data)
 MK_STRUCT_DECLARE(signer_said, SIGNER_SAID_TABLE)
 
+#define SIGNER_NOTICE_TABLE(F, S)                                     \
+    F(S, mk_id, subject) /* a job's id, or a batch's context */       \
+    F(S, mk_peer, peer)                                               \
+    F(S, mk_u32, round)                                               \
+    F(S, mk_u16, absent)    /* the holders whom the peer has named */ \
+    F(S, mk_bool, rebooted) /* during a dispute, so it cannot prove its partial */
+MK_STRUCT_DECLARE(signer_notice, SIGNER_NOTICE_TABLE)
+
 #define SIGNER_LISTING_TABLE(F, S) \
     F(S, mk_id, id)                \
     F(S, signer_provider, provider)
@@ -172,8 +183,9 @@ struct signer_machine {
         listings, vouchers, tallies;
     struct coa_table ordered, validators, pages, paths; /* from revision 1, as is the next */
     struct signer_paging paging;
-    uint64_t guard_refusals; /* for a metric; no part of the state */
-    uint64_t last_import;    /* the number of the last Guard order that this process applied */
+    struct coa_table notices; /* from revision 2 */
+    uint64_t guard_refusals;  /* for a metric; no part of the state */
+    uint64_t last_import;     /* the number of the last Guard order that this process applied */
     const struct mk_type *first_command; /* as revision 0 has it; made when it is first needed */
     /* While a command is applied. */
     struct mk_apply *apply;
@@ -189,7 +201,11 @@ const struct signer_record *signer_record_of(const struct signer_machine *m, enu
 struct signer_context signer_context_of(const struct signer_machine *m);
 /** Lent from m and a. */
 struct signer_view signer_view_of(const struct signer_machine *m, struct mk_arena *a);
+/** Do the rules against a lying member apply to this entry? */
+bool signer_distrusts_members(const struct signer_machine *m);
+bool signer_is_sender(const struct signer_machine *m, const struct mk_peer *peer);
 void signer_publish_event(struct signer_machine *m, struct signer_event event);
+void signer_snapshot(const struct mk_machine *base, struct mk_buf *out);
 /** For mk_machine_ops.restore: do the rows fit each other as the code relies on (snapshot.c)? */
 int signer_restore(struct mk_machine *base, struct mk_bytes snapshot, struct mk_fault *reterr);
 
@@ -245,6 +261,8 @@ const char *signer_ceremony_page_keep(struct signer_machine *m, const struct mk_
 const char *signer_ceremony_page_open(struct signer_machine *m, const struct mk_peer *peer,
                                       const struct signer_page_open *w);
 const char *signer_ceremony_page_import(struct signer_machine *m, const struct signer_page_deal *o);
+/** Ends a carry without pages, so that the key can be imported instead. */
+void signer_ceremony_forget_source(struct signer_machine *m);
 void signer_ceremony_end(struct signer_machine *m);
 void signer_ceremony_advance(struct signer_machine *m);
 
@@ -315,6 +333,9 @@ const char *signer_jobs_combined(struct signer_machine *m, const struct signer_l
 const char *signer_jobs_combined_many(struct signer_machine *m, struct signer_combined_list list);
 const char *signer_jobs_prove(struct signer_machine *m, unsigned holder,
                               const struct signer_prove *w);
+/** The holder has lost the secrets for this bound job. */
+void signer_job_rebooted(struct signer_machine *m, struct signer_job *job,
+                         const struct mk_peer *peer);
 const char *signer_jobs_decline(struct signer_machine *m, unsigned holder,
                                 const struct signer_decline *w);
 const char *signer_jobs_reopen(struct signer_machine *m, uint64_t round);
@@ -327,7 +348,8 @@ void signer_jobs_caps(const struct signer_machine *m, struct mk_caps *io);
 
 const char *signer_offer_nonces(struct signer_machine *m, struct signer_speaker *s,
                                 const struct signer_nonces *w);
-const char *signer_name_absent(struct signer_machine *m, const struct signer_absent *w);
+const char *signer_name_absent(struct signer_machine *m, const struct mk_peer *witness,
+                               const struct signer_absent *w);
 /** The next `threshold` of these holders in turn; 0: they are too few. */
 uint16_t signer_pick(struct signer_machine *m, uint16_t among);
 /** Binds a job anew where it must be, or fails it. The job's row may move. */
@@ -337,8 +359,31 @@ struct signer_job *signer_job_bound_as(const struct signer_machine *m, const str
 void signer_unbind(struct signer_job *job);
 /** Drops every binding and batch that one of these holders is part of. */
 void signer_release(struct signer_machine *m, uint16_t holders);
+/** The same after a Boot, which a dispute may outlast. */
+void signer_release_booted(struct signer_machine *m, const struct mk_peer *peer);
 /** If `unsettled` is set, binds the open requests again and restocks presignatures. */
 void signer_settle(struct signer_machine *m);
+
+/* --- notices.c -------------------------------------------------------------------------------- */
+
+/** A job in its present binding, or a batch in its present step. */
+struct signer_topic {
+    const struct mk_id *subject; /* lent from that row */
+    uint32_t round;
+};
+#define SIGNER_JOB_TOPIC(job) ((struct signer_topic){&(job)->id, (job)->bindings})
+#define SIGNER_BATCH_TOPIC(b) ((struct signer_topic){&(b)->context, (b)->step})
+/** A copy, which is blank if the peer has reported nothing. */
+struct signer_notice signer_notice_of(const struct signer_machine *m, struct signer_topic topic,
+                                      const struct mk_peer *peer);
+/** Notes that a member misses these holders. Returns those whom an honest member misses too. */
+uint16_t signer_notices_absent(struct signer_machine *m, struct signer_topic topic,
+                               const struct mk_peer *witness, uint16_t holders);
+void signer_notices_boot(struct signer_machine *m, const struct signer_job *job,
+                         const struct mk_peer *peer);
+/** The bound holders who have booted during the job's dispute. */
+uint16_t signer_notices_rebooted(const struct signer_machine *m, const struct signer_job *job);
+void signer_notices_drop(struct signer_machine *m, const struct mk_id *subject);
 
 /* --- batches.c -------------------------------------------------------------------------------- */
 

@@ -4,6 +4,7 @@
 #include "signer/machine/machine.h"
 
 #include <internal/libc.h>
+#include <internal/member_cap.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -119,7 +120,7 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
 {
     struct signer_listing listing = {signer_provider_id(&card->peer), {*card}};
     const struct signer_listing *stored = coa_table_find(&m->listings, &listing.id);
-    const struct mk_peer *sender = mk_apply_sender(m->apply);
+    bool by_peer = signer_is_sender(m, &card->peer);
     bool takes_over =
         stored != NULL && !mk_peer_eq(&stored->provider.card.operator, & card->operator);
 
@@ -128,10 +129,9 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
         return "signature: the card's operator did not sign it for this deployment";
     if (card->refreshed_ms > m->state.time_ms || !market_is_fresh(m, card))
         return "refreshed_ms: it is after the committee's time, or too long before";
-    if (takes_over && (sender == NULL || !mk_peer_eq(sender, &card->peer)))
+    if (takes_over && !by_peer)
         return "operator: only the peer itself replaces another operator's card";
-    if (m->base.machine.revision > 0 && card->successor.some &&
-        (sender == NULL || !mk_peer_eq(sender, &card->peer)))
+    if (m->base.machine.revision > 0 && card->successor.some && !by_peer)
         return "successor: only the peer itself names one; connect with its key";
     if (stored != NULL && !takes_over && card->refreshed_ms <= stored->provider.card.refreshed_ms)
         return SIGNER_RULE_CARD_NOT_NEWER;
@@ -139,6 +139,9 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
         return "full: at most 1,024 providers are listed";
     if (stored == NULL && m->base.machine.revision > 0 && !market_has_share(m, &card->operator))
         return "full: this operator has its share of the providers; let some of its cards lapse";
+    if (stored == NULL && !by_peer && signer_distrusts_members(m) &&
+        m->listings.n >= mk_cap_member_limit(m->apply, MARKET_LISTINGS_MAX))
+        return "full: a member lists no more cards of others; connect with the provider's key";
     market_assess(m, &listing.provider);
     market_publish(m, coa_table_put(&m->listings, &listing));
     return NULL;

@@ -147,13 +147,22 @@ static const char *pages_check(const struct signer_machine *m, const struct thre
     return rule;
 }
 
-/* False: the last dealer made a coefficient cancel, so that the commitments would not decode. */
-static bool pages_draft(struct signer_machine *m, const struct threshold_ceremony *c)
+/* False: a dealer made a coefficient cancel. As for the file's key, a complaint identifies it. */
+static bool pages_draft_decodes(const struct signer_machine *m)
+{
+    struct mk_bytes commitments = signer_page_of(m, SIGNER_PAGE_DRAFT, m->paging.page)->commitments;
+
+    for (size_t at = 0; at < commitments.n; at += SIGNER_ETH2_KEY_LEN)
+        if ((commitments.p[at] & PAGES_IDENTITY) != 0)
+            return false;
+    return true;
+}
+
+static void pages_draft(struct signer_machine *m, const struct threshold_ceremony *c)
 {
     struct signer_paging *p = &m->paging;
     struct signer_page_row row = {SIGNER_PAGE_DRAFT, p->page, p->count};
     struct mk_buf commitments = {0};
-    bool decodes = true;
 
     for (size_t i = 0; i < p->count; i++) {
         struct threshold_deal deals[THRESHOLD_SLOTS] = {0};
@@ -161,15 +170,12 @@ static bool pages_draft(struct signer_machine *m, const struct threshold_ceremon
         signer_pages_deals(m, deals, i);
         threshold_commitments(c, &commitments, deals, p->dealt);
     }
-    for (size_t at = 0; at < commitments.n; at += SIGNER_ETH2_KEY_LEN)
-        decodes &= (commitments.p[at] & PAGES_IDENTITY) == 0;
     row.commitments = mk_buf_bytes(&commitments);
     row.kept.n = c->n * SIGNER_SEALED_LEN(p->count);
     row.kept.p = memset(mk_arena_take(mk_apply_arena(m->apply), row.kept.n), 0, row.kept.n);
     coa_table_put(&m->pages, &row);
     p->drafted = true;
     mk_buf_done(&commitments);
-    return decodes;
 }
 
 const char *signer_pages_take(struct signer_machine *m, const struct threshold_ceremony *c,
@@ -182,7 +188,12 @@ const char *signer_pages_take(struct signer_machine *m, const struct threshold_c
     coa_table_put(&m->pages,
                   &(struct signer_page_row){SIGNER_PAGE_DEALT, (uint16_t)dealer, .deals = deals});
     m->paging.dealt |= THRESHOLD_ONE(dealer);
-    return threshold_count(m->paging.dealt) < needed || pages_draft(m, c) ? NULL : "encoding";
+    if (threshold_count(m->paging.dealt) < needed)
+        return NULL;
+    pages_draft(m, c);
+    return m->base.machine.revision >= SIGNER_REVISION_DISTRUST || pages_draft_decodes(m)
+               ? NULL
+               : "encoding";
 }
 
 bool signer_pages_would_repeat(const struct signer_machine *m, struct signer_deals deals)
@@ -216,6 +227,10 @@ const char *signer_pages_keep(struct signer_machine *m, unsigned holder,
     m->paging.kept |= THRESHOLD_ONE(holder);
     if (m->paging.kept != THRESHOLD_ALL(m->seats.n))
         return NULL;
+    if (!pages_draft_decodes(m)) {
+        signer_ceremony_end(m);
+        return NULL;
+    }
     if (record != NULL) /* so that a holder's Good covers the table */
         signer_page_digest(&record->record.transcript, row.commitments);
     else

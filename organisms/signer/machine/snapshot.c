@@ -97,10 +97,30 @@ static bool snapshot_nonces_fit(const struct signer_machine *m, const struct sig
     return s->used <= s->offered;
 }
 
+void signer_snapshot(const struct mk_machine *base, struct mk_buf *out)
+{
+    if (base->revision >= SIGNER_REVISION_DISTRUST)
+        coa_table_save(&SIGNER_MACHINE_OF(base)->notices, out);
+    society_machine_snapshot(base, out);
+}
+
+static int snapshot_load(struct mk_machine *base, struct mk_bytes snapshot, struct mk_fault *reterr)
+{
+    struct coa_table *notices = &SIGNER_MACHINE_OF(base)->notices;
+    struct mk_reader in = {snapshot.p, snapshot.n};
+
+    coa_table_clear(notices);
+    if (base->revision >= SIGNER_REVISION_DISTRUST)
+        coa_table_load(notices, &in);
+    if (in.failed)
+        return mk_fault(reterr, MK_EMALFORMED, "snapshot: the state of signer is damaged");
+    return society_machine_restore(base, MK_BYTES(in.p, in.n), reterr);
+}
+
 int signer_restore(struct mk_machine *base, struct mk_bytes snapshot, struct mk_fault *reterr)
 {
     const struct signer_machine *m = SIGNER_MACHINE_OF(base);
-    int rv = society_machine_restore(base, snapshot, reterr);
+    int rv = snapshot_load(base, snapshot, reterr);
     const struct signer_record *r = signer_record_of(m, SIGNER_CURRENT);
     const struct signer_chain *chain = signer_context_of(m).chain;
     bool fits = rv == 0 && (chain == NULL || signer_chain_check(chain) == NULL) &&

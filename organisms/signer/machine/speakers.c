@@ -86,7 +86,6 @@ static void speaker_void_offers(struct signer_machine *m, struct signer_speaker 
 {
     coa_table_remove_range(&m->pairs, coa_table_range(&m->pairs, &s->peer, sizeof s->peer));
     s->offered = s->used = 0;
-    signer_release(m, THRESHOLD_ONE(signer_holder_number(m, &s->peer)));
 }
 
 void signer_follow_roster(struct signer_machine *m)
@@ -102,6 +101,7 @@ void signer_follow_roster(struct signer_machine *m)
         if (threshold_number(signer_roster(m), &s->peer) != 0)
             continue;
         speaker_void_offers(m, s);
+        signer_release(m, THRESHOLD_ONE(signer_holder_number(m, &s->peer)));
         coa_table_remove(&m->speakers, s);
     }
 }
@@ -117,6 +117,7 @@ static const char *speaker_boot(struct signer_machine *m, struct signer_speaker 
     s->boot = *boot;
     s->booted = true;
     speaker_void_offers(m, s);
+    signer_release_booted(m, &s->peer);
     if (m->state.attempt.running && signer_dealer_number(m, &s->peer) == m->state.attempt.accused)
         m->state.attempt.excused = true;
     return NULL;
@@ -162,7 +163,7 @@ static const char *speaker_dispatch(struct signer_machine *m, struct signer_spea
     case signer_word_Prove:
         return signer_jobs_prove(m, holder, &w->u.prove);
     case signer_word_Absent:
-        return signer_name_absent(m, &w->u.absent);
+        return signer_name_absent(m, &s->peer, &w->u.absent);
     case signer_word_Decline:
         return signer_jobs_decline(m, holder, &w->u.decline);
     case signer_word_Reopen:
@@ -202,6 +203,9 @@ const char *signer_apply_word(struct signer_machine *m, const struct signer_sign
 
     if (!speaker_is_entitled(m, w))
         return "peer: it is not on the roster";
+    /* Whoever logs a peer's later word first would void its Open, Reveal or Prove. */
+    if (signer_distrusts_members(m) && !signer_is_sender(m, &w->peer))
+        return "peer: it must send its words itself";
     if (known != NULL && w->number <= known->number)
         return "number: a peer's words ascend";
     if (!signer_word_valid(w, &m->key.deployment))

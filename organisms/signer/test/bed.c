@@ -247,6 +247,31 @@ static int bed_key_order(const void *a, const void *b)
     return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
 }
 
+static void bed_open_network(const struct mk_key *key)
+{
+    mk_env_vouch(world_node(bed.w, 0), &key->peer);
+    bed_must(mk_network_open(
+        world_node(bed.w, 0), &own.network,
+        &(struct mk_network_options){
+            .key = key, .witness = bed_witness != NULL ? bed_witness(0) : NULL, .vouched = true},
+        &bed.fault));
+}
+
+static void bed_open_client(void)
+{
+    bed_must(
+        signer_client_open(&bed.client, world_node(bed.w, 0), own.network, &own.file, &bed.fault));
+    own.bond = signer_client_bond(bed.client);
+}
+
+void bed_connect_as(const struct mk_key *key)
+{
+    signer_client_close(bed.client);
+    mk_network_close(own.network);
+    bed_open_network(key);
+    bed_open_client();
+}
+
 void bed_open(uint64_t seed, const char *content, unsigned n)
 {
     bed_open_with(seed, "", content, n);
@@ -274,13 +299,7 @@ void bed_open_with(uint64_t seed, const char *keys, const char *content, unsigne
     if ((rv = bed_read_file()) == MK_ENOTSUP)
         skip();
     bed_must(rv);
-    mk_env_vouch(world_node(bed.w, 0), &bed.keys[0].peer);
-    bed_must(mk_network_open(
-        world_node(bed.w, 0), &own.network,
-        &(struct mk_network_options){.key = &bed.keys[0],
-                                     .witness = bed_witness != NULL ? bed_witness(0) : NULL,
-                                     .vouched = true},
-        &bed.fault));
+    bed_open_network(&bed.keys[0]);
     for (unsigned i = 1; i <= n; i++)
         bed_boot_from(i, i, NULL);
     world_on_step(bed.w, bed_watch, NULL);
@@ -305,9 +324,7 @@ void bed_create(void)
     mk_buf_printf(&own.text, "key = \"%s\"\n",
                   web_hex(bed_machine(1)->key.content.key, &bed.arena));
     bed_must(bed_read_file());
-    bed_must(
-        signer_client_open(&bed.client, world_node(bed.w, 0), own.network, &own.file, &bed.fault));
-    own.bond = signer_client_bond(bed.client);
+    bed_open_client();
 }
 
 void bed_start(const char *content, unsigned n)
@@ -370,6 +387,17 @@ static int bed_call(const struct mk_type *type, const void *value)
 int bed_send(struct signer_command command)
 {
     return bed_call(&signer_command_type, &command);
+}
+
+int bed_log(unsigned member, struct signer_command command)
+{
+    static struct mk_exec exec;
+
+    exec = (struct mk_exec){bed_answered};
+    bed_must(
+        mk_host_execute_value(bed_driver(member)->host, &exec, &signer_command_type, &command));
+    BED_AWAIT(exec.cb == NULL);
+    return own.status;
 }
 
 int bed_query(struct signer_query query)
@@ -463,8 +491,9 @@ struct mk_bytes bed_flipped(struct mk_bytes b, size_t at)
 /* An argument selects tests by a pattern, as "*nonce*". */
 int main(int argc, char **argv)
 {
-    const struct CMUnitTest *files[] = {ceremony_tests, signing_tests, request_tests, life_tests,
-                                        table_tests,    image_tests,   together_tests};
+    const struct CMUnitTest *files[] = {ceremony_tests, signing_tests,   request_tests,
+                                        life_tests,     table_tests,     image_tests,
+                                        together_tests, one_member_tests};
     struct CMUnitTest all[BED_TESTS_MAX];
     size_t n = 0;
     int failed;

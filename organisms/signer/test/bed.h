@@ -59,6 +59,8 @@ void bed_open_with(uint64_t seed, const char *keys, const char *content, unsigne
 void bed_create(void);
 /** Both, with a fixed seed. */
 void bed_start(const char *content, unsigned n);
+/** From now on, the client has this key (borrowed). */
+void bed_connect_as(const struct mk_key *key);
 void bed_close(void);
 /** `usual`, or `thorough` where the environment has TEST_LONG. */
 unsigned bed_size(unsigned usual, unsigned thorough);
@@ -76,6 +78,8 @@ bool bed_has_epoch(uint64_t epoch);
 void bed_expect_fault(unsigned holder, const char *rule);
 
 int bed_send(struct signer_command command);
+/** Logs a command under a member's own name, as its driver would. */
+int bed_log(unsigned member, struct signer_command command);
 int bed_query(struct signer_query query);
 int bed_say(unsigned holder, struct signer_word word);
 int bed_order(struct signer_order order);
@@ -105,6 +109,6 @@ void bed_boot_from(unsigned node, unsigned holder, const struct bed_image *image
 
 /** The tests of each file; they end with a zero. */
 extern const struct CMUnitTest ceremony_tests[], signing_tests[], request_tests[], life_tests[],
-    table_tests[], image_tests[], together_tests[];
+    table_tests[], image_tests[], together_tests[], one_member_tests[];
 
 #endif

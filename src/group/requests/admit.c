@@ -67,7 +67,7 @@ static bool admit_verdict(struct mk_group *g, const struct mk_admit_judge *j, st
     }
     if (mk_gate_wants_quote(&g->acl, MK_SCOPE_WRITE) && mk_net_link(g->outer, &j->writer) == NULL)
         return false;
-    /* Not as a member: a member needs no admission, and this one would outlast its removal. */
+    /* Not as a member: the admission would outlast its removal. */
     mk_admission_of_client(g, v, &bearer, MK_SCOPE_WRITE);
     if (mk_admission_is_premature(g, v, &j->writer))
         return false;
@@ -191,19 +191,21 @@ int mk_admit_ready(struct mk_group *g, const struct mk_exec_conv *x, struct mk_f
     const struct mk_peer *writer;
     const struct round *r;
     uint64_t until_ms, wanted_ms;
+    bool member;
 
     if (x->conv == NULL || !x->may_write)
         return mk_fault(reterr, MK_ETIMEDOUT, "the writer's admission here has ended");
     writer = mk_link_peer(x->conv->link);
     until_ms = mk_state_admitted_ms(g->st, writer);
-    if (mk_roster_has(mk_state_roster(g->st), writer) || MK_PLANTED(UNADMITTED_WRITE))
+    member = mk_roster_has(mk_state_roster(g->st), writer);
+    if ((member && !mk_state_admits_members(g->st)) || MK_PLANTED(UNADMITTED_WRITE))
         return 0;
     /* expires_ms is 0 too, while the writer's tickets wait to be checked again. */
     wanted_ms = mk_min(x->expires_ms, mk_wall_ms(g->env) + MK_ADMIT_LIFE_MS / 2);
     if (until_ms != 0 && until_ms >= mk_time_from_wall(g, wanted_ms))
         return 0;
     r = admit_round(g, x, admit_is_open(g) ? &mk_anybody : writer);
-    if (until_ms != 0)
+    if (until_ms != 0 || member) /* only the machine knows whether a member's command needs it */
         return 0;
     if (admit_is_hopeless(g, r))
         return mk_fault(reterr, MK_EREFUSED, "%s", r->reason);
