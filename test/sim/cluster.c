@@ -290,9 +290,9 @@ int cluster_leader(struct cluster *c)
 
     for (unsigned i = 0; i < c->n; i++) {
         glance(c, i, &s);
-        /* Under Simplex a later member leads only if it has lost the earlier ones. */
+        /* Under Simplex a term is not stored, so the log says more. */
         if (s.state == MK_GROUP_LEADING && cluster_group(c, i)->simplex != NULL)
-            s.term = s.commit * CLUSTER_MEMBERS_MAX + i;
+            s.term = (s.commit << 16) + s.term;
         if (s.state == MK_GROUP_LEADING && s.term > term) {
             leader = (int)i;
             term = s.term;

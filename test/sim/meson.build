@@ -39,6 +39,10 @@ test('scenario_proposals',
              dependencies: [host_dep, mosaik_dep, sim_dep, cmocka_dep],
              link_args: blocking_calls),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+test('scenario_role',
+  executable('scenario_role', 'scenario_role.c', 'liars/signatures.c', include_directories: inc,
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_addresses',
   executable('scenario_addresses', 'scenario_addresses.c', 'liars/signatures.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),

@@ -91,7 +91,8 @@ static void stall_find_unsigning(struct mk_group *g, struct mk_stall *io, unsign
         io->unsigning[io->n_unsigning++] = *p;
     }
     /* A leader can withhold entries from the others, so it is the first to suspect. */
-    io->by_leader = mk_peer_among(&io->leader, io->unsigning, io->n_unsigning);
+    io->by_leader = !mk_order_is(g, MK_ORDER_LEADERLESS) &&
+                    mk_peer_among(&io->leader, io->unsigning, io->n_unsigning);
 }
 
 static bool stall_find(struct mk_group *g, struct mk_stall *io)

@@ -50,3 +50,16 @@ bool mk_group_settled(const struct mk_group *g)
 {
     return mk_order_is(g, MK_ORDER_SETTLED);
 }
+
+int mk_group_transfer(struct mk_group *g, const struct mk_peer *to)
+{
+    return g->ordering->transfer(g, to, NULL);
+}
+
+bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term)
+{
+    if (!g->order.is_open || !mk_order_is(g, MK_ORDER_HAS_LOG))
+        return false;
+    *ret_last_term = mk_order_index(g, MK_ORDER_LAST_TERM);
+    return true;
+}

@@ -88,6 +88,8 @@ enum mk_order_index {
     MK_ORDER_DURABLE,
     MK_ORDER_LAST,
     MK_ORDER_VOTERS_SET, /* the last entry that changed who takes part */
+    MK_ORDER_LAST_TERM,  /* no index: of two logs, the one with the higher value is newer */
+    MK_ORDER_VIEW,       /* no index: the present view of Simplex; 0 under Raft */
 };
 
 enum mk_order_fact {
@@ -106,11 +108,17 @@ enum mk_order_fact {
     MK_ORDER_IDLE,        /* the whole committee rests */
     MK_ORDER_SETTLED,     /* exactly the roster votes, and no change is under way */
     MK_ORDER_MARKS_FAST,  /* somebody may wait for certificates, here or elsewhere */
+    MK_ORDER_LEADERLESS,  /* the hub neither orders the log nor knows more of it than others */
     /* Of another member. */
     MK_ORDER_TAKES_PART, /* it is sent the log */
     MK_ORDER_NEEDS_SLOT, /* it may take part, although it is not on the roster */
     MK_ORDER_LOST_DISK,  /* it is linked, but not with a disk that votes */
     MK_ORDER_SENDS_SOON, /* a message to it can wait for one of the ordering's */
+};
+
+struct mk_order_standing {
+    const char *place;     /* as mk_group_place() */
+    uint64_t missed_turns; /* in this epoch, since this process started */
 };
 
 /* --- events ----------------------------------------------------------------------------------- */
@@ -197,6 +205,12 @@ struct mk_order_ops {
     /** The member, perhaps this one, that all others must be linked to and that hears from them
      * first. Results and signatures go there without delay. NULL: there is none at present. */
     struct mk_member *(*hub)(struct mk_group *g);
+    /** As mk_group_transfer(). asker is the member whose key asks; NULL: the operator or this node.
+     * MK_EREFUSED: that member would get the role itself. */
+    int (*transfer)(struct mk_group *g, const struct mk_peer *to, const struct mk_member *asker);
+    /** As mk_host_expect(). Only for an ordering that is LEADERLESS. */
+    void (*expect)(struct mk_group *g, unsigned duty, uint64_t step, uint64_t within_ms);
+    struct mk_order_standing (*standing)(const struct mk_member *m);
     /** As the hub: the last entry that m is known to have stored. Otherwise 0. */
     uint64_t (*stored_by)(const struct mk_member *m);
     /** Fills in the ordering's part of the operator's status. */

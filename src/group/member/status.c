@@ -364,6 +364,13 @@ bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_p
     return true;
 }
 
+const char *mk_group_place(const struct mk_group *g, unsigned i)
+{
+    const struct mk_member *m = mk_member_at(g, i);
+
+    return m != NULL ? g->ordering->standing(m).place : "none";
+}
+
 bool mk_group_link_news(struct mk_group *g, struct mk_group_link *ret)
 {
     for (unsigned i = 0; i < g->members.n; i++) {

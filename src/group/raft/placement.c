@@ -103,13 +103,14 @@ uint64_t mk_placement_deadline(const struct mk_group *g)
     return mk_group_leads(g) && g->placement.far ? placement_due_ns(g) : UINT64_MAX;
 }
 
-int mk_group_transfer(struct mk_group *g, const struct mk_peer *to)
+int mk_raft_transfer(struct mk_group *g, const struct mk_peer *to, const struct mk_member *asker)
 {
     struct mk_member_message msg = {.tag = mk_member_message_Transfer};
     struct mk_member *leader = mk_member_leader(g);
     uint64_t id = 0;
     int rv;
 
+    (void)asker;
     if (to != NULL)
         msg.u.transfer = (struct mk_opt_peer){.some = true, .v = *to};
     if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED)

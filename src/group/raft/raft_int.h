@@ -215,6 +215,9 @@ struct mk_order_entry mk_raft_entry(const struct mk_group *g, uint64_t index);
 uint64_t mk_raft_index(const struct mk_group *g, enum mk_order_index which);
 struct mk_member *mk_raft_hub(struct mk_group *g);
 bool mk_raft_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_member *m);
+int mk_raft_transfer(struct mk_group *g, const struct mk_peer *to, const struct mk_member *asker);
+struct mk_order_standing mk_raft_standing(const struct mk_member *m);
+bool mk_raft_has_log(const struct mk_group *g);
 uint64_t mk_raft_stored_by(const struct mk_member *m);
 void mk_raft_describe(const struct mk_group *g, struct mk_group_status *ret);
 

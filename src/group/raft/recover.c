@@ -21,17 +21,14 @@
 #include "group/raft/raft_int.h"
 #include "group/recovery/mend.h"
 
-bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term)
+bool mk_raft_has_log(const struct mk_group *g)
 {
     const struct mk_server *s;
 
     if (g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED || g->mend.forgot)
         return false;
     s = mk_configuration_find(mk_consensus_configuration(g->drive.raft), g->found.raft_id);
-    if (s == NULL || s->role != MK_SERVER_VOTER)
-        return false;
-    *ret_last_term = mk_consensus_last_term(g->drive.raft);
-    return true;
+    return s != NULL && s->role == MK_SERVER_VOTER;
 }
 
 /* A peer of the newest roster that has no conversation with us; NULL: none. */

@@ -58,6 +58,10 @@ uint64_t mk_raft_index(const struct mk_group *g, enum mk_order_index which)
         return mk_consensus_stored(g->drive.raft);
     case MK_ORDER_LAST:
         return mk_consensus_last(g->drive.raft);
+    case MK_ORDER_VIEW:
+        break;
+    case MK_ORDER_LAST_TERM:
+        return mk_consensus_last_term(g->drive.raft);
     case MK_ORDER_VOTERS_SET:
         return mk_consensus_changed_at(g->drive.raft);
     }
@@ -86,7 +90,7 @@ bool mk_raft_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_
     case MK_ORDER_TAKES_DUE:
         return mk_group_leads(g);
     case MK_ORDER_HAS_LOG:
-        return mk_group_has_log(g, &(uint64_t){0});
+        return mk_raft_has_log(g);
     case MK_ORDER_ALONE:
         return mk_role_votes_alone(g);
     case MK_ORDER_CAUGHT_UP:
@@ -109,6 +113,8 @@ bool mk_raft_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_
         return mk_voters_are_settled(g);
     case MK_ORDER_MARKS_FAST:
         return mk_marks_awaited(g);
+    case MK_ORDER_LEADERLESS:
+        return false;
     case MK_ORDER_TAKES_PART:
         return m->raft_id != 0 &&
                mk_configuration_find(mk_consensus_configuration(g->drive.raft), m->raft_id) != NULL;
@@ -155,12 +161,12 @@ void mk_raft_describe(const struct mk_group *g, struct mk_group_status *ret)
         ret->leader = *mk_net_self(g->net);
 }
 
-const char *mk_group_place(const struct mk_group *g, unsigned i)
+static const char *status_place(const struct mk_member *m)
 {
-    const struct mk_member *m = mk_member_at(g, i);
+    const struct mk_group *g = m->g;
     const struct mk_server *s = NULL;
 
-    if (m == NULL || g->drive.raft == NULL)
+    if (g->drive.raft == NULL)
         return "none";
     s = mk_configuration_find(mk_consensus_configuration(g->drive.raft),
                               m->i == g->members.self ? g->found.raft_id : m->raft_id);
@@ -172,4 +178,9 @@ const char *mk_group_place(const struct mk_group *g, unsigned i)
     if (!m->in_roster && s->role == MK_SERVER_VOTER)
         return "leaving";
     return s->role == MK_SERVER_VOTER ? "voter" : "learner";
+}
+
+struct mk_order_standing mk_raft_standing(const struct mk_member *m)
+{
+    return (struct mk_order_standing){status_place(m)};
 }

@@ -60,6 +60,7 @@ void mk_sx_block_expand(struct mk_sx *x, struct mk_bytes payload)
         mk_buf_put(&entry, input.p, input.n);
         blocks_log(x, MK_SX_INPUT, &entry);
         mk_sx_queues_remove(x, &x->log.v[x->log.n - 1].input);
+        mk_sx_duties_note_input(x, input);
         if (in == x->current)
             mk_sx_epoch_follow(x, input);
     }
@@ -78,6 +79,7 @@ void mk_sx_block_append(struct mk_sx *x, const struct mk_simplex_ref *ref,
     mk_encode(&entry, &mk_sx_header_type, &h);
     blocks_log(x, MK_SX_HEADER, &entry);
     mk_buf_done(&entry);
+    mk_sx_count_turns(x, b->parent.view, ref->view);
     x->current->tip = *ref;
     if (h.invalid.n == 0)
         mk_sx_block_expand(x, b->payload);

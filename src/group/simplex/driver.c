@@ -8,7 +8,7 @@
 #include "net/bulk.h"
 #include "state/statements.h"
 
-#define DRIVER_HUB_NS (3 * MK_S) /* between looks at whether the hub still answers */
+#define DRIVER_HUB_NS (3 * MK_S) /* between looks at whether the hub and its quorum answer */
 
 bool mk_sx_is_chosen(const struct mk_env *e, const struct mk_trust *trust,
                      const struct mk_roster *first)
@@ -34,6 +34,12 @@ static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg
         break;
     case mk_sx_message_Highest:
         p->highest = msg->u.highest;
+        break;
+    case mk_sx_message_Role:
+        mk_sx_role_received(m, &msg->u.role);
+        break;
+    case mk_sx_message_Stored:
+        p->stored = msg->u.stored;
         break;
     case mk_sx_message_AskSnapshot:
         mk_sx_transfer_asked(m);
@@ -63,6 +69,7 @@ static void driver_greet(struct mk_sx *x, struct mk_member *m)
 {
     mk_conv_widen(m->conv, MK_SX_QUEUE_BYTES);
     x->peers[m->i].relayed = 0;
+    x->peers[m->i].told_role = (struct mk_sx_role){0};
     x->reads.again_ns = 0;
     mk_sx_evidence_ask(m);
     mk_sx_instances_link(m, true);
@@ -76,6 +83,8 @@ static void driver_receive(struct mk_member *m, const struct mk_member_message *
     struct mk_fault why = {{0}};
     struct mk_sx_message msg;
 
+    if (outer->tag == mk_member_message_Transfer && m->in_roster && mk_order_is_hub(g))
+        (void)mk_sx_role_transfer(g, outer->u.transfer.some ? &outer->u.transfer.v : NULL, m);
     if (outer->tag != mk_member_message_Raft || !g->order.is_open || g->restored.listens ||
         g->life.state == MK_GROUP_FAILED)
         return;
@@ -123,6 +132,8 @@ static void driver_notify(struct mk_group *g, const struct mk_order_event *e)
         driver_forget(&x->peers[e->member->i]);
     } else if (e->kind == MK_ORDER_SEATS || e->kind == MK_ORDER_RESUMED) {
         mk_group_wake(g);
+    } else if (e->kind == MK_ORDER_STEP_ASIDE) {
+        mk_sx_role_step_aside(x, e->n);
     } else if (e->kind == MK_ORDER_MARK_WANTED) {
         driver_help_to_seal(x, e->n);
     } else if (e->kind == MK_ORDER_LOG_PINNED && x->current != NULL) {
@@ -167,6 +178,8 @@ static void driver_after_applying(struct mk_sx *x)
     struct mk_group *g = x->g;
 
     mk_sx_reads_turn(x);
+    mk_sx_role_turn(x);
+    mk_sx_tell_progress(x);
     if (mk_group_may(g, MK_SUBMIT)) {
         mk_sx_seat_turn(x);
         mk_sx_change_turn(x);
@@ -187,7 +200,7 @@ static void driver_plan_next_turn(struct mk_sx *x)
         polls = polls || (g->members.v[i]->up && !mk_member_is_live(g->members.v[i]));
     if (polls)
         mk_sx_wake_at(x, mk_now(g->env) + MK_SX_POLL_NS);
-    if (mk_order_remote_hub(g) != NULL)
+    if (x->was_available && g->members.n > 1)
         mk_sx_wake_at(x, mk_now(g->env) + DRIVER_HUB_NS);
     if (x->was_waiting != mk_sx_queues_wait(x))
         mk_group_wake(g);
@@ -260,6 +273,9 @@ const struct mk_order_ops mk_simplex_ordering = {
     .index = mk_sx_index,
     .holds = mk_sx_holds,
     .hub = mk_sx_hub,
+    .transfer = mk_sx_role_transfer,
+    .expect = mk_sx_expect,
+    .standing = mk_sx_standing,
     .stored_by = mk_sx_stored_by,
     .describe = mk_sx_describe,
     .warn = mk_sx_warn,

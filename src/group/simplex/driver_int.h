@@ -12,6 +12,8 @@
 #include "group/simplex/formats.h"
 #include "simplex/simplex.h"
 
+#include <internal/duties.h>
+
 #define MK_SX_WEIGHT_MAX 1024u /* commands and other inputs of a block */
 /* A queue that has reached either limit takes no more. */
 #define MK_SX_QUEUE_BYTES ((size_t)4 << 20)
@@ -29,6 +31,8 @@ struct mk_sx_instance {
     struct mk_simplex_ref tip; /* its last block in the log */
     uint64_t end;              /* the index of the Changed that has ended it; 0: none has */
     struct mk_simplex *core;   /* NULL until its first turn */
+    /* By place: its views without a block, in the chain that this process has finalized. */
+    uint64_t missed[MK_ROSTER_MAX];
 };
 
 struct mk_sx_entry {
@@ -45,9 +49,23 @@ struct mk_sx_queue {
     size_t n, bytes;
 };
 
+/** The turns that a member has missed in a row. */
+struct mk_sx_misses {
+    uint64_t n, first_ns, last_ns;
+};
+
+/** See mk_host_expect(). */
+struct mk_sx_duty {
+    uint64_t step, within_ms, since_ns;
+    uint64_t holders; /* of the role, who have left this step undone */
+};
+
 /** What is kept for a member's slot while its conversation lasts. */
 struct mk_sx_peer {
     struct mk_sx_queue queue;
+    struct mk_sx_role role, told_role;
+    struct mk_sx_misses misses;
+    uint64_t stored, told_stored;   /* its last durable entry, and what it knows of ours */
     uint64_t relayed;               /* the number of the last own input that it was sent */
     bool needs_repair;              /* it may have missed messages of the core */
     uint64_t asks;                  /* its round of reads that is not answered yet; 0: none */
@@ -106,6 +124,16 @@ struct mk_sx {
         bool is_admitted;
         uint64_t again_ns;
     } seat;
+    struct {
+        uint64_t term;               /* 0: none is known yet */
+        const struct mk_member *hub; /* in the last turn */
+        uint64_t offered, offer_ns;  /* the term that this holder hands over to, and until when */
+        uint64_t join_ns;            /* when it stops waiting for agreement; 0: it does not wait */
+        uint64_t request_ns[MK_MEMBERS_MAX]; /* before which that slot may not ask again */
+        uint64_t progress_ns;                /* before which the hub gets no further Stored */
+        bool can_work;
+    } role;
+    struct mk_sx_duty duties[MK_DUTY_ANY_COMMAND + 1];
     struct {
         uint64_t epoch;
         struct mk_buf ids; /* of the roster changes that were asked for in it */
@@ -226,6 +254,7 @@ bool mk_sx_is_linked(const struct mk_member *m); /* and it has a log */
 bool mk_sx_has_room(const struct mk_member *m);  /* for messages that can wait */
 bool mk_sx_is_available(const struct mk_sx *x);  /* a quorum answers */
 void mk_sx_tell_sync_time(struct mk_sx *x);
+void mk_sx_tell_progress(struct mk_sx *x);
 uint64_t mk_sx_timeout_ns(const struct mk_sx *x);
 
 /* --- queues.c --------------------------------------------------------------------------------- */
@@ -255,7 +284,7 @@ int mk_sx_snapshot(struct mk_group *g, enum mk_snapshot_step step, struct mk_ord
 struct mk_order_entry mk_sx_entry(const struct mk_group *g, uint64_t index);
 uint64_t mk_sx_index(const struct mk_group *g, enum mk_order_index which);
 bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_member *m);
-struct mk_member *mk_sx_hub(struct mk_group *g);
+struct mk_order_standing mk_sx_standing(const struct mk_member *m);
 uint64_t mk_sx_stored_by(const struct mk_member *m);
 void mk_sx_describe(const struct mk_group *g, struct mk_group_status *io);
 bool mk_sx_warn(const struct mk_group *g, bool of_disk, char ret[MK_REASON_MAX]);
@@ -274,6 +303,29 @@ void mk_sx_transfer_offered(struct mk_member *m, const struct mk_sx_snapshot *s)
 bool mk_sx_transfer_allows(const struct mk_sx *x, const struct mk_member *m, uint64_t size);
 void mk_sx_transfer_end(struct mk_sx *x);
 void mk_sx_transfer_turn(struct mk_sx *x);
+
+/* --- role.c ----------------------------------------------------------------------------------- */
+
+struct mk_member *mk_sx_hub(struct mk_group *g);
+int mk_sx_role_transfer(struct mk_group *g, const struct mk_peer *to,
+                        const struct mk_member *asker);
+/** If this member leads, it hands over to one of those slots, as bits. */
+void mk_sx_role_step_aside(struct mk_sx *x, uint64_t slots);
+void mk_sx_role_received(struct mk_member *m, const struct mk_sx_role *r);
+void mk_sx_role_turn(struct mk_sx *x);
+
+/* --- duties.c --------------------------------------------------------------------------------- */
+
+/** A block of that view, with a parent of that view, is finalized. */
+void mk_sx_count_turns(struct mk_sx *x, uint64_t parent, uint64_t view);
+bool mk_sx_misses_turns(const struct mk_member *m);
+void mk_sx_expect(struct mk_group *g, unsigned duty, uint64_t step, uint64_t within_ms);
+void mk_sx_duties_note_input(struct mk_sx *x, struct mk_bytes input); /* it is finalized */
+void mk_sx_duties_turn(struct mk_sx *x);
+void mk_sx_duties_pass_on(struct mk_sx *x); /* to a new holder of the role */
+bool mk_sx_duties_are_overdue(struct mk_sx *x);
+/** The changes of the role since the oldest known work became due, divided by the roster's size. */
+uint64_t mk_sx_duties_rounds(const struct mk_sx *x);
 
 /* --- reads.c ---------------------------------------------------------------------------------- */
 

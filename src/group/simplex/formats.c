@@ -4,6 +4,7 @@
 MK_BLOB_DEFINE(mk_sx_tail, MK_SX_TAIL_MAX)
 MK_STRUCT_DEFINE(mk_sx_header, "BlockHeader", MK_SX_HEADER_TABLE)
 MK_STRUCT_DEFINE(mk_sx_snapshot, "AnchoredSnapshot", MK_SX_SNAPSHOT_TABLE)
+MK_STRUCT_DEFINE(mk_sx_role, "RoleReport", MK_SX_ROLE_TABLE)
 MK_STRUCT_DEFINE(mk_sx_input, "RelayedInput", MK_SX_INPUT_TABLE)
 MK_STRUCT_DEFINE(mk_sx_highest, "HighestView", MK_SX_HIGHEST_TABLE)
 MK_STRUCT_DEFINE(mk_sx_position, "ViewPosition", MK_SX_POSITION_TABLE)

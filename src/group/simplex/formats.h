@@ -67,6 +67,13 @@ MK_STRUCT_DECLARE(mk_sx_certs, MK_SX_CERTS_TABLE)
 MK_STRUCT_DECLARE(mk_sx_compared, MK_SX_COMPARED_TABLE)
 MK_SEQ_DECLARE(mk_sx_comparisons, mk_sx_compared)
 
+/* The sender's part in the election of role.c. Zeros: it wants no other term, or names nobody. */
+#define MK_SX_ROLE_TABLE(F, S) \
+    F(S, mk_u64, wants)        \
+    F(S, mk_u64, backs)        \
+    F(S, mk_peer, names)
+MK_STRUCT_DECLARE(mk_sx_role, MK_SX_ROLE_TABLE)
+
 /* It travels as the bytes of the member message Raft. Seat is a newcomer's answer to Prepare. */
 #define MK_SX_MESSAGE_TABLE(F, S)               \
     F(S, Core, 0, mk_simplex_message, core)     \
@@ -79,7 +86,9 @@ MK_SEQ_DECLARE(mk_sx_comparisons, mk_sx_compared)
     F(S, Seat, 7, mk_signed_claim, seat)        \
     F(S, SyncTime, 8, mk_u64, sync_ns)          \
     F(S, AskCerts, 9, mk_sx_span, ask_certs)    \
-    F(S, Certs, 10, mk_sx_certs, certs)
+    F(S, Certs, 10, mk_sx_certs, certs)         \
+    F(S, Role, 20, mk_sx_role, role)            \
+    F(S, Stored, 21, mk_u64, stored)
 MK_ENUM_DECLARE(mk_sx_message, MK_SX_MESSAGE_TABLE)
 
 #endif

@@ -9,6 +9,7 @@
 #define LINKS_TIMEOUT_SYNCS 4u
 #define LINKS_SYNC_MAX_NS (4 * MK_S)    /* a disk that hung once must not delay later views */
 #define LINKS_SYNC_STEP_NS (20 * MK_MS) /* a smaller change is not worth a message */
+#define LINKS_PROGRESS_NS (250 * MK_MS)
 
 _Static_assert(MK_SIMPLEX_MESSAGE_MAX < MK_WIRE_RAFT_MAX, "the core's messages fit a link");
 
@@ -71,6 +72,22 @@ void mk_sx_tell_sync_time(struct mk_sx *x)
                        &(struct mk_sx_message){mk_sx_message_SyncTime, .u.sync_ns = ns}))
             *told = ns;
     }
+}
+
+/* Nobody acknowledges entries, but the hub's status shows how far each member is. */
+void mk_sx_tell_progress(struct mk_sx *x)
+{
+    const struct mk_sx_message msg = {mk_sx_message_Stored, .u.stored = x->journal.durable};
+    struct mk_member *hub = mk_order_remote_hub(x->g);
+
+    if (hub == NULL || x->peers[hub->i].told_stored == msg.u.stored)
+        return;
+    if (mk_now(x->g->env) >= x->role.progress_ns) {
+        x->role.progress_ns = mk_now(x->g->env) + LINKS_PROGRESS_NS;
+        if (mk_sx_send(hub, &msg))
+            x->peers[hub->i].told_stored = msg.u.stored;
+    }
+    mk_sx_wake_at(x, x->role.progress_ns);
 }
 
 /* The slowest disk of the fastest quorum. A liar's counts only while its vote is needed. */

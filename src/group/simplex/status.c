@@ -32,6 +32,10 @@ uint64_t mk_sx_index(const struct mk_group *g, enum mk_order_index which)
         return x->journal.durable;
     case MK_ORDER_VOTERS_SET:
         return mk_state_membership_index(g->st);
+    case MK_ORDER_LAST_TERM:
+        return x->current != NULL ? x->current->roster.epoch : 0;
+    case MK_ORDER_VIEW:
+        return mk_sx_status(x).view;
     }
     return 0;
 }
@@ -51,21 +55,26 @@ bool mk_sx_can_sign(const struct mk_member *m)
     return m->founded && !m->sign_wait && !status_lost_disk(m);
 }
 
-/* Leaders change with each view, but services want one member that runs their drivers. That is the
- * first one that works. It has no power over the log, and members may disagree on who it is. */
-struct mk_member *mk_sx_hub(struct mk_group *g)
+struct mk_order_standing mk_sx_standing(const struct mk_member *m)
 {
-    const struct mk_peers *peers = &g->reseat.roster.peers;
+    const struct mk_group *g = m->g;
+    const struct mk_sx_instance *in = g->simplex->current;
+    const bool is_self = m->i == g->members.self;
+    const bool has_seat = is_self ? g->simplex->seat.is_admitted : !status_lost_disk(m);
 
-    if (!mk_sx_is_available(g->simplex))
-        return NULL;
-    for (size_t i = 0; i < peers->n; i++) {
-        struct mk_member *m = mk_members_find(g, &peers->v[i]);
-
-        if (mk_sx_can_sign(m) && mk_roster_has(&g->simplex->current->roster, &peers->v[i]))
-            return m;
+    if (in == NULL)
+        return (struct mk_order_standing){"none"};
+    for (size_t i = 0; i < in->roster.peers.n; i++) {
+        if (mk_peer_eq(&in->peers[i], &m->peer))
+            return (struct mk_order_standing){!m->in_roster ? "leaving"
+                                              : has_seat    ? "voter"
+                                                            : "joining",
+                                              in->missed[i]};
     }
-    return NULL;
+    if (is_self ? !m->in_roster && mk_sx_is_available(g->simplex) : mk_sx_is_linked(m))
+        return (struct mk_order_standing){"learner"};
+    return (struct mk_order_standing){m->in_roster || mk_rosters_expect(g, &m->peer) ? "joining"
+                                                                                     : "none"};
 }
 
 static bool status_is_settled(const struct mk_group *g)
@@ -90,7 +99,8 @@ bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_me
         return mk_sx_is_available(x) && mk_sx_takes_part(x) &&
                mk_state_index(g->st) >= x->opened_at;
     case MK_ORDER_HAS_LOG:
-        return g->order.is_open && x->seat.is_admitted;
+        return g->order.is_open && x->seat.is_admitted && mk_sx_takes_part(x) &&
+               g->life.state != MK_GROUP_FAILED;
     case MK_ORDER_CAUGHT_UP:
     case MK_ORDER_INHERITED:
         return x->reads.goal != 0 && mk_state_index(g->st) >= x->reads.goal;
@@ -102,6 +112,7 @@ bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_me
     case MK_ORDER_SETTLED:
         return status_is_settled(g);
     case MK_ORDER_MARKS_FAST:
+    case MK_ORDER_LEADERLESS:
         return true;
     case MK_ORDER_TAKES_PART:
         return mk_sx_is_linked(m);
@@ -119,12 +130,12 @@ bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_me
     return false;
 }
 
-/* Nobody acknowledges entries, so this is what the member last said that it has applied. */
 uint64_t mk_sx_stored_by(const struct mk_member *m)
 {
     if (!mk_order_is_hub(m->g))
         return 0;
-    return m->i == m->g->members.self ? m->g->simplex->journal.durable : m->applied;
+    return m->i == m->g->members.self ? m->g->simplex->journal.durable
+                                      : m->g->simplex->peers[m->i].stored;
 }
 
 static uint64_t status_failed_views(const struct mk_sx *x)
@@ -139,10 +150,13 @@ void mk_sx_describe(const struct mk_group *g, struct mk_group_status *io)
     const struct mk_sx *x = g->simplex;
     const struct mk_member *hub = mk_sx_hub(x->g);
 
-    io->term = mk_sx_status(x).view;
+    if (io->state == MK_GROUP_LEADING && hub != g->members.v[g->members.self])
+        io->state = MK_GROUP_FOLLOWING; /* links fall silent between turns */
+    io->term = x->role.term;
     io->vote = mk_sx_status(x).voting ? g->found.raft_id : 0;
     io->timeout_ms = (uint32_t)(mk_sx_timeout_ns(x) / MK_MS);
-    io->failed_terms = (unsigned)status_failed_views(x);
+    /* A busy committee always has an open view, and one more for each member that is down. */
+    io->failed_terms = (unsigned)(status_failed_views(x) / (g->reseat.roster.peers.n + 1));
     io->commit = io->last = mk_sx_last(x);
     io->snapshot = x->log.snapshot;
     io->quiet = mk_order_is(g, MK_ORDER_IDLE);

@@ -3,10 +3,12 @@
  * A host is a member's (host.c: it has a group) or a replica's (mirror.c: it has a bond); a driver
  * sees the same interface on both. Requests that are under way when the driver stops are dropped
  * without their callback, since their memory went with it. */
+#include "group/core/order.h"
 #include "group/core/distance.h"
 #include "node/node.h"
 #include "node/notes.h"
 
+#include <internal/duties.h>
 #include <mosaik/distrust.h>
 #include <mosaik/distance.h>
 #include <mosaik/keepalive.h>
@@ -79,6 +81,17 @@ bool mk_host_tolerates_liars(const struct mk_host *h)
 bool mk_host_sealed(struct mk_host *h, struct mk_sighting *s, struct mk_bytes fact)
 {
     return h->group == NULL || mk_group_sealed(h->group, s, fact);
+}
+
+bool mk_host_checks_leader(const struct mk_host *h)
+{
+    return h->group != NULL && mk_order_is(h->group, MK_ORDER_LEADERLESS);
+}
+
+void mk_host_expect(struct mk_host *h, unsigned duty, uint64_t step, uint64_t within_ms)
+{
+    if (mk_host_checks_leader(h))
+        h->group->ordering->expect(h->group, duty, step, within_ms);
 }
 
 /* --- the node's key --------------------------------------------------------------------------- */

@@ -4,6 +4,8 @@
  * carries its own authority (the signatures in the proposal); another leader, or a check, is
  * granted only to the present operator, and its members, as the link proves
  * them. */
+#include "group/core/core.h"
+#include "group/core/order.h"
 #include "group/group.h"
 #include "group/admin/access.h"
 #include "group/certificates/conflicts.h"
@@ -26,13 +28,20 @@ static const struct mk_conv_cbs conv_cbs = {.message = operate_on_message};
 static int operate_transfer(struct mk_host *h, struct mk_conv *c, const struct mk_opt_peer *to,
                             struct mk_fault *fault)
 {
+    const struct mk_peer *asker = mk_link_peer(c->link);
+    struct mk_group *g = h->group;
     int rv;
 
-    if (!mk_group_obeys(h->group, mk_link_peer(c->link)))
+    if (!mk_group_obeys(g, asker))
         return mk_fault(
             fault, MK_EREFUSED,
             "only the operator or a member may move leadership; give the operator's key");
-    rv = mk_group_transfer(h->group, to->some ? &to->v : NULL);
+    rv = g->ordering->transfer(g, to->some ? &to->v : NULL,
+                               mk_group_is_operator(g, asker) ? NULL : mk_members_find(g, asker));
+    if (rv == MK_EREFUSED)
+        return mk_fault(fault, rv,
+                        "a member may not move leadership to itself; "
+                        "ask the leader, with its own key or the operator's");
     if (rv == MK_ENOTFOUND)
         return mk_fault(fault, rv, "that peer has no vote here; choose a voting member");
     return rv == 0 ? 0 : mk_fault(fault, rv, "no leader is known here now");

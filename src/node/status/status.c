@@ -1,5 +1,6 @@
 /* status.c - what a node says of itself, as one JSON object: what its network handle says
  * (status_network.c), and each component as it runs here. */
+#include "group/core/order.h"
 #include "collections/certificate.h"
 #include "collections/certificate.h"
 #include "node/status/stall.h"
@@ -352,6 +353,8 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "state", json_string(mk_group_state_name(st.state)));
     json_object_set_new(o, "leader", st.has_leader ? json_id(&st.leader) : json_null());
     mk_json_u64(o, "term", st.term);
+    if (h->group->order.is_open && mk_order_is(h->group, MK_ORDER_LEADERLESS))
+        mk_json_u64(o, "view", mk_order_index(h->group, MK_ORDER_VIEW));
     mk_json_u64(o, "election_timeout_ms", st.timeout_ms);
     mk_json_u64(o, "failed_terms", st.failed_terms);
     mk_json_u64(o, "epoch", st.epoch);

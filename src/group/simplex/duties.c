@@ -1,0 +1,120 @@
+/* duties.c - finds the reasons to object to a leading member: missed turns, and overdue work. */
+#include "group/core/core.h"
+#include "group/core/wake.h"
+#include "group/simplex/driver_int.h"
+#include "state/retirement.h"
+
+#define DUTIES_MISSED_TURNS 3u
+#define DUTIES_MISSED_NS (5 * MK_S) /* a member that is cut off needs time to notice that */
+#define DUTIES_DOUBLINGS_MAX 4u
+
+/* --- turns ------------------------------------------------------------------------------------ */
+
+void mk_sx_count_turns(struct mk_sx *x, uint64_t parent, uint64_t view)
+{
+    const uint64_t n = x->current->roster.peers.n, now = mk_now(x->g->env);
+
+    MK_ASSERT(parent < view);
+    for (uint64_t v = parent + 1; v <= mk_min(view, parent + n); v++) {
+        const struct mk_member *m = mk_members_find(x->g, &x->current->peers[(v - 1) % n]);
+        const uint64_t missed = (view - v + n - 1) / n;
+        struct mk_sx_misses *run;
+
+        x->current->missed[(v - 1) % n] += missed;
+        if (m == NULL)
+            continue;
+        run = &x->peers[m->i].misses;
+        /* An absence of either side is not held against a member that has returned. */
+        if ((view - v) % n == 0 || !mk_sx_can_sign(m) || x->reads.goal == 0)
+            *run = (struct mk_sx_misses){0};
+        else
+            *run = (struct mk_sx_misses){run->n + missed, run->n > 0 ? run->first_ns : now, now};
+    }
+}
+
+bool mk_sx_misses_turns(const struct mk_member *m)
+{
+    const struct mk_sx_misses *run = &m->g->simplex->peers[m->i].misses;
+
+    return run->n >= DUTIES_MISSED_TURNS && run->last_ns >= run->first_ns + DUTIES_MISSED_NS;
+}
+
+/* --- work ------------------------------------------------------------------------------------- */
+
+void mk_sx_expect(struct mk_group *g, unsigned duty, uint64_t step, uint64_t within_ms)
+{
+    struct mk_sx_duty *d;
+
+    MK_ASSERT(duty < MK_COUNT(g->simplex->duties));
+    d = &g->simplex->duties[duty];
+    if (d->within_ms == 0 && within_ms == 0)
+        return;
+    if (d->step != step || d->within_ms == 0 || within_ms == 0) {
+        *d = (struct mk_sx_duty){.step = step, .since_ns = mk_now(g->env)};
+        mk_group_wake(g);
+    }
+    d->within_ms = mk_min(within_ms, UINT32_MAX);
+}
+
+void mk_sx_duties_note_input(struct mk_sx *x, struct mk_bytes input)
+{
+    struct mk_sx_duty *d = &x->duties[MK_DUTY_ANY_COMMAND];
+    struct mk_arena arena = {0};
+    struct mk_logged e;
+
+    if (d->within_ms != 0 && x->role.hub != NULL &&
+        mk_decode(&e, &mk_logged_type, input, &arena, NULL) == 0 && e.tag == mk_logged_Write &&
+        mk_peer_eq(&e.u.write.sender, &x->role.hub->peer)) {
+        d->since_ns = mk_now(x->g->env);
+        d->holders = 0;
+    }
+    mk_arena_done(&arena);
+}
+
+void mk_sx_duties_turn(struct mk_sx *x)
+{
+    const struct mk_group *g = x->g;
+    const bool was_possible = x->role.can_work;
+
+    x->role.can_work = mk_order_is(g, MK_ORDER_CAUGHT_UP) && !mk_state_is_paused(g->st) &&
+                       !mk_state_retired(g->st);
+    if (!was_possible)
+        for (size_t i = 0; i < MK_COUNT(x->duties); i++)
+            x->duties[i].since_ns = mk_now(g->env);
+}
+
+void mk_sx_duties_pass_on(struct mk_sx *x)
+{
+    for (size_t i = 0; i < MK_COUNT(x->duties); i++) {
+        x->duties[i].since_ns = mk_now(x->g->env);
+        x->duties[i].holders += x->duties[i].within_ms != 0;
+    }
+}
+
+/* Work that no member can do must not keep the role moving quickly, so the wait doubles. */
+bool mk_sx_duties_are_overdue(struct mk_sx *x)
+{
+    const size_t n = x->current->roster.peers.n;
+
+    for (const struct mk_sx_duty *d = x->duties; d < x->duties + MK_COUNT(x->duties); d++) {
+        uint64_t due_ns;
+
+        if (d->within_ms == 0 || !x->role.can_work)
+            continue;
+        due_ns = d->since_ns + ((d->within_ms * MK_MS + 2 * n * mk_sx_timeout_ns(x))
+                                << mk_min(d->holders / n, DUTIES_DOUBLINGS_MAX));
+        if (mk_now(x->g->env) >= due_ns)
+            return true;
+        mk_sx_wake_at(x, due_ns);
+    }
+    return false;
+}
+
+uint64_t mk_sx_duties_rounds(const struct mk_sx *x)
+{
+    uint64_t holders = 0;
+
+    for (size_t i = 0; i < MK_DUTY_ANY_COMMAND; i++)
+        holders = mk_max(holders, x->duties[i].holders);
+    return holders / x->current->roster.peers.n;
+}
