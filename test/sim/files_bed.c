@@ -1,5 +1,6 @@
 /* files_bed.c - see files_bed.h. */
 #include "files_bed.h"
+#include "group/core/order.h"
 
 #include "group/files/disk.h"
 #include "group/files/files.h"
@@ -98,7 +99,8 @@ static struct mk_reference reference_of(const struct files_bed *b, unsigned depl
                                  .deployed_content = {{3, (uint8_t)deployment}},
                                  .roster = {id, 1, .peers = {b->peers, b->options.members}},
                                  .addresses = b->addresses,
-                                 .n_addresses = FILES_NODES};
+                                 .n_addresses = FILES_NODES,
+                                 .trust = b->options.trust};
 }
 
 static void member_add(struct files_member *m, unsigned deployment)
@@ -117,6 +119,7 @@ static void member_add(struct files_member *m, unsigned deployment)
         .n_addresses = r.n_addresses,
         .founding = &founding,
         .acl = &b->acl,
+        .trust = r.trust,
         .machine = machine_new(b->options.no_files),
         .inner =
             b->options.private_network ? mk_derive(&r.deployment, MK_STR("private")) : MK_ZERO_ID,
@@ -187,7 +190,7 @@ static unsigned find_leader(struct files_bed *b)
 {
     unsigned i = 0;
 
-    while (i < FILES_NODES && !(files_group(b, i) != NULL && mk_group_leads(files_group(b, i)) &&
+    while (i < FILES_NODES && !(files_group(b, i) != NULL && mk_order_is_hub(files_group(b, i)) &&
                                 mk_group_level(files_group(b, i)) >= MK_PROTOCOL_FILES))
         i++;
     return i;
@@ -224,6 +227,8 @@ static unsigned liar_accept(struct mk_service *s, struct mk_conv *c, struct mk_b
     detail[0] = '\0';
     assert_int_equal(mk_decode(&hello, &mk_file_hello_type, first, &arena, NULL), 0);
     mk_arena_done(&arena);
+    if (m->lie == FILES_BUSY)
+        return MK_CLOSE_BUSY;
     c->cbs = &cbs;
     m->n_lies += hello.request.tag != mk_file_request_Tell;
     if (hello.request.tag == mk_file_request_Put && m->lie == FILES_CLAIMS_STORED)
@@ -446,14 +451,21 @@ int files_propose(struct files_bed *b, unsigned members, struct mk_fault *reterr
     struct mk_peer room[FILES_NODES];
     const struct mk_roster next = {present->deployment, present->epoch + 1, mk_roster_id(present),
                                    peers_of(b, room, members)};
-    struct mk_peer_signature signature = {b->operator_.peer};
+    const bool by_owners = b->options.trust.rule != MK_TRUST_ALL;
+    const size_t n = by_owners ? b->options.members : 1;
+    struct mk_peer_signature signatures[FILES_NODES];
     struct mk_buf message = {0};
 
     mk_proposal_message(&message, &next);
-    mk_sign(&b->operator_, mk_buf_bytes(&message), &signature.signature);
+    for (size_t i = 0; i < n; i++) {
+        const struct mk_key *key = by_owners ? &b->keys[i] : &b->operator_;
+
+        signatures[i].peer = key->peer;
+        mk_sign(key, mk_buf_bytes(&message), &signatures[i].signature);
+    }
     mk_buf_done(&message);
     return mk_hosted_propose(b->members[leader].node, &next,
-                             (struct mk_peer_signatures){&signature, 1}, reterr);
+                             (struct mk_peer_signatures){signatures, n}, reterr);
 }
 
 static bool has_roster(void *arg)

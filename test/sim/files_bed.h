@@ -17,6 +17,7 @@ enum files_lie {
     FILES_WRONG_BYTES,
     FILES_WRONG_START, /* and then it hangs up */
     FILES_SILENT,
+    FILES_BUSY,
     FILES_CLAIMS_STORED,
 };
 
@@ -48,6 +49,7 @@ struct files_options {
     bool closed;      /* only listed clients may write or read */
     bool encrypted, private_network;
     bool no_files; /* the machine has no file store */
+    struct mk_trust trust;
 };
 
 struct files_bed {

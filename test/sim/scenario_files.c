@@ -708,6 +708,81 @@ static void test_a_lost_file_holds_up_no_roster_change(void **state)
     files_bed_free(b);
 }
 
+static struct files_bed *four_on_simplex(uint64_t seed)
+{
+    world_use_simplex(true);
+    return files_bed_new(seed,
+                         (struct files_options){.members = 4, .trust = {MK_TRUST_MAJORITY, 1}});
+}
+
+static int back_to_raft(void **state)
+{
+    (void)state;
+    world_use_simplex(false);
+    return 0;
+}
+
+static void test_withholding_files_does_not_keep_a_liar_on_the_roster(void **state)
+{
+    (void)state;
+    for (enum files_lie lie = FILES_SILENT; lie <= FILES_BUSY; lie++) {
+        struct files_bed *b = four_on_simplex(55);
+
+        files_make_liar(b, 3, lie);
+        for (unsigned i = 0; i < (lie == FILES_SILENT ? 16u : 1u); i++) {
+            const struct files_file f = files_make(b, MIB);
+
+            files_command(b, 0, FILES_COMMIT, &f);
+        }
+        world_run(b->w, 60000);
+        assert_int_equal(files_propose(b, 7, NULL), MK_EREFUSED);
+        world_run(b->w, 70000);
+        assert_int_equal(files_propose(b, 7, NULL), 0);
+        assert_true(files_await_roster(b, 0, 7, FILES_PATIENCE_MS));
+        files_bed_free(b);
+    }
+}
+
+static void test_a_slow_only_holder_is_waited_for(void **state)
+{
+    struct files_bed *b = four_on_simplex(56);
+    const struct files_file f = files_attach(b, 8 * MIB);
+
+    (void)state;
+    files_await_holders(b, 15, &f);
+    world_link(b->w, WORLD_ALL, WORLD_ALL, (struct world_link){100, 400, 0, 40000});
+    for (unsigned i = 0; i < 3; i++)
+        lose_file(b, i, &f);
+    world_run(b->w, 160000);
+    assert_int_equal(files_propose(b, 7, NULL), MK_EREFUSED);
+    files_await_holders(b, 15, &f);
+    files_bed_free(b);
+}
+
+static void test_deleting_takes_the_word_of_a_quorum(void **state)
+{
+    struct files_bed *b = four_on_simplex(57);
+    const struct files_file f = files_attach(b, KIB);
+    const unsigned leader = files_leader(b);
+    struct mk_filestore *s = files_store(b, (leader + 1) % 4);
+    struct mk_file_summary *said[3];
+
+    (void)state;
+    files_await_holders(b, 15, &f);
+    files_command(b, 0, FILES_REMOVE, &f);
+    world_run(b->w, 3000);
+    for (unsigned i = 0; i < 3; i++)
+        said[i] = &mk_file_peer_find(s, &b->peers[(leader + 4 - i) % 4])->summary;
+    said[1]->index = said[2]->index = UINT64_MAX; /* only the leader says that it is current */
+    world_run(b->w, DELETED_MS);
+    assert_int_not_equal(files_disk_used(b, (leader + 1) % 4), 0);
+    said[1]->index = said[2]->index = said[0]->index;
+    said[0]->index = UINT64_MAX;
+    world_run(b->w, DELETED_MS);
+    assert_int_equal(files_disk_used(b, (leader + 1) % 4), 0);
+    files_bed_free(b);
+}
+
 static void test_a_successor_inherits_the_files(void **state)
 {
     struct files_bed *b = three(55);
@@ -837,6 +912,10 @@ int main(void)
         cmocka_unit_test(test_members_are_replaced_one_after_the_other),
         cmocka_unit_test(test_the_only_holder_leaves_only_if_it_is_gone),
         cmocka_unit_test(test_a_lost_file_holds_up_no_roster_change),
+        cmocka_unit_test_teardown(test_withholding_files_does_not_keep_a_liar_on_the_roster,
+                                  back_to_raft),
+        cmocka_unit_test_teardown(test_a_slow_only_holder_is_waited_for, back_to_raft),
+        cmocka_unit_test_teardown(test_deleting_takes_the_word_of_a_quorum, back_to_raft),
         cmocka_unit_test(test_a_successor_inherits_the_files),
         cmocka_unit_test(test_the_old_files_are_freed_only_once_the_successor_has_them),
         cmocka_unit_test(test_random_faults_lose_nothing_and_leave_nothing),

@@ -21,6 +21,9 @@
 #define FETCH_RECHECK_PACE_NS (100 * MK_MS) /* ... for one file at a time */
 #define FETCH_ROOM_NS (5 * MK_S)
 #define FETCH_ANCESTORS_MAX 4u
+#define FETCH_WITHHELD_NS (120 * MK_S)
+#define FETCH_BYTE_NS (MK_S / 8192) /* the slowest source that is waited for */
+#define FETCH_FORGET_DIVISOR 8u
 
 struct fetch {
     struct mk_list node;
@@ -109,6 +112,48 @@ uint64_t mk_file_fetch_progress(const struct mk_filestore *s, const struct mk_fi
     return x != NULL && x->received > x->first ? x->received : 0;
 }
 
+/* --- sources that withhold files -------------------------------------------------------------- */
+
+/* A liar can stall, claim to be busy, or announce a file anew after each denial. So only the time
+ * counts, and only a verified file makes up for it permanently. */
+bool mk_file_is_exhausted(const struct mk_filestore *s, unsigned source)
+{
+    uint64_t allowed_ns = FETCH_WITHHELD_NS;
+
+    if (s->n_lacking[source] == s->counts.missing)
+        return true;
+    mk_list_each_of (const struct fetch, x, &s->fetches, node)
+        allowed_ns += x->source == source ? x->received * FETCH_BYTE_NS : 0;
+    return source != MK_FILE_LOCAL && s->peers[source].waited_ns >= allowed_ns;
+}
+
+static void fetch_count_waits(struct mk_filestore *s)
+{
+    const uint64_t now = mk_now(s->env), passed = mk_min(now - s->counted_ns, MK_S);
+    const bool counts = s->counts.missing > 0 && mk_state_tolerates_liars(s->g->st);
+
+    s->counted_ns = now;
+    for (unsigned i = 0; i < MK_FILE_PEERS_MAX; i++) {
+        struct mk_file_peer *p = &s->peers[i];
+
+        if (!counts)
+            p->waited_ns = 0;
+        else if (s->n_lacking[i] == s->counts.missing)
+            p->waited_ns = mk_sub_sat(p->waited_ns, passed / FETCH_FORGET_DIVISOR);
+        else if (p->used && now < p->asked_ns + MK_S && !mk_file_is_exhausted(s, i))
+            p->waited_ns += passed;
+    }
+}
+
+static void fetch_credit_source(const struct fetch *x)
+{
+    if (x->source < MK_FILE_LOCAL && x->file->n_committed > 0) {
+        uint64_t *waited_ns = &x->store->peers[x->source].waited_ns;
+
+        *waited_ns = mk_sub_sat(*waited_ns, 2 * MK_S + x->file->id.size * FETCH_BYTE_NS);
+    }
+}
+
 /* --- one source ------------------------------------------------------------------------------- */
 
 static void fetch_message(struct mk_conv *c, struct mk_bytes m)
@@ -149,6 +194,7 @@ static void fetch_ask(struct fetch *x)
     const struct mk_file_hello hello = mk_filestore_hello(
         x->store, room, (struct mk_file_request){mk_file_request_Get, .u.get = get});
 
+    x->store->peers[x->source].asked_ns = mk_now(x->store->env);
     if (link == NULL || mk_file_conv_open(link, &x->conv, &hello, &cbs, x) != 0)
         fetch_source_failed(x);
 }
@@ -194,8 +240,11 @@ static void fetch_done(void *owner, int status)
 
     x->writer = NULL;
     if (status == 0) {
+        fetch_credit_source(x);
         fetch_free(x);
     } else if (status != MK_ECORRUPT) {
+        if (x->source < MK_FILE_LOCAL) /* the fault is ours */
+            x->store->peers[x->source].waited_ns = 0;
         x->store->room_ns = mk_now(x->store->env) + FETCH_ROOM_NS;
         fetch_end(x, MK_FILES_NO_ROOM);
     } else if (x->file->id.size == 0 || (x->started && x->first == 0)) {
@@ -272,6 +321,7 @@ static void fetch_watch_source(struct fetch *x)
 
     if (x->conv == NULL || x->received == x->file->id.size)
         return;
+    s->peers[x->source].asked_ns = now;
     mk_filestore_due(s, now + MK_S);
     if (mk_file_peer_link(&s->peers[x->source]) == NULL ||
         (spent > FETCH_SLOW_NS && x->received - x->first < spent / MK_S * MK_FILE_MESSAGE &&
@@ -346,6 +396,7 @@ void mk_file_fetches_turn(struct mk_filestore *s)
         if (x->source == MK_FILE_SOURCES)
             fetch_next_source(x);
     }
+    fetch_count_waits(s);
     fetch_requeue_all(s);
     while ((f = mk_file_first(s, MK_FILES_WANTED)) != NULL && fetch_has_room(s)) {
         if (!mk_filestore_spend(s, MK_FILE_TURN_BYTES / FETCH_LOOKS_MAX))

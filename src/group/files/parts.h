@@ -58,7 +58,9 @@ struct mk_file_peer {
     struct mk_conv *out, *in; /* Tell */
     uint64_t reopen_ns;       /* of `out` */
     uint32_t reopen_ms;
-    uint64_t told; /* the version of our summary that it has */
+    uint64_t told;      /* the version of our summary that it has */
+    uint64_t asked_ns;  /* when a fetch last waited for it */
+    uint64_t waited_ns; /* for its files, less the time that those it gave were worth */
     bool has_summary;
     struct mk_file_summary summary; /* `exhausted` is lent from the next field */
     struct mk_peer exhausted[MK_FILE_PEERS_MAX];
@@ -101,13 +103,14 @@ struct mk_filestore {
     struct mk_file_said {
         struct mk_id committed;
         uint64_t exhausted, n_renames;
-        bool has_all, leads;
+        bool has_all, has_index;
     } said;
     uint64_t said_version;
 
     /* fetch.c */
     struct mk_list fetches;
     unsigned next_source;
+    uint64_t counted_ns;          /* up to when the peers' waited_ns is counted */
     uint64_t recheck_ns, room_ns; /* no file leaves NOWHERE, or NO_ROOM, before */
 
     /* serve.c, receive.c, add.c */
@@ -135,6 +138,8 @@ bool mk_filestore_spend(struct mk_filestore *s, size_t bytes);
 struct mk_file_hello mk_filestore_hello(const struct mk_filestore *s,
                                         struct mk_bytes room[MK_TICKETS_MAX],
                                         struct mk_file_request request);
+/** Do the others compare their applied index with this member's? */
+bool mk_filestore_tells_index(struct mk_filestore *s);
 /** Has this member applied all that its committee is known to have committed? */
 bool mk_filestore_is_current(struct mk_filestore *s);
 
@@ -212,6 +217,8 @@ void mk_file_fetches_close(struct mk_filestore *s);
 void mk_file_fetch_stop(struct mk_filestore *s, const struct mk_file_entry *f);
 /** That source may have the file now, whatever it is about to answer. MK_FILE_SOURCES: any peer. */
 void mk_file_fetch_renew(struct mk_filestore *s, const struct mk_file_entry *f, unsigned source);
+/** Does that source lack all the missing committed files, or has it withheld them too long? */
+bool mk_file_is_exhausted(const struct mk_filestore *s, unsigned source);
 /** Bytes that the fetch of that file has received; 0 without one. */
 uint64_t mk_file_fetch_progress(const struct mk_filestore *s, const struct mk_file_entry *f);
 

@@ -4,7 +4,6 @@
  * Each member opens one conversation Tell to each other. A new one makes the receiver forget what
  * the sender lacked. So a sender that has no room for an announcement only needs to close it. */
 #include "group/core/core.h"
-#include "group/core/order.h"
 #include "group/files/files.h"
 #include "group/files/parts.h"
 #include "group/files/wire.h"
@@ -167,11 +166,11 @@ void mk_file_peers_announce(struct mk_filestore *s, const struct mk_file_id *id)
 static struct mk_file_said peers_own_state(struct mk_filestore *s)
 {
     struct mk_file_said now = {s->committed, .has_all = s->counts.missing == 0,
-                               .leads = mk_order_is_hub(s->g) && mk_filestore_is_current(s)};
+                               .has_index = mk_filestore_tells_index(s)};
 
-    now.n_renames = now.leads ? s->n_renames : 0;
+    now.n_renames = now.has_index ? s->n_renames : 0;
     for (unsigned i = 0; i < MK_FILE_PEERS_MAX && !now.has_all; i++)
-        now.exhausted |= s->n_lacking[i] == s->counts.missing ? MK_FILE_BIT(i) : 0;
+        now.exhausted |= mk_file_is_exhausted(s, i) ? MK_FILE_BIT(i) : 0;
     return now;
 }
 
@@ -180,7 +179,7 @@ static struct mk_file_summary peers_own_summary(struct mk_filestore *s,
 {
     const struct mk_file_said now = peers_own_state(s);
     struct mk_file_summary summary = {
-        now.committed, now.has_all, {room, 0}, now.leads ? mk_state_index(s->g->st) : 0};
+        now.committed, now.has_all, {room, 0}, now.has_index ? mk_state_index(s->g->st) : 0};
 
     for (unsigned i = 0; i < MK_FILE_PEERS_MAX; i++) {
         if ((now.exhausted & MK_FILE_BIT(i)) != 0)
@@ -196,7 +195,7 @@ void mk_file_peers_tell(struct mk_filestore *s)
 
     if (s->said_version == 0 || !mk_id_eq(&now.committed, &s->said.committed) ||
         now.exhausted != s->said.exhausted || now.n_renames != s->said.n_renames ||
-        now.has_all != s->said.has_all || now.leads != s->said.leads)
+        now.has_all != s->said.has_all || now.has_index != s->said.has_index)
         s->said_version++;
     s->said = now;
     for (struct mk_file_peer *p = s->peers; p < s->peers + MK_FILE_PEERS_MAX; p++) {

@@ -17,7 +17,7 @@ bool mk_filestore_is_complete(struct mk_filestore *s)
                             mk_roster_has(&s->g->reseat.roster, &s->peers[i].peer) &&
                             mk_net_first_dial(s->g->net, &s->peers[i].peer);
 
-        if ((dialed || (sources & MK_FILE_BIT(i)) != 0) && s->n_lacking[i] < s->counts.missing)
+        if ((dialed || (sources & MK_FILE_BIT(i)) != 0) && !mk_file_is_exhausted(s, i))
             return false;
     }
     return true;

@@ -32,20 +32,43 @@ bool mk_filestore_spend(struct mk_filestore *s, size_t bytes)
     return true;
 }
 
-/* A follower's own commit index says nothing while it catches up, so it needs the leader's. */
+static bool store_has_replayed(struct mk_group *g)
+{
+    return g->order.is_open && mk_group_may(g, MK_DELETE_FILES) &&
+           mk_state_index(g->st) >= mk_min(g->heads.caught_up, mk_order_index(g, MK_ORDER_LAST));
+}
+
+bool mk_filestore_tells_index(struct mk_filestore *s)
+{
+    return (mk_order_is(s->g, MK_ORDER_LEADERLESS) || mk_order_is_hub(s->g)) &&
+           store_has_replayed(s->g) && mk_order_is(s->g, MK_ORDER_INHERITED);
+}
+
+static bool store_has_reached(struct mk_filestore *s, const struct mk_peer *peer)
+{
+    const struct mk_file_peer *p = mk_file_peer_find(s, peer);
+
+    if (mk_peer_eq(peer, mk_net_self(s->g->net)))
+        return mk_filestore_tells_index(s);
+    return p != NULL && p->has_summary && p->summary.index != 0 &&
+           mk_state_index(s->g->st) >= p->summary.index;
+}
+
+/* A member's own commit index says nothing while it catches up. It needs the leader's, or a
+ * quorum's where no one member orders the log. */
 bool mk_filestore_is_current(struct mk_filestore *s)
 {
     struct mk_group *g = s->g;
-    const uint64_t applied = mk_state_index(g->st);
-    const struct mk_member *leader = mk_order_remote_hub(g);
-    const struct mk_file_peer *p = leader != NULL ? mk_file_peer_find(s, &leader->peer) : NULL;
+    size_t reached = 0;
 
-    if (!g->order.is_open || !mk_group_may(g, MK_DELETE_FILES) ||
-        applied < mk_min(g->heads.caught_up, mk_order_index(g, MK_ORDER_LAST)))
-        return false;
-    if (!mk_order_is_hub(g))
-        return p != NULL && p->has_summary && p->summary.index != 0 && applied >= p->summary.index;
-    return mk_order_is(g, MK_ORDER_INHERITED);
+    if (!mk_order_is(g, MK_ORDER_LEADERLESS)) {
+        const struct mk_member *leader = g->ordering->hub(g);
+
+        return leader != NULL && store_has_replayed(g) && store_has_reached(s, &leader->peer);
+    }
+    for (size_t i = 0; i < g->reseat.roster.peers.n; i++)
+        reached += store_has_reached(s, &g->reseat.roster.peers.v[i]);
+    return mk_filestore_tells_index(s) && reached >= mk_group_quorum(g);
 }
 
 static void store_turn(struct mk_task *t)

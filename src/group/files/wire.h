@@ -51,7 +51,7 @@ MK_ENUM_DECLARE(mk_file_reply, MK_FILE_REPLY_TABLE)
 
 /* committed: a digest of the committed files in the sender's state. It has all of them if has_all;
  * otherwise it has all that the peers in `exhausted` could give. index: what the sender has
- * applied if it leads and is up to date; else 0. */
+ * applied if mk_filestore_tells_index(); else 0. */
 #define MK_FILE_SUMMARY_TABLE(F, S) \
     F(S, mk_id, committed)          \
     F(S, mk_bool, has_all)          \
