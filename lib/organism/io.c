@@ -5,6 +5,7 @@
  */
 #include "organism/driver.h"
 
+#include <internal/duties.h>
 #include <internal/os.h>
 #include <internal/queries.h>
 #include <mosaik/embed.h>
@@ -52,6 +53,7 @@ struct coa_io {
     struct mk_list asking; /* queries that the member has */
     /* Shared. */
     atomic_bool leads;
+    atomic_bool needs_leader;  /* the driver has asked who leads */
     _Atomic uint16_t revision; /* in force */
     pthread_mutex_t lock;
     pthread_cond_t answered;
@@ -85,8 +87,16 @@ bool coa_io_sleep(struct coa_io *io, uint64_t ms)
     return true;
 }
 
+static void io_expect_leader(const struct coa_io *io, struct mk_host *h)
+{
+    if (io->needs_leader)
+        mk_host_expect(h, MK_DUTY_ANY_COMMAND, 0, MK_DUTY_SILENCE_MS);
+}
+
 bool coa_io_leads(struct coa_io *io)
 {
+    if (!atomic_exchange(&io->needs_leader, true))
+        (void)send(io->fds[THREAD_END], "", 1, MSG_NOSIGNAL);
     return io->leads;
 }
 
@@ -257,6 +267,7 @@ static void io_ready(struct mk_fd_watch *w)
 
     if (io_drain(io))
         mk_fd_watch_stop(w);
+    io_expect_leader(io, io->host);
     mk_list_init(&taken);
     pthread_mutex_lock(&io->lock);
     while ((node = mk_list_pop(&io->queue)) != NULL)
@@ -271,6 +282,7 @@ void organism_io_changed(struct coa_io *io, struct mk_host *h)
     int rv;
 
     io->leads = mk_host_leads(h);
+    io_expect_leader(io, h);
     io->revision = io->machine->base.revision;
     if (io->host != NULL || !io->machine->started)
         return;

@@ -9,6 +9,7 @@
  * Where a minority may lie, only a majority closes a round, and each member keeps its own pace. */
 #include "almanac/internal.h"
 
+#include <internal/duties.h>
 #include <mosaik/distrust.h>
 #include <mosaik/distance.h>
 
@@ -20,7 +21,8 @@
 #define DEADLINE_MIN_MS 250u /* a round stays open for half a cadence, within these bounds */
 #define DEADLINE_MAX_MS 1000u
 #define RETRY_MS 100u
-#define PACE_SLACK 64u /* a member's pace is faster than the cadence by one part in so many */
+#define CHECKED_MS 4000u /* the ticks of this time must come within half as long again */
+#define PACE_SLACK 64u   /* a member's pace is faster than the cadence by one part in so many */
 /* Over long paths, in round trips: a follower hears of a round, waits for its last command, and has
  * its observation committed; before that the leader's waited as well. */
 #define DEADLINE_TRIPS 4u
@@ -192,6 +194,14 @@ static void driver_send_next(struct almanac_driver *d)
         driver_send(d, almanac_command_Observe, first, end);
 }
 
+/* Several at a time, or a leader could add the whole allowance for a commit to each tick. */
+static void driver_expect_ticks(struct almanac_driver *d)
+{
+    const uint64_t ticks = driver_clamp(CHECKED_MS / d->cadence_ms, 1, ALMANAC_OPEN_MAX);
+
+    mk_host_expect(d->host, 0, d->rounds->next / ticks, ticks * d->cadence_ms + CHECKED_MS / 2);
+}
+
 static void driver_changed(struct mk_driver *driver)
 {
     struct almanac_driver *d = DRIVER_OF(driver);
@@ -200,6 +210,7 @@ static void driver_changed(struct mk_driver *driver)
     d->leads = mk_host_leads(d->host);
     if (d->retired || !mk_host_founded(d->host))
         return;
+    driver_expect_ticks(d);
     d->wake_ns = UINT64_MAX;
     if (d->leads && (!led || d->plan.seq < d->rounds->end))
         driver_take_over(d);

@@ -8,15 +8,23 @@
 #include "chronicle/notice.h"
 #include "referents.h"
 
+#include <internal/duties.h>
 #include <mosaik/roster.h>
 
 #define RECORDER_GRACE_ROUNDS 3u
+#define RECORDER_DUTY_MS 60000u
+
+enum { RECORDER_DUTY_PUBLISH, RECORDER_DUTY_NEWS };
 
 /** What the log says of one organism. */
 struct recorded {
     struct mk_opt_id content;
     struct mk_id retired; /* the deployment; zero: none */
     unsigned rounds;      /* for which there has been news */
+    /* The same by any member. Where that equals what this one sees, the leader has done its part.
+     */
+    struct mk_opt_id claimed_content;
+    struct mk_id claimed_retired;
 };
 
 struct chronicle_recorder {
@@ -62,9 +70,10 @@ static bool recorder_may_append(const struct chronicle_recorder *w)
 void chronicle_recorder_changed(struct chronicle_recorder *w)
 {
     const struct chronicle_published p = {w->channel->ids.coalition_id};
+    const bool is_due = w->machine->log.size == 0 && !w->machine->continues.some;
 
-    if (w->published || !recorder_may_append(w) || w->machine->log.size > 0 ||
-        w->machine->continues.some)
+    mk_host_expect(w->host, RECORDER_DUTY_PUBLISH, 0, is_due ? RECORDER_DUTY_MS : 0);
+    if (w->published || !recorder_may_append(w) || !is_due)
         return;
     w->published = true;
     recorder_append(w, chronicle_kind_Published, &p, CHRONICLE_FIRST_NONCE);
@@ -90,20 +99,31 @@ static bool recorder_believes(const struct chronicle_recorder *w, const struct c
            (w->channel->trusts_members && mk_roster_has(mk_host_roster(w->host), &e->author));
 }
 
+static bool recorder_is_claim(const struct chronicle_recorder *w, const struct chronicle_entry *e)
+{
+    return recorder_believes(w, e) || mk_roster_has(mk_host_roster(w->host), &e->author);
+}
+
 void chronicle_recorder_read(struct chronicle_recorder *w, const struct chronicle_entry *e)
 {
     struct chronicle_member_rotated rotated;
     struct chronicle_retired retired;
     struct recorded *r;
 
-    if (e->kind.tag == chronicle_kind_MemberRotated && recorder_believes(w, e) &&
+    if (e->kind.tag == chronicle_kind_MemberRotated && recorder_is_claim(w, e) &&
         mk_decode(&rotated, &chronicle_member_rotated_type, e->payload, NULL, NULL) == 0 &&
-        (r = recorder_find(w, &rotated.stable_id)) != NULL)
-        r->content = rotated.new;
-    if (e->kind.tag == chronicle_kind_OrganismRetired && recorder_believes(w, e) &&
+        (r = recorder_find(w, &rotated.stable_id)) != NULL) {
+        r->claimed_content = rotated.new;
+        if (recorder_believes(w, e))
+            r->content = rotated.new;
+    }
+    if (e->kind.tag == chronicle_kind_OrganismRetired && recorder_is_claim(w, e) &&
         mk_decode(&retired, &chronicle_retired_type, e->payload, NULL, NULL) == 0 &&
-        (r = recorder_find(w, &retired.component.stable_id)) != NULL)
-        r->retired = retired.component.deployment.v;
+        (r = recorder_find(w, &retired.component.stable_id)) != NULL) {
+        r->claimed_retired = retired.component.deployment.v;
+        if (recorder_believes(w, e))
+            r->retired = retired.component.deployment.v;
+    }
 }
 
 /* Only a signed Deployment is news: a file's own content may be older than the log's. */
@@ -136,11 +156,35 @@ static void recorder_record(struct chronicle_recorder *w, const struct coa_sight
                         &(struct chronicle_retired){s->component, s->pointer}, nonce);
 }
 
+static bool recorder_is_unclaimed(const struct coa_sighting *s, const struct recorded *r)
+{
+    const struct mk_id *deployment = &s->component.deployment.v;
+
+    return (recorder_sees_rotation(s, r->content.some ? &r->content : &s->first_content) &&
+            recorder_sees_rotation(s, &r->claimed_content)) ||
+           (s->retired && !mk_id_eq(&r->retired, deployment) &&
+            !mk_id_eq(&r->claimed_retired, deployment));
+}
+
+static void recorder_expect_news(struct chronicle_recorder *w)
+{
+    const struct coa_sighting *s;
+    size_t i = 0;
+
+    while ((s = coa_referents_at(w->referents, i)) != NULL &&
+           !recorder_is_unclaimed(s, &w->recorded[i]))
+        i++;
+    mk_host_expect(w->host, RECORDER_DUTY_NEWS, i, s != NULL ? RECORDER_DUTY_MS : 0);
+}
+
 static void recorder_looked(void *arg)
 {
     struct chronicle_recorder *w = arg;
     const struct coa_sighting *s;
 
+    if (mk_host_checks_leader(w->host) && mk_host_founded(w->host) &&
+        w->reader.catch_up(w->reader.arg))
+        recorder_expect_news(w);
     if (!recorder_may_append(w) || !w->reader.catch_up(w->reader.arg))
         return;
     for (size_t i = 0; (s = coa_referents_at(w->referents, i)) != NULL; i++)

@@ -8,6 +8,7 @@
 #include "follower.h"
 
 #include <coalition/bind.h>
+#include <internal/duties.h>
 #include <mosaik/map.h>
 #include <mosaik/proof.h>
 
@@ -19,6 +20,9 @@
 #define DRIVER_LAG_MS 1000u /* a grant begins at machine time, so that must be this recent */
 /* A round waits no longer for time or scores: our clock may be wrong, or the reputation down. */
 #define DRIVER_PATIENCE_NS (3 * MK_S)
+#define DRIVER_DUTY_MS 5000u
+
+enum { DRIVER_DUTY_ROUND, DRIVER_DUTY_TICK, DRIVER_DUTY_SCORE };
 
 struct driver {
     struct mk_driver base;
@@ -39,6 +43,7 @@ struct driver {
     struct mk_proving proving;
     size_t turn; /* the account whose score was checked last */
     struct coa_follower ticks;
+    uint64_t newest_tick, expected_tick, expected_account;
     struct mk_buf score, tick;  /* encoded commands that wait */
     uint64_t score_ns, tick_ns; /* the next of each is not before then */
 
@@ -135,17 +140,23 @@ static bool driver_score_outdated(const struct driver *d, const struct compute_a
            score.valid_until_ms != p->score.valid_until_ms;
 }
 
-/* Asks for the next proof that the machine lacks. True when it lacks none. */
-static bool driver_sync_scores(struct driver *d)
+static bool driver_has_scores(struct driver *d)
 {
     static const struct mk_map_cbs cbs = {.ended = driver_scores_ended};
-    const struct compute *c = d->state;
 
-    if (d->proving.impl != NULL || d->score.n > 0 || mk_now(d->loop) < d->score_ns)
+    if (mk_now(d->loop) < d->score_ns)
         return false;
     if (d->scores == NULL && mk_map_open(d->reputation, &d->scores, &mk_scores_spec, &cbs, d) != 0)
         return false;
-    if (!mk_map_synced(d->scores))
+    return mk_map_synced(d->scores);
+}
+
+/* Asks for the next proof that the machine lacks. True when it lacks none. */
+static bool driver_sync_scores(struct driver *d)
+{
+    const struct compute *c = d->state;
+
+    if (d->proving.impl != NULL || d->score.n > 0 || !driver_has_scores(d))
         return false;
     for (size_t i = 0; c->n_open > 0 && i < c->accounts.n; i++) {
         const struct compute_account *p = compute_account_at(c, ++d->turn % c->accounts.n);
@@ -168,6 +179,7 @@ static void driver_ticked(struct coa_follower *f, const struct mk_exhibit *e)
 
     if (e->marker || e->pointer.clock <= d->state->progress.now)
         return;
+    d->newest_tick = e->pointer.clock;
     mk_buf_clear(&d->tick);
     mk_encode(&d->tick, &compute_command_type, &command);
     driver_changed(&d->base);
@@ -212,6 +224,44 @@ static void driver_clear(struct driver *d, bool scored)
     driver_send(d, command.tag, &bytes);
 }
 
+/* It stays with one account until that is proven. The leader may prove all the others first. */
+static void driver_expect_score(struct driver *d)
+{
+    const struct compute *c = d->state;
+    const size_t n = c->n_open > 0 && driver_has_scores(d) ? c->accounts.n : 0;
+
+    for (size_t i = 0; i < n; i++, d->expected_account++) {
+        const struct compute_account *p = compute_account_at(c, d->expected_account % n);
+
+        if (driver_score_outdated(d, p)) {
+            mk_host_expect(d->host, DRIVER_DUTY_SCORE, d->expected_account + p->proven_ms,
+                           DRIVER_PROOF_TIMEOUT_MS + n * DRIVER_PAUSE_NS / MK_MS);
+            return;
+        }
+    }
+    mk_host_expect(d->host, DRIVER_DUTY_SCORE, 0, 0);
+}
+
+static void driver_check_leader(struct driver *d)
+{
+    const struct compute_progress *p = &d->state->progress;
+
+    mk_host_expect(d->host, DRIVER_DUTY_ROUND, p->round,
+                   compute_round_due(d->state) ? DRIVER_DUTY_MS : 0);
+    if (d->almanac != NULL)
+        coa_follower_start(&d->ticks, d->almanac, &almanac_evidence, 0, NULL);
+    if (d->newest_tick <= p->now)
+        mk_buf_clear(&d->tick);
+    if (d->expected_tick <= p->now)
+        d->expected_tick = d->newest_tick;
+    mk_host_expect(d->host, DRIVER_DUTY_TICK, d->expected_tick,
+                   d->expected_tick > p->now ? DRIVER_DUTY_MS : 0);
+    if (d->reputation != NULL)
+        driver_expect_score(d);
+    if (d->almanac != NULL || (d->reputation != NULL && d->state->n_open > 0))
+        mk_timer_start(d->loop, &d->timer, mk_now(d->loop) + DRIVER_RETRY_NS);
+}
+
 static void driver_step(struct mk_timer *t)
 {
     struct driver *d = DRIVER_OF(t, timer);
@@ -220,6 +270,8 @@ static void driver_step(struct mk_timer *t)
 
     if (!due)
         d->due_ns = 0;
+    if (!d->retired && mk_host_checks_leader(d->host))
+        driver_check_leader(d);
     if (!leads || d->executing)
         return;
     scored = d->reputation == NULL || driver_sync_scores(d);

@@ -1,12 +1,14 @@
 /* shuffled.c - see shuffled.h.
  *
  * Every member follows the broadcasts, so that a new leader needs no time to connect. Only the
- * leader submits. What is lost in between, the requester sends again. */
+ * leader submits. What is lost in between, the requester sends again. Where the leader is checked,
+ * all submit, since the state does not show whether a request was refused or left out. */
 #include "compute/shuffled.h"
 #include "compute/state.h"
 #include "trouble.h"
 #include "zipnet/zipnet.h"
 
+#include <internal/duties.h>
 #include <mosaik/feed.h>
 
 #define SHUFFLED_RETRY_NS (5 * MK_S)
@@ -87,7 +89,7 @@ static void shuffled_broadcast(struct mk_feed *f, uint64_t index, struct mk_byte
     struct zipnet_broadcast b;
 
     (void)index;
-    if (mk_host_leads(r->host) && shuffled_has_room(r->state) &&
+    if ((mk_host_leads(r->host) || mk_host_checks_leader(r->host)) && shuffled_has_room(r->state) &&
         mk_decode(&b, &zipnet_broadcast_type, item, &arena, NULL) == 0)
         for (size_t i = 0; i < b.items.n; i++)
             shuffled_submit(r, b.items.v[i], &arena);

@@ -1,6 +1,8 @@
 /* driver.c - runs the reader while this member leads, and commits its lines in order. */
 #include "feed/internal.h"
 
+#include <internal/duties.h>
+
 #define QUEUE_BYTES_MAX (16u << 20)
 #define DRIVER_OF(p, field) mk_container_of(p, struct feed_driver, field)
 
@@ -52,6 +54,7 @@ static void driver_changed(struct mk_driver *driver)
 {
     struct feed_driver *d = DRIVER_OF(driver, driver);
 
+    mk_host_expect(d->host, MK_DUTY_ANY_COMMAND, 0, MK_DUTY_SILENCE_MS);
     if (mk_host_leads(d->host) && !d->retired)
         sources_child_start(&d->child, d->host);
     else

@@ -4,6 +4,7 @@
 #include "credentials/credentials.h"
 #include "web/retry.h"
 
+#include <internal/duties.h>
 #include <inttypes.h>
 #include <mosaik/distance.h>
 #include <mosaik/files.h>
@@ -169,15 +170,23 @@ static void driver_supply(struct driver *d, const struct supply *supply)
     }
 }
 
+static uint64_t driver_patience_ms(const struct randomness_supplier *s)
+{
+    return mk_max((uint64_t)RANDOMNESS_SKIP_PERIODS * s->sources.period_ms,
+                  s->sources.period_ms +
+                      (uint64_t)mk_host_patience_ms(s->host, 0, DRIVER_SKIP_TRIPS));
+}
+
+static bool driver_may_skip(const struct randomness_supplier *s)
+{
+    return s->at.skip_at_ms != 0 && s->at.time_ms >= s->at.skip_at_ms;
+}
+
 /* Machine time leaps after an outage, so the leader also counts the periods that it has led. */
 static bool driver_should_skip(const struct randomness_supplier *s)
 {
-    uint64_t patience =
-        mk_max((uint64_t)RANDOMNESS_SKIP_PERIODS * s->sources.period_ms,
-               s->sources.period_ms + (uint64_t)mk_host_patience_ms(s->host, 0, DRIVER_SKIP_TRIPS));
-
-    return mk_host_leads(s->host) && s->at.skip_at_ms != 0 && s->at.time_ms >= s->at.skip_at_ms &&
-           mk_host_time_ms(s->host) >= s->opened_ms + patience;
+    return mk_host_leads(s->host) && driver_may_skip(s) &&
+           mk_host_time_ms(s->host) >= s->opened_ms + driver_patience_ms(s);
 }
 
 static void driver_wanted(struct randomness_supplier *s, uint64_t late_ms)
@@ -204,6 +213,8 @@ static void driver_changed(struct mk_driver *base)
     if (!mk_host_leads(s->host))
         s->opened_ms = mk_host_time_ms(s->host);
     randomness_supplier_poll(s);
+    mk_host_expect(s->host, 0, s->at.round,
+                   driver_may_skip(s) ? driver_patience_ms(s) + s->sources.period_ms : 0);
 }
 
 /* --- start and end ---------------------------------------------------------------------------- */

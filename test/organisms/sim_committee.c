@@ -296,6 +296,15 @@ const struct mk_surfaces *sim_committee_surfaces(struct sim_committee *c)
     return mk_host_surfaces(sim_committee_host(c, sim_committee_leader(c)));
 }
 
+void sim_committee_stop_driver(struct sim_committee *c, unsigned i)
+{
+    const uint64_t until = world_time(c->w) + SIM_PATIENCE_MS;
+
+    while (sim_committee_host(c, i) == NULL || sim_committee_host(c, i)->queued > 0)
+        assert_true(world_step(c->w) && world_time(c->w) < until);
+    mk_driver_stop(sim_committee_host(c, i));
+}
+
 /* --- commands --------------------------------------------------------------------------------- */
 
 struct posted {

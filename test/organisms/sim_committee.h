@@ -107,6 +107,8 @@ enum sim_fault {
     SIM_FAULTS
 };
 void sim_committee_strike(struct sim_committee *c, enum sim_fault fault);
+/** Member i keeps voting, without its driver. The driver's commands are answered first. */
+void sim_committee_stop_driver(struct sim_committee *c, unsigned i);
 /** Heals the world's links, restarts who is down, and runs until all commands are answered and all
  * members have applied the same entries. Their states must then be equal. */
 void sim_committee_recover(struct sim_committee *c);

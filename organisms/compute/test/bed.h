@@ -29,6 +29,7 @@ void test_clearings_equal_brute_force(void **state);
 void test_faults_grant_no_capacity_twice(void **state);
 void test_scores_decide_at_clearing(void **state);
 void test_a_long_queue_takes_several_rounds(void **state);
+void test_a_leader_that_leaves_out_work_is_replaced(void **state);
 void test_an_almanac_is_the_clock(void **state);
 void test_top_up_leaves_no_gap_and_backs_off(void **state);
 void test_top_up_ignores_a_wrong_clock(void **state);

@@ -251,6 +251,7 @@ int main(void)
         cmocka_unit_test(test_clearings_equal_brute_force),
         cmocka_unit_test(test_faults_grant_no_capacity_twice),
         cmocka_unit_test(test_scores_decide_at_clearing),
+        cmocka_unit_test(test_a_leader_that_leaves_out_work_is_replaced),
         cmocka_unit_test(test_an_almanac_is_the_clock),
         cmocka_unit_test(test_top_up_leaves_no_gap_and_backs_off),
         cmocka_unit_test(test_top_up_ignores_a_wrong_clock),

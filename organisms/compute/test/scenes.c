@@ -15,6 +15,7 @@
 extern const struct coa_service almanac_service, collections_service;
 static struct world *w;
 static struct sim_committee *c, *other;
+static enum mk_trust_rule trust;
 
 static struct compute *scene_state(unsigned member)
 {
@@ -38,8 +39,8 @@ static void scene_open(const char *role, const char *keys)
 
     snprintf(text, sizeof text, SCENE_FILE, role,
              mk_id_hex(other != NULL ? &other->reference.stable_id : &MK_UNIVERSE, hex), keys);
-    c = sim_committee_open(w,
-                           &(struct sim_committee_options){&compute_service, text, .after = other});
+    c = sim_committee_open(
+        w, &(struct sim_committee_options){&compute_service, text, .after = other, .trust = trust});
     bed_module = c->reference.deployment;
     world_run(w, 4000);
 }
@@ -255,6 +256,73 @@ void test_an_almanac_is_the_clock(void **state)
     assert_int_equal(scene_winner(7, &second), 1);
     assert_int_equal(second.valid_from, first.valid_to);
     scene_close();
+}
+
+/* The leader keeps its role while it works, and then only votes. */
+static void scene_stop_leading_driver(void)
+{
+    const unsigned leader = sim_committee_leader(c);
+
+    for (unsigned i = 0; i < 4; i++) {
+        world_run(w, 4000);
+        assert_int_equal(sim_committee_leader(c), leader);
+    }
+    sim_committee_stop_driver(c, leader);
+}
+
+static void scene_without_rounds_or_scores(void)
+{
+    struct coa_service reputation = collections_service;
+    struct compute_command *r;
+    char keys[256];
+
+    w = world_new(1);
+    reputation.machine = scene_reputation;
+    other = sim_committee_open(w, &(struct sim_committee_options){&reputation, .members = 1});
+    snprintf(keys, sizeof keys, "provider_reputation = \"%s\"\nreputation_floor = 0.4",
+             MK_HEX(&other->reference.stable_id));
+    scene_open("reputation", keys);
+    scene_rate(1, 3999);
+    SEND(bed_card(1, 9, 10, scene_now()));
+    scene_stop_leading_driver();
+    r = bed_request(3600, scene_deadline());
+    SEND(r);
+    world_run(w, 10000);
+    assert_false(compute_round_due(scene_state(0)));
+    scene_stop_leading_driver();
+    sim_committee_wipe(c, (sim_committee_leader(c) + 2) % 3); /* which is honest again */
+    scene_rate(1, 4000);
+    world_run(w, 25000);
+    assert_int_equal(bed_winner(sim_committee_surfaces(c), r, NULL), 1);
+    scene_close();
+}
+
+static void scene_without_ticks(void)
+{
+    char keys[256];
+    uint64_t before;
+
+    w = world_new(1);
+    other = sim_committee_open(w, &(struct sim_committee_options){&almanac_service, .members = 1});
+    snprintf(keys, sizeof keys, "clock = { almanac = \"%s\", cadence_ms = 250 }",
+             MK_HEX(&other->reference.deployment));
+    scene_open("almanac", keys);
+    scene_stop_leading_driver();
+    before = scene_now();
+    world_run(w, 10000);
+    assert_in_range(scene_now() - before, 35, 45);
+    scene_close();
+}
+
+void test_a_leader_that_leaves_out_work_is_replaced(void **state)
+{
+    (void)state;
+    world_use_simplex(true);
+    trust = MK_TRUST_MAJORITY;
+    scene_without_rounds_or_scores();
+    scene_without_ticks();
+    trust = MK_TRUST_ALL;
+    world_use_simplex(false);
 }
 
 struct tally {

@@ -283,6 +283,29 @@ static void test_another_module_is_mirrored_and_skipped_when_it_is_gone(void **s
     sim_committee_free(other);
 }
 
+static void test_a_leader_that_skips_no_round_is_replaced(void **state)
+{
+    const struct mk_peer peer = sim_committee_operator().peer;
+    const struct randomness_external absent = {{{1}}, {{{1}}, 1, .peers = {&peer, 1}}};
+    struct sim_committee *c;
+    struct mk_host *liar;
+
+    (void)state;
+    world_use_simplex(true);
+    c = sim_committee_open(
+        world_new(1),
+        &(struct sim_committee_options){&randomness_service,
+                                        file_with("external", &randomness_external_type, &absent),
+                                        .trust = MK_TRUST_MAJORITY});
+    liar = sim_committee_host(c, sim_committee_leader(c));
+    sim_committee_stop_driver(c, sim_committee_leader(c));
+    world_run(c->w, 4 * RANDOMNESS_SKIP_PERIODS * PERIOD_MS + 3000);
+    assert_true(randomness_machine_position(liar->machine)->skipped > 0);
+    world_free(c->w);
+    sim_committee_free(c);
+    world_use_simplex(false);
+}
+
 static void test_far_members_skip_no_round(void **state)
 {
     struct world *w = world_new(1);
@@ -311,6 +334,7 @@ int main(void)
         cmocka_unit_test(test_a_quote_binds_platform_image_and_value),
         cmocka_unit_test(test_faults_neither_repeat_nor_skip_a_round),
         cmocka_unit_test(test_another_module_is_mirrored_and_skipped_when_it_is_gone),
+        cmocka_unit_test(test_a_leader_that_skips_no_round_is_replaced),
         cmocka_unit_test(test_far_members_skip_no_round),
     };
 
