@@ -224,6 +224,8 @@ static void test_a_copied_seat_does_not_keep_the_state_back(void **state)
     bed_carry(b, 0);
     bed_await_client(b, 1);
     bed_check(b, 1);
+    victim = bed_group(b, 1, 1);
+    assert_int_not_equal(mk_state_seat(victim->st, &b->peers[3]), victim->found.raft_id);
     bed_free(b);
     world_use_simplex(used_simplex);
 }
