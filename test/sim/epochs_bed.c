@@ -87,6 +87,21 @@ static void epochs_note_signatures(struct epochs *t, unsigned member, const stru
     }
 }
 
+/* On Simplex, a disk that has gone back can vote twice in a view, and the others can prove that. */
+static bool epochs_has_unexpected_conflict(const struct epochs *t, const struct mk_group *g)
+{
+    const struct mk_conflict *c;
+
+    for (unsigned k = 0; (c = mk_group_conflict_at(g, k, NULL)) != NULL; k++) {
+        if (strstr(c->what, "a vote to") == NULL)
+            return true;
+        for (unsigned i = 0; i < t->c->n; i++)
+            if ((t->restored & MEMBER(i)) == 0 && mk_conflict_blame(c, &t->c->peers[i]) != 0)
+                return true;
+    }
+    return false;
+}
+
 static void epochs_check_step(void *arg)
 {
     struct epochs *t = arg;
@@ -102,7 +117,7 @@ static void epochs_check_step(void *arg)
             cluster_violation("member %u does not open: %s", i, p->failed);
         if (p->group->life.state == MK_GROUP_FAILED && !t->may_fail)
             cluster_violation("member %u failed: %s", i, p->group->life.failure);
-        if (p->group->heads.conflicted || mk_group_conflicts(p->group) > 0)
+        if (p->group->heads.conflicted || epochs_has_unexpected_conflict(t, p->group))
             cluster_violation("member %u reports a conflict", i);
         epochs_note_signatures(t, i, p->group);
     }
@@ -226,6 +241,7 @@ static void epochs_back_up(struct epochs *t)
 
 void epochs_restore(struct epochs *t, unsigned i, unsigned epoch, bool marked)
 {
+    t->restored |= MEMBER(i);
     cluster_restore(t->c, i, epochs_backup_node(i, epoch), t->rosters[epoch], marked);
 }
 

@@ -21,6 +21,7 @@ struct epochs {
     unsigned epoch;
     unsigned rosters[EPOCHS_MAX + 1]; /* bits, by epoch */
     unsigned trust_since;             /* 0: the default trust */
+    unsigned restored;                /* bits: members whose disk has gone back */
     bool may_fail;                    /* a member may stop */
     bool may_fork;                    /* the test has members sign beyond the stated bound */
     struct mk_buf heads;              /* struct epochs_head */
