@@ -104,7 +104,13 @@ void twins_revise(struct twins *t)
 
 void twins_distrust(struct twins *t)
 {
+    struct mk_admit_share shares[TWINS_MEMBERS];
+
     t->plain->trust = t->restored->trust = (struct mk_trust){MK_TRUST_MAJORITY, 1};
+    for (size_t i = 0; i < t->roster.peers.n; i++)
+        shares[i] = mk_admit_sign(&t->members[i], &t->roster.deployment, &mk_anybody, UINT64_MAX);
+    twins_apply(t, &(struct mk_logged){mk_logged_Admit,
+                                       .u.admit = {mk_anybody, {shares, t->roster.peers.n}}});
 }
 
 void twins_remove(struct twins *t)

@@ -38,7 +38,7 @@ struct twins *twins_open_unrevised(const struct coa_service *service, const char
 struct twins *twins_open_alone(const struct coa_service *service, const char *text);
 /** Raises the protocol and the machine's revision to this build's newest. */
 void twins_revise(struct twins *t);
-/** Gives them majority trust, so commands are signed from now on. Machine time must have begun. */
+/** Gives them majority trust, and admits every writer. Machine time must have begun. */
 void twins_distrust(struct twins *t);
 /** Puts the stranger on the roster in place of the last member. It works once. */
 void twins_remove(struct twins *t);
