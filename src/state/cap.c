@@ -2,15 +2,17 @@
  *
  * The share is a dynamic threshold, as switches use for a shared buffer: it shrinks with what is
  * free. A fixed share would either waste the cap on a service with one writer or let a few fill it.
- * The rule and its refusals are replicated state, so changing them takes a revision of each machine
- * that calls mk_cap_admit(). */
+ * The rule and its refusals are replicated state, so changing them takes a protocol level, or a
+ * revision of each machine that calls mk_cap_admit(). */
 #include <mosaik/cap.h>
 #include <mosaik/distrust.h>
 #include <mosaik/handover.h>
 
 #include "base/assert.h"
+#include "state/state_int.h"
 
 #include <internal/apply.h>
+#include <internal/levels.h>
 #include <internal/member_cap.h>
 
 #include <inttypes.h>
@@ -102,14 +104,21 @@ uint64_t mk_cap_reserve(const struct mk_cap *cap)
     return cap->allowed / RESERVE_PART > RESERVE_PART ? cap->allowed / RESERVE_PART : RESERVE_PART;
 }
 
+/* What members send keeps a service running, but one that lies would fill the others' disks. */
+static bool cap_ignores_headroom(const struct mk_apply *a)
+{
+    if (mk_apply_sender(a) == NULL)
+        return true;
+    return mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)) &&
+           !(mk_apply_tolerates_liars(a) && a->s->level >= MK_PROTOCOL_STATEMENTS);
+}
+
 int mk_cap_admit(struct mk_apply *a, const struct mk_cap *cap, const struct mk_peer *writer,
                  uint64_t own, uint64_t more)
 {
     char rule[MK_RULE_MAX];
 
-    /* What members send keeps a service running, or makes room. */
-    if (more > 0 && mk_apply_lacks_room(a, rule) && mk_apply_sender(a) != NULL &&
-        !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
+    if (more > 0 && mk_apply_lacks_room(a, rule) && !cap_ignores_headroom(a))
         return mk_refuse(a, "%s", rule);
     if (mk_apply_is_operator(a, writer)
             ? cap_fits(cap->used, more, mk_add_sat(cap->allowed, mk_cap_reserve(cap)))
