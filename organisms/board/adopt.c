@@ -10,6 +10,13 @@
 
 #include <string.h>
 
+#define ADOPT_SEGMENT_COST                                                 \
+    (64u << 10) /* the least that one counts as, which limits their number \
+                 */
+
+MK_BLOB_DEFINE(board_bucket_counts, BOARD_BUCKETS)
+MK_STRUCT_DEFINE(board_adopter, "BoardAdopter", BOARD_ADOPTER_TABLE)
+
 struct adopt_records {
     size_t n;
     struct mk_bytes bytes[BOARD_SEGMENT_TASKS];
@@ -121,6 +128,40 @@ size_t board_archive_pending_of(const struct board_archive *x, const struct mk_p
     return n;
 }
 
+/* Nobody can verify an old record, and its host chooses its id. So each host may add only so many
+ * bytes, and one page to each bucket, since a lookup reads a whole bucket. */
+static int adopt_charge(struct board_machine *b, struct mk_apply *a,
+                        const struct adopt_records *all)
+{
+    const struct board_adopter *was = coa_table_find(&b->archive.adopters, mk_apply_sender(a));
+    uint8_t *records = mk_arena_take(mk_apply_arena(a), BOARD_BUCKETS);
+    struct board_adopter now = {*mk_apply_sender(a), .records = {records, BOARD_BUCKETS}};
+    uint64_t bytes = 0;
+
+    if (was != NULL && was->records.n > 0)
+        memcpy(records, was->records.p, was->records.n);
+    for (size_t i = 0; i < all->n; i++) {
+        if (adopt_place_of(a, all, i) != NULL)
+            continue;
+        if (++records[board_index_key(&all->v[i].card.id).bucket] > BOARD_PAGE_ENTRIES)
+            return mk_refuse(a,
+                             "full: this host has added %u old tasks whose ids begin like %.16s; "
+                             "keep its old archive",
+                             BOARD_PAGE_ENTRIES, MK_HEX(&all->v[i].card.id));
+        bytes += all->bytes[i].n;
+    }
+    if (bytes == 0)
+        return 0;
+    now.bytes = mk_add_sat(was != NULL ? was->bytes : 0, mk_max(bytes, ADOPT_SEGMENT_COST));
+    if (now.bytes > BOARD_ADOPTED_BYTES_MAX)
+        return mk_refuse(a,
+                         "full: a host adds %u GiB of old tasks at most; keep its old archive, "
+                         "which has the others",
+                         (unsigned)(BOARD_ADOPTED_BYTES_MAX >> 30));
+    coa_table_put(&b->archive.adopters, &now);
+    return 0;
+}
+
 int board_adopt(struct board_machine *b, struct mk_apply *a, const struct board_part *part)
 {
     const struct mk_peer *host = mk_apply_sender(a);
@@ -143,6 +184,8 @@ int board_adopt(struct board_machine *b, struct mk_apply *a, const struct board_
     hash = mk_hash(offered);
     if (!mk_id_eq(&hash, &part->subject) || !adopt_parse(&all, offered, mk_apply_arena(a)))
         return mk_refuse(a, "record: this is no segment of different tasks with that hash");
+    if (board_limits_hosts(b) && mk_apply_tolerates_liars(a) && adopt_charge(b, a, &all) != 0)
+        return MK_EREFUSED;
     board_parts_drop(b, a, &part->subject);
     for (size_t i = 0; i < all.n; i++) {
         const struct board_place *place = adopt_place_of(a, &all, i);

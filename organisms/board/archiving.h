@@ -43,6 +43,16 @@ MK_STRUCT_DECLARE(board_sealed, BOARD_SEALED_TABLE)
     F(S, board_part_bytes, bytes)
 MK_STRUCT_DECLARE(board_staged, BOARD_STAGED_TABLE)
 
+#define BOARD_BUCKETS (1u << BOARD_INDEX_BITS)
+#define BOARD_ADOPTED_BYTES_MAX (UINT64_C(4) << 30) /* of one host */
+MK_BLOB_DECLARE(board_bucket_counts)
+/** What a host has added from its old archive, under majority trust. */
+#define BOARD_ADOPTER_TABLE(F, S) \
+    F(S, mk_peer, host)           \
+    F(S, mk_u64, bytes)           \
+    F(S, board_bucket_counts, records) /* a byte for each bucket of the index */
+MK_STRUCT_DECLARE(board_adopter, BOARD_ADOPTER_TABLE)
+
 #define BOARD_ARCHIVING_TABLE(F, S)                                       \
     F(S, mk_bool, begun)                                                  \
     F(S, mk_u64, begun_at) /* the newest trace at that time */            \
@@ -56,6 +66,7 @@ struct board_archive {
     struct coa_table sealed;
     struct coa_table receipts; /* of board_touch: a member has stored the sealed segment `task` */
     struct coa_table staged;
+    struct coa_table adopters; /* the machine saves it, from revision 6 */
 };
 
 /** The archive of a board, which may be wrapped; lent from it. NULL before revision 5. */

@@ -419,6 +419,8 @@ static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
     const struct board_machine *b = board_machine_of(m);
     const struct coa_table *tables[] = REVISION_3_TABLES(b);
 
+    if (board_limits_hosts(b))
+        coa_table_save(&b->archive.adopters, out);
     if (board_has_archive(b)) {
         board_archive_save(&b->archive, out);
         board_erasing_save(&b->erasing, out);
@@ -442,6 +444,8 @@ static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struc
 
     board_archive_clear(&b->archive);
     board_erasing_clear(&b->erasing);
+    if (board_limits_hosts(b))
+        coa_table_load(&b->archive.adopters, &in);
     if (board_has_archive(b)) {
         board_archive_load(&b->archive, &in);
         board_erasing_load(&b->erasing, &in);
@@ -488,7 +492,8 @@ int board_machine_open(struct mk_machine **ret, const struct coa_start *s, struc
                                               .query = machine_query,
                                               .advanced = machine_advanced,
                                               .waits_for = machine_waits_for,
-                                              .revision = 5,
+                                              .revision = 6,
+                                              .baseline = 6,
                                               .revised = machine_revised,
                                               .caps = board_caps,
                                               .file_hooks = &board_file_hooks};

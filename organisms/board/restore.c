@@ -5,9 +5,11 @@
 
 #include "kit/table_order.h"
 
+#include <mosaik/distrust.h>
+
 #include <string.h>
 
-#define STAGED_PARTS (BOARD_SEGMENT_MAX / BOARD_PART_BYTES + 16) /* of all senders */
+#define STAGED_PARTS (BOARD_SEGMENT_MAX / BOARD_PART_BYTES + 16) /* of one pool */
 #define STAGED_MS (10 * COA_MINUTE_MS)
 
 /* --- parts ------------------------------------------------------------------------------------ */
@@ -20,6 +22,34 @@ static struct board_staged restore_part_key(const struct mk_apply *a, const stru
     for (unsigned i = 0; i < sizeof index; i++)
         row.index.b[i] = (uint8_t)(index >> (24 - 8 * i));
     return row;
+}
+
+/* Senders share a pool, whose oldest parts are dropped. A host needs no ticket, so where it may lie
+ * it has a pool of its own. */
+static bool restore_shares_pool(const struct board_machine *b, const struct mk_apply *a,
+                                const struct mk_peer *other)
+{
+    if (!board_limits_hosts(b) || !mk_apply_tolerates_liars(a))
+        return true;
+    return society_sent_by_member(a) ? mk_peer_eq(other, mk_apply_sender(a))
+                                     : !mk_roster_has(mk_apply_roster(a), other);
+}
+
+static void restore_trim_pool(struct board_machine *b, const struct mk_apply *a)
+{
+    struct coa_table *staged = &b->archive.staged;
+    const struct board_staged *row, *next;
+    size_t n = 0;
+
+    for (row = coa_table_oldest(staged); row != NULL; row = coa_table_newer(row))
+        n += restore_shares_pool(b, a, &row->sender);
+    for (row = coa_table_oldest(staged); n > STAGED_PARTS; row = next) {
+        next = coa_table_newer(row);
+        if (restore_shares_pool(b, a, &row->sender)) {
+            coa_table_remove(staged, row);
+            n--;
+        }
+    }
 }
 
 int board_parts_join(struct board_machine *b, struct mk_apply *a, struct mk_bytes *ret,
@@ -37,7 +67,7 @@ int board_parts_join(struct board_machine *b, struct mk_apply *a, struct mk_byte
         row.at_ms = b->progress.now_ms;
         row.bytes = part->bytes;
         coa_table_put(&b->archive.staged, &row);
-        coa_table_trim(&b->archive.staged, STAGED_PARTS);
+        restore_trim_pool(b, a);
         *ret = MK_BYTES(NULL, 0);
         return 0;
     }

@@ -35,12 +35,12 @@ _Static_assert(BOARD_SEGMENT_MAX <= MK_FILE_MAX, "a segment is one file");
 
 void board_archive_init(struct board_archive *ret)
 {
-    *ret =
-        (struct board_archive){.done = {&board_queued_type, sizeof(struct mk_id)},
-                               .cancelled = {&board_queued_type, sizeof(struct mk_id)},
-                               .sealed = {&board_sealed_type, sizeof(struct mk_id)},
-                               .receipts = {&board_touch_type, COA_KEY_SIZE(board_touch, task)},
-                               .staged = {&board_staged_type, COA_KEY_SIZE(board_staged, index)}};
+    *ret = (struct board_archive){.done = {&board_queued_type, sizeof(struct mk_id)},
+                                  .cancelled = {&board_queued_type, sizeof(struct mk_id)},
+                                  .sealed = {&board_sealed_type, sizeof(struct mk_id)},
+                                  .receipts = {&board_touch_type, COA_KEY_SIZE(board_touch, task)},
+                                  .staged = {&board_staged_type, COA_KEY_SIZE(board_staged, index)},
+                                  .adopters = {&board_adopter_type, sizeof(struct mk_peer)}};
 }
 
 void board_archive_clear(struct board_archive *x)
@@ -49,6 +49,7 @@ void board_archive_clear(struct board_archive *x)
 
     for (size_t i = 0; i < MK_COUNT(tables); i++)
         coa_table_clear(tables[i]);
+    coa_table_clear(&x->adopters);
     x->progress = (struct board_archiving){0};
 }
 

@@ -180,6 +180,11 @@ static inline bool board_has_archive(const struct board_machine *b)
     return b->base.machine.revision >= 5;
 }
 
+static inline bool board_limits_hosts(const struct board_machine *b)
+{
+    return b->base.machine.revision >= 6;
+}
+
 /** Have the hosts started the archive? Then no task leaves the board in any other way. */
 static inline bool board_archives(const struct board_machine *b)
 {

@@ -1,6 +1,8 @@
 /* test_archive.c - who may move tasks into the archive and back, and hosts' old records. */
 #include "test_archive.h"
 
+#include "board/state.h"
+
 #include "kit/numbers.h"
 
 static struct bed bed;
@@ -404,6 +406,74 @@ static void test_an_earlier_transfer_applies_to_adopted_records(void **state)
     assert_int_equal(bed_send(&bed, &hosts[0], REOPEN(task)), 0);
 }
 
+static void test_a_host_states_only_so_many_records_of_a_bucket(void **state)
+{
+    static struct board_archived v[BOARD_PAGE_ENTRIES + 1];
+    struct mk_id id = id_of(1);
+
+    (void)state;
+    twins_distrust(bed.t);
+    for (unsigned i = 0; i < MK_COUNT(v); i++) {
+        id.b[BOARD_NAME_BYTES] = (uint8_t)i;
+        v[i] = old_record(id, TEXT("old"));
+    }
+    refused("full", offer(&hosts[2], v, MK_COUNT(v)));
+    assert_int_equal(offer(&hosts[2], v + 1, MK_COUNT(v) - 1), 0);
+    bed_settle(&bed);
+    refused("full", offer(&hosts[2], v, 1));
+    adopt(2, old_record(id_of(2), TEXT("in another bucket")));
+    adopt(0, v[0]);
+    adopt(2, v[0]); /* a confirmation takes no room */
+    assert_null(stated_by(v[0].card.id));
+}
+
+static void test_a_host_states_only_so_many_bytes(void **state)
+{
+    const struct board_adopter nearly = {hosts[2].peer, BOARD_ADOPTED_BYTES_MAX - 100000};
+    const struct board_archived r = old_record(id_of(2), TEXT("old"));
+
+    (void)state;
+    twins_distrust(bed.t);
+    coa_table_put(&board_machine_of(mk_state_machine(bed.t->plain))->archive.adopters, &nearly);
+    coa_table_put(&board_machine_of(mk_state_machine(bed.t->restored))->archive.adopters, &nearly);
+    adopt(2, old_record(id_of(1), TEXT("old")));
+    refused("full: a host adds 4 GiB", offer(&hosts[2], &r, 1));
+    adopt(0, r);
+}
+
+/* Parts of one byte stand for a host's earlier ones, which would make each snapshot large. */
+static void test_a_host_displaces_only_its_own_parts(void **state)
+{
+    static const uint8_t whole[BOARD_PART_BYTES + 1];
+    const size_t many = 2 * (size_t)board_part_count(BOARD_SEGMENT_MAX);
+    struct mk_state *const both[] = {bed.t->plain, bed.t->restored};
+    const struct board_staged honest[] = {{author->peer}, {hosts[0].peer}};
+
+    (void)state;
+    twins_distrust(bed.t);
+    for (size_t k = 0; k < MK_COUNT(both); k++) {
+        struct board_machine *b = board_machine_of(mk_state_machine(both[k]));
+
+        for (size_t i = 0; i < many; i++) {
+            struct board_staged row =
+                i < MK_COUNT(honest) ? honest[i] : (struct board_staged){hosts[2].peer, id_of(i)};
+
+            row.at_ms = b->progress.now_ms;
+            row.bytes = TEXT("x");
+            coa_table_put(&b->archive.staged, &row);
+        }
+    }
+    assert_int_equal(
+        bed_send(&bed, &hosts[2],
+                 (struct board_command){
+                     board_command_Adopt,
+                     .u.adopt = board_part_of(&MK_ZERO_ID, MK_BYTES(whole, sizeof whole), 0)}),
+        0);
+    for (size_t i = 0; i < MK_COUNT(honest); i++)
+        assert_non_null(coa_table_find(&bed_archive(&bed)->staged, &honest[i]));
+    assert_true(bed_archive(&bed)->staged.n < many * 2 / 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
@@ -424,6 +494,9 @@ int main(void)
         TEST(test_a_crowded_bucket_keeps_every_task_and_name),
         TEST(test_a_lookup_keeps_no_copy_of_its_bucket),
         TEST(test_an_earlier_transfer_applies_to_adopted_records),
+        TEST(test_a_host_states_only_so_many_records_of_a_bucket),
+        TEST(test_a_host_states_only_so_many_bytes),
+        TEST(test_a_host_displaces_only_its_own_parts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
