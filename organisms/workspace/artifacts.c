@@ -187,7 +187,8 @@ int workspace_declare(struct workspace_machine *w, struct mk_apply *a,
     return artifacts_open(w, a, c, mk_apply_sender(a), WORKSPACE_IN_UPLOAD, artifacts_quota_mib(w));
 }
 
-/* The file was within its owner's quota once, so only the caps of all keys apply. */
+/* The file was within its owner's quota once, so only the caps of all keys apply. Until a
+ * quorum says so, the copy is the host's own. The endorsement stands even if that is refused. */
 int workspace_adopt(struct workspace_machine *w, struct mk_apply *a,
                     const struct workspace_adopt *c, struct mk_bytes command)
 {
@@ -205,8 +206,10 @@ int workspace_adopt(struct workspace_machine *w, struct mk_apply *a,
     if (adoption == WORKSPACE_MAYBE_REMOVED)
         return mk_refuse(a, "removed: its owner may have removed it");
     if (!society_endorse(&w->endorsements, a, command)) {
-        if (artifacts_open(w, a, &c->file, mk_apply_sender(a), WORKSPACE_IN_UPLOAD, LIFTED_MIB) !=
-            0)
+        const uint32_t quota_mib =
+            workspace_limits_hosts(w, a) ? artifacts_quota_mib(w) : LIFTED_MIB;
+
+        if (artifacts_open(w, a, &c->file, mk_apply_sender(a), WORKSPACE_IN_UPLOAD, quota_mib) != 0)
             return MK_EREFUSED;
         coa_table_put(&w->adopted,
                       &(struct workspace_adopted){{copy.artifact, *mk_apply_sender(a)}, c->owner});

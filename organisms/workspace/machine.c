@@ -337,6 +337,7 @@ int workspace_machine_open(struct mk_machine **ret, const struct coa_start *s,
                                               .waits_for = machine_waits_for,
                                               .free = machine_free,
                                               .revision = WORKSPACE_ERASES_ARTIFACTS_SINCE,
+                                              .baseline = WORKSPACE_LIMITS_HOSTS_SINCE,
                                               .revised = machine_revised,
                                               .caps = machine_caps,
                                               .file_hooks = &workspace_file_hooks};

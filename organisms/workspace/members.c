@@ -3,7 +3,14 @@
 
 #include "membership/names.h"
 
+#include <mosaik/distrust.h>
+
 #define AHEAD_MAX_S 600u
+
+bool workspace_limits_hosts(const struct workspace_machine *w, const struct mk_apply *a)
+{
+    return w->base.machine.revision >= WORKSPACE_LIMITS_HOSTS_SINCE && mk_apply_tolerates_liars(a);
+}
 
 /* The details are written last, with the version of `members` that they belong to. */
 static void members_store(const struct workspace_machine *w, struct mk_apply *a,
@@ -112,6 +119,9 @@ int workspace_import_members(struct workspace_machine *w, struct mk_apply *a,
     if (first->peers.n != 1 || !mk_roster_has(first, mk_apply_sender(a)) ||
         !mk_roster_has(mk_apply_roster(a), mk_apply_sender(a)))
         return mk_refuse(a, "sender: only the founder's host imports members");
+    /* The list names admins, so the operator or a quorum must have made this a society's. */
+    if (workspace_limits_hosts(w, a) && !w->retention.retains)
+        return mk_refuse(a, "members: only a society's workspace has them; send Retain first");
     membership_list_load(&list, mk_apply_surfaces(a), WORKSPACE_MEMBERS, NULL);
     rv = members_import(w, a, &list, records);
     if (rv == 0 && membership_list_founder(&list) != NULL)

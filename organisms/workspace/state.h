@@ -108,6 +108,10 @@ static inline bool workspace_has_files(const struct workspace_machine *w)
     return w->base.machine.revision >= WORKSPACE_FILES_SINCE;
 }
 
+#define WORKSPACE_LIMITS_HOSTS_SINCE 5u
+/** Do the rules against a lying host apply? */
+bool workspace_limits_hosts(const struct workspace_machine *w, const struct mk_apply *a);
+
 /** Decodes a map's value, which is lent from s and arena. NULL: there is none. */
 const void *workspace_get(const struct mk_surfaces *s, unsigned surface, const void *key,
                           struct mk_arena *arena);
