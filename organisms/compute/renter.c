@@ -108,6 +108,8 @@ static void renter_ask(struct compute_renter *r, const struct compute_report *re
     static const struct mk_map_cbs cbs = {NULL, renter_grants_changed, renter_grants_ended};
     struct compute_request *request = &r->submit.request;
     struct mk_id module_id = compute_module_id(&r->client);
+    /* A member that lies could otherwise relay the request without its needs and limits. */
+    const bool distrusts = mk_bond_tolerates_liars(r->client.bond);
 
     if (r->grants == NULL) /* which also makes the time of an idle module run */
         mk_map_open(r->client.bond, &r->grants, &compute_surfaces[COMPUTE_GRANTS], &cbs, r);
@@ -115,7 +117,7 @@ static void renter_ask(struct compute_renter *r, const struct compute_report *re
         (r->options.approve != NULL && !r->options.approve(r->options.owner, &request->settlement)))
         return;
     mk_entropy(r->client.loop, &request->nonce, sizeof request->nonce);
-    if (r->limits_required || r->needs_required)
+    if (r->limits_required || r->needs_required || distrusts)
         request->nonce = COMPUTE_LIMITED_NONCE | (uint32_t)request->nonce;
     request->deadline = (report->unit_ms == 1 ? mk_bond_time(r->client.bond).ms : report->now) +
                         compute_units(r->patience_ms, report->unit_ms);
@@ -130,8 +132,9 @@ static void renter_ask(struct compute_renter *r, const struct compute_report *re
     }
     r->sent_needs = r->needs;
     r->sent_limits = r->limits;
-    r->kind = compute_is_limited(&r->limits) || r->needs_required ? compute_command_SubmitLimits
-                                                                  : compute_command_SubmitNeeds;
+    r->kind = compute_is_limited(&r->limits) || r->needs_required || distrusts
+                  ? compute_command_SubmitLimits
+                  : compute_command_SubmitNeeds;
     if (r->journal.deadline == 0) /* an earlier one is sent only if the module lacks it */
         renter_send(r);
     r->id = compute_request_id(request, &module_id);

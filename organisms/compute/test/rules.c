@@ -257,6 +257,7 @@ int main(void)
         cmocka_unit_test(test_top_up_ignores_a_wrong_clock),
         cmocka_unit_test(test_a_renter_does_without_revision_1),
         cmocka_unit_test(test_required_needs_cannot_be_left_out),
+        cmocka_unit_test(test_under_majority_trust_no_needs_can_be_left_out),
         cmocka_unit_test(test_closing_withdraws_the_request),
         cmocka_unit_test(test_a_long_queue_takes_several_rounds),
         cmocka_unit_test(test_a_dishonest_majority_cannot_swap_the_image),

@@ -431,7 +431,7 @@ void test_a_renter_does_without_revision_1(void **state)
 }
 
 /* revision.c shows that a request with such a nonce is refused without its needs. */
-void test_required_needs_cannot_be_left_out(void **state)
+static void scene_expect_bound_needs(bool required)
 {
     const struct compute_needs needs = {{&MK_STR("direct.v1"), 1}};
     struct compute_renter *renter;
@@ -440,11 +440,8 @@ void test_required_needs_cannot_be_left_out(void **state)
     struct mk_bytes key, value;
     struct tally tally = {0};
 
-    (void)state;
-    w = world_new(1);
-    scene_open("x", "");
     renter = scene_rent(&tally, 0);
-    assert_int_equal(compute_renter_need(renter, &needs, /* required= */ true, NULL), 0);
+    assert_int_equal(compute_renter_need(renter, &needs, required, NULL), 0);
     world_run(w, 3000);
     assert_true(
         mk_map_next(sim_committee_surfaces(c), COMPUTE_REQUESTS, &(struct mk_id){0}, &key, &value));
@@ -453,6 +450,24 @@ void test_required_needs_cannot_be_left_out(void **state)
     mk_arena_done(&arena);
     compute_renter_close(renter);
     scene_close();
+}
+
+void test_required_needs_cannot_be_left_out(void **state)
+{
+    (void)state;
+    w = world_new(1);
+    scene_open("x", "");
+    scene_expect_bound_needs(/* required= */ true);
+}
+
+void test_under_majority_trust_no_needs_can_be_left_out(void **state)
+{
+    (void)state;
+    w = world_new(1);
+    c = sim_committee_open(
+        w, &(struct sim_committee_options){&compute_service, .trust = MK_TRUST_MAJORITY});
+    world_run(w, 4000);
+    scene_expect_bound_needs(/* required= */ false);
 }
 
 void test_closing_withdraws_the_request(void **state)
