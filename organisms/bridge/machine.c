@@ -3,6 +3,7 @@
 #include "bridge/bridge.h"
 #include "span/publish.h"
 
+#include <mosaik/cap.h>
 #include <mosaik/roster.h>
 
 struct machine {
@@ -31,15 +32,33 @@ static int machine_post(const struct machine *m, struct mk_apply *a, struct mk_b
     return 0;
 }
 
-static int machine_answer(struct mk_apply *a, const struct bridge_receipt *r)
+/* A receipt is for a grant, and a module keeps no more grants than this. */
+static struct mk_cap machine_receipts_cap(const struct mk_surfaces *s)
+{
+    return (struct mk_cap){"receipts", mk_map_count(s, BRIDGE_RECEIPTS), COMPUTE_JOBS_MAX,
+                           .remedy = "wait until the leader has dropped those without a grant"};
+}
+
+static void machine_caps(const struct mk_machine *m, const struct mk_surfaces *s,
+                         struct mk_caps *io)
+{
+    if (m->revision >= 1)
+        mk_caps_put(io, machine_receipts_cap(s));
+}
+
+static int machine_answer(const struct machine *m, struct mk_apply *a,
+                          const struct bridge_receipt *r)
 {
     const struct bridge_sealed *old = mk_apply_get(a, BRIDGE_RECEIPTS, &r->grant);
     const struct bridge_sealed sealed = {r->item, mk_apply_time_ms(a)};
+    const struct mk_cap cap = machine_receipts_cap(mk_apply_surfaces(a));
 
     if (r->item.n != COMPUTE_ITEM_SIZE)
         return mk_refuse(a, "item: a receipt has %u bytes", COMPUTE_ITEM_SIZE);
     if (old != NULL && mk_bytes_eq(old->item, r->item))
         return 0;
+    if (old == NULL && m->base.machine.revision >= 1 && mk_cap_admit(a, &cap, NULL, 0, 1) != 0)
+        return MK_EREFUSED;
     return mk_apply_set(a, BRIDGE_RECEIPTS, &r->grant, &sealed);
 }
 
@@ -88,7 +107,7 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
     if (c->tag == bridge_command_Spend)
         return machine_spend(m, a, &c->u.spend);
     if (c->tag == bridge_command_Answer)
-        return machine_answer(a, &c->u.answer);
+        return machine_answer(m, a, &c->u.answer);
     for (size_t i = 0; i < c->u.drop.grants.n; i++)
         mk_apply_set(a, BRIDGE_RECEIPTS, &c->u.drop.grants.v[i], NULL);
     return 0;
@@ -110,6 +129,9 @@ int bridge_machine_new(struct mk_machine **ret, const struct coa_start *s, struc
         .snapshot = society_machine_snapshot,
         .restore = society_machine_restore,
         .free = society_machine_free,
+        .revision = 1,
+        .baseline = 1,
+        .caps = machine_caps,
     };
     struct machine *m = mk_alloc(sizeof *m);
 

@@ -39,4 +39,5 @@ const struct coa_service bridge_service = {
     .commands = bridge_commands,
     .metrics = bridge_metrics,
     .command = &bridge_command_type,
+    .unverified = "each member also holds its keys, so let each owner run its own bridge",
 };

@@ -107,4 +107,5 @@ const struct coa_service broker_worker_service = {
     .members = service_members,
     .command = &voice_answer_type,
     .metrics = broker_worker_metrics,
+    .unverified = "let each owner run its own worker, so that the broker compares them",
 };

@@ -1,9 +1,10 @@
-/* machine.c - checks and numbers what members commit. Its only state is the stream. */
+/* machine.c - checks and numbers what members commit. */
 #include "feed/internal.h"
 
 #include "sources/venue.h"
 
 #include <mosaik/crypto.h>
+#include <mosaik/distrust.h>
 #include <mosaik/roster.h>
 
 #include <string.h>
@@ -13,6 +14,7 @@ struct feed_machine {
     struct mk_machine_ops ops;
     struct mk_surface_spec stream;
     struct feed_content content;
+    struct mk_opt_peer reporter; /* of the last block; from revision 1, under majority trust */
     struct mk_arena arena;
 };
 #define MACHINE_OF(m) mk_container_of(m, struct feed_machine, machine)
@@ -82,21 +84,46 @@ static bool machine_block_at(struct feed_block *ret, struct mk_apply *a, uint64_
     return found;
 }
 
-/* The items that stand form a stack, linked by `previous` and ordered by number and part. A block
- * that it lacks goes on top, after all that would stand above it is retracted. */
-static int machine_logs(struct mk_apply *a, struct feed_block *b)
+/* Retracts the blocks of the items that stand from `top` down to `kept`, which stays. */
+static void machine_retract(struct mk_apply *a, uint64_t top, uint64_t kept, uint64_t timestamp_ms)
 {
-    struct feed_block item = {0}, gone[FEED_DEPTH_BLOCKS];
-    uint64_t length = mk_surface_index(mk_apply_surfaces(a), 0), top = length;
+    struct feed_block item, *gone = NULL;
+    struct mk_buf all = {0};
+
+    for (; top != kept && machine_block_at(&item, a, top); top = item.previous) {
+        if (gone == NULL || gone->number != item.number) {
+            const struct feed_block block = {timestamp_ms, item.number, item.hash, .removed = true};
+
+            mk_buf_put(&all, &block, sizeof block);
+            gone = (void *)(all.p + all.n - sizeof block);
+        }
+        gone->previous = item.previous;
+    }
+    for (size_t at = 0; at < all.n; at += sizeof *gone) { /* only now: appending drops old items */
+        gone = (void *)(all.p + at);
+        gone->seq = mk_surface_index(mk_apply_surfaces(a), 0) + 1;
+        mk_apply_append(a, 0, gone);
+    }
+    mk_buf_done(&all);
+}
+
+/* The items that stand form a stack, linked by `previous` and ordered by number and part. A block
+ * that it lacks goes on top, after all that would stand above it is retracted. The depth is limited
+ * against a node that lags, except below the blocks of a removed member, which may be invented. */
+static int machine_logs(struct feed_machine *m, struct mk_apply *a, struct feed_block *b)
+{
+    const bool limited = !m->reporter.some || mk_roster_has(mk_apply_roster(a), &m->reporter.v);
+    uint64_t top = mk_surface_index(mk_apply_surfaces(a), 0), kept, number = 0, depth = 0;
+    struct feed_block item = {0};
     bool replaces = false;
-    size_t n = 0;
 
     if (b->removed || mk_encoded_len(&feed_block_type, b) > MK_VALUE_MAX - 2 * sizeof(mk_u128_d))
         return mk_refuse(a,
                          "logs: a block is told in parts that fit an item, and never as removed");
     if (machine_block_at(&item, a, top) && item.removed)
         top = item.previous;
-    for (; machine_block_at(&item, a, top) && item.number >= b->number; top = item.previous) {
+    for (kept = top; machine_block_at(&item, a, kept) && item.number >= b->number;
+         kept = item.previous) {
         if (memcmp(&item.hash, &b->hash, sizeof b->hash) == 0) {
             if (item.part < b->part)
                 break;
@@ -104,32 +131,28 @@ static int machine_logs(struct mk_apply *a, struct feed_block *b)
             return MK_ESTALE;
         }
         replaces |= item.number == b->number;
-        if (n == 0 || gone[n - 1].number != item.number) {
-            if (n == MK_COUNT(gone))
-                return mk_refuse(a, "block: more than %u back", FEED_DEPTH_BLOCKS);
-            gone[n++] =
-                (struct feed_block){b->timestamp_ms, item.number, item.hash, .removed = true};
-        }
-        gone[n - 1].previous = item.previous;
+        depth += depth == 0 || item.number != number;
+        number = item.number;
+        if (limited && depth > FEED_DEPTH_BLOCKS)
+            return mk_refuse(a, "block: more than %u back", FEED_DEPTH_BLOCKS);
     }
     if (b->logs.n == 0 && !replaces) {
         mk_refuse(a, "block: it changes nothing");
         return MK_ESTALE;
     }
-    for (size_t i = 0; i < n; i++) {
-        gone[i].seq = ++length;
-        mk_apply_append(a, 0, &gone[i]);
-    }
-    b->previous = top;
-    b->seq = length + 1;
+    machine_retract(a, top, kept, b->timestamp_ms);
+    b->previous = kept;
+    b->seq = mk_surface_index(mk_apply_surfaces(a), 0) + 1;
     if (b->logs.n > 0)
         mk_apply_append(a, 0, b);
+    if (m->machine.revision >= 1 && mk_apply_tolerates_liars(a))
+        m->reporter = (struct mk_opt_peer){true, *mk_apply_sender(a)};
     return 0;
 }
 
 static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_bytes command)
 {
-    const struct feed_machine *m = MACHINE_OF(base);
+    struct feed_machine *m = MACHINE_OF(base);
     const struct mk_peer *sender = mk_apply_sender(a);
     struct feed_command *c;
 
@@ -139,7 +162,7 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
     if (c == NULL || c->tag != m->content.datum.tag)
         return mk_refuse(a, "command: not a %s", m->stream.value->name);
     if (c->tag == feed_command_Logs)
-        return machine_logs(a, &c->u.logs);
+        return machine_logs(m, a, &c->u.logs);
     if (c->tag == feed_command_Pending)
         return machine_pending(a, &c->u.pending);
     return c->tag == feed_command_Record ? machine_record(m, a, &c->u.record)
@@ -153,6 +176,20 @@ static int machine_query(struct mk_machine *m, const struct mk_surfaces *s, stru
     (void)m, (void)query, (void)reterr;
     mk_put_varint(answer, mk_surface_index(s, 0));
     return 0;
+}
+
+static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)
+{
+    if (MACHINE_OF(m)->reporter.some)
+        mk_encode(out, &mk_peer_type, &MACHINE_OF(m)->reporter.v);
+}
+
+static int machine_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
+{
+    struct mk_opt_peer *reporter = &MACHINE_OF(m)->reporter;
+
+    reporter->some = snapshot.n > 0;
+    return reporter->some ? mk_decode(&reporter->v, &mk_peer_type, snapshot, NULL, reterr) : 0;
 }
 
 static void machine_free(struct mk_machine *m)
@@ -174,7 +211,11 @@ int feed_machine_new(struct mk_machine **ret, const struct coa_start *s, struct 
                                      .n_surfaces = 1,
                                      .apply = machine_apply,
                                      .query = machine_query,
-                                     .free = machine_free};
+                                     .snapshot = machine_snapshot,
+                                     .restore = machine_restore,
+                                     .free = machine_free,
+                                     .revision = 1,
+                                     .baseline = 1};
     m->machine.ops = &m->ops;
     *ret = &m->machine;
     return 0;

@@ -145,4 +145,5 @@ const struct coa_service feed_service = {
     .commands = commands,
     .metrics = feed_metrics,
     .command = &feed_command_type,
+    .unverified = "let each owner run its own feed, and compare them",
 };

@@ -69,4 +69,5 @@ const struct coa_service price_feed_service = {
     .show = service_show,
     .values = values,
     .metrics = price_feed_metrics,
+    .unverified = "use a price-oracle, or one feed for each owner below an oracle",
 };

@@ -8,6 +8,7 @@
 #include "unseal/unseal.h"
 
 #include <mosaik/collection.h>
+#include <mosaik/distrust.h>
 #include <mosaik/roster.h>
 
 #include <inttypes.h>
@@ -64,13 +65,20 @@ static bool machine_is_maker(const struct searcher_machine *m)
 
 /* --- observations and intents ----------------------------------------------------------------- */
 
-bool searcher_observation_is_new(const struct searcher_machine *m,
+bool searcher_rewinds(const struct searcher_machine *m, const struct mk_roster *roster,
+                      uint64_t slot)
+{
+    return m->observer.some && roster != NULL && !mk_roster_has(roster, &m->observer.v) &&
+           mk_sub_sat(m->last.observation.slot, slot) > SEARCHER_REORG_SLOTS;
+}
+
+bool searcher_observation_is_new(const struct searcher_machine *m, const struct mk_roster *roster,
                                  const struct searcher_observation *o)
 {
     const struct searcher_observation *last = &m->last.observation;
 
     if (o->slot != last->slot)
-        return o->slot > last->slot;
+        return o->slot > last->slot || searcher_rewinds(m, roster, o->slot);
     return !evm_word_eq(&o->parent, &last->parent) || (o->pool.some && !last->pool.some);
 }
 
@@ -106,6 +114,34 @@ static void machine_forget(struct searcher_machine *m, uint64_t present)
     }
 }
 
+/** Removes the rows of this slot and later ones. Each begins with its slot. */
+static void machine_drop_from(struct coa_table *t, uint64_t slot)
+{
+    for (size_t i = t->n; i-- > 0;) {
+        const uint64_t *row = coa_table_at(t, i);
+
+        if (*row >= slot)
+            coa_table_remove(t, row);
+    }
+}
+
+/** Drops all that would keep the bot from bidding in this slot and later ones. */
+static void machine_rewind(struct searcher_machine *m, struct mk_apply *a, uint64_t slot)
+{
+    struct mk_id cursor = {{0}};
+    struct mk_bytes key, value;
+    struct society_at at;
+
+    while (mk_map_next(mk_apply_surfaces(a), SEARCHER_OUTCOMES, &cursor, &key, &value)) {
+        if (mk_decode(&at, &society_at_type, key, NULL, NULL) == 0 && at.slot >= slot)
+            society_map_set(&m->outcomes, a, &at, NULL);
+    }
+    machine_drop_from(&m->stakes, slot);
+    machine_drop_from(&m->gains, slot);
+    if (m->last.intent.slot >= slot)
+        m->last.intent = (struct searcher_intent){0};
+}
+
 /** Decodes the first cited commit, which must be of this slot. Each begins with its slot. */
 static int machine_cited(struct searcher_machine *m, struct mk_apply *a, void *ret,
                          const struct mk_evidence_surface *surface, uint64_t slot)
@@ -122,10 +158,14 @@ static int machine_observe(struct searcher_machine *m, struct mk_apply *a,
 {
     struct unseal_pool pool;
 
-    if (!searcher_observation_is_new(m, o))
+    if (!searcher_observation_is_new(m, mk_apply_roster(a), o))
         return mk_refuse(a, "slot: not above %" PRIu64, m->last.observation.slot);
     if (o->pool.some && machine_cited(m, a, &pool, &unseal_evidence, o->slot) != 0)
         return MK_EREFUSED;
+    if (searcher_rewinds(m, mk_apply_roster(a), o->slot))
+        machine_rewind(m, a, o->slot);
+    if (m->base.state.machine.revision >= 2 && mk_apply_tolerates_liars(a))
+        m->observer = (struct mk_opt_peer){true, *mk_apply_sender(a)};
     m->last.slots += o->slot > m->last.observation.slot;
     m->last.observation = *o;
     mk_apply_append(a, SEARCHER_OBSERVATIONS, o);
@@ -423,7 +463,8 @@ int searcher_machine_new(struct mk_machine **ret, const struct coa_start *s,
                                                .caps = machine_caps,
                                                .siblings = &searcher_evidence,
                                                .summarize = machine_summarize,
-                                               .revision = 1,
+                                               .revision = 2,
+                                               .baseline = 2,
                                                .last_unrevised = searcher_command_Fill};
     struct searcher_machine *m = lattice_machine_new(sizeof *m, &rules, s);
     struct society_machine *state = &m->base.state;
@@ -436,6 +477,7 @@ int searcher_machine_new(struct mk_machine **ret, const struct coa_start *s,
     society_machine_table(state, &m->gains, &searcher_slot_gain_type, sizeof(uint64_t));
     society_machine_map(state, &m->outcomes, SEARCHER_OUTCOMES);
     society_machine_map(state, &m->fills, SEARCHER_FILLS);
+    society_machine_since(state, 2, &mk_opt_peer_type, &m->observer);
     lattice_machine_reads(&m->base, &m->content.unseal, &unseal_evidence);
     lattice_machine_reads(&m->base, &m->content.offer, &offer_evidence);
     lattice_machine_reads(&m->base, &m->content.tally, &tally_evidence);

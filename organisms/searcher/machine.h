@@ -22,14 +22,19 @@ struct searcher_machine {
     struct lattice_machine base;
     struct searcher_content content;
     struct searcher_summary last;
+    struct mk_opt_peer observer;    /* of the last slot; from revision 2, under majority trust */
     struct coa_table stakes, gains; /* by slot */
     struct society_map outcomes, fills;
 };
 
 int searcher_machine_new(struct mk_machine **ret, const struct coa_start *s,
                          struct mk_fault *reterr);
+/** Has a member that is no longer on the roster left the books far ahead of this slot? Observing
+ * the slot then takes them back to it. roster may be NULL. */
+bool searcher_rewinds(const struct searcher_machine *m, const struct mk_roster *roster,
+                      uint64_t slot);
 /** Would the machine take it? A slot is observed again on another parent, or once its pool came. */
-bool searcher_observation_is_new(const struct searcher_machine *m,
+bool searcher_observation_is_new(const struct searcher_machine *m, const struct mk_roster *roster,
                                  const struct searcher_observation *o);
 /** Have the slots before this one lost more than the content allows? */
 bool searcher_loss_reached(const struct searcher_machine *m, uint64_t slot);

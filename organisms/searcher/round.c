@@ -23,8 +23,9 @@ void searcher_round_enter(struct searcher_bot *b, uint64_t slot)
     atelier_executor_stop(&b->executor);
     mk_buf_done(&r->line);
     mk_arena_done(&r->arena);
-    *r = (struct searcher_round){slot,
-                                 .skipped = slot != 0 && slot <= b->machine->last.observation.slot};
+    *r = (struct searcher_round){
+        slot, .skipped = slot != 0 && slot <= b->machine->last.observation.slot &&
+                         !searcher_rewinds(b->machine, mk_host_roster(b->base.host), slot)};
 }
 
 void searcher_round_ask(struct searcher_bot *b, uint64_t until_ms)
@@ -56,7 +57,7 @@ bool searcher_round_observe(struct searcher_bot *b)
     searcher_log_refusal(b, &b->observe, "Observe");
     if (!b->round.viewed)
         return false;
-    if (!searcher_observation_is_new(b->machine, o))
+    if (!searcher_observation_is_new(b->machine, mk_host_roster(b->base.host), o))
         return true;
     if (lattice_due(&b->base, &b->observe, o->slot, b->question))
         lattice_propose(&b->base, &b->observe,

@@ -249,4 +249,5 @@ const struct coa_service searcher_service = {
     .members = service_members,
     .commands = commands,
     .metrics = searcher_metrics,
+    .unverified = "each member also holds the account's key, so run it within one owner",
 };

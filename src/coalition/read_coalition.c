@@ -291,6 +291,8 @@ static int coalition_take_members(struct reader *r, const struct coalition_input
         if (rv == 0 && notes[i].organism != NULL)
             rv = coa_reader_check_trust(r, o->config_at, o->notes.config, &o->notes.trust,
                                         &notes[i].organism->notes);
+        if (rv == 0 && notes[i].organism != NULL)
+            coa_reader_warn_unverified(r, o->config_at, notes[i].organism);
         if (rv != 0)
             return rv;
     }

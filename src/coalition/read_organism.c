@@ -490,6 +490,8 @@ static int organism_take_all(struct reader *r, const struct organism_input *in,
         rv = organism_take_surfaces(r, &in->surfaces, f);
     if (rv == 0)
         rv = organism_take_collections(r, &in->content, f);
+    if (rv == 0 && in->content.table != NULL)
+        coa_reader_warn_unverified(r, in->content.table->at, f);
     return rv;
 }
 

@@ -1,6 +1,8 @@
 /* read_trust.c - `trust`, `quorum` and `trust_since`, the keys beside a `committee`. */
 #include "coalition/reader.h"
 
+#include <coalition/service.h>
+#include <internal/unverified.h>
 #include <mosaik/text.h>
 
 static int trust_read_word(struct reader *r, const struct coa_tree *n, const char *word,
@@ -54,4 +56,11 @@ int coa_reader_check_trust(struct reader *r, struct toml_place at, struct mk_str
                            "%s, which the members run, states less trust than this file; give it "
                            "the same trust, quorum and trust_since",
                            path.p);
+}
+
+void coa_reader_warn_unverified(struct reader *r, struct toml_place at,
+                                const struct coa_organism_file *f)
+{
+    if (f->notes.trust.rule != MK_TRUST_ALL && f->service != NULL && f->service->unverified != NULL)
+        coa_reader_warn(r, at, COA_UNVERIFIED_WARNING, f->service->type, f->service->unverified);
 }

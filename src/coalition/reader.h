@@ -127,6 +127,9 @@ int coa_read_id_set(struct reader *r, const struct coa_tree *n, size_t limit, st
 /** Refuses a trust that is stated for an organism whose own file, which its nodes run, has less. */
 int coa_reader_check_trust(struct reader *r, struct toml_place at, struct mk_str path,
                            const struct mk_trust *stated, const struct coa_notes *own);
+/** Warns if the organism has a trust that does not cover its service's content. */
+void coa_reader_warn_unverified(struct reader *r, struct toml_place at,
+                                const struct coa_organism_file *f);
 
 /** The keys that may stand beside any component, for a struct with a member `notes`. */
 #define NOTES_FIELDS(S)                                                                        \

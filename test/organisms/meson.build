@@ -24,6 +24,7 @@ organisms_tests += {'issuer_transfer': files('test_issuer_transfer.c')}
 organisms_tests += {'entries': files('test_entries.c', '../sim/liars/arbitrary.c')}
 organisms_tests += {'issuer': files('test_issuer.c'), 'one_member': files('test_one_member.c')}
 organisms_tests += {'duties': files('test_duties.c')}
+organisms_tests += {'member_limits': files('test_member_limits.c')}
 organisms_tests += {'ed25519': files('test_ed25519.c'), 'trace': files('test_trace.c')}
 
 organisms_blocking = ['rotation_year', 'rotation_outages', 'trace', 'signer', 'chronicle_history']

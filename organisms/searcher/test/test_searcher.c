@@ -436,12 +436,42 @@ static void a_rented_machine_diverts_no_trade(void **state)
     assert_false(searcher_answer_is_modest(&answer, &v));
 }
 
+static void a_false_slot_ends_with_its_members_removal(void **state)
+{
+    const uint64_t far = UINT64_MAX - 1;
+    struct books *b = *state;
+    const struct mk_key *liar = &b->twins->members[2];
+
+    twins_advance(b->twins, 1000);
+    twins_distrust(b->twins);
+    assert_taken(books_bid(b, 5));
+    assert_taken(books_report(b, 5, OWN_BID, searcher_result_Landed, 7));
+    assert_taken(books_bid(b, 6));
+    assert_taken(books_report(b, 6, OWN_BID, searcher_result_Landed, -1000));
+    assert_taken(books_send_as(
+        b, liar, (struct searcher_command){searcher_command_Observe, .u.observe = {far}}));
+    assert_taken(books_send_as(
+        b, liar,
+        (struct searcher_command){searcher_command_Intend,
+                                  .u.intend = {far, {{1}}, {{1}}, SEARCHER_SHUFFLED}}));
+    assert_taken(books_send_as(
+        b, liar,
+        (struct searcher_command){searcher_command_Report, .u.report = {far, .gain = -1000}}));
+    assert_string_not_equal(books_send(b, Observe, .observe = {6}), "");
+    twins_remove(b->twins);
+    assert_string_not_equal(books_send(b, Observe, .observe = {far - 1}), ""); /* a slow clock */
+    assert_taken(books_bid(b, 6));
+    assert_true(books_outcome(b, 5).gain == 7);
+    assert_string_not_equal(books_send(b, Observe, .observe = {5}), "");
+}
+
 #define books_test(f) cmocka_unit_test_setup_teardown(f, books_of_searcher, books_close)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         books_test(slots_and_versions_rise),
+        books_test(a_false_slot_ends_with_its_members_removal),
         books_test(the_auction_says_who_won),
         books_test(a_shuffled_trade_is_final_by_the_next_slots_refund),
         books_test(only_a_refund_funds_the_budget),

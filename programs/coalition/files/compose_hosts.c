@@ -4,8 +4,10 @@
 #include "toml_out.h"
 
 #include <coalition/changes.h>
+#include <coalition/service.h>
 #include <internal/contacts.h>
 #include <internal/tolerance.h>
+#include <internal/unverified.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -141,8 +143,12 @@ void compose_hosts_explain(const struct compose_hosts *h, const struct coa_coali
     const struct mk_trust trust =
         written->alone != NULL ? written->alone->notes.trust : compose_hosts_trust(h);
     const struct mk_tolerance t = mk_tolerance_of(trust.rule, h->n);
+    const struct coa_service *service = written->alone != NULL ? written->alone->service : NULL;
     struct mk_buf text = {0};
 
+    if (trust.rule != MK_TRUST_ALL && service != NULL && service->unverified != NULL)
+        complain(STATUS_DONE, "warning: " COA_UNVERIFIED_WARNING, service->type,
+                 service->unverified);
     if (h->n == 0)
         return;
     mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &t, NULL);

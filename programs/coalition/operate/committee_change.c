@@ -12,6 +12,8 @@
 #include "recover.h"
 #include "roster_change.h"
 
+#include <coalition/service.h>
+#include <internal/unverified.h>
 #include <mosaik/node.h>
 #include <mosaik/records.h>
 
@@ -273,6 +275,15 @@ static int committee_print_message(const struct committee_input *in, const struc
     return signing_print(&in->signing, &message, in->json);
 }
 
+/* A file that states the trust has had this warning when it was read. */
+static void committee_warn_unverified(const struct coa_organism_file *f)
+{
+    if (f != NULL && f->notes.trust.rule == MK_TRUST_ALL && f->service != NULL &&
+        f->service->unverified != NULL)
+        complain(STATUS_DONE, "warning: " COA_UNVERIFIED_WARNING, f->service->type,
+                 f->service->unverified);
+}
+
 static int committee_act(struct committee_input *in, struct agent *a, const struct component *c,
                          struct committee_view *v, uint64_t deadline)
 {
@@ -285,6 +296,8 @@ static int committee_act(struct committee_input *in, struct agent *a, const stru
         return status;
     if (in->takes <= stated.rule) /* it is done already, or not asked for */
         in->takes = MK_TRUST_ALL;
+    if (in->takes != MK_TRUST_ALL)
+        committee_warn_unverified(c->organism);
     if (in->recover && !trusts &&
         (in->signing.message || (in->accept_loss && in->signing.by.n_keys != 1)))
         return complain(STATUS_USAGE,
