@@ -446,13 +446,13 @@ static void test_a_host_displaces_only_its_own_parts(void **state)
 {
     static const uint8_t whole[BOARD_PART_BYTES + 1];
     const size_t many = 2 * (size_t)board_part_count(BOARD_SEGMENT_MAX);
-    struct mk_state *const both[] = {bed.t->plain, bed.t->restored};
     const struct board_staged honest[] = {{author->peer}, {hosts[0].peer}};
 
     (void)state;
     twins_distrust(bed.t);
-    for (size_t k = 0; k < MK_COUNT(both); k++) {
-        struct board_machine *b = board_machine_of(mk_state_machine(both[k]));
+    for (size_t k = 0; k < 2; k++) {
+        struct board_machine *b =
+            board_machine_of(mk_state_machine(k == 0 ? bed.t->plain : bed.t->restored));
 
         for (size_t i = 0; i < many; i++) {
             struct board_staged row =
