@@ -519,6 +519,21 @@ static void test_copying_an_intent_gives_no_right_to_withdraw_it(void **state)
     assert_newly_refused(say_to_router(LIAR, &withdraw));
 }
 
+/* --- revisions -------------------------------------------------------------------------------- */
+
+/* Once protocol 7 is released, this must stop at the revisions of that release. */
+static void test_no_member_withholds_a_built_in_revision(void **state)
+{
+    for (const struct coa_service *const *s = coa_services; *s != NULL; s++) {
+        if ((*s)->machine == NULL)
+            continue;
+        print_message("# %s\n", (*s)->type);
+        at_newest(state);
+        found((*s)->type, NULL, 0);
+        tear_down(state);
+    }
+}
+
 int main(void)
 {
 #define BOTH(f)                                 \
@@ -538,6 +553,7 @@ int main(void)
         BOTH(test_one_member_overfills_no_machine),
         BOTH(test_a_member_invents_no_operators),
         BOTH(test_copying_an_intent_gives_no_right_to_withdraw_it),
+        cmocka_unit_test(test_no_member_withholds_a_built_in_revision),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -238,6 +238,7 @@ void mk_collections_keep_authors(struct mk_machine *m)
 
     MK_ASSERT(ops->n_surfaces == 1 && ops->surfaces[0].kind == MK_SURFACE_MAP);
     ops->revision = MK_AUTHORED_ARCHIVED_SINCE;
+    ops->baseline = MK_AUTHORED_ARCHIVED_SINCE;
     ops->revised = collections_revised;
     ops->query = collections_query;
 }
@@ -678,6 +679,7 @@ struct mk_machine *mk_collections_machine_new(const char *name, uint32_t version
                                      .waits_for = collections_waits_for,
                                      .free = collections_free,
                                      .revision = 1,
+                                     .baseline = 1,
                                      .caps = collections_caps};
     c->machine.ops = &c->ops;
     for (unsigned i = 0; i < n && i < MK_SURFACES_MAX; i++)
