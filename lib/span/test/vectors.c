@@ -45,7 +45,7 @@ static void frame_observe(struct judge *j, json_t *step, struct span *s,
     struct span_counts n = {0};
 
     span_take(s, NULL, &s->seats[voice], &cursors[voice], &(struct span_datum){&commit, SPAN_VOICE},
-              &n);
+              commit.index, &n);
     judge_same_text(j, step, "5",
                     mk_str_of(n.taken      ? "taken"
                               : n.late     ? "late"
