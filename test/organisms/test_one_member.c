@@ -391,15 +391,15 @@ static void test_no_checkpoint_is_cosigned_before_it_is_sealed(void **state)
     (void)state;
     found(&chronicle_service, NULL);
     m = mk_container_of(host(follower(0))->machine, struct chronicle_machine, machine);
-    AWAIT(m->published.n == MEMBERS);
+    AWAIT(m->published.size == 1 && m->published.n == MEMBERS); /* the leader's own entry */
     withhold_seals(true);
     chronicle_draft_sign(&c.u.append, &t.c->reference.deployment, &t.c->client);
     assert_int_equal(say(follower(0), &chronicle_command_type, &c), 0);
     world_run(t.w, 3000);
-    assert_int_equal(m->pending.size, 1);
+    assert_int_equal(m->pending.size, 2);
     assert_int_equal(m->pending.n, 0);
     withhold_seals(false);
-    AWAIT(m->published.size == 1);
+    AWAIT(m->published.size == 2);
 }
 
 static void observe_price(unsigned i, uint64_t round, int64_t price)

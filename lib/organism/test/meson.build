@@ -88,6 +88,7 @@ test('organism_code', executable('test_code', 'test_code.c', include_directories
 scenario_code = executable('scenario_code', 'scenario_code.c', include_directories: organisms_test_inc, link_with: code_bed,
                            dependencies: [organisms_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take')
 test('scenario_code', scenario_code, protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900, priority: 1)
+test('on_simplex_code', scenario_code, protocol: 'tap', env: organisms_env + ['SIM_SIMPLEX=1'], suite: ['sim', 'heavy'], timeout: 900)
 test('scenario_code_500', scenario_code, protocol: 'tap', env: organisms_env + ['TEST_LONG=1'], suite: ['sim', 'nightly'],
      timeout: 3600)
 test('organism_provenance', executable('test_provenance', 'test_provenance.c', root / 'test/unit/proof_bed.c', link_with: code_bed,

@@ -1,6 +1,7 @@
 /* Upgrades of a committee's module, in the simulator. The modules are made up (code_bed.h). */
 #include "cluster.h"
 #include "code_bed.h"
+#include "group/core/order.h"
 #include "group/files/files.h"
 #include "group/group_int.h"
 #include "group/admin/code_in_force.h"
@@ -158,8 +159,8 @@ static bool is_reached(void *arg)
     {
         const struct mk_group *g = cluster_group(c, i);
 
-        if (g == NULL || g->drive.raft == NULL || g->life.state == MK_GROUP_FAILED ||
-            mk_group_withholds(g) || mk_state_index(g->st) < mk_consensus_last(g->drive.raft) ||
+        if (g == NULL || !g->order.is_open || g->life.state == MK_GROUP_FAILED ||
+            mk_group_withholds(g) || mk_state_index(g->st) < mk_order_index(g, MK_ORDER_LAST) ||
             strcmp(history_of(i), goal->history) != 0 || failure_of(i) != goal->failed)
             return false;
     }
@@ -387,10 +388,12 @@ static void a_leader_cannot_force_a_revision(void **state)
     (void)state;
     reopen(0x7, "AB");
     await(all, "A", 0);
-    mk_level_propose(cluster_group(c, leader()),
-                     &(struct mk_logged){mk_logged_Revise, .u.revise = {MK_STR("bed"), 1}});
-    mk_level_propose(cluster_group(c, leader()),
-                     &(struct mk_logged){mk_logged_Revise, .u.revise = {MK_STR("other"), 1}});
+    (void)mk_order_submit(cluster_group(c, leader()),
+                          &(struct mk_logged){mk_logged_Revise, .u.revise = {MK_STR("bed"), 1}},
+                          NULL);
+    (void)mk_order_submit(cluster_group(c, leader()),
+                          &(struct mk_logged){mk_logged_Revise, .u.revise = {MK_STR("other"), 1}},
+                          NULL);
     expect_done(send_note(0));
     expect_no_change(all, "A", 0);
     FOR_EACH(i, all)
@@ -441,7 +444,7 @@ static void a_member_without_the_module_stops_and_resumes(void **state)
 static bool has_compacted(void *after)
 {
     return cluster_leader(c) >= 0 &&
-           mk_consensus_entry(cluster_group(c, leader())->drive.raft, *(uint64_t *)after) == NULL;
+           !mk_order_entry(cluster_group(c, leader()), *(uint64_t *)after).exists;
 }
 
 static void a_snapshot_stops_a_member_without_an_accusation(void **state)
@@ -596,9 +599,9 @@ static void a_leader_that_drops_approvals_is_replaced(void **state)
             (void)mk_group_transfer(cluster_group(c, leader()), &c->peers[odd]);
             expect_no_change(all, "A", 0);
         }
-        censors = 1u << odd;
+        censors = 1u << odd; /* only Raft gives it that power */
         approve(others, 'B');
-        assert_true(n_dropped > 0);
+        assert_true(n_dropped > 0 || cluster_group(c, odd)->simplex != NULL);
         await(others, "AB", 0);
         end();
     }
