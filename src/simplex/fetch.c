@@ -17,7 +17,7 @@ static void fetch_ask_next(struct mk_simplex *s)
             s->fetch.asked |= MK_SIMPLEX_BIT(member);
             s->fetch.answered = false;
             s->fetch.view = s->view;
-            s->fetch.until = s->turn.now + s->turn.timeout;
+            s->fetch.time = s->turn.now;
             mk_simplex_send(s, member,
                             (struct mk_simplex_body){mk_simplex_body_Fetch, .u.fetch = f});
             return;
@@ -33,16 +33,17 @@ static bool fetch_is_late(const struct mk_simplex *s)
     return s->view > s->fetch.view && s->view <= s->committed.view + 2 * (uint64_t)s->c.n;
 }
 
-/* Once all have been asked in vain, the next round waits for the timeout. */
+/* Once all have been asked in vain, the next round waits for the timeout. That is the present one:
+ * a member that has just been blocked measures its disk and links as far too slow. */
 uint64_t mk_simplex_fetch_turn(struct mk_simplex *s)
 {
     bool lacks = mk_simplex_chain_lacks_block(s);
 
-    if (!lacks || s->turn.now >= s->fetch.until)
+    if (!lacks || s->turn.now >= s->fetch.time + s->turn.timeout)
         s->fetch.asked = 0;
     if (lacks && (s->fetch.asked == 0 || s->fetch.answered || fetch_is_late(s)))
         fetch_ask_next(s);
-    return s->fetch.asked != 0 ? s->fetch.until : UINT64_MAX;
+    return s->fetch.asked != 0 ? s->fetch.time + s->turn.timeout : UINT64_MAX;
 }
 
 /* Blocks are checked by their hashes, so a late answer is as good as any. Only progress from a

@@ -72,8 +72,7 @@ struct mk_simplex {
         unsigned member; /* asked last */
         uint64_t asked;  /* members of this round, which their progress or a timeout ends */
         bool answered;
-        uint64_t until;
-        uint64_t view; /* of the last request */
+        uint64_t time, view; /* of the last request */
     } fetch;
     struct {
         bool runs;

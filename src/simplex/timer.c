@@ -63,11 +63,15 @@ bool mk_simplex_timer_has_ended(const struct mk_simplex *s)
 }
 
 /* Only a finalization lets the group become idle. That of a notarized view is usually on its way,
- * and an empty block at once would need another after it. So the leader waits half of its time. */
+ * and an empty block at once would need another after it. So the leader waits half of its time,
+ * unless somebody has voted to skip that view, and so will never vote to finalize it. */
 bool mk_simplex_timer_needs_block(const struct mk_simplex *s)
 {
-    return s->timer.runs &&
-           (timer_follows_skip(s) || s->turn.now >= s->timer.started + timer_length(s) / 2);
+    const struct mk_simplex_view *before = mk_simplex_view_find(s, s->view - 1);
+    bool is_doubtful = before != NULL && before->number > s->finalized.view &&
+                       before->tally[mk_simplex_kind_Skip].voters != 0;
+
+    return s->timer.runs && (is_doubtful || s->turn.now >= s->timer.started + timer_length(s) / 2);
 }
 
 uint64_t mk_simplex_timer_turn(struct mk_simplex *s)

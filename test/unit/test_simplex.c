@@ -662,6 +662,33 @@ static void an_empty_block_finalizes_those_that_fill_the_memory(void **state)
     done(node->w);
 }
 
+static void a_timeout_that_was_long_once_does_not_hold_a_fetch(void **state)
+{
+    struct sx_node *node = alone();
+    struct sx_world *w = node->w;
+    uint64_t messages;
+
+    (void)state;
+    certify(node, SX_FINALIZE, VIEW(20));
+    mk_simplex_turn(node->core, &(struct mk_simplex_turn){w->now, 100 * SX_TIMEOUT});
+    messages = w->messages;
+    sx_run(w, SX_TIMEOUT + 1);
+    assert_int_equal(w->messages, messages + 1);
+    done(w);
+}
+
+static void a_leader_awaits_no_finalization_after_a_vote_to_skip(void **state)
+{
+    struct sx_node *node = alone();
+
+    (void)state;
+    certify(node, SX_NOTARIZE, VIEW(3));
+    assert_false(votes(node, SX_NOTARIZE, 4));
+    assert_int_equal(sx_give_vote(node, 0, sx_vote(node->w, 0, SX_SKIP, VIEW(3))), 0);
+    assert_true(votes(node, SX_NOTARIZE, 4));
+    done(node->w);
+}
+
 static void timeouts_double_until_a_slow_network_commits(void **state)
 {
     struct sx_world *w = four(0x1);
@@ -783,6 +810,8 @@ int main(void)
         cmocka_unit_test(a_new_link_gets_the_proposal),
         cmocka_unit_test(a_vote_to_skip_wakes_the_group_and_a_stale_one_is_answered),
         cmocka_unit_test(an_empty_block_finalizes_those_that_fill_the_memory),
+        cmocka_unit_test(a_timeout_that_was_long_once_does_not_hold_a_fetch),
+        cmocka_unit_test(a_leader_awaits_no_finalization_after_a_vote_to_skip),
         cmocka_unit_test(timeouts_double_until_a_slow_network_commits),
         cmocka_unit_test(back_pressure_withholds_votes_except_for_empty_blocks),
         cmocka_unit_test(a_member_catches_up_with_a_busy_group_in_bounded_memory),
