@@ -22,7 +22,9 @@ mosaik_src += files('raft/removal/ballot.c', 'raft/removal/removal.c', 'raft/rem
   'raft/removal/removal_ask.c', 'raft/removal/removal_doubt.c', 'raft/removal/removal_log.c',
   'raft/removal/removal_restart.c', 'raft/removal/removal_talk.c')
 mosaik_src += files('readers/serve.c', 'readers/serve_erased.c', 'readers/serve_older.c', 'readers/serve_reader.c')
-mosaik_src += files('recovery/mend.c', 'recovery/restored.c')
+mosaik_src += files('recovery/forced.c', 'recovery/loss.c', 'recovery/mend.c', 'recovery/restored.c',
+  'recovery/standing.c')
+mosaik_src += files('simplex/restart.c', 'simplex/wishes.c')
 mosaik_src += files('replication/apply.c', 'replication/install.c', 'replication/trace.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pacing.c',
   'requests/pending.c', 'requests/proving.c', 'requests/query.c', 'requests/signed.c')

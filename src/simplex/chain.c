@@ -86,7 +86,7 @@ bool mk_simplex_chain_has_room(const struct mk_simplex *s, bool for_payload)
 struct mk_simplex_held *mk_simplex_chain_hold(struct mk_simplex *s,
                                               const struct mk_simplex_block *b)
 {
-    struct mk_simplex_ref ref = mk_simplex_block_ref(&s->c.instance, b);
+    struct mk_simplex_ref ref = mk_simplex_block_ref(&s->c.chain, b);
     struct mk_simplex_held *h = mk_simplex_chain_find(s, &ref);
 
     MK_ASSERT(b->view > s->committed.view);
@@ -149,7 +149,7 @@ bool mk_simplex_chain_offer(struct mk_simplex *s, const struct mk_simplex_block 
     if (!mk_simplex_chain_lacks_block(s) || b->view != s->chain.wanted.view ||
         b->parent.view >= b->view)
         return false;
-    ref = mk_simplex_block_ref(&s->c.instance, b);
+    ref = mk_simplex_block_ref(&s->c.chain, b);
     if (!mk_simplex_ref_eq(&ref, &s->chain.wanted))
         return false;
     chain_extend(s, b);

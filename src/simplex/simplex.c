@@ -15,6 +15,8 @@ struct mk_simplex *mk_simplex_new(const struct mk_simplex_config *c)
     MK_ASSERT(c->n / 2 < c->quorum && c->quorum <= c->n && c->n <= MK_SIMPLEX_MEMBERS_MAX);
     MK_ASSERT(c->self < MK_SIMPLEX_PEERS_MAX);
     s->c = *c;
+    if (mk_id_is_zero(&c->chain))
+        s->c.chain = c->instance;
     if (c->block_bytes == 0)
         s->c.block_bytes = SIMPLEX_BLOCK_BYTES;
     s->view = 1;

@@ -66,6 +66,9 @@ struct mk_simplex_ops {
 struct mk_simplex_config {
     /* Every vote names it. It must differ for each deployment, epoch, roster and first state. */
     struct mk_id instance;
+    /* Every block's hash names it. Zeros: `instance`. An instance that continues another's blocks
+     * has the same chain, and needs a finalization of `base` under its own id. */
+    struct mk_id chain;
     unsigned n, quorum; /* n / 2 < quorum <= n <= MK_SIMPLEX_MEMBERS_MAX */
     unsigned self;      /* a peer; n or more for an observer */
     /* The last block whose effect the owner has, as in a snapshot. Zeros at the beginning. One from

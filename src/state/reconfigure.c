@@ -61,11 +61,12 @@ int mk_reconfigure_check(const struct mk_state *s, const struct mk_reconfigure *
 static void reconfigure_begin(struct mk_state *s, const struct mk_reconfigure *r,
                               struct mk_applied *ret)
 {
+    const enum mk_trust_rule takes = mk_proposal_takes(s, &r->proposal);
     struct mk_stated ended = s->statements; /* r may be its held change */
 
     MK_ASSERT(!s->changing);
     s->statements = (struct mk_stated){0};
-    mk_rosters_begin(s, &r->proposal.roster, mk_proposal_takes(s, &r->proposal));
+    mk_rosters_begin(s, &r->proposal.roster, mk_state_would_raise(s, takes) ? takes : MK_TRUST_ALL);
     for (size_t i = 0; i < s->roster.peers.n; i++) {
         const struct mk_signed_claim *seat = reconfigure_seat_of(r, &s->roster.peers.v[i]);
 

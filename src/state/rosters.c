@@ -214,7 +214,7 @@ static int roster_check_proposal(const struct mk_state *s, const struct mk_propo
                                  enum mk_trust_rule *ret_takes, struct mk_fault *reterr)
 {
     struct mk_id previous = mk_roster_id(&s->roster);
-    bool authorised;
+    bool authorised, is_same;
     int rv;
 
     if (!s->founded)
@@ -241,12 +241,16 @@ static int roster_check_proposal(const struct mk_state *s, const struct mk_propo
     if (rv != 0)
         return rv;
     authorised = roster_is_authorised(s, p, ret_takes);
-    if ((!authorised || *ret_takes == MK_TRUST_ALL) && p->roster.peers.n == s->roster.peers.n &&
-        memcmp(p->roster.peers.v, s->roster.peers.v, p->roster.peers.n * sizeof(struct mk_peer)) ==
-            0)
+    is_same = p->roster.peers.n == s->roster.peers.n &&
+              memcmp(p->roster.peers.v, s->roster.peers.v,
+                     p->roster.peers.n * sizeof(struct mk_peer)) == 0;
+    if (is_same && (!authorised || *ret_takes == MK_TRUST_ALL))
         return mk_fault(reterr, MK_EREFUSED, "roster: it is the present one");
     if (!authorised)
         return mk_state_unauthorised(s, "roster", reterr);
+    /* A new epoch for the same peers. Signed without a rule, that would be a cancellation. */
+    if (is_same && *ret_takes == MK_TRUST_MAJORITY && mk_state_log_is_untrusted(s))
+        return 0;
     return roster_check_trust(s, &p->roster, *ret_takes, reterr);
 }
 

@@ -2,7 +2,7 @@
 #include "cluster.h"
 #include "group/group.h"
 #include "group/parts/parts.h"
-#include "group/raft/removal/ballot.h"
+#include "group/recovery/forced.h"
 
 #include <stdio.h>
 

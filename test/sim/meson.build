@@ -49,7 +49,7 @@ test('scenario_addresses',
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 carry_lib = static_library('sim_carry', 'carry_bed.c', 'carry_steps.c', include_directories: inc,
                            dependencies: [headers_dep, cmocka_dep])
-foreach name : ['scenario_carry', 'scenario_carry_liars', 'scenario_carry_readers', 'scenario_freed']
+foreach name : ['scenario_carry', 'scenario_carry_liars', 'scenario_carry_readers', 'scenario_freed', 'scenario_simplex_recovery']
   scenarios += {name:
     executable(name, name + '.c', 'liars/signatures.c', include_directories: inc, link_with: carry_lib,
                dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures)}
@@ -63,10 +63,10 @@ test('scenario_simplex_liars',
   executable('scenario_simplex_liars', 'scenario_simplex_liars.c', 'liars/signatures.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
-test('scenario_leaders',
+scenarios += {'scenario_leaders':
   executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,
-             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take'),
-  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take')}
+test('scenario_leaders', scenarios['scenario_leaders'], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_writer_time',
   executable('scenario_writer_time', 'scenario_writer_time.c', include_directories: inc, link_with: readers_lib,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_conv_sendv,--wrap=mk_write_sign'),
@@ -88,7 +88,7 @@ endforeach
 # These run again, with Simplex for their committees that are founded with a trust. CI allows no skipped case.
 scenarios += {'scenario_epochs': epochs, 'scenario_results': scenario_results}
 foreach name : ['admission', 'carry', 'carry_liars', 'carry_readers', 'certified', 'clients', 'clocks', 'ended', 'epochs', 'erasure', 'freed',
-                'headroom', 'queries', 'raise', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
+                'headroom', 'leaders', 'queries', 'raise', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
   test('on_simplex_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_SIMPLEX=1'],
        suite: name in ['carry_liars', 'rosters'] ? 'sim' : ['sim', 'heavy'], timeout: 900)
 endforeach

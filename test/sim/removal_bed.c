@@ -1,6 +1,7 @@
 /* removal_bed.c - see removal_bed.h. */
 #include "removal_bed.h"
 #include "group/group_int.h"
+#include "group/simplex/driver_int.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -132,7 +133,16 @@ void log_to(struct bed *t, unsigned to, const struct mk_logged *e, uint64_t jump
 
     mk_buf_put_u8(&b, MK_ENTRY_MARK);
     mk_encode(&b, &mk_logged_type, e);
-    append_to(t, to, MK_ENTRY_COMMAND, mk_buf_bytes(&b), jump);
+    if (world_uses_simplex()) {
+        const struct mk_sx_input in = {cluster_group(t->c, to)->order.committed,
+                                       MK_BYTES(b.p + 1, b.n - 1)};
+
+        assert_true(mk_sx_send(mk_member_of_peer(liar_of(t), &t->c->peers[to]),
+                               &(struct mk_sx_message){mk_sx_message_Input, .u.input = in}));
+        world_run(t->c->w, 20);
+    } else {
+        append_to(t, to, MK_ENTRY_COMMAND, mk_buf_bytes(&b), jump);
+    }
     mk_buf_done(&b);
 }
 
@@ -140,6 +150,11 @@ void liar_falls_silent(struct bed *t)
 {
     struct mk_group *g = liar_of(t);
 
+    if (world_uses_simplex()) { /* it keeps its links, as a restored member does at first */
+        g->restored.listens = true;
+        g->restored.until_ns = UINT64_MAX;
+        return;
+    }
     mk_snap_take_stop(g);
     mk_drive_close(g);
     mk_drive_init(g);

@@ -1,7 +1,6 @@
 /* scenario_admission.c - writers and readers whose tickets are missing, expired or not yet valid.
  */
 #include "outsider.h"
-#include "raft_only.h"
 
 #include "base/planted.h"
 #include "group/group_int.h"
@@ -224,6 +223,7 @@ static void test_a_write_that_meets_a_new_revocation_list_is_admitted(void **sta
     struct cluster *c = founded_distrusting(&o, 223);
     struct outsider *x = outsider_new(c, &o, WALL_START_S + DAY_S);
     const uint64_t before = mk_state_index(cluster_group(c, 0)->st);
+    unsigned writes = 0;
 
     (void)state;
     x->call = (struct mk_call){.cb = outsider_call_cb};
@@ -231,7 +231,11 @@ static void test_a_write_that_meets_a_new_revocation_list_is_admitted(void **sta
     assert_true(world_run_until(c->w, has_ended_amid_checks, x, 30000));
     assert_int_equal(x->status, 0);
     /* A clock reading, the Admit and the Write, but no Write that the log refuses first. */
-    assert_in_range(mk_state_index(cluster_group(c, 0)->st) - before, 1, 3);
+    if (!world_uses_simplex()) /* there, blocks add headers */
+        assert_in_range(mk_state_index(cluster_group(c, 0)->st) - before, 1, 3);
+    for (uint64_t i = before + 1; i <= mk_state_index(cluster_group(c, 0)->st); i++)
+        writes += mk_order_entry_is(mk_order_entry(cluster_group(c, 0), i), mk_logged_Write);
+    assert_int_equal(writes, 1);
     outsider_free(x);
     cluster_free(c);
     issuer_close(&o);
@@ -245,7 +249,7 @@ int main(void)
         cmocka_unit_test(test_one_member_does_not_admit_for_all),
         cmocka_unit_test(test_an_admission_ends_with_the_ticket_and_without_a_reader),
         cmocka_unit_test(test_only_writing_renews_an_admission),
-        RAFT_ONLY(test_a_write_that_meets_a_new_revocation_list_is_admitted),
+        cmocka_unit_test(test_a_write_that_meets_a_new_revocation_list_is_admitted),
         cmocka_unit_test(test_a_writers_ticket_begins),
         cmocka_unit_test(test_a_reader_without_a_ticket),
         cmocka_unit_test(test_a_readers_ticket_expires),

@@ -6,6 +6,7 @@
 #include "group/raft/leader_checks.h"
 #include "group/signed.h"
 #include "readers.h"
+#include "raft_only.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -167,9 +168,21 @@ static void test_hand_overs_slow_down_if_every_leader_is_slow(void **state)
     finish(r);
 }
 
+static void test_one_slow_disk_stops_no_write(void **state)
+{
+    struct cluster *c = founded(1);
+    struct reader *r = writer_new(c);
+
+    (void)state;
+    set_sync_ms(c, leader_of(c), 100);
+    write_for(r, 8000);
+    assert_in_range(write_for(r, 2000), 0, 100 * MK_MS);
+    finish(r);
+}
+
 static void test_a_hanging_disk_is_named(void **state)
 {
-    struct cluster *c = founded(0);
+    struct cluster *c = founded(world_uses_simplex() ? 1 : 0); /* 1 has the trust */
     struct reader *r = writer_new(c);
     unsigned hangs = cluster_follower(c);
 
@@ -398,17 +411,18 @@ static void test_the_only_copy_is_not_refused(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_slow_disk_loses_the_lead),
-        cmocka_unit_test(test_the_lead_stays_without_a_faster_quorum),
+        RAFT_ONLY(test_a_slow_disk_loses_the_lead),
+        RAFT_ONLY(test_the_lead_stays_without_a_faster_quorum),
         cmocka_unit_test(test_hand_overs_slow_down_if_every_leader_is_slow),
+        cmocka_unit_test(test_one_slow_disk_stops_no_write),
         cmocka_unit_test(test_a_hanging_disk_is_named),
-        cmocka_unit_test(test_a_censor_loses_the_lead),
+        RAFT_ONLY(test_a_censor_loses_the_lead),
         cmocka_unit_test(test_a_bar_ends_if_nobody_else_can_lead),
-        cmocka_unit_test(test_one_member_cannot_depose_a_leader),
-        cmocka_unit_test(test_a_long_queue_is_no_censorship),
-        cmocka_unit_test(test_unsealed_entries_are_bounded),
-        cmocka_unit_test(test_snapshots_are_bounded),
-        cmocka_unit_test(test_the_only_copy_is_not_refused),
+        RAFT_ONLY(test_one_member_cannot_depose_a_leader),
+        RAFT_ONLY(test_a_long_queue_is_no_censorship),
+        RAFT_ONLY(test_unsealed_entries_are_bounded),
+        RAFT_ONLY(test_snapshots_are_bounded),
+        RAFT_ONLY(test_the_only_copy_is_not_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -3,6 +3,8 @@
 #include "cluster.h"
 #include "group/core/core.h"
 #include "group/raft/removal/removal_int.h"
+#include "group/simplex/driver_int.h"
+#include "raft_only.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -159,11 +161,35 @@ static void test_an_endless_snapshot_holds_no_signer_up(void **state)
     assert_int_equal(chunks_before_the_change(true), 0);
 }
 
+/* Under Simplex a member says only which roster its owner wants, and signs that. */
+static void test_a_false_confirmation_does_not_count(void **state)
+{
+    struct cluster_owner v[3] = {{0, BIT(3)}, {1, BIT(3)}, {2, BIT(3), .declines = true}};
+    struct mk_sx_message lie = {mk_sx_message_Wish, .u.wish.is_signed = true};
+    struct cluster *c;
+
+    (void)state;
+    world_use_simplex(true);
+    c = committee((struct cluster_options){.seed = 3});
+    for (unsigned k = 0; k < 5; k++)
+        ask_three(c, v);
+    lie.u.wish.roster = v[0].order;
+    mk_sx_send_all(cluster_group(c, 3)->simplex, &lie);
+    world_run(c->w, 5000);
+    ask_three(c, v);
+    assert_int_equal(v[0].step, MK_REMOVAL_CONFIRMED);
+    assert_int_equal(mk_group_roster(cluster_group(c, 0))->epoch, 1);
+    assert_true(cluster_remove(c, 0x7, BIT(3), 0, PATIENCE_MS));
+    cluster_free(c);
+    world_use_simplex(false);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_one_members_word_chooses_no_roster),
-        cmocka_unit_test(test_an_endless_snapshot_holds_no_signer_up),
+        RAFT_ONLY(test_one_members_word_chooses_no_roster),
+        RAFT_ONLY(test_an_endless_snapshot_holds_no_signer_up),
+        cmocka_unit_test(test_a_false_confirmation_does_not_count),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -195,7 +195,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_raise_outlasts_snapshots_restarts_and_lost_disks),
         cmocka_unit_test(three_of_five_sign_nothing),
-        RAFT_ONLY(a_forced_removal_then_takes_two_thirds),
+        cmocka_unit_test(a_forced_removal_then_takes_two_thirds),
         RAFT_ONLY(a_raise_below_its_level_is_refused),
         cmocka_unit_test(a_healthy_committee_reports_no_stall),
     };

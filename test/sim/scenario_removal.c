@@ -1,8 +1,10 @@
 /* Removing a liar without a leader (spec/trust.md, "Removal"). */
 #include "base/planted.h"
 #include "group/group_int.h"
+#include "group/recovery/forced.h"
 #include "base/protocol.h"
 #include "removal_bed.h"
+#include "raft_only.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,7 +16,8 @@
 #define FOUR 0xfu
 /* A Level counts only if it is the next one, so these members must know none after their own. */
 #define UNKNOWN_LEVEL (mk_protocols_automatic(mk_protocols) + 1)
-#define UNKNOWING .old = ~0u, .old_protocol = mk_protocols_automatic(mk_protocols)
+#define UNKNOWING \
+    .old = world_uses_simplex() ? 0 : ~0u, .old_protocol = mk_protocols_automatic(mk_protocols)
 #define CRASH_SEEDS 2u
 #define SPARE 4u
 
@@ -148,7 +151,7 @@ static bool keeps_certified_writes(void)
 static void needs_rule(bool (*holds)(void), enum mk_planted without)
 {
     assert_true(holds());
-    if (!mk_plant(without))
+    if (world_uses_simplex() || !mk_plant(without)) /* they are bugs of Raft's removal */
         return;
     assert_false(holds());
     mk_plant(MK_PLANTED_NONE);
@@ -390,7 +393,10 @@ static void test_too_few_owners_change_nothing(void **state)
         assert_int_equal(v[i].step, MK_REMOVAL_PROPOSED);
         assert_true(mk_id_eq(&v[i].order, &v[0].order));
     }
-    is_stuck(&t);
+    if (world_uses_simplex())
+        write_certified(&t, 1); /* no member pauses */
+    else
+        is_stuck(&t);
     for (unsigned i = 0; i < 3; i++)
         assert_int_equal(cluster_owner_ask(t.c, &v[i], MK_REMOVAL_WITHDRAW), 0);
     goes_on(&t, FOUR);
@@ -516,27 +522,47 @@ static void test_one_or_all_crash_at_each_step(void **state)
             crash_at(stage, k >= CRASH_SEEDS, 1000 * stage + k);
 }
 
+static void test_all_crash_at_any_time(void **state)
+{
+    (void)state;
+    for (unsigned ms = 60; ms < 1800; ms += ms < 1200 ? 570 : 190) {
+        struct bed t = bed_of((struct cluster_options){.seed = ms});
+        struct cluster_owner v[3] = {{t.a, BIT(t.liar)}, {t.b, BIT(t.liar)}, {t.d, BIT(t.liar)}};
+
+        liar_falls_silent(&t);
+        ask_all(&t, v, 3, 3);
+        world_run(t.c->w, ms - 60);
+        for (unsigned k = 0; k < 3; k++) {
+            world_crash(t.c->w, v[k].i);
+            world_restart(t.c->w, v[k].i);
+        }
+        remove_liar(&t);
+        bed_done(&t);
+    }
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_leader_is_removed_while_it_leads),
-        cmocka_unit_test(test_each_member_was_given_another_log),
-        cmocka_unit_test(test_an_unknown_level_stopped_every_member),
-        cmocka_unit_test(test_the_liar_made_itself_the_only_voter),
-        cmocka_unit_test(test_the_liar_ran_up_the_terms),
+        RAFT_ONLY(test_each_member_was_given_another_log),
+        RAFT_ONLY(test_an_unknown_level_stopped_every_member),
+        RAFT_ONLY(test_the_liar_made_itself_the_only_voter),
+        RAFT_ONLY(test_the_liar_ran_up_the_terms),
         cmocka_unit_test(test_a_signer_fetches_snapshot_and_entries),
         cmocka_unit_test(test_no_order_drops_a_certified_write),
         cmocka_unit_test(test_a_member_that_was_away_returns),
-        cmocka_unit_test(test_raft_is_spoken_within_one_generation),
+        RAFT_ONLY(test_raft_is_spoken_within_one_generation),
         cmocka_unit_test(test_a_replacement_joins_and_a_lost_disk_is_refilled),
         cmocka_unit_test(test_members_are_added_after_a_removal),
         cmocka_unit_test(test_the_same_members_begin_a_new_epoch),
         cmocka_unit_test(test_a_sealed_propose_is_completed_first),
-        cmocka_unit_test(test_a_second_liar_stops_the_new_epoch_at_once),
+        RAFT_ONLY(test_a_second_liar_stops_the_new_epoch_at_once),
         cmocka_unit_test(test_too_few_owners_change_nothing),
-        cmocka_unit_test(test_a_confirmation_outlasts_a_crash_and_yields_to_a_later_round),
+        RAFT_ONLY(test_a_confirmation_outlasts_a_crash_and_yields_to_a_later_round),
         cmocka_unit_test(test_a_request_needs_the_members_key_and_the_trust),
-        cmocka_unit_test(test_one_or_all_crash_at_each_step),
+        RAFT_ONLY(test_one_or_all_crash_at_each_step),
+        cmocka_unit_test(test_all_crash_at_any_time),
     };
 
     if (argc > 1)

@@ -478,7 +478,7 @@ int main(void)
         cmocka_unit_test(an_edit_that_changes_no_past_result_is_accepted),
         RAFT_ONLY(a_log_of_an_earlier_release_is_checked_too),
         cmocka_unit_test(a_result_is_durable_before_it_is_signed),
-        RAFT_ONLY(a_removal_signs_no_edited_history),
+        cmocka_unit_test(a_removal_signs_no_edited_history),
         cmocka_unit_test(a_split_signs_nothing_and_can_be_corrected),
         cmocka_unit_test(an_outvoted_member_stops_and_returns_without_blame),
         cmocka_unit_test(wiping_members_in_turn_gives_an_edit_no_quorum),

@@ -420,7 +420,7 @@ int main(void)
         cmocka_unit_test(test_a_leaving_host_forwards_no_command),
         RAFT_ONLY(test_an_older_member_is_named),
         cmocka_unit_test(test_an_older_leader_cannot_seat_for_the_operator),
-        RAFT_ONLY(test_owners_seat_a_peer_without_a_leader),
+        cmocka_unit_test(test_owners_seat_a_peer_without_a_leader),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

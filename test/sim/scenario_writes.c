@@ -7,6 +7,7 @@
 #include "group/requests/exec.h"
 #include "group/signed.h"
 #include "readers.h"
+#include "group/simplex/driver_int.h"
 #include "raft_only.h"
 
 #include <setjmp.h>
@@ -91,7 +92,8 @@ static void test_a_turn_is_one_entry(void **state)
         assert_int_equal(reader_finish(r, &x[i]), 0);
         assert_string_equal(x[i].text, want);
     }
-    assert_int_equal(mk_state_index(leader_of(c)->st), before + 1);
+    /* Simplex also logs the block's header. */
+    assert_int_equal(mk_state_index(leader_of(c)->st), before + 1 + world_uses_simplex());
     assert_int_equal(reader_execute(r, x, "nonsense x", MK_WANT_CERTIFIED), MK_EREFUSED);
     assert_non_null(strstr(x->text, "no such command"));
     assert_int_equal(reader_execute(r, x, "set a 3", MK_WANT_COMMITTED), 0);
@@ -312,6 +314,18 @@ static void test_histories_through_crashes(void **state)
 /* --- another's name ----------------------------------------------------------------------------
  */
 
+static void propose_forgery(struct mk_group *g, const struct mk_member_message *m)
+{
+    struct mk_logged e = {mk_logged_Execute, .u.execute = m->u.forward.execute};
+    struct mk_buf pc = {0};
+
+    if (m->tag == mk_member_message_Write)
+        e = (struct mk_logged){mk_logged_Write, .u.write = m->u.write.write};
+    mk_encode(&pc, &mk_logged_type, &e);
+    assert_true(mk_sx_queue_own(g->simplex, mk_buf_bytes(&pc)));
+    mk_buf_done(&pc);
+}
+
 static bool forges(enum mk_member_message_tag how)
 {
     struct cluster *c = founded(10, 0);
@@ -331,7 +345,10 @@ static bool forges(enum mk_member_message_tag how)
         mk_write_sign(&m.u.write.write, &c->keys[liar], &c->deployment);
         m.u.write.write.sender = victim->key.peer;
     }
-    assert_true(mk_member_send(mk_member_leader(cluster_group(c, liar)), &m));
+    if (world_uses_simplex())
+        propose_forgery(cluster_group(c, liar), &m);
+    else
+        assert_true(mk_member_send(mk_member_leader(cluster_group(c, liar)), &m));
     world_run(c->w, 500);
     forged = strcmp(cluster_value(c, (liar + 1) % c->n, "a"), "2") != 0;
     reader_free(victim);
@@ -352,7 +369,10 @@ static bool forges_a_write(void)
 static void test_a_member_uses_anothers_name(void **state)
 {
     (void)state;
-    tell(forges_an_execute, MK_PLANTED_UNSIGNED_WRITE);
+    if (world_uses_simplex()) /* an untrusted log refuses that kind before the planted bug */
+        assert_false(forges_an_execute());
+    else
+        tell(forges_an_execute, MK_PLANTED_UNSIGNED_WRITE);
     tell(forges_a_write, MK_PLANTED_UNSIGNED_WRITE);
 }
 
@@ -597,7 +617,7 @@ static void test_slow_disks_are_no_censorship(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        RAFT_ONLY(test_a_turn_is_one_entry),
+        cmocka_unit_test(test_a_turn_is_one_entry),
         cmocka_unit_test(test_a_client_without_the_key),
         cmocka_unit_test(test_an_idle_committee_that_has_grown_takes_the_trust),
         cmocka_unit_test(test_the_trust_is_refused_until_a_quorum_signs),
@@ -607,7 +627,7 @@ int main(void)
         cmocka_unit_test(test_rest_and_wrong_clocks),
         cmocka_unit_test(test_a_command_outlasts_its_end),
         cmocka_unit_test(test_histories_through_crashes),
-        RAFT_ONLY(test_a_member_uses_anothers_name),
+        cmocka_unit_test(test_a_member_uses_anothers_name),
         cmocka_unit_test(test_a_member_answers_for_the_committee),
         cmocka_unit_test(test_a_member_keeps_the_certificate_of_a_commit_back),
         cmocka_unit_test(test_a_barrier_excludes_old_proofs),

@@ -1,5 +1,5 @@
 /* recover.c - see recover.h. The survivor checks the conditions again
- * (src/group/raft/recover.c). */
+ * (src/group/recovery/loss.c). */
 #include "recover.h"
 
 #include <stdio.h>

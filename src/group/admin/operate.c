@@ -26,6 +26,11 @@ int mk_group_propose(struct mk_group *g, const struct mk_proposal *p, struct mk_
 
     if (rv != 0)
         return mk_prepare_is_cancel(g, p) ? mk_order_submit(g, &e, reterr) : rv;
+    /* An untrusted log would only begin a new epoch, which is for forced changes. */
+    if (mk_state_tolerates_liars(g->st) && mk_proposal_takes(g->st, p) == MK_TRUST_MAJORITY)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "roster: the committee has its trust since epoch %llu, and that is final",
+                        (unsigned long long)mk_state_trust(g->st)->since);
     rv = mk_unlisted_check_proposal(g, p, reterr);
     /* A follower checks too, since a leader of an earlier release would refuse it silently. */
     if (rv == 0 && mk_state_would_raise(g->st, mk_proposal_takes(g->st, p)))

@@ -16,6 +16,7 @@
 #include "group/parts/parts.h"
 
 struct mk_filling;
+struct mk_forced;
 struct mk_query;
 
 /* --- inputs and entries ----------------------------------------------------------------------- */
@@ -193,6 +194,11 @@ struct mk_order_ops {
     void (*read)(struct mk_group *g, struct mk_query *q);
     struct mk_order_entry (*entry)(const struct mk_group *g, uint64_t index);
     int (*snapshot)(struct mk_group *g, enum mk_snapshot_step step, struct mk_order_snapshot *s);
+
+    /** Takes part in a verified recovery (recovery/loss.h); the results of mk_group_recover(). */
+    int (*recover)(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr);
+    /** Answers a verified request of this member's owner (recovery/forced.h). MK_EREFUSED. */
+    int (*force)(const struct mk_forced *a, struct mk_fault *reterr);
 
     /** A message of the ordering's own, or an input from that member. */
     void (*receive)(struct mk_member *m, const struct mk_member_message *msg);

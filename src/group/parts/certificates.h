@@ -71,7 +71,7 @@ struct mk_expected {
 };
 
 /** The results on this member's disk.
- * Also used by core, skips, replication, raft, member. */
+ * Also used by core, skips, replication, raft, member, recovery. */
 struct mk_recorded_part {
     struct mk_expected own, outvoted;
     struct mk_buf trail;
@@ -90,7 +90,7 @@ struct mk_completed_part {
 };
 
 /** Seals, where a minority may lie.
- * Also used by core, snapshots, skips, raft, member, simplex. */
+ * Also used by core, snapshots, skips, raft, member, simplex, recovery. */
 struct mk_seals_part {
     struct mk_open_point **v; /* by index */
     unsigned n, room;
@@ -112,7 +112,7 @@ struct mk_withheld_part {
 };
 
 /** Signing only after this member, and the new peers of a change, are seated.
- * Also used by core, roster, raft, member, simplex. */
+ * Also used by core, roster, raft, member, simplex, recovery. */
 struct mk_rejoin_part {
     bool sign_wait;           /* the member came with an empty disk, and signs nothing yet */
     uint64_t epoch, until_ns; /* how long the new peers of that epoch are waited for */

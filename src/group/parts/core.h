@@ -52,7 +52,7 @@ struct mk_admission_part {
 };
 
 /** What forced removals have decided.
- * Also used by raft, member. */
+ * Also used by raft, member, recovery. */
 struct mk_removals_part {
     bool possible;                         /* else the rest is zero */
     uint64_t ended;                        /* the last epoch whose end this member has confirmed */

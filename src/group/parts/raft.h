@@ -131,7 +131,6 @@ struct mk_slow_disk_part {
     uint64_t handed_ns;
     uint64_t yielded_ns;   /* when it last handed over because its disk hangs */
     uint64_t slow_sync_ns; /* the sync time then; 0: the disk has recovered */
-    uint64_t busy_ns;      /* when rules last kept the process busy for a second or more */
 };
 
 /** Overdue writes, and the leader that was replaced for one. */

@@ -47,7 +47,7 @@ struct mk_lineage_part {
 };
 
 /** Verified roster changes that are not applied here yet.
- * Also used by core, raft, member. */
+ * Also used by core, raft, member, recovery. */
 struct mk_ended_part {
     struct mk_roster_changes changes; /* the oldest first */
     struct mk_arena mem;

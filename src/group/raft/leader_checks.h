@@ -16,8 +16,6 @@ void mk_reports_ask(struct mk_group *g);
 void mk_reports_received(struct mk_member *m, const struct mk_disk_report *r);
 
 void mk_slow_disk_turn(struct mk_group *g);
-/** After rules have run. The time that a slow one took is not blamed on the disk. */
-void mk_slow_disk_note_busy(struct mk_group *g);
 /** Has this member given up the lead because of its disk, which is still slow? */
 bool mk_slow_disk_persists(const struct mk_group *g);
 /** false: the disk neither hangs nor is known to be slow. */

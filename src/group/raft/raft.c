@@ -11,6 +11,7 @@
 #include "group/raft/raft_int.h"
 #include "group/raft/removal/removal.h"
 #include "group/roster/roster.h"
+#include "group/upkeep/warning.h"
 #include "net/bulk.h"
 
 static void raft_receive(struct mk_member *m, const struct mk_member_message *msg)
@@ -140,7 +141,7 @@ static void raft_notify(struct mk_group *g, const struct mk_order_event *e)
         raft_step_aside(g, e->n);
         break;
     case MK_ORDER_COMPUTED:
-        mk_slow_disk_note_busy(g);
+        mk_warning_note_busy(g);
         break;
     case MK_ORDER_LOG_PINNED:
         mk_raft_rewrite_log(g);
@@ -241,6 +242,8 @@ const struct mk_order_ops mk_raft_ordering = {
     .read = mk_reads_begin,
     .entry = mk_raft_entry,
     .snapshot = mk_raft_snapshot,
+    .recover = mk_raft_recover,
+    .force = mk_removal_asked,
     .receive = raft_receive,
     .notify = raft_notify,
     .run = raft_run,

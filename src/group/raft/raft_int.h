@@ -200,6 +200,10 @@ void mk_inputs_take(struct mk_member *m, const struct mk_logged *e);
 void mk_inputs_received(struct mk_member *m, const struct mk_member_message *msg);
 bool mk_inputs_is_lost(struct mk_group *g, struct mk_order_input *in);
 
+/* --- recover.c -------------------------------------------------------------------------------- */
+
+int mk_raft_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr);
+
 /* --- start.c ---------------------------------------------------------------------------------- */
 
 struct mk_snapshot_meta mk_raft_first_snapshot(const struct mk_founding *f, uint64_t index,

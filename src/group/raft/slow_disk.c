@@ -20,7 +20,6 @@
 #define COMPARISONS 3u
 #define SLOW_DISK_DOUBLINGS_MAX 8u
 #define FORGET_NS (3600 * MK_S)
-#define HANGS_NS (2 * MK_S)
 
 /* The member with the fastest disk, if a quorum is much faster than own_ns; else NULL. */
 static const struct mk_member *slow_disk_successor(const struct mk_group *g, uint64_t own_ns)
@@ -85,14 +84,6 @@ void mk_slow_disk_turn(struct mk_group *g)
         slow_disk_hand_over(g, to, own_ns);
 }
 
-void mk_slow_disk_note_busy(struct mk_group *g)
-{
-    const uint64_t clock = mk_clock(g->env);
-
-    if (clock >= mk_now(g->env) + HANGS_NS / 2)
-        g->slow_disk.busy_ns = clock;
-}
-
 bool mk_slow_disk_persists(const struct mk_group *g)
 {
     return g->slow_disk.slow_sync_ns != 0 &&
@@ -101,20 +92,12 @@ bool mk_slow_disk_persists(const struct mk_group *g)
 
 bool mk_slow_disk_warning(const struct mk_group *g, char out[MK_REASON_MAX])
 {
-    uint64_t since = mk_store_writing_ns(g->store), now = mk_now(g->env);
-
-    if (since != 0 && now >= mk_max(since, g->slow_disk.busy_ns) + HANGS_NS)
-        snprintf(out, MK_REASON_MAX,
-                 "the disk of member %.16s has not finished a write for %" PRIu64
-                 " s: check that disk",
-                 MK_HEX(mk_net_self(g->net)), (uint64_t)((now - since) / MK_S));
-    else if (mk_slow_disk_persists(g))
-        snprintf(out, MK_REASON_MAX,
-                 "the disk of member %.16s takes %" PRIu64 " ms for a sync, much longer than the "
-                 "other members' disks, so it gave up the lead: check that disk",
-                 MK_HEX(mk_net_self(g->net)), (uint64_t)(mk_store_sync_ns(g->store) / MK_MS));
-    else
+    if (!mk_slow_disk_persists(g))
         return false;
+    snprintf(out, MK_REASON_MAX,
+             "the disk of member %.16s takes %" PRIu64 " ms for a sync, much longer than the "
+             "other members' disks, so it gave up the lead: check that disk",
+             MK_HEX(mk_net_self(g->net)), (uint64_t)(mk_store_sync_ns(g->store) / MK_MS));
     return true;
 }
 

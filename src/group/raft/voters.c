@@ -24,9 +24,7 @@
 #include "group/core/wake.h"
 #include "group/raft/prepare.h"
 #include "group/raft/raft_int.h"
-#include "group/readers/serve.h"
-#include "group/recovery/mend.h"
-#include "group/requests/exec.h"
+#include "group/recovery/standing.h"
 
 #define STEP_NS (20 * MK_MS) /* between looks while something is to be done */
 #define SEAT_MS 500u
@@ -91,21 +89,6 @@ static enum mk_group_state voters_present_state(const struct mk_group *g)
     if (mk_state_draft(g->st) != NULL && mk_state_seat(g->st, mk_net_self(g->net)) == 0)
         return MK_GROUP_JOINING;
     return MK_GROUP_LOST_DISK;
-}
-
-static void voters_note_state(struct mk_group *g)
-{
-    enum mk_group_state s = voters_present_state(g);
-
-    if (!mk_life_move(g, s))
-        return;
-    if (s == MK_GROUP_FOLLOWING || s == MK_GROUP_LEADING)
-        mk_mend_voting(g);
-    if (s == MK_GROUP_OUTSIDE) {
-        mk_serve_dismiss(g->serve, "this member is not on the roster");
-        mk_exec_close(g);
-    }
-    mk_group_changed(g);
 }
 
 /* --- the leader's steps --------------------------------------------------------------------- */
@@ -348,7 +331,7 @@ void mk_voters_turn(struct mk_group *g)
     uint64_t now = mk_now(g->env);
     bool prepares, more;
 
-    voters_note_state(g);
+    mk_standing_note(g, voters_present_state(g));
     if (now < g->voters.step_ns)
         return;
     prepares = mk_prepare_step(g);

@@ -5,6 +5,7 @@
 #include "group/core/wake.h"
 #include "group/requests/pending.h"
 #include "group/simplex/driver_int.h"
+#include "group/upkeep/warning.h"
 #include "net/bulk.h"
 #include "state/statements.h"
 
@@ -56,6 +57,12 @@ static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg
     case mk_sx_message_Prepare:
         mk_sx_change_received(m, &msg->u.prepare);
         break;
+    case mk_sx_message_Report:
+        p->report = msg->u.report;
+        break;
+    case mk_sx_message_Wish:
+        p->wish = msg->u.wish;
+        break;
     case mk_sx_message_SyncTime:
         p->sync_ns = msg->u.sync_ns;
         break;
@@ -70,10 +77,19 @@ static void driver_greet(struct mk_sx *x, struct mk_member *m)
     mk_conv_widen(m->conv, MK_SX_QUEUE_BYTES);
     x->peers[m->i].relayed = 0;
     x->peers[m->i].told_role = (struct mk_sx_role){0};
+    x->peers[m->i].lacks_report = true;
+    x->peers[m->i].lacks_wish |= x->wishes.until_ns != 0;
+    mk_group_wake(x->g);
     x->reads.again_ns = 0;
     mk_sx_evidence_ask(m);
     mk_sx_instances_link(m, true);
     mk_sx_change_greet(m);
+}
+
+/* Such a message is only noted, and has its effect in a later turn. */
+static bool driver_is_sent_once(const struct mk_sx_message *msg)
+{
+    return msg->tag == mk_sx_message_Report || msg->tag == mk_sx_message_Wish;
 }
 
 static void driver_receive(struct mk_member *m, const struct mk_member_message *outer)
@@ -85,17 +101,17 @@ static void driver_receive(struct mk_member *m, const struct mk_member_message *
 
     if (outer->tag == mk_member_message_Transfer && m->in_roster && mk_order_is_hub(g))
         (void)mk_sx_role_transfer(g, outer->u.transfer.some ? &outer->u.transfer.v : NULL, m);
-    if (outer->tag != mk_member_message_Raft || !g->order.is_open || g->restored.listens ||
+    if (outer->tag != mk_member_message_Raft || !g->order.is_open ||
         g->life.state == MK_GROUP_FAILED)
         return;
     if (!m->founded) { /* it got its log between its hello and ours, and has not greeted again */
         m->founded = true;
         driver_greet(g->simplex, m);
     }
-    if (mk_decode(&msg, &mk_sx_message_type, outer->u.raft, &arena, &why) == 0)
-        driver_dispatch(m, &msg);
-    else
+    if (mk_decode(&msg, &mk_sx_message_type, outer->u.raft, &arena, &why) != 0)
         mk_member_drop(m, MK_CLOSE_MALFORMED, why.text);
+    else if (!g->restored.listens || driver_is_sent_once(&msg))
+        driver_dispatch(m, &msg);
     mk_arena_done(&arena);
     mk_group_wake(g);
 }
@@ -134,6 +150,8 @@ static void driver_notify(struct mk_group *g, const struct mk_order_event *e)
         mk_group_wake(g);
     } else if (e->kind == MK_ORDER_STEP_ASIDE) {
         mk_sx_role_step_aside(x, e->n);
+    } else if (e->kind == MK_ORDER_COMPUTED) {
+        mk_warning_note_busy(g);
     } else if (e->kind == MK_ORDER_MARK_WANTED) {
         driver_help_to_seal(x, e->n);
     } else if (e->kind == MK_ORDER_LOG_PINNED && x->current != NULL) {
@@ -177,11 +195,13 @@ static void driver_after_applying(struct mk_sx *x)
 {
     struct mk_group *g = x->g;
 
+    mk_sx_restart_turn(x);
     mk_sx_reads_turn(x);
     mk_sx_role_turn(x);
     mk_sx_tell_progress(x);
     if (mk_group_may(g, MK_SUBMIT)) {
         mk_sx_seat_turn(x);
+        mk_sx_wishes_turn(x);
         mk_sx_change_turn(x);
     }
     /* No further snapshot will be taken, and the records alone hold an old part of the store. */
@@ -266,6 +286,8 @@ const struct mk_order_ops mk_simplex_ordering = {
     .read = mk_sx_read,
     .entry = mk_sx_entry,
     .snapshot = mk_sx_snapshot,
+    .recover = mk_sx_recover,
+    .force = mk_sx_force,
     .receive = driver_receive,
     .notify = driver_notify,
     .run = driver_run,

@@ -23,7 +23,8 @@
 /** The run of the protocol that orders one epoch. */
 struct mk_sx_instance {
     struct mk_sx *x;
-    struct mk_id origin, id;
+    struct mk_id origin, id;          /* of its votes; a recovery changes both */
+    struct mk_id first_origin, chain; /* those two without recoveries; blocks name `chain` */
     struct mk_roster roster;
     struct mk_peer peers[MK_ROSTER_MAX];
     struct mk_trust trust;
@@ -65,7 +66,10 @@ struct mk_sx_peer {
     struct mk_sx_queue queue;
     struct mk_sx_role role, told_role;
     struct mk_sx_misses misses;
-    uint64_t stored, told_stored;   /* its last durable entry, and what it knows of ours */
+    uint64_t stored, told_stored; /* its last durable entry, and what it knows of ours */
+    struct mk_sx_report report;
+    struct mk_sx_wish wish;
+    bool lacks_report, lacks_wish;  /* the present ones of this member */
     uint64_t relayed;               /* the number of the last own input that it was sent */
     bool needs_repair;              /* it may have missed messages of the core */
     uint64_t asks;                  /* its round of reads that is not answered yet; 0: none */
@@ -134,6 +138,17 @@ struct mk_sx {
         bool can_work;
     } role;
     struct mk_sx_duty duties[MK_DUTY_ANY_COMMAND + 1];
+    struct {
+        struct mk_sx_restart record;
+        uint64_t lsn; /* of the record; 0: it has been reported */
+    } restart;
+    struct {
+        struct mk_roster roster; /* that this member's owner asks for */
+        struct mk_peer peers[MK_ROSTER_MAX];
+        uint64_t until_ns; /* 0: there is no request */
+        uint64_t again_ns;
+        struct mk_fault obstacle; /* why the change was last refused */
+    } wishes;
     struct {
         uint64_t epoch;
         struct mk_buf ids; /* of the roster changes that were asked for in it */
@@ -219,6 +234,8 @@ void mk_sx_journal_close(struct mk_sx *x);
 void mk_sx_epoch_resume(struct mk_sx *x, const struct mk_simplex_ref *tip);
 /** The input is the log's last entry. If it ends the current instance, the next one begins. */
 void mk_sx_epoch_follow(struct mk_sx *x, struct mk_bytes input);
+/** Gives it the id that follows from the known recoveries. With a new id, its core starts anew. */
+void mk_sx_instance_name(struct mk_sx_instance *in);
 void mk_sx_instance_free(struct mk_sx_instance **io); /* leaves NULL, which is fine too */
 unsigned mk_sx_quorum(const struct mk_sx_instance *in);
 
@@ -249,6 +266,8 @@ void mk_sx_evidence_close(struct mk_sx *x);
 
 /** false: m is not linked or its link is congested, and the message is dropped. */
 bool mk_sx_send(struct mk_member *m, const struct mk_sx_message *msg);
+/** Sends what each new link is sent anyway. *ret_due: the link is congested, and a turn follows. */
+void mk_sx_send_once(struct mk_member *m, bool *ret_due, const struct mk_sx_message *msg);
 void mk_sx_send_all(struct mk_sx *x, const struct mk_sx_message *msg);
 bool mk_sx_is_linked(const struct mk_member *m); /* and it has a log */
 bool mk_sx_has_room(const struct mk_member *m);  /* for messages that can wait */
@@ -339,6 +358,20 @@ int mk_sx_seat_admit(struct mk_sx *x);
 /** Is this member on the roster that orders, or on the one that is about to? */
 bool mk_sx_takes_part(const struct mk_sx *x);
 void mk_sx_seat_turn(struct mk_sx *x);
+
+/* --- restart.c -------------------------------------------------------------------------------- */
+
+/** Before any instance exists. MK_ECORRUPT: the stored record is malformed. */
+int mk_sx_restart_open(struct mk_sx *x, struct mk_fault *reterr);
+int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr);
+/** Have the owners named m as the survivor from which this member is still being filled? */
+bool mk_sx_restart_relies_on(const struct mk_sx *x, const struct mk_member *m);
+void mk_sx_restart_turn(struct mk_sx *x);
+
+/* --- wishes.c --------------------------------------------------------------------------------- */
+
+int mk_sx_force(const struct mk_forced *a, struct mk_fault *reterr);
+void mk_sx_wishes_turn(struct mk_sx *x);
 
 /* --- change.c --------------------------------------------------------------------------------- */
 

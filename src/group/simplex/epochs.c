@@ -25,11 +25,44 @@ static struct mk_sx_instance *epochs_new(struct mk_sx *x, const struct mk_roster
     mk_encode(&name, &mk_founding_type, &x->g->found.founding);
     mk_encode(&name, &mk_roster_type, r);
     *in = (struct mk_sx_instance){x, mk_hash(mk_buf_bytes(&name)), .roster = *r, .trust = trust};
-    in->id = mk_votes_instance(&r->deployment, r->epoch, &in->origin);
+    in->first_origin = in->origin;
+    in->chain = mk_votes_instance(&r->deployment, r->epoch, &in->origin);
     mk_buf_done(&name);
     MK_ASSERT(r->peers.n <= MK_COUNT(in->peers));
     in->roster.peers.v = memcpy(in->peers, r->peers.v, r->peers.n * sizeof *in->peers);
+    mk_sx_instance_name(in);
     return in;
+}
+
+/* Later epochs keep the generation, since the lost log may have reached them too. */
+static struct mk_id epochs_origin(const struct mk_sx_instance *in)
+{
+    const struct mk_sx_generations *all = &in->x->restart.record.generations;
+    const struct mk_sx_generation *of =
+        all->last.epoch <= in->roster.epoch ? &all->last : &all->earlier;
+    struct mk_buf name = {0};
+    struct mk_id id;
+
+    if (of->epoch == 0 || of->epoch > in->roster.epoch)
+        return in->first_origin;
+    mk_buf_put_str(&name, "mosaik.simplex.recovered.v1");
+    mk_buf_put(&name, in->chain.b, sizeof in->chain.b);
+    mk_encode(&name, &mk_sx_generation_type, of);
+    id = mk_hash(mk_buf_bytes(&name));
+    mk_buf_done(&name);
+    return id;
+}
+
+void mk_sx_instance_name(struct mk_sx_instance *in)
+{
+    const struct mk_id before = in->id;
+
+    in->origin = epochs_origin(in);
+    in->id = mk_votes_instance(&in->roster.deployment, in->roster.epoch, &in->origin);
+    if (mk_id_eq(&in->id, &before))
+        return;
+    mk_simplex_free(in->core);
+    in->core = NULL;
 }
 
 void mk_sx_instance_free(struct mk_sx_instance **io)

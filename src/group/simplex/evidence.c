@@ -23,6 +23,7 @@ struct evidence_kept {
     struct mk_sx_position at;
     struct mk_simplex_statement says;
     unsigned fact;
+    struct mk_id origin; /* a recovery uses the lost views again */
 };
 
 struct mk_sx_evidence {
@@ -66,7 +67,8 @@ static void evidence_insert(struct mk_sx_evidence *e, const struct mk_statement 
     MK_ASSERT(e->n < MK_TESTIMONY_VOTES_MAX);
     e->v = mk_realloc(e->v, (e->n + 1) * sizeof *e->v);
     memmove(e->v + i + 1, e->v + i, (e->n++ - i) * sizeof *e->v);
-    e->v[i] = (struct evidence_kept){evidence_position(s), s->u.votes.says, fact};
+    e->v[i] =
+        (struct evidence_kept){evidence_position(s), s->u.votes.says, fact, s->u.votes.origin};
 }
 
 /* Returns its fact. */
@@ -158,7 +160,8 @@ static bool evidence_compare(struct mk_sx *x, const struct mk_statement *s)
 
     for (size_t i = evidence_count_up_to(e, at);
          !found && i-- > 0 && !evidence_is_before(e->v[i].at, at);)
-        found = mk_simplex_conflict(&e->v[i].says, &s->u.votes.says) &&
+        found = mk_id_eq(&e->v[i].origin, &s->u.votes.origin) &&
+                mk_simplex_conflict(&e->v[i].says, &s->u.votes.says) &&
                 mk_testimony_get_votes(x->g->disk, &pair[1], e->v[i].fact, &arena);
     if (found)
         mk_conflicts_submit_pair(x->g, pair);
@@ -200,7 +203,8 @@ static size_t evidence_find_same(const struct mk_sx_evidence *e, const struct mk
     const struct mk_sx_position at = evidence_position(s);
 
     for (size_t i = evidence_count_up_to(e, at); i-- > 0 && !evidence_is_before(e->v[i].at, at);)
-        if (mk_simplex_ref_eq(&e->v[i].says.block, &s->u.votes.says.block))
+        if (mk_id_eq(&e->v[i].origin, &s->u.votes.origin) &&
+            mk_simplex_ref_eq(&e->v[i].says.block, &s->u.votes.says.block))
             return i;
     return e->n;
 }

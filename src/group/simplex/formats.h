@@ -74,6 +74,45 @@ MK_SEQ_DECLARE(mk_sx_comparisons, mk_sx_compared)
     F(S, mk_peer, names)
 MK_STRUCT_DECLARE(mk_sx_role, MK_SX_ROLE_TABLE)
 
+/* The recovery with that hash has continued the epoch from the block `base`. Zeros: none has. */
+#define MK_SX_GENERATION_TABLE(F, S) \
+    F(S, mk_u64, epoch)              \
+    F(S, mk_id, recovery)            \
+    F(S, mk_simplex_ref, base)
+MK_STRUCT_DECLARE(mk_sx_generation, MK_SX_GENERATION_TABLE)
+
+/* `earlier` is the last one of an earlier epoch, whose instance may still serve blocks. */
+#define MK_SX_GENERATIONS_TABLE(F, S) \
+    F(S, mk_sx_generation, earlier)   \
+    F(S, mk_sx_generation, last)
+MK_STRUCT_DECLARE(mk_sx_generations, MK_SX_GENERATIONS_TABLE)
+
+/* What a member stores. `recovery` is the hash of the last one that it has verified, and `disks`
+ * that of its disks. Once it has begun that generation, `vote` finalizes the base in it. */
+#define MK_SX_RESTART_TABLE(F, S)        \
+    F(S, mk_sx_generations, generations) \
+    F(S, mk_id, recovery)                \
+    F(S, mk_id, disks)                   \
+    F(S, mk_peer, survivor)              \
+    F(S, mk_bool, has_begun)             \
+    F(S, mk_signature, vote)
+MK_STRUCT_DECLARE(mk_sx_restart, MK_SX_RESTART_TABLE)
+
+/* What it tells the others. The fields after `record` are set only while a recovery is pending. */
+#define MK_SX_REPORT_TABLE(F, S) \
+    F(S, mk_sx_restart, record)  \
+    F(S, mk_bool, has_log)       \
+    F(S, mk_u64, epoch)          \
+    F(S, mk_simplex_ref, tip)
+MK_STRUCT_DECLARE(mk_sx_report, MK_SX_REPORT_TABLE)
+
+/* The id of the roster that the sender's owner asks for, or zeros. It signs once they confirm. */
+#define MK_SX_WISH_TABLE(F, S) \
+    F(S, mk_id, roster)        \
+    F(S, mk_bool, is_signed)   \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(mk_sx_wish, MK_SX_WISH_TABLE)
+
 /* It travels as the bytes of the member message Raft. Seat is a newcomer's answer to Prepare. */
 #define MK_SX_MESSAGE_TABLE(F, S)               \
     F(S, Core, 0, mk_simplex_message, core)     \
@@ -87,6 +126,8 @@ MK_STRUCT_DECLARE(mk_sx_role, MK_SX_ROLE_TABLE)
     F(S, SyncTime, 8, mk_u64, sync_ns)          \
     F(S, AskCerts, 9, mk_sx_span, ask_certs)    \
     F(S, Certs, 10, mk_sx_certs, certs)         \
+    F(S, Report, 12, mk_sx_report, report)      \
+    F(S, Wish, 13, mk_sx_wish, wish)            \
     F(S, Role, 20, mk_sx_role, role)            \
     F(S, Stored, 21, mk_u64, stored)
 MK_ENUM_DECLARE(mk_sx_message, MK_SX_MESSAGE_TABLE)

@@ -204,6 +204,7 @@ static void instance_start(struct mk_sx_instance *in)
     g = in->x->g;
     in->core = mk_simplex_new(
         &(struct mk_simplex_config){.instance = in->id,
+                                    .chain = in->chain,
                                     .n = (unsigned)in->roster.peers.n,
                                     .quorum = mk_sx_quorum(in),
                                     .self = instance_number(in, g->members.v[g->members.self]),

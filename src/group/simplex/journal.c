@@ -94,7 +94,7 @@ bool mk_sx_journal_block(const struct mk_sx_instance *in, struct mk_simplex_bloc
 
         if (kept->r.fact.tag != mk_simplex_fact_Block || b->view != ref->view)
             continue;
-        found = mk_simplex_block_ref(&in->id, b);
+        found = mk_simplex_block_ref(&in->chain, b);
         if (mk_simplex_ref_eq(&found, ref)) {
             *ret = *b;
             return true;

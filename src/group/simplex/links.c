@@ -36,6 +36,13 @@ bool mk_sx_send(struct mk_member *m, const struct mk_sx_message *msg)
     return true;
 }
 
+void mk_sx_send_once(struct mk_member *m, bool *ret_due, const struct mk_sx_message *msg)
+{
+    *ret_due = m->up && !mk_sx_send(m, msg);
+    if (*ret_due)
+        mk_sx_wake_at(m->g->simplex, mk_now(m->g->env) + MK_SX_POLL_NS);
+}
+
 void mk_sx_send_all(struct mk_sx *x, const struct mk_sx_message *msg)
 {
     for (unsigned i = 0; i < x->g->members.n; i++)

@@ -6,9 +6,7 @@
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
-#include "group/readers/serve.h"
-#include "group/recovery/mend.h"
-#include "group/requests/exec.h"
+#include "group/recovery/standing.h"
 #include "group/simplex/driver_int.h"
 #include "state/statements.h"
 
@@ -59,22 +57,6 @@ static enum mk_group_state seat_state(const struct mk_sx *x)
     return mk_order_is_hub(g) ? MK_GROUP_LEADING : MK_GROUP_FOLLOWING;
 }
 
-static void seat_note_state(struct mk_sx *x)
-{
-    const enum mk_group_state s = seat_state(x);
-    struct mk_group *g = x->g;
-
-    if (!mk_life_move(g, s))
-        return;
-    if (s == MK_GROUP_FOLLOWING || s == MK_GROUP_LEADING)
-        mk_mend_voting(g);
-    if (s == MK_GROUP_OUTSIDE) {
-        mk_serve_dismiss(g->serve, "this member is not on the roster");
-        mk_exec_close(g);
-    }
-    mk_group_changed(g);
-}
-
 void mk_sx_seat_turn(struct mk_sx *x)
 {
     struct mk_group *g = x->g;
@@ -85,5 +67,5 @@ void mk_sx_seat_turn(struct mk_sx *x)
         mk_group_fail(g, MK_EIO, "the disk failed");
     if (x->seat.is_admitted && g->rejoin.sign_wait) /* all that it has signed is in this log */
         mk_rejoin_end(g);
-    seat_note_state(x);
+    mk_standing_note(g, seat_state(x));
 }

@@ -101,10 +101,12 @@ int mk_sx_open(struct mk_group *g, enum mk_order_start start, const struct mk_or
                struct mk_fault *reterr)
 {
     struct mk_sx *x = g->simplex;
-    const int rv = start == MK_ORDER_FROM_STORE ? start_from_store(x, reterr) : 0;
+    int rv = mk_sx_restart_open(x, reterr);
     struct mk_store_state disk;
 
     MK_ASSERT(!g->order.is_open);
+    if (rv == 0 && start == MK_ORDER_FROM_STORE)
+        rv = start_from_store(x, reterr);
     if (rv != 0)
         return rv;
     if (first != NULL) {

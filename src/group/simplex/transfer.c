@@ -54,7 +54,7 @@ bool mk_sx_transfer_allows(const struct mk_sx *x, const struct mk_member *m, uin
     for (unsigned i = 0; i < g->members.n; i++)
         n += g->members.v[i]->up && mk_roster_has(r, &g->members.v[i]->peer) &&
              (g->members.v[i] == m || x->peers[i].snapshot_size >= least);
-    return least <= g->snap_take.bytes || n > (r->peers.n - 1) / 3;
+    return least <= g->snap_take.bytes || n > (r->peers.n - 1) / 3 || mk_sx_restart_relies_on(x, m);
 }
 
 void mk_sx_transfer_end(struct mk_sx *x)

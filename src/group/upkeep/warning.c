@@ -46,6 +46,28 @@ void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, con
     mk_group_changed(g);
 }
 
+#define HANGS_NS (2 * MK_S)
+
+void mk_warning_note_busy(struct mk_group *g)
+{
+    const uint64_t clock = mk_clock(g->env);
+
+    if (clock >= mk_now(g->env) + HANGS_NS / 2)
+        g->warning.busy_ns = clock;
+}
+
+static bool warning_disk_hangs(const struct mk_group *g, char out[MK_REASON_MAX])
+{
+    uint64_t since = mk_store_writing_ns(g->store), now = mk_now(g->env);
+
+    if (since == 0 || now < mk_max(since, g->warning.busy_ns) + HANGS_NS)
+        return false;
+    (void)snprintf(out, MK_REASON_MAX,
+                   "the disk of member %.16s has not finished a write for %llu s: check that disk",
+                   MK_HEX(mk_net_self(g->net)), (unsigned long long)((now - since) / MK_S));
+    return true;
+}
+
 static bool warning_step(const struct mk_group *g, uint64_t wall, char out[MK_REASON_MAX])
 {
     struct mk_slewed copy = g->time.clock; /* reading changes it */
@@ -105,7 +127,7 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
         snprintf(out, MK_REASON_MAX, "%s", g->diverged.warning);
         return WARNING_DIVERGED;
     }
-    if (g->ordering->warn(g, /* of_disk= */ true, out))
+    if (warning_disk_hangs(g, out) || g->ordering->warn(g, /* of_disk= */ true, out))
         return WARNING_DISK;
     if (mk_now(g->env) < g->notices.doubt_until_ns) {
         snprintf(out, MK_REASON_MAX, "%s", g->notices.doubt);

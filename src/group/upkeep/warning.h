@@ -7,6 +7,8 @@
 
 /** That node is refused a surface, whose commits its release would lose. */
 void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface);
+/** After rules have run: the time that they took must not count as a disk that hangs. */
+void mk_warning_note_busy(struct mk_group *g);
 /** True if writes cannot succeed although there is a leader; ret then names the cause. */
 bool mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX]);
 /** The same, or they wait too long for certificates (certificates/stall.h). */

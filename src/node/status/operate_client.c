@@ -1,6 +1,6 @@
 /* operate_client.c - asking a committee for another roster or leader, or to retire. */
 #include "collections/signatures.h"
-#include "group/raft/removal/ballot.h"
+#include "group/recovery/forced.h"
 #include "group/certificates/conflicts.h"
 #include "state/state.h"
 #include "node/network.h"

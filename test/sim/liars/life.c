@@ -572,6 +572,8 @@ static const struct mode simplex_modes[] = {
      BESIDE_LIARS | BIT(WIPE) | BIT(REPLACEMENT)},
     {"seven", 7, 2, MK_TRUST_TWO_THIRDS, live_beside_liars, 40, 1000, BESIDE_LIARS},
     {"three", 3, 1, MK_TRUST_MAJORITY, live_with_forks, 100, 2000, BIT(FORK) | BIT(CONVICTION)},
+    {"honest", 4, 0, MK_TRUST_MAJORITY, live_honestly, 40, 1000,
+     BIT(WIPE) | BIT(SNAPSHOT) | BIT(REPLACEMENT) | BIT(REST)},
 };
 
 static void applied(void *arg, uint64_t index)

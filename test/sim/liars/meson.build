@@ -14,6 +14,8 @@ foreach mode : ['four', 'seven', 'three']
   test('liars_simplex_' + mode + '_full', swarm_liars, args: [mode, '--full'], env: ['SIM_SIMPLEX=1'],
        protocol: 'tap', suite: ['sim', 'alone'], timeout: 14400)
 endforeach
+test('liars_simplex_honest', swarm_liars, args: ['honest'], env: ['SIM_SIMPLEX=1'], protocol: 'tap',
+     suite: ['sim', 'heavy'], timeout: 900)
 # A liar withheld its block from one member, and then ignored that member's request for it.
 test('liars_simplex_sample', swarm_liars, args: ['four', '--seed', '30'], env: ['SIM_SIMPLEX=1'], suite: 'sim')
 # A member that had confirmed a removal sealed a first Seat of the ended epoch when its pause was over.

@@ -132,7 +132,7 @@ static const char usage[] =
     "       swarm_liars MODE --seed N [--print] [--bug NAME]\n"
     "       swarm_liars MODE --hunt [--bug NAME]   rules switched off, until each is caught\n"
     "MODE is four, seven, three or honest. --ed25519 uses real signatures.\n"
-    "With SIM_SIMPLEX=1 the first three run on Simplex, without --hunt.\n";
+    "With SIM_SIMPLEX=1 they run on Simplex, without --hunt.\n";
 
 int main(int argc, char **argv)
 {

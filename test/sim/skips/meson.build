@@ -30,6 +30,8 @@ test('simplex_scenario_skips', scenario_skips, protocol: 'tap', env: ['CMOCKA_ME
 test('simplex_skips_sample', swarm_skips, protocol: 'tap', env: ['SIM_SIMPLEX=1'], suite: 'sim', timeout: 900)
 test('simplex_skips_1000', swarm_skips, protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SKIPS_SEEDS=1000'],
      suite: ['sim', 'nightly'], timeout: 3600)
+test('simplex_skips_200_liar', swarm_skips, args: ['--liar'], protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SKIPS_SEEDS=200'],
+     suite: ['sim', 'nightly'], timeout: 3600)
 test('skips_rules', executable('skips_rules', 'jobs.c', 'outcomes.c', 'rules.c', 'senders.c',
                                '../liars/signatures.c', '../liars/usurp.c', include_directories: inc,
                                dependencies: [mosaik_dep, sim_dep], link_args: cheap_signatures),

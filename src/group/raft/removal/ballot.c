@@ -2,10 +2,6 @@
 #include "group/raft/removal/ballot.h"
 #include "collections/certificate.h"
 
-MK_SEQ_DEFINE(mk_removal_peers, mk_peer, MK_ROSTER_MAX, 0)
-MK_STRUCT_DEFINE(mk_removal_request, "RemovalRequest", MK_REMOVAL_REQUEST_TABLE)
-MK_STRUCT_DEFINE(mk_removal_progress, "RemovalProgress", MK_REMOVAL_PROGRESS_TABLE)
-
 MK_OPTION_DEFINE(mk_opt_order_roster, mk_roster)
 MK_OPTION_DEFINE(mk_opt_order_change, mk_roster_change)
 MK_OPTION_DEFINE(mk_opt_order_sealed, mk_sealed)
@@ -110,10 +106,4 @@ bool mk_ballot_is_like(const struct mk_ballot *a, const struct mk_ballot *b)
     struct mk_id x = mk_removal_order_id(&a->order), y = mk_removal_order_id(&b->order);
 
     return a->round == b->round && mk_id_eq(&x, &y);
-}
-
-void mk_removal_request_message(struct mk_buf *out, const struct mk_removal_request *r)
-{
-    mk_buf_put_str(out, "mosaik.removal.v1");
-    mk_encode(out, &mk_removal_request_type, r);
 }

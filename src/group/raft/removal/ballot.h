@@ -115,7 +115,4 @@ bool mk_ballot_has_quorum(const struct mk_ballot *b, enum mk_vote vote,
                           const struct mk_roster *roster, const struct mk_trust *trust);
 bool mk_ballot_is_like(const struct mk_ballot *a, const struct mk_ballot *b); /* round and order */
 
-/** Appends what an owner signs: "mosaik.removal.v1" || pc(RemovalRequest). */
-void mk_removal_request_message(struct mk_buf *out, const struct mk_removal_request *r);
-
 #endif

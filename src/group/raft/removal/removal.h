@@ -19,6 +19,10 @@ void mk_removal_wake(struct mk_group *g); /* a link came up */
 void mk_removal_learn(struct mk_group *g, const struct mk_roster *old,
                       const struct mk_roster_change *c);
 
+struct mk_forced;
+/** As `force` in struct mk_order_ops. */
+int mk_removal_asked(const struct mk_forced *a, struct mk_fault *reterr);
+
 /** Is its Raft of the same generation as ours? */
 bool mk_removal_shares_raft(const struct mk_group *g, const struct mk_member *m);
 

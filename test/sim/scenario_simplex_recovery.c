@@ -1,0 +1,295 @@
+/* Recoveries of a committee that Simplex orders (docs/spec/simplex.md, "Recovery"). Member 0 is
+ * the survivor. scenario_recovery.c has the checks of the owners' signatures. */
+#include "checks.h"
+#include "cluster.h"
+#include "group/core/core.h"
+#include "group/simplex/driver_int.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define PATIENCE_MS 60000u
+#define BACKUP 20u /* a node that is never started */
+
+static struct cluster *c;
+
+static struct mk_sx *driver_of(unsigned i)
+{
+    return cluster_group(c, i)->simplex;
+}
+
+static void write_certified(const char *key)
+{
+    assert_int_equal(cluster_set(c, key, "v", PATIENCE_MS), 0);
+    assert_true(cluster_until_equal(c, PATIENCE_MS));
+    assert_true(cluster_until_certified(c, PATIENCE_MS));
+}
+
+static void found(struct cluster_options o)
+{
+    o.trust = o.n > 5 ? MK_TRUST_TWO_THIRDS : MK_TRUST_MAJORITY;
+    c = cluster_new(&o);
+    assert_true(cluster_until_ready(c, PATIENCE_MS));
+    world_on_step(c->w, NULL, NULL); /* the checkers allow no lost entry */
+    assert_true(cluster_write_many(c, 20));
+    write_certified("before");
+    world_run(c->w, 500);
+}
+
+static void reboot(unsigned i)
+{
+    world_crash(c->w, i);
+    world_restart(c->w, i);
+}
+
+static void wipe(unsigned first, unsigned end)
+{
+    checks_close(c);
+    checks_open(c);
+    world_on_step(c->w, NULL, NULL);
+    for (unsigned i = first; i < end; i++) {
+        world_crash(c->w, i);
+        cluster_lose_disk(c, i);
+    }
+}
+
+/* As the command does: the first n members are the roster, and `asked` has them as bits. */
+static void recover(unsigned n, unsigned asked)
+{
+    uint64_t disks[MK_ROSTER_MAX];
+    struct mk_peer_signature by[MK_ROSTER_MAX];
+    const struct mk_recovery r = {c->deployment, c->peers[0], {disks, n}};
+    struct mk_buf message = {0};
+    struct mk_fault why;
+
+    world_run(c->w, 6000);
+    for (unsigned i = 0; i < n; i++)
+        disks[i] = mk_group_disk(cluster_group(c, i), &(bool){false});
+    mk_recovery_message(&message, &r);
+    for (unsigned i = 0; i < n; i++) {
+        by[i].peer = c->peers[i];
+        mk_sign(&c->keys[i], mk_buf_bytes(&message), &by[i].signature);
+    }
+    mk_buf_done(&message);
+    for (unsigned i = n; i-- > 0;)
+        if ((asked >> i & 1) != 0 &&
+            mk_group_recover_by(cluster_group(c, i), &r, &(struct mk_peer_signatures){by, n},
+                                &why) != 0)
+            fail_msg("member %u: %s", i, why.text);
+}
+
+static bool all_vote(void *arg)
+{
+    for (unsigned i = 0; i < *(unsigned *)arg; i++)
+        if (!mk_sx_status(driver_of(i)).voting || !mk_group_settled(cluster_group(c, i)))
+            return false;
+    return cluster_leader(c) >= 0;
+}
+
+static void serves(unsigned n)
+{
+    assert_true(world_run_until(c->w, all_vote, &n, PATIENCE_MS));
+    assert_true(cluster_write_many(c, 2));
+    write_certified("after");
+    for (unsigned i = 0; i < n; i++) {
+        assert_string_equal(cluster_value(c, i, "before"), "v");
+        assert_int_equal(mk_sx_status(driver_of(i)).convicted, 0);
+    }
+}
+
+static void test_members_crash_during_a_recovery(void **state)
+{
+    static const unsigned sizes[] = {3, 4, 4, 5, 7};
+
+    (void)state;
+    for (uint64_t seed = 0; seed < 20; seed++) {
+        const unsigned n = sizes[seed % MK_COUNT(sizes)];
+
+        found((struct cluster_options){seed + 1, n, .snapshot_entries = seed % 2 * 16});
+        wipe(1 + world_chaos(c->w, mk_sx_quorum(driver_of(0)->current) - 1), n);
+        world_run(c->w, 1000);
+        assert_int_equal(cluster_leader(c), -1);
+        recover(n, ~0u);
+        world_run(c->w, 17 * seed);
+        for (unsigned i = 0; i < n; i++)
+            if (world_chaos(c->w, 2) == 0)
+                reboot(i);
+        recover(n, ~0u);
+        serves(n);
+        cluster_free(c);
+    }
+}
+
+static void test_later_disks_members_and_recoveries(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 4; seed++) {
+        found((struct cluster_options){seed + 1, 4, 1, .snapshot_entries = seed % 2 * 16});
+        wipe(1, 4);
+        recover(4, ~0u);
+        serves(4);
+        wipe(0, 1);
+        serves(4);
+        assert_int_equal(cluster_propose(c, 0x1f), 0);
+        serves(5);
+        for (unsigned again = 0; again < 2; again++) {
+            wipe(1, 5);
+            recover(5, ~0u);
+            serves(5);
+        }
+        for (unsigned i = 0; i < 5; i++)
+            reboot(i);
+        wipe(2, 3);
+        serves(5);
+        cluster_free(c);
+    }
+}
+
+static void test_a_backup_returns_and_lost_votes_do_not_verify(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 2; seed++) {
+        struct mk_arena arena = {0};
+        struct mk_simplex_cert lost;
+        struct mk_simplex_message replay = {.certs = {&lost, 1}};
+
+        found((struct cluster_options){seed + 1, 4, .snapshot_entries = seed * 16});
+        world_disk_copy(c->w, BACKUP, 0, NULL);
+        for (unsigned again = 0; again < 2; again++) {
+            for (unsigned i = 0; i < 30; i++)
+                write_certified("lost");
+            mk_datum_copy(&lost, &mk_simplex_cert_type,
+                          mk_simplex_highest(driver_of(0)->current->core), &arena);
+            world_crash(c->w, 0);
+            wipe(1, 4);
+            cluster_restore(c, 0, BACKUP, 0xf, /* marked= */ true);
+            recover(4, ~0u);
+            serves(4);
+            assert_string_not_equal(cluster_value(c, 3, "lost"), "v");
+            replay.instance = driver_of(3)->current->id;
+            assert_int_equal(mk_simplex_receive(driver_of(3)->current->core, 0, &replay),
+                             MK_EMALFORMED);
+        }
+        mk_arena_done(&arena);
+        cluster_free(c);
+    }
+}
+
+static void test_a_survivor_that_is_behind_catches_up_first(void **state)
+{
+    (void)state;
+    found((struct cluster_options){1, 4});
+    world_crash(c->w, 0);
+    assert_int_equal(cluster_command(c, 1, "set late v", PATIENCE_MS), 0);
+    wipe(2, 4);
+    world_restart(c->w, 0);
+    recover(4, ~0u);
+    serves(4);
+    assert_string_equal(cluster_value(c, 0, "late"), "v");
+    cluster_free(c);
+}
+
+static bool is_changing(void *arg)
+{
+    (void)arg;
+    return mk_state_draft(cluster_group(c, 0)->st) != NULL;
+}
+
+static void test_disks_are_lost_during_a_roster_change(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 8; seed++) {
+        found((struct cluster_options){seed + 1, 4, 1, .snapshot_entries = seed % 2 * 16});
+        assert_int_equal(cluster_propose(c, 0x1f), 0);
+        assert_true(world_run_until(c->w, is_changing, NULL, PATIENCE_MS));
+        world_run(c->w, 2 * seed);
+        wipe(1, 4 + seed / 2 % 2);
+        recover(5, ~0u);
+        serves(5);
+        cluster_free(c);
+    }
+}
+
+static void test_disks_are_lost_while_a_dead_member_is_removed(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 4; seed++) {
+        found((struct cluster_options){seed + 1, 4, .snapshot_entries = seed % 2 * 16});
+        world_crash(c->w, 3);
+        world_run(c->w, 30000);
+        assert_int_equal(cluster_propose(c, 0x7), 0);
+        assert_true(world_run_until(c->w, is_changing, NULL, PATIENCE_MS));
+        world_run(c->w, 2 * seed);
+        wipe(1, 3);
+        recover(3, ~0u);
+        serves(3);
+        cluster_free(c);
+    }
+}
+
+/* The liar says that it has begun a generation at that block. Does member 3 follow? */
+static bool is_followed(unsigned liar, struct mk_simplex_ref base)
+{
+    struct mk_sx_message lie = {mk_sx_message_Report, .u.report = {driver_of(3)->restart.record}};
+    struct mk_sx_restart *r = &lie.u.report.record;
+
+    r->has_begun = true;
+    r->generations.last = (struct mk_sx_generation){1, r->recovery, base};
+    mk_sx_send_all(driver_of(liar), &lie);
+    world_run(c->w, 2000);
+    return !mk_id_eq(&driver_of(3)->current->id, &driver_of(3)->current->chain);
+}
+
+static void test_one_member_chooses_no_first_state(void **state)
+{
+    struct mk_simplex_ref tip;
+
+    (void)state;
+    found((struct cluster_options){1, 4});
+    assert_false(is_followed(0, driver_of(1)->current->tip));
+    wipe(2, 4);
+    world_run(c->w, 6000);
+    tip = driver_of(1)->current->tip;
+    assert_false(is_followed(0, tip)); /* no owner has signed */
+    recover(4, 0xe);
+    assert_false(is_followed(1, tip)); /* it is not the survivor */
+    reboot(1);
+    world_run(c->w, 6000);
+    assert_false(is_followed(0, (struct mk_simplex_ref){0}));
+    assert_false(is_followed(0, (struct mk_simplex_ref){tip.view}));
+    assert_false(is_followed(0, (struct mk_simplex_ref){tip.view + 1}));
+    assert_true(is_followed(0, tip));
+    cluster_free(c);
+}
+
+static void test_signatures_do_not_restart_a_committee_that_works(void **state)
+{
+    (void)state;
+    found((struct cluster_options){1, 4});
+    recover(4, ~0u);
+    assert_false(is_followed(0, driver_of(1)->current->tip));
+    assert_int_equal(mk_group_recover(cluster_group(c, 0), NULL), MK_EREFUSED);
+    serves(4);
+    cluster_free(c);
+}
+
+int main(int argc, char **argv)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_members_crash_during_a_recovery),
+        cmocka_unit_test(test_later_disks_members_and_recoveries),
+        cmocka_unit_test(test_a_backup_returns_and_lost_votes_do_not_verify),
+        cmocka_unit_test(test_a_survivor_that_is_behind_catches_up_first),
+        cmocka_unit_test(test_disks_are_lost_during_a_roster_change),
+        cmocka_unit_test(test_disks_are_lost_while_a_dead_member_is_removed),
+        cmocka_unit_test(test_one_member_chooses_no_first_state),
+        cmocka_unit_test(test_signatures_do_not_restart_a_committee_that_works),
+    };
+
+    world_use_simplex(true);
+    if (argc > 1)
+        cmocka_set_test_filter(argv[1]);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
