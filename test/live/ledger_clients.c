@@ -10,6 +10,9 @@
  * (linearizably). An account that has less than was acknowledged, more than was begun, or another
  * digest, ends the program with 1 and the words `LOST` or `WRONG`.
  *
+ * With KV_TRUST in the environment, a write is acknowledged by its certificate. Writes at a RATE
+ * then begin in bursts, which share their signatures.
+ *
  * A request is one mk_execute() or mk_query() with its own retries, REQUEST_MS its deadline. Twice
  * a second, and at the end, a line: acked=N requests=N failed=N p50=MS p999=MS max=MS. */
 #include "bench/kv.h"
@@ -29,6 +32,7 @@
 #define ACCOUNTS_MAX 4096u
 #define HISTOGRAM_MS 65536u
 #define REPORT_NS 500000000u
+#define BURST_NS 50000000u
 
 /* Of one account, in the file. */
 struct promise {
@@ -57,7 +61,7 @@ struct clients {
     uint32_t request_ms;
     uint64_t acked, requests, failed;
     uint32_t *histogram; /* of ms */
-    bool broken, ending;
+    bool certified, broken, ending;
     char last_failure[160];
 };
 
@@ -148,7 +152,8 @@ static void begin(struct clients *c, struct account *a)
         a->phase = WRITING;
         c->promises[a->id].begun = c->promises[a->id].acked.number + 1;
         ledger_command(&b, a->id, c->promises[a->id].begun);
-        rv = mk_execute(c->bond, &a->x, mk_buf_bytes(&b), MK_STEP_COMMITTED, c->request_ms);
+        rv = mk_execute(c->bond, &a->x, mk_buf_bytes(&b),
+                        c->certified ? MK_STEP_CERTIFIED : MK_STEP_COMMITTED, c->request_ms);
     } else {
         ledger_query(&b, a->id);
         rv = mk_query(c->bond, &a->x, mk_buf_bytes(&b), MK_READ_LINEAR, c->request_ms);
@@ -162,7 +167,11 @@ static void begin(struct clients *c, struct account *a)
 
 static bool writes_due(struct clients *c)
 {
-    return c->rate == 0 || c->scheduled < (now_ns() - c->started_ns) * c->rate / 1000000000u;
+    uint64_t ns = now_ns() - c->started_ns;
+
+    if (c->certified)
+        ns -= ns % BURST_NS;
+    return c->rate == 0 || c->scheduled < ns * c->rate / 1000000000u;
 }
 
 static bool enough(const struct clients *c)
@@ -307,6 +316,7 @@ int main(int argc, char **argv)
     c.rate = number(argv[4]);
     c.request_ms = (uint32_t)number(argv[5]);
     c.target = number(argv[6]);
+    c.certified = getenv("KV_TRUST") != NULL;
     if (c.n == 0 || c.n > ACCOUNTS_MAX || record_open(&c, argv[7]) != 0 ||
         bind_all(&c, &committee) != 0)
         return 2;

@@ -13,6 +13,8 @@ That `0 lost` could have been otherwise is shown on other committees whose disks
 and keeps nothing. There power cuts must lose writes, and the ledger must say so, or the members must
 refuse what they find.
 
+With KV_TRUST in the environment, four members have trust = "majority", and each write is certified.
+
 LEDGER_WRITES (10000) are to be acknowledged, a fault every LEDGER_FAULT_S (1) seconds or so. Speaks
 TAP. Only processes that this script started are ever signalled.
 """
@@ -27,7 +29,7 @@ from ledger_bed import Clients
 from tap import PATIENCE, Missing, free_ports, note, until
 from wire_bed import Committee, FaultDisk, ended, isolate, play_scene
 
-MEMBERS, ACCOUNTS = 3, 256
+MEMBERS, ACCOUNTS = (4, 1024) if 'KV_TRUST' in os.environ else (3, 256)
 LIED = 60  # syncs of each disk that did nothing, and more writes than that
 WRITES = int(os.environ.get('LEDGER_WRITES') or 10000)
 FAULT_S = float(os.environ.get('LEDGER_FAULT_S') or 1)
@@ -151,14 +153,14 @@ def told(scene):
 
 
 def told_or_refused(scene):
-    """The same, or that a majority refuses what its disks hold."""
+    """The same, or that so many refuse what their disks hold that no quorum is left."""
     words = told(scene)
     if words:
         return words
     why = [scene.committee.status(i) for i in range(MEMBERS) if scene.committee.alive(i)]
     failed = [x['why'] for x in why if x and x['state'] == 'failed']
     ended = MEMBERS - len(why)
-    if 2 * (len(failed) + ended) > MEMBERS:
+    if 2 * (len(failed) + ended) >= MEMBERS:
         return f'{ended} of {MEMBERS} members ended, {len(failed)} failed {failed or ""}'
     return None
 

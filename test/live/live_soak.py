@@ -12,6 +12,8 @@ another one does, so leaders go on being killed), and it and the clients' proces
 Memory rises for some twenty minutes of a life, until what is retained and what the allocator keeps
 have their sizes; a long run judges its last quarter, a short one its last half, with more room.
 
+With KV_TRUST in the environment, the members have trust = "majority", and each write is certified.
+
 SOAK_MINUTES (0.6), SOAK_KILL_S (20; 6 when the run is short), SOAK_RATE (200 a second), LIVE_SEED.
 Speaks TAP. Only processes that this script started are ever signalled.
 """

@@ -69,10 +69,13 @@ long_live = ['disks', 'leases', 'members', 'wire']
 foreach name, programs : live_tests
   stage = name in heavy_live ? ['heavy'] : []
   stage += name == 'soak' ? ['nightly'] : []
-  test('live_' + name, python,
-       args: [apart, files('live_' + name + '.py'), coalition_exe] + programs,
-       protocol: 'tap', suite: ['live'] + stage, timeout: 600,
-       priority: name in long_live ? 2 : 1)
+  variants = name in ['ledger', 'soak'] ? {'': [], '_trust': ['KV_TRUST=1']} : {'': []}
+  foreach suffix, variables : variants
+    test('live_' + name + suffix, python,
+         args: [apart, files('live_' + name + '.py'), coalition_exe] + programs, env: variables,
+         protocol: 'tap', suite: ['live'] + stage, timeout: 600,
+         priority: name in long_live ? 2 : 1)
+  endforeach
 endforeach
 if python_loads_library
   test('live_poll_module', python,
