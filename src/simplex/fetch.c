@@ -12,7 +12,7 @@ static void fetch_ask_next(struct mk_simplex *s)
     for (unsigned step = 1; step <= s->c.n; step++) {
         unsigned member = (s->fetch.member + step) % s->c.n;
 
-        if (s->links & ~s->fetch.asked & MK_SIMPLEX_BIT(member)) {
+        if (s->links & ~s->turn.blocked & ~s->fetch.asked & MK_SIMPLEX_BIT(member)) {
             s->fetch.member = member;
             s->fetch.asked |= MK_SIMPLEX_BIT(member);
             s->fetch.answered = false;
@@ -30,7 +30,8 @@ static void fetch_ask_next(struct mk_simplex *s)
  * to spare for views that were skipped before. */
 static bool fetch_is_late(const struct mk_simplex *s)
 {
-    return s->view > s->fetch.view && s->view <= s->committed.view + 2 * (uint64_t)s->c.n;
+    return (s->turn.blocked & MK_SIMPLEX_BIT(s->fetch.member)) != 0 ||
+           (s->view > s->fetch.view && s->view <= s->committed.view + 2 * (uint64_t)s->c.n);
 }
 
 /* Once all have been asked in vain, the next round waits for the timeout. That is the present one:

@@ -122,7 +122,8 @@ struct mk_simplex_turn {
      * It MUST exceed a round trip: that of a fetch never doubles, and an answer that comes after it
      * does not cause `missing`. */
     uint64_t timeout;
-    bool waiting; /* an input waits to be committed */
+    bool waiting;     /* an input waits to be committed */
+    uint64_t blocked; /* linked members that are known not to answer at present, as bits */
 };
 /** Applies the rules. Returns the time of the next turn if no event comes; UINT64_MAX: none. */
 uint64_t mk_simplex_turn(struct mk_simplex *s, const struct mk_simplex_turn *t);

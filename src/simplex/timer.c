@@ -38,14 +38,15 @@ static bool timer_is_unsettled(const struct mk_simplex *s)
 }
 
 /* An absent leader is skipped at once, or each of its turns would cost a timeout. It is absent if
- * it has no link, or has not voted for a whole round of leaders. A mistake, as before the links are
- * up after a restart, costs only this member's vote to finalize one view. */
+ * it has no link, is blocked, or has not voted for a whole round of leaders. A mistake, as before
+ * the links are up after a restart, costs only this member's vote to finalize one view. */
 static bool timer_leader_is_absent(const struct mk_simplex *s)
 {
     unsigned leader = mk_simplex_leader(s, s->view);
 
     return leader != s->c.self && !mk_simplex_view_find(s, s->view)->proposed &&
-           (!(s->links & MK_SIMPLEX_BIT(leader)) || s->timer.silent[leader] > s->c.n);
+           (!(s->links & ~s->turn.blocked & MK_SIMPLEX_BIT(leader)) ||
+            s->timer.silent[leader] > s->c.n);
 }
 
 void mk_simplex_timer_enter(struct mk_simplex *s)

@@ -231,7 +231,7 @@ static void a_false_log_of_a_former_roster_is_left(void **state)
         stop_checking(c);
         world_isolate(c->w, 3);
         assert_int_equal(cluster_propose(c, 0x78), 0);
-        world_run(c->w, 2 * SOON_MS);
+        world_run(c->w, UINT64_C(2) * SOON_MS);
         assert_int_equal(cluster_command(c, 4, "set k true", SOON_MS), 0);
         finalize_for(c, 3, 0x7, marks);
         for (unsigned i = 0; i < 3; i++)

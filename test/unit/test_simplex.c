@@ -689,6 +689,20 @@ static void a_leader_awaits_no_finalization_after_a_vote_to_skip(void **state)
     done(node->w);
 }
 
+static void a_blocked_leader_is_skipped_at_once(void **state)
+{
+    struct sx_node *node = alone();
+    struct mk_simplex_turn t = {.timeout = SX_TIMEOUT, .waiting = true};
+
+    (void)state;
+    for (t.blocked = 2; t.blocked > 0; t.blocked--) {
+        t.now = node->w->now;
+        mk_simplex_turn(node->core, &t);
+        assert_int_equal(votes(node, SX_SKIP, 1), t.blocked == 1);
+    }
+    done(node->w);
+}
+
 static void timeouts_double_until_a_slow_network_commits(void **state)
 {
     struct sx_world *w = four(0x1);
@@ -812,6 +826,7 @@ int main(void)
         cmocka_unit_test(an_empty_block_finalizes_those_that_fill_the_memory),
         cmocka_unit_test(a_timeout_that_was_long_once_does_not_hold_a_fetch),
         cmocka_unit_test(a_leader_awaits_no_finalization_after_a_vote_to_skip),
+        cmocka_unit_test(a_blocked_leader_is_skipped_at_once),
         cmocka_unit_test(timeouts_double_until_a_slow_network_commits),
         cmocka_unit_test(back_pressure_withholds_votes_except_for_empty_blocks),
         cmocka_unit_test(a_member_catches_up_with_a_busy_group_in_bounded_memory),

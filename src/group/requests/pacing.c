@@ -89,6 +89,11 @@ static uint64_t pacing_blocked_ns(const struct mk_member *m)
     return silent_ns;
 }
 
+bool mk_pacing_is_blocked(const struct mk_member *m)
+{
+    return pacing_blocked_ns(m) > 0;
+}
+
 /* The other members that are blocked, or in the pause after that. */
 static unsigned pacing_count_blocked(const struct mk_group *g, unsigned *ret_down)
 {

@@ -46,6 +46,8 @@ void mk_pacing_begin(struct mk_group *g);
 /** It ran from began_ns until now. True: that was slow. */
 bool mk_pacing_end(struct mk_group *g, const struct mk_paced *q, uint64_t began_ns);
 
+/** Has it announced a query, and been silent since? No event reports that. */
+bool mk_pacing_is_blocked(const struct mk_member *m);
 void mk_pacing_received(struct mk_member *m, bool querying);
 void mk_pacing_member_down(struct mk_member *m);
 void mk_pacing_close(struct mk_group *g);

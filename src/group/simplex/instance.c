@@ -5,6 +5,7 @@
  */
 #include "group/certificates/conflicts.h"
 #include "group/core/core.h"
+#include "group/requests/pacing.h"
 #include "group/roster/diverged.h"
 #include "group/simplex/driver_int.h"
 
@@ -233,9 +234,27 @@ static void instance_repair_links(struct mk_sx *x)
     }
 }
 
+/* Members pause only briefly between slow queries, so a write cannot wait for a doubled timeout. */
+static uint64_t instance_find_blocked(const struct mk_sx_instance *in, bool *ret_may_change)
+{
+    uint64_t blocked = 0;
+
+    *ret_may_change = false;
+    for (unsigned i = 0; i < in->roster.peers.n; i++) {
+        const struct mk_member *m = instance_member(in, i);
+
+        if (m == NULL || m->querying_ns == 0)
+            continue;
+        *ret_may_change = true;
+        blocked |= (uint64_t)mk_pacing_is_blocked(m) << i;
+    }
+    return blocked;
+}
+
 static void instance_turn(struct mk_sx *x, struct mk_sx_instance *in)
 {
     struct mk_simplex_turn t = {mk_now(x->g->env), mk_sx_timeout_ns(x)};
+    bool polls;
 
     if (!instance_runs(in) || x->g->life.state == MK_GROUP_FAILED)
         return;
@@ -244,7 +263,10 @@ static void instance_turn(struct mk_sx *x, struct mk_sx_instance *in)
     else if (x->seat.is_admitted && mk_roster_has(&in->roster, mk_net_self(x->g->net)))
         mk_simplex_admit(in->core);
     t.waiting = in->end == 0 && mk_sx_queues_wait(x);
+    t.blocked = instance_find_blocked(in, &polls);
     mk_sx_wake_at(x, mk_simplex_turn(in->core, &t));
+    if (polls && !mk_sx_status(x).idle)
+        mk_sx_wake_at(x, t.now + MK_SX_POLL_NS);
 }
 
 /* No entry is ever replaced, so a log that has passed that point with another hash is false. */
