@@ -2,6 +2,7 @@
 #include "group/requests/pacing.h"
 
 #include "group/core/core.h"
+#include "group/core/order.h"
 #include "state/revision.h"
 
 #include <string.h>
@@ -94,6 +95,13 @@ bool mk_pacing_is_blocked(const struct mk_member *m)
     return pacing_blocked_ns(m) > 0;
 }
 
+/* A member that wakes may close its links to those that are still blocked. Simplex needs the links
+ * of a whole quorum, so a further query would then hold writes for a second deadline. */
+static bool pacing_outlasts_link(const struct mk_member *m)
+{
+    return mk_order_is(m->g, MK_ORDER_LEADERLESS);
+}
+
 /* The other members that are blocked, or in the pause after that. */
 static unsigned pacing_count_blocked(const struct mk_group *g, unsigned *ret_down)
 {
@@ -105,7 +113,7 @@ static unsigned pacing_count_blocked(const struct mk_group *g, unsigned *ret_dow
 
         if (i == g->members.self || !m->in_roster)
             continue;
-        if (!m->up)
+        if (!m->up && !(mk_now(g->env) < m->pausing_ns && pacing_outlasts_link(m)))
             ++*ret_down;
         else if (mk_now(g->env) < m->pausing_ns || pacing_blocked_ns(m) > 0)
             blocked++;
@@ -129,6 +137,8 @@ void mk_pacing_member_down(struct mk_member *m)
     if (m->querying_ns == 0)
         return;
     m->g->pacing.risky_ns = mk_now(m->g->env) + pacing_deadline_ns(m->g) + PACING_RISKY_MS * MK_MS;
+    if (mk_pacing_is_blocked(m) && pacing_outlasts_link(m))
+        m->pausing_ns = m->querying_ns + pacing_deadline_ns(m->g);
     mk_pacing_received(m, /* querying= */ false);
 }
 
