@@ -193,6 +193,8 @@ static void chain_commit_path(struct mk_simplex *s)
 
 void mk_simplex_chain_commit(struct mk_simplex *s)
 {
+    if (s->turn.hold_from != 0 && s->finalized.view >= s->turn.hold_from)
+        return;
     while (!s->forked && s->committed.view < s->finalized.view) {
         if (mk_simplex_chain_lacks_block(s)) {
             const struct mk_simplex_held *h = mk_simplex_chain_find(s, &s->chain.wanted);

@@ -99,6 +99,12 @@ int mk_simplex_restore(struct mk_simplex *s, const struct mk_simplex_record *r);
  * loss. Call this once that payload is committed, or is part of a `base`. */
 void mk_simplex_admit(struct mk_simplex *s);
 
+/** For an instance that continues another's blocks: the vote to finalize the last of them, before
+ * any finalization. The owner stores it, then sends it, and collects the certificate.
+ */
+struct mk_simplex_vote mk_simplex_vote_for_base(const struct mk_simplex *s,
+                                                const struct mk_simplex_ref *base);
+
 /** The owner needs no block after the committed one. The member no longer votes or runs a timer, so
  * a liar cannot keep the instance busy. It still serves peers that are behind. This is not stored,
  * and may be repeated. */
@@ -124,6 +130,8 @@ struct mk_simplex_turn {
     uint64_t timeout;
     bool waiting;     /* an input waits to be committed */
     uint64_t blocked; /* linked members that are known not to answer at present, as bits */
+    /* A finalization of this view or a later one commits nothing yet. 0: there is no limit. */
+    uint64_t hold_from;
 };
 /** Applies the rules. Returns the time of the next turn if no event comes; UINT64_MAX: none. */
 uint64_t mk_simplex_turn(struct mk_simplex *s, const struct mk_simplex_turn *t);

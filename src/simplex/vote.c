@@ -31,26 +31,43 @@ static bool vote_conflicts(const struct mk_simplex_view *v, const struct mk_simp
     return false;
 }
 
-/* Rule 7. Nothing else signs. */
+/* Nothing else signs. */
+static struct mk_simplex_vote vote_sign(const struct mk_simplex *s, struct mk_simplex_statement st)
+{
+    const struct mk_simplex_view *v = mk_simplex_view_find(s, st.block.view);
+    const struct mk_id digest = mk_simplex_digest(&s->c.instance, &st);
+    struct mk_simplex_vote vote = {st};
+
+    MK_ASSERT(v == NULL || !vote_conflicts(v, &st));
+    s->c.ops->sign(s->c.arg, &vote.signature, &digest);
+    return vote;
+}
+
+/* Rule 7. */
 void mk_simplex_vote_cast(struct mk_simplex *s, struct mk_simplex_view *v, mk_simplex_kind_d kind)
 {
     struct mk_simplex_tally *t = &v->tally[kind];
     struct mk_simplex_statement st = {
         kind, {v->number, kind == mk_simplex_kind_Skip ? MK_ZERO_ID : v->proposal.hash}};
-    struct mk_id digest = mk_simplex_digest(&s->c.instance, &st);
 
     MK_ASSERT(mk_simplex_is_voting(s));
     MK_ASSERT(mk_simplex_view_is_open(s, v->number));
     MK_ASSERT(!mk_simplex_has_voted(v, kind));
-    MK_ASSERT(!vote_conflicts(v, &st));
 
-    t->own.says = st;
-    s->c.ops->sign(s->c.arg, &t->own.signature, &digest);
+    t->own = vote_sign(s, st);
     t->own_state = MK_SIMPLEX_SIGNED;
     t->own_sequence =
         mk_simplex_store(s, (struct mk_simplex_fact){mk_simplex_fact_Vote, .u.vote = t->own});
     if (MK_PLANTED(SIMPLEX_EARLY_VOTE))
         t->own_unsent = s->links;
+}
+
+struct mk_simplex_vote mk_simplex_vote_for_base(const struct mk_simplex *s,
+                                                const struct mk_simplex_ref *base)
+{
+    MK_ASSERT(!mk_id_eq(&s->c.chain, &s->c.instance));
+    MK_ASSERT(s->finalized.view == 0 && s->committed.view <= base->view);
+    return vote_sign(s, (struct mk_simplex_statement){mk_simplex_kind_Finalize, *base});
 }
 
 void mk_simplex_vote_release(struct mk_simplex *s)

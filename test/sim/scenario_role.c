@@ -266,6 +266,29 @@ static void status_has_places_logs_and_progress(void **state)
     cluster_free(c);
 }
 
+static void reconnecting_does_not_clear_the_missed_turns_of_a_leader(void **state)
+{
+    struct cluster *c = founded(4);
+    const unsigned old = leader_after(c, SOON_MS), next = (old + 1) % 4;
+
+    (void)state;
+    mk_simplex_retire(cluster_group(c, old)->simplex->current->core);
+    for (unsigned i = 0; i < 30; i++) {
+        const unsigned other = (old + 1 + i % 3) % 4;
+        struct mk_member *ends[] = {slot(c, other, old), slot(c, old, other)};
+
+        assert_int_equal(cluster_command(c, next, "fill 1", SOON_MS), 0);
+        ends[1]->g->simplex->peers[old].misses.n = 0; /* a liar does not step aside */
+        for (unsigned k = 0; k < 2; k++) {            /* faster than an honest member dials again */
+            MK_ORDER_NOTIFY(ends[k]->g, MK_ORDER_MEMBER_DOWN, .member = ends[k]);
+            MK_ORDER_NOTIFY(ends[k]->g, MK_ORDER_MEMBER_UP, .member = ends[k]);
+        }
+        run(c, 300);
+    }
+    assert_int_equal(leader_after(c, 1000), next);
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -279,6 +302,7 @@ int main(void)
         cmocka_unit_test(requests_cannot_keep_every_leader_from_its_work),
         cmocka_unit_test(a_linked_member_that_misses_its_turns_loses_the_role),
         cmocka_unit_test(status_has_places_logs_and_progress),
+        cmocka_unit_test(reconnecting_does_not_clear_the_missed_turns_of_a_leader),
     };
 
     world_use_simplex(true);

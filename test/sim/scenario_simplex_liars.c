@@ -2,6 +2,7 @@
 #include "cluster.h"
 #include "group/certificates/conflicts.h"
 #include "group/core/core.h"
+#include "group/roster/ended.h"
 #include "group/simplex/driver_int.h"
 
 #include <setjmp.h>
@@ -280,6 +281,73 @@ static void a_slow_giver_loses_its_turn(void **state)
     }
 }
 
+/* --- claims that nobody has verified ---------------------------------------------------------- */
+
+static void claimed_conflicts_are_verified_at_a_limited_rate(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 5, .n = 4});
+    struct mk_arena arena = {0};
+    struct mk_peer_signature room;
+    struct mk_statement s;
+    struct mk_sx_certs answer = {.certs = {&s, 1}};
+    unsigned liar = 1;
+
+    (void)state;
+    assert_true(
+        mk_testimony_get_votes(cluster_group(c, 0)->disk, &s, count_kept(c, 0) - 1, &arena));
+    while (!mk_peer_eq(&c->peers[liar], &s.u.votes.signatures.v[1].peer))
+        liar++;
+    s.u.votes.says.block.hash.b[0] ^= 1;
+    /* It uses up its allowance, and then sends a true conflict. */
+    for (unsigned i = 0; i < 100; i++)
+        mk_conflicts_received(slot(c, 0, liar), &(struct mk_testimony){0});
+    s = signed_vote(&c->keys[liar], s.u.votes, &room);
+    answer.up_to = (struct mk_sx_position){1, driver(c, 0)->current->tip.view};
+    for (unsigned later = 0; later < 2; later++) {
+        mk_sx_evidence_answered(slot(c, 0, liar), &answer);
+        assert_int_equal(mk_group_conflicts(cluster_group(c, 0)), later);
+        world_run(c->w, SOON_MS + 1000);
+    }
+    mk_arena_done(&arena);
+    cluster_free(c);
+}
+
+static void append_unapplied(struct mk_sx *x, const struct mk_logged *e)
+{
+    struct mk_blob *input = mk_input_encode(e);
+
+    assert_true(mk_sx_log_append(x, MK_SX_INPUT, MK_BYTES(input->p, input->n)));
+    mk_blob_unref(input);
+}
+
+static void unapplied_entries_prove_no_roster_change(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 6, .n = 4, .spares = 1});
+    struct mk_group *g = cluster_group(c, 3);
+    struct mk_roster_change real, forged, found;
+    struct mk_arena arena = {0};
+
+    (void)state;
+    world_isolate(c->w, 3);
+    assert_int_equal(cluster_propose(c, 0x1f), 0);
+    world_run(c->w, 2ull * SOON_MS);
+    assert_true(mk_rosters_change(cluster_group(c, 0), &real, 2, &arena));
+    g->reseat.ahead = real.roster;
+    forged = real;
+    forged.roster.peers.n--;
+    append_unapplied(g->simplex, &(struct mk_logged){mk_logged_Changed, .u.changed = forged});
+    assert_false(mk_rosters_change(g, &found, 2, &arena));
+    append_unapplied(g->simplex,
+                     &(struct mk_logged){mk_logged_Propose, .u.propose = {forged.roster}});
+    assert_int_equal(mk_ended_logged_epoch(g), 1);
+    append_unapplied(g->simplex, &(struct mk_logged){mk_logged_Changed, .u.changed = real});
+    assert_true(mk_rosters_change(g, &found, 2, &arena));
+    assert_true(mk_rosters_are_equal(&found.roster, &real.roster));
+    g->reseat.ahead = (struct mk_roster){0};
+    mk_arena_done(&arena);
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -288,6 +356,8 @@ int main(void)
         cmocka_unit_test(a_fork_is_proved_long_after_the_log_was_cut),
         cmocka_unit_test(a_false_log_of_a_former_roster_is_left),
         cmocka_unit_test(a_slow_giver_loses_its_turn),
+        cmocka_unit_test(claimed_conflicts_are_verified_at_a_limited_rate),
+        cmocka_unit_test(unapplied_entries_prove_no_roster_change),
     };
 
     world_use_simplex(true);

@@ -7,6 +7,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -275,6 +276,162 @@ static void test_signatures_do_not_restart_a_committee_that_works(void **state)
     cluster_free(c);
 }
 
+/* Member `to` gets a block so many views ahead, with a certificate from before the loss. */
+static void certify_next(unsigned to, mk_simplex_kind_d kind, unsigned views)
+{
+    const struct mk_sx_instance *in = driver_of(to)->current;
+    const struct mk_simplex_block b = {in->tip.view + views, in->tip};
+    struct mk_signature v[3];
+    const struct mk_simplex_cert cert = {{kind, mk_simplex_block_ref(&in->chain, &b)}, 0xe, {v, 3}};
+    const struct mk_id digest = mk_simplex_digest(&in->id, &cert.says);
+    const struct mk_simplex_message m = {
+        in->id, {&cert, 1}, .body = {mk_simplex_body_Chain, .u.chain = {{&b, 1}}}};
+
+    for (unsigned i = 0; i < 3; i++)
+        mk_sign(&c->keys[i + 1], MK_ID_BYTES(&digest), &v[i]);
+    for (unsigned i = 0; i < 2; i++) { /* it wants the block only after a turn */
+        assert_int_equal(mk_simplex_receive(in->core, 3, &m), 0);
+        MK_ORDER_NOTIFY(in->x->g, MK_ORDER_RESUMED);
+        world_run(c->w, 20);
+    }
+}
+
+static void test_reads_do_not_wait_for_a_lost_view(void **state)
+{
+    (void)state;
+    found((struct cluster_options){1, 4});
+    wipe(2, 4);
+    for (unsigned i = 0; i < 2; i++)
+        certify_next(i, mk_simplex_kind_Notarize, 20);
+    reboot(0);
+    reboot(1);
+    recover(4, ~0u);
+    serves(4);
+    cluster_free(c);
+}
+
+static void test_a_late_finalization_splits_no_survivors(void **state)
+{
+    (void)state;
+    found((struct cluster_options){1, 4});
+    wipe(2, 4);
+    recover(4, 0xe);
+    recover(4, 0x1);
+    world_cut(c->w, 0, 1);
+    world_cut(c->w, 2, 1);
+    world_cut(c->w, 3, 1);
+    world_run(c->w, 300);
+    assert_true(driver_of(0)->restart.record.has_begun);
+    certify_next(1, mk_simplex_kind_Finalize, 1);
+    world_heal(c->w);
+    serves(4);
+    cluster_free(c);
+}
+
+/* The survivor sends that report to the members in `to`, as bits. */
+static void report(unsigned to, struct mk_sx_report r)
+{
+    for (unsigned i = 1; i < 4; i++)
+        if ((to >> i & 1) != 0)
+            assert_true(mk_sx_send(mk_members_find(cluster_group(c, 0), &c->peers[i]),
+                                   &(struct mk_sx_message){mk_sx_message_Report, .u.report = r}));
+    world_run(c->w, 500);
+}
+
+/* All but the survivor verify a recovery. Returns the reports that it would send. */
+static void await_survivor(struct mk_sx_report *ret_pending, struct mk_sx_report *ret_begun)
+{
+    found((struct cluster_options){1, 4});
+    wipe(2, 4);
+    recover(4, 0xe);
+    world_run(c->w, 500);
+    *ret_begun = *ret_pending = driver_of(1)->peers[cluster_group(c, 1)->members.self].report;
+    ret_begun->record.has_begun = true;
+    ret_begun->record.generations.last =
+        (struct mk_sx_generation){1, ret_pending->record.recovery, ret_pending->tip};
+}
+
+static void test_nobody_votes_while_a_member_can_commit_in_the_old_instance(void **state)
+{
+    struct mk_sx_report pending, begun;
+
+    (void)state;
+    await_survivor(&pending, &begun);
+    pending.tip.view++;
+    report(0x2, pending);
+    world_isolate(c->w, 1);
+    certify_next(1, mk_simplex_kind_Finalize, 1);
+    assert_int_equal(driver_of(1)->current->tip.view, pending.tip.view);
+    memset(&begun.record.vote, 1, sizeof begun.record.vote);
+    report(0xc, begun);
+    assert_true(driver_of(3)->restart.record.has_begun);
+    assert_memory_equal(&driver_of(3)->restart.record.vote, &pending.record.vote,
+                        sizeof pending.record.vote);
+    cluster_free(c);
+}
+
+static void test_a_survivor_cannot_keep_one_new_disk_out(void **state)
+{
+    struct mk_sx_report pending, begun;
+
+    (void)state;
+    await_survivor(&pending, &begun);
+    pending.record.generations.last = (struct mk_sx_generation){1, {{7}}};
+    report(0x8, pending);
+    assert_int_equal(driver_of(3)->restart.record.generations.last.epoch, 0);
+    report(0x6, begun);
+    world_run(c->w, 2000);
+    assert_true(mk_sx_status(driver_of(3)).voting);
+    cluster_free(c);
+}
+
+static void test_a_needless_recovery_ends(void **state)
+{
+    (void)state;
+    found((struct cluster_options){1, 4});
+    world_run(c->w, 6000);
+    for (unsigned i = 2; i < 4; i++) /* as their greetings may say */
+        mk_members_find(cluster_group(c, 1), &c->peers[i])->sign_wait = true;
+    recover(4, 0x2);
+    world_run(c->w, 500);
+    assert_false(mk_id_is_zero(&driver_of(0)->peers[1].report.record.recovery));
+    write_certified("meanwhile");
+    reboot(2);
+    reboot(3);
+    serves(4);
+    assert_true(mk_id_is_zero(&driver_of(1)->restart.record.recovery));
+    assert_true(mk_id_is_zero(&driver_of(0)->peers[1].report.record.recovery));
+    cluster_free(c);
+}
+
+static bool survivor_votes(void *arg)
+{
+    (void)arg;
+    return mk_sx_status(driver_of(0)).voting;
+}
+
+static void test_a_restored_member_votes_only_after_the_recovery(void **state)
+{
+    (void)state;
+    for (unsigned restored = 1; restored <= 2; restored++) {
+        found((struct cluster_options){1, 4});
+        for (unsigned i = 0; i < restored; i++)
+            world_disk_copy(c->w, BACKUP + i, i, NULL);
+        write_certified("lost");
+        for (unsigned i = 0; i < restored; i++)
+            world_crash(c->w, i);
+        wipe(restored, 4);
+        for (unsigned i = 0; i < restored; i++)
+            cluster_restore(c, i, BACKUP + i, 0xf, /* marked= */ true);
+        assert_false(world_run_until(c->w, survivor_votes, NULL, 10000));
+        reboot(0);
+        assert_false(world_run_until(c->w, survivor_votes, NULL, 10000));
+        recover(4, ~0u);
+        serves(4);
+        cluster_free(c);
+    }
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -286,6 +443,12 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_disks_are_lost_while_a_dead_member_is_removed),
         cmocka_unit_test(test_one_member_chooses_no_first_state),
         cmocka_unit_test(test_signatures_do_not_restart_a_committee_that_works),
+        cmocka_unit_test(test_reads_do_not_wait_for_a_lost_view),
+        cmocka_unit_test(test_a_late_finalization_splits_no_survivors),
+        cmocka_unit_test(test_nobody_votes_while_a_member_can_commit_in_the_old_instance),
+        cmocka_unit_test(test_a_survivor_cannot_keep_one_new_disk_out),
+        cmocka_unit_test(test_a_needless_recovery_ends),
+        cmocka_unit_test(test_a_restored_member_votes_only_after_the_recovery),
     };
 
     world_use_simplex(true);

@@ -382,7 +382,7 @@ static bool conflicts_compare(struct mk_group *g, const struct mk_statement *our
     return true;
 }
 
-static bool conflicts_may_read(struct mk_member *m)
+bool mk_conflicts_may_read(struct mk_member *m)
 {
     uint64_t now = mk_now(m->g->env);
 
@@ -401,7 +401,7 @@ void mk_conflicts_received(struct mk_member *m, const struct mk_testimony *t)
     struct mk_dossier d;
     unsigned pairs = 0;
 
-    if (conflicts_may_read(m) && mk_dossier_decode(&d, t->dossier, &arena, NULL) == 0) {
+    if (mk_conflicts_may_read(m) && mk_dossier_decode(&d, t->dossier, &arena, NULL) == 0) {
         if (t->asks)
             conflicts_testify(g, m, false);
         d.chain.n = 0; /* we know the rosters */

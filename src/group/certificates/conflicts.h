@@ -20,6 +20,8 @@ void mk_conflicts_suspect(struct mk_group *g);
 void mk_conflicts_submit(struct mk_group *g, const struct mk_certificate *a,
                          const struct mk_certificate *b);
 void mk_conflicts_submit_pair(struct mk_group *g, const struct mk_statement pair[2]);
+/** Counts a message with evidence from m. false: it has sent too many lately to verify this one. */
+bool mk_conflicts_may_read(struct mk_member *m);
 /** As mk_group_fail() with MK_ECONFLICT, once the others have had time to answer. */
 void mk_conflicts_stop(struct mk_group *g, const char *why);
 void mk_conflicts_greet(struct mk_member *m);

@@ -64,14 +64,48 @@ bool mk_ended_is_applied(const struct mk_group *g, const struct mk_roster_change
     return mk_rosters_are_equal(roster, &c->roster);
 }
 
+/* Is c a certified change from `last`, or from a later roster that is known without the log? */
+static bool rosters_is_certified(const struct mk_group *g, const struct mk_roster_change *c,
+                                 const struct mk_roster *last)
+{
+    const struct mk_roster_change *before = mk_ended_change(g, c->roster.epoch - 1);
+    const struct mk_roster *signers = before != NULL ? &before->roster : last;
+    struct mk_trust trust = *mk_trusted_at(g, signers->epoch);
+
+    return mk_trust_check_change(&trust, c, signers, NULL) == 0;
+}
+
+/* A liar can log any Changed, and the state has not judged these yet. */
+static bool rosters_find_logged(const struct mk_group *g, struct mk_roster_change *ret,
+                                uint64_t epoch, struct mk_arena *arena)
+{
+    const struct mk_roster *before = mk_state_roster_before(g->st);
+    struct mk_roster last = before != NULL ? *before : *mk_state_roster(g->st);
+    struct mk_order_entry e;
+    struct mk_logged logged;
+
+    for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_order_entry(g, i)).exists; i++) {
+        if (!mk_order_entry_is(e, mk_logged_Changed) ||
+            mk_decode(&logged, &mk_logged_type, MK_BYTES(e.bytes.p + 1, e.bytes.n - 1), arena,
+                      NULL) != 0 ||
+            (mk_trusted_doubts(g) && !rosters_is_certified(g, &logged.u.changed, &last)))
+            continue;
+        if (logged.u.changed.roster.epoch == epoch) {
+            *ret = logged.u.changed;
+            return true;
+        }
+        if (logged.u.changed.roster.epoch > last.epoch)
+            last = logged.u.changed.roster;
+    }
+    return false;
+}
+
 /* A member that restarts without a majority applies nothing, and may be the only one that has the
  * chain. A change proves itself, so it can be given from the log. */
 bool mk_rosters_change(const struct mk_group *g, struct mk_roster_change *ret, uint64_t epoch,
                        struct mk_arena *arena)
 {
     const struct mk_roster_change *known = mk_state_change(g->st, epoch);
-    struct mk_order_entry e;
-    struct mk_logged logged;
 
     if (known == NULL)
         known = mk_ended_change(g, epoch);
@@ -79,19 +113,8 @@ bool mk_rosters_change(const struct mk_group *g, struct mk_roster_change *ret, u
         *ret = *known;
         return true;
     }
-    if (!g->order.is_open || epoch < g->reseat.roster.epoch || epoch > mk_rosters_epoch(g))
-        return false;
-    for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_order_entry(g, i)).exists; i++) {
-        if (!mk_order_entry_is(e, mk_logged_Changed))
-            continue;
-        if (mk_decode(&logged, &mk_logged_type, MK_BYTES(e.bytes.p + 1, e.bytes.n - 1), arena,
-                      NULL) == 0 &&
-            logged.u.changed.roster.epoch == epoch) {
-            *ret = logged.u.changed;
-            return true;
-        }
-    }
-    return false;
+    return g->order.is_open && epoch >= g->reseat.roster.epoch && epoch <= mk_rosters_epoch(g) &&
+           rosters_find_logged(g, ret, epoch, arena);
 }
 
 bool mk_rosters_ever_had(const struct mk_group *g, const struct mk_peer *peer)

@@ -69,6 +69,9 @@ uint64_t mk_ended_logged_epoch(const struct mk_group *g)
     struct mk_arena arena = {0};
     struct mk_order_entry e;
 
+    /* Any member can log a proposal there, but the driver verifies the end of each epoch. */
+    if (mk_order_is(g, MK_ORDER_LEADERLESS))
+        return mk_max(epoch, mk_order_index(g, MK_ORDER_LAST_TERM));
     for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_order_entry(g, i)).exists; i++) {
         const struct mk_roster_change *known;
         struct mk_logged logged;

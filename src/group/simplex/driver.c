@@ -34,7 +34,7 @@ static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg
         p->asks = msg->u.ask_highest;
         break;
     case mk_sx_message_Highest:
-        p->highest = msg->u.highest;
+        mk_sx_reads_answered(m, &msg->u.highest);
         break;
     case mk_sx_message_Role:
         mk_sx_role_received(m, &msg->u.role);
@@ -124,6 +124,16 @@ static void driver_forget(struct mk_sx_peer *p)
     mk_list_init(&p->queue.inputs);
 }
 
+static void driver_part(struct mk_sx *x, struct mk_member *m)
+{
+    const struct mk_sx_misses misses = x->peers[m->i].misses;
+
+    mk_sx_instances_link(m, false);
+    driver_forget(&x->peers[m->i]);
+    if (mk_sx_holds_term(m)) /* or it could keep the role by reconnecting to each member in turn */
+        x->peers[m->i].misses = misses;
+}
+
 /* A member votes to skip only on a sealed entry, and in doubt it cannot seal a state. */
 static void driver_help_to_seal(struct mk_sx *x, uint64_t index)
 {
@@ -144,8 +154,7 @@ static void driver_notify(struct mk_group *g, const struct mk_order_event *e)
     if (e->kind == MK_ORDER_MEMBER_UP || e->kind == MK_ORDER_MEMBER_FOUNDED) {
         driver_greet(x, e->member);
     } else if (e->kind == MK_ORDER_MEMBER_DOWN) {
-        mk_sx_instances_link(e->member, false);
-        driver_forget(&x->peers[e->member->i]);
+        driver_part(x, e->member);
     } else if (e->kind == MK_ORDER_SEATS || e->kind == MK_ORDER_RESUMED) {
         mk_group_wake(g);
     } else if (e->kind == MK_ORDER_STEP_ASIDE) {
@@ -244,6 +253,8 @@ static void driver_run(struct mk_group *g, enum mk_order_phase phase)
 {
     if (phase == MK_ORDER_CREATE)
         driver_create(g);
+    else if (phase == MK_ORDER_TURN_CLOSED && g->restored.listens)
+        mk_sx_restart_note_backup(g->simplex);
     else if (phase == MK_ORDER_TURN_COMMITS)
         driver_commit(g->simplex);
     else if (phase == MK_ORDER_TURN_APPLIED)

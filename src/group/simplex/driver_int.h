@@ -141,6 +141,7 @@ struct mk_sx {
     struct {
         struct mk_sx_restart record;
         uint64_t lsn; /* of the record; 0: it has been reported */
+        bool has_reported;
     } restart;
     struct {
         struct mk_roster roster; /* that this member's owner asks for */
@@ -326,6 +327,7 @@ void mk_sx_transfer_turn(struct mk_sx *x);
 /* --- role.c ----------------------------------------------------------------------------------- */
 
 struct mk_member *mk_sx_hub(struct mk_group *g);
+bool mk_sx_holds_term(const struct mk_member *m); /* the present one, whether it leads or not */
 int mk_sx_role_transfer(struct mk_group *g, const struct mk_peer *to,
                         const struct mk_member *asker);
 /** If this member leads, it hands over to one of those slots, as bits. */
@@ -349,6 +351,7 @@ uint64_t mk_sx_duties_rounds(const struct mk_sx *x);
 /* --- reads.c ---------------------------------------------------------------------------------- */
 
 void mk_sx_read(struct mk_group *g, struct mk_query *q);
+void mk_sx_reads_answered(struct mk_member *m, const struct mk_sx_highest *h);
 void mk_sx_reads_turn(struct mk_sx *x);
 
 /* --- seat.c ----------------------------------------------------------------------------------- */
@@ -366,6 +369,9 @@ int mk_sx_restart_open(struct mk_sx *x, struct mk_fault *reterr);
 int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr);
 /** Have the owners named m as the survivor from which this member is still being filled? */
 bool mk_sx_restart_relies_on(const struct mk_sx *x, const struct mk_member *m);
+void mk_sx_restart_note_backup(struct mk_sx *x);         /* its log was restored from one */
+bool mk_sx_restart_allows_votes(const struct mk_sx *x);  /* in the current instance */
+uint64_t mk_sx_restart_hold_from(const struct mk_sx *x); /* see struct mk_simplex_turn */
 void mk_sx_restart_turn(struct mk_sx *x);
 
 /* --- wishes.c --------------------------------------------------------------------------------- */

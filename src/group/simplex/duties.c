@@ -24,8 +24,10 @@ void mk_sx_count_turns(struct mk_sx *x, uint64_t parent, uint64_t view)
         if (m == NULL)
             continue;
         run = &x->peers[m->i].misses;
-        /* An absence of either side is not held against a member that has returned. */
-        if ((view - v) % n == 0 || !mk_sx_can_sign(m) || x->reads.goal == 0)
+        /* An absence of either side is not held against a member that has returned, unless
+         * that member has kept the role meanwhile. */
+        if ((view - v) % n == 0 || (!mk_sx_can_sign(m) && !mk_sx_holds_term(m)) ||
+            x->reads.goal == 0)
             *run = (struct mk_sx_misses){0};
         else
             *run = (struct mk_sx_misses){run->n + missed, run->n > 0 ? run->first_ns : now, now};

@@ -149,24 +149,28 @@ static unsigned evidence_take_fact(struct mk_sx *x)
 
 /* --- conflicts -------------------------------------------------------------------------------- */
 
-/* true: s claims to conflict with a kept certificate, and both were submitted. */
-static bool evidence_compare(struct mk_sx *x, const struct mk_statement *s)
+/* A kept certificate that s claims to conflict with; NULL: there is none. */
+static const struct evidence_kept *evidence_find_rival(const struct mk_sx_evidence *e,
+                                                       const struct mk_statement *s)
 {
-    const struct mk_sx_evidence *e = evidence_of(x);
     const struct mk_sx_position at = evidence_position(s);
+
+    for (size_t i = evidence_count_up_to(e, at); i-- > 0 && !evidence_is_before(e->v[i].at, at);)
+        if (mk_id_eq(&e->v[i].origin, &s->u.votes.origin) &&
+            mk_simplex_conflict(&e->v[i].says, &s->u.votes.says))
+            return &e->v[i];
+    return NULL;
+}
+
+static void evidence_compare(struct mk_sx *x, const struct mk_statement *s)
+{
+    const struct evidence_kept *rival = evidence_find_rival(x->evidence, s);
     struct mk_statement pair[2] = {*s};
     struct mk_arena arena = {0};
-    bool found = false;
 
-    for (size_t i = evidence_count_up_to(e, at);
-         !found && i-- > 0 && !evidence_is_before(e->v[i].at, at);)
-        found = mk_id_eq(&e->v[i].origin, &s->u.votes.origin) &&
-                mk_simplex_conflict(&e->v[i].says, &s->u.votes.says) &&
-                mk_testimony_get_votes(x->g->disk, &pair[1], e->v[i].fact, &arena);
-    if (found)
+    if (rival != NULL && mk_testimony_get_votes(x->g->disk, &pair[1], rival->fact, &arena))
         mk_conflicts_submit_pair(x->g, pair);
     mk_arena_done(&arena);
-    return found;
 }
 
 /* Its signatures are put into `room`. */
@@ -219,7 +223,7 @@ void mk_sx_evidence_keep(const struct mk_sx_instance *in, const struct mk_simple
     const size_t same = evidence_find_same(e, &s);
     unsigned fact;
 
-    (void)evidence_compare(x, &s);
+    evidence_compare(x, &s);
     /* A finalization conflicts with all that its notarization does, and so replaces it. */
     if (!mk_roster_has(&x->current->roster, mk_net_self(x->g->net)) ||
         (same < e->n && c->says.kind != mk_simplex_kind_Finalize))
@@ -289,10 +293,16 @@ void mk_sx_evidence_answered(struct mk_member *m, const struct mk_sx_certs *answ
     if (compared == NULL || !evidence_is_before(*compared, answer->up_to) ||
         evidence_is_before(evidence_tip(x), answer->up_to))
         return;
-    for (size_t i = 0; i < answer->certs.n; i++)
-        if (answer->certs.v[i].tag != mk_statement_Votes ||
-            evidence_compare(x, &answer->certs.v[i]))
-            break;
+    for (size_t i = 0; i < answer->certs.n; i++) {
+        const struct mk_statement *s = &answer->certs.v[i];
+
+        if (s->tag != mk_statement_Votes || evidence_find_rival(x->evidence, s) == NULL)
+            continue;
+        if (!mk_conflicts_may_read(m))
+            return; /* the next question covers these views again */
+        evidence_compare(x, s);
+        break;
+    }
     *compared = answer->up_to;
     x->evidence->compared_is_stored = false;
     if (answer->certs.n >= EVIDENCE_BATCH)

@@ -88,14 +88,16 @@ MK_STRUCT_DECLARE(mk_sx_generation, MK_SX_GENERATION_TABLE)
 MK_STRUCT_DECLARE(mk_sx_generations, MK_SX_GENERATIONS_TABLE)
 
 /* What a member stores. `recovery` is the hash of the last one that it has verified, and `disks`
- * that of its disks. Once it has begun that generation, `vote` finalizes the base in it. */
+ * that of its disks. Once all have begun that generation, `vote` finalizes the base in it.
+ * `is_restored`: its log is from a backup, and it may not vote yet. */
 #define MK_SX_RESTART_TABLE(F, S)        \
     F(S, mk_sx_generations, generations) \
     F(S, mk_id, recovery)                \
     F(S, mk_id, disks)                   \
     F(S, mk_peer, survivor)              \
     F(S, mk_bool, has_begun)             \
-    F(S, mk_signature, vote)
+    F(S, mk_signature, vote)             \
+    F(S, mk_bool, is_restored)
 MK_STRUCT_DECLARE(mk_sx_restart, MK_SX_RESTART_TABLE)
 
 /* What it tells the others. The fields after `record` are set only while a recovery is pending. */

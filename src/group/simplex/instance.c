@@ -260,8 +260,10 @@ static void instance_turn(struct mk_sx *x, struct mk_sx_instance *in)
         return;
     if (in->end != 0)
         mk_simplex_retire(in->core);
-    else if (x->seat.is_admitted && mk_roster_has(&in->roster, mk_net_self(x->g->net)))
+    else if (x->seat.is_admitted && mk_sx_restart_allows_votes(x) &&
+             mk_roster_has(&in->roster, mk_net_self(x->g->net)))
         mk_simplex_admit(in->core);
+    t.hold_from = in->end == 0 ? mk_sx_restart_hold_from(x) : 0;
     t.waiting = in->end == 0 && mk_sx_queues_wait(x);
     t.blocked = instance_find_blocked(in, &polls);
     mk_sx_wake_at(x, mk_simplex_turn(in->core, &t));

@@ -33,6 +33,16 @@ void mk_sx_read(struct mk_group *g, struct mk_query *q)
     mk_group_wake(g);
 }
 
+/* Any answer to a round is recent enough, so the lowest counts. A member is asked repeatedly, since
+ * a recovery may drop the view that it has reported. */
+void mk_sx_reads_answered(struct mk_member *m, const struct mk_sx_highest *h)
+{
+    struct mk_sx_highest *kept = &m->g->simplex->peers[m->i].highest;
+
+    if (h->round != kept->round || (h->epoch == kept->epoch && h->view < kept->view))
+        *kept = *h;
+}
+
 /* A question stays open until this member votes. */
 static void reads_answer(struct mk_sx *x)
 {
@@ -44,7 +54,7 @@ static void reads_answer(struct mk_sx *x)
             continue;
         p->asks = 0;
         if (i == x->g->members.self)
-            p->highest = msg.u.highest;
+            mk_sx_reads_answered(x->g->members.v[i], &msg.u.highest);
         else
             (void)mk_sx_send(x->g->members.v[i], &msg);
     }
@@ -90,7 +100,7 @@ static void reads_ask(struct mk_sx *x)
     for (unsigned i = 0; i < x->g->members.n; i++) {
         if (x->peers[i].highest.round == x->reads.round)
             x->peers[i].needs_repair = true; /* it may know of a block that this member does not */
-        else if (i == x->g->members.self)
+        if (i == x->g->members.self)
             x->peers[i].asks = x->reads.round;
         else
             (void)mk_sx_send(x->g->members.v[i], &msg);

@@ -1,8 +1,8 @@
 /* restart.c - a new instance after the loss of too many disks (docs/spec/simplex.md, "Recovery").
  *
  *   each member verifies the owners' signatures, and reports the end of its log --> the survivor
- *   begins a generation at its last block --> the others check that and begin it too --> their
- *   votes finalize that block anew --> a new disk fetches the log up to it, and is admitted
+ *   begins a generation at its last block --> the others check that and begin it too --> once all
+ *   have, their votes finalize that block anew --> a new disk fetches the log, and is admitted
  *
  * The generation is part of the instance's id, so a lost vote can neither count nor conflict in it.
  * Blocks keep their hashes. A later member therefore needs only the id to verify the whole log. */
@@ -10,6 +10,8 @@
 #include "group/core/wake.h"
 #include "group/recovery/loss.h"
 #include "group/simplex/driver_int.h"
+
+#include <string.h>
 
 #define FACT_RESTART "recovery" /* pc(RecoveryRecord) */
 
@@ -49,6 +51,38 @@ static bool restart_is_pending(const struct mk_sx_restart *r)
     return !mk_id_is_zero(&r->recovery) && !r->has_begun;
 }
 
+static bool restart_has_voted(const struct mk_sx_restart *r)
+{
+    static const struct mk_signature none;
+
+    return memcmp(&r->vote, &none, sizeof none) != 0;
+}
+
+/* Zeros if that member has sent none. */
+static const struct mk_sx_report *restart_report_of(const struct mk_sx *x, const struct mk_peer *p)
+{
+    static const struct mk_sx_report none;
+    const struct mk_member *m = mk_members_find(x->g, p);
+
+    return m != NULL ? &x->peers[m->i].report : &none;
+}
+
+static bool restart_has_begun_ours(const struct mk_sx *x, const struct mk_sx_report *r)
+{
+    return r->record.has_begun && mk_id_eq(&r->record.recovery, &x->restart.record.recovery);
+}
+
+/* Is one of so many voters honest? */
+static bool restart_includes_honest(const struct mk_sx *x, size_t voters)
+{
+    return voters > mk_max(x->current->roster.peers.n - mk_sx_quorum(x->current), 1);
+}
+
+static void restart_forget(struct mk_sx_restart *r)
+{
+    *r = (struct mk_sx_restart){r->generations, .is_restored = r->is_restored};
+}
+
 /* The store keeps its order, so the record is durable before any vote under a new id is. */
 static void restart_store(struct mk_sx *x)
 {
@@ -78,7 +112,9 @@ static bool restart_is_needless(const struct mk_sx *x)
     if (x->current == NULL)
         return false;
     for (size_t i = 0; i < x->current->roster.peers.n; i++)
-        n += mk_sx_can_sign(mk_members_find(x->g, &x->current->peers[i]));
+        n += mk_sx_can_sign(mk_members_find(x->g, &x->current->peers[i])) &&
+             !(restart_is_pending(&x->restart.record) &&
+               restart_has_begun_ours(x, restart_report_of(x, &x->current->peers[i])));
     return n >= mk_sx_quorum(x->current);
 }
 
@@ -100,7 +136,8 @@ int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fau
     if (rv != 0 || restart_is_needless(g->simplex) || mk_id_eq(&id, &own->recovery) ||
         (own->has_begun && mk_id_eq(&disks, &own->disks)))
         return rv;
-    *own = (struct mk_sx_restart){own->generations, id, disks, r->survivor};
+    *own = (struct mk_sx_restart){own->generations, id, disks, r->survivor,
+                                  .is_restored = own->is_restored};
     restart_store(g->simplex);
     return 0;
 }
@@ -110,16 +147,57 @@ bool mk_sx_restart_relies_on(const struct mk_sx *x, const struct mk_member *m)
     return !x->seat.is_admitted && m != NULL && mk_peer_eq(&m->peer, &x->restart.record.survivor);
 }
 
-/* --- reports ---------------------------------------------------------------------------------- */
+/* --- what waits for a recovery ---------------------------------------------------------------- */
 
-/* Zeros if it has sent none. */
-static const struct mk_sx_report *restart_report_of(const struct mk_sx *x, const struct mk_peer *p)
+/* A backup lacks the member's later votes, and a liar could pair those with new ones. */
+void mk_sx_restart_note_backup(struct mk_sx *x)
 {
-    static const struct mk_sx_report none;
-    const struct mk_member *m = mk_members_find(x->g, p);
-
-    return m != NULL ? &x->peers[m->i].report : &none;
+    if (!x->seat.is_admitted || x->restart.record.is_restored)
+        return;
+    x->restart.record.is_restored = true;
+    restart_store(x);
+    x->g->restored.lsn = x->restart.lsn; /* the backup's mark stays until this is durable */
 }
+
+/* It has begun, but does not know yet that all have left the old instance. */
+static bool restart_awaits_others(const struct mk_sx *x)
+{
+    const struct mk_sx_restart *own = &x->restart.record;
+
+    return own->has_begun && !restart_has_voted(own) && mk_sx_status(x).finalized.view == 0 &&
+           x->current->roster.epoch == own->generations.last.epoch &&
+           x->current->tip.view <= own->generations.last.base.view;
+}
+
+bool mk_sx_restart_allows_votes(const struct mk_sx *x)
+{
+    return !x->restart.record.is_restored && !restart_awaits_others(x);
+}
+
+/* The survivor may have begun at its last reported block. A member that passed it could not follow.
+ * The survivor cannot have begun while an honest member lacks the recovery. */
+uint64_t mk_sx_restart_hold_from(const struct mk_sx *x)
+{
+    const struct mk_sx_restart *own = &x->restart.record;
+    const struct mk_sx_instance *in = x->current;
+    const struct mk_sx_report *its;
+    size_t unaware = 0;
+
+    if (!restart_is_pending(own) || mk_peer_eq(&own->survivor, mk_net_self(x->g->net)))
+        return 0;
+    for (size_t i = 0; i < in->roster.peers.n; i++) {
+        const struct mk_member *m = mk_members_find(x->g, &in->peers[i]);
+
+        unaware +=
+            m != NULL && m->up && !mk_id_eq(&x->peers[m->i].report.record.recovery, &own->recovery);
+    }
+    its = restart_report_of(x, &own->survivor);
+    if (restart_includes_honest(x, unaware) || its->epoch > in->roster.epoch)
+        return 0;
+    return its->epoch == in->roster.epoch ? its->tip.view + 1 : 1;
+}
+
+/* --- reports ---------------------------------------------------------------------------------- */
 
 /* false: it must wait for the disk. */
 static bool restart_report(struct mk_sx *x)
@@ -129,7 +207,7 @@ static bool restart_report(struct mk_sx *x)
     const bool is_pending = restart_is_pending(&now.record);
     bool is_new;
 
-    if (!is_pending && now.record.generations.last.epoch == 0)
+    if (!is_pending && now.record.generations.last.epoch == 0 && !x->restart.has_reported)
         return true;
     if (x->restart.lsn > mk_store_durable(g->store) ||
         (is_pending && x->journal.durable < mk_sx_last(x))) {
@@ -142,6 +220,7 @@ static bool restart_report(struct mk_sx *x)
     is_new = x->restart.lsn != 0 || told->has_log != now.has_log || told->epoch != now.epoch ||
              told->tip.view != now.tip.view;
     x->restart.lsn = 0;
+    x->restart.has_reported = true;
     *told = now;
     for (unsigned i = 0; i < g->members.n; i++)
         if (is_new || x->peers[i].lacks_report)
@@ -166,15 +245,21 @@ static bool restart_agrees(const struct mk_sx_report *r, const struct mk_sx_gene
             (!r->has_log && r->tip.view < next->last.base.view));
 }
 
-/* All must agree, and too few may be left to continue the old instance. Otherwise, so many must
- * have begun that an honest one has seen both. */
+/* The survivor must have chosen it, all must agree, and too few may be left to continue the old
+ * instance. Otherwise, so many must have begun that an honest one has seen all that. */
 static bool restart_may_begin(const struct mk_sx *x, const struct mk_sx_generations *next)
 {
+    const struct mk_peer *survivor = &x->restart.record.survivor;
     const struct mk_peers *all = &mk_rosters_newest(x->g)->peers;
     const struct mk_sx_instance *in = x->current;
+    const bool is_chosen = mk_peer_eq(survivor, mk_net_self(x->g->net)) ||
+                           restart_report_of(x, survivor)->record.has_begun;
+    struct mk_sx_report own = x->peers[x->g->members.self].report;
     size_t agreed = 0, begun = 0, left = 0;
 
-    if (!restart_agrees(&x->peers[x->g->members.self].report, next))
+    if (!own.has_log) /* it may have its generations from a lying survivor */
+        own.record.generations = *next;
+    if (!restart_agrees(&own, next))
         return false;
     for (const struct mk_peer *p = all->v; p < all->v + all->n; p++) {
         const struct mk_sx_report *r = restart_report_of(x, p);
@@ -182,28 +267,24 @@ static bool restart_may_begin(const struct mk_sx *x, const struct mk_sx_generati
 
         agreed += agrees;
         begun += votes && agrees && r->record.has_begun;
-        left += votes && (r->has_log || mk_peer_eq(p, &x->restart.record.survivor));
+        left += votes && (r->has_log || mk_peer_eq(p, survivor));
     }
-    return (agreed == all->n && left < mk_sx_quorum(in)) ||
-           begun > mk_max(in->roster.peers.n - mk_sx_quorum(in), 1);
+    return (is_chosen && agreed == all->n && left < mk_sx_quorum(in)) ||
+           restart_includes_honest(x, begun);
 }
 
-/* The core votes only in later views, so this vote conflicts with none of its own. */
+/* From now on, it commits nothing in the old instance. */
 static bool restart_begin(struct mk_sx *x, struct mk_sx_generations next)
 {
     struct mk_sx_restart *own = &x->restart.record;
-    const struct mk_simplex_statement says = {mk_simplex_kind_Finalize, next.last.base};
-    struct mk_id id;
 
     if (!restart_may_begin(x, &next))
         return false;
     MK_ASSERT(next.last.epoch == x->current->roster.epoch &&
               x->current->tip.view <= next.last.base.view);
     own->generations = next;
-    mk_sx_instance_name(x->current);
-    id = mk_simplex_digest(&x->current->id, &says);
-    mk_sign(x->g->key, MK_ID_BYTES(&id), &own->vote);
     own->has_begun = true;
+    own->is_restored = false;
     restart_store(x);
     mk_loss_forget_heads(x->g);
     return true;
@@ -220,11 +301,32 @@ static bool restart_try_to_begin(struct mk_sx *x)
     for (unsigned i = 0; i < x->g->members.n; i++) {
         const struct mk_sx_restart *r = &x->peers[i].report.record;
 
-        if (r->has_begun && !restart_is_pending(&restart_report_of(x, &own->survivor)->record) &&
-            restart_begin(x, r->generations))
+        if (r->has_begun && restart_begin(x, r->generations))
             return true;
     }
     return false;
+}
+
+/* A member that has not begun can still commit a block after the base. So all must have begun, or
+ * an honest one must have seen that. */
+static void restart_try_to_vote(struct mk_sx *x)
+{
+    const struct mk_peers *all = &mk_rosters_newest(x->g)->peers;
+    struct mk_sx_restart *own = &x->restart.record;
+    size_t begun = 0, voted = 0;
+
+    for (const struct mk_peer *p = all->v; p < all->v + all->n; p++) {
+        const struct mk_sx_restart *r = &restart_report_of(x, p)->record;
+
+        if (!r->has_begun || !restart_are_same(&r->generations, &own->generations))
+            continue;
+        begun++;
+        voted += restart_has_voted(r) && mk_roster_has(&x->current->roster, p);
+    }
+    if (begun < all->n && !restart_includes_honest(x, voted))
+        return;
+    own->vote = mk_simplex_vote_for_base(x->current->core, &own->generations.last.base).signature;
+    restart_store(x);
 }
 
 static void restart_certify_base(struct mk_sx *x)
@@ -259,7 +361,9 @@ static void restart_finish(struct mk_sx *x)
 
     if (in->core == NULL || in->roster.epoch != last->epoch)
         return;
-    if (mk_sx_status(x).finalized.view < last->base.view)
+    if (restart_awaits_others(x))
+        restart_try_to_vote(x);
+    else if (mk_sx_status(x).finalized.view < last->base.view)
         restart_certify_base(x);
     else if (!x->seat.is_admitted && in->tip.view >= last->base.view && mk_sx_seat_admit(x) != 0)
         mk_group_fail(x->g, MK_EIO, "the disk failed");
@@ -277,6 +381,21 @@ static bool restart_has_quorum(const struct mk_sx *x, const struct mk_roster *ro
     return n >= mk_trust_quorum(mk_trusted_at(x->g, roster->epoch), roster);
 }
 
+/* Does a member that has a log, or has begun this recovery, report other generations? */
+static bool restart_is_disputed(const struct mk_sx *x, const struct mk_sx_generations *all)
+{
+    const struct mk_peers *peers = &mk_rosters_newest(x->g)->peers;
+
+    for (size_t i = 0; i < peers->n; i++) {
+        const struct mk_sx_report *r = restart_report_of(x, &peers->v[i]);
+
+        if ((r->has_log || restart_has_begun_ours(x, r)) &&
+            !restart_are_same(&r->record.generations, all))
+            return true;
+    }
+    return false;
+}
+
 /* A voter has taken part in every recovery of its epoch, so no report moves it. Any other member
  * needs the id only to verify certificates, which a false one does not help to forge. */
 static bool restart_may_follow(const struct mk_sx *x, const struct mk_member *m)
@@ -288,7 +407,7 @@ static bool restart_may_follow(const struct mk_sx *x, const struct mk_member *m)
         return false;
     if (restart_is_pending(own) && !x->seat.is_admitted &&
         restart_is_pending(&restart_report_of(x, &own->survivor)->record))
-        return mk_sx_restart_relies_on(x, m);
+        return mk_sx_restart_relies_on(x, m) && !restart_is_disputed(x, &theirs->generations);
     if ((x->seat.is_admitted || own->has_begun) && in != NULL &&
         mk_roster_has(&in->roster, mk_net_self(x->g->net)) &&
         in->roster.epoch >= theirs->generations.last.epoch)
@@ -301,6 +420,13 @@ void mk_sx_restart_turn(struct mk_sx *x)
 {
     struct mk_sx_restart *own = &x->restart.record;
 
+    /* While a quorum has logs, no recovery can begin, so the old instance must continue. */
+    if ((restart_is_pending(own) || own->is_restored) && restart_is_needless(x)) {
+        own->is_restored = false;
+        if (restart_is_pending(own))
+            restart_forget(own);
+        restart_store(x);
+    }
     if (!restart_report(x) ||
         (x->current != NULL && restart_is_pending(own) && restart_try_to_begin(x)))
         return;
@@ -310,7 +436,7 @@ void mk_sx_restart_turn(struct mk_sx *x)
         if (!restart_may_follow(x, x->g->members.v[i]))
             continue;
         if (own->has_begun)
-            *own = (struct mk_sx_restart){0};
+            restart_forget(own);
         own->generations = x->peers[i].report.record.generations;
         restart_store(x);
         return;

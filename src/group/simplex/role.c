@@ -29,7 +29,15 @@ static struct mk_sx_role *role_own(struct mk_sx *x)
 /* NULL: it has no slot. */
 static struct mk_member *role_holder(const struct mk_sx *x, uint64_t term)
 {
+    MK_ASSERT(x->current->roster.peers.n > 0);
     return mk_members_find(x->g, &x->current->peers[(term - 1) % x->current->roster.peers.n]);
+}
+
+bool mk_sx_holds_term(const struct mk_member *m)
+{
+    const struct mk_sx *x = m->g->simplex;
+
+    return x->role.term != 0 && role_holder(x, x->role.term) == m;
 }
 
 /* Of that place on the roster; zeros if the member does not answer. */
