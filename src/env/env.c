@@ -65,11 +65,6 @@ uint64_t mk_env_resumed_ns(struct mk_env *e)
     return mk_env_is_overdue(e, now) ? now : e->resumed_ns;
 }
 
-bool mk_env_tests_simplex(const struct mk_env *e)
-{
-    return e->tests_simplex;
-}
-
 bool mk_env_checks_invariants(const struct mk_env *e)
 {
     return e->checks_invariants;

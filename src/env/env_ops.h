@@ -115,7 +115,7 @@ struct mk_env {
     size_t credit;                                 /* see mk_env_credit() */
     bool dead;                                     /* see mk_env_is_dead() */
     bool has_node;                                 /* see mk_env_node_begin() */
-    bool checks_invariants, tests_simplex;         /* see shared.h */
+    bool checks_invariants;                        /* see shared.h */
     struct mk_proxy_setting *proxy;                /* NULL: none; see proxy.h */
     char *user_state;                              /* see shared.h */
     struct mk_id (*folder_id)(struct mk_str file); /* likewise; set if user_state is */

@@ -19,9 +19,6 @@ struct mk_id mk_env_folder_id(const struct mk_env *e, struct mk_str file);
 uint64_t mk_env_resumed_ns(struct mk_env *e);
 /** Are costly invariants checked after every step? Only the simulator asks for that. */
 bool mk_env_checks_invariants(const struct mk_env *e);
-/** Does Simplex order committees that are founded with a trust? Only the simulator asks for that.
- */
-bool mk_env_tests_simplex(const struct mk_env *e);
 /** How often the child of a fork() has taken the loop over. */
 unsigned mk_env_forks(const struct mk_env *e);
 

@@ -12,7 +12,7 @@ mosaik_src += files('files/add.c', 'files/clients.c', 'files/disk.c', 'files/fet
   'files/offline.c', 'files/peers.c', 'files/receive.c', 'files/report.c', 'files/serve.c', 'files/store.c',
   'files/upkeep.c', 'files/wire.c', 'files/writer.c')
 mosaik_src += files('member/events.c', 'member/group.c', 'member/invariants.c', 'member/status.c', 'member/stored.c',
-  'member/turn.c')
+  'member/handoff.c', 'member/turn.c')
 mosaik_src += files('raft/batch.c', 'raft/beat.c', 'raft/candidacy.c', 'raft/catch_up.c', 'raft/censorship.c',
   'raft/commands.c', 'raft/drive.c', 'raft/fork.c', 'raft/gather.c', 'raft/inputs.c', 'raft/intake.c', 'raft/marks.c',
   'raft/neglect.c', 'raft/placement.c', 'raft/prepare.c', 'raft/quiet.c', 'raft/raft.c', 'raft/reads.c',
@@ -30,7 +30,7 @@ mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c'
   'requests/pending.c', 'requests/proving.c', 'requests/query.c', 'requests/signed.c')
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.c', 'roster/ended.c', 'roster/epoch.c',
   'roster/found.c', 'roster/lineage.c', 'roster/replace.c', 'roster/reseat.c', 'roster/reserved.c', 'roster/slots.c',
-  'roster/standby.c', 'roster/unlisted.c')
+  'roster/founding.c', 'roster/standby.c', 'roster/unlisted.c')
 mosaik_src += files('simplex/blocks.c', 'simplex/change.c', 'simplex/driver.c', 'simplex/epochs.c', 'simplex/formats.c',
   'simplex/evidence.c', 'simplex/instance.c', 'simplex/journal.c', 'simplex/links.c', 'simplex/log.c', 'simplex/payload.c',
   'simplex/duties.c', 'simplex/role.c',

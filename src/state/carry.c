@@ -8,6 +8,7 @@
 
 #include "collections/certificate.h"
 #include "state/image.h"
+#include "state/ordering.h"
 #include "state/state_int.h"
 
 #include <internal/carry.h>
@@ -197,19 +198,10 @@ struct carry_fixed {
     struct mk_reader sessions;
 };
 
-static bool carry_has_equal_seats(const struct mk_state *s)
-{
-    for (size_t i = 0; mk_state_log_is_untrusted(s) && i < s->roster.peers.n; i++)
-        for (size_t k = 0; k < i; k++)
-            if (s->seats[i] == s->seats[k])
-                return true;
-    return false;
-}
-
 uint64_t mk_carry_distinct_seat(uint64_t seat, size_t position)
 {
     _Static_assert(MK_ROSTER_MAX <= 0xf, "a position fits the low four bits");
-    return (seat & ~UINT64_C(0xf)) | (position + 1);
+    return mk_seat_tagged((seat & ~UINT64_C(0xf)) | (position + 1), MK_SEAT_CARRIED);
 }
 
 void mk_carry_fix(struct mk_state *s, const struct mk_retirement_marker *m)
@@ -222,8 +214,8 @@ void mk_carry_fix(struct mk_state *s, const struct mk_retirement_marker *m)
     mk_buf_put_u64le(out, s->time_ms);
     mk_buf_put_u64le(out, s->roster.epoch);
     for (size_t i = 0; i < s->roster.peers.n; i++)
-        mk_buf_put_u64le(out, carry_has_equal_seats(s) ? mk_carry_distinct_seat(s->seats[i], i)
-                                                       : s->seats[i]);
+        mk_buf_put_u64le(out, mk_state_log_is_untrusted(s) ? mk_carry_distinct_seat(s->seats[i], i)
+                                                           : s->seats[i]);
     mk_sessions_snapshot(&s->sessions, out);
     if (mk_state_tolerates_liars(s))
         mk_sessions_snapshot_ends(&s->sessions, out);
@@ -304,6 +296,7 @@ static struct mk_image *carry_image(struct mk_state *s, const struct mk_carry *c
                               .roster = c->founding.roster,
                               .trust = c->trust,
                               .log = mk_derive(&s->deployment, MK_STR(CARRY_TAG)),
+                              .untrusted_log = s->untrusted_log,
                               .founded = true,
                               .founding = c->founding,
                               .index = s->retirement.index,

@@ -62,8 +62,8 @@ bool mk_refusal_carries(struct mk_str text);
 /** What mk_retire_check() adds for a marker that carries. MK_EREFUSED. */
 int mk_carry_check_marker(const struct mk_state *s, const struct mk_retirement_marker *m,
                           struct mk_fault *reterr);
-/** The successor's seat for that place on the roster, if any two seats are equal. An untrusted log
- * allows that, but a Founding does not. */
+/** The successor's seat for that place on the roster, after an untrusted log. That allows
+ * equal seats, but a Founding does not. */
 uint64_t mk_carry_distinct_seat(uint64_t seat, size_t position);
 /** The marker was just applied: records what changes afterwards and the successor needs. */
 void mk_carry_fix(struct mk_state *s, const struct mk_retirement_marker *m);

@@ -81,6 +81,7 @@ int mk_state_fork(struct mk_state *s, const struct mk_fork_options *o, struct mk
     s->index = mk_max(s->index, 2); /* a log starts with its configuration and its Founding */
     s->trust = (struct mk_trust){0};
     s->raised = 0;
+    s->untrusted_log = false;
     s->log = MK_ZERO_ID;
     s->n_handovers = 0;
     mk_access_fork(&s->access);

@@ -46,9 +46,12 @@
 #define IMAGE_ACCESS (1u << 26)
 /* Set there once a member's statement has counted in this epoch. They follow the access changes. */
 #define IMAGE_STATEMENTS (1u << 27)
-#define IMAGE_FLAGS                                                                          \
-    ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED | \
-     IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN | IMAGE_ERASED | IMAGE_ACCESS | IMAGE_STATEMENTS)
+/* Set there if Simplex orders the log. */
+#define IMAGE_UNTRUSTED (1u << 28)
+#define IMAGE_FLAGS                                                                           \
+    ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED |  \
+     IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN | IMAGE_ERASED | IMAGE_ACCESS | IMAGE_STATEMENTS | \
+     IMAGE_UNTRUSTED)
 #define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
@@ -86,6 +89,7 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
                                   (s->ancestry.steps.n > 0 ? IMAGE_CARRIED : 0) |
                                   (s->retirement.fixed.n > 0 ? IMAGE_FIXED : 0) |
                                   (s->room_votes.n > 0 ? IMAGE_ROOM : 0) |
+                                  (mk_state_log_is_untrusted(s) ? IMAGE_UNTRUSTED : 0) |
                                   (s->surfaces.lean ? IMAGE_LEAN : 0) |
                                   (s->access.version > 0 ? IMAGE_ACCESS : 0) |
                                   (s->statements.rows != NULL ? IMAGE_STATEMENTS : 0) |
@@ -582,6 +586,9 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
         return MK_EMALFORMED;
     s->trust = (struct mk_trust){0};
     s->raised = 0;
+    s->untrusted_log = (flags & IMAGE_UNTRUSTED) != 0;
+    if (s->untrusted_log && (!sealed || s->level < MK_PROTOCOL_STATEMENTS))
+        return MK_EMALFORMED;
     s->log = MK_ZERO_ID;
     if (sealed)
         image_get_trust(in, &s->trust, &s->log);

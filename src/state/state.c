@@ -10,6 +10,7 @@
  *
  * Failure modes: a log that holds what no honest leader proposes (a second genesis, a
  * foreign roster, garbage). Such entries are refused, here and on every member alike. */
+#include "state/ordering.h"
 #include "state/state.h"
 #include "base/planted.h"
 #include "base/protocol.h"
@@ -122,6 +123,11 @@ static void state_apply_genesis(struct mk_state *s, const struct mk_founding *f,
     if (s->founded || mk_state_found(s, mk_buf_bytes(&pc)) != 0) {
         ret->refused = true;
     } else {
+        if (mk_state_tolerates_liars(s) && s->newest >= MK_PROTOCOL_STATEMENTS &&
+            mk_founding_is_tagged(f, MK_SEAT_SIMPLEX)) {
+            s->untrusted_log = true;
+            s->level = MK_PROTOCOL_STATEMENTS;
+        }
         mk_rosters_founded(s);
         ret->membership = true;
         if (s->machine->ops->founded != NULL) {

@@ -127,10 +127,12 @@ static void *process_boot(struct mk_env *e, unsigned node, void *arg)
     struct cluster_boot *b = arg;
     struct process *p = mk_alloc(sizeof *p);
     const uint16_t old = (uint16_t)mk_max(b->c->o.old_protocol, 1);
-    struct mk_net_options net = {.key = &b->c->keys[b->i],
-                                 .network = MK_UNIVERSE,
-                                 .vouched = !b->c->o.tls,
-                                 .newest_protocol = (b->c->old >> b->i & 1) != 0 ? old : 0};
+    struct mk_net_options net = {
+        .key = &b->c->keys[b->i],
+        .network = MK_UNIVERSE,
+        .vouched = !b->c->o.tls,
+        .newest_protocol =
+            (b->c->old >> b->i & 1) != 0 ? old : world_protocol(b->c->o.trust != MK_TRUST_ALL)};
     struct mk_fault f = {{0}};
 
     p->c = b->c;

@@ -56,7 +56,7 @@ static void wipe(struct cluster *c, unsigned i)
 
 static bool holds_reserved(struct cluster *c, unsigned i)
 {
-    return cluster_group(c, i)->found.raft_id == mk_reserved_id(i);
+    return mk_reserved_is_id(cluster_group(c, i)->found.raft_id, i);
 }
 
 static void stays_blank(struct cluster *c, unsigned i, const char *why)

@@ -369,7 +369,6 @@ struct sim_life *sim_life_new(struct sim_node *n)
 
     mk_env_base_init(&l->base, &sim_ops);
     l->base.checks_invariants = true;
-    l->base.tests_simplex = world_uses_simplex();
     l->w = n->w;
     l->node = n;
     l->since_ns = n->w->now_ns;

@@ -5,6 +5,7 @@
  * when the node is resumed. A crash cancels all events of the life, lets the disk decide
  * what it kept, tells the other ends of the connections, and then has the program's
  * memory freed by its own destroy(), with the env dead under it. */
+#include "base/protocol.h"
 #include "world_int.h"
 
 #include <stdlib.h>
@@ -520,4 +521,9 @@ bool world_uses_simplex(void)
     const char *setting = getenv("SIM_SIMPLEX");
 
     return uses_simplex || (setting != NULL && strcmp(setting, "1") == 0);
+}
+
+uint16_t world_protocol(bool has_trust)
+{
+    return has_trust && !world_uses_simplex() ? MK_PROTOCOL_STATEMENTS - 1 : 0;
 }

@@ -211,5 +211,7 @@ bool world_input_end(struct world *w, unsigned i, const char *name, int status);
  * SIM_SIMPLEX in the environment does the same. */
 void world_use_simplex(bool yes);
 bool world_uses_simplex(void);
+/** The `newest_protocol` of a member. Without Simplex, one with the trust is an older host. */
+uint16_t world_protocol(bool has_trust);
 
 #endif

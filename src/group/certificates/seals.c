@@ -24,7 +24,6 @@
 #include "group/core/restraints.h"
 #include "group/core/wake.h"
 #include "state/runs.h"
-#include "state/statements.h"
 
 #include <string.h>
 
@@ -84,7 +83,7 @@ static void seals_note_snapshot(struct mk_group *g, uint64_t durable_index)
 {
     struct mk_sealed_copy s;
 
-    if (!mk_state_log_is_untrusted(g->st) || !mk_fact_get_sealed(g, &s, FACT_SNAPSHOT_SEALS) ||
+    if (g->simplex == NULL || !mk_fact_get_sealed(g, &s, FACT_SNAPSHOT_SEALS) ||
         s.point.index <= g->seals.sealed.point.index || s.point.index > durable_index)
         return;
     g->seals.sealed = s;

@@ -30,6 +30,7 @@ MK_STRUCT_DEFINE(mk_testimony, "Testimony", MK_TESTIMONY_TABLE)
 MK_STRUCT_DEFINE(mk_result_report, "ResultReport", MK_RESULT_REPORT_TABLE)
 MK_STRUCT_DEFINE(mk_run_stance, "RunStance", MK_RUN_STANCE_TABLE)
 MK_STRUCT_DEFINE(mk_wire_code, "Code", MK_WIRE_CODE_TABLE)
+MK_STRUCT_DEFINE(mk_switched, "Switched", MK_SWITCHED_TABLE)
 MK_ENUM_DEFINE(mk_member_message, "MemberMessage", MK_MEMBER_MESSAGE_TABLE)
 
 MK_STRUCT_DEFINE(mk_roster_known, "RosterKnown", MK_ROSTER_KNOWN_TABLE)

@@ -181,6 +181,12 @@ enum mk_stance_kind {
     F(S, mk_u8, kind)
 MK_STRUCT_DECLARE(mk_run_stance, MK_RUN_STANCE_TABLE)
 
+/* The certified change that moved the committee to Simplex, and the roster before it. */
+#define MK_SWITCHED_TABLE(F, S) \
+    F(S, mk_roster, before)     \
+    F(S, mk_roster_change, change)
+MK_STRUCT_DECLARE(mk_switched, MK_SWITCHED_TABLE)
+
 /* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one.
  * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now.
  * SeatIsFree: as far as the sender knows, the receiver may take its reserved seat.
@@ -230,7 +236,9 @@ MK_STRUCT_DECLARE(mk_run_stance, MK_RUN_STANCE_TABLE)
     F(S, Ballot, 41, mk_skip_ballot, ballot)              \
     F(S, Stance, 42, mk_run_stance, stance)               \
     F(S, InForce, 43, mk_blob, in_force)                  \
-    F(S, Access, 44, mk_signed_access, access)
+    F(S, Access, 44, mk_signed_access, access)            \
+    F(S, Simplex, 45, mk_wire_raft, simplex)              \
+    F(S, Switched, 46, mk_switched, switched)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

@@ -1,6 +1,6 @@
 /* See written.h.
  *
- *   the fact "machine":  u8 1   id signature   u64 version   the name's bytes
+ *   the fact "machine":  u8 form   id signature   u64 version   the name's bytes
  *
  * Version and name are only for the words of a refusal; the signature has both in it, and the
  * surfaces' kinds, names and types. The fact is in each checkpoint of the log, and goes with the
@@ -14,6 +14,7 @@
 
 #define FACT_MACHINE "machine"
 #define FORM 1u
+#define FORM_SIMPLEX 2u /* the same layout */
 #define NAME_SHOWN 40u
 
 const char *mk_machine_text(char out[MK_MACHINE_TEXT], struct mk_str name, uint64_t version,
@@ -43,6 +44,26 @@ void mk_written_put(struct mk_store_group *disk, const struct mk_machine_ops *op
     mk_buf_done(&b);
 }
 
+void mk_written_note_simplex(struct mk_store_group *disk)
+{
+    struct mk_buf b = {0};
+    struct mk_bytes v;
+
+    if (mk_store_get(disk, &v, FACT_MACHINE) != 0)
+        return; /* the disk has failed */
+    mk_buf_put(&b, v.p, v.n);
+    b.p[0] = FORM_SIMPLEX;
+    mk_store_put(disk, NULL, FACT_MACHINE, mk_buf_bytes(&b));
+    mk_buf_done(&b);
+}
+
+bool mk_written_by_simplex(const struct mk_store_group *disk)
+{
+    struct mk_bytes v;
+
+    return mk_store_get(disk, &v, FACT_MACHINE) == 0 && v.n > 0 && v.p[0] == FORM_SIMPLEX;
+}
+
 bool mk_written_names(const struct mk_store_group *disk, const char *name)
 {
     const size_t at = 1 + sizeof(struct mk_id) + 8;
@@ -63,7 +84,7 @@ int mk_written_check(const struct mk_store_group *disk, const struct mk_machine_
 
     if (mk_store_get(disk, &v, FACT_MACHINE) != 0)
         return MK_ENOTFOUND;
-    if (v.n < 1 + sizeof signature.b + 8 || v.p[0] != FORM)
+    if (v.n < 1 + sizeof signature.b + 8 || (v.p[0] != FORM && v.p[0] != FORM_SIMPLEX))
         return mk_fault(reterr, MK_ENOTSUP,
                         "the log names its machine in a form that this build does not know: "
                         "start the build that wrote it");

@@ -20,6 +20,7 @@
 #define FACT_TRUST "trust"               /* pc(Trust) */
 #define FACT_ENDED "ended"               /* pc(LogPoint): where the epoch before the newest ended */
 #define FACT_ENDED_ROSTER "ended-roster" /* pc(Roster) of that epoch */
+#define FACT_SWITCHED "switched"         /* pc(Switched) */
 #define FACT_REMOVAL "removal"           /* pc(RemovalRecord) */
 
 /** "toy version 1 (5c0a...)": a machine as refusals name it; what a stranger calls it is made
@@ -33,6 +34,9 @@ void mk_written_put(struct mk_store_group *disk, const struct mk_machine_ops *op
  * both machines in reterr: another one's. */
 int mk_written_check(const struct mk_store_group *disk, const struct mk_machine_ops *ops,
                      struct mk_fault *reterr);
+/** After mk_written_put(): Simplex orders this log. Earlier releases then refuse to open it. */
+void mk_written_note_simplex(struct mk_store_group *disk);
+bool mk_written_by_simplex(const struct mk_store_group *disk);
 /** Does the log say that a machine of this name wrote it? */
 bool mk_written_names(const struct mk_store_group *disk, const char *name);
 

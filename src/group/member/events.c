@@ -35,6 +35,9 @@ void mk_events_pass_on(struct mk_group *g, const struct mk_group_event *e)
     case MK_EVENT_SEALED:
         mk_snap_check_sealed(g, e->sealed);
         break;
+    case MK_EVENT_FOUNDED:
+        mk_handoff_founded(g);
+        break;
     case MK_EVENT_REOPEN:
         mk_group_reopen(g, e->halt);
         break;

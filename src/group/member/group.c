@@ -27,7 +27,6 @@
 #include "group/roster/ended.h"
 #include "group/roster/roster.h"
 #include "group/signed.h"
-#include "group/simplex/driver.h"
 #include "group/skips/doubts.h"
 #include "group/snapshots/snapshots.h"
 #include "group/transport/hub.h"
@@ -229,7 +228,6 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
                                   .stable_id = o->stable_id,
                                   .roster = o->roster,
                                   .trust = o->trust,
-                                  .untrusted_log = mk_sx_is_chosen(e, &o->trust, o->roster),
                                   .acl = o->acl,
                                   .machine = o->machine,
                                   .newest = mk_net_protocols(net).newest};
@@ -238,7 +236,7 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
     g->net = o->inner != NULL ? o->inner : net;
     g->outer = net;
     g->store = store;
-    g->ordering = so.untrusted_log ? &mk_simplex_ordering : &mk_raft_ordering;
+    g->ordering = &mk_raft_ordering;
     g->on_event = mk_events_pass_on;
     mk_list_init(&g->net_watch.node);
     mk_turn_init(g);
@@ -332,6 +330,8 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
         mk_found_open(g);
     mk_reseat_open(g);
     rv = mk_trusted_open(g, reterr);
+    if (rv == 0)
+        rv = mk_handoff_open(g, reterr);
     if (rv != 0)
         return rv;
     mk_ended_open(g);

@@ -16,6 +16,13 @@ void mk_turn_close(struct mk_group *g);
  * reason, it stays halted. Inside its turn only as the first step, which then ends the turn. */
 void mk_group_reopen(struct mk_group *g, const char *halt);
 
+/* --- handoff.c -------------------------------------------------------------------------------- */
+
+/** Chooses the ordering that the store names. MK_ENOTSUP: this build does not know it. */
+int mk_handoff_open(struct mk_group *g, struct mk_fault *reterr);
+/** Chooses the ordering of a Founding that is being stored, and records it. */
+void mk_handoff_founded(struct mk_group *g);
+
 /* --- status.c --------------------------------------------------------------------------------- */
 
 void mk_group_why(const struct mk_group *g, char out[256]);

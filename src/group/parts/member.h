@@ -11,4 +11,9 @@ struct mk_turn_part {
     bool stopped;      /* after a failure: the conversations are closed */
 };
 
+/** Waiting for the state at which Raft has ended. */
+struct mk_handoff_part {
+    uint64_t applied, until_ns;
+};
+
 #endif

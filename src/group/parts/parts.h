@@ -166,12 +166,16 @@ struct mk_group {
     struct mk_members_part members;
     struct mk_admission_part admission;
     struct mk_found_part found;
+    struct mk_founding_part founding;
     struct mk_reserved_part reserved;
     struct mk_reseat_part reseat;
     struct mk_lineage_part lineage;
     struct mk_ended_part ended;
+    struct mk_switched_part switched;
+    struct mk_handoff_part handoff;
     struct mk_restored_part restored;
     struct mk_prepare_part prepare;
+    struct mk_switching_part switching;
     struct mk_standby_part standby;
     struct mk_order_part order;
     struct mk_sx *simplex; /* NULL: Raft orders the log */

@@ -13,6 +13,11 @@ struct mk_prepare_part {
     struct mk_prepared *change; /* NULL: none */
 };
 
+/** The leader's wait before it switches to Simplex. */
+struct mk_switching_part {
+    uint64_t due_ns; /* 0: the committee cannot switch now */
+};
+
 /** The leader's steps towards the configuration that the seats ask for. */
 struct mk_voters_part {
     uint64_t seat_ns; /* when the last seat was proposed */

@@ -18,6 +18,12 @@ struct mk_found_part {
     struct mk_store_wait wait;
 };
 
+/** A Founding that enough members have shown in place of the stored one.
+ * Also used by member. */
+struct mk_founding_part {
+    struct mk_buf correct; /* pc(Founding); empty: there is none */
+};
+
 /** Founding with a quorum. */
 struct mk_reserved_part {
     uint64_t begin_ns; /* when it stops waiting for the rest; 0: no quorum is there */
@@ -52,6 +58,13 @@ struct mk_ended_part {
     struct mk_roster_changes changes; /* the oldest first */
     struct mk_arena mem;
     uint64_t missing; /* the epoch of the oldest that the log lacks too; 0: it lacks none */
+};
+
+/** The change that moved the committee from Raft to Simplex.
+ * Also used by all. */
+struct mk_switched_part {
+    const struct mk_switched *proof; /* NULL: none is known */
+    struct mk_arena mem;
 };
 
 /** Setting the log aside. It outlasts mk_group_reopen().

@@ -18,6 +18,8 @@ static void raft_receive(struct mk_member *m, const struct mk_member_message *ms
 {
     struct mk_group *g = m->g;
 
+    if (msg->tag == mk_member_message_Simplex)
+        return;
     if (msg->tag == mk_member_message_Raft)
         mk_drive_received(g, m, msg->u.raft);
     else if (msg->tag == mk_member_message_Forwarded)

@@ -25,8 +25,10 @@
 #include "group/core/wake.h"
 #include "group/core/written.h"
 #include "group/roster/carry.h"
+#include "group/roster/founding.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
+#include "state/ordering.h"
 
 #include <mosaik/wallet.h>
 #include <stdio.h>
@@ -70,8 +72,11 @@ static uint64_t found_put_raft_id(struct mk_group *g)
 
 static void found_draw_raft_id(struct mk_group *g)
 {
-    while (g->found.raft_id == 0)
+    while (g->found.raft_id == 0) {
         mk_entropy(g->env, &g->found.raft_id, sizeof g->found.raft_id);
+        if (mk_founding_can_use_simplex(g))
+            g->found.raft_id = mk_seat_tagged(g->found.raft_id, MK_SEAT_SIMPLEX);
+    }
     g->found.wait.cb = found_raft_id_stored;
     mk_store_wait(g->store, &g->found.wait, found_put_raft_id(g));
 }
@@ -170,8 +175,8 @@ static void found_store_founding(struct mk_group *g, const struct mk_founding *f
     mk_encode(&pc, &mk_founding_type, f);
     MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
     g->found.known = g->found.is_new = true;
+    MK_GROUP_REPORT(g, MK_EVENT_FOUNDED);
     (void)g->ordering->begin(g, NULL); /* the wait below reports a failed disk */
-    mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_trusted_store(g);
     mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
     g->found.wait.cb = found_founding_stored;
@@ -188,20 +193,21 @@ bool mk_group_began_log(const struct mk_group *g)
 
 /* The id and the Founding go into one write, and no hello is sent until it is durable. So nobody
  * ever sees a blank member with a reserved id. */
-void mk_found_take_reserved(struct mk_group *g, size_t position)
+void mk_found_take_reserved(struct mk_group *g, size_t position, bool is_simplex)
 {
     struct mk_founding f = g->plan;
     uint64_t ids[MK_ROSTER_MAX];
 
     MK_ASSERT(g->found.undecided && !g->found.known && position < f.roster.peers.n);
     for (size_t i = 0; i < f.roster.peers.n; i++)
-        ids[i] = mk_reserved_id(i);
+        ids[i] =
+            is_simplex ? mk_seat_tagged(mk_reserved_id(i), MK_SEAT_SIMPLEX) : mk_reserved_id(i);
     f.raft_ids = (struct mk_raft_ids){ids, f.roster.peers.n};
     g->found.undecided = g->found.named = false;
     for (unsigned i = 0; i < g->members.n; i++)
         if (!g->members.v[i]->up) /* it would get no second hello, and keep our id 0 */
             mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member only starts");
-    g->found.raft_id = mk_reserved_id(position);
+    g->found.raft_id = ids[position];
     found_put_raft_id(g);
     found_store_founding(g, &f);
 }
@@ -355,10 +361,10 @@ void mk_found_join(struct mk_group *g, const struct mk_founding *f)
     mk_encode(&pc, &mk_founding_type, f);
     MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
     g->found.known = true;
+    MK_GROUP_REPORT(g, MK_EVENT_FOUNDED);
     mk_life_move(g,
                  g->members.v[g->members.self]->in_roster ? MK_GROUP_LOST_DISK : MK_GROUP_OUTSIDE);
     mk_rejoin_begin(g);
-    mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     mk_trusted_store(g);
     mk_rejoin_announce(g);
     mk_store_put(g->disk, &lsn, FACT_FOUNDING, mk_buf_bytes(&pc));
@@ -380,7 +386,7 @@ void mk_found_inherit(struct mk_group *g, const struct mk_founding *f, uint64_t 
     g->found.known = true;
     g->found.raft_id = raft_id;
     (void)found_put_raft_id(g);
-    mk_written_put(g->disk, mk_state_machine(g->st)->ops);
+    MK_GROUP_REPORT(g, MK_EVENT_FOUNDED);
     mk_store_put(g->disk, NULL, FACT_FOUNDING, mk_buf_bytes(&pc));
     mk_buf_done(&pc);
 }

@@ -20,7 +20,9 @@
 #include "group/core/distance.h"
 #include "group/core/wake.h"
 #include "group/core/written.h"
+#include "group/roster/founding.h"
 #include "state/carry.h"
+#include "state/ordering.h"
 
 #include <stdio.h>
 
@@ -96,6 +98,12 @@ uint64_t mk_reserved_id(size_t position)
     return RESERVED_FIRST_ID + position;
 }
 
+bool mk_reserved_is_id(uint64_t id, size_t position)
+{
+    return id == mk_reserved_id(position) ||
+           id == mk_seat_tagged(mk_reserved_id(position), MK_SEAT_SIMPLEX);
+}
+
 /* In the first roster; MK_ROSTER_MAX: it is not on it. */
 static size_t reserved_position(const struct mk_group *g, const struct mk_peer *peer)
 {
@@ -119,11 +127,11 @@ static bool reserved_is_unused(const struct mk_member *m)
     const size_t at = reserved_position(g, &m->peer);
 
     return g->found.known && mk_state_ancestry(g->st).n == 0 && at < g->found.founding.raft_ids.n &&
-           g->found.founding.raft_ids.v[at] == mk_reserved_id(at) &&
+           mk_reserved_is_id(g->found.founding.raft_ids.v[at], at) &&
            (reserved_get(g->disk, FACT_SEATS_MET) >> at & 1) == 0 &&
            mk_state_last_ms(g->st, &m->peer) == 0 &&
            (mk_state_founding(g->st) == NULL ||
-            mk_state_seat(g->st, &m->peer) == mk_reserved_id(at));
+            mk_reserved_is_id(mk_state_seat(g->st, &m->peer), at));
 }
 
 /* The fact precedes, in the log, anything that this member acknowledges together with m. */
@@ -133,7 +141,7 @@ void mk_reserved_hello(struct mk_member *m)
     const size_t at = reserved_position(g, &m->peer);
     const uint64_t met = reserved_get(g->disk, FACT_SEATS_MET);
 
-    if (at < MK_ROSTER_MAX && m->raft_id == mk_reserved_id(at) && (met >> at & 1) == 0 &&
+    if (at < MK_ROSTER_MAX && mk_reserved_is_id(m->raft_id, at) && (met >> at & 1) == 0 &&
         g->life.state != MK_GROUP_DAMAGED)
         reserved_put(g->disk, FACT_SEATS_MET, met | UINT64_C(1) << at);
 }
@@ -224,6 +232,29 @@ static size_t reserved_quorum(const struct mk_group *g)
     return mk_trust_quorum(mk_seals_trust(g), &g->plan.roster);
 }
 
+/* A member follows those that have chosen. Without them it takes Simplex unless a host is known to
+ * be older, since an absent one does not hold the level back either. */
+static bool reserved_chooses_simplex(const struct mk_group *g)
+{
+    const struct mk_peers *peers = &g->plan.roster.peers;
+    size_t on_raft = 0, on_simplex = 0, older = 0;
+
+    for (size_t i = 0; i < peers->n; i++) {
+        const struct mk_member *m = mk_members_find(g, &peers->v[i]);
+        const struct mk_link *l = mk_net_link(g->outer, &peers->v[i]);
+
+        older += l != NULL && mk_link_protocols(l).newest < MK_PROTOCOL_STATEMENTS;
+        if (m == NULL || !m->up || !m->founded || !mk_reserved_is_id(m->raft_id, i))
+            continue;
+        on_raft += m->raft_id == mk_reserved_id(i);
+        on_simplex += m->raft_id != mk_reserved_id(i);
+    }
+    if (mk_founding_needs_simplex(g))
+        return on_raft <= peers->n - reserved_quorum(g);
+    return mk_founding_can_use_simplex(g) &&
+           (on_raft == on_simplex ? older == 0 : on_simplex > on_raft);
+}
+
 /* The first to store the Founding needs the permission to found, and gives the rest a moment. */
 static void reserved_decide(struct mk_group *g)
 {
@@ -239,7 +270,8 @@ static void reserved_decide(struct mk_group *g)
         mk_found_decline_reserved(g);
     else if ((t.agreed >= quorum && t.founded) ||
              (may_begin && (t.agreed + t.refused == n || mk_now(g->env) >= g->reserved.begin_ns)))
-        mk_found_take_reserved(g, reserved_position(g, mk_net_self(g->net)));
+        mk_found_take_reserved(g, reserved_position(g, mk_net_self(g->net)),
+                               reserved_chooses_simplex(g));
 }
 
 void mk_reserved_turn(struct mk_group *g)

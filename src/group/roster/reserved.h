@@ -16,6 +16,7 @@ void mk_reserved_allow(struct mk_env *e, struct mk_store *s, const struct mk_id 
 
 /** The Raft id that is reserved for that position in the first roster. */
 uint64_t mk_reserved_id(size_t position);
+bool mk_reserved_is_id(uint64_t id, size_t position); /* that one, under either ordering */
 /** May this blank member take its reserved seat? */
 bool mk_reserved_is_allowed(const struct mk_group *g);
 /** m has sent a hello. */
@@ -31,7 +32,7 @@ bool mk_reserved_is_vacant(const struct mk_member *m);
 void mk_reserved_explain(const struct mk_group *g, char *out, size_t n);
 
 /** found.c: an undecided member stores the Founding of the reserved ids, or draws a random id. */
-void mk_found_take_reserved(struct mk_group *g, size_t position);
+void mk_found_take_reserved(struct mk_group *g, size_t position, bool is_simplex);
 void mk_found_decline_reserved(struct mk_group *g);
 
 #endif

@@ -1,5 +1,4 @@
 /* driver.c - passes each call of core/order.h to the file of this folder that handles it. */
-#include "env/shared.h"
 #include "group/core/core.h"
 #include "group/core/restraints.h"
 #include "group/core/wake.h"
@@ -10,12 +9,6 @@
 #include "state/statements.h"
 
 #define DRIVER_HUB_NS (3 * MK_S) /* between looks at whether the hub and its quorum answer */
-
-bool mk_sx_is_chosen(const struct mk_env *e, const struct mk_trust *trust,
-                     const struct mk_roster *first)
-{
-    return mk_env_tests_simplex(e) && mk_trust_tolerates_liars(trust, first->epoch);
-}
 
 /* --- messages and events ---------------------------------------------------------------------- */
 
@@ -101,14 +94,14 @@ static void driver_receive(struct mk_member *m, const struct mk_member_message *
 
     if (outer->tag == mk_member_message_Transfer && m->in_roster && mk_order_is_hub(g))
         (void)mk_sx_role_transfer(g, outer->u.transfer.some ? &outer->u.transfer.v : NULL, m);
-    if (outer->tag != mk_member_message_Raft || !g->order.is_open ||
+    if (outer->tag != mk_member_message_Simplex || !g->order.is_open ||
         g->life.state == MK_GROUP_FAILED)
         return;
     if (!m->founded) { /* it got its log between its hello and ours, and has not greeted again */
         m->founded = true;
         driver_greet(g->simplex, m);
     }
-    if (mk_decode(&msg, &mk_sx_message_type, outer->u.raft, &arena, &why) != 0)
+    if (mk_decode(&msg, &mk_sx_message_type, outer->u.simplex, &arena, &why) != 0)
         mk_member_drop(m, MK_CLOSE_MALFORMED, why.text);
     else if (!g->restored.listens || driver_is_sent_once(&msg))
         driver_dispatch(m, &msg);

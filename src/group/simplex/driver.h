@@ -13,8 +13,4 @@ enum mk_sx_stored {
 
 extern const struct mk_order_ops mk_simplex_ordering;
 
-/** Does Simplex order the committee with that trust and first roster? Only in tests so far. */
-bool mk_sx_is_chosen(const struct mk_env *e, const struct mk_trust *trust,
-                     const struct mk_roster *first);
-
 #endif

@@ -115,7 +115,7 @@ MK_STRUCT_DECLARE(mk_sx_report, MK_SX_REPORT_TABLE)
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(mk_sx_wish, MK_SX_WISH_TABLE)
 
-/* It travels as the bytes of the member message Raft. Seat is a newcomer's answer to Prepare. */
+/* It travels as the bytes of the member message Simplex. Seat is a newcomer's answer to Prepare. */
 #define MK_SX_MESSAGE_TABLE(F, S)               \
     F(S, Core, 0, mk_simplex_message, core)     \
     F(S, Input, 1, mk_sx_input, input)          \

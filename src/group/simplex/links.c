@@ -31,7 +31,7 @@ bool mk_sx_send(struct mk_member *m, const struct mk_sx_message *msg)
         return false;
     mk_encode(&pc, &mk_sx_message_type, msg);
     mk_member_send(
-        m, &(struct mk_member_message){mk_member_message_Raft, .u.raft = mk_buf_bytes(&pc)});
+        m, &(struct mk_member_message){mk_member_message_Simplex, .u.simplex = mk_buf_bytes(&pc)});
     mk_buf_done(&pc);
     return true;
 }

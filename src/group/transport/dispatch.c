@@ -147,6 +147,8 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
     case mk_member_message_Access:
     case mk_member_message_SeatSignature:
     case mk_member_message_Raft:
+    case mk_member_message_Simplex:
+    case mk_member_message_Switched:
     case mk_member_message_Placement:
     case mk_member_message_DiskReport:
     case mk_member_message_Overdue:

@@ -328,7 +328,6 @@ int mk_replay_open(struct mk_env *e, struct mk_replay **ret, const struct mk_rep
                                   .stable_id = o->stable_id,
                                   .roster = o->roster,
                                   .trust = o->trust,
-                                  .untrusted_log = mk_sx_is_chosen(e, &o->trust, o->roster),
                                   .acl = o->acl,
                                   .only_replays = true,
                                   .machine = o->machine};

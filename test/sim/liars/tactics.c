@@ -119,7 +119,7 @@ static bool withholds(const struct mk_group *g, const struct mk_member_message *
 {
     const struct face *f = face_of(g);
 
-    if (f == NULL || !uses(f, LIE_ONLY_ORDERING) || msg->tag == mk_member_message_Raft)
+    if (f == NULL || !uses(f, LIE_ONLY_ORDERING) || msg->tag == mk_member_message_Simplex)
         return false;
     count(LIE_ONLY_ORDERING, true);
     return true;

@@ -1,0 +1,14 @@
+/* founding.h - which ordering a Founding has (spec/simplex.md, "Which ordering"). */
+#ifndef GROUP_ROSTER_FOUNDING_H
+#define GROUP_ROSTER_FOUNDING_H
+
+#include "group/parts/parts.h"
+
+/** Has the committee the trust from its first epoch, and does this build know Simplex? */
+bool mk_founding_can_use_simplex(const struct mk_group *g);
+/** Does Simplex also order another deployment of the component on this node? The member then takes
+ * no seat under Raft, whatever the others claim to know. */
+bool mk_founding_needs_simplex(const struct mk_group *g);
+bool mk_founding_uses_simplex(const struct mk_group *g, const struct mk_founding *f);
+
+#endif
