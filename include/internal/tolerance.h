@@ -11,6 +11,7 @@ struct mk_tolerance {
     size_t spare;    /* so many may be down */
     size_t to_forge; /* so many dishonest members get false data certified */
     size_t to_fork;  /* so many get two histories certified */
+    size_t to_stop;  /* so many stop Simplex, by silence or by a fork; one can stop Raft */
 };
 
 /** Of a roster of that size under that rule. All numbers are 0 for an empty one. */

@@ -4,6 +4,7 @@
 
 #include "program.h"
 
+#include <internal/reports.h>
 #include <mosaik/health.h>
 
 /** For a committee of which half or more do not answer. */
@@ -21,6 +22,7 @@ struct health {
     struct health_member members[MK_ROSTER_MAX];
     unsigned n;
     const struct health_member *best; /* the leader, else the one that knows most; NULL: none */
+    struct mk_reports reports;        /* the members' components again */
     struct mk_health verdict;
 };
 

@@ -14,7 +14,8 @@ struct mk_tolerance mk_tolerance_of(enum mk_trust_rule rule, size_t members)
                                  quorum,
                                  members - quorum,
                                  mk_trust_to_forge(&t, &r),
-                                 mk_trust_to_fork(&t, &r)};
+                                 mk_trust_to_fork(&t, &r),
+                                 mk_min(members - quorum + 1, mk_trust_to_fork(&t, &r))};
 }
 
 bool mk_tolerance_gains_by_raise(const struct mk_tolerance *t)
@@ -53,9 +54,10 @@ static void tolerance_put_dishonesty(struct mk_buf *out, const struct mk_toleran
         return;
     }
     mk_buf_printf(out,
-                  "It takes %zu dishonest hosts to forge data, %zu to show two histories, and 1 to "
-                  "stop the committee until the others remove it.",
-                  t->to_forge, t->to_fork);
+                  "It takes %zu dishonest hosts to forge data, %zu to show two histories, and %zu "
+                  "to stop the committee%s.",
+                  t->to_forge, t->to_fork, t->to_stop,
+                  t->to_stop > 1 ? " (1 until every host has run a release after 0.5.0)" : "");
     if (t->to_fork == 1 && mk_tolerance_gains_by_raise(t))
         mk_buf_printf(out,
                       " With a quorum of two thirds, two histories would take %zu, and %zu could "

@@ -113,8 +113,6 @@ static void one_member_cannot_take_the_role(void **state)
     struct cluster *c = founded(4);
     const unsigned old = leader_after(c, 1000), liar = (old + 1) % 4;
     const uint64_t terms[] = {0, 1, liar + 5, UINT64_MAX};
-    const struct mk_member_message ask = {mk_member_message_Transfer,
-                                          .u.transfer = {true, c->peers[liar]}};
 
     (void)state;
     for (unsigned k = 0; k < 4; k++) {
@@ -125,15 +123,76 @@ static void one_member_cannot_take_the_role(void **state)
                 continue;
             assert_true(mk_sx_send(slot(c, liar, i),
                                    &(struct mk_sx_message){mk_sx_message_Role, .u.role = r}));
-            assert_true(mk_member_send(slot(c, liar, i), &ask));
-            assert_int_equal(
-                mk_sx_role_transfer(cluster_group(c, i), &c->peers[liar], slot(c, i, liar)),
-                MK_EREFUSED);
         }
         assert_int_equal(leader_after(c, SOON_MS), old);
     }
-    assert_int_equal(mk_group_transfer(cluster_group(c, liar), NULL), 0);
-    assert_int_equal(leader_after(c, 500), (liar + 1) % 4);
+    cluster_free(c);
+}
+
+static void a_member_may_ask_for_the_role_but_not_after_objections(void **state)
+{
+    struct cluster *c = founded(4);
+    const unsigned first = leader_after(c, 1000), asker = (first + 2) % 4, next = (asker + 1) % 4;
+
+    (void)state;
+    for (unsigned i = 0; i < 5; i++) {
+        const unsigned to = i % 2 == 0 ? asker : first;
+
+        assert_int_equal(mk_group_transfer(cluster_group(c, asker), &c->peers[to]), 0);
+        assert_int_equal(leader_after(c, 200), to);
+    }
+    expect(c, 15, 0, 0, 5000);
+    assert_int_equal(leader_after(c, SOON_MS), next);
+    expect(c, 15, 0, 0, 0);
+    assert_int_equal(
+        mk_sx_role_transfer(cluster_group(c, next), &c->peers[asker], slot(c, next, asker)),
+        MK_EREFUSED);
+    assert_int_equal(mk_group_transfer(cluster_group(c, asker), &c->peers[asker]), 0);
+    assert_int_equal(leader_after(c, SOON_MS), next);
+    assert_int_equal(mk_group_transfer(cluster_group(c, next), &c->peers[asker]), 0);
+    assert_int_equal(leader_after(c, 200), asker);
+    cluster_free(c);
+}
+
+static void the_operator_moves_a_holder_that_ignores_requests(void **state)
+{
+    struct cluster *c = founded(4);
+    const unsigned old = leader_after(c, 1000), next = (old + 1) % 4;
+
+    (void)state;
+    cluster_group(c, old)->simplex->role.offer_ns = UINT64_MAX;
+    for (unsigned i = 0; i < 2; i++) { /* one member's key gains nothing by asking all */
+        const unsigned at = (next + i) % 4;
+
+        for (unsigned k = 0; k <= 8; k++)
+            assert_int_equal(
+                mk_sx_role_transfer(cluster_group(c, at), NULL, slot(c, at, (old + 3) % 4)),
+                k < 8 ? 0 : MK_ENOTLEADER);
+    }
+    for (unsigned i = 0; i < 2; i++) {
+        assert_int_equal(leader_after(c, 200), old);
+        assert_int_equal(mk_group_transfer(cluster_group(c, (next + i) % 4), NULL), 0);
+    }
+    assert_int_equal(leader_after(c, 200), next);
+    assert_int_equal(mk_group_transfer(cluster_group(c, old), &c->peers[old]), 0);
+    assert_int_equal(leader_after(c, SOON_MS), next);
+    cluster_free(c);
+}
+
+static void a_stopped_member_keeps_its_progress_and_has_no_recent_misses(void **state)
+{
+    struct cluster *c = founded(4);
+    const unsigned old = leader_after(c, SOON_MS), next = (old + 1) % 4;
+    const uint64_t last = status(c, old).last;
+
+    (void)state;
+    world_kill(c->w, old);
+    for (unsigned i = 0; i < 20; i++)
+        assert_int_equal(cluster_command(c, next, "fill 1", SOON_MS), 0);
+    assert_int_equal(leader_after(c, 1000), next);
+    assert_int_equal(mk_sx_stored_by(slot(c, next, old)), last);
+    assert_true(mk_sx_standing(slot(c, next, old)).turns.missed >= 4);
+    assert_int_equal(mk_sx_standing(slot(c, next, old)).turns.recent_missed, 0);
     cluster_free(c);
 }
 
@@ -231,7 +290,7 @@ static void a_linked_member_that_misses_its_turns_loses_the_role(void **state)
 
     (void)state;
     for (unsigned i = 0; i < 4; i++)
-        before[i] = mk_sx_standing(slot(c, next, i)).missed_turns;
+        before[i] = mk_sx_standing(slot(c, next, i)).turns.missed;
     mk_simplex_retire(cluster_group(c, old)->simplex->current->core);
     for (unsigned i = 0; i < 30; i++) {
         assert_int_equal(cluster_command(c, next, "fill 1", SOON_MS), 0);
@@ -240,8 +299,11 @@ static void a_linked_member_that_misses_its_turns_loses_the_role(void **state)
     assert_int_equal(leader_after(c, 1000), next);
     turns = (mk_order_index(cluster_group(c, next), MK_ORDER_VIEW) - view) / 4;
     for (unsigned i = 0; i < 4; i++)
-        assert_in_range(mk_sx_standing(slot(c, next, i)).missed_turns - before[i],
+        assert_in_range(mk_sx_standing(slot(c, next, i)).turns.missed - before[i],
                         i == old ? turns : 0, i == old ? turns + 1 : 0);
+    assert_in_range(mk_sx_standing(slot(c, next, old)).turns.recent_missed, turns, turns + 1);
+    world_run(c->w, 61ull * LATER_MS);
+    assert_int_equal(mk_sx_standing(slot(c, next, old)).turns.recent_missed, 0);
     cluster_free(c);
 }
 
@@ -295,6 +357,9 @@ int main(void)
         cmocka_unit_test(the_role_leaves_a_stopped_member_and_does_not_return),
         cmocka_unit_test(a_leader_that_is_cut_off_gives_up),
         cmocka_unit_test(one_member_cannot_take_the_role),
+        cmocka_unit_test(a_member_may_ask_for_the_role_but_not_after_objections),
+        cmocka_unit_test(the_operator_moves_a_holder_that_ignores_requests),
+        cmocka_unit_test(a_stopped_member_keeps_its_progress_and_has_no_recent_misses),
         cmocka_unit_test(the_leader_hands_over_to_any_member),
         cmocka_unit_test(overdue_work_moves_the_role_once_two_members_see_it),
         cmocka_unit_test(only_its_own_commands_keep_a_leader_of_unseen_work),

@@ -32,7 +32,7 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
                  const struct mk_reference *r, bool any_deployment)
 {
     mk_survey_health(s, &ret->verdict, committee, r, any_deployment);
-    ret->n = ret->verdict.n;
+    ret->reports.n = ret->n = ret->verdict.n;
     for (unsigned i = 0; i < ret->n; i++) {
         const struct mk_status_answer *a = mk_survey_member(s, committee, i);
         int at = ret->verdict.members[i].component;
@@ -45,6 +45,7 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
             json_object_set_new(m->node, "answered_at", json_text(m->route));
         if (at >= 0)
             m->component = json_array_get(json_object_get(m->node, "components"), (size_t)at);
+        ret->reports.v[i] = m->component;
     }
     ret->best = ret->verdict.best >= 0 ? &ret->members[ret->verdict.best] : NULL;
 }
@@ -56,6 +57,8 @@ bool health_has_ended(const json_t *component)
 
 bool health_is_retired(const struct health *h)
 {
+    if (mk_reports_deny(&h->reports, "retired") && mk_reports_deny(&h->reports, "ended"))
+        return false;
     for (unsigned i = 0; i < h->n; i++) {
         if (health_has_ended(h->members[i].component))
             return true;

@@ -9,6 +9,7 @@
 #include "membership/advice.h"
 #include "node_address.h"
 #include "operate/status_conflict.h"
+#include "operate/status_ordering.h"
 #include "operate/status_proposals.h"
 #include "operate/status_results.h"
 #include "operate/status_upgrade.h"
@@ -402,6 +403,21 @@ static void network_check_tolerance(struct doctor *d, const char *name, const js
     mk_buf_done(&text);
 }
 
+static void network_check_ordering(struct doctor *d, const char *name, const struct health *h,
+                                   const struct mk_trust *trust)
+{
+    json_t *ordering = status_ordering_of(h, trust, d->path), *f;
+    size_t i;
+
+    json_array_foreach(json_object_get(ordering, "faults"), i, f)
+    {
+        doctor_note(d, DOCTOR_COMMITTEES,
+                    strcmp(text_at(f, "kind"), "conflict") == 0 ? DOCTOR_PROBLEM : DOCTOR_WARNING,
+                    text_at(f, "next"), "%s: %s", name, text_at(f, "what"));
+    }
+    json_decref(ordering);
+}
+
 /* Its predecessor still does the work, and is checked by itself. */
 static bool network_awaits_state(const struct health *h)
 {
@@ -445,7 +461,8 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
     if (conflict != NULL)
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
                     "fetch the evidence with `coalition conflicts @ --key FILE`",
-                    "%s has signed two histories", name);
+                    "%s%s has signed two histories",
+                    flag_at(conflict, "fork") ? "" : "a member of ", name);
     if (retired && c->has_successor)
         json_object_set_new(r->replaced,
                             mk_arena_printf(&d->arena, "%s@%.16s", name,
@@ -466,6 +483,7 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
                                                                     : DOCTOR_PROBLEM,
                     network_committee_advice(d, h), "%s: %s", name, v->why);
     if (h->best != NULL && !retired) {
+        network_check_ordering(d, name, h, &c->component.reference.trust);
         network_check_tolerance(d, name, h->best->component);
         doctor_check_skipped(d, name, h->best->component, h->members, h->n);
         doctor_check_older_readers(d, name, h->members, h->n);

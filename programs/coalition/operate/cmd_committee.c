@@ -101,7 +101,8 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
          "With --trust: `two-thirds` requires two thirds of the members to sign, permanently",
          .text = &quorum},
         {"force", 0, NULL,
-         "With trust = \"majority\", change the roster without a leader; a quorum of owners must "
+         "With trust = \"majority\", change the roster through your own member; a quorum of owners "
+         "must "
          "run this, each with their member's --key",
          .given = &in->force},
         {"order", 0, "HASH", "With --force: confirm this order and no other, without asking",

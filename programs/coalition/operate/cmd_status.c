@@ -5,6 +5,7 @@
 #include "owners.h"
 #include "project.h"
 #include "status_conflict.h"
+#include "status_ordering.h"
 #include "status_print.h"
 #include "status_proposals.h"
 #include "status_results.h"
@@ -57,7 +58,8 @@ static void status_parse(struct status_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         {"node", 'n', "NODE", "Ask only this node", .text = &in->node},
-        {"verbose", 'v', NULL, "Also print full ids, and each member's view of the roster",
+        {"verbose", 'v', NULL,
+         "Also print full ids, missed turns, and each member's view of the roster",
          .given = &in->verbose},
         OPTION_TIMEOUT(in, "all answers"),
         {0},
@@ -163,6 +165,17 @@ static void status_look_at(struct seen *s, const json_t *nodes, const json_t *c)
     }
 }
 
+/* What a single member says is still printed under its node. */
+static void status_prefer_quorum(struct seen *s, const struct health *h)
+{
+    s->commit = (long long)h->verdict.commit;
+    s->behind = s->behind > 0 ? s->behind : 0;
+    s->leader = json_string_value(json_object_get(h->best->component, "leader"));
+    s->caps = json_object_get(h->best->component, "caps");
+    if (mk_reports_deny(&h->reports, "why"))
+        s->why = NULL;
+}
+
 static struct seen status_survey(const json_t *nodes, const struct health *h, const char *stable_id,
                                  const char *deployment)
 {
@@ -184,6 +197,8 @@ static struct seen status_survey(const json_t *nodes, const struct health *h, co
                 s.other = text_at(c, "deployment");
         }
     }
+    if (mk_reports_say_simplex(&h->reports) && h->verdict.majority)
+        status_prefer_quorum(&s, h);
     return s;
 }
 
@@ -306,6 +321,8 @@ static json_t *status_spanned_of(const struct status_input *in, const struct exa
         for (unsigned k = 0; k < h.n; k++)
             status_list_node(nodes, &h.members[k]);
         o = status_spanned_one(&e->v[i].component, &h, nodes);
+        json_object_update_new(o, status_ordering_of(&h, &e->v[i].component.reference.trust,
+                                                     in->file != NULL ? in->file : in->directory));
         status_put_generation(o, e, &e->v[i], &h);
         if (!in->json && !e->v[i].has_successor)
             status_put_advice(o, e, &h);
@@ -316,7 +333,7 @@ static json_t *status_spanned_of(const struct status_input *in, const struct exa
     return list;
 }
 
-static void status_print_spanned(const json_t *s, const json_t *all)
+static void status_print_spanned(const json_t *s, const json_t *all, bool verbose)
 {
     char name[STATUS_NAME_MAX];
 
@@ -337,6 +354,7 @@ static void status_print_spanned(const json_t *s, const json_t *all)
     if (json_object_get(s, "advice") != NULL)
         printf("  %s\n", text_at(s, "advice"));
     owners_print_trust("  ", s);
+    status_print_ordering("  ", s, verbose);
     status_print_tight_caps(s);
 }
 
@@ -543,11 +561,11 @@ static void status_print_all(const struct status_input *in, const json_t *spanne
 
     (void)present_read(&node, in->file != NULL ? in->file : in->node, NULL);
     for (size_t i = 0; in->node == NULL && i < json_array_size(spanned); i++)
-        status_print_spanned(json_array_get(spanned, i), spanned);
+        status_print_spanned(json_array_get(spanned, i), spanned, in->verbose);
     for (size_t i = 0; i < json_array_size(nodes); i++)
         status_print_node(json_array_get(nodes, i), in->verbose, &node);
     for (size_t i = 0; in->node != NULL && i < json_array_size(spanned); i++)
-        status_print_spanned(json_array_get(spanned, i), spanned);
+        status_print_spanned(json_array_get(spanned, i), spanned, in->verbose);
     status_print_proposals(status_own_node(in, nodes), node.dir);
     present_done(&node);
 }

@@ -170,6 +170,35 @@ static bool committee_wait_epoch(struct agent *a, const struct component *c,
     return left_until(deadline) <= 1;
 }
 
+/* On Simplex the others take the role from a holder that ignores the request, once enough of them
+ * are asked too. */
+static int committee_finish_transfer(struct agent *a, struct mk_network *asker,
+                                     const struct component *c, struct committee_view *v,
+                                     const struct committee_input *in, uint64_t deadline)
+{
+    const uint64_t patience = deadline_in(ASK_AGAIN_MS);
+    unsigned turn = 0;
+
+    while (!committee_survey(c, v, v->look_ms) || !committee_is_done(v, 0, in)) {
+        if (left_until(deadline) <= 1)
+            return committee_complain_undone(v, in, &(struct mk_roster){0});
+        for (unsigned i = 0; left_until(patience) <= 1 && i <= v->health.n / 2 && i < v->health.n;
+             i++) {
+            const struct health_member *m = &v->health.members[turn++ % v->health.n];
+
+            if (m->component != NULL &&
+                strncmp(m->address.p, text_at(v->component, "leader"), 64) != 0)
+                (void)mk_node_transfer(asker, m->route, &c->reference.deployment,
+                                       in->to != NULL ? &in->leader : NULL, ASK_AGAIN_MS, NULL);
+        }
+        agent_pause(a, COMMITTEE_AGAIN_MS);
+    }
+    return complain(STATUS_DONE,
+                    "note: leaders rotate with every block here; %.16s now leads only the "
+                    "services' periodic work",
+                    text_at(v->component, "leader"));
+}
+
 /* Signatures that were made elsewhere cover only the change that their owners saw. */
 static bool committee_may_offer(const struct committee_input *in)
 {
@@ -217,6 +246,8 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
                                    deadline));
     if (!asked)
         return roster_change_refused(rv, &fault, v->component, in->takes);
+    if (in->transfer && mk_reports_say_simplex(&v->health.reports))
+        return committee_finish_transfer(a, asker, c, v, in, deadline);
     return committee_wait_done(a, c, v, in, &next, deadline);
 }
 

@@ -2,6 +2,7 @@
  * observes under a fresh key. */
 #include "committee.h"
 #include "host_names.h"
+#include "status_ordering.h"
 #include "status_proposals.h"
 
 #include <stdio.h>
@@ -109,7 +110,7 @@ static bool committee_healthy(struct agent *a, const struct component *c, struct
 }
 
 static void committee_print_view(const struct committee_input *in, const struct committee_view *v,
-                                 const char *lines)
+                                 json_t *ordering, const char *lines)
 {
     const struct health *h = &v->health;
     const json_t *c = v->component, *m;
@@ -128,8 +129,7 @@ static void committee_print_view(const struct committee_input *in, const struct 
         json_object_set_new(o, "retired", json_boolean(committee_is_retired(v)));
         if (v->recovery != NULL)
             json_object_set(o, "recovery", v->recovery);
-        if (json_object_get(c, "trust") != NULL)
-            json_object_set(o, "trust", json_object_get(c, "trust"));
+        json_object_update(o, ordering);
         if (lines[0] != '\0')
             json_object_set_new(o, "file_lines", json_string(lines));
         json_object_set_new(o, "voting", json_integer(h->verdict.voting));
@@ -158,6 +158,7 @@ static void committee_print_view(const struct committee_input *in, const struct 
         committee_print_course(v->course);
     if (owners_trust(c).rule != MK_TRUST_ALL)
         owners_print_trust("  ", c);
+    status_print_ordering("  ", ordering, /* verbose= */ false);
     if (lines[0] != '\0')
         printf("put these lines beside its `committee` in every file, the writers' first:\n%s",
                lines);
@@ -180,6 +181,7 @@ int committee_report(const struct committee_input *in, struct agent *a, const st
                      struct committee_view *v, uint64_t deadline)
 {
     struct mk_buf lines = {0};
+    json_t *ordering;
     bool changed = in->transfer || committee_changes_roster(in);
     bool acted = changed || in->recover;
     bool patient = acted || (in->wait && !committee_is_retired(v));
@@ -189,7 +191,11 @@ int committee_report(const struct committee_input *in, struct agent *a, const st
     if (v->component == NULL)
         return complain(STATUS_TIMEOUT,
                         "no member answers any more; check the nodes with `coalition status`");
-    committee_print_view(in, v, owners_missing_lines(&lines, v->component, &c->reference));
+    ordering = status_ordering_of(&v->health, &c->reference.trust, in->file);
+    json_object_set(ordering, "trust", json_object_get(v->component, "trust"));
+    committee_print_view(in, v, ordering,
+                         owners_missing_lines(&lines, v->component, &c->reference));
+    json_decref(ordering);
     mk_buf_done(&lines);
     if (committee_is_retired(v) && !acted && in->has_successor)
         return STATUS_DONE;

@@ -23,6 +23,7 @@ struct asking {
     struct mk_arena arena;
     struct mk_fault told; /* the last note */
     uint64_t deadline;
+    bool is_simplex;
 };
 
 /* The order goes to standard error too where standard output is JSON. */
@@ -122,8 +123,8 @@ static int removal_find_leaving(struct asking *a, unsigned k)
                     a->r->leaving[k], found, (unsigned long long)a->progress.roster.epoch);
 }
 
-/* The owner's member says which quorum is in force. */
-static void removal_warn(const struct asking *a)
+/* The owner's member says which quorum and ordering are in force. */
+static void removal_describe_effects(struct asking *a)
 {
     struct mk_buf text = {0};
     json_t *node = mk_node_ask_status(a->r->agent->net, a->address, ANSWER_MS, &text, NULL) == 0
@@ -137,14 +138,20 @@ static void removal_warn(const struct asking *a)
         const struct mk_tolerance now = mk_tolerance_of(rule, a->progress.roster.peers.n);
         const struct mk_tolerance next = mk_tolerance_of(rule, a->progress.next.n);
 
-        if (strcmp(text_at(c, "deployment"), MK_HEX(&a->request.deployment)) == 0)
-            owners_warn(&now, &next);
+        if (strcmp(text_at(c, "deployment"), MK_HEX(&a->request.deployment)) != 0)
+            continue;
+        owners_warn(&now, &next);
+        a->is_simplex = strcmp(text_at(c, "ordering"), "simplex") == 0;
     }
+    if (a->is_simplex)
+        complain(STATUS_DONE,
+                 "note: on Simplex, --force only collects signatures for an ordinary change: no "
+                 "member pauses while the owners confirm, and no entry is dropped");
     json_decref(node);
     mk_buf_done(&text);
 }
 
-static void removal_print_order(const struct asking *a)
+static void removal_print_order(struct asking *a)
 {
     const struct mk_removal_progress *p = &a->progress;
     const struct mk_peers *now = &p->roster.peers;
@@ -163,8 +170,7 @@ static void removal_print_order(const struct asking *a)
             fprintf(out, "  this completes an earlier change; a second order removes %.16s\n",
                     MK_HEX(&a->leaving[i]));
     fflush(out);
-    if (p->next.n != now->n)
-        removal_warn(a);
+    removal_describe_effects(a);
 }
 
 static bool removal_is_agreed(const struct asking *a)
@@ -173,6 +179,9 @@ static bool removal_is_agreed(const struct asking *a)
         return strcasecmp(a->r->order, MK_HEX(&a->progress.order)) == 0;
     if (a->r->yes)
         return true;
+    if (a->is_simplex)
+        return coa_prompt_ask(stdin, "Compare the order with the other owners. Once you confirm, "
+                                     "your signature stays valid for this epoch.\nConfirm?");
     return coa_prompt_ask(stdin, "Compare the order with the other owners. Once you confirm, your "
                                  "member signs nothing more until the change is done.\nConfirm?");
 }

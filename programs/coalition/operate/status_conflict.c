@@ -43,10 +43,22 @@ static size_t conflict_reporters(const json_t *const *v, size_t n, const json_t 
     return reporters;
 }
 
+/* Earlier releases do not tell a fork from one member's two signatures. */
+static bool conflict_may_be_fork(const json_t *component)
+{
+    const json_t *all = json_object_get(component, "conflicts");
+
+    for (size_t i = 0; i < json_array_size(all); i++)
+        if (!json_is_false(json_object_get(json_array_get(all, i), "fork")))
+            return true;
+    return false;
+}
+
 static json_t *conflict_among(const json_t *const *v, size_t n, size_t needed)
 {
     json_t *named, *sure, *unsure, *peer;
     size_t i, reporters = 0;
+    bool is_fork = false;
 
     for (i = 0; i < n; i++)
         reporters += json_array_size(json_object_get(v[i], "conflicts")) > 0;
@@ -58,6 +70,7 @@ static json_t *conflict_among(const json_t *const *v, size_t n, size_t needed)
     for (i = 0; i < n; i++) {
         conflict_collect(named, v[i], "signed_both");
         conflict_collect(named, v[i], "unsure");
+        is_fork |= conflict_may_be_fork(v[i]);
     }
     json_array_foreach(named, i, peer)
     {
@@ -67,17 +80,17 @@ static json_t *conflict_among(const json_t *const *v, size_t n, size_t needed)
             json_array_append(unsure, peer);
     }
     json_decref(named);
-    return json_pack("{s:I, s:o, s:o}", "reported_by", (json_int_t)reporters, "signed_both", sure,
-                     "unsure", unsure);
+    return json_pack("{s:I, s:o, s:o, s:b}", "reported_by", (json_int_t)reporters, "signed_both",
+                     sure, "unsure", unsure, "fork", is_fork);
 }
 
 json_t *status_conflict_of(const struct health *h, const struct mk_trust *trust)
 {
-    const json_t *v[MK_ROSTER_MAX];
+    const bool trusts_all = trust->rule == MK_TRUST_ALL && !mk_reports_say_simplex(&h->reports);
 
-    for (unsigned i = 0; i < h->n; i++)
-        v[i] = h->members[i].component;
-    return conflict_among(v, h->n, trust->rule == MK_TRUST_ALL ? 1 : (h->n + 1) / 2);
+    if (mk_reports_deny(&h->reports, "conflicts"))
+        return NULL;
+    return conflict_among(h->reports.v, h->n, trusts_all ? 1 : (h->n + 1) / 2);
 }
 
 json_t *status_conflict_at(const json_t *component)

@@ -4,12 +4,13 @@
 
 #include "health.h"
 
-/** {reported_by, signed_both, unsure} over a committee's members; NULL: none reports any. A liar
- * can report anything, so a key is named only if an honest member must be among those who do. */
+/** {reported_by, signed_both, unsure, fork} over a committee's members; NULL: none reports any, or
+ * a quorum on Simplex has none, although members pass evidence on. A liar can report anything, so a
+ * key is named only if an honest member must be among those who do. */
 json_t *status_conflict_of(const struct health *h, const struct mk_trust *trust);
 /** The same by one member's word. */
 json_t *status_conflict_at(const json_t *component);
-/** One line; nothing for NULL. */
+/** Prints nothing for NULL. */
 void status_print_conflict(const char *component, const json_t *conflict);
 
 #endif

@@ -3,6 +3,7 @@
 #include "host_names.h"
 #include "owners.h"
 #include "status_driver.h"
+#include "status_ordering.h"
 #include "status_upgrade.h"
 
 #include <internal/code_status.h>
@@ -39,7 +40,8 @@ static void status_print_bonds(const json_t *c)
     status_print_refused(json_object_get(bonds, "refused"));
     json_array_foreach(json_object_get(c, "members"), i, m)
     {
-        if (number_of(m, "lag") > 0)
+        /* Of a member that has been away since this one started, nothing is known. */
+        if (number_of(m, "lag") > 0 && (flag_at(m, "linked") || number_of(m, "match") > 0))
             print_named("    member %.16s is %lld entries behind\n", shown_at(m, "peer"),
                         number_of(m, "lag"));
     }
@@ -464,8 +466,10 @@ static void status_print_components(const json_t *node, bool verbose, const stru
     {
         status_print_component(c, shown);
         status_print_code(mk_code_entry_of(node, text_at(c, "deployment")), verbose);
-        if (verbose)
+        if (verbose) {
             status_print_roster(c);
+            status_print_turns("    ", c);
+        }
     }
     json_decref(shown);
 }

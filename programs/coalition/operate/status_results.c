@@ -59,7 +59,7 @@ static json_t *results_among(const struct health_member *v, size_t n)
 
 json_t *status_results_of(const struct health *h)
 {
-    return results_among(h->members, h->n);
+    return mk_reports_deny(&h->reports, "results_differ") ? NULL : results_among(h->members, h->n);
 }
 
 json_t *status_results_at(const json_t *node, const json_t *component)

@@ -108,7 +108,7 @@ static bool stall_find(struct mk_group *g, struct mk_stall *io)
     if (stall_mark_is_committed(g))
         return false;
     io->waited_ms = unmarked_ns != 0 ? mk_sub_sat(mk_now(g->env), unmarked_ns) / MK_MS : 0;
-    io->by_leader = io->waited_ms > limit_ms;
+    io->by_leader = io->waited_ms > limit_ms && !mk_order_is(g, MK_ORDER_LEADERLESS);
     for (unsigned i = 0; !io->by_leader && i < mk_state_surfaces(g->st)->n; i++) {
         uint64_t commit;
 

@@ -117,9 +117,15 @@ enum mk_order_fact {
     MK_ORDER_SENDS_SOON, /* a message to it can wait for one of the ordering's */
 };
 
+/** The views that a member was to lead, in the chain that this process has finalized. */
+struct mk_order_turns {
+    uint64_t total, missed;         /* in this epoch */
+    unsigned recent, recent_missed; /* of its last ones, since it was last away */
+};
+
 struct mk_order_standing {
-    const char *place;     /* as mk_group_place() */
-    uint64_t missed_turns; /* in this epoch, since this process started */
+    const char *place; /* as mk_group_place() */
+    struct mk_order_turns turns;
 };
 
 /* --- events ----------------------------------------------------------------------------------- */
@@ -212,7 +218,7 @@ struct mk_order_ops {
      * first. Results and signatures go there without delay. NULL: there is none at present. */
     struct mk_member *(*hub)(struct mk_group *g);
     /** As mk_group_transfer(). asker is the member whose key asks; NULL: the operator or this node.
-     * MK_EREFUSED: that member would get the role itself. */
+     * MK_EREFUSED: `to` has lately lost the role by objections, and a member asks. */
     int (*transfer)(struct mk_group *g, const struct mk_peer *to, const struct mk_member *asker);
     /** As mk_host_expect(). Only for an ordering that is LEADERLESS. */
     void (*expect)(struct mk_group *g, unsigned duty, uint64_t step, uint64_t within_ms);

@@ -184,14 +184,16 @@ static void status_why_not(const struct mk_group *g, char out[256])
     }
     if (g->life.state == MK_GROUP_LOST_DISK) {
         snprintf(out, 256,
-                 "this member has lost its disk: the group has another Raft id for it; it waits "
-                 "for replacement");
+                 "this member has lost its disk: the group has another %s for it; it waits for "
+                 "replacement",
+                 mk_order_is(g, MK_ORDER_LEADERLESS) ? "disk id" : "Raft id");
         return;
     }
     if (g->life.state == MK_GROUP_OUTSIDE &&
         mk_roster_has(mk_rosters_newest(g), mk_net_self(g->net))) {
-        snprintf(out, 256, "this member is on the roster of epoch %llu, and waits for a leader",
-                 (unsigned long long)mk_rosters_epoch(g));
+        snprintf(out, 256, "this member is on the roster of epoch %llu, and waits for %s",
+                 (unsigned long long)mk_rosters_epoch(g),
+                 mk_order_is(g, MK_ORDER_LEADERLESS) ? "the log" : "a leader");
         return;
     }
     if (g->life.state == MK_GROUP_OUTSIDE && mk_standby_names(g, mk_net_self(g->net))) {
@@ -228,6 +230,9 @@ static void status_why_not(const struct mk_group *g, char out[256])
                      !status_is_blank(g, g->members.v[i]);
     if (reachable < mk_roster_majority(&g->reseat.roster))
         status_why_no_majority(g, out, 256, reachable);
+    else if (!mk_order_is(g, MK_ORDER_AVAILABLE) && mk_order_is(g, MK_ORDER_LEADERLESS))
+        snprintf(out, 256, "%u members are linked and the quorum is %zu: start the others",
+                 reachable, mk_group_quorum(g));
     else if (!mk_order_is(g, MK_ORDER_AVAILABLE))
         snprintf(out, 256, "an election is under way%s",
                  reachable < g->reseat.roster.peers.n

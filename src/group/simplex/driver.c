@@ -68,7 +68,9 @@ static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg
 static void driver_greet(struct mk_sx *x, struct mk_member *m)
 {
     mk_conv_widen(m->conv, MK_SX_QUEUE_BYTES);
-    x->peers[m->i].relayed = 0;
+    x->peers[m->i].relayed = x->peers[m->i].told_stored = 0;
+    if (!m->founded)
+        x->peers[m->i].stored = 0;
     x->peers[m->i].told_role = (struct mk_sx_role){0};
     x->peers[m->i].lacks_report = true;
     x->peers[m->i].lacks_wish |= x->wishes.until_ns != 0;
@@ -113,7 +115,7 @@ static void driver_forget(struct mk_sx_peer *p)
 {
     mk_sx_queue_clear(&p->queue);
     mk_buf_done(&p->offer);
-    *p = (struct mk_sx_peer){0};
+    *p = (struct mk_sx_peer){.stored = p->stored}; /* a stopped member keeps its log */
     mk_list_init(&p->queue.inputs);
 }
 

@@ -20,6 +20,12 @@
 #define MK_SX_QUEUE_INPUTS 4096u
 #define MK_SX_POLL_NS (100 * MK_MS) /* for a condition whose end causes no event */
 
+struct mk_sx_turns {
+    uint64_t total, missed, missed_ns;
+    uint32_t recent; /* a set bit for each missed one; the newest is the lowest */
+    unsigned n_recent;
+};
+
 /** The run of the protocol that orders one epoch. */
 struct mk_sx_instance {
     struct mk_sx *x;
@@ -32,8 +38,7 @@ struct mk_sx_instance {
     struct mk_simplex_ref tip; /* its last block in the log */
     uint64_t end;              /* the index of the Changed that has ended it; 0: none has */
     struct mk_simplex *core;   /* NULL until its first turn */
-    /* By place: its views without a block, in the chain that this process has finalized. */
-    uint64_t missed[MK_ROSTER_MAX];
+    struct mk_sx_turns turns[MK_ROSTER_MAX]; /* by place */
 };
 
 struct mk_sx_entry {
@@ -131,10 +136,12 @@ struct mk_sx {
     struct {
         uint64_t term;               /* 0: none is known yet */
         const struct mk_member *hub; /* in the last turn */
-        uint64_t offered, offer_ns;  /* the term that this holder hands over to, and until when */
+        uint64_t offered, offer_ns;  /* the term that a transfer asks for, and until when */
         uint64_t join_ns;            /* when it stops waiting for agreement; 0: it does not wait */
-        uint64_t request_ns[MK_MEMBERS_MAX]; /* before which that slot may not ask again */
-        uint64_t progress_ns;                /* before which the hub gets no further Stored */
+        uint64_t request_ns[MK_MEMBERS_MAX]; /* when that slot has its whole allowance again */
+        uint64_t barred_ns[MK_MEMBERS_MAX];  /* before which no member may ask for that slot */
+        bool was_offered, objects;           /* by the present holder; this member, to it */
+        uint64_t progress_ns;                /* before which no further Stored is sent */
         bool can_work;
     } role;
     struct mk_sx_duty duties[MK_DUTY_ANY_COMMAND + 1];
@@ -339,6 +346,7 @@ void mk_sx_role_turn(struct mk_sx *x);
 
 /** A block of that view, with a parent of that view, is finalized. */
 void mk_sx_count_turns(struct mk_sx *x, uint64_t parent, uint64_t view);
+struct mk_order_turns mk_sx_turns_of(const struct mk_sx *x, size_t place);
 bool mk_sx_misses_turns(const struct mk_member *m);
 void mk_sx_expect(struct mk_group *g, unsigned duty, uint64_t step, uint64_t within_ms);
 void mk_sx_duties_note_input(struct mk_sx *x, struct mk_bytes input); /* it is finalized */

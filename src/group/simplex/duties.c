@@ -6,9 +6,39 @@
 
 #define DUTIES_MISSED_TURNS 3u
 #define DUTIES_MISSED_NS (5 * MK_S) /* a member that is cut off needs time to notice that */
+#define DUTIES_RECENT_TURNS 32u
+#define DUTIES_RECENT_NS (3600 * MK_S) /* after the last miss, since an idle group has no turns */
 #define DUTIES_DOUBLINGS_MAX 4u
 
 /* --- turns ------------------------------------------------------------------------------------ */
+
+static uint32_t duties_recent_misses(const struct mk_sx_turns *t, uint64_t now)
+{
+    return now < t->missed_ns + DUTIES_RECENT_NS ? t->recent : 0;
+}
+
+/* The missed turns come first. */
+static void duties_add_turns(struct mk_sx_turns *t, uint64_t missed, bool took_one, uint64_t now)
+{
+    const uint64_t shift = mk_min(missed, DUTIES_RECENT_TURNS);
+    const uint64_t earlier = (uint64_t)duties_recent_misses(t, now) << shift;
+
+    t->total += missed + took_one;
+    t->missed += missed;
+    t->recent = (uint32_t)((earlier | ((UINT64_C(1) << shift) - 1)) << took_one);
+    t->n_recent = (unsigned)mk_min(t->n_recent + shift + took_one, DUTIES_RECENT_TURNS);
+    if (missed > 0)
+        t->missed_ns = now;
+}
+
+struct mk_order_turns mk_sx_turns_of(const struct mk_sx *x, size_t place)
+{
+    const struct mk_sx_turns *t = &x->current->turns[place];
+
+    return (struct mk_order_turns){
+        t->total, t->missed, t->n_recent,
+        (unsigned)__builtin_popcount(duties_recent_misses(t, mk_now(x->g->env)))};
+}
 
 void mk_sx_count_turns(struct mk_sx *x, uint64_t parent, uint64_t view)
 {
@@ -18,9 +48,15 @@ void mk_sx_count_turns(struct mk_sx *x, uint64_t parent, uint64_t view)
     for (uint64_t v = parent + 1; v <= mk_min(view, parent + n); v++) {
         const struct mk_member *m = mk_members_find(x->g, &x->current->peers[(v - 1) % n]);
         const uint64_t missed = (view - v + n - 1) / n;
+        const bool took_one = (view - v) % n == 0;
+        /* An absence of either side is not held against a member that has returned. */
+        const bool is_excused = !mk_sx_can_sign(m) || x->reads.goal == 0;
+        struct mk_sx_turns *turns = &x->current->turns[(v - 1) % n];
         struct mk_sx_misses *run;
 
-        x->current->missed[(v - 1) % n] += missed;
+        duties_add_turns(turns, missed, took_one, now);
+        if (is_excused)
+            turns->recent = turns->n_recent = 0;
         if (m == NULL)
             continue;
         run = &x->peers[m->i].misses;

@@ -81,20 +81,24 @@ void mk_sx_tell_sync_time(struct mk_sx *x)
     }
 }
 
-/* Nobody acknowledges entries, but the hub's status shows how far each member is. */
+/* Nobody acknowledges entries, but the hub's status shows how far each member is. All are told,
+ * because the next hub cannot ask one that has stopped. */
 void mk_sx_tell_progress(struct mk_sx *x)
 {
     const struct mk_sx_message msg = {mk_sx_message_Stored, .u.stored = x->journal.durable};
-    struct mk_member *hub = mk_order_remote_hub(x->g);
+    const uint64_t now = mk_now(x->g->env);
+    const bool is_due = now >= x->role.progress_ns;
 
-    if (hub == NULL || x->peers[hub->i].told_stored == msg.u.stored)
-        return;
-    if (mk_now(x->g->env) >= x->role.progress_ns) {
-        x->role.progress_ns = mk_now(x->g->env) + LINKS_PROGRESS_NS;
-        if (mk_sx_send(hub, &msg))
-            x->peers[hub->i].told_stored = msg.u.stored;
+    for (unsigned i = 0; i < x->g->members.n; i++) {
+        if (!mk_sx_is_linked(x->g->members.v[i]) || x->peers[i].told_stored == msg.u.stored)
+            continue;
+        if (is_due)
+            x->role.progress_ns = now + LINKS_PROGRESS_NS;
+        if (is_due && mk_sx_send(x->g->members.v[i], &msg))
+            x->peers[i].told_stored = msg.u.stored;
+        else
+            mk_sx_wake_at(x, x->role.progress_ns);
     }
-    mk_sx_wake_at(x, x->role.progress_ns);
 }
 
 /* The slowest disk of the fastest quorum. A liar's counts only while its vote is needed. */

@@ -15,6 +15,8 @@
 #define ROLE_AGREE_TIMEOUTS 4u
 #define ROLE_LEAP_MAX 1024u /* terms, so that no report can use the numbers up */
 #define ROLE_REQUEST_PAUSE_NS (10 * MK_S)
+#define ROLE_REQUEST_BURST 8u
+#define ROLE_BAR_NS (3600 * MK_S)
 
 static struct mk_member *role_self(const struct mk_sx *x)
 {
@@ -136,14 +138,16 @@ static uint64_t role_wanted(struct mk_sx *x)
 
     if (joined != 0)
         return joined;
-    if (!role_is_fit(holder) || (holder != role_self(x) && mk_sx_duties_are_overdue(x)))
+    x->role.objects =
+        !role_is_fit(holder) || (holder != role_self(x) && mk_sx_duties_are_overdue(x));
+    if (x->role.objects)
         return role_next(x, UINT64_MAX);
-    if (holder == role_self(x)) {
-        if (mk_now(x->g->env) >= x->role.offer_ns)
-            return 0;
+    if (mk_now(x->g->env) < x->role.offer_ns) {
         mk_sx_wake_at(x, x->role.offer_ns);
         return x->role.offered;
     }
+    if (holder == role_self(x))
+        return 0;
     /* A holder that names itself and wants a later term is handing over. */
     its = &x->peers[holder->i].role;
     if (its->wants <= x->role.term || !mk_peer_eq(&its->names, &holder->peer))
@@ -162,6 +166,20 @@ static bool role_eq(const struct mk_sx_role *a, const struct mk_sx_role *b)
     return a->wants == b->wants && a->backs == b->backs && mk_peer_eq(&a->names, &b->names);
 }
 
+/* A running holder that the others have replaced must not get the role back by asking. */
+static void role_begin_term(struct mk_sx *x, uint64_t term)
+{
+    const struct mk_member *old = x->role.term != 0 ? role_holder(x, x->role.term) : NULL;
+
+    if (old != NULL && old != role_self(x) && mk_sx_can_sign(old) &&
+        (x->role.objects || !x->role.was_offered))
+        x->role.barred_ns[old->i] = mk_now(x->g->env) + ROLE_BAR_NS;
+    x->role.term = term;
+    x->role.offer_ns = x->role.join_ns = 0;
+    x->role.was_offered = x->role.objects = false;
+    mk_sx_duties_pass_on(x);
+}
+
 static void role_decide(struct mk_sx *x)
 {
     const size_t n = x->current->roster.peers.n, quorum = mk_sx_quorum(x->current);
@@ -176,11 +194,8 @@ static void role_decide(struct mk_sx *x)
     }
     own->backs = role_reached_by(x, n - quorum + 1, true);
     term = role_reached_by(x, quorum, false);
-    if (term != x->role.term) {
-        x->role.term = term;
-        x->role.offer_ns = x->role.join_ns = 0;
-        mk_sx_duties_pass_on(x);
-    }
+    if (term != x->role.term)
+        role_begin_term(x, term);
     own->names =
         mk_sx_can_sign(role_self(x)) ? x->current->peers[(term - 1) % n] : (struct mk_peer){0};
     own->wants = role_wanted(x);
@@ -202,8 +217,10 @@ static void role_tell(struct mk_sx *x)
 
 void mk_sx_role_received(struct mk_member *m, const struct mk_sx_role *r)
 {
-    struct mk_sx_peer *p = &m->g->simplex->peers[m->i];
+    struct mk_sx *x = m->g->simplex;
+    struct mk_sx_peer *p = &x->peers[m->i];
 
+    x->role.was_offered |= m == x->role.hub && r->wants > x->role.term;
     if (p->role.backs == 0) /* it may have dropped ours, while its log was not open */
         p->told_role = (struct mk_sx_role){0};
     p->role = *r;
@@ -229,13 +246,37 @@ void mk_sx_role_turn(struct mk_sx *x)
 
 /* --- handing over ----------------------------------------------------------------------------- */
 
-void mk_sx_role_step_aside(struct mk_sx *x, uint64_t slots)
+static void role_offer(struct mk_sx *x, uint64_t term)
 {
-    if (!mk_order_is_hub(x->g) || mk_now(x->g->env) < x->role.offer_ns || role_next(x, slots) == 0)
+    if (term == 0 || mk_now(x->g->env) < x->role.offer_ns)
         return;
-    x->role.offered = role_next(x, slots);
+    x->role.offered = term;
     x->role.offer_ns = mk_now(x->g->env) + ROLE_HAND_OVER_TIMEOUTS * mk_sx_timeout_ns(x);
     mk_group_wake(x->g);
+}
+
+void mk_sx_role_step_aside(struct mk_sx *x, uint64_t slots)
+{
+    if (mk_order_is_hub(x->g))
+        role_offer(x, role_next(x, slots));
+}
+
+/* Counts another member's request, and takes the barred slots out of those that it asks for. */
+static int role_admit_request(struct mk_sx *x, uint64_t *io_slots, const struct mk_member *asker)
+{
+    const uint64_t now = mk_now(x->g->env);
+    const uint64_t paid_ns = mk_max(now, x->role.request_ns[asker->i]) + ROLE_REQUEST_PAUSE_NS;
+
+    for (unsigned i = 0; i < x->g->members.n; i++)
+        if (now < x->role.barred_ns[i])
+            *io_slots &= ~(UINT64_C(1) << i);
+    if (role_next(x, *io_slots) == 0)
+        return MK_EREFUSED;
+    if (paid_ns > now + ROLE_REQUEST_BURST * ROLE_REQUEST_PAUSE_NS ||
+        mk_sx_duties_rounds(x) > 0) /* each change would make that work begin again */
+        return MK_ENOTLEADER;
+    x->role.request_ns[asker->i] = paid_ns;
+    return 0;
 }
 
 int mk_sx_role_transfer(struct mk_group *g, const struct mk_peer *to, const struct mk_member *asker)
@@ -245,6 +286,8 @@ int mk_sx_role_transfer(struct mk_group *g, const struct mk_peer *to, const stru
     const struct mk_member *next = to != NULL ? mk_members_find(g, to) : NULL;
     uint64_t slots = to == NULL ? UINT64_MAX : next != NULL ? UINT64_C(1) << next->i : 0;
     struct mk_member_message msg = {.tag = mk_member_message_Transfer};
+    const bool is_trusted = asker == NULL || asker == role_self(x);
+    int rv;
 
     if (hub == NULL)
         return MK_ENOTLEADER;
@@ -252,20 +295,14 @@ int mk_sx_role_transfer(struct mk_group *g, const struct mk_peer *to, const stru
         return 0;
     if (role_next(x, slots) == 0)
         return to != NULL && (next == NULL || !next->in_roster) ? MK_ENOTFOUND : MK_ENOTLEADER;
-    /* No member gets the role by its own request, and the holder takes ours for such a one. */
-    slots &= ~(UINT64_C(1) << g->members.self | (asker != NULL ? UINT64_C(1) << asker->i : 0));
-    if (role_next(x, slots) == 0)
-        return MK_EREFUSED;
-    if (asker != NULL && asker != role_self(x)) {
-        if (mk_now(g->env) < x->role.request_ns[asker->i] ||
-            mk_sx_duties_rounds(x) > 0) /* each change would make that work begin again */
-            return MK_ENOTLEADER;
-        x->role.request_ns[asker->i] = mk_now(g->env) + ROLE_REQUEST_PAUSE_NS;
-    }
-    if (hub == role_self(x)) {
-        mk_sx_role_step_aside(x, slots);
+    rv = is_trusted ? 0 : role_admit_request(x, &slots, asker);
+    if (rv != 0)
+        return rv;
+    /* Elsewhere than at the holder this is an objection, so enough of them need no consent. */
+    if (is_trusted || hub == role_self(x))
+        role_offer(x, role_next(x, slots));
+    if (hub == role_self(x))
         return 0;
-    }
     msg.u.transfer = (struct mk_opt_peer){true, role_holder(x, role_next(x, slots))->peer};
     return mk_member_send(hub, &msg) ? 0 : MK_ENOTLEADER;
 }

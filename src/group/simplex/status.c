@@ -69,7 +69,7 @@ struct mk_order_standing mk_sx_standing(const struct mk_member *m)
             return (struct mk_order_standing){!m->in_roster ? "leaving"
                                               : has_seat    ? "voter"
                                                             : "joining",
-                                              in->missed[i]};
+                                              mk_sx_turns_of(g->simplex, i)};
     }
     if (is_self ? !m->in_roster && mk_sx_is_available(g->simplex) : mk_sx_is_linked(m))
         return (struct mk_order_standing){"learner"};

@@ -40,10 +40,14 @@ static int operate_transfer(struct mk_host *h, struct mk_conv *c, const struct m
                                mk_group_is_operator(g, asker) ? NULL : mk_members_find(g, asker));
     if (rv == MK_EREFUSED)
         return mk_fault(fault, rv,
-                        "a member may not move leadership to itself; "
-                        "ask the leader, with its own key or the operator's");
+                        "the others have lately taken the lead from that member; choose another, "
+                        "or ask the leader with the operator's key");
     if (rv == MK_ENOTFOUND)
         return mk_fault(fault, rv, "that peer has no vote here; choose a voting member");
+    if (rv != 0 && mk_order_is(g, MK_ORDER_LEADERLESS) && g->ordering->hub(g) != NULL)
+        return mk_fault(fault, rv,
+                        "that member is away or misses its turns, or the lead has moved too often; "
+                        "see `coalition committee`, and try again");
     return rv == 0 ? 0 : mk_fault(fault, rv, "no leader is known here now");
 }
 

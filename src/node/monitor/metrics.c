@@ -16,6 +16,7 @@
 #include "node/node.h"
 #include "node/series.h"
 #include "node/skips.h"
+#include "node/status/ordering.h"
 #include "streams/consumer.h"
 #include "streams/producer.h"
 #include <mosaik/issuance.h>
@@ -296,6 +297,8 @@ struct component_facts {
     struct mk_group_status st;
     struct mk_serve_stats serve;
     struct mk_filestore_status files;
+    struct mk_ordering ordering;
+    uint64_t simplex;
     uint64_t conflicts, writes_blocked, short_of_room, clock_s;
     uint64_t leading, failed, retired, roster, on_roster, time_s, certified_s, expires_s, queued;
 };
@@ -312,7 +315,9 @@ static const struct metric component_metrics[] = {
     {"component_clock_seconds", GAUGE, FACT(clock_s), "This member's own clock, in unix time."},
     {"component_failed", GAUGE, FACT(failed), "1 when this member has stopped."},
     {"component_retired", GAUGE, FACT(retired), "1 once its retirement marker is applied."},
-    {"component_term", GAUGE, FACT(st.term), "Raft's term."},
+    {"component_term", GAUGE, FACT(st.term), "The term of the member that leads."},
+    {"component_simplex", GAUGE, FACT(simplex), "1 when Simplex orders the log, and 0 for Raft."},
+    {"component_view", GAUGE, FACT(ordering.view), "The present view of Simplex; 0 under Raft."},
     {"component_commit_index", GAUGE, FACT(st.commit), "Entries known to be committed."},
     {"component_applied_index", GAUGE, FACT(st.applied), "Entries applied."},
     {"component_last_index", GAUGE, FACT(st.last), "Entries in the log."},
@@ -371,6 +376,8 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
     mk_group_serve_stats(h->group, &f->serve);
     if (mk_group_filestore(h->group) != NULL)
         mk_filestore_status(mk_group_filestore(h->group), &f->files);
+    mk_ordering_of(h->group, &f->ordering);
+    f->simplex = f->ordering.is_simplex;
     f->leading = f->st.state == MK_GROUP_LEADING;
     f->failed = f->st.state == MK_GROUP_FAILED;
     f->conflicts = mk_group_conflicts(h->group);
@@ -416,6 +423,47 @@ static void metrics_put_lags(struct mk_buf *out, const struct component_facts *v
              i++)
             metrics_put_sample(out, "component_member_lag", v[k].subject, "member",
                                metrics_short_hex(peer.b, hex), mk_sub_sat(v[k].st.last, match));
+    }
+}
+
+#undef FACT
+#define FACT(field) FIELD(struct mk_ordering_member, field)
+static const struct metric member_metrics[] = {
+    {"component_member_leads_view", GAUGE, FACT(leads_view),
+     "1 for the leader of the present view."},
+    {"component_member_turns_total", COUNTER, FACT(turns), "Views that a member was to lead."},
+    {"component_member_missed_turns_total", COUNTER, FACT(missed),
+     "Those that ended without its block."},
+    {"component_member_failing", GAUGE, FACT(is_failing),
+     "1 when a linked member has missed half of its recent turns."},
+    {"component_member_conflict", GAUGE, FACT(has_conflict),
+     "1 when evidence shows that a member signed conflicting statements."},
+    {"component_member_awaited", GAUGE, FACT(is_awaited),
+     "1 when a member must upgrade or return before Simplex can begin."},
+};
+
+static void metrics_put_member(struct mk_buf *out, const struct metric *metric,
+                               const struct component_facts *f, const struct mk_ordering_member *m)
+{
+    const json_t *hosts = json_object_get(f->host->of->outline, "hosts");
+    const char *name =
+        json_string_value(json_object_get(json_object_get(hosts, MK_HEX(&m->peer)), "name"));
+    struct mk_subject member = {0};
+
+    mk_buf_put(&member.labels, f->subject->labels.p, f->subject->labels.n);
+    mk_subject_label_id(&member, "member", m->peer.b);
+    mk_subject_label(&member, "owner", mk_str_of(name != NULL ? name : ""));
+    metrics_put_fact(out, metric, &member, m);
+    mk_buf_done(&member.labels);
+}
+
+static void metrics_put_members(struct mk_buf *out, const struct component_facts *v, size_t n)
+{
+    for (size_t m = 0; m < MK_COUNT(member_metrics); m++) {
+        metrics_head_of(out, &member_metrics[m]);
+        for (const struct component_facts *f = v; f < v + n; f++)
+            for (size_t i = 0; (f->simplex || f->ordering.awaits_switch) && i < f->ordering.n; i++)
+                metrics_put_member(out, &member_metrics[m], f, &f->ordering.members[i]);
     }
 }
 
@@ -527,6 +575,7 @@ static void metrics_put_components(struct mk_node *n, struct mk_buf *out)
     }
     metrics_put_refusals(out, v, n_facts);
     metrics_put_lags(out, v, n_facts);
+    metrics_put_members(out, v, n_facts);
     metrics_put_paths(out, v, n_facts);
     metrics_put_timeouts(out, v, n_facts);
     metrics_put_surfaces(out, v, n_facts);

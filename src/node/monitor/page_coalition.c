@@ -4,6 +4,7 @@
  * rosters, operators, links and proposals. Names come from the outline alone. */
 #include "node/page.h"
 #include "node/proposals/parts.h"
+#include "node/status/ordering.h"
 
 #include <internal/outline.h>
 
@@ -103,6 +104,30 @@ static void coalition_update_host(struct mk_node *n, json_t *hosts, struct mk_st
         json_object_set_new(host, "state", json_string(coalition_host_state(n, &peer, dialed)));
 }
 
+static json_t *coalition_committee(const struct mk_host *h)
+{
+    json_t *o =
+        json_pack("{s:o, s:[]}", "id", json_hex(h->deployment.b, MK_PAGE_ID_BYTES), "conflicting");
+    struct mk_ordering x;
+
+    mk_ordering_of(h->group, &x);
+    mk_ordering_put_status(o, &x);
+    for (size_t i = 0; i < x.n; i++)
+        if (x.members[i].has_conflict)
+            json_array_append_new(json_object_get(o, "conflicting"), json_id(&x.members[i].peer));
+    return o;
+}
+
+static json_t *coalition_committees(struct mk_node *n)
+{
+    json_t *list = json_array();
+
+    mk_list_each_of (const struct mk_host, h, &n->hosts, node)
+        if (json_array_size(list) < MK_PAGE_COMPONENTS && mk_host_marker(h).n == 0)
+            json_array_append_new(list, coalition_committee(h));
+    return list;
+}
+
 json_t *mk_page_coalition(struct mk_node *n)
 {
     json_t *o = n->outline != NULL ? json_deep_copy(n->outline)
@@ -119,6 +144,7 @@ json_t *mk_page_coalition(struct mk_node *n)
                                   json_is_true(json_object_get(part, "present")));
         }
     }
+    json_object_set_new(o, "committees", coalition_committees(n));
     json_object_set_new(o, "self", json_id(&n->network->key.peer));
     json_object_set_new(o, "proposals", mk_proposals_json(n->proposals));
     return o;

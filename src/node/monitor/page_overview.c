@@ -1,5 +1,6 @@
 /* page_overview.c - the present state of a node for the operators' page (page.h). */
 #include "codec/scalar.h"
+#include "node/status/ordering.h"
 #include "node/status/stall.h"
 #include "node/caps.h"
 #include "node/code/report.h"
@@ -56,7 +57,8 @@ bool mk_page_slowest(const struct mk_host *h, const struct mk_group_status *st, 
     if (st->state != MK_GROUP_LEADING)
         return false;
     for (unsigned i = 0; mk_group_member(h->group, i, &peer, &linked, &match, detail); i++)
-        if (match < lowest && mk_roster_has(mk_group_roster(h->group), &peer))
+        if (match < lowest && (linked || match > 0) &&
+            mk_roster_has(mk_group_roster(h->group), &peer))
             lowest = match;
     *ret = st->last - lowest;
     return true;
@@ -106,6 +108,24 @@ static void overview_put_tolerance(json_t *o, const struct mk_host *h)
     mk_buf_done(&text);
 }
 
+/* mk_page_coalition() names these members. */
+static void overview_put_ordering(json_t *o, const struct mk_host *h)
+{
+    uint64_t failing = 0, conflicting = 0;
+    struct mk_ordering x;
+
+    mk_ordering_of(h->group, &x);
+    for (size_t i = 0; i < x.n; i++) {
+        failing += x.members[i].is_failing;
+        conflicting += x.members[i].has_conflict;
+    }
+    json_object_set_new(o, "ordering", json_string(x.is_simplex ? "simplex" : "raft"));
+    json_object_set_new(o, "awaits_switch", json_boolean(x.awaits_switch));
+    mk_json_u64(o, "view", x.view);
+    mk_json_u64(o, "members_failing", failing);
+    mk_json_u64(o, "members_conflicting", conflicting);
+}
+
 static void overview_put_health(json_t *o, const struct mk_host *h,
                                 const struct mk_group_status *st)
 {
@@ -151,6 +171,7 @@ static json_t *overview_member(const struct mk_host *h, const struct mk_group_st
 
     overview_put_id(o, "stable_id", &h->stable_id);
     overview_put_health(o, h, st);
+    overview_put_ordering(o, h);
     overview_put_tolerance(o, h);
     mk_json_u64(o, "term", st->term);
     mk_json_u64(o, "election_timeout_ms", st->timeout_ms);

@@ -2,10 +2,14 @@
  *
  * "Healthy" means that one more member may be stopped. The Raft configuration cannot tell that: it
  * lists a stopped member as a voter. So each member must answer for itself, and the leader must
- * hear it too. A driver that keeps data beside the log says whether it has all of it. */
+ * hear it too. A driver that keeps data beside the log says whether it has all of it.
+ *
+ * On Simplex no member knows more than a quorum, so a report that a quorum contradicts counts only
+ * against its sender. */
 #include <internal/following.h>
 #include <internal/code.h>
 #include <internal/code_status.h>
+#include <internal/reports.h>
 #include <internal/skips.h>
 #include <internal/stored_files.h>
 #include <mosaik/health.h>
@@ -23,9 +27,11 @@
 #define HEALTH_SKEW_MS 120000u
 
 struct health_member {
-    struct mk_str address;   /* begins with the peer id */
-    json_t *node;            /* its status; NULL: no answer */
-    const json_t *component; /* in node; NULL: the node does not run it */
+    struct mk_str address;        /* begins with the peer id */
+    json_t *node;                 /* its status; NULL: no answer */
+    const json_t *component;      /* in node; NULL: the node does not run it */
+    const struct mk_reports *all; /* of its committee */
+    bool is_contradicted;
 };
 
 static const char *health_text(const json_t *o, const char *key)
@@ -51,12 +57,14 @@ static int health_find(const json_t *list, const char *key, const char *hex)
 
 static bool health_leads(const struct health_member *m)
 {
-    return strcmp(health_text(m->component, "state"), "leading") == 0;
+    return strcmp(health_text(m->component, "state"), "leading") == 0 && !m->is_contradicted;
 }
 
 static bool health_votes(const struct health_member *m)
 {
-    return health_leads(m) || strcmp(health_text(m->component, "state"), "following") == 0;
+    const char *state = health_text(m->component, "state");
+
+    return strcmp(state, "leading") == 0 || strcmp(state, "following") == 0;
 }
 
 static bool health_is_blocked(const struct health_member *m)
@@ -82,6 +90,8 @@ static bool health_knows_more(const struct health_member *a, const struct health
 {
     static const char *const keys[] = {"epoch", "term", "applied", "last"};
 
+    if (a->is_contradicted != b->is_contradicted)
+        return b->is_contradicted;
     if (health_is_blocked(a) != health_is_blocked(b))
         return health_is_blocked(b);
     if (health_leads(a) != health_leads(b))
@@ -120,6 +130,20 @@ static bool health_is(const struct health_member *m, const char *hex)
     return strncmp(hex, m->address.p, 64) == 0;
 }
 
+static bool health_is_contradicted(const struct health_member *m)
+{
+    static const char *const keys[] = {
+        "epoch", "roster",  "roster_id", "previous_roster_id", "first_roster",
+        "trust", "retired", "settled",   "refuses_growth",     "component"};
+    bool found = health_leads(m) && mk_reports_say_simplex(m->all) &&
+                 (!health_is(m, health_text(m->component, "leader")) ||
+                  mk_reports_contradict(m->all, m->component, "leader"));
+
+    for (size_t i = 0; i < MK_COUNT(keys); i++)
+        found = found || mk_reports_contradict(m->all, m->component, keys[i]);
+    return found;
+}
+
 static bool health_linked_without(const struct health_member *from, const struct health_member *to,
                                   const struct health_member *gone)
 {
@@ -130,17 +154,25 @@ static bool health_linked_without(const struct health_member *from, const struct
             json_is_string(json_object_get(link, "spare_relay")));
 }
 
-/* A leader needs links to a majority, itself included; its followers need none among themselves. */
-static bool health_can_spare(const struct health_member *members, unsigned n,
+/* A leader needs links to a majority, itself included; its followers need none among themselves.
+ * On Simplex it needs a quorum, and one end's word is not enough to deny a link. */
+static bool health_can_spare(const struct mk_health *h, const struct health_member *members,
                              const struct health_member *gone)
 {
-    for (const struct health_member *a = members; a < members + n; a++) {
+    const bool is_simplex = mk_reports_say_simplex(members->all);
+    const uint64_t needed =
+        is_simplex ? health_number(json_object_get(members[h->best].component, "trust"), "quorum")
+                   : h->n / 2 + 1;
+
+    for (const struct health_member *a = members; a < members + h->n; a++) {
         unsigned votes = 1;
 
-        for (const struct health_member *b = members; b < members + n; b++)
-            votes += b != a && b != gone && health_linked_without(a, b, gone) &&
-                     health_linked_without(b, a, gone);
-        if (a != gone && votes > n / 2)
+        for (const struct health_member *b = members; b < members + h->n; b++) {
+            const int ends = health_linked_without(a, b, gone) + health_linked_without(b, a, gone);
+
+            votes += b != a && b != gone && ends >= (is_simplex ? 1 : 2);
+        }
+        if (a != gone && votes >= needed)
             return true;
     }
     return false;
@@ -149,7 +181,7 @@ static bool health_can_spare(const struct health_member *members, unsigned n,
 static void health_judge_links(struct mk_health *h, const struct health_member *members)
 {
     for (unsigned i = 0; i < h->n; i++)
-        if (!health_can_spare(members, h->n, &members[i]))
+        if (!health_can_spare(h, members, &members[i]))
             health_say(h,
                        "without %.16s too few members are linked to each other: give another one "
                        "an address that the rest can dial, or add a relay",
@@ -166,6 +198,8 @@ static void health_judge_leaderless(struct mk_health *h, const struct health_mem
             health_say(h, "no leader answers");
             return;
         }
+        if (members[i].is_contradicted && health_is(&members[i], leader))
+            return; /* health_judge_member() names it */
         is_member |= health_is(&members[i], leader);
     }
     if (leader[0] != '\0' && !is_member)
@@ -178,7 +212,8 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
                                 const struct health_member *best)
 {
     const char *peer = m->address.p;
-    const json_t *seen = health_link(best, m);
+    const json_t *seen =
+        mk_reports_say_simplex(m->all) ? health_link(m, best) : health_link(best, m);
     const char *lacks = health_text(json_object_get(m->component, "driver"), "not_caught_up");
     const struct mk_code_problem *code =
         mk_code_problem_of(mk_code_entry_of(m->node, health_text(best->component, "deployment")));
@@ -199,6 +234,8 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
         health_say(h, "%.16s runs code that is older than its data: upgrade it", peer);
     else if (!health_votes(m))
         health_say(h, "%.16s has no vote (%s)", peer, health_text(m->component, "state"));
+    else if (m->is_contradicted)
+        health_say(h, "the report of %.16s differs from that of a quorum", peer);
     else if (health_leads(best) && (!json_is_true(json_object_get(seen, "linked")) ||
                                     !health_is(best, health_text(m->component, "leader"))))
         health_say(h, "%.16s is not in touch with the leader", peer);
@@ -213,6 +250,9 @@ static void health_check_disk(struct mk_health *h, const struct health_member *m
                    m->address.p);
     else if (health_text(m->component, "disk")[0] != '\0')
         health_say(h, "the disk of %.16s is full: free some space on it", m->address.p);
+    else if (health_text(m->component, "lacks_room")[0] != '\0' &&
+             mk_reports_deny(m->all, "lacks_room"))
+        health_say(h, "%.16s says: %.255s", m->address.p, health_text(m->component, "lacks_room"));
     else if (health_text(m->component, "lacks_room")[0] != '\0')
         health_say(h, "%.255s", health_text(m->component, "lacks_room"));
 }
@@ -322,6 +362,8 @@ static bool health_believes_blocked(const struct mk_health *h, const struct heal
     struct mk_health other = *h;
     size_t claims = 0;
 
+    if (mk_reports_deny(members->all, "writes_blocked"))
+        return false;
     for (unsigned i = 0; i < h->n; i++) {
         const json_t *c = members[i].component;
 
@@ -337,15 +379,12 @@ static bool health_believes_blocked(const struct mk_health *h, const struct heal
 static void health_check_stall(struct mk_health *h, const struct health_member *members,
                                const struct mk_reference *r)
 {
-    const json_t *components[MK_ROSTER_MAX];
     struct mk_peer peers[MK_ROSTER_MAX];
     struct mk_buf text = {0};
 
-    for (unsigned i = 0; i < h->n; i++) {
-        components[i] = members[i].component;
+    for (unsigned i = 0; i < h->n; i++)
         peers[i] = h->members[i].peer;
-    }
-    h->writes_blocked = mk_stall_verdict(&text, components, h->n, peers, r->label);
+    h->writes_blocked = mk_stall_verdict(&text, members->all->v, h->n, peers, r->label);
     if (h->writes_blocked)
         health_say(h, "writes are blocked: %s", mk_buf_text(&text));
     mk_buf_done(&text);
@@ -384,7 +423,10 @@ static void health_check_results(struct mk_health *h, const struct health_member
         const json_t *other =
             json_array_get(json_object_get(members[i].component, "results_differ"), 0);
 
-        if (other != NULL) {
+        if (other != NULL && mk_reports_deny(members->all, "results_differ")) {
+            health_say(h, "%.16s reports differing results, which a quorum does not see",
+                       members[i].address.p);
+        } else if (other != NULL) {
             health_say(h, "the results of %.16s and %.16s differ", members[i].address.p,
                        health_text(other, "peer"));
             return;
@@ -403,9 +445,10 @@ static void health_explain_minority(struct mk_health *h, const struct health_mem
             return;
         }
     }
-    /* A majority elects a leader, which then knows that it lacks a quorum of two thirds. */
+    /* A majority may lack a quorum of two thirds. Under Raft it elects a leader, which says so. */
     for (unsigned i = 0; i < h->n; i++) {
-        const char *cause = health_text(members[i].component, "writes_blocked");
+        const char *cause = health_text(
+            members[i].component, mk_reports_say_simplex(members->all) ? "why" : "writes_blocked");
 
         if (strstr(cause, "the quorum is") != NULL) {
             health_say(h, "no majority of the size that it needs: %.200s", cause);
@@ -434,9 +477,11 @@ static void health_judge(struct mk_health *h, const struct health_member *member
                          const struct mk_reference *r)
 {
     const struct health_member *best = &members[h->best];
+    const bool is_simplex = mk_reports_say_simplex(best->all);
 
     h->epoch = health_number(best->component, "epoch");
-    h->commit = health_number(best->component, "commit");
+    h->commit = is_simplex && h->majority ? mk_reports_median(best->all, "commit")
+                                          : health_number(best->component, "commit");
     h->retired =
         json_is_true(json_object_get(json_object_get(best->component, "retired"), "in_effect"));
     h->edited = health_edited(best->component, r);
@@ -452,8 +497,11 @@ static void health_judge(struct mk_health *h, const struct health_member *member
         health_explain_minority(h, members);
     else if (!health_leads(best))
         health_judge_leaderless(h, members);
-    else if (health_number(best->component, "applied") == 0 ||
-             health_number(best->component, "failed_terms") > 0)
+    else if (is_simplex && (mk_reports_median(best->all, "applied") == 0 ||
+                            mk_reports_median(best->all, "failed_terms") > 0))
+        health_say(h, "its last views have not committed anything");
+    else if (!is_simplex && (health_number(best->component, "applied") == 0 ||
+                             health_number(best->component, "failed_terms") > 0))
         health_say(h, "its leader has not committed in this term yet");
     else if (!json_is_true(json_object_get(best->component, "settled")))
         health_say(h, "a member is being added or removed");
@@ -518,9 +566,22 @@ static struct health_member health_read(struct mk_health_member *ret,
     m.component = json_array_get(components, (size_t)ret->component);
     (void)mk_peer_unhex(&ret->peer, (struct mk_str){a->address.p, 64});
     ret->votes = health_votes(&m);
-    ret->leads = health_leads(&m);
     ret->applied = health_number(m.component, "applied");
     return m;
+}
+
+static void health_choose_best(struct mk_health *h, struct health_member *members)
+{
+    for (unsigned i = 0; i < h->n; i++) {
+        struct health_member *m = &members[i];
+
+        if (m->component == NULL)
+            continue;
+        m->is_contradicted = health_is_contradicted(m);
+        h->members[i].leads = health_leads(m);
+        if (h->best < 0 || health_knows_more(m, &members[h->best]))
+            h->best = (int)i;
+    }
 }
 
 void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t committee,
@@ -528,6 +589,7 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
 {
     struct health_member members[MK_ROSTER_MAX];
     const struct mk_status_answer *a;
+    struct mk_reports reports = {0};
     unsigned connected = 0;
     struct mk_reference successor = *r;
     char hex[MK_ID_HEX];
@@ -551,8 +613,8 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
         struct health_member *m = &members[ret->n];
 
         *m = health_read(&ret->members[ret->n], a, hex);
-        if (m->component != NULL && (ret->best < 0 || health_knows_more(m, &members[ret->best])))
-            ret->best = (int)ret->n;
+        m->all = &reports;
+        reports.v[reports.n++] = m->component;
         ret->with_log += json_is_true(json_object_get(m->component, "has_log"));
         ret->lost += json_is_false(json_object_get(m->component, "has_log")) &&
                      strcmp(health_text(m->component, "state"), "blank") != 0 &&
@@ -561,6 +623,7 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
         connected += health_votes(m) && !health_is_blocked(m) &&
                      strstr(health_text(m->component, "why"), MK_PHRASE_NO_MAJORITY) == NULL;
     }
+    health_choose_best(ret, members);
     ret->majority = connected > ret->n / 2;
     if (ret->best >= 0) /* it may be two thirds */
         ret->majority &=

@@ -1,8 +1,7 @@
 /* status.c - what a node says of itself, as one JSON object: what its network handle says
  * (status_network.c), and each component as it runs here. */
-#include "group/core/order.h"
 #include "collections/certificate.h"
-#include "collections/certificate.h"
+#include "node/status/ordering.h"
 #include "node/status/stall.h"
 #include "node/host/carry.h"
 #include "node/host/freed.h"
@@ -177,6 +176,7 @@ static json_t *status_conflicts_of(const struct mk_host *h)
             json_pack("{s:o, s:s, s:[], s:[], s:[]}", "id", json_id(&id), "between", c->what,
                       keys[MK_BLAME_GUILTY], keys[MK_BLAME_UNSURE], keys[MK_BLAME_CLEARED]);
 
+        json_object_set_new(o, "fork", json_boolean(c->finding == MK_FINDING_FORK));
         for (const struct mk_conflict_signer *s = c->signers; s < c->signers + c->n_signers; s++)
             json_array_append_new(json_object_get(o, keys[s->blame]), json_id(&s->peer));
         json_array_append_new(all, o);
@@ -342,6 +342,7 @@ static json_t *status_component_of(const struct mk_host *h)
     char warning[MK_REASON_MAX], refusal[MK_RULE_MAX];
     struct mk_group_status st;
     json_t *o = json_object();
+    struct mk_ordering ordering;
     struct mk_id roster;
     uint64_t last_term = 0;
 
@@ -353,8 +354,8 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "state", json_string(mk_group_state_name(st.state)));
     json_object_set_new(o, "leader", st.has_leader ? json_id(&st.leader) : json_null());
     mk_json_u64(o, "term", st.term);
-    if (h->group->order.is_open && mk_order_is(h->group, MK_ORDER_LEADERLESS))
-        mk_json_u64(o, "view", mk_order_index(h->group, MK_ORDER_VIEW));
+    mk_ordering_of(h->group, &ordering);
+    mk_ordering_put_status(o, &ordering);
     mk_json_u64(o, "election_timeout_ms", st.timeout_ms);
     mk_json_u64(o, "failed_terms", st.failed_terms);
     mk_json_u64(o, "epoch", st.epoch);

@@ -1,6 +1,6 @@
 // The sections on the coalition, its hosts and its open proposals.
 import {badge, h, hint, table} from './dom.js';
-import {NONE, short} from './format.js';
+import {NONE, nameOf, number, short} from './format.js';
 
 const HOST_LEVELS = {'this node': 'good', 'answers': 'good', 'does not answer': 'critical', 'not contacted': 'neutral'};
 // Controls, direction marks and invisible characters, with which a text could pass for another.
@@ -45,7 +45,30 @@ export function coalition({outline}) {
   ];
 }
 
-export function hosts({outline}) {
+function conduct(c, {peer, failing, must}) {
+  if (c.conflicting.includes(peer)) return badge('critical', 'signed conflicting statements');
+  if (must) return badge('warning', `must ${must}`);
+  return failing ? badge('warning', 'misses its turns') : NONE;
+}
+
+// On Simplex every member has a row. On Raft only those do that need attention.
+function turns(node, outline, c) {
+  const listed = c.turns ?? c.switch_awaits ?? [];
+  const rows = [...listed, ...c.conflicting.filter((peer) => !listed.some((m) => m.peer === peer)).map((peer) => ({peer}))];
+  const share = (part, all) => all ? `${number(part)} of ${number(all)}` : NONE;
+  const view = c.view ? `Simplex, view ${number(c.view)}, led by ${hostName(outline, c.view_leader)}` : '';
+  rows.sort((a, b) => hostName(outline, a.peer).localeCompare(hostName(outline, b.peer)));
+  return rows.length > 0 && h('div', {'data-key': c.id, 'class': 'turns'},
+    h('p', {class: 'title'}, h('b', {}, nameOf(node, c.id)), h('span', {class: 'hint'}, c.ordering === 'raft' ? 'Raft' : view)),
+    table(`Members of ${nameOf(node, c.id)}`, rows, {
+      'Member': (m) => hostName(outline, m.peer),
+      'Missed turns': (m) => share(m.missed, m.total),
+      'Recently': (m) => share(m.recent_missed, m.recent),
+      'Problem': (m) => conduct(c, m),
+    }));
+}
+
+function hostTable(outline) {
   const rows = Object.entries(outline.hosts).filter(([, host]) => host.state).map(([peer, host]) => ({...host, peer}));
   rows.sort((a, b) => hostName(outline, a.peer).localeCompare(hostName(outline, b.peer)));
   return table('Hosts', rows, {
@@ -54,6 +77,10 @@ export function hosts({outline}) {
     'State': (host) => badge(HOST_LEVELS[host.state], host.state),
     'Runs': (host) => outline.parts.filter((part) => part.hosts.includes(host.peer)).map((part) => partName(outline, part)).join(', '),
   }, 'No host is known.');
+}
+
+export function hosts({node, outline}) {
+  return [hostTable(outline), outline.committees.map((c) => turns(node, outline, c))];
 }
 
 function proposal(outline, p) {

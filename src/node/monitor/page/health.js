@@ -6,6 +6,7 @@ const BEHIND_ENTRIES = 10000;
 const SPAN_LAG_MS = 30000;
 const TICKET_NOTICE_MS = 21 * DAY_MS;
 const ASK_STATUS = '“coalition status” says why.';
+const REPLACE = 'a new host runs “coalition host join --replaces NAME”, and the other owners “coalition host agree”.';
 
 const critical = (text, advice) => ({level: 'critical', text, advice});
 const warning = (text, advice) => ({level: 'warning', text, advice});
@@ -42,9 +43,14 @@ export function componentProblems(c) {
     c.members_refused > 0 && warning(`refuses ${plural(c.members_refused, 'member')}`, ASK_STATUS),
     c.stall && critical(`is blocked: ${c.stall.cause}`, sentence(c.stall.advice.replace(/`(.*?)`/g, '“$1”'))),
     !c.stall && c.uncertified_ms > UNCERTIFIED_MS && warning('has uncertified commits', 'Run “coalition committee --check”.'),
+    c.members_conflicting > 0 && critical(`has evidence of conflicting signatures by ${plural(c.members_conflicting, 'member')}`,
+      `See Hosts. Fetch it with “coalition conflicts”. To replace a host, ${REPLACE}`),
+    c.members_failing > 0 && warning(`has ${plural(c.members_failing, 'member')} missing turns`,
+      `See Hosts, and ask the owner to check the disk, load and links. To replace a host, ${REPLACE}`),
+    c.awaits_switch && warning('is still on Raft, where one dishonest leader can stop it', 'See Hosts for who must upgrade or return.'),
     c.behind > BEHIND_ENTRIES && warning('has a member far behind', 'Check that member’s disk and link.'),
     c.damages > 0 && warning('found damaged data', 'Replace this disk.'),
-    c.warning && warning('sees a wrong clock, a copied key or failing elections', '“coalition status” names it.'),
+    c.warning && warning(`sees a wrong clock, a copied key or failing ${c.view ? 'views' : 'elections'}`, '“coalition status” names it.'),
     ...(c.caps ?? []).flatMap(capProblems),
   ].filter(Boolean);
 }

@@ -54,6 +54,7 @@ export function components({node, recent}) {
       'State': componentState,
       'Members': linked,
       'Round trips': (c) => (c.paths ?? []).map(roundTrip).join(', ') || NONE,
+      'Ordering': (c) => ({simplex: 'Simplex', raft: 'Raft'})[c.ordering] ?? NONE,
       'Election timeout': (c) => c.election_timeout_ms ? duration(c.election_timeout_ms) : NONE,
       'Term': (c) => number(c.term),
       'Epoch': (c) => number(c.epoch),

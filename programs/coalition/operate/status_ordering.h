@@ -1,0 +1,17 @@
+/* status_ordering.h - a committee's ordering and its faulty members, for `status`, `committee` and
+ * `doctor`. */
+#ifndef PROGRAMS_STATUS_ORDERING_H
+#define PROGRAMS_STATUS_ORDERING_H
+
+#include "health.h"
+
+/** The keys of mk_reports_ordering(), with the hosts' names, and `faults`: a list of
+ * {kind, peer, what, next}. The advice fits `path`, which the user has named. Given. */
+json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust, const char *path);
+/** Prints those keys of an object that also has `trust`. Unless verbose, a pipe gets only the
+ * faults of members, since scripts read the other lines. */
+void status_print_ordering(const char *indent, const json_t *o, bool verbose);
+/** The same without the faults, so o may be one member's own component. */
+void status_print_turns(const char *indent, const json_t *o);
+
+#endif

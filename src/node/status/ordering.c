@@ -1,0 +1,85 @@
+/* ordering.c - see ordering.h. */
+#include "node/status/ordering.h"
+
+#include "group/certificates/conflicts.h"
+#include "group/core/core.h"
+#include "group/core/order.h"
+#include "state/retirement.h"
+
+#include <internal/levels.h>
+
+#define ORDERING_MISSES_MIN 4u /* fewer may be one slow moment */
+
+static void ordering_observe(struct mk_ordering_member *io, const struct mk_member *m,
+                             bool awaits_switch)
+{
+    const struct mk_order_turns t = m->g->ordering->standing(m).turns;
+
+    io->turns = t.total;
+    io->missed = t.missed;
+    io->recent = t.recent;
+    io->recent_missed = t.recent_missed;
+    io->is_linked = mk_member_is_live(m);
+    io->is_failing =
+        io->is_linked && t.recent_missed >= ORDERING_MISSES_MIN && 2 * t.recent_missed >= t.recent;
+    io->is_awaited = awaits_switch && m->i != m->g->members.self &&
+                     (!io->is_linked || m->newest < MK_PROTOCOL_STATEMENTS);
+}
+
+void mk_ordering_of(struct mk_group *g, struct mk_ordering *ret)
+{
+    const struct mk_roster *roster = mk_group_roster(g);
+    const struct mk_conflict *c;
+
+    *ret = (struct mk_ordering){mk_order_is(g, MK_ORDER_LEADERLESS), .n = roster->peers.n};
+    if (g->order.is_open) {
+        ret->view = mk_order_index(g, MK_ORDER_VIEW);
+        ret->awaits_switch =
+            !ret->is_simplex && mk_state_tolerates_liars(g->st) && !mk_state_retired(g->st);
+    }
+    for (size_t i = 0; i < ret->n; i++) {
+        const struct mk_member *slot = mk_members_find(g, &roster->peers.v[i]);
+        struct mk_ordering_member *m = &ret->members[i];
+
+        m->peer = roster->peers.v[i];
+        m->leads_view = ret->view != 0 && (ret->view - 1) % ret->n == i;
+        if (slot != NULL)
+            ordering_observe(m, slot, ret->awaits_switch);
+        for (unsigned k = 0; (c = mk_group_conflict_at(g, k, NULL)) != NULL; k++)
+            m->has_conflict |= mk_conflict_blame(c, &m->peer) == MK_BLAME_GUILTY;
+    }
+}
+
+static json_t *ordering_turns_json(const struct mk_ordering_member *m)
+{
+    json_t *o = json_pack("{s:o}", "peer", json_id(&m->peer));
+
+    mk_json_u64(o, "total", m->turns);
+    mk_json_u64(o, "missed", m->missed);
+    mk_json_u64(o, "recent", m->recent);
+    mk_json_u64(o, "recent_missed", m->recent_missed);
+    json_object_set_new(o, "failing", json_boolean(m->is_failing));
+    return o;
+}
+
+void mk_ordering_put_status(json_t *io, const struct mk_ordering *o)
+{
+    json_t *rows;
+
+    json_object_set_new(io, "ordering", json_string(o->is_simplex ? "simplex" : "raft"));
+    if (!o->is_simplex && !o->awaits_switch)
+        return;
+    if (o->is_simplex)
+        mk_json_u64(io, "view", o->view);
+    rows = json_array();
+    for (const struct mk_ordering_member *m = o->members; m < o->members + o->n; m++) {
+        if (m->leads_view)
+            json_object_set_new(io, "view_leader", json_id(&m->peer));
+        if (o->is_simplex)
+            json_array_append_new(rows, ordering_turns_json(m));
+        else if (m->is_awaited)
+            json_array_append_new(rows, json_pack("{s:o, s:s}", "peer", json_id(&m->peer), "must",
+                                                  m->is_linked ? "upgrade" : "return"));
+    }
+    json_object_set_new(io, o->is_simplex ? "turns" : "switch_awaits", rows);
+}
