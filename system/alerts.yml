@@ -76,7 +76,19 @@ groups:
         expr: coalition_component_conflicts > 0
         labels: {severity: critical}
         annotations:
-          summary: Members signed two histories. `coalition status` names them, and `coalition conflicts` fetches the evidence.
+          summary: Members signed two histories or conflicting votes. `coalition status` names them, and `coalition conflicts` fetches the evidence.
+      - alert: MemberMissesTurns
+        expr: coalition_component_member_failing == 1 unless ignoring (member, owner) coalition_component_retired == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: A linked member misses its turns to lead. If `coalition status FILE` confirms it, ask its owner, or replace it with `host join` and `host agree`.
+      - alert: StillOnRaft
+        expr: coalition_component_member_awaited == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: One dishonest leader can stop this committee until this member has upgraded or returned.
       - alert: FilesMissing
         expr: coalition_component_files_missing > 0
         for: 30m

@@ -12,6 +12,7 @@ from tap import PATIENCE, Unanswered, skip_all, until
 
 ONLY_FOR_NAMESAKES = {'deployment', 'stable_id'}  # labels
 OF_OTHER_SERVICES = {'Grants per request', 'Age of the last scores'}  # live_served.py has these panels
+OF_OTHER_SERVICES |= {'Missed turns', 'Conflicting signatures'}  # these need Simplex: test/dishonest/live_reports.py
 
 
 def firing(query):

@@ -23,6 +23,7 @@
 #include <mosaik/version.h>
 
 #include <string.h>
+#include <unistd.h>
 
 #define PROBE_MS 2000u
 #define WEB_ADVICE \
@@ -35,6 +36,7 @@ struct round {
     json_t *nodes;               /* health_node() by peer id */
     json_t *deployments;         /* the set of those whose committee was asked */
     json_t *replaced;            /* the set of names of retired committees that have a successor */
+    json_t *orderings;           /* a line for each committee on Simplex */
     uint64_t began_ms, ended_ms; /* every answer was made between these */
 };
 
@@ -403,8 +405,8 @@ static void network_check_tolerance(struct doctor *d, const char *name, const js
     mk_buf_done(&text);
 }
 
-static void network_check_ordering(struct doctor *d, const char *name, const struct health *h,
-                                   const struct mk_trust *trust)
+static void network_check_ordering(struct doctor *d, struct round *r, const char *name,
+                                   const struct health *h, const struct mk_trust *trust)
 {
     json_t *ordering = status_ordering_of(h, trust, d->path), *f;
     size_t i;
@@ -415,6 +417,11 @@ static void network_check_ordering(struct doctor *d, const char *name, const str
                     strcmp(text_at(f, "kind"), "conflict") == 0 ? DOCTOR_PROBLEM : DOCTOR_WARNING,
                     text_at(f, "next"), "%s: %s", name, text_at(f, "what"));
     }
+    if (number_of(ordering, "view") > 0 && isatty(STDOUT_FILENO))
+        json_array_append_new(r->orderings,
+                              json_sprintf("%s is ordered by Simplex; %.16s leads view %lld", name,
+                                           shown_at(ordering, "view_leader"),
+                                           number_of(ordering, "view")));
     json_decref(ordering);
 }
 
@@ -461,8 +468,10 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
     if (conflict != NULL)
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
                     "fetch the evidence with `coalition conflicts @ --key FILE`",
-                    "%s%s has signed two histories",
-                    flag_at(conflict, "fork") ? "" : "a member of ", name);
+                    flag_at(conflict, "fork")
+                        ? "%s has signed two histories"
+                        : "%s has evidence of conflicting signatures, but of no fork",
+                    name);
     if (retired && c->has_successor)
         json_object_set_new(r->replaced,
                             mk_arena_printf(&d->arena, "%s@%.16s", name,
@@ -483,7 +492,7 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
                                                                     : DOCTOR_PROBLEM,
                     network_committee_advice(d, h), "%s: %s", name, v->why);
     if (h->best != NULL && !retired) {
-        network_check_ordering(d, name, h, &c->component.reference.trust);
+        network_check_ordering(d, r, name, h, &c->component.reference.trust);
         network_check_tolerance(d, name, h->best->component);
         doctor_check_skipped(d, name, h->best->component, h->members, h->n);
         doctor_check_older_readers(d, name, h->members, h->n);
@@ -652,6 +661,7 @@ void doctor_check_network(struct doctor *d)
     r.nodes = json_object();
     r.deployments = json_object();
     r.replaced = json_object();
+    r.orderings = json_array();
     network_survey(d, &r);
     if (d->program != NULL)
         network_ask_own_node(d, &r);
@@ -675,6 +685,10 @@ void doctor_check_network(struct doctor *d)
     {
         doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_OK, NULL, "%s was retired by a rotation", name);
     }
+    for (size_t i = 0; i < json_array_size(r.orderings); i++)
+        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_OK, NULL, "%s",
+                    json_string_value(json_array_get(r.orderings, i)));
+    json_decref(r.orderings);
     json_decref(r.replaced);
     json_decref(r.deployments);
     json_decref(r.nodes);

@@ -434,13 +434,13 @@ static int status_ask_one(const struct status_input *in, json_t *nodes)
     return complain_of(rv, &fault);
 }
 
-/** Prints them, unless the output is JSON. true: there is one. */
-static bool status_conflicts(const struct status_input *in, const json_t *spanned,
-                             const json_t *nodes)
+/** Prints them, unless the output is JSON. Returns an exit status. */
+static int status_conflicts(const struct status_input *in, const json_t *spanned,
+                            const json_t *nodes)
 {
     const json_t *all =
         spanned != NULL ? spanned : json_object_get(json_array_get(nodes, 0), "components");
-    bool found = false;
+    bool found = false, is_fork = false;
 
     for (size_t i = 0; i < json_array_size(all); i++) {
         const json_t *c = json_array_get(all, i);
@@ -448,11 +448,16 @@ static bool status_conflicts(const struct status_input *in, const json_t *spanne
             spanned != NULL ? json_incref(json_object_get(c, "conflict")) : status_conflict_at(c);
 
         found = found || conflict != NULL;
+        is_fork = is_fork || flag_at(conflict, "fork");
         if (!in->json)
             status_print_conflict(text_at(c, "component"), conflict);
         json_decref(conflict);
     }
-    return found;
+    if (!found || in->json)
+        return found ? STATUS_CHECK : STATUS_DONE;
+    return complain(
+        STATUS_CHECK, "%s; fetch the evidence with `coalition conflicts`, and see the runbook",
+        is_fork ? "two histories were signed" : "a member signed conflicting statements");
 }
 
 /** Likewise for members whose results differ. */
@@ -590,11 +595,9 @@ int cmd_status(int argc, char **argv)
         status_print_all(&in, spanned, nodes);
     if (rv == 0 && status_none_answered(nodes))
         rv = in.json ? STATUS_TIMEOUT : complain(STATUS_TIMEOUT, "no node answered; %s", advice);
-    else if (rv == 0 && status_conflicts(&in, spanned, nodes))
-        rv = in.json ? STATUS_CHECK
-                     : complain(STATUS_CHECK, "two histories were signed; fetch the evidence with "
-                                              "`coalition conflicts`, and see the runbook");
-    else if (rv == 0 && status_results_differ(&in, spanned, nodes))
+    if (rv == 0)
+        rv = status_conflicts(&in, spanned, nodes);
+    if (rv == 0 && status_results_differ(&in, spanned, nodes))
         rv = in.json
                  ? STATUS_CHECK
                  : complain(STATUS_CHECK, "the members' results differ; " STATUS_RESULTS_ADVICE);

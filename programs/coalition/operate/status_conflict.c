@@ -57,8 +57,7 @@ static bool conflict_may_be_fork(const json_t *component)
 static json_t *conflict_among(const json_t *const *v, size_t n, size_t needed)
 {
     json_t *named, *sure, *unsure, *peer;
-    size_t i, reporters = 0;
-    bool is_fork = false;
+    size_t i, reporters = 0, forks = 0;
 
     for (i = 0; i < n; i++)
         reporters += json_array_size(json_object_get(v[i], "conflicts")) > 0;
@@ -70,7 +69,7 @@ static json_t *conflict_among(const json_t *const *v, size_t n, size_t needed)
     for (i = 0; i < n; i++) {
         conflict_collect(named, v[i], "signed_both");
         conflict_collect(named, v[i], "unsure");
-        is_fork |= conflict_may_be_fork(v[i]);
+        forks += conflict_may_be_fork(v[i]);
     }
     json_array_foreach(named, i, peer)
     {
@@ -81,7 +80,7 @@ static json_t *conflict_among(const json_t *const *v, size_t n, size_t needed)
     }
     json_decref(named);
     return json_pack("{s:I, s:o, s:o, s:b}", "reported_by", (json_int_t)reporters, "signed_both",
-                     sure, "unsure", unsure, "fork", is_fork);
+                     sure, "unsure", unsure, "fork", forks >= mk_min(needed, reporters));
 }
 
 json_t *status_conflict_of(const struct health *h, const struct mk_trust *trust)
@@ -112,8 +111,9 @@ void status_print_conflict(const char *component, const json_t *conflict)
 
     if (conflict == NULL)
         return;
-    printf("conflict in %s: %lld member%s evidence of two histories", component, n,
-           n == 1 ? " holds" : "s hold");
+    printf("conflict in %s: %lld member%s evidence of %s", component, n,
+           n == 1 ? " holds" : "s hold",
+           flag_at(conflict, "fork") ? "two histories" : "conflicting signatures, but of no fork");
     conflict_print_peers("signed both", json_object_get(conflict, "signed_both"));
     conflict_print_peers("signed both, but may have crossed over",
                          json_object_get(conflict, "unsure"));

@@ -3,56 +3,91 @@
 #include "host_names.h"
 #include "owners.h"
 #include "status_conflict.h"
-#include "target.h"
+#include "membership/membership.h"
+
+#include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-/* Takes what and next. peer may be NULL. */
-static void ordering_add_fault(json_t *faults, const char *kind, const char *peer, json_t *what,
-                               json_t *next)
-{
-    json_t *o =
-        json_pack("{s:s, s:s?, s:o, s:o}", "kind", kind, "peer", peer, "what", what, "next", next);
+struct ordering_review {
+    json_t *faults;
+    json_t *membership; /* the file of a society's directory; NULL elsewhere */
+    struct mk_arena arena;
+};
 
-    health_put_name(o);
-    json_array_append_new(faults, o);
+/* NULL: it has none. A society has no names in its coalition file. */
+static const char *ordering_name(const struct ordering_review *r, const char *peer)
+{
+    const json_t *hosts = json_object_get(json_object_get(r->membership, "status"), "hosts");
+
+    for (size_t i = 0; i < json_array_size(hosts); i++)
+        if (strcmp(text_at(json_array_get(hosts, i), "peer"), peer) == 0)
+            return shown_at(json_array_get(hosts, i), "name");
+    return host_name_of(peer);
 }
 
-static json_t *ordering_advise_replacement(const char *before, const char *peer, bool is_society)
+/* Gives an object with a `peer` its `host_name`, and returns how a message refers to it. */
+static const char *ordering_label(struct ordering_review *r, json_t *io)
 {
-    const char *name = host_name_of(peer);
+    const char *peer = text_at(io, "peer"), *name = ordering_name(r, peer);
 
-    if (is_society)
-        return json_sprintf("%s replace it: see `coalition society add-host --help` and `coalition "
-                            "society remove --help`",
-                            before);
-    return json_sprintf("%s replace it: a new host runs `coalition host join HANDSHAKE --at "
-                        "ADDRESS --replaces %s`, and the other owners `coalition host agree NODE`",
-                        before, name != NULL ? name : peer);
+    if (name == NULL)
+        return mk_arena_printf(&r->arena, "%.16s", peer);
+    json_object_set_new(io, "host_name", json_string(name));
+    return mk_arena_printf(&r->arena, "%s (%.16s)", name, peer);
 }
 
-static void ordering_find_misses(json_t *faults, json_t *turns, bool is_society)
+/* `what` lacks its subject: that peer, or for NULL the committee. */
+static void ordering_add_fault(struct ordering_review *r, const char *kind, const char *peer,
+                               const char *what, const char *next)
+{
+    json_t *o = json_pack("{s:s, s:s?, s:s}", "kind", kind, "peer", peer, "next", next);
+
+    json_object_set_new(o, "what",
+                        json_sprintf("%s %s", peer != NULL ? ordering_label(r, o) : "it", what));
+    json_array_append_new(r->faults, o);
+}
+
+static const char *ordering_advise_replacement(struct ordering_review *r, const char *before,
+                                               const char *peer)
+{
+    const char *name = ordering_name(r, peer);
+
+    if (r->membership != NULL)
+        return mk_arena_printf(&r->arena,
+                               "%s replace it: an admin runs `coalition society add-host`, and the "
+                               "other hosts' owners `coalition society remove DIR %s --host`",
+                               before, name != NULL ? name : "NAME");
+    return mk_arena_printf(
+        &r->arena,
+        "%s replace it: a new host runs `coalition host join HANDSHAKE --at ADDRESS --replaces "
+        "%s`, and the other owners `coalition host agree NODE`",
+        before, name != NULL ? name : peer);
+}
+
+static void ordering_find_misses(struct ordering_review *r, json_t *turns)
 {
     for (size_t i = 0; i < json_array_size(turns); i++) {
         json_t *t = json_array_get(turns, i);
         const char *peer = text_at(t, "peer");
 
-        health_put_name(t);
+        (void)ordering_label(r, t);
         if (flag_at(t, "failing"))
             ordering_add_fault(
-                faults, "missed_turns", peer,
-                json_sprintf("%.16s is linked, but missed %lld of its last %lld turns to lead",
-                             peer, number_of(t, "recent_missed"), number_of(t, "recent")),
-                ordering_advise_replacement("ask its owner to check its disk, load and links, or",
-                                            peer, is_society));
+                r, "missed_turns", peer,
+                mk_arena_printf(&r->arena,
+                                "is linked, but missed %lld of its last %lld turns to lead",
+                                number_of(t, "recent_missed"), number_of(t, "recent")),
+                ordering_advise_replacement(
+                    r, "ask its owner to check its disk, load and links, or", peer));
     }
 }
 
 /* A member that has been replaced needs no more advice. */
-static void ordering_find_conflicts(json_t *faults, const struct health *h,
-                                    const struct mk_trust *trust, bool is_society)
+static void ordering_find_conflicts(struct ordering_review *r, const struct health *h,
+                                    const struct mk_trust *trust)
 {
     json_t *conflict = status_conflict_of(h, trust);
     const json_t *guilty = json_object_get(conflict, "signed_both");
@@ -62,58 +97,62 @@ static void ordering_find_conflicts(json_t *faults, const struct health *h,
 
         for (size_t i = 0; i < json_array_size(guilty); i++)
             if (json_equal(json_array_get(guilty, i), json_object_get(m->node, "peer")))
-                ordering_add_fault(
-                    faults, "conflict", peer,
-                    json_sprintf("%.16s signed conflicting votes or histories", peer),
-                    ordering_advise_replacement("keep the evidence, and", peer, is_society));
+                ordering_add_fault(r, "conflict", peer, "signed conflicting statements",
+                                   ordering_advise_replacement(r, "keep the evidence, and", peer));
         if (conflict == NULL && json_array_size(json_object_get(m->component, "conflicts")) > 0)
-            ordering_add_fault(
-                faults, "unconfirmed", peer,
-                json_sprintf("%.16s reports evidence of a conflict that a quorum does not have",
-                             peer),
-                json_string("fetch it with `coalition conflicts`, and verify it with `coalition "
-                            "check conflict`"));
+            ordering_add_fault(r, "unconfirmed", peer,
+                               "reports evidence of a conflict that a quorum does not have",
+                               "fetch it with `coalition conflicts`, and verify it with `coalition "
+                               "check conflict`");
     }
     json_decref(conflict);
 }
 
-static void ordering_find_awaited(json_t *faults, json_t *awaited)
+static void ordering_find_awaited(struct ordering_review *r, json_t *awaited)
 {
-    struct mk_buf next = {0}, named = {0};
+    struct mk_buf next = {0};
 
     if (awaited == NULL)
         return;
     for (size_t i = 0; i < json_array_size(awaited); i++) {
         json_t *m = json_array_get(awaited, i);
 
-        health_put_name(m);
-        mk_buf_printf(&next, "%.16s must %s; ", text_at(m, "peer"), text_at(m, "must"));
+        mk_buf_printf(&next, "%s must %s; ", ordering_label(r, m), text_at(m, "must"));
     }
     mk_buf_put_str(&next, "it switches to Simplex once all members are upgraded and linked");
-    host_names_put(&named, mk_buf_text(&next));
-    ordering_add_fault(faults, "raft", NULL,
-                       json_string("it is still on Raft, where one dishonest leader can stop it"),
-                       mk_json_string(mk_buf_text(&named)));
+    ordering_add_fault(r, "raft", NULL, "is still on Raft, where one dishonest leader can stop it",
+                       mk_buf_text(&next));
     mk_buf_done(&next);
-    mk_buf_done(&named);
 }
 
 json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust, const char *path)
 {
-    const enum target_kind kind = target_kind_of(path);
-    const bool is_society = kind == TARGET_SOCIETY || kind == TARGET_AGENT;
-    json_t *o = mk_reports_ordering(&h->reports, &h->verdict), *faults = json_array();
+    struct ordering_review r = {json_array()};
+    json_t *o = mk_reports_ordering(&h->reports, &h->verdict);
 
+    r.membership = json_load_file(mk_arena_printf(&r.arena, "%s/" MEMBERSHIP_STATE, path), 0, NULL);
     if (!health_is_retired(h)) {
-        ordering_find_conflicts(faults, h, trust, is_society);
-        ordering_find_misses(faults, json_object_get(o, "turns"), is_society);
-        ordering_find_awaited(faults, json_object_get(o, "switch_awaits"));
+        ordering_find_conflicts(&r, h, trust);
+        ordering_find_misses(&r, json_object_get(o, "turns"));
+        ordering_find_awaited(&r, json_object_get(o, "switch_awaits"));
     }
-    json_object_set_new(o, "faults", faults);
+    json_object_set_new(o, "faults", r.faults);
+    json_decref(r.membership);
+    mk_arena_done(&r.arena);
     return o;
 }
 
-void status_print_turns(const char *indent, const json_t *o)
+static void ordering_print_host(const json_t *turns, const char *peer)
+{
+    const char *name = "";
+
+    for (size_t i = 0; i < json_array_size(turns); i++)
+        if (strcmp(text_at(json_array_get(turns, i), "peer"), peer) == 0)
+            name = text_at(json_array_get(turns, i), "host_name");
+    printf(name[0] != '\0' ? "%s (%.16s)" : "%s%.16s", name, peer);
+}
+
+static void ordering_print_turns(const char *indent, const json_t *o)
 {
     const json_t *turns = json_object_get(o, "turns");
 
@@ -121,15 +160,18 @@ void status_print_turns(const char *indent, const json_t *o)
         return;
     printf("%sordering: %s", indent,
            strcmp(text_at(o, "ordering"), "simplex") == 0 ? "Simplex" : "Raft");
-    if (number_of(o, "view") > 0)
-        print_named("; view %lld, led by %.16s; it takes %zu to stop it", number_of(o, "view"),
-                    shown_at(o, "view_leader"), owners_tolerance(o).to_stop);
+    if (number_of(o, "view") > 0) {
+        printf("; it takes %zu to stop it; view %lld, led by ", owners_tolerance(o).to_stop,
+               number_of(o, "view"));
+        ordering_print_host(turns, shown_at(o, "view_leader"));
+    }
     printf("\n");
     for (size_t i = 0; i < json_array_size(turns); i++) {
         const json_t *t = json_array_get(turns, i);
 
-        print_named("%s  %.16s missed %lld of %lld turns", indent, shown_at(t, "peer"),
-                    number_of(t, "missed"), number_of(t, "total"));
+        printf("%s  ", indent);
+        ordering_print_host(turns, text_at(t, "peer"));
+        printf(" missed %lld of %lld turns", number_of(t, "missed"), number_of(t, "total"));
         if (number_of(t, "missed") > 0 && number_of(t, "recent") > 0)
             printf(", and %lld of the last %lld", number_of(t, "recent_missed"),
                    number_of(t, "recent"));
@@ -143,12 +185,12 @@ void status_print_ordering(const char *indent, const json_t *o, bool verbose)
     const bool shows_all = verbose || isatty(STDOUT_FILENO);
 
     if (shows_all)
-        status_print_turns(indent, o);
+        ordering_print_turns(indent, o);
     for (size_t i = 0; i < json_array_size(faults); i++) {
         const json_t *f = json_array_get(faults, i);
 
         if (shows_all || json_is_string(json_object_get(f, "peer")))
-            print_named("%swarning: %s\n%s  %s\n", indent, text_at(f, "what"), indent,
-                        text_at(f, "next"));
+            printf("%swarning: %s\n%s  %s\n", indent, text_at(f, "what"), indent,
+                   text_at(f, "next"));
     }
 }

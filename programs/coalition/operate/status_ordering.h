@@ -11,7 +11,5 @@ json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust,
 /** Prints those keys of an object that also has `trust`. Unless verbose, a pipe gets only the
  * faults of members, since scripts read the other lines. */
 void status_print_ordering(const char *indent, const json_t *o, bool verbose);
-/** The same without the faults, so o may be one member's own component. */
-void status_print_turns(const char *indent, const json_t *o);
 
 #endif

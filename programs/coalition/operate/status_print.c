@@ -3,7 +3,6 @@
 #include "host_names.h"
 #include "owners.h"
 #include "status_driver.h"
-#include "status_ordering.h"
 #include "status_upgrade.h"
 
 #include <internal/code_status.h>
@@ -466,10 +465,8 @@ static void status_print_components(const json_t *node, bool verbose, const stru
     {
         status_print_component(c, shown);
         status_print_code(mk_code_entry_of(node, text_at(c, "deployment")), verbose);
-        if (verbose) {
+        if (verbose)
             status_print_roster(c);
-            status_print_turns("    ", c);
-        }
     }
     json_decref(shown);
 }

@@ -140,6 +140,7 @@ struct mk_sx {
         uint64_t join_ns;            /* when it stops waiting for agreement; 0: it does not wait */
         uint64_t request_ns[MK_MEMBERS_MAX]; /* when that slot has its whole allowance again */
         uint64_t barred_ns[MK_MEMBERS_MAX];  /* before which no member may ask for that slot */
+        uint64_t ousted_ns[MK_MEMBERS_MAX];  /* the same, if only others have objected */
         bool was_offered, objects;           /* by the present holder; this member, to it */
         uint64_t progress_ns;                /* before which no further Stored is sent */
         bool can_work;

@@ -49,8 +49,10 @@ void mk_sx_count_turns(struct mk_sx *x, uint64_t parent, uint64_t view)
         const struct mk_member *m = mk_members_find(x->g, &x->current->peers[(v - 1) % n]);
         const uint64_t missed = (view - v + n - 1) / n;
         const bool took_one = (view - v) % n == 0;
-        /* An absence of either side is not held against a member that has returned. */
-        const bool is_excused = !mk_sx_can_sign(m) || x->reads.goal == 0;
+        /* An absence of either side is not held against a member that has returned, unless
+         * that member has kept the role meanwhile. */
+        const bool is_excused =
+            (!mk_sx_can_sign(m) && (m == NULL || !mk_sx_holds_term(m))) || x->reads.goal == 0;
         struct mk_sx_turns *turns = &x->current->turns[(v - 1) % n];
         struct mk_sx_misses *run;
 
@@ -60,10 +62,7 @@ void mk_sx_count_turns(struct mk_sx *x, uint64_t parent, uint64_t view)
         if (m == NULL)
             continue;
         run = &x->peers[m->i].misses;
-        /* An absence of either side is not held against a member that has returned, unless
-         * that member has kept the role meanwhile. */
-        if ((view - v) % n == 0 || (!mk_sx_can_sign(m) && !mk_sx_holds_term(m)) ||
-            x->reads.goal == 0)
+        if (took_one || is_excused)
             *run = (struct mk_sx_misses){0};
         else
             *run = (struct mk_sx_misses){run->n + missed, run->n > 0 ? run->first_ns : now, now};

@@ -171,9 +171,12 @@ static void role_begin_term(struct mk_sx *x, uint64_t term)
 {
     const struct mk_member *old = x->role.term != 0 ? role_holder(x, x->role.term) : NULL;
 
-    if (old != NULL && old != role_self(x) && mk_sx_can_sign(old) &&
-        (x->role.objects || !x->role.was_offered))
-        x->role.barred_ns[old->i] = mk_now(x->g->env) + ROLE_BAR_NS;
+    if (old != NULL && old != role_self(x) && mk_sx_can_sign(old)) {
+        if (x->role.objects)
+            x->role.barred_ns[old->i] = mk_now(x->g->env) + ROLE_BAR_NS;
+        else if (!x->role.was_offered)
+            x->role.ousted_ns[old->i] = mk_now(x->g->env) + ROLE_BAR_NS;
+    }
     x->role.term = term;
     x->role.offer_ns = x->role.join_ns = 0;
     x->role.was_offered = x->role.objects = false;
@@ -220,7 +223,10 @@ void mk_sx_role_received(struct mk_member *m, const struct mk_sx_role *r)
     struct mk_sx *x = m->g->simplex;
     struct mk_sx_peer *p = &x->peers[m->i];
 
-    x->role.was_offered |= m == x->role.hub && r->wants > x->role.term;
+    if (r->wants > r->backs && mk_peer_eq(&r->names, &m->peer)) {
+        x->role.was_offered |= x->current != NULL && mk_sx_holds_term(m);
+        x->role.ousted_ns[m->i] = 0; /* the others' reports have overtaken its offer */
+    }
     if (p->role.backs == 0) /* it may have dropped ours, while its log was not open */
         p->told_role = (struct mk_sx_role){0};
     p->role = *r;
@@ -268,7 +274,7 @@ static int role_admit_request(struct mk_sx *x, uint64_t *io_slots, const struct 
     const uint64_t paid_ns = mk_max(now, x->role.request_ns[asker->i]) + ROLE_REQUEST_PAUSE_NS;
 
     for (unsigned i = 0; i < x->g->members.n; i++)
-        if (now < x->role.barred_ns[i])
+        if (now < mk_max(x->role.barred_ns[i], x->role.ousted_ns[i]))
             *io_slots &= ~(UINT64_C(1) << i);
     if (role_next(x, *io_slots) == 0)
         return MK_EREFUSED;
