@@ -36,9 +36,10 @@ static void check_texts(const struct mk_tolerance *t)
     described(&text, MK_TOLERANCE_SENTENCES, t, NULL);
     snprintf(expected, sizeof expected, "%zu must sign, so %zu may be down", t->quorum, t->spare);
     assert_int_equal(strstr(mk_buf_text(&text), expected) != NULL, t->spare > 0);
-    snprintf(expected, sizeof expected,
-             "It takes %zu dishonest hosts to forge data, %zu to show two histories, and 1 to stop",
-             t->to_forge, t->to_fork);
+    snprintf(
+        expected, sizeof expected,
+        "It takes %zu dishonest hosts to forge data, %zu to show two histories, and %zu to stop",
+        t->to_forge, t->to_fork, t->to_stop);
     assert_non_null(strstr(
         mk_buf_text(&text),
         t->to_forge > 1 ? expected : "one host alone can forge data, show two histories or stop"));
@@ -51,6 +52,7 @@ static void test_every_size_and_trust(void **state)
 {
     static const size_t majority[] = {1, 2, 2, 3, 3, 4, 4, 5, 5, 6, 6, 7, 7, 8, 8};
     static const size_t two_thirds[] = {1, 2, 2, 3, 4, 4, 5, 6, 6, 7, 8, 8, 9, 10, 10};
+    static const size_t to_stop[] = {1, 1, 1, 2, 2, 2, 3, 3, 3, 4, 4, 4, 5, 5, 5};
     static const size_t half[] = {1, 1, 2, 2, 3, 3, 4, 4, 5, 5, 6, 6, 7, 7, 8};
 
     (void)state;
@@ -64,6 +66,9 @@ static void test_every_size_and_trust(void **state)
             assert_int_equal(t.spare, n - t.quorum);
             assert_int_equal(t.to_forge, rule == MK_TRUST_ALL ? 1 : half[n - 1]);
             assert_int_equal(t.to_fork, rule == MK_TRUST_ALL ? 1 : least_overlap(n, t.quorum));
+            assert_int_equal(t.to_stop, rule == MK_TRUST_TWO_THIRDS ? to_stop[n - 1]
+                                        : n == 2                    ? 1
+                                                                    : t.to_fork);
             check_texts(&t);
         }
     }
