@@ -3,9 +3,13 @@
 #include "group/core/core.h"
 #include "group/core/distance.h"
 #include "group/core/hub_int.h"
+#include "state/statements.h"
 
 #include <stdio.h>
 #include <string.h>
+
+#define MEMBERS_FAR_NS \
+    MK_S /* a round trip that no honest member needs unless the others are slow too */
 
 uint64_t mk_members_forward_id(struct mk_group *g)
 {
@@ -52,13 +56,36 @@ static const struct mk_link *members_link(const struct mk_group *g, unsigned i)
     return m->up && m->conv != NULL ? m->conv->link : NULL;
 }
 
+uint64_t mk_members_majority_patience_ns(const struct mk_group *g, uint32_t least_ms,
+                                         unsigned trips)
+{
+    const size_t others = mk_roster_majority(&g->reseat.roster) - 1;
+    uint64_t sorted[MK_MEMBERS_MAX] = {0};
+    size_t n = 0, at;
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_link *l = members_link(g, i);
+        const uint64_t ns = mk_link_patience_ns(l, least_ms, trips);
+
+        if (l == NULL || !g->members.v[i]->in_roster || mk_link_is_silent(l))
+            continue;
+        for (at = n++; at > 0 && sorted[at - 1] > ns; at--)
+            sorted[at] = sorted[at - 1];
+        sorted[at] = ns;
+    }
+    return others == 0 || n < others ? least_ms * MK_MS : sorted[others - 1];
+}
+
 uint64_t mk_members_patience_ns(const struct mk_group *g, uint32_t least_ms, unsigned trips)
 {
     uint64_t most = least_ms * MK_MS;
 
     for (unsigned i = 0; i < g->members.n; i++)
         most = mk_max(most, mk_link_patience_ns(members_link(g, i), least_ms, trips));
-    return most;
+    if (most <= trips * MEMBERS_FAR_NS || !mk_state_log_is_untrusted(g->st))
+        return most;
+    return mk_min(most, mk_max(trips * MEMBERS_FAR_NS,
+                               mk_members_majority_patience_ns(g, least_ms, 2 * trips)));
 }
 
 uint64_t mk_members_transfer_ns(const struct mk_group *g)

@@ -1,5 +1,6 @@
 /* links.c - sending to the other members, and what their links allow. */
 #include "group/core/core.h"
+#include "group/core/distance.h"
 #include "group/simplex/driver_int.h"
 
 #define LINKS_ROOM_BYTES (256u << 10) /* held for a member; above it, inputs and repairs wait */
@@ -125,6 +126,6 @@ uint64_t mk_sx_timeout_ns(const struct mk_sx *x)
     const uint32_t least_ms =
         g->options.election_ms > 0 ? g->options.election_ms : LINKS_TIMEOUT_MS;
 
-    return mk_link_patience_ns(mk_members_majority_link(g), least_ms, LINKS_TIMEOUT_TRIPS) +
+    return mk_members_majority_patience_ns(g, least_ms, LINKS_TIMEOUT_TRIPS) +
            LINKS_TIMEOUT_SYNCS * links_quorum_sync_ns(x);
 }
