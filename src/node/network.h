@@ -82,7 +82,7 @@ struct mk_bond_probe {
     bool asking, known; /* known: one runs it, or nobody can tell */
     bool elsewhere;     /* all that are linked run another */
     size_t next;        /* of the roster's peers */
-    size_t n_asked;
+    size_t n_asked, n_silent;
     struct mk_peer peer;
     struct mk_conv *greeting, *behind;
     unsigned close;

@@ -225,11 +225,22 @@ static void answers_on_change(struct mk_client *c, struct mk_bytes pc)
     mk_arena_done(&arena);
 }
 
+/* Two liars could send a call to each other for ever, so it follows such advice only once. */
+static bool answers_has_moved(const struct mk_client *c)
+{
+    const struct mk_client_call *oldest;
+
+    if (c->component.trust.rule == MK_TRUST_ALL || c->n_calls == 0)
+        return false;
+    oldest = mk_container_of(c->calls.next, struct mk_client_call, node);
+    return oldest->overdue > 0 || oldest->began_ns < c->moved_ns;
+}
+
 /* The member passes our commands on, and names the leader. Members that disagree about who leads do
  * not send us round faster than MOVE_MS. */
 static void answers_on_leader(struct mk_client *c, struct mk_bytes to)
 {
-    if (to.n != sizeof c->leader.b ||
+    if (to.n != sizeof c->leader.b || answers_has_moved(c) ||
         (c->moved_ns != 0 && mk_now(c->env) < c->moved_ns + MOVE_MS * MK_MS))
         return;
     memcpy(c->leader.b, to.p, sizeof c->leader.b);

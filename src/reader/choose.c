@@ -219,8 +219,21 @@ bool mk_chooser_has_other(struct mk_chooser *c, const struct mk_peer *peer)
     return false;
 }
 
-uint64_t mk_chooser_patience_ns(const struct mk_chooser *c, const struct mk_peer *peer,
-                                uint32_t least_ms, unsigned trips)
+bool mk_chooser_distrusts(struct mk_chooser *c, const struct mk_peer *peer)
+{
+    return c->component->trust.rule != MK_TRUST_ALL && mk_chooser_has_other(c, peer);
+}
+
+unsigned mk_chooser_doublings(const struct mk_chooser *c, unsigned misses, unsigned most)
+{
+    const size_t liars =
+        c->component->trust.rule != MK_TRUST_ALL ? (chooser_newest_peers(c)->n - 1) / 3 : 0;
+
+    return (unsigned)mk_min(misses / mk_max(liars, 1), most);
+}
+
+uint64_t mk_chooser_patience_ns(struct mk_chooser *c, const struct mk_peer *peer, uint32_t least_ms,
+                                unsigned trips)
 {
     const struct mk_peers *peers = chooser_newest_peers(c);
     const size_t n = mk_min(peers->n, MK_ROSTER_MAX);
@@ -234,6 +247,8 @@ uint64_t mk_chooser_patience_ns(const struct mk_chooser *c, const struct mk_peer
             sorted[at] = sorted[at - 1];
         sorted[at] = ns;
     }
+    if (mk_chooser_distrusts(c, peer)) /* it chooses its round trip, by answering pings late */
+        return mk_max(sorted[n / 2], least_ms * MK_MS);
     return mk_max(sorted[n / 2], mk_link_patience_ns(mk_net_link(c->net, peer), least_ms, trips));
 }
 

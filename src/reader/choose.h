@@ -55,9 +55,15 @@ bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char det
 struct mk_link *mk_chooser_pick(struct mk_chooser *c);
 /** Is there a member besides `peer` that could be tried now? */
 bool mk_chooser_has_other(struct mk_chooser *c, const struct mk_peer *peer);
-/** mk_link_patience_ns() of `peer`, or of the farthest of the nearest majority if that is more. */
-uint64_t mk_chooser_patience_ns(const struct mk_chooser *c, const struct mk_peer *peer,
-                                uint32_t least_ms, unsigned trips);
+/** The same, and `peer` may lie. Its reasons for a delay then do not count. */
+bool mk_chooser_distrusts(struct mk_chooser *c, const struct mk_peer *peer);
+/** How often a wait has doubled once so many members were too slow. It does so only after as many
+ * as may lie, so that liars do not lengthen it for each other. */
+unsigned mk_chooser_doublings(const struct mk_chooser *c, unsigned misses, unsigned most);
+/** mk_link_patience_ns() of the farthest of the nearest majority, or of `peer` if that is more and
+ * it is not distrusted. */
+uint64_t mk_chooser_patience_ns(struct mk_chooser *c, const struct mk_peer *peer, uint32_t least_ms,
+                                unsigned trips);
 /** Picks `peer` from now on, if it could be picked now; false: it could not. */
 bool mk_chooser_prefer(struct mk_chooser *c, const struct mk_peer *peer);
 /** When one that failed may be tried again, ns; UINT64_MAX: only a new link helps. */

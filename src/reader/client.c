@@ -29,7 +29,11 @@
  * That doubles with each member, and large commands add the time of a slow line. */
 #define OVERDUE_MS 5000u
 #define OVERDUE_TRIPS 12u
-#define OVERDUE_BYTES_PER_MS 4u
+/* Where members may lie, a command has two and a half of Simplex's timeouts instead. An honest
+ * member may need two, for a liar's turns. */
+#define OVERDUE_SIGNED_MS 750u
+#define OVERDUE_SIGNED_TRIPS 10u
+#define OVERDUE_SIGNED_DOUBLINGS 6u
 
 void mk_client_enter(struct mk_client *c)
 {
@@ -272,6 +276,11 @@ static void client_open_conv(struct mk_client *c, struct mk_link *link)
         client_lose_member(c, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);
 }
 
+static bool client_signs(const struct mk_client_call *k)
+{
+    return k->client->component.trust.rule != MK_TRUST_ALL && !k->query;
+}
+
 static void client_send(struct mk_client *c)
 {
     uint64_t now = mk_now(c->env);
@@ -281,7 +290,7 @@ static void client_send(struct mk_client *c)
         put_off = put_off || k->put_off > 0;
         if (!k->with_member && !k->begun.is_held && k->again_ns <= now && !c->blocked &&
             !c->moving) {
-            bool signs = c->component.trust.rule != MK_TRUST_ALL && !k->query;
+            const bool signs = client_signs(k);
 
             if (signs && !mk_signing_can_send(k))
                 continue;
@@ -396,18 +405,22 @@ static struct mk_client_call *client_oldest(const struct mk_client *c)
 
 /* A call with a short timeout keeps half of it for another member. The result is exact only if it
  * is not after until_ns, which saves a look at every member's link for each call. */
-static uint64_t client_overdue_ns(const struct mk_client *c, uint64_t until_ns)
+static uint64_t client_overdue_ns(struct mk_client *c, uint64_t until_ns)
 {
     const struct mk_client_call *k = client_oldest(c);
-    const uint32_t ms = (uint32_t)mk_min(OVERDUE_MS, mk_max(k->timeout_ms / 2, SILENT_MS));
+    const unsigned most = client_signs(k) ? OVERDUE_SIGNED_DOUBLINGS : STUCK_DOUBLINGS;
+    const unsigned trips = client_signs(k) ? OVERDUE_SIGNED_TRIPS : OVERDUE_TRIPS;
+    const uint32_t ms = (uint32_t)mk_min(client_signs(k) ? OVERDUE_SIGNED_MS : OVERDUE_MS,
+                                         mk_max(k->timeout_ms / 2, SILENT_MS));
     size_t bytes;
 
     if (c->oldest_ns + ms * MK_MS > until_ns)
         return UINT64_MAX;
     bytes = mk_max(client_bytes_out(c), k->request.n);
     return c->oldest_ns +
-           (mk_chooser_patience_ns(&c->chooser, &c->peer, ms, OVERDUE_TRIPS) << k->overdue) +
-           (bytes >= MK_EXEC_LARGE ? bytes / OVERDUE_BYTES_PER_MS * MK_MS : 0);
+           (mk_chooser_patience_ns(&c->chooser, &c->peer, ms, trips)
+            << mk_chooser_doublings(&c->chooser, k->overdue, most)) +
+           (bytes >= MK_EXEC_LARGE ? bytes / MK_SLOW_LINE_BYTES_PER_MS * MK_MS : 0);
 }
 
 static void client_arm(struct mk_client *c)
@@ -456,7 +469,7 @@ static void client_leave_unhelpful(struct mk_client *c)
     if (c->conv == NULL || k == NULL)
         return;
     if (mk_now(c->env) >= client_overdue_ns(c, mk_now(c->env))) {
-        k->overdue += k->overdue < STUCK_DOUBLINGS;
+        k->overdue++;
         c->oldest_ns = mk_now(c->env);
     } else if (k->put_off < 2 || client_bytes_out(c) > 0) {
         return;

@@ -7,6 +7,7 @@
 #include <mosaik/world.h>
 
 #define MK_CALL_SAID_MAX 200u
+#define MK_SLOW_LINE_BYTES_PER_MS 4u
 
 /** One conversation under "surface" for single keys of one map, or for its ranges. */
 struct mk_lookups {

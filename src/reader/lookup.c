@@ -145,9 +145,14 @@ static int lookup_check_fresh(struct mk_lookups *l, const struct get *g,
     return mk_reader_fresh(newest, mk_wall_ms(l->client->env), g->max_age_ms, reterr);
 }
 
+static unsigned lookups_doublings(const struct mk_lookups *l)
+{
+    return mk_chooser_doublings(&l->chooser, l->misses, DOUBLINGS);
+}
+
 static void lookup_try_next_member(struct mk_lookups *l, const char *why)
 {
-    l->misses += l->misses < DOUBLINGS;
+    l->misses++;
     lookup_drop_member(l, MK_CLOSE_NONE, why, /* lied= */ false);
 }
 
@@ -161,7 +166,7 @@ static void lookup_on_stale(struct mk_lookups *l, struct get *g)
     if (g->stale_ns == 0)
         g->stale_ns = now;
     if (now - g->stale_ns >= mk_chooser_patience_ns(&l->chooser, &l->peer, ms, LOOKUP_TRIPS)
-                                 << l->misses &&
+                                 << lookups_doublings(l) &&
         mk_chooser_has_other(&l->chooser, &l->peer)) {
         lookup_try_next_member(l, g->said.text);
         return;
@@ -483,15 +488,27 @@ static void lookups_free(struct mk_lookups *l)
     mk_free(l);
 }
 
+/* A liar can claim a transfer for ever. So the first members that are asked get time only for the
+ * bytes that have come. */
+static uint64_t lookups_excused_ns(struct mk_lookups *l)
+{
+    const uint64_t claimed_ns = mk_max(l->heard_ns, mk_link_transfer_ns(l->conv->link));
+    const uint64_t earned_ms = mk_conv_arriving(l->conv).bytes / MK_SLOW_LINE_BYTES_PER_MS;
+
+    return lookups_doublings(l) < DOUBLINGS && mk_chooser_distrusts(&l->chooser, &l->peer)
+               ? mk_min(claimed_ns, l->heard_ns + earned_ms * MK_MS)
+               : claimed_ns;
+}
+
 static uint64_t lookups_silent_ns(struct mk_lookups *l)
 {
     const struct get *oldest = mk_container_of(l->gets.next, struct get, node);
     const uint64_t ms = mk_chooser_has_other(&l->chooser, &l->peer)
                             ? mk_min(LOOKUP_SILENT_MS, mk_max(oldest->timeout_ms / 2, AGAIN_MS))
-                                  << l->misses
+                                  << lookups_doublings(l)
                             : LOOKUP_SILENT_MS << DOUBLINGS;
 
-    return mk_max(l->heard_ns, mk_link_transfer_ns(l->conv->link)) +
+    return lookups_excused_ns(l) +
            mk_chooser_patience_ns(&l->chooser, &l->peer, (uint32_t)ms, LOOKUP_TRIPS);
 }
 

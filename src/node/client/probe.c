@@ -5,7 +5,9 @@
  * that nobody serves. Both are answered in their order: when the second is refused and the first is
  * not, the deployment is run there, whether or not we are admitted. A member that does not run it
  * refuses the first by name, and the next one is asked. When all that are linked said so, the bond
- * is not ready, and they are asked again every second: the component may be on its way. */
+ * is not ready, and they are asked again every second: the component may be on its way.
+ *
+ * Where members may lie, one that does not answer soon is passed over. */
 #include "reader/behind.h"
 #include "reader/client_int.h"
 #include "node/client/carried.h"
@@ -15,7 +17,9 @@
 #include <string.h>
 
 #define AGAIN_MS 1000u
-#define NOBODYS "any?" /* no service has this name */
+#define PROBE_SILENT_MS 150u     /* and as much again for each member that was passed over */
+#define PROBE_SILENT_MAX_NS MK_S /* whatever its link claims */
+#define NOBODYS "any?"           /* no service has this name */
 
 static void probe_ask_next(struct mk_bond *b);
 
@@ -29,6 +33,7 @@ static void probe_ended(struct mk_bond *b, bool elsewhere)
     struct mk_bond_probe *p = &b->probe;
     bool news = elsewhere && !p->elsewhere;
 
+    mk_timer_stop(&p->again);
     p->asking = false;
     p->known = !elsewhere;
     p->elsewhere = elsewhere;
@@ -36,7 +41,7 @@ static void probe_ended(struct mk_bond *b, bool elsewhere)
         mk_timer_start(b->network->env, &p->again, mk_now(b->network->env) + AGAIN_MS * MK_MS);
     if (elsewhere)
         mk_carried_doubt(b);
-    if (news)
+    if (news && p->close != MK_CLOSE_NONE)
         mk_bond_note(b, &p->peer, p->close, p->detail);
     mk_bond_advance(b);
 }
@@ -82,6 +87,24 @@ static void probe_behind_closed(struct mk_conv *c, unsigned close, const char *d
     probe_ended(b, /* elsewhere= */ false);
 }
 
+static void probe_close(struct mk_bond_probe *p)
+{
+    if (p->greeting != NULL)
+        mk_conv_close(p->greeting, MK_CLOSE_NONE, NULL);
+    if (p->behind != NULL)
+        mk_conv_close(p->behind, MK_CLOSE_NONE, NULL);
+    p->greeting = p->behind = NULL;
+}
+
+static void probe_limit_wait(struct mk_bond *b, const struct mk_link *link)
+{
+    struct mk_env *e = b->network->env;
+    const uint64_t ns = mk_min(mk_link_patience_ns(link, PROBE_SILENT_MS, 2), PROBE_SILENT_MAX_NS);
+
+    if (b->component.trust.rule != MK_TRUST_ALL)
+        mk_timer_start(e, &b->probe.again, mk_now(e) + ns * (1 + b->probe.n_silent));
+}
+
 static int probe_greet(struct mk_bond *b, struct mk_link *link)
 {
     static const struct mk_conv_cbs greeting = {.message = probe_greeting_answered,
@@ -104,7 +127,7 @@ static int probe_greet(struct mk_bond *b, struct mk_link *link)
     return rv;
 }
 
-/* The next member that is linked; behind the last, all that were asked run something else. */
+/* The next member that is linked; behind the last, all that answered run something else. */
 static void probe_ask_next(struct mk_bond *b)
 {
     struct mk_bond_probe *p = &b->probe;
@@ -115,13 +138,14 @@ static void probe_ask_next(struct mk_bond *b)
         if (link == NULL)
             continue;
         p->n_asked++;
+        probe_limit_wait(b, link);
         if (probe_greet(b, link) == 0)
             return;
         mk_bond_probe_end(b); /* the link is full, or going: nothing is known */
         probe_ended(b, /* elsewhere= */ false);
         return;
     }
-    probe_ended(b, /* elsewhere= */ p->close == MK_CLOSE_OTHER_DEPLOYMENT);
+    probe_ended(b, /* elsewhere= */ p->n_asked > 2 * p->n_silent);
 }
 
 void mk_bond_probe_begin(struct mk_bond *b)
@@ -136,15 +160,25 @@ void mk_bond_probe_begin(struct mk_bond *b)
         return;
     }
     p->asking = true;
-    p->next = p->n_asked = 0;
+    p->next = p->n_asked = p->n_silent = 0;
     p->close = MK_CLOSE_NONE;
     probe_ask_next(b);
 }
 
 static void probe_again_cb(struct mk_timer *t)
 {
-    mk_bond_probe_begin(
-        mk_container_of(mk_container_of(t, struct mk_bond_probe, again), struct mk_bond, probe));
+    struct mk_bond_probe *p = mk_container_of(t, struct mk_bond_probe, again);
+    struct mk_bond *b = mk_container_of(p, struct mk_bond, probe);
+
+    if (!p->asking) {
+        mk_bond_probe_begin(b);
+    } else if (mk_bond_linked(b) < 2) {
+        probe_limit_wait(b, NULL);
+    } else {
+        p->n_silent++;
+        probe_close(p);
+        probe_ask_next(b);
+    }
 }
 
 void mk_bond_probe_init(struct mk_bond *b)
@@ -156,11 +190,7 @@ void mk_bond_probe_end(struct mk_bond *b)
 {
     struct mk_bond_probe *p = &b->probe;
 
-    if (p->greeting != NULL)
-        mk_conv_close(p->greeting, MK_CLOSE_NONE, NULL);
-    if (p->behind != NULL)
-        mk_conv_close(p->behind, MK_CLOSE_NONE, NULL);
-    p->greeting = p->behind = NULL;
+    probe_close(p);
     mk_timer_stop(&p->again);
     p->asking = p->known = p->elsewhere = false;
 }
