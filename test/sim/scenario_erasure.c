@@ -1,6 +1,7 @@
 /* An erased text leaves every member's disk by itself, whatever crashes meanwhile, and reaches no
  * new member or reader. */
 #include "collections/surface.h"
+#include "group/simplex/driver_int.h"
 #include "group/upkeep/purge.h"
 #include "group/transport/replica.h"
 #include "readers.h"
@@ -235,6 +236,61 @@ static void test_simplex_never_logs_a_queued_copy_again(void **state)
     world_use_simplex(false);
 }
 
+/* The leader's block reaches one other member. Both store it, and the leader crashes. A later
+ * block then has the same text. */
+static void skip_a_block_with_secret(struct cluster *c)
+{
+    const struct mk_simplex_status before = mk_sx_status(cluster_group(c, 0)->simplex);
+    const unsigned leader = before.leader, voter = (leader + 2) % c->n;
+    const struct mk_sx *x = cluster_group(c, voter)->simplex;
+    struct mk_sx_header header;
+
+    world_partition(c->w, 1u << leader | 1u << voter);
+    assert_int_equal(cluster_command_as(c, leader, POSTING_SESSION, 1, "post " SECRET, 1000, NULL),
+                     MK_ETIMEDOUT);
+    assert_true(disk_has_secret(c, leader) && disk_has_secret(c, voter));
+    assert_false(surfaces_have_secret(mk_group_surfaces(x->g)));
+    world_crash(c->w, leader);
+    world_break(c->w, leader, (leader + 1) % c->n);
+    world_break(c->w, leader, (leader + 3) % c->n);
+    world_heal(c->w);
+    assert_int_equal(post_secret(c, voter), 0);
+    assert_true(x->current->tip.view > before.view);
+    assert_int_equal(mk_sx_log_find(x, &header, x->current->roster.epoch, before.view), 0);
+}
+
+/* That leader returns before the erasure, right after it, or when the others have cut their logs.
+ */
+static void test_a_skipped_block_is_purged(void **state)
+{
+    (void)state;
+    world_use_simplex(true);
+    for (unsigned returns = 0; returns < 3; returns++) {
+        struct cluster *c = cluster_new(&(struct cluster_options){
+            .seed = 30 + returns, .n = 4, .trust = MK_TRUST_MAJORITY, .machine = poster_new});
+        unsigned leader;
+
+        command(c, "post first");
+        world_run(c->w, 2000);
+        leader = mk_sx_status(cluster_group(c, 0)->simplex).leader;
+        skip_a_block_with_secret(c);
+        if (returns == 0)
+            world_restart(c->w, leader);
+        world_run(c->w, 5000);
+        command(c, "erase 2");
+        world_run(c->w, returns == 2 ? MINUTE_MS : 0);
+        if (returns > 0)
+            world_restart(c->w, leader);
+        for (unsigned round = 0; round < 2; round++) {
+            for (unsigned i = 0; i < c->n; i++)
+                assert_purged(c, i);
+            assert_true(cluster_write_many(c, c->n));
+        }
+        cluster_free(c);
+    }
+    world_use_simplex(false);
+}
+
 static void test_a_retry_is_not_applied_again(void **state)
 {
     struct cluster *c = cluster_with_secret((struct cluster_options){.seed = 7});
@@ -332,6 +388,7 @@ int main(void)
         cmocka_unit_test(test_a_replica_drops_it),
         cmocka_unit_test(test_an_old_member_prevents_it),
         cmocka_unit_test(test_simplex_never_logs_a_queued_copy_again),
+        cmocka_unit_test(test_a_skipped_block_is_purged),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
