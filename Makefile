@@ -89,8 +89,8 @@ screenshot:
 
 demo:
 	@tools/setup test
-	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT) examples/integrator
-	@$(PLAY) demos/basics.py --integrator $(BUILD)/examples/integrator
+	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT) examples/integrator test/dishonest/coalition-dishonest
+	@$(PLAY) demos/basics.py --integrator $(BUILD)/examples/integrator --dishonest $(BUILD)/test/dishonest/coalition-dishonest
 
 demo-society:
 	@tools/setup test npm $$([ "$$(id -u)" != 0 ] || echo sandbox)

@@ -19,6 +19,7 @@ from typing import Any
 
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'harness'))
+import hosts_bed
 import program
 from program import PROGRAM, ROOT, Up
 from tap import until
@@ -41,8 +42,8 @@ def ask(*args: str) -> Any:
 
 
 class Demo:
-    def __init__(self, directory: str, integrator: str | None) -> None:
-        self.folder, self.integrator = directory, integrator
+    def __init__(self, directory: str, integrator: str | None, dishonest: str | None) -> None:
+        self.folder, self.integrator, self.dishonest = directory, integrator, dishonest
         self.dir = os.path.join(directory, "state")
         self.local = os.path.join(self.dir, "local.toml")
         self.number = 0
@@ -178,6 +179,28 @@ class Demo:
         atlas = until(agree, "all three members to agree")
         self.say(f"three members at commit {atlas[0]['surfaces'][0]['index']} of the cards, log index {atlas[0]['applied']}")
 
+    def lie(self) -> None:
+        if not self.dishonest:
+            return
+        self.step("start a map on four hosts with majority trust; one of them turns dishonest, and writes continue")
+        with hosts_bed.temporary_hosts() as hosts:
+            hosts.found(["north", "south", "east", "west"], "--quorum", "two-thirds", first=[self.dishonest])
+            liar, = hosts.program
+            hosts_bed.misbehave(liar, "censors abstains equivocates")
+            self.say(f"{liar} now drops writes, signs no results, and sends each member a different block")
+            for number in range(1, 5):
+                began = time.monotonic()
+                output("put", hosts_bed.FILE, "note", f"number {number}", "--key", "operator.key", "--timeout", "60")
+                self.say(f"write {number} is certified after {int((time.monotonic() - began) * 1000)} ms")
+            self.expect("number 4" in output("get", hosts_bed.FILE, "note", "--timeout", "60"), "the last write is missing")
+            witness = next(host for host in hosts.nodes if host != liar)
+
+            def is_convicted() -> bool:
+                hosts_bed.put("more")  # an idle committee gives it no turn
+                return hosts.peer[liar] in json.dumps(hosts.own(witness)["conflicts"])
+            until(is_convicted, "evidence of the lie")
+            self.say(f"no owner had to act, and {witness} holds two conflicting votes that {liar} signed")
+
     def stop(self) -> None:
         self.step("stop it: Ctrl-C ends every process cleanly")
         status = self.up.stop()
@@ -188,7 +211,7 @@ class Demo:
 
     def play(self) -> None:
         for part in (self.freeze, self.start, self.verify, self.bind, self.read, self.modules, self.integrate,
-                     self.kill, self.lost):
+                     self.kill, self.lost, self.lie):
             part()
 
 
@@ -212,9 +235,10 @@ Ctrl-C stops it.""", flush=True)
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--integrator", metavar="FILE", help="also run this build of examples/integrator.c")
-    integrator = parser.parse_args().integrator
+    parser.add_argument("--dishonest", metavar="FILE", type=os.path.abspath, help="also run a host with this build of test/dishonest")
+    options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="coalition-demo-") as directory:
-        demo = Demo(directory, integrator)
+        demo = Demo(directory, options.integrator, options.dishonest)
         try:
             demo.play()
             if sys.stdout.isatty():

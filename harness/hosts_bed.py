@@ -1,9 +1,12 @@
 """Hosts that run the map `notes`, set up with the commands of docs/tutorials/hosts.md. It works in the present directory."""
+import contextlib
 import json
 import os
 import pty
+import re
 import subprocess
 import tempfile
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -45,6 +48,19 @@ def put(value: str) -> None:
     until(lambda: run('put', FILE, 'k', value, '--key', 'operator.key', '--timeout', 10).status == 0, f'the write of {value}')
 
 
+def misbehave(host: str, lies: str) -> None:
+    """For a host that runs the program of test/dishonest."""
+    with open(f'{host}.log', 'a', encoding='utf-8') as log:
+        print('is asked to misbehave:', lies, file=log)
+    Path('next.misbehaviour').write_text(lies, encoding='utf-8')
+    os.replace('next.misbehaviour', f'{host}.misbehaviour')
+
+
+def told(host: str) -> set[str]:
+    """The lies that it has told since the last misbehave()."""
+    return set(re.findall(r'misbehaves: (\w+)', Path(f'{host}.log').read_text(encoding='utf-8').rpartition('is asked to misbehave')[2]))
+
+
 class Hosts:
     """Each host's directory has its name. A faulty program reads the file HOST.misbehaviour."""
 
@@ -57,7 +73,8 @@ class Hosts:
     def place(self, host: str) -> tuple[object, ...]:
         return '--dir', host, '--listen', f'127.0.0.1:{self.port[host]}', '--http', self.port[host] + 1
 
-    def found(self, hosts: list[str], *options: str) -> None:
+    def found(self, hosts: list[str], *options: str, first: Sequence[str] = ()) -> None:
+        """The first hosts of the roster run the programs of `first`. They lead first, and clients dial them first."""
         Path('author.toml').write_text(MAP, encoding='utf-8')
         must('key', 'new', 'operator.key')
         contacts = []
@@ -66,6 +83,7 @@ class Hosts:
             made = ask('host', 'init', f'127.0.0.1:{self.port[host]}', '--name', host, '--dir', host)
             self.peer[host] = made['peer']
             contacts.append(made['contact'])
+        self.program.update(zip(sorted(hosts, key=self.peer.__getitem__), first))
         must('compose', 'organism', 'notes', 'author.toml', '--key', 'operator.key', *options, '--hosts', *contacts, '-o', FILE)
         for host in hosts:
             must('host', 'configure', FILE, '--found', *self.place(host))
@@ -98,17 +116,22 @@ class Hosts:
         return ask('status', '--node', f'{host}/node.toml')['nodes'][0]['components'][0]
 
 
-def play_on_hosts(cases: list[Any]) -> int:
-    """Each case gets the Hosts, and builds on the cases before it. Returns how many failed."""
-    hosts, before = Hosts(), os.getcwd()
-    with tempfile.TemporaryDirectory(prefix='coalition-hosts-') as folder:
-        os.chdir(folder)
+@contextlib.contextmanager
+def temporary_hosts() -> Iterator[Hosts]:
+    """Changes to a new directory meanwhile."""
+    hosts = Hosts()
+    with tempfile.TemporaryDirectory(prefix='coalition-hosts-') as folder, contextlib.chdir(folder):
         try:
-            failed = play(cases, hosts, go_on=False)
-            for host in hosts.nodes if failed else ():
-                for line in Path(f'{host}.log').read_text(encoding='utf-8').splitlines()[-8:]:
-                    print(f'# {host}: {line}')
-            return int(failed)
+            yield hosts
         finally:
             hosts.kill(*hosts.nodes)
-            os.chdir(before)
+
+
+def play_on_hosts(cases: list[Any]) -> int:
+    """Each case gets the Hosts, and builds on the cases before it. Returns how many failed."""
+    with temporary_hosts() as hosts:
+        failed = play(cases, hosts, go_on=False)
+        for host in hosts.nodes if failed else ():
+            for line in Path(f'{host}.log').read_text(encoding='utf-8').splitlines()[-8:]:
+                print(f'# {host}: {line}')
+        return int(failed)

@@ -33,6 +33,8 @@ python_loads_library = sanitizer == 'none' or (sanitizer.contains('address') and
 if not python_loads_library
   python_env += 'MK_NO_PYTHON_LIBRARY=1' # for tests that need it only in some cases
 endif
+subdir('sim')
+subdir('dishonest')
 subdir('dist')
 subdir('docs')
 subdir('files')
@@ -40,7 +42,6 @@ subdir('page')
 subdir('wire')
 subdir('program')
 subdir('released')
-subdir('sim')
 subdir('model')
 subdir('unit')
 subdir('io')

@@ -25,7 +25,7 @@ if get_option('b_sanitize') == 'none'  # its Python loads the library
 endif
 test('troubleshooting', python, args: [files('test_troubleshooting.py'), coalition_exe], env: harness_env,
      protocol: 'tap', suite: 'program')
-test('demo', python, args: [apart, files('../../demos/basics.py'), '--integrator', integrator_exe],
+test('demo', python, args: [apart, files('../../demos/basics.py'), '--integrator', integrator_exe, '--dishonest', dishonest_exe],
      env: ['COALITION=' + coalition_exe.full_path()], depends: coalition_exe, suite: 'program', timeout: 300)
 test('page_rotation', python, args: [apart, files('run_page.py', '../../docs/how-to/rotation.md'), coalition_exe],
      protocol: 'tap', suite: ['program', 'heavy'], timeout: 600)

@@ -25,7 +25,7 @@ CRITICAL = (
     'model',
     'store', 'store_crash', 'store_damage', 'store_snapshots', 'store_crash_encrypted', 'store_purge_encrypted',
     'live_kills', 'live_disks', 'live_ledger',
-    'swarm_trust', 'liars_four', 'liars_three',
+    'swarm_trust', 'liars_four', 'liars_three', 'live_dishonest',
     'live_wasm_sandbox', 'live_wasm_bursts',
     'python_threads', 'python_pauses',
     'rust_lint',

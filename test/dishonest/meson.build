@@ -1,0 +1,19 @@
+# A member that lies (lies.h). It is never installed.
+dishonest_wraps = []
+foreach name : ['mk_simplex_new', 'mk_simplex_free', 'mk_simplex_retire', 'mk_simplex_turn', 'mk_member_send',
+                'mk_member_send_late', 'mk_member_send_all', 'mk_net_service', 'mk_exec_say', 'mk_credit_emit']
+  dishonest_wraps += '-Wl,--wrap=' + name
+endforeach
+dishonest_lib = static_library('dishonest', 'ordering.c', 'serving.c', dependencies: headers_dep)
+dishonest_exe = executable('coalition-dishonest', 'program.c', objects: coalition_objects, link_whole: dishonest_lib,
+  link_args: dishonest_wraps, include_directories: inc, dependencies: [organisms_dep, mosaik_dep, jansson_dep])
+
+test('scenario_dishonest',
+  executable('scenario_dishonest', 'scenario_dishonest.c', '../sim/liars/signatures.c', include_directories: inc,
+             link_whole: dishonest_lib, link_with: readers_lib, dependencies: [mosaik_dep, sim_dep, cmocka_dep],
+             link_args: dishonest_wraps + cheap_signatures),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+foreach name : ['live_dishonest', 'live_dishonest_sizes']
+  test(name, python, args: [apart, files(name + '.py'), coalition_exe, dishonest_exe], protocol: 'tap',
+       suite: ['live', 'heavy'], timeout: 600, priority: 1)
+endforeach
