@@ -1,13 +1,16 @@
 """Four validators of CometBFT with its in-memory kvstore, which `tools/outside install cometbft` builds."""
+import dataclasses
 import json
 import re
 import subprocess
 from collections.abc import Mapping
 from pathlib import Path
 
+import far_servers
 from harness import Bench, Figures, Skip, measure
 from peers import OUTSIDE
 from servers import Servers, wait_for
+from wan import Wan
 
 PROGRAM = OUTSIDE / 'cometbft' / 'bin' / 'cometbft'
 VALIDATORS = 4
@@ -33,31 +36,35 @@ def configure(file: Path, settings: Mapping[str, object]) -> None:
 
 
 class CometBft(Servers):
-    """Validators and clients share a network namespace that has only loopback."""
+    """Validators and clients share a network namespace that has only loopback. `timeouts_ms` are keys of [consensus]."""
 
-    def __init__(self, bench: Bench, gossip_ms: float, commit_ms: float) -> None:
+    net = '127.0.0'  # validator i has the address i + 1 in it
+
+    def __init__(self, bench: Bench, gossip_ms: float, commit_ms: float, **timeouts_ms: float) -> None:
         super().__init__(bench)
-        self.tuning = {'consensus.peer_gossip_sleep_duration': f'{gossip_ms}ms', 'consensus.timeout_commit': f'{commit_ms}ms'}
+        times = {'peer_gossip_sleep_duration': gossip_ms, 'timeout_commit': commit_ms, **timeouts_ms}
+        self.tuning = {f'consensus.{key}': f'{ms}ms' for key, ms in times.items()}
 
-    def isolate(self) -> None:
+    def isolate(self) -> list[list[str]]:
+        """What goes before a command of each validator, and then of the client."""
         holder = subprocess.Popen(['unshare', '--map-root-user', '--net', 'sh', '-ec', 'ip link set lo up; echo; exec cat'],
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
         self.processes.append(holder)
         if not (holder.stdout and holder.stdout.readline()):
             raise Skip('needs iproute2, and the right to create a network namespace')
-        self.inside = ['nsenter', f'--target={holder.pid}', '--user', '--net', '--preserve-credentials']
+        return [['nsenter', f'--target={holder.pid}', '--user', '--net', '--preserve-credentials']] * (VALIDATORS + 1)
 
     def start(self) -> None:
         if not PROGRAM.exists():
             raise Skip('needs `tools/outside install cometbft`')
-        self.isolate()
-        subprocess.run([*self.inside, PROGRAM, 'testnet', '--home', self.dir, '--o', self.dir, '--v', str(VALIDATORS),
-                        '--starting-ip-address', '127.0.0.1'], check=True, capture_output=True)
-        for i in range(VALIDATORS):
-            home, host = self.dir / f'node{i}', f'tcp://127.0.0.{i + 1}'
+        *self.inside, self.desk = self.isolate()
+        subprocess.run([*self.desk, PROGRAM, 'testnet', '--home', self.dir, '--o', self.dir, '--v', str(VALIDATORS),
+                        '--starting-ip-address', f'{self.net}.1'], check=True, capture_output=True)
+        for i, inside in enumerate(self.inside):
+            home, host = self.dir / f'node{i}', f'tcp://{self.net}.{i + 1}'
             configure(home / 'config/config.toml',
                       {**LEAN, **self.tuning, 'p2p.laddr': f'{host}:{P2P_PORT}', 'rpc.laddr': f'{host}:{RPC_PORT}'})
-            self.spawn([*self.inside, str(PROGRAM), 'start', '--home', str(home)], GOGC='400')
+            self.spawn([*inside, str(PROGRAM), 'start', '--home', str(home)], GOGC='400')
         wait_for('all validators to sign', lambda: min(map(self.height, range(VALIDATORS))) >= 5 or None)
         wait_for('a link between each two validators', lambda: self.link_ends() == VALIDATORS * (VALIDATORS - 1) or None)
 
@@ -65,7 +72,20 @@ class CometBft(Servers):
         return int(json.loads((self.dir / f'node{i}/data/priv_validator_state.json').read_text())['height'])
 
     def link_ends(self) -> int:
-        return len(subprocess.check_output([*self.inside, 'ss', '-Htn', 'state', 'established']).splitlines())
+        return sum(len(subprocess.check_output([*inside, 'ss', '-Htn', 'state', 'established']).splitlines())
+                   for inside in set(map(tuple, self.inside)))
 
     def client(self, mode: str, *args: object, **env: str) -> Figures:
-        return measure([*self.inside, *self.bench.command('cometbft_load', mode, RPC_PORT, *args)], PIDS=self.pids(), **env)
+        return measure([*self.desk, *self.bench.command('cometbft_load', mode, f'{self.net}.1', RPC_PORT, *args)],
+                       PIDS=self.pids(), **env)
+
+
+class FarCometBft(CometBft):
+    """Each validator has a host of the network, and its state in that network's folder."""
+
+    def __init__(self, bench: Bench, wan: Wan, gossip_ms: float, commit_ms: float) -> None:
+        super().__init__(dataclasses.replace(bench, dir=wan.dir), gossip_ms, commit_ms)
+        self.wan, self.net = wan, wan.ip['m0'].rpartition('.')[0]
+
+    def isolate(self) -> list[list[str]]:
+        return [self.wan.command(host) for host in (*far_servers.members(VALIDATORS), 'desk')]

@@ -1,6 +1,6 @@
 /* cometbft_load.c - runs a workload (workload.h) of writes against CometBFT's kvstore, without TLS.
  *
- *     cometbft_load MODE PORT ARGUMENT...
+ *     cometbft_load MODE HOST PORT ARGUMENT...
  *
  * A write is a broadcast_tx_async on its client's WebSocket, and ends with the event that reports
  * its commit. All clients share one subscription. broadcast_tx_commit would make the validator
@@ -110,9 +110,9 @@ static void cometbft_turn(unsigned ms)
     loopback_turn(clients, n_clients, ms, cometbft_parse);
 }
 
-static int cometbft_connect(struct loopback_client *c, uint16_t port)
+static int cometbft_connect(struct loopback_client *c, const char *host, uint16_t port)
 {
-    const int fd = loopback_connect(port);
+    const int fd = loopback_connect_to(host, port);
     char answer[1024] = "";
 
     mk_buf_put_str(&c->out, "GET /websocket HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\n"
@@ -129,18 +129,18 @@ static int cometbft_connect(struct loopback_client *c, uint16_t port)
 
 int main(int argc, char **argv)
 {
-    if (argc < 3) {
-        fprintf(stderr, "usage: cometbft_load MODE PORT ARGUMENT...\n");
+    if (argc < 4) {
+        fprintf(stderr, "usage: cometbft_load MODE HOST PORT ARGUMENT...\n");
         return 2;
     }
     snprintf(run, sizeof run, "run-%ld-", (long)getpid());
     n_clients = workload_clients();
     for (unsigned i = 0; i < n_clients; i++)
-        clients[i].fd = cometbft_connect(&clients[i], (uint16_t)strtoul(argv[2], NULL, 10));
+        clients[i].fd = cometbft_connect(&clients[i], argv[2], (uint16_t)strtoul(argv[3], NULL, 10));
     cometbft_call(clients, "subscribe", "tm.event='Tx'");
     while (!subscribed)
         cometbft_turn(10);
     workload =
         (struct workload){.write = cometbft_write, .turn = cometbft_turn, .keys = workload_keys()};
-    return workload_run(&workload, argv[1], argc - 3, argv + 3);
+    return workload_run(&workload, argv[1], argc - 4, argv + 4);
 }

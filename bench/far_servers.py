@@ -95,8 +95,8 @@ class Ours(Side):
     def term(self) -> int:
         return max(int(self.status(i)['term']) for i in range(len(self.hosts)))
 
-    def client(self, mode: str, *args: object, to: list[int] | None = None) -> Figures:
-        return measure(self.wan, 'desk', *self.b.command('kv_load', mode, len(self.hosts), PORT, *args), env=self.env)
+    def client(self, mode: str, *args: object, to: list[int] | None = None, **env: str) -> Figures:
+        return measure(self.wan, 'desk', *self.b.command('kv_load', mode, len(self.hosts), PORT, *args), env=self.env | env)
 
 
 class Etcd(Side):

@@ -1,10 +1,23 @@
 """Certified writes of four members with trust = "majority". Each client has its own key and one write outstanding."""
-from cometbft import VALIDATORS, CometBft
+import signal
+
+from cometbft import VALIDATORS, CometBft, FarCometBft
+from far_servers import Ours, network
 from harness import Bench, Figures
 from servers import WARM_S, Committee
 
 TARGETS = {1: '>= 10', 64: '>= 4'}  # by the number of clients
 TUNINGS = [(2, 5), (1, 0), (1, 2), (2, 15)]  # CometBFT's gossip sleep and commit timeout, in ms
+STOPS = {'frozen': signal.SIGSTOP, 'killed': signal.SIGKILL}
+# CometBFT waits for a proposer as long as we do. With its defaults, each missed turn would cost 4 s.
+TIMEOUTS_MS = {'timeout_propose': 300, 'timeout_prevote': 10, 'timeout_precommit': 10}
+FAR_MS = 80
+FAR_TUNING = (2, 0)
+FAR_WARM_S = 1.5
+
+
+def who(clients: int) -> str:
+    return f'{clients} client{"s" * (clients > 1)}'
 
 
 def writes(servers: Committee | CometBft, clients: int) -> Figures:
@@ -35,10 +48,9 @@ def rows_cometbft(b: Bench) -> None:
     """CometBFT's kvstore verifies no writer, and a write's answer has no proof."""
     trials = {tuning: trial(b, tuning) for tuning in TUNINGS[:1 if b.quick else None]}
     for clients, needed in TARGETS.items():
-        who = f'{clients} client{"s" * (clients > 1)}'
         best = max(trials, key=lambda tuning: trials[tuning][clients])
         for (gossip_ms, commit_ms), rates in trials.items():
-            b.row(f'CometBFT, {who}: gossip {gossip_ms} ms, commit {commit_ms} ms, against its best',
+            b.row(f'CometBFT, {who(clients)}: gossip {gossip_ms} ms, commit {commit_ms} ms, against its best',
                   [(rates[clients], trials[best][clients])], '')
 
         def baseline() -> Figures:
@@ -46,5 +58,53 @@ def rows_cometbft(b: Bench) -> None:
                 return writes(peer, clients)
 
         rounds = b.alternate(lambda: certified(b, clients), baseline)
-        b.compare(f'certified with trust, {who}: rate against CometBFT', rounds, 'rate', needed)
-        b.compare(f'certified with trust, {who}: server CPU against CometBFT (us)', rounds, 'srv_cpu_us_per_op', '')
+        b.compare(f'certified with trust, {who(clients)}: rate against CometBFT', rounds, 'rate', needed)
+        b.compare(f'certified with trust, {who(clients)}: server CPU against CometBFT (us)', rounds, 'srv_cpu_us_per_op', '')
+
+
+def rates(servers: Committee | CometBft, case: str) -> Figures:
+    return {f'{case}, {who(clients)}': writes(servers, clients)['rate'] for clients in TARGETS}
+
+
+def rates_without_one(servers: Committee | CometBft) -> Figures:
+    """The last member is frozen, which leaves its connections open, and then killed. Clients connect after that."""
+    found: Figures = {}
+    for case, signo in STOPS.items():
+        servers.processes[-1].send_signal(signo)
+        found |= rates(servers, case)
+    return found
+
+
+def rows_stopped(b: Bench) -> None:
+    def ours() -> Figures:
+        with Committee(b, members=VALIDATORS, KV_TRUST='1', KV_CERTIFIED='1') as committee:
+            return rates(committee, 'healthy') | rates_without_one(committee)
+
+    def baseline() -> Figures:
+        with CometBft(b, *TUNINGS[0], **TIMEOUTS_MS) as peer:
+            return rates_without_one(peer)
+
+    rounds = b.alternate(ours, baseline)
+    for case in STOPS:
+        for clients in map(who, TARGETS):
+            name = f'{case}, {clients}'
+            b.row(f'one of four {name}: rate against all four',
+                  [(mine[name], mine[f'healthy, {clients}']) for mine, _ in rounds], '>= 0.5')
+            b.compare(f'one of four {name}: rate against CometBFT', rounds, name, '>= 1')
+
+
+def far_writes(b: Bench, servers: Ours | CometBft) -> dict[int, Figures]:
+    return {clients: servers.client('load', clients, FAR_WARM_S, max(1, 4 * b.seconds), KV_CLIENTS=str(clients))
+            for clients in TARGETS}
+
+
+def rows_apart(b: Bench) -> None:
+    """All members and the clients' host are equally far apart. It measures once, and needs root."""
+    with network(b, VALIDATORS, FAR_MS) as wan:
+        ours = far_writes(b, Ours(b, wan, VALIDATORS, FAR_MS, KV_TRUST='1', KV_CERTIFIED='1'))
+    b.row(f'certified with trust, {FAR_MS} ms: round trips of a lone write', [(ours[1]['p50_us'] / 1e3 / FAR_MS, 4.2)], '<= 1')
+    with network(b, VALIDATORS, FAR_MS) as wan, FarCometBft(b, wan, *FAR_TUNING) as peer:
+        theirs = far_writes(b, peer)
+    for clients in TARGETS:  # from the latency, since few writes end in that time
+        b.row(f'certified with trust, {FAR_MS} ms, {who(clients)}: rate against CometBFT',
+              [(clients * 1e6 / ours[clients]['mean_us'], clients * 1e6 / theirs[clients]['mean_us'])], '>= 1')

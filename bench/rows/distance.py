@@ -122,9 +122,9 @@ def write_rate(b: Bench, side: type[Side], n: int) -> float:
         return 64e6 / side(b, wan, n, RTT_MS).load(64, seconds(b, 15))['mean_us']
 
 
-def certified_trips(b: Bench, n: int, **env: str) -> float:
+def certified_trips(b: Bench, n: int) -> float:
     with network(b, n, RTT_MS) as wan:
-        ours = Ours(b, wan, n, RTT_MS, KV_CERTIFIED='1', **env)
+        ours = Ours(b, wan, n, RTT_MS, KV_CERTIFIED='1')
         return ours.load(1, seconds(b, 10))['p50_us'] / 1e3 / RTT_MS
 
 

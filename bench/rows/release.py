@@ -10,11 +10,14 @@ from pathlib import Path
 
 from harness import ROOT, Bench, Figures, Skip
 from rows.clients import CERTIFIED, KEYS, MANY, WATCHED_KEYS, WATCHERS, Load, filled
+from rows.idle import at_rest
 from servers import Committee
 
 VERSION = os.environ.get('BENCH_RELEASE', '0.5.0')
 COMMIT = {'0.4.0': '12b695db', '0.5.0': '40b40474'}.get(VERSION, VERSION)
 NEEDED = '>= 0.95'  # what is closer to 1 is noise
+NEEDED_WITH_TRUST = '>= 0.8'  # Simplex takes one more round than the Raft of 0.5.0
+IDLE_GROUPS = 1000
 WARM_S = 0.3
 READER_TRIES = 6
 
@@ -36,9 +39,10 @@ SETUPS = [
     Setup([MANY, Load('256 clients, a linearizable read each', 'read', 256, clients=256)]),
     Setup([Load('writes of 4 KiB, 64 outstanding', 'load', 64, value_bytes=4096)]),
     Setup([Load('64 groups, 4 writes each', 'load', 256)], groups=64),
-    Setup([WATCHERS], keys=WATCHED_KEYS[0]),
-    Setup([Load('certified with trust, 1 client', 'load', 1, env=CERTIFIED),
-           Load('certified with trust, 64 clients', 'load', 64, clients=64, env=CERTIFIED)], members=4, env={'KV_TRUST': '1'})]
+    Setup([WATCHERS], keys=WATCHED_KEYS[0])]
+TRUST = Setup([Load('certified with trust, 1 client', 'load', 1, env=CERTIFIED),
+               Load('certified with trust, 64 outstanding', 'load', 64, env=CERTIFIED),
+               Load('certified with trust, 64 clients', 'load', 64, clients=64, env=CERTIFIED)], members=4, env={'KV_TRUST': '1'})
 
 
 def released_build() -> Path:
@@ -69,9 +73,26 @@ def rates(b: Bench, setup: Setup) -> Figures:
         return {load.name: rate(b, committee, setup, load) for load in setup.loads}
 
 
-def rows_release(b: Bench) -> None:
+def compare(b: Bench, setup: Setup, needed: str) -> None:
     released = dataclasses.replace(b, build=released_build())
+    rounds = b.alternate(lambda: rates(b, setup), lambda: rates(released, setup))
+    for load in setup.loads:
+        b.compare(f'{load.name}: rate against {VERSION}', rounds, load.name, needed)
+
+
+def rows_release(b: Bench) -> None:
     for setup in SETUPS:
-        rounds = b.alternate(lambda: rates(b, setup), lambda: rates(released, setup))
-        for load in setup.loads:
-            b.compare(f'{load.name}: rate against {VERSION}', rounds, load.name, NEEDED)
+        compare(b, setup, NEEDED)
+
+
+def rows_release_trust(b: Bench) -> None:
+    compare(b, TRUST, NEEDED_WITH_TRUST)
+
+
+def rows_release_idle(b: Bench) -> None:
+    """It measures once."""
+    (cpu, pss, _), (old_cpu, old_pss, _) = (at_rest(side, Committee(side, IDLE_GROUPS, TRUST.members, **TRUST.env))
+                                            for side in (b, dataclasses.replace(b, build=released_build())))
+    name = f'{IDLE_GROUPS:,} idle groups with trust, four nodes'
+    b.row(f'{name}: percent of a core against {VERSION}', [(sum(cpu), sum(old_cpu))], '<= 1')
+    b.row(f'{name}: PSS against {VERSION} (MiB)', [(sum(pss), sum(old_pss))], '')

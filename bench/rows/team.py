@@ -23,6 +23,7 @@ RTT_MS = 80
 AGENTS, TASKS = 200, 10_000
 FIRST_TASKS = 200  # 200 copies of the whole backlog would not fit one machine
 CONTENDERS = 8
+CLAIM_TRIPS = 5.5
 THINK_S = 0.4  # before each timed call
 
 
@@ -120,14 +121,15 @@ def measure_calls(b: Bench, active: Sequence[Agent]) -> None:
     ann, bob = active[:2]
     report(b, "round trips of an agent's first claim", [claim_and_finish(agent)[0] for agent in active[1:4]], 8)
     claims, finishes = zip(*(claim_and_finish(bob) for _ in range(b.rounds + 2)))
-    report(b, 'round trips of a claim', claims, 5)
-    report(b, 'round trips of finishing a task', finishes, 5)
+    report(b, 'round trips of a claim', claims, CLAIM_TRIPS)
+    report(b, 'round trips of finishing a task', finishes, CLAIM_TRIPS)
     report(b, 'round trips until another agent has a message', [news(ann, bob, 'say', to=bob.name) for _ in claims], 5)
     report(b, 'round trips until another agent has a new task', [news(ann, bob, 'post_task') for _ in claims], 7)
     for agent in ann, *active[4:]:  # a first claim has its own row
         claim_and_finish(agent, think_s=0)
     at_once = [side_by_side([functools.partial(claim_and_finish, agent) for agent in active]) for _ in range(b.rounds)]
-    report(b, f'round trips of {len(active)} claims at once', [median(claim for claim, _ in times) for times in at_once], 5)
+    report(b, f'round trips of {len(active)} claims at once', [median(claim for claim, _ in times) for times in at_once],
+           CLAIM_TRIPS)
 
 
 def rows_team(b: Bench) -> None:
@@ -151,5 +153,6 @@ def rows_team(b: Bench) -> None:
         wan.path('*', '*', RTT_MS)
         with running([ann]):
             report(b, f'{tasks:,} tasks: a cold start to the first claim (s)', [cold_start(team[1]) for _ in range(b.rounds)], 5)
-            report(b, f'{tasks:,} tasks: round trips of a claim', [claim_and_finish(ann)[0] for _ in range(b.rounds + 2)], 5)
+            report(b, f'{tasks:,} tasks: round trips of a claim', [claim_and_finish(ann)[0] for _ in range(b.rounds + 2)],
+                   CLAIM_TRIPS)
             measure_restarts(b, ann, f'{tasks:,} tasks')

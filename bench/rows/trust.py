@@ -1,8 +1,7 @@
-"""Four members with trust = "majority", against three without it. The last row needs root."""
+"""Four members with trust = "majority", against three without it."""
 import dataclasses
 
 from harness import Bench, Figures
-from rows.distance import RTT_MS, certified_trips
 from servers import WARM_S, Committee
 
 OUTSTANDING = 64
@@ -23,4 +22,3 @@ def rows_trust(b: Bench) -> None:
         for ours, baseline in (('committed', 'committed'), ('certified', 'certified'), ('certified', 'committed')):
             b.compare(f'trust, {who}: {ours} writes/s against {baseline} without', rounds, ours,
                       needed if ours == baseline else '', baseline)
-    b.row(f'trust, {RTT_MS} ms: round trips of a certified write', [(certified_trips(b, 4, KV_TRUST='1'), 3.8)], '<= 1')
