@@ -136,7 +136,8 @@ int main(int argc, char **argv)
     snprintf(run, sizeof run, "run-%ld-", (long)getpid());
     n_clients = workload_clients();
     for (unsigned i = 0; i < n_clients; i++)
-        clients[i].fd = cometbft_connect(&clients[i], argv[2], (uint16_t)strtoul(argv[3], NULL, 10));
+        clients[i].fd =
+            cometbft_connect(&clients[i], argv[2], (uint16_t)strtoul(argv[3], NULL, 10));
     cometbft_call(clients, "subscribe", "tm.event='Tx'");
     while (!subscribed)
         cometbft_turn(10);

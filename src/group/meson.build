@@ -33,7 +33,7 @@ mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.
   'roster/founding.c', 'roster/standby.c', 'roster/unlisted.c')
 mosaik_src += files('simplex/blocks.c', 'simplex/change.c', 'simplex/driver.c', 'simplex/epochs.c', 'simplex/formats.c',
   'simplex/evidence.c', 'simplex/instance.c', 'simplex/journal.c', 'simplex/links.c', 'simplex/log.c', 'simplex/payload.c',
-  'simplex/duties.c', 'simplex/role.c',
+  'simplex/batching.c', 'simplex/duties.c', 'simplex/role.c',
   'simplex/queues.c', 'simplex/reads.c', 'simplex/seat.c', 'simplex/snapshots.c', 'simplex/start.c', 'simplex/status.c',
   'simplex/submit.c', 'simplex/transfer.c')
 mosaik_src += files('skips/bypass.c', 'skips/doubts.c', 'skips/rewind.c', 'skips/stances.c')

@@ -132,11 +132,16 @@ static void conv_free(struct conv *c)
     mk_free(c);
 }
 
+static bool conv_is_held(const struct conv *c)
+{
+    return !c->ended && (c->ours || c->accepted);
+}
+
 /* c ends; its holder is notified, if there is one. */
 static void conv_end(struct conv *c, unsigned close, const char *detail)
 {
     struct mk_link *l = c->pub.link;
-    bool held = !c->ended && (c->ours || c->accepted);
+    bool held = conv_is_held(c);
 
     conv_detach(c);
     c->ended = true;
@@ -214,6 +219,14 @@ void mk_conv_run_ready(struct mk_link *l)
         c->want = 0;
         if (c->pub.cbs->writable != NULL)
             c->pub.cbs->writable(&c->pub);
+    }
+}
+
+void mk_conv_tell_liveness(struct mk_link *l)
+{
+    mk_list_each_of (struct conv, c, &l->convs, node) {
+        if (conv_is_held(c) && c->pub.cbs->liveness != NULL)
+            c->pub.cbs->liveness(&c->pub);
     }
 }
 

@@ -294,7 +294,7 @@ static void link_sock_read(struct mk_sock *s, const uint8_t *p, size_t n)
     link_prefetch(l);
     l->net->stats.bytes_in += n;
     l->bytes += n;
-    l->heard_ns = mk_now(l->net->env);
+    mk_link_heard(l);
     if (!l->known && n > MK_NET_HANDSHAKE_BYTES_MAX - l->early)
         first = MK_NET_HANDSHAKE_BYTES_MAX - l->early;
     if (!l->known)

@@ -146,6 +146,10 @@ uint64_t mk_link_check_alive(struct mk_link *l, uint64_t now)
         return ((now >= idle ? dead : idle) / MK_S + 1) * MK_S;
     }
     mk_spare_tick(l, now);
+    if (!l->told_silent && mk_link_is_silent(l)) {
+        l->told_silent = true;
+        mk_conv_tell_liveness(l);
+    }
     /* A timer is never quite on time, so both waits end at the nearest tick. */
     if (liveness_unanswered_for(l, mk_link_patience_ns(l, doubt_ms, 4) - tick / 8))
         mk_dial_doubt(l, true);
@@ -168,7 +172,18 @@ void mk_link_monitor(struct mk_link *l)
 
 bool mk_link_is_silent(const struct mk_link *l)
 {
-    return liveness_unanswered_for(l, mk_link_patience_ns(l, MK_NET_SILENT_MS, 4));
+    return l->ping_out && liveness_unanswered_for(l, mk_link_patience_ns(l, MK_NET_SILENT_MS, 4));
+}
+
+/* An owner may have seen the silence before the tick that would report it. */
+void mk_link_heard(struct mk_link *l)
+{
+    const bool was_silent = mk_link_is_silent(l);
+
+    l->heard_ns = mk_now(l->net->env);
+    l->told_silent = false;
+    if (was_silent)
+        mk_conv_tell_liveness(l);
 }
 
 /* --- transfers ----------------------------------------------------------------------- */

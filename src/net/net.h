@@ -217,6 +217,9 @@ struct mk_conv_cbs {
     void (*writable)(struct mk_conv *c);
     /** The conversation is over; c is gone after this call. May be NULL. */
     void (*closed)(struct mk_conv *c, unsigned close, const char *detail);
+    /** Its monitored link has fallen silent within the last second, or is heard again. It may only
+     * schedule work. May be NULL. */
+    void (*liveness)(struct mk_conv *c);
 };
 
 struct mk_conv {

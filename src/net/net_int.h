@@ -160,7 +160,7 @@ struct mk_link {
     uint64_t since_ns, deadline_ns, heard_ns;
     size_t early; /* bytes before the hello */
 
-    bool ping_out, pong_due, progress_due, monitored;
+    bool ping_out, pong_due, progress_due, monitored, told_silent;
     bool doubted; /* a ping is overdue, so a replacement may be dialed */
     uint64_t ping_ns, pong_token;
     uint64_t transfer_ns; /* when a message last advanced without being whole, either way */
@@ -232,6 +232,7 @@ void mk_conv_recv(struct mk_link *l, const struct mk_frame *f);
 void mk_conv_emit_next(struct mk_link *l);
 void mk_conv_wake_waiting(struct mk_link *l);
 void mk_conv_run_ready(struct mk_link *l);
+void mk_conv_tell_liveness(struct mk_link *l);
 /** Ends all with the link's close; their closed() runs. */
 void mk_conv_end_all(struct mk_link *l);
 
@@ -271,6 +272,7 @@ void mk_link_ping(struct mk_link *l);
 void mk_link_recv_pong(struct mk_link *l, const struct mk_frame *f);
 /** Pings, doubts or ends a link that is up; returns when to look again. */
 uint64_t mk_link_check_alive(struct mk_link *l, uint64_t now);
+void mk_link_heard(struct mk_link *l); /* bytes have arrived */
 /** It may have to be pinged more often from now on. */
 void mk_link_check_soon(struct mk_link *l);
 /** Bytes came that left a message unfinished. */

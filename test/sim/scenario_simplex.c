@@ -272,6 +272,7 @@ static void a_member_far_behind_installs_a_snapshot_and_votes(void **state)
     assert_int_equal(cluster_set(c, "needs", "3", LATER_MS), 0);
     world_restart(c->w, 2);
     assert_true(cluster_until_equal(c, LATER_MS));
+    assert_true(cluster_until_certified(c, LATER_MS)); /* so the snapshot is durable */
     assert_true(cluster_group(c, 3)->snap_fetch.n_installed > 0);
     world_crash(c->w, 3);
     world_restart(c->w, 3);
@@ -595,6 +596,74 @@ static void replayed_requests_do_not_keep_a_liar_on_the_roster(void **state)
     cluster_free(c);
 }
 
+/* --- costs ------------------------------------------------------------------------------------ */
+
+static uint64_t syncs_of_all(struct cluster *c)
+{
+    struct mk_store_stats stats;
+    uint64_t n = 0;
+
+    for (unsigned i = 0; i < c->n; i++) {
+        mk_store_stats(cluster_process(c, i)->store, &stats);
+        n += stats.frames;
+    }
+    return n;
+}
+
+static void a_lone_write_takes_four_syncs(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 30});
+    const uint64_t writes = 20;
+    uint64_t before;
+
+    (void)state;
+    world_run(c->w, SOON_MS);
+    before = syncs_of_all(c);
+    for (unsigned i = 0; i < writes; i++) {
+        assert_int_equal(cluster_command(c, 0, "add k", SOON_MS), 0);
+        world_run(c->w, 50);
+    }
+    assert_in_range(syncs_of_all(c) - before, writes * c->n, 4 * (writes + 1) * c->n);
+    finish(c);
+}
+
+static void nearby_members_make_few_blocks_under_load(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 31});
+    uint64_t view;
+
+    (void)state;
+    world_link(c->w, WORLD_ALL, WORLD_ALL, (struct world_link){500, 600});
+    world_run(c->w, SOON_MS);
+    view = mk_sx_status(driver(c, 0)).view;
+    for (unsigned ms = 0; ms < 200; ms++) {
+        for (unsigned i = 0; i < c->n; i++)
+            assert_int_equal(cluster_command(c, i, "add k", 0), MK_ETIMEDOUT);
+        world_run(c->w, 1);
+    }
+    assert_in_range(mk_sx_status(driver(c, 0)).view - view, 4, 60);
+    finish(c);
+}
+
+static void idle_members_notice_a_silent_link_without_polling(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 32});
+
+    (void)state;
+    world_run(c->w, SOON_MS);
+    assert_int_equal(cluster_leader(c), 0);
+    world_isolate(c->w, 0);
+    world_run(c->w, 6000);
+    assert_int_equal(cluster_leader(c), 1);
+    assert_false(driver(c, 0)->was_available);
+    for (unsigned i = 0; i < c->n; i++)
+        assert_int_equal(driver(c, i)->deadline, UINT64_MAX);
+    world_heal(c->w);
+    world_run(c->w, SOON_MS);
+    assert_true(driver(c, 0)->was_available);
+    finish(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -604,6 +673,9 @@ int main(void)
         cmocka_unit_test(a_restarted_member_remembers_its_vote_to_skip),
         cmocka_unit_test(no_vote_leaves_before_it_is_durable),
         cmocka_unit_test(a_member_that_missed_the_last_block_catches_up_and_all_rest),
+        cmocka_unit_test(a_lone_write_takes_four_syncs),
+        cmocka_unit_test(nearby_members_make_few_blocks_under_load),
+        cmocka_unit_test(idle_members_notice_a_silent_link_without_polling),
         cmocka_unit_test(a_lost_disk_votes_only_after_its_seat),
         cmocka_unit_test(the_largest_commands_pass_slow_links),
         cmocka_unit_test(a_flood_fills_only_its_senders_queue),

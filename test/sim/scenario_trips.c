@@ -121,7 +121,7 @@ static void test_a_sealed_write_takes_three_and_a_half_round_trips(void **state)
         assert_in_range(waited, 0, 2);
         world_run(r->c->w, 400000); /* so far behind that the time must advance first */
         assert_in_range(write_ms(r, "set k 4", MK_WANT_CERTIFIED), 3 * rtt,
-                        (world_uses_simplex() ? 10 : 7) * rtt);
+                        (world_uses_simplex() ? 83 : 70) * rtt / 10);
         assert_int_equal(r->n_said, 0);
         finish(r);
     }

@@ -87,10 +87,11 @@ static bool results_speaks(const struct mk_member *m)
     return mk_min(m->newest, mk_net_protocols(m->g->net).newest) >= MK_PROTOCOL_RESULTS;
 }
 
-/* Under the default trust a follower mostly needs only the hub's report. */
+/* Under the default trust a follower mostly needs only the hub's report. On Simplex a report
+ * travels with the seal of its entry, without which it cannot be recorded. */
 static bool results_is_urgent(struct mk_group *g, const struct mk_member *to)
 {
-    return mk_order_is(g, MK_ORDER_MARKS_FAST) &&
+    return mk_order_is(g, MK_ORDER_MARKS_FAST) && !mk_order_is(g, MK_ORDER_LEADERLESS) &&
            (mk_order_is_hub(g) || to == mk_order_remote_hub(g) || mk_state_tolerates_liars(g->st));
 }
 

@@ -22,6 +22,7 @@ void mk_time_open(struct mk_group *g);
 void mk_time_want(struct mk_group *g);              /* asks for one Advance */
 void mk_time_readers(struct mk_group *g, int more); /* one came (+1) or went (-1) */
 void mk_time_turn(struct mk_group *g);
+void mk_time_announced(struct mk_group *g); /* another member's reading is on its way to the log */
 void mk_time_applied(struct mk_group *g);
 uint64_t mk_time_deadline(const struct mk_group *g);
 

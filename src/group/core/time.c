@@ -275,6 +275,13 @@ static bool time_is_old(const struct mk_member *m, uint64_t theirs, uint64_t our
     return mk_now(g->env) >= g->time.advance_ns + age_ns || theirs >= ours + age_ns / MK_MS;
 }
 
+/* After a long rest a write may wait for the time, so the answer does not wait for the log. */
+void mk_time_announced(struct mk_group *g)
+{
+    if (g->time.advance_ns != 0 && mk_now(g->env) >= g->time.advance_ns + PROBE_NS)
+        mk_time_want(g);
+}
+
 /* Once one of ours is applied the first duty is done. */
 void mk_time_applied(struct mk_group *g)
 {

@@ -80,6 +80,7 @@ void mk_sx_block_append(struct mk_sx *x, const struct mk_simplex_ref *ref,
     blocks_log(x, MK_SX_HEADER, &entry);
     mk_buf_done(&entry);
     mk_sx_count_turns(x, b->parent.view, ref->view);
+    mk_sx_batching_note_block(x);
     x->current->tip = *ref;
     if (h.invalid.n == 0)
         mk_sx_block_expand(x, b->payload);

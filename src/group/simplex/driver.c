@@ -8,8 +8,6 @@
 #include "net/bulk.h"
 #include "state/statements.h"
 
-#define DRIVER_HUB_NS (3 * MK_S) /* between looks at whether the hub and its quorum answer */
-
 /* --- messages and events ---------------------------------------------------------------------- */
 
 static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg)
@@ -103,12 +101,12 @@ static void driver_receive(struct mk_member *m, const struct mk_member_message *
         m->founded = true;
         driver_greet(g->simplex, m);
     }
+    mk_group_wake(g); /* first, so that what the message and the turn store shares one sync */
     if (mk_decode(&msg, &mk_sx_message_type, outer->u.simplex, &arena, &why) != 0)
         mk_member_drop(m, MK_CLOSE_MALFORMED, why.text);
     else if (!g->restored.listens || driver_is_sent_once(&msg))
         driver_dispatch(m, &msg);
     mk_arena_done(&arena);
-    mk_group_wake(g);
 }
 
 static void driver_forget(struct mk_sx_peer *p)
@@ -213,19 +211,13 @@ static void driver_after_applying(struct mk_sx *x)
         mk_sx_journal_rewrite(x);
 }
 
-/* No event reports that a link falls silent or answers again, or that roster/epoch.c has waited
- * long enough. */
+/* No event reports that roster/epoch.c has waited long enough. */
 static void driver_plan_next_turn(struct mk_sx *x)
 {
     struct mk_group *g = x->g;
-    bool polls = x->was_available && mk_state_is_paused(g->st);
 
-    for (unsigned i = 0; i < g->members.n; i++)
-        polls = polls || (g->members.v[i]->up && !mk_member_is_live(g->members.v[i]));
-    if (polls)
+    if (x->was_available && mk_state_is_paused(g->st))
         mk_sx_wake_at(x, mk_now(g->env) + MK_SX_POLL_NS);
-    if (x->was_available && g->members.n > 1)
-        mk_sx_wake_at(x, mk_now(g->env) + DRIVER_HUB_NS);
     if (x->was_waiting != mk_sx_queues_wait(x))
         mk_group_wake(g);
 }

@@ -113,6 +113,11 @@ struct mk_sx {
         bool has_refused; /* a command, for lack of room */
     } queues;
     struct {
+        uint64_t view, view_ns; /* the present one, and when it began */
+        uint64_t certified_ns;  /* of the last block; 0: not yet */
+        size_t expected;        /* its inputs, and those that waited behind it */
+    } batching;
+    struct {
         uint64_t round, again_ns;
         bool is_asking, is_wanted;
         uint64_t goal;       /* the index from the first round since a quorum returned; 0: none */
@@ -296,10 +301,17 @@ void mk_sx_queue_clear(struct mk_sx_queue *q);
 void mk_sx_queues_remove(struct mk_sx *x, const struct mk_id *hash);
 void mk_sx_queues_relay(struct mk_sx *x);
 bool mk_sx_queues_wait(const struct mk_sx *x); /* something could be proposed */
+/** Do they hold nothing but commands, and less than both limits? */
+bool mk_sx_queues_have_few_commands(const struct mk_sx *x, size_t commands, size_t bytes);
 /** Fills x->payload with inputs that are in none of the `pending` payloads. */
 void mk_sx_queues_draw(struct mk_sx *x, const struct mk_bytes *pending, size_t n_pending);
 /** false: too much is not applied or not sealed yet to vote for that valid payload. */
 bool mk_sx_queues_accept(const struct mk_sx *x, struct mk_bytes payload);
+
+/* --- batching.c ------------------------------------------------------------------------------- */
+
+void mk_sx_batching_note_block(struct mk_sx *x); /* it is finalized, and its inputs still queued */
+bool mk_sx_batching_holds(struct mk_sx *x);      /* the present view waits for more inputs */
 
 /* --- submit.c, start.c, snapshots.c, status.c: as in struct mk_order_ops ---------------------- */
 

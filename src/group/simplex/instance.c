@@ -77,7 +77,7 @@ static struct mk_bytes instance_propose(void *arg, const struct mk_bytes *pendin
     const struct mk_sx_instance *in = arg;
 
     mk_buf_clear(&in->x->payload);
-    if (in->end == 0)
+    if (in->end == 0 && !mk_sx_batching_holds(in->x))
         mk_sx_queues_draw(in->x, pending, n_pending);
     return mk_buf_bytes(&in->x->payload);
 }
@@ -264,7 +264,7 @@ static void instance_turn(struct mk_sx *x, struct mk_sx_instance *in)
              mk_roster_has(&in->roster, mk_net_self(x->g->net)))
         mk_simplex_admit(in->core);
     t.hold_from = in->end == 0 ? mk_sx_restart_hold_from(x) : 0;
-    t.waiting = in->end == 0 && mk_sx_queues_wait(x);
+    t.waiting = in->end == 0 && !mk_sx_batching_holds(x) && mk_sx_queues_wait(x);
     t.blocked = instance_find_blocked(in, &polls);
     mk_sx_wake_at(x, mk_simplex_turn(in->core, &t));
     if (polls && !mk_sx_status(x).idle)

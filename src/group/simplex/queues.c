@@ -4,6 +4,7 @@
  * from the queues in turn, so a sender that floods delays only itself. An input stays until it is
  * finalized. A queue ends with its sender's conversation, and is sent again on the next one. */
 #include "group/certificates/seals.h"
+#include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
 #include "group/simplex/driver_int.h"
@@ -116,8 +117,11 @@ void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in)
     /* The sender is so far behind that its input may have been logged, erased and cut since. */
     if (in->after < mk_min(mk_state_surfaces(m->g->st)->erased_at, x->log.first - 1))
         return;
-    if (x->current != NULL && (m->in_roster || mk_roster_has(&x->current->roster, &m->peer)))
-        (void)queues_add(x, m->i, in->bytes, in->after);
+    if (x->current == NULL || (!m->in_roster && !mk_roster_has(&x->current->roster, &m->peer)))
+        return;
+    (void)queues_add(x, m->i, in->bytes, in->after);
+    if (in->bytes.n > 0 && in->bytes.p[0] == mk_logged_Advance)
+        mk_time_announced(m->g);
 }
 
 static void queues_relay_to(struct mk_sx *x, struct mk_member *m)
@@ -193,6 +197,19 @@ bool mk_sx_queues_wait(const struct mk_sx *x)
         }
     }
     return false;
+}
+
+bool mk_sx_queues_have_few_commands(const struct mk_sx *x, size_t commands, size_t bytes)
+{
+    for (unsigned i = 0; i < x->g->members.n; i++) {
+        mk_list_each_of (struct queues_input, in, &x->peers[i].queue.inputs, node) {
+            commands = mk_sub_sat(commands, mk_sx_input_weight(in->bytes));
+            bytes = mk_sub_sat(bytes, in->bytes.n);
+            if (commands == 0 || bytes == 0 || !mk_sx_input_is_command(in->bytes))
+                return false;
+        }
+    }
+    return true;
 }
 
 /* Several members may have sent the same input. */

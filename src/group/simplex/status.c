@@ -5,6 +5,8 @@
 
 #include <stdio.h>
 
+#define STATUS_FEW_ENTRIES 8u
+
 struct mk_order_entry mk_sx_entry(const struct mk_group *g, uint64_t index)
 {
     const struct mk_sx_entry *e = mk_sx_log_at(g->simplex, index);
@@ -86,6 +88,14 @@ static bool status_is_settled(const struct mk_group *g)
            !mk_state_is_paused(g->st);
 }
 
+/* A long run must not hold back a vote that the others need to start it. A short one does not wait,
+ * so that its seal shares the sync of its entries. */
+static bool status_is_busy(const struct mk_group *g)
+{
+    return g->simplex->has_sent &&
+           (g->options.skips || g->order.committed > mk_state_index(g->st) + STATUS_FEW_ENTRIES);
+}
+
 bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_member *m)
 {
     const struct mk_sx *x = g->simplex;
@@ -120,8 +130,8 @@ bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_me
         return x->current != NULL ? mk_roster_has(&x->current->roster, &m->peer) : m->remembered;
     case MK_ORDER_LOST_DISK:
         return status_lost_disk(m);
-    case MK_ORDER_BUSY: /* a long run must not hold back a vote that the others need to start it */
-        return x->has_sent;
+    case MK_ORDER_BUSY:
+        return status_is_busy(g);
     case MK_ORDER_ALONE:
     case MK_ORDER_PASSIVE:
     case MK_ORDER_SENDS_SOON:

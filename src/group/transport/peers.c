@@ -244,10 +244,20 @@ static void peers_on_closed(struct mk_conv *c, unsigned close, const char *detai
         mk_warning_copied_key(m, detail);
 }
 
+/* Raft has its heartbeats for this. */
+static void peers_on_liveness(struct mk_conv *c)
+{
+    struct mk_member *m = c->owner;
+
+    if (mk_order_is(m->g, MK_ORDER_LEADERLESS))
+        mk_group_wake(m->g);
+}
+
 static const struct mk_conv_cbs peers_conv_cbs = {
     .message = peers_on_message,
     .writable = peers_on_writable,
     .closed = peers_on_closed,
+    .liveness = peers_on_liveness,
 };
 
 /* Its Raft id is durable, or it has none to say; and it can store what it is told. */
