@@ -7,6 +7,8 @@
 
 #include "state/state.h"
 
+#define MK_SEAT_FIRST_RESERVED UINT64_C(0x7265736572766500) /* see group/roster/reserved.c */
+
 enum mk_seat_tag {
     MK_SEAT_SIMPLEX = 0x53584e, /* of a blank member that knows Simplex */
     MK_SEAT_CARRIED = 0x535843, /* in the successor of a committee that Simplex ordered */

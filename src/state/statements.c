@@ -2,6 +2,7 @@
  * faulty one can neither grow the state nor displace another's claim. */
 #include "state/statements.h"
 
+#include "state/ordering.h"
 #include "state/state_int.h"
 
 #define STATEMENTS_ROWS_MAX ((size_t)MK_CLAIM_TOPICS * MK_ROSTER_MAX)
@@ -162,12 +163,28 @@ void mk_statements_note_upgrade(struct mk_state *s)
         s->statements.upgraded_at = s->index;
 }
 
+static bool statements_is_vacant(const struct mk_state *s, size_t slot)
+{
+    const uint64_t first = mk_seat_tagged(MK_SEAT_FIRST_RESERVED, MK_SEAT_SIMPLEX);
+
+    return s->seats[slot] >= first && s->seats[slot] < first + MK_ROSTER_MAX &&
+           s->last_ms[slot] == 0 && !statements_row(s, slot, mk_claim_Knows)->stands;
+}
+
+/* A quorum does not wait for a founder that has never used its reserved seat. */
+static bool statements_must_know(const struct mk_state *s, size_t slot)
+{
+    return !statements_is_vacant(s, slot) ||
+           mk_state_n_claims(s, mk_claim_Knows) < mk_trust_quorum(&s->trust, &s->roster);
+}
+
 uint16_t mk_state_common_level(const struct mk_state *s)
 {
     uint64_t common = UINT16_MAX;
 
     for (size_t i = 0; mk_state_log_is_untrusted(s) && i < s->roster.peers.n; i++)
-        common = mk_min(common, statements_row(s, i, mk_claim_Knows)->claim.u.knows.protocol);
+        if (statements_must_know(s, i))
+            common = mk_min(common, statements_row(s, i, mk_claim_Knows)->claim.u.knows.protocol);
     return (uint16_t)common;
 }
 
@@ -186,7 +203,9 @@ uint16_t mk_state_common_revision(const struct mk_state *s, struct mk_str machin
     uint64_t common = UINT16_MAX;
 
     for (size_t i = 0; mk_state_log_is_untrusted(s) && common > 0 && i < s->roster.peers.n; i++)
-        common = mk_min(common, statements_revision(statements_row(s, i, mk_claim_Knows), machine));
+        if (statements_must_know(s, i))
+            common =
+                mk_min(common, statements_revision(statements_row(s, i, mk_claim_Knows), machine));
     for (const struct mk_machine *m = s->machine; m != NULL; m = m->inner)
         if (mk_str_is(machine, m->ops->name))
             common = mk_max(common, m->ops->baseline);

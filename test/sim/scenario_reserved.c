@@ -3,6 +3,7 @@
 #include "cluster.h"
 #include "prng.h"
 #include "raft_only.h"
+#include "toy.h"
 
 #include "base/protocol.h"
 #include "group/group_int.h"
@@ -310,6 +311,34 @@ static void test_crashes_at_any_step(void **state)
         play(seed);
 }
 
+static struct mk_machine *toy_with_revisions(void)
+{
+    static struct mk_machine_ops ops;
+    struct mk_machine *m = toy_new();
+
+    ops = *m->ops;
+    ops.baseline = 1;
+    ops.revision = 2;
+    m->ops = &ops;
+    return m;
+}
+
+static void test_the_first_write_meets_the_newest_revision(void **state)
+{
+    (void)state;
+    for (unsigned k = 0; k < 8; k++) {
+        struct cluster *c = release_new((struct cluster_options){
+            .seed = k, .trust = MK_TRUST_MAJORITY, .machine = toy_with_revisions});
+
+        accept_release(c, k < 4 ? FOUR : 0x07);
+        while (cluster_group(c, 1) == NULL || mk_state_founding(cluster_group(c, 1)->st) == NULL)
+            world_step(c->w);
+        assert_int_equal(cluster_command(c, 1, "set a first", 900), 0);
+        assert_int_equal(mk_state_machine(cluster_group(c, 1)->st)->revision, 2);
+        cluster_free(c);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -320,6 +349,7 @@ int main(void)
         cmocka_unit_test(test_lost_disks_found_nothing),
         cmocka_unit_test(test_members_remember_who_has_held_a_seat),
         cmocka_unit_test(test_a_late_member_after_a_roster_change),
+        cmocka_unit_test(test_the_first_write_meets_the_newest_revision),
         RAFT_ONLY(test_older_members),
         cmocka_unit_test(test_a_liar_misleads_nobody),
         cmocka_unit_test(test_crashes_at_any_step),

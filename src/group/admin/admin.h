@@ -7,6 +7,8 @@
 /* --- level.c ---------------------------------------------------------------------------------- */
 
 void mk_level_turn(struct mk_group *g); /* as leader: the next protocol, when all know it */
+/** A statement was applied, which may allow more than this member has last proposed. */
+void mk_level_stated(struct mk_group *g);
 uint64_t mk_level_deadline(const struct mk_group *g);
 /** A hello: its group's level as it knows it, the newest protocol of its link. 0, or the close
  * code that refuses it, with both numbers. */
@@ -35,6 +37,8 @@ void mk_revise_greet(struct mk_group *g, struct mk_member *m);
 void mk_revise_received(struct mk_group *g, struct mk_member *m, const struct mk_revises *known);
 /** Do all members know a revision that is not in force? */
 bool mk_revise_due(const struct mk_group *g);
+/** The same, or do all linked members say that they know one? */
+bool mk_revise_is_expected(const struct mk_group *g);
 /** Must this member's first clock reading wait for a revision? And mk_time_deadline() with that. */
 bool mk_revise_holds_time(struct mk_group *g);
 uint64_t mk_revise_time_deadline(const struct mk_group *g);

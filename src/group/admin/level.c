@@ -121,6 +121,11 @@ void mk_level_turn(struct mk_group *g)
         mk_revise_propose(g);
 }
 
+void mk_level_stated(struct mk_group *g)
+{
+    g->level.propose_ns = mk_min(g->level.propose_ns, mk_now(g->env));
+}
+
 uint64_t mk_level_deadline(const struct mk_group *g)
 {
     return mk_min(mk_stating_deadline(g),

@@ -140,6 +140,20 @@ void mk_revise_received(struct mk_group *g, struct mk_member *m, const struct mk
     mk_group_changed(g);
 }
 
+static uint16_t revise_known_to_linked(const struct mk_group *g, const struct mk_machine *x,
+                                       unsigned layer)
+{
+    uint16_t common = mk_revise_offered(g, x);
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i != g->members.self && m->in_roster && m->up)
+            common = (uint16_t)mk_min(common, m->revisions[layer]);
+    }
+    return common;
+}
+
 /* The newest revision of that layer that this member and all others know. */
 static uint16_t revise_common(const struct mk_group *g, const struct mk_machine *x, unsigned layer)
 {
@@ -147,8 +161,12 @@ static uint16_t revise_common(const struct mk_group *g, const struct mk_machine 
 
     if (x->inner == NULL && revise_is_half_replaced(g))
         return x->revision;
-    if (mk_state_log_is_untrusted(g->st))
+    if (mk_state_log_is_untrusted(g->st)) {
+        /* The state takes a founder for absent until its first clock reading. */
+        common =
+            (uint16_t)mk_min(common, mk_max(revise_known_to_linked(g, x, layer), x->ops->baseline));
         return (uint16_t)mk_min(common, mk_state_common_revision(g->st, mk_str_of(x->ops->name)));
+    }
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
@@ -168,6 +186,16 @@ bool mk_revise_due(const struct mk_group *g)
         if (x->revision < x->ops->revision && x->revision < revise_common(g, x, layer))
             return true;
     return false;
+}
+
+bool mk_revise_is_expected(const struct mk_group *g)
+{
+    unsigned layer = 0;
+
+    for (const struct mk_machine *x = mk_state_machine(g->st); x != NULL; x = x->inner, layer++)
+        if (x->revision < revise_known_to_linked(g, x, layer))
+            return true;
+    return mk_revise_due(g);
 }
 
 void mk_revise_propose(struct mk_group *g)

@@ -109,6 +109,8 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_orde
         mk_found_compare(g);
     if (a.kind == mk_logged_Revise)
         mk_revise_applied(g);
+    if (a.kind == mk_logged_Statement && !a.refused)
+        mk_level_stated(g);
     if (a.kind == mk_logged_Handover || a.kind == mk_logged_Access)
         mk_group_note_operator(g);
     if (a.kind == mk_logged_Access && !a.refused)

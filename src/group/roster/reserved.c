@@ -30,7 +30,6 @@
 #define FACT_SEAT_ALLOWED "reserved" /* u64le 1 */
 #define FACT_SEATS_MET "met"         /* u64le: bit i, the holder of the i-th reserved id was seen */
 
-#define RESERVED_FIRST_ID UINT64_C(0x7265736572766500)
 #define RESERVED_GRACE_MS 3000u /* for the others, once a quorum is there */
 #define RESERVED_SKEW_MS 30000u /* by which the operator's clock may be ahead */
 /* A host that starts before its clock is set would make a new log look older than any release. */
@@ -95,7 +94,7 @@ void mk_reserved_allow(struct mk_env *e, struct mk_store *s, const struct mk_id 
 
 uint64_t mk_reserved_id(size_t position)
 {
-    return RESERVED_FIRST_ID + position;
+    return MK_SEAT_FIRST_RESERVED + position;
 }
 
 bool mk_reserved_is_id(uint64_t id, size_t position)

@@ -86,7 +86,8 @@ struct mk_member *mk_sx_hub(struct mk_group *g)
     if (x->role.term == 0 || !mk_sx_is_available(x))
         return NULL;
     m = role_holder(x, x->role.term);
-    if (m == role_self(x) && x->reads.goal == 0) /* its drivers would repeat what others did */
+    /* Its drivers would repeat what others did, or follow rules that are about to end. */
+    if (m == role_self(x) && (x->reads.goal == 0 || mk_sx_awaits_revisions(x)))
         return NULL;
     return mk_sx_can_sign(m) && role_is_named(x, m) ? m : NULL;
 }
@@ -244,6 +245,8 @@ void mk_sx_role_turn(struct mk_sx *x)
     role_tell(x);
     if (!role_eq(&before, role_own(x)))
         mk_group_wake(x->g);
+    if (mk_sx_awaits_revisions(x))
+        mk_sx_wake_at(x, x->queues.revised_by_ns);
     hub = mk_sx_hub(x->g);
     if (hub != x->role.hub)
         mk_group_changed(x->g);

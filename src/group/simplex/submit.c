@@ -24,7 +24,7 @@ static int submit_command(struct mk_sx *x, struct mk_pending *p, struct mk_fault
         return mk_fault(reterr, MK_ENOTLEADER, "each member submits its own commands");
     if (!mk_sx_is_available(x) || x->queues.has_refused)
         return 0;
-    if (mk_sx_queue_own(x, submit_input_of(p->input.entry)))
+    if (!mk_sx_awaits_revisions(x) && mk_sx_queue_own(x, submit_input_of(p->input.entry)))
         p->input.where = MK_INPUT_FORWARDED;
     else
         x->queues.has_refused = true;
