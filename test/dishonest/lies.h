@@ -18,6 +18,7 @@
     F(withholds)   /* sends its blocks to nobody, or to a bare quorum, and serves none */ \
     F(late)        /* sends its votes and blocks just before the timeout */               \
     F(floods)      /* sends forged writes, blocks of later views and requests */          \
+    F(overloads)   /* sends more forged writes than the others can verify */              \
     F(slow_disk)   /* reports that a sync takes an hour */                                \
     F(slow_pings)  /* answers pings seconds late */                                       \
     F(mute)        /* accepts the requests of clients and owners, and never answers */    \

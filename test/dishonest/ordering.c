@@ -224,14 +224,14 @@ static void ordering_send_later_blocks(const struct liar *l)
     ordering_tell_all(l->in->x->g, m);
 }
 
-static void ordering_flood(const struct liar *l)
+static void ordering_flood(const struct liar *l, unsigned writes)
 {
     struct mk_group *g = l->in->x->g;
     struct mk_write_command c = {l->ticks, 0, mk_wall_ms(g->env) + 60000, ordering_marks(64)};
     struct mk_logged e = {mk_logged_Write, .u.write = {{&c, 1}, .sender = g->key->peer}};
 
     mk_sign(g->key, c.command, &e.u.write.signature); /* it takes a whole verification to refuse */
-    for (; c.number < FLOOD_WRITES; c.number++)
+    for (; c.number < writes; c.number++)
         ordering_log(l->in->x, e);
     ordering_send_later_blocks(l);
 }
@@ -243,7 +243,9 @@ static void ordering_tick(struct liar *l)
     serving_tick(g->outer, l->tick_ns);
     l->tick_ns = mk_now(g->env);
     if (lies_tell(g->env, LIE(floods)))
-        ordering_flood(l);
+        ordering_flood(l, FLOOD_WRITES);
+    if (lies_tell(g->env, LIE(overloads)))
+        ordering_flood(l, MK_SX_WEIGHT_MAX);
     if (l->ticks++ % TICKS_PER_CLAIM != 0)
         return;
     if (l->in->end != 0 && lies_tell(g->env, LIE(stays)))

@@ -15,8 +15,9 @@
 #include <cmocka.h>
 
 #define SOON_MS 10000u
-#define PINGS_MS 25000u /* until late answers have changed the links' estimates */
-#define ALL_BUT(lies) (((1u << N_LIES) - 1) & ~(LIE(stays) | (lies)))
+#define PINGS_MS 25000u   /* until late answers have changed the links' estimates */
+#define ENTRIES_PER_MS 4u /* that a slow machine verifies and applies */
+#define ALL_BUT(lies) (((1u << N_LIES) - 1) & ~(LIE(stays) | LIE(overloads) | (lies)))
 
 static const unsigned mixes[] = {
     LIE(leads) | LIE(abstains) | LIE(censors),
@@ -56,6 +57,14 @@ unsigned lies_of(struct mk_env *e)
 void lies_note(unsigned told)
 {
     bed.told |= told;
+}
+
+static void spend_time(void *process, uint64_t index)
+{
+    const struct process *p = process;
+
+    if (index % ENTRIES_PER_MS == 0 && lies_of(p->env) == 0)
+        (void)world_compute(p->c->w, 1);
 }
 
 static struct cluster *begin(struct setting s, uint64_t seed)
@@ -108,6 +117,8 @@ static uint64_t play(struct setting s, unsigned lies)
 
     world_run(c->w, 1000);
     bed.lies = lies;
+    for (unsigned i = 0; i < s.n && lies == LIE(overloads); i++)
+        cluster_group(c, i)->options.applied = spend_time;
     if ((lies & LIE(slow_pings)) != 0)
         world_run(c->w, PINGS_MS);
     for (unsigned i = 0; i < 3 * s.n; i++) {
@@ -161,6 +172,16 @@ static void one_of_three_or_five(void **state)
     play_all((struct setting){5, 0x4, .timeouts = 5});
 }
 
+/* Ordering is faster than execution, so honest writes would wait behind a growing backlog. */
+static void more_writes_than_can_be_verified(void **state)
+{
+    const uint64_t tenths = play((struct setting){4, 0x2}, LIE(overloads));
+
+    (void)state;
+    printf("# %.1f timeouts\n", (double)tenths / 10);
+    assert_in_range(tenths, 1, 100);
+}
+
 /* They follow each other, as leaders and in a client's choice. */
 static void two_of_seven(void **state)
 {
@@ -171,6 +192,7 @@ static void two_of_seven(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(more_writes_than_can_be_verified),
         cmocka_unit_test(one_of_four),
         cmocka_unit_test(one_of_four_far_apart),
         cmocka_unit_test(one_of_three_or_five),

@@ -52,6 +52,7 @@ struct mk_sx_entry {
 
 struct mk_sx_queue {
     struct mk_list inputs;
+    struct mk_table by_hash;
     size_t n, bytes;
 };
 

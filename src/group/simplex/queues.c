@@ -14,9 +14,12 @@
 
 #define QUEUES_LOOK_BACK 4096u /* entries that are searched for an input that comes late */
 #define QUEUES_BACKLOG_BYTES (64u << 20)
+#define QUEUES_LAG_ENTRIES 256u /* that are left to apply after a turn */
+#define QUEUES_LAG_SHARE 16u    /* inputs of each member in a block, beyond that */
 
 struct queues_input {
     struct mk_list node;
+    struct mk_table_node by_hash;
     struct mk_id hash;
     uint64_t number; /* of an own one */
     bool is_taken;   /* by the proposal that is being made, or by an ancestor */
@@ -24,9 +27,21 @@ struct queues_input {
     uint8_t p[];
 };
 
+static uint64_t queues_key(const struct mk_sx_queue *q, const struct mk_id *hash)
+{
+    struct mk_peer bytes;
+
+    memcpy(bytes.b, hash->b, sizeof bytes.b);
+    return mk_table_hash(&q->by_hash, &bytes, 0, 0);
+}
+
 static struct queues_input *queues_find(const struct mk_sx_queue *q, const struct mk_id *hash)
 {
-    mk_list_each_of (struct queues_input, in, &q->inputs, node) {
+    struct mk_table_node *at = q->n > 0 ? mk_table_first(&q->by_hash, queues_key(q, hash)) : NULL;
+
+    for (; at != NULL; at = mk_table_next(at)) {
+        struct queues_input *in = mk_container_of(at, struct queues_input, by_hash);
+
         if (mk_id_eq(&in->hash, hash))
             return in;
     }
@@ -38,6 +53,7 @@ static void queues_drop(struct mk_sx_queue *q, struct queues_input *in)
     q->n--;
     q->bytes -= in->bytes.n;
     mk_list_del(&in->node);
+    mk_table_del(&q->by_hash, &in->by_hash);
     mk_free(in);
 }
 
@@ -45,6 +61,7 @@ void mk_sx_queue_clear(struct mk_sx_queue *q)
 {
     mk_list_each_of (struct queues_input, in, &q->inputs, node)
         queues_drop(q, in);
+    mk_table_done(&q->by_hash);
 }
 
 void mk_sx_queues_remove(struct mk_sx *x, const struct mk_id *hash)
@@ -92,6 +109,8 @@ static bool queues_add(struct mk_sx *x, unsigned slot, struct mk_bytes input, ui
     if (input.n > 0)
         memcpy(in->p, input.p, input.n);
     mk_list_add_tail(&q->inputs, &in->node);
+    q->by_hash.seed = x->g->pending.table.seed;
+    mk_table_add(&q->by_hash, &in->by_hash, queues_key(q, &hash));
     q->n++;
     q->bytes += input.n;
     mk_group_wake(x->g);
@@ -114,6 +133,8 @@ void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in)
 {
     struct mk_sx *x = m->g->simplex;
 
+    if (x->peers[m->i].queue.n >= MK_SX_QUEUE_INPUTS) /* a flood is not worth hashing */
+        return;
     /* The sender is so far behind that its input may have been logged, erased and cut since. */
     if (in->after < mk_min(mk_state_surfaces(m->g->st)->erased_at, x->log.first - 1))
         return;
@@ -164,6 +185,14 @@ static bool queues_is_overloaded(const struct mk_sx *x)
            (next != NULL && x->log.v[x->log.n - 1].bytes - next->bytes > QUEUES_BACKLOG_BYTES);
 }
 
+/* Ordering is faster than execution. With full blocks, a flood would leave its sender's queue and
+ * wait in the log, ahead of everybody's inputs. */
+static size_t queues_share(const struct mk_sx *x)
+{
+    return x->g->order.committed > mk_state_index(x->g->st) + QUEUES_LAG_ENTRIES ? QUEUES_LAG_SHARE
+                                                                                 : MK_SX_WEIGHT_MAX;
+}
+
 /* Ballots and other small inputs must pass during an overload, since they may end it. */
 static bool queues_can_wait(struct mk_bytes input)
 {
@@ -172,12 +201,13 @@ static bool queues_can_wait(struct mk_bytes input)
 
 bool mk_sx_queues_accept(const struct mk_sx *x, struct mk_bytes payload)
 {
-    if (!queues_is_overloaded(x))
-        return true;
+    const bool is_overloaded = queues_is_overloaded(x);
+    size_t room = queues_share(x) * x->current->roster.peers.n;
+
     for (struct mk_bytes rest = payload, input; mk_sx_payload_next(&rest, &input);)
-        if (queues_can_wait(input))
+        if (room-- == 0 || (is_overloaded && queues_can_wait(input)))
             return false;
-    return payload.n <= MK_SX_TAIL_MAX;
+    return !is_overloaded || payload.n <= MK_SX_TAIL_MAX;
 }
 
 /* A member that has been away does not know yet which of its commands are in the log. */
@@ -227,6 +257,7 @@ struct queues_draft {
     struct mk_buf ranks[MK_SX_ENDING + 1];
     struct mk_list *next[MK_MEMBERS_MAX];
     size_t room; /* bytes */
+    size_t drawn[MK_MEMBERS_MAX];
     unsigned weight;
 };
 
@@ -240,7 +271,7 @@ static bool queues_fits(const struct queues_draft *d, struct mk_bytes input)
            d->ranks[MK_SX_ANCHORED].n + d->ranks[MK_SX_ENDING].n + n <= MK_SX_TAIL_MAX;
 }
 
-/* false: that queue has no more, or its next input does not fit. */
+/* false: that queue has no more or has had its share, or its next input does not fit. */
 static bool queues_draw_one(struct mk_sx *x, struct queues_draft *d, unsigned slot)
 {
     for (; d->next[slot] != &x->peers[slot].queue.inputs; d->next[slot] = d->next[slot]->next) {
@@ -248,8 +279,9 @@ static bool queues_draw_one(struct mk_sx *x, struct queues_draft *d, unsigned sl
 
         if (in->is_taken)
             continue;
-        if (!queues_fits(d, in->bytes))
+        if (d->drawn[slot] == queues_share(x) || !queues_fits(d, in->bytes))
             return false;
+        d->drawn[slot]++;
         mk_sx_payload_put(&d->ranks[mk_sx_input_rank(in->bytes)], in->bytes);
         d->room -= sizeof(uint32_t) + in->bytes.n;
         d->weight += mk_sx_input_weight(in->bytes);
