@@ -5,15 +5,22 @@ foreach name : ['mk_simplex_new', 'mk_simplex_free', 'mk_simplex_retire', 'mk_si
   dishonest_wraps += '-Wl,--wrap=' + name
 endforeach
 dishonest_lib = static_library('dishonest', 'ordering.c', 'serving.c', dependencies: headers_dep)
-dishonest_exe = executable('coalition-dishonest', 'program.c', objects: coalition_objects, link_whole: dishonest_lib,
-  link_args: dishonest_wraps, include_directories: inc, dependencies: [organisms_dep, mosaik_dep, jansson_dep])
+dishonest_exe = executable('coalition-dishonest', 'program.c', 'reporting.c', objects: coalition_objects, link_whole: dishonest_lib,
+  link_args: dishonest_wraps + '-Wl,--wrap=mk_code_put_status',
+  include_directories: inc, dependencies: [organisms_dep, mosaik_dep, jansson_dep])
 
 test('scenario_dishonest',
   executable('scenario_dishonest', 'scenario_dishonest.c', '../sim/liars/signatures.c', include_directories: inc,
              link_whole: dishonest_lib, link_with: readers_lib, dependencies: [mosaik_dep, sim_dep, cmocka_dep],
              link_args: dishonest_wraps + cheap_signatures),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
-foreach name : ['live_dishonest', 'live_dishonest_sizes']
+foreach name : ['live_dishonest', 'live_dishonest_sizes', 'live_reports']
   test(name, python, args: [apart, files(name + '.py'), coalition_exe, dishonest_exe], protocol: 'tap',
+       env: ['PYTHONPATH=' + root / 'test/page' + ':' + root / 'test/released'],
        suite: ['live', 'heavy'], timeout: 600, priority: 1)
 endforeach
+if python_loads_library
+  test('live_reports_society', python, args: [apart, files('live_reports_society.py'), coalition_exe, dishonest_exe],
+       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
+       protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
+endif

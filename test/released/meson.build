@@ -12,7 +12,7 @@ test('released_checks', python,
      is_parallel: false, priority: 4, timeout: 600)
 # They build each release from git, which takes minutes.
 foreach name : ['upgrade', 'upgrade_archive', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_hosts', 'upgrade_import', 'upgrade_members',
-                'upgrade_roster', 'upgrade_tasks', 'upgrade_trust']
+                'upgrade_reports', 'upgrade_roster', 'upgrade_tasks', 'upgrade_trust']
   test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach
