@@ -118,7 +118,7 @@ groups:
         annotations:
           summary: A member does not keep up. Check its disk and its link.
       - alert: ElectionsOften
-        expr: delta(coalition_component_term[15m]) > 5
+        expr: delta(coalition_component_term[15m]) > 5 unless (coalition_component_simplex == 1 and changes(coalition_component_term[15m]) <= 5) # there, one transfer skips terms
         labels: {severity: warning}
         annotations:
           summary: The leader changes often. Check the links and disks of the members.

@@ -60,6 +60,9 @@ def transfers(h: Hosts) -> None:
         assert h.own(host)['state'] == 'leading'
     transfer()
     assert h.own(host)['state'] == 'following'
+    must('key', 'new', 'stranger.key')
+    assert run('committee', FILE, '--transfer', '--key', 'stranger.key').status == 1
+    assert run('committee', FILE, '--transfer', ask('key', 'show', 'stranger.key')['peer'], '--key', 'operator.key').status == 1
 
 
 def false_reports(h: Hosts) -> None:
@@ -71,6 +74,8 @@ def false_reports(h: Hosts) -> None:
             {'results_differ': [{'peer': victim, 'index': 1, 'at': 'entry 1'}], 'writes_blocked': slander},
             {'writes_blocked': slander, 'clock_ms': 1, 'why': slander},
             {'trust': {**own['trust'], 'quorum': 9}}, {'first_roster': []}, {'retired': {'in_effect': True}}, {'refuses_growth': 'full'},
+            {'caps': [{'name': 'keys', 'used': 1, 'allowed': 1, 'verdict': 'full'}], 'revisions': [{'failed': {}}]},
+            {'undecided': {'own': True, 'blocks': True}, 'skipped': {'total': 1, 'recent': [{'entry': 1}]}, 'writes_blocked': slander},
             {'commit': 10**9, 'members': []}, {'ordering': 'raft', 'switch_awaits': [{'peer': victim, 'must': 'upgrade'}]}]
     for leader in victim, h.peer[liar]:
         transfer(leader)
@@ -83,6 +88,27 @@ def false_reports(h: Hosts) -> None:
             said = str([seen['why'], seen['faults'], ask('committee', FILE)['problems'], must('doctor', FILE)])
             assert not any(h.peer[host][:16] in said for host in honest(h)), (lie, said)
         path.unlink()
+
+
+def unwilling(h: Hosts) -> None:
+    """--transfer also takes the lead from a member that answers no request"""
+    (liar,) = h.program
+    transfer(h.peer[liar])
+    misbehave(liar, 'mute')
+    transfer(h.peer[honest(h)[0]])
+    assert h.own(honest(h)[0])['state'] == 'leading'
+    misbehave(liar, '')
+
+
+def bystanders(h: Hosts) -> None:
+    """withheld blocks and late votes get no honest member blamed"""
+    (liar,) = h.program
+    for lies in 'withholds', 'late':
+        misbehave(liar, lies)
+        for _ in range(16):
+            assert blamed_after_write('missed_turns') in ([], [liar])
+        print('#', lies, [(t['host_name'] == liar, t['missed'], t['total']) for t in summary()['turns']])
+    misbehave(liar, '')
 
 
 def stopped(h: Hosts) -> None:
@@ -155,4 +181,4 @@ def page(h: Hosts) -> None:
         do('audit', 'faulty-phone')
 
 
-sys.exit(play_on_hosts([healthy, transfers, false_reports, stopped, forced, conflicting, late, dashboard, page]))
+sys.exit(play_on_hosts([healthy, transfers, false_reports, unwilling, stopped, bystanders, forced, conflicting, late, dashboard, page]))

@@ -9,7 +9,7 @@ from unittest.mock import patch
 
 from dishonest_bed import DISHONEST
 from program import run
-from tap import until
+from tap import Unanswered, until
 from team_bed import Team, play_in_team
 
 
@@ -18,13 +18,16 @@ def named(team: Team) -> None:
     def is_told(folder: str) -> bool:
         run('agent', 'do', 'bob', 'say', 'hello', cwd=team.folder)
         said = ' '.join(run('doctor', folder, cwd=team.folder).out.split())
-        return bool(re.search(r'eve \(\w+\) is linked, but missed.*society remove DIR eve --host', said))
+        if not re.search(r'eve \(\w+\) is linked, but missed.*society remove DIR eve --host', said):
+            raise Unanswered(said)
+        return True
     lies = team.folder / 'lies'
     os.environ['MISBEHAVIOUR'] = str(lies)
     with patch('team_bed.PROGRAM', DISHONEST):
         team.host('eve')
     team.host('carol')
     until(lambda: list(team.states(role='host').values()) == ['seated'] * 3, 'three hosts')
+    until(lambda: team.board_at('carol')['ordering'] == 'simplex', 'Simplex')
     team.join('bob')
     lies.write_text('delays')
     for folder in 'bob', 'carol-host', 'team':

@@ -104,6 +104,7 @@ def stories(folder):
         story('a member misses its turns', 'MemberMissesTurns', component_member_failing=1),
         story('an upgrade is under way', component_member_awaited=1),
         story('a host does not upgrade', 'StillOnRaft', steps=250, component_member_awaited=1),
+        story('one transfer on Simplex', component_simplex=1, component_term='1+0x9 9+0x10'),
         story('two histories were signed', 'Conflict', component_conflicts=1),
         story('a member that never gets a file', 'FilesMissing', steps=250, component_files_missing=1),
         story('a fast disk', steps=60, **syncs(0)),

@@ -318,6 +318,39 @@ static void network_check_component(struct doctor *d, const json_t *component)
     }
 }
 
+/* The problems that network_check_component() would find. */
+static size_t network_count_problems(const struct doctor *d, const json_t *component)
+{
+    json_t *found = json_array();
+    struct doctor trial = *d;
+    size_t n = 0;
+
+    trial.arena = (struct mk_arena){0};
+    for (size_t i = 0; i < DOCTOR_CHECKS; i++)
+        trial.findings[i] = found;
+    network_check_component(&trial, component);
+    for (size_t i = 0; i < json_array_size(found); i++)
+        n += strcmp(text_at(json_array_get(found, i), "verdict"), "problem") == 0;
+    mk_arena_done(&trial.arena);
+    json_decref(found);
+    return n;
+}
+
+/* On Simplex the leading member may lie, so it is passed over if most members see no problem. */
+static const json_t *network_credible_report(const struct doctor *d, const struct health *h)
+{
+    const json_t *best = h->best->component;
+    unsigned clear = 0;
+
+    if (!mk_reports_say_simplex(&h->reports) || network_count_problems(d, best) == 0)
+        return best;
+    for (unsigned i = 0; i < h->n; i++)
+        if (h->verdict.members[i].votes && network_count_problems(d, h->reports.v[i]) == 0 &&
+            2 * ++clear > h->n)
+            return h->reports.v[i];
+    return best;
+}
+
 /* Takes results, which may be NULL. true: it is not. */
 static bool network_check_results(struct doctor *d, const char *name, json_t *results)
 {
@@ -496,7 +529,7 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
         network_check_tolerance(d, name, h->best->component);
         doctor_check_skipped(d, name, h->best->component, h->members, h->n);
         doctor_check_older_readers(d, name, h->members, h->n);
-        network_check_component(d, h->best->component);
+        network_check_component(d, network_credible_report(d, h));
     }
     json_decref(conflict);
 }

@@ -170,27 +170,50 @@ static bool committee_wait_epoch(struct agent *a, const struct component *c,
     return left_until(deadline) <= 1;
 }
 
-/* On Simplex the others take the role from a holder that ignores the request, once enough of them
- * are asked too. */
-static int committee_finish_transfer(struct agent *a, struct mk_network *asker,
-                                     const struct component *c, struct committee_view *v,
-                                     const struct committee_input *in, uint64_t deadline)
+/* Asks members other than the leader, until half of the roster accepts. Returns 0 if any does, and
+ * otherwise the last error. */
+static int committee_ask_followers(struct mk_network *asker, const struct component *c,
+                                   const struct committee_view *v, const struct mk_peer *to,
+                                   struct mk_fault *reterr)
 {
-    const uint64_t patience = deadline_in(ASK_AGAIN_MS);
-    unsigned turn = 0;
+    const struct health *h = &v->health;
+    unsigned accepted = 0;
+    int error = 0;
 
-    while (!committee_survey(c, v, v->look_ms) || !committee_is_done(v, 0, in)) {
+    for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
+        int rv;
+
+        if (m->component == NULL || strncmp(m->address.p, text_at(v->component, "leader"), 64) == 0)
+            continue;
+        rv = mk_node_transfer(asker, m->route, &c->reference.deployment, to, v->look_ms, reterr);
+        if (rv != 0)
+            error = rv;
+        else if (2 * ++accepted >= h->n)
+            break;
+    }
+    return accepted > 0 ? 0 : error;
+}
+
+/* On Simplex the others take the role from a holder that refuses or ignores the request, once
+ * enough of them are asked too. */
+static int committee_transfer_role(struct agent *a, struct mk_network *asker,
+                                   const struct component *c, struct committee_view *v,
+                                   const struct committee_input *in, uint64_t deadline)
+{
+    const struct mk_peer *to = in->to != NULL ? &in->leader : NULL;
+    struct mk_fault fault = {{0}};
+    int rv = mk_node_transfer(asker, v->address, &c->reference.deployment, to, v->look_ms, &fault);
+    uint64_t again = deadline_in(ASK_AGAIN_MS);
+
+    while (!committee_survey(c, v, v->look_ms) || rv != 0 || !committee_is_done(v, 0, in)) {
+        if (rv != 0 || left_until(again) <= 1) {
+            rv = committee_ask_followers(asker, c, v, to, &fault);
+            again = deadline_in(ASK_AGAIN_MS);
+        }
+        if (rv == MK_EREFUSED || rv == MK_ENOTFOUND || (rv != 0 && left_until(deadline) <= 1))
+            return roster_change_refused(rv, &fault, v->component, in->takes);
         if (left_until(deadline) <= 1)
             return committee_complain_undone(v, in, &(struct mk_roster){0});
-        for (unsigned i = 0; left_until(patience) <= 1 && i <= v->health.n / 2 && i < v->health.n;
-             i++) {
-            const struct health_member *m = &v->health.members[turn++ % v->health.n];
-
-            if (m->component != NULL &&
-                strncmp(m->address.p, text_at(v->component, "leader"), 64) != 0)
-                (void)mk_node_transfer(asker, m->route, &c->reference.deployment,
-                                       in->to != NULL ? &in->leader : NULL, ASK_AGAIN_MS, NULL);
-        }
         agent_pause(a, COMMITTEE_AGAIN_MS);
     }
     return complain(STATUS_DONE,
@@ -246,8 +269,6 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
                                    deadline));
     if (!asked)
         return roster_change_refused(rv, &fault, v->component, in->takes);
-    if (in->transfer && mk_reports_say_simplex(&v->health.reports))
-        return committee_finish_transfer(a, asker, c, v, in, deadline);
     return committee_wait_done(a, c, v, in, &next, deadline);
 }
 
@@ -347,6 +368,8 @@ static int committee_act(struct committee_input *in, struct agent *a, const stru
         status = recover_run(&(struct recovering){a, asker, &c->reference, &v->health, &in->signing,
                                                   trusts, in->accept_loss, in->json, deadline},
                              &v->recovery);
+    else if (in->transfer && mk_reports_say_simplex(&v->health.reports))
+        status = committee_transfer_role(a, asker, c, v, in, deadline);
     else if (in->transfer || committee_changes_roster(in))
         status = committee_request(a, asker, c, v, in, deadline);
     mk_network_close(asker);

@@ -183,7 +183,8 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
                           st.why[0] != '\0' ? ": " : "", st.why);
         } else if (st.state == MK_GROUP_FOLLOWING && !mk_order_is(h->group, MK_ORDER_WAS_CURRENT)) {
             mk_host_put_name(h, out);
-            mk_buf_put_str(out, ": catching up with the leader\n");
+            mk_buf_printf(out, ": catching up with the %s\n",
+                          mk_order_is(h->group, MK_ORDER_LEADERLESS) ? "others" : "leader");
             ready = false;
         }
         ready &= runs && st.why[0] == '\0';

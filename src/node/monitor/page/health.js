@@ -6,7 +6,7 @@ const BEHIND_ENTRIES = 10000;
 const SPAN_LAG_MS = 30000;
 const TICKET_NOTICE_MS = 21 * DAY_MS;
 const ASK_STATUS = '“coalition status” says why.';
-const REPLACE = 'a new host runs “coalition host join --replaces NAME”, and the other owners “coalition host agree”.';
+const REPLACE = 'a new host runs “coalition host join”, and the other owners “coalition host agree”.';
 
 const critical = (text, advice) => ({level: 'critical', text, advice});
 const warning = (text, advice) => ({level: 'warning', text, advice});
@@ -50,7 +50,7 @@ export function componentProblems(c) {
     c.awaits_switch && warning('is still on Raft, where one dishonest leader can stop it', 'See Hosts for who must upgrade or return.'),
     c.behind > BEHIND_ENTRIES && warning('has a member far behind', 'Check that member’s disk and link.'),
     c.damages > 0 && warning('found damaged data', 'Replace this disk.'),
-    c.warning && warning(`sees a wrong clock, a copied key or failing ${c.view ? 'views' : 'elections'}`, '“coalition status” names it.'),
+    c.warning && !c.members_conflicting && warning(`sees a wrong clock, a copied key or failing ${c.view ? 'views' : 'elections'}`, '“coalition status” names it.'),
     ...(c.caps ?? []).flatMap(capProblems),
   ].filter(Boolean);
 }
