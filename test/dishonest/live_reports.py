@@ -107,7 +107,6 @@ def bystanders(h: Hosts) -> None:
         misbehave(liar, lies)
         for _ in range(16):
             assert blamed_after_write('missed_turns') in ([], [liar])
-        print('#', lies, [(t['host_name'] == liar, t['missed'], t['total']) for t in summary()['turns']])
     misbehave(liar, '')
 
 
