@@ -119,6 +119,7 @@ static bool revision_passes_unknown(struct mk_state *s, const struct mk_machine 
 void mk_state_begin_trial(struct mk_state *s)
 {
     s->is_trial = true;
+    s->untrusted_log = false; /* no member states what it knows */
 }
 
 /* Only approvals begin such a machine's revisions. A wrapper's own still rise by these entries. */
