@@ -133,7 +133,7 @@ def in_a_coalition(h):
     admit('june.toml', 'july.toml', 'third')
     edit('0.toml', '1.toml', ('berths.toml', 'june.toml'))
     edit('0.toml', '2.toml', ('berths.toml', 'july.toml'))
-    rotate(h.hosts[1:], *rotation('1.toml', '2.toml', '--keep-state'))
+    rotate(h.hosts[1:], *rotation('1.toml', '2.toml', '--keep-state', '--grace', '1h'))  # keeps the old copy for `replay`
     checked('put', 'berths.toml', '9', 'Skua', '--key', 'third.key', *WAIT)
     fails(1, 'must differ from all earlier ones', *rotation('july.toml', 'berths.toml', '--keep-state'))
     h.integrator.goes_on()
