@@ -16,13 +16,13 @@ static unsigned program_read(void)
     const char *path = getenv("MISBEHAVIOUR");
     FILE *f = path != NULL ? fopen(path, "r") : NULL;
     unsigned lies = 0;
-    char word[32];
+    char line[256];
 
     if (f == NULL)
         return 0;
-    while (fscanf(f, "%31s", word) == 1)
+    while (fgets(line, sizeof line, f) != NULL)
         for (unsigned i = 0; i < N_LIES; i++)
-            lies |= (unsigned)(strcmp(word, names[i]) == 0) << i;
+            lies |= (unsigned)(strstr(line, names[i]) != NULL) << i;
     (void)fclose(f);
     return lies;
 }
