@@ -17,7 +17,7 @@ mosaik_src += files('raft/batch.c', 'raft/beat.c', 'raft/candidacy.c', 'raft/cat
   'raft/commands.c', 'raft/drive.c', 'raft/fork.c', 'raft/gather.c', 'raft/inputs.c', 'raft/intake.c', 'raft/marks.c',
   'raft/neglect.c', 'raft/placement.c', 'raft/prepare.c', 'raft/quiet.c', 'raft/raft.c', 'raft/reads.c',
   'raft/recover.c', 'raft/reports.c', 'raft/role.c', 'raft/rollback.c', 'raft/settle.c', 'raft/slow_disk.c',
-  'raft/snapshots.c', 'raft/start.c', 'raft/status.c', 'raft/voter_news.c', 'raft/voters.c')
+  'raft/snapshots.c', 'raft/start.c', 'raft/status.c', 'raft/switching.c', 'raft/voter_news.c', 'raft/voters.c')
 mosaik_src += files('raft/removal/ballot.c', 'raft/removal/removal.c', 'raft/removal/removal_agree.c',
   'raft/removal/removal_ask.c', 'raft/removal/removal_doubt.c', 'raft/removal/removal_log.c',
   'raft/removal/removal_restart.c', 'raft/removal/removal_talk.c')
@@ -30,7 +30,7 @@ mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c'
   'requests/pending.c', 'requests/proving.c', 'requests/query.c', 'requests/signed.c')
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.c', 'roster/ended.c', 'roster/epoch.c',
   'roster/found.c', 'roster/lineage.c', 'roster/replace.c', 'roster/reseat.c', 'roster/reserved.c', 'roster/slots.c',
-  'roster/founding.c', 'roster/standby.c', 'roster/unlisted.c')
+  'roster/founding.c', 'roster/standby.c', 'roster/switched.c', 'roster/unlisted.c')
 mosaik_src += files('simplex/blocks.c', 'simplex/change.c', 'simplex/driver.c', 'simplex/epochs.c', 'simplex/formats.c',
   'simplex/evidence.c', 'simplex/instance.c', 'simplex/journal.c', 'simplex/links.c', 'simplex/log.c', 'simplex/payload.c',
   'simplex/batching.c', 'simplex/duties.c', 'simplex/role.c',

@@ -1,7 +1,7 @@
 /* ordering.h - how a state knows that Simplex orders its log (spec/simplex.md, "Which ordering").
  *
  * Older hosts must be able to read every Founding, so it has no field for that. The top 24 bits of
- * its disk ids say it instead. */
+ * its disk ids say it instead. A committee that began on Raft switches by a Reconfigure entry. */
 #ifndef STATE_ORDERING_H
 #define STATE_ORDERING_H
 
@@ -16,5 +16,16 @@ enum mk_seat_tag {
 
 uint64_t mk_seat_tagged(uint64_t seat, enum mk_seat_tag tag);
 bool mk_founding_is_tagged(const struct mk_founding *f, enum mk_seat_tag tag); /* every seat */
+
+/** The next epoch's roster with the same peers, which it borrows. */
+struct mk_roster mk_roster_renewed(const struct mk_roster *r);
+/** Apart from its level: may this state, which Raft orders, switch with its next epoch? */
+bool mk_state_can_switch(const struct mk_state *s);
+/** Would that entry end the epoch, and with it the Raft log? */
+bool mk_switch_is_valid(const struct mk_state *s, const struct mk_reconfigure *r, uint64_t index);
+void mk_apply_switch(struct mk_state *s, const struct mk_reconfigure *r, struct mk_applied *ret);
+bool mk_change_switches(const struct mk_roster_change *c); /* c may be NULL */
+/** The roster that a Propose or Reconfigure entry names. false: it is neither. */
+bool mk_entry_roster(struct mk_bytes entry, struct mk_roster *ret, struct mk_arena *arena);
 
 #endif

@@ -58,15 +58,14 @@ int mk_reconfigure_check(const struct mk_state *s, const struct mk_reconfigure *
     return 0;
 }
 
-static void reconfigure_begin(struct mk_state *s, const struct mk_reconfigure *r,
-                              struct mk_applied *ret)
+void mk_reconfigure_begin(struct mk_state *s, const struct mk_reconfigure *r,
+                          enum mk_trust_rule takes, struct mk_applied *ret)
 {
-    const enum mk_trust_rule takes = mk_proposal_takes(s, &r->proposal);
     struct mk_stated ended = s->statements; /* r may be its held change */
 
     MK_ASSERT(!s->changing);
     s->statements = (struct mk_stated){0};
-    mk_rosters_begin(s, &r->proposal.roster, mk_state_would_raise(s, takes) ? takes : MK_TRUST_ALL);
+    mk_rosters_begin(s, &r->proposal.roster, takes);
     for (size_t i = 0; i < s->roster.peers.n; i++) {
         const struct mk_signed_claim *seat = reconfigure_seat_of(r, &s->roster.peers.v[i]);
 
@@ -75,6 +74,14 @@ static void reconfigure_begin(struct mk_state *s, const struct mk_reconfigure *r
     }
     ret->membership = ret->epoch = true;
     mk_statements_done(&ended);
+}
+
+static void reconfigure_begin(struct mk_state *s, const struct mk_reconfigure *r,
+                              struct mk_applied *ret)
+{
+    const enum mk_trust_rule takes = mk_proposal_takes(s, &r->proposal);
+
+    mk_reconfigure_begin(s, r, mk_state_would_raise(s, takes) ? takes : MK_TRUST_ALL, ret);
 }
 
 void mk_reconfigure_hold(struct mk_state *s, const struct mk_reconfigure *r)

@@ -296,7 +296,7 @@ static void roster_ending_heads(struct mk_state *s, struct mk_heads *ret)
 }
 
 /* The draft says so among its heads, which stay sorted. */
-static void roster_add_head(struct mk_state *s, struct mk_head head)
+void mk_rosters_add_head(struct mk_state *s, struct mk_head head)
 {
     struct mk_heads *heads = &s->draft.heads;
     struct mk_head *v = mk_arena_take(&s->rosters, (heads->n + 1) * sizeof *v);
@@ -324,10 +324,10 @@ static void roster_take_trust(struct mk_state *s, enum mk_trust_rule rule)
 {
     if (mk_state_would_raise(s, rule)) {
         MK_ASSERT(s->level >= MK_PROTOCOL_RAISE && s->raised == 0);
-        roster_add_head(s, mk_raise_head(&s->before));
+        mk_rosters_add_head(s, mk_raise_head(&s->before));
         roster_note_raise(s, &s->draft);
     } else {
-        roster_add_head(s, mk_trust_head(&s->before, rule));
+        mk_rosters_add_head(s, mk_trust_head(&s->before, rule));
         s->trust = (struct mk_trust){(uint8_t)rule, s->roster.epoch};
     }
 }

@@ -8,6 +8,7 @@
 
 #include "base/planted.h"
 #include "base/protocol.h"
+#include "state/ordering.h"
 #include "state/state_int.h"
 
 #include <string.h>
@@ -269,17 +270,25 @@ bool mk_state_is_settled_for(const struct mk_state *s, uint64_t index)
     return !mk_state_needs_settled(s) || s->tally.settled_at + 1 == index;
 }
 
+static bool skips_ends_epoch(const struct mk_state *s, const struct mk_logged *e)
+{
+    if (e->tag == mk_logged_Statement)
+        return mk_state_log_is_untrusted(s) && mk_reconfigure_awaits(s, &e->u.statement);
+    if (e->tag == mk_logged_Reconfigure)
+        return mk_switch_is_valid(s, &e->u.reconfigure, s->index + 1);
+    return e->tag == mk_logged_Propose && !mk_state_log_is_untrusted(s) &&
+           mk_state_is_settled_for(s, s->index + 1) &&
+           mk_proposal_check(s, &e->u.propose, NULL) == 0;
+}
+
 bool mk_state_would_change(const struct mk_state *s, struct mk_bytes entry)
 {
     struct mk_arena arena = {0};
     struct mk_logged e;
-    const bool untrusted = mk_state_log_is_untrusted(s);
     const bool changes =
-        entry.n > 1 && entry.p[1] == (untrusted ? mk_logged_Statement : mk_logged_Propose) &&
+        entry.n > 1 &&
         mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &arena, NULL) == 0 &&
-        (untrusted ? mk_reconfigure_awaits(s, &e.u.statement)
-                   : mk_state_is_settled_for(s, s->index + 1) &&
-                         mk_proposal_check(s, &e.u.propose, NULL) == 0);
+        skips_ends_epoch(s, &e);
 
     mk_arena_done(&arena);
     return changes;

@@ -408,7 +408,10 @@ static void state_apply_logged(struct mk_state *s, const struct mk_logged *e,
         mk_apply_statement(s, &e->u.statement, ret);
         break;
     case mk_logged_Reconfigure:
-        mk_apply_reconfigure(s, &e->u.reconfigure, ret);
+        if (mk_state_log_is_untrusted(s))
+            mk_apply_reconfigure(s, &e->u.reconfigure, ret);
+        else
+            mk_apply_switch(s, &e->u.reconfigure, ret);
         break;
     }
 }
@@ -425,7 +428,6 @@ static bool state_takes(const struct mk_state *s, enum mk_logged_tag kind)
     case mk_logged_Settled:
         return !mk_state_log_is_untrusted(s); /* they rely on a leader's checks */
     case mk_logged_Statement:
-    case mk_logged_Reconfigure:
         return mk_state_log_is_untrusted(s);
     case mk_logged_Advance:
     case mk_logged_Level:
@@ -440,6 +442,7 @@ static bool state_takes(const struct mk_state *s, enum mk_logged_tag kind)
     case mk_logged_Genesis:
     case mk_logged_Changed:
     case mk_logged_Ballot:
+    case mk_logged_Reconfigure:
         break;
     }
     return true;

@@ -130,6 +130,7 @@ void mk_apply_signed_seat(struct mk_state *s, const struct mk_signed_seat *x,
                           struct mk_applied *ret);
 /** The present entry ends the epoch. */
 void mk_rosters_begin(struct mk_state *s, const struct mk_roster *next, enum mk_trust_rule takes);
+void mk_rosters_add_head(struct mk_state *s, struct mk_head head); /* to that change */
 void mk_apply_propose(struct mk_state *s, const struct mk_proposal *p, struct mk_applied *ret);
 void mk_apply_changed(struct mk_state *s, const struct mk_roster_change *c, struct mk_applied *ret);
 /** Seats, epochs and the peers' clocks as bytes, and back. MK_EMALFORMED. */

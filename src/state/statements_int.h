@@ -38,6 +38,9 @@ bool mk_statements_restore(struct mk_state *s, struct mk_bytes pc);
 
 void mk_apply_reconfigure(struct mk_state *s, const struct mk_reconfigure *r,
                           struct mk_applied *ret);
+/** Ends the epoch, and seats the new peers. */
+void mk_reconfigure_begin(struct mk_state *s, const struct mk_reconfigure *r,
+                          enum mk_trust_rule takes, struct mk_applied *ret);
 void mk_reconfigure_hold(struct mk_state *s, const struct mk_reconfigure *r); /* copied */
 /** Begins the held change if a quorum has stated Settled. */
 void mk_reconfigure_resume(struct mk_state *s, struct mk_applied *ret);

@@ -102,7 +102,8 @@ static void check_state(struct cluster *c, struct process *p, uint64_t applied)
 /* Only the newest generation's logs must agree: a removal drops what was not sealed. */
 static bool is_compared(const struct process *p)
 {
-    return !p->c->deceived && mk_removal_generation(p->group) == p->c->checks->generation;
+    return !p->c->deceived && (p->group->simplex != NULL ||
+                               mk_removal_generation(p->group) == p->c->checks->generation);
 }
 
 /* In the middle of a turn: several entries are applied in one. */
@@ -338,6 +339,9 @@ static bool check_generation(struct cluster *c, struct process *p, const struct 
 {
     if (s->generation > c->checks->generation)
         begin_generation(c, s->generation);
+    if (s->applied == 0 &&
+        (p->group->switched.proof != NULL || !mk_id_is_zero(&p->group->founding.shown)))
+        p->checked = p->time_ms = 0; /* it has missed the switch, or left a false Founding */
     if (s->removable && (!p->group->order.is_open || !is_compared(p))) {
         p->checked = p->time_ms = p->blank_at = p->conf_last = 0;
         return false;

@@ -59,6 +59,11 @@ test('scenario_simplex',
   executable('scenario_simplex', 'scenario_simplex.c', 'liars/signatures.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures + ['-Wl,--wrap=mk_loop_turn']),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+scenario_switch = executable('scenario_switch', 'scenario_switch.c', 'liars/signatures.c', include_directories: inc,
+  dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures)
+test('scenario_switch', scenario_switch, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+test('scenario_switch_every_step', scenario_switch, args: ['power*'], protocol: 'tap',
+     env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SWITCH_STRIDE=1'], suite: ['sim', 'nightly'], timeout: 1800)
 test('scenario_simplex_liars',
   executable('scenario_simplex_liars', 'scenario_simplex_liars.c', 'liars/signatures.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),

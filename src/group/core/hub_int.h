@@ -17,6 +17,11 @@ struct mk_hub {
     unsigned n_candidates;
     unsigned n_awake;           /* groups that do not rest */
     struct mk_list candidacies; /* who waits in line */
+    /* switching.c: the groups whose switch this process has begun last */
+    struct mk_hub_switch {
+        struct mk_id deployment;
+        uint64_t until_ns;
+    } switches[2];
     /* beat.c */
     struct mk_service beat;
     struct mk_list processes; /* struct mk_process */

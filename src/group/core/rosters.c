@@ -109,6 +109,9 @@ bool mk_rosters_change(const struct mk_group *g, struct mk_roster_change *ret, u
 
     if (known == NULL)
         known = mk_ended_change(g, epoch);
+    if (known == NULL && g->switched.proof != NULL &&
+        g->switched.proof->change.roster.epoch == epoch)
+        known = &g->switched.proof->change;
     if (known != NULL) {
         *ret = *known;
         return true;

@@ -26,6 +26,7 @@
 #include "group/roster/diverged.h"
 #include "group/roster/ended.h"
 #include "group/roster/roster.h"
+#include "group/roster/switched.h"
 #include "group/signed.h"
 #include "group/skips/doubts.h"
 #include "group/snapshots/snapshots.h"
@@ -329,6 +330,7 @@ static int group_load(struct mk_group *g, const char *halt, struct mk_fault *ret
     else
         mk_found_open(g);
     mk_reseat_open(g);
+    mk_switched_open(g);
     rv = mk_trusted_open(g, reterr);
     if (rv == 0)
         rv = mk_handoff_open(g, reterr);
@@ -435,6 +437,7 @@ static void group_close_parts(struct mk_group *g)
     mk_peers_close(g);
     mk_reseat_close(g);
     mk_ended_close(g);
+    mk_switched_close(g);
     mk_found_close(g);
     mk_mend_close(g);
     g->ordering->close(g);

@@ -1,10 +1,27 @@
-/* handoff.c - hands the member's log to Raft or to Simplex (spec/simplex.md, "Which ordering"). */
+/* handoff.c - hands the member's log to Raft or to Simplex (spec/simplex.md, "Which ordering").
+ *
+ * After a certified switch, a member that has stored Raft's last state continues from it, and keeps
+ * its clients. Any other drops its log, and fetches a snapshot. Either step is one frame of the
+ * store, so a crash leaves the log of one ordering or the other. */
+#include "group/certificates/conflicts.h"
+#include "group/certificates/results.h"
+#include "group/certificates/seals.h"
 #include "group/core/core.h"
+#include "group/core/distance.h"
 #include "group/core/written.h"
 #include "group/member/member.h"
 #include "group/raft/raft.h"
+#include "group/requests/pending.h"
+#include "group/requests/query.h"
 #include "group/roster/founding.h"
+#include "group/roster/roster.h"
+#include "group/roster/switched.h"
 #include "group/simplex/driver.h"
+#include "group/skips/doubts.h"
+#include "group/snapshots/snapshots.h"
+#include "state/image.h"
+
+#define HANDOFF_PATIENCE_MS 2000u /* with a Raft log that gets no nearer to its end */
 
 /* false: it has that one already. */
 static bool handoff_choose(struct mk_group *g, bool is_simplex)
@@ -19,6 +36,13 @@ static bool handoff_choose(struct mk_group *g, bool is_simplex)
     g->ordering = next;
     g->ordering->run(g, MK_ORDER_CREATE);
     return true;
+}
+
+static void handoff_greet(struct mk_group *g)
+{
+    for (unsigned i = 0; i < g->members.n; i++)
+        if (g->members.v[i]->up)
+            MK_ORDER_NOTIFY(g, MK_ORDER_MEMBER_UP, g->members.v[i]);
 }
 
 int mk_handoff_open(struct mk_group *g, struct mk_fault *reterr)
@@ -37,16 +61,136 @@ int mk_handoff_open(struct mk_group *g, struct mk_fault *reterr)
 
 void mk_handoff_founded(struct mk_group *g)
 {
-    const bool is_simplex = mk_founding_uses_simplex(g, &g->found.founding);
+    const bool is_simplex =
+        g->switched.proof != NULL || mk_founding_uses_simplex(g, &g->found.founding);
 
     MK_ASSERT(g->found.known && !g->order.is_open);
     mk_written_put(g->disk, mk_state_machine(g->st)->ops);
     if (is_simplex)
         mk_written_note_simplex(g->disk);
+    mk_switched_store(g); /* damaged data may have been discarded since */
     if (!handoff_choose(g, is_simplex))
         return;
     g->ordering->run(g, MK_ORDER_LOAD);
+    handoff_greet(g);
+}
+
+/* --- the switch ------------------------------------------------------------------------------- */
+
+/* A disk that signed under the trust in Raft's last epoch cannot have lost a vote of Simplex. The
+ * state's seats would not do, since a lying leader can log outdated ones. */
+static bool handoff_may_vote(const struct mk_group *g)
+{
+    return !g->rejoin.sign_wait && mk_state_tolerates_liars(g->st) &&
+           mk_state_roster(g->st)->epoch >= mk_switched_end(g).epoch;
+}
+
+static int handoff_store(struct mk_group *g, struct mk_order_snapshot *first, bool may_vote)
+{
+    const int rv = mk_raft_erase(g);
+
+    (void)handoff_choose(g, /* is_simplex= */ true);
+    mk_written_note_simplex(g->disk);
+    return rv != 0 ? rv : mk_sx_take_over(g, first, may_vote);
+}
+
+static void handoff_continue(struct mk_group *g)
+{
+    struct mk_fault why = {"the switch to Simplex could not be stored"};
+    struct mk_order_snapshot first = {0};
+    int rv = g->ordering->snapshot(g, MK_SNAPSHOT_WANTED, &first);
+
+    mk_snap_fetch_stop(g);
+    if (rv == 0)
+        rv = handoff_store(g, &first, handoff_may_vote(g));
+    if (rv == 0)
+        rv = g->ordering->open(g, MK_ORDER_FROM_BEGINNING, &first, &why);
+    if (rv != 0) {
+        mk_life_give_up(g, rv, why.text);
+        return;
+    }
+    mk_seals_pause(g, false);
+    mk_found_tell(g); /* the others then repeat what Raft has ignored here */
+    handoff_greet(g);
+    mk_pending_routes_changed(g);
+    mk_query_role_changed(g);
+}
+
+static void handoff_start_empty(struct mk_group *g)
+{
+    const bool may_vote = handoff_may_vote(g);
+    const struct mk_switched *s;
+    int rv;
+
+    mk_testimony_crosses(g, MK_CROSSING_ORDER, &(struct mk_sealed){mk_switched_end(g)});
+    mk_group_reopen(g, "the others have switched to Simplex without it: it fetches the state");
+    s = g->switched.proof;
+    if (s == NULL)
+        return; /* the disk has failed */
+    mk_seals_erase(g);
+    mk_recorded_erase(g);
+    mk_doubts_erase(g);
+    if (mk_rosters_epoch(g) <= s->change.roster.epoch) {
+        mk_reseat_reset(g, &s->change.roster);
+        mk_snap_judge_learn(g, &s->before, &s->change);
+        mk_trusted_learn(g, &s->change);
+    }
+    if (!may_vote)
+        mk_rejoin_begin(g);
+    rv = handoff_store(g, NULL, may_vote);
+    if (rv == 0)
+        rv = mk_state_restore(g->st, mk_buf_bytes(&g->diverged.empty_state), NULL);
+    if (rv == 0)
+        mk_group_reopen(g, NULL);
+    else
+        mk_life_give_up(g, rv, "the others have switched to Simplex without it: restart this node");
+}
+
+static bool handoff_is_at_end(const struct mk_group *g)
+{
+    const struct mk_roster_change *draft = mk_state_draft(g->st);
+    const struct mk_log_point end = mk_switched_end(g);
+    struct mk_log_point own;
+
+    return draft != NULL && mk_change_end(draft, &own) && mk_log_point_eq(&own, &end) &&
+           mk_state_index(g->st) == end.index;
+}
+
+/* A member that nobody talks to any more, such as a removed one, keeps its data. */
+static bool handoff_can_fetch(const struct mk_group *g)
+{
     for (unsigned i = 0; i < g->members.n; i++)
-        if (g->members.v[i]->up)
-            MK_ORDER_NOTIFY(g, MK_ORDER_MEMBER_UP, g->members.v[i]);
+        if (g->members.v[i]->up && g->members.v[i]->founded &&
+            mk_roster_has(mk_rosters_newest(g), &g->members.v[i]->peer))
+            return true;
+    return false;
+}
+
+bool mk_handoff_turn(struct mk_group *g)
+{
+    uint64_t applied;
+
+    if (g->switched.proof == NULL || g->simplex != NULL || !g->order.is_open ||
+        g->life.state == MK_GROUP_FAILED || g->snap_take.running != NULL ||
+        g->snap_fetch.installing != NULL)
+        return false;
+    if (handoff_is_at_end(g)) {
+        if (mk_order_index(g, MK_ORDER_SNAPSHOT) == mk_state_index(g->st))
+            handoff_continue(g);
+        return g->life.state == MK_GROUP_FAILED;
+    }
+    applied = mk_min(mk_state_index(g->st), mk_switched_end(g).index);
+    if (g->handoff.until_ns == 0 || applied > g->handoff.applied)
+        g->handoff = (struct mk_handoff_part){
+            applied, mk_now(g->env) + mk_members_patience_ns(g, HANDOFF_PATIENCE_MS, 4)};
+    if (!handoff_can_fetch(g) ||
+        (mk_now(g->env) < g->handoff.until_ns && mk_order_index(g, MK_ORDER_LAST) > 0))
+        return false;
+    handoff_start_empty(g);
+    return true;
+}
+
+uint64_t mk_handoff_deadline(const struct mk_group *g)
+{
+    return g->handoff.until_ns > mk_now(g->env) ? g->handoff.until_ns : UINT64_MAX;
 }

@@ -22,6 +22,9 @@ void mk_group_reopen(struct mk_group *g, const char *halt);
 int mk_handoff_open(struct mk_group *g, struct mk_fault *reterr);
 /** Chooses the ordering of a Founding that is being stored, and records it. */
 void mk_handoff_founded(struct mk_group *g);
+/** Leaves Raft once the switch is certified. true: the member was reopened, so the turn ends. */
+bool mk_handoff_turn(struct mk_group *g);
+uint64_t mk_handoff_deadline(const struct mk_group *g);
 
 /* --- status.c --------------------------------------------------------------------------------- */
 

@@ -81,6 +81,7 @@ static void turn_rearm(struct mk_group *g)
     at = mk_min(at, mk_reserved_deadline(g));
     at = mk_min(at, mk_full_disk_deadline(g));
     at = mk_min(at, mk_restored_deadline(g));
+    at = mk_min(at, mk_handoff_deadline(g));
     at = mk_min(at, mk_carry_deadline(g));
     if (turn_runs_consensus(g))
         at = mk_min(at, turn_founded_deadline(g));
@@ -154,7 +155,7 @@ static void turn_run(struct mk_task *t)
     if (g->life.state != MK_GROUP_FAILED) {
         mk_ended_turn(g);
         g->ordering->run(g, MK_ORDER_TURN_BEGINS);
-        if (mk_diverged_turn(g))
+        if (mk_diverged_turn(g) || mk_handoff_turn(g))
             return; /* it has asked for another turn */
         mk_restored_turn(g);
         mk_full_disk_turn(g);

@@ -159,6 +159,7 @@ struct mk_group {
     struct mk_removal *removal; /* NULL under the default trust */
     struct mk_removals_part removals;
     struct mk_rosters_part rosters;
+    struct mk_founding_part founding;
     struct mk_diverged_part diverged;
     struct mk_filestore *files; /* NULL: the machine names no files */
     struct mk_carrying *carry;  /* NULL: it neither continues a deployment nor is continued */
@@ -166,7 +167,6 @@ struct mk_group {
     struct mk_members_part members;
     struct mk_admission_part admission;
     struct mk_found_part found;
-    struct mk_founding_part founding;
     struct mk_reserved_part reserved;
     struct mk_reseat_part reseat;
     struct mk_lineage_part lineage;

@@ -18,10 +18,10 @@ struct mk_found_part {
     struct mk_store_wait wait;
 };
 
-/** A Founding that enough members have shown in place of the stored one.
- * Also used by member. */
+/** A Founding that enough members have shown in place of the stored one. It outlasts
+ * mk_group_reopen(). */
 struct mk_founding_part {
-    struct mk_buf correct; /* pc(Founding); empty: there is none */
+    struct mk_id shown; /* its hash; zeros: there is none */
 };
 
 /** Founding with a quorum. */

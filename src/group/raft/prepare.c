@@ -203,25 +203,55 @@ static bool prepare_are_filled(const struct mk_group *g, const struct newcomers 
     return true;
 }
 
+static bool prepare_only_switches(const struct mk_prepared *x)
+{
+    return x->proposal.signatures.n == 0;
+}
+
+static bool prepare_switches(const struct mk_group *g, const struct mk_prepared *x)
+{
+    return mk_switching_is_possible(g) &&
+           (mk_state_tolerates_liars(g->st) ? prepare_only_switches(x) : x->takes != MK_TRUST_ALL);
+}
+
 /* A link outlives its peer for some seconds, and says nothing about the peer's disk. Storing a new
- * entry shows both. A repeated Level changes nothing, in every build. For a raise of the quorum,
- * the same entry brings the level that it needs. */
+ * entry shows both. A repeated Level changes nothing, in every build. For a raise of the quorum or
+ * a switch, the same entry brings the level that it needs. */
 static void prepare_probe(struct mk_group *g, struct mk_prepared *x)
 {
-    const uint16_t level =
-        mk_state_would_raise(g->st, x->takes) ? MK_PROTOCOL_RAISE : mk_state_level(g->st);
+    const uint16_t level = mk_state_would_raise(g->st, x->takes) || prepare_switches(g, x)
+                               ? MK_PROTOCOL_RAISE
+                               : mk_state_level(g->st);
 
     x->probe = mk_consensus_last(g->drive.raft) + 1;
     x->again_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 4);
     mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Level, .u.level = {level}});
 }
 
+/* New peers come only under the default trust, so their seats need no signatures. */
+static void prepare_log_switch(struct mk_group *g, const struct mk_prepared *x,
+                               const struct newcomers *all)
+{
+    struct mk_signed_claim seats[MK_ROSTER_MAX];
+
+    for (size_t i = 0; i < all->n; i++)
+        seats[i] = (struct mk_signed_claim){all->v[i]->peer,
+                                            .claim = {mk_claim_Seat, .u.seat = all->v[i]->raft_id}};
+    mk_level_propose(g, &(struct mk_logged){mk_logged_Reconfigure,
+                                            .u.reconfigure = {x->proposal, {seats, all->n}}});
+}
+
 static void prepare_log(struct mk_group *g, struct mk_prepared *x, const struct newcomers *all)
 {
     MK_ASSERT(mk_group_leads(g) && mk_state_draft(g->st) == NULL);
-    mk_level_propose(g, &(struct mk_logged){.tag = mk_logged_Propose, .u.propose = x->proposal});
-    for (size_t i = 0; i < all->n; i++)
-        mk_voters_seat(all->v[i]);
+    if (prepare_switches(g, x) && mk_state_level(g->st) >= MK_PROTOCOL_STATEMENTS) {
+        prepare_log_switch(g, x, all);
+    } else {
+        mk_level_propose(g,
+                         &(struct mk_logged){.tag = mk_logged_Propose, .u.propose = x->proposal});
+        for (size_t i = 0; i < all->n; i++)
+            mk_voters_seat(all->v[i]);
+    }
     x->logged = true;
     x->probe = 0;
     x->again_ns = mk_now(g->env) + mk_members_patience_ns(g, AGAIN_MS, 4);
@@ -247,8 +277,9 @@ static bool prepare_advance(struct mk_group *g, struct mk_prepared *x)
     if (mk_state_index(g->st) < x->probe || !prepare_are_filled(g, &all, x->probe) ||
         prepare_check(g, next, x->takes, x->probe, NULL) != 0)
         return true;
-    if (!mk_group_proposal_valid(g, &x->proposal))
-        return false; /* the operator has changed meanwhile */
+    if (prepare_only_switches(x) ? !prepare_switches(g, x)
+                                 : !mk_group_proposal_valid(g, &x->proposal))
+        return false; /* the operator or a member has changed meanwhile */
     if (mk_filestore_check_roster(g->files, next, MK_ROSTER_LOG, NULL) == 0 &&
         mk_settle_for_change(g))
         prepare_log(g, x, &all);

@@ -6,7 +6,8 @@
 #include "group/parts/parts.h"
 
 /** As leader: takes a valid proposal (copied) in place of any that is being prepared. 0;
- * MK_EREFUSED: it could not finish, or another one is in the log already. */
+ * MK_EREFUSED: it could not finish, or another one is in the log already. One without signatures is
+ * the switch to Simplex. */
 int mk_prepare_begin(struct mk_group *g, const struct mk_proposal *p, struct mk_fault *reterr);
 /** 0; MK_EREFUSED: the change is in the log already. */
 int mk_prepare_cancel(struct mk_group *g, struct mk_fault *reterr);
@@ -18,6 +19,11 @@ void mk_prepare_close(struct mk_group *g);
 bool mk_voters_can_seat(struct mk_member *m);
 /** voters.c: logs the Seat of the Raft id that it names, once it can be. */
 void mk_voters_seat(struct mk_member *m);
+
+/** switching.c: begins the switch to Simplex, and keeps it going once its entry is applied. */
+void mk_switching_turn(struct mk_group *g);
+uint64_t mk_switching_deadline(const struct mk_group *g);
+bool mk_switching_is_possible(const struct mk_group *g); /* with the next epoch */
 
 /** As the leader: mk_prepare_begin(), unless a new peer is absent or too old. */
 int mk_prepare_offer(struct mk_group *g, const struct mk_proposal *p, struct mk_fault *reterr);

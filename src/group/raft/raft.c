@@ -166,6 +166,7 @@ static void raft_after_applying(struct mk_group *g)
     mk_voter_news_turn(g);
     if (mk_group_may(g, MK_SUBMIT))
         mk_voters_turn(g);
+    mk_switching_turn(g);
     mk_removal_turn(g);
 }
 
@@ -222,6 +223,7 @@ static uint64_t raft_deadline(const struct mk_group *g)
     at = mk_min(at, mk_marks_deadline(g));
     if (mk_group_may(g, MK_SUBMIT))
         at = mk_min(at, mk_voters_deadline(g));
+    at = mk_min(at, mk_switching_deadline(g));
     at = mk_min(at, mk_placement_deadline(g));
     return mk_min(at, mk_censorship_deadline(g));
 }

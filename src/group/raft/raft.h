@@ -7,6 +7,9 @@
 /** Raft, with the checks that replace a slow or censoring leader, and forced removal. */
 extern const struct mk_order_ops mk_raft_ordering;
 
+/** Removes the log, the term and Raft's own facts from the store. The store's errors. */
+int mk_raft_erase(struct mk_group *g);
+
 /* --- beat.c ----------------------------------------------------------------------------------- */
 
 /** The heartbeats that all groups of a process share. */

@@ -5,6 +5,7 @@
 #include "group/core/wake.h"
 #include "group/raft/raft_int.h"
 #include "group/requests/query.h"
+#include "group/roster/switched.h"
 
 static void reads_forward(struct mk_group *g, struct mk_query *q, struct mk_member *leader)
 {
@@ -41,6 +42,8 @@ void mk_reads_begin(struct mk_group *g, struct mk_query *q)
 {
     struct mk_member *leader = mk_member_leader(g);
 
+    if (mk_switched_ends_log(g)) /* the others may be writing under Simplex, despite a lease */
+        return;
     if (mk_group_leads(g))
         reads_confirm(g, q);
     else if (q->m != NULL)

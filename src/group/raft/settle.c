@@ -15,6 +15,7 @@
 #include "group/core/distance.h"
 #include "group/core/restraints.h"
 #include "group/raft/raft_int.h"
+#include "group/roster/switched.h"
 #include "state/skips.h"
 
 #define SETTLE_MS 2000u /* less than followers wait for a write before they complain */
@@ -22,7 +23,7 @@
 
 bool mk_settle_holds(const struct mk_group *g)
 {
-    return mk_now(g->env) < g->settle.until_ns;
+    return mk_now(g->env) < g->settle.until_ns || mk_switched_ends_log(g);
 }
 
 static bool settle_is_at_rest(const struct mk_group *g)
@@ -82,9 +83,12 @@ bool mk_settle_permits(const struct mk_group *g, const struct mk_blob *entry, un
 {
     const uint64_t last = mk_consensus_last(g->drive.raft);
 
+    if (mk_switched_ends_log(g))
+        return false;
     if (!g->options.skips || entry->n < 2)
         return true;
     if (mk_settle_holds(g))
         return entry->p[1] == mk_logged_Check && last + nth + 1 == g->settle.check;
-    return entry->p[1] != mk_logged_Propose || g->settle.last == last;
+    return (entry->p[1] != mk_logged_Propose && entry->p[1] != mk_logged_Reconfigure) ||
+           g->settle.last == last;
 }

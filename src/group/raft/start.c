@@ -6,6 +6,8 @@
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
+#include "group/core/written.h"
+#include "group/raft/raft.h"
 #include "group/raft/raft_int.h"
 #include "group/raft/removal/removal.h"
 #include "group/roster/roster.h"
@@ -175,4 +177,11 @@ int mk_raft_open(struct mk_group *g, enum mk_order_start start,
         break;
     }
     return mk_drive_open(g, &(struct mk_consensus_start){0}, reterr);
+}
+
+int mk_raft_erase(struct mk_group *g)
+{
+    mk_rollback_erase(g);
+    mk_store_put(g->disk, NULL, FACT_REMOVAL, MK_BYTES(NULL, 0));
+    return mk_store_drop_log(g->disk);
 }

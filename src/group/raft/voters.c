@@ -25,6 +25,7 @@
 #include "group/raft/prepare.h"
 #include "group/raft/raft_int.h"
 #include "group/recovery/standing.h"
+#include "group/roster/switched.h"
 
 #define STEP_NS (20 * MK_MS) /* between looks while something is to be done */
 #define SEAT_MS 500u
@@ -335,7 +336,7 @@ void mk_voters_turn(struct mk_group *g)
     if (now < g->voters.step_ns)
         return;
     prepares = mk_prepare_step(g);
-    if (!mk_group_leads(g))
+    if (!mk_group_leads(g) || mk_switched_ends_log(g))
         more = false;
     else if (!mk_consensus_ready(g->drive.raft) || mk_consensus_changing(g->drive.raft) != 0)
         more = true;

@@ -28,6 +28,7 @@
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
 #include "group/roster/roster.h"
+#include "group/roster/switched.h"
 #include "group/skips/doubts.h"
 #include "group/snapshots/snapshots.h"
 #include "group/upkeep/headroom.h"
@@ -183,7 +184,8 @@ uint64_t mk_apply_deadline(const struct mk_group *g)
 {
     uint64_t next = mk_state_index(g->st) + 1;
 
-    if (next > g->order.committed || !mk_order_entry(g, next).exists || g->doubts.blocked)
+    if (next > g->order.committed || !mk_order_entry(g, next).exists || g->doubts.blocked ||
+        mk_switched_ends_log(g))
         return UINT64_MAX;
     return apply_gathers(g) ? g->apply.moved_ns + GATHER_NS : mk_now(g->env);
 }
@@ -210,7 +212,7 @@ void mk_apply_turn(struct mk_group *g)
 
         if (!e.exists)
             break; /* a snapshot that covers it is being fetched */
-        if (e.is_input && !mk_doubts_allow(g, e.bytes))
+        if (mk_switched_ends_log(g) || (e.is_input && !mk_doubts_allow(g, e.bytes)))
             break;
         g->apply.yielded = !apply_is_prepared(g, &e);
         if (g->apply.yielded)

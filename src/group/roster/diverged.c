@@ -23,7 +23,8 @@
 #define SHOWN_NS (600 * MK_S)
 
 static const char *const diverged_kept_facts[] = {FACT_ROSTER,       FACT_CHANGES, FACT_TRUST,
-                                                  FACT_ENDED_ROSTER, FACT_ENDED,   FACT_REMOVAL};
+                                                  FACT_ENDED_ROSTER, FACT_ENDED,   FACT_REMOVAL,
+                                                  FACT_SWITCHED};
 
 void mk_diverged_open(struct mk_group *g)
 {

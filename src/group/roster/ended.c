@@ -21,6 +21,7 @@
 #include "group/core/order.h"
 #include "group/core/restraints.h"
 #include "group/roster/diverged.h"
+#include "state/ordering.h"
 
 #define CHANGES_MAX                                                               \
     16u /* so many fit into one fact; of more, the oldest and the newest are kept \
@@ -74,15 +75,13 @@ uint64_t mk_ended_logged_epoch(const struct mk_group *g)
         return mk_max(epoch, mk_order_index(g, MK_ORDER_LAST_TERM));
     for (uint64_t i = mk_state_index(g->st) + 1; (e = mk_order_entry(g, i)).exists; i++) {
         const struct mk_roster_change *known;
-        struct mk_logged logged;
+        struct mk_roster next;
 
-        if (!mk_order_entry_is(e, mk_logged_Propose) ||
-            mk_decode(&logged, &mk_logged_type, MK_BYTES(e.bytes.p + 1, e.bytes.n - 1), &arena,
-                      NULL) != 0)
+        if (!e.is_input || !mk_entry_roster(e.bytes, &next, &arena))
             continue;
-        known = mk_ended_change(g, logged.u.propose.roster.epoch);
-        if (known == NULL || mk_rosters_are_equal(&known->roster, &logged.u.propose.roster))
-            epoch = mk_max(epoch, logged.u.propose.roster.epoch);
+        known = mk_ended_change(g, next.epoch);
+        if (known == NULL || mk_rosters_are_equal(&known->roster, &next))
+            epoch = mk_max(epoch, next.epoch);
     }
     mk_arena_done(&arena);
     return epoch;

@@ -15,6 +15,7 @@
 #include "group/core/order.h"
 #include "group/core/restraints.h"
 #include "group/roster/roster.h"
+#include "group/roster/switched.h"
 
 #include <string.h>
 
@@ -116,6 +117,8 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
     const struct mk_roster_change *known = mk_removal_change(g, draft->roster.epoch);
     struct mk_roster_change c = *draft;
 
+    if (known == NULL)
+        known = mk_switched_change(g, draft->roster.epoch);
     if (mk_now(g->env) < g->epoch.change_ns)
         return;
     c.old = (struct mk_peer_signatures){a, epoch_gather(g, draft, old, a)};
@@ -127,6 +130,10 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
         return;
     if (known == NULL && epoch_awaits_newcomers(g, draft))
         return;
+    if (mk_switched_ends_log(g)) { /* Simplex will log it */
+        mk_switched_learn(g, old, &c);
+        return;
+    }
     g->epoch.change_ns = mk_now(g->env) + mk_members_patience_ns(g, EPOCH_AGAIN_MS, 2);
     (void)mk_order_submit(g, &(struct mk_logged){mk_logged_Changed, .u.changed = c}, NULL);
 }
@@ -137,11 +144,14 @@ void mk_epoch_turn(struct mk_group *g)
 
     if (draft == NULL || mk_group_is(g, MK_RESTRAINT_EPOCH_ENDED))
         return;
+    /* The switch lets members drop their logs, so a quorum must have stored its state. */
+    if (mk_switched_ends_log(g) && mk_order_index(g, MK_ORDER_SNAPSHOT) < mk_state_index(g->st))
+        return;
     if (g->epoch.vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)) &&
         mk_group_may(g, MK_SIGN_CHANGE) && mk_results_may_sign_change(g) &&
         mk_rejoin_may_vouch(g, draft))
         epoch_vouch(g, draft);
-    if (mk_order_is(g, MK_ORDER_TAKES_DUE))
+    if (mk_order_is(g, MK_ORDER_TAKES_DUE) || mk_switched_ends_log(g))
         epoch_assemble(g, draft);
 }
 

@@ -213,13 +213,18 @@ void mk_found_take_reserved(struct mk_group *g, size_t position, bool is_simplex
 }
 
 /* New conversations name the new id, and bring the Founding again if there is one. */
-void mk_found_decline_reserved(struct mk_group *g)
+static void found_draw_again(struct mk_group *g)
 {
-    MK_ASSERT(g->found.undecided && !g->found.known);
     mk_found_forget(g);
     for (unsigned i = 0; i < g->members.n; i++)
         mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member starts with an empty log");
     found_draw_raft_id(g);
+}
+
+void mk_found_decline_reserved(struct mk_group *g)
+{
+    MK_ASSERT(g->found.undecided && !g->found.known);
+    found_draw_again(g);
 }
 
 /* --- the founder ----------------------------------------------------------------------------- */
@@ -252,6 +257,30 @@ static bool found_is_possible(const struct mk_group *g)
     return true;
 }
 
+/* A liar could otherwise keep a successor on Raft, by naming the id of an older host. */
+static bool found_falls_back(struct mk_group *g, const struct mk_founding *f)
+{
+    if (mk_founding_uses_simplex(g, f) || !mk_founding_needs_simplex(g))
+        return false;
+    for (size_t i = 0; i < f->raft_ids.n; i++) {
+        struct mk_member *m = mk_members_find(g, &f->roster.peers.v[i]);
+
+        if (m != NULL && f->raft_ids.v[i] != mk_seat_tagged(f->raft_ids.v[i], MK_SEAT_SIMPLEX))
+            snprintf(m->detail, sizeof m->detail,
+                     "asks for Raft, which this component has left: upgrade or replace it");
+    }
+    return true;
+}
+
+/* An earlier release may have drawn the id. A damaged member's is named in a recovery. */
+static bool found_id_is_outdated(const struct mk_group *g)
+{
+    return g->life.state == MK_GROUP_BLANK && !g->found.known && g->found.named &&
+           !g->found.undecided && !g->mend.refilling &&
+           g->found.raft_id != mk_seat_tagged(g->found.raft_id, MK_SEAT_SIMPLEX) &&
+           mk_founding_needs_simplex(g);
+}
+
 static void found_committee(struct mk_group *g)
 {
     struct mk_founding f = g->plan;
@@ -262,7 +291,8 @@ static void found_committee(struct mk_group *g)
     if (!found_distinct(ids, g->members.n))
         return;
     f.raft_ids = (struct mk_raft_ids){ids, g->members.n};
-    found_store_founding(g, &f);
+    if (!found_falls_back(g, &f))
+        found_store_founding(g, &f);
 }
 
 static void found_give(struct mk_group *g, struct mk_member *m)
@@ -291,14 +321,17 @@ static bool found_offer_is_backed(struct mk_group *g)
 {
     const struct mk_founding *f = &g->found.founding;
     size_t n = 0;
+    bool blanks_count;
 
     if (g->found.known || mk_id_is_zero(&g->found.offer) || !found_is_seated(g, f))
         return false;
+    blanks_count = !found_falls_back(g, f);
     for (size_t i = 0; i < f->roster.peers.n; i++) {
         const struct mk_member *m = mk_member_of_peer(g, &f->roster.peers.v[i]);
 
-        n += m != NULL && (mk_id_eq(&m->offer, &g->found.offer) ||
-                           (m->up && !m->founded && m->raft_id == f->raft_ids.v[i]));
+        n +=
+            m != NULL && (mk_id_eq(&m->offer, &g->found.offer) ||
+                          (blanks_count && m->up && !m->founded && m->raft_id == f->raft_ids.v[i]));
     }
     return n >= mk_trust_quorum(mk_seals_trust(g), &f->roster);
 }
@@ -307,6 +340,8 @@ void mk_found_turn(struct mk_group *g)
 {
     if (mk_carry_waits(g))
         return;
+    if (found_id_is_outdated(g))
+        found_draw_again(g);
     if (found_is_possible(g))
         found_committee(g);
     if (found_offer_is_backed(g))
@@ -419,6 +454,8 @@ static void found_keep_offer(struct mk_group *g, struct mk_member *m, const stru
 
 void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_founding *f)
 {
+    if (g->found.known)
+        mk_founding_compare(m, f);
     if (g->found.known || g->found.undecided || g->life.state == MK_GROUP_DAMAGED)
         return;
     m->founded = true;
@@ -430,6 +467,8 @@ void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_
                  "differ)");
         return;
     }
+    if (!mk_founding_may_be_true(g, f))
+        return;
     if (!found_is_seated(g, f))
         mk_found_join(g, f);
     else if (mk_trusted_doubts(g))

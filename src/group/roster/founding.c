@@ -1,9 +1,11 @@
 /* founding.c - see founding.h. */
 #include "group/roster/founding.h"
 
+#include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/hub_int.h"
 #include "group/roster/carry.h"
+#include "group/roster/diverged.h"
 #include "state/ordering.h"
 
 bool mk_founding_can_use_simplex(const struct mk_group *g)
@@ -12,13 +14,27 @@ bool mk_founding_can_use_simplex(const struct mk_group *g)
            mk_net_protocols(g->net).newest >= MK_PROTOCOL_STATEMENTS;
 }
 
+static bool founding_adds_older_host(const struct mk_group *g, const struct mk_roster *before)
+{
+    for (size_t i = 0; i < g->plan.roster.peers.n; i++) {
+        const struct mk_peer *p = &g->plan.roster.peers.v[i];
+        const struct mk_link *l = mk_net_link(g->outer, p);
+
+        if (!mk_roster_has(before, p) && l != NULL &&
+            mk_link_protocols(l).newest < MK_PROTOCOL_STATEMENTS)
+            return true;
+    }
+    return false;
+}
+
 bool mk_founding_needs_simplex(const struct mk_group *g)
 {
     if (!mk_founding_can_use_simplex(g) || g->hub.joined == NULL)
         return false;
     mk_list_each_of (struct mk_group, other, &g->hub.joined->groups, hub.node) {
         if (other != g && other->order.is_open && other->simplex != NULL &&
-            mk_id_eq(&other->stable_id, &g->stable_id))
+            mk_id_eq(&other->stable_id, &g->stable_id) &&
+            !founding_adds_older_host(g, mk_rosters_newest(other)))
             return true;
     }
     return false;
@@ -28,4 +44,63 @@ bool mk_founding_uses_simplex(const struct mk_group *g, const struct mk_founding
 {
     return mk_founding_can_use_simplex(g) &&
            mk_founding_is_tagged(f, mk_carry_has_founded(g) ? MK_SEAT_CARRIED : MK_SEAT_SIMPLEX);
+}
+
+/* --- a false Founding ------------------------------------------------------------------------- */
+
+void mk_founding_greet(struct mk_member *m)
+{
+    const struct mk_group *g = m->g;
+
+    if (m->founded && g->order.is_open && mk_trusted_doubts(g) && !g->rejoin.sign_wait &&
+        mk_min(m->newest, mk_net_protocols(g->net).newest) >= MK_PROTOCOL_STATEMENTS)
+        mk_member_send(m, &(struct mk_member_message){mk_member_message_Founding,
+                                                      .u.founding = g->found.founding});
+}
+
+static struct mk_id founding_hash(const struct mk_founding *f)
+{
+    struct mk_arena arena = {0};
+    const struct mk_id hash = mk_hash(mk_encode_in(&arena, &mk_founding_type, f));
+
+    mk_arena_done(&arena);
+    return hash;
+}
+
+/* Notes that m shows f. Returns how many members of the newest roster do. */
+static size_t founding_count(struct mk_member *m, const struct mk_founding *f)
+{
+    const struct mk_group *g = m->g;
+    size_t n = 0;
+
+    m->offer = founding_hash(f);
+    for (unsigned i = 0; i < g->members.n; i++)
+        n += g->members.v[i]->up && mk_roster_has(mk_rosters_newest(g), &g->members.v[i]->peer) &&
+             mk_id_eq(&g->members.v[i]->offer, &m->offer);
+    return n;
+}
+
+/* A blank member joins on one member's word, since no more may be left. Until something is sealed
+ * in that log it has nothing to lose but a founder's seat, which it gives up only for a quorum. */
+void mk_founding_compare(struct mk_member *m, const struct mk_founding *f)
+{
+    struct mk_group *g = m->g;
+    const struct mk_roster *r = mk_rosters_newest(g);
+    const struct mk_trust *trust = mk_seals_trust(g);
+    const struct mk_id own = founding_hash(&g->found.founding);
+
+    if (!mk_trust_tolerates_liars(trust, r->epoch) || g->seals.sealed.point.index != 0 ||
+        founding_count(m, f) <
+            (g->found.is_new ? mk_trust_quorum(trust, r) : mk_trust_to_forge(trust, r)) ||
+        mk_id_eq(&m->offer, &own))
+        return;
+    g->founding.shown = m->offer;
+    mk_diverged_note(g, "a member had shown it a false Founding");
+}
+
+bool mk_founding_may_be_true(const struct mk_group *g, const struct mk_founding *f)
+{
+    const struct mk_id hash = founding_hash(f);
+
+    return mk_id_is_zero(&g->founding.shown) || mk_id_eq(&hash, &g->founding.shown);
 }

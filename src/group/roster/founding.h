@@ -1,4 +1,5 @@
-/* founding.h - which ordering a Founding has (spec/simplex.md, "Which ordering"). */
+/* founding.h - which ordering a Founding has (spec/simplex.md, "Which ordering"), and
+ * how a member finds out that it was shown a false one. */
 #ifndef GROUP_ROSTER_FOUNDING_H
 #define GROUP_ROSTER_FOUNDING_H
 
@@ -10,5 +11,11 @@ bool mk_founding_can_use_simplex(const struct mk_group *g);
  * no seat under Raft, whatever the others claim to know. */
 bool mk_founding_needs_simplex(const struct mk_group *g);
 bool mk_founding_uses_simplex(const struct mk_group *g, const struct mk_founding *f);
+
+/** Shows the Founding to a member that has one, so that it can compare. */
+void mk_founding_greet(struct mk_member *m);
+void mk_founding_compare(struct mk_member *m, const struct mk_founding *f);
+/** false: enough members have shown another one, and the member has started over for that. */
+bool mk_founding_may_be_true(const struct mk_group *g, const struct mk_founding *f);
 
 #endif

@@ -14,6 +14,7 @@
 #include "group/requests/exec.h"
 #include "group/roster/ended.h"
 #include "group/roster/roster.h"
+#include "group/roster/switched.h"
 #include "group/snapshots/snapshots.h"
 
 #include <string.h>
@@ -77,6 +78,8 @@ static const struct mk_roster_change *reseat_change(const struct mk_group *g, ui
 {
     const struct mk_roster_change *applied = mk_state_change(g->st, epoch);
 
+    if (applied == NULL)
+        applied = mk_switched_change(g, epoch);
     return applied != NULL ? applied : mk_ended_change(g, epoch);
 }
 
@@ -116,6 +119,7 @@ int mk_reseat_learn(struct mk_group *g, const struct mk_roster_change *c, struct
     mk_ended_learn(g, mk_rosters_newest(g), c);
     MK_ORDER_NOTIFY(g, MK_ORDER_EPOCH, .change = c);
     mk_snap_judge_learn(g, mk_rosters_newest(g), c);
+    mk_switched_learn(g, mk_rosters_newest(g), c);
     mk_trusted_learn(g, c);
     mk_encode(&pc, &mk_roster_type, &c->roster);
     mk_arena_done(&g->reseat.ahead_mem); /* of the one before */

@@ -66,7 +66,7 @@ static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg
 static void driver_greet(struct mk_sx *x, struct mk_member *m)
 {
     mk_conv_widen(m->conv, MK_SX_QUEUE_BYTES);
-    x->peers[m->i].relayed = x->peers[m->i].told_stored = 0;
+    x->peers[m->i].relayed = x->peers[m->i].told_sync_ns = x->peers[m->i].told_stored = 0;
     if (!m->founded)
         x->peers[m->i].stored = 0;
     x->peers[m->i].told_role = (struct mk_sx_role){0};

@@ -13,4 +13,8 @@ enum mk_sx_stored {
 
 extern const struct mk_order_ops mk_simplex_ordering;
 
+/** Stores the beginning of a log that follows Raft's: the snapshot `first`, or none if that is
+ * NULL. may_vote: this disk is known to be older than the switch. The store's errors. */
+int mk_sx_take_over(struct mk_group *g, struct mk_order_snapshot *first, bool may_vote);
+
 #endif

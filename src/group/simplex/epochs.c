@@ -7,6 +7,7 @@
 #include "collections/seal.h"
 #include "group/core/core.h"
 #include "group/simplex/driver_int.h"
+#include "state/ordering.h"
 
 #include <string.h>
 
@@ -79,6 +80,8 @@ void mk_sx_epoch_resume(struct mk_sx *x, const struct mk_simplex_ref *tip)
     const struct mk_roster *before = mk_state_roster_before(st);
     struct mk_trust trust = *mk_state_trust(st);
 
+    if (mk_change_switches(mk_state_draft(st)))
+        before = NULL; /* Raft has ordered that epoch */
     if (before != NULL && mk_change_raises(mk_state_draft(st)))
         trust.rule = MK_TRUST_MAJORITY; /* an instance keeps its quorum to its end */
     mk_sx_instance_free(&x->previous);

@@ -1,8 +1,8 @@
 /* start.c - how a log begins, and how it is opened.
  *
  * Every member writes the same beginning by itself: a header of view 0 and the Genesis, or else a
- * carried state as a snapshot. One that joins a carried committee has no log until it has fetched
- * a snapshot. */
+ * snapshot of a carried state or of Raft's last. One that joins such a committee has no log until
+ * it has fetched a snapshot. */
 #include "group/admin/admin.h"
 #include "group/certificates/heads.h"
 #include "group/certificates/seals.h"
@@ -35,11 +35,10 @@ static void start_with_genesis(struct mk_sx *x)
     mk_sx_journal_flush(x);
 }
 
-/* The Genesis follows from the stored Founding, so it is written when the log is opened. */
-int mk_sx_begin(struct mk_group *g, struct mk_order_snapshot *first)
+int mk_sx_take_over(struct mk_group *g, struct mk_order_snapshot *first, bool may_vote)
 {
     struct mk_buf pc = {0};
-    int rv = mk_sx_seat_admit(g->simplex);
+    int rv = may_vote ? mk_sx_seat_admit(g->simplex) : 0;
 
     MK_ASSERT(g->found.known && !g->order.is_open);
     if (rv != 0 || first == NULL)
@@ -51,6 +50,12 @@ int mk_sx_begin(struct mk_group *g, struct mk_order_snapshot *first)
                                first->index + 1, true);
     mk_buf_done(&pc);
     return rv;
+}
+
+/* The Genesis follows from the stored Founding, so it is written when the log is opened. */
+int mk_sx_begin(struct mk_group *g, struct mk_order_snapshot *first)
+{
+    return mk_sx_take_over(g, first, /* may_vote= */ true);
 }
 
 static int start_recover_entry(void *arg, const struct mk_store_entry *e)
@@ -117,7 +122,7 @@ int mk_sx_open(struct mk_group *g, enum mk_order_start start, const struct mk_or
         mk_sx_epoch_resume(x, &(struct mk_simplex_ref){0});
     }
     g->order.committed = x->journal.durable = x->journal.stored = mk_sx_last(x);
-    if (x->current == NULL && !mk_carry_has_founded(g))
+    if (x->current == NULL && !mk_carry_has_founded(g) && g->switched.proof == NULL)
         start_with_genesis(x);
     mk_store_state(g->disk, &disk);
     x->seat.is_admitted = disk.vote == g->found.raft_id;

@@ -2,6 +2,7 @@
 #include "group/certificates/seals.h"
 #include "group/requests/pending.h"
 #include "group/simplex/driver_int.h"
+#include "state/writes.h"
 
 static struct mk_bytes submit_input_of(const struct mk_blob *entry)
 {
@@ -22,6 +23,9 @@ static int submit_command(struct mk_sx *x, struct mk_pending *p, struct mk_fault
 {
     if (!submit_is_wanted_here(p)) /* a liar would fill this member's queue */
         return mk_fault(reterr, MK_ENOTLEADER, "each member submits its own commands");
+    if (!p->is_signed &&
+        x->current != NULL) /* it came before the trust; the log would not answer it */
+        return mk_fault(reterr, MK_ENOTSUP, MK_WRITE_UNSIGNED);
     if (!mk_sx_is_available(x) || x->queues.has_refused)
         return 0;
     if (!mk_sx_awaits_revisions(x) && mk_sx_queue_own(x, submit_input_of(p->input.entry)))

@@ -8,6 +8,7 @@
 #include "group/core/core.h"
 #include "group/replication/replication.h"
 #include "group/requests/pending.h"
+#include "group/roster/switched.h"
 #include "group/simplex/driver_int.h"
 #include "group/snapshots/snapshots.h"
 
@@ -28,7 +29,8 @@ void mk_sx_transfer_asked(struct mk_member *m)
 
     if (!mk_sx_snapshot_stored(m->g->simplex, &msg.u.snapshot))
         return;
-    if (msg.u.snapshot.block.view == 0) /* a first state has no seals */
+    if (msg.u.snapshot.block.view == 0 &&
+        m->g->switched.proof == NULL) /* a carried state has no seals */
         mk_snap_again(m->g);
     else
         (void)mk_sx_send(m, &msg);
@@ -76,6 +78,17 @@ static bool transfer_is_anchored(const struct mk_sx_snapshot *s, const struct mk
     return s->index == sealed->index && mk_id_eq(&log, &sealed->log);
 }
 
+/* Raft's last state has no block, even if its leader has logged something like an anchor. */
+static bool transfer_has_true_block(const struct mk_sx *x, const struct mk_sx_snapshot *s)
+{
+    const struct mk_log_point end = mk_switched_end(x->g);
+
+    if (x->transfer.sealed.epoch > end.epoch)
+        return transfer_is_anchored(s, &x->transfer.sealed);
+    return mk_log_point_eq(&x->transfer.sealed, &end) && s->tail.n == 0 &&
+           mk_simplex_ref_eq(&s->block, &(struct mk_simplex_ref){0});
+}
+
 static void transfer_install(struct mk_sx *x, const struct mk_sx_snapshot *s)
 {
     const struct mk_order_snapshot file = mk_sx_snapshot_file(s);
@@ -105,7 +118,7 @@ static void transfer_finish(struct mk_sx *x)
 
     if (!transfer_decode(&s, &x->transfer.fetched) || s.index <= mk_sx_last(x)) {
         mk_snap_fetch_stop(g);
-    } else if (transfer_is_anchored(&s, &x->transfer.sealed)) {
+    } else if (transfer_has_true_block(x, &s)) {
         transfer_install(x, &s);
     } else {
         mk_warning_doubt(g, g->members.v[x->transfer.giver],

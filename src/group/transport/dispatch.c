@@ -16,6 +16,7 @@
 #include "group/roster/carry.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
+#include "group/roster/switched.h"
 #include "group/signed.h"
 #include "group/skips/doubts.h"
 #include "group/snapshots/snapshots.h"
@@ -131,6 +132,9 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
     case mk_member_message_Changed:
         mk_reseat_learn(g, &msg->u.changed, NULL); /* or known already, or not the next one */
         break;
+    case mk_member_message_Switched:
+        mk_switched_received(g, &msg->u.switched);
+        break;
     case mk_member_message_Revisions:
         mk_revise_received(g, m, &msg->u.revisions);
         break;
@@ -148,7 +152,6 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
     case mk_member_message_SeatSignature:
     case mk_member_message_Raft:
     case mk_member_message_Simplex:
-    case mk_member_message_Switched:
     case mk_member_message_Placement:
     case mk_member_message_DiskReport:
     case mk_member_message_Overdue:

@@ -28,8 +28,10 @@
 #include "group/requests/exec.h"
 #include "group/requests/pending.h"
 #include "group/roster/carry.h"
+#include "group/roster/founding.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
+#include "group/roster/switched.h"
 #include "group/snapshots/snapshots.h"
 #include "group/transport/dispatch.h"
 #include "group/transport/transport.h"
@@ -150,7 +152,9 @@ static void peers_member_up(struct mk_member *m)
     mk_revise_greet(g, m); /* after the code that knows these revisions */
     mk_code_in_force_tell(g, m);
     mk_heads_greet(g, m);
+    mk_switched_greet(m); /* before later rosters */
     mk_reseat_greet(g, m);
+    mk_founding_greet(m);
     mk_epoch_greet(g, m);
     mk_seals_greet(m);
     mk_rejoin_greet(m);
@@ -182,6 +186,7 @@ static void peers_greet_again(struct mk_member *m, const struct mk_trust_hello *
     if (m->up) { /* news of a member that is up: it was founded since */
         peers_take_hello(m, h);
         MK_ORDER_NOTIFY(m->g, MK_ORDER_MEMBER_FOUNDED, m);
+        mk_founding_greet(m);
         mk_group_wake(m->g);
         return;
     }

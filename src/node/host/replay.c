@@ -9,6 +9,7 @@
 #include "group/raft/fork.h"
 #include "group/simplex/driver.h"
 #include "state/image.h"
+#include "state/statements.h"
 #include "store/snap_source.h"
 #include "group/admin/described.h"
 #include "group/core/written.h"
@@ -219,6 +220,8 @@ static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
         return 0; /* kept behind the snapshot, for followers */
     if (e->index >= r->until || e->type == MK_SX_RECORD)
         return 0;
+    if (mk_state_log_is_untrusted(r->state) && !mk_written_by_simplex(r->group))
+        return 0; /* what Raft has logged after the switch is void */
     if (e->index != mk_state_index(r->state) + 1)
         return mk_fault(r->reterr, MK_ECORRUPT, "entry %" PRIu64 " is missing",
                         mk_state_index(r->state) + 1);

@@ -16,7 +16,9 @@
 #include "group/core/wake.h"
 #include "group/core/written.h"
 #include "group/raft/removal/removal_int.h"
+#include "group/roster/switched.h"
 #include "group/snapshots/snapshots.h"
+#include "state/ordering.h"
 
 /* --- the record ------------------------------------------------------------------------------- */
 
@@ -116,19 +118,13 @@ static bool removal_find_proposed(const struct mk_group *g, struct mk_roster *re
     const struct mk_log_point *p = &g->seals.sealed.point;
     const struct mk_entry *e =
         g->drive.raft != NULL ? mk_consensus_entry(g->drive.raft, p->index) : NULL;
-    struct mk_logged logged;
 
     if (mk_state_change_index(g->st) == p->index) {
         *ret = mk_state_draft(g->st)->roster;
         return true;
     }
-    if (mk_id_is_zero(&p->state) || e == NULL || e->type != MK_ENTRY_COMMAND || e->blob->n < 2 ||
-        e->blob->p[1] != mk_logged_Propose ||
-        mk_decode(&logged, &mk_logged_type, MK_BYTES(e->blob->p + 1, e->blob->n - 1), arena,
-                  NULL) != 0)
-        return false;
-    *ret = logged.u.propose.roster;
-    return true;
+    return !mk_id_is_zero(&p->state) && e != NULL && e->type == MK_ENTRY_COMMAND &&
+           mk_entry_roster(MK_BYTES(e->blob->p, e->blob->n), ret, arena);
 }
 
 static void removal_fill_stance(const struct mk_removal *r, struct mk_stance *s,
@@ -315,6 +311,8 @@ void mk_removal_learn(struct mk_group *g, const struct mk_roster *old,
     if (c->roster.epoch <= mk_removal_roster(r)->epoch)
         return;
     mk_snap_judge_learn(g, old, c);
+    if (g->found.known)
+        mk_switched_learn(g, old, c);
     next = r->record;
     next.change = (struct mk_opt_order_change){true, *c};
     next.before = (struct mk_opt_order_roster){true, *old};

@@ -177,6 +177,31 @@ static void talk_in_closed(struct mk_conv *c, unsigned close, const char *detail
     mk_removal_wake(p->r->g);
 }
 
+static void talk_ignore_message(struct mk_conv *c, struct mk_bytes bytes)
+{
+    mk_conv_consumed(c, bytes.n);
+}
+
+static void talk_ignore_close(struct mk_conv *c, unsigned close, const char *detail)
+{
+    (void)c;
+    (void)close;
+    (void)detail;
+}
+
+/* A member that has halted for an order hears nothing else, and that order may be the switch. */
+static void talk_answer_with_switch(const struct mk_group *g, struct mk_conv *c)
+{
+    static const struct mk_conv_cbs cbs = {.message = talk_ignore_message,
+                                           .closed = talk_ignore_close};
+    struct mk_buf pc = {0};
+
+    c->cbs = &cbs;
+    mk_encode(&pc, &mk_roster_change_type, &g->switched.proof->change);
+    (void)mk_conv_send(c, mk_buf_bytes(&pc));
+    mk_buf_done(&pc);
+}
+
 unsigned mk_removal_accept(struct mk_group *g, struct mk_conv *c, char detail[MK_REASON_MAX])
 {
     static const struct mk_conv_cbs cbs = {.message = talk_on_message, .closed = talk_in_closed};
@@ -184,6 +209,11 @@ unsigned mk_removal_accept(struct mk_group *g, struct mk_conv *c, char detail[MK
     struct mk_party *p =
         g->removal != NULL && talk_concerns(g->removal, peer) ? talk_meet(g->removal, peer) : NULL;
 
+    if (g->removal == NULL && g->switched.proof != NULL &&
+        mk_roster_has(&g->switched.proof->change.roster, peer)) {
+        talk_answer_with_switch(g, c);
+        return 0;
+    }
     if (p == NULL) {
         snprintf(detail, MK_REASON_MAX, "not a peer of a roster that is known here");
         return MK_CLOSE_REFUSED;
@@ -203,6 +233,14 @@ unsigned mk_removal_accept(struct mk_group *g, struct mk_conv *c, char detail[MK
 
 static void talk_out_message(struct mk_conv *c, struct mk_bytes bytes)
 {
+    struct mk_removal *r = ((struct mk_party *)c->owner)->r;
+    struct mk_roster_change change;
+    struct mk_arena arena = {0};
+
+    if (mk_decode(&change, &mk_roster_change_type, bytes, &arena, NULL) == 0 &&
+        mk_removal_is_change(r, mk_removal_roster(r), &change))
+        mk_removal_learn(r->g, mk_removal_roster(r), &change);
+    mk_arena_done(&arena);
     mk_conv_consumed(c, bytes.n);
 }
 

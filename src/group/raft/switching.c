@@ -1,0 +1,118 @@
+/* switching.c - Raft's part in the switch to Simplex (spec/simplex.md, "The switch").
+ *
+ *   all members know Simplex --> the leader prepares a change to the same peers (prepare.c)
+ *   --> Reconfigure is applied, as the last entry --> it is sealed --> its snapshot is stored
+ *   --> each member signs the change (roster/epoch.c) --> member/handoff.c
+ *
+ * Raft keeps running until then, only to bring that entry to the others. */
+#include "group/admin/admin.h"
+#include "group/certificates/seals.h"
+#include "group/core/core.h"
+#include "group/core/hub_int.h"
+#include "group/core/restraints.h"
+#include "group/raft/prepare.h"
+#include "group/raft/raft_int.h"
+#include "group/roster/reserved.h"
+#include "group/roster/switched.h"
+#include "group/snapshots/snapshots.h"
+#include "state/headroom.h"
+#include "state/ordering.h"
+
+#define SWITCHING_DELAY_NS (2 * MK_S) /* lets a command see the end of the change before */
+#define SWITCHING_POLL_NS (250 * MK_MS)
+#define SWITCHING_SLOT_NS (30 * MK_S) /* after which a group that is stuck holds up no other */
+
+bool mk_switching_is_possible(const struct mk_group *g)
+{
+    return mk_state_can_switch(g->st) &&
+           mk_level_can_enter(g, MK_PROTOCOL_STATEMENTS, "Simplex", NULL) == 0;
+}
+
+static bool switching_is_due(const struct mk_group *g)
+{
+    if (!mk_state_tolerates_liars(g->st) || !mk_group_leads(g))
+        return false;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i != g->members.self && m->in_roster && !mk_reserved_is_vacant(m) &&
+            (!mk_member_is_live(m) || m->newest < MK_PROTOCOL_STATEMENTS))
+            return false;
+    }
+    return mk_switching_is_possible(g) && mk_voters_are_settled(g) &&
+           !mk_headroom_stops_growth(g->st) && mk_group_may(g, MK_SNAPSHOT) &&
+           mk_snap_check_can_seal(g);
+}
+
+/* Each switch makes every member write snapshots, so a process leads only a few at a time. */
+static bool switching_take_slot(struct mk_group *g)
+{
+    struct mk_hub *h = g->hub.joined;
+
+    for (struct mk_hub_switch *s = h->switches; s < h->switches + MK_COUNT(h->switches); s++) {
+        const struct mk_group *holder = mk_hub_find(h, &s->deployment);
+
+        if (holder == NULL || mk_now(g->env) >= s->until_ns ||
+            (holder->prepare.change == NULL && mk_state_draft(holder->st) == NULL &&
+             !mk_snap_is_busy(holder))) {
+            *s = (struct mk_hub_switch){g->deployment, mk_now(g->env) + SWITCHING_SLOT_NS};
+            return true;
+        }
+    }
+    return false;
+}
+
+/* No later Check can replace this snapshot, so it is taken again if the disk had no room. */
+static void switching_store_state(struct mk_group *g)
+{
+    struct mk_sealed sealed = mk_sealed_of(&g->seals.sealed);
+    struct mk_log_point end;
+
+    if (!mk_change_end(mk_state_draft(g->st), &end) ||
+        mk_order_index(g, MK_ORDER_SNAPSHOT) >= end.index || mk_snap_is_busy(g) ||
+        mk_now(g->env) < g->full_disk.take.until_ns)
+        return;
+    if (!mk_log_point_eq(&sealed.point, &end)) /* the certified change stands for missed seals */
+        sealed = (struct mk_sealed){mk_switched_end(g)};
+    if (!mk_log_point_eq(&sealed.point, &end))
+        return;
+    if (g->snap_check.image == NULL)
+        mk_snap_check_freeze(g);
+    mk_snap_check_sealed(g, &sealed);
+}
+
+/* The entry itself names a new peer's disk, which is therefore older than the new epoch. */
+static void switching_free_newcomer(struct mk_group *g)
+{
+    const struct mk_peer *self = mk_net_self(g->net);
+
+    if (g->rejoin.sign_wait && !mk_roster_has(mk_state_roster_before(g->st), self) &&
+        mk_state_seat(g->st, self) == g->found.raft_id &&
+        g->seals.sealed.point.index == mk_state_index(g->st))
+        mk_rejoin_end(g);
+}
+
+void mk_switching_turn(struct mk_group *g)
+{
+    const uint64_t now = mk_now(g->env);
+
+    if (mk_change_switches(mk_state_draft(g->st))) {
+        switching_store_state(g);
+        switching_free_newcomer(g);
+        g->switching.due_ns = now + SWITCHING_POLL_NS;
+    } else if (!switching_is_due(g)) {
+        g->switching.due_ns = 0;
+    } else if (g->switching.due_ns == 0) {
+        g->switching.due_ns = now + SWITCHING_DELAY_NS;
+    } else if (now >= g->switching.due_ns) {
+        g->switching.due_ns = now + SWITCHING_POLL_NS;
+        if (switching_take_slot(g))
+            (void)mk_prepare_begin(g, &(struct mk_proposal){mk_roster_renewed(&g->reseat.roster)},
+                                   NULL);
+    }
+}
+
+uint64_t mk_switching_deadline(const struct mk_group *g)
+{
+    return g->switching.due_ns != 0 ? g->switching.due_ns : UINT64_MAX;
+}

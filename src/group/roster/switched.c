@@ -1,0 +1,117 @@
+/* switched.c - see switched.h.
+ *
+ * The chain of rosters is not enough to spread it. Nobody gives that change to a member that has
+ * applied its entry, and an earlier release forgets it once it knows later ones. */
+#include "group/roster/switched.h"
+
+#include "collections/certificate.h"
+#include "group/core/core.h"
+#include "group/core/wake.h"
+#include "group/core/written.h"
+#include "group/roster/roster.h"
+#include "state/ordering.h"
+#include "state/statements.h"
+
+bool mk_switched_ends_log(const struct mk_group *g)
+{
+    return g->simplex == NULL && mk_state_log_is_untrusted(g->st);
+}
+
+const struct mk_roster_change *mk_switched_change(const struct mk_group *g, uint64_t epoch)
+{
+    const struct mk_switched *s = g->switched.proof;
+
+    return s != NULL && s->change.roster.epoch == epoch ? &s->change : NULL;
+}
+
+struct mk_log_point mk_switched_end(const struct mk_group *g)
+{
+    struct mk_log_point end = {0};
+
+    if (g->switched.proof != NULL)
+        (void)mk_change_end(&g->switched.proof->change, &end);
+    return end;
+}
+
+static void switched_keep(struct mk_group *g, const struct mk_switched *s)
+{
+    struct mk_switched *copy = mk_arena_take(&g->switched.mem, sizeof *copy);
+
+    mk_datum_copy(copy, &mk_switched_type, s, &g->switched.mem);
+    g->switched.proof = copy;
+}
+
+void mk_switched_store(struct mk_group *g)
+{
+    if (g->switched.proof != NULL)
+        mk_fact_put(g, FACT_SWITCHED, &mk_switched_type, g->switched.proof);
+}
+
+void mk_switched_greet(struct mk_member *m)
+{
+    const struct mk_switched *s = m->g->switched.proof;
+
+    if (s != NULL && m->newest >= MK_PROTOCOL_STATEMENTS)
+        mk_member_send(m,
+                       &(struct mk_member_message){mk_member_message_Switched, .u.switched = *s});
+}
+
+void mk_switched_learn(struct mk_group *g, const struct mk_roster *before,
+                       const struct mk_roster_change *c)
+{
+    if (g->switched.proof != NULL || !mk_change_switches(c) ||
+        mk_net_protocols(g->net).newest < MK_PROTOCOL_STATEMENTS)
+        return;
+    switched_keep(g, &(struct mk_switched){*before, *c});
+    mk_switched_store(g);
+    for (unsigned i = 0; i < g->members.n; i++)
+        mk_switched_greet(g->members.v[i]);
+    mk_group_changed(g);
+    mk_group_wake(g);
+}
+
+/* Is `before` a roster of this committee? The newest one names it, or an honest member of that one
+ * has signed a change that does. */
+static bool switched_is_ours(const struct mk_group *g, const struct mk_switched *s)
+{
+    const struct mk_roster *newest = mk_rosters_newest(g);
+    size_t signers = 0;
+
+    if (s->change.roster.epoch >= newest->epoch)
+        return mk_id_eq(&s->change.roster.previous, &newest->previous);
+    for (size_t i = 0; i < s->change.new.n; i++)
+        signers += mk_roster_has(newest, &s->change.new.v[i].peer);
+    return mk_id_eq(&s->before.deployment, &g->deployment) &&
+           signers >= mk_trust_to_forge(mk_seals_trust(g), newest);
+}
+
+void mk_switched_received(struct mk_group *g, const struct mk_switched *s)
+{
+    struct mk_trust trust = *mk_trusted_at(g, s->before.epoch);
+
+    if (g->switched.proof != NULL)
+        return;
+    if (s->change.roster.epoch > mk_rosters_epoch(g))
+        (void)mk_reseat_learn(g, &s->change, NULL);
+    else if (mk_trusted_doubts(g) && switched_is_ours(g, s) &&
+             mk_trust_check_change(&trust, &s->change, &s->before, NULL) == 0)
+        mk_switched_learn(g, &s->before, &s->change);
+}
+
+void mk_switched_open(struct mk_group *g)
+{
+    struct mk_arena arena = {0};
+    struct mk_switched s;
+    struct mk_bytes pc;
+
+    if (mk_store_get(g->disk, &pc, FACT_SWITCHED) == 0 &&
+        mk_decode(&s, &mk_switched_type, pc, &arena, NULL) == 0)
+        switched_keep(g, &s);
+    mk_arena_done(&arena);
+}
+
+void mk_switched_close(struct mk_group *g)
+{
+    g->switched.proof = NULL;
+    mk_arena_done(&g->switched.mem);
+}

@@ -1,0 +1,23 @@
+/* switched.h - what a member knows of its committee's switch from Raft to Simplex
+ * (spec/simplex.md, "The switch"). raft/switching.c begins it, and member/handoff.c ends it. */
+#ifndef GROUP_ROSTER_SWITCHED_H
+#define GROUP_ROSTER_SWITCHED_H
+
+#include "group/parts/parts.h"
+
+/** Has a member that still runs Raft applied the switch? It then applies nothing more. */
+bool mk_switched_ends_log(const struct mk_group *g);
+/** Keeps a copy of the verified change, if that is the switch. */
+void mk_switched_learn(struct mk_group *g, const struct mk_roster *before,
+                       const struct mk_roster_change *c);
+void mk_switched_received(struct mk_group *g, const struct mk_switched *s);
+void mk_switched_greet(struct mk_member *m);
+/** The certified switch if it began that epoch; else NULL. */
+const struct mk_roster_change *mk_switched_change(const struct mk_group *g, uint64_t epoch);
+/** The point at which Raft has ended; zeros if no switch is known. */
+struct mk_log_point mk_switched_end(const struct mk_group *g);
+void mk_switched_store(struct mk_group *g);
+void mk_switched_open(struct mk_group *g);
+void mk_switched_close(struct mk_group *g);
+
+#endif
