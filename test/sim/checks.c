@@ -340,8 +340,8 @@ static bool check_generation(struct cluster *c, struct process *p, const struct 
     if (s->generation > c->checks->generation)
         begin_generation(c, s->generation);
     if (s->applied == 0 &&
-        (p->group->switched.proof != NULL || !mk_id_is_zero(&p->group->founding.shown)))
-        p->checked = p->time_ms = 0; /* it has missed the switch, or left a false Founding */
+        p->group->switched.proof != NULL)
+        p->checked = p->time_ms = 0; /* it has missed the switch */
     if (s->removable && (!p->group->order.is_open || !is_compared(p))) {
         p->checked = p->time_ms = p->blank_at = p->conf_last = 0;
         return false;

@@ -12,6 +12,7 @@
 #include "state/ordering.h"
 #include "toy.h"
 
+#include <internal/fork.h>
 #include <mosaik/replay.h>
 
 #include <setjmp.h>
@@ -92,6 +93,7 @@ static void finish(struct cluster *c, unsigned roster, uint64_t epoch)
         UNTIL(c, cluster_group(c, i)->simplex != NULL &&
                      mk_sx_status(cluster_group(c, i)->simplex).voting);
     }
+    UNTIL(c, leader(c) != NULL && leader(c)->simplex != NULL);
     assert_int_equal(cluster_set(c, "after", "written", LATER_MS), 0);
     assert_true(cluster_until_equal(c, LATER_MS));
     assert_true(cluster_until_certified(c, LATER_MS));
@@ -313,6 +315,7 @@ static void a_member_that_missed_it_may_be_needed_to_end_it(void **state)
     (void)state;
     leave_two_on_simplex(c, first);
     world_heal(c->w);
+    UNTIL(c, leader(c) != NULL);
     assert_int_equal(cluster_set(c, "without", "the leader", LATER_MS), 0);
     world_restart(c->w, first);
     finish(c, 0xf, 2);
@@ -495,9 +498,11 @@ static void a_blank_member_leaves_a_false_founding(void **state)
         world_crash(c->w, 3);
         cluster_lose_disk(c, 3);
         UNTIL(c, cluster_group(c, 3)->found.named);
+        c->deceived = true;
         mk_found_received(cluster_group(c, 3), slot(c, 3, 0), &lie);
         assert_int_equal(cluster_group(c, 3)->found.founding.raft_ids.v[0], ids[0]);
         world_run(c->w, SOON_MS);
+        c->deceived = false;
         assert_int_equal(cluster_group(c, 2)->diverged.epoch, 0);
         finish(c, 0xf, switched ? 2 : 1);
     }

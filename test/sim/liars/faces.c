@@ -29,6 +29,8 @@ struct mk_group *face_group(const struct liars *l, const struct face *f)
 
     if (p == NULL || p->group == NULL || p->group->life.state == MK_GROUP_FAILED)
         return NULL;
+    if ((p->group->simplex != NULL) != world_uses_simplex())
+        return NULL; /* it has switched, and these lies are for Raft */
     return p->group->order.is_open ? p->group : NULL;
 }
 
@@ -179,7 +181,7 @@ void face_log(struct liars *l, struct mk_group *g, enum lie lie, const struct mk
     mk_encode(&b, &mk_logged_type, e);
     if (world_uses_simplex())
         (void)mk_sx_queue_own(g->simplex, MK_BYTES(b.p + 1, b.n - 1));
-    else
+    else if (g->simplex == NULL)
         mk_batch_add(g, mk_blob_new(b.p, b.n));
     if (lie != LIES) {
         mk_buf_put(&l->baits, &(struct bait){mk_hash(MK_BYTES(b.p + 1, b.n - 1)), lie},

@@ -3,6 +3,7 @@
 #include "group/group_int.h"
 #include "collections/history.h"
 #include "ledger.h"
+#include "state/ordering.h"
 #include "state/state_int.h"
 #include "state/writes.h"
 #include "tactics.h"
@@ -78,6 +79,13 @@ static void write_as(struct liars *l, struct written *ret, const struct mk_key *
     mk_write_sign(&ret->entry.u.write, key, &l->c->deployment);
 }
 
+/* At any moment, and so at another index of each log. */
+static void log_switch(struct liars *l, struct mk_group *g)
+{
+    face_log(l, g, LIES, &(struct mk_logged){mk_logged_Level, .u.level = {MK_PROTOCOL_STATEMENTS}});
+    face_log(l, g, LIES, &(struct mk_logged){mk_logged_Reconfigure, .u.reconfigure.proposal = {mk_roster_renewed(mk_group_roster(g))}});
+}
+
 /* Lawful commands of its own, for one surface or both: they make this log differ from others. */
 static void write_own(struct liars *l, struct face *f)
 {
@@ -88,6 +96,8 @@ static void write_own(struct liars *l, struct face *f)
          n > 0 && g != NULL && (world_uses_simplex() || mk_group_leads(g)); n--) {
         write_as(l, &w, g->key, wall_ms(l) + MK_WRITE_LIFE_MS, UINT64_MAX);
         face_log(l, g, LIES, &w.entry);
+        if (l->c->o.old_protocol >= MK_PROTOCOL_STATEMENTS && liars_draw(l, 3) == 0)
+            log_switch(l, g);
     }
 }
 

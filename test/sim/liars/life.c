@@ -552,6 +552,42 @@ static void live_beside_liars(struct life *x)
     tally.events[EVENT_REPLACEMENT] += audit_epoch(x->audit) > 1;
 }
 
+/* --- across the switch ------------------------------------------------------------------------ */
+
+static bool all_have_switched(void *arg)
+{
+    struct life *x = arg;
+
+    for (unsigned i = 0; i < x->c->n; i++)
+        if (has(honest(x), i) && (cluster_group(x->c, i) == NULL || cluster_group(x->c, i)->simplex == NULL))
+            return false;
+    return all_vote(x);
+}
+
+/* The liar tells Raft's lies, and is removed only if it keeps the others from switching. */
+static void live_through_switch(struct life *x)
+{
+    audit_allow_roster(x->audit, audit_roster(x->audit));
+    x->c->old = ~0u;
+    x->c->o.old_protocol = MK_PROTOCOL_STATEMENTS;
+    for (unsigned i = 0; i < x->mode->n; i++) {
+        world_kill(x->c->w, i);
+        world_restart(x->c->w, i);
+    }
+    world_run(x->c->w, draw(x, 2500));
+    storm(x, false);
+    heal(x);
+    mend_links(x);
+    if (world_run_until(x->c->w, all_have_switched, x, GIVE_UP_MS))
+        tally.events[EVENT_UPGRADE]++;
+    else
+        remove_liars(x);
+    demand(x, world_run_until(x->c->w, all_have_switched, x, PATIENCE_MS), "the switch");
+    demand_writes(x, "certified writes after the switch");
+    world_run(x->c->w, 50);
+    audit_check_kept(x->audit);
+}
+
 /* --- a seed ----------------------------------------------------------------------------------- */
 
 #define BIT(event) (1u << EVENT_##event)
@@ -561,6 +597,7 @@ static const struct mode modes[] = {
     {"four", 4, 1, MK_TRUST_MAJORITY, live_with_liars, 200, 10000, WITH_LIARS},
     {"seven", 7, 2, MK_TRUST_TWO_THIRDS, live_with_liars, 60, 1000, WITH_LIARS},
     {"three", 3, 1, MK_TRUST_MAJORITY, live_with_forks, 100, 2000, BIT(FORK) | BIT(CONVICTION)},
+    {"switch", 4, 1, MK_TRUST_MAJORITY, live_through_switch, 100, 5000, BIT(UPGRADE) | BIT(REMOVAL)},
     {"honest", 4, 0, MK_TRUST_MAJORITY, live_honestly, 40, 1000,
      BIT(WIPE) | BIT(SNAPSHOT) | BIT(REPLACEMENT) | BIT(UPGRADE) | BIT(REST)},
 };

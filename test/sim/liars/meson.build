@@ -3,7 +3,7 @@ swarm_liars = executable('swarm_liars',
   'arbitrary.c', 'bounds.c', 'tactics.c', '../../fuzz/datum.c', '../../fuzz/random.c',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep],
   link_args: [cheap_signatures, '-Wl,--wrap=mk_simplex_new,--wrap=mk_member_send,--wrap=mk_member_send_all'])
-foreach mode : ['four', 'seven', 'three', 'honest']
+foreach mode : ['four', 'seven', 'three', 'honest', 'switch']
   test('liars_' + mode, swarm_liars, args: [mode], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
   test('liars_' + mode + '_full', swarm_liars, args: [mode, '--full'], protocol: 'tap',
        suite: ['sim', 'alone'], timeout: 14400)

@@ -131,7 +131,7 @@ static const char usage[] =
     "usage: swarm_liars MODE [--full]        a sample or all seeds; or LIARS_FROM to LIARS_SEEDS\n"
     "       swarm_liars MODE --seed N [--print] [--bug NAME]\n"
     "       swarm_liars MODE --hunt [--bug NAME]   rules switched off, until each is caught\n"
-    "MODE is four, seven, three or honest. --ed25519 uses real signatures.\n"
+    "MODE is four, seven, three, honest or switch. --ed25519 uses real signatures.\n"
     "With SIM_SIMPLEX=1 they run on Simplex, without --hunt.\n";
 
 int main(int argc, char **argv)
