@@ -123,7 +123,7 @@ endforeach
 # Simplex signs so much that its swarms replace Ed25519.
 swarm_cheap = executable('swarm_cheap', 'liars/signatures.c', objects: swarm.extract_all_objects(recursive: false),
   include_directories: inc, dependencies: [organisms_dep, sim_dep], link_args: cheap_signatures)
-foreach name, args : {'on_simplex_swarm': ['--trust'], 'on_simplex_liveness': ['--liveness', '--trust']}
+foreach name, args : {'on_simplex_swarm': ['--trust'], 'swarm_switch': ['--switch'], 'on_simplex_liveness': ['--liveness', '--trust']}
   test(name, swarm_cheap, args: args, protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SIM_FROM=16', 'SIM_SEEDS=18'],
        suite: ['sim', 'heavy'], timeout: 900)
 endforeach

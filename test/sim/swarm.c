@@ -13,6 +13,7 @@
  *     swarm --seed N --bug NAME ... with a planted bug
  *     swarm --seed N --days D   ... once, as a life of D days with a storm on each
  *     swarm --trust [--seed N]  committees of four, or five, in which a minority may lie
+ *     swarm --switch [--seed N] the same, and the storm meets their switch to Simplex
  *     swarm --liveness [--trust] [--seed N]   three to seven members, a short storm, played once
  *     swarm --once              seeds that found something once
  *     swarm --hunt              each planted bug: HUNT_SEEDS (1000) at most until it is caught
@@ -33,7 +34,7 @@
 
 static const struct planted *bug; /* NULL: none */
 static uint64_t days;             /* 0: as long as the seed says */
-static bool trust;
+static bool trust, switches;
 static bool liveness; /* little but the last phase, and each seed once */
 static const struct plan *running;
 static FILE *print_to;
@@ -139,6 +140,18 @@ static bool until_sealed(struct cluster *c, uint64_t ms)
     return world_run_until(c->w, has_sealed, &g, ms);
 }
 
+static bool has_switched(void *arg)
+{
+    const int leader = cluster_leader(arg);
+
+    return leader >= 0 && cluster_group(arg, (unsigned)leader)->simplex != NULL;
+}
+
+static bool until_switched(struct cluster *c, uint64_t ms)
+{
+    return world_run_until(c->w, has_switched, c, ms);
+}
+
 /* A majority alone must answer clients, then all come together. */
 static void demand_progress(struct cluster *c)
 {
@@ -149,6 +162,8 @@ static void demand_progress(struct cluster *c)
     heal_all(c);
     demand_until(c, cluster_until_ready, "a leader that commits");
     demand_until(c, cluster_until_settled, "every peer of the roster votes");
+    if (switches)
+        demand_until(c, until_switched, "the switch");
     world_run(c->w, 500);
     heal_failed(c);
 }
@@ -210,6 +225,24 @@ static void night(struct cluster *c, const struct plan *plan)
     cluster_workload(c, plan->keys, plan->pause_ms);
 }
 
+static bool is_switching(void *arg)
+{
+    const int leader = cluster_leader(arg);
+
+    return leader >= 0 && cluster_group(arg, (unsigned)leader)->order.next_roster != NULL;
+}
+
+static void begin_switch(struct cluster *c)
+{
+    c->old = 0;
+    world_use_simplex(true);
+    for (unsigned i = 0; i < c->n; i++) {
+        world_kill(c->w, i);
+        world_restart(c->w, i);
+    }
+    demand(world_run_until(c->w, is_switching, c, patience_ms()), c, "the switch");
+}
+
 static bool is_long_life(uint64_t seed)
 {
     return seed % LONG_LIFE_EVERY == 3;
@@ -235,6 +268,10 @@ static uint64_t run(uint64_t seed, uint64_t *ret_operations)
         plan_trust(&plan);
     if (days == 0 && bug == NULL && seed % far_every == 2) /* a hunt wants many operations */
         plan_distance(&plan);
+    if (switches) {
+        plan.o.old = ~0u;
+        plan.o.old_protocol = MK_PROTOCOL_STATEMENTS - 1;
+    }
     running = &plan;
     c = cluster_new(&plan.o);
     if (plan.o.attest != NULL)
@@ -244,10 +281,12 @@ static uint64_t run(uint64_t seed, uint64_t *ret_operations)
     plan_weather(c, &plan);
     if (bug != NULL)
         planted_on(bug, c->w, c->n);
-    if (!plan.early)
+    if (!plan.early || switches)
         demand(cluster_until_ready(c, 30000 + 30 * plan.distance.rtt_ms), c, "founding");
     cluster_workload(c, plan.keys, plan.pause_ms);
     w = plan.reader ? watch_new(c) : NULL;
+    if (switches)
+        begin_switch(c);
     for (unsigned i = 0; i < plan.storms; i++) {
         storm(c, &plan);
         if (i + 1 < plan.storms)
@@ -274,8 +313,11 @@ static const char *again(uint64_t seed)
     static char text[160];
 
     snprintf(text, sizeof text, "test/sim/swarm --seed %llu%s%s%s%s", (unsigned long long)seed,
-             liveness ? " --liveness" : "", trust ? " --trust" : "", bug != NULL ? " --bug " : "",
-             bug != NULL ? bug->name : "");
+             liveness ? " --liveness" : "",
+             switches ? " --switch"
+             : trust  ? " --trust"
+                      : "",
+             bug != NULL ? " --bug " : "", bug != NULL ? bug->name : "");
     return text;
 }
 
@@ -424,6 +466,7 @@ static const char usage[] =
     "usage: swarm                      seeds SIM_FROM (1) to SIM_SEEDS (200), every SIM_STEP-th\n"
     "       swarm --seed N [--print] [--bug NAME] [--days D]\n"
     "       swarm --trust [--seed N]   committees in which a minority may lie\n"
+    "       swarm --switch [--seed N]  the same, and the storm meets their switch to Simplex\n"
     "       swarm --liveness [--trust] [--seed N]   a short storm, then a minority fails\n"
     "       swarm --once               seeds that found something once\n"
     "       swarm --hunt [NAME]        planted bugs, until each is caught\n";
@@ -460,6 +503,8 @@ int main(int argc, char **argv)
             print = true;
         } else if (strcmp(argv[i], "--trust") == 0) {
             trust = true;
+        } else if (strcmp(argv[i], "--switch") == 0) {
+            trust = switches = true;
         } else if (strcmp(argv[i], "--liveness") == 0) {
             liveness = true;
         } else if (strcmp(argv[i], "--bug") == 0 && (bug = planted_find(next)) != NULL) {

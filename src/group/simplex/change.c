@@ -64,11 +64,17 @@ static int change_check_roster(struct mk_group *g, const struct mk_trust *trust,
 
     for (const struct mk_peer *p = r->peers.v; p < r->peers.v + r->peers.n; p++) {
         const bool is_new = !mk_roster_has(&g->reseat.roster, p);
+        const struct mk_link *l = mk_net_link(g->outer, p);
 
-        if (is_new && mk_net_link(g->outer, p) == NULL)
+        if (is_new && l == NULL)
             return mk_fault(reterr, MK_EREFUSED,
                             "roster: %.16s is new and " MK_PHRASE_UNLINKED "; start it first",
                             MK_HEX(p));
+        if (is_new && mk_link_protocols(l).newest < mk_state_level(g->st))
+            return mk_fault(
+                reterr, MK_EREFUSED,
+                "roster: %.16s knows protocols up to %u, the group works at %u; upgrade it first",
+                MK_HEX(p), mk_link_protocols(l).newest, mk_state_level(g->st));
         if (is_new || change_can_sign(mk_members_find(g, p), probe))
             signers++;
         else
