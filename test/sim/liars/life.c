@@ -169,7 +169,8 @@ static void storm(struct life *x, bool changes_members)
     x->liars = liars_new(x->c, x->audit, x->liar_bits, &tally.lies);
     if (change == 0)
         liars_may_wipe(x->liars);
-    if (x->c->o.seed % FLOOD_EVERY == 7 && x->mode->n == 4 && !world_uses_simplex())
+    if (x->c->o.seed % FLOOD_EVERY == 7 && strcmp(x->mode->name, "four") == 0 &&
+        !world_uses_simplex())
         liars_tell(x->liars, LIE_FLOOD);
     for (uint64_t n = 2 + draw(x, 4); n > 0; n--) {
         mishap(x);
@@ -559,7 +560,8 @@ static bool all_have_switched(void *arg)
     struct life *x = arg;
 
     for (unsigned i = 0; i < x->c->n; i++)
-        if (has(honest(x), i) && (cluster_group(x->c, i) == NULL || cluster_group(x->c, i)->simplex == NULL))
+        if (has(honest(x), i) &&
+            (cluster_group(x->c, i) == NULL || cluster_group(x->c, i)->simplex == NULL))
             return false;
     return all_vote(x);
 }
@@ -597,7 +599,8 @@ static const struct mode modes[] = {
     {"four", 4, 1, MK_TRUST_MAJORITY, live_with_liars, 200, 10000, WITH_LIARS},
     {"seven", 7, 2, MK_TRUST_TWO_THIRDS, live_with_liars, 60, 1000, WITH_LIARS},
     {"three", 3, 1, MK_TRUST_MAJORITY, live_with_forks, 100, 2000, BIT(FORK) | BIT(CONVICTION)},
-    {"switch", 4, 1, MK_TRUST_MAJORITY, live_through_switch, 100, 5000, BIT(UPGRADE) | BIT(REMOVAL)},
+    {"switch", 4, 1, MK_TRUST_MAJORITY, live_through_switch, 100, 5000,
+     BIT(UPGRADE) | BIT(REMOVAL)},
     {"honest", 4, 0, MK_TRUST_MAJORITY, live_honestly, 40, 1000,
      BIT(WIPE) | BIT(SNAPSHOT) | BIT(REPLACEMENT) | BIT(UPGRADE) | BIT(REST)},
 };
