@@ -16,12 +16,13 @@ from subprocess import CompletedProcess, run
 from typing import Any
 
 from builds import built, date_of, must
-from live_bed import PROGRAM, answered, ask, checked
+from live_bed import PROGRAM, Up, agree, answered, ask, checked
 from owners_bed import WAIT, Owners, refused
+from program import use_program
 from tap import PATIENCE, Missing, note, play, skip_all, until
 from wire_bed import FaultDisk, isolate
 
-WITHOUT_TRUST, WITH_TRUST = ('ecab3b9', '22289b03'), ('f1e0b37b', '12b695db', '40b40474')
+FIRST, WITHOUT_TRUST, WITH_TRUST = 'ecab3b9', ('22289b03',), ('f1e0b37b', '12b695db', '40b40474')
 CLIENTS = V4, V5 = WITH_TRUST[-2:]
 HOSTS, TRUST, SIMPLEX_LEVEL = 'abcd', 'trust = "majority"\n', 7
 SYNC_US = 40000  # long enough to cut the power between two
@@ -137,8 +138,28 @@ def older_host() -> None:
         refused('upgrade it first', *o.signed('abc', 'committee', o.file, '--add', o.peer['e']), *WAIT)
 
 
+def first_release() -> None:
+    """0.1.0 has no maps, so its Atlas takes the trust, and keeps its cards"""
+    with tempfile.TemporaryDirectory(prefix='coalition-switch-') as folder:
+        cards = []
+        for build in program(FIRST), PROGRAM:
+            use_program(build)
+            up = Up(folder)
+            try:
+                up.wait(lambda up=up: up.ready, '`up` to be ready')
+                agree(up)
+                if build == PROGRAM:
+                    checked('committee', up.file, '-c', 'atlas', '--trust', '--wait', '--key', up.key, *WAIT)
+                    assert '"simplex"' in checked('status', up.file, '--json')
+                cards.append(ask('atlas', 'list', up.file)['cards'])
+            finally:
+                up.stop()
+        before, after = ([card['signature'] for card in listed] for listed in cards)
+        assert before == after != []
+
+
 def every_release() -> None:
-    """the stores of every release open, switch and replay; those from before the trust take it first"""
+    """the stores of every later release open, switch and replay; those from before the trust take it first"""
     for release in WITHOUT_TRUST + WITH_TRUST:
         with committee(release, lines=TRUST if release in WITH_TRUST else '') as (o, _):
             o.stop(HOSTS)
@@ -164,10 +185,10 @@ def cut_at(step: int, on_all: bool) -> bool:
         until(lambda: any(status(o, leader).get('optional_protocol') == SIMPLEX_LEVEL for _ in range(200)), 'the switch to begin')
         last = disks[leader].facts('show')['sync'] + step
         until(lambda: any(disks[leader].facts('show')['sync'] >= last for _ in range(100000)), 'that step')
+        has_ended = any(x['step'] == 'certified' for x in status(o, leader)['course'])
         victims = HOSTS if on_all else HOSTS[HOSTS.index(leader) - step % 2]
         for host in victims:
             o.running[host].kill()
-        has_ended = 'ENDLINE' in (o.folder / f'{leader}.log').read_text()
         for host in victims:
             o.running.pop(host).wait()
             disks[host].tell(f'cut {step}')
@@ -194,10 +215,10 @@ def power_of_all() -> None:
     cut_at_each_step(on_all=True)
 
 
-CASES = [older_host, every_release, power_of_one, power_of_all]
+CASES = [first_release, every_release, older_host, power_of_one, power_of_all]
 try:
     isolate()
-    for commit in WITHOUT_TRUST + WITH_TRUST:
+    for commit in FIRST, *WITHOUT_TRUST, *WITH_TRUST:
         date_of(Path(commit))
 except Missing as e:
     skip_all(CASES, e)
