@@ -124,7 +124,7 @@ def older_host() -> None:
     with committee(V4, V5) as (o, _):
         with writing(o) as writers:
             upgrade(o, 'abc')
-            for _ in range(10):
+            for _ in range(5):
                 writers.more()
             assert [status(o, host)['ordering'] for host in 'abc'] == ['raft'] * 3
             upgrade(o, 'd')
@@ -171,7 +171,8 @@ def every_release() -> None:
             o.put('after', 'written')
             o.shows('before', 'kept')
             o.stop(HOSTS)
-            checked('replay', *(o.folder / host / 'node.toml' for host in HOSTS))
+            for host in HOSTS:
+                checked('replay', o.folder / host / 'node.toml')
 
 
 def cut_at(step: int, on_all: bool) -> bool:

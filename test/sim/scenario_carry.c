@@ -91,7 +91,8 @@ static void crash_at(uint64_t seed, bool majority, unsigned victim, enum step st
     bed_await_client(b, 1);
     bed_check(b, 1);
     for (unsigned i = 0; i < 3; i++) /* nobody had to fetch the state from another */
-        assert_int_equal(bed_group(b, i, 1)->found.raft_id, bed_group(b, i, 0)->found.raft_id);
+        assert_int_equal(bed_group(b, i, 1)->found.raft_id,
+                         bed_group(b, i, 1)->found.founding.raft_ids.v[i]);
     bed_free(b);
 }
 

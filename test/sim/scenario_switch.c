@@ -6,10 +6,12 @@
 #include "group/core/wake.h"
 #include "group/raft/prepare.h"
 #include "group/raft/raft_int.h"
+#include "group/roster/reserved.h"
 #include "group/roster/roster.h"
 #include "group/roster/switched.h"
 #include "group/simplex/driver_int.h"
 #include "state/ordering.h"
+#include "state/retirement.h"
 #include "toy.h"
 
 #include <internal/fork.h>
@@ -146,6 +148,29 @@ static void an_older_newcomer_is_refused_and_a_current_one_joins(void **state)
     world_run(c->w, SOON_MS);
     assert_int_equal(cluster_propose(c, 0x1f), 0);
     finish(c, 0x1f, 3);
+}
+
+static void a_retired_committee_stays_on_raft(void **state)
+{
+    struct cluster *c = on_raft((struct cluster_options){.seed = 14});
+    struct mk_peer_signature v[4];
+    const struct mk_retire r = {{.effective_at.tag = mk_retirement_instant_AtSequence}, {v, 4}};
+    struct mk_buf m = {0};
+
+    (void)state;
+    mk_retire_message(&m, &c->deployment, &r.marker);
+    for (unsigned i = 0; i < 4; i++) {
+        v[i].peer = c->peers[i];
+        mk_sign(&c->keys[i], mk_buf_bytes(&m), &v[i].signature);
+    }
+    mk_buf_done(&m);
+    assert_int_equal(mk_group_retire(leader(c), &r, NULL), 0);
+    UNTIL(c, mk_state_retired(leader(c)->st));
+    c->old = 0;
+    reboot(c, 1);
+    world_run(c->w, LATER_MS);
+    assert_int_equal(mk_group_level(leader(c)), OLDER);
+    cluster_free(c);
 }
 
 /* One member becomes four, as a society's hosts do. */
@@ -418,10 +443,13 @@ static void rafts_last_state_is_not_taken_with_a_block(void **state)
     assert_true(mk_sx_snapshot_stored(cluster_group(c, giver)->simplex, &stored));
     lie.size = stored.size;
     lie.hash = stored.hash;
-    world_heal(c->w);
+    world_mend(c->w, late, giver);
+    world_mend(c->w, giver, late);
     UNTIL(c, cluster_group(c, late)->simplex != NULL && slot(c, late, giver)->up);
     mk_sx_transfer_offered(slot(c, late, giver), &lie);
+    mk_group_wake(cluster_group(c, late));
     UNTIL(c, cluster_warns(c, late, "false block"));
+    world_heal(c->w);
     world_restart(c->w, first);
     finish(c, 0xf, 2);
 }
@@ -508,6 +536,133 @@ static void a_blank_member_leaves_a_false_founding(void **state)
     }
 }
 
+/* The switch is sealed but not certified, so the owners' order completes it. One member is down
+ * from the decision on, and finds nobody left on Raft. */
+static void a_forced_removal_completes_it(void **state)
+{
+    struct cluster *c = on_raft((struct cluster_options){.seed = 11, .n = 5});
+    const unsigned liar = upgrade(c), late = (liar + 1) % 5;
+    struct cluster_owner owners[5];
+
+    (void)state;
+    for (unsigned i = 0; i < 5; i++) {
+        cluster_group(c, i)->epoch.vouched = 2; /* so that nobody signs it in the ordinary way */
+        owners[i] = (struct cluster_owner){i, 1u << liar, .epoch = 1};
+    }
+    world_run(c->w, 1000);
+    assert_true(mk_switched_ends_log(cluster_group(c, late)));
+    world_crash(c->w, liar);
+    for (unsigned step = 0; cluster_group(c, late)->order.is_open; step++) {
+        assert_true(step < 10000);
+        for (unsigned i = 0; i < 5; i++)
+            if (i != liar && step % 100 == 0)
+                (void)cluster_owner_ask(c, &owners[i], MK_REMOVAL_ASK);
+        world_step(c->w);
+    }
+    world_isolate(c->w, late);
+    world_run(c->w, SOON_MS);
+    assert_null(cluster_group(c, late)->switched.proof);
+    world_crash(c->w, late);
+    assert_true(have_switched(c, ~0u));
+    world_heal(c->w);
+    world_restart(c->w, late);
+    world_restart(c->w, liar);
+    finish(c, 0x1f, 2);
+}
+
+/* --- other groups of the same nodes ----------------------------------------------------------- */
+
+static struct mk_id other_id(unsigned k)
+{
+    return mk_hash(MK_BYTES(&k, sizeof k));
+}
+
+static struct mk_group *open_other(struct cluster *c, unsigned i, unsigned k,
+                                   struct mk_id stable_id)
+{
+    static const struct mk_acl_composition acl;
+    const struct process *p = cluster_process(c, i);
+    const struct mk_roster roster = {other_id(k), 1, .peers = c->roster.peers};
+    const struct mk_group_options o = {.deployment = roster.deployment,
+                                       .stable_id = stable_id,
+                                       .roster = &roster,
+                                       .trust = cluster_trust(c),
+                                       .key = &c->keys[i],
+                                       .machine = toy_new(),
+                                       .acl = &acl,
+                                       .found = true};
+    struct mk_group *g;
+
+    assert_int_equal(mk_group_open(p->env, p->net, p->store, &g, &o, NULL), 0);
+    return g;
+}
+
+static void a_node_leads_two_switches_at_a_time(void **state)
+{
+    struct cluster *c =
+        cluster_new(&(struct cluster_options){.seed = 12, .trust = MK_TRUST_MAJORITY});
+    struct mk_group *v[3 * 24];
+    uint64_t most = 0;
+
+    (void)state;
+    for (unsigned k = 0; k < MK_COUNT(v); k++) {
+        v[k] = open_other(c, k % 3, k / 3, other_id(k / 3));
+        v[k]->found.raft_id = k + 1; /* as an older host draws it */
+        world_disk_speed(c->w, k % 3, 20000, 30000);
+    }
+    for (unsigned done = 0; done < MK_COUNT(v) / 3;) {
+        unsigned busy = 0;
+
+        assert_true(world_step(c->w) && world_time(c->w) < LATER_MS);
+        done = 0;
+        for (unsigned k = 0; k < MK_COUNT(v); k += 3) {
+            busy += mk_switched_ends_log(v[k]);
+            done += mk_state_change(v[k]->st, 2) != NULL;
+        }
+        most = mk_max(most, busy);
+    }
+    assert_in_range(most, 2, 6);
+    for (unsigned k = 0; k < MK_COUNT(v); k++)
+        mk_group_close(v[k]);
+    cluster_free(c);
+}
+
+/* Member 0 acts as if the component had never left Raft: as a founder, or with a reserved seat. */
+static void a_successor_does_not_fall_back_to_raft(void **state)
+{
+    struct cluster *c =
+        cluster_new(&(struct cluster_options){.seed = 13, .n = 4, .trust = MK_TRUST_MAJORITY});
+
+    (void)state;
+    for (unsigned i = 0; i < 4; i++)
+        mk_reserved_date_store(cluster_process(c, i)->env, cluster_process(c, i)->store);
+    world_run(c->w, SOON_MS);
+    for (unsigned reserved = 0; reserved < 2; reserved++) {
+        const struct mk_id next = other_id(reserved);
+        struct mk_group *v[4];
+
+        for (unsigned i = 0; i < 4; i++) {
+            if (reserved)
+                mk_reserved_allow(cluster_process(c, i)->env, cluster_process(c, i)->store, &next,
+                                  world_wall_ms(c->w, i));
+            v[i] = open_other(c, i, reserved, i == 0 ? next : c->stable_id);
+        }
+        if (reserved)
+            mk_found_take_reserved(v[0], 0, /* is_simplex= */ false);
+        else
+            v[0]->found.raft_id = 1;
+        UNTIL(c, v[0]->drive.raft != NULL);
+        world_run(c->w, SOON_MS);
+        for (unsigned i = 1; i < 4; i++)
+            assert_true(reserved ? v[i]->order.is_open &&
+                                       mk_founding_is_tagged(&v[i]->found.founding, MK_SEAT_SIMPLEX)
+                                 : !v[i]->found.known);
+        for (unsigned i = 0; i < 4; i++)
+            mk_group_close(v[i]);
+    }
+    cluster_free(c);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -525,6 +680,10 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_false_switch_is_not_believed),
         cmocka_unit_test(it_follows_a_forced_removal),
         cmocka_unit_test(a_blank_member_leaves_a_false_founding),
+        cmocka_unit_test(a_forced_removal_completes_it),
+        cmocka_unit_test(a_node_leads_two_switches_at_a_time),
+        cmocka_unit_test(a_successor_does_not_fall_back_to_raft),
+        cmocka_unit_test(a_retired_committee_stays_on_raft),
     };
 
     if (argc > 1)

@@ -382,7 +382,8 @@ static bool is_settled(const struct life *x)
              (g->life.state != MK_GROUP_FOLLOWING && g->life.state != MK_GROUP_LEADING)))
             return false;
     }
-    return l != NULL && x->next == x->roster && mk_group_settled(l);
+    return l != NULL && (x->c->old == 0 || l->simplex != NULL) && x->next == x->roster &&
+           mk_group_settled(l);
 }
 
 /* The owners ask until the new roster has taken over, and then stop the member that has left. */
@@ -393,7 +394,7 @@ static void pursue_replacement(struct life *x)
 
     if (g == NULL || x->next == x->roster)
         return;
-    if (mk_group_roster(g)->epoch == 1) {
+    if (!mk_roster_has(mk_group_roster(g), &x->c->peers[x->c->n - 1])) {
         (void)cluster_propose(x->c, x->next);
     } else if (mk_group_settled(g)) {
         world_kill(x->w, (unsigned)__builtin_ctz(x->roster & ~x->next));
@@ -538,7 +539,9 @@ static bool is_at_level_six(void *arg)
 static void found(struct life *x, uint64_t seed)
 {
     static const uint64_t limits_ms[] = {100, 100, 500, 500, 5000};
-    const struct committee *k = &committees[seed % (x->o->liar ? WITH_LIAR : MK_COUNT(committees))];
+    const struct committee *k =
+        x->o->switches ? &(struct committee){.n = 4, .trust = MK_TRUST_MAJORITY}
+                       : &committees[seed % (x->o->liar ? WITH_LIAR : MK_COUNT(committees))];
 
     x->limit_ms = limits_ms[seed % MK_COUNT(limits_ms)];
     x->c = jobs_open((struct cluster_options){.seed = seed,
@@ -561,6 +564,12 @@ static void found(struct life *x, uint64_t seed)
         give_up(x, "the committee does not reach protocol 6");
     x->c->o.unfounded = true; /* or a wiped founder could begin another history */
     (void)settle(x);
+    if (x->o->switches) {
+        x->c->old = ~0u;
+        x->c->o.old_protocol = MK_PROTOCOL_STATEMENTS;
+        restart(x, x->roster);
+        world_run(x->w, 1500 + draw(x, 1200));
+    }
     if (k->liar) {
         x->liar = liar_new(x->c, x->liar_member, &life_counts.lies);
         jobs_host(x->liar_member)->reckless = draw(x, 2) == 0;

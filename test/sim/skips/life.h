@@ -17,8 +17,9 @@ struct life_counts {
 extern struct life_counts life_counts;
 
 struct life_options {
-    bool liar;  /* every seed has one; otherwise three in eight do */
-    bool print; /* the entries that members apply, and the faults */
+    bool switches; /* four honest members are upgraded from Raft while their jobs run */
+    bool liar;     /* every seed has one; otherwise three in eight do */
+    bool print;    /* the entries that members apply, and the faults */
 };
 
 /** Aborts at a violation. Returns a hash of all that happened. */

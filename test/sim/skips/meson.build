@@ -36,3 +36,4 @@ test('skips_rules', executable('skips_rules', 'jobs.c', 'outcomes.c', 'rules.c',
                                '../liars/signatures.c', '../liars/usurp.c', include_directories: inc,
                                dependencies: [mosaik_dep, sim_dep], link_args: cheap_signatures),
      protocol: 'tap', suite: 'sim', timeout: 600)
+test('skips_switch', swarm_skips, args: ['--switch'], protocol: 'tap', env: ['SKIPS_SEEDS=40'], suite: ['sim', 'heavy'], timeout: 900)

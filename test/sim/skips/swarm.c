@@ -21,8 +21,10 @@ static uint64_t run(uint64_t seed)
 
     (void)snprintf(again, sizeof again, "%stest/sim/skips/swarm_skips --seed %" PRIu64 "%s%s%s",
                    world_uses_simplex() ? "SIM_SIMPLEX=1 " : "", seed,
-                   options.liar ? " --liar" : "", bug != NULL ? " --bug " : "",
-                   bug != NULL ? bug->name : "");
+                   options.switches ? " --switch"
+                   : options.liar   ? " --liar"
+                                    : "",
+                   bug != NULL ? " --bug " : "", bug != NULL ? bug->name : "");
     cluster_again = again;
     return life_run(seed, &options);
 }
@@ -70,7 +72,7 @@ static bool report(void)
 
     for (size_t i = 0; i < MK_COUNT(rows); i++) {
         printf("# %8" PRIu64 " %s\n", rows[i].n, rows[i].what);
-        all = all && (rows[i].n > 0 || (rows[i].without_liar && options.liar) ||
+        all = all && (rows[i].n > 0 || options.switches || (rows[i].without_liar && options.liar) ||
                       (rows[i].only_raft && world_uses_simplex()));
     }
     return all;
@@ -114,7 +116,7 @@ static const char usage[] =
     "usage: swarm_skips [--liar]               SKIPS_SEEDS seeds from SKIPS_FROM on\n"
     "       swarm_skips --seed N [--liar] [--print] [--bug NAME]\n"
     "       swarm_skips --hunt [--bug NAME]    rules switched off, until each is caught\n"
-    "--liar gives every seed a liar.\n";
+    "--liar gives every seed a liar. --switch lets every seed switch to Simplex.\n";
 
 int main(int argc, char **argv)
 {
@@ -124,6 +126,8 @@ int main(int argc, char **argv)
     for (int i = 1; i < argc && understood; i++) {
         if (strcmp(argv[i], "--liar") == 0)
             options.liar = true;
+        else if (strcmp(argv[i], "--switch") == 0)
+            options.switches = true;
         else if (strcmp(argv[i], "--hunt") == 0)
             hunting = true;
         else if (strcmp(argv[i], "--print") == 0)
