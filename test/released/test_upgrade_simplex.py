@@ -172,7 +172,7 @@ def every_release() -> None:
             o.shows('before', 'kept')
             o.stop(HOSTS)
             for host in HOSTS:
-                checked('replay', o.folder / host / 'node.toml')
+                checked('replay', o.folder / host)
 
 
 def cut_at(step: int, on_all: bool) -> bool:

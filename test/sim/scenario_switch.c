@@ -154,7 +154,9 @@ static void a_retired_committee_stays_on_raft(void **state)
 {
     struct cluster *c = on_raft((struct cluster_options){.seed = 14});
     struct mk_peer_signature v[4];
-    const struct mk_retire r = {{.effective_at.tag = mk_retirement_instant_AtSequence}, {v, 4}};
+    const struct mk_retire r = {{.effective_at.tag = mk_retirement_instant_AtSequence,
+                                 .reason.tag = mk_retirement_reason_Retired},
+                                {v, 4}};
     struct mk_buf m = {0};
 
     (void)state;
