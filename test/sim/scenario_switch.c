@@ -483,17 +483,45 @@ static void show_a_false_switch(struct cluster *c, struct mk_roster before)
 
 static void a_false_switch_is_not_believed(void **state)
 {
-    static const unsigned rosters[] = {0x7, 0xf, 0x7};
-    struct cluster *c = on_raft((struct cluster_options){.seed = 9, .spares = 2});
+    static const unsigned rosters[] = {0x1b, 0x3a, 0x7, 0xf};
+    struct cluster *c = on_raft((struct cluster_options){.seed = 9, .spares = 2, .old = 0x10});
+    struct mk_peer peers[MK_ROSTER_MAX];
+    struct mk_roster former = c->roster;
 
     (void)state;
     for (size_t i = 0; i < MK_COUNT(rosters); i++) {
-        show_a_false_switch(c, c->roster);
-        show_a_false_switch(c, (struct mk_roster){c->deployment, 1, .peers = {c->peers + 3, 3}});
+        if (i == 0 || i == 3) { /* the liar's keys are a minority again, and were a quorum before */
+            show_a_false_switch(c, former);
+            show_a_false_switch(c,
+                                (struct mk_roster){c->deployment, 1, .peers = {c->peers + 3, 3}});
+        }
+        former = *mk_group_roster(cluster_group(c, 1));
+        former.peers.v = memcpy(peers, former.peers.v, former.peers.n * sizeof *peers);
         assert_int_equal(cluster_propose(c, rosters[i]), 0);
         world_run(c->w, SOON_MS);
     }
     cluster_free(c);
+}
+
+/* A lying leader can stop a member with a false log. After the switch, no removal would revive it.
+ */
+static void a_member_that_was_stopped_follows_it(void **state)
+{
+    (void)state;
+    for (unsigned has_signed = 0; has_signed < 2; has_signed++) {
+        struct cluster *c = on_raft((struct cluster_options){.seed = 15});
+        const unsigned late = (upgrade(c) + 1) % 4;
+        struct mk_group *g = cluster_group(c, late);
+
+        c->deceived = true;
+        UNTIL(c, has_signed ? g->epoch.vouched != 0 : mk_group_level(g) > OLDER);
+        assert_null(g->simplex);
+        mk_group_fail(g, MK_ECONFLICT, "its leader has lied");
+        UNTIL(c, g->simplex != NULL);
+        assert_int_equal(mk_state_index(g->st) != 0, has_signed);
+        c->deceived = false;
+        finish(c, 0xf, 2);
+    }
 }
 
 static void it_follows_a_forced_removal(void **state)
@@ -680,6 +708,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(entries_after_it_are_void_also_in_a_replay),
         cmocka_unit_test(rafts_last_state_is_not_taken_with_a_block),
         cmocka_unit_test(a_false_switch_is_not_believed),
+        cmocka_unit_test(a_member_that_was_stopped_follows_it),
         cmocka_unit_test(it_follows_a_forced_removal),
         cmocka_unit_test(a_blank_member_leaves_a_false_founding),
         cmocka_unit_test(a_forced_removal_completes_it),

@@ -33,7 +33,7 @@ static bool handoff_choose(struct mk_group *g, bool is_simplex)
     g->ordering->run(g, MK_ORDER_LEAVE);
     g->ordering->run(g, MK_ORDER_DESTROY);
     g->ordering->close(g);
-    g->ordering = next;
+    g->ordering = next; /* tidy: ok, chosen here */
     g->ordering->run(g, MK_ORDER_CREATE);
     return true;
 }
@@ -187,6 +187,21 @@ bool mk_handoff_turn(struct mk_group *g)
         (mk_now(g->env) < g->handoff.until_ns && mk_order_index(g, MK_ORDER_LAST) > 0))
         return false;
     handoff_start_empty(g);
+    return true;
+}
+
+bool mk_handoff_revives(struct mk_group *g)
+{
+    if (g->life.state != MK_GROUP_FAILED || g->switched.proof == NULL || g->simplex != NULL ||
+        !g->order.is_open || mk_life_has_given_up(g) || g->recorded.stops)
+        return false;
+    if (handoff_is_at_end(g) && mk_order_index(g, MK_ORDER_SNAPSHOT) == mk_state_index(g->st))
+        mk_group_reopen(g, NULL);
+    else
+        handoff_start_empty(g);
+    if (g->life.state == MK_GROUP_FAILED && !mk_life_has_given_up(g) && g->order.is_open)
+        mk_life_give_up(g, MK_ECONFLICT,
+                        "it cannot follow the switch to Simplex: start it with an empty directory");
     return true;
 }
 

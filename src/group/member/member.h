@@ -24,6 +24,8 @@ int mk_handoff_open(struct mk_group *g, struct mk_fault *reterr);
 void mk_handoff_founded(struct mk_group *g);
 /** Leaves Raft once the switch is certified. true: the member was reopened, so the turn ends. */
 bool mk_handoff_turn(struct mk_group *g);
+/** The same for a member that has failed, perhaps by a lie of its Raft leader. */
+bool mk_handoff_revives(struct mk_group *g);
 uint64_t mk_handoff_deadline(const struct mk_group *g);
 
 /* --- status.c --------------------------------------------------------------------------------- */

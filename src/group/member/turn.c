@@ -152,6 +152,8 @@ static void turn_run(struct mk_task *t)
 {
     struct mk_group *g = mk_container_of(t, struct mk_group, wake.task);
 
+    if (mk_handoff_revives(g))
+        return;
     if (g->life.state != MK_GROUP_FAILED) {
         mk_ended_turn(g);
         g->ordering->run(g, MK_ORDER_TURN_BEGINS);

@@ -198,6 +198,7 @@ static void raft_run(struct mk_group *g, enum mk_order_phase phase)
         mk_removal_turn(g);
         break;
     case MK_ORDER_TURN_FAILED:
+        mk_removal_wake(g);
         mk_candidacy_close(g);
         mk_quiet_close(g);
         break;

@@ -76,8 +76,7 @@ static void switching_store_state(struct mk_group *g)
         sealed = (struct mk_sealed){mk_switched_end(g)};
     if (!mk_log_point_eq(&sealed.point, &end))
         return;
-    if (g->snap_check.image == NULL)
-        mk_snap_check_freeze(g);
+    mk_snap_check_freeze(g);
     mk_snap_check_sealed(g, &sealed);
 }
 

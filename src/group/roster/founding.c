@@ -89,7 +89,8 @@ void mk_founding_compare(struct mk_member *m, const struct mk_founding *f)
     const struct mk_trust *trust = mk_seals_trust(g);
     const struct mk_id own = founding_hash(&g->found.founding);
 
-    if (!mk_trust_tolerates_liars(trust, r->epoch) || g->seals.sealed.point.index != 0 ||
+    if (!mk_trust_tolerates_liars(trust, r->epoch) ||
+        mk_store_get(g->disk, &(struct mk_bytes){0}, FACT_SEALED) == 0 ||
         founding_count(m, f) <
             (g->found.is_new ? mk_trust_quorum(trust, r) : mk_trust_to_forge(trust, r)) ||
         mk_id_eq(&m->offer, &own))

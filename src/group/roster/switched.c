@@ -70,15 +70,16 @@ void mk_switched_learn(struct mk_group *g, const struct mk_roster *before,
     mk_group_wake(g);
 }
 
-/* Is `before` a roster of this committee? The newest one names it, or an honest member of that one
- * has signed a change that does. */
+/* Former members keep their keys, so `before` proves nothing by itself. An honest member of the
+ * newest roster must have signed the change, which names it. */
 static bool switched_is_ours(const struct mk_group *g, const struct mk_switched *s)
 {
     const struct mk_roster *newest = mk_rosters_newest(g);
+    const struct mk_roster_change *applied = mk_state_change(g->st, s->change.roster.epoch);
     size_t signers = 0;
 
-    if (s->change.roster.epoch >= newest->epoch)
-        return mk_id_eq(&s->change.roster.previous, &newest->previous);
+    if (applied != NULL && !mk_change_switches(applied))
+        return false;
     for (size_t i = 0; i < s->change.new.n; i++)
         signers += mk_roster_has(newest, &s->change.new.v[i].peer);
     return mk_id_eq(&s->before.deployment, &g->deployment) &&

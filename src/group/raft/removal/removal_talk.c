@@ -189,7 +189,7 @@ static void talk_ignore_close(struct mk_conv *c, unsigned close, const char *det
     (void)detail;
 }
 
-/* A member that has halted for an order hears nothing else, and that order may be the switch. */
+/* A member that has stopped, or halted for an order, has no other conversation. */
 static void talk_answer_with_switch(const struct mk_group *g, struct mk_conv *c)
 {
     static const struct mk_conv_cbs cbs = {.message = talk_ignore_message,
@@ -297,6 +297,9 @@ static void talk_open(struct mk_party *p, struct mk_link *l)
 
 static bool talk_has_news(const struct mk_removal *r)
 {
+    if (r->g->life.state == MK_GROUP_FAILED &&
+        mk_net_protocols(r->g->net).newest >= MK_PROTOCOL_STATEMENTS)
+        return true; /* the answer may be the switch */
     return r->record.generation != 0 || r->record.decision.some || r->own.paused || r->wish_ns != 0;
 }
 
