@@ -30,6 +30,9 @@ struct host_io {
     void (*reads_node)(const char *config);
     /** Gets all hosts that a running node knows, whenever they may have changed; lent. */
     void (*names)(struct coa_contacts hosts);
+    /** Named hosts that the node's files do not list, such as a society's; lent from a. May be
+     * NULL. */
+    struct coa_contacts (*other_hosts)(const char *config, struct mk_arena *a);
     struct code_cache code;
 };
 

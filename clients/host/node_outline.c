@@ -94,16 +94,24 @@ static void outline_add_others(struct outline_draft *d)
     }
 }
 
+static struct coa_contacts outline_other_hosts(const struct host_io *io, const char *config,
+                                               struct mk_arena *a)
+{
+    return io->other_hosts != NULL ? io->other_hosts(config, a) : (struct coa_contacts){0};
+}
+
 static void outline_publish(struct mk_node *node, struct present *p, const char *agree_command)
 {
     const struct coa_coalition_file *f = p->opened_file;
     struct outline_draft d = {p};
-    struct mk_outline_host *hosts = mk_arena_take(&d.arena, (p->hosts.n + 1) * sizeof *hosts);
-    struct mk_outline o = {.hosts = hosts, .n_hosts = p->hosts.n};
+    const struct coa_contacts all = coa_contacts_merge(
+        p->hosts, outline_other_hosts(p->generations.io, p->generations.config, &d.arena),
+        &d.arena);
+    struct mk_outline_host *hosts = mk_arena_take(&d.arena, (all.n + 1) * sizeof *hosts);
+    struct mk_outline o = {.hosts = hosts, .n_hosts = all.n};
 
-    for (size_t i = 0; i < p->hosts.n; i++) {
-        hosts[i] =
-            (struct mk_outline_host){p->hosts.v[i].peer, p->hosts.v[i].name, p->hosts.v[i].address};
+    for (size_t i = 0; i < all.n; i++) {
+        hosts[i] = (struct mk_outline_host){all.v[i].peer, all.v[i].name, all.v[i].address};
         mk_str_cut(&hosts[i].address, '@');
     }
     if (f != NULL && !f->serialised)
@@ -126,11 +134,15 @@ static struct mk_id outline_state(struct host_io *io, const char *config,
 {
     const struct rotation_release *manifest;
     struct mk_arena arena = {0};
+    const struct coa_contacts others = outline_other_hosts(io, config, &arena);
     struct mk_buf state = {0};
     const char *folder;
     struct mk_id hash;
 
     (void)io_read(io, mk_files_beside(&arena, config, MK_STR(LATER_HOSTS_FILE)), &state, NULL);
+    for (size_t i = 0; i < others.n; i++)
+        mk_buf_printf(&state, "\n%.*s %s", (int)others.v[i].name.n, others.v[i].name.p,
+                      others.v[i].address.p);
     for (size_t i = 0; (manifest = releases_get(releases, &folder, i)) != NULL; i++)
         mk_buf_printf(&state, "\n%s %u", folder, (unsigned)manifest->stage.tag);
     hash = mk_hash(mk_buf_bytes(&state));

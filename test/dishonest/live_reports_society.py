@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A society's `doctor` names a faulty host by its owner. Speaks TAP.
+"""A society's `doctor` and metrics name a faulty host by its owner. Speaks TAP.
 
   live_reports_society.py PROGRAM DISHONEST
 """
@@ -8,8 +8,9 @@ import re
 from unittest.mock import patch
 
 from dishonest_bed import DISHONEST
+from monitor_bed import fetch
 from program import run
-from tap import Unanswered, until
+from tap import Unanswered, free_port, until
 from team_bed import Team, play_in_team
 
 
@@ -25,13 +26,17 @@ def named(team: Team) -> None:
     os.environ['MISBEHAVIOUR'] = str(lies)
     with patch('team_bed.PROGRAM', DISHONEST):
         team.host('eve')
-    team.host('carol')
+    carol, port, config = team.host('carol'), free_port(), team.folder / 'carol-host/node.toml'
     until(lambda: list(team.states(role='host').values()) == ['seated'] * 3, 'three hosts')
     until(lambda: team.board_at('carol')['ordering'] == 'simplex', 'Simplex')
+    carol.stop()
+    config.write_text(f'http = "127.0.0.1:{port}"\n{config.read_text()}')
+    carol.start()
     team.join('bob')
     lies.write_text('delays')
     for folder in 'bob', 'carol-host', 'team':
         until(lambda: is_told(folder), f'the warning in {folder}')
+    assert re.search(r'missed_turns_total{.*owner="eve"} [1-9]', fetch(f'http://127.0.0.1:{port}/metrics')[1])
 
 
 play_in_team(named)

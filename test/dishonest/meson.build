@@ -21,6 +21,6 @@ foreach name : ['live_dishonest', 'live_dishonest_sizes', 'live_reports']
 endforeach
 if python_loads_library
   test('live_reports_society', python, args: [apart, files('live_reports_society.py'), coalition_exe, dishonest_exe],
-       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
+       env: python_env + ['PYTHONPATH=' + root / 'python' + ':' + root / 'test/page'], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
 endif

@@ -6,7 +6,7 @@ const BEHIND_ENTRIES = 10000;
 const SPAN_LAG_MS = 30000;
 const TICKET_NOTICE_MS = 21 * DAY_MS;
 const ASK_STATUS = '“coalition status” says why.';
-const REPLACE = 'a new host runs “coalition host join”, and the other owners “coalition host agree”.';
+const REPLACE = 'a new host runs “coalition host join”, and the other owners “coalition host agree”. For a society, see “coalition doctor”.';
 
 const critical = (text, advice) => ({level: 'critical', text, advice});
 const warning = (text, advice) => ({level: 'warning', text, advice});
