@@ -588,8 +588,9 @@ static void explain_later_hosts(struct explaining *x, const struct mk_proposal_h
     for (size_t i = 0; i < h->committees.n; i++) {
         if (mk_id_eq(&h->committees.v[i].deployment, &present->of->deployment) &&
             h->committees.v[i].epoch < present->epoch)
-            mk_buf_put_str(x->out, "  its committee has changed since the proposal; if these were "
-                                   "its hosts then, the successor gets the same changes\n");
+            mk_buf_put_str(
+                x->out, "  its committee has begun a new epoch since the proposal; if these were "
+                        "its hosts then, the successor gets the same changes\n");
     }
 }
 

@@ -50,6 +50,7 @@ live_tests = {
   'removal': [],
   'replicas': [],
   'retire': [ages[0]],
+  'switch_race': [ages[2]],
   'roster_changes': [],
   'rosters': [],
   'soak': [ledger_node, ledger_clients],

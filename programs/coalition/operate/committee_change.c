@@ -129,7 +129,7 @@ static int committee_wait_done(struct agent *a, const struct component *c, struc
             return committee_complain_undone(v, in, next);
         agent_pause(a, COMMITTEE_AGAIN_MS);
     }
-    return in->transfer ? 0 : roster_change_verify(v->component, next);
+    return 0;
 }
 
 /* A refusal that may pass by itself is asked again. */
@@ -231,28 +231,19 @@ static bool committee_may_offer(const struct committee_input *in)
 
 /* A member that does not lead passes a proposal on, and the leader may refuse it for what passes (a
  * peer is not linked yet, a replacement is under way) without anybody's hearing of it: so it is
- * asked again until the epoch begins. Asking twice does no harm. */
-static int committee_request(struct agent *a, struct mk_network *asker, const struct component *c,
-                             struct committee_view *v, struct committee_input *in,
-                             uint64_t deadline)
+ * asked again until the epoch begins. Asking twice does no harm. 0: some change has begun that
+ * epoch. */
+static int committee_request_epoch(struct agent *a, struct mk_network *asker,
+                                   const struct component *c, struct committee_view *v,
+                                   const struct committee_input *in, const struct mk_roster *next,
+                                   uint64_t deadline)
 {
-    struct mk_peer peers[2 * MK_ROSTER_MAX];
     struct mk_fault fault = {{0}};
-    struct mk_roster next = {0};
     bool asked = false, told = false;
-    int rv, status = in->transfer ? 0 : committee_next_roster(in, c, v, &next, peers);
+    int rv;
 
-    if (status != 0)
-        return status;
-    if (committee_may_offer(in)) {
-        const uint32_t left_ms = left_until(deadline);
-
-        if (roster_change_offer_raise(v->component, &next))
-            in->takes = MK_TRUST_TWO_THIRDS;
-        deadline = deadline_in(left_ms); /* the time for the answer does not count */
-    }
     do {
-        rv = committee_ask_once(a, asker, c, v, in, &next, deadline, &fault);
+        rv = committee_ask_once(a, asker, c, v, in, next, deadline, &fault);
         if (in->cancel)
             return roster_change_cancelled(rv, &fault);
         if (rv != 0 && !committee_is_passing(in, rv, &fault))
@@ -264,12 +255,56 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
         }
         asked = asked || rv == 0;
     } while (!(in->transfer && asked) &&
-             !committee_wait_epoch(a, c, v, in->transfer ? UINT64_MAX : next.epoch,
+             !committee_wait_epoch(a, c, v, in->transfer ? UINT64_MAX : next->epoch,
                                    deadline_in(rv == 0 ? ASK_AGAIN_MS : COMMITTEE_AGAIN_MS),
                                    deadline));
-    if (!asked)
+    if (!asked && (in->transfer || !committee_survey(c, v, v->look_ms) ||
+                   (uint64_t)number_of(v->component, "epoch") < next->epoch))
         return roster_change_refused(rv, &fault, v->component, in->takes);
-    return committee_wait_done(a, c, v, in, &next, deadline);
+    return committee_wait_done(a, c, v, in, next, deadline);
+}
+
+/* The switch to Simplex takes an epoch that no owner has asked for. With keys at hand, the request
+ * is then signed again for the next one. */
+static bool committee_lost_to_switch(const struct committee_view *v,
+                                     const struct committee_input *in, const json_t *before)
+{
+    return strcmp(text_at(before, "ordering"), "simplex") != 0 &&
+           mk_reports_say_simplex(&v->health.reports) &&
+           json_equal(json_object_get(before, "roster"), json_object_get(v->component, "roster")) &&
+           owners_trust(before).rule == owners_trust(v->component).rule &&
+           in->signing.by.n_made == 0;
+}
+
+static int committee_request(struct agent *a, struct mk_network *asker, const struct component *c,
+                             struct committee_view *v, struct committee_input *in,
+                             uint64_t deadline)
+{
+    struct mk_peer peers[2 * MK_ROSTER_MAX];
+    struct mk_roster next = {0};
+    json_t *before;
+    int status = in->transfer ? 0 : committee_next_roster(in, c, v, &next, peers);
+
+    if (status != 0)
+        return status;
+    if (committee_may_offer(in)) {
+        const uint32_t left_ms = left_until(deadline);
+
+        if (roster_change_offer_raise(v->component, &next))
+            in->takes = MK_TRUST_TWO_THIRDS;
+        deadline = deadline_in(left_ms); /* the time for the answer does not count */
+    }
+    if (in->transfer || in->cancel)
+        return committee_request_epoch(a, asker, c, v, in, &next, deadline);
+    before = json_deep_copy(v->component);
+    status = committee_request_epoch(a, asker, c, v, in, &next, deadline);
+    if (status == 0 && committee_lost_to_switch(v, in, before)) {
+        status = committee_next_roster(in, c, v, &next, peers);
+        if (status == 0)
+            status = committee_request_epoch(a, asker, c, v, in, &next, deadline);
+    }
+    json_decref(before);
+    return status != 0 ? status : roster_change_verify(v->component, &next, in->takes);
 }
 
 /* Does the file name this peer as a member, or the present roster? */

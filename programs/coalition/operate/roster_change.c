@@ -142,10 +142,11 @@ struct mk_fault roster_change_advice(const json_t *component, const struct mk_ro
     return advice;
 }
 
-int roster_change_verify(const json_t *component, const struct mk_roster *next)
+int roster_change_verify(const json_t *component, const struct mk_roster *next,
+                         enum mk_trust_rule takes)
 {
     const json_t *roster = json_object_get(component, "roster");
-    bool same = json_array_size(roster) == next->peers.n;
+    bool same = json_array_size(roster) == next->peers.n && owners_trust(component).rule >= takes;
 
     for (size_t i = 0; same && i < next->peers.n; i++) {
         const char *hex = json_string_value(json_array_get(roster, i));

@@ -28,7 +28,8 @@ bool roster_change_offer_raise(const json_t *component, const struct mk_roster *
 /** A clause on what to do about a change that has not begun yet; empty if it has. */
 struct mk_fault roster_change_advice(const json_t *component, const struct mk_roster *next);
 /** The epoch has begun: is its roster the one that was asked for? */
-int roster_change_verify(const json_t *component, const struct mk_roster *next);
+int roster_change_verify(const json_t *component, const struct mk_roster *next,
+                         enum mk_trust_rule takes);
 /** Reports a member's refusal of a change that is to take that rule. */
 int roster_change_refused(int rv, const struct mk_fault *why, const json_t *component,
                           enum mk_trust_rule takes);

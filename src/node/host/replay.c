@@ -55,6 +55,7 @@ struct mk_replay {
     struct mk_store_group *group;
     struct mk_state *state;
     struct mk_store_state stored;
+    uint64_t last_entry; /* the store has Simplex's records after it */
     uint64_t began;      /* index of the snapshot it began with */
     uint64_t until;      /* the first entry that is left out */
     struct mk_buf blank; /* the state before the first entry, if it may be needed again */
@@ -218,7 +219,10 @@ static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
 
     if (e->index <= mk_state_index(r->state))
         return 0; /* kept behind the snapshot, for followers */
-    if (e->index >= r->until || e->type == MK_SX_RECORD)
+    if (e->type == MK_SX_RECORD)
+        return 0;
+    r->last_entry = e->index;
+    if (e->index >= r->until)
         return 0;
     if (mk_state_log_is_untrusted(r->state) && !mk_written_by_simplex(r->group))
         return 0; /* what Raft has logged after the switch is void */
@@ -287,7 +291,7 @@ static int replay_passes(struct mk_replay *r)
         if (d != NULL) {
             r->until = d->place.index;
             rv = mk_replay_skips_give_up(&r->skips, r->state, &d->place, r->reterr);
-            mk_json_u64(r->skips.undecided, "left_out", r->stored.last_index + 1 - r->until);
+            mk_json_u64(r->skips.undecided, "left_out", r->last_entry + 1 - r->until);
         }
         if (rv != 0 || (d == NULL && !mk_state_must_rewind(r->state)))
             return rv;
