@@ -5,7 +5,10 @@
  *   unmarked  as leader, marks no entry for signing
  *   unsealed  seals nothing
  *   claims    reports a stall that does not exist
- *   refuses   reports that writes are refused, although they are not */
+ *   refuses   reports that writes are refused, although they are not
+ *
+ * With $WITHOUT_SIMPLEX it is an older host, which keeps its committees on Raft. */
+#include "base/protocol.h"
 #include "group/certificates/stall.h"
 #include "group/group_int.h"
 
@@ -26,6 +29,8 @@ bool __real_mk_group_stall(struct mk_group *g, struct mk_stall *ret);
 bool __wrap_mk_group_stall(struct mk_group *g, struct mk_stall *ret);
 bool __real_mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX]);
 bool __wrap_mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX]);
+int __real_mk_net_open(struct mk_env *e, struct mk_net **ret, const struct mk_net_options *o);
+int __wrap_mk_net_open(struct mk_env *e, struct mk_net **ret, const struct mk_net_options *o);
 
 static bool faulty_does(const char *what)
 {
@@ -84,5 +89,14 @@ bool __wrap_mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
         return __real_mk_group_writes_blocked(g, ret);
     (void)snprintf(ret, MK_REASON_MAX, "for no reason");
     return true;
+}
+
+int __wrap_mk_net_open(struct mk_env *e, struct mk_net **ret, const struct mk_net_options *o)
+{
+    struct mk_net_options own = *o;
+
+    if (getenv("WITHOUT_SIMPLEX") != NULL)
+        own.newest_protocol = MK_PROTOCOL_STATEMENTS - 1;
+    return __real_mk_net_open(e, ret, &own);
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */

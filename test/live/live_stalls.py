@@ -3,7 +3,7 @@
 
   live_stalls.py PROGRAM FAULTY
 
-FAULTY is faulty_member.c.
+FAULTY is faulty_member.c. Only under Raft can a leader cause a stall, so those cases need $WITHOUT_SIMPLEX.
 """
 import os
 import re
@@ -129,4 +129,5 @@ def leader(h):
     must('committee', 'north', '--wait')
 
 
-sys.exit(1 if play_on_hosts([lone_claim, unsigned, transfer, replaced_in_vain, forced, leader]) else 0)
+ON_RAFT = [transfer, replaced_in_vain, forced, leader] if 'WITHOUT_SIMPLEX' in os.environ else []
+sys.exit(1 if play_on_hosts([lone_claim, unsigned, *ON_RAFT]) else 0)

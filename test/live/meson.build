@@ -19,7 +19,7 @@ foreach age : ['before', 'far', 'previous']
 endforeach
 faulty_wraps = []
 foreach name : ['mk_placement_turn', 'mk_consensus_transfer', 'mk_marks_set', 'mk_seals_turn', 'mk_group_stall',
-                'mk_group_writes_blocked']
+                'mk_group_writes_blocked', 'mk_net_open']
   faulty_wraps += '-Wl,--wrap=' + name
 endforeach
 faulty_member = executable('coalition-faulty', 'faulty_member.c', objects: coalition_objects, link_args: faulty_wraps,
@@ -71,6 +71,7 @@ foreach name, programs : live_tests
   stage = name in heavy_live ? ['heavy'] : []
   stage += name == 'soak' ? ['nightly'] : []
   variants = name in ['ledger', 'soak'] ? {'': [], '_trust': ['KV_TRUST=1']} : {'': []}
+  variants += name == 'stalls' ? {'_raft': ['WITHOUT_SIMPLEX=1']} : {}
   foreach suffix, variables : variants
     test('live_' + name + suffix, python,
          args: [apart, files('live_' + name + '.py'), coalition_exe] + programs, env: variables,
