@@ -221,7 +221,8 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
     if (m->node == NULL)
         health_say(h, "%.16s does not answer", peer);
     else if (code != NULL && code->has_member)
-        health_say(h, "%.16s %s%s", peer, code->text,
+        health_say(h, "%.16s %s%s%s", peer, code->text,
+                   code->lasts ? " (`coalition host agree`)" : "",
                    h->majority && health_leads(best) ? "; the others go on without it" : "");
     else if (m->component == NULL && code != NULL)
         health_say(h, "%.16s %s", peer, code->text);
