@@ -270,7 +270,7 @@ static struct mk_exhibit third_commit(void)
     return last;
 }
 
-/* As if a liar had said from the start that it knows no later one. */
+/* As if a liar had logged its command before any member proposed a revision. */
 static void test_the_frame_observes_nothing_at_revision_0(void **state)
 {
     const struct mk_exhibit last = third_commit();
@@ -280,8 +280,7 @@ static void test_the_frame_observes_nothing_at_revision_0(void **state)
     (void)state;
     for (unsigned i = 0; i < MEMBERS; i++) {
         host(i)->machine->revision = 0;
-        for (unsigned k = 0; k < MEMBERS; k++)
-            host(i)->group->members.v[k]->revisions[0] = 0;
+        host(i)->group->level.propose_ns = host(i)->group->stating.claim_ns = UINT64_MAX;
     }
     assert_int_equal(say_to_frame(0, observe, &last), MK_EREFUSED);
 }
