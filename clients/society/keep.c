@@ -99,11 +99,18 @@ bool society_workspace_retains(const struct society_local *l, struct mk_arena *a
     return retains != NULL && *retains;
 }
 
-static int keep_retain(struct society_node *s, struct mk_fault *reterr)
+/* A host has no duties until the member list is in the log. Where hosts may lie, the workspace
+ * takes that list only after a quorum of them has sent this. */
+static int keep_retain(struct society_node *s, const struct society_local *l,
+                       struct mk_fault *reterr)
 {
+    const bool list_waits =
+        !s->view.from_log && l->workspace.trust.rule != MK_TRUST_ALL &&
+        mk_machine_innermost(l->board.machine)->revision >= 3 &&
+        mk_machine_innermost(l->workspace.machine)->revision >= WORKSPACE_MEMBERS_SINCE;
     int rv;
 
-    if (!society_has_duties(s))
+    if (!list_waits && !society_has_duties(s))
         return 0;
     rv = keep_send_board(s, &(struct board_command){board_command_Retain}, reterr);
     return rv != 0 ? rv
@@ -370,7 +377,7 @@ static int keep_once_revised(struct society_node *s, const struct society_local 
     const bool retains = board.retains && society_workspace_retains(l, &a);
     struct mk_fault why;
     const int rv =
-        retains ? keep_make_room(s, l, board.tasks.n > 0, &a, &why) : keep_retain(s, &why);
+        retains ? keep_make_room(s, l, board.tasks.n > 0, &a, &why) : keep_retain(s, l, &why);
 
     mk_arena_done(&a);
     if (rv == 0)
