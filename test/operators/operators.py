@@ -3,6 +3,7 @@ import contextlib
 import itertools
 import json
 import re
+import sys
 from pathlib import Path
 from random import Random
 
@@ -15,6 +16,7 @@ from users import FIRST, ORGANISMS, Users, Writer
 HERE = Path(__file__).parent
 PROGRAM, KEY = ('--program', 'rules.py'), 'operator.key'
 MODULES = 'atlas', 'chronicle'
+LIES = 'leads abstains censors', 'raises withholds', 'delays slow_disk slow_pings', 'late', 'mute stalls', 'equivocates'  # ../dishonest/lies.h
 
 
 def edited(name, **constants):
@@ -234,6 +236,25 @@ class Operators:
             host = self.join(dead.owner, '--replaces', dead.owner)
             host.receive(dead.home / KEY)
         self.publish()
+
+    def host_lies(self):
+        """An intruder replaces its library. Weeks later its owner sets up another host, while the old one keeps lying."""
+        with self.without(self.anyone()) as liar:
+            log = liar.home / 'node/host.log'
+            liar.coalition('host', 'stop', 'node')
+            liar.receive(Path(sys.argv[3]), 'dishonest.so')
+            liar.must('env', f'MISBEHAVIOUR={liar.home}/lies', f'MOSAIK_LIBRARY={liar.home}/dishonest.so', 'coalition', 'host', 'start', 'node')
+            self.wait_for_hosts()
+            for lies in self.random.sample(LIES, len(LIES)):
+                note(f'{liar.name}: {lies}')
+                liar.write('lies', lies.encode())
+                self.pass_days(self.random.randint(2, 5))
+                until(lambda: self.users.work() or all(f'misbehaves: {lie}' in log.read_text() for lie in lies.split()), 'the lies')
+            liar.write('lies', ' '.join(('stays', *LIES)).encode())
+            self.join(liar.owner, '--replaces', liar.owner).receive(liar.home / KEY)
+        self.publish()
+        self.pass_days(3)
+        liar.lose_power()
 
     def disk_fills(self):
         with self.without(self.anyone()) as host, host.full_disk():

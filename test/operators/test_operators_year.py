@@ -1,6 +1,6 @@
 """A coalition's year, from the wheels of 0.4.0 and of this build. README.md describes it.
 
-  [MK_SEED=N] test_operators_year.py PROGRAM CLOCK_SHIFT
+  [MK_SEED=N] test_operators_year.py PROGRAM CLOCK_SHIFT DISHONEST_LIBRARY
 """
 import sys
 from pathlib import Path
@@ -8,7 +8,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'team'))
 from year import SEED, live_through, main  # noqa: E402
 from operators import Operators  # noqa: E402
-from tap import note  # noqa: E402
+from tap import note, until  # noqa: E402
 from users import ORGANISMS  # noqa: E402
 
 
@@ -20,7 +20,7 @@ def of(organism, method):
 
 
 # The events of one row keep their order. Three of the first four hosts leave at most, since a client needs one address that answers.
-ROWS = [[Operators.host_dies] * 2, [Operators.operator_joins, Operators.first_operator_leaves],
+ROWS = [[Operators.host_dies], [Operators.host_lies], [Operators.operator_joins, Operators.first_operator_leaves],
         [Operators.native_rules_are_upgraded], [Operators.module_is_upgraded], [Operators.rule_is_edited],
         [Operators.disk_fills], *([of(organism, Operators.bad_inputs_arrive)] for organism in ORGANISMS)]
 
@@ -31,6 +31,7 @@ def began(operators):
     for host in operators.random.sample(operators.present(), 4):
         operators.upgrade(host)
         operators.pass_days(1)
+    until(lambda: host.orderings('site') == {'simplex'}, 'the switch to Simplex')
 
 
 def founded(operators):
@@ -51,6 +52,7 @@ def year(operators):
 def kept(operators):
     """every acknowledged write is there once, every proof verifies, and no former writer gets in"""
     operators.users.check()
+    assert operators.anyone().orderings('site') == {'simplex'}
     note(f'seed {SEED}: {operators.users.summary()}')
 
 

@@ -6,6 +6,7 @@ import errno
 import itertools
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -84,6 +85,10 @@ class Machine:
 
     def ask(self, *words):
         return json.loads(self.coalition(*words, '--json'))
+
+    def orderings(self, file):
+        """The protocols that order the committees of that file."""
+        return set(re.findall(r'"ordering": ?"(\w+)"', self.run('coalition', 'committee', file, '--json').out))
 
     def pip(self, *words):
         self.must('python3', self.network.pip / 'pip', '--disable-pip-version-check', *words)

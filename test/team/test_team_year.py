@@ -3,7 +3,7 @@
   [MK_SEED=N] test_team_year.py PROGRAM CLOCK_SHIFT
 """
 from year import SEED, live_through, main
-from tap import note
+from tap import note, until
 from team import Team
 
 EVENTS = {Team.holiday: 3, Team.laptop_moves: 3, Team.disk_fills: 2, Team.backup_is_restored: 2, Team.host_dies: 1,
@@ -21,6 +21,7 @@ def upgraded(team):
         note(f'{owner.name} upgrades')
         team.upgrade(owner)
         team.pass_days(1)
+    until(lambda: team.founder.orderings('team/coalition.toml') == {'simplex'}, 'the switch to Simplex')
     team.promises.import_backlog(team.anyone().agent, 300)
     for owner in team.owners:
         team.back_up(owner)
@@ -39,6 +40,7 @@ def kept(team):
     team.promises.check(team.guest_joins())
     for owner in team.owners:
         team.promises.check_tasks(owner.agent)
+        assert owner.orderings('team/coalition.toml') == {'simplex'}
     note(f'seed {SEED}: {team.promises.summary()}')
 
 
