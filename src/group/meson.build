@@ -14,13 +14,13 @@ mosaik_src += files('files/add.c', 'files/clients.c', 'files/disk.c', 'files/fet
 mosaik_src += files('member/events.c', 'member/group.c', 'member/invariants.c', 'member/status.c', 'member/stored.c',
   'member/handoff.c', 'member/turn.c')
 mosaik_src += files('raft/batch.c', 'raft/beat.c', 'raft/candidacy.c', 'raft/catch_up.c', 'raft/censorship.c',
-  'raft/commands.c', 'raft/drive.c', 'raft/fork.c', 'raft/gather.c', 'raft/inputs.c', 'raft/intake.c', 'raft/marks.c',
+  'raft/commands.c', 'raft/drive.c', 'raft/fork.c', 'raft/gather.c', 'raft/inputs.c', 'raft/marks.c',
   'raft/neglect.c', 'raft/placement.c', 'raft/prepare.c', 'raft/quiet.c', 'raft/raft.c', 'raft/reads.c',
   'raft/recover.c', 'raft/reports.c', 'raft/role.c', 'raft/rollback.c', 'raft/settle.c', 'raft/slow_disk.c',
   'raft/snapshots.c', 'raft/start.c', 'raft/status.c', 'raft/switching.c', 'raft/voter_news.c', 'raft/voters.c')
-mosaik_src += files('raft/removal/ballot.c', 'raft/removal/removal.c', 'raft/removal/removal_agree.c',
-  'raft/removal/removal_ask.c', 'raft/removal/removal_doubt.c', 'raft/removal/removal_log.c',
-  'raft/removal/removal_restart.c', 'raft/removal/removal_talk.c')
+mosaik_src += files('raft/frozen/ballot.c', 'raft/frozen/intake.c', 'raft/frozen/removal.c', 'raft/frozen/removal_agree.c',
+  'raft/frozen/removal_ask.c', 'raft/frozen/removal_doubt.c', 'raft/frozen/removal_log.c',
+  'raft/frozen/removal_restart.c', 'raft/frozen/removal_talk.c')
 mosaik_src += files('readers/serve.c', 'readers/serve_erased.c', 'readers/serve_older.c', 'readers/serve_reader.c')
 mosaik_src += files('recovery/forced.c', 'recovery/loss.c', 'recovery/mend.c', 'recovery/restored.c',
   'recovery/standing.c')

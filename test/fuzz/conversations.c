@@ -11,7 +11,7 @@
 #include "targets.h"
 
 #include "collections/certificate.h"
-#include "group/raft/removal/ballot.h"
+#include "group/raft/frozen/ballot.h"
 #include "group/group_int.h"
 #include "net/frame.h"
 #include "node/proposals/parts.h"

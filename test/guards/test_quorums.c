@@ -2,7 +2,7 @@
  */
 #include "signers.h"
 
-#include "group/raft/removal/ballot.h"
+#include "group/raft/frozen/ballot.h"
 #include "tickets/quorum.h"
 
 #define CLAIMS MK_BYTES("{}", 2)

@@ -5,7 +5,7 @@
 #include "collections/surface.h"
 #include "group/group_int.h"
 #include "group/core/core.h"
-#include "group/raft/removal/removal.h"
+#include "group/raft/frozen/removal.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -339,8 +339,7 @@ static bool check_generation(struct cluster *c, struct process *p, const struct 
 {
     if (s->generation > c->checks->generation)
         begin_generation(c, s->generation);
-    if (s->applied == 0 &&
-        p->group->switched.proof != NULL)
+    if (s->applied == 0 && p->group->switched.proof != NULL)
         p->checked = p->time_ms = 0; /* it has missed the switch */
     if (s->removable && (!p->group->order.is_open || !is_compared(p))) {
         p->checked = p->time_ms = p->blank_at = p->conf_last = 0;

@@ -4,7 +4,7 @@
 #define REMOVAL_BED_H
 
 #include "consensus/wire.h"
-#include "group/raft/removal/removal_int.h"
+#include "group/raft/frozen/removal_int.h"
 #include "readers.h"
 
 #define BIT(i) (1u << (i))

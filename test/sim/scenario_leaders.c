@@ -3,6 +3,7 @@
 #include "consensus/wire.h"
 #include "group/core/core.h"
 #include "group/raft/raft_int.h"
+#include "group/raft/frozen/intake.h"
 #include "group/raft/leader_checks.h"
 #include "group/signed.h"
 #include "readers.h"

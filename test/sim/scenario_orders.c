@@ -2,7 +2,7 @@
  * chooses no roster, and holds no member up. */
 #include "cluster.h"
 #include "group/core/core.h"
-#include "group/raft/removal/removal_int.h"
+#include "group/raft/frozen/removal_int.h"
 #include "group/simplex/driver_int.h"
 #include "raft_only.h"
 

@@ -117,6 +117,12 @@ def layers_member_raft():
                                           ('consensus.h', 'raft_int.h', 'mk_group_leads', 'mk_consensus_term', 'drive')))
 
 
+def layers_member_frozen():
+    interface, inner = '#include "group/raft/frozen/removal.h"\n', '#include "group/raft/frozen/ballot.h"\n'
+    return member({'raft/frozen/removal.h': inner, 'raft/frozen/ballot.h': '', 'raft/raft.c': interface + inner, 'raft/new.c': interface},
+                  'raft.c:2: group/raft/frozen/ballot.h is frozen', 'new.c:1: group/raft/frozen/removal.h is frozen')
+
+
 def layers_member_parts():
     return member({'skips/a.c': ' g->time;\n', 'member/a.c': ' m->g->life;\n', 'core/a.c': ' g->time;\n'},
                   'skips/a.c:1: time is private to core/', 'member/a.c:1: life is private to core/')
@@ -452,7 +458,7 @@ def native_packages_need_no_node():
     return ', '.join(found) or None
 
 
-CASES = [layers_portable, layers_output, layers_upward, layers_member_order, layers_member_raft, layers_member_parts,
+CASES = [layers_portable, layers_output, layers_upward, layers_member_order, layers_member_raft, layers_member_frozen, layers_member_parts,
          layers_privilege, layers_seam, layers_private_door, layers_public_upward,
          layers_unknown_folder, layers_missing_file, layers_cycle, layers_subjects, layers_internals, layers_of_the_tree,
          layers_good, tidy_words, tidy_notes, tidy_questions,

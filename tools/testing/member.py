@@ -4,6 +4,7 @@
    includes, because group.h declares functions of every folder.
 2. Only raft/ knows Raft. The other folders use core/order.h, and may name only what raft/raft.h declares.
 3. The part `g->NAME` is private to its folder, unless its comment says "Also used by FOLDER, ...".
+4. raft/frozen/ gets no new users: only the files in FROZEN_USERS may include it, and only its two interfaces.
 """
 import re
 from collections.abc import Iterator
@@ -15,11 +16,21 @@ DEFINITION = re.compile(r'^(?!static)\w[^;{}()=#]*?\b(mk_\w+)\([^;{}]*\)\n\{', r
 PART = re.compile(r'(?:Also used by([\w\s,*]+)\. )?\*/\nstruct mk_(\w+)_part \{')
 USE = re.compile(r'#include "(?P<header>[^"]+)"|(?<!struct )(?<!enum )\b(?P<name>mk_\w+)|\b(?:g|group|old)->(?P<part>\w+)')
 BEHIND_THE_INTERFACE = 'is private to raft/; use core/order.h'
+FROZEN = 'raft/frozen/'
+FROZEN_USERS = {'intake.h': ('raft/drive.c', 'raft/raft.c', 'raft/reports.c', 'raft/snapshots.c'),
+                'removal.h': ('raft/drive.c', 'raft/prepare.c', 'raft/raft.c', 'raft/start.c')}
 
 
 def code_of(path: Path) -> str:
     """The text without comments and strings, in the same lines."""
     return NOT_CODE.sub(lambda m: '\n' * m[0].count('\n'), path.read_text('utf-8'))
+
+
+def check_frozen(path: str, header: str) -> str | None:
+    _, frozen, name = header.partition('frozen/')
+    if frozen and not path.startswith(FROZEN) and path not in FROZEN_USERS.get(name, ()):
+        return f'is frozen; see {TOP}/{FROZEN}README.md'
+    return None
 
 
 class Member:
@@ -66,6 +77,6 @@ class Member:
                 continue
             for use in USE.finditer(code):
                 kind = use.lastgroup or ''
-                if rule := checks[kind](folder, use[kind]):
+                if rule := check_frozen(path.as_posix(), use['header'] or '') or checks[kind](folder, use[kind]):
                     line = code.count('\n', 0, use.start()) + 1
                     yield f'{TOP}/{path}:{line}: {use[kind]} {rule}'

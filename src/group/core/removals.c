@@ -1,5 +1,5 @@
 /* removals.c - what forced removals mean for the rest of a member (spec/trust.md, "Removal").
- * raft/removal carries them out. */
+ * raft/frozen carries them out. */
 #include "group/core/core.h"
 
 const struct mk_roster *mk_removals_roster(const struct mk_group *g)

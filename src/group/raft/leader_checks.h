@@ -2,8 +2,7 @@
  *
  * reports.c     members tell each other of their disks, on request
  * slow_disk.c   a leader with a slow disk hands over
- * censorship.c  followers replace a leader that drops a write
- * intake.c      how much unsealed data a follower accepts */
+ * censorship.c  followers replace a leader that drops a write */
 #ifndef GROUP_LEADER_CHECKS_H
 #define GROUP_LEADER_CHECKS_H
 
@@ -36,16 +35,5 @@ void mk_censorship_close(struct mk_group *g);
 bool mk_commands_is_write(const struct mk_group *g, const struct mk_logged *e);
 /** commands.c: as leader, puts such a write at the front of the queue, even of a full one. */
 void mk_commands_expedite(struct mk_member *from, const struct mk_logged *e);
-
-/* A correct leader stops at 64 MiB applied and unsealed, with at most 64 MiB more uncommitted. */
-#define MK_INTAKE_LOG_BYTES (UINT64_C(160) << 20)
-#define MK_INTAKE_SNAPSHOT_BYTES (UINT64_C(64) << 20) /* accepted without asking anybody */
-
-/** May this Raft message of m be given to consensus? */
-bool mk_intake_allows_message(struct mk_member *m, struct mk_bytes raft);
-/** May a snapshot of that size be fetched from m (NULL: it is gone)? */
-bool mk_intake_allows_snapshot(struct mk_member *m, uint64_t bytes);
-void mk_intake_applied(struct mk_group *g, uint64_t index); /* before that entry is applied */
-void mk_intake_reported(struct mk_group *g);                /* a report has arrived */
 
 #endif

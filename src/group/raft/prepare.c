@@ -22,7 +22,7 @@
 #include "group/core/wake.h"
 #include "group/files/files.h"
 #include "group/raft/raft_int.h"
-#include "group/raft/removal/removal.h"
+#include "group/raft/frozen/removal.h"
 #include "group/roster/roster.h"
 
 #include <string.h>

@@ -3,6 +3,7 @@
  * Reports are sent only on request, so a healthy committee exchanges none. They are not signed: a
  * false one can move the lead or loosen a storage limit, but cannot affect safety. */
 #include "group/core/core.h"
+#include "group/raft/frozen/intake.h"
 #include "group/raft/leader_checks.h"
 
 bool mk_reports_reaches(const struct mk_member *m)

@@ -1,7 +1,7 @@
 /* snapshots.c - Raft's part in a snapshot: its term and configuration, and cutting the log. */
 #include "group/core/core.h"
 #include "group/core/order.h"
-#include "group/raft/leader_checks.h"
+#include "group/raft/frozen/intake.h"
 #include "group/raft/raft_int.h"
 #include "group/replication/replication.h"
 

@@ -9,7 +9,7 @@
 #include "group/core/written.h"
 #include "group/raft/raft.h"
 #include "group/raft/raft_int.h"
-#include "group/raft/removal/removal.h"
+#include "group/raft/frozen/removal.h"
 #include "group/roster/roster.h"
 
 #define START_ENTRIES 2u

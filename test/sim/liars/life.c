@@ -3,7 +3,7 @@
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/snapshots/snapshots.h"
-#include "group/raft/removal/removal_int.h"
+#include "group/raft/frozen/removal_int.h"
 #include "ledger.h"
 #include "state/statements.h"
 #include "tactics.h"

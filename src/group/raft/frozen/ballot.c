@@ -1,5 +1,5 @@
 /* ballot.c - see ballot.h. */
-#include "group/raft/removal/ballot.h"
+#include "group/raft/frozen/ballot.h"
 #include "collections/certificate.h"
 
 MK_OPTION_DEFINE(mk_opt_order_roster, mk_roster)

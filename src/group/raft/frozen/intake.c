@@ -11,6 +11,7 @@
 #include "group/core/core.h"
 #include "group/core/distance.h"
 #include "group/core/wake.h"
+#include "group/raft/frozen/intake.h"
 #include "group/raft/leader_checks.h"
 #include "group/raft/raft_int.h"
 

@@ -7,15 +7,15 @@
  * A liar can stop members, so none of this depends on the rest of the group: it has a conversation
  * and a task of its own, and goes on in a member that has failed. Only a damaged member takes no
  * part. This file keeps the one fact that all promises are in, and pauses sealing by it. */
-#include "group/raft/removal/removal.h"
+#include "group/raft/frozen/removal.h"
 
 #include "base/planted.h"
 #include "group/certificates/seals.h"
-#include "group/raft/removal/ballot.h"
+#include "group/raft/frozen/ballot.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
 #include "group/core/written.h"
-#include "group/raft/removal/removal_int.h"
+#include "group/raft/frozen/removal_int.h"
 #include "group/roster/switched.h"
 #include "group/snapshots/snapshots.h"
 #include "state/ordering.h"

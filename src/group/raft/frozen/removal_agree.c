@@ -13,9 +13,9 @@
  * Where they are not, all move to the first confirmed one in the next round. */
 #include "base/planted.h"
 #include "group/certificates/seals.h"
-#include "group/raft/removal/ballot.h"
+#include "group/raft/frozen/ballot.h"
 #include "group/core/core.h"
-#include "group/raft/removal/removal_int.h"
+#include "group/raft/frozen/removal_int.h"
 
 #define ROUND_STEP_MAX 1024u /* a liar could otherwise use up all rounds */
 

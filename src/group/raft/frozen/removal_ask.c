@@ -4,10 +4,10 @@
  * earlier change had to be completed first. It is repeated until it is done, and each answer is
  * computed afresh: a crash of the member or of the command loses nothing. */
 #include "group/certificates/stall.h"
-#include "group/raft/removal/ballot.h"
+#include "group/raft/frozen/ballot.h"
 #include "group/core/core.h"
-#include "group/raft/removal/removal.h"
-#include "group/raft/removal/removal_int.h"
+#include "group/raft/frozen/removal.h"
+#include "group/raft/frozen/removal_int.h"
 #include "group/recovery/forced.h"
 
 static void ask_tell_rebuilding(const struct mk_forced *a)

@@ -8,9 +8,9 @@
  * If another member has signed without naming any, it has completed the runs. This member then
  * tries larger limits, as it does for a run that it has completed before. */
 #include "base/planted.h"
-#include "group/raft/removal/ballot.h"
+#include "group/raft/frozen/ballot.h"
 #include "group/core/core.h"
-#include "group/raft/removal/removal_int.h"
+#include "group/raft/frozen/removal_int.h"
 #include "group/skips/doubts.h"
 
 #define RDOUBT_TELL_NS (250 * MK_MS)

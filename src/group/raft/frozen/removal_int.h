@@ -10,8 +10,8 @@
 #ifndef GROUP_REMOVAL_INT_H
 #define GROUP_REMOVAL_INT_H
 
-#include "group/raft/removal/ballot.h"
-#include "group/raft/removal/removal.h"
+#include "group/raft/frozen/ballot.h"
+#include "group/raft/frozen/removal.h"
 #include "group/certificates/seals.h"
 
 #define MK_PARTIES_MAX (2 * MK_MEMBERS_MAX)

@@ -7,12 +7,12 @@
  *
  * Failure modes: a conversation that is refused or ends is opened again, ever more seldom. What its
  * peer said counts only while it lasts. */
-#include "group/raft/removal/ballot.h"
+#include "group/raft/frozen/ballot.h"
 #include "group/core/core.h"
 #include "group/raft/raft.h"
 #include "group/raft/raft_int.h"
-#include "group/raft/removal/removal.h"
-#include "group/raft/removal/removal_int.h"
+#include "group/raft/frozen/removal.h"
+#include "group/raft/frozen/removal_int.h"
 
 #include <stdio.h>
 
