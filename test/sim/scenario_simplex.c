@@ -1,5 +1,6 @@
 /* Committees whose log is ordered by Simplex: src/group/simplex. */
 #include "cluster.h"
+#include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/simplex/driver_int.h"
 #include "simplex/simplex_int.h"
@@ -645,6 +646,22 @@ static void nearby_members_make_few_blocks_under_load(void **state)
     finish(c);
 }
 
+static void clock_readings_do_not_pile_up(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 33});
+
+    (void)state;
+    world_run(c->w, SOON_MS);
+    world_isolate(c->w, 0);
+    for (unsigned i = 0; i < 3; i++) {
+        mk_time_want(cluster_group(c, 0));
+        world_run(c->w, 1100);
+    }
+    assert_int_equal(driver(c, 0)->peers[cluster_group(c, 0)->members.self].queue.n, 1);
+    world_heal(c->w);
+    finish(c);
+}
+
 static void idle_members_notice_a_silent_link_without_polling(void **state)
 {
     struct cluster *c = founded((struct cluster_options){.seed = 32});
@@ -675,6 +692,7 @@ int main(void)
         cmocka_unit_test(a_member_that_missed_the_last_block_catches_up_and_all_rest),
         cmocka_unit_test(a_lone_write_takes_four_syncs),
         cmocka_unit_test(nearby_members_make_few_blocks_under_load),
+        cmocka_unit_test(clock_readings_do_not_pile_up),
         cmocka_unit_test(idle_members_notice_a_silent_link_without_polling),
         cmocka_unit_test(a_lost_disk_votes_only_after_its_seat),
         cmocka_unit_test(the_largest_commands_pass_slow_links),

@@ -290,6 +290,8 @@ void mk_time_applied(struct mk_group *g)
     time_observe(g);
     if (g->time.first_ms != 0 && ours >= g->time.first_ms)
         g->time.linked_once = true;
+    if (mk_order_is(g, MK_ORDER_LEADERLESS)) /* one that is on its way is an answer already */
+        ours = mk_max(ours, g->time.last_ms);
     for (unsigned i = 0; i < g->members.n; i++) {
         struct mk_member *m = g->members.v[i];
         uint64_t theirs = mk_state_last_ms(g->st, &m->peer);

@@ -297,6 +297,7 @@ uint64_t mk_sx_timeout_ns(const struct mk_sx *x);
 /** Queues a copy of an input of this member. false: the queue is full, or the input too large. */
 bool mk_sx_queue_own(struct mk_sx *x, struct mk_bytes input);
 bool mk_sx_queue_has_own(const struct mk_sx *x, struct mk_bytes input);
+bool mk_sx_queue_has_reading(const struct mk_sx *x); /* of this member's clock */
 void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in);
 void mk_sx_queue_clear(struct mk_sx_queue *q);
 /** The input of that hash is in the log. */

@@ -129,6 +129,20 @@ bool mk_sx_queue_has_own(const struct mk_sx *x, struct mk_bytes input)
     return queues_find(&x->peers[x->g->members.self].queue, &hash) != NULL;
 }
 
+static bool queues_is_reading(struct mk_bytes input)
+{
+    return input.n > 0 && input.p[0] == mk_logged_Advance;
+}
+
+bool mk_sx_queue_has_reading(const struct mk_sx *x)
+{
+    mk_list_each_of (struct queues_input, in, &x->peers[x->g->members.self].queue.inputs, node) {
+        if (queues_is_reading(in->bytes))
+            return true;
+    }
+    return false;
+}
+
 void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in)
 {
     struct mk_sx *x = m->g->simplex;
@@ -141,7 +155,7 @@ void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in)
     if (x->current == NULL || (!m->in_roster && !mk_roster_has(&x->current->roster, &m->peer)))
         return;
     (void)queues_add(x, m->i, in->bytes, in->after);
-    if (in->bytes.n > 0 && in->bytes.p[0] == mk_logged_Advance)
+    if (queues_is_reading(in->bytes))
         mk_time_announced(m->g);
 }
 

@@ -48,8 +48,9 @@ int mk_sx_submit(struct mk_group *g, struct mk_order_input *in, struct mk_fault 
     if (in->kind == mk_logged_Propose)
         return mk_sx_change_submit(x, &in->logged->u.propose, reterr);
     in->sent.due_ns = mk_now(g->env) + g->members.n * mk_sx_timeout_ns(x);
-    /* A log that cannot be sealed cannot be cut either, so it must not grow with time alone. */
-    if (in->kind == mk_logged_Advance && mk_seals_stalled(g))
+    /* A log that cannot be sealed cannot be cut either, so it must not grow with time alone.
+     * Nor must readings pile up while views are slow, which would slow them further. */
+    if (in->kind == mk_logged_Advance && (mk_seals_stalled(g) || mk_sx_queue_has_reading(x)))
         return 0;
     entry = mk_input_encode(in->logged);
     is_queued = mk_sx_queue_own(x, submit_input_of(entry));
