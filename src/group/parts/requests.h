@@ -7,7 +7,7 @@
 struct mk_query;
 
 /** Commands that are not answered yet.
- * Also used by replication, raft, member. */
+ * Also used by replication, raft, simplex, member. */
 struct mk_pending_part {
     struct mk_table table;
     struct mk_list all; /* by arrival */
@@ -34,7 +34,7 @@ struct mk_exec_part {
 };
 
 /** Clients' commands that wait for certificates.
- * Also used by raft, member. */
+ * Also used by raft, simplex, member. */
 struct mk_proving_part {
     struct mk_list waiters;
     unsigned n;
