@@ -36,6 +36,7 @@
 #define DEFER_NS (1200 * MK_MS) /* longer than LEAST_NS, for which the others may have to wait */
 #define LAG_LASTS_MS 2000u
 #define LAG_TRIPS 8u
+#define ANSWER_SYNCS 24u /* from a reading until the answers to it are applied, on Simplex */
 #define PROBE_NS (60 * MK_S)
 #define CONFIRMED_AFTER_NS (600 * MK_S) /* the wall clock still agrees so long after the start */
 
@@ -264,14 +265,16 @@ void mk_time_turn(struct mk_group *g)
     g->time.advance_wanted = false;
 }
 
-/* Whether our reading is old enough to answer m's with a new one. Over a very long path m's may be
- * the answer to ours, and answering it would never end. */
+/* Whether our reading is old enough to answer m's with a new one. Over a very long path, or on an
+ * overloaded node, m's may be the answer to ours, and answering it would never end. */
 static bool time_is_old(const struct mk_member *m, uint64_t theirs, uint64_t ours)
 {
     const struct mk_group *g = m->g;
     uint64_t age_ns =
         mk_link_patience_ns(m->conv != NULL ? m->conv->link : NULL, MK_HEAD_RENEW_MS, 4);
 
+    if (mk_order_is(g, MK_ORDER_LEADERLESS))
+        age_ns = mk_max(age_ns, ANSWER_SYNCS * mk_store_sync_ns(g->store));
     return mk_now(g->env) >= g->time.advance_ns + age_ns || theirs >= ours + age_ns / MK_MS;
 }
 

@@ -111,6 +111,7 @@ struct mk_sx {
     } journal;
     struct {
         uint64_t number;        /* of the last own input */
+        uint64_t reading_at;    /* the index of the last own clock reading */
         bool has_refused;       /* a command, for lack of room or of a revision */
         uint64_t revised_by_ns; /* until when a new log waits for its revisions */
     } queues;
@@ -297,7 +298,7 @@ uint64_t mk_sx_timeout_ns(const struct mk_sx *x);
 /** Queues a copy of an input of this member. false: the queue is full, or the input too large. */
 bool mk_sx_queue_own(struct mk_sx *x, struct mk_bytes input);
 bool mk_sx_queue_has_own(const struct mk_sx *x, struct mk_bytes input);
-bool mk_sx_queue_has_reading(const struct mk_sx *x); /* of this member's clock */
+bool mk_sx_queue_has_reading(const struct mk_sx *x); /* of its own clock, and not applied yet */
 void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in);
 void mk_sx_queue_clear(struct mk_sx_queue *q);
 /** The input of that hash is in the log. */

@@ -48,6 +48,11 @@ static struct queues_input *queues_find(const struct mk_sx_queue *q, const struc
     return NULL;
 }
 
+static bool queues_is_reading(struct mk_bytes input)
+{
+    return input.n > 0 && input.p[0] == mk_logged_Advance;
+}
+
 static void queues_drop(struct mk_sx_queue *q, struct queues_input *in)
 {
     q->n--;
@@ -69,8 +74,11 @@ void mk_sx_queues_remove(struct mk_sx *x, const struct mk_id *hash)
     for (unsigned i = 0; i < x->g->members.n; i++) {
         struct queues_input *in = queues_find(&x->peers[i].queue, hash);
 
-        if (in != NULL)
-            queues_drop(&x->peers[i].queue, in);
+        if (in == NULL)
+            continue;
+        if (i == x->g->members.self && queues_is_reading(in->bytes))
+            x->queues.reading_at = mk_sx_last(x);
+        queues_drop(&x->peers[i].queue, in);
     }
 }
 
@@ -129,18 +137,13 @@ bool mk_sx_queue_has_own(const struct mk_sx *x, struct mk_bytes input)
     return queues_find(&x->peers[x->g->members.self].queue, &hash) != NULL;
 }
 
-static bool queues_is_reading(struct mk_bytes input)
-{
-    return input.n > 0 && input.p[0] == mk_logged_Advance;
-}
-
 bool mk_sx_queue_has_reading(const struct mk_sx *x)
 {
     mk_list_each_of (struct queues_input, in, &x->peers[x->g->members.self].queue.inputs, node) {
         if (queues_is_reading(in->bytes))
             return true;
     }
-    return false;
+    return mk_state_index(x->g->st) < mk_min(x->queues.reading_at, mk_sx_last(x));
 }
 
 void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in)
