@@ -16,8 +16,8 @@
  *      Ballot: a quorum skips an input whose rule does not finish; erased commits
  *   7  Access: a quorum changes the writers or the operator;
  *      a Propose raises the quorum; an observed commit whose run is skipped becomes a gap. A group
- *      enters this level only for such a change, or if its author's machine observes. So all others
- *      can still admit a member of release 0.5.0, or go back to it */
+ *      enters this level only for such a change, if its author's machine observes, or for Simplex.
+ *      So all others can still admit a member of release 0.5.0, or go back to it */
 #ifndef INTERNAL_LEVELS_H
 #define INTERNAL_LEVELS_H
 

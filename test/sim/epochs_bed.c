@@ -118,7 +118,10 @@ static void epochs_check_step(void *arg)
         if (p->group->life.state == MK_GROUP_FAILED && !t->may_fail)
             cluster_violation("member %u failed: %s", i, p->group->life.failure);
         if (p->group->heads.conflicted || epochs_has_unexpected_conflict(t, p->group))
-            cluster_violation("member %u reports a conflict", i);
+            cluster_violation("member %u reports a conflict: %s", i,
+                              mk_group_conflict_at(p->group, 0, NULL) != NULL
+                                  ? mk_group_conflict_at(p->group, 0, NULL)->what
+                                  : "of heads");
         epochs_note_signatures(t, i, p->group);
     }
 }

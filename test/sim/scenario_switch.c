@@ -2,10 +2,12 @@
  *
  *   scenario_switch [PATTERN]      SWITCH_STRIDE=1 cuts the power after every event of a switch */
 #include "cluster.h"
+#include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
 #include "group/raft/prepare.h"
 #include "group/raft/raft_int.h"
+#include "group/roster/diverged.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
 #include "group/roster/switched.h"
@@ -524,6 +526,77 @@ static void a_member_that_was_stopped_follows_it(void **state)
     }
 }
 
+/* A former quorum can make a new disk believe that it has rejoined under Raft. */
+static void a_disk_from_after_it_does_not_vote_at_once(void **state)
+{
+    struct cluster *c = on_raft((struct cluster_options){.seed = 16});
+    struct mk_group *g;
+
+    (void)state;
+    upgrade(c);
+    world_run(c->w, SOON_MS);
+    world_crash(c->w, 3);
+    world_isolate(c->w, 3);
+    cluster_lose_disk(c, 3);
+    g = cluster_group(c, 3);
+    UNTIL(c, g->found.named);
+    mk_found_received(g, slot(c, 3, 0), &cluster_group(c, 0)->found.founding);
+    mk_rejoin_end(g);
+    UNTIL(c, g->order.is_open);
+    world_heal(c->w);
+    UNTIL(c, g->simplex != NULL);
+    assert_false(g->simplex->seat.is_admitted);
+    finish(c, 0xf, 2);
+}
+
+/* It hears only a liar, who leads it through the switch once more. */
+static void a_restored_member_does_not_vote_at_once(void **state)
+{
+    struct cluster *c = on_raft((struct cluster_options){.seed = 17});
+
+    (void)state;
+    upgrade(c);
+    UNTIL(c, cluster_group(c, 3)->epoch.vouched != 0);
+    world_disk_copy(c->w, BACKUP, 3, NULL);
+    world_run(c->w, SOON_MS);
+    world_crash(c->w, 3);
+    world_isolate(c->w, 3);
+    cluster_restore(c, 3, BACKUP, 0xf, /* marked= */ true);
+    world_run(c->w, SOON_MS);
+    assert_null(cluster_group(c, 3)->simplex);
+    mk_switched_received(cluster_group(c, 3), cluster_group(c, 0)->switched.proof);
+    world_run(c->w, 1000);
+    reboot(c, 8);
+    assert_false(mk_sx_restart_allows_votes(cluster_group(c, 3)->simplex));
+    world_heal(c->w);
+    finish(c, 0xf, 2);
+}
+
+static void an_outdated_seat_takes_no_vote_away(void **state)
+{
+    struct cluster *c = on_raft((struct cluster_options){.seed = 18});
+    const unsigned first = upgrade(c), victim = (first + 1) % 4;
+    struct mk_logged e = {
+        mk_logged_SignedSeat,
+        .u.signed_seat.seat = {c->peers[victim], cluster_group(c, victim)->found.raft_id, 77}};
+    struct mk_buf m = {0};
+
+    (void)state;
+    mk_seat_message(&m, &c->deployment, 77);
+    mk_sign(&c->keys[victim], mk_buf_bytes(&m), &e.u.signed_seat.signature);
+    mk_buf_done(&m);
+    mk_level_propose(leader(c), &(struct mk_logged){mk_logged_Level, .u.level = {OLDER + 1}});
+    mk_level_propose(leader(c), &e);
+    e = switch_entry(leader(c));
+    mk_level_propose(leader(c), &e);
+    leave_two_on_simplex(c, first);
+    assert_int_equal(mk_state_seat(cluster_group(c, (first + 2) % 4)->st, &c->peers[victim]), 77);
+    world_heal(c->w);
+    UNTIL(c, have_switched(c, ~0u));
+    world_restart(c->w, first);
+    finish(c, 0xf, 2);
+}
+
 static void it_follows_a_forced_removal(void **state)
 {
     struct cluster *c = on_raft((struct cluster_options){.seed = 10});
@@ -553,10 +626,12 @@ static void a_blank_member_leaves_a_false_founding(void **state)
             ids[i] = k % 2 != 0 ? mk_seat_tagged(i + 1, MK_SEAT_SIMPLEX) : i + 1;
         lie.raft_ids.v = ids;
         mk_found_received(cluster_group(c, 2), slot(c, 2, 0), &lie);
-        world_crash(c->w, 3);
-        cluster_lose_disk(c, 3);
-        UNTIL(c, cluster_group(c, 3)->found.named);
         c->deceived = true;
+        world_isolate(c->w, 3);
+        reboot(c, 8);
+        mk_diverged_note(cluster_group(c, 3), "it was restored from an earlier backup");
+        UNTIL(c, cluster_group(c, 3)->found.named && !cluster_group(c, 3)->found.known);
+        world_heal(c->w);
         mk_found_received(cluster_group(c, 3), slot(c, 3, 0), &lie);
         assert_int_equal(cluster_group(c, 3)->found.founding.raft_ids.v[0], ids[0]);
         world_run(c->w, SOON_MS);
@@ -693,6 +768,38 @@ static void a_successor_does_not_fall_back_to_raft(void **state)
     cluster_free(c);
 }
 
+/* The liar holds its seat under the other ordering, and only member 1 sees that. */
+static void a_liar_does_not_split_a_reserved_founding(void **state)
+{
+    (void)state;
+    for (unsigned after_raft = 0; after_raft < 2; after_raft++) {
+        struct cluster *c =
+            cluster_new(&(struct cluster_options){.seed = 19, .n = 4, .trust = MK_TRUST_MAJORITY});
+        const struct mk_id next = other_id(0);
+        struct mk_group *v[4];
+
+        cluster_group(c, 0)->found.raft_id = 1; /* so it is founded on Raft */
+        for (unsigned i = 0; i < 4; i++)
+            mk_reserved_date_store(cluster_process(c, i)->env, cluster_process(c, i)->store);
+        world_run(c->w, 1000);
+        world_cut(c->w, 0, 2);
+        world_cut(c->w, 0, 3);
+        for (unsigned i = 0; i < 4; i++) {
+            mk_reserved_allow(cluster_process(c, i)->env, cluster_process(c, i)->store, &next,
+                              world_wall_ms(c->w, i));
+            v[i] = open_other(c, i, 0, after_raft ? c->stable_id : next);
+        }
+        mk_found_take_reserved(v[0], 0, /* is_simplex= */ after_raft);
+        for (unsigned i = 1; i < 4; i++) {
+            UNTIL(c, v[i]->found.known);
+            assert_int_equal(v[i]->simplex == NULL, after_raft);
+        }
+        for (unsigned i = 0; i < 4; i++)
+            mk_group_close(v[i]);
+        cluster_free(c);
+    }
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -715,6 +822,10 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_node_leads_two_switches_at_a_time),
         cmocka_unit_test(a_successor_does_not_fall_back_to_raft),
         cmocka_unit_test(a_retired_committee_stays_on_raft),
+        cmocka_unit_test(a_disk_from_after_it_does_not_vote_at_once),
+        cmocka_unit_test(a_restored_member_does_not_vote_at_once),
+        cmocka_unit_test(an_outdated_seat_takes_no_vote_away),
+        cmocka_unit_test(a_liar_does_not_split_a_reserved_founding),
     };
 
     if (argc > 1)

@@ -21,6 +21,7 @@
 #define FACT_ENDED "ended"               /* pc(LogPoint): where the epoch before the newest ended */
 #define FACT_ENDED_ROSTER "ended-roster" /* pc(Roster) of that epoch */
 #define FACT_SWITCHED "switched"         /* pc(Switched) */
+#define FACT_SHOWN "shown"               /* the hash of a Founding that has replaced a false one */
 #define FACT_REMOVAL "removal"           /* pc(RemovalRecord) */
 
 /** "toy version 1 (5c0a...)": a machine as refusals name it; what a stranger calls it is made

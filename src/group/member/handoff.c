@@ -77,14 +77,6 @@ void mk_handoff_founded(struct mk_group *g)
 
 /* --- the switch ------------------------------------------------------------------------------- */
 
-/* A disk that signed under the trust in Raft's last epoch cannot have lost a vote of Simplex. The
- * state's seats would not do, since a lying leader can log outdated ones. */
-static bool handoff_may_vote(const struct mk_group *g)
-{
-    return !g->rejoin.sign_wait && mk_state_tolerates_liars(g->st) &&
-           mk_state_roster(g->st)->epoch >= mk_switched_end(g).epoch;
-}
-
 static int handoff_store(struct mk_group *g, struct mk_order_snapshot *first, bool may_vote)
 {
     const int rv = mk_raft_erase(g);
@@ -102,7 +94,9 @@ static void handoff_continue(struct mk_group *g)
 
     mk_snap_fetch_stop(g);
     if (rv == 0)
-        rv = handoff_store(g, &first, handoff_may_vote(g));
+        rv = handoff_store(g, &first,
+                           mk_switched_had_seat(g) ||
+                               mk_state_seat(g->st, mk_net_self(g->net)) == g->found.raft_id);
     if (rv == 0)
         rv = g->ordering->open(g, MK_ORDER_FROM_BEGINNING, &first, &why);
     if (rv != 0) {
@@ -118,7 +112,7 @@ static void handoff_continue(struct mk_group *g)
 
 static void handoff_start_empty(struct mk_group *g)
 {
-    const bool may_vote = handoff_may_vote(g);
+    const bool may_vote = mk_switched_had_seat(g);
     const struct mk_switched *s;
     int rv;
 

@@ -159,7 +159,6 @@ struct mk_group {
     struct mk_removal *removal; /* NULL under the default trust */
     struct mk_removals_part removals;
     struct mk_rosters_part rosters;
-    struct mk_founding_part founding;
     struct mk_diverged_part diverged;
     struct mk_filestore *files; /* NULL: the machine names no files */
     struct mk_carrying *carry;  /* NULL: it neither continues a deployment nor is continued */

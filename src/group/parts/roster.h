@@ -18,12 +18,6 @@ struct mk_found_part {
     struct mk_store_wait wait;
 };
 
-/** A Founding that enough members have shown in place of the stored one. It outlasts
- * mk_group_reopen(). */
-struct mk_founding_part {
-    struct mk_id shown; /* its hash; zeros: there is none */
-};
-
 /** Founding with a quorum. */
 struct mk_reserved_part {
     uint64_t begin_ns; /* when it stops waiting for the rest; 0: no quorum is there */

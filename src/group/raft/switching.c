@@ -95,6 +95,7 @@ void mk_switching_turn(struct mk_group *g)
 {
     const uint64_t now = mk_now(g->env);
 
+    mk_switched_note_seat(g);
     if (mk_change_switches(mk_state_draft(g->st))) {
         switching_store_state(g);
         switching_free_newcomer(g);

@@ -11,6 +11,7 @@
 #include "group/core/wake.h"
 #include "group/core/written.h"
 #include "group/roster/ended.h"
+#include "group/roster/founding.h"
 #include "state/image.h"
 
 #include <inttypes.h>
@@ -24,7 +25,7 @@
 
 static const char *const diverged_kept_facts[] = {FACT_ROSTER,       FACT_CHANGES, FACT_TRUST,
                                                   FACT_ENDED_ROSTER, FACT_ENDED,   FACT_REMOVAL,
-                                                  FACT_SWITCHED};
+                                                  FACT_SWITCHED,     FACT_SHOWN};
 
 void mk_diverged_open(struct mk_group *g)
 {
@@ -124,7 +125,7 @@ bool mk_diverged_turn(struct mk_group *g)
     if (g->diverged.why[0] == '\0')
         return false;
     /* It was refilled since, so a third log would fare no better. */
-    if (g->diverged.epoch == mk_rosters_epoch(g))
+    if (g->diverged.epoch == mk_rosters_epoch(g) && mk_founding_may_be_true(g, &g->found.founding))
         mk_life_give_up(g, MK_ECONFLICT,
                         "the log that it was refilled with contradicts a certified roster change: "
                         "compare its code and settings with the other members'");

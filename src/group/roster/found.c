@@ -260,7 +260,7 @@ static bool found_is_possible(const struct mk_group *g)
 /* A liar could otherwise keep a successor on Raft, by naming the id of an older host. */
 static bool found_falls_back(struct mk_group *g, const struct mk_founding *f)
 {
-    if (mk_founding_uses_simplex(g, f) || !mk_founding_needs_simplex(g))
+    if (mk_founding_uses_simplex(g, f) || mk_founding_inherits(g) != MK_INHERITS_SIMPLEX)
         return false;
     for (size_t i = 0; i < f->raft_ids.n; i++) {
         struct mk_member *m = mk_members_find(g, &f->roster.peers.v[i]);
@@ -278,7 +278,7 @@ static bool found_id_is_outdated(const struct mk_group *g)
     return g->life.state == MK_GROUP_BLANK && !g->found.known && g->found.named &&
            !g->found.undecided && !g->mend.refilling &&
            g->found.raft_id != mk_seat_tagged(g->found.raft_id, MK_SEAT_SIMPLEX) &&
-           mk_founding_needs_simplex(g);
+           mk_founding_inherits(g) == MK_INHERITS_SIMPLEX;
 }
 
 static void found_committee(struct mk_group *g)

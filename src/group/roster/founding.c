@@ -4,6 +4,7 @@
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/hub_int.h"
+#include "group/core/written.h"
 #include "group/roster/carry.h"
 #include "group/roster/diverged.h"
 #include "state/ordering.h"
@@ -27,17 +28,22 @@ static bool founding_adds_older_host(const struct mk_group *g, const struct mk_r
     return false;
 }
 
-bool mk_founding_needs_simplex(const struct mk_group *g)
+enum mk_inherited mk_founding_inherits(const struct mk_group *g)
 {
+    enum mk_inherited found = MK_INHERITS_NOTHING;
+
     if (!mk_founding_can_use_simplex(g) || g->hub.joined == NULL)
-        return false;
+        return found;
     mk_list_each_of (struct mk_group, other, &g->hub.joined->groups, hub.node) {
-        if (other != g && other->order.is_open && other->simplex != NULL &&
-            mk_id_eq(&other->stable_id, &g->stable_id) &&
+        if (other == g || !other->order.is_open || !mk_trusted_doubts(other) ||
+            !mk_id_eq(&other->stable_id, &g->stable_id))
+            continue;
+        if ((other->simplex != NULL || other->switched.proof != NULL) &&
             !founding_adds_older_host(g, mk_rosters_newest(other)))
-            return true;
+            return MK_INHERITS_SIMPLEX;
+        found = MK_INHERITS_RAFT;
     }
-    return false;
+    return found;
 }
 
 bool mk_founding_uses_simplex(const struct mk_group *g, const struct mk_founding *f)
@@ -95,13 +101,14 @@ void mk_founding_compare(struct mk_member *m, const struct mk_founding *f)
             (g->found.is_new ? mk_trust_quorum(trust, r) : mk_trust_to_forge(trust, r)) ||
         mk_id_eq(&m->offer, &own))
         return;
-    g->founding.shown = m->offer;
+    mk_store_put(g->disk, NULL, FACT_SHOWN, MK_ID_BYTES(&m->offer));
     mk_diverged_note(g, "a member had shown it a false Founding");
 }
 
 bool mk_founding_may_be_true(const struct mk_group *g, const struct mk_founding *f)
 {
     const struct mk_id hash = founding_hash(f);
+    struct mk_bytes shown;
 
-    return mk_id_is_zero(&g->founding.shown) || mk_id_eq(&hash, &g->founding.shown);
+    return mk_store_get(g->disk, &shown, FACT_SHOWN) != 0 || mk_bytes_eq(shown, MK_ID_BYTES(&hash));
 }

@@ -231,27 +231,32 @@ static size_t reserved_quorum(const struct mk_group *g)
     return mk_trust_quorum(mk_seals_trust(g), &g->plan.roster);
 }
 
-/* A member follows those that have chosen. Without them it takes Simplex unless a host is known to
- * be older, since an absent one does not hold the level back either. */
+/* All must choose alike, so what one liar can claim counts last. An absent host is not taken for
+ * an older one, since it does not hold the level back either. */
 static bool reserved_chooses_simplex(const struct mk_group *g)
 {
     const struct mk_peers *peers = &g->plan.roster.peers;
-    size_t on_raft = 0, on_simplex = 0, older = 0;
+    const enum mk_inherited inherited = mk_founding_inherits(g);
+    size_t on_raft = 0, on_simplex = 0, older = 0, linked = 1;
 
     for (size_t i = 0; i < peers->n; i++) {
         const struct mk_member *m = mk_members_find(g, &peers->v[i]);
         const struct mk_link *l = mk_net_link(g->outer, &peers->v[i]);
 
+        linked += l != NULL;
         older += l != NULL && mk_link_protocols(l).newest < MK_PROTOCOL_STATEMENTS;
         if (m == NULL || !m->up || !m->founded || !mk_reserved_is_id(m->raft_id, i))
             continue;
         on_raft += m->raft_id == mk_reserved_id(i);
         on_simplex += m->raft_id != mk_reserved_id(i);
     }
-    if (mk_founding_needs_simplex(g))
-        return on_raft <= peers->n - reserved_quorum(g);
-    return mk_founding_can_use_simplex(g) &&
-           (on_raft == on_simplex ? older == 0 : on_simplex > on_raft);
+    if (!mk_founding_can_use_simplex(g))
+        return false;
+    if (mk_max(on_raft, on_simplex) > peers->n - reserved_quorum(g))
+        return on_simplex > on_raft;
+    if (inherited != MK_INHERITS_NOTHING)
+        return inherited == MK_INHERITS_SIMPLEX;
+    return on_simplex > on_raft || (older == 0 && (on_raft == 0 || linked == peers->n));
 }
 
 /* The first to store the Founding needs the permission to found, and gives the rest a moment. */

@@ -5,12 +5,15 @@
 #include "group/roster/switched.h"
 
 #include "collections/certificate.h"
+#include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
 #include "group/core/written.h"
 #include "group/roster/roster.h"
 #include "state/ordering.h"
 #include "state/statements.h"
+
+#define FACT_SEATED "seated" /* a roster id */
 
 bool mk_switched_ends_log(const struct mk_group *g)
 {
@@ -31,6 +34,33 @@ struct mk_log_point mk_switched_end(const struct mk_group *g)
     if (g->switched.proof != NULL)
         (void)mk_change_end(&g->switched.proof->change, &end);
     return end;
+}
+
+static bool switched_is_seated_in(const struct mk_group *g, const struct mk_id *roster)
+{
+    struct mk_bytes v;
+
+    return mk_store_get(g->disk, &v, FACT_SEATED) == 0 && mk_bytes_eq(v, MK_ID_BYTES(roster));
+}
+
+void mk_switched_note_seat(struct mk_group *g)
+{
+    struct mk_id roster;
+
+    /* The entry that begins an epoch is sealed by the roster before, so a later one is needed. */
+    if (!mk_state_tolerates_liars(g->st) || mk_state_draft(g->st) != NULL ||
+        mk_state_seat(g->st, mk_net_self(g->net)) != g->found.raft_id ||
+        !mk_seals_cover(g, mk_state_membership_index(g->st) + 1) ||
+        mk_net_protocols(g->net).newest < MK_PROTOCOL_STATEMENTS)
+        return;
+    roster = mk_roster_id(mk_state_roster(g->st));
+    if (!switched_is_seated_in(g, &roster))
+        mk_store_put(g->disk, NULL, FACT_SEATED, MK_ID_BYTES(&roster));
+}
+
+bool mk_switched_had_seat(const struct mk_group *g)
+{
+    return switched_is_seated_in(g, &g->switched.proof->change.roster.previous);
 }
 
 static void switched_keep(struct mk_group *g, const struct mk_switched *s)

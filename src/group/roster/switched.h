@@ -16,6 +16,12 @@ void mk_switched_greet(struct mk_member *m);
 const struct mk_roster_change *mk_switched_change(const struct mk_group *g, uint64_t epoch);
 /** The point at which Raft has ended; zeros if no switch is known. */
 struct mk_log_point mk_switched_end(const struct mk_group *g);
+/** Under Raft: stores that the present roster has sealed a state in which this disk has its seat.
+ */
+void mk_switched_note_seat(struct mk_group *g);
+/** Was that Raft's last roster? The disk is then older than Simplex, and has lost no vote of it.
+ * The last state's seats would not do, since a lying leader can log outdated ones. */
+bool mk_switched_had_seat(const struct mk_group *g);
 void mk_switched_store(struct mk_group *g);
 void mk_switched_open(struct mk_group *g);
 void mk_switched_close(struct mk_group *g);

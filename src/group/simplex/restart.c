@@ -152,7 +152,7 @@ bool mk_sx_restart_relies_on(const struct mk_sx *x, const struct mk_member *m)
 /* A backup lacks the member's later votes, and a liar could pair those with new ones. */
 void mk_sx_restart_note_backup(struct mk_sx *x)
 {
-    if (!x->seat.is_admitted || x->restart.record.is_restored)
+    if ((x->g->order.is_open && !x->seat.is_admitted) || x->restart.record.is_restored)
         return;
     x->restart.record.is_restored = true;
     restart_store(x);

@@ -41,6 +41,8 @@ int mk_sx_take_over(struct mk_group *g, struct mk_order_snapshot *first, bool ma
     int rv = may_vote ? mk_sx_seat_admit(g->simplex) : 0;
 
     MK_ASSERT(g->found.known && !g->order.is_open);
+    if (g->restored.epoch != 0) /* the backup may be from before votes that this member has cast */
+        mk_sx_restart_note_backup(g->simplex);
     if (rv != 0 || first == NULL)
         return rv;
     mk_trusted_store(g);
