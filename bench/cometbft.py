@@ -73,7 +73,7 @@ class CometBft(Servers):
 
     def link_ends(self) -> int:
         return sum(len(subprocess.check_output([*inside, 'ss', '-Htn', 'state', 'established']).splitlines())
-                   for inside in set(map(tuple, self.inside)))
+                   for inside in {tuple(words) for words in self.inside})
 
     def client(self, mode: str, *args: object, **env: str) -> Figures:
         return measure([*self.desk, *self.bench.command('cometbft_load', mode, f'{self.net}.1', RPC_PORT, *args)],
