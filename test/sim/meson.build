@@ -93,7 +93,7 @@ endforeach
 # These run again, with Simplex for their committees that are founded with a trust. CI allows no skipped case.
 scenarios += {'scenario_epochs': epochs, 'scenario_results': scenario_results}
 foreach name : ['admission', 'carry', 'carry_liars', 'carry_readers', 'certified', 'clients', 'clocks', 'ended', 'epochs', 'erasure', 'freed',
-                'headroom', 'leaders', 'queries', 'raise', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
+                'headroom', 'leaders', 'queries', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
   test('on_simplex_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_SIMPLEX=1'],
        suite: name in ['carry_liars', 'rosters'] ? 'sim' : ['sim', 'heavy'], timeout: 900)
 endforeach

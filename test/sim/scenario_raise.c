@@ -4,7 +4,6 @@
 #include "group/raft/raft_int.h"
 #include "group/certificates/seals.h"
 #include "group/certificates/stall.h"
-#include "raft_only.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -196,9 +195,10 @@ int main(void)
         cmocka_unit_test(a_raise_outlasts_snapshots_restarts_and_lost_disks),
         cmocka_unit_test(three_of_five_sign_nothing),
         cmocka_unit_test(a_forced_removal_then_takes_two_thirds),
-        RAFT_ONLY(a_raise_below_its_level_is_refused),
+        cmocka_unit_test(a_raise_below_its_level_is_refused),
         cmocka_unit_test(a_healthy_committee_reports_no_stall),
     };
 
+    world_use_simplex(true); /* hosts that can raise the quorum also leave Raft */
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

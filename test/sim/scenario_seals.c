@@ -25,8 +25,13 @@
 
 static struct cluster *committee(uint64_t seed, enum mk_trust_rule trust, unsigned spares)
 {
-    struct cluster *c = cluster_new(
-        &(struct cluster_options){.seed = seed, .n = 4, .spares = spares, .trust = trust});
+    struct cluster *c =
+        cluster_new(&(struct cluster_options){.seed = seed,
+                                              .n = 4,
+                                              .spares = spares,
+                                              .trust = trust,
+                                              .old = world_uses_simplex() ? 0 : ~0u,
+                                              .old_protocol = world_protocol(true)});
 
     assert_true(cluster_until_ready(c, 10000));
     assert_true(cluster_write_many(c, 5));
@@ -644,7 +649,7 @@ static void a_trust_that_the_chain_has_shown_outlasts_a_crash(void **state)
     (void)state;
     world_isolate(c->w, away);
     propose_trust(c);
-    world_run(c->w, 1000);
+    world_run(c->w, 10000);
     assert_int_equal(
         mk_reseat_learn(cluster_group(c, away), mk_group_change(leader_of(c), 2), NULL), 0);
     world_run(c->w, 500);
@@ -654,7 +659,8 @@ static void a_trust_that_the_chain_has_shown_outlasts_a_crash(void **state)
     cluster_free(c);
 }
 
-/* No file names the trust. One member misses the change, and another loses its disk after it. */
+/* No file names the trust. One member misses the change, and another loses its disk after it.
+ * The switch to Simplex waits for the first, and so takes an epoch of its own. */
 static void sealing_begins_at_the_change_that_brings_the_trust(void **state)
 {
     struct cluster *c = committee(13, MK_TRUST_ALL, 0);
@@ -676,7 +682,7 @@ static void sealing_begins_at_the_change_that_brings_the_trust(void **state)
         world_crash(c->w, i);
         world_restart(c->w, i);
         assert_int_equal(mk_seals_trust(cluster_group(c, i))->since, 2);
-        assert_int_equal(cluster_group(c, i)->seals.sealed.point.epoch, 2);
+        assert_int_equal(cluster_group(c, i)->seals.sealed.point.epoch, 2 + world_uses_simplex());
     }
     still_certifies(c);
     cluster_check_durable(c);

@@ -105,7 +105,7 @@ static bool conflicts_is_aside(const struct mk_group *g, const struct mk_id *id)
 static int conflicts_write(const struct mk_group *g, struct mk_dossier d, unsigned i)
 {
     struct mk_roster_change *chain = mk_alloc(MK_DOSSIER_CHAIN_MAX * sizeof *chain);
-    const struct mk_roster_change *next;
+    struct mk_arena arena = {0};
     struct mk_buf file = {0};
     uint64_t last = 0;
     int rv = MK_ELIMIT;
@@ -114,9 +114,9 @@ static int conflicts_write(const struct mk_group *g, struct mk_dossier d, unsign
         last = mk_max(last, mk_statement_epoch(&d.statements.v[k]));
     d.chain = (struct mk_dossier_chain){chain, 0};
     for (uint64_t e = g->plan.roster.epoch + 1; e <= last && d.chain.n < MK_DOSSIER_CHAIN_MAX &&
-                                                (next = mk_state_change(g->st, e)) != NULL;
+                                                mk_rosters_change(g, &chain[d.chain.n], e, &arena);
          e++)
-        chain[d.chain.n++] = *next;
+        d.chain.n++;
     mk_dossier_encode(&file, &d);
     if (file.n > MK_DOSSIER_MAX) {
         d.chain.n = 0;
@@ -127,6 +127,7 @@ static int conflicts_write(const struct mk_group *g, struct mk_dossier d, unsign
         rv = mk_files_write(g->env, conflicts_path(&g->deployment, i, false).text, MK_FILES_OWN,
                             mk_buf_bytes(&file), NULL);
     mk_buf_done(&file);
+    mk_arena_done(&arena);
     mk_free(chain);
     return rv;
 }
