@@ -235,10 +235,10 @@ Ctrl-C stops it.""", flush=True)
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--integrator", metavar="FILE", help="also run this build of examples/integrator.c")
-    parser.add_argument("--dishonest", metavar="FILE", type=os.path.abspath, help="also run a host with this build of test/dishonest")
+    parser.add_argument("--dishonest", metavar="FILE", help="also run a host with this build of test/dishonest")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory(prefix="coalition-demo-") as directory:
-        demo = Demo(directory, options.integrator, options.dishonest)
+        demo = Demo(directory, options.integrator, options.dishonest and os.path.abspath(options.dishonest))
         try:
             demo.play()
             if sys.stdout.isatty():

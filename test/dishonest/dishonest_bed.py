@@ -44,4 +44,5 @@ def serve_beside(h: Hosts, lies: str, key: str = 'operator.key') -> None:
     until(all_are_told, f'a chance for each of: {lies}', 3 * PATIENCE)
     write, read = map(max, zip(*seconds))
     note(f'{lies or "no lies"}: the slowest of {len(seconds)} writes took {write:.2f} s ({write / TIMEOUT:.1f} timeouts), and of the reads {read:.2f} s')
+    assert max(write, read) < PATIENCE, 'a command waited for the liar until its timeout'
     assert all(node.poll() is None for node in h.nodes.values())

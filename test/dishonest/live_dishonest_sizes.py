@@ -10,7 +10,7 @@ from hosts_bed import temporary_hosts
 from tap import play
 
 CENSORING = 'leads abstains censors stalls'
-OTHERS = 'raises equivocates', 'withholds late', 'floods', 'mute delays slow_disk slow_pings'
+OTHERS = 'raises equivocates', 'withholds late', 'mute delays slow_disk slow_pings', 'floods'
 
 
 def serve(n: int, liars: int, *mixes: str) -> None:

@@ -251,8 +251,8 @@ static void skip_a_block_with_secret(struct cluster *c)
     assert_true(disk_has_secret(c, leader) && disk_has_secret(c, voter));
     assert_false(surfaces_have_secret(mk_group_surfaces(x->g)));
     world_crash(c->w, leader);
-    world_break(c->w, leader, (leader + 1) % c->n);
-    world_break(c->w, leader, (leader + 3) % c->n);
+    for (unsigned i = 1; i < c->n; i++) /* with its links go its queues, which hold a second post */
+        world_break(c->w, leader, (leader + i) % c->n);
     world_heal(c->w);
     assert_int_equal(post_secret(c, voter), 0);
     assert_true(x->current->tip.view > before.view);
@@ -277,6 +277,8 @@ static void test_a_skipped_block_is_purged(void **state)
         if (returns == 0)
             world_restart(c->w, leader);
         world_run(c->w, 5000);
+        assert_int_equal(
+            mk_surface_index(mk_group_surfaces(cluster_group(c, leader ^ 1)), CLUSTER_TICKS), 2);
         command(c, "erase 2");
         world_run(c->w, returns == 2 ? MINUTE_MS : 0);
         if (returns > 0)
