@@ -18,6 +18,7 @@
 #include "gateway/directory/home.h"
 #include "gateway/directory/queue_files.h"
 
+#include <internal/code.h>
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>
 
@@ -364,6 +365,11 @@ static bool acts_was_refused(const struct door_call *c)
     return c->status == MK_EREFUSED || c->status == MK_ESTALE || c->status == MK_ERETIRED;
 }
 
+static bool acts_hosts_lack_room(const struct door_call *c)
+{
+    return c->status == MK_EREFUSED && strstr(c->fault.text, MK_PHRASE_LACKS_ROOM) != NULL;
+}
+
 bool door_act_was_rejected(const struct door_call *c)
 {
     return c->sent && (c->status == MK_EREFUSED || c->status == MK_ESTALE) &&
@@ -440,7 +446,8 @@ void door_act_end(struct door_call *c)
         json_object_del(record, "due");
     if (c->is_duty && error != NULL)
         json_object_set(record, "duty_failed", error);
-    if (settled && c->unstored) /* this outcome is not repeated: the next call begins again */
+    /* This outcome is not repeated: the next call begins again. */
+    if (settled && (c->unstored || (error != NULL && !c->is_duty && acts_hosts_lack_room(c))))
         json_object_set_new(record, "unstored", json_true());
     if (settled) {
         /* If this line is lost, the next call resumes the act. */

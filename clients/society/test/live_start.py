@@ -132,6 +132,8 @@ def full_disk(_):
     Path('disk/filler').write_bytes(bytes(shutil.disk_usage('disk').free - (6 << 20)))
     until(lambda: 'works once the host has room' in run('agent', 'do', 'alice', 'post_task', os.urandom(8).hex()).out,
           'a refusal that says what to do')
+    repeated = 'post_task', 'afterwards', '--once', 'refused-first'
+    assert 'works once the host has room' in run('agent', 'do', 'alice', *repeated).out
     with contextlib.suppress(OSError):
         Path('disk/filler').write_bytes(bytes(96 << 20))
     until(lambda: run('agent', 'do', 'alice', 'post_task', os.urandom(30000).hex(), '--timeout', 2)
@@ -146,7 +148,7 @@ def full_disk(_):
     assert start('disk/team')['pid'] == supervisor
     until(lambda: (ran := run('status', 'disk/team')).status == 0 and not re.search('is full|is short of', ran.out),
           'the warnings to end')
-    act('alice', 'post_task', 'afterwards')
+    act('alice', *repeated)
     assert 'the first task' in act('alice', 'tasks') and processes('node') == first
 
 
