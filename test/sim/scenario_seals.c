@@ -168,6 +168,7 @@ static void a_group_that_cannot_seal_keeps_its_log_and_refuses_writes(void **sta
     assert_int_equal(cluster_set(c, "refused", "no", 40000), MK_ETIMEDOUT);
     cluster_status(c, leader, &s);
     assert_non_null(strstr(s.why, "no quorum seals"));
+    assert_string_equal(cluster_value(c, leader, "refused"), "");
 
     assert_true(mk_snap_behind(g, /* pressed= */ true));
     world_run(c->w, 500);
@@ -180,7 +181,8 @@ static void a_group_that_cannot_seal_keeps_its_log_and_refuses_writes(void **sta
         mk_seals_pause(cluster_group(c, paused[k]), false);
     still_certifies(c);
     cluster_check_durable(c);
-    assert_string_equal(cluster_value(c, leader, "refused"), "");
+    if (!world_uses_simplex()) /* there, the others may still have it in their queues */
+        assert_string_equal(cluster_value(c, leader, "refused"), "");
     cluster_free(c);
 }
 

@@ -212,8 +212,10 @@ static void taking_the_trust_is_the_switch_unless_a_host_is_older(void **state)
 static unsigned stride(void)
 {
     const char *setting = getenv("SWITCH_STRIDE");
+    uint64_t n;
 
-    return setting != NULL ? (unsigned)strtoul(setting, NULL, 10) : 23;
+    return setting != NULL && mk_str_u64(&n, mk_str_of(setting), UINT16_MAX) == 0 ? (unsigned)n
+                                                                                  : 23;
 }
 
 /* false: the switch has ended before so many events. */
