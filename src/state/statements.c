@@ -192,7 +192,8 @@ static uint16_t statements_revision(const struct mk_claim_row *row, struct mk_st
 {
     const struct mk_id name = mk_hash(mk_str_bytes(machine));
 
-    for (size_t i = 0; i < row->claim.u.knows.revisions.n; i++)
+    /* A wrapper may have its machine's name. The innermost counts, as for a Revise. */
+    for (size_t i = row->claim.u.knows.revisions.n; i-- > 0;)
         if (mk_id_eq(&row->revisions[i].machine, &name))
             return row->revisions[i].revision;
     return 0;
