@@ -251,9 +251,10 @@ def kept(_):
     said = south.run('rotate', 'poll.toml', 'swapped.toml', '--keep-state', '--dry-run', '--key', 'south.key', '-o', 'swap')[1]
     assert 'cannot be kept' in said and 'coalition upgrade' in said and old == (south.folder / 'poll.toml').read_text(), said
     rotating = south.start('rotate', 'node', '--component', 'poll', '--admit', east.does('key', 'show', 'east.key').strip(),
-                           '--key', 'south.key', '-o', 'july', *WAIT)
+                           '--key', 'south.key', '-o', 'july', '--grace', '1h', *WAIT)
     for owner in *founders, late:
-        assert 'keeps the WebAssembly module' in owner.agrees('rotation')
+        said = owner.agrees('rotation')  # three of the five can complete it
+        assert 'keeps the WebAssembly module' in said or (owner not in founders[:3] and 'has followed the quorum' in said), said
     said = rotating.communicate(timeout=3 * PATIENCE)[0]
     assert rotating.returncode == 0, said
     assert east.does('call', 'node', 'poll', 'add', '--key', 'east.key', *WAIT, stderr=subprocess.DEVNULL) == '22\n'
