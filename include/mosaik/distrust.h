@@ -2,9 +2,9 @@
  * (docs/reference/one-member.md).
  *
  * What a driver proposes is one member's word, so a machine verifies it or takes it from several.
- * What a member has applied is its leader's word until a quorum has sealed it, so a driver waits
- * for that before it signs, releases or pays. Under the default trust one member is enough, and
- * nothing waits. */
+ * On Raft, what a member has applied is its leader's word until a quorum has sealed it, so a driver
+ * always waits for that before it signs, releases or pays. Under the default trust one member is
+ * enough, and nothing waits. */
 #ifndef MOSAIK_DISTRUST_H
 #define MOSAIK_DISTRUST_H
 

@@ -1,8 +1,8 @@
 /* removal.h - changing a roster without a leader, where a minority may lie
- * (docs/how-to/removal.md).
+ * (docs/how-to/removal.md). Only committees that are still on Raft need it.
  *
  * Each of a quorum of owners asks their own member for the same change, again and again. The
- * members pause and propose an order. Each owner confirms its hash; the rest needs no help. */
+ * members propose an order, and on Raft they pause. Each owner then confirms its hash. */
 #ifndef MOSAIK_REMOVAL_H
 #define MOSAIK_REMOVAL_H
 

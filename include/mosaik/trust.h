@@ -1,8 +1,8 @@
 /* trust.h - how far the members of a committee must trust each other (docs/explanation/trust.md).
  *
- * By default every member must be honest. Under trust = "majority" a minority may lie: it can stop
- * the committee, but it gets nothing false certified. The trust enters no id. Everything here is
- * pure, so machines may call it. */
+ * By default every member must be honest. Under trust = "majority" a minority may lie, and gets
+ * nothing false certified. That page says how many liars can fork or stop a committee. The trust
+ * enters no id. Everything here is pure, so machines may call it. */
 #ifndef MOSAIK_TRUST_H
 #define MOSAIK_TRUST_H
 

@@ -388,9 +388,8 @@ void mk_group_snapshot(struct mk_group *g);
 /** Proposes the retirement; a follower passes it on. 0: on its way; MK_ENOTLEADER; as
  * mk_retire_check(). */
 int mk_group_retire(struct mk_group *g, const struct mk_retire *r, struct mk_fault *reterr);
-/** Its gate, and the founding that it was opened with; lent until it closes. */
+/** Its gate; lent until it closes. */
 const struct mk_gate *mk_group_gate(const struct mk_group *g);
-const struct mk_founding *mk_group_plan(const struct mk_group *g);
 /** As mk_state_marker() and mk_state_over(). */
 struct mk_bytes mk_group_marker(const struct mk_group *g, bool *ret_over);
 /** The marker's AtTick has come: this member answers as one whose state is over. */

@@ -416,11 +416,6 @@ const struct mk_gate *mk_group_gate(const struct mk_group *g)
     return &g->gate;
 }
 
-const struct mk_founding *mk_group_plan(const struct mk_group *g)
-{
-    return &g->plan;
-}
-
 bool mk_group_is_replaying(struct mk_group *g)
 {
     struct mk_group_status status;
