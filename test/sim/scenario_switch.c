@@ -8,6 +8,7 @@
 #include "group/raft/prepare.h"
 #include "group/raft/raft_int.h"
 #include "group/roster/diverged.h"
+#include "group/core/hub_int.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
 #include "group/roster/switched.h"
@@ -734,31 +735,37 @@ static void a_node_leads_two_switches_at_a_time(void **state)
     cluster_free(c);
 }
 
-/* Member 0 acts as if the component had never left Raft: as a founder, or with a reserved seat. */
+/* Member 0 acts as if it had never left Raft: as a founder, or with a reserved seat. The last two
+ * successors have a new stable id, as a rotated coalition's modules do. */
 static void a_successor_does_not_fall_back_to_raft(void **state)
 {
     struct cluster *c =
         cluster_new(&(struct cluster_options){.seed = 13, .n = 4, .trust = MK_TRUST_MAJORITY});
+    struct mk_group *hidden; /* from the liar's new groups, which would follow its ordering */
 
     (void)state;
     for (unsigned i = 0; i < 4; i++)
         mk_reserved_date_store(cluster_process(c, i)->env, cluster_process(c, i)->store);
     world_run(c->w, SOON_MS);
-    for (unsigned reserved = 0; reserved < 2; reserved++) {
-        const struct mk_id next = other_id(reserved);
+    hidden = cluster_group(c, 0);
+    for (unsigned k = 0; k < 4; k++) {
+        const bool reserved = k % 2 == 1;
+        const struct mk_id next = other_id(k);
         struct mk_group *v[4];
 
         for (unsigned i = 0; i < 4; i++) {
             if (reserved)
                 mk_reserved_allow(cluster_process(c, i)->env, cluster_process(c, i)->store, &next,
                                   world_wall_ms(c->w, i));
-            v[i] = open_other(c, i, reserved, i == 0 ? next : c->stable_id);
+            v[i] = open_other(c, i, k, k < 2 ? c->stable_id : next);
         }
+        mk_list_del(&hidden->hub.node);
         if (reserved)
             mk_found_take_reserved(v[0], 0, /* is_simplex= */ false);
         else
             v[0]->found.raft_id = 1;
         UNTIL(c, v[0]->drive.raft != NULL);
+        mk_list_add_tail(&hidden->hub.joined->groups, &hidden->hub.node);
         world_run(c->w, SOON_MS);
         for (unsigned i = 1; i < 4; i++)
             assert_true(reserved ? v[i]->order.is_open &&

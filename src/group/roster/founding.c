@@ -28,6 +28,16 @@ static bool founding_adds_older_host(const struct mk_group *g, const struct mk_r
     return false;
 }
 
+static bool founding_is_within(const struct mk_group *g, const struct mk_roster *other)
+{
+    for (size_t i = 0; i < g->plan.roster.peers.n; i++)
+        if (!mk_roster_has(other, &g->plan.roster.peers.v[i]))
+            return false;
+    return true;
+}
+
+/* Rotated modules and added organisms have new stable ids, so any committee of their hosts counts.
+ */
 enum mk_inherited mk_founding_inherits(const struct mk_group *g)
 {
     enum mk_inherited found = MK_INHERITS_NOTHING;
@@ -35,13 +45,16 @@ enum mk_inherited mk_founding_inherits(const struct mk_group *g)
     if (!mk_founding_can_use_simplex(g) || g->hub.joined == NULL)
         return found;
     mk_list_each_of (struct mk_group, other, &g->hub.joined->groups, hub.node) {
-        if (other == g || !other->order.is_open || !mk_trusted_doubts(other) ||
-            !mk_id_eq(&other->stable_id, &g->stable_id))
+        const bool is_predecessor = mk_id_eq(&other->stable_id, &g->stable_id);
+
+        if (other == g || !other->order.is_open || !mk_trusted_doubts(other))
             continue;
         if ((other->simplex != NULL || other->switched.proof != NULL) &&
-            !founding_adds_older_host(g, mk_rosters_newest(other)))
+            (is_predecessor ? !founding_adds_older_host(g, mk_rosters_newest(other))
+                            : founding_is_within(g, mk_rosters_newest(other))))
             return MK_INHERITS_SIMPLEX;
-        found = MK_INHERITS_RAFT;
+        if (is_predecessor)
+            found = MK_INHERITS_RAFT;
     }
     return found;
 }

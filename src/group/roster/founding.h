@@ -9,8 +9,9 @@ enum mk_inherited { MK_INHERITS_NOTHING, MK_INHERITS_RAFT, MK_INHERITS_SIMPLEX }
 
 /** Has the committee the trust from its first epoch, and does this build know Simplex? */
 bool mk_founding_can_use_simplex(const struct mk_group *g);
-/** The ordering of the component's other deployments with the trust on this node. Unlike the
- * protocols that hosts claim to know, a liar cannot choose it. */
+/** The ordering of the component's other deployments with the trust on this node, or Simplex if all
+ * its hosts share a committee on it. Unlike the protocols that hosts claim to know, a liar cannot
+ * choose it. */
 enum mk_inherited mk_founding_inherits(const struct mk_group *g);
 bool mk_founding_uses_simplex(const struct mk_group *g, const struct mk_founding *f);
 
