@@ -123,10 +123,14 @@ endforeach
 # Simplex signs so much that its swarms replace Ed25519.
 swarm_cheap = executable('swarm_cheap', 'liars/signatures.c', objects: swarm.extract_all_objects(recursive: false),
   include_directories: inc, dependencies: [organisms_dep, sim_dep], link_args: cheap_signatures)
-foreach name, args : {'on_simplex_swarm': ['--trust'], 'swarm_switch': ['--switch'], 'on_simplex_liveness': ['--liveness', '--trust']}
+foreach name, args : {'on_simplex_swarm': ['--trust'], 'swarm_switch': ['--switch']}
   test(name, swarm_cheap, args: args, protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SIM_FROM=16', 'SIM_SEEDS=18'],
        suite: ['sim', 'heavy'], timeout: 900)
 endforeach
+test('on_simplex_liveness', swarm_cheap, args: ['--liveness', '--trust'], protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SIM_FROM=1', 'SIM_SEEDS=20'],
+     suite: 'sim', timeout: 900)
+test('on_simplex_liveness_range', swarm_cheap, args: ['--liveness', '--trust'], protocol: 'tap', env: ['SIM_SIMPLEX=1'],
+     suite: ['sim', 'alone'], timeout: 3600)
 test('swarm_usage', find_program('sh'), args: ['-c', '"$0" --help && { "$0" --bogus; test $? = 2; }', swarm], suite: 'sim')
 test('swarm_once', swarm, args: ['--once'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900, priority: 1)
 test('swarm_days', find_program('sh'), args: ['-c', 'exec "$0" --seed 1 --days "${SWARM_DAYS:-100}"', swarm],
