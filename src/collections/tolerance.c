@@ -57,7 +57,7 @@ static void tolerance_put_dishonesty(struct mk_buf *out, const struct mk_toleran
                   "It takes %zu dishonest hosts to forge data, %zu to show two histories, and %zu "
                   "to stop the committee%s.",
                   t->to_forge, t->to_fork, t->to_stop,
-                  t->to_stop > 1 ? " (1 until every host has run a release after 0.5.0)" : "");
+                  t->to_stop > 1 ? " (1 if `coalition status -v` still shows Raft)" : "");
     if (t->to_fork == 1 && mk_tolerance_gains_by_raise(t))
         mk_buf_printf(out,
                       " With a quorum of two thirds, two histories would take %zu, and %zu could "

@@ -141,6 +141,8 @@ def conflicting(h: Hosts) -> None:
         done = run(command, FILE)
         assert done.status == 1 and f'--replaces {liar}' in ' '.join(done.out.split()) and 'two histories' not in done.out + done.err, done
     assert summary()['available']
+    done = run('committee', FILE, '--wait')  # scripts ask this before they stop a host
+    assert done.status == 1 and 'replace it before' in done.err and 'can spare' not in done.out, done
     until(lambda: flagged(h, 'conflict') == [liar], 'the metric')
 
 

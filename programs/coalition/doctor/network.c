@@ -499,12 +499,14 @@ static void network_check_committee(struct doctor *d, struct round *r, const str
         doctor_check_undecided(d, name, !v->majority || v->writes_blocked, h->members, h->n);
 
     if (conflict != NULL)
-        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
-                    "fetch the evidence with `coalition conflicts @ --key FILE`",
-                    flag_at(conflict, "fork")
-                        ? "%s has signed two histories"
-                        : "%s has evidence of conflicting signatures, but of no fork",
-                    name);
+        doctor_note(
+            d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
+            "fetch the evidence with `coalition conflicts @ --key FILE -o DIR`; once the cause is "
+            "removed, each owner ends this alarm with `coalition conflicts NODE --node NODE --key "
+            "NODE/node.key --set-aside`",
+            flag_at(conflict, "fork") ? "%s has signed two histories"
+                                      : "%s has evidence of conflicting signatures, but of no fork",
+            name);
     if (retired && c->has_successor)
         json_object_set_new(r->replaced,
                             mk_arena_printf(&d->arena, "%s@%.16s", name,

@@ -109,6 +109,18 @@ static bool committee_healthy(struct agent *a, const struct component *c, struct
     }
 }
 
+/* Do members with that kind of fault use up all that the committee can spare? */
+static bool committee_has_no_reserve(const json_t *ordering, const char *kind)
+{
+    const json_t *faults = json_object_get(ordering, "faults");
+    const struct mk_tolerance t = owners_tolerance(ordering);
+    size_t n = 0;
+
+    for (size_t i = 0; i < json_array_size(faults); i++)
+        n += strcmp(text_at(json_array_get(faults, i), "kind"), kind) == 0;
+    return number_of(ordering, "view") > 0 && n > 0 && n >= t.members - t.quorum;
+}
+
 static void committee_print_view(const struct committee_input *in, const struct committee_view *v,
                                  json_t *ordering, const char *lines)
 {
@@ -125,7 +137,9 @@ static void committee_print_view(const struct committee_input *in, const struct 
 
         for (i = 0; i < json_array_size(json_object_get(c, "members")); i++)
             health_put_name(json_array_get(json_object_get(c, "members"), i));
-        json_object_set_new(o, "healthy", json_boolean(h->verdict.why[0] == '\0'));
+        json_object_set_new(o, "healthy",
+                            json_boolean(h->verdict.why[0] == '\0' &&
+                                         !committee_has_no_reserve(ordering, "conflict")));
         json_object_set_new(o, "retired", json_boolean(committee_is_retired(v)));
         if (v->recovery != NULL)
             json_object_set(o, "recovery", v->recovery);
@@ -152,6 +166,9 @@ static void committee_print_view(const struct committee_input *in, const struct 
     json_array_foreach(json_object_get(c, "members"), i, m) committee_print_member(h, m);
     if (h->n <= 2)
         printf("  a committee of %u cannot spare a member: it stops while one is away\n", h->n);
+    else if (committee_has_no_reserve(ordering, "conflict") ||
+             committee_has_no_reserve(ordering, "missed_turns"))
+        printf("  it has a faulty member, so writes may stop while any other is away\n");
     else if (h->verdict.why[0] == '\0' && !committee_is_retired(v))
         printf("  it can spare any one member\n");
     if (in->trace)
@@ -182,6 +199,7 @@ int committee_report(const struct committee_input *in, struct agent *a, const st
 {
     struct mk_buf lines = {0};
     json_t *ordering;
+    bool relies_on_all;
     bool changed = in->transfer || committee_changes_roster(in);
     bool acted = changed || in->recover;
     bool patient = acted || (in->wait && !committee_is_retired(v));
@@ -195,12 +213,17 @@ int committee_report(const struct committee_input *in, struct agent *a, const st
     json_object_set(ordering, "trust", json_object_get(v->component, "trust"));
     committee_print_view(in, v, ordering,
                          owners_missing_lines(&lines, v->component, &c->reference));
+    relies_on_all = committee_has_no_reserve(ordering, "conflict");
     json_decref(ordering);
     mk_buf_done(&lines);
     if (committee_is_retired(v) && !acted && in->has_successor)
         return STATUS_DONE;
     if (committee_is_retired(v) && !acted)
         return committee_complain_retired(in, v, &a->arena);
+    if (healthy && relies_on_all && !acted)
+        return complain(STATUS_CHECK,
+                        "%s has a dishonest member: replace it before you stop another",
+                        in->component);
     if (healthy || (changed && !in->wait))
         return STATUS_DONE;
     if (in->wait)

@@ -62,8 +62,9 @@ static const char *ordering_advise_replacement(struct ordering_review *r, const 
                                before, name != NULL ? name : "NAME");
     return mk_arena_printf(
         &r->arena,
-        "%s replace it: a new host runs `coalition host join HANDSHAKE --at ADDRESS --replaces "
-        "%s`, and the other owners `coalition host agree NODE`",
+        "%s replace it: a new host runs `coalition host join HANDSHAKE --at ADDRESS --name NAME "
+        "--replaces "
+        "%s` and `coalition host start node`, and the other owners `coalition host agree NODE`",
         before, name != NULL ? name : peer);
 }
 

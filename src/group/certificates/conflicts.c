@@ -492,7 +492,8 @@ int mk_group_conflicts_set_aside(struct mk_group *g, const struct mk_peer *by,
 
     if (!mk_peer_eq(by, mk_net_self(g->net)) &&
         (mk_trusted_doubts(g) || !mk_group_is_operator(g, by)))
-        return mk_fault(reterr, MK_EREFUSED, "evidence is set aside with %sthis member's own key",
+        return mk_fault(reterr, MK_EREFUSED,
+                        "refused: setting evidence aside needs %sthis member's own key",
                         mk_trusted_doubts(g) ? "" : "the operator's key or ");
     while (rv == 0 && mk_group_conflicts(g) > 0) {
         unsigned i = g->conflicts->n - 1;

@@ -131,9 +131,6 @@ static void instance_evidence(void *arg, unsigned member, const struct mk_simple
 
     MK_ASSERT(mk_simplex_conflict(&a->says, &b->says));
     mk_sx_evidence_accuse(in, member, a, b);
-    mk_warning_doubt(in->x->g, instance_member(in, member),
-                     "has signed conflicting votes in view %llu: replace it",
-                     (unsigned long long)a->says.block.view);
 }
 
 static const struct mk_simplex_ops instance_ops = {
