@@ -107,12 +107,14 @@ static void router_note_origin(struct router *r, const struct mk_id *id,
     coa_table_put(&r->origins, &(struct intents_origin){*id, *sender});
 }
 
-/* The sender of an intent that was open before is unknown. */
+/* The sender of an intent that was open before revision 1 is unknown. */
 static void router_revised(struct mk_machine *m, struct mk_apply *a)
 {
     struct router *r = SOCIETY_OF(m, router);
 
     (void)a;
+    if (m->revision != 1)
+        return;
     for (size_t i = 0; i < r->open.n; i++)
         router_note_origin(r, coa_table_at(&r->open, i), &(struct mk_peer){{0}});
 }

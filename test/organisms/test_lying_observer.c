@@ -521,6 +521,24 @@ static void test_copying_an_intent_gives_no_right_to_withdraw_it(void **state)
 
 /* --- revisions -------------------------------------------------------------------------------- */
 
+static void test_an_intent_keeps_its_sender_across_revision_2(void **state)
+{
+    struct mk_member_id target;
+    const struct intents_command publish = {intents_command_Publish,
+                                            .u.publish = {.targets = {&target, 1}}};
+    struct intents_command withdraw = {intents_command_Withdraw};
+
+    (void)state;
+    found("intents", NULL, 1);
+    target = mk_member_id_of(((const struct intents *)t.example.start.content)->lattices.v);
+    withdraw.u.withdraw.id = intents_id(&t.roster.deployment, &publish.u.publish);
+    assert_int_equal(say_to_router(CLIENT, &publish), 0);
+    apply((struct mk_logged){
+        mk_logged_Revise,
+        .u.revise = {mk_str_of(mk_machine_innermost(t.s->machine)->ops->name), 2}});
+    assert_int_equal(say_to_router(CLIENT, &withdraw), 0);
+}
+
 /* Once protocol 7 is released, this must stop at the revisions of that release. */
 static void test_no_member_withholds_a_built_in_revision(void **state)
 {
@@ -553,6 +571,8 @@ int main(void)
         BOTH(test_one_member_overfills_no_machine),
         BOTH(test_a_member_invents_no_operators),
         BOTH(test_copying_an_intent_gives_no_right_to_withdraw_it),
+        cmocka_unit_test_setup_teardown(test_an_intent_keeps_its_sender_across_revision_2,
+                                        at_released, tear_down),
         cmocka_unit_test(test_no_member_withholds_a_built_in_revision),
     };
 
