@@ -38,6 +38,9 @@ SAMPLE_S = 5 if MINUTES >= 5 else 1
 LONG = MINUTES >= 40  # shorter runs may still grow
 SPARED = 3 / 8  # of the time: then what it retains has filled up again by the half
 MIB = 1 << 20
+if 'KV_TRUST' in os.environ:
+    # A burst is one entry, so time alone would cut the log: too rarely and unevenly to tell its growth from a leak.
+    os.environ.setdefault('LEDGER_SNAPSHOT_ENTRIES', '4096')
 
 
 class Soak:
