@@ -101,6 +101,9 @@ static void a_leader_that_is_cut_off_gives_up(void **state)
 
     (void)state;
     world_isolate(c->w, old);
+    /* Each side notices the silence by its own pings, so two may lead until both have. */
+    world_run(c->w, MK_NET_SILENT_MS + MK_NET_MONITOR_MS);
+    assert_false(mk_order_is_hub(cluster_group(c, old)));
     run(c, 2 * SOON_MS);
     assert_false(status(c, old).has_leader);
     world_heal(c->w);
