@@ -5,14 +5,19 @@
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
+#include "group/raft/frozen/ballot.h"
+#include "group/raft/frozen/removal.h"
+#include "group/raft/frozen/removal_int.h"
 #include "group/raft/prepare.h"
 #include "group/raft/raft_int.h"
 #include "group/roster/diverged.h"
 #include "group/core/hub_int.h"
+#include "group/roster/ended.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
 #include "group/roster/switched.h"
 #include "group/simplex/driver_int.h"
+#include "group/snapshots/snapshots.h"
 #include "state/ordering.h"
 #include "state/retirement.h"
 #include "toy.h"
@@ -461,8 +466,9 @@ static void rafts_last_state_is_not_taken_with_a_block(void **state)
     finish(c, 0xf, 2);
 }
 
-/* Member 3 signs a switch from `before`, and shows it to member 1. */
-static void show_a_false_switch(struct cluster *c, struct mk_roster before)
+/* A liar with the keys from `first_key` on signs a switch from `before`, and shows it to g. */
+static void show_a_false_switch(struct cluster *c, struct mk_group *g, unsigned first_key,
+                                struct mk_roster before)
 {
     const struct mk_id a = mk_hash(mk_str_bytes(MK_STR("mosaik.simplex.v1"))), b = mk_log_surface();
     const bool is_sorted = mk_id_cmp(&a, &b) < 0;
@@ -474,7 +480,7 @@ static void show_a_false_switch(struct cluster *c, struct mk_roster before)
     size_t n = 0;
 
     mk_roster_change_message(&m, &s.change);
-    for (unsigned i = 3; i < c->n; i++) { /* the spares' keys are the liar's too */
+    for (unsigned i = first_key; i < c->n; i++) {
         v[n].peer = c->peers[i];
         if (mk_roster_has(&before, &c->peers[i]))
             mk_sign(&c->keys[i], mk_buf_bytes(&m), &v[n++].signature);
@@ -482,8 +488,13 @@ static void show_a_false_switch(struct cluster *c, struct mk_roster before)
     mk_buf_done(&m);
     s.change.old = s.change.new = (struct mk_peer_signatures){v, n};
     assert_true(mk_change_switches(&s.change));
-    mk_switched_received(cluster_group(c, 1), &s);
-    assert_null(cluster_group(c, 1)->switched.proof);
+    mk_switched_received(g, &s);
+    assert_null(g->switched.proof);
+    if (first_key > 0)
+        return;
+    mk_removal_learn(g, &before, &s.change);
+    assert_null(g->switched.proof);
+    assert_false(mk_removal_is_change(g->removal, &before, &s.change));
 }
 
 static void a_false_switch_is_not_believed(void **state)
@@ -496,8 +507,8 @@ static void a_false_switch_is_not_believed(void **state)
     (void)state;
     for (size_t i = 0; i < MK_COUNT(rosters); i++) {
         if (i == 0 || i == 3) { /* the liar's keys are a minority again, and were a quorum before */
-            show_a_false_switch(c, former);
-            show_a_false_switch(c,
+            show_a_false_switch(c, cluster_group(c, 1), 3, former);
+            show_a_false_switch(c, cluster_group(c, 1), 3,
                                 (struct mk_roster){c->deployment, 1, .peers = {c->peers + 3, 3}});
         }
         former = *mk_group_roster(cluster_group(c, 1));
@@ -506,6 +517,71 @@ static void a_false_switch_is_not_believed(void **state)
         world_run(c->w, SOON_MS);
     }
     cluster_free(c);
+}
+
+/* Until the change that takes the trust is certified, `removal` knows only the first roster. */
+static struct cluster *restarted_without_founder(void)
+{
+    struct cluster *c = cluster_new(&(struct cluster_options){.seed = 20, .n = 1, .spares = 4});
+
+    assert_int_equal(cluster_set(c, "before", "kept", SOON_MS), 0);
+    world_run(c->w, 2000);
+    assert_int_equal(cluster_propose(c, 0xe), 0);
+    world_run(c->w, SOON_MS);
+    assert_int_equal(cluster_propose_taking(c, 0x1e, MK_TRUST_MAJORITY), 0);
+    UNTIL(c, mk_switched_ends_log(cluster_group(c, 4)));
+    world_isolate(c->w, 4);
+    world_run(c->w, 1000);
+    reboot(c, 0x10);
+    assert_int_equal(mk_removal_roster(cluster_group(c, 4)->removal)->epoch, 1);
+    return c;
+}
+
+static void former_founders_cannot_forge_it(void **state)
+{
+    struct cluster *c = restarted_without_founder();
+
+    (void)state;
+    show_a_false_switch(c, cluster_group(c, 4), 0, c->roster);
+    cluster_free(c);
+}
+
+static void former_founders_cannot_order_a_removal(void **state)
+{
+    struct cluster *c = restarted_without_founder();
+    struct mk_removal *r = cluster_group(c, 4)->removal;
+    struct mk_peer_signature s = {c->peers[0]};
+    struct mk_ballot b = {.order = {.point = {.deployment = c->deployment, .epoch = 1, .index = 1},
+                                    .next = mk_roster_renewed(&c->roster)},
+                          .signatures = {&s, 1}};
+
+    (void)state;
+    b.order.next.peers = mk_rosters_newest(r->g)->peers;
+    b.order.wish = b.order.next;
+    mk_ballot_sign(&b, &s.signature, MK_VOTE_ACCEPT, &c->keys[0]);
+    mk_agree_offered(r, &b);
+    assert_null(mk_removal_pending(r));
+    world_heal(c->w);
+    finish(c, 0x1e, 3);
+}
+
+static void an_unserved_offer_does_not_delay_it(void **state)
+{
+    struct cluster *c = on_raft((struct cluster_options){.seed = 21});
+    const unsigned first = upgrade(c);
+    struct mk_group *g = cluster_group(c, (first + 1) % 4);
+    const struct mk_order_snapshot offer = {1000, {.size = 100}};
+    const uint64_t from = cluster_group(c, first)->found.raft_id;
+
+    (void)state;
+    UNTIL(c, mk_ended_logged_epoch(g) == 2);
+    mk_snap_fetch(g, &offer, from);
+    assert_non_null(g->snap_fetch.running);
+    UNTIL(c, g->snap_fetch.running == NULL);
+    assert_true(mk_switched_ends_log(g));
+    mk_snap_fetch(g, &offer, from);
+    assert_null(g->snap_fetch.running);
+    finish(c, 0xf, 2);
 }
 
 /* A lying leader can stop a member with a false log. After the switch, no removal would revive it.
@@ -524,6 +600,7 @@ static void a_member_that_was_stopped_follows_it(void **state)
         mk_group_fail(g, MK_ECONFLICT, "its leader has lied");
         UNTIL(c, g->simplex != NULL);
         assert_int_equal(mk_state_index(g->st) != 0, has_signed);
+        assert_int_equal(world_disk_used(c->w, late, "diverged") == 0, has_signed);
         c->deceived = false;
         finish(c, 0xf, 2);
     }
@@ -573,6 +650,94 @@ static void a_restored_member_does_not_vote_at_once(void **state)
     assert_false(mk_sx_restart_allows_votes(cluster_group(c, 3)->simplex));
     world_heal(c->w);
     finish(c, 0xf, 2);
+}
+
+/* Takes a backup now, and restores it after the switch. The member is left isolated. */
+static struct mk_group *restore_later(struct cluster *c, unsigned i)
+{
+    world_disk_copy(c->w, BACKUP, i, NULL);
+    world_run(c->w, SOON_MS);
+    world_crash(c->w, i);
+    world_isolate(c->w, i);
+    cluster_restore(c, i, BACKUP, 0xf, /* marked= */ true);
+    return cluster_group(c, i);
+}
+
+/* Three backups have the entry but not its snapshot. Member 3 shows them the change at once. */
+static void backups_apply_their_last_copy_after_listening(void **state)
+{
+    struct cluster *c = on_raft((struct cluster_options){.seed = 22});
+    unsigned continued = 0;
+
+    (void)state;
+    upgrade(c);
+    for (unsigned i = 0; i < 3; i++)
+        UNTIL(c, mk_switched_ends_log(cluster_group(c, i)));
+    for (unsigned i = 0; i < 3; i++)
+        world_disk_copy(c->w, BACKUP + i, i, NULL);
+    UNTIL(c, cluster_group(c, 3)->simplex != NULL);
+    for (unsigned i = 0; i < 3; i++)
+        world_crash(c->w, i);
+    for (unsigned i = 0; i < 3; i++) {
+        cluster_restore(c, i, BACKUP + i, 0xf, /* marked= */ true);
+        assert_false(mk_switched_ends_log(cluster_group(c, i)));
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        UNTIL(c, cluster_group(c, i)->simplex != NULL);
+        continued += world_disk_used(c->w, i, "diverged") == 0;
+    }
+    assert_true(continued > 0); /* their leader may leave Raft before all have heard the commit */
+    finish(c, 0xf, 2);
+}
+
+/* After a restart, only a Raft leader could make it apply the entry again. */
+static void a_sealed_log_may_be_the_last_copy(void **state)
+{
+    struct cluster *c = on_raft((struct cluster_options){.seed = 24});
+    const unsigned late = (upgrade(c) + 1) % 4;
+    const struct mk_group *g = cluster_group(c, late);
+
+    (void)state;
+    UNTIL(c, mk_switched_ends_log(g) && g->seals.durable == mk_state_index(g->st));
+    world_crash(c->w, late);
+    world_run(c->w, SOON_MS);
+    world_restart(c->w, late);
+    UNTIL(c, cluster_group(c, late)->simplex != NULL);
+    assert_true(world_disk_used(c->w, late, "diverged") > 0);
+    finish(c, 0xf, 2);
+}
+
+static void what_may_be_the_last_copy_is_set_aside(void **state)
+{
+    enum { UNCOMMITTED, STOPPED, NO_ROOM, WAYS };
+
+    (void)state;
+    for (unsigned how = 0; how < WAYS; how++) {
+        struct cluster *c = on_raft((struct cluster_options){.seed = 23});
+        const unsigned first = upgrade(c), late = (first + 1) % 4;
+        struct mk_group *g = cluster_group(c, late);
+
+        if (how == UNCOMMITTED)
+            UNTIL(c, mk_ended_logged_epoch(g) == 2 &&
+                         mk_order_index(g, MK_ORDER_DURABLE) == mk_order_index(g, MK_ORDER_LAST));
+        g = restore_later(c, late);
+        c->deceived = true;
+        if (how != UNCOMMITTED) /* it then hears of the change only in `removal` */
+            mk_group_fail(g, MK_ECONFLICT, "its leader has lied");
+        world_heal(c->w);
+        if (how == NO_ROOM) {
+            c->may_fail = true;
+            world_disk_fail(c->w, late, "diverged", MK_ENOSPACE, 1);
+            UNTIL(c, mk_life_has_given_up(g));
+            reboot(c, 1u << late);
+            g = cluster_group(c, late);
+            assert_true(g->simplex == NULL && mk_order_index(g, MK_ORDER_LAST) > 0);
+        }
+        UNTIL(c, g->simplex != NULL);
+        assert_true(world_disk_used(c->w, late, "diverged") > 0);
+        c->deceived = false;
+        finish(c, 0xf, 2);
+    }
 }
 
 static void an_outdated_seat_takes_no_vote_away(void **state)
@@ -835,6 +1000,12 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_restored_member_does_not_vote_at_once),
         cmocka_unit_test(an_outdated_seat_takes_no_vote_away),
         cmocka_unit_test(a_liar_does_not_split_a_reserved_founding),
+        cmocka_unit_test(former_founders_cannot_forge_it),
+        cmocka_unit_test(backups_apply_their_last_copy_after_listening),
+        cmocka_unit_test(a_sealed_log_may_be_the_last_copy),
+        cmocka_unit_test(what_may_be_the_last_copy_is_set_aside),
+        cmocka_unit_test(an_unserved_offer_does_not_delay_it),
+        cmocka_unit_test(former_founders_cannot_order_a_removal),
     };
 
     if (argc > 1)

@@ -11,8 +11,10 @@
 #include "group/core/written.h"
 #include "group/member/member.h"
 #include "group/raft/raft.h"
+#include "group/replication/replication.h"
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
+#include "group/roster/diverged.h"
 #include "group/roster/founding.h"
 #include "group/roster/roster.h"
 #include "group/roster/switched.h"
@@ -110,8 +112,19 @@ static void handoff_continue(struct mk_group *g)
     mk_query_role_changed(g);
 }
 
+/* A quorum has stored Raft's last state. But a restore suggests that disks were lost since, a
+ * stopped member cannot see who is left, and a log that is final up to the end holds that state.
+ * Others keep no copy, since erasure would not reach it. */
+static bool handoff_may_have_last_copy(const struct mk_group *g)
+{
+    return (g->restored.epoch != 0 || g->life.state == MK_GROUP_FAILED ||
+            mk_order_index(g, MK_ORDER_FINAL) >= mk_switched_end(g).index) &&
+           mk_order_index(g, MK_ORDER_LAST) > 0;
+}
+
 static void handoff_start_empty(struct mk_group *g)
 {
+    const bool keeps_copy = handoff_may_have_last_copy(g);
     const bool may_vote = mk_switched_had_seat(g);
     const struct mk_switched *s;
     int rv;
@@ -121,6 +134,13 @@ static void handoff_start_empty(struct mk_group *g)
     s = g->switched.proof;
     if (s == NULL)
         return; /* the disk has failed */
+    rv = keeps_copy ? mk_diverged_keep_copy(g) : 0;
+    if (rv != 0) {
+        mk_life_give_up(g, rv,
+                        "the others have switched to Simplex, and its log could not be set aside: "
+                        "free some disk space, and restart this node");
+        return;
+    }
     mk_seals_erase(g);
     mk_recorded_erase(g);
     mk_doubts_erase(g);
@@ -173,8 +193,11 @@ bool mk_handoff_turn(struct mk_group *g)
             handoff_continue(g);
         return g->life.state == MK_GROUP_FAILED;
     }
+    if (g->restored.listens) /* it applies nothing yet, though its log may reach the end */
+        return false;
     applied = mk_min(mk_state_index(g->st), mk_switched_end(g).index);
-    if (g->handoff.until_ns == 0 || applied > g->handoff.applied)
+    if (g->handoff.until_ns == 0 || applied > g->handoff.applied ||
+        (applied < mk_switched_end(g).index && mk_apply_deadline(g) != UINT64_MAX))
         g->handoff = (struct mk_handoff_part){
             applied, mk_now(g->env) + mk_members_patience_ns(g, HANDOFF_PATIENCE_MS, 4)};
     if (!handoff_can_fetch(g) ||

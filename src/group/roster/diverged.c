@@ -66,6 +66,21 @@ static int diverged_copy(struct mk_group *g, char folder[FOLDER_MAX])
     return mk_store_copy(g->disk, folder);
 }
 
+int mk_diverged_keep_copy(struct mk_group *g)
+{
+    char folder[FOLDER_MAX];
+    const int rv = diverged_copy(g, folder);
+
+    if (rv != 0)
+        return rv;
+    snprintf(g->diverged.warning, sizeof g->diverged.warning,
+             "the committee has switched to Simplex, so this member's log was set aside in %.40s; "
+             "remove that folder once the member has caught up",
+             folder);
+    g->diverged.warning_until_ns = mk_now(g->env) + SHOWN_NS;
+    return 0;
+}
+
 static int diverged_remove(struct mk_group *g)
 {
     struct mk_bytes kept[MK_COUNT(diverged_kept_facts)] = {{0}};

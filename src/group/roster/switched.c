@@ -86,22 +86,8 @@ void mk_switched_greet(struct mk_member *m)
                        &(struct mk_member_message){mk_member_message_Switched, .u.switched = *s});
 }
 
-void mk_switched_learn(struct mk_group *g, const struct mk_roster *before,
-                       const struct mk_roster_change *c)
-{
-    if (g->switched.proof != NULL || !mk_change_switches(c) ||
-        mk_net_protocols(g->net).newest < MK_PROTOCOL_STATEMENTS)
-        return;
-    switched_keep(g, &(struct mk_switched){*before, *c});
-    mk_switched_store(g);
-    for (unsigned i = 0; i < g->members.n; i++)
-        mk_switched_greet(g->members.v[i]);
-    mk_group_changed(g);
-    mk_group_wake(g);
-}
-
-/* Former members keep their keys, so `before` proves nothing by itself. An honest member of the
- * newest roster must have signed the change, which names it. */
+/* Former members keep their keys, so `before` proves nothing by itself. Unless it is the newest
+ * roster, an honest member of that must have signed the change, which names it. */
 static bool switched_is_ours(const struct mk_group *g, const struct mk_switched *s)
 {
     const struct mk_roster *newest = mk_rosters_newest(g);
@@ -110,10 +96,28 @@ static bool switched_is_ours(const struct mk_group *g, const struct mk_switched 
 
     if (applied != NULL && !mk_change_switches(applied))
         return false;
+    if (mk_rosters_are_equal(&s->before, newest))
+        return true;
     for (size_t i = 0; i < s->change.new.n; i++)
         signers += mk_roster_has(newest, &s->change.new.v[i].peer);
     return mk_id_eq(&s->before.deployment, &g->deployment) &&
            signers >= mk_trust_to_forge(mk_seals_trust(g), newest);
+}
+
+void mk_switched_learn(struct mk_group *g, const struct mk_roster *before,
+                       const struct mk_roster_change *c)
+{
+    const struct mk_switched s = {*before, *c};
+
+    if (g->switched.proof != NULL || !mk_change_switches(c) || !switched_is_ours(g, &s) ||
+        mk_net_protocols(g->net).newest < MK_PROTOCOL_STATEMENTS)
+        return;
+    switched_keep(g, &s);
+    mk_switched_store(g);
+    for (unsigned i = 0; i < g->members.n; i++)
+        mk_switched_greet(g->members.v[i]);
+    mk_group_changed(g);
+    mk_group_wake(g);
 }
 
 void mk_switched_received(struct mk_group *g, const struct mk_switched *s)
@@ -124,7 +128,7 @@ void mk_switched_received(struct mk_group *g, const struct mk_switched *s)
         return;
     if (s->change.roster.epoch > mk_rosters_epoch(g))
         (void)mk_reseat_learn(g, &s->change, NULL);
-    else if (mk_trusted_doubts(g) && switched_is_ours(g, s) &&
+    else if (mk_trusted_doubts(g) &&
              mk_trust_check_change(&trust, &s->change, &s->before, NULL) == 0)
         mk_switched_learn(g, &s->before, &s->change);
 }

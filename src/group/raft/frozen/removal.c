@@ -105,7 +105,9 @@ bool mk_removal_is_change(const struct mk_removal *r, const struct mk_roster *ol
 {
     struct mk_trust trust = *mk_trusted_at(r->g, old->epoch);
 
-    return mk_change_end_head(c) != NULL && mk_trust_check_change(&trust, c, old, NULL) == 0;
+    /* `old` may still be the first roster, whose members may have left before the trust began. */
+    return mk_trust_tolerates_liars(&trust, c->roster.epoch) && mk_change_end_head(c) != NULL &&
+           mk_trust_check_change(&trust, c, old, NULL) == 0;
 }
 
 /* --- our stance ------------------------------------------------------------------------------- */

@@ -364,6 +364,7 @@ static bool agree_is_news(const struct mk_removal *r, const struct mk_removal_or
     const struct mk_opt_ballot *known = &r->record.decision;
 
     return g->found.known && o->next.epoch > r->record.generation &&
+           mk_trust_tolerates_liars(mk_seals_trust(g), o->next.epoch) &&
            (!known->some || o->next.epoch > known->v.order.next.epoch) &&
            mk_max(g->seals.own.epoch, g->seals.sealed.point.epoch) < o->next.epoch;
 }
