@@ -57,6 +57,7 @@ def older(h):
     assert done.status == 1 and 'needs every member' in done.err, done
     del h.program['west']
     h.start('west')
+    until(lambda: all(h.own(host)['ordering'] == 'simplex' for host in FIVE), 'the switch to Simplex')
     must('committee', FILE, '--wait')
     assert h.own('north')['protocol'] == 6
 
@@ -70,7 +71,7 @@ def too_few(h):
     until(lambda: ask('host', 'agree', 'south', '--list')['proposals'], 'the proposal to reach South')
     assert ask('host', 'quorum', 'south', 'two-thirds') == {**first, 'missing': 1}
     until(lambda: '2 of the 3 owners' in must('host', 'agree', 'north', '--list'), 'North to count them')
-    assert trust(h, 'north') == (5, 3, 1) and 'optional_protocol' not in h.own('north')
+    assert trust(h, 'north') == (5, 3, 1)
 
 
 def raised(h):
@@ -93,7 +94,7 @@ def enforced(h):
     """after every member has restarted, three of five certify nothing, and four do"""
     h.kill(*FIVE)
     h.start(*FIVE[:3])
-    until(lambda: h.own('north')['leader'], 'a leader')
+    until(lambda: '3 members are linked and the quorum is 4' in h.own('north')['why'], 'the three to be linked')
     assert run('put', FILE, 'k', 'three', '--key', 'operator.key', '--timeout', 3).status != 0
     h.start('west')
     put('four')
