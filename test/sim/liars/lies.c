@@ -83,7 +83,10 @@ static void write_as(struct liars *l, struct written *ret, const struct mk_key *
 static void log_switch(struct liars *l, struct mk_group *g)
 {
     face_log(l, g, LIES, &(struct mk_logged){mk_logged_Level, .u.level = {MK_PROTOCOL_STATEMENTS}});
-    face_log(l, g, LIES, &(struct mk_logged){mk_logged_Reconfigure, .u.reconfigure.proposal = {mk_roster_renewed(mk_group_roster(g))}});
+    face_log(
+        l, g, LIES,
+        &(struct mk_logged){mk_logged_Reconfigure,
+                            .u.reconfigure.proposal = {mk_roster_renewed(mk_group_roster(g))}});
 }
 
 /* Lawful commands of its own, for one surface or both: they make this log differ from others. */
