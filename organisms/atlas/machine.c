@@ -8,7 +8,6 @@
 #include "atlas/internal.h"
 
 #include <internal/libc.h>
-#include <mosaik/distrust.h>
 #include <mosaik/handover.h>
 
 #include <stdlib.h>
@@ -191,11 +190,6 @@ static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct m
         return atlas_publish(a, ap, &c->u.publish);
     if (c->tag == atlas_command_SetOperator)
         return atlas_set_operator(a, ap, &c->u.set_operator);
-    /* A vote's signature never expires, but the write that brings it counts once. */
-    if (machine->revision >= ATLAS_REVISION_FRESH && mk_apply_tolerates_liars(ap) &&
-        !mk_peer_eq(mk_apply_sender(ap),
-                    c->tag == atlas_command_Carry ? &c->u.carry.peer : &c->u.report.peer))
-        return mk_refuse(ap, "sender: only the member that signed this may send it");
     if (c->tag == atlas_command_Carry && !atlas_is_by_operator(machine, &c->u.carry.earlier.card))
         return mk_refuse(ap, "card: not by the operator of a member of this coalition");
     if (c->tag == atlas_command_Carry)

@@ -98,13 +98,26 @@ bool atlas_has_vote(const struct atlas_votes *votes, struct atlas_vote vote)
     return false;
 }
 
-/** Reports do not show which of two operators is the later. So one honest member is not enough for
- * a hand-over: it may have missed the last ones. */
-static size_t observed_votes_needed(const struct mk_apply *ap, uint16_t revision, bool hands_over)
+/** Reports do not show which of two operators is the later, and anybody can send an old one again.
+ * So such a hand-over takes a quorum, whose signatures also cover the report that it replaces. */
+static bool observed_is_guarded(const struct atlas_report *r, const struct atlas_observed *stored,
+                                uint16_t revision, bool tolerates_liars)
 {
-    if (hands_over && revision >= ATLAS_REVISION_FRESH && mk_apply_tolerates_liars(ap))
-        return mk_trust_quorum(mk_apply_trust(ap), mk_apply_roster(ap));
-    return mk_trust_to_forge(mk_apply_trust(ap), mk_apply_roster(ap));
+    return revision >= ATLAS_REVISION_FRESH && tolerates_liars &&
+           observed_is_handed_over(r, stored);
+}
+
+/** replaced may be NULL. */
+static struct mk_bytes observed_signed_bytes(const struct atlas_report *r,
+                                             const struct atlas_report *replaced,
+                                             struct mk_arena *a)
+{
+    struct mk_buf b = {0};
+
+    mk_encode(&b, &atlas_report_type, r);
+    if (replaced != NULL)
+        mk_encode(&b, &atlas_report_type, replaced);
+    return mk_arena_keep_bytes(a, &b);
 }
 
 int atlas_apply_report(struct mk_apply *ap, uint16_t revision, const struct atlas_signed_report *by)
@@ -114,17 +127,21 @@ int atlas_apply_report(struct mk_apply *ap, uint16_t revision, const struct atla
     const struct atlas_observed *stored = mk_apply_get(ap, ATLAS_OBSERVED, &key);
     const struct mk_roster *roster = mk_apply_roster(ap);
     struct atlas_observed next = stored != NULL ? *stored : (struct atlas_observed){0};
+    const bool guarded = observed_is_guarded(r, &next, revision, mk_apply_tolerates_liars(ap));
+    const size_t needed = guarded ? mk_trust_quorum(mk_apply_trust(ap), roster)
+                                  : mk_trust_to_forge(mk_apply_trust(ap), roster);
 
     if (!mk_roster_has(roster, &by->peer) ||
-        mk_verify_record(&by->peer, ATLAS_REPORT_TAG, mk_apply_deployment(ap),
-                         mk_encode_in(mk_apply_arena(ap), &atlas_report_type, r),
-                         &by->signature) != 0)
+        mk_verify_record(
+            &by->peer, ATLAS_REPORT_TAG, mk_apply_deployment(ap),
+            observed_signed_bytes(r, guarded ? &next.report.v : NULL, mk_apply_arena(ap)),
+            &by->signature) != 0)
         return mk_refuse(ap, "signature: not that of a member of the committee");
     if (!observed_is_news(r, &next))
         return 0;
     if (atlas_count_vote(ap, &next.votes,
                          (struct atlas_vote){by->peer, observed_digest(r, mk_apply_arena(ap))}) >=
-        observed_votes_needed(ap, revision, observed_is_handed_over(r, &next)))
+        needed)
         next = observed_with(r, &next);
     return mk_apply_set(ap, ATLAS_OBSERVED, &key, &next);
 }
@@ -155,19 +172,36 @@ static bool observed_report_of(struct atlas_report *ret, const struct coa_sighti
     return ret->retired.some || ret->version > 0;
 }
 
-static bool observed_lacks(struct atlas_observer *o, const struct atlas_report *r,
-                           struct mk_arena *a)
+static struct atlas_observed observed_stored(struct atlas_observer *o, const struct atlas_report *r,
+                                             struct mk_arena *a)
 {
     const struct mk_member_id key = mk_member_id_of(&r->member);
-    const struct mk_id digest = observed_digest(r, a);
     struct atlas_observed stored;
     struct mk_bytes value;
 
     if (mk_map_get(mk_host_surfaces(o->host), ATLAS_OBSERVED, MK_ID_BYTES(&key), &value) != 0 ||
         mk_decode(&stored, &atlas_observed_type, value, a, NULL) != 0)
-        return true;
-    return !atlas_has_vote(&stored.votes, (struct atlas_vote){*mk_host_peer(o->host), digest}) &&
-           observed_is_news(r, &stored);
+        return (struct atlas_observed){0};
+    return stored;
+}
+
+/** Signs the report. false: the state does not need it. */
+static bool observed_sign(struct atlas_observer *o, struct atlas_signed_report *io,
+                          struct mk_arena *a)
+{
+    const struct atlas_report *r = &io->report;
+    const struct atlas_observed stored = observed_stored(o, r, a);
+    const bool guarded = observed_is_guarded(
+        r, &stored, o->machine->revision,
+        mk_trust_tolerates_liars(mk_host_trust(o->host), mk_host_roster(o->host)->epoch));
+
+    io->peer = *mk_host_peer(o->host);
+    if (atlas_has_vote(&stored.votes, (struct atlas_vote){io->peer, observed_digest(r, a)}) ||
+        !observed_is_news(r, &stored))
+        return false;
+    mk_host_sign(o->host, ATLAS_REPORT_TAG,
+                 observed_signed_bytes(r, guarded ? &stored.report.v : NULL, a), &io->signature);
+    return true;
 }
 
 static void observed_looked(void *arg)
@@ -185,12 +219,8 @@ static void observed_looked(void *arg)
             !observed_report_of(&by->report, s))
             continue;
         last = s;
-        if (!observed_lacks(o, &by->report, &a))
-            continue;
-        by->peer = *mk_host_peer(o->host);
-        mk_host_sign(o->host, ATLAS_REPORT_TAG, mk_encode_in(&a, &atlas_report_type, &by->report),
-                     &by->signature);
-        o->busy = mk_host_execute_value(o->host, &o->exec, &atlas_command_type, &c) == 0;
+        if (observed_sign(o, by, &a))
+            o->busy = mk_host_execute_value(o->host, &o->exec, &atlas_command_type, &c) == 0;
     }
     mk_arena_done(&a);
 }

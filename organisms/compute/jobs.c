@@ -207,9 +207,6 @@ int compute_jobs_make_room(struct compute *c, struct mk_apply *a, const struct m
 
     if (c->machine.revision == 0)
         return jobs_make_room_unshared(c, a);
-    if (compute_admit_relayed(c, a, &open_cap, requester) != 0 ||
-        compute_admit_relayed(c, a, &live_cap, requester) != 0)
-        return MK_EREFUSED;
     rv = mk_cap_admit(a, &open_cap, requester, open.end - open.first, 1);
     if (rv == 0)
         rv = mk_cap_admit(a, &live_cap, requester, live.end - live.first, 1);

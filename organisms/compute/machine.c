@@ -1,7 +1,7 @@
 /* machine.c - the rules of Compute's commands (spec/services.md, "Compute").
  *
- * Signatures and proofs in a command say whose it is, and admission is left to the ACL. The sender
- * matters only if it is a member, which needs no ticket (compute_admit_relayed()). */
+ * No rule looks at who sent a command. Signatures and proofs in the command say whose it is, and
+ * admission is left to the ACL. */
 #include "compute/state.h"
 #include "almanac/almanac.h"
 
@@ -229,8 +229,6 @@ static int machine_register(struct compute *c, struct mk_apply *a, const struct 
         mk_refuse(a, "%s", fault.text);
         return rv;
     }
-    if (compute_admit_relayed_card(c, a, &card->operator) != 0)
-        return MK_EREFUSED;
     if (p == NULL)
         p = compute_account_add(c, a, &card->operator);
     if (p == NULL)
@@ -501,8 +499,8 @@ struct mk_machine *compute_machine_new(const struct coa_compute_content *content
         .advanced = machine_advanced,
         .waits_for = machine_waits_for,
         .free = compute_free,
-        .revision = 3,
-        .baseline = 3,
+        .revision = 2,
+        .baseline = 2,
         .revised = compute_revised,
         .caps = compute_caps,
     };

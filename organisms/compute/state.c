@@ -1,8 +1,6 @@
 /* state.c - the providers that Compute's machine keeps, its caps, and snapshots (state.h). */
 #include "compute/state.h"
 
-#include <internal/member_cap.h>
-
 /* The operator's reserve lies beyond a cap. */
 #define STATE_WITH_RESERVE(cap) ((cap) + (cap) / 16)
 #define STATE_STALE_MS (30 * COA_DAY_MS) /* for which a stale card is still shown */
@@ -138,29 +136,6 @@ void compute_accounts_sweep(struct compute *c, struct mk_apply *a)
         if (state_is_spent(c, p) && c->progress.now - p->refreshed_at > kept)
             state_forget(c, a, p);
     }
-}
-
-int compute_admit_relayed(const struct compute *c, struct mk_apply *a, const struct mk_cap *cap,
-                          const struct mk_peer *key)
-{
-    const struct mk_peer *sender = mk_apply_sender(a);
-
-    if (c->machine.revision < 3 || sender == NULL || mk_peer_eq(key, sender) ||
-        mk_apply_is_operator(a, key))
-        return 0;
-    return mk_cap_admit_member(a, cap, cap->used, 1);
-}
-
-int compute_admit_relayed_card(const struct compute *c, struct mk_apply *a,
-                               const struct mk_peer *key)
-{
-    const struct compute_account *p = compute_account_of(c, key);
-    struct mk_cap cap;
-
-    if (p != NULL && state_is_active(c, p))
-        return 0;
-    cap = state_provider_cap(c);
-    return compute_admit_relayed(c, a, &cap, key);
 }
 
 /* A key has one card, so that is its share. */

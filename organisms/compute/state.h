@@ -138,13 +138,6 @@ struct compute_account *compute_account_at(const struct compute *c, size_t i);
 /** Adds one, forgetting a finished one to make room. NULL: there is none; it has refused. */
 struct compute_account *compute_account_add(struct compute *c, struct mk_apply *a,
                                             const struct mk_peer *key);
-/** Refuses one more entry of that key if a member sends it and the members' part of the cap is in
- * use. A member's own key and the operator's have their usual shares. */
-int compute_admit_relayed(const struct compute *c, struct mk_apply *a, const struct mk_cap *cap,
-                          const struct mk_peer *key);
-/** The same for a card, unless its provider is active already. */
-int compute_admit_relayed_card(const struct compute *c, struct mk_apply *a,
-                               const struct mk_peer *key);
 /** Forgets the providers that have long been stale and hold no grant, since rounds walk them all.
  */
 void compute_accounts_sweep(struct compute *c, struct mk_apply *a);

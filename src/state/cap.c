@@ -143,18 +143,6 @@ uint64_t mk_cap_member_limit(const struct mk_apply *a, uint64_t allowed)
     return mk_max(allowed / (2 * liars), 1);
 }
 
-int mk_cap_admit_member(struct mk_apply *a, const struct mk_cap *cap, uint64_t sent, uint64_t more)
-{
-    const uint64_t limit = mk_cap_member_limit(a, cap->allowed);
-
-    if (cap_fits(sent, more, limit))
-        return 0;
-    return mk_refuse(a,
-                     "full: a member of the committee may fill %" PRIu64 " of %" PRIu64
-                     " %s; send this from a node that is not a member",
-                     limit, cap->allowed, cap->name);
-}
-
 int mk_cap_admit_own_key(struct mk_apply *a, const struct mk_peer *key)
 {
     if (mk_cap_member_limit(a, 1) == UINT64_MAX || mk_peer_eq(mk_apply_sender(a), key))

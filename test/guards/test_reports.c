@@ -25,10 +25,7 @@ static bool reports_send(struct sim_committee *c, unsigned member)
     mk_encode(&message, &atlas_report_type, &report);
     mk_sign(&c->keys[member], mk_buf_bytes(&message), &command.u.report.signature);
     mk_buf_done(&message);
-    assert_int_equal(sim_committee_send(c, &atlas_command_type, &command), MK_EREFUSED);
-    assert_int_equal(
-        sim_committee_say(c, member, mk_encode_in(&signers_arena, &atlas_command_type, &command)),
-        0);
+    assert_int_equal(sim_committee_send(c, &atlas_command_type, &command), 0);
     world_run(c->w, 1000);
     assert_int_equal(
         mk_map_get(sim_committee_surfaces(c), ATLAS_OBSERVED, MK_BYTES(&key, sizeof key), &stored),
@@ -95,10 +92,7 @@ static bool reports_carry(struct sim_committee *c, unsigned member, uint64_t ver
     mk_encode(&message, &atlas_earlier_card_type, &e);
     mk_sign(&c->keys[member], mk_buf_bytes(&message), &command.u.carry.signature);
     mk_buf_done(&message);
-    assert_int_equal(sim_committee_send(c, &atlas_command_type, &command), MK_EREFUSED);
-    assert_int_equal(
-        sim_committee_say(c, member, mk_encode_in(&signers_arena, &atlas_command_type, &command)),
-        0);
+    assert_int_equal(sim_committee_send(c, &atlas_command_type, &command), 0);
     world_run(c->w, 1000);
     assert_int_equal(mk_map_get(sim_committee_surfaces(c), ATLAS_EARLIER,
                                 MK_ID_BYTES(&e.card.member_id), &stored),

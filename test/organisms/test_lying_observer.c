@@ -229,15 +229,23 @@ static const struct mk_id *atlas_subject(void)
     return &((const struct coa_atlas_content *)t.example.start.content)->members.v[0].stable_id;
 }
 
-static int report(unsigned by, unsigned author, uint8_t operator_)
+static struct atlas_report report_naming(uint8_t operator_)
 {
-    const struct atlas_report r = {*atlas_subject(), .version = 1, .signer = {true, {{operator_}}}};
+    return (struct atlas_report){*atlas_subject(), .version = 1, .signer = {true, {{operator_}}}};
+}
+
+/* As the author signs it while the operator `stored` is reported; 0: none is. */
+static int report(unsigned by, unsigned author, uint8_t operator_, uint8_t stored)
+{
+    const struct atlas_report r = report_naming(operator_), replaced = report_naming(stored);
     struct atlas_command c = {atlas_command_Report, .u.report = {r, t.peers[author]}};
     struct mk_buf message = {0};
 
     mk_buf_put_str(&message, ATLAS_REPORT_TAG);
     mk_encode(&message, &mk_id_type, &t.roster.deployment);
     mk_encode(&message, &atlas_report_type, &r);
+    if (stored != 0 && !t.released)
+        mk_encode(&message, &atlas_report_type, &replaced);
     mk_sign(&t.keys[author], mk_arena_keep_bytes(arena, &message), &c.u.report.signature);
     return say(by, &atlas_command_type, &c);
 }
@@ -259,7 +267,7 @@ static void hand_over_twice(void)
     found("atlas", NULL, 2);
     for (uint8_t operator_ = 1; operator_ <= 3; operator_++) {
         for (unsigned i = 0; i < MEMBERS - 1; i++)
-            assert_int_equal(report(i, i, operator_), 0);
+            assert_int_equal(report(CLIENT, i, operator_, (uint8_t)(operator_ - 1)), 0);
         assert_int_equal(reported_operator(), operator_);
     }
 }
@@ -268,9 +276,9 @@ static void test_replayed_reports_restore_no_operator(void **state)
 {
     (void)state;
     hand_over_twice();
-    assert_int_equal(report(LIAR, LIAR, 1), 0);
-    assert_newly_refused(report(LIAR, 1, 1));
-    assert_newly_refused(report(CLIENT, 2, 1));
+    assert_int_equal(report(LIAR, LIAR, 1, 3), 0);
+    assert_newly_refused(report(LIAR, 1, 1, 0));
+    assert_newly_refused(report(CLIENT, 2, 1, 0));
     assert_int_equal(reported_operator(), t.released ? 1 : 3);
 }
 
@@ -278,8 +286,8 @@ static void test_an_outdated_member_and_a_liar_restore_no_operator(void **state)
 {
     (void)state;
     hand_over_twice();
-    assert_int_equal(report(LIAR, LIAR, 1), 0);
-    assert_int_equal(report(3, 3, 1), 0);
+    assert_int_equal(report(LIAR, LIAR, 1, 3), 0);
+    assert_int_equal(report(3, 3, 1, 3), 0);
     assert_int_equal(reported_operator(), t.released ? 1 : 3);
 }
 

@@ -362,56 +362,6 @@ static void test_the_operators_card_always_fits(void **state)
     ACCEPTED(revision_sign(&t->operator_, *bed_card(0, 1, 1, t->now_ms)));
 }
 
-static int revision_relay(const struct compute_command *c)
-{
-    return twins_send(t, &t->members[0], &compute_command_type, c);
-}
-
-static void revision_expect_half(compute_phase_d phase, size_t allowed)
-{
-    twins_revise(t);
-    twins_distrust(t);
-    revision_fill_both(1, phase, allowed / 2 - 1);
-    assert_int_equal(revision_relay(revision_of(bed_key(2))), 0);
-    assert_int_equal(revision_relay(revision_of(bed_key(3))), MK_EREFUSED);
-    ACCEPTED(revision_of(bed_key(3)));
-}
-
-static void test_a_member_fills_half_of_the_open_requests(void **state)
-{
-    (void)state;
-    revision_expect_half(compute_phase_Open, COMPUTE_OPEN_MAX);
-    assert_int_equal(revision_relay(revision_of(&t->members[0])), 0);
-    assert_int_equal(revision_relay(revision_of(&t->operator_)), 0);
-}
-
-static void test_a_member_fills_half_with_withdrawn_requests(void **state)
-{
-    (void)state;
-    revision_expect_half(compute_phase_Expired, COMPUTE_JOBS_MAX);
-}
-
-static void test_a_member_fills_half_of_the_providers(void **state)
-{
-    (void)state;
-    twins_revise(t);
-    twins_distrust(t);
-    for (unsigned i = 1; i < COMPUTE_PROVIDERS_MAX / 2; i++) {
-        const struct compute_account p = {{{(uint8_t)(i >> 8), (uint8_t)i}}, i, t->now_ms};
-
-        coa_table_put(&COMPUTE_OF(mk_state_machine(t->plain))->accounts, &p);
-        coa_table_put(&COMPUTE_OF(mk_state_machine(t->restored))->accounts, &p);
-    }
-    assert_int_equal(revision_relay(bed_card(1, 1, 1, t->now_ms)), 0);
-    assert_int_equal(revision_relay(bed_card(2, 1, 1, t->now_ms)), MK_EREFUSED);
-    ACCEPTED(bed_card(2, 1, 1, t->now_ms));
-    ACCEPTED(bed_sign(1, (struct compute_command){compute_command_Deregister,
-                                                  .u.deregister.refreshed_at = t->now_ms}));
-    twins_advance(t, 1);
-    assert_int_equal(revision_relay(bed_card(1, 1, 1, t->now_ms)), MK_EREFUSED);
-    assert_int_equal(revision_relay(bed_card(2, 1, 1, t->now_ms)), 0);
-}
-
 #define ON_TWINS(test) cmocka_unit_test_setup_teardown(test, revision_open, revision_close)
 
 int main(void)
@@ -429,9 +379,6 @@ int main(void)
         ON_TWINS(test_the_operators_card_always_fits),
         ON_TWINS(test_one_key_fills_only_its_share),
         ON_TWINS(test_withdrawn_requests_have_a_share_too),
-        ON_TWINS(test_a_member_fills_half_of_the_open_requests),
-        ON_TWINS(test_a_member_fills_half_with_withdrawn_requests),
-        ON_TWINS(test_a_member_fills_half_of_the_providers),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
