@@ -243,6 +243,21 @@ static struct mk_removal *removal_of(struct mk_group *g)
     return r;
 }
 
+/* A blank member learns the rosters before it knows that Raft orders the log. */
+static void removal_learn_shown(struct mk_group *g)
+{
+    const struct mk_roster_change *c = mk_ended_change(g, mk_rosters_epoch(g));
+    struct mk_arena arena = {0};
+    struct mk_roster old;
+    struct mk_bytes pc;
+
+    if (c != NULL && mk_store_get(g->disk, &pc, FACT_ENDED_ROSTER) == 0 &&
+        mk_decode(&old, &mk_roster_type, mk_arena_bytes(&arena, pc), &arena, NULL) == 0 &&
+        old.epoch + 1 == c->roster.epoch)
+        mk_removal_learn(g, &old, c);
+    mk_arena_done(&arena);
+}
+
 void mk_removal_open(struct mk_group *g)
 {
     struct mk_bytes pc;
@@ -261,6 +276,8 @@ void mk_removal_open(struct mk_group *g)
         r->record.confirmed.some = r->record.lock.some = false;
     removal_publish(r);
     removal_pause(r);
+    if (g->found.known && g->life.state != MK_GROUP_DAMAGED)
+        removal_learn_shown(g);
     mk_removal_wake(g);
 }
 
