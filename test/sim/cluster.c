@@ -7,6 +7,7 @@
 #include "collections/certificate.h"
 #include "group/group.h"
 #include "group/parts/parts.h"
+#include "group/raft/prepare.h"
 #include "group/roster/reserved.h"
 #include "state/state.h"
 
@@ -593,4 +594,10 @@ const char *cluster_value(struct cluster *c, unsigned member, const char *key)
         memcpy(text, v.p + 1, v.n - 1);
     mk_buf_done(&k);
     return text;
+}
+
+/* So that a switch to Simplex fits between the faults of a swarm. */
+uint64_t mk_switching_delay_ns(void)
+{
+    return 2 * MK_S;
 }
