@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker chooses these names */
 __typeof__(mk_group_open) __real_mk_group_open, __wrap_mk_group_open;
 
 int __wrap_mk_group_open(struct mk_env *e, struct mk_net *net, struct mk_store *store,

@@ -183,7 +183,8 @@ static int committee_ask_followers(struct mk_network *asker, const struct compon
     for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
         int rv;
 
-        if (m->component == NULL || strncmp(m->address.p, text_at(v->component, "leader"), 64) == 0)
+        if (m->component == NULL ||
+            strcmp(text_at(m->node, "peer"), text_at(v->component, "leader")) == 0)
             continue;
         rv = mk_node_transfer(asker, m->route, &c->reference.deployment, to, v->look_ms, reterr);
         if (rv != 0)

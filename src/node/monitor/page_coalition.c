@@ -7,6 +7,7 @@
 #include "node/status/ordering.h"
 
 #include <internal/outline.h>
+#include <mosaik/member.h>
 
 static json_t *coalition_peer_list(struct mk_peers peers)
 {
