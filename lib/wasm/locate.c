@@ -1,8 +1,6 @@
 /* locate.c - see locate.h. */
 #include "wasm/locate.h"
 
-#include "wasm/module.h"
-
 #include <internal/os.h>
 #include <mosaik/text.h>
 
@@ -14,7 +12,6 @@
 #include <unistd.h>
 
 #define LOCATE_LIBRARY "wasmtime/*/_libwasmtime.*" /* a wheel has one platform's */
-#define LOCATE_RECORD "wasmtime-" WASM_ENGINE_VERSION ".dist-info"
 #define LOCATE_PACKAGE "/coalition"
 
 static const char *locate_launcher;
@@ -42,20 +39,21 @@ static const char *locate_literal(struct mk_arena *a, struct mk_str path)
     return mk_arena_keep(a, &out).p;
 }
 
-/* It takes the library only from beside pip's record of the pinned version. */
-static bool locate_under(char out[PATH_MAX], struct mk_str prefix, const char *packages,
-                         uid_t installer)
+/* It takes the library only from beside pip's record of a release of that line. */
+static bool locate_line(char out[PATH_MAX], unsigned major, struct mk_str prefix,
+                        const char *packages, uid_t installer)
 {
     struct mk_arena a = {0};
     glob_t records = {0};
     bool found = false;
 
-    if (glob(mk_arena_printf(&a, "%s/%s/" LOCATE_RECORD, locate_literal(&a, prefix), packages), 0,
-             NULL, &records) != 0)
+    if (glob(mk_arena_printf(&a, "%s/%s/wasmtime-%u.*.dist-info", locate_literal(&a, prefix),
+                             packages, major),
+             0, NULL, &records) != 0)
         records.gl_pathc = 0;
     for (size_t i = 0; i < records.gl_pathc && !found; i++) {
         const char *record = records.gl_pathv[i];
-        const struct mk_str folder = {record, strlen(record) - sizeof LOCATE_RECORD};
+        const struct mk_str folder = {record, (size_t)(strrchr(record, '/') - record)};
         glob_t files = {0};
 
         found = glob(mk_arena_printf(&a, "%s/" LOCATE_LIBRARY, locate_literal(&a, folder)), 0, NULL,
@@ -68,6 +66,15 @@ static bool locate_under(char out[PATH_MAX], struct mk_str prefix, const char *p
     globfree(&records);
     mk_arena_done(&a);
     return found;
+}
+
+static bool locate_under(char out[PATH_MAX], struct mk_str prefix, const char *packages,
+                         uid_t installer)
+{
+    for (size_t i = 0; wasm_engine_line_at(i) != NULL; i++)
+        if (locate_line(out, wasm_engine_line_at(i)->major, prefix, packages, installer))
+            return true;
+    return false;
 }
 
 /* A wheel installs the program as ENVIRONMENT/bin/coalition. */

@@ -3,13 +3,15 @@
 #ifndef WASM_LOCATE_H
 #define WASM_LOCATE_H
 
+#include "wasm/engine_version.h"
+
 #include <mosaik/bytes.h>
 #include <mosaik/error.h>
 
 #include <limits.h>
 
-#define WASM_INSTALL_ADVICE                                                                       \
-    "install it with `pip install wasmtime==" WASM_ENGINE_VERSION "`, or the program with `pipx " \
+#define WASM_INSTALL_ADVICE                                                                 \
+    "install it with `pip install " WASM_ENGINE_REQUIREMENT "`, or the program with `pipx " \
     "install '.[wasm]'`; or set COALITION_WASMTIME to the path of its library"
 
 /** Names the program that executed this one; borrowed, or NULL. Call it before any thread starts.

@@ -70,8 +70,6 @@ int wasm_service_prepare(const struct coa_service *s, struct mk_fault *reterr);
 
 /* --- the engine ------------------------------------------------------------------------------- */
 
-#define WASM_ENGINE_VERSION "51.0.0"
-
 /** The library that the node file names. COALITION_WASMTIME overrides it. path is copied. */
 void wasm_engine_set_library(const char *path);
 /** Where compiled code is kept if this user's cache cannot be written: a node's directory. */

@@ -97,7 +97,7 @@ static int prepare_start(struct wasm_preparation *p)
                         MK_HEX(&p->module->interpreter_id.hash));
     wasm_put_code(&source, &runner->outline);
     p->key = mk_hash_many(
-        (struct mk_bytes[]){mk_str_bytes(MK_STR(WASM_CONFIG_ID)), mk_buf_bytes(&source)}, 2);
+        (struct mk_bytes[]){mk_str_bytes(mk_str_of(wasm_config_id())), mk_buf_bytes(&source)}, 2);
     code = prepare_look_up(&p->key);
     if (code != NULL)
         prepare_keep(p, code);

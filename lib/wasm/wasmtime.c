@@ -10,9 +10,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* The library has no function for its version, but has it in the name of this hook for debuggers.
- */
-#define WASMTIME_VERSIONED_SYMBOL "set_vmctx_memory_51_0_0"
+#define WASMTIME_CONFIGURATION 1 /* raise it whenever wasm_config() changes */
+#define WASMTIME_MEMORY_REQUEST_SINCE 51u
 
 struct wt_functions wasm_api;
 
@@ -20,6 +19,7 @@ struct wt_functions wasm_api;
 static const struct {
     const char *name;
     bool on;
+    unsigned since; /* earlier lines lack the function, and have the feature off */
 } wasmtime_switches[] = {
     {"parallel_compilation", false}, /* first: wasm_config() decides it */
     {"consume_fuel", true},
@@ -41,11 +41,19 @@ static const struct {
     {"wasm_multi_memory", false},
     {"wasm_custom_page_sizes", false},
     {"wasm_wide_arithmetic", false},
-    {"wasm_compact_imports", false},
+    {"wasm_compact_imports", false, 51},
     {"memory_init_cow", false}, /* memory.h does that */
     {"memory_may_move", false},
     {"native_unwind_info", false},
     {"macos_use_mach_ports", false}, /* they do not survive fork() */
+};
+
+/* Line 48 passes the fields of wt_memory_request as arguments. */
+struct wasmtime_creator_48 {
+    void *env;
+    struct wt_error *(*create)(void *env, const void *type, size_t minimum, size_t maximum,
+                               size_t reserved, size_t guard, struct wt_memory *ret);
+    void (*finalize)(void *env);
 };
 
 static const int wasmtime_signals[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE};
@@ -53,7 +61,9 @@ static const int wasmtime_signals[] = {SIGSEGV, SIGBUS, SIGILL, SIGFPE};
 static struct {
     pthread_mutex_t lock;
     bool is_loaded;
-    char configured[PATH_MAX], path[PATH_MAX];
+    char configured[PATH_MAX], path[PATH_MAX], config_id[80];
+    struct wasm_engine_version version;
+    void (*set_creator_48)(void *config, struct wasmtime_creator_48 *creator);
     void (*switches[MK_COUNT(wasmtime_switches)])(void *config, bool on);
     struct sigaction handlers[MK_COUNT(wasmtime_signals)];
 } wasmtime = {PTHREAD_MUTEX_INITIALIZER};
@@ -84,10 +94,16 @@ void *wasm_config(bool parallel)
     void *config = wasm_api.wasm_config_new();
 
     for (size_t i = 0; i < MK_COUNT(wasmtime_switches); i++)
-        wasmtime.switches[i](config, i == 0 ? parallel : wasmtime_switches[i].on);
+        if (wasmtime.version.major >= wasmtime_switches[i].since)
+            wasmtime.switches[i](config, i == 0 ? parallel : wasmtime_switches[i].on);
     wasm_api.wasmtime_config_memory_reservation_set(config, WASM_RESERVED_BYTES);
     wasm_api.wasmtime_config_memory_guard_size_set(config, WASM_GUARD_BYTES);
     return config;
+}
+
+const char *wasm_config_id(void)
+{
+    return wasmtime.config_id;
 }
 
 static void wasmtime_signalled(int signo, siginfo_t *info, void *context)
@@ -116,6 +132,36 @@ void wasm_claim_signals(void)
     }
 }
 
+/* --- line 48 ---------------------------------------------------------------------------------- */
+
+static struct wt_error *wasmtime_create_48(void *env, const void *type, size_t minimum,
+                                           size_t maximum, size_t reserved, size_t guard,
+                                           struct wt_memory *ret)
+{
+    const struct wt_memory_request request = {type, minimum, maximum, reserved, guard};
+    const struct wt_memory_creator *creator = env;
+
+    return creator->create(creator->env, &request, ret);
+}
+
+static void wasmtime_finalize_48(void *env)
+{
+    struct wt_memory_creator *creator = env;
+
+    if (creator->finalize != NULL)
+        creator->finalize(creator->env);
+    mk_free(creator);
+}
+
+static void wasmtime_set_creator_48(void *config, struct wt_memory_creator *creator)
+{
+    struct wt_memory_creator *copy = mk_alloc(sizeof *copy);
+    struct wasmtime_creator_48 adapted = {copy, wasmtime_create_48, wasmtime_finalize_48};
+
+    *copy = *creator;
+    wasmtime.set_creator_48(config, &adapted);
+}
+
 /* --- loading ---------------------------------------------------------------------------------- */
 
 static bool wasmtime_bind(void *ret_function, void *library, const char *name)
@@ -137,9 +183,34 @@ static bool wasmtime_bind_all(void *library)
         char name[80];
 
         (void)snprintf(name, sizeof name, "wasmtime_config_%s_set", wasmtime_switches[i].name);
-        complete &= wasmtime_bind(&wasmtime.switches[i], library, name);
+        if (wasmtime.version.major >= wasmtime_switches[i].since)
+            complete &= wasmtime_bind(&wasmtime.switches[i], library, name);
+    }
+    if (wasmtime.version.major < WASMTIME_MEMORY_REQUEST_SINCE) {
+        memcpy(&wasmtime.set_creator_48, &wasm_api.wasmtime_config_host_memory_creator_set,
+               sizeof wasmtime.set_creator_48);
+        wasm_api.wasmtime_config_host_memory_creator_set = wasmtime_set_creator_48;
     }
     return complete;
+}
+
+static int wasmtime_accept(void *library, struct mk_fault *reterr)
+{
+    const bool has_version = wasm_engine_version_read(&wasmtime.version, library);
+
+    if (has_version && wasm_engine_line_of(wasmtime.version.major) == NULL)
+        return mk_fault(reterr, MK_ENOTSUP,
+                        "%.180s is Wasmtime %s, but only the versions " WASM_ENGINE_LINES
+                        " are supported; run `pip install " WASM_ENGINE_REQUIREMENT
+                        "`, or set COALITION_WASMTIME to another library",
+                        wasmtime.path, wasmtime.version.text);
+    if (!has_version || !wasmtime_bind_all(library))
+        return mk_fault(reterr, MK_ENOTSUP,
+                        "%.180s is not Wasmtime's full C library; " WASM_INSTALL_ADVICE,
+                        wasmtime.path);
+    (void)snprintf(wasmtime.config_id, sizeof wasmtime.config_id, "wasmtime %s, configuration %d",
+                   wasmtime.version.text, WASMTIME_CONFIGURATION);
+    return 0;
 }
 
 static int wasmtime_load(struct mk_fault *reterr)
@@ -150,17 +221,17 @@ static int wasmtime_load(struct mk_fault *reterr)
         return mk_fault(reterr, MK_ENOTSUP,
                         "this program is linked statically, so it cannot load Wasmtime to run a "
                         "WebAssembly module; install the wheel with `pipx install '.[wasm]'`, or "
-                        "the .deb and `pip install wasmtime==" WASM_ENGINE_VERSION "`");
+                        "the .deb and `pip install " WASM_ENGINE_REQUIREMENT "`");
     if (wasm_locate(wasmtime.path, wasmtime.configured, reterr) != 0)
         return MK_ENOTSUP;
     library = dlopen(wasmtime.path, RTLD_NOW | RTLD_LOCAL);
     if (library == NULL)
         return mk_fault(reterr, MK_ENOTSUP, "cannot load Wasmtime (%.180s); " WASM_INSTALL_ADVICE,
                         dlerror());
-    if (dlsym(library, WASMTIME_VERSIONED_SYMBOL) == NULL || !wasmtime_bind_all(library))
-        return mk_fault(reterr, MK_ENOTSUP,
-                        "%.180s is not Wasmtime " WASM_ENGINE_VERSION "; " WASM_INSTALL_ADVICE,
-                        wasmtime.path);
+    if (wasmtime_accept(library, reterr) != 0) {
+        (void)dlclose(library); /* so that a later attempt sees a replaced file */
+        return MK_ENOTSUP;
+    }
     /* The first engine installs handlers, which pass on the faults that no guest has caused. */
     mk_guard_handle_crashes();
     wasm_api.wasm_engine_delete(
@@ -188,6 +259,16 @@ int wasm_engine_load(const char **ret_path, struct mk_fault *reterr)
     if (rv == 0 && ret_path != NULL)
         *ret_path = wasmtime.path;
     return rv;
+}
+
+const struct wasm_engine_version *wasm_engine_version(void)
+{
+    bool is_loaded;
+
+    pthread_mutex_lock(&wasmtime.lock);
+    is_loaded = wasmtime.is_loaded;
+    pthread_mutex_unlock(&wasmtime.lock);
+    return is_loaded ? &wasmtime.version : NULL;
 }
 
 int wasm_from_text(struct mk_buf *out, struct mk_str text, struct mk_fault *reterr)

@@ -1,8 +1,9 @@
 /* wasmtime.h - the part of Wasmtime's C interface that hosts use, loaded at run time.
  *
- * Its makers' package has no headers. These declarations hold for WASM_ENGINE_VERSION only, so
- * wasm_engine_load() calls nothing in a library before it has checked the version. Opaque
- * types are void. A function that returns `wt_error` gives NULL on success. */
+ * Its makers' package has no headers. These declarations hold only for the lines of
+ * engine_version.h, so wasm_engine_load() calls nothing in a library before it has checked the
+ * version. Where the lines differ, they are those of the newest, and wasmtime.c adapts the others.
+ * Opaque types are void. A function that returns `wt_error` gives NULL on success. */
 #ifndef WASM_WASMTIME_H
 #define WASM_WASMTIME_H
 
@@ -123,8 +124,9 @@ extern struct wt_functions wasm_api;
 
 /** A new configuration for the features of spec/webassembly.md. Compiled code depends on it. */
 void *wasm_config(bool parallel);
-/** Changes whenever wasm_config() does. */
-#define WASM_CONFIG_ID "wasmtime " WASM_ENGINE_VERSION ", configuration 1"
+/** Names the loaded engine and wasm_config(); static. It includes the patch number, since Wasmtime
+ * itself would accept machine code from before a fix to its compiler. */
+const char *wasm_config_id(void);
 /** Of the address space that each memory reserves, so that compiled code checks no bounds. */
 #define WASM_RESERVED_BYTES (UINT64_C(4) << 30)
 #define WASM_GUARD_BYTES (UINT64_C(32) << 20)

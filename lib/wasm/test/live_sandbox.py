@@ -82,7 +82,7 @@ def installed_engine(folder):
     module = composed(folder, 'counter', wasm_bed.counter()).replace('.toml', '.wasm')
     packages = Path(folder, 'venv [1]/lib/python3.11/site-packages')
     for place in packages, Path(folder):
-        (place / 'wasmtime-51.0.0.dist-info').mkdir(parents=True)
+        (place / 'wasmtime-48.0.7.dist-info').mkdir(parents=True)
         (place / 'wasmtime/platform').mkdir(parents=True)
         (place / 'wasmtime/platform/_libwasmtime.so').write_text('not a library')
     copy = Path(folder, 'venv [1]/bin/coalition')
@@ -110,8 +110,13 @@ def installed_engine(folder):
     assert 'cannot load Wasmtime' not in check()
     packages.chmod(0o755)
     # These two endings have the same hash in the loader's table, so the changed library still loads.
-    (packages / 'wasmtime/platform/_libwasmtime.so').write_bytes(Path(wasm_bed.ENGINE).read_bytes().replace(b'_51_0_0', b'_51_0^Q'))
-    assert 'is not Wasmtime 51.0.0' in check()
+    changed = Path(wasm_bed.ENGINE).read_bytes().replace(b'set_vmctx_memory_', b'set_vmctx_memorz>')
+    (packages / 'wasmtime/platform/_libwasmtime.so').write_bytes(changed)
+    assert "is not Wasmtime's full C library" in check()
+    (packages / 'wasmtime-48.0.7.dist-info').rename(packages / 'wasmtime-51.0.0.dist-info')
+    assert str(packages) in check()
+    (packages / 'wasmtime-51.0.0.dist-info').rename(packages / 'wasmtime-50.0.1.dist-info')
+    assert str(packages) not in check()
 
 
 if __name__ == '__main__':

@@ -379,7 +379,7 @@ static void a_slow_compilation_is_ended(void **state)
 static void a_missing_or_wrong_engine_says_what_to_install(void **state)
 {
     static const char *const cases[][2] = {
-        {"/nonexistent/libwasmtime.so", "pip install wasmtime==51"},
+        {"/nonexistent/libwasmtime.so", "pip install 'wasmtime==48.*'"},
         {"libwasmtime.so", "absolute path"}};
     const char *real = mk_arena_printf(&arena, "%s", getenv("COALITION_WASMTIME"));
 

@@ -1,0 +1,37 @@
+/* engine_version.h - the releases of Wasmtime that hosts load, and how long they get security
+ * fixes.
+ *
+ * A line is a major version with its patch releases. Wasmtime's C interface is fixed within a line,
+ * and may change between lines. */
+#ifndef WASM_ENGINE_VERSION_H
+#define WASM_ENGINE_VERSION_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/** For pip: the line with long-term support. tools/packages/project.py repeats it. */
+#define WASM_ENGINE_REQUIREMENT "'wasmtime==48.*'"
+#define WASM_ENGINE_LINES "48 and 51"
+
+struct wasm_engine_line {
+    unsigned major;
+    const char *supported_until; /* YYYY-MM-DD */
+};
+
+struct wasm_engine_version {
+    unsigned major;
+    char text[32]; /* "48.0.10" */
+};
+
+/** The lines that load, with the recommended one first; static. NULL after the last. */
+const struct wasm_engine_line *wasm_engine_line_at(size_t i);
+/** NULL: that line does not load. */
+const struct wasm_engine_line *wasm_engine_line_of(unsigned major);
+
+/** Finds the version of a library from dlopen(), of any line, and calls nothing in it. False: it
+ * states none. */
+bool wasm_engine_version_read(struct wasm_engine_version *ret, void *library);
+/** Of the engine that this process has loaded; static. NULL: it has loaded none. */
+const struct wasm_engine_version *wasm_engine_version(void);
+
+#endif
