@@ -65,7 +65,6 @@ static int composite_commit(struct mk_machine *base, struct span *s, struct mk_a
     if (rv == 0 && knows_growth)
         organism_trim_entry(&entry, source, base->revision, entry, arena, &why);
     lost = knows_growth && mk_is_later_variant(&why);
-    /* Holding the source back instead would also hold back commits that make room. */
     if (!lost && rv == 0)
         lost = organism_machine_observe(m, a, (unsigned)(source - m->organism->author->sources),
                                         &d->commit->stable_id, entry, NULL) == MK_ELIMIT;
@@ -107,6 +106,11 @@ static bool composite_holds(const struct mk_machine *base, const struct mk_id *s
     const struct organism_machine *m = organism_machine_of(base);
 
     return organism_penalties_hold_source(&m->penalties, stable_id, m->time_ms);
+}
+
+static bool composite_defers(const struct mk_machine *base, const struct mk_id *stable_id)
+{
+    return organism_waits_hold_source(&organism_machine_of(base)->waits, stable_id);
 }
 
 static int composite_command(struct mk_machine *m, struct span *s, struct mk_apply *a,
@@ -263,6 +267,7 @@ int organism_compose(struct organism *o, struct mk_fault *reterr)
                                   .advanced = composite_advanced,
                                   .missed = composite_missed,
                                   .holds = composite_holds,
+                                  .defers = composite_defers,
                                   .needs_growth = composite_needs_growth,
                                   .unwrapped = organism_began_composite(o->author)};
     if (composite_cite(o, &role, reterr) != 0)

@@ -124,6 +124,10 @@ static void driver_status(const struct mk_driver *base, struct mk_buf *json)
         mk_buf_printf(json, "%s\"rule_failures\":%" PRIu64 ",\"failures_agreed\":%s",
                       json->n > before ? "," : "", f->count,
                       mk_id_eq(&f->hash, &f->settled) ? "true" : "false");
+    if (!organism_waits_are_empty(&d->machine->waits)) {
+        mk_buf_put_str(json, json->n > before ? "," : "");
+        organism_waits_put_status(&d->machine->waits, json);
+    }
 }
 
 static void driver_metrics(const struct mk_driver *base, struct mk_metrics *m)

@@ -19,6 +19,8 @@
 #define TICK_MS 1000u
 #define TIMERS_PER_TICK 1024u
 #define TIMER_RETRY_MS COA_MINUTE_MS
+#define SAVED_STARTED 1u /* in the first byte of a snapshot */
+#define SAVED_WAITS 2u
 /* The reason may hold addresses and paths, which differ between members. */
 #define FAILED_TEXT "failed: the rule has a bug and changed nothing; see a member's log"
 #define SKIPPED_TEXT "failed: the rule %.48s did not finish and changed nothing; see a member's log"
@@ -76,7 +78,7 @@ static bool machine_guard(const struct organism_call *c, struct mk_apply *a,
     if (c->run->kind == ORGANISM_UPGRADE && c->run->result != ORGANISM_OK)
         organism_reads_explain(c->run);
     if (c->run->kind == ORGANISM_UPGRADE && c->run->machine->organism->n_modules > 0) {
-        organism_state_enforce(c->run);
+        organism_state_enforce(c->run, a);
         expensive = true; /* members without the module vote to skip it, so answers must wait */
     }
     if (w != NULL)
@@ -198,26 +200,31 @@ static void machine_invoke(const struct organism_call *c, struct mk_apply *a)
     }
 }
 
-/* Only commands can be sent again later. Timers and the commits of sources always take effect. */
-static void machine_check_room(struct organism_run *r, const struct mk_apply *a)
-{
-    char rule[MK_RULE_MAX];
-
-    if (r->kind == ORGANISM_COMMAND && r->result == ORGANISM_OK && mk_apply_lacks_room(a, rule) &&
-        organism_changes_map_growth(&r->changes, MK_ENTRY_OVERHEAD) > 0)
-        coa_refuse(&r->context, "%s", rule);
-}
-
 /* A timer or a source has no sender who would see the refusal, so it is logged. */
-static void machine_check_limit(struct organism_run *r, const char *name)
+static void machine_check_room(struct organism_run *r, const struct mk_apply *a, const char *name)
 {
     struct organism_machine *m = r->machine;
 
-    r->over_limit = organism_state_enforce(r);
-    if (r->over_limit && r->kind != ORGANISM_COMMAND && !m->in_test) {
+    organism_state_enforce(r, a);
+    if (r->need > 0 && r->kind != ORGANISM_COMMAND && !m->in_test) {
         m->n_errors++;
         mk_fault(&m->error, 0, "the rule %s changed nothing: %s", name, r->why);
     }
+}
+
+static bool machine_must_wait(const struct organism_run *r, const struct mk_apply *a)
+{
+    return r->result == ORGANISM_REFUSED && r->need > 0 && mk_apply_has_capacities(a);
+}
+
+static void machine_pace_source(const struct organism_run *r, const struct mk_apply *a)
+{
+    struct organism_machine *m = r->machine;
+
+    if (machine_must_wait(r, a))
+        organism_waits_add_source(&m->waits, r->context.source, r->need, m->time_ms);
+    else
+        organism_waits_end_source(&m->waits, r->context.source);
 }
 
 /* a is NULL for a query. */
@@ -232,6 +239,8 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
     }
     if (machine_is_paused(r))
         return;
+    if (a != NULL)
+        organism_state_begin(r, a);
     if (rule != NULL)
         machine_invoke(&(struct organism_call){r, name, rule, input}, a);
     machine_account(r, a);
@@ -239,10 +248,10 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
         return;
     if (h != NULL && h->answer != NULL && r->answer.n == 0)
         coa_fail(&r->context, "it gave no answer");
-    machine_check_limit(r, name);
+    if (a != NULL)
+        machine_check_room(r, a, name);
     if (r->result == ORGANISM_REFUSED && machine_must_succeed(r))
         r->result = ORGANISM_FAILED;
-    machine_check_room(r, a);
     if (r->result == ORGANISM_FAILED || r->result == ORGANISM_HALTED)
         machine_note_error(r, a, name);
     else if (r->result == ORGANISM_OK && a != NULL)
@@ -365,7 +374,8 @@ int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, uns
         coa_refuse(&r.context, "source: the commit does not fit its layout");
     else
         machine_run(&r, a, s->surface.name, s->rule, value);
-    lost = r.over_limit || (r.skipped && mk_apply_counts_losses(a));
+    machine_pace_source(&r, a);
+    lost = r.skipped ? mk_apply_counts_losses(a) : r.need > 0 && !machine_must_wait(&r, a);
     rv =
         r.result == ORGANISM_OK ? 0 : mk_fault(reterr, lost ? MK_ELIMIT : MK_EREFUSED, "%s", r.why);
     mk_arena_done(&r.arena);
@@ -399,6 +409,7 @@ int organism_machine_miss(struct organism_machine *m, struct mk_apply *a, unsign
     r.input = input;
     r.context.source = member;
     machine_run(&r, a, "gap", m->organism->author->gap, &gap);
+    machine_pace_source(&r, a);
     rv = r.result == ORGANISM_OK ? 0 : mk_fault(reterr, MK_EREFUSED, "%s", r.why);
     mk_arena_done(&r.arena);
     return rv;
@@ -483,13 +494,30 @@ static void machine_fire(struct organism_machine *m, struct mk_apply *a, struct 
     name = mk_arena_str(&r.arena, name);
     r.input = mk_str_bytes(name);
     machine_run(&r, a, "timer", m->organism->author->timer, &name);
+    if (!machine_must_wait(&r, a))
+        organism_waits_end_timer(&m->waits, r.input);
     /* A periodic timer sets itself again, so one bad input would otherwise end it permanently. */
     if (r.skipped)
         organism_timers_back_off(&m->timers, r.input, m->time_ms, skips);
-    else if (r.result == ORGANISM_FAILED || r.over_limit)
+    else if (machine_must_wait(&r, a))
+        organism_timers_set(&m->timers, r.input,
+                            organism_waits_add_timer(&m->waits, r.input, r.need, m->time_ms));
+    else if (r.result == ORGANISM_FAILED || r.need > 0)
         organism_timers_set(&m->timers, r.input, mk_add_sat(m->time_ms, TIMER_RETRY_MS));
     m->timers.last_skipped = r.skipped;
     mk_arena_done(&r.arena);
+}
+
+/* A timer that has waited for room comes before those that are due. */
+static bool machine_take_timer(struct organism_machine *m, struct mk_apply *a,
+                               struct mk_buf *ret_name, uint8_t *ret_skips)
+{
+    if (m->waits.timers.n == 0 || m->time_ms < m->timers.resume_ms ||
+        !organism_waits_next_timer(&m->waits, ret_name, organism_state_room(m, a)))
+        return organism_timers_take(&m->timers, m->time_ms, ret_name, ret_skips);
+    organism_timers_set(&m->timers, mk_buf_bytes(ret_name), COA_NEVER);
+    *ret_skips = 0;
+    return true;
 }
 
 static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
@@ -505,12 +533,13 @@ static void machine_advanced(struct mk_machine *base, struct mk_apply *a)
         organism_succession_step(m, a);
     for (unsigned i = 0;
          i < TIMERS_PER_TICK && !organism_penalties_hold_timers(&m->penalties, m->time_ms) &&
-         organism_timers_take(&m->timers, m->time_ms, &name, &skips);
+         machine_take_timer(m, a, &name, &skips);
          i++) {
         machine_fire(m, a, mk_buf_str(&name), skips);
         mk_buf_clear(&name);
     }
     mk_buf_done(&name);
+    organism_waits_release_sources(&m->waits, organism_state_room(m, a), m->time_ms);
 }
 
 static uint64_t machine_waits_for(const struct mk_machine *base)
@@ -528,11 +557,14 @@ static void machine_revised(struct mk_machine *base, struct mk_apply *a)
 static void machine_snapshot(const struct mk_machine *base, struct mk_buf *out)
 {
     const struct organism_machine *m = organism_machine_of(base);
+    const bool waits = !organism_waits_are_empty(&m->waits);
 
-    mk_buf_put_u8(out, m->started);
+    mk_buf_put_u8(out, (m->started ? SAVED_STARTED : 0) | (waits ? SAVED_WAITS : 0));
     mk_put_varint(out, m->time_ms);
     organism_failures_save(&m->failures, out);
     organism_timers_save(&m->timers, out);
+    if (waits)
+        organism_waits_save(&m->waits, out);
     organism_penalties_save(&m->penalties, out);
 }
 
@@ -541,17 +573,20 @@ static int machine_restore(struct mk_machine *base, struct mk_bytes snapshot,
 {
     struct organism_machine *m = organism_machine_of(base);
     struct mk_reader in = {snapshot.p, snapshot.n};
-    const uint8_t started = mk_read_u8(&in);
+    const uint8_t flags = mk_read_u8(&in);
 
-    m->started = started != 0;
+    m->started = (flags & SAVED_STARTED) != 0;
     m->halted = false; /* a member in doubt puts that off, and may rewind instead */
     m->time_ms = mk_read_varint(&in);
     organism_failures_load(&m->failures, &in);
     organism_timers_load(&m->timers, &in);
+    organism_waits_clear(&m->waits);
+    if ((flags & SAVED_WAITS) != 0)
+        organism_waits_load(&m->waits, &in);
     organism_penalties_load(&m->penalties, &in);
     in.failed |=
         m->organism->n_modules > 0 && organism_module_in_force(m)->revision != base->revision;
-    if (in.failed || in.n != 0 || started > 1)
+    if (in.failed || in.n != 0 || flags > (SAVED_STARTED | SAVED_WAITS))
         return mk_fault(reterr, MK_EMALFORMED, "the snapshot of %s is malformed", base->ops->name);
     return 0;
 }
@@ -575,6 +610,7 @@ static void machine_free(struct mk_machine *base)
     struct organism_machine *m = organism_machine_of(base);
 
     organism_timers_clear(&m->timers);
+    organism_waits_clear(&m->waits);
     organism_penalties_clear(&m->penalties);
     mk_buf_done(&m->scratch);
     organism_reads_clear(&m->reads);
@@ -635,5 +671,6 @@ struct organism_machine *organism_machine_new(const struct organism *o, const vo
         m->content = mk_decode_in(&m->arena, t, m->encoded);
     }
     organism_timers_init(&m->timers);
+    organism_waits_init(&m->waits);
     return m;
 }

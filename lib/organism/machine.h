@@ -8,6 +8,7 @@
 #include "organism/penalties.h"
 #include "organism/reads.h"
 #include "organism/timers.h"
+#include "organism/waits.h"
 
 struct mk_attempt;
 struct organism_run;
@@ -30,6 +31,7 @@ struct organism_machine {
     bool started;
     size_t in_force; /* which of organism->modules; another member may number them differently */
     struct organism_timers timers;
+    struct organism_waits waits;
     struct organism_failures failures;
     struct organism_penalties penalties;
     /* Of this process alone. */
@@ -63,7 +65,7 @@ struct mk_machine_ops organism_machine_ops(const struct coa_organism *author);
 /** o is borrowed, and content is copied. */
 struct organism_machine *organism_machine_new(const struct organism *o, const void *content);
 /** Runs a source's rule on an item, or on a key followed by its value. MK_ELIMIT: it is lost,
- * since the state limit has refused it or its run is skipped; MK_EREFUSED. */
+ * since its run is skipped, or found no room before protocol 7; MK_EREFUSED, also if it waits. */
 int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, unsigned source,
                              const struct mk_id *member, struct mk_bytes input,
                              struct mk_fault *reterr);

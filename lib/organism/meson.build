@@ -3,6 +3,6 @@ organisms_src += files('changes.c', 'composite.c', 'crypto.c', 'definition.c', '
   'run.c', 'script.c', 'testing.c', 'timers.c')
 organisms_src += files('growth.c', 'guard.c', 'note.c', 'offline.c')
 organisms_src += files('penalties.c', 'queries.c', 'reads.c')
-organisms_src += files('code.c', 'state_limit.c', 'succession.c')
+organisms_src += files('code.c', 'state_limit.c', 'waits.c', 'succession.c')
 organisms_src += files('declared.c', 'encoded.c')
 organisms_src += files('former.c', 'provenance.c', 'provenance_fetch.c')

@@ -1,5 +1,6 @@
 /* run.c - the functions that a rule calls (coalition/organism.h, run.h). The limits and the texts
  * of refusals here are part of every organism's replicated behaviour, and must never change. */
+#include "organism/state_limit.h"
 #include "organism/run.h"
 
 #include "organism/growth.h"
@@ -42,6 +43,7 @@ void organism_run_commit(const struct organism_run *r, struct mk_apply *a)
             break;
         case ORGANISM_SET_TIMER:
             organism_timers_set(&r->machine->timers, c->key, c->at_ms);
+            organism_waits_end_timer(&r->machine->waits, c->key);
             break;
         }
     }
@@ -221,6 +223,7 @@ void organism_run_write(struct organism_run *r, struct organism_change change)
         coa_refuse(&r->context, "size: a value has over %u bytes", MK_VALUE_MAX);
     else if (r->written_bytes > ORGANISM_WRITTEN_MAX)
         coa_refuse(&r->context, "size: the changes have over %u bytes", ORGANISM_WRITTEN_MAX);
+    organism_state_count(r, &change);
     organism_changes_add(&r->changes, change);
 }
 
@@ -379,7 +382,7 @@ void coa_set(struct coa_context *c, unsigned map, const void *key, const void *v
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct organism_change change = {ORGANISM_SET, map};
 
-    if (s != NULL && run_encode_output(r, &change.key, s->key, key) &&
+    if (s != NULL && r->need == 0 && run_encode_output(r, &change.key, s->key, key) &&
         run_encode_output(r, &change.value, s->value, value))
         organism_run_write(r, change);
 }
@@ -402,7 +405,7 @@ void coa_append(struct coa_context *c, unsigned stream, const void *item)
     const struct mk_surface_spec *s = organism_run_surface(r, stream, MK_SURFACE_STREAM);
     struct organism_change change = {ORGANISM_APPEND, stream};
 
-    if (s != NULL && run_encode_output(r, &change.value, s->value, item))
+    if (s != NULL && r->need == 0 && run_encode_output(r, &change.value, s->value, item))
         organism_run_write(r, change);
 }
 

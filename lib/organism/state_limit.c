@@ -7,25 +7,24 @@
 
 #include <inttypes.h>
 
-/* What each costs besides its bytes. */
-#define LIMIT_ENTRY_BYTES 200u /* of a map, or a timer */
-#define LIMIT_ITEM_BYTES 64u
+/* Beyond the room, a run may write an eighth of the limit, or this much, to replace other data. */
+#define LIMIT_REPLACED_PART 8u
+#define LIMIT_REPLACED_MIN (16u << 20)
 
-static uint64_t limit_size_of(const struct mk_surface_spec *spec, const struct mk_surface_usage *u)
+static uint64_t limit_timer_bytes(const struct organism_machine *m)
 {
-    return u->bytes +
-           u->count * (mk_surface_is_map(spec->kind) ? LIMIT_ENTRY_BYTES : LIMIT_ITEM_BYTES);
+    return m->timers.name_bytes + (uint64_t)m->timers.by_name.n * MK_ENTRY_OVERHEAD;
 }
 
 uint64_t organism_state_size(const struct organism_machine *m, const struct mk_surfaces *s)
 {
     const struct coa_organism *o = m->organism->author;
-    uint64_t size = m->timers.name_bytes + (uint64_t)m->timers.by_name.n * LIMIT_ENTRY_BYTES;
+    uint64_t size = limit_timer_bytes(m);
 
     for (unsigned i = 0; i < o->n_specs; i++) {
         const struct mk_surface_usage u = mk_surface_usage(s, m->organism->first_surface + i);
 
-        size += limit_size_of(&o->specs[i], &u);
+        size += mk_room_size_of(o->specs[i].kind, &u);
     }
     return size;
 }
@@ -65,8 +64,8 @@ static int64_t limit_stream_growth(const struct organism_changes *c, unsigned st
         after.count--;
         after.bytes -= item.n;
     }
-    return (int64_t)limit_size_of(&c->specs[stream], &after) -
-           (int64_t)limit_size_of(&c->specs[stream], &before);
+    return (int64_t)mk_room_size_of(c->specs[stream].kind, &after) -
+           (int64_t)mk_room_size_of(c->specs[stream].kind, &before);
 }
 
 static int limit_timer_order(const void *x, const void *y)
@@ -96,7 +95,7 @@ static int64_t limit_timer_growth(const struct organism_run *r)
 
         if (i + 1 == n || !mk_bytes_eq(x->key, v[i + 1].key))
             growth += ((x->at_ms != COA_NEVER) - organism_timers_has(&r->machine->timers, x->key)) *
-                      (int64_t)(LIMIT_ENTRY_BYTES + x->key.n);
+                      (int64_t)(MK_ENTRY_OVERHEAD + x->key.n);
     }
     mk_buf_done(&list);
     return growth;
@@ -106,7 +105,7 @@ static int64_t limit_growth(struct organism_run *r)
 {
     const struct coa_organism *o = r->machine->organism->author;
     int64_t growth =
-        organism_changes_map_growth(&r->changes, LIMIT_ENTRY_BYTES) + limit_timer_growth(r);
+        organism_changes_map_growth(&r->changes, MK_ENTRY_OVERHEAD) + limit_timer_growth(r);
 
     for (unsigned i = 0; i < o->n_specs; i++)
         if (o->specs[i].kind == MK_SURFACE_STREAM && (r->changes.written >> i & 1) != 0)
@@ -114,36 +113,96 @@ static int64_t limit_growth(struct organism_run *r)
     return growth;
 }
 
-/* It needs no look-ups, so a state that is far from its limit costs next to nothing. */
-static uint64_t limit_growth_at_most(const struct organism_changes *c)
-{
-    uint64_t growth = 0;
+/* --- the verdict ------------------------------------------------------------------------------ */
 
-    for (const struct organism_change *x = c->first; x != NULL; x = x->next)
-        growth += LIMIT_ENTRY_BYTES + x->key.n + x->value.n;
-    return growth;
+/* The timer that runs was removed already, and may set itself again. */
+static uint64_t limit_fired_bytes(const struct organism_run *r)
+{
+    return r->kind == ORGANISM_TIMER ? MK_ENTRY_OVERHEAD + r->input.n : 0;
 }
 
-bool organism_state_enforce(struct organism_run *r)
+static uint64_t limit_module_room(const struct organism_machine *m, const struct mk_surfaces *s)
 {
-    const struct organism_machine *m = r->machine;
-    uint64_t limit, size;
-    int64_t growth, fired;
+    if (m->organism->n_modules == 0)
+        return UINT64_MAX;
+    return mk_sub_sat(organism_module_in_force(m)->state_limit, organism_state_size(m, s));
+}
 
-    if (m->organism->n_modules == 0 || r->result != ORGANISM_OK || r->changes.first == NULL)
-        return false;
-    limit = organism_module_in_force(m)->state_limit;
-    size = organism_state_size(m, r->changes.surfaces);
-    if (size + limit_growth_at_most(&r->changes) <= limit)
-        return false;
-    growth = limit_growth(r);
-    /* The timer that runs was removed already, and may set itself again. */
-    fired = r->kind == ORGANISM_TIMER ? (int64_t)(LIMIT_ENTRY_BYTES + r->input.n) : 0;
-    if (growth <= fired || size + (uint64_t)growth <= limit)
-        return false;
-    coa_refuse(&r->context,
-               "full: the state would exceed its module's limit of %" PRIu64 " bytes; delete data, "
-               "or upgrade to a module with a higher limit",
-               limit);
-    return true;
+uint64_t organism_state_room(const struct organism_machine *m, struct mk_apply *a)
+{
+    return mk_min(mk_apply_room(a, limit_timer_bytes(m)).left,
+                  limit_module_room(m, mk_apply_surfaces(a)));
+}
+
+/* A full committee must still start, and get the rules that make room. */
+static bool limit_committee_counts(const struct organism_run *r, const struct mk_apply *a)
+{
+    return mk_apply_has_capacities(a) && r->kind != ORGANISM_START && r->kind != ORGANISM_UPGRADE;
+}
+
+void organism_state_begin(struct organism_run *r, const struct mk_apply *a)
+{
+    r->room = mk_apply_room(a, limit_timer_bytes(r->machine) + limit_fired_bytes(r));
+    if (limit_committee_counts(r, a))
+        r->added_max = mk_add_sat(r->room.left,
+                                  mk_max(r->room.limit / LIMIT_REPLACED_PART, LIMIT_REPLACED_MIN));
+}
+
+void organism_state_count(struct organism_run *r, const struct organism_change *change)
+{
+    if (change->kind == ORGANISM_DELETE ||
+        (change->kind == ORGANISM_SET_TIMER && change->at_ms == COA_NEVER))
+        return;
+    r->added_bytes += MK_ENTRY_OVERHEAD + change->key.n + change->value.n;
+    if (r->added_max != 0 && r->added_bytes > r->added_max && r->result == ORGANISM_OK) {
+        r->need = r->added_bytes;
+        coa_refuse(&r->context, "full: the changes do not fit");
+    }
+}
+
+static void limit_refuse_for_committee(struct organism_run *r, const struct mk_apply *a)
+{
+    char rule[MK_RULE_MAX];
+
+    mk_apply_room_refusal(a, &r->room, rule);
+    r->result = ORGANISM_REFUSED;
+    r->why = mk_arena_printf(&r->arena, "%s", rule);
+}
+
+static void limit_judge(struct organism_run *r, const struct mk_apply *a)
+{
+    const uint64_t fired = limit_fired_bytes(r);
+    const uint64_t in_module =
+        mk_sub_sat(limit_module_room(r->machine, r->changes.surfaces), fired);
+    const uint64_t room =
+        mk_min(in_module, limit_committee_counts(r, a) ? r->room.left : UINT64_MAX);
+    int64_t growth;
+
+    if (r->added_bytes <= room)
+        return; /* without look-ups, so a state that is far from its limit costs next to nothing */
+    growth = limit_growth(r) - (int64_t)fired;
+    if (growth <= 0 || (uint64_t)growth <= room)
+        return;
+    r->need = (uint64_t)growth;
+    if (r->need <= in_module)
+        limit_refuse_for_committee(r, a);
+    else
+        coa_refuse(&r->context,
+                   "full: the state would exceed its module's limit of %" PRIu64
+                   " bytes; delete data, "
+                   "or upgrade to a module with a higher limit",
+                   organism_module_in_force(r->machine)->state_limit);
+}
+
+void organism_state_enforce(struct organism_run *r, const struct mk_apply *a)
+{
+    if (r->result == ORGANISM_REFUSED && r->need > 0 && limit_committee_counts(r, a))
+        limit_refuse_for_committee(r, a);
+    if (r->result == ORGANISM_OK)
+        limit_judge(r, a);
+    /* Protocol 6 refuses only commands, and counts only maps. */
+    if (r->result == ORGANISM_OK && r->room.left == 0 && r->kind == ORGANISM_COMMAND &&
+        !mk_apply_has_capacities(a) &&
+        organism_changes_map_growth(&r->changes, MK_ENTRY_OVERHEAD) > 0)
+        limit_refuse_for_committee(r, a);
 }

@@ -1,5 +1,5 @@
-/* state_limit.h - the limit that a module's manifest sets on the size of the state
- * (docs/spec/code.md). How the size is counted is replicated, and must never change. */
+/* state_limit.h - does what a run adds fit into the committee's room (internal/room.h), and into
+ * the limit of its module (docs/spec/code.md)? The verdict is replicated. */
 #ifndef ORGANISM_STATE_LIMIT_H
 #define ORGANISM_STATE_LIMIT_H
 
@@ -7,8 +7,14 @@
 
 /** The size of the author's maps, retained stream items and timers. */
 uint64_t organism_state_size(const struct organism_machine *m, const struct mk_surfaces *s);
-/** Refuses a run that would leave the state both larger than it was and over the limit. It does
- * nothing for a native organism. True: it has refused. */
-bool organism_state_enforce(struct organism_run *r);
+/** How many bytes a run may add now. */
+uint64_t organism_state_room(const struct organism_machine *m, struct mk_apply *a);
+/** Before the rule of an entry runs. */
+void organism_state_begin(struct organism_run *r, const struct mk_apply *a);
+/** Refuses a run whose changes alone could exhaust the members, and sets r->need. The caller then
+ * keeps no further values. */
+void organism_state_count(struct organism_run *r, const struct organism_change *change);
+/** After the rule: refuses a run that adds more than there is room for, and sets r->need. */
+void organism_state_enforce(struct organism_run *r, const struct mk_apply *a);
 
 #endif

@@ -107,11 +107,17 @@ static bool observe_has_case_share(const struct span *s, const struct span_seat 
            mk_cap_has_share(&cap, seat->n_cases, 1);
 }
 
+static bool observe_is_deferred(const struct span *s, const struct span_seat *seat)
+{
+    return s->rules.defers != NULL && s->rules.defers(s->inner, &seat->member.stable_id);
+}
+
 size_t span_allowance(const struct span *s, const struct span_seat *seat)
 {
     const struct span_activity *x = &seat->activity;
 
-    if (s->rules.holds != NULL && s->rules.holds(s->inner, &seat->member.stable_id))
+    if (observe_is_deferred(s, seat) ||
+        (s->rules.holds != NULL && s->rules.holds(s->inner, &seat->member.stable_id)))
         return 0;
     if (span_revision(s) == 0 || !observe_paced(s, seat))
         return SIZE_MAX;
@@ -137,13 +143,15 @@ static void observe_gap(struct span *s, struct mk_apply *a, const struct span_se
 {
     const struct span_missed gap = {&seat->member.stable_id, c->spec, after + 1, c->index - 1};
 
+    if (observe_reports_gaps(s, seat) && s->rules.missed != NULL &&
+        seat->member.role != SPAN_FABRIC)
+        s->rules.missed(s->inner, a, &gap);
+    if (observe_is_deferred(s, seat))
+        return;
     if (after > 0 || observe_reports_gaps(s, seat))
         s->progress.lost += gap.last - after;
-    if (!observe_reports_gaps(s, seat))
-        return;
-    span_missing_add(s, seat, c->spec, gap.first, gap.last);
-    if (s->rules.missed != NULL && seat->member.role != SPAN_FABRIC)
-        s->rules.missed(s->inner, a, &gap);
+    if (observe_reports_gaps(s, seat))
+        span_missing_add(s, seat, c->spec, gap.first, gap.last);
 }
 
 void span_report_unreadable(struct span *s, struct mk_apply *a, const struct mk_resolved *c)
@@ -162,7 +170,8 @@ void span_pass(struct span *s, struct mk_apply *a, const struct span_seat *seat,
         return;
     if (c->index - cursor->index > 1)
         observe_gap(s, a, seat, cursor->index, c);
-    *cursor = (struct span_cursor){c->index, c->pointer.commit, c->marker};
+    if (!observe_is_deferred(s, seat))
+        *cursor = (struct span_cursor){c->index, c->pointer.commit, c->marker};
 }
 
 static void observe_for_organism(struct span *s, struct mk_apply *a, struct span_seat *seat,
@@ -177,7 +186,7 @@ static void observe_for_organism(struct span *s, struct mk_apply *a, struct span
     else if ((rv == MK_ELIMIT && span_revision(s) > 0) ||
              (rv == 0 && !span_case_fold(s, a, mk_buf_bytes(&key), seat, d)))
         counts->flood++;
-    else
+    else if (!observe_is_deferred(s, seat))
         counts->taken++;
     if (counts->flood > flood && span_needs_every_commit(s, seat))
         span_missing_add(s, seat, d->commit->spec, d->commit->index, d->commit->index);
@@ -208,6 +217,7 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
                struct span_counts *counts)
 {
     const struct mk_resolved *c = d->commit;
+    const struct span_cursor last = *cursor;
 
     if (c->index <= cursor->index || cursor->retired) {
         counts->repeated++;
@@ -218,6 +228,8 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
     if (observe_loses_data(s, d) && !span_loss_agree(s, a, seat, cursor, c->index, through))
         return;
     span_pass(s, a, seat, cursor, c);
+    if (observe_is_deferred(s, seat))
+        return;
     seat->activity.heard = span_now(s);
     if (observe_for_frame(s, d))
         counts->taken++;
@@ -227,6 +239,8 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
         counts->unattested++;
     else
         observe_for_organism(s, a, seat, d, counts);
+    if (observe_is_deferred(s, seat)) /* a gap before it has been reported, and stays passed */
+        *cursor = c->index - last.index > 1 ? (struct span_cursor){c->index - 1, d->before} : last;
 }
 
 const void *span_value_of(const struct mk_resolved *c, struct mk_arena *arena)
@@ -268,6 +282,7 @@ static void observe_one(struct span *s, struct mk_apply *a, const struct observe
         return; /* it waits, like a commit beyond the allowance */
     for (size_t i = 0; i < d.n_signers; i++)
         signers[i] = e->certificate.signatures.v[i].peer;
+    d.before = e->before;
     d.value = span_value_of(&o->commit, mk_apply_arena(a));
     span_take(s, a, seat, cursor, &d, e->certificate.head.index, counts);
 }

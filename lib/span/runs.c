@@ -230,6 +230,7 @@ static void run_take(struct span *s, struct mk_apply *a, const struct running *r
         c.marker = run->marker && i + 1 == r->n;
         c.payload = run->items.v[i];
         if (mk_evidence_clock(r->cited, c.index, c.marker, c.payload, &c.pointer.clock) == 0) {
+            d.before = r->hashes[i];
             d.value = span_value_of(&c, mk_apply_arena(a));
             span_take(s, a, r->seat, r->cursor, &d, run->after + run->items.n, counts);
             cited = c.pointer;

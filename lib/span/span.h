@@ -184,6 +184,7 @@ struct span_datum {
     /** The stream's item, or the value that a map inserts, decoded. NULL: there is none, or it is
      * malformed. */
     const void *value;
+    struct mk_id before; /* the hash of the previous commit */
 };
 
 /** Commits of a member that will never be observed, since it no longer retains them. */
@@ -267,6 +268,9 @@ struct span_rules {
      * waits for SPAN_REVISION_GROWTH. May be NULL. */
     bool (*needs_growth)(const struct mk_machine *m, const struct span *s,
                          const struct mk_surface_spec *spec, struct mk_bytes payload);
+    /** As `holds`. If key() or missed() makes this true, that call has changed nothing else, and
+     * its commit or gap is offered again afterwards. May be NULL. */
+    bool (*defers)(const struct mk_machine *m, const struct mk_id *stable_id);
 };
 
 #define SPAN_REVISION_RUNS 3u   /* from which backlogs are observed whole, and gaps reported */

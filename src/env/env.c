@@ -36,6 +36,11 @@ struct mk_list *mk_env_sources(struct mk_env *e)
     return &e->sources;
 }
 
+unsigned *mk_env_growing(struct mk_env *e)
+{
+    return &e->growing;
+}
+
 const void *mk_env_this_thread(void)
 {
     static _Thread_local char mark;

@@ -113,6 +113,7 @@ struct mk_env {
     struct mk_list tasks;                          /* struct mk_task.node, in the order queued */
     struct mk_list copies, sources;                /* see shared.h */
     size_t credit;                                 /* see mk_env_credit() */
+    unsigned growing;                              /* see shared.h */
     bool dead;                                     /* see mk_env_is_dead() */
     bool has_node;                                 /* see mk_env_node_begin() */
     bool checks_invariants;                        /* see shared.h */

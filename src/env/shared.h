@@ -8,6 +8,9 @@
 struct mk_list *mk_env_copies(struct mk_env *e);
 /** The followers that others may subscribe to (reader/follow_share.c); lent likewise. */
 struct mk_list *mk_env_sources(struct mk_env *e);
+/** How many groups share the free memory and disk space (group/upkeep/capacity.h); lent likewise.
+ */
+unsigned *mk_env_growing(struct mk_env *e);
 /** The folder in which a user's programs keep shared state; it may not exist yet. NULL if the loop
  * has its own directory or is simulated, or if HOME is not the user's. Lent likewise. */
 const char *mk_env_user_state(const struct mk_env *e);

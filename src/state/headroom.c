@@ -83,23 +83,22 @@ bool mk_headroom_stops_growth(const struct mk_state *s)
     return headroom_cause(s) != NULL;
 }
 
+void mk_headroom_put_shortage(char out[MK_RULE_MAX], const struct mk_peer *member, bool of_disk)
+{
+    (void)snprintf(out, MK_RULE_MAX,
+                   "full: member %.16s is short of %s, " MK_PHRASE_LACKS_ROOM
+                   "; delete data, or ask its owner for more",
+                   MK_HEX(member), of_disk ? "disk space" : "memory");
+}
+
 bool mk_headroom_refusal(const struct mk_state *s, char out[MK_RULE_MAX])
 {
     const struct mk_peer *cause = headroom_cause(s);
 
-    if (cause == NULL)
-        return false;
-    snprintf(out, MK_RULE_MAX,
-             "full: member %.16s is short of %s, " MK_PHRASE_LACKS_ROOM
-             "; delete data, or ask its owner for more",
-             MK_HEX(cause),
-             mk_headroom_vote_of(s, cause) == MK_HEADROOM_SHORT_OF_DISK ? "disk space" : "memory");
-    return true;
-}
-
-bool mk_apply_lacks_room(const struct mk_apply *a, char ret_rule[MK_RULE_MAX])
-{
-    return mk_headroom_refusal(a->s, ret_rule);
+    if (cause != NULL)
+        mk_headroom_put_shortage(out, cause,
+                                 mk_headroom_vote_of(s, cause) == MK_HEADROOM_SHORT_OF_DISK);
+    return cause != NULL;
 }
 
 bool mk_headroom_restore(struct mk_state *s, struct mk_bytes votes)

@@ -26,6 +26,8 @@ enum mk_headroom_vote mk_headroom_vote_of(const struct mk_state *s, const struct
 bool mk_headroom_stops_growth(const struct mk_state *s);
 /** The same; out is then the refusal of a write that adds data. */
 bool mk_headroom_refusal(const struct mk_state *s, char out[MK_RULE_MAX]);
+/** The text of that refusal. */
+void mk_headroom_put_shortage(char out[MK_RULE_MAX], const struct mk_peer *member, bool of_disk);
 
 /** From the bytes of mk_state.room_votes. False: they are malformed. */
 bool mk_headroom_restore(struct mk_state *s, struct mk_bytes votes);

@@ -10,6 +10,7 @@
 #include "collections/versions.h"
 #include "state/readings.h"
 #include "state/revision.h"
+#include "state/capacity.h"
 #include "state/headroom.h"
 #include "state/state_int.h"
 
@@ -48,10 +49,12 @@
 #define IMAGE_STATEMENTS (1u << 27)
 /* Set there if Simplex orders the log. */
 #define IMAGE_UNTRUSTED (1u << 28)
+/* Set there once a member has stated its capacity. The statements come directly after the votes. */
+#define IMAGE_CAPACITIES (1u << 29)
 #define IMAGE_FLAGS                                                                           \
     ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED |  \
      IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN | IMAGE_ERASED | IMAGE_ACCESS | IMAGE_STATEMENTS | \
-     IMAGE_UNTRUSTED)
+     IMAGE_UNTRUSTED | IMAGE_CAPACITIES)
 #define IMAGE_SEALED_TAG "mosaik.state.sealed.v1"
 
 static void image_put_part(struct mk_buf *out, struct mk_bytes part)
@@ -89,6 +92,7 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
                                   (s->ancestry.steps.n > 0 ? IMAGE_CARRIED : 0) |
                                   (s->retirement.fixed.n > 0 ? IMAGE_FIXED : 0) |
                                   (s->room_votes.n > 0 ? IMAGE_ROOM : 0) |
+                                  (s->capacities.n > 0 ? IMAGE_CAPACITIES : 0) |
                                   (mk_state_log_is_untrusted(s) ? IMAGE_UNTRUSTED : 0) |
                                   (s->surfaces.lean ? IMAGE_LEAN : 0) |
                                   (s->access.version > 0 ? IMAGE_ACCESS : 0) |
@@ -127,6 +131,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
         image_put_part(out, mk_buf_bytes(&s->retirement.fixed));
     if (s->room_votes.n > 0)
         image_put_part(out, mk_buf_bytes(&s->room_votes));
+    if (s->capacities.n > 0)
+        image_put_part(out, mk_buf_bytes(&s->capacities));
     if (s->surfaces.erased_at != 0)
         image_put_erasures(s, out);
     mk_buf_put_u64le(out, mk_surfaces_live(&s->surfaces));
@@ -576,11 +582,21 @@ static bool image_get_carry(struct mk_state *s, struct mk_reader *in, uint64_t f
     return mk_ancestry_restore(s, ancestry) == 0;
 }
 
+static bool image_get_room(struct mk_state *s, struct mk_reader *in, uint64_t flags)
+{
+    struct mk_bytes votes = {0}, capacities = {0};
+
+    if (((flags & IMAGE_ROOM) != 0 && (votes = image_get_part(in)).n == 0) ||
+        ((flags & IMAGE_CAPACITIES) != 0 && (capacities = image_get_part(in)).n == 0))
+        return false;
+    return mk_headroom_restore(s, votes) && mk_capacity_restore(s, capacities);
+}
+
 static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t flags,
                              struct heads *heads)
 {
     const bool sealed = (flags & IMAGE_SEALED) != 0;
-    struct mk_bytes founding, changes = {0}, handovers = {0}, corrections = {0}, votes = {0};
+    struct mk_bytes founding, changes = {0}, handovers = {0}, corrections = {0};
 
     if (!sealed && mk_trust_tolerates_liars(&s->trust, s->first.epoch))
         return MK_EMALFORMED;
@@ -616,8 +632,7 @@ static int image_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t 
     if (mk_handovers_restore(s, handovers) != 0 || !mk_readings_restore(s, corrections) ||
         !image_get_carry(s, in, flags))
         return MK_EMALFORMED;
-    if (((flags & IMAGE_ROOM) != 0 && (votes = image_get_part(in)).n == 0) ||
-        !mk_headroom_restore(s, votes))
+    if (!image_get_room(s, in, flags))
         return MK_EMALFORMED;
     if ((flags & IMAGE_ERASED) != 0 &&
         (s->level < MK_PROTOCOL_ERASURE ||

@@ -17,6 +17,7 @@
 #include "collections/certificate.h"
 #include "state/readings.h"
 #include "state/revision.h"
+#include "state/capacity.h"
 #include "state/headroom.h"
 #include "state/state_int.h"
 #include "state/writes.h"
@@ -73,6 +74,7 @@ void mk_state_free(struct mk_state *s)
     s->machine->ops->free(s->machine);
     mk_buf_done(&s->corrections);
     mk_buf_done(&s->room_votes);
+    mk_buf_done(&s->capacities);
     mk_buf_done(&s->outcome);
     mk_buf_done(&s->apply.refs);
     mk_buf_done(&s->apply.answer);
@@ -231,7 +233,8 @@ void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_appl
         rv = state_refuse_retired(a);
     else if (mk_state_bars(s, &x->sender))
         rv = mk_refuse(a, MK_ACCESS_UNLISTED);
-    else if (mk_headroom_take_vote(s, &x->sender, x->command))
+    else if (mk_headroom_take_vote(s, &x->sender, x->command) ||
+             mk_capacity_take(s, &x->sender, x->command))
         rv = 0;
     else
         rv = s->machine->ops->apply(s->machine, a, x->command);

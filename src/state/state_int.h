@@ -68,6 +68,8 @@ struct mk_state {
     uint64_t last_ms[MK_ROSTER_MAX]; /* in roster order */
     struct mk_buf corrections;       /* readings.c */
     struct mk_buf room_votes;        /* headroom.c */
+    struct mk_buf capacities;        /* capacity.c */
+    uint64_t machine_bytes;          /* room.c; not replicated */
     /* rosters.c */
     uint64_t seats[MK_ROSTER_MAX]; /* Raft ids, in roster order; 0: none yet */
     bool changing;                 /* the change to roster is not certified yet: */

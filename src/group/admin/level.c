@@ -21,6 +21,7 @@
 #include "group/core/wake.h"
 #include "group/roster/reserved.h"
 #include "group/roster/unlisted.h"
+#include "state/headroom.h"
 #include "state/skips.h"
 #include "state/statements.h"
 
@@ -55,7 +56,10 @@ static uint16_t level_automatic(const struct mk_group *g)
 
     if (mk_state_log_is_untrusted(g->st))
         return (uint16_t)mk_min(known.newest, mk_state_common_level(g->st));
-    return mk_state_skips_observed(g->st) ? known.newest : mk_protocols_automatic(known);
+    /* A vote shows that another member may need to state its capacity. */
+    if (mk_state_skips_observed(g->st) || g->headroom.shares || mk_headroom_has_votes(g->st))
+        return known.newest;
+    return mk_protocols_automatic(known);
 }
 
 int mk_level_can_enter(const struct mk_group *g, uint16_t wanted, const char *purpose,

@@ -50,7 +50,12 @@ bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
                  "member %.16s is short of disk space (%" PRIu64 " MiB free, %" PRIu64
                  " needed for its next snapshot and its log): free some, or delete data",
                  self, m->disk_free >> 20, mk_headroom_disk_needed(g) >> 20);
-    return g->headroom.lacks_memory || g->headroom.lacks_disk;
+    else if (g->headroom.over_budget)
+        snprintf(out, MK_REASON_MAX, "member %.16s is over its budget of %" PRIu64 " MiB%s", self,
+                 g->headroom.budget >> 20,
+                 g->headroom.has_left ? " and has stopped following the others: raise the budget"
+                                      : ": raise it, or delete data");
+    return g->headroom.lacks_memory || g->headroom.lacks_disk || g->headroom.over_budget;
 }
 
 static bool full_disk_lacks_fetched(const struct mk_group *g)

@@ -32,6 +32,7 @@
 #include "group/snapshots/snapshots.h"
 #include "group/transport/hub.h"
 #include "group/transport/transport.h"
+#include "group/upkeep/capacity.h"
 #include "group/upkeep/purge.h"
 #include "group/upkeep/warning.h"
 #include "state/retirement.h"
@@ -495,6 +496,7 @@ void mk_group_close(struct mk_group *g)
     group_close_parts(g);
     mk_diverged_close(g);
     mk_carry_close(g);
+    mk_capacity_close(g);
     mk_turn_close(g);
     mk_state_free(g->st);
     mk_arena_done(&g->mem);

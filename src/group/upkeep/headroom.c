@@ -6,19 +6,21 @@
 #include "group/core/room.h"
 #include "group/core/wake.h"
 #include "group/snapshots/snapshots.h"
+#include "group/upkeep/capacity.h"
 #include "state/headroom.h"
 #include "state/retirement.h"
+#include "state/room.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 #define MEASURE_NS MK_S
-#define MEASURE_BYTES (256u << 10) /* of applied entries */
+#define MEASURE_BYTES (256u << 10) /* of applied entries, or of growth */
+#define DELETED_BYTES (4u << 20)   /* are worth a snapshot, near the capacity */
 #define VOTE_PAUSE_NS (100 * MK_MS)
+#define RESTATE_PAUSE_NS (5 * MK_MS) /* a fast writer must not use up a share meanwhile */
 
-/* Percentages of the memory that the process can have. The rest takes the writes that are under
- * way, and the copies that a snapshot causes. */
-#define SHORT_PERCENT 75u
+/* As MK_SHORT_PERCENT. */
 #define RECOVERED_PERCENT 70u
 #define LEAVE_PERCENT 90u
 
@@ -43,33 +45,48 @@ static void headroom_drop_deleted(struct mk_group *g)
 {
     struct mk_headroom_part *r = &g->headroom;
     const uint64_t bytes = mk_surfaces_bytes(mk_state_surfaces(g->st));
+    const bool was_near =
+        r->shares && r->most_bytes > mk_max(r->capacity.holds / 2, bytes + DELETED_BYTES);
 
     r->most_bytes = mk_max(r->most_bytes, bytes);
-    if ((r->lacks_memory || r->lacks_disk) && bytes < r->most_bytes - r->most_bytes / 8) {
+    if ((r->lacks_memory || r->lacks_disk || was_near) &&
+        bytes < r->most_bytes - r->most_bytes / 8) {
         r->most_bytes = bytes;
         mk_snap_again(g);
     }
 }
 
-static void headroom_measure(struct mk_group *g)
+static void headroom_measure(struct mk_group *g, uint64_t size)
 {
     struct mk_headroom_part *r = &g->headroom;
     const bool lacked_memory = r->lacks_memory, lacked_disk = r->lacks_disk;
+    const bool was_over = r->over_budget;
 
     r->measured = mk_env_headroom(g->env);
     r->due_ns = mk_now(g->env) + MEASURE_NS;
     r->applied_bytes = 0;
     r->lacks_memory =
-        headroom_memory_is_over(&r->measured, lacked_memory ? RECOVERED_PERCENT : SHORT_PERCENT);
+        headroom_memory_is_over(&r->measured, lacked_memory ? RECOVERED_PERCENT : MK_SHORT_PERCENT);
     r->lacks_disk = headroom_disk_is_short(g);
+    r->over_budget = r->budget != 0 && size > r->budget;
+    r->outgrows_budget = was_over && size > r->size;
+    r->size = size;
     headroom_drop_deleted(g);
-    if (r->lacks_memory != lacked_memory || r->lacks_disk != lacked_disk)
+    if (r->lacks_memory != lacked_memory || r->lacks_disk != lacked_disk ||
+        r->over_budget != was_over)
         mk_group_changed(g);
 }
 
 void mk_headroom_measure_soon(struct mk_group *g)
 {
     g->headroom.due_ns = mk_min(g->headroom.due_ns, mk_now(g->env));
+}
+
+void mk_headroom_set_budget(struct mk_group *g, uint64_t bytes)
+{
+    g->headroom.budget = bytes;
+    mk_headroom_measure_soon(g);
+    mk_group_wake(g);
 }
 
 void mk_headroom_applied(struct mk_group *g, size_t bytes)
@@ -111,7 +128,7 @@ static enum mk_headroom_vote headroom_wanted_vote(const struct mk_group *g)
 {
     struct headroom_count others;
 
-    if (g->headroom.lacks_memory)
+    if (g->headroom.lacks_memory || g->headroom.over_budget)
         return MK_HEADROOM_SHORT_OF_MEMORY;
     if (g->headroom.lacks_disk)
         return MK_HEADROOM_SHORT_OF_DISK;
@@ -129,9 +146,9 @@ static enum mk_headroom_vote headroom_own_vote(const struct mk_group *g)
 
 static bool headroom_owes_vote(const struct mk_group *g)
 {
-    return headroom_wanted_vote(g) != headroom_own_vote(g) && g->headroom.submit.impl == NULL &&
-           mk_state_level(g->st) >= MK_PROTOCOL_ROOM && !mk_state_retired(g->st) &&
-           mk_roster_has(mk_state_roster(g->st), mk_net_self(g->net)) &&
+    return (g->headroom.owes_capacity || headroom_wanted_vote(g) != headroom_own_vote(g)) &&
+           g->headroom.submit.impl == NULL && mk_state_level(g->st) >= MK_PROTOCOL_ROOM &&
+           !mk_state_retired(g->st) && mk_roster_has(mk_state_roster(g->st), mk_net_self(g->net)) &&
            mk_order_is(g, MK_ORDER_AVAILABLE) && !mk_store_is_blocked(g->store) &&
            !g->headroom.has_left;
 }
@@ -141,9 +158,8 @@ static void headroom_voted(struct mk_submit *s, int status, const struct mk_outc
 {
     struct mk_group *g = mk_container_of(s, struct mk_group, headroom.submit);
 
-    (void)status;
     (void)outcome;
-    g->headroom.vote_ns = mk_now(g->env) + VOTE_PAUSE_NS;
+    g->headroom.vote_ns = mk_now(g->env) + (status == 0 ? RESTATE_PAUSE_NS : VOTE_PAUSE_NS);
     if (g->life.state != MK_GROUP_FAILED)
         mk_group_changed(g);
 }
@@ -154,7 +170,10 @@ static void headroom_vote(struct mk_group *g)
     uint64_t session;
 
     mk_entropy(g->env, &session, sizeof session);
-    mk_headroom_vote_put(&command, headroom_wanted_vote(g));
+    if (headroom_wanted_vote(g) != headroom_own_vote(g))
+        mk_headroom_vote_put(&command, headroom_wanted_vote(g));
+    else
+        mk_capacity_put(&command, &g->headroom.capacity);
     g->headroom.submit = (struct mk_submit){.cb = headroom_voted};
     g->headroom.vote_ns = mk_now(g->env) + VOTE_PAUSE_NS;
     (void)mk_group_submit(g, &g->headroom.submit, session, 1, mk_buf_bytes(&command));
@@ -168,8 +187,9 @@ static bool headroom_must_leave(const struct mk_group *g)
     struct headroom_count others;
 
     if (g->headroom.has_left)
-        return g->headroom.lacks_memory;
-    if (!headroom_memory_is_over(&g->headroom.measured, LEAVE_PERCENT) ||
+        return g->headroom.lacks_memory || g->headroom.over_budget;
+    if ((!headroom_memory_is_over(&g->headroom.measured, LEAVE_PERCENT) &&
+         !g->headroom.outgrows_budget) ||
         headroom_own_vote(g) != MK_HEADROOM_SHORT_OF_MEMORY || mk_headroom_stops_growth(g->st))
         return false;
     others = headroom_count_others(g);
@@ -178,8 +198,12 @@ static bool headroom_must_leave(const struct mk_group *g)
 
 void mk_headroom_turn(struct mk_group *g)
 {
-    if (mk_now(g->env) >= g->headroom.due_ns || g->headroom.applied_bytes >= MEASURE_BYTES)
-        headroom_measure(g);
+    const uint64_t size = mk_state_room(g->st).size, before = g->headroom.size;
+
+    if (mk_now(g->env) >= g->headroom.due_ns || g->headroom.applied_bytes >= MEASURE_BYTES ||
+        mk_max(size, before) - mk_min(size, before) >= MEASURE_BYTES)
+        headroom_measure(g, size);
+    mk_capacity_plan(g);
     if (headroom_must_leave(g) != g->headroom.has_left) {
         g->headroom.has_left = !g->headroom.has_left;
         mk_group_changed(g);

@@ -1,7 +1,8 @@
 /* headroom.h - a member watches its memory and disk, so that writes are refused before either is
  * full.
  *
- * One that is short votes to stop growth (state/headroom.h), and keeps a short log. The others
+ * It states how large a state it can hold (capacity.h). Other things use memory and disk too, so
+ * one that is short votes to stop growth (state/headroom.h), and keeps a short log. The others
  * agree once too few of them have room. If they can go on without it, they do. It then leaves them
  * shortly before its memory is used up, as a member with a full disk does. */
 #ifndef GROUP_HEADROOM_H
@@ -13,6 +14,8 @@ void mk_headroom_turn(struct mk_group *g);
 uint64_t mk_headroom_deadline(const struct mk_group *g);
 /** Measures in this turn, so that the next vote does not rest on an outdated figure. */
 void mk_headroom_measure_soon(struct mk_group *g);
+/** The largest state that the owner allows; 0: any that fits. */
+void mk_headroom_set_budget(struct mk_group *g, uint64_t bytes);
 /** An entry of so many bytes was applied. */
 void mk_headroom_applied(struct mk_group *g, size_t bytes);
 

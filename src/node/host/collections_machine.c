@@ -13,6 +13,7 @@
 #include "collections/transact.h"
 #include "state/state_int.h"
 #include <internal/apply.h>
+#include <internal/room.h>
 #include <mosaik/cap.h>
 #include <mosaik/distrust.h>
 #include <mosaik/erasure.h>
@@ -42,9 +43,8 @@ struct command {
     struct mk_lease_quota quota;
     struct mk_stage_rule rule;
     struct mk_trie before; /* of collections_fork() */
-    bool lacks_room;
-    char no_room[MK_RULE_MAX];
-    uint64_t size; /* before the command, if it lacks room */
+    struct mk_room room;   /* before the command */
+    uint64_t size;         /* of the maps, likewise */
 };
 
 static struct collections *collections_of(const struct mk_machine *m)
@@ -166,7 +166,7 @@ static void collections_record(struct mk_machine *m, const struct mk_apply *a,
     mk_trie_done(before);
 }
 
-/* Streams drop their oldest items, so they do not count. */
+/* Streams drop their oldest items, so their writes are never refused. */
 static uint64_t collections_size(const struct mk_surfaces *s)
 {
     uint64_t size = 0;
@@ -181,8 +181,12 @@ static int collections_admit_stage(struct mk_stage_rule *r, struct mk_stage *st)
 {
     const struct command *c = mk_container_of(r, struct command, rule);
 
-    if (c->lacks_room && collections_size(c->surfaces) > c->size)
-        return mk_fault(c->fault, MK_EREFUSED, "%s", c->no_room);
+    if (mk_sub_sat(collections_size(c->surfaces), c->size) > c->room.left) {
+        char rule[MK_RULE_MAX];
+
+        mk_apply_room_refusal(c->a, &c->room, rule);
+        return mk_fault(c->fault, MK_EREFUSED, "%s", rule);
+    }
     if (!collections_has_authors(&c->all->machine))
         return 0;
     return mk_authored_admit(&c->all->authored, &c->before, st, c->a->sender);
@@ -577,9 +581,8 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
                         .before = collections_fork(m, a)};
     int rv;
 
-    c.lacks_room = mk_apply_lacks_room(a, c.no_room);
-    if (c.lacks_room)
-        c.size = collections_size(c.surfaces);
+    c.room = mk_apply_room(a, 0);
+    c.size = collections_size(c.surfaces);
     if (!c.surfaces->versioned && a->s->level >= MK_PROTOCOL_TRANSACTIONS)
         collections_start_versions(c.surfaces);
     if (collections_take_prefix(m, &command, MK_AUTHORED_ARCHIVED_PREFIX))

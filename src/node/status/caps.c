@@ -1,9 +1,26 @@
 /* caps.c - see caps.h. */
 #include "node/caps.h"
 
+#include "group/parts/parts.h"
 #include "node/node.h"
+#include "state/room.h"
 
 #include <inttypes.h>
+
+/* The limit rises with the state while the members have room, so only a budget, or a limit that is
+ * near, tells anything. */
+static void caps_put_size(struct mk_caps *io, const struct mk_group *g)
+{
+    const struct mk_room room = mk_state_room(g->st);
+
+    if (io->n < MK_CAPS_MAX && room.limit != UINT64_MAX &&
+        (g->headroom.budget != 0 || room.size > room.limit / 2))
+        mk_caps_put(
+            io,
+            (struct mk_cap){
+                "size_bytes", room.size, room.limit,
+                .remedy = "delete data, or ask the owners for more memory, disk space or budget"});
+}
 
 /* A replica does not run the machine, so it has only its driver's caps. */
 static void caps_of(struct mk_caps *ret, const struct mk_host *h)
@@ -13,6 +30,8 @@ static void caps_of(struct mk_caps *ret, const struct mk_host *h)
         mk_machine_caps(h->machine, mk_group_surfaces(h->group), ret);
     if (h->driver != NULL && h->driver->ops->caps != NULL)
         h->driver->ops->caps(h->driver, ret);
+    if (h->mirror == NULL)
+        caps_put_size(ret, h->group);
 }
 
 static json_int_t caps_integer(uint64_t n)

@@ -21,7 +21,7 @@
 #include "node/node.h"
 #include "node/skips.h"
 #include "node/status.h"
-#include "state/headroom.h"
+#include "state/room.h"
 #include "state/retirement.h"
 
 #include <internal/tolerance.h>
@@ -392,7 +392,7 @@ static json_t *status_component_of(const struct mk_host *h)
         json_object_set_new(o, "disk", json_string(room == MK_DISK_FULL ? "full" : "blocked"));
     if (mk_headroom_explain(h->group, warning))
         json_object_set_new(o, "lacks_room", json_string(warning));
-    if (mk_headroom_refusal(h->group->st, refusal))
+    if (mk_state_is_full(h->group->st, refusal))
         json_object_set_new(o, "refuses_growth", json_string(refusal));
     mk_stall_put_status(o, h);
     mk_json_u64(o, "clock_ms", mk_time_own_ms(h->group));
