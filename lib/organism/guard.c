@@ -9,9 +9,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-/* A rule of several seconds passes, and a committee that meets an endless one serves again within
- * half a minute. */
-#define GUARD_TIME_MS 15000u
 #define GUARD_QUERY_MS 4000u
 #define GUARD_MEMORY_MIB 1024u
 #define GUARD_HOST_SHARE 4u /* by default a rule gets at most a quarter of the host's memory */
@@ -19,7 +16,7 @@
 #define GUARD_LAST_FACTOR 100u
 #define GUARD_COMPLETED_FUEL 1000u /* times a WebAssembly module's fuel */
 
-static struct coa_rule_limits guard_limits = {GUARD_TIME_MS, GUARD_QUERY_MS, GUARD_MEMORY_MIB};
+static struct coa_rule_limits guard_limits = {ORGANISM_TIME_MS, GUARD_QUERY_MS, GUARD_MEMORY_MIB};
 
 uint32_t organism_guard_query_ms(void)
 {
@@ -73,7 +70,7 @@ void organism_guard_set_limits(const struct coa_rule_limits *limits)
     const uint64_t share_mib = (mk_guard_host_memory() >> 20) / GUARD_HOST_SHARE;
 
     guard_limits = (struct coa_rule_limits){
-        limits->time_ms != 0 ? limits->time_ms : GUARD_TIME_MS,
+        limits->time_ms != 0 ? limits->time_ms : ORGANISM_TIME_MS,
         limits->query_ms != 0 ? limits->query_ms : GUARD_QUERY_MS,
         limits->memory_mib != 0 ? limits->memory_mib
                                 : (uint32_t)mk_min(GUARD_MEMORY_MIB, share_mib)};

@@ -11,6 +11,9 @@
 
 #include <internal/guard.h>
 
+/* The default time_ms. A rule of several seconds passes, and a committee that meets an endless one
+ * serves again within half a minute. */
+#define ORGANISM_TIME_MS 15000u
 #define ORGANISM_OUT_OF_STACK "it overflowed the stack"
 #define ORGANISM_OUT_OF_MEMORY "it ran out of memory"
 

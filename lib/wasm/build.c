@@ -100,10 +100,13 @@ static int build_from(struct mk_buf *out, struct wasm_module *m, const struct wa
 
     if (rv == 0) {
         const struct mk_bytes memory = MK_BYTES(instance.memory.base, instance.memory.size);
-        const struct wasm_manifest manifest = {
-            WASM_ABI_VERSION,        recording.definition,
-            build_limits(b->limits), mk_str_of(b->language),
-            mk_str_of(b->compiler),  {m->is_interpreter, {m->id.hash, m->id.size}}};
+        const struct wasm_manifest manifest = {b->fixed_fuel ? WASM_ABI_FIXED_FUEL
+                                                             : WASM_ABI_VERSION,
+                                               recording.definition,
+                                               build_limits(b->limits),
+                                               mk_str_of(b->language),
+                                               mk_str_of(b->compiler),
+                                               {m->is_interpreter, {m->id.hash, m->id.size}}};
 
         if (m->is_interpreter)
             wasm_put_image(&image, memory);

@@ -101,6 +101,7 @@ static void chain_run(struct organism_run *r, struct wasm_loaded *m)
                           factor > 1};
     uint64_t allowed;
 
+    c.host.fixed_fuel = wasm_has_fixed_fuel(&m->shown.manifest);
     c.host.slots[WASM_SLOT_INPUT] = r->input;
     c.host.slots[WASM_SLOT_CONTENT] = chain_content(r, m);
     chain_conclude(r, &c, chain_call(&c, m), limit);

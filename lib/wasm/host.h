@@ -40,6 +40,7 @@ struct wasm_host {
     uint64_t fuel;   /* that is left */
     uint64_t earned; /* by scanning, without the factor */
     uint32_t factor; /* for what it earns */
+    bool fixed_fuel; /* it earns nothing */
     enum wasm_stop stop;
     struct mk_bytes slots[WASM_SLOT_ERROR + 1];
     struct mk_buf value, answer;

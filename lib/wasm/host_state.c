@@ -5,9 +5,6 @@
 
 #include <string.h>
 
-/* What a scan earns for each stored entry. Python needs far more than C. */
-#define STATE_SCAN_FUEL 1000000u
-#define STATE_SCAN_FUEL_PER_BYTE 1000u
 /* Each change of a timer moves a sorted table, after the run and so without a time limit. */
 #define STATE_SET_TIMERS_MAX (2 * ORGANISM_TIMERS_MAX)
 
@@ -57,11 +54,11 @@ static uint64_t state_get(struct wasm_host *h, const struct wasm_argument *a)
 /* As with time (organism/run.c), only as many entries as are stored earn anything. */
 static uint64_t state_scanned(struct wasm_host *h, struct mk_bytes key, struct mk_bytes value)
 {
-    const uint64_t fuel = STATE_SCAN_FUEL + STATE_SCAN_FUEL_PER_BYTE * (key.n + value.n);
+    const uint64_t fuel = WASM_SCAN_FUEL + WASM_SCAN_FUEL_PER_BYTE * (key.n + value.n);
 
     h->slots[WASM_SLOT_KEY] = key;
     h->slots[WASM_SLOT_VALUE] = value;
-    if (h->run->scanned <= h->run->stored) {
+    if (!h->fixed_fuel && h->run->scanned <= h->run->stored) {
         h->earned += fuel;
         h->fuel = mk_add_sat(h->fuel, fuel * h->factor);
     }

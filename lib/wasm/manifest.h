@@ -8,9 +8,16 @@
 #define WASM_MANIFEST_SECTION "coalition.manifest"
 #define WASM_MANIFEST_MAX (512u << 10)
 
+/* The `abi` of a module that promises a fixed limit: as WASM_ABI_VERSION, but reading entries earns
+ * no fuel. Release 0.5.0 would not keep that promise, and refuses such a module. */
+#define WASM_ABI_FIXED_FUEL 2u
+
 #define WASM_FUEL_DEFAULT 100000000ull
 #define WASM_FUEL_MIN 1000000ull
 #define WASM_FUEL_MAX 10000000000ull
+/* What a scan earns for each stored entry. Python needs far more than C. */
+#define WASM_SCAN_FUEL 1000000u
+#define WASM_SCAN_FUEL_PER_BYTE 1000u
 #define WASM_MEMORY_MIB_DEFAULT 64u
 #define WASM_MEMORY_MIB_MAX 1024u
 #define WASM_STATE_MIB_DEFAULT 256u
@@ -76,12 +83,17 @@ MK_OPTION_DECLARE(wasm_opt_file, wasm_file)
 
 /** Nobody has verified `language` and `compiler`. They tell a host how to repeat the build. */
 #define WASM_MANIFEST_TABLE(F, S)                       \
-    F(S, mk_u16, abi) /* WASM_ABI_VERSION */            \
+    F(S, mk_u16, abi) /* WASM_ABI_... */                \
     F(S, wasm_definition, definition)                   \
     F(S, wasm_limits, limits)                           \
     F(S, mk_name, language) /* "c", "rust", "python" */ \
     F(S, mk_name, compiler) /* "zig 0.15.2" */          \
     F(S, wasm_opt_file, interpreter)
 MK_STRUCT_DECLARE(wasm_manifest, WASM_MANIFEST_TABLE)
+
+static inline bool wasm_has_fixed_fuel(const struct wasm_manifest *m)
+{
+    return m->abi == WASM_ABI_FIXED_FUEL;
+}
 
 #endif

@@ -165,7 +165,7 @@ static int module_read_manifest(struct wasm_loaded *m, struct mk_fault *reterr)
     if (bytes.p == NULL)
         return mk_fault(reterr, MK_EMALFORMED,
                         "it has no manifest; make it with `coalition build`");
-    if (abi > WASM_ABI_VERSION)
+    if (abi > WASM_ABI_FIXED_FUEL)
         return mk_fault(reterr, MK_ENOTSUP,
                         "it was built for a later release; upgrade this program");
     if (bytes.n > WASM_MANIFEST_MAX)

@@ -105,6 +105,7 @@ struct wasm_build {
     bool (*file)(void *arg, struct mk_buf *out, struct mk_str name);
     void *arg;
     struct mk_buf *log; /* gets up to 1 MiB of the import log(), unfiltered. May be NULL. */
+    bool fixed_fuel;
 };
 
 /** Runs describe() of a compiler's output, and appends the sealed module to out. It drops other

@@ -142,6 +142,14 @@ def check(folder):
     write(project, 'coalition-build.toml', 'memory_mib = 8\nfuel = 2000000\n')
     assert differences(project, built['hash']) == (True, [])
 
+    fixed = build(project, '-o', Path(folder, 'fixed.wasm'), '--fixed-fuel')
+    assert fixed['fixed_fuel'] and 'fixed_fuel' not in built
+    assert differences(project, Path(folder, 'fixed.wasm')) == (False, ['limits'])
+    write(project, 'coalition-build.toml', 'memory_mib = 8\nfuel = 2000000\nfixed_fuel = true\n')
+    assert differences(project, fixed['hash']) == (True, [])
+    assert differences(project, module) == (False, ['limits'])
+    write(project, 'coalition-build.toml', 'memory_mib = 8\nfuel = 2000000\n')
+
     original = module.read_bytes()
     for old, new, expected in [(b'zig 0.', b'zig 9.', (True, ['compiler'])),
                                (b'over the limit', b'over the LIMIT', (False, ['code'])),

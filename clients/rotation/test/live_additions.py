@@ -118,7 +118,8 @@ def module() -> None:
     proposal = propose(words)
     assert 'poll will NOT run' in agree('north', proposal)
     for owner in 'north', 'south':
-        assert 'would run this WebAssembly module' in checked('host', 'agree', owner, proposal, '--program', 'poll.wasm')
+        shown = checked('host', 'agree', owner, proposal, '--program', 'poll.wasm')
+        assert all(part in shown for part in ('would run this WebAssembly module', 'fuel is not fixed', 'up to 15 s')), shown
     checked('rotate', *words, *WAIT)
     assert checked('call', 'poll.toml', 'add', *AS_EAST).strip() == '3'
 

@@ -339,20 +339,36 @@ static void nan_is_canonical(void **state)
                          0x7f);
 }
 
+/* The first call stores 100 entries. Later ones spend about half a million on each. */
+static const char guests_scan[] = "(if (i64.eqz (call $count " C(
+    1) "))"
+       "(then" REPEAT(
+           100, "(i32.store8 " C(8) "(local.get $i)) (call $set " C(1) C(8) C(1) C(8)
+                    C(1) ")") ")"
+                              "(else (loop $scan (if (call $range_step " C(1) C(16) C(4)
+                                  C(32) ") (then"
+                                        "(local.set $i " C(0) ")" REPEAT(60000, "")
+                                            ANSWER("(i32.load8_u " C(32) ")") "(br $scan))))))";
+
+static void a_scan_earns_nothing_with_fixed_fuel(void **state)
+{
+    struct wasm_manifest manifest = bed_manifest();
+    struct wasm_module *m = NULL;
+    struct coa_test *t;
+
+    (void)state;
+    manifest.abi = WASM_ABI_FIXED_FUEL;
+    assert_int_equal(bed_seal(&m, bed_text(NULL, guests_scan), &manifest), 0);
+    t = bed_start(m);
+    assert_int_equal(bed_run(t, BED_TRY), 0);
+    assert_true(bed_run(t, BED_TRY) < 0);
+    BED_SAYS("out of fuel");
+    bed_close(t);
+}
+
 static void a_scan_earns_fuel_except_in_a_query(void **state)
 {
-    /* The first call stores 100 entries. Later ones spend about half a million on each. */
-    struct coa_test *t = bed_open(
-        NULL,
-        "(if (i64.eqz (call $count " C(
-            1) "))"
-               "(then" REPEAT(
-                   100, "(i32.store8 " C(8) "(local.get $i)) (call $set " C(1) C(8) C(1) C(8)
-                            C(1) ")") ")"
-                                      "(else (loop $scan (if (call $range_step " C(1) C(16) C(4)
-                                          C(32) ") (then"
-                                                "(local.set $i " C(0) ")" REPEAT(60000, "") ANSWER(
-                                                    "(i32.load8_u " C(32) ")") "(br $scan))))))");
+    struct coa_test *t = bed_open(NULL, guests_scan);
 
     (void)state;
     assert_int_equal(bed_run(t, BED_TRY), 0);
@@ -459,6 +475,7 @@ int main(void)
         cmocka_unit_test(values_are_converted_or_rejected),
         cmocka_unit_test(a_digest_cannot_be_blown_up),
         cmocka_unit_test(nan_is_canonical),
+        cmocka_unit_test(a_scan_earns_nothing_with_fixed_fuel),
         cmocka_unit_test(a_scan_earns_fuel_except_in_a_query),
         cmocka_unit_test(each_timer_of_an_entry_has_its_own_fuel),
         cmocka_unit_test(start_has_limits_too),

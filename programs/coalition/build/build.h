@@ -26,6 +26,7 @@ MK_SEQ_DECLARE(build_names, mk_name)
     F(S, mk_text, language)                                                  \
     F(S, mk_text, type) /* which organism, if the source defines several */  \
     F(S, mk_u64, fuel)                                                       \
+    F(S, mk_bool, fixed_fuel)                                                \
     F(S, mk_u64, memory_mib)                                                 \
     F(S, mk_u64, state_mib)                                                  \
     F(S, mk_u64, stack_kib)                                                  \

@@ -10,7 +10,7 @@
 struct build_options {
     const char *output, *check, *language, *type;
     uint64_t fuel, memory_mib, state_mib;
-    bool show;
+    bool show, fixed_fuel;
 };
 
 static int build_show(const char *path, bool json)
@@ -67,6 +67,10 @@ static const char *build_override(struct build *b, const struct build_options *o
     build_override_number(&lines, &b->settings.fuel, "fuel", o->fuel);
     build_override_number(&lines, &b->settings.memory_mib, "memory_mib", o->memory_mib);
     build_override_number(&lines, &b->settings.state_mib, "state_mib", o->state_mib);
+    if (o->fixed_fuel && !b->settings.fixed_fuel) {
+        b->settings.fixed_fuel = true;
+        mk_buf_put_str(&lines, "    fixed_fuel = true\n");
+    }
     return mk_arena_keep(&b->arena, &lines).p;
 }
 
@@ -208,6 +212,8 @@ int cmd_build(int argc, char **argv)
         {"fuel", 0, "N",
          "Limit each rule to about N instructions (default: 100000000; for Python, 1000000000)",
          .number = &o.fuel, .min = WASM_FUEL_MIN, .max = WASM_FUEL_MAX},
+        {"fixed-fuel", 0, NULL, "Give a rule no extra fuel for the entries that it iterates over",
+         .given = &o.fixed_fuel},
         {"memory-mib", 0, "N", "Limit a rule's memory (default: 64)", .number = &o.memory_mib,
          .min = 1, .max = WASM_MEMORY_MIB_MAX},
         {"state-mib", 0, "N", "Limit the organism's state (default: 256)", .number = &o.state_mib,

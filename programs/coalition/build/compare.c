@@ -44,7 +44,8 @@ static void compare_parts(bool differs[COMPARE_PARTS], const struct wasm_module 
         !compare_values(&wasm_definition_type, &a->definition, &b->definition);
     differs[COMPARE_INTERPRETER] =
         !compare_values(&wasm_opt_file_type, &a->interpreter, &b->interpreter);
-    differs[COMPARE_LIMITS] = !compare_values(&wasm_limits_type, &a->limits, &b->limits);
+    differs[COMPARE_LIMITS] = !compare_values(&wasm_limits_type, &a->limits, &b->limits) ||
+                              wasm_has_fixed_fuel(a) != wasm_has_fixed_fuel(b);
     differs[COMPARE_COMPILER] =
         !mk_str_eq(a->compiler, b->compiler) || !mk_str_eq(a->language, b->language);
 }
@@ -64,8 +65,11 @@ static void compare_print_parts(const bool differs[COMPARE_PARTS], const struct 
         printf("The module names another interpreter.\n");
     if (differs[COMPARE_LIMITS])
         printf("The limits differ. To accept the module's, add --fuel %" PRIu64
-               " --memory-mib %u --state-mib %u.\n",
-               b->limits.fuel, b->limits.memory_mib, b->limits.state_mib);
+               " --memory-mib %u --state-mib %u%s.\n",
+               b->limits.fuel, b->limits.memory_mib, b->limits.state_mib,
+               wasm_has_fixed_fuel(b)   ? " --fixed-fuel"
+               : wasm_has_fixed_fuel(a) ? ", and remove fixed_fuel"
+                                        : "");
     if (differs[COMPARE_COMPILER])
         printf("The module states that it was built from %s with %s. This build used %s with %s.\n",
                b->language.p, b->compiler.p, a->language.p, a->compiler.p);

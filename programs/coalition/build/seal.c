@@ -30,6 +30,7 @@ static void seal_complete(struct build *b, struct wasm_build *io, struct mk_buf 
 {
     const struct build_settings *s = &b->settings;
 
+    io->fixed_fuel = s->fixed_fuel;
     io->limits = (struct wasm_limits){s->fuel, (uint32_t)s->memory_mib, (uint32_t)s->state_mib};
     io->language = b->language->name;
     io->compiler = mk_arena_printf(&b->arena, "%s and coalition " MK_RELEASE, io->compiler);

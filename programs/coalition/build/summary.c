@@ -1,7 +1,11 @@
 /* summary.c - see code_summary.h. */
 #include "code_summary.h"
 
+#include "organism/guard.h"
+
 #include <inttypes.h>
+
+#define SUMMARY_FUEL_PER_S 1e9 /* of typical code; a plain loop is several times faster */
 
 static void summary_put_limits(struct mk_buf *out, const struct wasm_limits *limits)
 {
@@ -19,11 +23,31 @@ void code_summary_put(struct mk_buf *out, const struct wasm_module *m, const cha
     mk_buf_printf(out, "%ssize         %zu bytes\n", indent, m->bytes.n);
     mk_buf_printf(out, "%slimits       ", indent);
     summary_put_limits(out, &manifest->limits);
+    if (wasm_has_fixed_fuel(manifest))
+        mk_buf_put_str(out, "; the fuel is fixed");
     mk_buf_printf(out, "\n%sbuilt from   %s, with %s\n", indent, manifest->language.p,
                   manifest->compiler.p);
     if (manifest->interpreter.some)
         mk_buf_printf(out, "%sinterpreter  %s, %" PRIu64 " bytes\n", indent,
                       MK_HEX(&manifest->interpreter.v.hash), manifest->interpreter.v.size);
+}
+
+void code_summary_put_run_time(struct mk_buf *out, const struct wasm_module *m, const char *indent)
+{
+    if (wasm_has_fixed_fuel(&m->manifest))
+        mk_buf_printf(out, "%sThe fuel is fixed, and typically lasts a rule up to %.2g s.\n",
+                      indent, (double)m->manifest.limits.fuel / SUMMARY_FUEL_PER_S);
+    else
+        mk_buf_printf(out,
+                      "%sThe fuel is not fixed: each stored entry that a rule iterates over adds "
+                      "%u or more.\n",
+                      indent, WASM_SCAN_FUEL);
+    mk_buf_printf(out,
+                  "%sA rule may run for up to %u s, or the time_ms of your node file; an upgrade "
+                  "gets 1 ms more\n"
+                  "%sfor each entry. If members disagree on a run, or replay it, its limits are 10 "
+                  "or more times higher.\n",
+                  indent, ORGANISM_TIME_MS / 1000, indent);
 }
 
 static void summary_end_line(struct mk_buf *out, uint16_t since)
@@ -89,11 +113,12 @@ json_t *code_summary_json(const struct wasm_module *m)
     const struct wasm_definition *d = &manifest->definition;
 
     return json_pack(
-        "{s:o, s:I, s:s, s:s, s:i, s:{s:I, s:I, s:I}, s:s, s:s, s:o}", "hash", json_id(&m->id.hash),
-        "size", (json_int_t)m->bytes.n, "type", d->type.p, "about", d->about.p, "revision",
-        d->revision, "limits", "fuel", (json_int_t)manifest->limits.fuel, "memory_mib",
-        (json_int_t)manifest->limits.memory_mib, "state_mib",
+        "{s:o, s:I, s:s, s:s, s:i, s:{s:I, s:I, s:I}, s:s, s:s, s:o, s:o*}", "hash",
+        json_id(&m->id.hash), "size", (json_int_t)m->bytes.n, "type", d->type.p, "about",
+        d->about.p, "revision", d->revision, "limits", "fuel", (json_int_t)manifest->limits.fuel,
+        "memory_mib", (json_int_t)manifest->limits.memory_mib, "state_mib",
         (json_int_t)manifest->limits.state_mib, "language", manifest->language.p, "compiler",
         manifest->compiler.p, "interpreter",
-        manifest->interpreter.some ? json_id(&manifest->interpreter.v.hash) : json_null());
+        manifest->interpreter.some ? json_id(&manifest->interpreter.v.hash) : json_null(),
+        "fixed_fuel", wasm_has_fixed_fuel(manifest) ? json_true() : NULL);
 }

@@ -78,8 +78,10 @@ static int consent_get(struct mk_buf *out, const struct hosted_code *code, struc
         rv = wasm_module_read(&m, mk_buf_bytes(&f->fetch.module), reterr);
     if (rv == 0)
         rv = hosted_code_keep(code, &f->fetch, reterr);
-    if (rv == 0)
+    if (rv == 0) {
         code_summary_put(out, m, "  ");
+        code_summary_put_run_time(out, m, "  ");
+    }
     wasm_module_release(m);
     code_fetch_done(&f->fetch);
     return rv;

@@ -1,5 +1,6 @@
 /* upgrade_text.c - see upgrade.h. The texts that it takes from a manifest have no line breaks, and
  * each stands at the end of a line or is a name, so none can pass for a line of this program. */
+#include "code_summary.h"
 #include "upgrade/upgrade.h"
 
 #include <internal/growth.h>
@@ -96,6 +97,7 @@ void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
     difference_put_limit(out, "state:", was->limits.state_mib, is->limits.state_mib, "MiB");
     difference_put_interpreter(out, &older->interpreter_id, &newer->interpreter_id);
     difference_put_definition(out, &was->definition, &is->definition);
+    code_summary_put_run_time(out, newer, "");
     mk_buf_printf(out, "its author says that it was built with: %s, %s\n", is->language.p,
                   is->compiler.p);
     if (!mk_str_eq(was->definition.about, is->definition.about))
