@@ -151,7 +151,7 @@ static bool history_is_over(struct mk_history *h, size_t payload)
     if (h->n >= MK_RETAIN_COMMITS_MAX)
         return true;
     if (h->filling)
-        return false;
+        return h->outline && h->n >= mk_max(h->keep_commits, MK_RETAIN_COMMITS);
     if (h->bytes + payload <= h->keep_bytes)
         return !promised;
     h->cut |= promised;
@@ -177,7 +177,7 @@ void mk_history_push(struct mk_history *h, const struct mk_id *hash, struct mk_b
                      bool marker)
 {
     history_add(h, (struct mk_past){.hash = *hash,
-                                    .payload = mk_memdup(payload.p, payload.n),
+                                    .payload = h->outline ? NULL : mk_memdup(payload.p, payload.n),
                                     .n_payload = (uint32_t)payload.n,
                                     .marker = marker});
 }
@@ -203,6 +203,15 @@ void mk_history_erase(struct mk_history *h, size_t i)
     history_bury(h, p->payload);
     p->payload = mk_memdup(&payload_hash, sizeof payload_hash);
     p->erased = true;
+}
+
+void mk_history_outline(struct mk_history *h)
+{
+    h->outline = true;
+    for (size_t i = 0; i < h->n; i++) {
+        history_bury(h, history_slot(h, i)->payload);
+        history_slot(h, i)->payload = NULL;
+    }
 }
 
 void mk_history_drop(struct mk_history *h, size_t n)

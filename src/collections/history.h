@@ -35,6 +35,7 @@ struct mk_history {
     const uint64_t *clock; /* machine time; NULL: always 0 */
     bool cut;              /* bytes made it let go of what it was to keep */
     bool filling;          /* from a snapshot, whose history may be longer than ours */
+    bool outline;          /* it keeps no payloads */
     unsigned frozen;       /* copies that are not thawed yet */
     uint8_t **grave;       /* payloads that were dropped since, and that they may hold */
     size_t n_grave, cap_grave;
@@ -60,6 +61,8 @@ void mk_history_push_erased(struct mk_history *h, const struct mk_id *hash,
                             const struct mk_id *payload_hash, size_t size);
 /** Replaces the payload of the i-th by its hash, unless it is a marker. */
 void mk_history_erase(struct mk_history *h, size_t i);
+/** Keeps no payloads from now on, and a bounded number of commits. The window is not affected. */
+void mk_history_outline(struct mk_history *h);
 /** Drops the oldest n. */
 void mk_history_drop(struct mk_history *h, size_t n);
 /** Lowers the declared window. Call mk_history_keep() afterwards. */

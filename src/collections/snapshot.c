@@ -20,6 +20,8 @@
 
 #include "base/assert.h"
 #include "collections/history.h"
+#include "collections/outline.h"
+#include "collections/versions.h"
 
 #include <string.h>
 
@@ -201,6 +203,9 @@ struct mk_surfaces_filler {
     struct mk_trie_edge edge;
     struct mk_id first; /* commit hash before the surface's first commit */
     bool retired;
+    bool outline;
+    struct mk_hasher versions; /* of this surface's keys so far */
+    uint64_t memory;
 };
 
 struct mk_surfaces_filler *mk_surfaces_fill(struct mk_surfaces *s)
@@ -274,6 +279,7 @@ static const char *snapshot_fill_numbers(struct mk_surfaces_filler *f, struct mk
     s->head_time_ms = head_time_ms;
     f->left = count;
     f->edge = (struct mk_trie_edge){.n = 0};
+    mk_hasher_init(&f->versions);
     f->stage = count > 0 ? FILL_MAP : FILL_PAST;
     return NULL;
 }
@@ -298,7 +304,10 @@ static const char *snapshot_fill_map(struct mk_surfaces_filler *f, struct mk_sur
         return s->map.order != NULL ? "a key is malformed or out of order"
                                     : "keys are not in the order of their hashes";
     mk_trie_edge_version(&f->edge, version);
-    mk_view_put(&s->view, key, value);
+    mk_hasher_put_u64le(&f->versions, version);
+    f->memory += mk_surface_entry_overhead(s);
+    if (!f->outline)
+        mk_view_put(&s->view, key, value);
     if (--f->left == 0)
         f->stage = FILL_PAST;
     return NULL;
@@ -306,8 +315,12 @@ static const char *snapshot_fill_map(struct mk_surfaces_filler *f, struct mk_sur
 
 static const char *snapshot_surface_ends(struct mk_surfaces_filler *f, struct mk_surface *s)
 {
+    const struct mk_id versions = mk_hasher_end(&f->versions);
+
     if (!mk_id_eq(&f->hash, &s->commit))
         return "the retained commits do not end at the commit hash";
+    if (f->s->versioned)
+        mk_versions_set(s, &versions);
     s->retired = f->retired;
     s->history->filling = false;
     f->stage = ++f->i < mk_surfaces_live(f->s) ? FILL_NUMBERS : FILL_DONE;
@@ -332,6 +345,7 @@ static const char *snapshot_fill_past(struct mk_surfaces_filler *f, struct mk_su
     s->history->filling = true; /* a member that promises more made it; ours goes with time */
     f->hash = hash;
     f->left = f->n = n;
+    f->memory += n * mk_surface_commit_overhead();
     f->retired = false;
     f->stage = FILL_COMMITS;
     return n == 0 ? snapshot_surface_ends(f, s) : NULL;
@@ -447,16 +461,36 @@ static int snapshot_fill_carried(struct mk_surfaces_filler *f, struct mk_bytes *
     return 0;
 }
 
+void mk_surfaces_fill_outline(struct mk_surfaces_filler *f)
+{
+    f->outline = true;
+    for (struct mk_surface *s = f->s->v; s < f->s->v + f->s->n; s++) {
+        mk_trie_prune(&s->map);
+        mk_view_clear(&s->view);
+        mk_history_outline(s->history);
+    }
+}
+
+uint64_t mk_surfaces_fill_memory(const struct mk_surfaces_filler *f)
+{
+    return f->memory;
+}
+
 int mk_surfaces_fill_put(struct mk_surfaces_filler *f, struct mk_bytes piece,
                          struct mk_fault *reterr)
 {
-    int rv = snapshot_fill_carried(f, &piece, reterr);
+    const unsigned from = f->i;
+    int rv;
 
+    f->memory += piece.n;
+    rv = snapshot_fill_carried(f, &piece, reterr);
     if (rv == 0)
         rv = snapshot_fill_items(f, &piece, reterr);
     mk_buf_put(&f->carried, piece.p, piece.n);
     if (f->stage == FILL_MAP) /* else the whole map would be hashed at once, at the end */
         mk_trie_edge_hash(&f->edge);
+    for (unsigned i = from; f->outline && i <= f->i && i < f->s->n; i++)
+        mk_trie_prune(&f->s->v[i].map);
     return rv;
 }
 

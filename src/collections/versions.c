@@ -22,6 +22,13 @@ void mk_versions_free(struct mk_versions *v)
     mk_free(v);
 }
 
+void mk_versions_set(struct mk_surface *s, const struct mk_id *hash)
+{
+    mk_versions_free(s->versions);
+    s->versions = mk_alloc(sizeof *s->versions);
+    *s->versions = (struct mk_versions){s->commit, s->versions_from, .whole = true, .hash = *hash};
+}
+
 static struct mk_versions *versions_of(struct mk_surface *s)
 {
     struct mk_versions *v = s->versions;

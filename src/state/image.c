@@ -7,7 +7,7 @@
 #include "state/image.h"
 #include "base/protocol.h"
 #include "collections/certificate.h"
-#include "collections/versions.h"
+#include "collections/outline.h"
 #include "state/readings.h"
 #include "state/revision.h"
 #include "state/capacity.h"
@@ -25,6 +25,7 @@
 #define IMAGE_MAGIC_N (sizeof IMAGE_MAGIC - 1)
 #define IMAGE_HEAD (IMAGE_MAGIC_N + 8) /* the magic, and the length of the first part */
 #define IMAGE_KEPT (256u << 10)        /* bytes of a first part that can be read again */
+#define IMAGE_OUTLINED (4u << 20)      /* and of an outline's, whose front alone is read */
 /* Set in the protocol's word where a minority may lie. Trust and log hash follow the revisions. */
 #define IMAGE_SEALED (1u << 16)
 /* Set there once the operator has changed. The hand-overs follow the Founding. */
@@ -295,7 +296,7 @@ struct mk_filling {
     const struct mk_state *beside;
     struct mk_buf first;  /* magic, length, part, as far as they came and are kept */
     uint64_t seen, whole; /* bytes of these: that came; all, or 0 while that is not known */
-    bool have_first;
+    bool have_first, outline;
     struct mk_hasher hasher; /* of the first part, where a minority may lie */
     struct mk_surfaces surfaces;
     struct mk_surfaces_filler *filler;
@@ -312,6 +313,37 @@ struct mk_filling *mk_state_fill(const struct mk_state *s)
     mk_surfaces_retain(&f->surfaces, &s->retain, &s->time_ms);
     f->filler = mk_surfaces_fill(&f->surfaces);
     return f;
+}
+
+/* How many bytes of the first part stay in memory. */
+static uint64_t image_kept(const struct mk_filling *f, bool outline)
+{
+    if (f->beside->machine->ops->restore_from != NULL)
+        return IMAGE_KEPT;
+    return outline ? IMAGE_OUTLINED : UINT64_MAX;
+}
+
+void mk_filling_outline(struct mk_filling *f)
+{
+    struct mk_buf front = {0};
+
+    f->outline = true;
+    if (f->first.n > 0)
+        mk_buf_put(&front, f->first.p, mk_min(f->first.n, image_kept(f, f->outline)));
+    mk_buf_done(&f->first);
+    f->first = front;
+    mk_surfaces_fill_outline(f->filler);
+}
+
+bool mk_filling_is_outline(const struct mk_filling *f)
+{
+    return f->outline;
+}
+
+uint64_t mk_filling_memory(const struct mk_filling *f)
+{
+    return mk_min(f->seen, image_kept(f, /* outline= */ false)) +
+           mk_surfaces_fill_memory(f->filler);
 }
 
 const struct mk_surfaces *mk_filling_surfaces(const struct mk_filling *f)
@@ -412,7 +444,7 @@ static int image_check_revisions(const struct mk_filling *f, struct mk_fault *re
 /* Takes what belongs to the first part off the front of *piece. */
 static int image_put_first(struct mk_filling *f, struct mk_bytes *piece, struct mk_fault *reterr)
 {
-    uint64_t kept = f->beside->machine->ops->restore_from != NULL ? IMAGE_KEPT : UINT64_MAX;
+    const uint64_t kept = image_kept(f, f->outline);
     int rv;
 
     while (piece->n > 0 && !f->have_first) {
@@ -469,17 +501,14 @@ bool mk_filling_hash(struct mk_filling *f, struct mk_id *ret)
     return true;
 }
 
-bool mk_filling_hash_carried(struct mk_filling *f, struct mk_id *ret, size_t keys)
+struct mk_id mk_filling_hash_carried(struct mk_filling *f)
 {
     struct mk_hasher h = f->hasher;
     struct mk_id first;
 
     MK_ASSERT(f->surfaces.carried);
-    if (!mk_versions_prepare(&f->surfaces, keys))
-        return false;
     first = mk_hasher_end(&h);
-    *ret = image_sealed_hash(&first, &f->surfaces);
-    return true;
+    return image_sealed_hash(&first, &f->surfaces);
 }
 
 bool mk_filling_is_whole(const struct mk_filling *f)
@@ -735,6 +764,7 @@ static int image_take(struct mk_filling *f, struct mk_state *s, struct mk_source
     struct first x = {s, f->have_first && image_is_leveled(f->first.p), {&f->surfaces}};
     int rv;
 
+    MK_ASSERT(!f->outline);
     f->filler = NULL;
     rv = mk_surfaces_fill_end(filler, reterr);
     if (rv == 0 && !f->have_first)

@@ -27,6 +27,11 @@ struct mk_filling;
 struct mk_filling *mk_state_fill(const struct mk_state *s);
 /** Pieces of any size. MK_EMALFORMED with the reason. */
 int mk_filling_put(struct mk_filling *f, struct mk_bytes piece, struct mk_fault *reterr);
+/** Keeps only an outline (collections/outline.h) from now on. It can be judged, but not taken. */
+void mk_filling_outline(struct mk_filling *f);
+bool mk_filling_is_outline(const struct mk_filling *f);
+/** About the memory that taking the pieces so far needs, even if f is an outline. */
+uint64_t mk_filling_memory(const struct mk_filling *f);
 /** All pieces were put: its surfaces, lent until f is taken or freed. */
 const struct mk_surfaces *mk_filling_surfaces(const struct mk_filling *f);
 /** Have all pieces been put, and no more? */
@@ -34,8 +39,8 @@ bool mk_filling_is_whole(const struct mk_filling *f);
 /** It is whole: the hash that the state would have. false: it is of the default trust. */
 bool mk_filling_hash(struct mk_filling *f, struct mk_id *ret);
 /** It is whole, and of a carried state: a hash over all that a machine can read of it, under any
- * trust. Each call walks so many keys; false: call it again. */
-bool mk_filling_hash_carried(struct mk_filling *f, struct mk_id *ret, size_t keys);
+ * trust. */
+struct mk_id mk_filling_hash_carried(struct mk_filling *f);
 /** Its pc(Founding), lent from f. false: it need have none yet, or f has not kept that part. */
 bool mk_filling_founding(const struct mk_filling *f, struct mk_bytes *ret);
 /** All pieces were put: s becomes that state; on error it must not be used any more. Takes f.

@@ -371,6 +371,8 @@ static void check_step(void *arg)
         if (s.removable && !excused(c, s.why))
             cluster_violation("member %u stopped: %s", i, s.why);
         check_vote(p, &s);
+        if (p->group->life.given_up && s.applied == 0) /* it could not load a snapshot */
+            continue;
         check_state(c, p, s.applied);
         check_time(p, s.time_ms);
         if (s.applied % CERTIFY_EVERY == 0 && s.applied != p->asked) {

@@ -22,7 +22,7 @@ readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_
 scenarios = {}
 foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clocks', 'code_transfer', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'ended', 'erasure', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
-                'raise', 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retirement', 'revocation', 'headroom', 'rosters', 'seals', 'shapes', 'slow',
+                'raise', 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retirement', 'revocation', 'headroom', 'install', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'unlisted', 'versions', 'writes']
   scenarios += {'scenario_' + name:
     executable('scenario_' + name, 'scenario_' + name + '.c', scenario_extra.get(name, []),
@@ -93,7 +93,7 @@ endforeach
 # These run again, with Simplex for their committees that are founded with a trust. CI allows no skipped case.
 scenarios += {'scenario_epochs': epochs, 'scenario_results': scenario_results}
 foreach name : ['admission', 'carry', 'carry_liars', 'carry_readers', 'certified', 'clients', 'clocks', 'ended', 'epochs', 'erasure', 'freed',
-                'headroom', 'leaders', 'queries', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
+                'headroom', 'install', 'leaders', 'queries', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
   test('on_simplex_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_SIMPLEX=1'],
        suite: name in ['carry_liars', 'rosters'] ? 'sim' : ['sim', 'heavy'], timeout: 900)
 endforeach

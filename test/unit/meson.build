@@ -30,6 +30,7 @@ unit_tests = {
   'writes': [],
   'access': [],
   'surface': [],
+  'outline': [],
   'sync': [],
   'transactions': ['log_bed.c'],
   'transactions_model': ['log_bed.c'],

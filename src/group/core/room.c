@@ -38,7 +38,17 @@ bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
 {
     const struct mk_headroom *m = &g->headroom.measured;
     const char *self = MK_HEX(mk_net_self(g->net));
+    const struct mk_unfit_snapshot *unfit = &g->snap_fetch.unfit;
 
+    if (unfit->size > 0 &&
+        (g->snap_fetch.running != NULL || mk_now(g->env) < unfit->until_ns + NEXT_OFFER_NS)) {
+        snprintf(
+            out, MK_REASON_MAX,
+            "member %.16s is short of memory and cannot catch up (the state needs at least %" PRIu64
+            " MiB more): give it as much as the others have, or delete data",
+            self, (unfit->lacking >> 20) + 1);
+        return true;
+    }
     if (g->headroom.lacks_memory)
         snprintf(out, MK_REASON_MAX,
                  "member %.16s is short of memory (%" PRIu64 " MiB used, %" PRIu64 " left)%s", self,

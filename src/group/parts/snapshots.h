@@ -44,13 +44,20 @@ struct mk_snap_give_part {
     uint64_t bytes;
 };
 
+/** A verified snapshot that was declined for lack of memory. All zero: there is none. */
+struct mk_unfit_snapshot {
+    uint64_t size, lacking; /* in bytes */
+    uint64_t until_ns;      /* none of that size is fetched before */
+};
+
 /** Snapshots received from others.
  * Also used by core, roster, skips, raft, member, simplex. */
 struct mk_snap_fetch_part {
     struct mk_fetching *running; /* NULL: none */
     struct mk_installing *installing;
     mk_fetched_fn *beside; /* gets that one, if it is not for the ordering */
-    bool owes_request;     /* the leader waits for us to install what a full disk refused */
+    bool owes_request;     /* the leader waits for us to install what we had no room for */
+    struct mk_unfit_snapshot unfit;
     uint64_t n_installed;
     uint64_t bytes;
     uint64_t kept_bytes;

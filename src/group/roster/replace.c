@@ -1,6 +1,9 @@
 /* replace.c - what must follow when a snapshot takes the place of a member's state. */
+#include "collections/outline.h"
+#include "group/core/core.h"
 #include "group/core/handover.h"
 #include "group/core/order.h"
+#include "group/readers/serve.h"
 #include "group/roster/carry.h"
 #include "group/roster/roster.h"
 #include "group/snapshots/snapshots.h"
@@ -11,6 +14,24 @@ void mk_snap_forget_state(struct mk_group *g)
 {
     mk_carry_release(g);
     mk_snap_take_stop(g);
+}
+
+int mk_snap_fill_instead(struct mk_group *g, uint64_t index, struct mk_filling **ret)
+{
+    const char *const why = "a snapshot could not be read: check the disk, and restart this node";
+    int rv;
+
+    mk_snap_forget_state(g);
+    mk_serve_replaced(g->serve); /* readers share the maps too */
+    mk_surfaces_drop_data(mk_state_surfaces(g->st));
+    rv = mk_snap_fill(g, index, ret, NULL);
+    if (rv == 0)
+        return 0;
+    /* Emptied maps under the old index would pass for a true state. */
+    (void)mk_state_restore(g->st, mk_buf_bytes(&g->diverged.empty_state), NULL);
+    mk_serve_dismiss(g->serve, why);
+    mk_life_give_up(g, rv, why);
+    return rv;
 }
 
 int mk_snap_replace_state(struct mk_group *g, struct mk_filling *filling,

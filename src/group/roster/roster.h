@@ -83,5 +83,9 @@ int mk_snap_recover(struct mk_group *g, const struct mk_order_snapshot *meta,
                     struct mk_fault *reterr);
 /** Stops every snapshot and copy that shares the present state. */
 void mk_snap_forget_state(struct mk_group *g);
+/** As mk_snap_fill(), but drops the present state's data first, so that both are never in memory.
+ * The caller must take *ret in this turn. On an error the member has stopped, with an empty state.
+ */
+int mk_snap_fill_instead(struct mk_group *g, uint64_t index, struct mk_filling **ret);
 
 #endif

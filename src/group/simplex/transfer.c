@@ -93,8 +93,14 @@ static void transfer_install(struct mk_sx *x, const struct mk_sx_snapshot *s)
 {
     const struct mk_order_snapshot file = mk_sx_snapshot_file(s);
     struct mk_group *g = x->g;
+    struct mk_store_state disk;
 
     mk_snap_install(g, &file, mk_buf_bytes(&x->transfer.fetched));
+    mk_store_state(g->disk, &disk);
+    if (disk.snapshot_index != s->index) { /* its log and its votes are as they were */
+        MK_ASSERT(g->life.state == MK_GROUP_FAILED);
+        return;
+    }
     mk_sx_log_reset(x);
     if (mk_state_index(g->st) != s->index) { /* it has failed, and its votes are gone */
         (void)mk_store_set_damage(g->disk, NULL, "a snapshot could not be installed");

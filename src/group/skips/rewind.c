@@ -44,7 +44,7 @@ static int rewind_restore(struct mk_group *g, struct mk_fault *reterr)
 
     if (index == 0)
         return mk_state_restore(g->st, mk_buf_bytes(&g->diverged.empty_state), reterr);
-    rv = mk_snap_fill(g, index, &filling, reterr);
+    rv = mk_snap_fill_instead(g, index, &filling);
     if (rv != 0)
         return rv;
     file = mk_snap_source_of(g->disk, index);

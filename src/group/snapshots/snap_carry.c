@@ -8,7 +8,6 @@
 #include "state/image.h"
 
 #define COPY_CHUNKS 4u              /* of one turn */
-#define COPY_KEYS 16384u            /* whose versions are hashed in one turn */
 #define COPY_PENDING_MAX (8u << 20) /* bytes on their way to the disk above which reading waits */
 
 static void copy_release(struct mk_snap_copy *c)
@@ -101,14 +100,14 @@ static void copy_timer_cb(struct mk_timer *t)
 
     if (c->finishing)
         return;
-    if (c->writer != NULL)
+    if (c->writer != NULL) {
         copy_write(c);
-    else if (!mk_filling_is_whole(c->filling))
+    } else if (!mk_filling_is_whole(c->filling)) {
         copy_end(c, MK_EMALFORMED);
-    else if (mk_filling_hash_carried(c->filling, &c->hash, COPY_KEYS))
+    } else {
+        c->hash = mk_filling_hash_carried(c->filling);
         copy_end(c, 0);
-    else
-        copy_go_on(c);
+    }
 }
 
 struct mk_snap_copy *mk_snap_copy_start(struct mk_group *g, struct mk_image *image, uint64_t index,

@@ -5,13 +5,10 @@
  *
  *   the table of the chunks' hashes (its own hash is the root, so the sender need not be trusted)
  *   -> what an earlier fetch left of the file, checked chunk by chunk and written once more -> the
- *   rest, some chunks ahead, each checked when it comes, written, and filled into the next state ->
- *   the file is durable -> consensus hears of it -> the reference is made durable (the stored log
- *   is void) -> the next state takes the place of the present one
+ *   rest, some chunks ahead, each checked when it comes, written and parsed -> the file is durable
+ *   and verified -> consensus hears of it -> it is installed (replication/install.c)
  *
- * So an installation holds two blocks of the file and some chunks in memory, and two states
- * while it lasts where the member had one; its work is spread over the chunks. Only a machine that
- * has `restore_from` reads its own part from the file at the end, so that it never has two.
+ * The present state is untouched until then. snap_memory.c says what is kept beside it.
  *
  * A link that is lost, or a giver of which no part of a chunk comes for 5 s, pauses the fetch: the
  * leader is asked to offer its snapshot again, and the fetch resumes with the current leader.
@@ -183,7 +180,8 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
                g->ordering->snapshot(
                    g, MK_SNAPSHOT_RECEIVED,
                    &(struct mk_order_snapshot){index, .from = f->from, .content = f->filling,
-                                               .sealed = &f->sealed.point}) != 0) {
+                                               .sealed = &f->sealed.point}) != 0 ||
+               !mk_snap_memory_suffices(g, f->filling, f->info.size)) {
         fetch_reject(g, rv, why.text);
     } else if (g->snap_fetch.beside) {
         g->snap_fetch.beside(g, index, &f->info, &f->sealed);
@@ -328,13 +326,16 @@ static const struct mk_id *fetch_chunk_hash(const struct mk_fetching *f, uint64_
 /* Into the next state. */
 static bool fetch_fill(struct mk_group *g, struct mk_bytes chunk)
 {
+    struct mk_fetching *f = g->snap_fetch.running;
     struct mk_fault why = {{0}};
-    const int rv = mk_filling_put(g->snap_fetch.running->filling, chunk, &why);
-    const bool lacks_code =
-        rv == MK_ENOTSUP && mk_machine_code_hooks(mk_state_machine(g->st)) != NULL;
+    bool lacks_code;
+    int rv;
 
+    mk_snap_memory_limit(g, f->filling, f->info.size);
+    rv = mk_filling_put(f->filling, chunk, &why);
     if (rv == 0)
         return true;
+    lacks_code = rv == MK_ENOTSUP && mk_machine_code_hooks(mk_state_machine(g->st)) != NULL;
     if (lacks_code && !mk_trusted_doubts(g))
         mk_life_stop(g, why.text);
     else if (lacks_code && mk_code_in_force_lacked(g) != NULL)
@@ -413,6 +414,7 @@ static int fetch_new(struct mk_group *g, const struct mk_order_snapshot *meta, u
 
     f->info = meta->info;
     if (f->info.size <= MK_SNAP_MAX && !fetch_hinders_switch(g) &&
+        !mk_snap_memory_declines(g, f->info.size) &&
         g->ordering->snapshot(g, MK_SNAPSHOT_OFFERED,
                               &(struct mk_order_snapshot){meta->index, meta->info, .from = from,
                                                           .giver = meta->giver}) == 0)
@@ -599,7 +601,8 @@ void mk_snap_stalled(struct mk_group *g)
 {
     struct mk_fetching *f = g->snap_fetch.running;
 
-    if (g->snap_fetch.owes_request && mk_now(g->env) >= g->full_disk.fetch.until_ns) {
+    if (g->snap_fetch.owes_request &&
+        mk_now(g->env) >= mk_max(g->full_disk.fetch.until_ns, g->snap_fetch.unfit.until_ns)) {
         g->snap_fetch.owes_request = false;
         fetch_ask_again(g);
     }
@@ -660,8 +663,10 @@ struct mk_filling *mk_snap_fetch_take(struct mk_group *g, struct mk_sealed_copy 
 
     if (mk_snap_fetch_is_whole(g, meta)) {
         *ret_seals = f->sealed;
-        filling = f->filling;
-        f->filling = NULL;
+        if (!mk_filling_is_outline(f->filling)) {
+            filling = f->filling;
+            f->filling = NULL;
+        }
     }
     fetch_forget(g);
     return filling;

@@ -62,7 +62,8 @@ void mk_snap_stalled(struct mk_group *g); /* part of the turn */
 uint64_t mk_snap_deadline(const struct mk_group *g);
 /** Was that snapshot fetched and verified? */
 bool mk_snap_fetch_is_whole(const struct mk_group *g, const struct mk_order_snapshot *meta);
-/** Ends the fetch. Its content, given, if it is that snapshot and whole; otherwise NULL. */
+/** Ends the fetch. Its content, given, if it is that snapshot, whole and more than an outline;
+ * otherwise NULL. */
 struct mk_filling *mk_snap_fetch_take(struct mk_group *g, struct mk_sealed_copy *ret_seals,
                                       const struct mk_order_snapshot *meta);
 /** That snapshot is installed. The ordering is told once lsn is durable. */
@@ -73,6 +74,15 @@ void mk_snap_fetch_await(struct mk_group *g, uint64_t index, uint64_t lsn);
 /** Reads the file of that index into the next state. */
 int mk_snap_fill(struct mk_group *g, uint64_t index, struct mk_filling **ret,
                  struct mk_fault *reterr);
+
+/* --- snap_memory.c; size is that of the snapshot's file --------------------------------------- */
+
+/** Before each chunk: reduces f to an outline, unless it may keep its data. */
+void mk_snap_memory_limit(const struct mk_group *g, struct mk_filling *f, uint64_t size);
+/** f is whole and verified. false: it would not fit in place of the present state. */
+bool mk_snap_memory_suffices(struct mk_group *g, const struct mk_filling *f, uint64_t size);
+/** Has one of at most that size just turned out not to fit? */
+bool mk_snap_memory_declines(const struct mk_group *g, uint64_t size);
 
 /* --- snap_check.c ----------------------------------------------------------------------------- */
 

@@ -1,0 +1,46 @@
+/* snap_memory.c - how much memory a fetched snapshot may take.
+ *
+ * Until it is verified, the member needs its present state. So it normally keeps only the
+ * snapshot's outline, and loads the file after it has dropped that state. A member that has next to
+ * no state keeps the data as it comes, while memory is plentiful, and so avoids that pause.
+ *
+ * A snapshot that would not fit even alone is declined, since it would end the whole node. */
+#include "collections/outline.h"
+#include "group/core/wake.h"
+#include "group/snapshots/snapshots.h"
+#include "state/image.h"
+
+#define MEMORY_NEGLIGIBLE 16u /* the snapshot is so many times larger than the present state */
+#define MEMORY_SPARE 16u      /* one part in so many of the free memory, for the estimate's error */
+#define MEMORY_RETRY_NS (30 * MK_S)
+
+void mk_snap_memory_limit(const struct mk_group *g, struct mk_filling *f, uint64_t size)
+{
+    if (!mk_filling_is_outline(f) &&
+        (mk_surfaces_data_memory(mk_state_surfaces(g->st)) > size / MEMORY_NEGLIGIBLE ||
+         mk_filling_memory(f) > mk_env_headroom(g->env).memory_free / 2))
+        mk_filling_outline(f);
+}
+
+bool mk_snap_memory_suffices(struct mk_group *g, const struct mk_filling *f, uint64_t size)
+{
+    const uint64_t left = mk_env_headroom(g->env).memory_free;
+    const uint64_t growth =
+        mk_sub_sat(mk_filling_memory(f), mk_surfaces_data_memory(mk_state_surfaces(g->st)));
+    const uint64_t lacking = mk_sub_sat(growth, left - left / MEMORY_SPARE);
+
+    g->snap_fetch.unfit = (struct mk_unfit_snapshot){0};
+    if (!mk_filling_is_outline(f) || lacking == 0)
+        return true;
+    g->snap_fetch.unfit =
+        (struct mk_unfit_snapshot){size, lacking, mk_now(g->env) + MEMORY_RETRY_NS};
+    g->snap_fetch.owes_request = true;
+    mk_group_changed(g);
+    return false;
+}
+
+/* Another member's may be smaller, since no seal covers how many commits it retains. */
+bool mk_snap_memory_declines(const struct mk_group *g, uint64_t size)
+{
+    return mk_now(g->env) < g->snap_fetch.unfit.until_ns && size >= g->snap_fetch.unfit.size;
+}
