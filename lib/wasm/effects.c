@@ -29,6 +29,7 @@ enum effects_opcode {
     EFFECTS_GLOBAL_GET = 0x23,
     EFFECTS_GLOBAL_SET = 0x24,
     EFFECTS_TABLE_GET = 0x25,
+    EFFECTS_TABLE_SET = 0x26,
     EFFECTS_FIRST_LOAD = 0x28,
     EFFECTS_LAST_STORE = 0x3e,
     EFFECTS_MEMORY_SIZE = 0x3f,
@@ -50,7 +51,10 @@ enum effects_prefixed {
     EFFECTS_MEMORY_INIT = 8,
     EFFECTS_MEMORY_COPY = 10,
     EFFECTS_MEMORY_FILL = 11,
+    EFFECTS_TABLE_INIT = 12,
+    EFFECTS_TABLE_COPY = 14,
     EFFECTS_TABLE_SIZE = 16,
+    EFFECTS_LAST_PREFIXED = 17,
 };
 
 #define EFFECTS_EMPTY_BLOCK 0x40u
@@ -87,17 +91,26 @@ static bool effects_add_global(struct wasm_effects *io, uint32_t index)
     return true;
 }
 
-static bool effects_prefixed(struct mk_reader *in)
+static bool effects_prefixed(struct wasm_effects *io, struct mk_reader *in)
 {
     const uint32_t opcode = wasm_read_u32(in);
+    const bool copies_memory = opcode == EFFECTS_MEMORY_INIT || opcode == EFFECTS_MEMORY_COPY;
+    const bool copies_table = opcode == EFFECTS_TABLE_INIT || opcode == EFFECTS_TABLE_COPY;
 
-    if (opcode == EFFECTS_MEMORY_INIT || opcode == EFFECTS_MEMORY_COPY)
-        effects_skip_numbers(in, 2);
-    else if (opcode == EFFECTS_MEMORY_FILL || opcode == EFFECTS_TABLE_SIZE)
-        effects_skip_numbers(in, 1);
-    else
-        return opcode <= EFFECTS_LAST_SATURATING;
-    return true;
+    if (opcode <= EFFECTS_LAST_SATURATING)
+        return true;
+    effects_skip_numbers(in, copies_memory || copies_table ? 2 : 1);
+    io->only_globals &=
+        copies_memory || opcode == EFFECTS_MEMORY_FILL || opcode == EFFECTS_TABLE_SIZE;
+    return opcode <= EFFECTS_LAST_PREFIXED;
+}
+
+static void effects_branch_table(struct wasm_effects *io, struct mk_reader *in)
+{
+    const uint32_t targets = wasm_read_u32(in);
+
+    io->branch_targets = mk_max(io->branch_targets, targets);
+    effects_skip_numbers(in, (uint64_t)targets + 1);
 }
 
 static bool effects_access(struct mk_reader *in)
@@ -108,7 +121,7 @@ static bool effects_access(struct mk_reader *in)
     return alignment < EFFECTS_NAMES_MEMORY;
 }
 
-/* False: it may change something else than a listed global. */
+/* False: it is unknown, and so is where the next one begins. */
 static bool effects_instruction(struct wasm_effects *io, struct mk_reader *in)
 {
     const uint8_t opcode = mk_read_u8(in);
@@ -146,7 +159,7 @@ static bool effects_instruction(struct wasm_effects *io, struct mk_reader *in)
         effects_skip_numbers(in, 2);
         return true;
     case EFFECTS_BR_TABLE:
-        effects_skip_numbers(in, (uint64_t)wasm_read_u32(in) + 1);
+        effects_branch_table(io, in);
         return true;
     case EFFECTS_F32_CONST:
     case EFFECTS_F64_CONST:
@@ -157,9 +170,14 @@ static bool effects_instruction(struct wasm_effects *io, struct mk_reader *in)
     case EFFECTS_REF_NULL:
         return mk_read_u8(in) == WASM_FUNCREF;
     case EFFECTS_GLOBAL_SET:
-        return effects_add_global(io, wasm_read_u32(in));
+        io->only_globals &= effects_add_global(io, wasm_read_u32(in));
+        return true;
+    case EFFECTS_TABLE_SET:
+        effects_skip_numbers(in, 1);
+        io->only_globals = false;
+        return true;
     case EFFECTS_PREFIX:
-        return effects_prefixed(in);
+        return effects_prefixed(io, in);
     default:
         if (opcode >= EFFECTS_FIRST_LOAD && opcode <= EFFECTS_LAST_STORE)
             return effects_access(in);
@@ -167,7 +185,7 @@ static bool effects_instruction(struct wasm_effects *io, struct mk_reader *in)
     }
 }
 
-static bool effects_function(struct wasm_effects *io, struct mk_bytes body)
+static void effects_function(struct wasm_effects *io, struct mk_bytes body)
 {
     struct mk_reader in = {body.p, body.n};
     bool known = true;
@@ -178,7 +196,10 @@ static bool effects_function(struct wasm_effects *io, struct mk_bytes body)
     }
     while (known && in.n > 0 && !in.failed)
         known = effects_instruction(io, &in);
-    return known && !in.failed;
+    if (!known || in.failed) {
+        io->only_globals = false;
+        io->branch_targets = mk_max(io->branch_targets, body.n); /* each takes at least a byte */
+    }
 }
 
 struct wasm_effects wasm_effects_of(struct mk_bytes code)
@@ -186,7 +207,9 @@ struct wasm_effects wasm_effects_of(struct mk_bytes code)
     struct mk_reader in = {code.p, code.n};
     struct wasm_effects e = {.only_globals = true};
 
-    for (uint32_t n = wasm_read_u32(&in); e.only_globals && n > 0; n--)
-        e.only_globals = effects_function(&e, mk_read_bytes(&in, wasm_read_u32(&in)));
-    return e.only_globals && !in.failed && in.n == 0 ? e : (struct wasm_effects){0};
+    for (uint32_t n = wasm_read_u32(&in); !in.failed && n > 0; n--)
+        effects_function(&e, mk_read_bytes(&in, wasm_read_u32(&in)));
+    return e.only_globals && !in.failed && in.n == 0
+               ? e
+               : (struct wasm_effects){.branch_targets = e.branch_targets};
 }

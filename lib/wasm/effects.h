@@ -1,4 +1,5 @@
-/* effects.h - finds what a module's instructions can change in an instance, besides its memory. */
+/* effects.h - finds what a module's instructions can change in an instance, besides its memory,
+ * and how large its branch tables are. */
 #ifndef WASM_EFFECTS_H
 #define WASM_EFFECTS_H
 
@@ -11,6 +12,7 @@ struct wasm_effects {
     bool only_globals; /* they change no table, no segment, and no global but these */
     uint32_t globals[WASM_EFFECTS_GLOBALS_MAX];
     uint32_t n_globals;
+    size_t branch_targets; /* no br_table has more, besides its default */
 };
 
 /** Takes any bytes as the body of a code section. The result holds if the engine accepts them. */

@@ -14,6 +14,9 @@
 #define SECTIONS_PAGES_MAX 65536u
 /* These bound the work of making an instance, which costs no fuel. */
 #define SECTIONS_IMPORTS_MAX 256u
+/* Wasmtime 48.0.10 and 51 have this limit. 48.0.0 lacks it, and on arm64 its jump over a much
+ * larger table can be out of range. */
+#define SECTIONS_BRANCH_TARGETS_MAX 65520u
 #define SECTIONS_GLOBALS_MAX 10000u
 #define SECTIONS_ELEMENT_BYTES_MAX (1u << 20)
 #define SECTIONS_COUNTED_DATA_MAX 10000u
@@ -377,8 +380,14 @@ static int sections_read_one(struct sections_scan *s, enum sections_id id, struc
         s->outline.counts_data = true;
         break;
     case SECTIONS_CODE:
-        if (!s->has_our_name)
-            s->outline.effects = wasm_effects_of(MK_BYTES(in->p, in->n));
+        s->outline.effects = wasm_effects_of(MK_BYTES(in->p, in->n));
+        if (s->outline.effects.branch_targets > SECTIONS_BRANCH_TARGETS_MAX)
+            return mk_fault(reterr, MK_ELIMIT,
+                            "it has a br_table with over %u targets, or is not valid WebAssembly "
+                            "2.0 without SIMD",
+                            SECTIONS_BRANCH_TARGETS_MAX);
+        if (s->has_our_name)
+            s->outline.effects = (struct wasm_effects){0};
         break;
     case SECTIONS_CUSTOM:
         break;

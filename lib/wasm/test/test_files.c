@@ -81,6 +81,45 @@ static void later_features_do_not_compile(void **state)
     }
 }
 
+static int seal_branch_table(const char *before, unsigned targets)
+{
+    const struct wasm_manifest manifest = bed_manifest();
+    struct wasm_module *m = NULL;
+    struct mk_buf text = {0};
+    int rv;
+
+    mk_buf_printf(&text,
+                  "(module (memory (export \"memory\") 1) (table 1 funcref) (elem func) "
+                  "(func (export \"rule\") (param i32 i32) unreachable %s br_table",
+                  before);
+    for (unsigned i = 0; i <= targets; i++)
+        mk_buf_put_str(&text, " 0");
+    mk_buf_put_str(&text, "))");
+    rv = bed_seal(&m, mk_buf_text(&text), &manifest);
+    wasm_module_release(m);
+    mk_buf_done(&text);
+    return rv;
+}
+
+static void branch_tables_have_one_limit_on_every_engine(void **state)
+{
+    static const char *const before[] = {"",
+                                         "table.set 0",
+                                         "table.copy",
+                                         "table.init 0",
+                                         "elem.drop 0",
+                                         "table.grow 0",
+                                         "table.fill 0",
+                                         "ref.null extern) (func"};
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(before); i++) {
+        assert_int_equal(seal_branch_table(before[i], 65520), 0);
+        assert_int_equal(seal_branch_table(before[i], 65521), MK_ELIMIT);
+    }
+    assert_int_equal(seal_branch_table("ref.null extern", 65521), MK_ELIMIT);
+}
+
 static void manifests_are_checked(void **state)
 {
     struct wasm_manifest cases[6];
@@ -400,6 +439,7 @@ int main(void)
         cmocka_unit_test(a_missing_or_wrong_engine_says_what_to_install),
         cmocka_unit_test(unsafe_declarations_are_refused_without_the_engine),
         cmocka_unit_test(later_features_do_not_compile),
+        cmocka_unit_test(branch_tables_have_one_limit_on_every_engine),
         cmocka_unit_test(manifests_are_checked),
         cmocka_unit_test(a_changed_byte_is_refused_or_gives_another_id),
         cmocka_unit_test(a_later_module_may_only_append),
