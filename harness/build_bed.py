@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 from pathlib import Path
 
@@ -29,7 +30,8 @@ def use_zig():
 def use_python():
     """The same for the interpreter of Python organisms."""
     use_engine()
-    os.environ.setdefault('COALITION_INTERPRETER', str(OUTSIDE / 'python-wasm/python.wasm'))
+    pin = re.search(r'INTERPRETER_HASH "(\w+)"', Path(ROOT, 'programs/coalition/build/python_interpreter.c').read_text())[1]
+    os.environ.setdefault('COALITION_INTERPRETER', str(OUTSIDE / f'python-wasm/{pin}.wasm'))
     if not os.path.exists(os.environ['COALITION_INTERPRETER']):
         raise Missing('run `tools/outside install python-wasm`')
 
@@ -44,6 +46,20 @@ def build(*args, **how):
     ran = run_build(*args, '--json', **how)
     assert ran.returncode == 0, ran
     return json.loads(ran.stdout)
+
+
+def renumbered(folder: str | Path) -> Path:
+    """Installs the program and the Rust crate as a release that differs only in its number. Returns that program."""
+    old = re.findall(r'MK_RELEASE "(.*)"', Path(ROOT, 'include/mosaik/version.h').read_text())[0]
+    new = re.sub(r'\d', '9', old)
+    program, crate = Path(folder, new, 'bin/coalition'), Path(folder, new, 'share/coalition/rust/coalition')
+    program.parent.mkdir(parents=True)
+    program.write_bytes(Path(PROGRAM).read_bytes().replace(old.encode(), new.encode()))
+    program.chmod(0o755)
+    assert new in subprocess.check_output([program, '--version'], text=True)
+    shutil.copytree(Path(ROOT, 'rust/coalition'), crate, ignore=shutil.ignore_patterns('target'))
+    (crate / 'Cargo.toml').write_text((crate / 'Cargo.toml').read_text().replace(f'"{old}"', f'"{new}"', 1))
+    return program
 
 
 def file_for(built, native_file):

@@ -9,6 +9,8 @@ import re
 import tempfile
 from pathlib import Path
 
+from tap import Missing
+
 ROOT = Path(__file__).resolve().parent.parent
 MISSING = 'needs Wasmtime: tools/outside install wasmtime'
 COMMAND, QUERY, SOURCE, START, TIMER, UPGRADE, GAP = range(7)
@@ -31,6 +33,13 @@ if ENGINE:
     _cache = os.environ.get('COALITION_CODE_CACHE') or f'{tempfile.gettempdir()}/coalition-test-code-{os.getuid()}'
     ENV = {'COALITION_WASMTIME': ENGINE, 'COALITION_CODE_CACHE': _cache}
     os.environ.update(ENV)
+
+
+def engine_of(line: int) -> str:
+    """The library of one major version."""
+    for library in ROOT.glob(f'build-deps/outside/wasmtime-lines/{line}/wasmtime/*/_libwasmtime.*'):
+        return str(library)
+    raise Missing('run `tools/outside install wasmtime-lines`')
 
 
 class _Vector(ctypes.Structure):

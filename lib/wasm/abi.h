@@ -111,8 +111,8 @@ uint32_t WASM_IMPORT(read)(uint32_t slot, void *out, uint32_t capacity);
  * time either makes the build fail with that text. */
 void WASM_IMPORT(refuse)(const char *text, uint32_t n);
 void WASM_IMPORT(fail)(const char *why, uint32_t n);
-/** The guest's standard error. `coalition build` shows it. In a rule it is discarded, except that
- * the host logs its end if the rule traps. */
+/** The guest's output. `coalition build`, `up` and `check organism` show it. A host discards it,
+ * but logs its end if the rule traps. */
 void WASM_IMPORT(log)(const char *text, uint32_t n);
 
 void WASM_IMPORT(blake3)(uint8_t out[32], const void *data, uint32_t n);

@@ -10,14 +10,16 @@
 
 #define EXPORT(name) __attribute__((export_name(#name))) interpreter_##name
 
-#define MODULES(X)                                                                              \
-    X(_abc)                                                                                     \
-    X(_ast) X(_bisect) X(_blake2) X(_coalition) X(_codecs) X(_collections) X(_contextvars)      \
-        X(_datetime) X(_decimal) X(_functools) X(_heapq) X(_imp) X(_io) X(_json) X(_md5)        \
-            X(_opcode) X(_operator) X(_random) X(_sha1) X(_sha2) X(_sha3) X(_signal) X(_sre)    \
-                X(_stat) X(_string) X(_struct) X(_thread) X(_tokenize) X(_typing) X(_weakref)   \
-                    X(array) X(atexit) X(binascii) X(errno) X(gc) X(itertools) X(math) X(posix) \
-                        X(time) X(unicodedata)
+#define MODULES(X)                                                                             \
+    X(_abc)                                                                                    \
+    X(_ast)                                                                                    \
+    X(_bisect)                                                                                 \
+    X(_blake2) X(_coalition) X(_codecs) X(_collections) X(_contextvars) X(_csv) X(_datetime)   \
+        X(_decimal) X(_functools) X(_heapq) X(_imp) X(_io) X(_json) X(_md5) X(_opcode)         \
+            X(_operator) X(_random) X(_sha1) X(_sha2) X(_sha3) X(_signal) X(_sre) X(_stat)     \
+                X(_string) X(_struct) X(_thread) X(_tokenize) X(_typing) X(_weakref) X(array)  \
+                    X(atexit) X(binascii) X(errno) X(gc) X(itertools) X(math) X(posix) X(time) \
+                        X(unicodedata)
 #define DECLARE(name) PyObject *PyInit_##name(void);
 #define ROW(name) {#name, PyInit_##name},
 MODULES(DECLARE)

@@ -21,15 +21,18 @@ from .origins import Apt, Upstream
 from .sources import Source
 
 _LIBRARY = '''
-    __future__ _collections_abc _colorize _opcode_metadata _pylong _strptime _weakrefset abc ast base64 bisect calendar
-    codecs collections/__init__ contextlib contextvars copy copyreg dataclasses datetime decimal dis
+    __future__ _collections_abc _colorize _compat_pickle _markupbase _opcode_metadata _pylong _strptime _threading_local
+    _weakrefset abc argparse ast base64 bisect calendar codecs collections/__init__ colorsys configparser contextlib
+    contextvars copy copyreg csv dataclasses datetime decimal difflib dis
     encodings/(__init__|aliases|ascii|latin_1|raw_unicode_escape|unicode_escape|utf_8(_sig)?|utf_(16|32)(_[bl]e)?)
-    enum fractions functools genericpath graphlib hashlib heapq hmac importlib/(__init__|_bootstrap(_external)?|machinery)
-    inspect io ipaddress json/(__init__|decoder|encoder|scanner) keyword linecache locale numbers opcode operator os
-    posixpath pprint random re/\\w+ reprlib stat statistics string struct textwrap token tokenize traceback types typing
-    urllib/(__init__|parse) uuid warnings weakref'''.split()
+    encodings/(cp1252|cp437|idna|punycode) enum fnmatch fractions functools genericpath getopt gettext glob graphlib hashlib
+    heapq hmac html/\\w+ http/__init__ importlib/(__init__|_?abc|_bootstrap(_external)?|machinery|util|resources/\\w+)
+    inspect io ipaddress json/(__init__|decoder|encoder|scanner) keyword linecache locale logging/__init__ ntpath numbers
+    opcode operator os pathlib/\\w+ pickle pkgutil platform posixpath pprint queue quopri random re/\\w+ reprlib secrets
+    shlex shutil signal stat statistics string stringprep struct tempfile textwrap threading token tokenize tomllib/\\w+
+    traceback types typing urllib/(__init__|parse) uuid warnings weakref'''.split()
 _MODULES = '''
-    _abc _bisectmodule _blake2/(blake2module|blake2[bs]_impl) _codecsmodule _collectionsmodule _contextvarsmodule
+    _abc _bisectmodule _blake2/(blake2module|blake2[bs]_impl) _codecsmodule _collectionsmodule _contextvarsmodule _csv
     _datetimemodule _decimal/_decimal _decimal/libmpdec/(?!bench|mpsignal)\\w+ _functoolsmodule _hacl/Hacl_Hash_\\w+
     _heapqmodule _io/(?!winconsoleio)\\w+ _json _opcode _operator _randommodule _sre/sre _stat _struct _threadmodule
     _typingmodule _weakref arraymodule atexitmodule binascii errnomodule gcmodule getbuildinfo itertoolsmodule mathmodule
@@ -42,11 +45,11 @@ _LIBC_NOTICES = ['libc/wasi/LICENSE', 'libc/wasi/LICENSE-MIT', 'libc/musl/COPYRI
 
 # Unlike the pins of sources.py, this is not part of the product's build or of its source archive.
 SOURCE = Source(
-    '3.13.5', 'PSF-2.0', _NOTICES, 'Include/Python.h',
+    '3.13.15', 'PSF-2.0', _NOTICES, 'Include/Python.h',
     rf'{_COMPILED}|(Include|Modules|Objects|Parser|Python)/.*\.(h|inc)|Modules/_blake2/impl/.*-ref\.c|'
     rf'Lib/({"|".join(_LIBRARY)})\.py',
-    '65cdb0a88161eaf36934e99b87faf2ac9e692e86ba0507869d3260de2a044102',
-    [Apt('python3.13'), Upstream('https://www.python.org/ftp/python/3.13.5/Python-3.13.5.tar.xz')])
+    'dabc184db6ee53e521e0c5f8cca97dbcd1bbdc5c84ef2f75b0722c732fe76aef',
+    [Apt('python3.13', 'forky'), Upstream('https://www.python.org/ftp/python/3.13.15/Python-3.13.15.tar.xz')])
 
 _TARGET = ['cc', '-target', 'wasm32-wasi', '-mcpu=mvp+bulk_memory+mutable_globals+nontrapping_fptoint+sign_ext', '-Os', '-g0']
 _COMPILE = ['-std=c11', '-w', '-Wno-int-conversion', '-fno-strict-overflow', '-fvisibility=hidden', '-DNDEBUG', '-DCONFIG_32',

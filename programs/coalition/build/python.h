@@ -4,7 +4,7 @@
 
 #include "build.h"
 
-#define PYTHON_NAME "CPython 3.13.5"
+#define PYTHON_NAME "CPython 3.13.15"
 
 /** Finds the pinned interpreter, or else compiles it. It is given. */
 int build_python_interpreter(struct build *b, struct wasm_module **ret);

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 
 /* After a change to the recipe or to the C files of python/wasm, the build prints the new one. */
-#define INTERPRETER_HASH "1ecff0d7f272841245495a687e1c30c4b84337d4df242d00c44cd4ddd2adb92b"
+#define INTERPRETER_HASH "19c3fbd17e660132dac4a740cc5107c975d2236b7ed94a936f821b84d050f652"
 
 extern const char *const build_python_recipe[][2];
 
