@@ -7,7 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from build_bed import assert_same_as_native, build, file_for, run_build, use_engine, use_zig
+from build_bed import assert_same_as_native, build, file_for, renumbered, run_build, use_engine, use_zig
 from frame import PATIENCE, PROGRAM, ROOT, facts, main, refused, write
 
 COUNTER, BANK, SCORES, EDGES = map(os.path.abspath, sys.argv[2:6])
@@ -82,6 +82,12 @@ def failures(folder):
         assert failure(folder, PROGRAM, module, bug) == failure(folder, EDGES, native, bug)
     for bug, part in {'memory': '--memory-mib', 'stack': 'out of bounds', 'world': 'there is no world', 'assert': 'edges.c'}.items():
         assert part in (why := failure(folder, PROGRAM, module, bug)), why
+
+
+def next_release(folder):
+    """the module's hash does not depend on our release number"""
+    project = new_project(folder)
+    assert build(project, '--check', build(project)['hash'], program=renumbered(folder))['matches']
 
 
 def reproducible(folder):
@@ -204,4 +210,4 @@ def without_tools(folder):
     fails(1, 'install', write(folder, 'empty.c', ''), env={**os.environ, 'COALITION_WASMTIME': '/nonexistent'})
 
 
-main(examples, edges, failures, reproducible, hostile, check, mistakes, compiler, without_tools)
+main(examples, edges, failures, reproducible, next_release, hostile, check, mistakes, compiler, without_tools)

@@ -7,7 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
-from build_bed import COMPILE_S, assert_same_as_native, build, file_for, run_build, use_python
+import wasm_bed
+from build_bed import COMPILE_S, assert_same_as_native, build, file_for, renumbered, run_build, use_python
 from frame import PROGRAM, ROOT, facts, main, write
 
 SAMPLES = Path(ROOT, 'lib/organism/test')
@@ -95,6 +96,15 @@ def fails(status, *args, **how):
     return ran.stderr
 
 
+def next_release(folder):
+    """the hashes of the module and its interpreter depend neither on our release number nor on the engine that runs the build"""
+    use_python()
+    script = write(folder, 'poll.py', POLL)
+    first, second = (build(script, program=program, env={**os.environ, 'COALITION_WASMTIME': wasm_bed.engine_of(line)})
+                     for program, line in ((PROGRAM, 48), (renumbered(folder), 51)))
+    assert first == second and first['interpreter'], (first, second)
+
+
 def reproducible(folder):
     """two users get the same module in different folders, and the second needs only a copy of the interpreter"""
     use_python()
@@ -142,4 +152,4 @@ def mistakes(folder):
     assert 'poll.py is encoded in UTF-16' in fails(2, project) and 'UTF-16' in fails(1, project / 'poll.py')
 
 
-main(examples, template, probe, reproducible, mistakes)
+main(examples, template, probe, reproducible, next_release, mistakes)

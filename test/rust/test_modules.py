@@ -8,7 +8,7 @@ import tempfile
 from pathlib import Path
 
 import wheel_bed
-from build_bed import assert_same_as_native, build, file_for, run_build, use_engine
+from build_bed import assert_same_as_native, build, file_for, renumbered, run_build, use_engine
 from cargo_bed import CRATE, ROOT, must, project_of, wasm_environment
 from frame import PATIENCE, PROGRAM, facts, main, run, write
 from program import Up
@@ -113,6 +113,15 @@ def reproducible(folder):
     assert build(copy, '--check', module, '--trust-source', env=host)['matches']
 
 
+def next_release(folder):
+    """the module's hash does not depend on our release number, although Cargo.lock holds that"""
+    built = everything()[0]
+    project = Path(built['file']).parent
+    lock = (project / 'Cargo.lock').read_text()
+    assert build(project, '--check', built['hash'], '--trust-source', program=renumbered(folder), env=environment())['matches']
+    assert (project / 'Cargo.lock').read_text() == lock
+
+
 def consent(folder):
     """nothing of a stranger's source runs without consent, also inside the user's own project"""
     tools = Path(folder, 'tools')
@@ -150,4 +159,4 @@ def clippy(_):
 
 
 with SHARED:
-    main(features, failures, reproducible, consent, mistakes, clippy)
+    main(features, failures, reproducible, next_release, consent, mistakes, clippy)

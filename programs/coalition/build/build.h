@@ -59,6 +59,8 @@ struct build_language {
     /** Is the folder a project of this language? */
     bool (*detect)(struct build *b);
     int (*make)(struct build *b);
+    /** Of the guest library. A release raises it if the same source then gives other code. */
+    unsigned library_version;
 };
 extern const struct build_language build_c;
 extern const struct build_language build_rust;

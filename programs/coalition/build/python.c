@@ -215,4 +215,5 @@ static int python_make(struct build *b)
     return status;
 }
 
-const struct build_language build_python = {"python", ".py", python_detect, python_make};
+const struct build_language build_python = {"python", ".py", python_detect, python_make,
+                                            .library_version = 1};

@@ -9,6 +9,7 @@
 #include "kit/toml_out.h"
 
 #include <internal/toml.h>
+#include <mosaik/version.h>
 
 #include <dirent.h>
 #include <errno.h>
@@ -20,6 +21,7 @@
 #include <unistd.h>
 
 #define RUST_TARGET "wasm32-unknown-unknown"
+#define RUST_LOCKED_NAME "name = \"coalition\""
 #define RUST_STACK_KIB 1024u
 #define RUST_VERSION_MAX 80u /* bytes; the manifest also holds ours */
 
@@ -98,14 +100,39 @@ static int rust_link_all(struct build *b, const char *to)
     return status;
 }
 
-/* A project names the crate by its place on the author's machine. If ours is elsewhere, cargo gets
- * a folder of links to the project, with a corrected Cargo.toml. */
+/* The project's Cargo.lock with our release as the crate's version. Empty: it needs no change. */
+static struct mk_str rust_correct_lock(struct build *b)
+{
+    static const char ours[] = "version = \"" MK_RELEASE "\"";
+    struct mk_bytes lock = {0};
+    struct mk_buf out = {0};
+    struct mk_str line = {0}, text;
+    bool changed = false;
+
+    if (load_kept(&b->arena, build_path(b, b->folder, "Cargo.lock"), &lock, NULL) != 0)
+        return (struct mk_str){0};
+    for (struct mk_str rest = mk_bytes_str(lock); rest.n > 0;) {
+        const bool follows_name = mk_str_starts(line, RUST_LOCKED_NAME);
+
+        line = mk_str_cut(&rest, '\n');
+        if (follows_name && mk_str_starts(line, "version = ") && !mk_str_starts(line, ours)) {
+            line = mk_str_of(ours);
+            changed = true;
+        }
+        mk_buf_printf(&out, "%.*s\n", (int)line.n, line.p);
+    }
+    text = mk_arena_keep(&b->arena, &out);
+    return changed ? text : (struct mk_str){0};
+}
+
+/* A project names the crate by its place and version on the author's machine. If ours differs,
+ * cargo gets a folder of links to the project, with a corrected Cargo.toml and Cargo.lock. */
 static int rust_choose_folder(struct build *b, struct rust_build *r)
 {
     const char *named, *ours = self_rust_crate(&b->arena);
     struct mk_bytes manifest = {0};
     struct mk_fault fault;
-    struct mk_str text;
+    struct mk_str text, lock;
     char real[PATH_MAX];
     int status;
 
@@ -113,14 +140,20 @@ static int rust_choose_folder(struct build *b, struct rust_build *r)
     if (load_kept(&b->arena, build_path(b, b->folder, "Cargo.toml"), &manifest, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     named = rust_named_crate(b, manifest);
-    if (named == NULL || ours == NULL || (realpath(named, real) != NULL && strcmp(real, ours) == 0))
+    if (named == NULL || ours == NULL)
         return STATUS_DONE;
-    build_progress("using this installation's crate, %s, in place of %s", ours, named);
+    lock = rust_correct_lock(b);
+    if (realpath(named, real) == NULL || strcmp(real, ours) != 0)
+        build_progress("using this installation's crate, %s, in place of %s", ours, named);
+    else if (lock.n == 0)
+        return STATUS_DONE;
     ours = rust_quote(b, ours);
     text = rust_replace(b, mk_bytes_str(manifest), rust_quote(b, named), ours);
     text = rust_replace(b, text, mk_arena_printf(&b->arena, "'%s'", named), ours);
     r->folder = build_path(b, b->work, "project");
     status = build_write(b, build_path(b, r->folder, "Cargo.toml"), mk_str_bytes(text));
+    if (status == 0 && lock.n > 0)
+        status = build_write(b, build_path(b, r->folder, "Cargo.lock"), mk_str_bytes(lock));
     return status != 0 ? status : rust_link_all(b, r->folder);
 }
 
@@ -302,4 +335,5 @@ static int rust_make(struct build *b)
     return status != 0 ? status : build_seal(b, output, r.version);
 }
 
-const struct build_language build_rust = {"rust", NULL, rust_detect, rust_make};
+const struct build_language build_rust = {"rust", NULL, rust_detect, rust_make,
+                                          .library_version = 1};

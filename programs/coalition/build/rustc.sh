@@ -29,6 +29,7 @@ done
 # Cargo's own metadata hashes absolute paths and the type of this machine into every symbol, and
 # into the name of the output, which the linker writes into a module that has no soname.
 package=${CARGO_PKG_NAME:-}-${CARGO_PKG_VERSION:-}
+[ "${CARGO_PKG_NAME:-}" != coalition ] || package=coalition # its version is our release number
 set -- "$@" -C "metadata=$package" -C "$lto" -C opt-level=3 -C codegen-units=1 -C panic=abort \
     -C overflow-checks=on -C debug-assertions=off -C strip=debuginfo -C "link-arg=--soname=$package"
 

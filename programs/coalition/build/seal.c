@@ -2,8 +2,6 @@
 #include "build.h"
 #include "code.h"
 
-#include <mosaik/version.h>
-
 int build_read_file(struct mk_buf *out, const char *path)
 {
     struct mk_fault why;
@@ -25,7 +23,8 @@ int build_read_module(struct wasm_module **ret, const char *path)
     return status;
 }
 
-/* Each module holds code of our guest library, so our own version is part of the compiler's. */
+/* Each module holds code of our guest library, so that is named with the compiler. The number of
+ * our release is not, since it would change the hash of every module. */
 static void seal_complete(struct build *b, struct wasm_build *io, struct mk_buf *log)
 {
     const struct build_settings *s = &b->settings;
@@ -33,7 +32,8 @@ static void seal_complete(struct build *b, struct wasm_build *io, struct mk_buf 
     io->fixed_fuel = s->fixed_fuel;
     io->limits = (struct wasm_limits){s->fuel, (uint32_t)s->memory_mib, (uint32_t)s->state_mib};
     io->language = b->language->name;
-    io->compiler = mk_arena_printf(&b->arena, "%s and coalition " MK_RELEASE, io->compiler);
+    io->compiler = mk_arena_printf(&b->arena, "%s and guest library %u", io->compiler,
+                                   b->language->library_version);
     io->log = log;
 }
 
