@@ -167,7 +167,7 @@ test:
 test-slow:
 	@tools/setup test frameworks npm format page lint types coverage sandbox go interop spin rust docs
 	@tools/npm install
-	@tools/outside install wasmtime zig python-wasm frameworks rust-wasm
+	@tools/outside install wasmtime wasmtime-lines zig python-wasm frameworks rust-wasm
 	@tools/run-tests $(SUBJECT:%=--subject=%) heavy rust
 
 # Counts of earlier runs are dropped. The report is printed even if a test fails.

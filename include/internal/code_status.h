@@ -29,6 +29,7 @@ struct mk_code_report {
     bool in_force;       /* according to this member's copy of the code map */
     uint16_t revision;   /* if in_force */
     struct mk_fault why; /* details; may be empty. Anybody can read a status */
+    const char *engine;  /* the version of Wasmtime; static. NULL: it is not loaded */
 };
 struct mk_code_reporter {
     /** Fills *ret, which starts zeroed, for the i-th organism; false past the last. */

@@ -32,6 +32,6 @@ const struct wasm_engine_line *wasm_engine_line_of(unsigned major);
  * states none. */
 bool wasm_engine_version_read(struct wasm_engine_version *ret, void *library);
 /** Of the engine that this process has loaded; static. NULL: it has loaded none. */
-const struct wasm_engine_version *wasm_engine_version(void);
+const char *wasm_engine_version(void);
 
 #endif

@@ -261,14 +261,14 @@ int wasm_engine_load(const char **ret_path, struct mk_fault *reterr)
     return rv;
 }
 
-const struct wasm_engine_version *wasm_engine_version(void)
+const char *wasm_engine_version(void)
 {
     bool is_loaded;
 
     pthread_mutex_lock(&wasmtime.lock);
     is_loaded = wasmtime.is_loaded;
     pthread_mutex_unlock(&wasmtime.lock);
-    return is_loaded ? &wasmtime.version : NULL;
+    return is_loaded ? wasmtime.version.text : NULL;
 }
 
 int wasm_from_text(struct mk_buf *out, struct mk_str text, struct mk_fault *reterr)

@@ -179,7 +179,8 @@ def reports(_):
     """status, doctor and the page name the module in force, and doctor has no warning"""
     short = hashes['poll'][:16]
     assert f'runs the WebAssembly module {short}' in west.does('status', 'node')
-    until(lambda: west.facts('doctor', 'node')['warnings'] == 0, 'a doctor without warnings')
+    until(lambda: all('security support ended' in str(f) for f in west.facts('doctor', 'node')['findings'] if f['verdict'] == 'warning'),
+          'a doctor without warnings, apart from the one that depends on the date')
     assert short in west.does('doctor', 'node')
     http = tomllib.loads((west.node / 'node.toml').read_text())['http']
     request = urllib.request.Request(f'http://{http}/_page/overview', headers={'Authorization': f'Bearer {west.facts("page", "node")["token"]}'})
@@ -213,7 +214,7 @@ def no_engine(_):
     until(lambda: re.search(r'atlas +4 of 4', north.run('status', 'node')[1]), 'the Atlas at West')
     west.does('host', 'stop', 'node')
     del west.env['COALITION_WASMTIME']  # as under a service manager
-    assert 'Wasmtime' not in west.does('doctor', 'node', '--timeout', 1, status=1)
+    assert 'WASMTIME' not in west.does('doctor', 'node', '--timeout', 1, status=1)
     west.does(*RESTART, '--wait', *WAIT)
     west.env['COALITION_WASMTIME'] = wasm_bed.ENGINE
 

@@ -25,7 +25,7 @@ LICENSE = declared('license')
 # With those of the libraries that a package may include.
 LICENSES = ' AND '.join(dict.fromkeys([LICENSE, 'Apache-2.0 WITH LLVM-exception', *(
     f'({term})' if ' OR ' in term else term for source in SOURCES.values() for term in source.licence.split(' AND '))]))
-WASMTIME = '51.0.0'  # the only version that lib/wasm loads
+WASMTIME = '48.*'  # the line that lib/wasm/engine_version.h recommends
 SUMMARY = 'replicated services for owners who need not trust each other'
 METADATA = f"""Metadata-Version: 2.2
 Name: {NAME}

@@ -3,6 +3,7 @@
 #include "host/code/hosted_code.h"
 
 #include "organism/code.h"
+#include "wasm/engine_version.h"
 #include "wasm/module.h"
 
 #include <coalition/bind.h>
@@ -313,6 +314,7 @@ static bool gate_report(struct mk_code_reporter *r, struct mk_code_report *ret, 
         return false;
     *ret = (struct mk_code_report){g->code.name, g->code.deployment, g->state, g->module,
                                    .why = g->why};
+    ret->engine = wasm_engine_version();
     if (g->state == MK_CODE_FETCHING)
         ret->why = code_fetch_progress(&g->fetch);
     (void)mk_node_member_view(c->o.node, &view, &g->code.deployment);

@@ -5,6 +5,10 @@ foreach name : ['files', 'guests', 'limits', 'reuse']
                                   include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
        protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 endforeach
+test('live_wasm_engines', python, args: [apart, files('live_engines.py'), coalition_exe, clock_shift],
+     env: organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+test('interop_wasm_patch', python, args: [apart, files('live_engines.py'), coalition_exe, clock_shift, 'patch'],
+     env: organisms_path, protocol: 'tap', suite: 'interop', timeout: 600)
 test('live_wasm_sandbox', python, args: [apart, files('live_sandbox.py'), coalition_exe], depends: mosaik_ffi,
      env: python_env + organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 foreach name, long : {'live_wasm_bursts': '0', 'live_wasm_bursts_full': '1'}

@@ -3,10 +3,38 @@
 #include "host/code/hosted_code.h"
 #include "present.h"
 
+#include "wasm/engine_version.h"
 #include "wasm/module.h"
 
 #include <internal/code_status.h>
 #include <internal/node_program.h>
+
+#include <stdlib.h>
+#include <string.h>
+
+static bool code_is_supported(const struct doctor *d, const struct wasm_engine_line *line)
+{
+    char now[MK_DATE_TEXT];
+
+    return strncmp(mk_date_text(mk_wall_ms(d->loop) / 1000, now), line->supported_until,
+                   strlen(line->supported_until)) <= 0;
+}
+
+/* A host of another release may report no version, or a line that this one does not know. */
+static void code_check_support(struct doctor *d, const char *version, const char *host)
+{
+    const struct wasm_engine_line *line = wasm_engine_line_of((unsigned)strtoul(version, NULL, 10));
+
+    if (line == NULL || code_is_supported(d, line))
+        return;
+    doctor_note(d, DOCTOR_CODE, DOCTOR_WARNING,
+                code_is_supported(d, wasm_engine_line_at(0))
+                    ? "its owner should run `pip install " WASM_ENGINE_REQUIREMENT
+                      "` or name that version's library, and restart the node"
+                    : "its owner should upgrade coalition, and install the engine that it names",
+                "%s uses Wasmtime %u, whose security support ended on %s", host, line->major,
+                line->supported_until);
+}
 
 /* A running node reports its own engine. A library that the node file names is not loaded, since
  * the directory may have come from somebody else. */
@@ -15,11 +43,19 @@ static void code_check_engine(struct doctor *d)
     struct coa_node_program file = {0};
     struct mk_fault why = {{0}};
     struct mk_bytes text;
+    const char *loaded;
+    bool is_named;
 
-    if (d->running || wasm_engine_load(NULL, &why) == 0)
+    if (d->running)
         return;
-    if (load_kept(&d->arena, d->config, &text, NULL) != 0 ||
-        !coa_node_program_read(&file, text, &d->arena) || file.engine == NULL)
+    is_named = load_kept(&d->arena, d->config, &text, NULL) == 0 &&
+               coa_node_program_read(&file, text, &d->arena) && file.engine != NULL;
+    if (wasm_engine_load(&loaded, &why) == 0) {
+        if (!is_named || strcmp(loaded, file.engine) == 0)
+            code_check_support(d, wasm_engine_version(), "this node");
+        return;
+    }
+    if (!is_named)
         doctor_note(d, DOCTOR_CODE, DOCTOR_PROBLEM, NULL, "%s", why.text);
     else if (!path_exists(mk_files_beside(&d->arena, d->config, mk_str_of(file.engine))))
         doctor_note(d, DOCTOR_CODE, DOCTOR_PROBLEM, "correct `wasmtime` in the node file",
@@ -97,6 +133,7 @@ void doctor_check_code_of(struct doctor *d, const json_t *node, const char *host
         const struct mk_code_problem *problem = mk_code_problem_of(entry);
         const char *why = text_at(entry, "why");
 
+        code_check_support(d, text_at(entry, "engine"), host);
         if (problem != NULL)
             doctor_note(d, DOCTOR_CODE, problem->lasts ? DOCTOR_PROBLEM : DOCTOR_WARNING,
                         problem->advice, "%s: %s %s%s%s", shown_at(entry, "component"), host,

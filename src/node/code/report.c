@@ -70,6 +70,7 @@ void mk_code_put_status(json_t *io, struct mk_node *n)
 
         json_object_set_new(entry, "deployment", json_id(&r.deployment));
         json_object_set_new(entry, "why", mk_json_string(r.why.text));
+        json_object_set_new(entry, "engine", json_pack("s?", r.engine));
         report_append(io, entry);
     }
 }
