@@ -128,8 +128,18 @@ static bool python_serve_embedded(struct mk_buf *out, const char *path)
     return false;
 }
 
-/* A symbolic link with a source's name could lead to a key. A byte order mark, which some editors
- * add unasked, would change the module's hash. */
+/* Editors and git may add a byte order mark or change the line endings. Python ignores both, but
+ * the source's length moves its later allocations, which would change the module's hash. */
+static void python_put_normalized(struct mk_buf *out, struct mk_bytes source)
+{
+    const struct mk_bytes text = mk_without_bom(source);
+
+    for (size_t i = 0; i < text.n; i++)
+        if (text.p[i] != '\n' || i == 0 || text.p[i - 1] != '\r')
+            mk_buf_put_u8(out, text.p[i] == '\r' ? '\n' : text.p[i]);
+}
+
+/* A symbolic link with a source's name could lead to a key. */
 static bool python_read_source(struct build *b, struct mk_buf *out, const char *name)
 {
     const char *path = build_path(b, b->folder, name);
@@ -143,9 +153,7 @@ static bool python_read_source(struct build *b, struct mk_buf *out, const char *
         found = false;
     }
     if (found) {
-        const struct mk_bytes text = mk_without_bom(mk_buf_bytes(&file));
-
-        mk_buf_put(out, text.p, text.n);
+        python_put_normalized(out, mk_buf_bytes(&file));
         if (strstr(mk_buf_text(&file), "    print(") != NULL)
             b->prints = mk_arena_printf(&b->arena, "%s", name);
     }
