@@ -64,7 +64,7 @@ int mk_guard_continue_in_child(void (*restarting)(struct mk_guard_outcome why),
  * its factor. NULL: nothing is called. */
 void mk_guard_on_overdue(void (*overdue)(void));
 /** `expired` is called on the watchdog's thread about every millisecond while a call is over a
- * limit, to make it return. */
+ * limit, to make it return. For a call that `returns`, it is also called at each sample. */
 void mk_guard_on_expiry(void (*expired)(void));
 /** Handles the signals of a crash now, instead of in mk_guard_start(). Call it before a library
  * that must see these signals first, and that passes the others on, installs its handlers. */
@@ -91,6 +91,10 @@ void mk_guard_extend(uint64_t ns, uint64_t bytes);
 /** No jump happens between these two, which nest. mk_guard_release() makes one that is due. */
 void mk_guard_hold(void);
 void mk_guard_release(void);
+
+/** For a call that `returns`: calls `wait`, during which the thread may make other calls. Neither
+ * that time nor the memory that the process gains in it counts against this call. */
+void mk_guard_pause(void (*wait)(void));
 
 struct mk_guard_child {
     pid_t (*fork)(void); /* NULL: the C library's */

@@ -4,6 +4,7 @@
 #include "organism/offline.h"
 
 #include <coalition/file.h>
+#include <internal/fiber.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
@@ -106,15 +107,28 @@ void organism_guard_close(void)
 }
 
 /* Without any limit. A crash ends the process. */
-static void guard_plain(const struct organism_call *c)
+static void guard_call(void *call)
 {
+    const struct organism_call *c = call;
+
     if (c->rule(&c->run->context, c->input) != 0)
         coa_fail(&c->run->context, "it returned an error without coa_refuse()");
 }
 
-static void guard_call(void *call)
+/* A module has a stack of its own, and may yield. Native code gets the thread's. */
+static void guard_on_its_stack(const struct organism_call *c, void (*call)(void *arg), void *arg)
 {
-    guard_plain(call);
+    if (c->run->machine->organism->guest != NULL)
+        call(arg);
+    else
+        mk_fiber_call_outside(call, arg);
+}
+
+static void guard_plain(const struct organism_call *c)
+{
+    struct organism_call call = *c;
+
+    guard_on_its_stack(c, guard_call, &call);
 }
 
 /* A binding that halts an expired rule adds where the rule was. */
@@ -148,15 +162,39 @@ void organism_guard_halt(struct organism_run *r, struct mk_guard_outcome outcome
     guard_halt(r, outcome.cause, outcome.signo);
 }
 
+struct guard_limited {
+    struct organism_call call;
+    struct mk_guard_limits limits;
+    struct mk_guard_outcome outcome;
+};
+
+static void guard_call_limited(void *limited)
+{
+    struct guard_limited *x = limited;
+
+    x->outcome = mk_guard_call(&x->limits, guard_call, &x->call);
+}
+
 struct mk_guard_outcome organism_guard_run(const struct organism_call *c, uint32_t factor)
 {
-    const struct mk_guard_limits limits = guard_limits_of(c->run, factor);
-    struct organism_call call = *c;
-    const struct mk_guard_outcome outcome = mk_guard_call(&limits, guard_call, &call);
+    struct guard_limited x = {*c, guard_limits_of(c->run, factor)};
 
-    if (outcome.cause != MK_GUARD_FINISHED)
-        organism_guard_halt(c->run, outcome);
-    return outcome;
+    guard_on_its_stack(c, guard_call_limited, &x);
+    if (x.outcome.cause != MK_GUARD_FINISHED)
+        organism_guard_halt(c->run, x.outcome);
+    return x.outcome;
+}
+
+static void guard_yield_unnoted(void)
+{
+    organism_note_pause(mk_fiber_yield);
+}
+
+bool organism_guard_yield(void)
+{
+    if (mk_fiber_should_yield())
+        mk_guard_pause(mk_guard_is_in_call() ? guard_yield_unnoted : mk_fiber_yield);
+    return !mk_fiber_is_cancelled() && mk_guard_expired() == MK_GUARD_FINISHED;
 }
 
 /* A stranger's code never runs without a limit. One member can make the others try again, so
@@ -296,15 +334,31 @@ static void guard_query_in_place(const struct organism_call *c, const struct org
         organism_note_suspect(place);
 }
 
+static struct organism_place guard_place_of_query(const struct organism_call *c)
+{
+    return (struct organism_place){c->run->machine->organism->type_hash, {.number = c->run->index}};
+}
+
+static void guard_query_isolated(void *call)
+{
+    const struct organism_call *c = call;
+    const struct organism_place place = guard_place_of_query(c);
+
+    if (guard_isolate(*c))
+        organism_note_isolate(&place);
+}
+
+/* The node waits for a child, so a mere suspicion does not isolate a module, which is sandboxed. */
 void organism_guard_query(const struct organism_call *c)
 {
-    const struct organism_place place = {c->run->machine->organism->type_hash,
-                                         {.number = c->run->index}};
+    const struct organism_machine *m = c->run->machine;
+    const struct organism_place place = guard_place_of_query(c);
+    struct organism_call call = *c;
 
     if (!mk_guard_is_ready())
         guard_plain(c);
-    else if (!organism_note_is_isolated(&place) && !c->run->machine->query_is_risky)
+    else if (organism_note_is_isolated(&place) || (m->query_is_risky && m->organism->guest == NULL))
+        mk_fiber_call_outside(guard_query_isolated, &call);
+    else
         guard_query_in_place(c, &place);
-    else if (guard_isolate(*c))
-        organism_note_isolate(&place);
 }

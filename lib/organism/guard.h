@@ -61,5 +61,8 @@ uint64_t organism_guard_entry_ms(const struct organism_run *r, const struct mk_a
 /** A query that has once ended a process or left memory behind runs in a child process. So does one
  * for which the machine's `query_is_risky` is set. */
 void organism_guard_query(const struct organism_call *c);
+/** Suspends a module's rule if its slice is over. Its limits stand still meanwhile. False: the rule
+ * must end, because it was cancelled or is over a limit. */
+bool organism_guard_yield(void);
 
 #endif

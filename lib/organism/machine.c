@@ -10,6 +10,7 @@
 
 #include <internal/access.h>
 #include <internal/apply.h>
+#include <internal/fiber.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 
@@ -169,7 +170,7 @@ static void machine_attempt(const struct organism_call *c, struct mk_apply *a)
     if (mk_run_enter(a, c->name, &attempt)) {
         const bool expensive = machine_guard(c, a, &attempt);
 
-        if (r->kind == ORGANISM_UPGRADE && r->result != ORGANISM_OK) {
+        if (r->kind == ORGANISM_UPGRADE && r->result != ORGANISM_OK && !mk_fiber_is_cancelled()) {
             machine_abandon_upgrade(r);
         } else if (r->result != ORGANISM_HALTED) {
             mk_run_leave(a, expensive);
@@ -244,7 +245,7 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
     if (rule != NULL)
         machine_invoke(&(struct organism_call){r, name, rule, input}, a);
     machine_account(r, a);
-    if (r->skipped)
+    if (r->skipped || mk_fiber_is_cancelled())
         return;
     if (h != NULL && h->answer != NULL && r->answer.n == 0)
         coa_fail(&r->context, "it gave no answer");

@@ -163,6 +163,15 @@ void organism_note_leave(void)
     atomic_store_explicit(&note->running, false, memory_order_release);
 }
 
+void organism_note_pause(void (*wait)(void))
+{
+    const struct organism_death paused = note->current;
+
+    organism_note_leave();
+    wait();
+    organism_note_enter(&paused.place, paused.rule);
+}
+
 void organism_note_restarting(struct mk_guard_outcome why)
 {
     note->current.signo = (uint32_t)why.signo;

@@ -34,6 +34,8 @@ void organism_note_close(void);
 
 void organism_note_enter(const struct organism_place *p, const char *rule);
 void organism_note_leave(void);
+/** Calls `wait`, during which the present rule is not blamed for the end of the process. */
+void organism_note_pause(void (*wait)(void));
 /** The process is about to restart. Safe in a signal handler. */
 void organism_note_restarting(struct mk_guard_outcome why);
 /** NULL unless an earlier process died in that run of an entry. */

@@ -5,6 +5,7 @@
 #include "organism/guard.h"
 #include "organism/guest.h"
 
+#include <internal/fiber.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
@@ -75,15 +76,15 @@ static enum wasm_end chain_call(struct wasm_call *c, struct wasm_loaded *m)
     const enum wasm_export rule = WASM_EXPORT_RULE;
     enum wasm_end end = WASM_HOST_FAILED;
 
-    pthread_mutex_lock(&m->lock);
-    if (wasm_memory_open(&m->instance.memory, &m->outline,
+    c->instance = wasm_pool_take(m);
+    if (wasm_memory_open(&c->instance->memory, &m->outline,
                          (size_t)m->shown.manifest.limits.memory_mib << 20)) {
         end = wasm_call(c, &rule, 1, c->host.run->kind, c->host.run->index);
-        wasm_instance_reset(&m->instance);
+        wasm_instance_reset(c->instance);
     } else {
         mk_fault(&c->why, 0, "this host has no room for the module's memory; see `ulimit -v`");
     }
-    pthread_mutex_unlock(&m->lock);
+    wasm_pool_return(m, c->instance);
     wasm_host_done(&c->host);
     return end;
 }
@@ -97,8 +98,7 @@ static void chain_run(struct organism_run *r, struct wasm_loaded *m)
     struct wasm_call c = {{r, .fuel = limit * factor, .factor = factor},
                           runner->code,
                           &runner->outline.effects,
-                          &m->instance,
-                          factor > 1};
+                          .deep = factor > 1};
     uint64_t allowed;
 
     c.host.fixed_fuel = wasm_has_fixed_fuel(&m->shown.manifest);
@@ -114,11 +114,8 @@ static void chain_switch(struct wasm_service *s, struct wasm_loaded *m)
 {
     struct wasm_loaded *before = s->last != m ? atomic_exchange(&s->last, m) : NULL;
 
-    if (before == NULL)
-        return;
-    pthread_mutex_lock(&before->lock);
-    wasm_instance_close(&before->instance);
-    pthread_mutex_unlock(&before->lock);
+    if (before != NULL)
+        wasm_pool_close_idle(before);
 }
 
 /* The first that knows the revision. The machine makes sure that the code map names it. */
@@ -131,21 +128,30 @@ static struct wasm_module *chain_module_of(const struct wasm_service *s, uint16_
     return s->chain[i];
 }
 
+static void chain_compile(void *run)
+{
+    struct organism_run *r = run;
+    struct wasm_module *m =
+        chain_module_of(chain_of(r->machine->organism->guest), r->context.revision);
+    struct mk_fault why;
+
+    if (wasm_has_failed(m, &why) || wasm_prepare(m, &why) != 0)
+        chain_halt(r, MK_RUN_HALT, why.text);
+}
+
 int wasm_rule(struct coa_context *c, const void *input)
 {
     struct organism_run *r = organism_run_of(c);
     struct wasm_service *s = chain_of(r->machine->organism->guest);
     struct wasm_loaded *m = wasm_loaded_of(chain_module_of(s, c->revision));
-    struct mk_fault why;
 
     (void)input;
     if (r->kind == ORGANISM_GAP && !m->shown.manifest.definition.gaps)
         return 0;
     chain_switch(s, m);
-    if (!wasm_is_prepared(&m->shown) &&
-        (wasm_has_failed(&m->shown, &why) || wasm_prepare(&m->shown, &why) != 0))
-        chain_halt(r, MK_RUN_HALT, why.text);
-    else
+    if (!wasm_is_prepared(&m->shown))
+        mk_fiber_call_outside(chain_compile, r);
+    if (r->result != ORGANISM_HALTED)
         chain_run(r, m);
     return 0;
 }

@@ -1,17 +1,28 @@
-/* instance.c - see instance.h. */
+/* instance.c - see instance.h.
+ *
+ * Every call is asynchronous: the guest runs on a stack of the engine's, and hands control back
+ * after each INSTANCE_YIELD_FUEL, and when the engine's epoch changes. An import restarts that
+ * count by setting the fuel, so imports keep their own, and change the epoch. So does the watchdog,
+ * for instructions that take long and cost little. None of this changes the fuel that is used. */
 #include "wasm/instance.h"
 
+#include "organism/guard.h"
+
 #include <internal/assert.h>
+#include <internal/fiber.h>
 
 #include <pthread.h>
 #include <stdatomic.h>
 #include <string.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
-/* A guest runs on its caller's stack. The limit belongs to an engine, so there is one for each. */
+/* The limit of a guest's stack belongs to an engine, so there is one for each. */
 #define INSTANCE_STACK_BYTES (1u << 20)
 #define INSTANCE_DEEP_STACK_BYTES (6u << 20)
+#define INSTANCE_HOST_STACK_BYTES (1u << 20) /* beyond the limit, for imports */
+#define INSTANCE_YIELD_FUEL 200000u
+#define INSTANCE_IMPORT_CHECK_FUEL 10000u /* imports take more time for their fuel */
+#define INSTANCE_IMPORT_LEAST_FUEL 500u   /* counted for one that earns more than it costs */
 #define INSTANCE_FRAMES_SHOWN 4u
 #define INSTANCE_REUSES 65536u /* a store frees nothing until it is deleted */
 
@@ -73,24 +84,50 @@ static void instance_expect(struct wt_error *error)
     MK_ASSERT(rv == 0);
 }
 
+static void instance_check_slice(struct wasm_call *c, uint64_t used)
+{
+    c->unchecked += used;
+    if (c->unchecked < INSTANCE_IMPORT_CHECK_FUEL)
+        return;
+    c->unchecked = 0;
+    if (mk_fiber_should_yield())
+        wasm_api.wasmtime_engine_increment_epoch(instance.engines[c->deep]);
+}
+
 static struct wt_trap *instance_import(void *env, void *caller, union wt_value *io, size_t n)
 {
     const struct wasm_import *import = env;
     struct wasm_call *c = instance_current;
     void *context = wasm_api.wasmtime_caller_context(caller);
-    uint64_t parameters[WASM_PARAMETERS_MAX], result;
+    const uint64_t last = c->host.fuel;
+    uint64_t parameters[WASM_PARAMETERS_MAX], result, before;
 
     MK_ASSERT(n <= WASM_PARAMETERS_MAX);
     for (size_t i = 0; i < n; i++)
         parameters[i] = io[i].number;
     c->host.n_memory = c->instance->memory.size;
     instance_expect(wasm_api.wasmtime_context_get_fuel(context, &c->host.fuel));
+    before = c->host.fuel;
     result = wasm_host_call(&c->host, import, parameters);
+    instance_check_slice(c, mk_sub_sat(last, before) + (before >= c->host.fuel
+                                                            ? before - c->host.fuel
+                                                            : INSTANCE_IMPORT_LEAST_FUEL));
     instance_expect(wasm_api.wasmtime_context_set_fuel(context, c->host.fuel));
     if (c->host.stop != WASM_GOES_ON || c->instance->memory.is_short)
         return wasm_api.wasmtime_trap_new("stop", 4);
     if (import->result != 0)
         io[0].number = result;
+    return NULL;
+}
+
+/* The epoch is shared, so its change may be meant for another call. instance_await() decides. */
+static struct wt_error *instance_epoch_changed(void *context, void *env, uint64_t *ret_delta,
+                                               uint8_t *ret_action)
+{
+    (void)context;
+    (void)env;
+    *ret_delta = 1;
+    *ret_action = WT_DEADLINE_YIELD;
     return NULL;
 }
 
@@ -131,18 +168,15 @@ static void instance_offer(void *linker, const struct wasm_import *import)
 static void *instance_engine(bool deep)
 {
     struct wt_memory_creator creator = {NULL, instance_memory_create};
-    struct rlimit stack = {0};
+    const size_t stack = deep ? INSTANCE_DEEP_STACK_BYTES : INSTANCE_STACK_BYTES;
     void *config;
 
     if (instance.engines[deep] != NULL)
         return instance.engines[deep];
-    getrlimit(RLIMIT_STACK, &stack);
     config = wasm_config(/* parallel= */ false);
     wasm_api.wasmtime_config_host_memory_creator_set(config, &creator);
-    wasm_api.wasmtime_config_async_stack_size_set(config, (uint64_t)2 * INSTANCE_DEEP_STACK_BYTES);
-    wasm_api.wasmtime_config_max_wasm_stack_set(
-        config,
-        mk_min(deep ? INSTANCE_DEEP_STACK_BYTES : INSTANCE_STACK_BYTES, stack.rlim_cur / 4 * 3));
+    wasm_api.wasmtime_config_async_stack_size_set(config, stack + INSTANCE_HOST_STACK_BYTES);
+    wasm_api.wasmtime_config_max_wasm_stack_set(config, stack);
     instance.engines[deep] = wasm_api.wasm_engine_new_with_config(config);
     instance.linkers[deep] = wasm_api.wasmtime_linker_new(instance.engines[deep]);
     for (size_t i = 0; wasm_import_at(i) != NULL; i++)
@@ -303,8 +337,8 @@ static enum wasm_end instance_trapped(struct wasm_call *c, const struct wt_trap 
     (void)wasm_api.wasmtime_trap_code(trap, &code);
     if (code == WT_TRAP_STACK)
         return WASM_OUT_OF_STACK;
-    if (code == WT_TRAP_FUEL || code == WT_TRAP_INTERRUPT) {
-        c->host.stop = code == WT_TRAP_FUEL ? WASM_STOP_FUEL : WASM_STOP_GUARD;
+    if (code == WT_TRAP_FUEL) {
+        c->host.stop = WASM_STOP_FUEL;
         return WASM_STOPPED;
     }
     if (instance_trap_text(code) == NULL) {
@@ -386,16 +420,39 @@ static enum wasm_end instance_make(struct wasm_call *c)
     i->store = wasm_api.wasmtime_store_new(instance.engines[c->deep], NULL, NULL);
     i->context = wasm_api.wasmtime_store_context(i->store);
     wasm_api.wasmtime_store_limiter(i->store, -1, WASM_TABLE_MAX, 1, WASM_TABLES_MAX, 1);
-    wasm_api.wasmtime_context_set_epoch_deadline(i->context, 1);
+    wasm_api.wasmtime_context_set_epoch_deadline(i->context, UINT32_MAX); /* it cannot yield yet */
     instance_expect(wasm_api.wasmtime_context_set_fuel(i->context, WASM_FUEL_MAX));
     error = wasm_api.wasmtime_instance_pre_instantiate(c->code->linked[c->deep], i->context,
                                                        &i->made, &trap);
     end = instance_outcome(c, error, trap);
     if (end == WASM_RETURNED) {
+        wasm_api.wasmtime_store_epoch_deadline_callback(i->store, instance_epoch_changed, NULL,
+                                                        NULL);
+        instance_expect(
+            wasm_api.wasmtime_context_fuel_async_yield_interval(i->context, INSTANCE_YIELD_FUEL));
         i->rule = instance_function(i, WASM_EXPORT_RULE);
         i->calls_left = instance_save(i, c->effects) ? INSTANCE_REUSES : 0;
     }
     return end;
+}
+
+/* Not inlined, since a call may continue on a thread with other thread-local addresses. */
+__attribute__((noinline)) static void instance_set_current(struct wasm_call *c)
+{
+    instance_current = c;
+    wasm_memory_use(c != NULL ? &c->instance->memory : NULL);
+}
+
+/* It takes the future. Deleting one that is not ready unwinds the guest. */
+static void instance_await(struct wasm_call *c, void *future)
+{
+    while (c->host.stop == WASM_GOES_ON && !wasm_api.wasmtime_call_future_poll(future)) {
+        instance_set_current(NULL);
+        if (!organism_guard_yield())
+            c->host.stop = WASM_STOP_GUARD;
+        instance_set_current(c);
+    }
+    wasm_api.wasmtime_call_future_delete(future);
 }
 
 static enum wasm_end instance_run(struct wasm_call *c, enum wasm_export export, uint32_t kind,
@@ -403,13 +460,16 @@ static enum wasm_end instance_run(struct wasm_call *c, enum wasm_export export, 
 {
     const struct wasm_instance *i = c->instance;
     const struct wt_handle f = export == WASM_EXPORT_RULE ? i->rule : instance_function(i, export);
-    union wt_value parameters[2] = {{kind}, {index}};
+    const struct wt_typed_value parameters[] = {{WT_I32, {kind}}, {WT_I32, {index}}};
+    const size_t n = export == WASM_EXPORT_RULE ? MK_COUNT(parameters) : 0;
     struct wt_trap *trap = NULL;
-    struct wt_error *error;
+    struct wt_error *error = NULL;
 
     c->host.memory = i->memory.base;
     instance_expect(wasm_api.wasmtime_context_set_fuel(i->context, c->host.fuel));
-    error = wasm_api.wasmtime_func_call_unchecked(i->context, &f, parameters, 2, &trap);
+    wasm_api.wasmtime_context_set_epoch_deadline(i->context, 1);
+    instance_await(c, wasm_api.wasmtime_func_call_async(i->context, &f, parameters, n, NULL, 0,
+                                                        &trap, &error));
     instance_expect(wasm_api.wasmtime_context_get_fuel(i->context, &c->host.fuel));
     return instance_outcome(c, error, trap);
 }
@@ -424,16 +484,12 @@ enum wasm_end wasm_call(struct wasm_call *c, const enum wasm_export *exports, si
     /* That is a system call. A process with a guard leaves these signals to the runtime. */
     if (!reuses || !mk_guard_is_in_call())
         wasm_claim_signals();
-    instance_current = c;
-    wasm_memory_use(&i->memory);
-    if (reuses)
-        wasm_api.wasmtime_context_set_epoch_deadline(i->context, 1);
-    else
+    instance_set_current(c);
+    if (!reuses)
         end = instance_make(c);
     for (size_t k = 0; k < n && end == WASM_RETURNED; k++)
         end = instance_run(c, exports[k], kind, index);
-    wasm_memory_use(NULL);
-    instance_current = NULL;
+    instance_set_current(NULL);
     if (end != WASM_RETURNED)
         instance_discard(i);
     return end;

@@ -35,6 +35,8 @@ struct wasm_instance {
         struct wt_typed_value initial;
     } globals[WASM_EFFECTS_GLOBALS_MAX];
     uint32_t n_globals;
+    bool is_taken; /* these two belong to pool.c */
+    struct wasm_instance *next;
 };
 
 /** After a call. The next one finds no trace of it, and may have to open the memory again. */
@@ -59,9 +61,11 @@ struct wasm_call {
         *instance;       /* always of that code. Its memory is open; the caller resets it. */
     bool deep;           /* it gets the larger stack */
     struct mk_fault why; /* of WASM_TRAPPED and WASM_HOST_FAILED */
+    uint64_t unchecked;  /* fuel used since an import last looked at the time */
 };
 
-/** Calls these exports, which the code must have, until one does not return. */
+/** Calls these exports, which the code must have, until one does not return. In a fiber, it yields
+ * whenever its slice is over. */
 enum wasm_end wasm_call(struct wasm_call *c, const enum wasm_export *exports, size_t n,
                         uint32_t kind, uint32_t index);
 

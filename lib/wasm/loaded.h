@@ -15,9 +15,9 @@ struct wasm_loaded {
     struct wasm_outline outline;
     struct organism_declared declared;
     struct wasm_code *_Atomic code; /* of its own instructions; NULL until it is prepared */
-    pthread_mutex_t lock;           /* of the instance and the failure */
+    pthread_mutex_t lock;           /* of the pool and the failure */
     struct mk_fault failure;        /* why it last failed to compile; or empty */
-    struct wasm_instance instance;
+    struct wasm_instance instance;  /* the first of its pool */
     struct mk_arena arena;
 };
 
@@ -36,6 +36,11 @@ static inline struct wasm_loaded *wasm_runner_of(const struct wasm_module *m)
 
 /** Reads a compiler's output, which has no manifest yet. As wasm_module_read(). */
 int wasm_unsealed_read(struct wasm_module **ret, struct mk_bytes bytes, struct mk_fault *reterr);
+
+/** pool.c: an instance that no other call uses until it is returned. Its memory may be closed. */
+struct wasm_instance *wasm_pool_take(struct wasm_loaded *m);
+void wasm_pool_return(struct wasm_loaded *m, struct wasm_instance *i);
+void wasm_pool_close_idle(struct wasm_loaded *m);
 
 /** chain.c: the rule of every kind. */
 int wasm_rule(struct coa_context *c, const void *input);

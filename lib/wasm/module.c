@@ -2,6 +2,7 @@
 #include "wasm/loaded.h"
 #include "wasm/types.h"
 
+#include <internal/assert.h>
 #include <mosaik/display.h>
 
 #include <inttypes.h>
@@ -282,7 +283,8 @@ void wasm_module_release(struct wasm_module *shown)
 
     if (m == NULL || --m->references > 0)
         return;
-    wasm_instance_close(&m->instance);
+    wasm_pool_close_idle(m);
+    MK_ASSERT(!m->instance.is_taken && m->instance.next == NULL);
     wasm_code_release(m->code);
     wasm_module_release(m->shown.interpreter);
     organism_declared_done(&m->declared);

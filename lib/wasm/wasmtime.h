@@ -54,10 +54,13 @@ struct wt_memory_creator {
     void (*finalize)(void *env);
 };
 typedef struct wt_trap *wt_callback(void *env, void *caller, union wt_value *io, size_t n);
+typedef struct wt_error *wt_deadline_callback(void *context, void *env, uint64_t *ret_delta,
+                                              uint8_t *ret_action);
 
 enum { WT_I32, WT_I64, WT_F32, WT_F64 };
 enum { WT_EXTERN_FUNC, WT_EXTERN_GLOBAL };
-enum { WT_TRAP_STACK = 0, WT_TRAP_INTERRUPT = 10, WT_TRAP_FUEL = 11 };
+enum { WT_DEADLINE_YIELD = 1 };
+enum { WT_TRAP_STACK = 0, WT_TRAP_FUEL = 11 };
 
 #define WT_FUNCTIONS(X)                                                                           \
     X(void *, wasm_config_new, (void))                                                            \
@@ -110,8 +113,14 @@ enum { WT_TRAP_STACK = 0, WT_TRAP_INTERRUPT = 10, WT_TRAP_FUEL = 11 };
     X(struct wt_error *, wasmtime_context_set_fuel, (void *, uint64_t))                           \
     X(struct wt_error *, wasmtime_context_get_fuel, (void *, uint64_t *))                         \
     X(void, wasmtime_context_set_epoch_deadline, (void *, uint64_t))                              \
-    X(struct wt_error *, wasmtime_func_call_unchecked,                                            \
-      (void *, const struct wt_handle *, union wt_value *, size_t, struct wt_trap **))
+    X(void, wasmtime_store_epoch_deadline_callback,                                               \
+      (void *, wt_deadline_callback *, void *, void (*)(void *)))                                 \
+    X(struct wt_error *, wasmtime_context_fuel_async_yield_interval, (void *, uint64_t))          \
+    X(void *, wasmtime_func_call_async,                                                           \
+      (void *, const struct wt_handle *, const struct wt_typed_value *, size_t,                   \
+       struct wt_typed_value *, size_t, struct wt_trap **, struct wt_error **))                   \
+    X(bool, wasmtime_call_future_poll, (void *))                                                  \
+    X(void, wasmtime_call_future_delete, (void *))
 
 struct wt_functions {
 /* NOLINTNEXTLINE(bugprone-macro-parentheses): these are parts of a declaration */

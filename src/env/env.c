@@ -70,6 +70,11 @@ uint64_t mk_env_resumed_ns(struct mk_env *e)
     return mk_env_is_overdue(e, now) ? now : e->resumed_ns;
 }
 
+bool mk_env_preempts(struct mk_env *e)
+{
+    return e->preempts != NULL && e->preempts(e);
+}
+
 bool mk_env_checks_invariants(const struct mk_env *e)
 {
     return e->checks_invariants;

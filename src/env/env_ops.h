@@ -117,6 +117,7 @@ struct mk_env {
     bool dead;                                     /* see mk_env_is_dead() */
     bool has_node;                                 /* see mk_env_node_begin() */
     bool checks_invariants;                        /* see shared.h */
+    bool (*preempts)(struct mk_env *e);            /* likewise; may be NULL */
     struct mk_proxy_setting *proxy;                /* NULL: none; see proxy.h */
     char *user_state;                              /* see shared.h */
     struct mk_id (*folder_id)(struct mk_str file); /* likewise; set if user_state is */

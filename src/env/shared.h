@@ -22,6 +22,8 @@ struct mk_id mk_env_folder_id(const struct mk_env *e, struct mk_str file);
 uint64_t mk_env_resumed_ns(struct mk_env *e);
 /** Are costly invariants checked after every step? Only the simulator asks for that. */
 bool mk_env_checks_invariants(const struct mk_env *e);
+/** Does a time slice end early, here? Only the simulator says so, as its seed decides. */
+bool mk_env_preempts(struct mk_env *e);
 /** How often the child of a fork() has taken the loop over. */
 unsigned mk_env_forks(const struct mk_env *e);
 

@@ -3,9 +3,13 @@
  * The two threads agree through one word, which holds the number of the call and its flags. The
  * watchdog sets a flag only by compare-and-swap, so it never marks a later call. It sends the
  * signal under a lock that an expired call takes before it returns, so the signal never interrupts
- * what the thread does afterwards. */
+ * what the thread does afterwards.
+ *
+ * The parts of a call that pauses are mostly too short to be sampled. So the caller measures them,
+ * and the watchdog sees each as a new call that has already used something. */
 #include "os/guard_parts.h"
 
+#include <internal/assert.h>
 #include <internal/os.h>
 
 #include <errno.h>
@@ -36,6 +40,10 @@
 
 static const int guard_crashes[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP};
 
+struct guard_usage {
+    uint64_t ns, cpu_ns, bytes;
+};
+
 static struct {
     /* Constant once it has started. */
     bool started, handles_crashes;
@@ -48,8 +56,10 @@ static struct {
     sigjmp_buf exit;
     uintptr_t frame;
     volatile sig_atomic_t inside, holds, jump_due;
+    struct guard_usage resumed; /* the readings after the last pause; before the first, only ns */
     /* Shared. */
     _Atomic uint64_t state, ns, bytes;
+    _Atomic uint64_t used_ns, used_cpu_ns, used_bytes; /* before the last pause */
     _Atomic uint32_t factor;
     _Atomic enum mk_guard_cause cause;
     atomic_bool may_jump, forgives_load, returns, asleep, stopping, ignores_leaks;
@@ -141,17 +151,46 @@ static void guard_end_call(const struct guard_watch *w, uint64_t state, uint64_t
     }
 }
 
+static bool guard_is_late(const struct guard_watch *w, uint32_t factor)
+{
+    const uint64_t limit_ns = guard_scale(GUARD_GET(ns), factor);
+
+    return w->ns > limit_ns &&
+           (!GUARD_GET(forgives_load) || w->own_ns > limit_ns / GUARD_OWN_SHARE);
+}
+
+/* The flags that the call has earned. */
+static uint64_t guard_judge(const struct guard_watch *w, uint64_t growth)
+{
+    const uint32_t factor = GUARD_GET(factor);
+    const bool is_large = growth > guard_memory_limit(w, factor);
+    uint64_t flags = 0;
+
+    if (w->ns > GUARD_GET(ns) / 100 || growth > GUARD_GET(bytes) / 100)
+        flags |= GUARD_EXPENSIVE;
+    if (is_large || guard_is_late(w, factor)) {
+        guard.cause = is_large ? MK_GUARD_MEMORY : MK_GUARD_TIME;
+        flags |= GUARD_EXPIRED;
+    }
+    return flags;
+}
+
+static void guard_begin_watch(struct guard_watch *w, uint64_t resident)
+{
+    w->ns = GUARD_GET(used_ns);
+    w->own_ns = GUARD_GET(used_cpu_ns);
+    w->resident = mk_sub_sat(resident, GUARD_GET(used_bytes));
+    w->is_overdue = false;
+}
+
 /* The CPU time of a paused virtual machine may jump, so no more than the tick counts. */
-static bool guard_is_out_of_time(struct guard_watch *w, uint32_t factor)
+static void guard_count_own_time(struct guard_watch *w)
 {
     const struct mk_guard_thread thread = mk_guard_thread_sample();
-    const uint64_t limit_ns = guard_scale(GUARD_GET(ns), factor);
 
     w->own_ns +=
         thread.sleeps ? w->tick_ns : mk_min(mk_sub_sat(thread.cpu_ns, w->cpu_ns), w->tick_ns);
     w->cpu_ns = thread.cpu_ns;
-    return w->ns > limit_ns &&
-           (!GUARD_GET(forgives_load) || w->own_ns > limit_ns / GUARD_OWN_SHARE);
 }
 
 static void guard_check_overdue(struct guard_watch *w, uint32_t factor)
@@ -169,15 +208,11 @@ static void guard_check_call(struct guard_watch *w, uint64_t state)
     const uint32_t factor = GUARD_GET(factor);
     const uint64_t growth = guard_growth(w), memory_limit = guard_memory_limit(w, factor);
     const bool returns = GUARD_GET(returns);
-    uint64_t marked = state;
+    uint64_t marked;
 
-    if (w->ns > GUARD_GET(ns) / 100 || growth > GUARD_GET(bytes) / 100)
-        marked |= GUARD_EXPENSIVE;
     guard_check_overdue(w, factor);
-    if (guard_is_out_of_time(w, factor) || growth > memory_limit) {
-        guard.cause = growth > memory_limit ? MK_GUARD_MEMORY : MK_GUARD_TIME;
-        marked |= GUARD_EXPIRED;
-    }
+    guard_count_own_time(w);
+    marked = state | guard_judge(w, growth);
     if (!atomic_compare_exchange_strong(&guard.state, &state, marked) || !(marked & GUARD_EXPIRED))
         return;
     guard_end_call(w, marked, memory_limit, returns);
@@ -220,13 +255,13 @@ static void *guard_watch(void *arg)
 
         w.idle_ticks = running || call != w.call ? 0 : w.idle_ticks + 1;
         w.settle_ticks -= w.settle_ticks > 0;
+        if (running && GUARD_GET(returns) && guard.expired != NULL)
+            guard.expired();
         if (running && call == w.call) {
             guard_check_call(&w, state);
         } else if (running) {
-            w.ns = w.own_ns = 0;
-            w.is_overdue = false;
             w.cpu_ns = mk_guard_thread_sample().cpu_ns;
-            w.resident = mk_guard_resident(getpid());
+            guard_begin_watch(&w, mk_guard_resident(getpid()));
         } else if (w.unsettled && w.settle_ticks == 0) {
             guard_settle(&w);
         } else if (!w.unsettled && w.idle_ticks > GUARD_SECOND_TICKS / 4) {
@@ -443,28 +478,34 @@ static bool guard_enter(void (*call)(void *arg), void *arg)
     return true;
 }
 
-struct mk_guard_outcome mk_guard_call(const struct mk_guard_limits *limits, void (*call)(void *arg),
-                                      void *arg)
+static void guard_set_limits(const struct mk_guard_limits *limits, struct guard_usage used)
 {
-    const uint64_t idle = GUARD_GET(state) + GUARD_NEXT_CALL;
-    struct mk_guard_outcome outcome = {0};
-    uint64_t state;
-
     GUARD_SET(ns, limits->ms * GUARD_NS_PER_MS);
     GUARD_SET(bytes, limits->bytes);
     GUARD_SET(factor, limits->factor);
     GUARD_SET(may_jump, limits->may_jump);
     GUARD_SET(forgives_load, limits->forgives_load);
     GUARD_SET(returns, limits->returns);
-    guard.state = idle | GUARD_RUNNING;
+    GUARD_SET(used_ns, used.ns);
+    GUARD_SET(used_cpu_ns, used.cpu_ns);
+    GUARD_SET(used_bytes, used.bytes);
+}
+
+static void guard_show_call(uint64_t flags)
+{
+    guard.state = (GUARD_GET(state) + GUARD_NEXT_CALL) | GUARD_RUNNING | flags;
     if (guard.asleep) {
         pthread_mutex_lock(&guard.lock);
         pthread_cond_signal(&guard.wake);
         pthread_mutex_unlock(&guard.lock);
     }
-    outcome.jumped = !guard_enter(call, arg);
-    state = atomic_exchange(&guard.state, idle);
-    outcome.expensive = state & GUARD_EXPENSIVE;
+}
+
+static struct mk_guard_outcome guard_hide_call(void)
+{
+    const uint64_t state = atomic_exchange(&guard.state, GUARD_GET(state) & ~(GUARD_NEXT_CALL - 1));
+    struct mk_guard_outcome outcome = {.expensive = state & GUARD_EXPENSIVE};
+
     if (state & GUARD_EXPIRED) {
         outcome.cause = guard.cause;
         pthread_mutex_lock(&guard.lock);
@@ -472,6 +513,81 @@ struct mk_guard_outcome mk_guard_call(const struct mk_guard_limits *limits, void
         guard_unblock();
     }
     return outcome;
+}
+
+struct mk_guard_outcome mk_guard_call(const struct mk_guard_limits *limits, void (*call)(void *arg),
+                                      void *arg)
+{
+    struct mk_guard_outcome outcome;
+    bool jumped;
+
+    guard_set_limits(limits, (struct guard_usage){0});
+    guard.resumed = (struct guard_usage){limits->returns ? mk_os_clock_ns() : 0};
+    guard_show_call(0);
+    jumped = !guard_enter(call, arg);
+    outcome = guard_hide_call();
+    outcome.jumped = jumped;
+    return outcome;
+}
+
+static struct guard_usage guard_read_usage(void)
+{
+    return (struct guard_usage){mk_os_clock_ns(), mk_guard_thread_cpu_ns(),
+                                mk_guard_resident(getpid())};
+}
+
+/* As with ticks, a long delay is taken for a suspended process. The first part of a call has no
+ * readings of CPU time and memory, since they would cost every short call system calls. */
+static struct guard_usage guard_usage_so_far(void)
+{
+    const struct guard_usage now = guard_read_usage(), then = guard.resumed;
+    const uint64_t ns = mk_min(now.ns - then.ns, GUARD_LATE_MS * GUARD_NS_PER_MS);
+    const uint64_t cpu_ns = mk_min(now.cpu_ns - then.cpu_ns, GUARD_GRACE_MS * GUARD_NS_PER_MS);
+
+    if (then.cpu_ns == 0)
+        return (struct guard_usage){ns};
+    return (struct guard_usage){GUARD_GET(used_ns) + mk_max(ns, cpu_ns),
+                                GUARD_GET(used_cpu_ns) + cpu_ns,
+                                mk_sub_sat(GUARD_GET(used_bytes) + now.bytes, then.bytes)};
+}
+
+static void guard_pause_call(void (*wait)(void))
+{
+    const struct mk_guard_limits limits = {.bytes = GUARD_GET(bytes),
+                                           .factor = GUARD_GET(factor),
+                                           .forgives_load = GUARD_GET(forgives_load),
+                                           .returns = true};
+    const uint64_t limit_ns = GUARD_GET(ns);
+    const uintptr_t frame = guard.frame;
+    const struct mk_guard_outcome before = guard_hide_call();
+    const struct guard_usage used = guard_usage_so_far();
+    uint64_t flags = before.expensive ? GUARD_EXPENSIVE : 0;
+    struct guard_watch w = {0};
+
+    MK_ASSERT(GUARD_GET(returns) && !GUARD_GET(may_jump) && guard.holds == 0);
+    guard.inside = false;
+    wait();
+    MK_ASSERT(mk_guard_is_ready());
+    guard_set_limits(&limits, used);
+    GUARD_SET(ns, limit_ns);
+    guard.frame = frame;
+    guard.holds = guard.jump_due = 0;
+    guard.resumed = guard_read_usage();
+    guard_begin_watch(&w, guard.resumed.bytes);
+    if (before.cause != MK_GUARD_FINISHED) {
+        guard.cause = before.cause;
+        flags |= GUARD_EXPIRED;
+    }
+    guard_show_call(flags | guard_judge(&w, used.bytes));
+    guard.inside = true;
+}
+
+void mk_guard_pause(void (*wait)(void))
+{
+    if (mk_guard_is_in_call())
+        guard_pause_call(wait);
+    else
+        wait();
 }
 
 void mk_guard_call_unwatched(void (*call)(void *arg), void *arg,

@@ -29,6 +29,8 @@ struct mk_guard_thread {
 /** Chooses the calling thread as the one that any thread can then sample. */
 void mk_guard_thread_prepare(void);
 struct mk_guard_thread mk_guard_thread_sample(void);
+/** The exact CPU time of the calling thread. */
+uint64_t mk_guard_thread_cpu_ns(void);
 
 /* guard_context.c */
 void mk_guard_context_prepare(void);

@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #define THREAD_FIELDS_BEFORE_TIMES 11u /* counting from the state */
@@ -39,4 +40,12 @@ struct mk_guard_thread mk_guard_thread_sample(void)
     return (struct mk_guard_thread){(user + system) *
                                         (1000 * GUARD_NS_PER_MS / (uint64_t)sysconf(_SC_CLK_TCK)),
                                     name_end[2] == 'S'};
+}
+
+uint64_t mk_guard_thread_cpu_ns(void)
+{
+    struct timespec t = {0};
+
+    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+    return (uint64_t)t.tv_sec * 1000 * GUARD_NS_PER_MS + (uint64_t)t.tv_nsec;
 }

@@ -193,6 +193,7 @@ struct mk_image *mk_state_freeze_with(const struct mk_state *s, struct mk_surfac
 {
     struct mk_image *i = mk_alloc(sizeof *i);
 
+    MK_ASSERT(!mk_state_is_partial(s));
     image_put_first_part(s, &i->first);
     i->surfaces = surfaces;
     return i;
@@ -268,6 +269,7 @@ struct mk_id mk_image_hash(struct mk_state *s, uint64_t *ret_bytes)
     struct mk_hasher h;
     struct mk_id hash;
 
+    MK_ASSERT(!mk_state_is_partial(s));
     if (mk_state_tolerates_liars(s))
         image_put_first_part(s, &first);
     else
@@ -792,8 +794,11 @@ static int image_take(struct mk_filling *f, struct mk_state *s, struct mk_source
 int mk_filling_take(struct mk_filling *f, struct mk_state *s, struct mk_source *again,
                     struct mk_fault *reterr)
 {
-    int rv = image_take(f, s, again, reterr);
+    int rv;
 
+    mk_state_cancel(s);
+    rv = image_take(f, s, again, reterr);
+    s->sliced.is_partial &= rv != 0;
     mk_filling_free(f);
     return rv;
 }

@@ -20,6 +20,7 @@ void mk_points_chain(struct mk_state *s, const struct mk_bytes *entry)
 
 void mk_state_point(struct mk_state *s, bool with_state, struct mk_log_point *ret)
 {
+    MK_ASSERT(!mk_state_is_partial(s));
     *ret = (struct mk_log_point){s->deployment, s->changing ? s->before.epoch : s->roster.epoch,
                                  s->index, s->log, with_state ? mk_state_hash(s) : MK_ZERO_ID};
 }

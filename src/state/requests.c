@@ -8,6 +8,8 @@ void mk_apply_halt(struct mk_apply *a, const char *why)
 {
     struct mk_state *s = a->s;
 
+    if (mk_fiber_is_cancelled())
+        return;
     if (!s->halted && !s->runs.halts)
         mk_fault(&s->beyond, 0, "%s", why);
     /* The cause may be an outcome that the committee will not take, and the member must vote. */

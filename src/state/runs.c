@@ -468,8 +468,10 @@ bool mk_run_enter(struct mk_apply *a, const char *rule, struct mk_attempt *ret)
 
     MK_ASSERT(!s->runs.running && mk_state_skips_inputs(s));
     mk_apply_name_rule(a, rule);
+    if (mk_fiber_should_yield())
+        mk_fiber_yield();
     runs_name_next(s);
-    s->runs.skipped = votes && !runs_may_start(a);
+    s->runs.skipped = mk_fiber_is_cancelled() || (votes && !runs_may_start(a));
     s->runs.running = !s->runs.skipped;
     *ret = (struct mk_attempt){s->runs.id, votes ? runs_factor(s) : s->runs.alone};
     return s->runs.running;
@@ -496,7 +498,7 @@ bool mk_run_abandon(struct mk_apply *a, enum mk_run_cause cause, uint64_t limit_
     MK_ASSERT(s->runs.running);
     s->runs.running = false;
     s->runs.skipped = true;
-    if (s->runs.alone)
+    if (s->runs.alone || mk_fiber_is_cancelled())
         return true;
     if (s->level < MK_PROTOCOL_SKIPS) {
         mk_apply_halt(a, why);

@@ -64,6 +64,8 @@ void mk_state_free(struct mk_state *s)
 {
     if (s == NULL)
         return;
+    mk_state_cancel(s);
+    mk_buf_done(&s->sliced.entry);
     mk_surfaces_done(&s->surfaces);
     mk_sessions_done(&s->sessions);
     mk_writes_done(s);
@@ -463,7 +465,7 @@ void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
     struct mk_arena arena = {0};
     struct mk_logged e;
 
-    MK_ASSERT(index > s->index);
+    MK_ASSERT(index > s->index && mk_state_is_idle(s));
     s->index = index;
     s->rule[0] = '\0';
     memset(ret, 0, sizeof *ret);
@@ -493,7 +495,7 @@ void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
 
 void mk_state_skip(struct mk_state *s, uint64_t index)
 {
-    MK_ASSERT(index > s->index);
+    MK_ASSERT(index > s->index && mk_state_is_idle(s));
     s->index = index;
     if (mk_state_tolerates_liars(s))
         mk_points_chain(s, NULL);
@@ -510,7 +512,7 @@ enum mk_session_verdict mk_state_look(const struct mk_state *s, const struct mk_
 
 uint64_t mk_state_index(const struct mk_state *s)
 {
-    return s->index;
+    return s->index - s->sliced.is_partial;
 }
 
 uint64_t mk_state_time_ms(const struct mk_state *s)
@@ -584,6 +586,7 @@ struct mk_machine *mk_state_machine(struct mk_state *s)
 int mk_state_query(struct mk_state *s, struct mk_bytes query, struct mk_buf *answer,
                    struct mk_fault *reterr)
 {
+    MK_ASSERT(mk_state_is_idle(s));
     if (mk_state_over(s))
         return mk_state_retired_fault(s, reterr);
     if (s->machine->ops->query == NULL)
@@ -594,5 +597,6 @@ int mk_state_query(struct mk_state *s, struct mk_bytes query, struct mk_buf *ans
 
 void mk_state_head(struct mk_state *s, unsigned surface, struct mk_head *ret)
 {
+    MK_ASSERT(!mk_state_is_partial(s));
     mk_surface_head(mk_state_surface(s, surface), ret, &s->deployment, s->roster.epoch, s->time_ms);
 }

@@ -13,6 +13,7 @@
 #include "state/handover.h"
 #include "state/retirement.h"
 #include "state/runs_int.h"
+#include "state/slices.h"
 #include "state/state.h"
 #include "state/statements_int.h"
 
@@ -43,6 +44,14 @@ struct mk_writes {
     uint64_t n_batched;      /* commands that were not the first of their entry */
     struct mk_arena applied; /* what mk_applied.commands points into */
     struct mk_buf scratch;
+};
+
+/** slices.c */
+struct mk_sliced {
+    struct mk_fiber *fiber; /* of a suspended entry or query; or NULL */
+    bool is_partial;
+    struct mk_buf entry;
+    struct mk_applied applied;
 };
 
 struct mk_state {
@@ -90,9 +99,16 @@ struct mk_state {
     struct mk_tally tally;
     struct mk_stated statements;
     struct mk_local_runs runs;
+    struct mk_sliced sliced;
     struct mk_buf outcome; /* of the last command */
     struct mk_apply apply; /* its buffers are used again and again */
 };
+
+/** May an entry or a query begin? */
+static inline bool mk_state_is_idle(const struct mk_state *s)
+{
+    return s->sliced.fiber == NULL && !s->sliced.is_partial;
+}
 
 /** Makes a ready for the next command. */
 void mk_apply_begin(struct mk_apply *a, struct mk_state *s, uint64_t index,

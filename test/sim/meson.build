@@ -1,4 +1,4 @@
-sim_src = files('blocking.c', 'checks.c', 'citer.c', 'clients.c', 'cluster.c', 'cluster_remove.c', 'hunt.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_names.c', 'sim_net.c', 'sim_program.c', 'sim_window.c', 'world.c', 'world_disk.c', 'world_paths.c')
+sim_src = files('blocking.c', 'checks.c', 'citer.c', 'clients.c', 'cluster.c', 'cluster_remove.c', 'hunt.c', 'planted.c', 'probe.c', 'shelf.c', 'toy.c', 'sim_cast.c', 'sim_dial.c', 'sim_disk.c', 'preempt.c', 'sim_env.c', 'sim_inode.c', 'sim_input.c', 'sim_names.c', 'sim_net.c', 'sim_program.c', 'sim_window.c', 'world.c', 'world_disk.c', 'world_paths.c')
 sim_lib = static_library('sim', sim_src, include_directories: [inc, include_directories('.')],
                          dependencies: headers_dep)
 seeded_openssl = static_library('seeded_openssl', 'seeded_openssl.c', dependencies: headers_dep)

@@ -7,6 +7,7 @@
 #include "world_int.h"
 #include "env/proxy.h"
 #include "env/cipher.h"
+#include "preempt.h"
 #include "sim_disk.h"
 
 #include <internal/folders.h>
@@ -369,6 +370,7 @@ struct sim_life *sim_life_new(struct sim_node *n)
 
     mk_env_base_init(&l->base, &sim_ops);
     l->base.checks_invariants = true;
+    l->base.preempts = preempt_is_used() ? preempt_draw : NULL;
     l->w = n->w;
     l->node = n;
     l->since_ns = n->w->now_ns;

@@ -13,6 +13,7 @@
 #include "group/core/core.h"
 #include "group/core/restraints.h"
 #include "state/runs.h"
+#include "state/slices.h"
 
 #include <internal/code.h>
 #include <inttypes.h>
@@ -40,6 +41,7 @@ static struct mk_id recorded_hash(struct mk_state *s, bool with_receipts)
     const unsigned n = with_receipts ? mk_state_n_signed(s) : mk_state_surfaces(s)->n;
     struct mk_hasher h;
 
+    MK_ASSERT(!mk_state_is_partial(s));
     mk_hasher_init(&h);
     for (unsigned i = 0; i < n; i++)
         recorded_put_surface(&h, mk_state_surface(s, i)->index, mk_state_surface(s, i)->commit.b);

@@ -6,6 +6,7 @@
 #include "group/core/order.h"
 #include "state/runs.h"
 #include "state/skips.h"
+#include "state/slices.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -43,6 +44,11 @@ uint64_t mk_group_show_needs(const struct mk_group *g)
 }
 
 /* --- the reasons ------------------------------------------------------------------------------ */
+
+static bool restraints_applying(const struct mk_group *g)
+{
+    return mk_state_is_partial(g->st);
+}
 
 static bool restraints_replaying(const struct mk_group *g)
 {

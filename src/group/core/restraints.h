@@ -28,11 +28,15 @@ enum mk_action {
     MK_SUBMIT = 1 << 9,     /* submit inputs that follow from the state, such as clock readings */
     MK_RELY = 1 << 10,      /* assume that no applied input will be skipped */
     MK_DELETE_FILES = 1 << 11, /* take the state's list of files for the present one */
+    MK_INSPECT = 1 << 12,      /* query the state, or base a step on its contents */
 };
 
 /* Each row is a reason for restraint, its test in restraints.c, and the actions that it forbids. */
 /* clang-format off */
 #define MK_RESTRAINTS(X) \
+    /* An entry is half applied (state/slices.h). Results and heads of earlier entries go on. */ \
+    X(APPLYING, applying, MK_ANSWER | MK_SIGN_CHANGE | MK_SNAPSHOT | MK_CHECKPOINT | MK_SUBMIT | \
+                          MK_RELY | MK_DELETE_FILES | MK_INSPECT) \
     /* A replay has not reached the result that this member recorded, or contradicts it. */ \
     X(REPLAYING, replaying, MK_REPORT | MK_ENDORSE | MK_SEAL | MK_SIGN_CHANGE | MK_SNAPSHOT) \
     /* It has abandoned a run, or a vote on skipping one is not final (skips/doubts.h). */ \

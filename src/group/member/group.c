@@ -36,6 +36,7 @@
 #include "group/upkeep/purge.h"
 #include "group/upkeep/warning.h"
 #include "state/retirement.h"
+#include "state/slices.h"
 #include "tickets/copy.h"
 
 #include <stddef.h>
@@ -463,6 +464,7 @@ void mk_group_reopen(struct mk_group *g, const char *halt)
     struct mk_fault why = {{0}};
     int rv;
 
+    mk_state_finish_entry(g->st); /* a removal continues from this state */
     g->ordering->run(g, MK_ORDER_LEAVE);
     group_close_parts(g);
     memset((char *)g + offsetof(struct mk_group, members), 0,
@@ -482,6 +484,7 @@ void mk_group_close(struct mk_group *g)
 {
     if (g == NULL)
         return;
+    mk_state_cancel(g->st);
     mk_filestore_close(g->files);
     g->files = NULL;
     mk_net_unwatch(&g->net_watch);

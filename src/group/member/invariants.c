@@ -11,6 +11,7 @@
 #include "group/requests/pending.h"
 #include "state/runs.h"
 #include "state/skips.h"
+#include "state/slices.h"
 
 #define IMPLIES(a, b) (!(a) || (b))
 
@@ -98,6 +99,14 @@ static void invariants_of_heads(const struct mk_group *g)
     }
 }
 
+static void invariants_of_slices(const struct mk_group *g)
+{
+    MK_ASSERT_RULE(
+        IMPLIES(mk_state_is_partial(g->st), g->heads.marked == 0 && mk_group_withholds(g)));
+    MK_ASSERT_RULE(
+        IMPLIES(mk_state_is_queried(g->st), g->query.begun != NULL && g->query.timer.armed));
+}
+
 void mk_group_check_invariants(const struct mk_group *g)
 {
     if (g->life.state == MK_GROUP_FAILED) /* it may have stopped halfway through a step */
@@ -110,4 +119,5 @@ void mk_group_check_invariants(const struct mk_group *g)
     invariants_of_results(g);
     invariants_of_skips(g);
     invariants_of_heads(g);
+    invariants_of_slices(g);
 }

@@ -5,7 +5,10 @@
  * turn, and does everything in one order: links, founding, time, what is to be proposed,
  * what consensus says, what was committed, certificates, reads, and then watchers are notified. So
  * a hundred commands of one loop turn become one proposal, one write, one message to each
- * follower. */
+ * follower.
+ *
+ * While an entry is half applied, a turn leaves out the steps that inspect the state. The turn in
+ * which that entry ends begins no other, so those steps get their chance under any load. */
 #include "env/shared.h"
 #include "group/admin/admin.h"
 #include "group/admin/described.h"
@@ -97,6 +100,7 @@ static void turn_rearm(struct mk_group *g)
 static void turn_run_founded(struct mk_group *g)
 {
     bool commands_wait = mk_state_founding(g->st) == NULL; /* see batch_gather() */
+    bool is_whole;
 
     mk_snap_stalled(g);
     mk_snap_give_old(g);
@@ -108,8 +112,11 @@ static void turn_run_founded(struct mk_group *g)
     mk_apply_turn(g);
     if (g->life.state == MK_GROUP_FAILED)
         return;
-    mk_headroom_turn(g);
-    mk_purge_turn(g);
+    is_whole = mk_group_may(g, MK_INSPECT);
+    if (is_whole) {
+        mk_headroom_turn(g);
+        mk_purge_turn(g);
+    }
     if (g->snap_take.again || g->snap_take.behind)
         mk_snap_turn(g);
     g->ordering->run(g, MK_ORDER_TURN_APPLIED);
@@ -117,7 +124,8 @@ static void turn_run_founded(struct mk_group *g)
         mk_level_turn(g);
     if (commands_wait && mk_state_founding(g->st) != NULL)
         mk_group_wake(g);
-    mk_doubts_turn(g);
+    if (is_whole)
+        mk_doubts_turn(g);
     if (g->life.state == MK_GROUP_FAILED)
         return;
     mk_results_turn(g);
@@ -125,11 +133,15 @@ static void turn_run_founded(struct mk_group *g)
     mk_snap_release(g);
     mk_seals_turn(g);
     mk_results_record(g);
-    mk_described_turn(g);
-    mk_rejoin_turn(g);
+    if (is_whole) {
+        mk_described_turn(g);
+        mk_rejoin_turn(g);
+    }
     mk_withheld_turn(g);
-    mk_snap_check_turn(g);
-    mk_epoch_turn(g);
+    if (is_whole) {
+        mk_snap_check_turn(g);
+        mk_epoch_turn(g);
+    }
     mk_heads_turn(g);
     g->ordering->run(g, MK_ORDER_TURN_SIGNED);
 }
@@ -154,10 +166,11 @@ static void turn_run(struct mk_task *t)
 
     if (mk_handoff_revives(g))
         return;
+    mk_apply_continue(g);
     if (g->life.state != MK_GROUP_FAILED) {
         mk_ended_turn(g);
         g->ordering->run(g, MK_ORDER_TURN_BEGINS);
-        if (mk_diverged_turn(g) || mk_handoff_turn(g))
+        if (mk_group_may(g, MK_INSPECT) && (mk_diverged_turn(g) || mk_handoff_turn(g)))
             return; /* it has asked for another turn */
         mk_restored_turn(g);
         mk_full_disk_turn(g);

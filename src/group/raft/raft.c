@@ -167,6 +167,8 @@ static void raft_after_applying(struct mk_group *g)
     mk_voter_news_turn(g);
     if (mk_group_may(g, MK_SUBMIT))
         mk_voters_turn(g);
+    if (!mk_group_may(g, MK_INSPECT))
+        return;
     mk_switching_turn(g);
     mk_removal_turn(g);
 }

@@ -2,7 +2,8 @@
  *
  * Answers are sent in the turn that applied; heads and signatures come in the next one, so
  * that only clients that asked for them wait for a trie's hashes and an ed25519 signature. A member
- * that is far behind applies in slices, so that its links live meanwhile.
+ * applies in slices (core/slice.h), so that its links and its node's other components are served
+ * meanwhile. A slice may end inside an entry (state/slices.h).
  *
  * Where consensus had something to write or to say in this turn, applying waits for the
  * next one: the disk and the other members then work while we do.
@@ -23,6 +24,7 @@
 #include "group/core/handover.h"
 #include "group/core/hub_int.h"
 #include "group/core/order.h"
+#include "group/core/slice.h"
 #include "group/core/wake.h"
 #include "group/replication/replication.h"
 #include "group/requests/pending.h"
@@ -34,11 +36,10 @@
 #include "group/upkeep/headroom.h"
 #include "state/requests.h"
 
-#define APPLY_SLICE 2048u           /* entries of one turn */
-#define APPLY_SLICE_NS (25 * MK_MS) /* a machine that verifies signatures reaches this first */
-#define APPLY_CLOCK_EVERY 32u       /* entries */
-#define APPLY_SLICE_KEYS 16384u     /* whose versions are hashed in one turn */
-#define APPLY_WAITS 3u              /* turns that applying waits for consensus */
+#define APPLY_SLICE 2048u       /* entries of one turn */
+#define APPLY_CLOCK_EVERY 32u   /* entries */
+#define APPLY_SLICE_KEYS 16384u /* whose versions are hashed in one turn */
+#define APPLY_WAITS 3u          /* turns that applying waits for consensus */
 #define GATHER_NS (20 * MK_MS)
 #define GATHER_ENTRIES 64u
 #define GATHER_FROM_GROUPS 8u /* awake in this process */
@@ -60,9 +61,74 @@ static void apply_stop(struct mk_group *g, const char *why)
         mk_group_fail(g, MK_ENOTSUP, why);
 }
 
-static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_order_entry *e)
+static void apply_conclude(struct mk_group *g, uint64_t index, const struct mk_order_entry *e,
+                           const struct mk_applied *a)
 {
-    struct mk_applied a;
+    if (a->beyond != NULL) {
+        apply_stop(g, a->beyond);
+        return;
+    }
+    g->apply.yielded = mk_doubts_applied(g); /* the others may be waiting for its vote */
+    mk_results_applied(g, e, a);
+    if (g->recorded.stops && g->life.state == MK_GROUP_FAILED)
+        return;
+    if (mk_state_take_compaction(g->st)) {
+        mk_snap_vacate(g);
+        mk_snap_again(g);
+    }
+    /* The Check of a snapshot has no nonce, and must not hide that of an operator. */
+    if (a->check && (a->nonce != 0 || !mk_state_tolerates_liars(g->st)) &&
+        !mk_state_in_doubt(g->st))
+        mk_level_checked(g, index, a->nonce);
+    if (a->check)
+        mk_stating_checked(g, a->nonce);
+    if (a->membership)
+        mk_reseat_applied(g);
+    if ((a->epoch || a->certified_change) && index > g->heads.caught_up)
+        mk_course_epoch(g, a->epoch ? MK_COURSE_PROPOSED : MK_COURSE_CERTIFIED,
+                        g->reseat.roster.epoch);
+    if (a->epoch)
+        mk_heads_epoch(g);
+    if (a->certified_change) {
+        mk_heads_ask_all(g);
+        mk_members_roster(g);
+        mk_reseat_certified(g);
+    }
+    if (a->kind == mk_logged_Genesis && !a->refused)
+        mk_found_compare(g);
+    if (a->kind == mk_logged_Revise)
+        mk_revise_applied(g);
+    if (a->kind == mk_logged_Statement && !a->refused)
+        mk_level_stated(g);
+    if (a->kind == mk_logged_Handover || a->kind == mk_logged_Access)
+        mk_group_note_operator(g);
+    if (a->kind == mk_logged_Access && !a->refused)
+        mk_group_rejudge(g);
+    if (a->certified_change && mk_state_tolerates_liars(g->st))
+        mk_snap_again(g); /* who knows of this change believes no older snapshot but its Propose */
+    if (mk_state_tolerates_liars(g->st))
+        mk_seals_applied(g, a, e->bytes.n);
+    mk_stall_applied(g, e->bytes, a->marked);
+    if (a->heads != 0 && !mk_state_must_rewind(g->st))
+        mk_heads_marked(g, a->heads);
+    if (a->kind == mk_logged_Execute && a->outcome.n > 0) {
+        apply_command(g, index, a);
+        mk_pending_answer(g, &a->sender, a->session, a->number, a->outcome);
+    }
+    for (unsigned i = 0; i < a->n_commands; i++)
+        apply_command(g, index, &a->commands[i]);
+    if (a->n_commands > 0)
+        mk_pending_written(g, a);
+    if ((a->advanced || a->kind == mk_logged_Admit) && mk_state_tolerates_liars(g->st))
+        mk_pending_release(g);
+    if (a->kind == mk_logged_Advance)
+        mk_time_applied(g);
+}
+
+static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_order_entry *e,
+                        struct mk_group_slice *slice)
+{
+    const struct mk_applied *a;
 
     MK_ASSERT_RULE(index == mk_state_index(g->st) + 1 && index <= g->order.committed);
     mk_heads_settle(g);
@@ -76,65 +142,9 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_orde
         MK_ORDER_NOTIFY(g, MK_ORDER_SKIPPED, .n = index);
         return;
     }
-    mk_state_apply(g->st, index, e->bytes, &a);
-    if (a.beyond != NULL) {
-        apply_stop(g, a.beyond);
-        return;
-    }
-    g->apply.yielded = mk_doubts_applied(g); /* the others may be waiting for its vote */
-    mk_results_applied(g, e, &a);
-    if (g->recorded.stops && g->life.state == MK_GROUP_FAILED)
-        return;
-    if (mk_state_take_compaction(g->st)) {
-        mk_snap_vacate(g);
-        mk_snap_again(g);
-    }
-    /* The Check of a snapshot has no nonce, and must not hide that of an operator. */
-    if (a.check && (a.nonce != 0 || !mk_state_tolerates_liars(g->st)) && !mk_state_in_doubt(g->st))
-        mk_level_checked(g, index, a.nonce);
-    if (a.check)
-        mk_stating_checked(g, a.nonce);
-    if (a.membership)
-        mk_reseat_applied(g);
-    if ((a.epoch || a.certified_change) && index > g->heads.caught_up)
-        mk_course_epoch(g, a.epoch ? MK_COURSE_PROPOSED : MK_COURSE_CERTIFIED,
-                        g->reseat.roster.epoch);
-    if (a.epoch)
-        mk_heads_epoch(g);
-    if (a.certified_change) {
-        mk_heads_ask_all(g);
-        mk_members_roster(g);
-        mk_reseat_certified(g);
-    }
-    if (a.kind == mk_logged_Genesis && !a.refused)
-        mk_found_compare(g);
-    if (a.kind == mk_logged_Revise)
-        mk_revise_applied(g);
-    if (a.kind == mk_logged_Statement && !a.refused)
-        mk_level_stated(g);
-    if (a.kind == mk_logged_Handover || a.kind == mk_logged_Access)
-        mk_group_note_operator(g);
-    if (a.kind == mk_logged_Access && !a.refused)
-        mk_group_rejudge(g);
-    if (a.certified_change && mk_state_tolerates_liars(g->st))
-        mk_snap_again(g); /* who knows of this change believes no older snapshot but its Propose */
-    if (mk_state_tolerates_liars(g->st))
-        mk_seals_applied(g, &a, e->bytes.n);
-    mk_stall_applied(g, e->bytes, a.marked);
-    if (a.heads != 0 && !mk_state_must_rewind(g->st))
-        mk_heads_marked(g, a.heads);
-    if (a.kind == mk_logged_Execute && a.outcome.n > 0) {
-        apply_command(g, index, &a);
-        mk_pending_answer(g, &a.sender, a.session, a.number, a.outcome);
-    }
-    for (unsigned i = 0; i < a.n_commands; i++)
-        apply_command(g, index, &a.commands[i]);
-    if (a.n_commands > 0)
-        mk_pending_written(g, &a);
-    if ((a.advanced || a.kind == mk_logged_Admit) && mk_state_tolerates_liars(g->st))
-        mk_pending_release(g);
-    if (a.kind == mk_logged_Advance)
-        mk_time_applied(g);
+    a = mk_state_begin_entry(g->st, e->bytes, &slice->base);
+    if (a != NULL)
+        apply_conclude(g, index, e, a);
 }
 
 /* A planted bug: of two commands that are both committed, the second is applied first. */
@@ -147,12 +157,12 @@ static uint64_t apply_reordered(struct mk_group *g, uint64_t index)
 }
 
 /* Applying wakes the group, whose task would run the next slice before any socket is read. */
-static bool apply_must_yield(struct mk_group *g, uint64_t applied)
+static bool apply_must_yield(struct mk_group *g, uint64_t applied, struct mk_group_slice *slice)
 {
-    bool batches = mk_state_tolerates_liars(g->st); /* an entry may hold many commands */
+    const bool may_be_slow = g->options.skips || mk_state_tolerates_liars(g->st);
 
-    return applied == APPLY_SLICE || ((batches || applied % APPLY_CLOCK_EVERY == 0) &&
-                                      mk_clock(g->env) >= mk_now(g->env) + APPLY_SLICE_NS);
+    return applied == APPLY_SLICE ||
+           ((may_be_slow || applied % APPLY_CLOCK_EVERY == 0) && mk_slice_is_over(slice));
 }
 
 /* The state hash at these entries covers the version of every key. They wait until that part is
@@ -184,16 +194,36 @@ uint64_t mk_apply_deadline(const struct mk_group *g)
 {
     uint64_t next = mk_state_index(g->st) + 1;
 
+    if (mk_state_is_partial(g->st) && mk_order_entry(g, next).exists)
+        return mk_now(g->env);
     if (next > g->order.committed || !mk_order_entry(g, next).exists || g->doubts.blocked ||
         mk_switched_ends_log(g))
         return UINT64_MAX;
     return apply_gathers(g) ? g->apply.moved_ns + GATHER_NS : mk_now(g->env);
 }
 
+static void apply_end_slice(struct mk_group *g, const struct mk_group_slice *slice)
+{
+    /* A state that stopped the member must reach no query or snapshot. */
+    if (mk_state_halted(g->st) || g->recorded.stops)
+        return;
+    g->apply.moved_ns = mk_now(g->env);
+    mk_snap_spent(g, mk_slice_spent_ns(slice));
+    if (mk_state_is_partial(g->st))
+        return;
+    mk_overdue_applied(g);
+    mk_query_applied(g);
+    mk_snap_turn(g);
+    mk_group_changed(g);
+}
+
 void mk_apply_turn(struct mk_group *g)
 {
-    uint64_t index = mk_state_index(g->st), from = index, began;
+    uint64_t index = mk_state_index(g->st), from = index;
+    struct mk_group_slice slice;
 
+    if (mk_state_is_partial(g->st) || mk_state_is_queried(g->st))
+        return;
     if (index < g->order.committed && apply_gathers(g))
         return;
     if (index < g->order.committed && mk_order_is(g, MK_ORDER_BUSY) &&
@@ -204,7 +234,7 @@ void mk_apply_turn(struct mk_group *g)
     g->apply.waited = 0;
     if (index >= g->order.committed)
         return;
-    began = mk_clock(g->env);
+    slice = mk_slice_begin(g);
     mk_doubts_look_ahead(g);
     while (index < g->order.committed && !g->apply.yielded && g->life.state != MK_GROUP_FAILED) {
         const struct mk_order_entry e = mk_order_entry(
@@ -217,21 +247,43 @@ void mk_apply_turn(struct mk_group *g)
         g->apply.yielded = !apply_is_prepared(g, &e);
         if (g->apply.yielded)
             break;
-        apply_entry(g, ++index, &e);
+        apply_entry(g, ++index, &e, &slice);
+        if (mk_state_is_partial(g->st)) {
+            g->apply.yielded = true;
+            break;
+        }
         if (g->options.applied != NULL)
             g->options.applied(g->options.applied_arg, index);
-        g->apply.yielded =
-            index < g->order.committed && (g->apply.yielded || apply_must_yield(g, index - from));
+        g->apply.yielded = index < g->order.committed &&
+                           (g->apply.yielded || apply_must_yield(g, index - from, &slice));
     }
-    /* A state that stopped the member must reach no query or snapshot. */
-    if (index == from || mk_state_halted(g->st) || g->recorded.stops)
+    if (index != from)
+        apply_end_slice(g, &slice);
+}
+
+void mk_apply_continue(struct mk_group *g)
+{
+    const uint64_t index = mk_state_index(g->st) + 1;
+    const struct mk_applied *a;
+    struct mk_group_slice slice;
+    struct mk_order_entry e;
+
+    if (!mk_state_is_partial(g->st) || g->apply.yielded || g->life.state == MK_GROUP_FAILED)
         return;
-    g->apply.moved_ns = mk_now(g->env);
-    mk_snap_spent(g, mk_clock(g->env) - began);
-    mk_overdue_applied(g);
-    mk_query_applied(g);
-    mk_snap_turn(g);
-    mk_group_changed(g);
+    e = mk_order_entry(g, index);
+    if (!e.exists)
+        return; /* a snapshot that covers it is about to be installed */
+    slice = mk_slice_begin(g);
+    a = mk_state_continue_entry(g->st, &slice.base);
+    if (a != NULL) {
+        apply_conclude(g, index, &e, a);
+        if (g->options.applied != NULL)
+            g->options.applied(g->options.applied_arg, index);
+    }
+    g->apply.yielded = true;
+    apply_end_slice(g, &slice);
+    if (a != NULL)
+        mk_query_continue(g);
 }
 
 void mk_apply_yield(struct mk_group *g)

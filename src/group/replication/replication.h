@@ -7,7 +7,10 @@
 
 /* --- apply.c ---------------------------------------------------------------------------------- */
 
+/** Applies committed entries for one slice. The last may stay half applied. */
 void mk_apply_turn(struct mk_group *g);
+/** Gives a half-applied entry its next slice, if there is one. */
+void mk_apply_continue(struct mk_group *g);
 /** Nothing is applied before the loop's next turn, when what is sent now has left. */
 void mk_apply_yield(struct mk_group *g);
 /** A new turn of the loop has begun, so the next slice may be applied. */

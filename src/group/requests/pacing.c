@@ -226,6 +226,11 @@ void mk_pacing_begin(struct mk_group *g)
     mk_timer_start(g->env, &g->pacing.idle, now + PACING_TELL_NS);
 }
 
+void mk_pacing_suspend(struct mk_group *g)
+{
+    mk_timer_start(g->env, &g->pacing.idle, mk_clock(g->env) + PACING_TELL_NS);
+}
+
 bool mk_pacing_end(struct mk_group *g, const struct mk_paced *q, uint64_t began_ns)
 {
     const uint64_t ended_ns = mk_clock(g->env), took_ns = ended_ns - began_ns;

@@ -43,6 +43,8 @@ bool mk_pacing_was_quick(const struct mk_group *g, const struct mk_paced *q);
 bool mk_pacing_is_risky(const struct mk_group *g, const struct mk_paced *q);
 /** A query will run in the next turn of the loop, after what is sent now has left. */
 void mk_pacing_begin(struct mk_group *g);
+/** It goes on in a later turn. Nothing is applied meanwhile, so the member counts as blocked. */
+void mk_pacing_suspend(struct mk_group *g);
 /** It ran from began_ns until now. True: that was slow. */
 bool mk_pacing_end(struct mk_group *g, const struct mk_paced *q, uint64_t began_ns);
 

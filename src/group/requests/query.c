@@ -14,6 +14,9 @@
  *
  *   FORWARDED --> APPLYING --> READY --> BEGUN (the client is told) --> answer
  *
+ * A module's query runs in slices, and stays BEGUN until the last. Queries and entries take turns:
+ * neither begins while the other is suspended.
+ *
  * After an expensive run, the state may be shown only once a quorum has the same result. Under a
  * steady flow of such runs that is never true of the newest state. So the query runs at once, and
  * its answer is HELD until the state that it saw is agreed. */
@@ -22,6 +25,7 @@
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
+#include "group/core/slice.h"
 #include "group/core/wake.h"
 #include "group/requests/ask.h"
 #include "group/requests/exec.h"
@@ -97,13 +101,26 @@ static void query_drop_outcome(struct mk_group *g, struct mk_query *q)
     mk_buf_done(&outcome);
 }
 
+/* A query is charged also if it is cancelled, or a client could avoid the pauses by leaving. */
+static void query_end_run(struct mk_group *g, struct mk_query *q)
+{
+    MK_ASSERT(g->query.begun == q);
+    if (mk_state_is_queried(g->st))
+        mk_state_cancel(g->st);
+    if (q->has_started)
+        q->was_slow = mk_pacing_end(g, &q->paced, mk_clock(g->env) - q->spent_ns);
+    q->has_started = false;
+    q->spent_ns = 0;
+    g->query.begun = NULL;
+}
+
 static void query_free(struct mk_group *g, struct mk_query *q)
 {
+    if (g->query.begun == q)
+        query_end_run(g, q);
     query_drop_outcome(g, q);
     if (q->where == MK_QUERY_READY)
         query_leave_lane(g, q);
-    if (g->query.begun == q)
-        g->query.begun = NULL;
     if (q->x != NULL)
         q->x->n_waiting--;
     if (q->ask != NULL)
@@ -230,8 +247,8 @@ static void query_index(struct mk_group *g, const struct mk_query *q, struct mk_
 /* A state in doubt will probably be undone, so it is not worth a run. */
 static bool query_must_wait(const struct mk_group *g)
 {
-    return mk_group_withholds(g) &&
-           (!mk_group_may_show(g, 0) || g->query.held_bytes >= QUERY_HELD_BYTES);
+    return mk_group_withholds(g) && (!mk_group_may(g, MK_INSPECT) || !mk_group_may_show(g, 0) ||
+                                     g->query.held_bytes >= QUERY_HELD_BYTES);
 }
 
 static void query_release(struct mk_group *g, struct mk_query *q)
@@ -295,9 +312,10 @@ void mk_query_forget_held(struct mk_group *g)
 
 /* --- paced queries ---------------------------------------------------------------------------- */
 
-static void query_evaluate_paced(struct mk_group *g, const struct mk_query *q,
-                                 struct mk_buf *outcome)
+static void query_evaluate_begun(void *group)
 {
+    struct mk_group *g = group;
+    struct mk_query *q = g->query.begun;
     const struct mk_query_hooks *hooks = mk_pacing_hooks(g);
     const bool older_client =
         q->x != NULL && !mk_link_speaks(q->x->conv->link, MK_PROTOCOL_QUERIES);
@@ -307,7 +325,9 @@ static void query_evaluate_paced(struct mk_group *g, const struct mk_query *q,
     if (hooks->set_older_client != NULL)
         hooks->set_older_client(mk_state_own_machine(g->st), older_client);
     hooks->set_sender(mk_state_own_machine(g->st), q->has_sender ? &q->paced.sender : NULL);
-    query_evaluate(g, MK_BYTES(q->p, q->n), outcome);
+    query_evaluate(g, MK_BYTES(q->p, q->n), &q->outcome);
+    if (mk_fiber_is_cancelled())
+        mk_buf_done(&q->outcome);
     hooks->set_sender(mk_state_own_machine(g->st), NULL);
     if (hooks->set_older_client != NULL)
         hooks->set_older_client(mk_state_own_machine(g->st), false);
@@ -323,12 +343,20 @@ static bool query_is_kept(const struct mk_group *g, uint64_t id, const struct mk
 
 static void query_run_begun(struct mk_group *g, struct mk_query *q)
 {
-    const uint64_t began_ns = mk_clock(g->env);
+    struct mk_group_slice slice = mk_slice_begin(g);
+    const bool has_ended = q->has_started
+                               ? mk_state_continue_query(g->st, &slice.base)
+                               : mk_state_begin_query(g->st, query_evaluate_begun, g, &slice.base);
 
-    query_evaluate_paced(g, q, &q->outcome);
     MK_ORDER_NOTIFY(g, MK_ORDER_COMPUTED);
-    q->was_slow = mk_pacing_end(g, &q->paced, began_ns);
-    query_conclude(g, q);
+    q->has_started = true;
+    q->spent_ns += mk_slice_spent_ns(&slice);
+    if (has_ended) {
+        query_end_run(g, q);
+        query_conclude(g, q);
+    } else {
+        mk_pacing_suspend(g);
+    }
 }
 
 bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request)
@@ -410,29 +438,37 @@ static void query_begin_next(struct mk_group *g)
         query_say_begun(g, q);
     }
     if (g->query.begun != NULL || !mk_list_empty(&g->query.lanes))
-        mk_timer_start(g->env, &g->query.timer, mk_max(now, next_ns));
+        mk_timer_start(g->env, &g->query.timer,
+                       mk_state_is_queried(g->st) ? now : mk_max(now, next_ns));
 }
 
-/* The state may have changed since the query was announced. */
+/* The state may have changed since the query was announced, or been replaced since it started. */
 static bool query_may_run(struct mk_group *g, const struct mk_query *q)
 {
+    if (q->has_started)
+        return mk_state_is_queried(g->st);
     return !query_must_wait(g) && q->index <= mk_state_index(g->st) &&
            (q->is_local || g->life.state != MK_GROUP_DAMAGED);
 }
 
-static void query_timer_cb(struct mk_timer *t)
+void mk_query_continue(struct mk_group *g)
 {
-    struct mk_group *g = mk_container_of(t, struct mk_group, query.timer);
     struct mk_query *q = g->query.begun;
 
-    if (g->life.state == MK_GROUP_FAILED)
+    if (g->life.state == MK_GROUP_FAILED || g->query.n == 0)
         return;
-    g->query.begun = NULL;
-    if (q != NULL && query_may_run(g, q))
+    if (q != NULL && query_may_run(g, q)) {
         query_run_begun(g, q);
-    else if (q != NULL)
+    } else if (q != NULL && mk_group_may(g, MK_INSPECT)) {
+        query_end_run(g, q);
         query_start_over(g, q);
+    }
     query_begin_next(g);
+}
+
+static void query_timer_cb(struct mk_timer *t)
+{
+    mk_query_continue(mk_container_of(t, struct mk_group, query.timer));
 }
 
 static void query_make_ready(struct mk_group *g, struct mk_query *q)
@@ -464,7 +500,7 @@ static void query_run(struct mk_group *g, struct mk_query *q)
     } else if (query_asks_index(g, q)) {
         query_index(g, q, &b);
         query_answer(g, q, mk_buf_bytes(&b));
-    } else if (!query_must_wait(g)) { /* else it stays APPLYING */
+    } else if (!query_must_wait(g)) { /* else it is tried again */
         if (!query_newest(g, MK_BYTES(q->p, q->n), &q->outcome))
             query_evaluate(g, MK_BYTES(q->p, q->n), &q->outcome);
         query_conclude(g, q);
@@ -526,7 +562,8 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
     if (read == MK_READ_WEAK && x != NULL && g->restored.listens)
         read = MK_READ_LINEAR; /* nothing is applied yet, and the log may be outdated */
     at_once =
-        read == MK_READ_WEAK && (mk_pacing_hooks(g) == NULL || g->life.state == MK_GROUP_DAMAGED);
+        read == MK_READ_WEAK && ((mk_pacing_hooks(g) == NULL && mk_group_may(g, MK_INSPECT)) ||
+                                 g->life.state == MK_GROUP_DAMAGED);
     if (at_once || g->query.n >= QUERIES_MAX) {
         if (g->life.state == MK_GROUP_DAMAGED)
             mk_outcome_plain(&b, MK_ENOTLEADER, g->notices.damage);
@@ -662,6 +699,8 @@ void mk_query_role_changed(struct mk_group *g)
 static const char *query_why(const struct mk_group *g, const struct mk_query *q,
                              const char *otherwise)
 {
+    if (mk_group_is(g, MK_RESTRAINT_APPLYING))
+        return "busy: it waits for a rule that is still running";
     if (mk_group_withholds(g))
         return "the members have not yet agreed on the result of a slow or failed rule";
     return q->where == MK_QUERY_READY || q->where == MK_QUERY_BEGUN

@@ -36,6 +36,8 @@ struct mk_query {
     struct mk_paced paced;
     struct mk_list in_lane;          /* while it is READY */
     struct mk_buf outcome;           /* while it is HELD */
+    bool has_started;                /* of one that is BEGUN: it has had a slice */
+    uint64_t spent_ns;               /* in all its slices */
     uint64_t ran_at, ran_ns, needed; /* see mk_group_may_show() */
     bool was_slow;
     size_t n;
@@ -46,6 +48,8 @@ struct mk_query {
 void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member *m, uint64_t id,
                     enum mk_read read, struct mk_bytes query);
 void mk_query_applied(struct mk_group *g);
+/** Gives the paced queries a slice, for which they may have waited during an entry. */
+void mk_query_continue(struct mk_group *g);
 void mk_query_answer_held(struct mk_group *g); /* those whose state is agreed now */
 void mk_query_forget_held(struct mk_group *g); /* the state that they saw is replaced */
 void mk_query_forwarded(struct mk_member *from, uint64_t id, const struct mk_outcome *outcome);

@@ -286,7 +286,8 @@ static void carry_derive(struct mk_carrying *x)
     } else if (due) {
         carry_begin_copy(x);
     } else if (!p->has_room && x->old != NULL && mk_state_founding(x->old->st) != NULL &&
-               x->old->life.state != MK_GROUP_FAILED && !mk_state_retired(x->old->st)) {
+               x->old->life.state != MK_GROUP_FAILED && !mk_state_retired(x->old->st) &&
+               mk_group_may(x->old, MK_INSPECT)) {
         p->trial = true;
         p->copy = mk_snap_copy_start(x->g, mk_state_freeze(x->old->st), 1, /* trial= */ true);
     }

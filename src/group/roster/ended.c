@@ -158,7 +158,8 @@ static const char *ended_divergence(struct mk_group *g, const struct mk_roster_c
         return NULL;
     if (mk_order_is(g, MK_ORDER_ALONE))
         return VOTED_ALONE;
-    return !mk_group_is(g, MK_RESTRAINT_IN_DOUBT) && ended_state_exceeds(g, c)
+    return mk_group_may(g, MK_INSPECT) && !mk_group_is(g, MK_RESTRAINT_IN_DOUBT) &&
+                   ended_state_exceeds(g, c)
                ? "it has applied entries that the committee never had"
                : NULL;
 }

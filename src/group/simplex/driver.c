@@ -197,7 +197,8 @@ static void driver_after_applying(struct mk_sx *x)
 {
     struct mk_group *g = x->g;
 
-    mk_sx_restart_turn(x);
+    if (mk_group_may(g, MK_INSPECT))
+        mk_sx_restart_turn(x);
     mk_sx_reads_turn(x);
     mk_sx_role_turn(x);
     mk_sx_tell_progress(x);

@@ -5,6 +5,7 @@
 #include "outcomes.h"
 
 #include <internal/apply.h>
+#include <internal/fiber.h>
 #include <internal/queries.h>
 #include <mosaik/values.h>
 
@@ -15,6 +16,7 @@
 #define RESTART_MS 300u /* at most, until a supervisor starts a process again */
 #define UPGRADE_ATTEMPTS 8u
 #define SAVED_NODE 48u /* and those that follow: a disk as it was when its process died */
+#define STEP_MS 40u    /* at most, between two chances to yield */
 #define NEVER UINT64_MAX
 
 struct death {
@@ -157,6 +159,26 @@ static bool jobs_finish(struct mk_apply *a, uint64_t ms)
     return true;
 }
 
+/* false: it was cancelled. */
+static bool jobs_compute(const struct host *h, uint64_t ms, uint64_t *io_yields)
+{
+    if (!h->settings.yields) {
+        (void)world_compute(all.c->w, ms);
+        return true;
+    }
+    while (ms > 0 && !mk_fiber_is_cancelled()) {
+        const uint64_t step_ms = 1 + world_chaos(all.c->w, mk_min(ms, STEP_MS));
+
+        (void)world_compute(all.c->w, step_ms);
+        ms -= step_ms;
+        if (mk_fiber_should_yield()) {
+            ++*io_yields;
+            mk_fiber_yield();
+        }
+    }
+    return !mk_fiber_is_cancelled();
+}
+
 static bool jobs_run_on(struct host *h, struct mk_apply *a, const struct mk_attempt *run,
                         const struct job *j, uint64_t ms)
 {
@@ -181,7 +203,10 @@ static bool jobs_run_on(struct host *h, struct mk_apply *a, const struct mk_atte
         jobs_doom(h, &run->id, MK_RUN_CRASH);
     if (j->kind == JOB_CRASH || j->kind == JOB_HALT)
         return jobs_abandon(a, j->kind == JOB_CRASH ? MK_RUN_CRASH : MK_RUN_HALT, limit_ms);
-    (void)world_compute(all.c->w, mk_min(ms, limit_ms));
+    if (!jobs_compute(h, mk_min(ms, limit_ms), &all.counts->yields)) {
+        all.counts->cancelled++;
+        return jobs_abandon(a, MK_RUN_TIME, limit_ms);
+    }
     if (ms <= limit_ms)
         return jobs_finish(a, ms);
     if (h->settings.restarts)
@@ -241,9 +266,17 @@ static int jobs_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes 
 static int jobs_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
                       struct mk_buf *answer, struct mk_fault *reterr)
 {
+    const struct host *h = JOBS(m)->host;
+    const uint64_t step = JOBS(m)->state.step;
+
     (void)s;
     (void)query;
-    (void)reterr;
+    if (h->settings.yields && !jobs_compute(h, jobs_query_ms, &all.counts->query_yields)) {
+        all.counts->cancelled_queries++;
+        return mk_fault(reterr, MK_EREFUSED, "nobody may see this");
+    }
+    if (JOBS(m)->state.step != step)
+        cluster_violation("the state of member %u has changed during a query", jobs_member(h));
     mk_buf_put(answer, &JOBS(m)->state.step, sizeof JOBS(m)->state.step);
     return 0;
 }
@@ -304,6 +337,7 @@ static uint32_t jobs_query_deadline_ms(const struct mk_machine *m)
 }
 
 bool jobs_pace_queries;
+uint64_t jobs_query_ms;
 
 static struct jobs_machine *jobs_new(bool upgraded)
 {
@@ -366,6 +400,7 @@ struct cluster *jobs_open(struct cluster_options o, uint64_t limit_ms, struct jo
     memset(&all, 0, sizeof all);
     all.limit_ms = limit_ms;
     all.counts = counts;
+    jobs_query_ms = 0;
     all.n = UPGRADE_ATTEMPTS;
     o.machine = jobs_new_member;
     all.c = cluster_new(&o);

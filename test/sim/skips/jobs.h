@@ -40,14 +40,18 @@ struct job_host {
     bool reckless;     /* a liar's: any run ends either way, at once */
     bool fails;        /* every run is abandoned at once */
     bool upgraded;     /* from its next start on, it has revision 1 */
+    bool yields;       /* its runs and queries can be suspended, as a module's */
 };
 
 struct job_counts {
     uint64_t deaths, retries, timers, upgrades, later_runs; /* the last: not an entry's first */
+    uint64_t yields, cancelled, query_yields, cancelled_queries;
 };
 
 /** Whether the next cluster's queries are paced, like those of an author's organism. */
 extern bool jobs_pace_queries;
+/** The time that a query takes on a host that yields. jobs_open() sets it to 0. */
+extern uint64_t jobs_query_ms;
 
 /** A cluster of that machine, one at a time. o.applied must be set. counts is added to. */
 struct cluster *jobs_open(struct cluster_options o, uint64_t limit_ms, struct job_counts *counts);

@@ -4,6 +4,7 @@
 #include "group/group_int.h"
 #include "liars/signatures.h"
 #include "outcomes.h"
+#include "preempt.h"
 #include "senders.h"
 #include "state/runs.h"
 
@@ -519,6 +520,7 @@ static void draw_hosts(struct life *x)
     for (unsigned i = 0; i < x->c->n; i++) {
         *jobs_host(i) = (struct job_host){draw(x, 2) == 0 ? 1 : 1 + (unsigned)draw(x, 3)};
         jobs_host(i)->restarts = draw(x, 2) == 0;
+        jobs_host(i)->yields = preempt_is_used() && draw(x, 4) > 0;
         if (draw(x, 4) == 0)
             world_disk_speed(x->w, i, 2000, 8000);
     }
@@ -544,6 +546,7 @@ static void found(struct life *x, uint64_t seed)
                        : &committees[seed % (x->o->liar ? WITH_LIAR : MK_COUNT(committees))];
 
     x->limit_ms = limits_ms[seed % MK_COUNT(limits_ms)];
+    jobs_pace_queries = preempt_is_used() && seed % 3 > 0;
     x->c = jobs_open((struct cluster_options){.seed = seed,
                                               .n = k->n,
                                               .spares = !k->liar || world_uses_simplex(),
@@ -551,6 +554,7 @@ static void found(struct life *x, uint64_t seed)
                                               .snapshot_entries = seed % 7 < 2 ? 12 : 0,
                                               .applied = applied},
                      x->limit_ms, &life_counts.jobs);
+    jobs_query_ms = jobs_pace_queries ? 80 : 0;
     x->w = x->c->w;
     x->roster = x->next = (1u << k->n) - 1;
     world_hash_bytes(x->w, false);

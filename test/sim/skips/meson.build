@@ -37,3 +37,9 @@ test('skips_rules', executable('skips_rules', 'jobs.c', 'outcomes.c', 'rules.c',
                                dependencies: [mosaik_dep, sim_dep], link_args: cheap_signatures),
      protocol: 'tap', suite: 'sim', timeout: 600)
 test('skips_switch', swarm_skips, args: ['--switch'], protocol: 'tap', env: ['SKIPS_SEEDS=40'], suite: ['sim', 'heavy'], timeout: 900)
+foreach prefix, ordering : {'': [], 'simplex_': ['SIM_SIMPLEX=1']}
+  test(prefix + 'skips_preempted', swarm_skips, protocol: 'tap', env: ordering + ['SIM_PREEMPT=1', 'SKIPS_SEEDS=16'],
+       suite: 'sim', timeout: 900)
+  test(prefix + 'skips_preempted_1000', swarm_skips, protocol: 'tap', env: ordering + ['SIM_PREEMPT=1', 'SKIPS_SEEDS=1000'],
+       suite: ['sim', 'nightly'], timeout: 3600)
+endforeach

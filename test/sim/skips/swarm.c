@@ -5,6 +5,7 @@
 #include "base/planted.h"
 #include "hunt.h"
 #include "life.h"
+#include "preempt.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -19,7 +20,8 @@ static uint64_t run(uint64_t seed)
 {
     static char again[160];
 
-    (void)snprintf(again, sizeof again, "%stest/sim/skips/swarm_skips --seed %" PRIu64 "%s%s%s",
+    (void)snprintf(again, sizeof again, "%s%stest/sim/skips/swarm_skips --seed %" PRIu64 "%s%s%s",
+                   preempt_is_used() ? "SIM_PREEMPT=1 " : "",
                    world_uses_simplex() ? "SIM_SIMPLEX=1 " : "", seed,
                    options.switches ? " --switch"
                    : options.liar   ? " --liar"
@@ -38,7 +40,7 @@ static bool report(void)
     const struct {
         uint64_t n;
         const char *what;
-        bool without_liar, only_raft;
+        bool without_liar, only_raft, only_preempted;
     } rows[] = {{c->ran[JOB_GOOD], "good jobs ran"},
                 {c->ran[JOB_BORDERLINE], "borderline jobs ran"},
                 {c->skipped[JOB_BORDERLINE], "borderline jobs were skipped"},
@@ -55,6 +57,10 @@ static bool report(void)
                 {c->jobs.timers, "entries that fired timers"},
                 {c->jobs.upgrades, "runs of an upgrade"},
                 {c->jobs.deaths, "processes that a run ended"},
+                {c->jobs.yields, "yields inside a run", .only_preempted = true},
+                {c->jobs.cancelled, "suspended runs that were cancelled", .only_preempted = true},
+                {c->jobs.query_yields, "yields inside a query", true, .only_preempted = true},
+                {c->jobs.cancelled_queries, "cancelled queries", true, .only_preempted = true},
                 {c->restarts, "other restarts"},
                 {c->partitions, "partitions"},
                 {c->snapshots, "snapshots installed"},
@@ -73,6 +79,7 @@ static bool report(void)
     for (size_t i = 0; i < MK_COUNT(rows); i++) {
         printf("# %8" PRIu64 " %s\n", rows[i].n, rows[i].what);
         all = all && (rows[i].n > 0 || options.switches || (rows[i].without_liar && options.liar) ||
+                      (rows[i].only_preempted && !preempt_is_used()) ||
                       (rows[i].only_raft && world_uses_simplex()));
     }
     return all;
