@@ -50,6 +50,7 @@
 #define MK_PROTOCOL_UNLISTED 6u
 #define MK_PROTOCOL_GROWTH 6u /* a composite loses no commit that has added fields or variants */
 #define MK_PROTOCOL_ROTATION_QUORUM 6u /* a rotation can found the successor with a quorum */
+#define MK_PROTOCOL_BUSY 7u            /* a client signs its commands singly for a busy member */
 #define MK_PROTOCOL_RAISE 7u
 #define MK_PROTOCOL_MANDATE 7u
 #define MK_PROTOCOL_LOSSES 7u

@@ -3,6 +3,7 @@
  *
  * A member proves a run of receipts once, by a certificate and the hashes of the items up to it.
  * The answers that follow are believed if the receipt that they make is one of those. */
+#include "reader/busy.h"
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "state/writes.h"
@@ -41,7 +42,8 @@ static struct mk_write_command signing_command(struct mk_client_call *k)
                                      mk_client_call_command(k)};
 }
 
-/* first, and those after it that can go under its signature. */
+/* first, and those after it that can go under its signature. A member cannot divide a Write, so
+ * a busy one is sent single commands, between which other writers get their turns. */
 static size_t signing_gather(struct mk_client_call *first, struct mk_client_call **ret)
 {
     struct mk_client *c = first->client;
@@ -58,6 +60,8 @@ static size_t signing_gather(struct mk_client_call *first, struct mk_client_call
             k->certified != first->certified)
             break;
         ret[n++] = k;
+        if (mk_str_is(mk_str_of(k->said), MK_PHRASE_BUSY))
+            break;
     }
     return n;
 }

@@ -13,14 +13,14 @@ plain_links = ['-Wl,--wrap=mk_tls_open,--wrap=mk_tls_close,--wrap=mk_chan_tls,--
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
                   'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c'],
                   'ended': ['epochs_bed.c'], 'files': ['files_bed.c'], 'admission': ['issuer_bed.c', 'outsider.c'],
-                  'queries': ['issuer_bed.c', 'outsider.c'],
+                  'queries': ['issuer_bed.c', 'outsider.c'], 'busy': ['issuer_bed.c', 'outsider.c'],
                   'unlisted': ['issuer_bed.c', 'outsider.c'], 'member_tickets': ['issuer_bed.c']}
 heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow', 'snapshots']
 # These move gigabytes, and meson has malloc() overwrite every block twice.
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_dep, cmocka_dep])
 scenarios = {}
-foreach name : ['admission', 'bulk', 'byzantine', 'certified', 'clients', 'clocks', 'code_transfer', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
+foreach name : ['admission', 'bulk', 'busy', 'byzantine', 'certified', 'clients', 'clocks', 'code_transfer', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'ended', 'erasure', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
                 'raise', 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retirement', 'revocation', 'headroom', 'install', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'unlisted', 'versions', 'writes']
@@ -92,7 +92,7 @@ foreach first : ['1', '501', '1001', '1501']
 endforeach
 # These run again, with Simplex for their committees that are founded with a trust. CI allows no skipped case.
 scenarios += {'scenario_epochs': epochs, 'scenario_results': scenario_results}
-foreach name : ['admission', 'carry', 'carry_liars', 'carry_readers', 'certified', 'clients', 'clocks', 'ended', 'epochs', 'erasure', 'freed',
+foreach name : ['admission', 'busy', 'carry', 'carry_liars', 'carry_readers', 'certified', 'clients', 'clocks', 'ended', 'epochs', 'erasure', 'freed',
                 'headroom', 'install', 'leaders', 'queries', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
   test('on_simplex_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_SIMPLEX=1'],
        suite: name in ['carry_liars', 'rosters'] ? 'sim' : ['sim', 'heavy'], timeout: 900)

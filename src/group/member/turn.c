@@ -112,6 +112,7 @@ static void turn_run_founded(struct mk_group *g)
     mk_apply_turn(g);
     if (g->life.state == MK_GROUP_FAILED)
         return;
+    mk_pending_turn(g);
     is_whole = mk_group_may(g, MK_INSPECT);
     if (is_whole) {
         mk_headroom_turn(g);

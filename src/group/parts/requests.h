@@ -5,6 +5,7 @@
 #include "group/parts/limits.h"
 
 struct mk_query;
+struct mk_throttle;
 
 /** Commands that are not answered yet.
  * Also used by replication, raft, simplex, member. */
@@ -16,6 +17,7 @@ struct mk_pending_part {
     uint64_t n_answered;
     unsigned n_held; /* whose answers wait */
     bool reroute;
+    struct mk_throttle *throttle; /* NULL until an author's rule is to run */
 };
 
 /** Writers that the members are being asked about. */

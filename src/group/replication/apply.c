@@ -64,6 +64,7 @@ static void apply_stop(struct mk_group *g, const char *why)
 static void apply_conclude(struct mk_group *g, uint64_t index, const struct mk_order_entry *e,
                            const struct mk_applied *a)
 {
+    mk_throttle_applied(g, e->bytes, a);
     if (a->beyond != NULL) {
         apply_stop(g, a->beyond);
         return;
@@ -142,6 +143,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_orde
         MK_ORDER_NOTIFY(g, MK_ORDER_SKIPPED, .n = index);
         return;
     }
+    mk_throttle_applying(g);
     a = mk_state_begin_entry(g->st, e->bytes, &slice->base);
     if (a != NULL)
         apply_conclude(g, index, e, a);

@@ -4,6 +4,8 @@
  *   add --session knows it--> answer at once
  *      \--else--> submitted (core/order.h) --applied--> answers; told why every 100 ms until then
  *
+ * A client's command for an author's rule first waits for its turn (throttle.h).
+ *
  * One that the ordering may have lost is submitted again: the session makes a second commit
  * impossible.
  *
@@ -153,6 +155,7 @@ static void pending_free(struct mk_group *g, struct mk_pending *p)
 {
     struct mk_list *at;
 
+    mk_throttle_release(g, p, /* is_applied= */ false);
     pending_free_held(pending_take_held(g, p));
     while ((at = mk_list_pop(&p->waiters)) != NULL)
         mk_waiter_free(mk_container_of(at, struct mk_waiter, node));
@@ -242,9 +245,12 @@ void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_
     if (g->pending.table.n == 0)
         return;
     p = mk_pending_find(g, sender, session, number, /* is_signed= */ false);
-    if (p != NULL && mk_group_withholds(g))
+    if (p == NULL)
+        return;
+    mk_throttle_release(g, p, /* is_applied= */ true);
+    if (mk_group_withholds(g))
         pending_hold_answer(g, p, &(struct mk_applied){.outcome = outcome}, 1);
-    else if (p != NULL)
+    else
         mk_pending_conclude(g, p, outcome);
 }
 
@@ -253,9 +259,12 @@ void mk_pending_written(struct mk_group *g, const struct mk_applied *a)
     struct mk_pending *p =
         mk_pending_find(g, &a->sender, a->session, a->number, /* is_signed= */ true);
 
-    if (p != NULL && mk_group_withholds(g))
+    if (p == NULL)
+        return;
+    mk_throttle_release(g, p, /* is_applied= */ true);
+    if (mk_group_withholds(g))
         pending_hold_answer(g, p, a->commands, a->n_commands);
-    else if (p != NULL)
+    else
         pending_answer_write(g, p, a->commands);
 }
 
@@ -313,9 +322,19 @@ static void pending_route(struct mk_group *g, struct mk_pending *p)
     if (p->is_signed && pending_hold(g, p))
         return;
     p->input.kind = p->is_signed ? mk_logged_Write : mk_logged_Execute;
-    rv = g->ordering->submit(g, &p->input, &why);
-    if (rv != 0)
+    rv = mk_throttle_admit(g, p, &why);
+    if (rv == 0)
+        rv = g->ordering->submit(g, &p->input, &why);
+    if (rv < 0)
         pending_give_up(g, p, rv, why.text);
+}
+
+void mk_pending_turn(struct mk_group *g)
+{
+    struct mk_pending *p;
+
+    while ((p = mk_throttle_next(g)) != NULL)
+        pending_route(g, p);
 }
 
 bool mk_pending_reroute(struct mk_group *g)
@@ -418,7 +437,7 @@ int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t se
         p = pending_new(g, &x, pending_encode_entry(&x));
     w->pending = p;
     mk_list_add_tail(&p->waiters, &w->node);
-    if (fresh)
+    if (fresh || p->throttled.queue != NULL)
         pending_route(g, p);
     return 0;
 }
@@ -437,6 +456,7 @@ static struct mk_pending *pending_new_signed(struct mk_group *g, const struct mk
     mk_buf_done(&pc);
     p = pending_new(g, name, entry);
     p->is_signed = true;
+    p->is_barrier = write->barrier;
     for (size_t i = 0; i < write->commands.n && !write->barrier; i++)
         p->end_ms = mk_max(p->end_ms, write->commands.v[i].end_ms);
     return p;
@@ -464,7 +484,7 @@ int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *writ
         waiters[i]->is_signed = true;
         mk_list_add_tail(&p->waiters, &waiters[i]->node);
     }
-    if (fresh)
+    if (fresh || p->throttled.queue != NULL)
         pending_route(g, p);
     return 0;
 }
@@ -524,7 +544,7 @@ void mk_pending_old(struct mk_group *g, const char *why)
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         if (now < p->since_ns + MK_SAY_NS)
             break;
-        pending_say_why(g, p, said++, why);
+        pending_say_why(g, p, said++, mk_throttle_why(g, p, why));
     }
     g->pending.old_ns = now + REROUTE_NS;
 }
@@ -567,6 +587,7 @@ void mk_pending_init(struct mk_group *g)
 void mk_pending_close(struct mk_group *g)
 {
     pending_give_all_up(g, MK_ECANCELED, "the member is shutting down");
+    mk_throttle_close(g);
     mk_table_done(&g->pending.table);
 }
 

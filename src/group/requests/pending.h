@@ -3,6 +3,7 @@
 #define GROUP_REQUESTS_PENDING_H
 
 #include "group/parts/parts.h"
+#include "group/requests/throttle.h"
 
 #define OVERDUE_ID UINT64_MAX /* of the waiter for an overdue write; no request has it */
 #define WRITE_MAX (MK_COMMAND_MAX + 4096u) /* bytes of a Write: its commands, and their numbers */
@@ -41,9 +42,11 @@ struct mk_pending {
     uint64_t session, number;
     struct mk_list waiters;
     uint64_t since_ns;
-    bool is_signed;              /* a Write, under its name (mk_write_name()) */
+    bool is_signed; /* a Write, under its name (mk_write_name()) */
+    bool is_barrier;
     uint64_t end_ms;             /* the latest of its commands; 0: it is a barrier */
     struct mk_held_answer *held; /* NULL: none */
+    struct mk_throttled throttled;
 };
 
 struct mk_waiter *mk_waiter_new(enum mk_waiter_kind kind, uint64_t id, bool certified);
@@ -67,6 +70,8 @@ void mk_pending_answer_held(struct mk_group *g);
 void mk_pending_forget_held(struct mk_group *g);
 /** Time or admissions have changed: Writes that were held may go on, or be turned away. */
 void mk_pending_release(struct mk_group *g);
+/** Submits the commands for which the throttle has room now. */
+void mk_pending_turn(struct mk_group *g);
 /** Leadership or a link changed: everything not answered finds its way anew. */
 void mk_pending_routes_changed(struct mk_group *g);
 /** Carries that out; false: nothing has changed. */
