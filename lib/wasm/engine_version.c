@@ -2,6 +2,7 @@
 #include "wasm/engine_version.h"
 
 #include <mosaik/bytes.h>
+#include <mosaik/text.h>
 
 #include <dlfcn.h>
 #include <stdio.h>
@@ -18,11 +19,15 @@ const struct wasm_engine_line *wasm_engine_line_at(size_t i)
     return i < MK_COUNT(engine_lines) ? &engine_lines[i] : NULL;
 }
 
-const struct wasm_engine_line *wasm_engine_line_of(unsigned major)
+const struct wasm_engine_line *wasm_engine_line_of(const char *version)
 {
-    for (size_t i = 0; i < MK_COUNT(engine_lines); i++)
-        if (engine_lines[i].major == major)
+    for (size_t i = 0; i < MK_COUNT(engine_lines); i++) {
+        char prefix[16];
+
+        (void)snprintf(prefix, sizeof prefix, "%u.", engine_lines[i].major);
+        if (mk_str_starts(mk_str_of(version), prefix))
             return &engine_lines[i];
+    }
     return NULL;
 }
 

@@ -25,8 +25,8 @@ struct wasm_engine_version {
 
 /** The lines that load, with the recommended one first; static. NULL after the last. */
 const struct wasm_engine_line *wasm_engine_line_at(size_t i);
-/** NULL: that line does not load. */
-const struct wasm_engine_line *wasm_engine_line_of(unsigned major);
+/** Takes any text, such as "48.0.10". NULL: it is no version that loads. */
+const struct wasm_engine_line *wasm_engine_line_of(const char *version);
 
 /** Finds the version of a library from dlopen(), of any line, and calls nothing in it. False: it
  * states none. */

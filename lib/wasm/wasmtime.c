@@ -198,7 +198,7 @@ static int wasmtime_accept(void *library, struct mk_fault *reterr)
 {
     const bool has_version = wasm_engine_version_read(&wasmtime.version, library);
 
-    if (has_version && wasm_engine_line_of(wasmtime.version.major) == NULL)
+    if (has_version && wasm_engine_line_of(wasmtime.version.text) == NULL)
         return mk_fault(reterr, MK_ENOTSUP,
                         "%.180s is Wasmtime %s, but only the versions " WASM_ENGINE_LINES
                         " are supported; run `pip install " WASM_ENGINE_REQUIREMENT

@@ -9,7 +9,6 @@
 #include <internal/code_status.h>
 #include <internal/node_program.h>
 
-#include <stdlib.h>
 #include <string.h>
 
 static bool code_is_supported(const struct doctor *d, const struct wasm_engine_line *line)
@@ -23,7 +22,7 @@ static bool code_is_supported(const struct doctor *d, const struct wasm_engine_l
 /* A host of another release may report no version, or a line that this one does not know. */
 static void code_check_support(struct doctor *d, const char *version, const char *host)
 {
-    const struct wasm_engine_line *line = wasm_engine_line_of((unsigned)strtoul(version, NULL, 10));
+    const struct wasm_engine_line *line = wasm_engine_line_of(version);
 
     if (line == NULL || code_is_supported(d, line))
         return;
