@@ -72,6 +72,8 @@ static int running_add_component(void *arg, struct mk_component_options *o, stru
     rv = r->adding != NULL ? r->adding(r->arg, o, fault) : 0;
     if (rv == 0)
         rv = mk_node_add(r->node, o, fault);
+    if (rv == 0 && !o->replica && r->budgets.n > 0)
+        mk_hosted_set_budget(r->node, &o->deployment, coa_budget_of(r->budgets, o->label));
     if (rv != 0)
         unstarted = o->driver;
     return rv;
@@ -145,8 +147,12 @@ static bool running_backs_proposer(void *arg, const struct mk_id *deployment,
 /* A hand-written file cannot be read without its module. The other components still run. */
 static int running_start_entries(struct running *r, struct mk_fault *fault)
 {
+    struct mk_bytes text;
+    struct mk_fault unused; /* a node that another program sets up need not have a file */
     int rv = 0;
 
+    if (io_load(r->io, &r->arena, r->config, &text, &unused) == 0)
+        r->budgets = coa_budgets_read(text, &r->arena);
     for (size_t i = 0; rv == 0 && i < r->file->n_components; i++) {
         if (node_code_is_ready(r->code, &r->file->components[i], /* of_release= */ false))
             rv = running_start_entry(r, &r->file->components[i], fault);

@@ -14,6 +14,8 @@
 #include "host/node_tickets.h"
 #include "rotation/proposal.h"
 
+#include <internal/budgets.h>
+
 #define RUNNING_ROUND_MS 2000u
 
 /** Set the fields up to `arg`, which are borrowed, and zero the rest. */
@@ -46,6 +48,7 @@ struct running {
     unsigned n_signers;
     const char *found_mark; /* NULL: there is none */
     struct mk_arena arena;
+    struct coa_budgets budgets;
 };
 
 /** Starts the components of the node file. Fails as each_component() and mk_node_add() do; close it

@@ -19,6 +19,8 @@ int mk_solo_execute(struct mk_solo *s, struct mk_bytes *ret_answer, const struct
 void mk_solo_advance(struct mk_solo *s, uint64_t ms);
 /** Puts the next revision in force; the machine must know it. */
 void mk_solo_revise(struct mk_solo *s);
+/** Raises its protocol level to that one. */
+void mk_solo_enter_level(struct mk_solo *s, unsigned protocol);
 
 /** The hash of the last commit and the root of each surface from `first` on. */
 struct mk_id mk_solo_surfaces_hash(struct mk_solo *s, unsigned first);

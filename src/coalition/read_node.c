@@ -1,5 +1,6 @@
 /* read_node.c - the node file: what runs in one process; and which kind a file is. */
 #include <coalition/file.h>
+#include <internal/budgets.h>
 #include <internal/node_program.h>
 #include <mosaik/reach.h>
 #include <mosaik/retention.h>
@@ -280,6 +281,37 @@ static int node_check_program(struct reader *r, const struct coa_tree *n, const 
                            COA_PROGRAM_WORDS_MAX - 1);
 }
 
+static int node_read_budgets(struct reader *r, struct coa_budgets *ret, const struct coa_tree *n)
+{
+    static const struct field fields[] = {
+        TEXT(struct coa_budget, "name", name, false),
+        {"mib", coa_read_u32, offsetof(struct coa_budget, mib), true, 1, COA_BUDGET_MIB_MAX},
+    };
+    struct coa_budgets all = {0};
+    void *v = NULL;
+    const int rv =
+        coa_read_tables(r, n, "budgets", 1024, FIELDS(fields), sizeof *all.v, &v, &all.n);
+
+    if (rv != 0)
+        return rv;
+    all.v = v;
+    for (size_t i = 0; i < all.n; i++)
+        for (size_t k = 0; k < i; k++)
+            if (mk_str_eq(all.v[i].name, all.v[k].name))
+                return coa_reader_fail(r, n->children[i].at,
+                                       "an earlier budget has the same name; remove one of them");
+    *ret = all;
+    return 0;
+}
+
+static int node_check_budgets(struct reader *r, const struct coa_tree *n, const struct field *f,
+                              void *ret)
+{
+    (void)f;
+    (void)ret;
+    return node_read_budgets(r, &(struct coa_budgets){0}, n);
+}
+
 static const struct field node_fields[] = {
     TEXT(struct coa_node_file, "key", key, true),
     TEXT(struct coa_node_file, "store_key", store_key, false),
@@ -300,6 +332,7 @@ static const struct field node_fields[] = {
     {"rules", node_read_rules, offsetof(struct coa_node_file, rules), false},
     {"coalition", coa_read_ignore, 0, false},
     TEXT(struct coa_node_file, "releases", releases, false),
+    {"budgets", node_check_budgets, 0, false},
     {"program", node_check_program, 0, false},
     {"wasmtime", node_check_engine, 0, false, 1, 4096},
 };
@@ -363,6 +396,34 @@ void coa_node_file_done(struct coa_node_file *f)
 {
     mk_arena_done(&f->arena);
     *f = (struct coa_node_file){0};
+}
+
+struct coa_budgets coa_budgets_read(struct mk_bytes text, struct mk_arena *a)
+{
+    struct reader r = {.file = "", .arena = a};
+    struct coa_budgets all = {0};
+    struct coa_tree root;
+    const struct coa_tree *n = coa_toml_parse(&root, "", text, a, NULL) == 0
+                                   ? coa_tree_key(&root, MK_STR("budgets"))
+                                   : NULL;
+
+    if (n != NULL)
+        (void)node_read_budgets(&r, &all, n);
+    coa_reader_done(&r, &(struct coa_warnings){0}, NULL);
+    return all;
+}
+
+uint32_t coa_budget_of(struct coa_budgets all, struct mk_str name)
+{
+    uint32_t mib = 0;
+
+    for (size_t i = 0; i < all.n; i++) {
+        if (all.v[i].name.p == NULL)
+            mib = all.v[i].mib;
+        else if (mk_str_eq(all.v[i].name, name))
+            return all.v[i].mib;
+    }
+    return mib;
 }
 
 bool coa_node_program_read(struct coa_node_program *ret, struct mk_bytes text, struct mk_arena *a)

@@ -24,6 +24,12 @@ static void solo_apply(struct mk_solo *s, struct mk_logged e)
     MK_ASSERT(!applied.refused || e.tag == mk_logged_Revise); /* its upgrade may be skipped */
 }
 
+void mk_solo_enter_level(struct mk_solo *s, unsigned protocol)
+{
+    for (unsigned level = s->state->level + 1u; level <= protocol; level++)
+        solo_apply(s, (struct mk_logged){mk_logged_Level, .u.level = {(uint16_t)level}});
+}
+
 struct mk_solo *mk_solo_new(struct mk_machine *m, const struct mk_key *member,
                             const struct mk_peer *operator_)
 {
@@ -43,8 +49,7 @@ struct mk_solo *mk_solo_new(struct mk_machine *m, const struct mk_key *member,
                                                    .raft_ids = {&raft_id, 1},
                                                    .default_operator = {true, *operator_}}});
     /* Not the newest protocol, so that the hashes in authors' tests outlast our releases. */
-    for (unsigned level = s->state->level + 1u; level <= MK_PROTOCOL_REVISIONS; level++)
-        solo_apply(s, (struct mk_logged){mk_logged_Level, .u.level = {(uint16_t)level}});
+    mk_solo_enter_level(s, MK_PROTOCOL_REVISIONS);
     return s;
 }
 

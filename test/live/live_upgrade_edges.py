@@ -225,7 +225,7 @@ def false_reason():
 
 
 def source_at_the_limit():
-    """a source's commit that the state limit refuses is a gap"""
+    """a source's commit that the state limit refuses waits"""
     fill = f'''
         (if (i32.ne (local.get $kind) (i32.const {wasm_bed.SOURCE})) (then return))
         (loop $again
@@ -239,11 +239,11 @@ def source_at_the_limit():
     must('compose', 'organism', 'sum', 'sum.wasm', '-o', 'sum.toml')
     must('compose', 'organism', 'watch', 'watch.wasm', 'sum.toml', *OPERATOR, '-o', 'watch.toml')
     with Up('.', 'watch.toml', ['--with=sum.toml'], 'run'):
-        def reported():  # gaps are recorded once the observer framework has reached its revision 3
+        def reported():
             run('call', 'run/sum.toml', 'Add', *WAIT)
-            return 'accept-gaps' in run('doctor', 'run').out
+            return '1 of its sources wait for room' in ' '.join(run('doctor', 'run').out.split())
 
-        until(reported, 'doctor to report the gap')
+        until(reported, 'doctor to report the source')
 
 
 def in_a_folder(case):

@@ -2,8 +2,10 @@
 #include "disks_bed.h"
 
 #include "collections/history.h"
+#include "env/shared.h"
 #include "group/upkeep/headroom.h"
 #include "state/headroom.h"
+#include "state/room.h"
 #include "toy.h"
 
 #include <internal/apply.h>
@@ -151,6 +153,82 @@ static void test_a_member_leaves_before_its_memory_is_used_up(void **state)
     }
 }
 
+static uint64_t limit_after_a_while(struct cluster *c)
+{
+    assert_int_equal(grow_after_a_while(c), 0);
+    return mk_state_room(cluster_group(c, (unsigned)cluster_leader(c))->st).limit / MIB;
+}
+
+static void set_budget(struct cluster *c, unsigned member, uint64_t mib)
+{
+    mk_headroom_set_budget(cluster_group(c, member), mib * MIB);
+}
+
+static void limit_is_that_of_a_quorum(enum mk_trust_rule trust)
+{
+    struct cluster *c = start(3, trust, 40);
+
+    set_budget(c, 0, 1);
+    set_budget(c, 1, 50);
+    set_budget(c, 2, 900000);
+    assert_int_equal(limit_after_a_while(c), 50);
+    assert_true(cluster_write_many(c, 40)); /* so that snapshots have the statements */
+    world_kill(c->w, 2);                    /* now the committee depends on the smallest */
+    assert_int_equal(limit_after_a_while(c), 1);
+    world_restart(c->w, 2);
+    assert_int_equal(limit_after_a_while(c), 50);
+    set_budget(c, 1, 51);
+    assert_int_equal(limit_after_a_while(c), 51);
+    converge_and_end(c);
+}
+
+static void test_one_member_neither_lowers_nor_raises_the_limit(void **state)
+{
+    (void)state;
+    limit_is_that_of_a_quorum(MK_TRUST_ALL);
+    limit_is_that_of_a_quorum(MK_TRUST_MAJORITY);
+}
+
+static void test_groups_divide_the_free_memory_and_stay_quiet(void **state)
+{
+    struct cluster *c = start(1, MK_TRUST_ALL, 41);
+    struct mk_group *g = cluster_group(c, 0);
+    uint64_t executed;
+
+    (void)state;
+    world_headroom(c->w, 0, plenty);
+    set_budget(c, 0, 900000);
+    assert_int_equal(limit_after_a_while(c), 325);
+    *mk_env_growing(g->env) += 4;
+    assert_int_equal(limit_after_a_while(c), 65);
+    executed = g->apply.n_executed;
+    world_headroom(c->w, 0, (struct mk_headroom){200 * MIB, 800 * MIB, 9000 * MIB, 8000 * MIB});
+    world_run(c->w, 600000);
+    assert_int_equal(g->apply.n_executed, executed);
+    assert_int_equal(limit_after_a_while(c), 65);
+    converge_and_end(c);
+}
+
+static void test_a_member_leaves_if_the_others_exceed_its_budget(void **state)
+{
+    struct cluster *c = start(3, MK_TRUST_ALL, 42);
+    const unsigned small = cluster_follower(c);
+    char command[16];
+
+    (void)state;
+    set_budget(c, small, 1);
+    for (unsigned i = 0; i < 20; i++) {
+        (void)snprintf(command, sizeof command, "bulk %u", i);
+        assert_int_equal(cluster_command(c, (unsigned)cluster_leader(c), command, 20000), 0);
+        world_run(c->w, 1100);
+    }
+    assert_true(cluster_warns(c, small, "over its budget of 1 MiB and has stopped"));
+    assert_true(mk_state_room(cluster_group(c, small)->st).size < 3 * MIB);
+    assert_int_equal(grow_after_a_while(c), 0);
+    set_budget(c, small, 0);
+    converge_and_end(c);
+}
+
 /* The number of retained commits is in the sealed hash, so a snapshot must bring the same. */
 static void test_a_lean_state_reaches_a_new_disk(void **state)
 {
@@ -184,6 +262,9 @@ int main(void)
         cmocka_unit_test(test_a_sole_member_stops_growth_and_resumes),
         cmocka_unit_test(test_growth_stops_only_without_a_quorum_that_has_room),
         cmocka_unit_test(test_a_member_leaves_before_its_memory_is_used_up),
+        cmocka_unit_test(test_one_member_neither_lowers_nor_raises_the_limit),
+        cmocka_unit_test(test_groups_divide_the_free_memory_and_stay_quiet),
+        cmocka_unit_test(test_a_member_leaves_if_the_others_exceed_its_budget),
         cmocka_unit_test(test_a_lean_state_reaches_a_new_disk),
     };
 

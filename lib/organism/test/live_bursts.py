@@ -196,5 +196,65 @@ def larger_than_memory(folder):
         expect(up, pay_during_outage(up, 700, 120 << 10))
 
 
-main(bursts, bursts_with_trust, gap, gap_with_trust, one_member_retains_more, rotated_source,
+def set_budget(up, budget):
+    for name in members(up, 'books'):
+        facts('host', 'budget', os.path.join(up.dir, name), budget)
+    up.kill(members(up, 'books'))
+
+
+def await_limit(up, mib):
+    def limits():
+        return {cap['allowed'] for n in nodes(up) for c in n['components'] for cap in c['caps'] if cap['name'] == 'size_bytes'}
+    until(lambda: limits() == {mib << 20}, f'a limit of {mib} MiB')
+
+
+def await_full(up, last):
+    until(lambda: books(up)['payments']['last'] == last and '1 of its sources wait for room' in doctor(up)[1],
+          f'the source to wait after payment {last}')
+
+
+def budget(folder, keys=''):
+    """a source waits at the owners' budget, and goes on after deletes or with a higher one"""
+    with start(folder, keys=keys) as up:
+        node = os.path.join(up.dir, members(up, 'books')[0])
+        refused(2, 'runs no component', 'host', 'budget', node, 'boks=1')
+        refused(2, 'is not a budget', 'host', 'budget', node, '1GB')
+        expect(up, pay(up, 1))
+        set_budget(up, 'books=1')
+        assert facts('host', 'budget', node)['budgets'] == [{'component': 'books', 'mib': 1}]
+        await_limit(up, 1)
+        last = pay(up, 40, 100_000)
+        await_full(up, 11)
+        assert 'wait for room' in run('status', up.dir)[1]
+        facts('call', up.dir, 'books', 'forget', '{}')
+        await_full(up, 21)
+        set_budget(up, 'books=none')
+        expect(up, last)
+        healthy(up)
+        until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
+
+
+def budget_with_trust(folder):
+    """the same with trust = "majority\""""
+    budget(folder, TRUST)
+
+
+def budget_after_a_gap(folder):
+    """a gap is reported once, although the commit after it has to wait"""
+    with start(folder, 'brief-payer') as up:
+        set_budget(up, '1')
+        await_limit(up, 1)
+        expect(up, pay(up, 10, 100_000))
+        for name in members(up, 'books'):
+            up.signal(name, signal.SIGSTOP)
+        pay(up, 500)
+        pay(up, 1, 100_000)
+        last = pay_during_outage(up, 1499)
+        await_full(up, 510)
+        facts('call', up.dir, 'books', 'forget', '{}')
+        expect(up, last, missed=500)
+
+
+main(budget, budget_with_trust, budget_after_a_gap,
+     bursts, bursts_with_trust, gap, gap_with_trust, one_member_retains_more, rotated_source,
      *[larger_than_memory] if LONG else [])

@@ -91,6 +91,9 @@ test('scenario_code', scenario_code, protocol: 'tap', env: organisms_env, suite:
 test('on_simplex_code', scenario_code, protocol: 'tap', env: organisms_env + ['SIM_SIMPLEX=1'], suite: ['sim', 'heavy'], timeout: 900)
 test('scenario_code_500', scenario_code, protocol: 'tap', env: organisms_env + ['TEST_LONG=1'], suite: ['sim', 'nightly'],
      timeout: 3600)
+test('organism_room', executable('test_room', 'test_room.c', link_with: code_bed,
+                                 include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
+     protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 test('organism_provenance', executable('test_provenance', 'test_provenance.c', root / 'test/unit/proof_bed.c', link_with: code_bed,
                                        include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <time.h>
 
+#define KEPT_MEMO_BYTES 100000u /* the books store memos of this size */
+
 #define PAY(F, S)   \
     F(S, mk_u32, n) \
     F(S, mk_u32, size) /* of each one's memo */
@@ -36,7 +38,8 @@ enum { PAYMENTS, NEWEST };
 static const struct mk_surface_spec usual[] = SURFACES(0, 0), brief[] = SURFACES(1500, 0),
                                     roomy[] = SURFACES(131072, 128u << 20);
 static const struct mk_surface_spec books_surfaces[] = {
-    {MK_SURFACE_MAP, "seen", &mk_u32_type, &seen_type}};
+    {MK_SURFACE_MAP, "seen", &mk_u32_type, &seen_type},
+    {MK_SURFACE_MAP, "memos", &mk_u64_type, &mk_blob_type}};
 
 static int payments_pay(struct coa_context *c, const void *input)
 {
@@ -71,6 +74,8 @@ static int payments_paid(struct coa_context *c, const void *input)
 {
     const struct payment *p = input;
 
+    if (p->memo.n == KEPT_MEMO_BYTES)
+        coa_set(c, 1, &p->number, &p->memo);
     return payments_note(c, PAYMENTS, p->number, p->number, /* missed= */ false);
 }
 
@@ -98,6 +103,18 @@ static int payments_books(struct coa_context *c, const void *input)
     return coa_answer(c, &b);
 }
 
+static int payments_forget(struct coa_context *c, const void *input)
+{
+    struct seen s = {0};
+
+    (void)input;
+    coa_get(c, 0, &(uint32_t){PAYMENTS}, &s);
+    for (uint64_t number = 1; number <= s.last; number++)
+        coa_delete(c, 1, &number);
+    return 0;
+}
+
+static const struct coa_handler books_commands[] = {{"Forget", .rule = payments_forget}};
 static const struct coa_handler commands[] = {{"Pay", &pay_type, &mk_u64_type, payments_pay}};
 static const struct coa_handler queries[] = {{"Books", NULL, &books_type, payments_books}};
 static const struct coa_observed sources[] = {
@@ -110,6 +127,7 @@ static const struct coa_organism organisms[] = {
     {.type = "roomy-payer", COA_SURFACES(roomy), COA_COMMANDS(commands)},
     {.type = "books",
      COA_SURFACES(books_surfaces),
+     COA_COMMANDS(books_commands),
      COA_QUERIES(queries),
      COA_SOURCES(sources),
      .gap = payments_gap}};

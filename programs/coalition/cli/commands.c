@@ -55,6 +55,7 @@ const struct command builtin_commands[] = {
     {"host join", cmd_host_join},
     {"host operator", cmd_host_operator},
     {"host quorum", cmd_host_quorum},
+    {"host budget", cmd_host_budget},
     {"host remove", cmd_host_remove},
     {"host start", cmd_host_start},
     {"host stop", cmd_host_stop},

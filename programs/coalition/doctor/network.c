@@ -280,6 +280,20 @@ static void network_check_build(struct doctor *d, const json_t *node)
 
 /* --- one committee ---------------------------------------------------------------------------- */
 
+static void network_check_waits(struct doctor *d, const json_t *component)
+{
+    const json_t *driver = json_object_get(component, "driver");
+
+    if (number_of(driver, "waiting_bytes") > 0)
+        doctor_note(
+            d, DOCTOR_CAPS, DOCTOR_PROBLEM,
+            "delete data, or raise the limit that a member's log names; see docs/reference/size.md",
+            "%s: %lld of its timers and %lld of its sources wait for room; the first needs %lld "
+            "bytes",
+            text_at(component, "component"), number_of(driver, "waiting_timers"),
+            number_of(driver, "waiting_sources"), number_of(driver, "waiting_bytes"));
+}
+
 static void network_check_component(struct doctor *d, const json_t *component)
 {
     const char *name = text_at(component, "component");
@@ -289,6 +303,7 @@ static void network_check_component(struct doctor *d, const json_t *component)
     if (flag_at(component, "ended"))
         return;
     doctor_check_gaps(d, component);
+    network_check_waits(d, component);
     if (text_at(component, "refuses_growth")[0] != '\0')
         doctor_note(d, DOCTOR_CAPS, DOCTOR_PROBLEM, "see docs/how-to/sizing.md", "%s is %s", name,
                     text_at(component, "refuses_growth"));

@@ -2,6 +2,7 @@
 #ifndef PROGRAMS_HOST_H
 #define PROGRAMS_HOST_H
 
+#include "budgets.h"
 #include "program.h"
 #include "host/running.h"
 
@@ -23,6 +24,7 @@ int cmd_host_agree(int argc, char **argv);
 int cmd_host_remove(int argc, char **argv);
 int cmd_host_operator(int argc, char **argv);
 int cmd_host_quorum(int argc, char **argv);
+int cmd_host_budget(int argc, char **argv);
 int cmd_host_start(int argc, char **argv);
 int cmd_host_stop(int argc, char **argv);
 
@@ -104,6 +106,7 @@ struct host_plan {
     bool self_contained;
     /** Gets the path of each organism's file whose rules are a WebAssembly module, terminated. */
     struct mk_buf *code_files;
+    struct budget_words budgets; /* they change those of the node file in dir */
 };
 /** wrong_usage() unless each source is NAME=SOURCE. */
 void host_check_sources(const struct host_plan *plan);

@@ -39,6 +39,7 @@ struct agreeing {
     size_t n;
     struct upgrade_missed missed;
     struct host_additions additions; /* of the proposal that was described last */
+    struct budget_words budgets;
     bool restarts;
     struct mk_arena arena;
 };
@@ -453,6 +454,7 @@ static void agree_parse(struct agreeing *a, int argc, char **argv)
          "owner's consent",
          .given = &a->yes},
         {"refuse", 0, NULL, "Refuse it, or withdraw your consent", .given = &a->refuse},
+        BUDGET_OPTION(&a->budgets, "First limit"),
         {"list", 'l', NULL, "Only show the proposals", .given = &a->list},
         {"timeout", 't', "S", "How long to wait for the result (default: 30s)",
          .ms = &a->timeout_ms},
@@ -465,6 +467,8 @@ static void agree_parse(struct agreeing *a, int argc, char **argv)
     parse_command(&a->words, &syntax, argc, argv);
     if (a->list && (a->yes || a->refuse))
         wrong_usage("--list decides nothing, so it takes neither --yes nor --refuse");
+    if (a->list && a->budgets.n > 0)
+        wrong_usage("--list changes nothing, so it takes no --budget");
     a->digits = a->words.v[1];
     if (a->digits == NULL)
         return;
@@ -484,6 +488,8 @@ int cmd_host_agree(int argc, char **argv)
     agree_parse(&a, argc, argv);
     status = host_owner_open(&a.owner, a.words.v[0]);
     a.owner.site.additions = &a.additions;
+    if (status == 0 && a.budgets.n > 0) /* before the code can run */
+        status = budgets_change(a.owner.site.config, &a.budgets);
     if (status == 0)
         status = agree_to_waiting_code(&a, &done);
     if (status == 0 && !done)

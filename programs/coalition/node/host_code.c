@@ -99,6 +99,7 @@ int host_code_explain(struct mk_buf *out, const struct hosted_code *code,
         return rv;
     mk_buf_put_str(out, "  Your node would run this WebAssembly module for it:\n");
     rv = consent_get(out, code, &f, CONSENT_OFFER_MS, &why);
+    budgets_explain(out, code->config, NULL, code->name);
     mk_buf_put_str(out, CONSENT_ABILITIES);
     if (rv == MK_ETIMEDOUT)
         return mk_fault(reterr, rv,
@@ -249,6 +250,7 @@ static int consent_show(struct consenting *x, const struct hosted_code *code,
     if (text.n == 0 && (rv == 0 || rv == MK_ETIMEDOUT))
         mk_buf_printf(&text, "  hash         %s\n  %s\n", MK_HEX(hash),
                       rv == 0 ? "The node fetches it from the other hosts." : why.text);
+    budgets_explain(&text, code->config, x->c->budgets, code->name);
     (void)fputs(mk_buf_text(&text), x->out);
     mk_buf_done(&text);
     if (rv == MK_ETIMEDOUT && (x->asks || x->c->joins))

@@ -6,6 +6,7 @@
 #ifndef PROGRAMS_HOST_CODE_H
 #define PROGRAMS_HOST_CODE_H
 
+#include "budgets.h"
 #include "host/code/hosted_code.h"
 #include "program.h"
 
@@ -20,6 +21,7 @@ struct host_consent {
     uint32_t timeout_ms;       /* for the other hosts; 0: a person may wait without a limit */
     bool joins;                /* the organisms run already, and may have been upgraded */
     struct coa_contacts hosts; /* to ask, besides those of the files */
+    const struct budget_words *budgets; /* that the node file does not have yet; may be NULL */
 };
 
 /* clang-format off */

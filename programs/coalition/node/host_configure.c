@@ -62,6 +62,7 @@ static int host_configure(struct input *in, const struct mk_peer *peer)
     in->plan.code_files = &code_files;
     status = host_node_file(&in->plan, peer, &text, names);
     in->plan.code_files = NULL;
+    in->consent.budgets = &in->plan.budgets;
     if (status == 0)
         status = host_check_config(in, mk_buf_bytes(&text));
     if (status == 0)
@@ -112,6 +113,7 @@ static void host_parse(struct input *in, int argc, char **argv)
          "Serve the web page and metrics here (default: as before, or " HTTP_PORT " on loopback)",
          .text = &p->http},
         HOST_OPTION_ACCEPT_CODE(&in->consent, "Run"),
+        BUDGET_OPTION(&p->budgets, "Limit"),
         {"force", 0, NULL, "Replace a node.toml that differs", .given = &in->force},
         {0},
     };

@@ -432,6 +432,15 @@ static void file_put(struct draft *d, struct mk_buf *text)
     project_put_program(text);
 }
 
+static int file_put_budgets(struct draft *d, struct mk_buf *io)
+{
+    const struct coa_budgets all =
+        budgets_load(host_path(&d->arena, d->plan->dir, HOST_CONFIG), &d->plan->budgets, &d->arena);
+    const int status = budgets_check_names(&d->plan->budgets, d->names);
+
+    return status == 0 && all.n > 0 ? budgets_put(io, all) : status;
+}
+
 int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, struct mk_buf *text,
                    json_t *names)
 {
@@ -449,6 +458,7 @@ int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, str
     if (status == 0) {
         file_warn_of_records(&d);
         file_put(&d, text);
+        status = file_put_budgets(&d, text);
     }
     json_decref(d.peers);
     mk_buf_done(&d.added);

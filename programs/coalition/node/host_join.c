@@ -113,6 +113,7 @@ static int join_ask_consent(struct joining *j)
     j->consent.json = j->words.json;
     j->consent.timeout_ms = j->wish.timeout_ms;
     j->consent.joins = true;
+    j->consent.budgets = &j->plan.budgets;
     j->consent.hosts = j->survey.members;
     return host_consent_to_files(&j->consent, mk_buf_bytes(&j->code_files));
 }
@@ -276,6 +277,7 @@ static void join_parse(struct joining *j, int argc, char **argv)
          "Serve the web page and metrics here (default: a free port on loopback)",
          .text = &p->http},
         HOST_OPTION_ACCEPT_CODE(&j->consent, "Run"),
+        BUDGET_OPTION(&j->plan.budgets, "Limit"),
         {"force", 0, NULL, "Replace the directory's node file and proposal", .given = &j->force},
         {"timeout", 't', "S", "How long to wait for the members (default: 10s)",
          .ms = &w->timeout_ms},

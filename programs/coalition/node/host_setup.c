@@ -73,6 +73,7 @@ static int setup_write(const struct setup *s)
         status = complain(STATUS_CHECK, "%s exists and differs; --force replaces it", s->config);
     consent.config = s->config;
     consent.key = host_path(s->arena, dir, HOST_KEY);
+    consent.budgets = &in->plan.budgets;
     consent.source = s->copies.source;
     if (status == 0)
         status = host_consent_to_files(&consent, mk_buf_bytes(&code_files));
@@ -92,7 +93,7 @@ static int setup_apply(struct setup *s)
     const struct host_setup *in = s->in;
     const struct host_plan *p = &in->plan;
     const bool has_options = p->listen != NULL || p->http != NULL || p->role != NULL ||
-                             p->n_sources > 0 || in->found || in->force;
+                             p->n_sources > 0 || p->budgets.n > 0 || in->found || in->force;
 
     s->configured = read_file(s->config, &s->old, NULL) != MK_ENOTFOUND;
     if (s->configured && strstr(mk_buf_text(&s->old), s->copies.folder) == NULL && !in->force)

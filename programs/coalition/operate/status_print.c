@@ -240,6 +240,9 @@ static void status_print_component(const json_t *c, const json_t *all)
         printf("    retired: it takes no more commands\n");
     if (json_is_string(json_object_get(c, "refuses_growth")))
         print_named("    %s\n", shown_at(c, "refuses_growth"));
+    if (json_object_get(json_object_get(c, "driver"), "waiting_bytes") != NULL)
+        printf("    timers or sources wait for room: delete data, or raise the limit that the log "
+               "names\n");
     if (json_is_string(json_object_get(c, "writes_blocked")))
         print_named("    writes are blocked: %s\n", shown_at(c, "writes_blocked"));
     if (json_is_string(json_object_get(c, "warning")))

@@ -1,5 +1,6 @@
 /* upgrade_describe.c - see upgrade.h. A proposal names the modules only by their hashes, so
  * everything that an owner is shown comes from the verified files. */
+#include "budgets.h"
 #include "target.h"
 #include "upgrade/upgrade.h"
 
@@ -65,7 +66,12 @@ static int kind_describe(const struct proposal_site *s, struct mk_buf *out,
 
     (void)content;
     if (rv == 0) {
+        const struct present_component *c =
+            present_find(proposal_site_present(s), &v->record.header.committees.v[0].deployment);
+
         upgrade_put_difference(out, m.older, m.newer);
+        if (c != NULL)
+            budgets_explain(out, s->config, NULL, c->name);
         upgrade_put_caution(out);
         mk_buf_printf(out, "To try it on a copy of your data:\n  %s %s\n",
                       target_fill("coalition check upgrade @", target_directory(s->config)),

@@ -69,7 +69,7 @@ static void headroom_measure(struct mk_group *g, uint64_t size)
         headroom_memory_is_over(&r->measured, lacked_memory ? RECOVERED_PERCENT : MK_SHORT_PERCENT);
     r->lacks_disk = headroom_disk_is_short(g);
     r->over_budget = r->budget != 0 && size > r->budget;
-    r->outgrows_budget = was_over && size > r->size;
+    r->outgrows_budget = was_over && size > r->size && mk_state_room(g->st).left > 0;
     r->size = size;
     headroom_drop_deleted(g);
     if (r->lacks_memory != lacked_memory || r->lacks_disk != lacked_disk ||

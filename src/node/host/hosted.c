@@ -8,7 +8,10 @@
 #include "group/member/replaying.h"
 #include "group/parts/parts.h"
 #include "group/roster/standby.h"
+#include "group/upkeep/headroom.h"
 #include "node/node.h"
+
+#include <internal/budgets.h>
 
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment)
 {
@@ -88,6 +91,14 @@ void mk_hosted_set_standby(struct mk_node *n, const struct mk_id *deployment,
 
     if (h != NULL)
         mk_standby_set(h->group, peers, count);
+}
+
+void mk_hosted_set_budget(struct mk_node *n, const struct mk_id *deployment, uint32_t mib)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+
+    if (h != NULL)
+        mk_headroom_set_budget(h->group, (uint64_t)mib << 20);
 }
 
 void mk_hosted_ignore_operator(struct mk_node *n, const struct mk_id *deployment)
