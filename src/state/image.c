@@ -219,6 +219,11 @@ bool mk_image_read(struct mk_image *i, struct mk_buf *out, size_t full)
     return mk_surfaces_frozen_read(i->surfaces, out, full);
 }
 
+uint64_t mk_image_first_bytes(const struct mk_image *i)
+{
+    return i->first.bytes;
+}
+
 void mk_image_free(struct mk_image *i)
 {
     if (i == NULL)

@@ -1,7 +1,8 @@
 /* uv_headroom.c - the memory and disk space that are left (mk_env_headroom()).
  *
  * Every group of a process asks, so answers are reused. Counting the heap's unused parts can take
- * long, so it is done only when memory seems short, and gets a fiftieth of the time at most. */
+ * long, so it is done only when memory seems short or much was freed, and gets a fiftieth of the
+ * time at most. */
 #include "uv/uv_env.h"
 
 #include <internal/os.h>
@@ -11,17 +12,14 @@
 #define REUSE_NS (5 * MK_MS)
 #define REUSE_PER_COST 50u
 
-struct mk_headroom mk_uv_headroom(struct mk_env *base)
+static void headroom_measure(struct mk_uv_env *e, bool exact)
 {
-    struct mk_uv_env *e = mk_uv_env_of(base);
     const uint64_t began_ns = mk_os_clock_ns();
     struct mk_os_memory memory;
     struct statvfs disk;
 
-    if (began_ns < e->room_until_ns)
-        return e->room;
-    memory = mk_os_memory(/* exact= */ false);
-    if (memory.free < memory.used)
+    memory = mk_os_memory(exact);
+    if (!exact && memory.free < memory.used)
         memory = mk_os_memory(/* exact= */ true);
     e->room = (struct mk_headroom){memory.used, memory.free, UINT64_MAX, UINT64_MAX};
     if (e->dirfd >= 0 && fstatvfs(e->dirfd, &disk) == 0 && disk.f_blocks > 0) {
@@ -30,6 +28,14 @@ struct mk_headroom mk_uv_headroom(struct mk_env *base)
     }
     e->room_until_ns =
         began_ns + mk_min(mk_max(REUSE_NS, (mk_os_clock_ns() - began_ns) * REUSE_PER_COST), MK_S);
+}
+
+struct mk_headroom mk_uv_headroom(struct mk_env *base)
+{
+    struct mk_uv_env *e = mk_uv_env_of(base);
+
+    if (mk_os_clock_ns() >= e->room_until_ns)
+        headroom_measure(e, /* exact= */ e->room_until_ns == 0);
     return e->room;
 }
 
@@ -38,6 +44,7 @@ void mk_uv_return_memory(struct mk_env *base)
     struct mk_uv_env *e = mk_uv_env_of(base);
     const uint64_t began_ns = mk_os_clock_ns();
 
+    e->room_until_ns = 0; /* the next answer is new and exact */
     if (began_ns < e->return_ns)
         return;
     mk_os_return_memory();

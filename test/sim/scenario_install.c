@@ -1,4 +1,5 @@
-/* A member drops its state for a fetched snapshot: what it keeps if that goes wrong. */
+/* A member drops its state for a fetched snapshot: what it keeps if that goes wrong.
+ * And its own snapshot must not become a second state either. */
 #include "disks_bed.h"
 
 #include "group/parts/parts.h"
@@ -120,12 +121,51 @@ static void test_a_snapshot_that_cannot_fit_is_declined(void **state)
     }
 }
 
+static bool is_writing(void *cluster)
+{
+    return cluster_group(cluster, 0)->snap_take.running != NULL;
+}
+
+static bool has_applied_all(void *cluster)
+{
+    const struct mk_group *g = cluster_group(cluster, 0);
+
+    return mk_state_index(g->st) == g->order.committed;
+}
+
+static void test_applying_waits_for_a_snapshot_that_uses_up_memory(void **state)
+{
+    struct cluster *c = ready(&(struct cluster_options){.seed = 30, .n = 3});
+
+    (void)state;
+    write_bulk(c, 0, 60);
+    for (unsigned scarce = 0; scarce < 2; scarce++) {
+        const char *value = scarce ? "scarce" : "ample";
+
+        world_headroom(c->w, 0, (struct mk_headroom){MIB, 900 * MIB, 9000 * MIB, 8000 * MIB});
+        world_disk_speed(c->w, 0, 50000, 50000);
+        mk_group_snapshot(cluster_group(c, 0));
+        assert_true(world_run_until(c->w, is_writing, c, 5000));
+        if (scarce)
+            world_headroom(c->w, 0, (struct mk_headroom){MIB, 500 * MIB, 9000 * MIB, 8000 * MIB});
+        assert_int_equal(cluster_command(c, 1, scarce ? "set b scarce" : "set b ample", 5000), 0);
+        world_run(c->w, 150);
+        assert_true(is_writing(c));
+        assert_string_equal(cluster_value(c, 0, "b"), "ample");
+        assert_true(world_run_until(c->w, has_applied_all, c, 5000));
+        assert_string_equal(cluster_value(c, 0, "b"), value);
+        world_run(c->w, 5000);
+    }
+    converge_and_end(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_an_unreadable_file_costs_nothing_durable),
         cmocka_unit_test(test_power_loss_leaves_the_old_state_or_the_new),
         cmocka_unit_test(test_a_snapshot_that_cannot_fit_is_declined),
+        cmocka_unit_test(test_applying_waits_for_a_snapshot_that_uses_up_memory),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

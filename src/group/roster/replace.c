@@ -8,6 +8,7 @@
 #include "group/roster/roster.h"
 #include "group/snapshots/snapshots.h"
 #include "state/image.h"
+#include "state/slices.h"
 #include "store/snap_source.h"
 
 void mk_snap_forget_state(struct mk_group *g)
@@ -22,6 +23,7 @@ int mk_snap_fill_instead(struct mk_group *g, uint64_t index, struct mk_filling *
     int rv;
 
     mk_snap_forget_state(g);
+    mk_state_cancel(g->st);
     mk_serve_replaced(g->serve); /* readers share the maps too */
     mk_surfaces_drop_data(mk_state_surfaces(g->st));
     rv = mk_snap_fill(g, index, ret, NULL);

@@ -59,6 +59,25 @@ static bool check_is_overtaken(const struct mk_group *g)
            g->seals.sealed.point.index > g->snap_check.index;
 }
 
+static void check_give_up(struct mk_group *g)
+{
+    if (g->snap_check.trailing == 0)
+        mk_snap_vacate(g);
+    mk_snap_check_stop(g);
+    mk_snap_again(g);
+}
+
+/* Applying cannot wait for seals as it does for the disk, since they may never come. What
+ * freezing itself has copied does not count, or every attempt could be given up. */
+void mk_snap_check_limit(struct mk_group *g)
+{
+    const struct mk_image *image = g->snap_check.image;
+
+    if (image != NULL && mk_env_headroom(g->env).memory_free <
+                             mk_sub_sat(g->snap_take.memory_free / 2, mk_image_first_bytes(image)))
+        check_give_up(g);
+}
+
 static void check_use_frozen(struct mk_group *g)
 {
     struct mk_snap_check_part *c = &g->snap_check;
@@ -68,10 +87,7 @@ static void check_use_frozen(struct mk_group *g)
         c->image = NULL;
         mk_snap_check_stop(g);
     } else if (check_is_overtaken(g) && mk_now(g->env) >= c->frozen_ns + PATIENCE_NS) {
-        if (c->trailing == 0)
-            mk_snap_vacate(g);
-        mk_snap_check_stop(g);
-        mk_snap_again(g);
+        check_give_up(g);
     }
 }
 

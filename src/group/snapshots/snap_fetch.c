@@ -51,9 +51,9 @@ struct mk_fetching {
     uint64_t n; /* chunks */
     uint64_t there, asked, have;
     struct mk_snap_writer *writer; /* NULL once whole */
-    struct mk_filling *filling;
-    struct mk_sealed_copy sealed; /* its seals, where a minority may lie */
-    struct mk_conv *conv;         /* "snapshot", to the giver; NULL: none is open */
+    struct mk_filling *filling;    /* NULL once an outline is verified */
+    struct mk_sealed_copy sealed;  /* its seals, where a minority may lie */
+    struct mk_conv *conv;          /* "snapshot", to the giver; NULL: none is open */
     uint64_t heard_ns;
     uint64_t again_ns; /* paused: when to ask for another offer */
     struct mk_work work;
@@ -181,7 +181,7 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
                    g, MK_SNAPSHOT_RECEIVED,
                    &(struct mk_order_snapshot){index, .from = f->from, .content = f->filling,
                                                .sealed = &f->sealed.point}) != 0 ||
-               !mk_snap_memory_suffices(g, f->filling, f->info.size)) {
+               !mk_snap_memory_suffices(g, &f->filling, f->info.size)) {
         fetch_reject(g, rv, why.text);
     } else if (g->snap_fetch.beside) {
         g->snap_fetch.beside(g, index, &f->info, &f->sealed);
@@ -663,10 +663,8 @@ struct mk_filling *mk_snap_fetch_take(struct mk_group *g, struct mk_sealed_copy 
 
     if (mk_snap_fetch_is_whole(g, meta)) {
         *ret_seals = f->sealed;
-        if (!mk_filling_is_outline(f->filling)) {
-            filling = f->filling;
-            f->filling = NULL;
-        }
+        filling = f->filling;
+        f->filling = NULL;
     }
     fetch_forget(g);
     return filling;

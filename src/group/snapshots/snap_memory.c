@@ -22,15 +22,27 @@ void mk_snap_memory_limit(const struct mk_group *g, struct mk_filling *f, uint64
         mk_filling_outline(f);
 }
 
-bool mk_snap_memory_suffices(struct mk_group *g, const struct mk_filling *f, uint64_t size)
+static uint64_t memory_lacking(const struct mk_group *g, uint64_t needed)
 {
+    const uint64_t growth = mk_sub_sat(needed, mk_surfaces_data_memory(mk_state_surfaces(g->st)));
     const uint64_t left = mk_env_headroom(g->env).memory_free;
-    const uint64_t growth =
-        mk_sub_sat(mk_filling_memory(f), mk_surfaces_data_memory(mk_state_surfaces(g->st)));
-    const uint64_t lacking = mk_sub_sat(growth, left - left / MEMORY_SPARE);
+
+    return mk_sub_sat(growth, left - left / MEMORY_SPARE);
+}
+
+bool mk_snap_memory_suffices(struct mk_group *g, struct mk_filling **io, uint64_t size)
+{
+    const uint64_t needed = mk_filling_memory(*io);
+    uint64_t lacking;
 
     g->snap_fetch.unfit = (struct mk_unfit_snapshot){0};
-    if (!mk_filling_is_outline(f) || lacking == 0)
+    if (!mk_filling_is_outline(*io))
+        return true;
+    mk_filling_free(*io);
+    *io = NULL;
+    mk_env_return_memory(g->env);
+    lacking = memory_lacking(g, needed);
+    if (lacking == 0)
         return true;
     g->snap_fetch.unfit =
         (struct mk_unfit_snapshot){size, lacking, mk_now(g->env) + MEMORY_RETRY_NS};

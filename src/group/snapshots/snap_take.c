@@ -5,7 +5,8 @@
  *
  * The writer of the group is not stopped: what is frozen is a fork of each trie and a few
  * numbers (image.h), and commits go on copying what they change. In memory there are two
- * blocks of the file at a time, never the whole.
+ * blocks of the file at a time, never the whole. Those copies could add up to a second state, so
+ * applying waits for the file once a third of the free memory is gone.
  *
  * One is due when enough entries were applied since the last; with a large state, when they
  * also are an eighth of its bytes, so that writing snapshots costs no more than some eight
@@ -54,6 +55,7 @@ struct mk_snapping {
     struct mk_sealed_copy sealed;  /* where a minority may lie */
     struct mk_image *image;        /* until it was read */
     struct mk_snap_writer *writer; /* until the file is whole */
+    uint64_t memory_floor;         /* free bytes below which applying waits */
     struct mk_work work;
     bool working, finishing;
     /* work's own while it works */
@@ -142,6 +144,7 @@ static void take_written(void *arg, int status, const struct mk_snap_info *info)
 
     s->writer = NULL;
     MK_ASSERT(g->snap_take.running == s);
+    mk_group_wake(g);
     if (status != 0) {
         take_failed(g, s, status);
         take_end(s);
@@ -227,6 +230,13 @@ bool mk_snap_is_busy(const struct mk_group *g)
 {
     return g->snap_take.running != NULL || g->snap_fetch.running != NULL ||
            g->snap_fetch.installing != NULL;
+}
+
+bool mk_snap_delays_applying(const struct mk_group *g)
+{
+    const struct mk_snapping *s = g->snap_take.running;
+
+    return s != NULL && s->writer != NULL && mk_env_headroom(g->env).memory_free < s->memory_floor;
 }
 
 bool mk_snap_is_due(const struct mk_group *g)
@@ -355,6 +365,7 @@ unsigned mk_snap_begin(struct mk_group *g)
     unsigned trailing = take_trailing(g);
 
     g->snap_take.index = mk_state_index(g->st);
+    g->snap_take.memory_free = mk_env_headroom(g->env).memory_free;
     g->snap_take.again = g->snap_take.vacates = g->snap_take.behind = false;
     g->snap_take.log_bytes = g->snap_take.apply_ns = 0;
     return trailing;
@@ -393,6 +404,7 @@ void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, u
         return;
     }
     s->n_entries = g->results.now.n_entries;
+    s->memory_floor = g->snap_take.memory_free / 3 * 2;
     s->g = g;
     g->snap_take.running = s;
     s->work = (struct mk_work){.run = take_slice_run, .done = take_slice_done};

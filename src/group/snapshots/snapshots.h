@@ -15,6 +15,8 @@ void mk_snap_turn(struct mk_group *g);    /* takes one when it is time */
 void mk_snap_release(struct mk_group *g); /* starts from a written one, if it may */
 bool mk_snap_is_due(const struct mk_group *g);
 bool mk_snap_is_busy(const struct mk_group *g); /* one is being taken, fetched or installed */
+/** Must the next entry wait until the snapshot is written? The member is then woken. */
+bool mk_snap_delays_applying(const struct mk_group *g);
 /** The present state is to be a snapshot: returns how many entries stay below it. */
 unsigned mk_snap_begin(struct mk_group *g);
 /** Writes the image of that index, which is taken. sealed is copied; NULL: it has no seals. */
@@ -79,8 +81,9 @@ int mk_snap_fill(struct mk_group *g, uint64_t index, struct mk_filling **ret,
 
 /** Before each chunk: reduces f to an outline, unless it may keep its data. */
 void mk_snap_memory_limit(const struct mk_group *g, struct mk_filling *f, uint64_t size);
-/** f is whole and verified. false: it would not fit in place of the present state. */
-bool mk_snap_memory_suffices(struct mk_group *g, const struct mk_filling *f, uint64_t size);
+/** *io is whole and verified; an outline is freed, and becomes NULL. false: the snapshot would not
+ * fit in place of the present state. */
+bool mk_snap_memory_suffices(struct mk_group *g, struct mk_filling **io, uint64_t size);
 /** Has one of at most that size just turned out not to fit? */
 bool mk_snap_memory_declines(const struct mk_group *g, uint64_t size);
 
@@ -92,6 +95,8 @@ void mk_snap_check_sealed(struct mk_group *g, const struct mk_sealed *s);
 bool mk_snap_check_can_seal(const struct mk_group *g); /* a Check would be, as far as we know */
 /** Could it seal and write a snapshot now, without giving up another? */
 bool mk_snap_check_is_ready(const struct mk_group *g);
+/** Before an entry: gives up a frozen state that has come to cost too much memory. */
+void mk_snap_check_limit(struct mk_group *g);
 void mk_snap_check_turn(struct mk_group *g);
 uint64_t mk_snap_check_deadline(const struct mk_group *g);
 void mk_snap_check_stop(struct mk_group *g); /* forgets what is frozen */
