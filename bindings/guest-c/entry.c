@@ -118,8 +118,11 @@ int coa_main(int argc, char **argv, const struct coa_service *const *services,
 
 static void entry_start(void)
 {
+    coa_guest_mark_null();
+    (void)setvbuf(stdout, NULL, _IONBF, 0); /* nothing would flush it */
     entry_run_constructors();
     entry_main();
+    coa_guest_check_null();
     if (!entry_call.done)
         coa_guest_abort("main() returned without calling coa_main()");
 }

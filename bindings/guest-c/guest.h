@@ -22,7 +22,8 @@ struct guest_run {
     const struct coa_organism *organism;
     const struct coa_handler *handler; /* of a command or query; else NULL */
     struct mk_buf key, value;          /* the last that were encoded for the host */
-    struct mk_arena arena;             /* of all that is lent to the rule */
+    struct mk_arena reads;             /* of the keys and values that it has read */
+    struct mk_arena arena;             /* of all else that is lent to the rule */
 };
 
 static inline struct guest_run *guest_run_of(struct coa_context *c)
@@ -37,6 +38,10 @@ struct mk_str coa_guest_layout(const struct mk_type *key, const struct mk_type *
                                struct mk_arena *a);
 /** Makes the rule or the build fail with that text, at once. */
 void coa_guest_abort(const char *fmt, ...) __attribute__((noreturn, format(printf, 1, 2)));
+
+/** The second aborts if anything has written through a null pointer since the first. */
+void coa_guest_mark_null(void);
+void coa_guest_check_null(void);
 
 void coa_guest_describe(const struct coa_organism *o);
 void coa_guest_run(const struct coa_organism *o, enum wasm_rule_kind kind, unsigned index);

@@ -1,5 +1,5 @@
 # The guest library is not compiled here. The program carries its source, and all that it includes, for `coalition build`.
-guest_c_files = files('crypto.c', 'describe.c', 'dispatch.c', 'entry.c', 'guest.h', 'rule.c', 'support.c', 'wasi.c')
+guest_c_files = files('crypto.c', 'describe.c', 'dispatch.c', 'entry.c', 'guest.h', 'null.c', 'rule.c', 'support.c', 'wasi.c')
 foreach folder, names : {
   'include/coalition': ['amount.h', 'config.h', 'crypto.h', 'file.h', 'identity.h', 'main.h', 'modules.h', 'organism.h',
     'service.h', 'tool.h'],

@@ -27,6 +27,7 @@ int coa_refuse(struct coa_context *c, const char *fmt, ...)
     va_list ap;
 
     (void)c;
+    coa_guest_check_null(); /* the first result decides */
     va_start(ap, fmt);
     vsnprintf(formatted, sizeof formatted, fmt, ap);
     va_end(ap);
@@ -96,16 +97,39 @@ static bool rule_encode(struct coa_context *c, struct mk_buf *out, const struct 
     return true;
 }
 
+/* Does a decoded value hold no pointers? */
+/* NOLINTNEXTLINE(misc-no-recursion): the depth of a type is limited */
+static bool rule_is_flat(const struct mk_type *t)
+{
+    if (t->kind == MK_KIND_OPTION)
+        return rule_is_flat(t->inner);
+    for (size_t i = 0; i < t->n_fields; i++)
+        if (t->fields[i].type != NULL && !rule_is_flat(t->fields[i].type))
+            return false;
+    return t->kind != MK_KIND_STR && t->kind != MK_KIND_BYTES && t->kind != MK_KIND_SEQ;
+}
+
+/* Only what the result points to is kept, so a scan of flat entries takes no memory. */
 static bool rule_decode(struct coa_context *c, void *ret, const struct mk_type *t,
                         enum wasm_slot slot)
 {
-    struct mk_arena *a = &guest_run_of(c)->arena;
+    struct mk_arena scratch = {0}, *a = &guest_run_of(c)->reads;
+    uint8_t small[256];
+    struct mk_bytes in = {small, SIZE_MAX};
     struct mk_fault why;
+    int rv;
 
-    if (ret == NULL || mk_decode(ret, t, coa_guest_read(slot, a), a, &why) == 0)
+    if (ret == NULL)
         return true;
-    coa_fail(c, why.text);
-    return false;
+    if (rule_is_flat(t)) {
+        a = &scratch;
+        in.n = wasm_import_read(slot, small, sizeof small);
+    }
+    rv = mk_decode(ret, t, in.n <= sizeof small ? in : coa_guest_read(slot, a), a, &why);
+    mk_arena_done(&scratch);
+    if (rv != 0)
+        coa_fail(c, why.text);
+    return rv == 0;
 }
 
 static bool rule_decode_entry(struct coa_context *c, const struct mk_surface_spec *s, void *ret_key,
@@ -134,6 +158,11 @@ bool coa_next(struct coa_context *c, unsigned map, struct mk_id *cursor, void *r
 
     return s != NULL && wasm_import_next(map, cursor->b) != 0 &&
            rule_decode_entry(c, s, ret_key, ret_value);
+}
+
+void coa_release_reads(struct coa_context *c)
+{
+    mk_arena_done(&guest_run_of(c)->reads);
 }
 
 void coa_set(struct coa_context *c, unsigned map, const void *key, const void *value)

@@ -40,7 +40,8 @@ void *mk_realloc(void *p, size_t n)
     void *moved = realloc(p, n > 0 ? n : 1); /* tidy: ok, this is the wrapper */
 
     if (moved == NULL)
-        coa_guest_abort("it is out of memory; build the module with a larger --memory-mib");
+        coa_guest_abort("it is out of memory; call coa_release_reads() in a long scan, or build "
+                        "the module with a larger --memory-mib");
     return moved;
 }
 

@@ -68,6 +68,10 @@ void coa_delete(struct coa_context *c, unsigned map, const void *key);
  * with coa_range_next() instead. */
 bool coa_next(struct coa_context *c, unsigned map, struct mk_id *cursor, void *ret_key,
               void *ret_value);
+/** Ends the loan of all texts, bytes and sequences that coa_get(), coa_next() and coa_range_next()
+ * have given this run. Cursors, ranges, the input and the content stay valid. A WebAssembly module
+ * holds a copy of each, so call this in a long scan of such entries. */
+void coa_release_reads(struct coa_context *c);
 void coa_append(struct coa_context *c, unsigned stream, const void *item);
 /** The entries of a map, or the items ever appended to a stream. */
 uint64_t coa_count(struct coa_context *c, unsigned surface);

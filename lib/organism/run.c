@@ -375,6 +375,12 @@ bool coa_range_next(struct coa_context *c, unsigned map, const struct mk_range *
            run_decode(r, ret_key, s->key, key) && run_decode(r, ret_value, s->value, value);
 }
 
+/* Texts and bytes are lent from the state itself, and a scan earns memory for the rest. */
+void coa_release_reads(struct coa_context *c)
+{
+    (void)c;
+}
+
 void coa_set(struct coa_context *c, unsigned map, const void *key, const void *value)
 {
     ORGANISM_HOLD();

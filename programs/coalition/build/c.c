@@ -11,9 +11,11 @@
 
 /* With it a small module has two pages, which a host resets fastest. */
 #define C_STACK_KIB 64u
+#define C_NULL_KIB 4u /* below the stack; see bindings/guest-c/null.c */
 /* zig would otherwise add a sanitizer and remove assertions. */
-#define C_FLAGS \
-    BUILD_ZIG_CC, "-O2", "-fno-sanitize=undefined", "-UNDEBUG", "-Werror=date-time", "-D_GNU_SOURCE"
+#define C_FLAGS                                                                                    \
+    BUILD_ZIG_CC, "-O2", "-fno-sanitize=undefined", "-UNDEBUG", "-fno-delete-null-pointer-checks", \
+        "-Werror=date-time", "-D_GNU_SOURCE"
 
 extern const char *const build_c_files[][2];
 
@@ -164,8 +166,9 @@ static int c_add_flags(struct build *b, struct mk_buf *argv, const char *library
 
     mk_buf_put(argv, fixed, sizeof fixed);
     /* zig puts the stack at address 0, so an overflow traps instead of overwriting the data. */
-    c_add(argv, mk_arena_printf(&b->arena, "-Wl,-z,stack-size=%" PRIu64,
-                                (s->stack_kib != 0 ? s->stack_kib : C_STACK_KIB) << 10));
+    c_add(argv,
+          mk_arena_printf(&b->arena, "-Wl,-z,stack-size=%" PRIu64,
+                          ((s->stack_kib != 0 ? s->stack_kib : C_STACK_KIB) + C_NULL_KIB) << 10));
     c_add(argv, mk_arena_printf(&b->arena, "-ffile-prefix-map=%s/=", library));
     c_add(argv, mk_arena_printf(&b->arena, "-I%s/include", library));
     c_add(argv, "-I.");
