@@ -33,6 +33,18 @@ package=${CARGO_PKG_NAME:-}-${CARGO_PKG_VERSION:-}
 set -- "$@" -C "metadata=$package" -C "$lto" -C opt-level=3 -C codegen-units=1 -C panic=abort \
     -C overflow-checks=on -C debug-assertions=off -C strip=debuginfo -C "link-arg=--soname=$package"
 
+# Our crate captures what rules print (organism/guest/output.rs), if this compiler can.
+probe='#![feature(internal_output_capture)]
+pub fn f(to: std::sync::Arc<std::sync::Mutex<Vec<u8>>>) { std::io::set_output_capture(Some(to)); }'
+if [ "${CARGO_PKG_NAME:-}" = coalition ] && scratch=$(mktemp -d); then
+    if echo "$probe" | RUSTC_BOOTSTRAP=1 "$rustc" - --crate-type lib --emit metadata \
+        --target wasm32-unknown-unknown --out-dir "$scratch" 2>/dev/null; then
+        export RUSTC_BOOTSTRAP=coalition
+        set -- "$@" --cfg coalition_output
+    fi
+    rm -r "$scratch"
+fi
+
 # Panic messages hold the paths of source files. The last prefix that matches counts.
 here=$(pwd -P)
 folder=${CARGO_MANIFEST_DIR:-$here}

@@ -30,6 +30,7 @@
 
 // A WebAssembly module has no use for the native library's callbacks.
 #![cfg_attr(target_family = "wasm", allow(dead_code))]
+#![cfg_attr(coalition_output, feature(internal_output_capture), allow(internal_features))]
 
 mod acl;
 mod agent;

@@ -45,6 +45,8 @@ unsafe extern "C" {
     fn read(slot: u32, out: Out, capacity: usize) -> usize;
     pub safe fn refuse(text: In, n: usize);
     pub safe fn fail(why: In, n: usize);
+    #[link_name = "log"]
+    pub safe fn print(text: In, n: usize);
 
     pub fn blake3(out: Out, data: In, n: usize);
     pub fn sha256(out: Out, data: In, n: usize);

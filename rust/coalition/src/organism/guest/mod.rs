@@ -5,6 +5,7 @@
 
 mod describe;
 mod imports;
+mod output;
 pub mod state;
 pub mod values;
 
@@ -56,6 +57,7 @@ fn fail(why: &str) {
 /// A module cannot unwind. The trap that follows the hook ends the rule.
 fn report_panics() {
     panic::set_hook(Box::new(|info| {
+        output::flush();
         let payload = info.payload();
         let owned = payload.downcast_ref::<String>().map(String::as_str);
         let message = owned.or_else(|| payload.downcast_ref::<&str>().copied());
@@ -65,10 +67,12 @@ fn report_panics() {
 
 #[unsafe(no_mangle)]
 extern "C" fn initialize() {
+    output::capture();
     report_panics();
     // SAFETY: this target's runtime ignores the arguments.
     unsafe { main(0, ptr::null()) };
     report_panics(); // main may have set a hook of its own
+    output::flush();
     prepare::<()>();
     drop(black_box(Vec::<u8>::with_capacity(SPARE_HEAP)));
 }
@@ -97,4 +101,5 @@ extern "C" fn rule(kind: u32, index: u32) {
             imports::refuse(text.as_ptr().cast(), text.count_bytes());
         }
     }
+    output::flush();
 }
