@@ -93,4 +93,6 @@ class Rules(Context):
             message = ' '.join(str(error)[:200].split())
         except Exception:  # such as a KeyError of an int with too many digits to print
             message = ''
+        while len(ascii(message)) > 202 and not (message.isascii() and message.isprintable()):
+            message = message[:-10]  # the host escapes and cuts the line, which must keep its place
         return _c_text(f'{type(error).__name__}: {message}{place}')

@@ -20,7 +20,11 @@ _LATE_IMPORTS = {
     'sys': ['_pylong', 'copy', 'copyreg', 'heapq', 'warnings', 'weakref',
             *(f'encodings.{name}' for name in ('ascii', 'latin_1', 'raw_unicode_escape', 'unicode_escape', 'utf_8_sig', 'utf_16',
                                                'utf_16_be', 'utf_16_le', 'utf_32', 'utf_32_be', 'utf_32_le'))],
+    'argparse': ['locale', 'shutil', 'textwrap'],
     'datetime': ['_strptime'],
+    'gettext': ['locale'],
+    'linecache': ['tokenize'],
+    'pathlib': ['urllib.parse'],
     'uuid': ['hashlib'],
 }
 

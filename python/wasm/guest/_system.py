@@ -1,11 +1,16 @@
-"""Closes the gaps where a missing clock or entropy would go unnoticed."""
+"""Adapts the standard library to a module, and closes the gaps where a missing clock or entropy would go unnoticed."""
 from __future__ import annotations
 
 import _random
 import errno
 import os
+import sys
 import time
+from types import CodeType, ModuleType
 from typing import Any, Callable, NoReturn
+
+import _boot
+from coalition.organism._native import current
 
 
 def _no_clock(*_: object) -> NoReturn:
@@ -44,7 +49,36 @@ class _SeededRandom(_random.Random):
         return super().getrandbits(k)
 
 
+def _load_logging(code: CodeType, names: dict[str, Any]) -> None:
+    """Its records get the machine time, or 0 during the build."""
+    clock = ModuleType('time')
+    vars(clock).update(vars(time), time_ns=lambda: 0 if _boot.folders else current.time_ms * 1_000_000)
+    sys.modules['time'] = clock
+    try:
+        exec(code, names)
+    finally:
+        sys.modules['time'] = time
+
+
+def _load_importlib_util(code: CodeType, names: dict[str, Any]) -> None:
+    """find_spec() must return None where our finder explains a missing module."""
+    exec(code, names)
+    find = names['_find_spec']
+
+    def find_or_none(*arguments: Any) -> Any:
+        try:
+            return find(*arguments)
+        except ModuleNotFoundError:
+            return None
+
+    names['_find_spec'] = find_or_none
+
+
 def install() -> None:
+    _boot.adapters.update({'logging/__init__.py': _load_logging, 'importlib/util.py': _load_importlib_util})
+    for name in 'prefix', 'base_prefix', 'exec_prefix', 'base_exec_prefix', 'executable':
+        setattr(sys, name, '')
+    vars(sys).setdefault('path', [])
     for name in 'time', 'monotonic', 'perf_counter', 'process_time':
         setattr(time, name, _no_clock)
         setattr(time, f'{name}_ns', _no_clock)

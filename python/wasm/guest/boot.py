@@ -12,6 +12,7 @@ _VALUE = 3  # WASM_SLOT_VALUE
 _OURS = ['guest', 'package']
 folders = [*_OURS, 'library']  # to search for top-level modules; empty once the module is built
 on_project_source = []
+adapters = {}  # by file of the standard library: a function that stands in for exec()
 
 
 def read(name: str) -> 'bytes | None':
@@ -35,7 +36,19 @@ class Loader:
         for call in on_project_source if is_own else ():
             call(names, source)
         del source
-        exec(code, names)
+        (exec if is_own else adapters.get(self.file, exec))(code, names)
+
+
+def _why_missing(name: str) -> str:
+    if not folders:
+        return 'was not loaded when this WebAssembly module was built; import it with an import statement'
+    if name.partition('.')[0] in (*sys.stdlib_module_names, 'coalition', 'mosaik'):
+        advice = ('remove the import, or catch ImportError if no rule needs it. '
+                  'docs/spec/webassembly.md#python lists the modules that work')
+    else:
+        advice = ('if it is pure Python, copy it beside the script, as `pip install --target . PACKAGE` does. '
+                  'Compiled extensions cannot be used')
+    return f'is not available in a WebAssembly module; {advice}'
 
 
 class Finder:
@@ -54,9 +67,7 @@ class Finder:
             spec = ModuleSpec(name, None, is_package=True)
             spec.submodule_search_locations = ['project']
             return spec
-        why = ('is not available in a WebAssembly module' if folders else
-               'was not loaded when this WebAssembly module was built; import it with an import statement')
-        raise ModuleNotFoundError(f'{name} {why}', name=name)
+        raise ModuleNotFoundError(f'{name} {_why_missing(name)}', name=name)
 
 
 class Log:
