@@ -7,6 +7,7 @@
 #include "organism/encoded.h"
 #include "organism/guard.h"
 #include "organism/testing.h"
+#include "wasm/module.h"
 
 #include <internal/guard.h>
 #include <string.h>
@@ -21,6 +22,7 @@ struct mkf_organism {
     void *arg;
     int (*fork)(void);
     const struct coa_service *service;
+    const struct coa_service *module; /* that tests run instead; or NULL */
 };
 
 struct rule_handle {
@@ -100,6 +102,7 @@ void mkf_organism_free(struct mkf_organism *o)
     if (o == NULL)
         return;
     coa_organism_undefine(o->service);
+    wasm_service_free(o->module);
     organism_declared_done(&o->declared);
     mk_free(o);
 }
@@ -314,11 +317,72 @@ int mkf_io_call(struct coa_io *io, uint8_t *ret_answer, size_t *ret_n, uint32_t 
 
 /* --- unit tests ------------------------------------------------------------------------------- */
 
+int mkf_module_interpreter(uint8_t ret[32], const uint8_t *module, size_t n,
+                           struct mk_fault *reterr)
+{
+    struct wasm_module *m = NULL;
+    const int rv = wasm_module_read(&m, MK_BYTES(module, n), reterr);
+
+    if (rv == 0)
+        memcpy(ret, m->interpreter_id.hash.b, sizeof m->interpreter_id.hash.b);
+    wasm_module_release(m);
+    return rv;
+}
+
+static bool organism_layouts_equal(const struct coa_service *a, const struct coa_service *b)
+{
+    struct mk_buf texts[2] = {{0}};
+    bool equal;
+
+    for (size_t i = 0; i < 2; i++) {
+        const struct organism_machine m = {.organism = organism_of(i == 0 ? a : b)};
+
+        organism_describe(&m.base, m.organism->author->revision, &texts[i]);
+    }
+    equal = mk_bytes_eq(mk_buf_bytes(&texts[0]), mk_buf_bytes(&texts[1]));
+    mk_buf_done(&texts[0]);
+    mk_buf_done(&texts[1]);
+    return equal;
+}
+
+int mkf_test_use_module(struct mkf_organism *o, const uint8_t *module, size_t n,
+                        const uint8_t *interpreter, size_t n_interpreter, struct mk_fault *reterr)
+{
+    struct wasm_module *m = NULL, *runner = NULL;
+    const struct coa_service *service = NULL;
+    int rv = o->module != NULL ? mk_fault(reterr, MK_EINVALID, "it has a module already")
+                               : organism_finish(o, reterr);
+
+    if (rv == 0)
+        rv = wasm_module_read(&m, MK_BYTES(module, n), reterr);
+    if (rv == 0 && n_interpreter > 0)
+        rv = wasm_interpreter_read(&runner, MK_BYTES(interpreter, n_interpreter), reterr);
+    if (runner != NULL)
+        rv = wasm_module_link(m, runner, reterr);
+    if (rv == 0)
+        rv = wasm_service_new(&service, &m, 1, reterr);
+    if (rv == 0 && !organism_layouts_equal(service, o->service))
+        rv = mk_fault(reterr, MK_EINVALID,
+                      "the module has other layouts or another revision than %s; build it again",
+                      o->service->type);
+    if (rv == 0)
+        rv = wasm_service_prepare(service, reterr);
+    if (rv == 0)
+        o->module = service;
+    else
+        wasm_service_free(service);
+    wasm_module_release(runner);
+    wasm_module_release(m);
+    return rv;
+}
+
 int mkf_test_open(struct mkf_organism *o, struct coa_test **ret, const char *content,
                   uint16_t revision, struct mk_fault *reterr)
 {
     const int rv = organism_finish(o, reterr);
 
+    if (o->module != NULL)
+        return organism_test_open(ret, o->module, content, revision, reterr);
     return rv != 0 ? rv : coa_test_open(ret, &o->declared.author, content, revision, reterr);
 }
 

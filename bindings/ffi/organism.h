@@ -154,6 +154,14 @@ int mkf_io_call(struct coa_io *io, uint8_t *ret_answer, size_t *ret_n, uint32_t 
 
 int mkf_test_open(struct mkf_organism *o, struct coa_test **ret, const char *content,
                   uint16_t revision, struct mk_fault *reterr);
+/** The hash of the interpreter that a WebAssembly module names, or zeros. MK_EMALFORMED. */
+int mkf_module_interpreter(uint8_t ret[32], const uint8_t *module, size_t n,
+                           struct mk_fault *reterr);
+/** Makes mkf_test_open() run this module in place of o's rules. Both files are copied, and the
+ * interpreter may be empty. MK_EINVALID: their layouts differ, or o has a module already;
+ * MK_EMALFORMED; MK_ENOTSUP: there is no engine. */
+int mkf_test_use_module(struct mkf_organism *o, const uint8_t *module, size_t n,
+                        const uint8_t *interpreter, size_t n_interpreter, struct mk_fault *reterr);
 void mkf_test_close(struct coa_test *t);
 void mkf_test_peer(uint8_t ret[32], const char *name);
 /** Runs a command, a query, a source or a gap. sender and input are as in struct mkf_rule; a

@@ -49,28 +49,36 @@ static int testing_found(struct coa_test **ret, const struct coa_service *s, con
     return rv;
 }
 
-int coa_test_open(struct coa_test **ret, const struct coa_organism *o, const char *content,
-                  uint16_t revision, struct mk_fault *reterr)
+int organism_test_open(struct coa_test **ret, const struct coa_service *s, const char *content,
+                       uint16_t revision, struct mk_fault *reterr)
 {
-    const struct coa_service *service = NULL;
     struct coa_test *t = NULL;
-    int rv = coa_organism_define(&service, o, reterr);
+    int rv = testing_found(&t, s, content != NULL && *content != '\0' ? content : "{}", reterr);
 
-    if (rv == 0)
-        rv = testing_found(&t, service, content != NULL && *content != '\0' ? content : "{}",
-                           reterr);
     if (rv == 0)
         rv = coa_test_advance(t, COA_TEST_START_MS, reterr);
     while (rv == 0 && t->machine->base.revision < revision)
         rv = coa_test_upgrade(t, reterr);
-    if (rv != 0) {
+    if (rv == 0)
+        *ret = t;
+    else
         coa_test_close(t);
+    return rv;
+}
+
+int coa_test_open(struct coa_test **ret, const struct coa_organism *o, const char *content,
+                  uint16_t revision, struct mk_fault *reterr)
+{
+    const struct coa_service *service = NULL;
+    int rv = coa_organism_define(&service, o, reterr);
+
+    if (rv == 0)
+        rv = organism_test_open(ret, service, content, revision, reterr);
+    if (rv == 0)
+        (*ret)->owned = service;
+    else
         coa_organism_undefine(service);
-        return rv;
-    }
-    t->owned = service;
-    *ret = t;
-    return 0;
+    return rv;
 }
 
 void coa_test_close(struct coa_test *t)

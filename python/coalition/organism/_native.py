@@ -65,6 +65,8 @@ _SIGNATURES: dict[str, tuple[Any, list[Any]]] = {
     'io_call': (c_int, [_A, _S, POINTER(_N), c_uint32, c_uint, _S, _N, _S]),
     'blake3': (None, [_S, _S, _N]),
     'test_open': (c_int, [_A, POINTER(_A), _S, c_uint16, _S]),
+    'module_interpreter': (c_int, [_S, _S, _N, _S]),
+    'test_use_module': (c_int, [_A, _S, _N, _S, _N, _S]),
     'test_close': (None, [_A]),
     'test_peer': (None, [_S, _S]),
     'test_call': (c_int, [_A, POINTER(Bytes), c_uint32, c_uint, _S, _S, _N, _S]),

@@ -5,6 +5,7 @@ import ctypes
 import dataclasses
 import functools
 import weakref
+from pathlib import Path
 from typing import Any, Callable, Generic, Optional, TypeVar
 
 from .._checked import whole
@@ -23,12 +24,21 @@ def _free(test: ctypes.c_void_p, service: Service) -> None:
     service.close()
 
 
+def _use_module(service: Service, path: Path) -> None:
+    module, named = path.read_bytes(), ctypes.create_string_buffer(32)
+    check(native.module_interpreter, named, module, len(module))
+    interpreter = (path.parent / 'code' / f'{named.raw.hex()}.wasm').read_bytes() if any(named.raw) else b''
+    check(native.test_use_module, service.organism, module, len(module), interpreter, len(interpreter))
+
+
 class _Test(Context):
     """A struct coa_test, which lives as long as any client or map refers to it."""
 
-    def __init__(self, service: Service, content: Optional[bytes], revision: int) -> None:
+    def __init__(self, service: Service, content: Optional[bytes], revision: int, module: str | Path | None) -> None:
         self._service, self.handle = service, ctypes.c_void_p()
         weakref.finalize(self, _free, self.handle, service)
+        if module is not None:
+            _use_module(service, Path(module))
         self.run(native.test_open, service.organism, ctypes.byref(self.handle), content, revision)
 
     def run(self, function: Callable[..., int], *arguments: Any) -> None:
@@ -61,9 +71,11 @@ class Replica(Generic[T]):
 
     content: a value of the organism's `content` class; None takes the defaults.
     revision: the one to start at; None takes the newest.
+    module: a WebAssembly module that was built from the class. Its rules then run in place of the methods.
     """
 
-    def __init__(self, organism: type[T], content: Any = None, *, revision: Optional[int] = None) -> None:
+    def __init__(self, organism: type[T], content: Any = None, *, revision: Optional[int] = None,
+                 module: str | Path | None = None) -> None:
         self._definition = definition = organism._definition
         keys = None
         if content is not None:
@@ -73,7 +85,9 @@ class Replica(Generic[T]):
             form.shape.codec.put(content)  # checks its type
             keys = form.json({field.name: getattr(content, field.name) for field in dataclasses.fields(content)})
         first = definition.revision if revision is None else whole('Replica', 'revision', revision, 16)
-        self._test = _Test(Service(definition), keys, first)
+        if module is not None and first != definition.revision:
+            raise ValueError('a module runs only its own revision; leave `revision` out')
+        self._test = _Test(Service(definition), keys, first, module)
 
     @staticmethod
     def peer(name: str) -> str:
