@@ -20,8 +20,9 @@ struct code_cache {
 /** All borrowed. Only the first two fields are required. */
 struct host_io {
     struct mk_env *files;
-    struct coa_loader *loader;       /* reads what a user has named; it may also take pipes */
-    const char *module;              /* the path of a WebAssembly module that the user has named */
+    struct coa_loader *loader; /* reads what a user has named; it may also take pipes */
+    const char **modules;      /* the paths of WebAssembly modules that the user has named */
+    size_t n_modules;
     const char *(*executable)(void); /* for drivers, as coa_start.program */
     void (*log)(void *io, const struct mk_log_line *line);
     /** Gets warnings about files, also where no node runs. */

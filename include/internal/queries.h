@@ -18,11 +18,27 @@ struct mk_query_hooks {
     void (*set_risky)(struct mk_machine *m, bool risky);
     /** Whether the queries that follow are from a client below protocol 6. May be NULL. */
     void (*set_older_client)(struct mk_machine *m, bool older);
+    /** Appends the last failures of rules, oldest first, as a JSON array of {entry, time_ms,
+     * reason}. They may quote private data. May be NULL. */
+    void (*failures)(const struct mk_machine *m, struct mk_buf *json);
 };
 
 /** A driver's query (copied) to its own member, whose machine has these hooks. It waits for its
  * turn without a time limit. After an error, the callback's answer is the error's text.
  * mk_ask_cancel() applies. MK_ECLOSED: the member has stopped. */
 int mk_host_query(struct mk_host *h, struct mk_ask *x, struct mk_bytes query);
+
+struct mk_key;
+struct mk_network;
+
+/** Appends what the operator signs, so that `asker` may fetch a deployment's failures. */
+void mk_failures_request(struct mk_buf *out, const struct mk_id *deployment,
+                         const struct mk_peer *asker);
+/** Appends the `failures` of the member at that address, unchecked. It blocks. MK_EREFUSED: `by` is
+ * not the operator; MK_ENOTFOUND: it runs no such rules; MK_ENOTSUP: its release is too old;
+ * MK_EUNREACHABLE, MK_ETIMEDOUT. */
+int mk_node_ask_failures(struct mk_network *n, struct mk_buf *json, struct mk_str address,
+                         const struct mk_id *deployment, const struct mk_key *by,
+                         uint32_t timeout_ms, struct mk_fault *reterr);
 
 #endif

@@ -24,6 +24,8 @@ struct organism_driver {
 
 const struct mk_metric organism_metrics[] = {
     {"rule_failures_total", NULL, "Inputs on which a rule of the organism failed.", true},
+    {"rule_fuel_max", "rule",
+     "The most fuel that one run of a WebAssembly module's rule has used."},
     SPAN_METRICS,
     {0}};
 
@@ -133,9 +135,13 @@ static void driver_status(const struct mk_driver *base, struct mk_buf *json)
 static void driver_metrics(const struct mk_driver *base, struct mk_metrics *m)
 {
     const struct organism_driver *d = DRIVER_OF(base);
+    const struct organism_fuel *fuel = &d->machine->diagnostics.fuel;
 
     /* tidy: ok, a metric is not replicated */
     mk_metric_put(m, &organism_metrics[0], NULL, (double)d->machine->failures.count);
+    for (size_t i = 0; i < fuel->n; i++)
+        mk_metric_put(m, &organism_metrics[1], (const char *const[]){fuel->v[i].rule},
+                      (double)fuel->v[i].most); /* tidy: ok, as above */
     if (d->observer != NULL)
         d->observer->ops->metrics(d->observer, m);
 }

@@ -53,6 +53,7 @@ static void machine_note_error(struct organism_run *r, struct mk_apply *a, const
     mk_fault(&m->error, 0, "%s", machine_describe(r, name));
     for (n = strlen(m->error.text); !mk_utf8_valid(m->error.text, n);)
         m->error.text[--n] = '\0';
+    organism_diagnostics_failed(r, a, m->error.text);
     if (a != NULL && (r->result == ORGANISM_HALTED || machine_must_succeed(r))) {
         mk_apply_halt(a, m->error.text);
         m->halted = !m->in_test;
@@ -176,6 +177,7 @@ static void machine_attempt(const struct organism_call *c, struct mk_apply *a)
             mk_run_leave(a, expensive);
             return;
         }
+        organism_diagnostics_failed(r, a, machine_describe(r, c->name));
         if (!mk_run_abandon(a, r->halt_cause, organism_guard_entry_ms(r, &attempt),
                             machine_describe(r, c->name))) {
             r->result = ORGANISM_HALTED;
@@ -199,6 +201,7 @@ static void machine_invoke(const struct organism_call *c, struct mk_apply *a)
     } else {
         machine_attempt(c, a);
     }
+    organism_diagnostics_ran(r, a, c->name);
 }
 
 /* A timer or a source has no sender who would see the refusal, so it is logged. */
@@ -614,6 +617,7 @@ static void machine_free(struct mk_machine *base)
     organism_waits_clear(&m->waits);
     organism_penalties_clear(&m->penalties);
     mk_buf_done(&m->scratch);
+    organism_diagnostics_done(&m->diagnostics);
     organism_reads_clear(&m->reads);
     mk_arena_done(&m->arena);
     mk_free(m);

@@ -4,6 +4,7 @@
 
 #include "organism/changes.h"
 #include "organism/definition.h"
+#include "organism/diagnostics.h"
 #include "organism/failures.h"
 #include "organism/penalties.h"
 #include "organism/reads.h"
@@ -42,6 +43,7 @@ struct organism_machine {
     bool in_test;          /* it accepts ORGANISM_TAG_TEST_SOURCE and _GAP */
     uint64_t n_errors;     /* rules that failed or halted, including queries */
     struct mk_fault error; /* the last of them */
+    struct organism_diagnostics diagnostics;
 
     bool starting;                 /* `start` and a new committee's upgrades are running */
     uint16_t failed_revision;      /* whose upgrade was abandoned last; 0: none, or it is logged */

@@ -40,4 +40,5 @@ static void queries_set_older_client(struct mk_machine *m, bool older)
 }
 
 const struct mk_query_hooks organism_query_hooks = {queries_set_sender, queries_deadline_ms,
-                                                    queries_set_risky, queries_set_older_client};
+                                                    queries_set_risky, queries_set_older_client,
+                                                    organism_diagnostics_put_failures};

@@ -24,6 +24,8 @@ struct organism_run {
     enum organism_kind kind;
     unsigned index;
     struct mk_bytes input, answer;
+    char *output; /* the beginning of what a module has printed, if that is shown */
+    uint64_t n_printed, fuel_used;
     struct organism_changes changes;
     size_t written_bytes, new_timers;
     enum organism_result result;

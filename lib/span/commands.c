@@ -43,12 +43,17 @@ static int command_read_role(struct coa_tool *t, uint8_t *io_role)
     const char *word = coa_tool_word_or(t, "--as", "");
 
     if (names == NULL || names->name == NULL || strcmp(names->name, SPAN_ROLE_NAMES) != 0)
-        return coa_tool_value(t, "--as", 0, &span_role_type, io_role);
+        names = &span_role_type;
     for (size_t i = 0; i < names->n_fields; i++) {
         if (strcmp(names->fields[i].name, word) == 0) {
             *io_role = (uint8_t)names->fields[i].tag;
             return 0;
         }
+    }
+    if ((s == NULL || names != &span_role_type) && word[0] >= '0' && word[0] < '0' + SPAN_FABRIC &&
+        word[1] == '\0') {
+        *io_role = (uint8_t)(word[0] - '0');
+        return 0;
     }
     for (unsigned role = 0; role < SPAN_ROLES; role++) {
         if (strcmp(span_role_name(role), word) == 0)

@@ -106,6 +106,7 @@ static void chain_run(struct organism_run *r, struct wasm_loaded *m)
     c.host.slots[WASM_SLOT_CONTENT] = chain_content(r, m);
     chain_conclude(r, &c, chain_call(&c, m), limit);
     allowed = limit + c.host.earned;
+    r->fuel_used = mk_max(r->fuel_used, mk_sub_sat(allowed * factor, c.host.fuel));
     r->expensive |= mk_sub_sat(allowed * factor, c.host.fuel) > allowed / 100;
 }
 

@@ -119,6 +119,8 @@ static uint64_t host_log(struct wasm_host *h, const struct wasm_argument *a)
     const size_t added = mk_min(a[0].n, sizeof h->log);
     const size_t kept = mk_min(h->n_log, sizeof h->log - added);
 
+    if (h->run != NULL)
+        organism_run_print(h->run, wasm_bytes(a[0]));
     if (whole != NULL)
         mk_buf_put(whole, a[0].p, mk_min(a[0].n, mk_sub_sat(HOST_BUILD_LOG_MAX, whole->n)));
     memmove(h->log, h->log + h->n_log - kept, kept);

@@ -5,6 +5,7 @@
 #include "host/code/code.h"
 
 struct code_fetch;
+struct mk_bond;
 
 /** Lets the parser find modules. */
 void code_view_install(void);
@@ -18,6 +19,8 @@ void code_view_revision(const struct mk_id *stable_id, uint16_t revision);
 /** Reads the module that the command line names; path is borrowed. Returns an exit status, after a
  * complaint. The functions below give NULL or do nothing without one. */
 int code_give(const char *path);
+/** The hashes of all that were given; lent. The other functions mean the last one. */
+struct mk_ids code_given_hashes(void);
 /** Organisms of its type are shown with its layouts, whichever module their files name. */
 void code_view_given_as_upgrade(void);
 const char *code_given_path(void);
@@ -38,5 +41,9 @@ int code_attach_ready(struct coa_organism_file *io, const char *path);
 /** Runs the loop until the end, and says on standard error what it waits for, and
  * how far it is. Fails as x->cb. */
 int code_fetch_wait(struct code_fetch *x, uint32_t timeout_ms, struct mk_fault *reterr);
+/** The definition of the module that the committee certifies as in force. It is looked for beside
+ * `file`, or else fetched, and is never run. Lent until the process ends. */
+int code_running_service(const struct coa_service **ret, struct mk_bond *bond, const char *file,
+                         uint32_t timeout_ms, struct mk_fault *reterr);
 
 #endif

@@ -57,6 +57,7 @@ int cmd_status(int argc, char **argv);
 int cmd_doctor(int argc, char **argv);
 int cmd_committee(int argc, char **argv);
 int cmd_conflicts(int argc, char **argv);
+int cmd_failures(int argc, char **argv);
 int cmd_handover(int argc, char **argv);
 int cmd_writers(int argc, char **argv);
 int cmd_upgrade(int argc, char **argv);

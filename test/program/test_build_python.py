@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import runpy
 import shutil
 import subprocess
 import sys
@@ -9,6 +10,8 @@ from pathlib import Path
 
 import wasm_bed
 from build_bed import COMPILE_S, assert_same_as_native, build, file_for, renumbered, run_build, use_python
+from coalition import MosaikError
+from coalition.organism import Replica
 from frame import PROGRAM, ROOT, facts, main, write
 
 SAMPLES = Path(ROOT, 'lib/organism/test')
@@ -81,6 +84,56 @@ def probe(folder):
         assert re.fullmatch(rf'{error}: .*\(probe_organism.py:\d+\)', why := failure(module, what)), why
 
 
+COMMON = '''
+import argparse, colorsys, configparser, csv, difflib, fnmatch, getopt, gettext, glob, html.parser, http, importlib.abc
+import importlib.resources, importlib.util, logging, pathlib, pickle, pkgutil, platform, queue, secrets, shlex, shutil, signal
+import tempfile, threading, tomllib
+from coalition.organism import Map, Organism, command
+logging.basicConfig(format='%(asctime)s %(levelname)s %(message)s')
+ABSENT = importlib.util.find_spec('absent')
+
+class Common(Organism):
+    seen: Map[str, str]
+
+    @command
+    def use(self) -> str:
+        self.seen['system'] = platform.system() + platform.python_version()
+        parser, waiting = argparse.ArgumentParser('x'), queue.Queue()
+        parser.add_argument('-n', type=int)
+        waiting.put(1)
+        print('# printed', end='!\\n')
+        try:
+            int('x')
+        except ValueError:
+            logging.exception('logged')
+        return repr([list(csv.reader(['a,"b,c"'])), pathlib.Path('/a/b.c').as_uri(), parser.parse_args(shlex.split('-n "3"')),
+                     parser.format_usage(), ABSENT, importlib.util.find_spec('csv').name, platform.python_implementation(),
+                     tomllib.loads('a = 1'), pickle.loads(pickle.dumps({1: 'é'})), html.unescape('&lt;'), waiting.get()])
+
+    @command
+    def fail(self, text: str) -> None:
+        raise ValueError(text)
+'''
+
+
+def common_imports(folder):
+    """Replica runs a module; common imports give the native results, and its log is shown"""
+    use_python()
+    module = build(script := write(folder, 'common.py', COMMON))['file']
+    common = runpy.run_path(script)['Common']
+    client = Replica(common, module=module).client()
+    assert client.use() == Replica(common).client().use() and client.seen['system'].startswith('wasi3.13'), dict(client.seen)
+    poll = runpy.run_path(write(folder, 'poll.py', POLL))['Poll']
+    for attempt, part in (lambda: client.fail('語\x1b' * 200), '(common.py:29)'), (lambda: Replica(poll, module=module), 'other layouts'):
+        try:
+            raise AssertionError(attempt())
+        except MosaikError as error:
+            assert part in str(error), error
+    ran = subprocess.run([PROGRAM, 'check', 'organism', module, '--commands', write(folder, 'samples', '"Use"'), '--count', '0', '--verbose'],
+                         capture_output=True, text=True, timeout=COMPILE_S)
+    assert re.search(r'Use: # printed!\n.*Use: 20\d\d-.* ERROR logged\n.*Traceback.*\n.*common.py", line 20', ran.stderr), ran
+
+
 def project_with_modules(folder):
     os.makedirs(Path(folder, 'rules/limits'))
     write(folder, 'poll.py', POLL.replace("        if self.sender in", "        import boot\n        if boot.CLOSED or self.sender in"))
@@ -139,6 +192,7 @@ def mistakes(folder):
             'def f():\n    try:\n        import ssl\n    except ImportError:\n        import socket\n' + POLL:
                 'poll.py:5: ModuleNotFoundError: socket is not available in a WebAssembly module',
             'from coalition import Agent\n': 'poll.py:1: ImportError: coalition.Agent is not available',
+            'import yaml\n': 'copy it beside the script',
             'import broken\n': 'broken.py:3: SyntaxError',
             'open("node.key")\n': 'poll.py:1: PermissionError: [Errno 76] a WebAssembly module has no files',
             prying: 'ValueError: [None, None, None, None]',
@@ -152,4 +206,4 @@ def mistakes(folder):
     assert 'poll.py is encoded in UTF-16' in fails(2, project) and 'UTF-16' in fails(1, project / 'poll.py')
 
 
-main(examples, template, probe, reproducible, next_release, mistakes)
+main(examples, template, probe, common_imports, reproducible, next_release, mistakes)

@@ -124,6 +124,14 @@ fn misbehave(cx: &mut State, Misbehave { how }: Misbehave) -> Result<u64, Refusa
         "panic in two lines" => panic!("first\nsecond {}", cx.content().title),
         "recurse for ever" => recurse(0),
         "allocate too much" => black_box(vec![1u8; 1 << 30]).len() as u64,
+        "print" => {
+            println!("printed {:.2}", black_box(2f64).ln());
+            0
+        }
+        "print and panic" => {
+            eprint!("before");
+            panic!("after")
+        }
         "count in a static" => CALLS.fetch_add(1, Ordering::Relaxed),
         _ => 0,
     })

@@ -76,6 +76,8 @@ def failures(folder):
         status, _, lines = call('panic in two lines')
         assert status == 1 and 'failed' in lines[-1], lines
         until(lambda: all(re.search(r'panic: first second North \(src/main.rs:\d+\)', log) for _, log in up.logs()), 'the log line')
+        assert [call(how)[0] for how in ('print', 'print and panic')] == [0, 1]
+        until(lambda: 'Misbehave: printed 0.69\n' in up.said() and 'Misbehave: before\n' in up.said(), 'the output')
         for how in 'add too much', 'recurse for ever', 'allocate too much':
             status, _, lines = call(how)
             assert status == 1 and 'failed' in lines[-1], (how, lines)

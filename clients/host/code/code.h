@@ -38,8 +38,8 @@ struct code_places {
  * MK_EIO. */
 int code_read_file(struct host_io *io, struct mk_buf *out, const char *path,
                    struct mk_fault *reterr);
-/** Appends the module or interpreter with that hash, and verifies it. It also looks at io->module
- * and beside that. It blocks. MK_ENOTFOUND says where it looked, and names a file that should have
+/** Appends the module or interpreter with that hash, and verifies it. It also looks at io->modules
+ * and beside those. It blocks. MK_ENOTFOUND says where it looked, and names a file that should have
  * had this hash but has another. */
 int code_find(struct mk_buf *out, const struct code_places *at, const struct mk_id *hash,
               struct mk_fault *reterr);

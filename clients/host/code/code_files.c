@@ -113,17 +113,18 @@ static bool files_try_store(struct code_search *s, const struct code_places *at)
 
 static bool files_search(struct code_search *s, const struct code_places *at)
 {
-    const char *given = at->io->module;
-    const char *const kept[] = {at->node_file, at->file, given};
+    const char *const kept[] = {at->node_file, at->file};
+    const char *const *given = at->io->modules;
+    bool found = false;
 
-    if (given != NULL && files_try(s, given))
-        return true;
-    for (size_t i = 0; i < MK_COUNT(kept); i++) {
-        if (kept[i] != NULL && files_try(s, code_path(&s->arena, kept[i], s->hash)))
-            return true;
-    }
-    return files_try_store(s, at) || (at->file != NULL && files_try_folder(s, at->file)) ||
-           (given != NULL && files_try_folder(s, given));
+    for (size_t i = 0; !found && i < at->io->n_modules; i++)
+        found = files_try(s, given[i]) || files_try(s, code_path(&s->arena, given[i], s->hash));
+    for (size_t i = 0; !found && i < MK_COUNT(kept); i++)
+        found = kept[i] != NULL && files_try(s, code_path(&s->arena, kept[i], s->hash));
+    found = found || files_try_store(s, at) || (at->file != NULL && files_try_folder(s, at->file));
+    for (size_t i = 0; !found && i < at->io->n_modules; i++)
+        found = files_try_folder(s, given[i]);
+    return found;
 }
 
 static int files_explain(struct code_search *s, const struct code_places *at,

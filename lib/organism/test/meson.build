@@ -81,6 +81,11 @@ test('rust_scores', python, args: [files('test_scores.py'), scores_exe], depends
 test('program_build', python, args: [files('../../../test/program/test_build.py'), coalition_exe, counter_exe, grown_bank_exe, scores_exe,
                                      executable('edges', '../../../test/program/edges.c', dependencies: program_dep)],
      env: harness_env, protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
+test('program_debugging', python, args: [apart, files('../../../test/program/test_debugging.py'), coalition_exe],
+     env: harness_env, protocol: 'tap', suite: ['program', 'heavy'], timeout: 900)
+test('organism_diagnostics', executable('test_diagnostics', 'test_diagnostics.c', include_directories: organisms_test_inc,
+                                        dependencies: organisms_test_deps, link_args: blocking_calls),
+     protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 code_bed = static_library('code_bed', 'code_bed.c', include_directories: organisms_test_inc, dependencies: headers_dep)
 test('organism_code', executable('test_code', 'test_code.c', include_directories: organisms_test_inc, link_with: code_bed,
                                  dependencies: [organisms_dep, cmocka_dep]),

@@ -124,8 +124,8 @@ static void build_print(struct build *b, const struct wasm_module *m, const char
         printf("\nThe module needs its interpreter, which is in the folder `" CODE_FOLDER
                "` beside it. Copy them together.\n");
     if (b->prints != NULL)
-        printf("\n%s calls print(), but a module's rules show no output. To see it, run the source "
-               "in a unit test or with `coalition up`.\n",
+        printf("\n%s calls print(), which costs fuel. Hosts discard the output; `coalition up` and "
+               "`coalition check organism --verbose` show it.\n",
                b->prints);
     if (overrides[0] != '\0')
         printf("\nSo that others get the same module from this source, put this into %s:\n\n%s",

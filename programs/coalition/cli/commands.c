@@ -36,6 +36,7 @@ const struct command builtin_commands[] = {
     {"completion", cmd_completion},
     {"compose", cmd_compose},
     {"conflicts", cmd_conflicts},
+    {"failures", cmd_failures},
     {"del", cmd_del},
     {"deploy", cmd_deploy},
     {"derive", cmd_derive},

@@ -89,6 +89,8 @@ void complain_as_client(const struct mk_peer *peer)
 /* A member's refusal and a decoder's fault know nothing of this program's options. */
 static const char *program_advice(const char *complaint)
 {
+    if (strstr(complaint, "changed nothing; see a member's log") != NULL && isatty(STDERR_FILENO))
+        return ", or run `coalition failures` with the operator's key";
     if (complaint[0] == '~' && strstr(complaint, strerror(ENOENT)) != NULL)
         return "; ~ is expanded only as ~/ at the start of an argument, so give the full path";
     if (project_lacks_code(complaint))

@@ -1,4 +1,5 @@
 /* service_tool.c - the real world behind a service's command (coalition/tool.h). */
+#include "code.h"
 #include "service_commands.h"
 #include "confirm.h"
 #include "target_words.h"
@@ -146,6 +147,24 @@ static const struct component *tool_implied(struct agent *a, struct mk_str comma
     return matches == 1 ? found : NULL;
 }
 
+/* A file has no names of roles, and an upgrade may have added some. */
+static void tool_learn_roles(struct coa_tool *t, const char *file, struct mk_bond *bond)
+{
+    const char *role = coa_tool_word_or(t, "--as", "");
+    struct coa_organism_file known = *t->organism;
+    struct mk_fault why = {{0}};
+
+    if (role[strspn(role, "0123456789")] == '\0' || !coa_code_of(NULL, known.config.content))
+        return;
+    if (code_running_service(&known.service, bond, file, tool_left_ms(t) / 2 + 1, &why) == 0)
+        t->organism = mk_arena_copy(&t->arena, &known, sizeof known);
+    else
+        complain(STATUS_DONE,
+                 "warning: cannot read the module's roles: %s; try again, or give --as the role's "
+                 "number, from 0",
+                 why.text);
+}
+
 static int tool_bond(struct coa_tool *t, const char *file, const char *name, struct mk_bond **ret)
 {
     struct tool *tool = TOOL_OF(t);
@@ -175,6 +194,8 @@ static int tool_bond(struct coa_tool *t, const char *file, const char *name, str
         return status;
     t->coalition = &a->file;
     t->organism = c.organism;
+    if (c.organism != NULL && strcmp(tool->call->command->name, "enrol") == 0)
+        tool_learn_roles(t, file, *ret);
     if (tool->call->reach.trace) {
         tool->traced = *ret;
         trace_begin(*ret, &tool->call->reach, tool_left_ms(t));

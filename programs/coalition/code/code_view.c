@@ -24,6 +24,7 @@ struct view_limit {
 
 static const char *view_node;
 static struct wasm_module *view_module; /* of code_given_path() */
+static struct mk_buf view_hashes;       /* of program_io()->modules */
 static bool view_given_is_upgrade;
 static struct view_limit *view_limits;
 static struct mk_arena view_arena;
@@ -139,6 +140,20 @@ void code_view_install(void)
 
 /* --- a module on the command line ------------------------------------------------------------- */
 
+static void view_add_given(const char *path)
+{
+    struct host_io *io = program_io();
+
+    io->modules = mk_realloc(io->modules, (io->n_modules + 1) * sizeof *io->modules);
+    io->modules[io->n_modules++] = path;
+    mk_buf_put(&view_hashes, &view_module->id.hash, sizeof view_module->id.hash);
+}
+
+struct mk_ids code_given_hashes(void)
+{
+    return (struct mk_ids){(const void *)view_hashes.p, program_io()->n_modules};
+}
+
 int code_give(const char *path)
 {
     struct mk_fault fault = {{0}};
@@ -150,7 +165,7 @@ int code_give(const char *path)
     else if (code_adopt(program_io(), &view_module, mk_buf_bytes(&bytes), &fault) != 0)
         status = complain(STATUS_USAGE, "%s: %s", path, fault.text);
     else
-        program_io()->module = path;
+        view_add_given(path);
     mk_buf_done(&bytes);
     return status;
 }
@@ -162,7 +177,9 @@ void code_view_given_as_upgrade(void)
 
 const char *code_given_path(void)
 {
-    return program_io()->module;
+    const struct host_io *io = program_io();
+
+    return io->n_modules > 0 ? io->modules[io->n_modules - 1] : NULL;
 }
 
 const struct coa_service *code_given_service(void)

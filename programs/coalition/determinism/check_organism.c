@@ -5,9 +5,11 @@
 #include "target.h"
 
 #include "organism/code.h"
+#include "wasm/module.h"
 
 #include <mosaik/text.h>
 
+#include <inttypes.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -71,6 +73,28 @@ static void organism_print_pythons(FILE *to, const struct checker_pythons *p)
     }
 }
 
+static void organism_print_fuel(FILE *to, const struct checker *c)
+{
+    struct wasm_module *const *chain;
+    const size_t n = wasm_service_chain(&c->organism->service, &chain);
+
+    if (n == 0)
+        return;
+    (void)fprintf(to, "greatest use of fuel by one run (fuel = %" PRIu64 "):\n",
+                  chain[n - 1]->manifest.limits.fuel);
+    for (size_t i = 0; i < c->fuel.n; i++)
+        (void)fprintf(to, "  %-24s %12" PRIu64 "\n", c->fuel.v[i].rule, c->fuel.v[i].most);
+}
+
+static json_t *organism_fuel_json(const struct organism_fuel *fuel)
+{
+    json_t *o = json_object();
+
+    for (size_t i = 0; i < fuel->n; i++)
+        json_object_set_new(o, fuel->v[i].rule, json_integer((json_int_t)fuel->v[i].most));
+    return o;
+}
+
 /* Scripts expect exactly three lines on standard output. */
 static void organism_print_extras(const struct organism_check *x)
 {
@@ -82,6 +106,7 @@ static void organism_print_extras(const struct organism_check *x)
     if (x->against != NULL)
         (void)fprintf(to, "its layouts are compatible with %s\n", x->against);
     organism_print_pythons(to, &x->pythons);
+    organism_print_fuel(to, &x->checker);
 }
 
 /* Unlike the state hash, it is the same natively and for a WebAssembly module of that source. */
@@ -107,6 +132,8 @@ static void organism_print_json(const struct organism_check *x, size_t refused,
                           (json_int_t)x->n_extremes, "all_extremes", !x->partial);
 
     json_object_set_new(o, "surfaces_hash", organism_surfaces_hash(&x->checker));
+    if (x->checker.fuel.n > 0)
+        json_object_set_new(o, "fuel", organism_fuel_json(&x->checker.fuel));
     if (x->pythons.ran != NULL)
         json_object_set_new(
             o, "python",
@@ -136,6 +163,7 @@ static void organism_print_summary(const struct organism_check *x)
         organism_print_json(x, refused, &hash);
         return;
     }
+    flush_output(); /* the steps of --verbose come before the lines on standard error */
     printf("%u replicas agree on %zu steps, of which %zu were refused\n"
            "a snapshot restores at every step\n",
            CHECKER_REPLICAS, c->n_generated, refused);
@@ -202,6 +230,7 @@ static int organism_check_file(struct organism_check *x, const struct coa_organi
         status = organism_run_phases(x);
     pythons_done(&x->pythons);
     mk_buf_done(&c->expected);
+    mk_free(c->fuel.v);
     organism_script_done(&c->script);
     return status;
 }
@@ -227,7 +256,8 @@ int check_organism(int argc, char **argv)
          "Compare only with this Python, such as 3.12 or a path; may be repeated (default: all "
          "that are installed)",
          .text = x.pythons.chosen, .count = &x.pythons.n_chosen, .max = CHECKER_PYTHONS_MAX},
-        {"verbose", 0, NULL, "Print each step and its result", .given = &c->verbose},
+        {"verbose", 0, NULL, "Print each step, its result, and what a WebAssembly module prints",
+         .given = &c->verbose},
         {"timeout", 't', "S",
          "How long to wait for one step (default: 5s of CPU time, and 2s for a query)",
          .ms = &c->timeout_ms},

@@ -21,6 +21,7 @@ struct checker {
     struct organism_script script; /* its steps grow with each phase */
     struct mk_buf expected;        /* a struct replica_record for each step, from its first run */
     size_t n_generated;            /* the steps of the first phase */
+    struct organism_fuel fuel;
 };
 
 static inline struct replica_record *checker_expected(const struct checker *c)

@@ -75,6 +75,7 @@ struct comparison {
     struct checker_run *run;
     size_t first, n;
     bool out_of_time;
+    struct mk_buf output;              /* of the step that runs */
     struct replica_record last, wrong; /* wrong: the earliest that failed or differs, if `done` */
 };
 
@@ -102,11 +103,26 @@ static void compare_print_result(FILE *to, const char *replica, const struct rep
                   r->text.text);
 }
 
+/* Scripts expect two lines for each step on standard output. */
+static void compare_print_output(struct mk_buf *output)
+{
+    if (output->n == 0)
+        return;
+    flush_output();
+    (void)fputs(mk_buf_text(output), stderr);
+}
+
 static bool compare_take(void *arg, const struct replica_record *record)
 {
     struct comparison *x = arg;
     struct replica_record *expected, *r = &x->last;
 
+    if (record->note == REPLICA_FUEL)
+        organism_fuel_note(&x->checker->fuel, record->text.text, record->fuel);
+    if (record->note == REPLICA_OUTPUT)
+        mk_buf_put_str(&x->output, record->text.text);
+    if (record->note != REPLICA_NO_NOTE)
+        return true;
     if (record->step >= x->n)
         return false;
     x->run->began = true;
@@ -118,8 +134,10 @@ static bool compare_take(void *arg, const struct replica_record *record)
     expected = &checker_expected(x->checker)[r->step];
     if (!expected->done && x->checker->verbose) {
         compare_print_step(x->checker, stdout, r->step);
+        compare_print_output(&x->output);
         compare_print_result(stdout, "result", r);
     }
+    mk_buf_clear(&x->output);
     if (!expected->done)
         *expected = *r;
     if ((r->status == MK_EINVALID || r->status != expected->status ||
@@ -186,6 +204,7 @@ int compare_run(struct checker *c, struct checker_run *run, size_t first)
     if (more > 0)
         memset(mk_buf_grow(&c->expected, more), 0, more);
     rv = compare_launch(c, run, &l, organism_steps(&c->script.steps) + first, x.n, &fault);
+    mk_buf_done(&x.output);
     if (x.wrong.done && (compare_is_first(run) || x.wrong.over_time))
         return compare_report_failure(&x, &x.wrong, x.wrong.text.text, x.wrong.over_time);
     if (x.wrong.done)
@@ -208,7 +227,8 @@ int compare_run(struct checker *c, struct checker_run *run, size_t first)
 
 static bool compare_take_last(void *arg, const struct replica_record *r)
 {
-    *(struct replica_record *)arg = *r;
+    if (r->note == REPLICA_NO_NOTE)
+        *(struct replica_record *)arg = *r;
     return r->status != MK_EINVALID;
 }
 

@@ -67,6 +67,34 @@ static void replica_write(const struct replica_record *r)
         _exit(STATUS_CHECK); /* nobody listens any more */
 }
 
+static void replica_write_note(enum replica_note note, const char *text, uint64_t fuel)
+{
+    struct replica_record r;
+
+    memset(&r, 0, sizeof r);
+    r.note = note;
+    r.fuel = fuel;
+    memcpy(r.text.text, text, strnlen(text, MK_FAULT_MAX - 1));
+    replica_write(&r);
+}
+
+static void replica_write_output(const struct organism_line *line)
+{
+    struct mk_buf text = {0};
+
+    mk_buf_printf(&text, "  output of %s\n", line->text);
+    for (size_t at = 0; at < text.n; at += MK_FAULT_MAX - 1)
+        replica_write_note(REPLICA_OUTPUT, mk_buf_text(&text) + at, 0);
+    mk_buf_done(&text);
+}
+
+static void replica_write_fuel(struct organism_fuel *io)
+{
+    for (size_t i = 0; i < io->n; i++)
+        replica_write_note(REPLICA_FUEL, io->v[i].rule, io->v[i].most);
+    io->n = 0;
+}
+
 static void replica_step(const struct replica_plan *plan, struct coa_test *t, size_t step)
 {
     const struct organism_guest *guest = plan->organism->guest;
@@ -80,6 +108,7 @@ static void replica_step(const struct replica_plan *plan, struct coa_test *t, si
     meter_enter(plan->organism, &plan->steps[step], &r);
     r.status = organism_step_run(t, &text, &plan->steps[step]);
     r.cpu_ms = meter_leave();
+    replica_write_fuel(&t->machine->diagnostics.fuel);
     r.done = true;
     r.state = coa_test_hash(t);
     r.surfaces = mk_solo_surfaces_hash(t->solo, guest != NULL ? 1 : 0); /* the code map */
@@ -165,6 +194,7 @@ int replica_run(const struct organism *o, const void *content, int steps_fd, boo
     launch_read_file(&file, steps_fd);
     replica_read_steps(&steps, mk_buf_bytes(&file));
     plan = (struct replica_plan){o, content, organism_steps(&steps), organism_steps_count(&steps)};
+    organism_show_output(replica_write_output);
     meter_start(timed);
     status = restores ? replica_run_backwards(&plan) : replica_run_forwards(&plan);
     mk_buf_done(&steps);

@@ -7,7 +7,12 @@
 
 #include "organism/script.h"
 
+/** Notes on a step come between its two records. */
+enum replica_note { REPLICA_NO_NOTE, REPLICA_OUTPUT, REPLICA_FUEL };
+
 struct replica_record {
+    enum replica_note note; /* `text` then has a part of the output, or a rule's name */
+    uint64_t fuel;
     uint64_t step, unix_s;
     bool done;
     bool over_time;  /* it was ended for the CPU time that it took */

@@ -6,6 +6,7 @@
 #include "node_log.h"
 #include "node_keys.h"
 #include "program.h"
+#include "rule_output.h"
 #include "issuer_remote.h"
 
 #include "signer/images/image_node.h"
@@ -401,6 +402,7 @@ static int node_run(struct node_process *r)
 static void node_parse(struct node_process *r, int argc, char **argv)
 {
     const char *format = "text";
+    bool rule_output = false;
     const struct cli_option options[] = {
         {"found", 'f', NULL, "Start new committees; use this once, on every initial member",
          .given = &r->found},
@@ -418,6 +420,8 @@ static void node_parse(struct node_process *r, int argc, char **argv)
          "Replace each ticket file with a new ticket from its running issuer, after two thirds of "
          "its lifetime",
          .given = &r->renew_tickets},
+        {"rule-output", 0, NULL, "Log what WebAssembly rules print, for `up`",
+         .given = &rule_output, .hidden = true},
         {0},
     };
     const struct syntax syntax = {
@@ -429,6 +433,8 @@ static void node_parse(struct node_process *r, int argc, char **argv)
     struct words w;
 
     parse_command(&w, &syntax, argc, argv);
+    if (rule_output)
+        rule_output_log();
     r->config = file_in_folder(w.v[0], "node.toml");
     if (target_kind_of(r->config) == TARGET_UNKNOWN)
         wrong_usage("%s has no node.toml; `coalition host configure` writes one", r->config);

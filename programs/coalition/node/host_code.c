@@ -333,8 +333,8 @@ static void consent_begin(struct consenting *x, const struct host_consent *c, si
     *x = (struct consenting){c, .out = c->json ? stderr : stdout};
     x->v = mk_arena_take(&x->arena, (most + 1) * sizeof *x->v);
     x->asks = c->n_accepted == 0 && !c->json && mk_os_is_interactive();
-    if (!x->asks && code_given_service() != NULL) {
-        const struct mk_ids given = code_chain_of(code_given_service(), &x->arena);
+    if (!x->asks) {
+        const struct mk_ids given = code_given_hashes();
 
         mk_buf_put(&x->accepted, given.v, given.n * sizeof *given.v);
     }
@@ -454,11 +454,10 @@ static int consent_keep_given(const char *config, const char *source, const stru
 int host_code_keep_given(const char *config, const char *source)
 {
     struct mk_fault why = {{0}};
-    struct mk_arena a = {0};
-    const struct coa_service *given = code_given_service();
-    const int rv =
-        given != NULL ? consent_keep_given(config, source, code_chain_of(given, &a).v, &why) : 0;
+    const struct mk_ids given = code_given_hashes();
+    int rv = 0;
 
-    mk_arena_done(&a);
+    for (size_t i = 0; rv == 0 && i < given.n; i++)
+        rv = consent_keep_given(config, source, &given.v[i], &why);
     return complain_of(rv, &why);
 }

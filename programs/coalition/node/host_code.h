@@ -40,8 +40,9 @@ int host_consent_to_files(const struct host_consent *c, struct mk_bytes paths);
 int host_consent_to_waiting(const struct host_consent *c, bool *ret_done, const struct mk_id *hash,
                             bool decides);
 
-/** Copies the module of --program into the node's folder, with its interpreter if that is beside it
- * or beside `source`, which may be NULL. That allows nothing. Without a module it does nothing. */
+/** Copies each module of --program into the node's folder, with its interpreter if that is beside
+ * it or beside `source`, which may be NULL. That allows nothing. Without a module it does nothing.
+ */
 int host_code_keep_given(const char *config, const char *source);
 
 /** For a proposal: checks the engine, gets the organism's first module from here or from `from`,

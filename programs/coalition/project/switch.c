@@ -32,7 +32,8 @@ static const char *const *arguments;
 static const char *option_value; /* the last --program */
 /* Its distinct values, if all are scripts. In a node file, the interpreter takes one more word. */
 static const char *scripts[COA_PROGRAM_WORDS_MAX];
-static const char *running = ""; /* the command's name */
+static const char *running = "";   /* the command's name */
+static struct mk_buf host_modules; /* the paths of those that a `host` command names */
 static bool chosen;
 static const char *chooser, *trusted_engine;
 static struct mk_arena arena; /* until the program ends */
@@ -105,6 +106,26 @@ static void switch_take_program(const struct cli_option *o, const char *value)
     scripts[i] = project_is_script(value) ? path : NULL;
 }
 
+/* A node runs any number of modules, beside one executable or several scripts. */
+static void switch_take_for_host(const struct cli_option *o, const char *value)
+{
+    if (code_is_module_path(value))
+        mk_buf_put(&host_modules, &value, sizeof value);
+    else
+        switch_take_program(o, value);
+}
+
+static bool switch_give_host_modules(void)
+{
+    const char *const *paths = (const void *)host_modules.p;
+
+    for (size_t i = 0; i < host_modules.n / sizeof *paths; i++) {
+        if (code_give(paths[i]) != 0)
+            exit(STATUS_USAGE);
+    }
+    return host_modules.n > 0;
+}
+
 const struct cli_option *project_option(const char *command)
 {
     static const struct cli_option option = {
@@ -112,9 +133,16 @@ const struct cli_option *project_option(const char *command)
         "The executable, Python script or WebAssembly module of an organism that is not built in; "
         "repeat it for several scripts",
         .take = switch_take_program};
+    static const struct cli_option of_host = {
+        "program", 0, "FILE",
+        "The executable, Python script or WebAssembly module of an organism that is not built in; "
+        "repeat it for several scripts or modules",
+        .take = switch_take_for_host};
     const bool is_client = strcmp(command, "call") == 0 || strcmp(command, "committee") == 0 ||
                            strcmp(command, "status") == 0;
 
+    if (mk_str_starts(mk_str_of(command), "host") && switch_needs_code(command))
+        return &of_host;
     return is_client || switch_needs_code(command) ? &option : NULL;
 }
 
@@ -470,7 +498,7 @@ void project_switch(const char *command, const struct words *w)
         switch_record_self(file_in_folder(w->v[0], "node.toml"));
     if (acts_as_node)
         switch_choose_engine(file_in_folder(w->v[0], "node.toml"));
-    takes_module = switch_takes_module(command, w);
+    takes_module = switch_give_host_modules() || switch_takes_module(command, w);
     if (chosen)
         return;
     if (option_value != NULL)

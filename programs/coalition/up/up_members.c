@@ -2,6 +2,7 @@
 #include "up.h"
 #include "self.h"
 #include "project.h"
+#include "rule_output.h"
 
 #include <internal/code.h>
 #include <internal/skips.h>
@@ -56,7 +57,7 @@ static bool member_address(const struct up *u, const char *node, char *ret, size
 }
 
 /** The positions of a child's arguments, after the words that start this program. */
-enum { ARG_CONFIG = 1, ARG_HTTP = 4 };
+enum { ARG_CONFIG = 1, ARG_HTTP = 5 };
 
 static const char *member_argument(const struct child *c, size_t position)
 {
@@ -250,6 +251,8 @@ static void member_follow_log(struct up *u, struct child *c)
     (void)fseeko(log, (off_t)c->log_read, SEEK_SET);
     while ((n = getline(&line, &size, log)) > 0 && line[n - 1] == '\n') {
         c->log_read += (uint64_t)n;
+        if (rule_output_show(c->name, line))
+            continue;
         member_report_failure(u, c, line);
         member_report_downgrade(u, c, line);
         member_report_layout(u, c, line);
@@ -331,7 +334,7 @@ static int member_add_child(struct up *u, const char *node, const struct part *p
         c = children_add(
             &u->children, node, up_node_file(u, node, "log"),
             words_join(&u->arena, self_command(),
-                       (const char *const[]){"node", config, "--found",
+                       (const char *const[]){"node", config, "--found", "--rule-output",
                                              u->in.http ? "--http" : NULL, http, NULL}));
     c->keep_stdin |= p != NULL && p->source != NULL && strcmp(p->source, "-") == 0;
     return project_update_node_file(config);

@@ -314,18 +314,19 @@ MK_STRUCT_DECLARE(mk_operate_recover, MK_OPERATE_RECOVER_TABLE)
     F(S, mk_removal_request, request) \
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(mk_operate_remove, MK_OPERATE_REMOVE_TABLE)
-#define MK_OPERATE_TABLE(F, S)                                           \
-    F(S, Propose, 0, mk_operate_propose, propose)                        \
-    F(S, Transfer, 1, mk_operate_transfer, transfer)                     \
-    F(S, Check, 2, mk_operate_check, check)                              \
-    F(S, Retire, 3, mk_operate_retire, retire)                           \
-    F(S, Recover, 4, mk_id, recover) /* the deployment */                \
-    F(S, RecoverBy, 5, mk_operate_recover, recover_by)                   \
-    F(S, Evidence, 6, mk_operate_evidence, evidence)                     \
-    F(S, SetAside, 7, mk_operate_evidence, set_aside)                    \
-    F(S, Remove, 8, mk_operate_remove, remove)                           \
-    F(S, Handover, 9, mk_handover, handover) /* answered as Retire is */ \
-    F(S, Access, 10, mk_id, access)          /* the deployment; answered with an AccessView */
+#define MK_OPERATE_TABLE(F, S)                                                                 \
+    F(S, Propose, 0, mk_operate_propose, propose)                                              \
+    F(S, Transfer, 1, mk_operate_transfer, transfer)                                           \
+    F(S, Check, 2, mk_operate_check, check)                                                    \
+    F(S, Retire, 3, mk_operate_retire, retire)                                                 \
+    F(S, Recover, 4, mk_id, recover) /* the deployment */                                      \
+    F(S, RecoverBy, 5, mk_operate_recover, recover_by)                                         \
+    F(S, Evidence, 6, mk_operate_evidence, evidence)                                           \
+    F(S, SetAside, 7, mk_operate_evidence, set_aside)                                          \
+    F(S, Remove, 8, mk_operate_remove, remove)                                                 \
+    F(S, Handover, 9, mk_handover, handover) /* answered as Retire is */                       \
+    F(S, Access, 10, mk_id, access)          /* the deployment; answered with an AccessView */ \
+    F(S, Failures, 11, mk_operate_evidence, failures)
 MK_ENUM_DECLARE(mk_operate, MK_OPERATE_TABLE)
 
 #endif /* GROUP_WIRE_H */

@@ -10,10 +10,13 @@
 #include "group/admin/access.h"
 #include "group/certificates/conflicts.h"
 #include "group/core/handover.h"
+#include "state/revision.h"
 #include "state/state.h"
 #include "state/retirement.h"
 #include "node/host/newest.h"
 #include "node/node.h"
+
+#include <internal/queries.h>
 
 #include <stdio.h>
 
@@ -102,6 +105,28 @@ static int operate_evidence(struct mk_host *h, struct mk_conv *c,
                      : mk_group_conflict_file(h->group, out, e->number, fault);
 }
 
+/* A reason may quote private data. */
+static int operate_failures(const struct mk_host *h, const struct mk_conv *c,
+                            const struct mk_operate_evidence *e, struct mk_buf *out,
+                            struct mk_fault *fault)
+{
+    const struct mk_machine *m = mk_state_own_machine(h->group->st);
+    struct mk_buf message = {0};
+    int rv;
+
+    if (m->ops->query_hooks == NULL || m->ops->query_hooks->failures == NULL)
+        return mk_fault(fault, MK_ENOTFOUND, "a built-in service keeps no failures of rules");
+    mk_failures_request(&message, &e->deployment, mk_link_peer(c->link));
+    rv = mk_verify(&e->by.peer, mk_buf_bytes(&message), &e->by.signature);
+    mk_buf_done(&message);
+    if (rv != 0 || !mk_group_is_operator(h->group, &e->by.peer))
+        return mk_fault(fault, MK_EREFUSED,
+                        "only the organism's operator may read its failures; give that key, or "
+                        "read your own node's log");
+    m->ops->query_hooks->failures(m, out);
+    return 0;
+}
+
 static int operate_remove(struct mk_host *h, struct mk_buf *answer,
                           const struct mk_operate_remove *x, struct mk_fault *fault)
 {
@@ -141,6 +166,8 @@ static const struct mk_id *operate_deployment_of(const struct mk_operate *o)
         return &o->u.handover.successor.deployment;
     case mk_operate_Access:
         return &o->u.access;
+    case mk_operate_Failures:
+        return &o->u.failures.deployment;
     case mk_operate_Evidence:
         return &o->u.evidence.deployment;
     case mk_operate_SetAside:
@@ -178,6 +205,8 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
         return mk_group_hand_over(h->group, &o->u.handover, fault);
     case mk_operate_Access:
         return operate_access(h, out, fault);
+    case mk_operate_Failures:
+        return operate_failures(h, c, &o->u.failures, out, fault);
     case mk_operate_Evidence:
         return operate_evidence(h, c, &o->u.evidence, /* set_aside= */ false, out, fault);
     case mk_operate_SetAside:

@@ -4,6 +4,7 @@
 #include "group/certificates/conflicts.h"
 #include "state/state.h"
 #include "node/network.h"
+#include <internal/queries.h>
 #include <mosaik/conflict.h>
 #include <mosaik/node.h>
 
@@ -58,6 +59,10 @@ static int operate_ask(struct mk_network *n, struct mk_buf *out, struct mk_str a
             mk_fault(reterr, MK_ENOTSUP,
                      "handover: the node at %s runs a build without it; upgrade every member first",
                      host_port);
+    if (rv == MK_EUNREACHABLE && o->tag == mk_operate_Failures && link != NULL &&
+        mk_link_protocols(link).newest < MK_PROTOCOL_ACCESS)
+        rv = mk_fault(reterr, MK_ENOTSUP,
+                      "its release keeps failures only in its log; ask its owner to upgrade");
     mk_discovery_unwant(n->discovery, &peer);
     mk_buf_done(&first);
     mk_buf_done(&answer.json);
@@ -102,6 +107,28 @@ int mk_node_conflicts_set_aside(struct mk_network *n, struct mk_str address,
                            .u.set_aside = operate_sign_evidence(n, deployment, by, true)};
 
     return operate_request(n, address, &o, timeout_ms, reterr);
+}
+
+void mk_failures_request(struct mk_buf *out, const struct mk_id *deployment,
+                         const struct mk_peer *asker)
+{
+    mk_buf_put_str(out, "mosaik.failures.v1");
+    mk_buf_put(out, deployment, sizeof *deployment);
+    mk_buf_put(out, asker, sizeof *asker);
+}
+
+int mk_node_ask_failures(struct mk_network *n, struct mk_buf *json, struct mk_str address,
+                         const struct mk_id *deployment, const struct mk_key *by,
+                         uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    struct mk_operate o = {.tag = mk_operate_Failures,
+                           .u.failures = {*deployment, .by.peer = by->peer}};
+    struct mk_buf message = {0};
+
+    mk_failures_request(&message, deployment, mk_net_self(n->net));
+    mk_sign(by, mk_buf_bytes(&message), &o.u.failures.by.signature);
+    mk_buf_done(&message);
+    return operate_ask(n, json, address, &o, timeout_ms, reterr);
 }
 
 /* Signatures made elsewhere are verified here, where the error can name the bad one. */
