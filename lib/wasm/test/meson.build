@@ -1,5 +1,5 @@
 # These skip without the engine.
-foreach name : ['files', 'guests', 'limits', 'reuse']
+foreach name : ['files', 'guests', 'limits', 'reuse', 'yields']
   test('wasm_' + name, executable('test_' + name, 'test_' + name + '.c', 'wasm_bed.c',
                                   name == 'limits' ? [root / 'test/unit/proof_bed.c'] : [], c_args: '-DWASM_BED_ROOT="@0@"'.format(root),
                                   include_directories: organisms_test_inc, dependencies: [organisms_dep, cmocka_dep]),
@@ -11,6 +11,8 @@ test('interop_wasm_patch', python, args: [apart, files('live_engines.py'), coali
      env: organisms_path, protocol: 'tap', suite: 'interop', timeout: 600)
 test('live_wasm_sandbox', python, args: [apart, files('live_sandbox.py'), coalition_exe], depends: mosaik_ffi,
      env: python_env + organisms_path, protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
+test('live_wasm_turns', python, args: [apart, files('live_turns.py'), coalition_exe], env: [organisms_path],
+     protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 foreach name, long : {'live_wasm_bursts': '0', 'live_wasm_bursts_full': '1'}
   test(name, python, args: [apart, files('live_bursts.py'), payments_exe], env: [organisms_path, 'TEST_LONG=' + long],
        protocol: 'tap', suite: ['live', 'services', long == '1' ? 'nightly' : 'heavy'], timeout: 1800)

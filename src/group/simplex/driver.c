@@ -202,8 +202,9 @@ static void driver_after_applying(struct mk_sx *x)
     mk_sx_reads_turn(x);
     mk_sx_role_turn(x);
     mk_sx_tell_progress(x);
-    if (mk_group_may(g, MK_SUBMIT)) {
+    if (!mk_group_is(g, MK_RESTRAINT_REWINDING)) /* the role also moves during a long rule */
         mk_sx_seat_turn(x);
+    if (mk_group_may(g, MK_SUBMIT)) {
         mk_sx_wishes_turn(x);
         mk_sx_change_turn(x);
     }
