@@ -72,7 +72,12 @@ if get_option('units')
 endif
 mosaik_needs = [raft_dep, uv_dep, ssl_dep, sodium_dep, secp_dep, jansson_dep, blake3_dep, thread_dep,
                 cc.find_library('dl', required: false)]
-mosaik_lib = static_library('mosaik', mosaik_src, mosaik_generated, include_directories: inc, c_args: visible, install: true,
+# src/os/fiber_switch.c does not switch shadow stacks, so the library must not claim to support them.
+no_shadow_stack = (cc.get_define('__CET__') in ['2', '3'] ? ['-fcf-protection=none', '-fcf-protection=branch'] : [])
+if cc.get_define('__ARM_FEATURE_GCS_DEFAULT') != ''
+  no_shadow_stack += '-mbranch-protection=pac-ret+bti'
+endif
+mosaik_lib = static_library('mosaik', mosaik_src, mosaik_generated, include_directories: inc, c_args: visible + no_shadow_stack, install: true,
   dependencies: [mosaik_needs, http_parser_dep, bls_dep, toml_dep])
 mosaik_dep = declare_dependency(link_with: mosaik_lib, include_directories: inc, dependencies: mosaik_needs)
 

@@ -8,7 +8,7 @@
 struct mk_member_view {
     struct mk_reference reference;  /* of its own committee */
     const struct mk_roster *roster; /* the newest that it has applied */
-    bool withholds;                 /* its state may rest on an input that will be skipped */
+    bool withholds;                 /* its code map may rest on an input that will be skipped */
     bool retired;
     /* Why it has stopped, or else has abandoned a run that is undecided; empty: neither. */
     char stopped[256];

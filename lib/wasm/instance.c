@@ -1,6 +1,6 @@
 /* instance.c - see instance.h.
  *
- * Every call is asynchronous: the guest runs on a stack of the engine's, and hands control back
+ * Every call is asynchronous: the guest runs on a stack of its own, and hands control back
  * after each INSTANCE_YIELD_FUEL, and when the engine's epoch changes. An import restarts that
  * count by setting the fuel, so imports keep their own, and change the epoch. So does the watchdog,
  * for instructions that take long and cost little. None of this changes the fuel that is used. */
@@ -74,6 +74,28 @@ static struct wt_error *instance_memory_create(void *env, const struct wt_memory
         return wasm_api.wasmtime_error_new("the engine asked for an unexpected memory");
     c->host.memory = c->instance->memory.base;
     *ret = (struct wt_memory){&c->instance->memory, instance_memory_get, instance_memory_grow};
+    return NULL;
+}
+
+static uint8_t *instance_stack_top(void *env, size_t *ret_size)
+{
+    const struct wasm_guest_stack *s = env;
+
+    *ret_size = s->size;
+    return s->bottom + s->size;
+}
+
+/* No import calls the guest, so a store needs one stack at a time. */
+static struct wt_error *instance_stack_create(void *env, size_t size, bool zeroed,
+                                              struct wt_stack *ret)
+{
+    struct wasm_guest_stack *s = &instance_current->instance->stack;
+
+    (void)env;
+    MK_ASSERT(!zeroed);
+    if (!wasm_guest_stack_open(s, size))
+        return wasm_api.wasmtime_error_new("this host has no room for the module's stack");
+    *ret = (struct wt_stack){s, instance_stack_top};
     return NULL;
 }
 
@@ -175,6 +197,8 @@ static void *instance_engine(bool deep)
         return instance.engines[deep];
     config = wasm_config(/* parallel= */ false);
     wasm_api.wasmtime_config_host_memory_creator_set(config, &creator);
+    wasm_api.wasmtime_config_host_stack_creator_set(
+        config, &(struct wt_stack_creator){NULL, instance_stack_create});
     wasm_api.wasmtime_config_async_stack_size_set(config, stack + INSTANCE_HOST_STACK_BYTES);
     wasm_api.wasmtime_config_max_wasm_stack_set(config, stack);
     instance.engines[deep] = wasm_api.wasm_engine_new_with_config(config);
@@ -515,4 +539,5 @@ void wasm_instance_close(struct wasm_instance *i)
 {
     instance_discard(i);
     wasm_memory_close(&i->memory);
+    wasm_guest_stack_close(&i->stack);
 }

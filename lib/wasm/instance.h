@@ -2,6 +2,7 @@
 #ifndef WASM_INSTANCE_H
 #define WASM_INSTANCE_H
 
+#include "wasm/guest_stack.h"
 #include "wasm/host.h"
 #include "wasm/memory.h"
 #include "wasm/wasmtime.h"
@@ -26,6 +27,7 @@ pid_t wasm_code_fork(void);
  * the next call too if a reset makes it equal to a new one. All zero is a closed one. */
 struct wasm_instance {
     struct wasm_memory memory;
+    struct wasm_guest_stack stack;
     void *store, *context; /* NULL: the next call makes an instance */
     bool deep;
     unsigned calls_left; /* that may reuse it */

@@ -53,6 +53,16 @@ struct wt_memory_creator {
     struct wt_error *(*create)(void *env, const struct wt_memory_request *r, struct wt_memory *ret);
     void (*finalize)(void *env);
 };
+struct wt_stack {
+    void *env;
+    uint8_t *(*top)(void *env, size_t *ret_size);
+    void (*finalize)(void *env);
+};
+struct wt_stack_creator {
+    void *env;
+    struct wt_error *(*create)(void *env, size_t size, bool zeroed, struct wt_stack *ret);
+    void (*finalize)(void *env);
+};
 typedef struct wt_trap *wt_callback(void *env, void *caller, union wt_value *io, size_t n);
 typedef struct wt_error *wt_deadline_callback(void *context, void *env, uint64_t *ret_delta,
                                               uint8_t *ret_action);
@@ -81,6 +91,7 @@ enum { WT_TRAP_STACK = 0, WT_TRAP_FUEL = 11 };
     X(void, wasmtime_config_memory_reservation_set, (void *, uint64_t))                           \
     X(void, wasmtime_config_memory_guard_size_set, (void *, uint64_t))                            \
     X(void, wasmtime_config_host_memory_creator_set, (void *, struct wt_memory_creator *))        \
+    X(void, wasmtime_config_host_stack_creator_set, (void *, struct wt_stack_creator *))          \
     X(void, wasmtime_engine_increment_epoch, (void *))                                            \
     X(struct wt_error *, wasmtime_error_new, (const char *))                                      \
     X(void, wasmtime_error_message, (const struct wt_error *, struct wt_vec *))                   \

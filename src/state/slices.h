@@ -22,6 +22,8 @@ const struct mk_applied *mk_state_begin_entry(struct mk_state *s, struct mk_byte
 const struct mk_applied *mk_state_continue_entry(struct mk_state *s, struct mk_slice *slice);
 /** Is an entry suspended, or was one cancelled since the last restore? */
 bool mk_state_is_partial(const struct mk_state *s);
+/** Of the innermost machine, after the last whole entry. A suspended upgrade may still fail. */
+uint16_t mk_state_revision_in_force(const struct mk_state *s);
 
 /** Makes a call that uses mk_state_query(). false: it is suspended. */
 bool mk_state_begin_query(struct mk_state *s, void (*call)(void *arg), void *arg,
@@ -31,7 +33,5 @@ bool mk_state_is_queried(const struct mk_state *s);
 
 /** Ends what is suspended, if anything. No further rule runs, and no run counts as abandoned. */
 void mk_state_cancel(struct mk_state *s);
-/** Applies the rest of a suspended entry, if there is one, however long that takes. */
-void mk_state_finish_entry(struct mk_state *s);
 
 #endif

@@ -50,6 +50,7 @@ struct mk_writes {
 struct mk_sliced {
     struct mk_fiber *fiber; /* of a suspended entry or query; or NULL */
     bool is_partial;
+    uint16_t revision; /* before the entry */
     struct mk_buf entry;
     struct mk_applied applied;
 };

@@ -251,7 +251,7 @@ void mk_apply_write(struct mk_state *s, const struct mk_signed_write *w, struct 
 
     mk_arena_done(kept);
     v = mk_arena_take(kept, w->commands.n * sizeof *v);
-    for (size_t i = 0; i < w->commands.n; i++) {
+    for (size_t i = 0; i < w->commands.n && !mk_fiber_is_cancelled(); i++) {
         const struct mk_write_command *c = &w->commands.v[i];
         bool answered;
 

@@ -464,7 +464,7 @@ void mk_group_reopen(struct mk_group *g, const char *halt)
     struct mk_fault why = {{0}};
     int rv;
 
-    mk_state_finish_entry(g->st); /* a removal continues from this state */
+    mk_state_cancel(g->st); /* the state is restored before anything is applied again */
     g->ordering->run(g, MK_ORDER_LEAVE);
     group_close_parts(g);
     memset((char *)g + offsetof(struct mk_group, members), 0,

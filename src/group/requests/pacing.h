@@ -1,6 +1,7 @@
 /* pacing.h - when a member may run a query of an author's organism (internal/queries.h).
  *
- * Such a query blocks the member, and nobody knows beforehand for how long. So:
+ * Such a query blocks the member, and nobody knows beforehand for how long. A module's query leaves
+ * the node running, but its member still applies nothing. So:
  *
  *   pause   After a query that took d, none begins for d/4. Links and the log are served then.
  *   rest    A query is slow from 100 ms on. It adds at least 4d to a debt that time pays off, and

@@ -1,10 +1,14 @@
 /* reopen.c - see internal/reopen.h. */
+#include <internal/code_hooks.h>
 #include <internal/reopen.h>
 
 #include "group/transport/replica.h"
+#include "group/core/restraints.h"
 #include "group/parts/parts.h"
 #include "node/node.h"
+#include "state/revision.h"
 #include "state/runs.h"
+#include "state/slices.h"
 #include "store/reload.h"
 
 #include <mosaik/loop.h>
@@ -40,6 +44,18 @@ static bool reopen_view_mirror(const struct mk_mirror *m, struct mk_member_view 
     return true;
 }
 
+/* A busy member withholds its newest state nearly always, and that must not hold up an upgrade. */
+static bool reopen_has_final_code(const struct mk_group *g)
+{
+    const struct mk_machine *own = mk_state_own_machine(g->st);
+    const struct mk_surface *code = mk_state_surface(g->st, MK_CODE_SURFACE);
+    const struct mk_certificate *c;
+
+    return mk_machine_code_hooks(own) != NULL && mk_group_may(g, MK_ANSWER_HELD) &&
+           own->revision == mk_state_revision_in_force(g->st) &&
+           mk_group_certificate(g, &code->id, &c) == 0 && mk_id_eq(&c->head.commit, &code->commit);
+}
+
 bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
                          const struct mk_id *deployment)
 {
@@ -51,7 +67,7 @@ bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
     if (h == NULL)
         return reopen_view_mirror(reopen_mirror_of(n, deployment), ret);
     *ret = (struct mk_member_view){mk_host_reference(h), mk_group_roster(h->group),
-                                   mk_group_withholds(h->group),
+                                   mk_group_withholds(h->group) && !reopen_has_final_code(h->group),
                                    mk_group_marker(h->group, &over).n > 0};
     mk_group_glance(h->group, &s);
     ret->has_stopped = s.state == MK_GROUP_FAILED;

@@ -23,6 +23,7 @@
 #include "node/status.h"
 #include "state/room.h"
 #include "state/retirement.h"
+#include "state/slices.h"
 
 #include <internal/tolerance.h>
 #include <mosaik/version.h>
@@ -269,11 +270,13 @@ static json_t *status_revisions_of(const struct mk_host *h)
         /* The rule's own text may quote private data, and anybody may ask for the status. */
         const bool has_failed =
             m->inner == NULL && mk_group_failed_upgrade(h->group, &failed, &cause);
+        const int in_force =
+            m->inner == NULL ? mk_state_revision_in_force(h->group->st) : m->revision;
 
         if (m->ops->revision > 0)
             json_array_append_new(
                 list,
-                json_pack("{s:s, s:i, s:i, s:o*}", "machine", m->ops->name, "in_force", m->revision,
+                json_pack("{s:s, s:i, s:i, s:o*}", "machine", m->ops->name, "in_force", in_force,
                           "known", m->ops->revision, "failed",
                           has_failed ? json_pack("{s:i, s:s}", "revision", failed, "cause", cause)
                                      : NULL));

@@ -628,6 +628,40 @@ static void a_suspended_run_outlasts_its_leader_and_is_repeated_after_a_restart(
     }
 }
 
+static void a_suspended_upgrade_is_not_in_force(void **state)
+{
+    const unsigned all = found_yielding(2);
+    unsigned first = 0;
+
+    (void)state;
+    jobs_set_upgrade(LONG_JOB);
+    for (unsigned i = 0; i < c->n; i++) {
+        jobs_host(i)->upgraded = true;
+        world_kill(c->w, i);
+        jobs_start(i);
+    }
+    run_until(is_partial, &first);
+    assert_true(counts.upgrades > 0);
+    assert_int_equal(mk_state_revision_in_force(state_of(first)), 0);
+    await_agreement(all);
+    assert_int_equal(mk_state_revision_in_force(state_of(first)), 1);
+    end();
+}
+
+static void a_removal_cancels_a_suspended_run(void **state)
+{
+    (void)state;
+    (void)found_yielding(1);
+    send_job(leader(), (struct job){JOB_ENDLESS});
+    world_run(c->w, 1000);
+    world_kill(c->w, 3);
+    assert_true(cluster_remove(c, 7, 8, 0, 60000));
+    assert_int_equal(counts.cancelled, 4);
+    await_agreement(7);
+    expect_writes(0);
+    end();
+}
+
 /* --- leaders and rosters ---------------------------------------------------------------------- */
 
 static void a_leader_that_drops_ballots_is_replaced(void **state)
@@ -757,6 +791,8 @@ int main(void)
         cmocka_unit_test(a_query_sees_all_timers_of_one_moment_or_none),
         cmocka_unit_test(a_snapshot_cancels_a_suspended_run_or_query),
         cmocka_unit_test(a_suspended_run_outlasts_its_leader_and_is_repeated_after_a_restart),
+        cmocka_unit_test(a_suspended_upgrade_is_not_in_force),
+        RAFT_ONLY(a_removal_cancels_a_suspended_run),
         RAFT_ONLY(a_leader_that_drops_ballots_is_replaced),
         cmocka_unit_test(a_roster_changes_among_bad_inputs),
         cmocka_unit_test(a_member_signs_a_change_that_it_reached_by_a_snapshot),
