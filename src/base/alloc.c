@@ -37,9 +37,12 @@ void *mk_alloc(size_t n)
     if (p == NULL)
         alloc_failed(n);
     if (n <= SMALL) {
-        void *volatile opaque = p; /* compilers would turn malloc and memset back into calloc */
+        /* Compilers would turn malloc and memset back into calloc. For a size with a known bound,
+         * gcc emits `rep stos`, which is slow for small blocks. */
+        void *volatile opaque = p;
+        const volatile size_t size = n > 0 ? n : 1;
 
-        memset(opaque, 0, n > 0 ? n : 1);
+        memset(opaque, 0, size);
     }
     return p;
 }
