@@ -207,6 +207,7 @@ struct mk_group {
     struct mk_proving_part proving;
     struct mk_query_part query;
     struct mk_pacing_part pacing;
+    struct mk_throttle_part throttle;
     struct mk_heads_part heads;
     struct mk_results_part results;
     struct mk_recorded_part recorded;

@@ -17,7 +17,11 @@ struct mk_pending_part {
     uint64_t n_answered;
     unsigned n_held; /* whose answers wait */
     bool reroute;
-    struct mk_throttle *throttle; /* NULL until an author's rule is to run */
+};
+
+/** Clients' commands that wait for their turn. */
+struct mk_throttle_part {
+    struct mk_throttle *active; /* NULL until an author's rule is to run */
 };
 
 /** Writers that the members are being asked about. */

@@ -143,7 +143,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_orde
         MK_ORDER_NOTIFY(g, MK_ORDER_SKIPPED, .n = index);
         return;
     }
-    mk_throttle_applying(g);
+    mk_throttle_applying(g, slice->began_ns);
     a = mk_state_begin_entry(g->st, e->bytes, &slice->base);
     if (a != NULL)
         apply_conclude(g, index, e, a);

@@ -49,10 +49,10 @@ struct mk_throttle {
 
 static struct mk_throttle *throttle_of(struct mk_group *g)
 {
-    struct mk_throttle *t = g->pending.throttle;
+    struct mk_throttle *t = g->throttle.active;
 
     if (t == NULL) {
-        t = g->pending.throttle = mk_alloc(sizeof *t);
+        t = g->throttle.active = mk_alloc(sizeof *t);
         t->queues.seed = g->pending.table.seed;
         mk_list_init(&t->waiting);
         mk_list_init(&t->absent);
@@ -69,7 +69,7 @@ static struct mk_bytes throttle_entry(const struct mk_pending *p)
 
 static uint64_t throttle_cost_ns(struct mk_group *g, const struct mk_pending *p)
 {
-    return mk_costs_estimate_ns(&g->pending.throttle->costs, throttle_entry(p), mk_now(g->env));
+    return mk_costs_estimate_ns(&g->throttle.active->costs, throttle_entry(p), mk_now(g->env));
 }
 
 static uint64_t throttle_last_entry(const struct mk_group *g)
@@ -85,7 +85,7 @@ static bool throttle_has_applied(const struct mk_group *g, uint64_t index)
 
 static bool throttle_has_room(struct mk_group *g)
 {
-    struct mk_throttle *t = g->pending.throttle;
+    struct mk_throttle *t = g->throttle.active;
     const struct mk_link *l;
 
     if (t->orphans_ns > 0 && throttle_has_applied(g, t->orphans_at))
@@ -101,7 +101,7 @@ static void throttle_charge(struct mk_group *g, struct mk_pending *p)
 {
     p->throttled.is_admitted = true;
     p->throttled.charged_ns = throttle_cost_ns(g, p);
-    g->pending.throttle->charged_ns += p->throttled.charged_ns;
+    g->throttle.active->charged_ns += p->throttled.charged_ns;
 }
 
 /* --- the senders' queues ---------------------------------------------------------------------- */
@@ -152,7 +152,7 @@ static struct mk_throttle_queue *throttle_queue_of(struct mk_throttle *t,
 /* Its first command has changed. */
 static void throttle_schedule(struct mk_group *g, struct mk_throttle_queue *q)
 {
-    struct mk_throttle *t = g->pending.throttle;
+    struct mk_throttle *t = g->throttle.active;
     struct mk_list *before = &t->waiting;
 
     mk_list_del(&q->node);
@@ -169,7 +169,7 @@ static void throttle_schedule(struct mk_group *g, struct mk_throttle_queue *q)
 
 static void throttle_enqueue(struct mk_group *g, struct mk_pending *p)
 {
-    struct mk_throttle *t = g->pending.throttle;
+    struct mk_throttle *t = g->throttle.active;
     struct mk_throttle_queue *q = throttle_queue_of(t, &p->sender);
 
     p->throttled.queue = q;
@@ -219,7 +219,7 @@ static bool throttle_must_split(struct mk_group *g, const struct mk_pending *p)
     const struct mk_bytes entry = throttle_entry(p);
 
     return mk_entry_weight(entry) > 1 && c != NULL && mk_link_speaks(c->link, MK_PROTOCOL_BUSY) &&
-           mk_costs_measured_ns(&g->pending.throttle->costs, entry, mk_now(g->env)) >
+           mk_costs_measured_ns(&g->throttle.active->costs, entry, mk_now(g->env)) >
                THROTTLE_WRITE_NS &&
            !mk_costs_is_repeat(g->st, &p->sender, entry);
 }
@@ -265,7 +265,7 @@ int mk_throttle_admit(struct mk_group *g, struct mk_pending *p, struct mk_fault 
 
 struct mk_pending *mk_throttle_next(struct mk_group *g)
 {
-    struct mk_throttle *t = g->pending.throttle;
+    struct mk_throttle *t = g->throttle.active;
     struct mk_throttle_queue *q;
     struct mk_pending *p;
 
@@ -287,7 +287,7 @@ struct mk_pending *mk_throttle_next(struct mk_group *g)
 
 void mk_throttle_release(struct mk_group *g, struct mk_pending *p, bool is_applied)
 {
-    struct mk_throttle *t = g->pending.throttle;
+    struct mk_throttle *t = g->throttle.active;
 
     if (t == NULL)
         return;
@@ -319,23 +319,27 @@ const char *mk_throttle_why(const struct mk_group *g, const struct mk_pending *p
                : otherwise;
 }
 
-void mk_throttle_applying(struct mk_group *g)
+void mk_throttle_applying(struct mk_group *g, uint64_t slice_began_ns)
 {
-    if (mk_pacing_hooks(g) != NULL)
-        throttle_of(g)->began_ns = mk_clock(g->env);
+    if (mk_pacing_hooks(g) != NULL && throttle_of(g)->began_ns < slice_began_ns)
+        throttle_of(g)->began_ns = slice_began_ns;
 }
 
 void mk_throttle_applied(struct mk_group *g, struct mk_bytes entry, const struct mk_applied *a)
 {
-    struct mk_throttle *t = g->pending.throttle;
+    struct mk_throttle *t = g->throttle.active;
+    uint64_t now;
 
-    if (t != NULL)
-        mk_costs_learn(&t->costs, entry, a, mk_clock(g->env) - t->began_ns, mk_now(g->env));
+    if (t == NULL)
+        return;
+    now = mk_clock(g->env);
+    mk_costs_learn(&t->costs, entry, a, now - t->began_ns, now);
+    t->began_ns = now;
 }
 
 void mk_throttle_close(struct mk_group *g)
 {
-    struct mk_throttle *t = g->pending.throttle;
+    struct mk_throttle *t = g->throttle.active;
 
     if (t == NULL)
         return;
@@ -344,5 +348,5 @@ void mk_throttle_close(struct mk_group *g)
         throttle_queue_free(t, q);
     mk_table_done(&t->queues);
     mk_free(t);
-    g->pending.throttle = NULL;
+    g->throttle.active = NULL;
 }

@@ -40,8 +40,9 @@ void mk_throttle_release(struct mk_group *g, struct mk_pending *p, bool is_appli
 const char *mk_throttle_why(const struct mk_group *g, const struct mk_pending *p,
                             const char *otherwise);
 
-/** These enclose the applying of an entry, which may take several turns. */
-void mk_throttle_applying(struct mk_group *g);
+/** These enclose the applying of an entry, which may take several turns. It is timed from the
+ * start of its first slice, or from the end of the previous entry in that slice. */
+void mk_throttle_applying(struct mk_group *g, uint64_t slice_began_ns);
 void mk_throttle_applied(struct mk_group *g, struct mk_bytes entry, const struct mk_applied *a);
 /** After the last command has been released. */
 void mk_throttle_close(struct mk_group *g);
