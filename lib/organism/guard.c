@@ -5,6 +5,7 @@
 
 #include <coalition/file.h>
 #include <internal/fiber.h>
+#include <internal/fatal_run.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
@@ -96,8 +97,10 @@ int organism_guard_open(struct mk_fault *ret_previous, const struct coa_rule_lim
     organism_guard_set_limits(limits);
     if (organism_note_open(&last, dir, reterr) != 0)
         return MK_EIO;
-    if (last.times > 0)
+    if (last.times > 0) {
         guard_report_death(ret_previous, &last);
+        mk_note_fatal_run();
+    }
     return mk_guard_start(command, organism_note_restarting, reterr);
 }
 

@@ -25,6 +25,7 @@
 #include "group/requests/exec.h"
 
 #include <internal/code_hooks.h>
+#include <internal/fatal_run.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -40,6 +41,13 @@
 MK_STRUCT_DEFINE(mk_stored_run, "StoredRun", MK_STORED_RUN_TABLE)
 MK_SEQ_DEFINE(mk_stored_runs, mk_stored_run, MK_RUN_NOTES_MAX, 0)
 MK_STRUCT_DEFINE(mk_stored_doubts, "StoredDoubts", MK_STORED_DOUBTS_TABLE)
+
+static bool doubts_after_fatal_run; /* a fact about the process, and so about all of its members */
+
+void mk_note_fatal_run(void)
+{
+    doubts_after_fatal_run = true;
+}
 
 /* --- what is stored --------------------------------------------------------------------------- */
 
@@ -66,7 +74,8 @@ static void doubts_load_note(struct mk_group *g, const struct mk_stored_run *x)
 
     (void)snprintf(note.why, sizeof note.why, "%.*s", (int)x->why.n, x->why.p);
     mk_state_add_note(g->st, &note);
-    g->doubts.other_code |= mk_code_lacked_in(note.why) != NULL; /* it may have that module now */
+    g->doubts.retries_now |= note.abandoned && !doubts_after_fatal_run;
+    g->doubts.retries_now |= mk_code_lacked_in(note.why) != NULL; /* it may have that module now */
 }
 
 void mk_doubts_open(struct mk_group *g)
@@ -82,7 +91,7 @@ void mk_doubts_open(struct mk_group *g)
 
         g->doubts.ballot = all.ballot;
         g->doubts.open = all.open;
-        g->doubts.other_code = code.hash[0] != '\0' && !mk_code_eq(&code, &g->code);
+        g->doubts.retries_now = code.hash[0] != '\0' && !mk_code_eq(&code, &g->code);
         for (size_t i = 0; i < all.runs.n; i++)
             doubts_load_note(g, &all.runs.v[i]);
     }
@@ -310,7 +319,7 @@ static bool doubts_may_vote(const struct mk_group *g, const struct mk_doubt *x,
 
 uint64_t mk_doubts_pause_ns(const struct mk_group *g, const struct mk_doubt *x)
 {
-    if (x->attempt == 0 || g->doubts.other_code)
+    if (x->attempt == 0 || g->doubts.retries_now)
         return 0;
     return mk_min(DOUBTS_PAUSE_NS << 2 * mk_min(x->attempt - 1, 8), DOUBTS_PAUSE_MAX_NS);
 }
@@ -357,7 +366,7 @@ static void doubts_step_aside(struct mk_group *g, const struct mk_member *finish
 void mk_doubts_next_attempt(struct mk_group *g, const struct mk_doubt *x)
 {
     mk_state_retry(g->st, x);
-    g->doubts.other_code = false;
+    g->doubts.retries_now = false;
     doubts_store(g);
 }
 
@@ -391,6 +400,7 @@ static void doubts_pursue(struct mk_group *g, const struct mk_doubt *x)
         others.completed + (mk_doubts_abstains(g) && g->members.v[g->members.self]->in_roster);
     hopeless = doubts_is_closed(g, x) || against > spare || others.answered;
     late = against > 0 && now >= mk_max(d->since_ns, d->signed_ns) + doubts_patience_ns(g, x);
+    late |= against > 0 && d->retries_now && x->attempt > 0;
     due = now >= d->since_ns + mk_doubts_pause_ns(g, x) && mk_rewind_is_possible(g) &&
           g->snap_fetch.running == NULL;
     if (!hopeless && doubts_may_vote(g, x, &others))
