@@ -145,15 +145,21 @@ int wasm_rule(struct coa_context *c, const void *input)
     struct organism_run *r = organism_run_of(c);
     struct wasm_service *s = chain_of(r->machine->organism->guest);
     struct wasm_loaded *m = wasm_loaded_of(chain_module_of(s, c->revision));
+    const uint16_t revision = c->revision;
 
     (void)input;
     if (r->kind == ORGANISM_GAP && !m->shown.manifest.definition.gaps)
         return 0;
+    /* The rules of a rollback have converted the data before, and know only their own revision. */
+    if (r->kind == ORGANISM_UPGRADE && revision > m->built_revision)
+        return 0;
+    c->revision = (uint16_t)mk_min(revision, m->built_revision);
     chain_switch(s, m);
     if (!wasm_is_prepared(&m->shown))
         mk_fiber_call_outside(chain_compile, r);
     if (r->result != ORGANISM_HALTED)
         chain_run(r, m);
+    c->revision = revision;
     return 0;
 }
 

@@ -13,6 +13,7 @@ struct wasm_loaded {
     struct wasm_module shown;
     atomic_uint references;
     struct wasm_outline outline;
+    uint16_t built_revision; /* below its manifest's if it is a rollback (rollback.h) */
     struct organism_declared declared;
     struct wasm_code *_Atomic code; /* of its own instructions; NULL until it is prepared */
     pthread_mutex_t lock;           /* of the pool and the failure */

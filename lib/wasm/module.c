@@ -1,5 +1,6 @@
 /* module.c - reads and checks a module without the engine (module.h). */
 #include "wasm/loaded.h"
+#include "wasm/rollback.h"
 #include "wasm/types.h"
 
 #include <internal/assert.h>
@@ -203,12 +204,29 @@ static int module_check_exports(const struct wasm_outline *o, enum module_role r
     return 0;
 }
 
+static int module_take_revision(struct wasm_loaded *m, uint16_t rollback, struct mk_fault *reterr)
+{
+    struct wasm_definition *d = &m->shown.manifest.definition;
+
+    m->built_revision = d->revision;
+    if (rollback == 0)
+        return 0;
+    if (rollback <= d->revision)
+        return mk_fault(reterr, MK_EMALFORMED, "a rollback needs a higher revision than its rules");
+    d->revision = rollback;
+    return 0;
+}
+
 static int module_check(struct wasm_loaded *m, enum module_role role, struct mk_fault *reterr)
 {
-    int rv = wasm_outline_read(&m->outline, m->shown.bytes, reterr);
+    struct mk_bytes built = m->shown.bytes;
+    const uint16_t rollback = role == MODULE_ORGANISM ? wasm_rollback_strip(&built) : 0;
+    int rv = wasm_outline_read(&m->outline, built, reterr);
 
     if (rv == 0 && role == MODULE_ORGANISM)
         rv = module_read_manifest(m, reterr);
+    if (rv == 0)
+        rv = module_take_revision(m, rollback, reterr);
     if (rv == 0 && m->shown.interpreter_id.size == 0)
         rv = module_check_exports(&m->outline, role, reterr);
     if (rv == 0 && role == MODULE_ORGANISM)

@@ -58,6 +58,7 @@ coalition_src += files('node/host_code.c')
 coalition_src += files('operate/rotate_code.c', 'operate/draft_folder.c', 'operate/rotate_draft.c')
 coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_describe.c',
   'upgrade/upgrade_missed.c',
+  'upgrade/upgrade_rollback.c',
   'upgrade/upgrade_target.c', 'upgrade/upgrade_text.c')
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
 coalition_src += files('code/code_running.c', 'operate/cmd_failures.c', 'up/rule_output.c')

@@ -66,8 +66,9 @@ int upgrade_keep_proposed(struct host_io *io, const char *config, struct mk_byte
  * `in_force` lose their marks. */
 void upgrade_sweep(struct host_io *io, const char *config, struct mk_ids in_force,
                    struct mk_ids wanted);
-/** wasm_module_follows(), with advice for a revision that is taken. */
+/** wasm_module_follows(), with advice for a revision that is taken. A rollback must have the rules
+ * of a module of `history`, since its owners are told so. */
 int upgrade_check_fit(const struct wasm_module *older, const struct wasm_module *newer,
-                      struct mk_fault *reterr);
+                      struct mk_ids history, struct mk_fault *reterr);
 
 #endif

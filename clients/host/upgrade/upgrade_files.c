@@ -2,6 +2,8 @@
  * first and deleted last, so that a crash leaves no proposed file without one. */
 #include "host/upgrade/upgrade.h"
 
+#include "wasm/rollback.h"
+
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -125,11 +127,16 @@ void upgrade_sweep(struct host_io *io, const char *config, struct mk_ids in_forc
 /* --- what may follow -------------------------------------------------------------------------- */
 
 int upgrade_check_fit(const struct wasm_module *older, const struct wasm_module *newer,
-                      struct mk_fault *reterr)
+                      struct mk_ids history, struct mk_fault *reterr)
 {
     const struct wasm_definition *was = &older->manifest.definition;
     const struct wasm_definition *is = &newer->manifest.definition;
+    const struct wasm_origin origin = wasm_origin_of(newer);
 
+    if (wasm_is_rollback(newer) && !mk_id_among(&origin.hash, history.v, history.n))
+        return mk_fault(reterr, MK_EINVALID,
+                        "it is a rollback to the module %.16s, which this organism has never run",
+                        MK_HEX(&origin.hash));
     if (mk_str_eq(was->type, is->type) && is->revision == was->revision)
         return mk_fault(reterr, MK_EINVALID,
                         "its revision %u is taken by the module in force, %.16s; raise `revision` "

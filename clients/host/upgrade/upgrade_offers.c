@@ -138,7 +138,7 @@ static void offers_verify(struct upgrade_round *r, struct upgrade_offer *o)
     if (rv == 0)
         rv = upgrade_load(&older, at, &o->terms.replaces, /* linked= */ false, &why);
     if (rv == 0)
-        rv = upgrade_check_fit(older, newer, &why);
+        rv = upgrade_check_fit(older, newer, r->member->history.modules, &why);
     if (rv == 0 &&
         code_offer(r->node->io, at->node_file, &at->deployment, &o->terms.module, &why) != 0)
         upgrade_log(r->member, /* warning= */ true, "the module is not passed on: %s", why.text);

@@ -22,7 +22,7 @@ struct proposing {
     struct words words; /* NODE, MODULE */
     struct reach reach;
     const char *component;
-    bool cancel, wait, yes;
+    bool cancel, rollback, wait, yes;
 
     struct upgrade_target target;
     struct upgrade_history history;
@@ -77,6 +77,28 @@ static int propose_find_interpreter(struct proposing *p)
     return complain(STATUS_CHECK, "%s needs another interpreter: %s", p->words.v[1], why.text);
 }
 
+/* The members have the interpreter of each earlier module. */
+static int propose_make_rollback(struct proposing *p)
+{
+    struct upgrade_target *t = &p->target;
+    const struct mk_ids past = p->history.modules;
+    const int status = upgrade_target_module(t, &p->older, &past.v[past.n - 1], propose_step_ms(p));
+
+    return status != 0 ? status
+                       : upgrade_target_rollback(t, &p->newer, past, p->older, p->words.v[1],
+                                                 propose_step_ms(p));
+}
+
+static const char *propose_rollback_advice(struct proposing *p)
+{
+    const struct mk_id *hash = &p->newer->id.hash;
+
+    if (!mk_id_among(hash, p->history.modules.v, p->history.modules.n))
+        return "";
+    return mk_arena_printf(&p->target.arena, ", or return to its rules with `%s --rollback %.16s`",
+                           target_fill("coalition upgrade @", p->words.v[0]), MK_HEX(hash));
+}
+
 static int propose_check(struct proposing *p)
 {
     struct upgrade_target *t = &p->target;
@@ -86,13 +108,15 @@ static int propose_check(struct proposing *p)
 
     if (status != 0)
         return status;
+    if (p->rollback)
+        return propose_make_rollback(p);
     if (mk_id_eq(&past->v[past->n - 1], &p->newer->id.hash))
         return complain(STATUS_CHECK, "%s is already in force in %s; there is nothing to upgrade",
                         p->words.v[1], t->name);
     status = upgrade_target_module(t, &p->older, &past->v[past->n - 1], propose_step_ms(p));
-    if (status == 0 && upgrade_check_fit(p->older, p->newer, &why) != 0)
-        status =
-            complain(STATUS_CHECK, "%s cannot upgrade %s: %s", p->words.v[1], t->name, why.text);
+    if (status == 0 && upgrade_check_fit(p->older, p->newer, *past, &why) != 0)
+        status = complain(STATUS_CHECK, "%s cannot upgrade %s: %s%s", p->words.v[1], t->name,
+                          why.text, propose_rollback_advice(p));
     return status != 0 ? status : propose_find_interpreter(p);
 }
 
@@ -196,10 +220,13 @@ static int propose_confirm(struct proposing *p)
     text.n--; /* the last line feed */
     propose_say(p, mk_buf_text(&text));
     mk_buf_done(&text);
-    return confirm(p->yes, "This proposes to upgrade %s%s. An upgrade cannot be undone.", t->name,
-                   t->n_owners > 1    ? ", and agrees for all its members"
-                   : t->n_owners == 1 ? ", and agrees for your node"
-                                      : "");
+    return confirm(
+        p->yes,
+        "This proposes to upgrade %s%s. What the new rules do to the data cannot be undone.",
+        t->name,
+        t->n_owners > 1    ? ", and agrees for all its members"
+        : t->n_owners == 1 ? ", and agrees for your node"
+                           : "");
 }
 
 /* The files come after the proposal, since a node deletes those that no proposal names. */
@@ -365,7 +392,8 @@ static int propose_report(struct proposing *p)
         propose_print_json(p, p->view.ended);
     if (p->view.ended)
         propose_say(p, mk_arena_printf(a, "%s: %s.", p->target.name, note));
-    propose_advise(p, p->view.ended);
+    if (!p->rollback)
+        propose_advise(p, p->view.ended);
     return 0;
 }
 
@@ -398,20 +426,25 @@ static void propose_parse(struct proposing *p, int argc, char **argv)
         {"key", 'k', "FILE", "Propose as the operator, with this key", .text = &p->reach.key},
         OPTIONS_CREDENTIALS(&p->reach),
         {"wait", 'w', NULL, "Also wait for the other owners to agree", .given = &p->wait},
+        {"rollback", 0, NULL, "Return to the rules of the previous module, or of the one with HASH",
+         .given = &p->rollback},
         {"cancel", 0, NULL, "Cancel your open proposal", .given = &p->cancel},
         OPTION_YES(&p->yes),
         {"timeout", 't', "S", "How long to wait for the result (default: 2m)",
          .ms = &p->reach.timeout_ms},
         {0},
     };
-    const struct syntax syntax = {.usage = "NODE MODULE\nFILE MODULE --key FILE\nNODE --cancel",
-                                  .options = options,
-                                  .json = JSON_ONE,
-                                  .least = 1,
-                                  .most = 2};
+    const struct syntax syntax = {
+        .usage = "NODE MODULE\nFILE MODULE --key FILE\nNODE --rollback [HASH]\nNODE --cancel",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 2};
 
     parse_command(&p->words, &syntax, argc, argv);
-    if (p->words.n < 2 && !p->cancel)
+    if (p->cancel && p->rollback)
+        wrong_usage("give either --rollback or --cancel");
+    if (p->words.n < 2 && !p->cancel && !p->rollback)
         wrong_usage("MODULE is missing: the file that `coalition build` has made");
 }
 
@@ -421,7 +454,7 @@ int cmd_upgrade(int argc, char **argv)
     int status;
 
     propose_parse(&p, argc, argv);
-    status = p.words.n > 1 ? propose_read_module(&p) : 0;
+    status = p.words.n > 1 && !p.rollback ? propose_read_module(&p) : 0;
     if (status == 0)
         status = upgrade_target_open(&p.target, p.words.v[0], &p.reach, p.component,
                                      p.newer != NULL ? p.newer->manifest.definition.type.p : NULL);

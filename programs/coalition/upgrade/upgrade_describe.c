@@ -53,7 +53,7 @@ static int kind_load(const struct proposal_site *s, struct kind_modules *io,
                         "it replaces the module %.16s, which your node has not seen in force",
                         MK_HEX(&t.replaces));
     rv = kind_await(s, &io->older, v, &t.replaces, reterr);
-    return rv != 0 ? rv : upgrade_check_fit(io->older, io->newer, reterr);
+    return rv != 0 ? rv : upgrade_check_fit(io->older, io->newer, h.modules, reterr);
 }
 
 static int kind_describe(const struct proposal_site *s, struct mk_buf *out,

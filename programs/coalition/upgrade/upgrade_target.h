@@ -39,6 +39,11 @@ int upgrade_target_history(struct upgrade_target *t, struct upgrade_history *ret
 /** A module of the history, from the node's directory or from the members. The result is given. */
 int upgrade_target_module(struct upgrade_target *t, struct wasm_module **ret,
                           const struct mk_id *hash, uint32_t timeout_ms);
+/** Makes the module that returns from `present` to the one of the history whose hash begins with
+ * these digits; NULL: to the one before. The result is given. */
+int upgrade_target_rollback(struct upgrade_target *t, struct wasm_module **ret,
+                            struct mk_ids history, const struct wasm_module *present,
+                            const char *digits, uint32_t timeout_ms);
 /** One of the command's keys; NULL: it does not have that one. */
 const struct mk_key *upgrade_target_key(const struct upgrade_target *t, const struct mk_peer *peer);
 /** A host's name, or the start of its key; lent from t. */

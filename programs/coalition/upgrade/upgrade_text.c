@@ -3,6 +3,8 @@
 #include "code_summary.h"
 #include "upgrade/upgrade.h"
 
+#include "wasm/rollback.h"
+
 #include <internal/growth.h>
 #include <mosaik/text.h>
 
@@ -83,6 +85,15 @@ bool upgrade_adds_layouts(const struct wasm_module *older, const struct wasm_mod
     return adds;
 }
 
+static void difference_put_origin(struct mk_buf *out, const struct wasm_module *m)
+{
+    const struct wasm_origin o = wasm_origin_of(m);
+
+    if (wasm_is_rollback(m))
+        mk_buf_printf(out, "rollback: to the rules of %s, revision %u; the data stays as it is\n",
+                      MK_HEX(&o.hash), o.revision);
+}
+
 void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
                             const struct wasm_module *newer)
 {
@@ -92,6 +103,7 @@ void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
                   was->definition.revision);
     mk_buf_printf(out, "new:      %s, revision %u\n", MK_HEX(&newer->id.hash),
                   is->definition.revision);
+    difference_put_origin(out, newer);
     difference_put_limit(out, "fuel:", was->limits.fuel, is->limits.fuel, "for each rule");
     difference_put_limit(out, "memory:", was->limits.memory_mib, is->limits.memory_mib, "MiB");
     difference_put_limit(out, "state:", was->limits.state_mib, is->limits.state_mib, "MiB");
