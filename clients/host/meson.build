@@ -4,9 +4,9 @@ host_src = files('access_kind.c', 'additions.c', 'components.c', 'emit.c', 'gene
   'releases.c', 'rotation_kind.c', 'running.c')
 host_src += files('handshakes.c')
 host_src += files('code/code_allowed.c', 'code/code_fetch.c', 'code/code_files.c', 'code/code_service.c',
-  'code/hosted_code.c', 'code/node_code.c')
+  'code/hosted_code.c', 'code/node_code.c', 'code/withdrawn.c')
 host_src += files('upgrade/upgrade_chain.c', 'upgrade/upgrade_files.c', 'upgrade/upgrade_history.c',
-  'upgrade/upgrade_kind.c', 'upgrade/upgrade_member.c', 'upgrade/upgrade_offers.c')
+  'upgrade/upgrade_kind.c', 'upgrade/upgrade_member.c', 'upgrade/upgrade_offers.c', 'upgrade/upgrade_suspend.c')
 if get_option('units')
   names = []
   foreach file : host_src

@@ -76,6 +76,8 @@ static int running_add_component(void *arg, struct mk_component_options *o, stru
         mk_hosted_set_budget(r->node, &o->deployment, coa_budget_of(r->budgets, o->label));
     if (rv != 0)
         unstarted = o->driver;
+    else
+        upgrade_members_added(r->upgrades, r->node, &o->deployment);
     return rv;
 }
 

@@ -17,6 +17,7 @@ enum mk_code_state {
     MK_CODE_FAILED,
     MK_CODE_MISSED,      /* its member has stopped at an upgrade that the owner has not accepted */
     MK_CODE_CATCHING_UP, /* the owner has accepted that, and the member will open again */
+    MK_CODE_WITHDRAWN,   /* its member has stopped, since the owner has withdrawn consent */
 };
 
 /* --- the program's side ----------------------------------------------------------------------- */

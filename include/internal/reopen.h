@@ -26,6 +26,12 @@ bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
  * if it never could, as in a committee of two, or if the member takes no part now. */
 bool mk_node_can_spare(struct mk_node *n, const struct mk_id *deployment);
 
+/** If that member leads, it hands over. This runs the loop for two seconds at most. */
+void mk_node_step_down(struct mk_node *n, const struct mk_id *deployment);
+/** Stops that member until it is opened again. It runs no more rules, but its node still takes part
+ * in the committee's proposals. why is copied, and must have MK_PHRASE_LACKS_CODE. */
+void mk_node_stop_member(struct mk_node *n, const struct mk_id *deployment, const char *why);
+
 /** Closes the member or read replica of that deployment, so that mk_node_add() opens it again from
  * the disk, as after a restart. A leader first hands over. It runs the loop for a few seconds at
  * most, so it must not be called from the loop. Commands of mk_hosted_submit() are dropped without

@@ -59,7 +59,7 @@ coalition_src += files('operate/rotate_code.c', 'operate/draft_folder.c', 'opera
 coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_describe.c',
   'upgrade/upgrade_missed.c',
   'upgrade/upgrade_rollback.c',
-  'upgrade/upgrade_target.c', 'upgrade/upgrade_text.c')
+  'upgrade/upgrade_target.c', 'upgrade/upgrade_text.c', 'upgrade/upgrade_withdraw.c')
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
 coalition_src += files('code/code_running.c', 'operate/cmd_failures.c', 'up/rule_output.c')
 coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c', 'operate/status_upgrade.c')

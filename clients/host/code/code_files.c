@@ -1,6 +1,7 @@
 /* code_files.c - finds WebAssembly modules on the disk by their hashes, and keeps copies (code.h).
  */
 #include "host/code/parts.h"
+#include "host/code/withdrawn.h"
 
 #include <internal/stored_files.h>
 #include <mosaik/text.h>
@@ -29,7 +30,8 @@ bool code_is_kept_name(const char *name)
     const char *end = name + strspn(name, "0123456789abcdef-");
 
     return end - name >= MK_ID_HEX - 1 &&
-           (strcmp(end, CODE_EXTENSION) == 0 || strcmp(end, CODE_RECORD_EXTENSION) == 0);
+           (strcmp(end, CODE_EXTENSION) == 0 || strcmp(end, CODE_RECORD_EXTENSION) == 0 ||
+            strcmp(end, CODE_WITHDRAWN_EXTENSION) == 0);
 }
 
 const char *code_path(struct mk_arena *a, const char *beside, const struct mk_id *hash)

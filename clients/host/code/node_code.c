@@ -1,6 +1,7 @@
 /* node_code.c - see node_code.h. */
 #include "host/code/node_code.h"
 #include "host/code/hosted_code.h"
+#include "host/code/withdrawn.h"
 
 #include "organism/code.h"
 #include "wasm/engine_version.h"
@@ -281,6 +282,8 @@ static void gate_report_stop(const struct gate *g, struct mk_code_report *io,
 
     code_allowed(g->code.io, &allowed, g->code.config, &g->code.subject, a, NULL);
     io->state = mk_id_among(lacked, allowed.v, allowed.n) ? MK_CODE_CATCHING_UP : MK_CODE_MISSED;
+    if (code_is_withdrawn(g->code.io, g->code.config, lacked))
+        io->state = MK_CODE_WITHDRAWN;
     io->module = *lacked;
 }
 

@@ -1,4 +1,4 @@
-/* member_parts.h - what upgrade_member.c, upgrade_offers.c and upgrade_chain.c share.
+/* member_parts.h - what the files behind upgrade_member.h share.
  *
  * Nothing here is stored. Each round compares the open proposals, the code map and the allowed
  * chain, and takes the next step, so a restart needs no recovery. */
@@ -54,6 +54,10 @@ struct upgrade_member {
     struct mk_id incomplete; /* a module of the history that must be fetched again */
     unsigned fetches;        /* so that the modules take turns */
 
+    /* upgrade_suspend.c */
+    size_t n_begun; /* modules of `running`; unlike the history, a replay does not lower it */
+    bool suspended;
+
     /* upgrade_chain.c */
     struct mk_buf prepared; /* struct wasm_module *, held until the member is open again */
     struct wasm_module *preparing;
@@ -99,5 +103,17 @@ void upgrade_chain_work(struct upgrade_round *r);
 void upgrade_chain_follow_record(struct upgrade_round *r);
 /** Forgets what was under way, since the member has closed. */
 void upgrade_chain_reset(struct upgrade_member *m);
+
+/* --- upgrade_suspend.c ------------------------------------------------------------------------ */
+
+/** The module that m would have to run without its owner's consent, lent from m; NULL: none.
+ * `all` is the node's list. */
+const struct mk_id *upgrade_withdrawn_module(const struct upgrade_node *node,
+                                             const struct upgrade_member *all,
+                                             struct upgrade_member *m);
+/** Stops the member for that module. It does not run the loop. */
+void upgrade_suspend(struct mk_node *n, struct upgrade_member *m, const struct mk_id *module);
+/** Stops the member, or opens it again, as its owner wants now. It may run the loop. */
+void upgrade_suspend_work(struct upgrade_round *r, const struct upgrade_member *all);
 
 #endif

@@ -3,7 +3,7 @@
  *
  *   upgrade_kind.c    the proposal
  *   upgrade_member.c  in the node: makes each member run what its owner has agreed to, with
- *                     upgrade_offers.c and upgrade_chain.c
+ *                     upgrade_offers.c, upgrade_chain.c and upgrade_suspend.c
  *   upgrade_history.c the node's note of which modules have been in force
  *   upgrade_files.c   proposed modules on the disk */
 #ifndef HOST_UPGRADE_UPGRADE_H

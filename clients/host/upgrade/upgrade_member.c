@@ -124,7 +124,18 @@ void upgrade_members_note(struct upgrade_members *u, const struct mk_component_o
     for (m->n_addresses = 0; m->n_addresses < o->n_addresses; m->n_addresses++)
         addresses[m->n_addresses] = mk_arena_str(&m->arena, o->addresses[m->n_addresses]);
     m->prove_ns = 0;
+    m->suspended = false;
     u->swept = false;
+}
+
+void upgrade_members_added(struct upgrade_members *u, struct mk_node *n,
+                           const struct mk_id *deployment)
+{
+    struct upgrade_member *m = member_find(u, deployment);
+    const struct mk_id *module = m != NULL ? upgrade_withdrawn_module(&u->node, u->all, m) : NULL;
+
+    if (module != NULL)
+        upgrade_suspend(n, m, module);
 }
 
 const char *upgrade_members_label(const struct upgrade_members *u, const struct mk_id *deployment)
@@ -239,7 +250,7 @@ static void member_prove(struct upgrade_round *r, const struct mk_reference *ref
         return;
     if (member_fetch_map(r, &map, *reference) == 0 && map.n_periods >= mk_max(known->n, 1))
         member_take_history(r, &map);
-    explained = mk_id_among(&r->lacked, known->v, known->n);
+    explained = m->suspended || mk_id_among(&r->lacked, known->v, known->n);
     m->prove_ns =
         mk_now(r->site->loop) + (explained ? MEMBER_PROVE_LATER_NS : MEMBER_PROVE_SOON_NS);
 }
@@ -325,6 +336,7 @@ static bool member_work(struct upgrade_members *u, struct upgrade_member *m,
         upgrade_chain_work(&r);
     else if (m->history.modules.n == 0 && !mk_hosted_state(s->node, &hosted, &m->deployment))
         upgrade_chain_follow_record(&r);
+    upgrade_suspend_work(&r, u->all);
     mk_arena_done(&r.arena);
     return r.busy;
 }

@@ -23,6 +23,10 @@ void upgrade_members_free(struct upgrade_members *u);
 /** Call it for each component that is about to be added, also again. It ignores all but members
  * that run a module. */
 void upgrade_members_note(struct upgrade_members *u, const struct mk_component_options *o);
+/** Call it once that component is added, before the loop runs. It stops a member whose owner has
+ * withdrawn consent. */
+void upgrade_members_added(struct upgrade_members *u, struct mk_node *n,
+                           const struct mk_id *deployment);
 /** Lent. NULL: the node has no member of that deployment that runs a module. */
 const char *upgrade_members_label(const struct upgrade_members *u, const struct mk_id *deployment);
 

@@ -37,7 +37,7 @@ struct agreeing {
     struct host_owner owner;
     struct mk_proposal_view *v; /* those that the command is about */
     size_t n;
-    struct upgrade_missed missed;
+    struct upgrade_missed missed, withdrawn;
     struct host_additions additions; /* of the proposal that was described last */
     struct budget_words budgets;
     bool restarts;
@@ -164,8 +164,9 @@ static void agree_print_json(struct agreeing *a)
 
     for (size_t i = 0; i < a->n; i++)
         json_array_append_new(all, agree_json_of(a, &a->v[i]));
-    print_json(json_pack("{s:o, s:O*}", "proposals", all, "missed",
-                         a->missed.n > 0 ? a->missed.json : NULL));
+    print_json(json_pack("{s:o, s:O*, s:O*}", "proposals", all, "missed",
+                         a->missed.n > 0 ? a->missed.json : NULL, "modules",
+                         a->withdrawn.n > 0 ? a->withdrawn.json : NULL));
 }
 
 static void agree_say(const struct agreeing *a, const char *text)
@@ -432,11 +433,25 @@ static int agree_to_waiting_code(struct agreeing *a, bool *ret_done)
                                    !a->list && !a->refuse && (a->is_whole || !a->yes));
 }
 
+static struct upgrade_missed_options agree_options(const struct agreeing *a)
+{
+    return (struct upgrade_missed_options){a->digits, a->is_whole, a->yes,
+                                           a->refuse, a->list,     a->words.json};
+}
+
+static int agree_on_running_code(struct agreeing *a, bool *ret_done)
+{
+    const struct upgrade_missed_options o = agree_options(a);
+    const int status = upgrade_withdraw(&a->withdrawn, &a->owner, &o, a->timeout_ms);
+
+    *ret_done = a->withdrawn.decided;
+    return status;
+}
+
 /* They come first, since the member has stopped. *ret_done: the command was about them. */
 static int agree_to_missed(struct agreeing *a, bool *ret_done)
 {
-    const struct upgrade_missed_options o = {a->digits, a->is_whole, a->yes,
-                                             a->refuse, a->list,     a->words.json};
+    const struct upgrade_missed_options o = agree_options(a);
     const int status = upgrade_missed_agree(&a->missed, &a->owner.site, a->owner.dir, &o);
 
     *ret_done = a->missed.decided || (a->missed.n > 0 && a->digits != NULL);
@@ -453,8 +468,10 @@ static void agree_parse(struct agreeing *a, int argc, char **argv)
          "Do not ask, if exactly one undecided proposal is by a member or operator, or has another "
          "owner's consent",
          .given = &a->yes},
-        {"refuse", 0, NULL, "Refuse it, or withdraw your consent", .given = &a->refuse},
         BUDGET_OPTION(&a->budgets, "First limit"),
+        {"refuse", 0, NULL,
+         "Refuse it, or withdraw your consent; with the hash of a running module, stop that",
+         .given = &a->refuse},
         {"list", 'l', NULL, "Only show the proposals", .given = &a->list},
         {"timeout", 't', "S", "How long to wait for the result (default: 30s)",
          .ms = &a->timeout_ms},
@@ -491,6 +508,8 @@ int cmd_host_agree(int argc, char **argv)
     if (status == 0 && a.budgets.n > 0) /* before the code can run */
         status = budgets_change(a.owner.site.config, &a.budgets);
     if (status == 0)
+        status = agree_on_running_code(&a, &done);
+    if (status == 0 && !done)
         status = agree_to_waiting_code(&a, &done);
     if (status == 0 && !done)
         status = agree_to_missed(&a, &done);
@@ -506,6 +525,7 @@ int cmd_host_agree(int argc, char **argv)
         status = host_restart(target_directory(a.owner.site.config));
     mk_buf_done(&a.additions.deployments);
     json_decref(a.missed.json);
+    json_decref(a.withdrawn.json);
     host_owner_close(&a.owner);
     mk_arena_done(&a.arena);
     return status;

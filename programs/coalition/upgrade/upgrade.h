@@ -4,6 +4,8 @@
  *   upgrade_target.c    which organism the command means, and in whose name it acts
  *   upgrade_describe.c  what `host agree` shows of a proposal
  *   upgrade_missed.c    in `host agree`: consent to modules that came into force without this host
+ *   upgrade_withdraw.c  in `host agree`: withdraws consent from a module, and gives it again
+ *   upgrade_rollback.c  the module that returns to earlier rules
  *   upgrade_text.c      how two modules differ */
 #ifndef PROGRAMS_UPGRADE_UPGRADE_H
 #define PROGRAMS_UPGRADE_UPGRADE_H
@@ -37,5 +39,15 @@ struct upgrade_missed {
  * status, after a complaint. */
 int upgrade_missed_agree(struct upgrade_missed *ret, const struct proposal_site *s, const char *dir,
                          const struct upgrade_missed_options *o);
+
+/* --- withdrawing consent (upgrade_withdraw.c) ------------------------------------------------- */
+
+struct host_owner;
+/** If HASH names a module that the node runs, withdraws consent from it or gives that again.
+ * Without HASH it shows the withdrawals. A status, after a complaint. */
+int upgrade_withdraw(struct upgrade_missed *ret, struct host_owner *owner,
+                     const struct upgrade_missed_options *o, uint32_t timeout_ms);
+/** Appends what agreeing to replace that module means, if consent to it is withdrawn. */
+void upgrade_put_withdrawal(struct mk_buf *out, const char *config, const struct mk_id *module);
 
 #endif

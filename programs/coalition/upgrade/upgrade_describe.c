@@ -73,6 +73,7 @@ static int kind_describe(const struct proposal_site *s, struct mk_buf *out,
         if (c != NULL)
             budgets_explain(out, s->config, NULL, c->name);
         upgrade_put_caution(out);
+        upgrade_put_withdrawal(out, s->config, &m.older->id.hash);
         mk_buf_printf(out, "To try it on a copy of your data:\n  %s %s\n",
                       target_fill("coalition check upgrade @", target_directory(s->config)),
                       target_fill("--program @", code_path(&a, s->config, &m.newer->id.hash)));

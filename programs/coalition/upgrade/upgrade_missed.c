@@ -67,6 +67,7 @@ static void missed_describe(struct missed *io, const char *config, struct mk_are
     }
     wasm_module_release(older);
     upgrade_put_caution(&text);
+    upgrade_put_withdrawal(&text, config, &io->history.v[io->allowed - 1]);
     io->text = io->status == 0 ? mk_display_text(a, mk_buf_str(&text)) : MK_STR("");
     mk_buf_done(&text);
 }

@@ -34,6 +34,12 @@ static const struct {
     [MK_CODE_CATCHING_UP] = {"catching up",
                              {"has stopped its member until the accepted upgrade is ready to run",
                               "wait; if this lasts, the node's log says why", .has_member = true}},
+    [MK_CODE_WITHDRAWN] =
+        {"withdrawn",
+         {"has stopped its member, because its owner has withdrawn consent from the code",
+          "its owner can agree again with `coalition host agree NODE`, or a quorum can replace the "
+          "module with `coalition upgrade`",
+          .lasts = true, .has_member = true}},
 };
 
 void mk_node_set_code_reporter(struct mk_node *n, struct mk_code_reporter *r)

@@ -2,6 +2,7 @@
 #include <internal/code_hooks.h>
 #include <internal/reopen.h>
 
+#include "group/core/core.h"
 #include "group/transport/replica.h"
 #include "group/core/restraints.h"
 #include "group/parts/parts.h"
@@ -127,10 +128,25 @@ static int reopen_flush(struct mk_node *n, struct mk_fault *reterr)
     return 0;
 }
 
+void mk_node_step_down(struct mk_node *n, const struct mk_id *deployment)
+{
+    struct mk_host *h = mk_node_host_of(n, deployment);
+
+    if (h != NULL && mk_host_leads(h) && mk_group_transfer(h->group, NULL) == 0)
+        mk_loop_run_until(h->of->env, reopen_has_handed_over, h, REOPEN_HANDOVER_MS);
+}
+
+void mk_node_stop_member(struct mk_node *n, const struct mk_id *deployment, const char *why)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+
+    if (h != NULL)
+        mk_life_stop(h->group, why);
+}
+
 static void reopen_close(struct mk_host *h)
 {
-    if (mk_host_leads(h) && mk_group_transfer(h->group, NULL) == 0)
-        mk_loop_run_until(h->of->env, reopen_has_handed_over, h, REOPEN_HANDOVER_MS);
+    mk_node_step_down(h->of, &h->deployment);
     mk_group_store_commit(h->group);
     mk_host_close(h);
 }

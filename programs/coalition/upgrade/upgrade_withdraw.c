@@ -1,0 +1,309 @@
+/* upgrade_withdraw.c - see upgrade.h. The decision is a file in the node's directory, so it also
+ * works while the node is down or does not answer. */
+#include "host/code/hosted_code.h"
+#include "host/code/withdrawn.h"
+#include "node/host_owner.h"
+#include "prompt.h"
+#include "target.h"
+#include "upgrade/upgrade.h"
+
+#include <internal/code_status.h>
+#include <internal/os.h>
+#include <mosaik/text.h>
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+/** A member of the node, with a module that it runs or has stopped at. */
+struct withdraw_member {
+    const struct present_component *component;
+    struct mk_id module;
+    bool is_known; /* the node has reported the next two */
+    size_t others; /* members that it is linked to */
+    size_t quorum;
+};
+
+struct withdrawing {
+    struct host_owner *owner;
+    const struct upgrade_missed_options *o;
+    struct withdraw_member *v;
+    size_t n;
+    struct withdraw_member later; /* has replaced the module that HASH names */
+    FILE *out;
+    struct mk_arena arena;
+};
+
+void upgrade_put_withdrawal(struct mk_buf *out, const char *config, const struct mk_id *module)
+{
+    if (code_is_withdrawn(program_io(), config, module))
+        mk_buf_put_str(
+            out,
+            "You have withdrawn consent from the old module. If you and a quorum agree, your node\n"
+            "runs it again, up to the entry at which the new one begins.\n");
+}
+
+static bool withdraw_is_stored(const struct withdrawing *w, const struct mk_id *module)
+{
+    return code_is_withdrawn(program_io(), w->owner->site.config, module);
+}
+
+/* --- which members ---------------------------------------------------------------------------- */
+
+static bool withdraw_is_meant(const struct withdrawing *w, const struct mk_id *module)
+{
+    const char *digits = w->o->digits;
+
+    if (digits == NULL)
+        return withdraw_is_stored(w, module);
+    return strncasecmp(MK_HEX(module), digits, strlen(digits)) == 0 &&
+           (w->o->refuse || withdraw_is_stored(w, module));
+}
+
+/* Without a history, as after a restore, any allowed module may be the one in force. */
+static void withdraw_find(struct withdrawing *w, const struct present_component *c)
+{
+    const char *config = w->owner->site.config;
+    struct hosted_code code;
+    struct mk_ids chain;
+    size_t begun;
+
+    if (c->replica || c->kind != NULL ||
+        !hosted_code_read(program_io(), &code, config, c->file, &w->arena) ||
+        hosted_code_chain(&chain, &code, c->release != NULL, &w->arena, NULL) != 0)
+        return;
+    begun = upgrade_common(
+        upgrade_history_read(program_io(), config, &c->deployment, &w->arena).modules, chain);
+    for (size_t i = 0; i < chain.n; i++) {
+        if (!withdraw_is_meant(w, &chain.v[i]))
+            continue;
+        if (i + 1 < begun) {
+            w->later = (struct withdraw_member){c, chain.v[begun - 1]};
+        } else if (i + 1 == begun || begun == 0 || withdraw_is_stored(w, &chain.v[i])) {
+            w->v[w->n++] = (struct withdraw_member){c, chain.v[i]};
+            return;
+        }
+    }
+}
+
+/* --- what the node says ----------------------------------------------------------------------- */
+
+/* Given; NULL: it does not answer. */
+static json_t *withdraw_ask_status(const struct withdrawing *w)
+{
+    const struct mk_proposals_client *c = &w->owner->client;
+    struct mk_buf text = {0};
+    json_t *status = mk_node_ask_status(c->network, c->address, c->timeout_ms, &text, NULL) == 0
+                         ? json_loadb((const char *)text.p, text.n, 0, NULL)
+                         : NULL;
+
+    mk_buf_done(&text);
+    return status;
+}
+
+static bool withdraw_runs(const json_t *status, const struct withdraw_member *m)
+{
+    const json_t *entry = mk_code_entry_of(status, MK_HEX(&m->component->deployment));
+
+    return entry != NULL && mk_code_problem_of(entry) == NULL;
+}
+
+static size_t withdraw_count_others(const json_t *component, const struct mk_peer *self)
+{
+    const json_t *members = json_object_get(component, "members");
+    const json_t *roster = json_object_get(component, "roster");
+    size_t n = 0;
+
+    for (size_t i = 0; i < json_array_size(members); i++) {
+        const json_t *m = json_array_get(members, i);
+
+        if (!json_is_true(json_object_get(m, "linked")) ||
+            strcmp(text_at(m, "peer"), MK_HEX(self)) == 0)
+            continue;
+        for (size_t k = 0; k < json_array_size(roster); k++)
+            n += json_equal(json_array_get(roster, k), json_object_get(m, "peer")) != 0;
+    }
+    return n;
+}
+
+static void withdraw_count(struct withdraw_member *io, const json_t *status,
+                           const struct mk_peer *self)
+{
+    const json_t *all = json_object_get(status, "components");
+
+    for (size_t i = 0; withdraw_runs(status, io) && i < json_array_size(all); i++) {
+        const json_t *c = json_array_get(all, i);
+        const json_t *quorum = json_object_get(json_object_get(c, "trust"), "quorum");
+
+        if (strcmp(text_at(c, "deployment"), MK_HEX(&io->component->deployment)) != 0)
+            continue;
+        io->is_known = true;
+        io->others = withdraw_count_others(c, self);
+        io->quorum = mk_max((size_t)json_integer_value(quorum),
+                            json_array_size(json_object_get(c, "roster")) / 2 + 1);
+    }
+}
+
+/* The open proposal to replace the module that the owner has agreed to; NULL: there is none. */
+static const struct mk_proposal_view *withdraw_replacement(struct withdrawing *w)
+{
+    struct mk_proposal_views all = {0};
+    struct upgrade_terms t;
+    struct mk_fault unused;
+
+    if (mk_proposals_list(&w->owner->client, &all, &w->arena, &unused) != 0)
+        return NULL;
+    for (size_t i = 0; i < all.n; i++) {
+        const struct mk_proposal_record *r = &all.v[i].record;
+
+        if (!all.v[i].ended && upgrade_terms_read(&t, &r->header, &unused) == 0 &&
+            mk_id_eq(&t.replaces, &w->v->module) && mk_proposal_agreed_by(r, w->owner->site.self))
+            return &all.v[i];
+    }
+    return NULL;
+}
+
+static int withdraw_await(struct withdrawing *w, uint32_t timeout_ms)
+{
+    const uint64_t deadline = deadline_in(timeout_ms);
+    const struct mk_proposal_view *next = withdraw_replacement(w);
+
+    if (next != NULL)
+        (void)fprintf(w->out,
+                      "You have agreed to replace this module. With a quorum for that, your node "
+                      "runs it until\n"
+                      "the new one begins. To prevent that too:\n  %s %s --refuse\n",
+                      target_fill("coalition host agree @", w->owner->dir), MK_HEX(&next->hash));
+    if (next != NULL && next->missing == 0)
+        return 0;
+    do {
+        json_t *status = withdraw_ask_status(w);
+        bool runs = status == NULL;
+
+        for (size_t i = 0; i < w->n; i++)
+            runs |= withdraw_runs(status, &w->v[i]);
+        json_decref(status);
+        if (!runs) {
+            (void)fputs("Your node has stopped the module. Its other components continue.\n",
+                        w->out);
+            return 0;
+        }
+        host_owner_pause(w->owner);
+    } while (left_until(deadline) > 1);
+    return complain(STATUS_TIMEOUT, "the withdrawal is stored, but your node has not stopped the "
+                                    "module yet; restart it with this release");
+}
+
+/* --- deciding --------------------------------------------------------------------------------- */
+
+static void withdraw_print_cost(const struct withdrawing *w, const struct withdraw_member *m)
+{
+    (void)fprintf(w->out, "%s runs the module %s\n", m->component->name, MK_HEX(&m->module));
+    if (!m->is_known)
+        (void)fputs(
+            "  Your member is not running, so it cannot tell whether the others have a quorum.\n",
+            w->out);
+    else if (m->others >= m->quorum)
+        (void)fprintf(
+            w->out,
+            "  It continues without your node: %zu other members are up, and its quorum is %zu.\n",
+            m->others, m->quorum);
+    else
+        (void)fprintf(w->out,
+                      "  WARNING: it LOSES ITS QUORUM without your node, and stops for everybody.\n"
+                      "  Members left: %zu; needed: %zu. The owners can still replace the module "
+                      "with `coalition upgrade`.\n",
+                      m->others, m->quorum);
+}
+
+static void withdraw_print_state(const struct withdrawing *w, const struct withdraw_member *m)
+{
+    (void)fprintf(w->out,
+                  "You have withdrawn consent from the module of %s. To run it again:\n  %s %s\n",
+                  m->component->name, target_fill("coalition host agree @", w->owner->dir),
+                  MK_HEX(&m->module));
+}
+
+static int withdraw_store(const struct withdrawing *w)
+{
+    const struct upgrade_missed_options *o = w->o;
+    struct mk_fault why = {{0}};
+
+    for (size_t i = 1; i < w->n; i++) {
+        if (!mk_id_eq(&w->v[i].module, &w->v->module))
+            return complain(STATUS_USAGE, "several modules begin with %s; give the whole hash",
+                            o->digits);
+    }
+    flush_output();
+    if (!o->is_whole && !o->yes && (o->json || !mk_os_is_interactive()))
+        return complain(STATUS_USAGE, "nothing was stored: give the whole hash, or add --yes");
+    if (!o->is_whole && !o->yes &&
+        !coa_prompt_ask(stdin, o->refuse ? "Stop it on your node?" : "Run it again?"))
+        return complain(STATUS_CHECK, "nothing was stored");
+    return complain_of(
+        code_set_withdrawn(program_io(), w->owner->site.config, &w->v->module, o->refuse, &why),
+        &why);
+}
+
+static int withdraw_refuse(struct withdrawing *w, uint32_t timeout_ms)
+{
+    json_t *node = withdraw_ask_status(w);
+    const bool answers = node != NULL;
+    int status;
+
+    for (size_t i = 0; i < w->n; i++) {
+        withdraw_count(&w->v[i], node, w->owner->site.self);
+        withdraw_print_cost(w, &w->v[i]);
+    }
+    json_decref(node);
+    status = withdraw_store(w);
+    if (status != 0)
+        return status;
+    withdraw_print_state(w, w->v);
+    if (answers)
+        return withdraw_await(w, timeout_ms);
+    (void)fputs("Your node does not answer. It will not run the module when it starts.\n", w->out);
+    return 0;
+}
+
+static int withdraw_agree_again(const struct withdrawing *w)
+{
+    const int status = withdraw_store(w);
+
+    for (size_t i = 0; status == 0 && i < w->n; i++)
+        (void)fprintf(w->out, "You agree again, and %s catches up.\n", w->v[i].component->name);
+    return status;
+}
+
+static json_t *withdraw_json(const struct withdrawing *w, const struct withdraw_member *m)
+{
+    return json_pack("{s:o, s:s, s:b, s:o?}", "hash", json_id(&m->module), "component",
+                     m->component->name, "withdrawn", withdraw_is_stored(w, &m->module),
+                     "loses_quorum", m->is_known ? json_boolean(m->others < m->quorum) : NULL);
+}
+
+int upgrade_withdraw(struct upgrade_missed *ret, struct host_owner *owner,
+                     const struct upgrade_missed_options *o, uint32_t timeout_ms)
+{
+    const struct present *p = proposal_site_present(&owner->site);
+    const bool decides = o->digits != NULL && !o->list;
+    struct withdrawing w = {owner, o, .out = o->json ? stderr : stdout};
+    int status = 0;
+
+    w.v = mk_arena_take(&w.arena, (p->n + 1) * sizeof *w.v);
+    for (size_t i = 0; i < p->n; i++)
+        withdraw_find(&w, &p->v[i]);
+    *ret = (struct upgrade_missed){w.n, w.n > 0 && o->digits != NULL, json_array()};
+    if (decides && w.n > 0)
+        status = o->refuse ? withdraw_refuse(&w, timeout_ms) : withdraw_agree_again(&w);
+    else if (decides && w.later.component != NULL)
+        status = complain(STATUS_CHECK, "that module is no longer in force; %s now runs %s",
+                          w.later.component->name, MK_HEX(&w.later.module));
+    for (size_t i = 0; i < w.n; i++) {
+        if (!decides && !o->json)
+            withdraw_print_state(&w, &w.v[i]);
+        json_array_append_new(ret->json, withdraw_json(&w, &w.v[i]));
+    }
+    mk_arena_done(&w.arena);
+    return status;
+}
