@@ -35,10 +35,20 @@ static bool carry_changes_module(const struct coa_organism_file *old,
            !mk_id_eq(&was.module.hash, &is.module.hash);
 }
 
+bool rotation_becomes_module(const struct coa_change *c)
+{
+    const struct coa_organism_file *was = c->before->component.organism;
+    const struct coa_organism_file *is = c->after->component.organism;
+
+    return was != NULL && is != NULL && !coa_code_of(NULL, was->config.content) &&
+           coa_code_of(NULL, is->config.content);
+}
+
 const struct coa_organism_file *rotation_new_code(const struct rotation_move *m,
                                                   const struct mk_peer *host)
 {
-    const struct coa_component *new = m->starts && !m->carries ? &m->change.after->component : NULL;
+    const bool keeps_code = m->carries && !rotation_becomes_module(&m->change);
+    const struct coa_component *new = m->starts && !keeps_code ? &m->change.after->component : NULL;
 
     return new != NULL &&new->organism != NULL &&
                    (m->joins || mk_roster_has(&new->reference.roster, host)) &&
@@ -95,6 +105,27 @@ static const char *carry_content_obstacle(struct rotation *r, const struct coa_c
                             : "its content changes, which needs both --propose and --keep-state";
 }
 
+/* The members compare the rest of the two definitions before the marker (state/adoption.h). */
+static const char *carry_module_obstacle(const struct rotation *r,
+                                         const struct coa_organism_file *native,
+                                         const struct coa_organism_file *module)
+{
+    struct coa_surfaces own = module->surfaces;
+    struct coa_code code = {0};
+
+    (void)coa_code_of(&code, module->config.content);
+    own.n = mk_sub_sat(own.n, 1); /* the code map */
+    if (!carry_same_surfaces(&native->surfaces, &own))
+        return "the module has other maps or streams than the native program; build it from the "
+               "same source";
+    if (!mk_bytes_eq(native->config.content, code.fields))
+        return "its content must stay the same while it becomes a module; compose it with the same "
+               "settings and sources";
+    return r->keeps_changed || r->o->state == ROTATION_STATE_KEEP
+               ? NULL
+               : "it becomes a WebAssembly module, which needs --keep-state";
+}
+
 const char *rotation_carry_obstacle(struct rotation *r, const struct coa_change *c)
 {
     const struct coa_organism_file *old = c->before->component.organism,
@@ -106,6 +137,8 @@ const char *rotation_carry_obstacle(struct rotation *r, const struct coa_change 
         return "both of its own files must be at hand (`config`)";
     if (carry_changes_module(old, new))
         return "its WebAssembly module changes; `coalition upgrade` does that and keeps the data";
+    if (rotation_becomes_module(c))
+        return carry_module_obstacle(r, old, new);
     if (!carry_same_surfaces(&old->surfaces, &new->surfaces))
         return CARRY_UNFIT;
     if (new->service != NULL && (new->service->signs != NULL || new->service->succeeds_itself))

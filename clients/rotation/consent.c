@@ -18,6 +18,8 @@ static bool consent_keeps_rules(const struct rotation *r, const struct rotation_
         return new->kind == COA_ATLAS || new->kind == COA_CHRONICLE ||
                mk_bytes_eq(coa_module_body(&r->before.file.config, new->kind)->content,
                            coa_module_body(&r->after.file.config, new->kind)->content);
+    if (rotation_becomes_module(&m->change))
+        return false;
     return m->carries || (old->organism != NULL &&
                           new->organism != NULL &&mk_bytes_eq(old->organism->config.content,
                                                               new->organism->config.content) &&

@@ -544,7 +544,9 @@ static int explain_code(struct explaining *x, const struct rotation_move *m)
     const struct coa_organism_file *new = rotation_new_code(m, x->owner->self);
     const struct coa_organism_file *kept = m->carries ? m->change.after->component.organism : NULL;
 
-    if (kept != NULL && coa_code_of(NULL, kept->config.content))
+    if (kept != NULL && rotation_becomes_module(&m->change))
+        mk_buf_put_str(x->out, "  a WebAssembly module REPLACES its native program\n");
+    else if (kept != NULL && coa_code_of(NULL, kept->config.content))
         mk_buf_put_str(x->out, "  it keeps the WebAssembly module that is in force\n");
     if (rotation_reverts_code(m))
         mk_buf_put_str(x->out, "  it " ROTATION_REVERTS_CODE "\n  " ROTATION_REVERTS_ADVICE "\n");

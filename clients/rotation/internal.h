@@ -194,6 +194,8 @@ int rotation_find_marker(struct rotation *r, struct mk_evidence_pointer *ret,
 
 /** Why the state of an organism that is deployed again cannot be kept; NULL: it can. Static. */
 const char *rotation_carry_obstacle(struct rotation *r, const struct coa_change *c);
+/** Does a native organism become a WebAssembly module? */
+bool rotation_becomes_module(const struct coa_change *c);
 /** The table [content] of an organism of that side; given. NULL: it has none. */
 struct json_t *rotation_content_of(struct rotation *r, const struct rotation_side *side,
                                    const struct coa_part *p);

@@ -24,6 +24,11 @@ struct mk_code_hooks {
     int (*load)(struct mk_machine *m, struct mk_bytes saved, bool take, struct mk_fault *reterr);
     /** Begins its next code without approvals. It is called only in a test or a trial. */
     void (*try_next)(struct mk_machine *m, struct mk_apply *a);
+    /** m takes over the state of `native`, whose surfaces have so many commits each. It calls
+     * `put` for each entry of its first code map. */
+    void (*adopt)(const struct mk_machine *m, const struct mk_machine *native,
+                  const uint64_t *commits,
+                  void (*put)(void *arg, struct mk_bytes key, struct mk_bytes value), void *arg);
 };
 
 /** Those of the innermost machine; NULL: its code is part of the program. */

@@ -24,6 +24,11 @@ uint64_t coa_code_boundary_commits(const struct coa_code_boundary *b, const char
     return 0;
 }
 
+bool coa_code_period_is_first(const struct coa_code_period *p, const char *surface)
+{
+    return p->number == 0 && coa_code_boundary_commits(&p->began, surface) == 0;
+}
+
 struct mk_bytes coa_code_insertion(struct mk_bytes key, struct mk_bytes value, struct mk_arena *a)
 {
     return mk_encode_in(a, &mk_map_op_type,
@@ -132,7 +137,7 @@ static int provenance_verify_period(struct code_origin *io, struct mk_bytes look
         return mk_fault(reterr, MK_ESTALE,
                         "its code map was read before the result, so it may miss an upgrade");
     io->period = *period;
-    io->exact = io->written != 0 || period->number == 0;
+    io->exact = io->written != 0 || coa_code_period_is_first(period, io->surface.name);
     return 0;
 }
 

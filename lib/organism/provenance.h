@@ -73,6 +73,8 @@ int organism_code_proof_check(struct code_origin *ret, struct mk_bytes proof,
 
 /* For provenance_fetch.c. */
 uint64_t coa_code_boundary_commits(const struct coa_code_boundary *b, const char *surface);
+/** False: an earlier module or a native program may have written to that surface. */
+bool coa_code_period_is_first(const struct coa_code_period *p, const char *surface);
 /** The commit that sets a key; lent from a. */
 struct mk_bytes coa_code_insertion(struct mk_bytes key, struct mk_bytes value, struct mk_arena *a);
 

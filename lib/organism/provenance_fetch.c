@@ -94,6 +94,9 @@ static int fetch_period_of(struct provenance_fetch *f, uint64_t commit, struct m
             low = mk_max(p->number, low) + 1;
         else
             break;
+        if (high == 0)
+            return mk_fault(reterr, MK_EREFUSED,
+                            "no module wrote it: the organism was still a native program then");
         if (low >= high)
             return mk_fault(reterr, MK_EMALFORMED,
                             "the committee has certified an invalid code map");
@@ -225,7 +228,7 @@ static int fetch_value(struct provenance_fetch *f, struct mk_bytes lookup, struc
     o->version = p.certificate.head.index;
     o->time_ms = f->result_ms = p.certificate.head.time_ms;
     rv = fetch_period_of(f, o->version, reterr);
-    if (rv != 0 || o->period.number == 0)
+    if (rv != 0 || coa_code_period_is_first(&o->period, o->surface.name))
         return rv;
     f->wanted = mk_hash(coa_code_insertion(o->key, o->value, f->arena));
     rv = fetch_commit(f, 0, reterr);
@@ -270,7 +273,7 @@ int organism_code_prove(struct mk_env *loop, struct mk_bond *b, struct mk_buf *o
     if (!mk_id_eq(&f.map.certificate.head.deployment, &f.origin.deployment))
         return mk_fault(reterr, MK_ESTALE, "another deployment took over meanwhile; try again");
     f.origin.stable_id = f.map.stable_id;
-    f.origin.exact = f.origin.written != 0 || f.origin.period.number == 0;
+    f.origin.exact = f.origin.written != 0 || coa_code_period_is_first(&f.origin.period, s->name);
     mk_buf_put_str(out, CODE_PROOF_MAGIC);
     mk_encode(out, &coa_code_proof_type, &f.proof);
     *ret = f.origin;

@@ -25,13 +25,17 @@ static const struct coa_code_entry *succession_get(const struct mk_apply *a, con
                              coa_code_key(key, arena), tag, arena);
 }
 
+static void succession_insert(void *apply, struct mk_bytes key, struct mk_bytes value)
+{
+    const int rv = mk_map_insert(apply, MK_CODE_SURFACE, key, value, NULL);
+
+    MK_ASSERT(rv == 0);
+}
+
 static void succession_put(struct mk_apply *a, struct mk_bytes key, struct coa_code_entry entry,
                            struct mk_arena *arena)
 {
-    const int rv = mk_map_insert(a, MK_CODE_SURFACE, key,
-                                 mk_encode_in(arena, &coa_code_entry_type, &entry), NULL);
-
-    MK_ASSERT(rv == 0);
+    succession_insert(a, key, mk_encode_in(arena, &coa_code_entry_type, &entry));
 }
 
 static void succession_remove(struct mk_apply *a, const char *key, struct mk_arena *arena)
@@ -51,41 +55,55 @@ static struct coa_code_period succession_current(const struct organism_machine *
 
 /* It must not depend on the surfaces of later revisions, which some members lack. Those are empty.
  */
-static struct coa_code_boundary succession_boundary(const struct organism_machine *m,
-                                                    const struct mk_apply *a,
-                                                    struct mk_arena *arena)
+static struct coa_code_boundary succession_boundary_at(const struct organism_machine *m,
+                                                       const uint64_t *commits,
+                                                       struct mk_arena *arena)
 {
     const struct coa_organism *o = m->organism->author;
     struct coa_code_position *v = mk_arena_take(arena, o->n_specs * sizeof *v);
     size_t n = 0;
 
     for (unsigned i = 0; i < o->n_specs; i++) {
-        const uint64_t commits =
-            mk_surface_index(mk_apply_surfaces(a), m->organism->first_surface + i);
-
-        if (commits > 0)
-            v[n++] = (struct coa_code_position){mk_str_of(o->specs[i].name), commits};
+        if (commits[i] > 0)
+            v[n++] = (struct coa_code_position){mk_str_of(o->specs[i].name), commits[i]};
     }
     return (struct coa_code_boundary){m->time_ms, {v, n}};
+}
+
+static struct coa_code_boundary succession_boundary(const struct organism_machine *m,
+                                                    const struct mk_apply *a,
+                                                    struct mk_arena *arena)
+{
+    uint64_t commits[ORGANISM_SURFACES_MAX] = {0};
+
+    for (unsigned i = 0; i < m->organism->author->n_specs; i++)
+        commits[i] = mk_surface_index(mk_apply_surfaces(a), m->organism->first_surface + i);
+    return succession_boundary_at(m, commits, arena);
+}
+
+static void succession_write(struct coa_code_period period,
+                             void (*put)(void *arg, struct mk_bytes key, struct mk_bytes value),
+                             void *arg, struct mk_arena *arena)
+{
+    const struct coa_code_entry entry = {coa_code_entry_Period, .u.period = period};
+    const struct mk_bytes value = mk_encode_in(arena, &coa_code_entry_type, &entry);
+
+    if (period.module.interpreter.some) {
+        const struct coa_code_entry named = {coa_code_entry_Interpreter,
+                                             .u.interpreter = period.module.interpreter.v};
+        const char *key =
+            mk_arena_printf(arena, CODE_KEY_INTERPRETER "%s", MK_HEX(&named.u.interpreter.hash));
+
+        put(arg, coa_code_key(key, arena), mk_encode_in(arena, &coa_code_entry_type, &named));
+    }
+    put(arg, coa_code_period_key(period.number, arena), value);
+    put(arg, coa_code_key(CODE_KEY_CURRENT, arena), value);
 }
 
 static void succession_record(struct mk_apply *a, struct coa_code_period period,
                               struct mk_arena *arena)
 {
-    const struct coa_code_entry entry = {coa_code_entry_Period, .u.period = period};
-    const struct coa_code_file *interpreter = &period.module.interpreter.v;
-
-    if (period.module.interpreter.some) {
-        const char *key =
-            mk_arena_printf(arena, CODE_KEY_INTERPRETER "%s", MK_HEX(&interpreter->hash));
-
-        succession_put(
-            a, coa_code_key(key, arena),
-            (struct coa_code_entry){coa_code_entry_Interpreter, .u.interpreter = *interpreter},
-            arena);
-    }
-    succession_put(a, coa_code_period_key(period.number, arena), entry, arena);
-    succession_put(a, coa_code_key(CODE_KEY_CURRENT, arena), entry, arena);
+    succession_write(period, succession_insert, a, arena);
 }
 
 void organism_succession_start(struct organism_machine *m, struct mk_apply *a)
@@ -296,6 +314,25 @@ static void succession_try_next(struct mk_machine *base, struct mk_apply *a)
     mk_arena_done(&arena);
 }
 
+/* The module's period begins after the native program's commits, so no proof credits it with them.
+ */
+static void succession_adopt(const struct mk_machine *base, const struct mk_machine *native,
+                             const uint64_t *commits,
+                             void (*put)(void *arg, struct mk_bytes key, struct mk_bytes value),
+                             void *arg)
+{
+    const struct organism_machine *m = organism_machine_of(base),
+                                  *old = organism_machine_of(native);
+    struct mk_arena arena = {0};
+
+    MK_ASSERT(m->in_force == 0 && native->ops->describe == organism_describe);
+    if (old->started)
+        succession_write((struct coa_code_period){0, *organism_module_in_force(m),
+                                                  succession_boundary_at(old, commits, &arena)},
+                         put, arg, &arena);
+    mk_arena_done(&arena);
+}
+
 static void succession_save(const struct mk_machine *base, struct mk_buf *out)
 {
     mk_encode(out, &coa_code_module_type, organism_module_in_force(organism_machine_of(base)));
@@ -340,7 +377,7 @@ static bool succession_name_file(struct mk_named_file *ret, unsigned surface, st
 }
 
 static const struct mk_code_hooks succession_code_hooks = {succession_save, succession_load,
-                                                           succession_try_next};
+                                                           succession_try_next, succession_adopt};
 static const struct mk_file_hooks succession_file_hooks = {
     1u << MK_CODE_SURFACE, succession_name_file, .code = &succession_code_hooks};
 

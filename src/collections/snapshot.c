@@ -19,6 +19,7 @@
 #include "collections/surface.h"
 
 #include "base/assert.h"
+#include "collections/frozen.h"
 #include "collections/history.h"
 #include "collections/outline.h"
 #include "collections/versions.h"
@@ -45,6 +46,7 @@ struct mk_surfaces_frozen {
     unsigned n;
     struct frozen *v;
     bool versioned;
+    struct mk_surfaces own; /* of mk_surfaces_frozen_prepend() */
     /* where reading is */
     bool begun;
     unsigned i;
@@ -96,6 +98,20 @@ struct mk_surfaces_frozen *mk_surfaces_freeze_unmarked(struct mk_surfaces *s)
     return f;
 }
 
+void mk_surfaces_frozen_prepend(struct mk_surfaces_frozen *f, struct mk_surfaces first)
+{
+    struct mk_surfaces_frozen *front = mk_surfaces_freeze(&first);
+
+    MK_ASSERT(!f->begun && f->own.n == 0);
+    f->own = first;
+    f->v = mk_realloc(f->v, (front->n + f->n) * sizeof *f->v);
+    memmove(f->v + front->n, f->v, f->n * sizeof *f->v);
+    memcpy(f->v, front->v, front->n * sizeof *f->v);
+    f->n += front->n;
+    mk_free(front->v);
+    mk_free(front);
+}
+
 void mk_surfaces_thaw(struct mk_surfaces_frozen *f)
 {
     if (f == NULL)
@@ -104,6 +120,7 @@ void mk_surfaces_thaw(struct mk_surfaces_frozen *f)
         mk_trie_done(&f->v[i].map);
         mk_history_thaw(&f->v[i].history);
     }
+    mk_surfaces_done(&f->own);
     mk_free(f->v);
     mk_free(f);
 }

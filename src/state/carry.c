@@ -7,6 +7,7 @@
 #include "state/carry.h"
 
 #include "collections/certificate.h"
+#include "state/adoption.h"
 #include "state/image.h"
 #include "state/ordering.h"
 #include "state/state_int.h"
@@ -283,8 +284,9 @@ static struct mk_carry_earlier carry_earlier(const struct mk_state *s, struct mk
 
 /* `next` only borrows the machine and the surfaces. Admissions, receipts, hand-overs and clock
  * readings are bound to the old deployment, and start afresh. */
-static struct mk_image *carry_image(struct mk_state *s, const struct mk_carry *c,
-                                    struct carry_fixed *fixed, struct mk_arena *arena)
+static struct mk_image *carry_image(struct mk_state *s, const struct mk_machine *machine,
+                                    const struct mk_carry *c, struct carry_fixed *fixed,
+                                    struct mk_arena *arena)
 {
     struct mk_state *next = mk_arena_take(arena, sizeof *next);
     struct mk_image *image = NULL;
@@ -314,8 +316,12 @@ static struct mk_image *carry_image(struct mk_state *s, const struct mk_carry *c
     mk_writes_init(next);
     if (mk_sessions_restore(&next->sessions, &fixed->sessions) &&
         (!mk_state_tolerates_liars(next) ||
-         mk_sessions_restore_ends(&next->sessions, &fixed->sessions)))
-        image = mk_state_freeze_with(next, mk_surfaces_freeze_unmarked(&s->surfaces));
+         mk_sessions_restore_ends(&next->sessions, &fixed->sessions))) {
+        struct mk_surfaces_frozen *frozen = mk_surfaces_freeze_unmarked(&s->surfaces);
+
+        mk_adoption_add_code(next, frozen, machine, arena);
+        image = mk_state_freeze_with(next, frozen);
+    }
     mk_writes_done(next);
     mk_sessions_done(&next->sessions);
     mk_buf_done(&next->founding_pc);
@@ -323,8 +329,8 @@ static struct mk_image *carry_image(struct mk_state *s, const struct mk_carry *c
 }
 
 int mk_carry_freeze(struct mk_state *s, struct mk_image **ret, struct mk_carry *ret_carry,
-                    const struct mk_founding *plan, const struct mk_trust *trust,
-                    struct mk_arena *arena, struct mk_fault *reterr)
+                    const struct mk_machine *machine, const struct mk_founding *plan,
+                    const struct mk_trust *trust, struct mk_arena *arena, struct mk_fault *reterr)
 {
     const struct mk_id tag = carry_tag(&plan->deployment, &plan->roster.peers, trust->rule);
     struct mk_retirement_marker m;
@@ -333,6 +339,8 @@ int mk_carry_freeze(struct mk_state *s, struct mk_image **ret, struct mk_carry *
 
     if (!carry_decode_marker(&m, mk_state_marker(s)) || !carry_read_fixed(s, &fixed))
         return mk_fault(reterr, MK_EMALFORMED, "the old state has no marker that carries it");
+    if (mk_adoption_check(s, machine, reterr) != 0)
+        return MK_EINVALID;
     c = (struct mk_carry){.from = s->deployment,
                           .last_roster = mk_roster_id(fixed.roster),
                           .earlier = carry_earlier(s, arena),
@@ -346,7 +354,7 @@ int mk_carry_freeze(struct mk_state *s, struct mk_image **ret, struct mk_carry *
                         "`trust` than this node's file; get the release that the others run");
     c.founding.raft_ids = (struct mk_raft_ids){
         mk_arena_copy(arena, fixed.seats, sizeof fixed.seats), plan->roster.peers.n};
-    *ret = carry_image(s, &c, &fixed, arena);
+    *ret = carry_image(s, machine, &c, &fixed, arena);
     *ret_carry = c;
     return *ret != NULL ? 0 : mk_fault(reterr, MK_EMALFORMED, "the old state has bad sessions");
 }

@@ -72,13 +72,13 @@ bool mk_state_carries(const struct mk_state *s, struct mk_id *ret_successor);
 uint64_t mk_carry_index(const struct mk_state *s); /* of the marker's entry */
 
 struct mk_image;
-/** Freezes the successor's first state, as mk_state_freeze() does. plan and trust are what the
- * successor's files say. *ret_carry lacks only the state's hash and `other_attestation`, and is
- * lent from arena. MK_EINVALID: the marker names other files. MK_EMALFORMED: s came from a bad
- * snapshot. */
+/** Freezes the successor's first state, as mk_state_freeze() does. machine, plan and trust are what
+ * the successor's files say. *ret_carry lacks only the state's hash and `other_attestation`, and is
+ * lent from arena. MK_EINVALID: the marker names other files, or the machine does not fit.
+ * MK_EMALFORMED: s came from a bad snapshot. */
 int mk_carry_freeze(struct mk_state *s, struct mk_image **ret, struct mk_carry *ret_carry,
-                    const struct mk_founding *plan, const struct mk_trust *trust,
-                    struct mk_arena *arena, struct mk_fault *reterr);
+                    const struct mk_machine *machine, const struct mk_founding *plan,
+                    const struct mk_trust *trust, struct mk_arena *arena, struct mk_fault *reterr);
 
 /* --- the successor ---------------------------------------------------------------------------- */
 

@@ -201,7 +201,8 @@ void mk_revisions_snapshot(const struct mk_state *s, struct mk_buf *out)
 {
     struct mk_revise v[MK_MACHINE_LAYERS_MAX];
     struct mk_revises all = {v, 0};
-    const struct mk_code_hooks *hooks = mk_machine_code_hooks(s->machine);
+    const struct mk_machine *coded = s->adopter != NULL ? s->adopter : s->machine;
+    const struct mk_code_hooks *hooks = mk_machine_code_hooks(coded);
     struct mk_buf code = {0}, part = {0};
 
     if (s->level < MK_PROTOCOL_REVISIONS)
@@ -214,7 +215,7 @@ void mk_revisions_snapshot(const struct mk_state *s, struct mk_buf *out)
         v[all.n++] = (struct mk_revise){mk_str_of(m->ops->name), m->revision};
     }
     if (hooks != NULL) {
-        hooks->save(mk_machine_innermost(s->machine), &code);
+        hooks->save(mk_machine_innermost(coded), &code);
         mk_put_varint(&part, code.n);
         mk_buf_put(&part, code.p, code.n);
     }

@@ -58,7 +58,8 @@ struct mk_sliced {
 struct mk_state {
     struct mk_id deployment, stable_id;
     struct mk_machine *machine;
-    struct mk_arena rosters; /* what roster and founding point into */
+    const struct mk_machine *adopter; /* whose code its snapshot names (adoption.h); else NULL */
+    struct mk_arena rosters;          /* what roster and founding point into */
     struct mk_roster first, roster;
     struct mk_trust trust; /* of the present epoch */
     uint64_t raised;       /* the epoch from which a change raised the quorum; 0: none did */

@@ -197,6 +197,24 @@ static bool trial_wants(const struct trial *t, const struct mk_component_options
            (t->options->component == NULL || mk_str_is(o->label, t->options->component));
 }
 
+/* Another pending upgrade must not pass for a trial of the module that --program names. */
+static bool trial_ignores_given(struct trial *t, const struct mk_component_options *o)
+{
+    const struct mk_machine *m = mk_machine_innermost(o->machine);
+    struct wasm_module *const *given;
+
+    if (wasm_service_chain(code_given_service(), &given) == 0)
+        return false;
+    if (!mk_str_is(given[0]->manifest.definition.type, m->ops->name))
+        return true;
+    if (mk_machine_code_hooks(m) != NULL)
+        return false;
+    mk_fault(&t->why_none, 0,
+             "%.*s is a native organism, which the module %s cannot upgrade; " CODE_ADVICE_NATIVE,
+             (int)o->label.n, o->label.p, code_given_path());
+    return true;
+}
+
 static int trial_component(void *arg, struct mk_component_options *o, struct mk_fault *reterr)
 {
     const struct mk_replay_options ro = {o->stable_id, o->deployment, o->roster,
@@ -207,7 +225,7 @@ static int trial_component(void *arg, struct mk_component_options *o, struct mk_
     struct mk_fault why = {{0}}, unfinished;
     int rv;
 
-    if (!trial_wants(t, o)) {
+    if (!trial_wants(t, o) || trial_ignores_given(t, o)) {
         o->machine->ops->free(o->machine);
         return 0;
     }
@@ -354,6 +372,12 @@ int upgrade_trial_run(const struct upgrade_trial *options, FILE *results)
     t.replayed = json_object();
     mk_fault(&t.why_none, 0, "%s has no log of an organism that this program defines%s",
              options->path, options->component != NULL ? " and that --component names" : "");
+    if (code_given_service() != NULL)
+        mk_fault(&t.why_none, 0,
+                 "%s has no log of a WebAssembly organism with the type of %s%s; if yours is "
+                 "native, " CODE_ADVICE_NATIVE,
+                 options->path, code_given_path(),
+                 options->component != NULL ? " that --component names" : "");
     trial_progress = options->progress;
     rv = organism_guard_open_trial(trial_dies, &fault);
     if (rv == 0)

@@ -144,6 +144,8 @@ static int fork_plan(struct fork *f)
     if (status == 0)
         status = fork_choose(f);
     if (status == 0)
+        status = fork_code_check_given(f);
+    if (status == 0)
         status = fork_survey(f);
     return status != 0 ? status : fork_confirm(f);
 }

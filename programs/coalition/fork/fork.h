@@ -126,6 +126,8 @@ struct fork_part *fork_chosen(const struct fork *f, const struct mk_id *stable_i
 int fork_code_open(struct fork *f, struct fork_part *p, struct mk_fault *reterr);
 /** Sets p->code, once the log is replayed. */
 void fork_code_choose(struct fork *f, struct fork_part *p);
+/** Refuses a module of --program that none of the chosen parts has run. */
+int fork_code_check_given(struct fork *f);
 /** "the WebAssembly module HASH"; NULL for a native part. */
 const char *fork_code_text(struct fork *f, const struct fork_part *p);
 /** Gives the new node those modules, and allows them. */

@@ -37,6 +37,30 @@ void fork_code_choose(struct fork *f, struct fork_part *p)
         p->code.n--;
 }
 
+int fork_code_check_given(struct fork *f)
+{
+    const struct mk_ids given = code_chain_of(code_given_service(), &f->arena);
+
+    if (given.n == 0)
+        return 0;
+    FORK_EACH_CHOSEN(p, f)
+    {
+        if (!mk_id_among(given.v, p->code.v, p->code.n))
+            continue;
+        if (!mk_id_eq(given.v, &p->code.v[p->code.n - 1]))
+            complain(STATUS_DONE,
+                     "warning: %s is an earlier module of %s, and the fork runs the one in force; "
+                     "return to it afterwards with `coalition upgrade --rollback`",
+                     code_given_path(), p->name);
+        return 0;
+    }
+    return complain(
+        STATUS_USAGE,
+        "a fork keeps its rules, and %s has not run the module %s; fork without --program. Then "
+        "use `coalition upgrade`, or for a native organism, " CODE_ADVICE_NATIVE,
+        f->words.v[0], code_given_path());
+}
+
 const char *fork_code_text(struct fork *f, const struct fork_part *p)
 {
     if (p->code.n == 0)

@@ -69,7 +69,7 @@ static int aim_choose(struct aim_choice *ret, const struct aim_choices *c, const
         return complain(STATUS_CHECK,
                         "%s is a native organism, whose [content] names no WebAssembly module; "
                         "upgrade it by restarting its members with the new program "
-                        "(docs/reference/revisions.md)",
+                        "(docs/reference/revisions.md), or " CODE_ADVICE_NATIVE,
                         best->name);
     if (several)
         return complain(STATUS_USAGE, "%s has several such organisms; name one with --component",

@@ -226,10 +226,8 @@ static void carry_begin_copy(struct mk_carrying *x)
     struct mk_fault why;
     struct mk_carry own;
     struct mk_arena scratch = {0};
-    int rv =
-        mk_id_eq(&g->machine_id, &x->old->machine_id)
-            ? mk_carry_freeze(x->old->st, &image, &own, &g->plan, mk_seals_trust(g), &scratch, &why)
-            : mk_fault(&why, MK_EINVALID, "the two deployments run different state machines");
+    const int rv = mk_carry_freeze(x->old->st, &image, &own, mk_state_machine(g->st), &g->plan,
+                                   mk_seals_trust(g), &scratch, &why);
 
     if (rv == 0) {
         own.other_attestation = !mk_acl_keeps_attestation(&x->old->acl, &g->acl);

@@ -3,6 +3,7 @@
 #include "group/core/core.h"
 #include "group/roster/carry.h"
 #include "group/roster/carry_int.h"
+#include "state/adoption.h"
 #include "state/retirement.h"
 
 #include <inttypes.h>
@@ -47,13 +48,16 @@ bool mk_carry_fits(const struct mk_carrying *x, bool spare, struct mk_fault *ret
     return false;
 }
 
-static const char *carry_status_mismatch(const struct mk_group *g, const struct mk_group *old)
+static const char *carry_status_mismatch(const struct mk_group *g, const struct mk_group *old,
+                                         struct mk_fault *room)
 {
     const struct mk_peers *ours = &g->plan.roster.peers, *theirs = &mk_state_roster(old->st)->peers;
     const struct mk_trust *trust = mk_seals_trust(g);
 
-    if (!mk_id_eq(&g->machine_id, &old->machine_id) || !mk_id_eq(&g->stable_id, &old->stable_id))
+    if (!mk_id_eq(&g->stable_id, &old->stable_id))
         return "the two deployments run different state machines";
+    if (mk_adoption_check(old->st, mk_state_machine(g->st), room) != 0)
+        return room->text;
     if (ours->n != theirs->n || memcmp(ours->v, theirs->v, ours->n * sizeof *ours->v) != 0)
         return "its `committee` is not the old deployment's present roster";
     if (trust->rule != mk_state_trust(old->st)->rule || trust->since > 1)
@@ -90,15 +94,15 @@ static bool carry_status_is_ready(const struct mk_carrying *x, char why[256])
 {
     const struct mk_group *g = x->g, *old = x->old;
     const char *lack = NULL;
-    struct mk_fault memory;
+    struct mk_fault memory, unfit;
 
     if (old->life.state != MK_GROUP_FOLLOWING && old->life.state != MK_GROUP_LEADING)
         lack = "this member has no vote in the old deployment";
     else if (mk_state_founding(old->st) == NULL || !mk_carry_id_is_unused(old))
         lack = "this member has not caught up in the old deployment";
-    if (lack == NULL && carry_status_mismatch(g, old) != NULL) {
-        snprintf(why, 256, "%s; to replace this release, remove its folder and restart the node",
-                 carry_status_mismatch(g, old));
+    if (lack == NULL && (lack = carry_status_mismatch(g, old, &unfit)) != NULL) {
+        snprintf(why, 256,
+                 "%.180s; to replace this release, remove its folder and restart the node", lack);
         return false;
     }
     if (lack == NULL && mk_state_level(old->st) < MK_PROTOCOL_CARRY)
