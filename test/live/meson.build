@@ -62,10 +62,12 @@ live_tests = {
   'upgrades': [],
   'versions': [ages[0], ages[1]],
   'wire': [kv_node, history_clients, wire],
+  'withdrawal': [],
 }
 # These search schedules under constant load, or judge memory. The longest start first.
 heavy_live = ['addresses', 'damage', 'disks', 'distance', 'forks', 'install', 'kills', 'lan', 'leases', 'ledger', 'members',
-              'newcomer', 'replicas', 'stalls', 'tdx', 'tickets', 'upgrade_edges', 'upgrades', 'versions', 'wire']
+              'newcomer', 'replicas', 'stalls', 'tdx', 'tickets', 'upgrade_edges', 'upgrades', 'versions', 'wire',
+              'withdrawal']
 long_live = ['disks', 'leases', 'members', 'wire']
 foreach name, programs : live_tests
   stage = name in heavy_live ? ['heavy'] : []
@@ -85,7 +87,7 @@ if python_loads_library
               get_option('b_sanitize')] + cc.cmd_array(),
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: installed_targets,
        protocol: 'tap', suite: ['live', 'heavy'], timeout: 900, priority: 2)
-  foreach name : ['headroom', 'lost_majority']
+  foreach name : ['headroom', 'lost_majority', 'native_to_module']
     test('live_' + name, python, args: [apart, files('live_' + name + '.py'), coalition_exe],
          env: python_env + ['PYTHONPATH=' + root / 'python'], depends: [mosaik_ffi],
          protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)

@@ -1,0 +1,136 @@
+#!/usr/bin/env python3
+"""Owners withdraw consent from a WebAssembly module, and return to earlier rules.
+
+  live_withdrawal.py PROGRAM
+
+Speaks TAP. The cases build on each other, and on the hosts of live_upgrades.py.
+"""
+import os
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+import live_upgrades
+from live_upgrades import ADA, HOSTS, WAIT, ask, founding, hashes, healthy, kill, missed, module, must, refused, says, start, visit
+from program import run
+from tap import note, play, until
+
+QUORUM = HOSTS[:3]
+
+
+def state(host: str) -> str:
+    return str(ask('status', '--node', host)['nodes'][0]['wasm'][0]['state'])
+
+
+def restart(host: str) -> None:
+    kill(host)
+    start(host)
+
+
+def carry(proposal: str, hosts: tuple[str, ...] = QUORUM) -> None:
+    for host in hosts:
+        must('host', 'agree', host, proposal, '--timeout', 15)
+    for host in hosts:
+        says(host, proposal, 'is in force')
+
+
+def conversions() -> int:
+    """How often an `upgrade` rule has run."""
+    components = ask('status', '--node', 'north')['nodes'][0]['components']
+    return int(next(s['index'] for c in components for s in c['surfaces'] if s['name'] == 'upgrades'))
+
+
+def unfit() -> None:
+    """a rollback needs an earlier module that has all the layouts"""
+    kill('mirror')
+    live_upgrades.SOURCE = live_upgrades.SOURCE.replace('{REVISION}', '{c->revision}')
+    refused('only one module', 'upgrade', 'north', '--rollback')
+    forged = Path(module('never', 0, ABOUT='"Other."'))
+    forged.write_bytes(forged.read_bytes() + b'\0\x15\x12coalition.rollback\1\0')
+    refused('has never run', 'upgrade', 'north', forged)
+    carry(ask('upgrade', 'north', module('good', 1))['hash'], HOSTS)
+    refused('lacks layouts that were added', 'upgrade', 'north', '--rollback')
+    refused('does not name one module', 'upgrade', 'north', '--rollback', hashes['never'], status=2)
+    refused('already in force', 'upgrade', 'north', '--rollback', hashes['good'])
+    carry(ask('upgrade', 'north', module('bad', 2))['hash'], HOSTS)
+    refused('--rollback', 'upgrade', 'north', 'good.wasm')
+    os.remove('good.wasm')
+    healthy()
+    assert visit() == 2
+    must('get', 'site', 'ada', '--map', 'visits', '--code', '--proof', 'bad.proof', *WAIT)
+
+
+def one_withdraws() -> None:
+    """one owner stops the module, also across a restart, keeps its other organism, and agrees again"""
+    refused('no longer in force', 'host', 'agree', 'west', hashes['good'], '--refuse')
+    refused('nothing was stored', 'host', 'agree', 'west', hashes['bad'][:16], '--refuse', status=2)
+    assert 'continues without your node' in must('host', 'agree', 'west', hashes['bad'], '--refuse')
+    assert state('west') == 'withdrawn' and visit() == 2
+    restart('west')
+    must('committee', 'notes.toml', '--wait', *WAIT)
+    assert hashes['bad'] in must('host', 'agree', 'west', '--yes') and state('west') == 'withdrawn'
+    assert 'withdrawn consent' in (doctor := run('doctor', 'west')).out + doctor.err, doctor
+    must('backup', 'west', '-o', 'withdrawn.backup')
+    assert any(Path('withdrawn.backup').rglob('*.withdrawn'))
+    must('host', 'agree', 'west', hashes['bad'])
+    healthy()
+
+
+def all_withdraw() -> None:
+    """the owner who costs the quorum is told; neither the operator nor two owners can return, but three can"""
+    assert not ask('upgrade', 'site', '--rollback', '--key', 'operator.key', *WAIT)['in_force']
+    assert visit() == 2
+    must('upgrade', 'site', '--cancel', '--key', 'operator.key')
+    lost = [ask('host', 'agree', host, hashes['bad'], '--refuse')['modules'][0]['loses_quorum'] for host in HOSTS]
+    assert lost == [False, True, True, True], lost
+    restart('north')
+    proposal = ask('upgrade', 'north', '--rollback')['hash']
+    shown = must('host', 'agree', 'south', proposal)
+    assert f'to the rules of {hashes["good"]}' in shown and 'runs it again' in shown, shown
+    assert run('call', 'site', 'Visit', ADA, '--timeout', 2).status != 0
+    assert all(state(host) == 'withdrawn' for host in HOSTS)
+    carry(proposal)
+    assert visit() == 1 and conversions() == 2 and state('west') == 'withdrawn'
+    refused('already rolled back', 'upgrade', 'north', '--rollback')
+    assert hashes['bad'] in must('check', 'proof', 'bad.proof', '--trust', 'site')
+    must('get', 'site', 'ada', '--map', 'visits', '--code', '--proof', 'back.proof', *WAIT)
+    assert '(revision 3)' in must('check', 'proof', 'back.proof', '--trust', 'site')
+    carry(proposal, ('west',))
+    restart('south')
+    healthy()
+
+
+def again() -> None:
+    """a later upgrade works, and so does a return to a rollback; a host from before all of them replays the log"""
+    kill('west')
+    carry(ask('upgrade', 'north', module('later', 4))['hash'])
+    assert visit() == 4
+    carry(ask('upgrade', 'north', '--rollback')['hash'])
+    assert visit() == 1 and conversions() == 3
+    shutil.rmtree('west')
+    must('restore', 'west.backup', 'west')
+    start('west')
+    must('host', 'agree', 'west', missed('west')['hash'])
+    healthy()
+    kill(*HOSTS)
+    must('replay', 'north', '--snapshots')
+
+
+def main() -> int:
+    with tempfile.TemporaryDirectory(prefix='coalition-withdrawal-') as folder:
+        os.chdir(folder)
+        os.environ['COALITION_CODE_CACHE'] = os.path.abspath('cache')
+        try:
+            failed = play([founding, unfit, one_withdraws, all_withdraw, again], go_on=False)
+            for log in sorted(Path().glob('*.log')) if failed else ():
+                for line in log.read_text(encoding='utf-8').splitlines()[-15:]:
+                    note(f'{log.stem}: {line}')
+            return int(failed)
+        finally:
+            kill(*list(live_upgrades.nodes))
+
+
+if __name__ == '__main__':
+    sys.exit(main())
