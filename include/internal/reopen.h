@@ -26,6 +26,9 @@ bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
  * if it never could, as in a committee of two, or if the member takes no part now. */
 bool mk_node_can_spare(struct mk_node *n, const struct mk_id *deployment);
 
+/** Makes proposals count by the newest roster in that member's log. Its state has an older one
+ * until it has replayed that log, which a stopped member never does. */
+void mk_node_recall_roster(struct mk_node *n, const struct mk_id *deployment);
 /** If that member leads, it hands over. This runs the loop for two seconds at most. */
 void mk_node_step_down(struct mk_node *n, const struct mk_id *deployment);
 /** Stops that member until it is opened again. It runs no more rules, but its node still takes part

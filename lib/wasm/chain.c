@@ -153,10 +153,10 @@ int wasm_rule(struct coa_context *c, const void *input)
     /* The rules of a rollback have converted the data before, and know only their own revision. */
     if (r->kind == ORGANISM_UPGRADE && revision > m->built_revision)
         return 0;
-    c->revision = (uint16_t)mk_min(revision, m->built_revision);
     chain_switch(s, m);
     if (!wasm_is_prepared(&m->shown))
         mk_fiber_call_outside(chain_compile, r);
+    c->revision = (uint16_t)mk_min(revision, m->built_revision);
     if (r->result != ORGANISM_HALTED)
         chain_run(r, m);
     c->revision = revision;

@@ -34,8 +34,9 @@ struct mk_host {
     struct mk_signal signal;
     struct mk_arena arena; /* label, roster */
     struct mk_roster roster;
-    struct mk_bytes config; /* of mk_node_describe(), in the arena */
-    struct mk_peer *wanted; /* members that we keep links to, up to MK_HOST_WANTED_MAX */
+    struct mk_roster logged; /* the newest in the log of a member that its owner has stopped */
+    struct mk_bytes config;  /* of mk_node_describe(), in the arena */
+    struct mk_peer *wanted;  /* members that we keep links to, up to MK_HOST_WANTED_MAX */
     size_t n_wanted;
     struct mk_net *inner; /* NULL: members speak where everybody does */
     struct inner_dial {
@@ -158,6 +159,8 @@ void mk_node_list(struct mk_host *h);
 void mk_node_unlist(struct mk_host *h);
 int mk_host_open(struct mk_node *n, const struct mk_component_options *o, struct mk_fault *reterr);
 void mk_host_close(struct mk_host *h);
+/** The roster whose owners decide on proposals; lent. */
+const struct mk_roster *mk_host_deciders(const struct mk_host *h);
 /** The parts of a host that a replica's has too. Between _stop and _free, whatever carries its
  * commands is closed. */
 struct mk_host *mk_host_new(struct mk_node *n, const struct mk_component_options *o);

@@ -22,11 +22,11 @@ HOSTS = 'north', 'south', 'east', 'west'
 KEY = '--key', 'operator.key'
 TEA = '{"option": "tea"}'
 POLL = Path(ROOT, 'examples/poll.py').read_text(encoding='utf-8')
-TALLY = '''
+TURNOUT = '''
 import sys
 from coalition.organism import Map, Organism, observe, u64
 
-class Tally(Organism, revision=1):
+class Turnout(Organism, revision=1):
     counts: Map[str, u64]
 
     def add(self, name: str) -> None:
@@ -45,7 +45,7 @@ class Tally(Organism, revision=1):
         self.add('votes')
 
 if __name__ == '__main__':
-    Tally.main()
+    Turnout.main()
 '''
 
 
@@ -59,13 +59,13 @@ def vote() -> int:
 
 
 def count(name: str) -> int:
-    return int(run('get', 'tally.toml', name, *WAIT).out or 0)
+    return int(run('get', 'turnout.toml', name, *WAIT).out or 0)
 
 
 def building() -> None:
     """the sources are built as modules"""
     use_python()
-    for name, source in {'poll': POLL, 'tally': TALLY, 'later': POLL.replace('(Organism)', '(Organism, revision=1)')}.items():
+    for name, source in {'poll': POLL, 'turnout': TURNOUT, 'later': POLL.replace('(Organism)', '(Organism, revision=1)')}.items():
         Path(f'{name}.py').write_text(source, encoding='utf-8')
         build(f'{name}.py', '-o', f'{name}.wasm')
     must('key', 'new', 'operator.key')
@@ -104,10 +104,10 @@ def hosting() -> None:
         Path(f'{host}.host').write_text(must('host', 'init', f'127.0.0.1:{free_port()}', '--name', host, '--dir', host) + '\n')
     compose('poll', 'poll.py', 'poll.toml')
     must('deploy', 'poll.toml', '--component', 'poll', *KEY, '-o', 'poll.deployment')
-    compose('tally', 'tally.py', 'tally.toml', 'poll=poll.toml')
-    must('compose', 'coalition', 'all', 'poll.toml', 'tally.toml', *KEY, '--hosts', *(f'{h}.host' for h in HOSTS), '-o', 'all.json')
+    compose('turnout', 'turnout.py', 'turnout.toml', 'poll=poll.toml')
+    must('compose', 'coalition', 'all', 'poll.toml', 'turnout.toml', *KEY, '--hosts', *(f'{h}.host' for h in HOSTS), '-o', 'all.json')
     for host in HOSTS:
-        must('host', 'start', 'all.json', '--dir', host, '--program', 'poll.py', '--program', 'tally.py', '--no-systemd', '--timeout', 1)
+        must('host', 'start', 'all.json', '--dir', host, '--program', 'poll.py', '--program', 'turnout.py', '--no-systemd', '--timeout', 1)
     until(lambda: run('call', 'poll.toml', 'vote', '{"option": "water"}', *KEY).status == 0, 'the poll to start')
     assert vote() == 1
     until(lambda: count('votes') == 2, 'the observer')
@@ -131,7 +131,7 @@ def move(name: str, *sources: str) -> None:
 
 def observer() -> None:
     """the observer keeps its timer and its position, and no host runs the module without its owner"""
-    move('tally', 'poll=poll.toml')
+    move('turnout', 'poll=poll.toml')
     assert vote() == 2
     until(lambda: count('sandboxed') > 0 and count('votes') > 2, 'the timer and the vote')
     assert (count('starts'), count('votes')) == (1, 3)
@@ -142,9 +142,10 @@ def poll() -> None:
     move('poll')
     refused('already voted', 'call', 'poll.toml', 'vote', TEA, *KEY, *WAIT)
     assert vote() == 3
+    assert must('get', 'poll-2.toml', 'tea', '--map', 'votes', *WAIT) == '3'
     until(lambda: count('votes') == 4, 'the observer to follow')
     must('get', 'poll-2.toml', 'tea', '--map', 'votes', '--code', '--proof', 'tea.proof', *WAIT)
-    assert 'written by module' in must('check', 'proof', 'tea.proof', '--trust', 'poll-2.toml')
+    assert ask('check', 'proof', 'tea.proof', '--trust', 'poll-2.toml')['written'] == 4
     refused('still a native program', 'get', 'poll-2.toml', 'water', '--map', 'votes', '--code', *WAIT)
 
 

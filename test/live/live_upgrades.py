@@ -22,6 +22,7 @@ from tap import PATIENCE, free_port, note, play, until
 
 HOSTS = 'north', 'south', 'east', 'west'
 WAIT = '--timeout', PATIENCE
+TRUST = 'trust = "majority"'
 ADA = '{"name": "ada"}'
 SOURCE = r'''
 #include <coalition/main.h>
@@ -183,7 +184,7 @@ def founding():
         contacts.append(f'{host}={must("key", "new", f"{host}/node.key")}@{address}')
         Path(host, 'node.toml').write_text(f'key = "node.key"\nlisten = "{address}"\ndir = "state"\nhttp = {http_ports[host]}\n'
                                            'components = [{ file = "visits.toml" }, { file = "notes.toml" }]\n')
-    head = f'schema_version = 1\nkind = "organism"\nacl = []\ntrust = "majority"\ncommittee = {json.dumps(contacts)}\n'
+    head = f'schema_version = 1\nkind = "organism"\nacl = []\n{TRUST}\ncommittee = {json.dumps(contacts)}\n'
     Path('visits.toml').write_text(f'{head}name = "visits"\noperator = "{operator}"\n'
                                    f'[content]\ntype = "visits"\ncode = "{hashes["r0"]}"\n')
     Path('notes.toml').write_text(f'{head}name = "notes"\nsurface = [{{ kind = "map", name = "notes", layout = "str>str" }}]\n')

@@ -3,6 +3,7 @@
 
   live_withdrawal.py PROGRAM
 
+With DEFAULT_TRUST=1 the committees run on Raft.
 Speaks TAP. The cases build on each other, and on the hosts of live_upgrades.py.
 """
 import os
@@ -42,6 +43,15 @@ def conversions() -> int:
     return int(next(s['index'] for c in components for s in c['surfaces'] if s['name'] == 'upgrades'))
 
 
+def prove(revision: int) -> None:
+    """A proof may be of a slightly earlier state."""
+    def names_it() -> bool:
+        must('get', 'site', 'ada', '--map', 'visits', '--code', '--proof', f'{revision}.proof', *WAIT)
+        return bool(ask('check', 'proof', f'{revision}.proof', '--trust', 'site')['revision'] == revision)
+
+    until(names_it, 'a proof of the newest write', 15)
+
+
 def unfit() -> None:
     """a rollback needs an earlier module that has all the layouts"""
     kill('mirror')
@@ -59,7 +69,7 @@ def unfit() -> None:
     os.remove('good.wasm')
     healthy()
     assert visit() == 2
-    must('get', 'site', 'ada', '--map', 'visits', '--code', '--proof', 'bad.proof', *WAIT)
+    prove(2)
 
 
 def one_withdraws() -> None:
@@ -94,9 +104,8 @@ def all_withdraw() -> None:
     carry(proposal)
     assert visit() == 1 and conversions() == 2 and state('west') == 'withdrawn'
     refused('already rolled back', 'upgrade', 'north', '--rollback')
-    assert hashes['bad'] in must('check', 'proof', 'bad.proof', '--trust', 'site')
-    must('get', 'site', 'ada', '--map', 'visits', '--code', '--proof', 'back.proof', *WAIT)
-    assert '(revision 3)' in must('check', 'proof', 'back.proof', '--trust', 'site')
+    assert hashes['bad'] in must('check', 'proof', '2.proof', '--trust', 'site')
+    prove(3)
     carry(proposal, ('west',))
     restart('south')
     healthy()
@@ -114,16 +123,35 @@ def again() -> None:
     start('west')
     must('host', 'agree', 'west', missed('west')['hash'])
     healthy()
-    kill(*HOSTS)
+
+
+def other_hosts() -> None:
+    """members that restart without consent count a quorum by the newest roster, though they replay nothing"""
+    removal = ask('host', 'remove', 'north', 'west')['hash']
+    for host in QUORUM[1:]:
+        must('host', 'agree', host, removal, *WAIT)
+    kill('west')
+    carry(ask('upgrade', 'north', module('last', 6))['hash'])
+    kill(*QUORUM)
+    for host in QUORUM[:2]:
+        assert 'does not answer' in must('host', 'agree', host, hashes['last'], '--refuse')
+        start(host)
+    proposal = ask('upgrade', 'north', '--rollback', hashes['later'])
+    assert proposal['needed'] == 2, proposal
+    carry(proposal['hash'], QUORUM[:2])
+    assert visit() == 4
+    kill(*QUORUM[:2])
     must('replay', 'north', '--snapshots')
 
 
 def main() -> int:
+    if os.environ.get('DEFAULT_TRUST'):
+        live_upgrades.TRUST = ''
     with tempfile.TemporaryDirectory(prefix='coalition-withdrawal-') as folder:
         os.chdir(folder)
         os.environ['COALITION_CODE_CACHE'] = os.path.abspath('cache')
         try:
-            failed = play([founding, unfit, one_withdraws, all_withdraw, again], go_on=False)
+            failed = play([founding, unfit, one_withdraws, all_withdraw, again, other_hosts], go_on=False)
             for log in sorted(Path().glob('*.log')) if failed else ():
                 for line in log.read_text(encoding='utf-8').splitlines()[-15:]:
                     note(f'{log.stem}: {line}')

@@ -112,7 +112,10 @@ void origin_print(const struct code_origin *o)
 {
     printf("written by module %s (revision %u)%s\n", MK_HEX(&o->period.module.file.hash),
            o->period.module.revision,
-           o->exact ? "" : o->period.number == 0 ? " or the native program before it; the members no longer retain that write" : " or an earlier one; the members no longer retain that write");
+           o->exact ? ""
+           : o->period.number == 0
+               ? " or the native program before it; the members no longer retain that write"
+               : " or an earlier one; the members no longer retain that write");
 }
 
 int origin_require_module(const struct component *c)

@@ -67,7 +67,7 @@ bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
 
     if (h == NULL)
         return reopen_view_mirror(reopen_mirror_of(n, deployment), ret);
-    *ret = (struct mk_member_view){mk_host_reference(h), mk_group_roster(h->group),
+    *ret = (struct mk_member_view){mk_host_reference(h), mk_host_deciders(h),
                                    mk_group_withholds(h->group) && !reopen_has_final_code(h->group),
                                    mk_group_marker(h->group, &over).n > 0};
     mk_group_glance(h->group, &s);
@@ -136,12 +136,33 @@ void mk_node_step_down(struct mk_node *n, const struct mk_id *deployment)
         mk_loop_run_until(h->of->env, reopen_has_handed_over, h, REOPEN_HANDOVER_MS);
 }
 
+void mk_node_recall_roster(struct mk_node *n, const struct mk_id *deployment)
+{
+    struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_roster_change c;
+
+    if (h == NULL || !h->group->order.is_open)
+        return;
+    for (uint64_t epoch = mk_group_roster(h->group)->epoch + 1;
+         mk_rosters_change(h->group, &c, epoch, &h->arena); epoch++)
+        mk_datum_copy(&h->logged, &mk_roster_type, &c.roster, &h->arena);
+}
+
+const struct mk_roster *mk_host_deciders(const struct mk_host *h)
+{
+    const struct mk_roster *applied = mk_group_roster(h->group);
+
+    return h->logged.epoch > applied->epoch ? &h->logged : applied;
+}
+
 void mk_node_stop_member(struct mk_node *n, const struct mk_id *deployment, const char *why)
 {
-    const struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_host *h = mk_node_host_of(n, deployment);
 
-    if (h != NULL)
-        mk_life_stop(h->group, why);
+    if (h == NULL)
+        return;
+    mk_life_stop(h->group, why);
+    mk_state_cancel(h->group->st);
 }
 
 static void reopen_close(struct mk_host *h)

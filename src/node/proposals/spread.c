@@ -59,7 +59,7 @@ static bool spread_is_newcomers(const struct mk_proposals *p, const struct mk_pr
     for (size_t i = 0; i < h->committees.n; i++) {
         const struct mk_host *host = mk_node_host_of(p->node, &h->committees.v[i].deployment);
 
-        if (host != NULL && !mk_roster_has(mk_group_roster(host->group), &h->proposer))
+        if (host != NULL && !mk_roster_has(mk_host_deciders(host), &h->proposer))
             return true;
     }
     return false;
@@ -222,7 +222,7 @@ static void spread_find_recipients(struct mk_proposals *p, const struct mk_propo
 
     for (size_t i = 0; i < all->n; i++) {
         const struct mk_host *h = mk_node_host_or_successor(p->node, &all->v[i].deployment);
-        const struct mk_roster *roster = h != NULL ? mk_group_roster(h->group) : NULL;
+        const struct mk_roster *roster = h != NULL ? mk_host_deciders(h) : NULL;
         struct spread_round r = {p, e};
 
         for (size_t k = 0; roster != NULL && k < roster->peers.n; k++)

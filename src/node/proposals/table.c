@@ -17,7 +17,7 @@ bool mk_proposals_is_member(const struct mk_proposals *p, const struct mk_propos
         const struct mk_host *host =
             mk_node_host_or_successor(p->node, &h->committees.v[i].deployment);
 
-        if (host != NULL && mk_roster_has(mk_group_roster(host->group), peer))
+        if (host != NULL && mk_roster_has(mk_host_deciders(host), peer))
             return true;
     }
     return false;
@@ -192,7 +192,7 @@ static uint32_t table_missing(const struct mk_proposals *p, const struct mk_prop
     for (size_t i = 0; i < r->header.committees.n; i++) {
         const struct mk_host *h =
             mk_node_host_or_successor(p->node, &r->header.committees.v[i].deployment);
-        const struct mk_roster *roster = h != NULL ? mk_group_roster(h->group) : NULL;
+        const struct mk_roster *roster = h != NULL ? mk_host_deciders(h) : NULL;
 
         if (roster != NULL)
             most = mk_max(most, mk_sub_sat(mk_trust_quorum(mk_group_trust(h->group), roster),
