@@ -47,8 +47,7 @@ static enum server_access server_access_of(const struct mk_code_server *s,
     if (h == NULL)
         return SERVER_REFUSED;
     obeyed = mk_group_operator(h->group);
-    if (mk_roster_has(mk_host_deciders(h), peer) ||
-        (obeyed.some && mk_peer_eq(&obeyed.v, peer)))
+    if (mk_roster_has(mk_host_deciders(h), peer) || (obeyed.some && mk_peer_eq(&obeyed.v, peer)))
         return SERVER_INSIDER;
     mk_admission_verdict(h->group, &verdict, &(struct mk_bearer){*peer, r->tickets.v, r->tickets.n},
                          MK_SCOPE_READ);

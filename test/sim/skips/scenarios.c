@@ -291,6 +291,33 @@ static bool has_no_doubt(void *member)
     return !mk_group_withholds(cluster_group(c, *(unsigned *)member));
 }
 
+static bool has_long_pause(void *member)
+{
+    const struct mk_doubt *x = mk_state_doubt(state_of(*(unsigned *)member), 0);
+
+    return x != NULL && x->attempt >= 3 && cluster_group(c, *(unsigned *)member)->doubts.lags;
+}
+
+static void a_restart_tries_an_undecided_run_at_once(void **state)
+{
+    unsigned all = found((struct cluster_options){1, 4, .trust = MK_TRUST_MAJORITY}, LIMIT_MS);
+    unsigned small[] = {(leader() + 1) % 4, (leader() + 2) % 4};
+
+    (void)state;
+    jobs_host(small[0])->slowness = jobs_host(small[1])->slowness = HOPELESS;
+    (void)send_job(leader(), (struct job){JOB_GOOD, 5});
+    run_until(has_long_pause, &small[0]);
+    run_until(has_long_pause, &small[1]);
+    assert_false(world_run_until(c->w, all_agree, &all, 1000));
+    for (size_t i = 0; i < MK_COUNT(small); i++) {
+        world_kill(c->w, small[i]);
+        jobs_host(small[i])->slowness = 1;
+        jobs_start(small[i]);
+    }
+    assert_true(world_run_until(c->w, all_agree, &all, 20000));
+    end();
+}
+
 static void a_member_that_once_completed_a_run_waits_ever_longer(void **state)
 {
     unsigned only = 0;
@@ -781,6 +808,7 @@ int main(void)
         RAFT_ONLY(a_follower_that_hears_first_does_not_double_the_outage),
         cmocka_unit_test(a_committee_of_one_skips_alone),
         cmocka_unit_test(a_small_host_fetches_a_snapshot),
+        cmocka_unit_test(a_restart_tries_an_undecided_run_at_once),
         cmocka_unit_test(a_member_that_once_completed_a_run_waits_ever_longer),
         cmocka_unit_test(a_member_whose_snapshot_holds_a_skipped_run_fetches_another),
         cmocka_unit_test(a_fast_member_waits_for_much_slower_ones),
