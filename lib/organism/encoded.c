@@ -1,5 +1,6 @@
 /* encoded.c - see encoded.h. */
 #include "organism/encoded.h"
+#include "organism/state_limit.h"
 
 #include "organism/growth.h"
 
@@ -55,8 +56,8 @@ void organism_encoded_set(struct organism_run *r, unsigned map, struct mk_bytes 
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct organism_change change = {ORGANISM_SET, map};
 
-    if (s != NULL && r->need == 0 && encoded_take(r, &change.key, s->key, key) &&
-        encoded_take(r, &change.value, s->value, value))
+    if (s != NULL && encoded_take(r, &change.key, s->key, key) &&
+        (organism_state_reuse_value(r, &change) || encoded_take(r, &change.value, s->value, value)))
         organism_run_write(r, change);
 }
 
@@ -74,7 +75,8 @@ void organism_encoded_append(struct organism_run *r, unsigned stream, struct mk_
     const struct mk_surface_spec *s = organism_run_surface(r, stream, MK_SURFACE_STREAM);
     struct organism_change change = {ORGANISM_APPEND, stream};
 
-    if (s != NULL && r->need == 0 && encoded_take(r, &change.value, s->value, item))
+    if (s != NULL &&
+        (organism_state_reuse_value(r, &change) || encoded_take(r, &change.value, s->value, item)))
         organism_run_write(r, change);
 }
 

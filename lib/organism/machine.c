@@ -401,6 +401,7 @@ int organism_machine_miss(struct organism_machine *m, struct mk_apply *a, unsign
 {
     struct mk_reader in = {input.p, input.n};
     struct coa_gap gap = {source, mk_read_varint(&in)};
+    const bool follows_skip = mk_run_was_skipped(a);
     struct organism_run r;
     int rv;
 
@@ -413,7 +414,8 @@ int organism_machine_miss(struct organism_machine *m, struct mk_apply *a, unsign
     r.input = input;
     r.context.source = member;
     machine_run(&r, a, "gap", m->organism->author->gap, &gap);
-    machine_pace_source(&r, a);
+    if (!follows_skip) /* waiting would run the skipped commit again */
+        machine_pace_source(&r, a);
     rv = r.result == ORGANISM_OK ? 0 : mk_fault(reterr, MK_EREFUSED, "%s", r.why);
     mk_arena_done(&r.arena);
     return rv;

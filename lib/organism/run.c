@@ -223,8 +223,8 @@ void organism_run_write(struct organism_run *r, struct organism_change change)
         coa_refuse(&r->context, "size: a value has over %u bytes", MK_VALUE_MAX);
     else if (r->written_bytes > ORGANISM_WRITTEN_MAX)
         coa_refuse(&r->context, "size: the changes have over %u bytes", ORGANISM_WRITTEN_MAX);
-    organism_state_count(r, &change);
     organism_changes_add(&r->changes, change);
+    organism_state_count(r, &change);
 }
 
 void organism_run_answer(struct organism_run *r, struct mk_bytes answer)
@@ -388,8 +388,9 @@ void coa_set(struct coa_context *c, unsigned map, const void *key, const void *v
     const struct mk_surface_spec *s = organism_run_surface(r, map, MK_SURFACE_MAP);
     struct organism_change change = {ORGANISM_SET, map};
 
-    if (s != NULL && r->need == 0 && run_encode_output(r, &change.key, s->key, key) &&
-        run_encode_output(r, &change.value, s->value, value))
+    if (s != NULL && run_encode_output(r, &change.key, s->key, key) &&
+        (organism_state_reuse_value(r, &change) ||
+         run_encode_output(r, &change.value, s->value, value)))
         organism_run_write(r, change);
 }
 
@@ -411,7 +412,8 @@ void coa_append(struct coa_context *c, unsigned stream, const void *item)
     const struct mk_surface_spec *s = organism_run_surface(r, stream, MK_SURFACE_STREAM);
     struct organism_change change = {ORGANISM_APPEND, stream};
 
-    if (s != NULL && r->need == 0 && run_encode_output(r, &change.value, s->value, item))
+    if (s != NULL && (organism_state_reuse_value(r, &change) ||
+                      run_encode_output(r, &change.value, s->value, item)))
         organism_run_write(r, change);
 }
 

@@ -31,16 +31,18 @@ struct organism_run {
     enum organism_result result;
     const char *why; /* of any result but ORGANISM_OK */
     enum mk_run_cause halt_cause;
-    const char *cause;   /* of ORGANISM_HALTED, in words that anybody may read; or NULL */
-    bool skipped;        /* of ORGANISM_FAILED: the run did not finish, here or on most members */
-    uint64_t need;       /* of ORGANISM_REFUSED: the bytes that found no room; else 0 */
-    struct mk_room room; /* that the committee had before the run */
-    uint64_t added_bytes, added_max; /* of all changes but deletes; a maximum of 0 is none */
-    uint64_t scanned, stored;        /* entries that it has iterated over; those of all maps */
-    uint64_t decoded_bytes;          /* of memory that checking its encoded values has taken */
-    uint32_t n_set_timers;           /* how often a WebAssembly module has set one */
-    uint32_t factor;                 /* for a WebAssembly module's limits; 0 counts as 1 */
-    bool expensive;                  /* the module used over a hundredth of its fuel */
+    const char *cause;    /* of ORGANISM_HALTED, in words that anybody may read; or NULL */
+    bool skipped;         /* of ORGANISM_FAILED: the run did not finish, here or on most members */
+    uint64_t need;        /* of ORGANISM_REFUSED: the bytes that found no room; else 0 */
+    struct mk_room room;  /* that the committee had before the run */
+    uint64_t added_bytes; /* of all changes but deletes */
+    uint64_t check_at;    /* the added_bytes at which the growth is next counted; 0: never */
+    struct mk_bytes *reused;  /* for each surface, once the run is refused midway */
+    uint64_t scanned, stored; /* entries that it has iterated over; those of all maps */
+    uint64_t decoded_bytes;   /* of memory that checking its encoded values has taken */
+    uint32_t n_set_timers;    /* how often a WebAssembly module has set one */
+    uint32_t factor;          /* for a WebAssembly module's limits; 0 counts as 1 */
+    bool expensive;           /* the module used over a hundredth of its fuel */
     struct mk_arena arena;
 };
 

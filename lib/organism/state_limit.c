@@ -4,12 +4,14 @@
 
 #include <internal/libc.h>
 #include <internal/surfaces.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 
-/* Beyond the room, a run may write an eighth of the limit, or this much, to replace other data. */
+/* Beyond the room, a run may add an eighth of the limit, or this much, before it deletes. */
 #define LIMIT_REPLACED_PART 8u
 #define LIMIT_REPLACED_MIN (16u << 20)
+#define LIMIT_REUSED_MIN 256u /* bytes of a value */
 
 static uint64_t limit_timer_bytes(const struct organism_machine *m)
 {
@@ -140,24 +142,52 @@ static bool limit_committee_counts(const struct organism_run *r, const struct mk
     return mk_apply_has_capacities(a) && r->kind != ORGANISM_START && r->kind != ORGANISM_UPGRADE;
 }
 
+static uint64_t limit_midway(const struct organism_run *r)
+{
+    return mk_add_sat(r->room.left,
+                      mk_max(r->room.limit / LIMIT_REPLACED_PART, LIMIT_REPLACED_MIN));
+}
+
 void organism_state_begin(struct organism_run *r, const struct mk_apply *a)
 {
     r->room = mk_apply_room(a, limit_timer_bytes(r->machine) + limit_fired_bytes(r));
     if (limit_committee_counts(r, a))
-        r->added_max = mk_add_sat(r->room.left,
-                                  mk_max(r->room.limit / LIMIT_REPLACED_PART, LIMIT_REPLACED_MIN));
+        r->check_at = limit_midway(r);
+}
+
+/* Counting visits every change, so the intervals grow. */
+static void limit_judge_midway(struct organism_run *r)
+{
+    const int64_t growth = limit_growth(r);
+
+    r->check_at = r->added_bytes + r->added_bytes / 4;
+    if (growth <= 0 || (uint64_t)growth <= limit_midway(r))
+        return;
+    r->need = (uint64_t)growth;
+    r->reused = mk_arena_take(&r->arena, ORGANISM_SURFACES_MAX * sizeof *r->reused);
+    coa_refuse(&r->context, "full: the changes do not fit");
 }
 
 void organism_state_count(struct organism_run *r, const struct organism_change *change)
 {
-    if (change->kind == ORGANISM_DELETE ||
-        (change->kind == ORGANISM_SET_TIMER && change->at_ms == COA_NEVER))
+    if (change->kind == ORGANISM_DELETE)
         return;
     r->added_bytes += MK_ENTRY_OVERHEAD + change->key.n + change->value.n;
-    if (r->added_max != 0 && r->added_bytes > r->added_max && r->result == ORGANISM_OK) {
-        r->need = r->added_bytes;
-        coa_refuse(&r->context, "full: the changes do not fit");
-    }
+    if (r->check_at != 0 && r->added_bytes > r->check_at && r->result == ORGANISM_OK)
+        limit_judge_midway(r);
+    if (r->reused != NULL && change->value.n >= LIMIT_REUSED_MIN)
+        r->reused[change->surface] = change->value;
+}
+
+bool organism_state_reuse_value(struct organism_run *r, struct organism_change *io)
+{
+    struct mk_bytes old;
+
+    if (r->reused == NULL || r->reused[io->surface].n == 0 ||
+        (io->kind == ORGANISM_SET && organism_changes_get(&r->changes, io->surface, io->key, &old)))
+        return false;
+    io->value = r->reused[io->surface];
+    return true;
 }
 
 static void limit_refuse_for_committee(struct organism_run *r, const struct mk_apply *a)

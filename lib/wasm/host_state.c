@@ -156,7 +156,7 @@ static uint64_t state_count(struct wasm_host *h, const struct wasm_argument *a)
 /* A native rule may go on writing after this refusal, but a stranger's must not fill our memory. */
 static uint64_t state_written(struct wasm_host *h)
 {
-    if (h->run->written_bytes > ORGANISM_WRITTEN_MAX)
+    if (h->run->written_bytes > ORGANISM_WRITTEN_MAX || h->run->need > 0)
         h->stop = WASM_STOP_DECIDED;
     wasm_host_charge(h, h->run->decoded_bytes);
     h->run->decoded_bytes = 0;

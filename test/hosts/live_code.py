@@ -121,6 +121,7 @@ def no_consent(_):
     north.send('harbour.json', south, east, west, late)
     said = south.does(*START, status=2)
     assert f'--accept-code {hashes["poll"]}' in said and '50000000 fuel' in said and 'cannot use this' in said, said
+    assert 'add --budget' in said and 'budget for its data is 7 MiB' in south.does(*START, '--budget', 'poll=7', status=2)
     assert 'does not name all' in south.does(*START, '--accept-code', '0' * 64, status=2)
     assert 'no terminal' in south.does('host', 'configure', 'poll.toml', '--dir', 'node', status=2)
     with terminal(b'n\n') as (_, how):
@@ -144,7 +145,8 @@ def not_sent(_):
 
 def founding(_):
     """hosts that start before the author wait for the module, and then all four run it"""
-    said = north.does(*START, '--accept-code', hashes['poll'])
+    said = north.does(*START, '--accept-code', hashes['poll'], '--budget', 'poll=7')
+    assert 'poll: 7 MiB' in north.does('host', 'budget', 'node')
     assert 'waits for the module' in said and 'not ready' in said, said
     assert north.code('poll') == [('fetching', hashes['poll'], None)]
     assert 'lacks the code' in north.run('status', 'node', '--timeout', 1)[1]

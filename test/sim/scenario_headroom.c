@@ -3,6 +3,7 @@
 
 #include "collections/history.h"
 #include "env/shared.h"
+#include "group/member/member.h"
 #include "group/upkeep/headroom.h"
 #include "state/headroom.h"
 #include "state/room.h"
@@ -186,7 +187,8 @@ static void test_one_member_neither_lowers_nor_raises_the_limit(void **state)
 {
     (void)state;
     limit_is_that_of_a_quorum(MK_TRUST_ALL);
-    limit_is_that_of_a_quorum(MK_TRUST_MAJORITY);
+    if (world_uses_simplex()) /* otherwise its members lack protocol 7 */
+        limit_is_that_of_a_quorum(MK_TRUST_MAJORITY);
 }
 
 static void test_groups_divide_the_free_memory_and_stay_quiet(void **state)
@@ -206,6 +208,12 @@ static void test_groups_divide_the_free_memory_and_stay_quiet(void **state)
     world_run(c->w, 600000);
     assert_int_equal(g->apply.n_executed, executed);
     assert_int_equal(limit_after_a_while(c), 65);
+
+    mk_group_reopen(g, NULL);
+    assert_int_equal(*mk_env_growing(g->env), 4);
+    assert_int_equal(g->headroom.budget, 900000 * MIB);
+    world_crash(c->w, 0); /* its log was not prepared for reopening */
+    world_restart(c->w, 0);
     converge_and_end(c);
 }
 

@@ -146,11 +146,56 @@ static void a_waiting_timer_is_tried_less_and_less_often(void **state)
     assert_in_range(attempts, 6, 8);
 }
 
+#define FILL_TABLE(F, S) F(S, mk_u64, count)
+COA_STRUCT(fill, "Fill", FILL_TABLE)
+
+static int fill_until(struct coa_context *c, const void *input)
+{
+    static const uint8_t zeros[50000];
+
+    for (uint64_t n; (n = coa_count(c, 0)) < ((const struct fill *)input)->count;)
+        coa_set(c, 0, &n, &MK_BYTES(zeros, sizeof zeros));
+    assert_true(organism_run_of(c)->arena.used < 64U << 20);
+    return 0;
+}
+
+static int shorten_all(struct coa_context *c, const void *input)
+{
+    static const uint8_t zeros[49000];
+
+    (void)input;
+    for (uint64_t n = 0; n < coa_count(c, 0); n++)
+        coa_set(c, 0, &n, &MK_BYTES(zeros, sizeof zeros));
+    return 0;
+}
+
+static void a_huge_run_ends_in_little_memory_and_may_shrink_the_state(void **state)
+{
+    static const struct mk_surface_spec specs[] = {
+        {MK_SURFACE_MAP, "values", &mk_u64_type, &mk_blob_type}};
+    static const struct coa_handler commands[] = {{"Fill", &fill_type, .rule = fill_until},
+                                                  {"Shorten", .rule = shorten_all}};
+    static const struct coa_organism huge = {
+        .type = "huge", COA_SURFACES(specs), COA_COMMANDS(commands)};
+
+    (void)state;
+    coa_test_close(t);
+    assert_int_equal(coa_test_open(&t, &huge, NULL, 0, &why), 0);
+    mk_solo_enter_level(t->solo, MK_PROTOCOL_CAPACITY);
+    assert_int_equal(coa_test_execute(t, NULL, "alice", 0, &(struct fill){500}, &why), 0);
+    assert_int_equal(state_capacity("member", 0), 0);
+    assert_int_equal(coa_test_execute(t, NULL, "alice", 0, &(struct fill){5000}, &why),
+                     MK_EREFUSED);
+    assert_non_null(strstr(why.text, "has a budget"));
+    assert_int_equal(coa_test_execute(t, NULL, "alice", 1, NULL, &why), 0);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_replica, close_replica)
     const struct CMUnitTest tests[] = {
         TEST(a_command_counts_by_what_it_would_add),
+        TEST(a_huge_run_ends_in_little_memory_and_may_shrink_the_state),
         TEST(a_full_state_shrinks_and_upgrades),
         TEST(timers_wait_in_order_and_block_no_other),
         TEST(a_waiting_timer_is_tried_less_and_less_often),

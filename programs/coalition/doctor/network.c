@@ -287,7 +287,8 @@ static void network_check_waits(struct doctor *d, const json_t *component)
     if (number_of(driver, "waiting_bytes") > 0)
         doctor_note(
             d, DOCTOR_CAPS, DOCTOR_PROBLEM,
-            "delete data, or raise the limit that a member's log names; see docs/reference/size.md",
+            "delete data with a command, or raise the limit that a member's log names; a source's "
+            "own later deletions wait too; see docs/reference/size.md",
             "%s: %lld of its timers and %lld of its sources wait for room; the first needs %lld "
             "bytes",
             text_at(component, "component"), number_of(driver, "waiting_timers"),

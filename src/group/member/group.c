@@ -33,6 +33,7 @@
 #include "group/transport/hub.h"
 #include "group/transport/transport.h"
 #include "group/upkeep/capacity.h"
+#include "group/upkeep/headroom.h"
 #include "group/upkeep/purge.h"
 #include "group/upkeep/warning.h"
 #include "state/retirement.h"
@@ -453,6 +454,7 @@ static void group_close_parts(struct mk_group *g)
     mk_trace_close(g);
     mk_course_close(g);
     mk_overdue_close(g);
+    mk_capacity_close(g);
     for (unsigned i = 0; i < g->members.n; i++)
         mk_free(g->members.v[i]);
     mk_admission_close(g);
@@ -460,6 +462,7 @@ static void group_close_parts(struct mk_group *g)
 
 void mk_group_reopen(struct mk_group *g, const char *halt)
 {
+    const uint64_t budget = mk_headroom_budget(g);
     struct mk_trust trust = *mk_trusted_at(g, 0);
     struct mk_fault why = {{0}};
     int rv;
@@ -472,6 +475,8 @@ void mk_group_reopen(struct mk_group *g, const char *halt)
     g->life = (struct mk_life_part){MK_GROUP_BLANK};
     g->turn.stopped = false;
     group_open_parts(g, &trust);
+    if (budget != 0)
+        mk_headroom_set_budget(g, budget);
     rv = group_load(g, halt, &why);
     if (rv != 0)
         mk_life_give_up(g, rv, why.text);
@@ -499,7 +504,6 @@ void mk_group_close(struct mk_group *g)
     group_close_parts(g);
     mk_diverged_close(g);
     mk_carry_close(g);
-    mk_capacity_close(g);
     mk_turn_close(g);
     mk_state_free(g->st);
     mk_arena_done(&g->mem);

@@ -232,6 +232,7 @@ struct mk_group {
     struct mk_snap_fetch_part snap_fetch;
     struct mk_full_disk_part full_disk;
     struct mk_headroom_part headroom;
+    struct mk_capacity_part capacity;
     struct mk_purge_part purge;
     struct mk_mend_part mend;
     struct mk_rollback_part rollback;

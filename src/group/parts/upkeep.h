@@ -18,22 +18,27 @@ struct mk_full_disk_part {
 };
 
 /** The memory and disk space that are left.
- * Also used by core, transport, admin. */
+ * Also used by core, transport. */
 struct mk_headroom_part {
     struct mk_headroom measured;
-    uint64_t due_ns;             /* of the next measurement; 0: there was none */
-    uint64_t applied_bytes;      /* since the last one */
-    uint64_t most_bytes;         /* of the surfaces, since deletes last caused a snapshot */
-    uint64_t size;               /* of the state, at the last measurement */
-    uint64_t budget;             /* that the owner allows the state; 0: none */
-    struct mk_capacity capacity; /* what it should have stated, if `shares` */
-    bool shares;                 /* it counts in mk_env_growing() */
-    bool owes_capacity;
+    uint64_t due_ns;        /* of the next measurement; 0: there was none */
+    uint64_t applied_bytes; /* since the last one */
+    uint64_t most_bytes;    /* of the surfaces, since deletes last caused a snapshot */
+    uint64_t size;          /* of the state, at the last measurement */
+    uint64_t budget;        /* that the owner allows the state; 0: none */
     bool lacks_memory, lacks_disk, over_budget;
     bool outgrows_budget; /* the state has grown although it is over the budget */
     bool has_left;        /* the other members, since its memory or budget is used up */
     struct mk_submit submit;
     uint64_t vote_ns; /* no vote before */
+};
+
+/** How large a state this member can hold.
+ * Also used by admin. */
+struct mk_capacity_part {
+    struct mk_capacity planned; /* what it should have stated, if `shares` */
+    bool shares;                /* it counts in mk_env_growing() */
+    bool is_owed;
 };
 
 /** Removing erased data from the disk. */

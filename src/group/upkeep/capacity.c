@@ -23,7 +23,7 @@ static struct mk_capacity capacity_measure(const struct mk_group *g)
     const struct mk_headroom_part *r = &g->headroom;
     const uint64_t memory = capacity_spare_memory(&r->measured);
     const uint64_t disk = mk_sub_sat(r->measured.disk_free, mk_headroom_disk_needed(g));
-    const unsigned groups = *mk_env_growing(g->env) + !r->shares;
+    const unsigned groups = *mk_env_growing(g->env) + !g->capacity.shares;
     const uint64_t holds =
         r->size + mk_max(mk_min(memory, disk) / CAPACITY_COPIES / groups, CAPACITY_SHARE_MIN);
 
@@ -36,7 +36,8 @@ static struct mk_capacity capacity_measure(const struct mk_group *g)
 static bool capacity_is_needed(const struct mk_group *g)
 {
     const struct mk_headroom_part *r = &g->headroom;
-    const uint64_t share = mk_min(mk_sub_sat(r->capacity.holds, r->size), MK_CAPACITY_UNSTATED);
+    const uint64_t share =
+        mk_min(mk_sub_sat(g->capacity.planned.holds, r->size), MK_CAPACITY_UNSTATED);
 
     return r->budget != 0 || r->size > share / CAPACITY_SMALL_PART ||
            (mk_state_skips_inputs(g->st) && r->measured.disk_size != UINT64_MAX);
@@ -64,9 +65,10 @@ static bool capacity_is_far(uint64_t size, uint64_t a, uint64_t b)
     return mk_sub_sat(mk_min(a, b), size) / 2 < mk_sub_sat(mk_max(a, b), size) / 3;
 }
 
-static bool capacity_is_outdated(const struct mk_headroom_part *r, const struct mk_capacity *stated)
+static bool capacity_is_outdated(const struct mk_group *g, const struct mk_capacity *stated)
 {
-    const struct mk_capacity *c = &r->capacity;
+    const struct mk_headroom_part *r = &g->headroom;
+    const struct mk_capacity *c = &g->capacity.planned;
 
     if (stated->bound == MK_BOUND_BUDGET ? stated->holds != r->budget
                                          : r->budget != 0 && stated->holds > r->budget)
@@ -77,27 +79,28 @@ static bool capacity_is_outdated(const struct mk_headroom_part *r, const struct 
 
 static void capacity_share(struct mk_group *g, bool shares)
 {
-    *mk_env_growing(g->env) -= g->headroom.shares;
+    *mk_env_growing(g->env) -= g->capacity.shares;
     *mk_env_growing(g->env) += shares;
-    g->headroom.shares = shares;
+    g->capacity.shares = shares;
 }
 
 void mk_capacity_plan(struct mk_group *g)
 {
-    struct mk_headroom_part *r = &g->headroom;
+    const struct mk_headroom_part *r = &g->headroom;
     struct mk_capacity stated;
     const bool has_stated = mk_capacity_of(g->st, &stated, mk_net_self(g->net));
 
-    r->capacity = capacity_measure(g);
-    r->capacity.accepts = mk_min(r->capacity.holds, capacity_of_linked(g));
+    g->capacity.planned = capacity_measure(g);
+    g->capacity.planned.accepts = mk_min(g->capacity.planned.holds, capacity_of_linked(g));
     capacity_share(g, !mk_state_retired(g->st) && (has_stated || capacity_is_needed(g)));
-    if (!r->shares || mk_state_level(g->st) < MK_PROTOCOL_CAPACITY)
-        r->owes_capacity = false;
+    if (!g->capacity.shares || mk_state_level(g->st) < MK_PROTOCOL_CAPACITY)
+        g->capacity.is_owed = false;
     else if (has_stated)
-        r->owes_capacity = capacity_is_outdated(r, &stated);
+        g->capacity.is_owed = capacity_is_outdated(g, &stated);
     else
-        r->owes_capacity = r->capacity.accepts < MK_CAPACITY_UNSTATED || r->budget != 0 ||
-                           r->size > MK_CAPACITY_UNSTATED / CAPACITY_SMALL_PART;
+        g->capacity.is_owed = g->capacity.planned.accepts < MK_CAPACITY_UNSTATED ||
+                              r->budget != 0 ||
+                              r->size > MK_CAPACITY_UNSTATED / CAPACITY_SMALL_PART;
 }
 
 void mk_capacity_close(struct mk_group *g)

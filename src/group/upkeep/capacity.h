@@ -12,7 +12,7 @@
  * copies that a snapshot causes. */
 #define MK_SHORT_PERCENT 75U
 
-/** Sets `capacity` and `owes_capacity` from the last measurement. */
+/** Sets g->capacity from the last measurement. */
 void mk_capacity_plan(struct mk_group *g);
 void mk_capacity_close(struct mk_group *g);
 

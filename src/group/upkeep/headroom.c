@@ -17,6 +17,7 @@
 #define MEASURE_NS MK_S
 #define MEASURE_BYTES (256u << 10) /* of applied entries, or of growth */
 #define DELETED_BYTES (4u << 20)   /* are worth a snapshot, near the capacity */
+#define BUDGET_GRACE_NS (3 * MK_S) /* after its vote: others may have the same budget */
 #define VOTE_PAUSE_NS (100 * MK_MS)
 #define RESTATE_PAUSE_NS (5 * MK_MS) /* a fast writer must not use up a share meanwhile */
 
@@ -46,7 +47,8 @@ static void headroom_drop_deleted(struct mk_group *g)
     struct mk_headroom_part *r = &g->headroom;
     const uint64_t bytes = mk_surfaces_bytes(mk_state_surfaces(g->st));
     const bool was_near =
-        r->shares && r->most_bytes > mk_max(r->capacity.holds / 2, bytes + DELETED_BYTES);
+        g->capacity.shares &&
+        r->most_bytes > mk_max(g->capacity.planned.holds / 2, bytes + DELETED_BYTES);
 
     r->most_bytes = mk_max(r->most_bytes, bytes);
     if ((r->lacks_memory || r->lacks_disk || was_near) &&
@@ -69,7 +71,8 @@ static void headroom_measure(struct mk_group *g, uint64_t size)
         headroom_memory_is_over(&r->measured, lacked_memory ? RECOVERED_PERCENT : MK_SHORT_PERCENT);
     r->lacks_disk = headroom_disk_is_short(g);
     r->over_budget = r->budget != 0 && size > r->budget;
-    r->outgrows_budget = was_over && size > r->size && mk_state_room(g->st).left > 0;
+    r->outgrows_budget = was_over && mk_now(g->env) >= r->vote_ns + BUDGET_GRACE_NS &&
+                         size > r->size && mk_state_room(g->st).left > 0;
     r->size = size;
     headroom_drop_deleted(g);
     if (r->lacks_memory != lacked_memory || r->lacks_disk != lacked_disk ||
@@ -87,6 +90,11 @@ void mk_headroom_set_budget(struct mk_group *g, uint64_t bytes)
     g->headroom.budget = bytes;
     mk_headroom_measure_soon(g);
     mk_group_wake(g);
+}
+
+uint64_t mk_headroom_budget(const struct mk_group *g)
+{
+    return g->headroom.budget;
 }
 
 void mk_headroom_applied(struct mk_group *g, size_t bytes)
@@ -146,7 +154,7 @@ static enum mk_headroom_vote headroom_own_vote(const struct mk_group *g)
 
 static bool headroom_owes_vote(const struct mk_group *g)
 {
-    return (g->headroom.owes_capacity || headroom_wanted_vote(g) != headroom_own_vote(g)) &&
+    return (g->capacity.is_owed || headroom_wanted_vote(g) != headroom_own_vote(g)) &&
            g->headroom.submit.impl == NULL && mk_state_level(g->st) >= MK_PROTOCOL_ROOM &&
            !mk_state_retired(g->st) && mk_roster_has(mk_state_roster(g->st), mk_net_self(g->net)) &&
            mk_order_is(g, MK_ORDER_AVAILABLE) && !mk_store_is_blocked(g->store) &&
@@ -173,7 +181,7 @@ static void headroom_vote(struct mk_group *g)
     if (headroom_wanted_vote(g) != headroom_own_vote(g))
         mk_headroom_vote_put(&command, headroom_wanted_vote(g));
     else
-        mk_capacity_put(&command, &g->headroom.capacity);
+        mk_capacity_put(&command, &g->capacity.planned);
     g->headroom.submit = (struct mk_submit){.cb = headroom_voted};
     g->headroom.vote_ns = mk_now(g->env) + VOTE_PAUSE_NS;
     (void)mk_group_submit(g, &g->headroom.submit, session, 1, mk_buf_bytes(&command));

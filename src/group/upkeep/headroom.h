@@ -16,6 +16,7 @@ uint64_t mk_headroom_deadline(const struct mk_group *g);
 void mk_headroom_measure_soon(struct mk_group *g);
 /** The largest state that the owner allows; 0: any that fits. */
 void mk_headroom_set_budget(struct mk_group *g, uint64_t bytes);
+uint64_t mk_headroom_budget(const struct mk_group *g);
 /** An entry of so many bytes was applied. */
 void mk_headroom_applied(struct mk_group *g, size_t bytes);
 
