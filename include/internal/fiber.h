@@ -24,6 +24,7 @@ void mk_fiber_cancel(struct mk_fiber *f);
 
 /* --- for the call. Outside a fiber, no slice is over and nothing is cancelled. ---------------- */
 
+/** Is its slice over? */
 bool mk_fiber_should_yield(void);
 /** Only after mk_fiber_should_yield(). It may return on another thread, so hold no lock. */
 void mk_fiber_yield(void);
