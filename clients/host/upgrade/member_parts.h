@@ -36,6 +36,7 @@ struct upgrade_member {
     /* As it was opened last. */
     const char *label;
     bool is_replica;
+    bool suspended; /* since then, by upgrade_suspend() */
     const struct coa_code_module *chain;
     struct mk_ids running; /* the hashes of `chain` */
     const struct mk_str *addresses;
@@ -56,7 +57,6 @@ struct upgrade_member {
 
     /* upgrade_suspend.c */
     size_t n_begun; /* modules of `running`; unlike the history, a replay does not lower it */
-    bool suspended;
 
     /* upgrade_chain.c */
     struct mk_buf prepared; /* struct wasm_module *, held until the member is open again */
