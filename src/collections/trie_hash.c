@@ -194,10 +194,6 @@ static struct placed hash_visit(struct batch *b, const struct mk_trie_node *n, u
         return hash_add(b, n, depth, out, (struct placed){0, &as_leaf(n)->path});
     x = as_branch(n);
     MK_ASSERT(depth <= n->bit);
-    /* These load while the first child is visited. */
-    __builtin_prefetch(x->hash, /* write= */ 1);
-    if (x->node.hashed == 0)
-        __builtin_prefetch(x->child[1]);
     for (unsigned side = 0; side < 2; side++) {
         if ((x->node.hashed >> side & 1) != 0)
             continue;
