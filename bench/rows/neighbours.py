@@ -56,18 +56,18 @@ class Hosts(Servers):
             self.tool('host', 'stop', node, check=False)
         super().__exit__()
 
-    def writes(self, seconds: int) -> Figures:
-        found = self.bench.run('neighbour_load', self.dir / 'calm.toml', 0, 1, seconds)
+    def writes(self) -> Figures:
+        found = self.bench.run('neighbour_load', self.dir / 'calm.toml', 0, 1, SECONDS)
         if found['errors']:
             raise RuntimeError('a write to the other organism failed')
         return found
 
-    def writes_beside(self, rule: str, seconds: int) -> Figures:
-        command = self.bench.command('neighbour_load', self.dir / 'flooded.toml', RULES[rule], CALLERS, seconds)
+    def writes_beside(self, rule: str) -> Figures:
+        command = self.bench.command('neighbour_load', self.dir / 'flooded.toml', RULES[rule], CALLERS, SECONDS)
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as flood:
             if flood.stdout is None or not flood.stdout.readline():
                 raise RuntimeError('the callers could not connect')
-            found, calls = self.writes(seconds), figures(flood.stdout.read())
+            found, calls = self.writes(), figures(flood.stdout.read())
         if flood.returncode != 0 or (calls['succeeded'] > 0) != (rule == 'succeed'):
             raise RuntimeError(f'the rules that should {rule} did not: {calls}')
         if rule != 'loop':
@@ -77,13 +77,12 @@ class Hosts(Servers):
 
 @mock.patch.dict(os.environ, installed_tools())
 def rows_neighbours(b: Bench) -> None:
-    seconds = 3 if b.quick else SECONDS
     rounds: dict[str, list[tuple[Figures, Figures]]] = {rule: [] for rule in RULES}
     for _ in range(b.rounds):  # a committee remembers its skips, so each round has new hosts
         with Hosts(b) as hosts:
-            at_rest = hosts.writes(seconds)
+            at_rest = hosts.writes()
             for rule, measured in rounds.items():
-                measured.append((hosts.writes_beside(rule, seconds), at_rest))
+                measured.append((hosts.writes_beside(rule), at_rest))
     for rule, measured in rounds.items():
         name = f'beside {CALLERS} callers whose rules {rule}'
         b.compare(f'{name}: slowest write against rest (ms)', measured, 'slowest_ms', '< 10')
