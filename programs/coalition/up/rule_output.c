@@ -12,7 +12,6 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define RULE_OUTPUT_PREFIX "output "
@@ -52,21 +51,27 @@ static bool rule_output_advance(struct rule_output_position to)
     return true;
 }
 
+static bool rule_output_take_number(uint64_t *ret, struct mk_str *io_rest)
+{
+    const struct mk_str word = mk_str_cut(io_rest, ' ');
+
+    return io_rest->p != NULL && mk_str_u64(ret, word, UINT64_MAX) == 0;
+}
+
 bool rule_output_show(const char *member, const char *line)
 {
     const char *dash = strrchr(member, '-');
-    struct rule_output_position at;
-    char *rest;
+    struct mk_str rest = mk_str_of(line), hex;
+    struct rule_output_position at = {0};
 
-    if (!mk_str_starts(mk_str_of(line), RULE_OUTPUT_PREFIX))
+    if (!mk_str_skip(&rest, RULE_OUTPUT_PREFIX))
         return false;
-    at.deployment = strtoull(line + strlen(RULE_OUTPUT_PREFIX), &rest, 16);
-    at.entry = strtoull(rest, &rest, 10);
-    at.number = strtoull(rest, &rest, 10);
-    if (at.number == 0) /* a native rule has printed that word */
+    hex = mk_str_cut(&rest, ' ');
+    if (rest.p == NULL || mk_unhex(&at.deployment, sizeof at.deployment, hex.p, hex.n) != 0 ||
+        !rule_output_take_number(&at.entry, &rest) || !rule_output_take_number(&at.number, &rest))
         return false;
     if (at.entry == 0 || rule_output_advance(at))
-        (void)fprintf(stderr, "output     %-20.*s%s", dash != NULL ? (int)(dash - member) : -1,
-                      member, rest);
+        (void)fprintf(stderr, "output     %-20.*s %s", dash != NULL ? (int)(dash - member) : -1,
+                      member, rest.p);
     return true;
 }
