@@ -6,7 +6,7 @@ foreach name : ['__init__', 'common', 'cpython', 'fetch', 'origins', 'sources']
   guest_python_recipe += files('../../tools/pinned' / name + '.py')
 endforeach
 
-guest_python_files = files('guest/boot.py', 'guest/_image.py', 'guest/_system.py')
+guest_python_files = files('guest/boot.py', 'guest/_image.py', 'guest/_system.py', 'guest/importlib/metadata.py')
 foreach name : ['__init__', '_crypto', '_growth', '_library',
                 'organism/_driver', 'organism/_native', 'organism/_program', 'organism/_replica']
   guest_python_files += files('guest/coalition' / name + '.py')

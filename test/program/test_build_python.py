@@ -87,7 +87,7 @@ def probe(folder):
 COMMON = '''
 import argparse, colorsys, configparser, csv, difflib, fnmatch, getopt, gettext, glob, html.parser, http, importlib.abc
 import importlib.resources, importlib.util, logging, pathlib, pickle, pkgutil, platform, queue, secrets, shlex, shutil, signal
-import tempfile, threading, tomllib
+import importlib.metadata, tempfile, threading, tomllib
 from coalition.organism import Map, Organism, command
 logging.basicConfig(format='%(asctime)s %(levelname)s %(message)s')
 ABSENT = importlib.util.find_spec('absent')
@@ -113,6 +113,10 @@ class Common(Organism):
     @command
     def fail(self, text: str) -> None:
         raise ValueError(text)
+
+if ABSENT:
+    def unused():
+        import absent
 '''
 
 

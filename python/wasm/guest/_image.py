@@ -50,10 +50,12 @@ def _imports(node: ast.AST, in_function: bool, optional: bool) -> Iterator[tuple
     if isinstance(node, (ast.Import, ast.ImportFrom)) and in_function:
         yield node, optional
     is_function = isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef))
+    may_be_undefined = isinstance(node, ast.If) and not in_function  # such as a function for another version of Python
     for child in ast.iter_child_nodes(node):
         if not isinstance(child, ast.expr):
             guarded = _catches_import_error(node) and child in getattr(node, 'body')
-            yield from _imports(child, in_function or is_function, (optional and not is_function) or guarded)
+            for statement, may_fail in _imports(child, in_function or is_function, (optional and not is_function) or guarded):
+                yield statement, may_fail or may_be_undefined
 
 
 def _note_source(names: dict[str, Any], source: bytes) -> None:

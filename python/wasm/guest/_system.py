@@ -3,6 +3,7 @@ from __future__ import annotations
 
 import _random
 import errno
+import importlib
 import os
 import sys
 import time
@@ -76,6 +77,7 @@ def _load_importlib_util(code: CodeType, names: dict[str, Any]) -> None:
 
 def install() -> None:
     _boot.adapters.update({'logging/__init__.py': _load_logging, 'importlib/util.py': _load_importlib_util})
+    importlib.__path__.append('guest')
     for name in 'prefix', 'base_prefix', 'exec_prefix', 'base_exec_prefix', 'executable':
         setattr(sys, name, '')
     vars(sys).setdefault('path', [])
