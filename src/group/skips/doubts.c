@@ -324,13 +324,16 @@ uint64_t mk_doubts_pause_ns(const struct mk_group *g, const struct mk_doubt *x)
     return mk_min(DOUBTS_PAUSE_NS << 2 * mk_min(x->attempt - 1, 8), DOUBTS_PAUSE_MAX_NS);
 }
 
-/* A member that began the run later needs up to its whole time limit to vote. */
+/* A member that began the run later needs up to its whole time limit to vote. If votes stood only
+ * that long, members could take turns at voting and retrying for ever. So once the limits have
+ * stopped growing, each vote stands longer than the last. */
 static uint64_t doubts_patience_ns(const struct mk_group *g, const struct mk_doubt *x)
 {
     const struct mk_run_note *note = mk_state_note(g->st, &x->place);
+    const uint64_t limits = mk_min(mk_max(x->attempt, 1), 2 * MK_ROSTER_MAX);
 
     return mk_members_patience_ns(g, DOUBTS_PATIENCE_MS, 8) +
-           (note != NULL ? mk_min(note->limit_ms, UINT32_MAX) * MK_MS : 0);
+           (note != NULL ? mk_min(note->limit_ms, UINT32_MAX) * MK_MS * limits : 0);
 }
 
 static void doubts_begin(struct mk_group *g, const struct mk_doubt *x)

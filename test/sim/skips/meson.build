@@ -43,3 +43,6 @@ foreach prefix, ordering : {'': [], 'simplex_': ['SIM_SIMPLEX=1']}
   test(prefix + 'skips_preempted_1000', swarm_skips, protocol: 'tap', env: ordering + ['SIM_PREEMPT=1', 'SKIPS_SEEDS=1000'],
        suite: ['sim', 'nightly'], timeout: 3600)
 endforeach
+# A liar made the others retry, and one voted only while the rest ran the rule again.
+test('skips_alternating_votes', swarm_skips, args: ['--seed', '89'], env: ['SIM_SIMPLEX=1', 'SIM_PREEMPT=1'],
+     suite: ['sim', 'nightly'], timeout: 300)
