@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#define NULL_BYTES 4096u
+#define NULL_BYTES 512u /* 4 KiB would add 3 % to a short command */
 #define NULL_BYTE 0xf5u /* in no UTF-8 text; a pointer made of it is out of bounds */
 #define NULL_WORD (UINT64_MAX / 0xff * NULL_BYTE)
 

@@ -49,7 +49,7 @@ def output_and_fuel(folder):
 def memory(folder):
     """a write through NULL fails the rule, and long scans fit into a small memory"""
     file = module(folder)
-    for act in ('null', 0), ('null', 4095), ('null and refuse', 8):
+    for act in ('null', 0), ('null', 511), ('null and refuse', 8):
         assert 'it wrote through a null pointer' in (ran := check(file, act)).stderr, ran
     assert (ran := check(file, ('fill', 1000), ('numbers', 40), ('release', 10), ('keep', 1))).returncode == 0, ran
     assert 'coa_release_reads()' in (ran := check(file, ('fill', 1000), ('keep', 10))).stderr, ran
