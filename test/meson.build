@@ -53,6 +53,7 @@ subdir('live')
 subdir('calls')
 subdir('hosts')
 subdir('rust')
+subdir('memory')
 if host_machine.system() == 'linux'
   test('test_linking', python, args: [files('static/test_linking.py'), meson.project_build_root()], env: harness_env,
        depends: [unit_exes['base'], coalition_exe], protocol: 'tap', suite: 'static', timeout: 300)

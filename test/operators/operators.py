@@ -16,6 +16,7 @@ from users import FIRST, ORGANISMS, Users, Writer
 HERE = Path(__file__).parent
 PROGRAM, KEY = ('--program', 'rules.py'), 'operator.key'
 MODULES = 'atlas', 'chronicle'
+MEMORY = 300_000_000  # bytes for each process of a host
 LIES = 'leads abstains censors', 'raises withholds', 'delays slow_disk slow_pings', 'late', 'mute stalls', 'equivocates'  # ../dishonest/lies.h
 
 
@@ -33,6 +34,9 @@ class Host(Machine):
     def __init__(self, network, owner, wheel):
         super().__init__(network, f'{owner}{len(network.machines)}', wheel)
         self.owner, self.old_node = owner, None
+
+    def command(self, *words):
+        return ['prlimit', f'--data={MEMORY}', '--core=0', *super().command(*words)]
 
     def install_engine(self):
         """What the wheel's extra `wasm` would download."""
@@ -260,6 +264,18 @@ class Operators:
         with self.without(self.anyone()) as host, host.full_disk():
             for _ in range(2):
                 self.pass_days(self.random.randint(1, 4))
+
+    def memory_fills(self):
+        """One host is off meanwhile, and another restarts while it is full."""
+        with self.without(self.anyone()) as host:
+            host.coalition('host', 'stop', 'node')
+            batches = self.users.fill_books()
+            note(f'books is full after {batches} batches')
+            host.start_node()
+            self.anyone().restart_node()
+            for organism in ORGANISMS:
+                self.users.prove(organism)
+            self.users.clear_books(batches)
 
     def backup_is_restored(self, organism):
         """A writer has joined since the backup."""

@@ -8,6 +8,11 @@ REVISION = 0
 UPGRADE_FAILS = False
 
 
+def long_names(batch: int) -> list[str]:
+    """They take about 2 MB."""
+    return [f'{batch}/{i:01000}' for i in range(2000)]
+
+
 class Books(Organism, revision=REVISION):
     amounts: Map[str, u64]
     names: Stream[str]
@@ -24,6 +29,16 @@ class Books(Organism, revision=REVISION):
         while name == 'loop':
             time.sleep(0.1)  # a busy loop would cost a minute of CPU time on four hosts
         return total
+
+    @command
+    def stock(self, batch: u64) -> None:
+        for name in long_names(batch):
+            self.amounts[name] = 0
+
+    @command
+    def clear(self, batch: u64) -> None:
+        for name in long_names(batch):
+            self.amounts.pop(name, None)
 
     def on_upgrade(self) -> None:
         if UPGRADE_FAILS:

@@ -22,7 +22,7 @@ def of(organism, method):
 # The events of one row keep their order. Three of the first four hosts leave at most, since a client needs one address that answers.
 ROWS = [[Operators.host_dies], [Operators.host_lies], [Operators.operator_joins, Operators.first_operator_leaves],
         [Operators.native_rules_are_upgraded], [Operators.module_is_upgraded], [Operators.rule_is_edited],
-        [Operators.disk_fills], *([of(organism, Operators.bad_inputs_arrive)] for organism in ORGANISMS)]
+        [Operators.disk_fills], [Operators.memory_fills], *([of(organism, Operators.bad_inputs_arrive)] for organism in ORGANISMS)]
 
 
 def began(operators):
@@ -53,6 +53,8 @@ def kept(operators):
     """every acknowledged write is there once, every proof verifies, and no former writer gets in"""
     operators.users.check()
     assert operators.anyone().orderings('site') == {'simplex'}
+    for log in operators.network.folder.glob('*/node/host.log'):
+        assert 'out of memory' not in log.read_text(), log
     note(f'seed {SEED}: {operators.users.summary()}')
 
 

@@ -22,8 +22,8 @@ class Writer(NamedTuple):
     key: str
     peer: str
 
-    def call(self, organism, arguments, *options):
-        return self.machine.run('coalition', 'call', FIRST, organism, 'add', json.dumps(arguments), '--key', self.key, *options)
+    def call(self, organism, arguments, *options, command='add'):
+        return self.machine.run('coalition', 'call', FIRST, organism, command, json.dumps(arguments), '--key', self.key, *options)
 
 
 class Segment:
@@ -122,6 +122,19 @@ class Users:
     def publish_card(self, machine, key, member):
         self.cards[member] = f'https://{member}.example/{next(self.numbers)}'
         self.soon('a card', lambda: machine.run('coalition', 'atlas', 'publish', 'site', '--member', member, '--key', key, '--hint', self.cards[member]))
+
+    def fill_books(self):
+        """Returns how many batches were stored before the memory ran short."""
+        for batch in range(200):
+            ran = self.writers['books'][0].call('books', {'batch': batch}, '--timeout', PATIENCE, command='stock')
+            if ran.status != 0:
+                assert 'full:' in ran.err and 'memory' in ran.err and batch > 10, (batch, ran)
+                return batch
+        raise AssertionError('nothing was refused')
+
+    def clear_books(self, batches):
+        for batch in range(batches):
+            self.soon('a delete', lambda: self.writers['books'][0].call('books', {'batch': batch}, command='clear'))
 
     def send_bad_input(self, organism, name):
         ran = self.random.choice(self.writers[organism]).call(organism, {'name': name, 'amount': 1}, '--timeout', 2 * PATIENCE)

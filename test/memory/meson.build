@@ -1,0 +1,17 @@
+# Nodes under a real memory limit, which leaves no room for a sanitizer.
+if sanitizer == 'none' and host_machine.system() == 'linux'
+  memory_env = rust_env + ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONPATH=' + root / 'python', 'MALLOC_PERTURB_=0']
+  store_exe = executable('store', 'store.c', dependencies: program_dep)
+  foreach name : ['raft', 'simplex', 'raft_group', 'simplex_group']
+    test('live_catch_up_' + name, python, args: [apart, files('live_catch_up.py'), coalition_exe, name], env: memory_env,
+         depends: mosaik_ffi, protocol: 'tap', suite: ['live', name == 'raft' ? 'heavy' : 'nightly'], timeout: 900)
+  endforeach
+  foreach language : ['c', 'python', 'rust']
+    foreach setting : ['native:ulimit:simplex', 'native:cgroup:raft', 'module:ulimit:raft', 'module:cgroup:simplex']
+      words = language + ':' + setting
+      test('live_fill_' + words.underscorify(), python, args: [apart, files('live_fill.py'), coalition_exe, store_exe, words],
+           env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 1200,
+           suite: ['live', words == 'c:native:ulimit:simplex' ? 'heavy' : 'nightly'])
+    endforeach
+  endforeach
+endif
