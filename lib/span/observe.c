@@ -218,6 +218,7 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
 {
     const struct mk_resolved *c = d->commit;
     const struct span_cursor last = *cursor;
+    struct span_cursor passed;
 
     if (c->index <= cursor->index || cursor->retired) {
         counts->repeated++;
@@ -230,6 +231,11 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
     span_pass(s, a, seat, cursor, c);
     if (observe_is_deferred(s, seat))
         return;
+    /* The driver runs while a rule is suspended, and drops whatever the cursor has passed. So a
+     * commit that may have to wait is passed only after its rule. A gap before it stays passed. */
+    passed = *cursor;
+    if (s->rules.defers != NULL)
+        *cursor = c->index - last.index > 1 ? (struct span_cursor){c->index - 1, d->before} : last;
     seat->activity.heard = span_now(s);
     if (observe_for_frame(s, d))
         counts->taken++;
@@ -239,8 +245,8 @@ void span_take(struct span *s, struct mk_apply *a, struct span_seat *seat,
         counts->unattested++;
     else
         observe_for_organism(s, a, seat, d, counts);
-    if (observe_is_deferred(s, seat)) /* a gap before it has been reported, and stays passed */
-        *cursor = c->index - last.index > 1 ? (struct span_cursor){c->index - 1, d->before} : last;
+    if (s->rules.defers != NULL && !observe_is_deferred(s, seat))
+        *cursor = passed;
 }
 
 const void *span_value_of(const struct mk_resolved *c, struct mk_arena *arena)
