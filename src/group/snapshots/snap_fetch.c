@@ -35,6 +35,7 @@
 #define TURN_MAX_NS (60 * MK_S) /* that a chunk may wait behind other transfers of its link */
 #define AGAIN_NS (100 * MK_MS)
 #define AGAIN_MAX_NS (1 * MK_S)
+#define UNFIT_NS (30 * MK_S)
 #define AHEAD_EXTRA 2u         /* chunks asked for beyond those that the window holds */
 #define PENDING_MAX (8u << 20) /* bytes on their way to the disk above which asking waits */
 
@@ -157,6 +158,21 @@ static void fetch_reject(struct mk_group *g, int rv, const char *why)
     mk_group_wake(g);
 }
 
+static bool fetch_fits(struct mk_fetching *f)
+{
+    struct mk_group *g = f->g;
+    const uint64_t lacking = mk_snap_memory_lacking(g, &f->filling);
+
+    g->snap_fetch.unfit = (struct mk_unfit_snapshot){0};
+    if (lacking == 0)
+        return true;
+    g->snap_fetch.unfit =
+        (struct mk_unfit_snapshot){f->info.size, lacking, mk_now(g->env) + UNFIT_NS};
+    g->snap_fetch.owes_request = true;
+    mk_group_changed(g);
+    return false;
+}
+
 static void fetch_finished(void *arg, int status, const struct mk_snap_info *info)
 {
     struct mk_fetching *f = arg;
@@ -181,7 +197,7 @@ static void fetch_finished(void *arg, int status, const struct mk_snap_info *inf
                    g, MK_SNAPSHOT_RECEIVED,
                    &(struct mk_order_snapshot){index, .from = f->from, .content = f->filling,
                                                .sealed = &f->sealed.point}) != 0 ||
-               !mk_snap_memory_suffices(g, &f->filling, f->info.size)) {
+               !fetch_fits(f)) {
         fetch_reject(g, rv, why.text);
     } else if (g->snap_fetch.beside) {
         g->snap_fetch.beside(g, index, &f->info, &f->sealed);

@@ -6,13 +6,11 @@
  *
  * A snapshot that would not fit even alone is declined, since it would end the whole node. */
 #include "collections/outline.h"
-#include "group/core/wake.h"
 #include "group/snapshots/snapshots.h"
 #include "state/image.h"
 
 #define MEMORY_NEGLIGIBLE 16u /* the snapshot is so many times larger than the present state */
 #define MEMORY_SPARE 16u      /* one part in so many of the free memory, for the estimate's error */
-#define MEMORY_RETRY_NS (30 * MK_S)
 
 void mk_snap_memory_limit(const struct mk_group *g, struct mk_filling *f, uint64_t size)
 {
@@ -22,33 +20,19 @@ void mk_snap_memory_limit(const struct mk_group *g, struct mk_filling *f, uint64
         mk_filling_outline(f);
 }
 
-static uint64_t memory_lacking(const struct mk_group *g, uint64_t needed)
+uint64_t mk_snap_memory_lacking(const struct mk_group *g, struct mk_filling **io)
 {
-    const uint64_t growth = mk_sub_sat(needed, mk_surfaces_data_memory(mk_state_surfaces(g->st)));
-    const uint64_t left = mk_env_headroom(g->env).memory_free;
+    const uint64_t growth =
+        mk_sub_sat(mk_filling_memory(*io), mk_surfaces_data_memory(mk_state_surfaces(g->st)));
+    uint64_t left;
 
-    return mk_sub_sat(growth, left - left / MEMORY_SPARE);
-}
-
-bool mk_snap_memory_suffices(struct mk_group *g, struct mk_filling **io, uint64_t size)
-{
-    const uint64_t needed = mk_filling_memory(*io);
-    uint64_t lacking;
-
-    g->snap_fetch.unfit = (struct mk_unfit_snapshot){0};
     if (!mk_filling_is_outline(*io))
-        return true;
+        return 0;
     mk_filling_free(*io);
     *io = NULL;
     mk_env_return_memory(g->env);
-    lacking = memory_lacking(g, needed);
-    if (lacking == 0)
-        return true;
-    g->snap_fetch.unfit =
-        (struct mk_unfit_snapshot){size, lacking, mk_now(g->env) + MEMORY_RETRY_NS};
-    g->snap_fetch.owes_request = true;
-    mk_group_changed(g);
-    return false;
+    left = mk_env_headroom(g->env).memory_free;
+    return mk_sub_sat(growth, left - left / MEMORY_SPARE);
 }
 
 /* Another member's may be smaller, since no seal covers how many commits it retains. */

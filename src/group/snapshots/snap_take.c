@@ -24,6 +24,7 @@
  * Where a minority may lie, snap_check.c says when the state is frozen and written.
  *
  * A snapshot for which the disk has no room is deleted, and taken again after a pause. */
+#include "collections/outline.h"
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
@@ -56,6 +57,7 @@ struct mk_snapping {
     struct mk_image *image;        /* until it was read */
     struct mk_snap_writer *writer; /* until the file is whole */
     uint64_t memory_floor;         /* free bytes below which applying waits */
+    uint64_t data, changed; /* bytes: of the surfaces before the last entry; added or deleted */
     struct mk_work work;
     bool working, finishing;
     /* work's own while it works */
@@ -232,11 +234,22 @@ bool mk_snap_is_busy(const struct mk_group *g)
            g->snap_fetch.installing != NULL;
 }
 
+static uint64_t take_changed(const struct mk_snapping *s)
+{
+    const uint64_t data = mk_surfaces_data_memory(mk_state_surfaces(s->g->st));
+
+    return s->changed + mk_max(data, s->data) - mk_min(data, s->data);
+}
+
+/* Deletes count too: they free nothing while the state is frozen, yet the other members may already
+ * let the next entry fill that room. */
 bool mk_snap_delays_applying(const struct mk_group *g)
 {
     const struct mk_snapping *s = g->snap_take.running;
 
-    return s != NULL && s->writer != NULL && mk_env_headroom(g->env).memory_free < s->memory_floor;
+    return s != NULL && s->writer != NULL &&
+           (take_changed(s) > s->memory_floor / 2 ||
+            mk_env_headroom(g->env).memory_free < s->memory_floor);
 }
 
 bool mk_snap_is_due(const struct mk_group *g)
@@ -262,6 +275,12 @@ bool mk_snap_is_due(const struct mk_group *g)
 
 void mk_snap_applied(struct mk_group *g, size_t bytes)
 {
+    struct mk_snapping *s = g->snap_take.running;
+
+    if (s != NULL) {
+        s->changed = take_changed(s);
+        s->data = mk_surfaces_data_memory(mk_state_surfaces(g->st));
+    }
     if (g->snap_take.log_bytes == 0)
         g->snap_take.log_began_ns = mk_now(g->env);
     g->snap_take.log_bytes += bytes;
@@ -405,6 +424,7 @@ void mk_snap_write(struct mk_group *g, struct mk_image *image, uint64_t index, u
     }
     s->n_entries = g->results.now.n_entries;
     s->memory_floor = g->snap_take.memory_free / 3 * 2;
+    s->data = mk_surfaces_data_memory(mk_state_surfaces(g->st));
     s->g = g;
     g->snap_take.running = s;
     s->work = (struct mk_work){.run = take_slice_run, .done = take_slice_done};

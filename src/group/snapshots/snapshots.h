@@ -81,9 +81,9 @@ int mk_snap_fill(struct mk_group *g, uint64_t index, struct mk_filling **ret,
 
 /** Before each chunk: reduces f to an outline, unless it may keep its data. */
 void mk_snap_memory_limit(const struct mk_group *g, struct mk_filling *f, uint64_t size);
-/** *io is whole and verified; an outline is freed, and becomes NULL. false: the snapshot would not
- * fit in place of the present state. */
-bool mk_snap_memory_suffices(struct mk_group *g, struct mk_filling **io, uint64_t size);
+/** The bytes by which *io, which is whole, would not fit in place of the present state. An outline
+ * is freed first, and becomes NULL. */
+uint64_t mk_snap_memory_lacking(const struct mk_group *g, struct mk_filling **io);
 /** Has one of at most that size just turned out not to fit? */
 bool mk_snap_memory_declines(const struct mk_group *g, uint64_t size);
 
