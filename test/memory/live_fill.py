@@ -84,6 +84,8 @@ class Mix:
             assert 'full:' in str(refusal) and command in ('put', 'later'), refusal
             self.refusals += 1
             return False
+        except coalition.MosaikError as error:  # a burst of timers came under the same certificate
+            assert 'committed, but its proof is too long' in str(error), error
         return True
 
     def send(self, command: str, shape: tuple[int, int] | None = None) -> bool:
