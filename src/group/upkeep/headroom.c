@@ -18,6 +18,7 @@
 #define MEASURE_BYTES (256u << 10) /* of applied entries, or of growth */
 #define DELETED_BYTES (4u << 20)   /* are worth a snapshot, near the capacity */
 #define BUDGET_GRACE_NS (3 * MK_S) /* after its vote: others may have the same budget */
+#define LARGE_CHANGE_PART 64u      /* of the free memory */
 #define VOTE_PAUSE_NS (100 * MK_MS)
 #define RESTATE_PAUSE_NS (5 * MK_MS) /* a fast writer must not use up a share meanwhile */
 
@@ -64,6 +65,11 @@ static void headroom_measure(struct mk_group *g, uint64_t size)
     const bool lacked_memory = r->lacks_memory, lacked_disk = r->lacks_disk;
     const bool was_over = r->over_budget;
 
+    /* After a large change, a reused figure would offer the same room twice. Freed memory also
+     * counts against a control group until it is returned. */
+    if (r->due_ns != 0 &&
+        mk_max(size, r->size) - mk_min(size, r->size) > r->measured.memory_free / LARGE_CHANGE_PART)
+        mk_env_return_memory(g->env);
     r->measured = mk_env_headroom(g->env);
     r->due_ns = mk_now(g->env) + MEASURE_NS;
     r->applied_bytes = 0;
