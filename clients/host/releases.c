@@ -48,6 +48,7 @@ struct releases {
     const struct mk_peer *peer;
     struct release *all;
     struct hosted *hosted;
+    struct mk_opt_id opening_from;
     bool loose; /* the last scan found a manifest outside any release's folder */
     bool quiet;
     bool (*may_start)(void *arg, const struct coa_node_component *c); /* NULL: all may */
@@ -582,10 +583,17 @@ static int releases_open(struct releases *r, const struct hosted *h, struct comp
     use.found = h->mark != NULL;
     use.has_run = !use.found && releases_is_addition(r, h);
     use.released = h->release != NULL;
+    r->opening_from = h->from;
     rv = each_component(r->io, r->config, &only, use, &r->arena, reterr);
+    r->opening_from.some = false;
     if (rv == 0 && h->from.some && use.node != NULL)
         mk_node_carry(use.node, &h->deployment, &h->from.v);
     return rv;
+}
+
+struct mk_opt_id releases_predecessor(const struct releases *r)
+{
+    return r != NULL ? r->opening_from : (struct mk_opt_id){0};
 }
 
 static int releases_start_one(struct releases *r, struct release *x,

@@ -39,6 +39,9 @@ int releases_start(struct releases *r, struct component_use use, struct mk_fault
  * MK_ENOTFOUND. */
 int releases_use_again(struct releases *r, const struct mk_id *deployment, struct component_use use,
                        struct mk_fault *reterr);
+/** Within `use` of those two: the deployment whose state the component takes over. r may be NULL.
+ */
+struct mk_opt_id releases_predecessor(const struct releases *r);
 /** Reports the cards of each replaced Atlas to its successor (atlas/earlier.h). */
 void releases_carry_cards(struct releases *r, struct mk_node *node);
 /** Frees the retired copies whose data is kept elsewhere (internal/freed.h). */

@@ -65,7 +65,7 @@ static int running_add_component(void *arg, struct mk_component_options *o, stru
     struct running *r = arg;
     int rv;
 
-    upgrade_members_note(r->upgrades, o);
+    upgrade_members_note(r->upgrades, o, releases_predecessor(r->releases));
     running_warn_of_mismatches(r, o);
     o->found |= r->found && !o->join;
     o->join |= r->join;

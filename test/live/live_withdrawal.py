@@ -8,15 +8,16 @@ Speaks TAP. The cases build on each other, and on the hosts of live_upgrades.py.
 """
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 import live_upgrades
-from live_upgrades import ADA, HOSTS, WAIT, ask, founding, hashes, healthy, kill, missed, module, must, refused, says, start, visit
-from program import run
-from tap import note, play, until
+from live_upgrades import ADA, HOSTS, WAIT, allowed, ask, founding, hashes, healthy, kill, missed, module, must, refused, says, start, visit
+from program import PROGRAM, run
+from tap import PATIENCE, free_port, note, play, until
 
 QUORUM = HOSTS[:3]
 
@@ -82,14 +83,22 @@ def one_withdraws() -> None:
     must('committee', 'notes.toml', '--wait', *WAIT)
     assert hashes['bad'] in must('host', 'agree', 'west', '--yes') and state('west') == 'withdrawn'
     assert 'withdrawn consent' in (doctor := run('doctor', 'west')).out + doctor.err, doctor
-    must('backup', 'west', '-o', 'withdrawn.backup')
+    must('backup', 'west', '-o', 'withdrawn.backup', '--with-key')
     assert any(Path('withdrawn.backup').rglob('*.withdrawn'))
     must('host', 'agree', 'west', hashes['bad'])
     healthy()
 
 
+def forking() -> None:
+    """a fork runs a withdrawn module only if its owner names it"""
+    fork = 'fork', 'withdrawn.backup', '-o', 'alone', '--yes', '--force', '--timeout', '100ms'
+    done = run(*fork)
+    assert done.status != 0 and 'withdrawn consent' in done.err and not Path('alone').exists(), done
+    assert hashes['bad'] in must(*fork, '--program', 'bad.wasm')
+
+
 def all_withdraw() -> None:
-    """the owner who costs the quorum is told; neither the operator nor two owners can return, but three can"""
+    """the owner who costs the quorum is told; neither the operator nor two owners can return, but three can; one who agrees and then refuses stays stopped"""
     assert not ask('upgrade', 'site', '--rollback', '--key', 'operator.key', *WAIT)['in_force']
     assert visit() == 2
     must('upgrade', 'site', '--cancel', '--key', 'operator.key')
@@ -97,7 +106,14 @@ def all_withdraw() -> None:
     assert lost == [False, True, True, True], lost
     restart('north')
     proposal = ask('upgrade', 'north', '--rollback')['hash']
+    says('west', proposal, 'has the module')
+    hashes['rollback'] = ask('upgrade', 'west', '--rollback')['module']
+    until(lambda: 'rollback' in allowed('west'), 'west to allow the rollback')
+    must('host', 'agree', 'west', proposal, '--refuse')
+    for host in QUORUM:
+        until(lambda host=host: len(live_upgrades.proposal(host, proposal)['agreed']) == 1, 'the refusal to arrive')
     shown = must('host', 'agree', 'south', proposal)
+    assert 'both formats' in shown and 'from these rules' not in shown, shown
     assert f'to the rules of {hashes["good"]}' in shown and 'runs it again' in shown, shown
     assert run('call', 'site', 'Visit', ADA, '--timeout', 2).status != 0
     assert all(state(host) == 'withdrawn' for host in HOSTS)
@@ -106,9 +122,18 @@ def all_withdraw() -> None:
     refused('already rolled back', 'upgrade', 'north', '--rollback')
     assert hashes['bad'] in must('check', 'proof', '2.proof', '--trust', 'site')
     prove(3)
+    restart('west')
+    assert missed('west')['hash'] == hashes['rollback'] and state('west') == 'withdrawn'
     carry(proposal, ('west',))
     restart('south')
     healthy()
+
+
+def withdrawn_rules() -> None:
+    """a rollback to withdrawn rules warns its proposer and the other owners"""
+    assert 'withdrawn consent from these rules' in must('upgrade', 'north', '--rollback', hashes['bad'])
+    until(lambda: 'withdrawn consent from these rules' in must('host', 'agree', 'south', '--list'), 'the warning')
+    must('upgrade', 'north', '--cancel')
 
 
 def again() -> None:
@@ -144,6 +169,41 @@ def other_hosts() -> None:
     must('replay', 'north', '--snapshots')
 
 
+def replaced() -> None:
+    """a withdrawn module that was replaced stops neither a rotation with the state nor a restored node"""
+    operator = '--key', 'operator.key'
+    os.mkdir('solo')
+    address = f'127.0.0.1:{free_port()}'
+    contact = f'solo={must("key", "new", "solo/node.key")}@{address}'
+    Path('solo/node.toml').write_text(f'key = "node.key"\nlisten = "{address}"\ndir = "state"\nreleases = "releases"\n'
+                                      'components = [{ file = "solo.toml" }]\n')
+    must('compose', 'organism', 'solo', 'bad.wasm', *operator, '--hosts', contact, '-o', 'solo/solo.toml')
+    shutil.copy('bad.wasm', 'solo')
+
+    def answers(revision: int) -> None:
+        until(lambda: run('call', 'solo', 'Visit', ADA, *operator).out.strip() == str(revision), f'revision {revision} to answer')
+
+    start('solo', '--found')
+    answers(2)
+    until(lambda: any(Path('solo/code').glob('*.history')), 'the history')
+    must('host', 'agree', 'solo', hashes['bad'], '--refuse')
+    assert ask('upgrade', 'solo', 'later.wasm', *WAIT)['in_force']
+    must('backup', 'solo', '-o', 'solo.backup', '--with-key')
+    with subprocess.Popen([PROGRAM, 'rotate', 'solo', '--admit', must('key', 'new', 'guest.key'), '--keep-state', '--window', '0',
+                           *operator, '-o', 'rotated', *map(str, WAIT)],
+                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as rotating:
+        wanted = until(lambda: ask('host', 'agree', 'solo', '--list')['proposals'], 'the proposal')[0]['hash']
+        run('host', 'agree', 'solo', wanted, '--timeout', '100ms')
+        said = rotating.communicate(timeout=3 * PATIENCE)[0]
+    assert rotating.returncode == 0, said
+    answers(4)
+    kill('solo')
+    shutil.rmtree('solo')
+    must('restore', 'solo.backup', 'solo', '--accept-loss')
+    start('solo')
+    answers(4)
+
+
 def main() -> int:
     if os.environ.get('DEFAULT_TRUST'):
         live_upgrades.TRUST = ''
@@ -151,7 +211,8 @@ def main() -> int:
         os.chdir(folder)
         os.environ['COALITION_CODE_CACHE'] = os.path.abspath('cache')
         try:
-            failed = play([founding, unfit, one_withdraws, all_withdraw, again, other_hosts], go_on=False)
+            failed = play([founding, unfit, one_withdraws, forking, all_withdraw, withdrawn_rules, again, other_hosts, replaced],
+                          go_on=False)
             for log in sorted(Path().glob('*.log')) if failed else ():
                 for line in log.read_text(encoding='utf-8').splitlines()[-15:]:
                     note(f'{log.stem}: {line}')

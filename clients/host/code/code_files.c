@@ -31,7 +31,7 @@ bool code_is_kept_name(const char *name)
 
     return end - name >= MK_ID_HEX - 1 &&
            (strcmp(end, CODE_EXTENSION) == 0 || strcmp(end, CODE_RECORD_EXTENSION) == 0 ||
-            strcmp(end, CODE_WITHDRAWN_EXTENSION) == 0);
+            strcmp(end, CODE_WITHDRAWN_EXTENSION) == 0 || strcmp(end, CODE_HISTORY_EXTENSION) == 0);
 }
 
 const char *code_path(struct mk_arena *a, const char *beside, const struct mk_id *hash)

@@ -9,6 +9,8 @@
 #include "host/io.h"
 
 #define CODE_WITHDRAWN_EXTENSION ".withdrawn"
+/** Of a deployment's history (upgrade.h), which shows whether a withdrawn module was replaced. */
+#define CODE_HISTORY_EXTENSION ".history"
 
 bool code_is_withdrawn(struct host_io *io, const char *node_file, const struct mk_id *hash);
 /** Records or deletes a withdrawal. Fails as code_keep(). */

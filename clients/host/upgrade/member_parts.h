@@ -35,6 +35,7 @@ struct upgrade_member {
 
     /* As it was opened last. */
     const char *label;
+    struct mk_opt_id from; /* the deployment whose state it takes over */
     bool is_replica;
     bool suspended; /* since then, by upgrade_suspend() */
     const struct coa_code_module *chain;
@@ -101,6 +102,9 @@ void upgrade_chain_work(struct upgrade_round *r);
 /** Reopens a member that has no state yet with the chain that is allowed now. An upgrade during a
  * rotation changes that chain, and the successor needs it to read the state that it takes over. */
 void upgrade_chain_follow_record(struct upgrade_round *r);
+/** Does a suspended member's chain still have a next module that its owner has refused? The history
+ * must not grow until that is dropped, or the module would count as allowed and in force. */
+bool upgrade_chain_must_drop(const struct upgrade_member *m);
 /** Forgets what was under way, since the member has closed. */
 void upgrade_chain_reset(struct upgrade_member *m);
 

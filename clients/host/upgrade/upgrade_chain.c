@@ -3,7 +3,8 @@
  *   agreed -> compiled -> allowed on the disk -> reopened -> approved in the log
  *
  * A module leaves the chain only after a withdrawal has gone through the log. Until then a member
- * that is behind cannot know that the module has not begun. */
+ * that is behind cannot know that the module has not begun. An owner's refusal does not depend on
+ * the log. */
 #include "host/upgrade/member_parts.h"
 
 #include <internal/hosted.h>
@@ -317,6 +318,14 @@ static bool chain_is_refused(const struct upgrade_member *m, const struct mk_id 
     return false;
 }
 
+bool upgrade_chain_must_drop(const struct upgrade_member *m)
+{
+    const size_t n = m->history.modules.n;
+
+    return m->suspended && n > 0 && n < m->running.n && chain_is_refused(m, &m->running.v[n]) &&
+           !chain_is_agreed(m, &m->running.v[n]);
+}
+
 /* May a module that is allowed, but neither in force nor next, leave the chain now? */
 static bool chain_may_drop(struct upgrade_round *r, const struct mk_id *module,
                            const struct upgrade_offer *next)
@@ -332,7 +341,8 @@ static bool chain_may_drop(struct upgrade_round *r, const struct mk_id *module,
         return false;
     }
     if (r->stopped)
-        return next != NULL && mk_id_eq(&next->terms.module, &r->lacked);
+        return upgrade_chain_must_drop(m) ||
+               (next != NULL && mk_id_eq(&next->terms.module, &r->lacked));
     if (r->shares_chain && next == NULL && !refused && !mk_id_eq(module, &m->history.failed))
         return false; /* the other deployment may have run it */
     if (!m->withdrawn)

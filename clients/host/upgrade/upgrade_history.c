@@ -1,5 +1,6 @@
 /* upgrade_history.c - see upgrade.h. The file has a hash on each line, and may end with the line
  * "failed HASH TIME". */
+#include "host/code/withdrawn.h"
 #include "host/upgrade/upgrade.h"
 
 #include <mosaik/text.h>
@@ -11,8 +12,9 @@
 static const char *history_path(const char *config, const struct mk_id *deployment,
                                 struct mk_arena *a)
 {
-    return mk_files_beside(
-        a, config, mk_str_of(mk_arena_printf(a, CODE_FOLDER "/%s.history", MK_HEX(deployment))));
+    return mk_files_beside(a, config,
+                           mk_str_of(mk_arena_printf(a, CODE_FOLDER "/%s" CODE_HISTORY_EXTENSION,
+                                                     MK_HEX(deployment))));
 }
 
 struct upgrade_history upgrade_history_of(const struct code_map *map, struct mk_arena *a)

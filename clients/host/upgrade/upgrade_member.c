@@ -100,7 +100,8 @@ static struct upgrade_member *member_add(struct upgrade_members *u,
     return m;
 }
 
-void upgrade_members_note(struct upgrade_members *u, const struct mk_component_options *o)
+void upgrade_members_note(struct upgrade_members *u, const struct mk_component_options *o,
+                          struct mk_opt_id from)
 {
     const struct coa_code_module *chain;
     const size_t n = organism_code_chain(o->machine, &chain);
@@ -114,6 +115,7 @@ void upgrade_members_note(struct upgrade_members *u, const struct mk_component_o
         m = member_add(u, o, &chain[0].file.hash);
     mk_arena_done(&m->arena);
     m->label = mk_arena_str(&m->arena, o->label).p;
+    m->from = from;
     m->is_replica = o->replica;
     m->chain = mk_arena_copy(&m->arena, chain, n * sizeof *chain);
     hashes = mk_arena_take(&m->arena, n * sizeof *hashes);
@@ -331,7 +333,7 @@ static bool member_work(struct upgrade_members *u, struct upgrade_member *m,
                 r.map.n_periods > 0;
     if (r.current)
         member_take_history(&r, &r.map);
-    else if (r.stopped)
+    else if (r.stopped && !upgrade_chain_must_drop(m))
         member_prove(&r, &view.reference);
     upgrade_offers_work(&r, view.retired);
     if (!view.retired && (r.current || r.stopped) && m->history.modules.n > 0)

@@ -21,8 +21,9 @@ struct upgrade_members *upgrade_members_new(const struct upgrade_node *node);
 void upgrade_members_free(struct upgrade_members *u);
 
 /** Call it for each component that is about to be added, also again. It ignores all but members
- * that run a module. */
-void upgrade_members_note(struct upgrade_members *u, const struct mk_component_options *o);
+ * that run a module. `from` is the deployment whose state it takes over. */
+void upgrade_members_note(struct upgrade_members *u, const struct mk_component_options *o,
+                          struct mk_opt_id from);
 /** Call it once that component is added, before the loop runs. It stops a member whose owner has
  * withdrawn consent. */
 void upgrade_members_added(struct upgrade_members *u, struct mk_node *n,

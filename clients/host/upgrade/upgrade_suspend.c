@@ -31,12 +31,26 @@ static bool suspend_was_replaced(const struct upgrade_member *all, const struct 
     return false;
 }
 
+/* A successor that keeps the state has no history until that arrives. An empty one begins with the
+ * first module again. */
+static size_t suspend_count_begun(const struct upgrade_node *node, const struct upgrade_member *m)
+{
+    struct mk_ids history = m->history.modules;
+    struct mk_arena a = {0};
+    size_t n;
+
+    if (history.n == 0 && m->from.some)
+        history = upgrade_history_read(node->io, node->config, &m->from.v, &a).modules;
+    n = upgrade_common(history, m->running);
+    mk_arena_done(&a);
+    return n;
+}
+
 const struct mk_id *upgrade_withdrawn_module(const struct upgrade_node *node,
                                              const struct upgrade_member *all,
                                              struct upgrade_member *m)
 {
-    m->n_begun =
-        mk_min(mk_max(m->n_begun, upgrade_common(m->history.modules, m->running)), m->running.n);
+    m->n_begun = mk_min(mk_max(m->n_begun, suspend_count_begun(node, m)), m->running.n);
     for (size_t i = mk_sub_sat(m->n_begun, 1); !m->is_replica && i < m->running.n; i++) {
         const struct mk_id *module = &m->running.v[i];
 

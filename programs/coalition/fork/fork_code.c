@@ -1,9 +1,39 @@
 /* fork_code.c - the WebAssembly modules of a forked organism (fork.h). */
 #include "code.h"
 #include "fork/fork.h"
+#include "host/code/withdrawn.h"
+#include "host/upgrade/upgrade.h"
 #include "node/host.h"
 
 #include "wasm/module.h"
+
+/* Naming the module is the consent, since `host agree` would also start the source's member. */
+static int fork_code_check_consent(struct fork *f, const struct mk_id *module,
+                                   struct mk_fault *reterr)
+{
+    const struct mk_ids given = code_chain_of(code_given_service(), &f->arena);
+
+    if (!code_is_withdrawn(program_io(), f->config, module) ||
+        mk_id_among(module, given.v, given.n))
+        return 0;
+    return mk_fault(
+        reterr, MK_EREFUSED,
+        "you have withdrawn consent from its module; to run it in the fork, add --program %s",
+        code_path(&f->arena, f->config, module));
+}
+
+/* The replay runs the module too. One that the owner has agreed to replace may run for that. */
+static int fork_code_check_replay(struct fork *f, const struct code_places *at, struct mk_ids chain,
+                                  struct mk_fault *reterr)
+{
+    const struct upgrade_history h =
+        upgrade_history_read(at->io, f->config, &at->deployment, &f->arena);
+    int rv = 0;
+
+    for (size_t i = mk_sub_sat(upgrade_common(h.modules, chain), 1); rv == 0 && i < chain.n; i++)
+        rv = fork_code_check_consent(f, &chain.v[i], reterr);
+    return rv;
+}
 
 int fork_code_open(struct fork *f, struct fork_part *p, struct mk_fault *reterr)
 {
@@ -17,6 +47,9 @@ int fork_code_open(struct fork *f, struct fork_part *p, struct mk_fault *reterr)
     if (!code_subject_of(&s, file))
         return 0;
     rv = code_allowed(program_io(), &chain, f->config, &s, &f->arena, reterr);
+    if (rv == 0)
+        rv = fork_code_check_replay(f, &at, chain.n > 0 ? chain : (struct mk_ids){&s.first, 1},
+                                    reterr);
     if (rv == 0)
         rv = code_attach(file, &at, chain, reterr);
     if (rv == 0)
@@ -35,6 +68,8 @@ void fork_code_choose(struct fork *f, struct fork_part *p)
     wasm_service_chain(p->service, &chain);
     while (p->code.n > 1 && chain[p->code.n - 2]->manifest.definition.revision >= in_force)
         p->code.n--;
+    if (p->code.n > 0) /* the copy may end before the replacement */
+        (void)fork_code_check_consent(f, &p->code.v[p->code.n - 1], &p->damage);
 }
 
 int fork_code_check_given(struct fork *f)

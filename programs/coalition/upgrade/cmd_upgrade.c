@@ -217,8 +217,10 @@ static int propose_confirm(struct proposing *p)
     struct mk_buf text = {0};
 
     upgrade_put_difference(&text, p->older, p->newer);
-    if (t->owner != NULL)
+    if (t->owner != NULL) {
+        upgrade_put_withdrawn_rules(&text, t->owner->site.config, p->history.modules, p->newer);
         upgrade_put_withdrawal(&text, t->owner->site.config, &p->older->id.hash);
+    }
     text.n--; /* the last line feed */
     propose_say(p, mk_buf_text(&text));
     mk_buf_done(&text);

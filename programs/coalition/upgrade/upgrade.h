@@ -49,5 +49,8 @@ int upgrade_withdraw(struct upgrade_missed *ret, struct host_owner *owner,
                      const struct upgrade_missed_options *o, uint32_t timeout_ms);
 /** Appends what agreeing to replace that module means, if consent to it is withdrawn. */
 void upgrade_put_withdrawal(struct mk_buf *out, const char *config, const struct mk_id *module);
+/** Appends a warning if `newer` has the rules of a module of `history` that is withdrawn. */
+void upgrade_put_withdrawn_rules(struct mk_buf *out, const char *config, struct mk_ids history,
+                                 const struct wasm_module *newer);
 
 #endif

@@ -12,6 +12,7 @@
 
 struct kind_modules {
     struct wasm_module *older, *newer;
+    struct mk_ids history;
 };
 
 /* The proposal may have arrived only a moment ago. All waiting of a command shares one deadline. */
@@ -52,6 +53,7 @@ static int kind_load(const struct proposal_site *s, struct kind_modules *io,
         return mk_fault(reterr, MK_ESTALE,
                         "it replaces the module %.16s, which your node has not seen in force",
                         MK_HEX(&t.replaces));
+    io->history = h.modules;
     rv = kind_await(s, &io->older, v, &t.replaces, reterr);
     return rv != 0 ? rv : upgrade_check_fit(io->older, io->newer, h.modules, reterr);
 }
@@ -70,6 +72,7 @@ static int kind_describe(const struct proposal_site *s, struct mk_buf *out,
             present_find(proposal_site_present(s), &v->record.header.committees.v[0].deployment);
 
         upgrade_put_difference(out, m.older, m.newer);
+        upgrade_put_withdrawn_rules(out, s->config, m.history, m.newer);
         if (c != NULL)
             budgets_explain(out, s->config, NULL, c->name);
         upgrade_put_caution(out);

@@ -55,13 +55,15 @@ static void missed_describe(struct missed *io, const char *config, struct mk_are
         struct wasm_module *newer = NULL;
 
         io->status = upgrade_load(&newer, &at, &io->history.v[i], /* linked= */ true, &io->why);
-        if (io->status == 0 && older != NULL)
+        if (io->status == 0 && older != NULL) {
             upgrade_put_difference(&text, older, newer);
-        else if (io->status == MK_ENOTFOUND)
+            upgrade_put_withdrawn_rules(&text, config, io->history, newer);
+        } else if (io->status == MK_ENOTFOUND) {
             mk_fault(&io->why, 0,
                      "your node is still fetching the module %.16s; check that it runs, and try "
                      "again",
                      MK_HEX(&io->history.v[i]));
+        }
         wasm_module_release(older);
         older = newer;
     }

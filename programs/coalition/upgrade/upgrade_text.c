@@ -94,6 +94,24 @@ static void difference_put_origin(struct mk_buf *out, const struct wasm_module *
                       MK_HEX(&o.hash), o.revision);
 }
 
+/* A manifest does not say whether the module has an `upgrade` rule, so any revision may. */
+static void difference_put_conversions(struct mk_buf *out, const struct wasm_module *older,
+                                       const struct wasm_module *newer)
+{
+    if (wasm_is_rollback(newer))
+        mk_buf_put_str(
+            out,
+            "WARNING:  a rollback neither undoes nor repeats an `upgrade` rule. If one has "
+            "converted\n"
+            "          values, these rules may misread them, and leave data in both formats.\n");
+    else if (wasm_is_rollback(older))
+        mk_buf_printf(
+            out,
+            "WARNING:  the old module is a rollback to revision %u. If a later `upgrade` rule has\n"
+            "          converted values, the new rules must handle data in both formats.\n",
+            wasm_origin_of(older).revision);
+}
+
 void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
                             const struct wasm_module *newer)
 {
@@ -104,6 +122,7 @@ void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
     mk_buf_printf(out, "new:      %s, revision %u\n", MK_HEX(&newer->id.hash),
                   is->definition.revision);
     difference_put_origin(out, newer);
+    difference_put_conversions(out, older, newer);
     difference_put_limit(out, "fuel:", was->limits.fuel, is->limits.fuel, "for each rule");
     difference_put_limit(out, "memory:", was->limits.memory_mib, is->limits.memory_mib, "MiB");
     difference_put_limit(out, "state:", was->limits.state_mib, is->limits.state_mib, "MiB");

@@ -7,6 +7,8 @@
 #include "target.h"
 #include "upgrade/upgrade.h"
 
+#include "wasm/rollback.h"
+
 #include <internal/code_status.h>
 #include <internal/os.h>
 #include <mosaik/text.h>
@@ -41,6 +43,32 @@ void upgrade_put_withdrawal(struct mk_buf *out, const char *config, const struct
             out,
             "You have withdrawn consent from the old module. If you and a quorum agree, your node\n"
             "runs it again, up to the entry at which the new one begins.\n");
+}
+
+/* The withdrawn module may itself be a rollback, so the origins are compared. */
+void upgrade_put_withdrawn_rules(struct mk_buf *out, const char *config, struct mk_ids history,
+                                 const struct wasm_module *newer)
+{
+    const struct code_places at = {program_io(), .node_file = config};
+    const struct mk_id rules = wasm_origin_of(newer).hash;
+
+    for (size_t i = 0; i < history.n; i++) {
+        struct mk_id origin = history.v[i];
+        struct wasm_module *m = NULL;
+        struct mk_fault unused;
+
+        if (!code_is_withdrawn(at.io, config, &history.v[i]))
+            continue;
+        if (upgrade_load(&m, &at, &history.v[i], /* linked= */ false, &unused) == 0)
+            origin = wasm_origin_of(m).hash;
+        wasm_module_release(m);
+        if (mk_id_eq(&origin, &rules))
+            mk_buf_printf(
+                out,
+                "WARNING:  you have withdrawn consent from these rules, as the module %.16s.\n"
+                "          If you agree, your node runs them again.\n",
+                MK_HEX(&history.v[i]));
+    }
 }
 
 static bool withdraw_is_stored(const struct withdrawing *w, const struct mk_id *module)

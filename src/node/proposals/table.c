@@ -1,4 +1,5 @@
 /* table.c - the proposals that a node has, and who counts as an insider of each. */
+#include "group/core/core.h"
 #include "node/host/freed.h"
 #include "node/proposals/parts.h"
 
@@ -195,8 +196,9 @@ static uint32_t table_missing(const struct mk_proposals *p, const struct mk_prop
         const struct mk_roster *roster = h != NULL ? mk_host_deciders(h) : NULL;
 
         if (roster != NULL)
-            most = mk_max(most, mk_sub_sat(mk_trust_quorum(mk_group_trust(h->group), roster),
-                                           mk_proposal_count(r, roster)));
+            most = mk_max(
+                most, mk_sub_sat(mk_trust_quorum(mk_trusted_at(h->group, roster->epoch), roster),
+                                 mk_proposal_count(r, roster)));
     }
     return (uint32_t)most;
 }
