@@ -35,6 +35,7 @@ struct mk_guard_outcome {
     int signo;      /* of MK_GUARD_SIGNALED */
     bool expensive; /* it used over a hundredth of a limit, not counting the factor */
     bool jumped;    /* it did not return, so what it had allocated is lost */
+    bool is_short;  /* of MK_GUARD_MEMORY: the process had too little left */
 };
 
 struct mk_guard_limits {
@@ -47,6 +48,8 @@ struct mk_guard_limits {
     /* Over a limit, the call returns after one step of bounded time and memory, and frees what it
      * took. The process then restarts only if that takes a minute. */
     bool returns;
+    /* Whatever its factor, the call ends before the process runs out of memory. */
+    bool keeps_reserve;
 };
 
 /** Starts the watchdog, and handles the signals of a crash. Those that no guarded call has caused
@@ -88,6 +91,13 @@ bool mk_guard_is_in_call(void);
 enum mk_guard_cause mk_guard_expired(void);
 /** Raises the call's limits. */
 void mk_guard_extend(uint64_t ns, uint64_t bytes);
+/** Can the call take that much more memory and keep the reserve? It costs system calls. */
+bool mk_guard_has_room(uint64_t bytes);
+/** The same, but otherwise the call is over its memory limit. Samples come too late for a call
+ * that allocates quickly. */
+bool mk_guard_require(uint64_t bytes);
+/** Sets keeps_reserve for the rest of the call. */
+void mk_guard_keep_reserve(void);
 /** No jump happens between these two, which nest. mk_guard_release() makes one that is due. */
 void mk_guard_hold(void);
 void mk_guard_release(void);

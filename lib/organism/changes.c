@@ -11,6 +11,8 @@
 
 #include <string.h>
 
+#define CHANGES_CHECK_BYTES (2u << 20)
+
 struct overlay_node {
     uint64_t priority;
     const struct organism_change *newest;
@@ -33,6 +35,14 @@ struct organism_overlay {
     struct overlay_emptied *emptied; /* for each direction; may be NULL */
 };
 
+void organism_changes_check_memory(struct organism_changes *c)
+{
+    if (c->arena->used < c->checked + CHANGES_CHECK_BYTES)
+        return;
+    c->checked = c->arena->used;
+    (void)mk_guard_require(CHANGES_CHECK_BYTES);
+}
+
 void organism_changes_add(struct organism_changes *c, struct organism_change change)
 {
     struct organism_change *added = mk_arena_copy(c->arena, &change, sizeof change);
@@ -43,6 +53,7 @@ void organism_changes_add(struct organism_changes *c, struct organism_change cha
         c->unindexed = added;
     if (change.kind != ORGANISM_SET_TIMER)
         c->written |= 1ull << change.surface;
+    organism_changes_check_memory(c);
 }
 
 bool organism_changes_stored(const struct organism_changes *c, unsigned map, struct mk_bytes key,
@@ -175,6 +186,7 @@ static void changes_index_key(struct organism_changes *c, const struct organism_
         o->growth -= organism_changes_stored(c, change->surface, change->key, &stored);
         n = changes_new_node(c, change, &place);
         changes_insert(&o->root, n);
+        organism_changes_check_memory(c);
     }
     o->growth += change->kind == ORGANISM_SET;
     n->newest = change;
@@ -360,7 +372,8 @@ int64_t organism_changes_map_growth(struct organism_changes *c, size_t entry_byt
     struct mk_bytes stored;
     int64_t growth = 0;
 
-    for (const struct organism_change *x = c->first; x != NULL; x = x->next) {
+    for (const struct organism_change *x = c->first;
+         x != NULL && mk_guard_expired() == MK_GUARD_FINISHED; x = x->next) {
         if ((x->kind != ORGANISM_SET && x->kind != ORGANISM_DELETE) ||
             !organism_changes_is_last(c, x))
             continue;

@@ -27,7 +27,11 @@ struct organism_changes {
     uint64_t written; /* a bit for each surface */
     struct organism_change *unindexed;
     struct organism_overlay *overlays;
+    size_t checked; /* the arena's size when the process last had room */
 };
+
+/** Call it as the arena grows. The guard ends the run if the process is short of memory. */
+void organism_changes_check_memory(struct organism_changes *c);
 
 /** Its key and value are borrowed. */
 void organism_changes_add(struct organism_changes *c, struct organism_change change);

@@ -30,9 +30,10 @@ static bool encoded_check(struct organism_run *r, const struct mk_type *t, struc
 static bool encoded_take(struct organism_run *r, struct mk_bytes *ret, const struct mk_type *t,
                          struct mk_bytes bytes)
 {
-    if (!encoded_check(r, t, bytes))
+    if (mk_guard_expired() != MK_GUARD_FINISHED || !encoded_check(r, t, bytes))
         return false;
     *ret = mk_arena_bytes(&r->arena, bytes);
+    organism_changes_check_memory(&r->changes);
     return true;
 }
 

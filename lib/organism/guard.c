@@ -2,6 +2,7 @@
 #include "organism/guard.h"
 #include "organism/note.h"
 #include "organism/offline.h"
+#include "organism/state_limit.h"
 
 #include <coalition/file.h>
 #include <internal/fiber.h>
@@ -116,6 +117,7 @@ static void guard_call(void *call)
 
     if (c->rule(&c->run->context, c->input) != 0)
         coa_fail(&c->run->context, "it returned an error without coa_refuse()");
+    organism_state_require_memory(c->run);
 }
 
 /* A module has a stack of its own, and may yield. Native code gets the thread's. */
@@ -135,9 +137,13 @@ static void guard_plain(const struct organism_call *c)
 }
 
 /* A binding that halts an expired rule adds where the rule was. */
-static void guard_halt(struct organism_run *r, uint32_t cause, int signo)
+void organism_guard_halt(struct organism_run *r, struct mk_guard_outcome outcome)
 {
-    const char *text = guard_describe(&r->arena, cause, signo, r->kind == ORGANISM_QUERY);
+    const enum mk_guard_cause cause = outcome.cause;
+    const char *text =
+        outcome.is_short
+            ? "it needs more memory than the node has left; do less in one run"
+            : guard_describe(&r->arena, cause, outcome.signo, r->kind == ORGANISM_QUERY);
 
     coa_halt(&r->context, r->result == ORGANISM_HALTED
                               ? mk_arena_printf(&r->arena, "%s; %s", text, r->why)
@@ -157,12 +163,8 @@ static struct mk_guard_limits guard_limits_of(const struct organism_run *r, uint
         .factor = factor,
         .may_jump = !r->machine->organism->has_binding,
         .returns = r->machine->organism->guest != NULL,
+        .keeps_reserve = factor != 0 && r->factor != GUARD_COMPLETED_FUEL,
         .forgives_load = r->kind != ORGANISM_QUERY}; /* a query's client relies on the deadline */
-}
-
-void organism_guard_halt(struct organism_run *r, struct mk_guard_outcome outcome)
-{
-    guard_halt(r, outcome.cause, outcome.signo);
 }
 
 struct guard_limited {
@@ -183,6 +185,11 @@ struct mk_guard_outcome organism_guard_run(const struct organism_call *c, uint32
     struct guard_limited x = {*c, guard_limits_of(c->run, factor)};
 
     guard_on_its_stack(c, guard_call_limited, &x);
+    /* Every member refuses it at the same write, and nothing that follows can change that. */
+    if (x.outcome.is_short && c->run->need > 0) {
+        c->run->result = ORGANISM_REFUSED;
+        x.outcome.cause = MK_GUARD_FINISHED;
+    }
     if (x.outcome.cause != MK_GUARD_FINISHED)
         organism_guard_halt(c->run, x.outcome);
     return x.outcome;
@@ -262,7 +269,7 @@ bool organism_guard_entry(const struct organism_call *c, const struct mk_id *dep
     if (death == NULL || (death->cause == MK_GUARD_FINISHED && attempt->factor == 0))
         return guard_watch(*c, &place, guard_factor_of(c->run, attempt)).expensive ||
                c->run->expensive;
-    guard_halt(c->run, death->cause, (int)death->signo);
+    organism_guard_halt(c->run, (struct mk_guard_outcome){death->cause, (int)death->signo});
     return true;
 }
 
@@ -319,7 +326,7 @@ static bool guard_isolate(struct organism_call c)
     if (mk_guard_call_in_child(&outcome, &result, &limits, &child, &why) != 0)
         coa_halt(&c.run->context, why.text);
     else if (outcome.cause != MK_GUARD_FINISHED)
-        guard_halt(c.run, outcome.cause, outcome.signo);
+        organism_guard_halt(c.run, outcome);
     else
         guard_take_result(c.run, (struct mk_reader){result.p, result.n});
     mk_buf_done(&result);

@@ -212,6 +212,8 @@ static bool run_can_store(const struct organism_run *r, const struct organism_ch
 /* Changes are still recorded after a refusal, so that a loop that empties a map comes to an end. */
 void organism_run_write(struct organism_run *r, struct organism_change change)
 {
+    if (mk_guard_expired() != MK_GUARD_FINISHED)
+        return;
     r->written_bytes += CHANGE_BYTES + change.key.n + change.value.n;
     if (r->kind == ORGANISM_QUERY)
         coa_fail(&r->context, "a query cannot change the state");
@@ -251,8 +253,11 @@ void coa_set_timer(struct coa_context *c, struct mk_str name, uint64_t at_ms)
     ORGANISM_HOLD();
     struct organism_run *r = organism_run_of(c);
     const struct organism_timers *timers = &r->machine->timers;
-    const struct mk_bytes key = mk_arena_bytes(&r->arena, mk_str_bytes(name));
+    struct mk_bytes key;
 
+    if (mk_guard_expired() != MK_GUARD_FINISHED)
+        return;
+    key = mk_arena_bytes(&r->arena, mk_str_bytes(name));
     if (r->machine->organism->author->timer == NULL)
         coa_fail(c, "it sets a timer, but the organism has no rule for timers");
     if (!mk_utf8_valid(name.p, name.n))
@@ -279,6 +284,7 @@ static bool run_encode(struct organism_run *r, struct mk_bytes *ret, const struc
     mk_buf_clear(&r->machine->scratch);
     mk_encode(&r->machine->scratch, t, value);
     *ret = mk_arena_bytes(&r->arena, mk_buf_bytes(&r->machine->scratch));
+    organism_changes_check_memory(&r->changes);
     return true;
 }
 
@@ -295,6 +301,7 @@ static bool run_decode(struct organism_run *r, void *ret, const struct mk_type *
 {
     struct mk_fault why;
 
+    organism_changes_check_memory(&r->changes);
     if (ret == NULL || mk_decode(ret, t, stored, &r->arena, &why) == 0)
         return true;
     coa_fail(&r->context, why.text);

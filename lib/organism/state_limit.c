@@ -11,7 +11,9 @@
 /* Beyond the room, a run may add an eighth of the limit, or this much, before it deletes. */
 #define LIMIT_REPLACED_PART 8u
 #define LIMIT_REPLACED_MIN (16u << 20)
-#define LIMIT_REUSED_MIN 256u /* bytes of a value */
+#define LIMIT_REUSED_MIN 256u        /* bytes of a value */
+#define LIMIT_SMALL_BYTES (1u << 20) /* the guard's reserve covers this much */
+#define LIMIT_COPIES 3u /* two for a buffer that grows by doubling, and one that is made of it */
 
 static uint64_t limit_timer_bytes(const struct organism_machine *m)
 {
@@ -83,8 +85,12 @@ static int64_t limit_timer_growth(const struct organism_run *r)
     struct mk_buf list = {0};
     struct organism_change *v;
     int64_t growth = 0;
-    size_t n;
+    size_t n = 0;
 
+    for (const struct organism_change *x = r->changes.first; x != NULL; x = x->next)
+        n += x->kind == ORGANISM_SET_TIMER;
+    if (n * sizeof *v > LIMIT_SMALL_BYTES && !mk_guard_require(LIMIT_COPIES * n * sizeof *v))
+        return 0;
     for (const struct organism_change *x = r->changes.first; x != NULL; x = x->next)
         if (x->kind == ORGANISM_SET_TIMER)
             mk_buf_put(&list, x, sizeof *x);
@@ -161,8 +167,11 @@ static void limit_judge_midway(struct organism_run *r)
     const int64_t growth = limit_growth(r);
 
     r->check_at = r->added_bytes + r->added_bytes / 4;
+    if (mk_guard_expired() != MK_GUARD_FINISHED)
+        return; /* the count is incomplete */
     if (growth <= 0 || (uint64_t)growth <= limit_midway(r))
         return;
+    mk_guard_keep_reserve(); /* also in a replay, since the quorum may not have run the rest */
     r->need = (uint64_t)growth;
     r->reused = mk_arena_take(&r->arena, ORGANISM_SURFACES_MAX * sizeof *r->reused);
     coa_refuse(&r->context, "full: the changes do not fit");
@@ -188,6 +197,25 @@ bool organism_state_reuse_value(struct organism_run *r, struct organism_change *
         return false;
     io->value = r->reused[io->surface];
     return true;
+}
+
+/* The room allows for the copies of what a run adds, but a commit also lists what it replaces. */
+void organism_state_require_memory(struct organism_run *r)
+{
+    ORGANISM_HOLD();
+    uint64_t growth, room;
+    int64_t balance;
+
+    if (r->result != ORGANISM_OK || r->written_bytes < LIMIT_SMALL_BYTES ||
+        mk_guard_has_room(r->added_bytes + LIMIT_COPIES * r->written_bytes))
+        return;
+    balance = limit_growth(r);
+    growth = balance > 0 ? (uint64_t)balance : 0;
+    room = mk_min(limit_module_room(r->machine, r->changes.surfaces),
+                  r->check_at != 0 ? r->room.left : UINT64_MAX);
+    if (mk_sub_sat(growth, limit_fired_bytes(r)) <= room) /* else it will be refused */
+        (void)mk_guard_require(
+            growth + LIMIT_COPIES * mk_min(mk_sub_sat(r->added_bytes, growth), r->written_bytes));
 }
 
 static void limit_refuse_for_committee(struct organism_run *r, const struct mk_apply *a)

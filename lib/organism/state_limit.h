@@ -18,5 +18,7 @@ void organism_state_count(struct organism_run *r, const struct organism_change *
 bool organism_state_reuse_value(struct organism_run *r, struct organism_change *io);
 /** After the rule: refuses a run that adds more than there is room for, and sets r->need. */
 void organism_state_enforce(struct organism_run *r, const struct mk_apply *a);
+/** After the rule, under the guard: ends a run whose changes this process has no memory to make. */
+void organism_state_require_memory(struct organism_run *r);
 
 #endif

@@ -21,6 +21,7 @@
 #define MEMORY_KEPT_RANGES 256u
 #define MEMORY_LISTED_RESETS 4096u
 #define MEMORY_KEPT_RESETS 256u
+#define MEMORY_CHECK_BYTES (4u << 20)
 #define MEMORY_ASSURED_BYTES (64u << 20)
 
 static _Thread_local struct wasm_memory *memory_in_use;
@@ -85,12 +86,22 @@ bool wasm_memory_open(struct wasm_memory *m, const struct wasm_outline *o, size_
     return true;
 }
 
+/* All growth counts, since a control group does not see the pages that are still untouched. */
+static bool memory_may_grow(const struct wasm_memory *m, size_t size)
+{
+    const size_t grown = size - m->initial;
+
+    return size <= m->room &&
+           (grown / MEMORY_CHECK_BYTES == (m->size - m->initial) / MEMORY_CHECK_BYTES ||
+            mk_guard_has_room(grown));
+}
+
 bool wasm_memory_grow(struct wasm_memory *m, size_t size)
 {
     if (size > m->limit || size < m->size)
         return false;
-    if (size > m->room || (size > m->size && mprotect(m->base + m->size, size - m->size,
-                                                      PROT_READ | PROT_WRITE) != 0)) {
+    if (!memory_may_grow(m, size) || (size > m->size && mprotect(m->base + m->size, size - m->size,
+                                                                 PROT_READ | PROT_WRITE) != 0)) {
         m->is_short = true;
         return false;
     }

@@ -25,7 +25,8 @@
 #define GUARD_RUNNING UINT64_C(1)
 #define GUARD_EXPENSIVE UINT64_C(2)
 #define GUARD_EXPIRED UINT64_C(4)
-#define GUARD_NEXT_CALL UINT64_C(8)
+#define GUARD_SHORT UINT64_C(8) /* it expired because the process has too little memory left */
+#define GUARD_NEXT_CALL UINT64_C(16)
 
 #define GUARD_SECOND_TICKS (1000u / GUARD_TICK_MS)
 #define GUARD_LATE_MS 100u       /* of a tick's delay, no more than this counts */
@@ -35,6 +36,7 @@
 #define GUARD_RETURN_MS 25u      /* for it to return by itself, before a jump */
 #define GUARD_REMIND_MS 100u     /* between signals to an interpreter */
 #define GUARD_SLACK (256u << 20) /* the least by which it may exceed its memory meanwhile */
+#define GUARD_SMALL (4u << 20)   /* a sample does not blame such growth for a shortage */
 #define GUARD_STACK_BYTES (256u << 10)
 #define GUARD_FRAME_MAX (1u << 20) /* how far past the end of the stack an overflow may reach */
 
@@ -62,7 +64,7 @@ static struct {
     _Atomic uint64_t used_ns, used_cpu_ns, used_bytes; /* before the last pause */
     _Atomic uint32_t factor;
     _Atomic enum mk_guard_cause cause;
-    atomic_bool may_jump, forgives_load, returns, asleep, stopping, ignores_leaks;
+    atomic_bool may_jump, forgives_load, returns, keeps_reserve, asleep, stopping, ignores_leaks;
     void (*_Atomic overdue)(void), (*_Atomic expired)(void);
     pthread_mutex_t lock;
     pthread_cond_t wake;
@@ -171,6 +173,9 @@ static uint64_t guard_judge(const struct guard_watch *w, uint64_t growth)
     if (is_large || guard_is_late(w, factor)) {
         guard.cause = is_large ? MK_GUARD_MEMORY : MK_GUARD_TIME;
         flags |= GUARD_EXPIRED;
+    } else if (growth > GUARD_SMALL && GUARD_GET(keeps_reserve) && !mk_guard_memory_fits(0)) {
+        guard.cause = MK_GUARD_MEMORY;
+        flags |= GUARD_EXPIRED | GUARD_EXPENSIVE | GUARD_SHORT;
     }
     return flags;
 }
@@ -486,6 +491,7 @@ static void guard_set_limits(const struct mk_guard_limits *limits, struct guard_
     GUARD_SET(may_jump, limits->may_jump);
     GUARD_SET(forgives_load, limits->forgives_load);
     GUARD_SET(returns, limits->returns);
+    GUARD_SET(keeps_reserve, limits->keeps_reserve);
     GUARD_SET(used_ns, used.ns);
     GUARD_SET(used_cpu_ns, used.cpu_ns);
     GUARD_SET(used_bytes, used.bytes);
@@ -508,6 +514,7 @@ static struct mk_guard_outcome guard_hide_call(void)
 
     if (state & GUARD_EXPIRED) {
         outcome.cause = guard.cause;
+        outcome.is_short = state & GUARD_SHORT;
         pthread_mutex_lock(&guard.lock);
         pthread_mutex_unlock(&guard.lock);
         guard_unblock();
@@ -556,7 +563,8 @@ static void guard_pause_call(void (*wait)(void))
     const struct mk_guard_limits limits = {.bytes = GUARD_GET(bytes),
                                            .factor = GUARD_GET(factor),
                                            .forgives_load = GUARD_GET(forgives_load),
-                                           .returns = true};
+                                           .returns = true,
+                                           .keeps_reserve = GUARD_GET(keeps_reserve)};
     const uint64_t limit_ns = GUARD_GET(ns);
     const uintptr_t frame = guard.frame;
     const struct mk_guard_outcome before = guard_hide_call();
@@ -576,7 +584,7 @@ static void guard_pause_call(void (*wait)(void))
     guard_begin_watch(&w, guard.resumed.bytes);
     if (before.cause != MK_GUARD_FINISHED) {
         guard.cause = before.cause;
-        flags |= GUARD_EXPIRED;
+        flags |= GUARD_EXPIRED | (before.is_short ? GUARD_SHORT : 0);
     }
     guard_show_call(flags | guard_judge(&w, used.bytes));
     guard.inside = true;
@@ -608,6 +616,32 @@ void mk_guard_extend(uint64_t ns, uint64_t bytes)
         return;
     GUARD_SET(ns, GUARD_GET(ns) + ns);
     GUARD_SET(bytes, GUARD_GET(bytes) + bytes);
+}
+
+bool mk_guard_has_room(uint64_t bytes)
+{
+    return !mk_guard_is_in_call() || !(guard.state & GUARD_RUNNING) || !GUARD_GET(keeps_reserve) ||
+           mk_guard_memory_fits(bytes);
+}
+
+/* The jump is left to the watchdog, which then counts what the call has leaked. */
+bool mk_guard_require(uint64_t bytes)
+{
+    if (mk_guard_has_room(bytes))
+        return true;
+    if (mk_guard_expired() == MK_GUARD_FINISHED) {
+        guard.cause = MK_GUARD_MEMORY;
+        guard.state |= GUARD_EXPIRED | GUARD_EXPENSIVE | GUARD_SHORT;
+    }
+    while (GUARD_GET(may_jump) && !guard.jump_due)
+        (void)mk_guard_tick(-1, 1);
+    return false;
+}
+
+void mk_guard_keep_reserve(void)
+{
+    if (mk_guard_is_in_call())
+        GUARD_SET(keeps_reserve, true);
 }
 
 void mk_guard_hold(void)

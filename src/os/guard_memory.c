@@ -13,6 +13,10 @@
 #endif
 
 #define MEMORY_TEXT_MAX 4096
+/* The reserve is well below the quarter that a full node has left, so that rules can delete. */
+#define MEMORY_RESERVE_PART 16u
+#define MEMORY_RESERVE_MIN (8u << 20)
+#define MEMORY_RESERVE_MAX (128u << 20)
 
 static struct mk_str memory_read(char out[MEMORY_TEXT_MAX], int fd)
 {
@@ -83,6 +87,20 @@ uint64_t mk_guard_resident(pid_t process)
     return (uint64_t)usage.ru_maxrss * 1024;
 }
 #endif
+
+static bool memory_fits_in(struct mk_os_memory m, uint64_t bytes)
+{
+    const uint64_t part = mk_add_sat(m.used, m.free) / MEMORY_RESERVE_PART;
+
+    return mk_sub_sat(m.free, bytes) >=
+           mk_min(mk_max(part, MEMORY_RESERVE_MIN), MEMORY_RESERVE_MAX);
+}
+
+bool mk_guard_memory_fits(uint64_t bytes)
+{
+    return memory_fits_in(mk_os_memory(/* exact= */ false), bytes) ||
+           memory_fits_in(mk_os_memory(/* exact= */ true), bytes);
+}
 
 /* The lowest limit of a cgroup and its ancestors. A container may see only the last of them. */
 static uint64_t memory_cgroup_limit(const char *root, struct mk_str group, const char *file)

@@ -18,6 +18,8 @@ void mk_guard_call_unwatched(void (*call)(void *arg), void *arg,
 /* guard_memory.c */
 /** The resident memory of a process, without mapped files; 0 if it is unknown. */
 uint64_t mk_guard_resident(pid_t process);
+/** Could this process take that much more, and still have a reserve for its other work? */
+bool mk_guard_memory_fits(uint64_t bytes);
 /** Opens what mk_guard_resident() needs for this process, which may run out of descriptors. */
 void mk_guard_memory_prepare(void);
 
