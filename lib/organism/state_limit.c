@@ -13,7 +13,7 @@
 #define LIMIT_REPLACED_MIN (16u << 20)
 #define LIMIT_REUSED_MIN 256u        /* bytes of a value */
 #define LIMIT_SMALL_BYTES (1u << 20) /* the guard's reserve covers this much */
-#define LIMIT_COPIES 3u /* two for a buffer that grows by doubling, and one that is made of it */
+#define LIMIT_COPIES 3u              /* two for a list that grows by doubling, and one to sort it */
 
 static uint64_t limit_timer_bytes(const struct organism_machine *m)
 {
@@ -199,7 +199,7 @@ bool organism_state_reuse_value(struct organism_run *r, struct organism_change *
     return true;
 }
 
-/* The room allows for the copies of what a run adds, but a commit also lists what it replaces. */
+/* Values that are replaced need memory too, since retained commits and snapshots hold them. */
 void organism_state_require_memory(struct organism_run *r)
 {
     ORGANISM_HOLD();
@@ -207,15 +207,15 @@ void organism_state_require_memory(struct organism_run *r)
     int64_t balance;
 
     if (r->result != ORGANISM_OK || r->written_bytes < LIMIT_SMALL_BYTES ||
-        mk_guard_has_room(r->added_bytes + LIMIT_COPIES * r->written_bytes))
+        mk_guard_has_room(r->added_bytes + r->written_bytes))
         return;
     balance = limit_growth(r);
     growth = balance > 0 ? (uint64_t)balance : 0;
     room = mk_min(limit_module_room(r->machine, r->changes.surfaces),
                   r->check_at != 0 ? r->room.left : UINT64_MAX);
     if (mk_sub_sat(growth, limit_fired_bytes(r)) <= room) /* else it will be refused */
-        (void)mk_guard_require(
-            growth + LIMIT_COPIES * mk_min(mk_sub_sat(r->added_bytes, growth), r->written_bytes));
+        (void)mk_guard_require(growth +
+                               mk_min(mk_sub_sat(r->added_bytes, growth), r->written_bytes));
 }
 
 static void limit_refuse_for_committee(struct organism_run *r, const struct mk_apply *a)

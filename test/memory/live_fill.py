@@ -24,6 +24,7 @@ import cargo_bed  # noqa: E402
 
 SEED = int(os.environ.get('MK_SEED', 1))
 STORE_IN_C = Path(sys.argv[2]).resolve()
+FUEL = 10_000_000_000  # the highest, so that memory runs short first
 # Entries, and the bytes of each. A Python module has the fuel for all of these.
 SHAPES = (1, 10), (500, 20), (500, 2000), (100, 20_000), (300, 20_000)
 
@@ -48,7 +49,7 @@ def module(language: str) -> str:
     else:
         build_bed.use_python()
         source = Path(shutil.copy(HERE / 'store.py', source))
-    return str(build_bed.build(source, '-o', 'store.wasm', *['--trust-source'] * (language == 'rust'), env=env)['hash'])
+    return str(build_bed.build(source, '-o', 'store.wasm', '--fuel', FUEL, *['--trust-source'] * (language == 'rust'), env=env)['hash'])
 
 
 def found(hosts: Hosts, names: str, language: str, form: str, simplex: bool) -> None:

@@ -12,6 +12,10 @@ if sanitizer == 'none' and host_machine.system() == 'linux'
       test('live_fill_' + words.underscorify(), python, args: [apart, files('live_fill.py'), coalition_exe, store_exe, words],
            env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 1200,
            suite: ['live', words == 'c:native:ulimit:simplex' ? 'heavy' : 'nightly'])
+      test('live_large_run_' + words.underscorify(), python,
+           args: [apart, files('live_large_run.py'), coalition_exe, store_exe, words],
+           env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 600,
+           suite: ['live', words == 'c:native:ulimit:simplex' ? 'heavy' : 'nightly'])
     endforeach
   endforeach
 endif

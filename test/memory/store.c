@@ -43,7 +43,7 @@ static int store_batch(struct coa_context *c, const void *text)
         return coa_refuse(c, "size: too large");
     memset(value, 'x', sizeof value);
     for (uint64_t i = 0; i < b.count; i++)
-        coa_set(c, VALUES, &(uint64_t){b.number * KEYS_PER_BATCH + i},
+        coa_set(c, VALUES, &(uint64_t){b.number * KEYS_PER_BATCH + (b.number > 0 ? i : 0)},
                 &(struct mk_str){value, (size_t)b.size});
     coa_get(c, RUNS, &b.number, &runs);
     coa_set(c, RUNS, &b.number, &(uint64_t){runs + 1});

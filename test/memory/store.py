@@ -1,6 +1,6 @@
 """The organism that live_fill.py fills. store.c and store.rs have the same rules.
 
-A batch is the text "ID COUNT SIZE". `runs` counts how often each was stored."""
+A batch is the text "ID COUNT SIZE". `runs` counts how often each was stored. Batch 0 writes every value to the same key."""
 from coalition.organism import Map, Organism, command, observe, u64
 
 KEYS_PER_BATCH = 1 << 20
@@ -13,7 +13,7 @@ class Store(Organism):
     def store(self, batch: str) -> None:
         number, count, size = map(int, batch.split())
         for i in range(count):
-            self.values[number * KEYS_PER_BATCH + i] = 'x' * size
+            self.values[number * KEYS_PER_BATCH + (i if number else 0)] = 'x' * size
         self.runs[number] = self.runs.get(number, 0) + 1
 
     @command

@@ -19,6 +19,7 @@ fn store(state: &mut Context, batch: &str) -> Result<(), Refusal> {
     let [number, count, size] = parse(batch);
     let value = "x".repeat(size as usize);
     for i in 0..count {
+        let i = if number > 0 { i } else { 0 };
         state.insert(VALUES, &(number * KEYS_PER_BATCH + i), &value);
     }
     let runs = state.get(RUNS, &number).unwrap_or(0);
