@@ -106,8 +106,7 @@ static const char *carry_content_obstacle(struct rotation *r, const struct coa_c
 }
 
 /* The members compare the rest of the two definitions before the marker (state/adoption.h). */
-static const char *carry_module_obstacle(const struct rotation *r,
-                                         const struct coa_organism_file *native,
+static const char *carry_module_obstacle(const struct coa_organism_file *native,
                                          const struct coa_organism_file *module)
 {
     struct coa_surfaces own = module->surfaces;
@@ -121,9 +120,7 @@ static const char *carry_module_obstacle(const struct rotation *r,
     if (!mk_bytes_eq(native->config.content, code.fields))
         return "its content must stay the same while it becomes a module; compose it with the same "
                "settings and sources";
-    return r->keeps_changed || r->o->state == ROTATION_STATE_KEEP
-               ? NULL
-               : "it becomes a WebAssembly module, which needs --keep-state";
+    return NULL;
 }
 
 const char *rotation_carry_obstacle(struct rotation *r, const struct coa_change *c)
@@ -138,7 +135,7 @@ const char *rotation_carry_obstacle(struct rotation *r, const struct coa_change 
     if (carry_changes_module(old, new))
         return "its WebAssembly module changes; `coalition upgrade` does that and keeps the data";
     if (rotation_becomes_module(c))
-        return carry_module_obstacle(r, old, new);
+        return carry_module_obstacle(old, new);
     if (!carry_same_surfaces(&old->surfaces, &new->surfaces))
         return CARRY_UNFIT;
     if (new->service != NULL && (new->service->signs != NULL || new->service->succeeds_itself))
@@ -173,6 +170,8 @@ int rotation_plan_carry(struct rotation *r, struct rotation_move *m)
 
     if (!r->keeps || !m->starts || c->before == NULL || c->after->component.is_module)
         return 0;
+    if (rotation_becomes_module(c) && !r->keeps_changed && r->o->state != ROTATION_STATE_KEEP)
+        return 0; /* other code gets the data only on request */
     obstacle = rotation_carry_obstacle(r, c);
     m->carries = obstacle == NULL && m->ends;
     if (obstacle != NULL && r->o->state == ROTATION_STATE_KEEP)

@@ -7,6 +7,8 @@
 
 /** A status, after a complaint unless that component's file names a module. */
 int origin_require_module(const struct component *c);
+/** Complains if c is native and has retired, since its successor may be a module. A status. */
+int origin_require_current(struct agent *a, const struct component *c, uint32_t timeout_ms);
 /** Adds the keys of --json that name the module. */
 void origin_put_json(json_t *io, const struct code_origin *o);
 /** Prints the line "written by module ...". */

@@ -51,7 +51,7 @@ static void room_refusal(const struct mk_state *s, const struct mk_room *room,
     else if (bound == MK_BOUND_BUDGET)
         (void)snprintf(out, MK_RULE_MAX,
                        "full: member %.16s has a budget of %" PRIu64 " MiB, " MK_PHRASE_LACKS_ROOM
-                       "; delete data, or ask its owner for more",
+                       "; delete data, or ask a quorum of owners to raise theirs",
                        MK_HEX(cause), room->limit >> 20);
     else
         mk_headroom_put_shortage(out, cause, bound == MK_BOUND_DISK);

@@ -42,6 +42,7 @@ class Turnout(Organism, revision=1):
 
     @observe('poll', 'votes')
     def voted(self, option: str, n: u64) -> None:
+        assert option != 'poison'
         self.add('votes')
 
 if __name__ == '__main__':
@@ -111,6 +112,7 @@ def hosting() -> None:
     until(lambda: run('call', 'poll.toml', 'vote', '{"option": "water"}', *KEY).status == 0, 'the poll to start')
     assert vote() == 1
     until(lambda: count('votes') == 2, 'the observer')
+    refused('it is a native program', 'code', 'poll.toml')
     refused('rotate --keep-state', 'check', 'upgrade', 'north', '--program', 'poll.wasm', status=2)
     refused('rotate --keep-state', 'fork', 'north', '-o', 'forked', '--force', '--program', 'poll.wasm', status=2)
 
@@ -119,6 +121,8 @@ def move(name: str, *sources: str) -> None:
     compose(name, f'{name}.wasm', f'{name}-2.toml', *sources)
     rotate = 'rotate', 'north', f'{name}-2.toml', '--propose', '--keep-state', *KEY, '-o', f'move-{name}', '--detach'
     before = set(Path('west/code').glob('*.allowed'))
+    unstated = run(*(word for word in rotate if word != '--keep-state'))
+    assert unstated.status != 0 and 'add --keep-state' in unstated.err and 'cannot be kept' not in unstated.err, unstated
     must(*rotate)
     for host in HOSTS[:3]:
         assert 'REPLACES its native program' in (shown := must('host', 'agree', host, '--yes')), shown
@@ -149,6 +153,14 @@ def poll() -> None:
     refused('still a native program', 'get', 'poll-2.toml', 'water', '--map', 'votes', '--code', *WAIT)
 
 
+def old_files() -> None:
+    """a file from before the move is not answered for the retired program"""
+    refused('has retired', 'code', 'poll.toml')
+    refused('has retired', 'get', 'poll.toml', 'tea', '--map', 'votes', '--code')
+    must('call', 'poll.toml', 'vote', '{"option": "poison"}', *WAIT)
+    until(lambda: 'AssertionError' in must('failures', 'turnout.toml', *KEY), "the successor's failure")
+
+
 def afterwards() -> None:
     """a host restarts, and the module is upgraded"""
     must('host', 'stop', 'north')
@@ -167,7 +179,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory(prefix='coalition-native-') as folder:
         os.chdir(folder)
         try:
-            failed = play([building, plain_node, hosting, observer, poll, afterwards], go_on=False)
+            failed = play([building, plain_node, hosting, observer, poll, old_files, afterwards], go_on=False)
             for log in Path().glob('*/host.log') if failed else ():
                 for line in log.read_text(encoding='utf-8').splitlines()[-10:]:
                     note(f'{log.parts[0]}: {line}')

@@ -65,7 +65,8 @@ def unfit() -> None:
     refused('lacks layouts that were added', 'upgrade', 'north', '--rollback')
     refused('does not name one module', 'upgrade', 'north', '--rollback', hashes['never'], status=2)
     refused('already in force', 'upgrade', 'north', '--rollback', hashes['good'])
-    carry(ask('upgrade', 'north', module('bad', 2))['hash'], HOSTS)
+    carry(ended := ask('upgrade', 'north', module('bad', 2))['hash'], HOSTS)
+    refused(f'{hashes["bad"]} --refuse', 'host', 'agree', 'west', ended, '--refuse')
     refused('--rollback', 'upgrade', 'north', 'good.wasm')
     os.remove('good.wasm')
     healthy()
@@ -104,6 +105,10 @@ def all_withdraw() -> None:
     must('upgrade', 'site', '--cancel', '--key', 'operator.key')
     lost = [ask('host', 'agree', host, hashes['bad'], '--refuse')['modules'][0]['loses_quorum'] for host in HOSTS]
     assert lost == [False, True, True, True], lost
+    for command in 'status', 'doctor':
+        said = run(command, 'north')
+        assert 'withdrawn consent' in said.out + said.err and '--recover' not in said.out + said.err, said
+    refused('stopped for consent', 'committee', 'site', '--recover')
     restart('north')
     proposal = ask('upgrade', 'north', '--rollback')['hash']
     says('west', proposal, 'has the module')

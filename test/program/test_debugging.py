@@ -55,6 +55,15 @@ def memory(folder):
     assert 'coa_release_reads()' in (ran := check(file, ('fill', 1000), ('keep', 10))).stderr, ran
 
 
+def rollback_source(folder):
+    """`build --check` compares a rollback's origin with the source"""
+    built = module(folder).with_suffix('.wasm')
+    (rollback := Path(folder, 'rollback.wasm')).write_bytes(built.read_bytes() + b'\0\x15\x12coalition.rollback\2\0')
+    for project, status in (built.parent, 0), (module(folder, revision=2).parent, 1):
+        ran = subprocess.run([PROGRAM, 'build', project, '--memory-mib', '1', '--check', rollback], capture_output=True, text=True, timeout=COMPILE_S)
+        assert ran.returncode == status and 'is a rollback to' in ran.stdout, ran
+
+
 def call(target, rule, what, n, *options):
     return run('call', target, rule, json.dumps({'what': what, 'n': n}), *options, *WAIT)[0]
 
@@ -73,6 +82,7 @@ def under_up(folder):
             return facts('failures', up.dir, '--key', up.key, *WAIT)['failures']
 
         assert failures() == []
+        assert 'a rollback' in run('failures', up.dir, '--key', up.key, *WAIT)[1]
         for what, n in *(('fail', n) for n in (*range(17), 16, 16)), ('', 2**40):
             assert call(up.dir, 'act', what, n) == 1
         until(lambda: len(failures()) == 16 and 'out of fuel' in failures()[-1]['reason'], 'all members to agree')
@@ -127,4 +137,4 @@ def on_a_host(folder):
         run('host', 'stop', 'node', cwd=folder)
 
 
-main(output_and_fuel, memory, under_up, on_a_host)
+main(output_and_fuel, memory, rollback_source, under_up, on_a_host)

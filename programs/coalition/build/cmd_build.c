@@ -5,6 +5,8 @@
 #include "code_summary.h"
 #include "target.h"
 
+#include "wasm/rollback.h"
+
 #include <string.h>
 
 struct build_options {
@@ -93,6 +95,25 @@ static int build_make(struct build *b, struct wasm_module **ret)
     return status;
 }
 
+/* No source gives a rollback, so it is replaced by the module whose rules it has. */
+static int build_take_origin(struct wasm_module **io, bool json)
+{
+    struct mk_bytes file = (*io)->bytes;
+    struct mk_fault fault = {{0}};
+    struct wasm_module *origin;
+
+    if (wasm_rollback_strip(&file) == 0)
+        return 0;
+    if (wasm_module_read(&origin, file, &fault) != 0)
+        return complain(STATUS_CHECK, "%s", fault.text);
+    if (!json)
+        printf("The module %s is a rollback to %s.\n", MK_HEX(&(*io)->id.hash),
+               MK_HEX(&origin->id.hash));
+    wasm_module_release(*io);
+    *io = origin;
+    return 0;
+}
+
 static int build_check(struct build *b, const char *named, bool json)
 {
     struct wasm_module *built = NULL, *other = NULL;
@@ -101,8 +122,10 @@ static int build_check(struct build *b, const char *named, bool json)
 
     if (mk_id_unhex(&hash, mk_str_of(named)) != 0)
         status = build_read_module(&other, named);
-    if (other != NULL)
+    if (other != NULL) {
+        status = build_take_origin(&other, json);
         hash = other->id.hash;
+    }
     if (status == 0)
         status = build_make(b, &built);
     if (status == 0)

@@ -113,7 +113,8 @@ int build_compare(const struct wasm_module *built, const struct mk_id *hash,
         if (other != NULL)
             compare_print_parts(differs, &built->manifest, &other->manifest);
         else
-            printf("To see what differs, give --check the module's file.\n");
+            printf("To see what differs, give --check the module's file. A rollback can only be "
+                   "checked in that way.\n");
     }
     return matches ? STATUS_DONE : STATUS_CHECK;
 }

@@ -4,11 +4,14 @@
 #include "collection.h"
 #include "entry.h"
 
+#include <internal/following.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+
+#define CODE_SUCCESSOR_MS 2000u /* short, since a native file has an answer without its members */
 
 struct code_call {
     struct words words; /* FILE */
@@ -118,6 +121,28 @@ void origin_print(const struct code_origin *o)
                : " or an earlier one; the members no longer retain that write");
 }
 
+int origin_require_current(struct agent *a, const struct component *c, uint32_t timeout_ms)
+{
+    struct mk_reference successor = c->reference;
+    struct mk_survey *s;
+    bool retired;
+
+    if (c->organism == NULL || organism_is_coded(c->organism))
+        return 0;
+    s = mk_survey_new(a->net);
+    mk_survey_follow(s, MK_FOLLOW_ALWAYS);
+    mk_survey_add(s, &c->reference);
+    mk_survey_ask(s, mk_min(timeout_ms, CODE_SUCCESSOR_MS));
+    retired = mk_survey_moved(s, 0, &successor) || mk_survey_ended(s, 0) != NULL;
+    mk_survey_free(s);
+    if (!retired)
+        return 0;
+    return complain(STATUS_CHECK,
+                    "%.*s: the native deployment in this file has retired; give its successor's "
+                    "file, or " MK_ADVICE_FOLLOW,
+                    (int)c->reference.label.n, c->reference.label.p);
+}
+
 int origin_require_module(const struct component *c)
 {
     const struct mk_str label = c->reference.label;
@@ -148,7 +173,10 @@ static int code_bind(struct code_call *c)
     mk_id_hex(&all->reference.stable_id, stable_id);
     status = agent_find(&c->agent, stable_id, &c->bound);
     if (status == 0)
-        status = origin_require_module(&c->bound);
+        status = origin_require_current(&c->agent, &c->bound, c->reach.timeout_ms);
+    if (status != 0)
+        return status;
+    status = origin_require_module(&c->bound);
     if (status == STATUS_CHECK && c->words.json)
         print_json(json_pack("{s:b}", "native", true));
     return status != 0 ? status

@@ -550,6 +550,8 @@ static int entry_get(struct entry_call *c)
     if (status == 0 && c->code)
         status = agent_find(&c->agent, c->stable_id, &c->bound);
     if (status == 0 && c->code)
+        status = origin_require_current(&c->agent, &c->bound, c->reach.timeout_ms);
+    if (status == 0 && c->code)
         status = origin_require_module(&c->bound);
     if (status == 0)
         status = entry_look_up(c, key, &proof, &bytes);

@@ -253,8 +253,16 @@ static int agree_fetch(struct agreeing *a)
 static int agree_report_end(struct agreeing *a, const struct mk_proposal_view *v)
 {
     const char *outcome = mk_arena_str(&a->arena, v->note).p;
+    const bool done = !mk_str_starts(v->note, MK_PROPOSAL_NOT_DONE);
+    struct upgrade_terms t;
+    struct mk_fault unused;
 
-    if (mk_str_starts(v->note, MK_PROPOSAL_NOT_DONE) && !a->refuse && !a->list)
+    if (done && a->refuse && !a->list && upgrade_terms_read(&t, &v->record.header, &unused) == 0)
+        return complain(STATUS_CHECK,
+                        "nothing was stopped, because the proposal has ended; to stop its module "
+                        "on your node, run `coalition host agree %s %s --refuse`",
+                        target_fill("@", a->owner.dir), MK_HEX(&t.module));
+    if (!done && !a->refuse && !a->list)
         return complain(STATUS_CHECK, "the proposal has ended, %s", outcome);
     agree_say(a, mk_arena_printf(&a->arena, "The proposal has ended: %s.", outcome));
     return 0;

@@ -5,6 +5,7 @@
 
 #include "organism/diagnostics.h"
 
+#include <internal/following.h>
 #include <internal/queries.h>
 #include <mosaik/display.h>
 
@@ -16,6 +17,7 @@ struct failures_inquiry {
     struct mk_key key; /* it only signs */
     struct reach reach;
     struct mk_network *network;
+    bool follows;  /* the file may be from before a rotation */
     json_t *found; /* an array, by time */
     bool answered; /* by any member */
     int error;     /* the exit status for the first member that did not answer */
@@ -94,12 +96,16 @@ static void failures_ask(struct failures_inquiry *x, const struct examined_commi
 {
     struct mk_survey *survey = mk_survey_new(x->network);
 
+    mk_survey_follow(survey, x->follows ? MK_FOLLOW_ALWAYS : MK_FOLLOW_NEVER);
     for (size_t i = 0; i < n; i++)
         mk_survey_add(survey, &v[i].component.reference);
     mk_survey_ask(survey, x->reach.timeout_ms);
     for (size_t i = 0; i < n; i++) {
+        const char *ended = mk_survey_ended(survey, i);
         struct health h;
 
+        if (ended != NULL)
+            x->error = complain(STATUS_CHECK, "%s: %s", v[i].component.reference.label.p, ended);
         health_read(&h, survey, i, &v[i].component.reference,
                     /* any_deployment= */ !v[i].of_release);
         for (size_t k = 0; k < h.n; k++)
@@ -141,7 +147,8 @@ static int failures_report(const struct failures_inquiry *x, bool json)
     if (json)
         print_json(json_pack("{s:O}", "failures", x->found));
     else if (json_array_size(x->found) == 0)
-        printf("no rule has failed since these members started\n");
+        printf("no failure is recorded; a member clears its list when it restarts, which an "
+               "upgrade, a rollback or a change of consent can also cause\n");
     for (size_t i = 0; !json && i < json_array_size(x->found); i++)
         failures_print(json_array_get(x->found, i));
     return STATUS_DONE;
@@ -173,6 +180,7 @@ int cmd_failures(int argc, char **argv)
         status = examined_find(&e, component, &one);
     if (status == 0) {
         x.network = e.agents->net;
+        x.follows = examined_may_be_old(&e);
         x.found = json_array();
         failures_ask(&x, component != NULL ? &one : e.v, component != NULL ? 1 : e.n);
         status = failures_report(&x, w.json);

@@ -2,6 +2,8 @@
  * (src/group/recovery/loss.c). */
 #include "recover.h"
 
+#include <internal/code_status.h>
+
 #include <stdio.h>
 
 #define RECOVER_AGAIN_MS 100u
@@ -70,6 +72,11 @@ static int recover_choose(const struct recovering *r, const struct health_member
                             "%.16s does not answer, and may still have its log: start every member "
                             "with its own key, on an empty directory where the data is lost. If "
                             "a key is lost too, see `coalition fork --help`",
+                            m->address.p);
+        if (mk_code_stops_member(m->node, m->component))
+            return complain(STATUS_CHECK,
+                            "%.16s has stopped for consent or code, and may still have its log: "
+                            "`coalition status` says what it needs",
                             m->address.p);
         if (has_log == NULL)
             return complain(STATUS_CHECK, "%.16s runs a build without recovery: upgrade it first",

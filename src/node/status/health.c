@@ -619,7 +619,8 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
         ret->with_log += json_is_true(json_object_get(m->component, "has_log"));
         ret->lost += json_is_false(json_object_get(m->component, "has_log")) &&
                      strcmp(health_text(m->component, "state"), "blank") != 0 &&
-                     !health_failed_for_space(m) && !health_is_downgraded(m);
+                     !health_failed_for_space(m) && !health_is_downgraded(m) &&
+                     !mk_code_stops_member(m->node, m->component);
         ret->voting += health_votes(m);
         connected += health_votes(m) && !health_is_blocked(m) &&
                      strstr(health_text(m->component, "why"), MK_PHRASE_NO_MAJORITY) == NULL;
