@@ -59,7 +59,7 @@ def rollback_source(folder):
     """`build --check` compares a rollback's origin with the source"""
     built = module(folder).with_suffix('.wasm')
     (rollback := Path(folder, 'rollback.wasm')).write_bytes(built.read_bytes() + b'\0\x15\x12coalition.rollback\2\0')
-    for project, status in (built.parent, 0), (module(folder, revision=2).parent, 1):
+    for project, status in (built.parent, 0), (module(folder, revision=1).parent, 1):
         ran = subprocess.run([PROGRAM, 'build', project, '--memory-mib', '1', '--check', rollback], capture_output=True, text=True, timeout=COMPILE_S)
         assert ran.returncode == status and 'is a rollback to' in ran.stdout, ran
 
