@@ -108,7 +108,8 @@ def hosting() -> None:
     compose('turnout', 'turnout.py', 'turnout.toml', 'poll=poll.toml')
     must('compose', 'coalition', 'all', 'poll.toml', 'turnout.toml', *KEY, '--hosts', *(f'{h}.host' for h in HOSTS), '-o', 'all.json')
     for host in HOSTS:
-        must('host', 'start', 'all.json', '--dir', host, '--program', 'poll.py', '--program', 'turnout.py', '--no-systemd', '--timeout', 1)
+        started = run('host', 'start', 'all.json', '--dir', host, '--program', 'poll.py', '--program', 'turnout.py', '--no-systemd', '--timeout', 1)
+        assert started.status == 0 or 'not listening yet' in started.err, started
     until(lambda: run('call', 'poll.toml', 'vote', '{"option": "water"}', *KEY).status == 0, 'the poll to start')
     assert vote() == 1
     until(lambda: count('votes') == 2, 'the observer')
