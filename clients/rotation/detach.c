@@ -47,7 +47,7 @@ static const char *detach_obstacle(struct rotation *r)
 
 static bool detach_lacks_keep_state(struct rotation *r, const struct rotation_move *m)
 {
-    return r->o->state == ROTATION_STATE_UNSTATED && m->starts && m->ends && !m->carries &&
+    return r->o->state != ROTATION_STATE_EMPTY && m->starts && m->ends && !m->carries &&
            !m->change.after->component.is_module && rotation_carry_obstacle(r, &m->change) == NULL;
 }
 

@@ -224,7 +224,7 @@ static void rotate_warn_of_loss(void *arg, const struct rotation_loss *l)
              l->keeps_own_cards ? " in full: " ROTATION_CARDS_FATE
              : l->replaced      ? ", so its successor starts empty"
                                 : ", since it ends without a successor");
-    if (l->can_be_kept && in->o.state == ROTATION_STATE_UNSTATED)
+    if (l->can_be_kept && in->o.state != ROTATION_STATE_EMPTY)
         complain(STATUS_DONE,
                  "warning: give --keep-state to keep the data of %s, or --empty to confirm this",
                  l->name);
