@@ -66,7 +66,8 @@ def unfit() -> None:
     refused('does not name one module', 'upgrade', 'north', '--rollback', hashes['never'], status=2)
     refused('already in force', 'upgrade', 'north', '--rollback', hashes['good'])
     carry(ended := ask('upgrade', 'north', module('bad', 2))['hash'], HOSTS)
-    refused(f'{hashes["bad"]} --refuse', 'host', 'agree', 'west', ended, '--refuse')
+    late = run('host', 'agree', 'west', ended, '--refuse')
+    assert late.status == 0 and f'{hashes["bad"]} --refuse' in late.err, late
     refused('--rollback', 'upgrade', 'north', 'good.wasm')
     os.remove('good.wasm')
     healthy()

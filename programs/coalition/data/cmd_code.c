@@ -174,9 +174,8 @@ static int code_bind(struct code_call *c)
     status = agent_find(&c->agent, stable_id, &c->bound);
     if (status == 0)
         status = origin_require_current(&c->agent, &c->bound, c->reach.timeout_ms);
-    if (status != 0)
-        return status;
-    status = origin_require_module(&c->bound);
+    if (status == 0)
+        status = origin_require_module(&c->bound);
     if (status == STATUS_CHECK && c->words.json)
         print_json(json_pack("{s:b}", "native", true));
     return status != 0 ? status

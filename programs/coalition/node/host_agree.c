@@ -258,10 +258,10 @@ static int agree_report_end(struct agreeing *a, const struct mk_proposal_view *v
     struct mk_fault unused;
 
     if (done && a->refuse && !a->list && upgrade_terms_read(&t, &v->record.header, &unused) == 0)
-        return complain(STATUS_CHECK,
-                        "nothing was stopped, because the proposal has ended; to stop its module "
-                        "on your node, run `coalition host agree %s %s --refuse`",
-                        target_fill("@", a->owner.dir), MK_HEX(&t.module));
+        complain(STATUS_DONE,
+                 "warning: nothing was stopped, because the proposal has ended; to stop its module "
+                 "on your node, run `coalition host agree %s %s --refuse`",
+                 target_fill("@", a->owner.dir), MK_HEX(&t.module));
     if (!done && !a->refuse && !a->list)
         return complain(STATUS_CHECK, "the proposal has ended, %s", outcome);
     agree_say(a, mk_arena_printf(&a->arena, "The proposal has ended: %s.", outcome));
