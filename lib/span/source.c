@@ -435,6 +435,17 @@ static void source_note_progress(struct span_source *src)
     }
 }
 
+/* A rewind or a snapshot may move a cursor back, to commits that have left the queue. Sending the
+ * rest of the queue would turn those into a gap. */
+static bool source_has_gone_back(const struct span_source *src)
+{
+    for (unsigned i = 0; i < SPAN_CITED_MAX; i++) {
+        if (span_source_cursor(src, i).index < src->feeds[i].cursor)
+            return true;
+    }
+    return false;
+}
+
 /* Reads again from where the state stands, if that gives more than the queue has. */
 static void source_check_queue(struct span_source *src)
 {
@@ -479,14 +490,16 @@ void span_source_sync(struct span_source *src)
         source_unbind(src);
         return;
     }
+    if (source_has_gone_back(src))
+        source_close_feeds(src);
     source_drop_observed(src);
     source_check_queue(src);
     source_check_growth(src);
-    source_note_progress(src);
     if (src->bond == NULL && mk_now(src->driver->loop) >= src->paused_ns)
         source_bind(src);
     if (src->bond != NULL)
         source_follow(src);
+    source_note_progress(src); /* last, since the deployment may have changed */
 }
 
 struct span_source *span_source_new(struct span_driver *d, size_t seat)

@@ -262,6 +262,26 @@ static void test_a_paced_backlog_is_observed_a_minute_later(void **state)
     world_free(t.w);
 }
 
+/* As after a rewind, in which a commit that had been taken has to wait. */
+static void test_commits_are_fetched_again_when_the_cursor_goes_back(void **state)
+{
+    struct span_cursor before;
+
+    (void)state;
+    open_world(6, 1000);
+    assert_a_round_joins(100);
+    before = t.drivers[0]->span->seats[0].histories->cursors[0];
+    assert_a_round_joins(200);
+    for (unsigned i = 0; i < PEERS; i++) {
+        struct span *s = span_of(t.drivers[i]->host->machine);
+
+        s->seats[0].histories->cursors[0] = before;
+        s->progress.counts.taken--;
+    }
+    assert_a_round_joins(300);
+    world_free(t.w);
+}
+
 static void test_a_new_deployment_of_a_feed_is_followed(void **state)
 {
     (void)state;
@@ -346,6 +366,7 @@ int main(void)
         cmocka_unit_test(test_a_feed_that_the_leader_leaves_out_is_heard),
         cmocka_unit_test(test_a_flood_delays_nobody_else),
         cmocka_unit_test(test_a_paced_backlog_is_observed_a_minute_later),
+        cmocka_unit_test(test_commits_are_fetched_again_when_the_cursor_goes_back),
         cmocka_unit_test(test_a_new_deployment_of_a_feed_is_followed),
         cmocka_unit_test(test_a_record_that_is_refused_stops_its_feed_alone),
         cmocka_unit_test(test_crashes_and_partitions_lose_and_repeat_nothing),
