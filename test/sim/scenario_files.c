@@ -1,7 +1,11 @@
 /* The file store (spec/files.md), with members that are honest, absent, lying, damaged, full and
  * replaced. */
 #include "files_bed.h"
+#include "group/core/wake.h"
+#include "group/files/parts.h"
 #include "group/group_int.h"
+#include "group/roster/roster.h"
+#include "state/image.h"
 
 #include <internal/hosted.h>
 #include <mosaik/member.h>
@@ -509,6 +513,36 @@ static void test_a_member_that_is_behind_deletes_nothing(void **state)
     files_bed_free(b);
 }
 
+static void test_loading_a_snapshot_frees_the_maps_and_keeps_the_names(void **state)
+{
+    struct files_bed *b = three(42);
+    const struct files_file kept = files_attach(b, KIB);
+    struct mk_filestore *s = files_store(b, 2);
+    struct mk_filling *filling;
+    struct files_file later;
+    uint64_t since_ns;
+
+    (void)state;
+    files_await_holders(b, ALL, &kept);
+    world_run(b->w, 1000);
+    s->g->snap_take.again = true;
+    mk_group_wake(s->g);
+    world_run(b->w, 5000);
+    later = files_attach(b, KIB);
+    files_await_holders(b, ALL, &later);
+    since_ns = mk_file_find(s, &kept.id)->since_ns;
+
+    assert_int_equal(mk_snap_fill_instead(s->g, s->g->snap_take.index, &filling), 0);
+    assert_null(s->seen[0].root);
+    assert_int_equal(mk_file_find(s, &later.id)->queue, MK_FILES_KEPT);
+    assert_int_equal(mk_filling_take(filling, s->g->st, NULL, NULL), 0);
+    assert_int_equal(files_status(b, 2).files, 1);
+    assert_int_equal(mk_file_find(s, &kept.id)->n_names, 1);
+    assert_int_equal(mk_file_find(s, &kept.id)->since_ns, since_ns);
+    assert_int_equal(mk_file_find(s, &later.id)->queue, MK_FILES_UNNAMED);
+    files_bed_free(b);
+}
+
 /* --- new members ------------------------------------------------------------------------------ */
 
 static bool names_files(void *bed)
@@ -905,6 +939,7 @@ int main(void)
         cmocka_unit_test(test_a_file_that_a_member_has_survives_a_power_cut),
         cmocka_unit_test(test_a_file_is_deleted_with_its_last_name),
         cmocka_unit_test(test_a_member_that_is_behind_deletes_nothing),
+        cmocka_unit_test(test_loading_a_snapshot_frees_the_maps_and_keeps_the_names),
         cmocka_unit_test(test_a_standby_is_ready_once_it_has_all_files),
         cmocka_unit_test(test_no_member_is_ready_before_it_has_the_log),
         cmocka_unit_test(test_a_lost_disk_is_refilled_with_many_files),

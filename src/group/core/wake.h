@@ -14,6 +14,7 @@ struct mk_group_event {
         MK_EVENT_CERTIFIED,   /* `surface` has a newer certificate, for which clients may wait */
         MK_EVENT_CHECKPOINT,  /* the present state will be sealed, so it must be frozen now */
         MK_EVENT_SEALED,      /* `sealed` has the seals of such a state */
+        MK_EVENT_DROPPED,     /* the maps make room for a snapshot, so no fork may keep them */
         MK_EVENT_FOUNDED,     /* the Founding is known, and decides which ordering is used */
         MK_EVENT_REOPEN,      /* as mk_group_reopen() with `halt`, whose result the caller needs */
     } kind;

@@ -12,6 +12,9 @@ int mk_filestore_open(struct mk_group *g, struct mk_filestore **ret, struct mk_f
 void mk_filestore_close(struct mk_filestore *s); /* NULL is fine */
 /** Lent until the group closes; may be NULL. */
 struct mk_filestore *mk_group_filestore(const struct mk_group *g);
+/** Frees its forks of the maps. Files keep their names until it reads the next state. s may be
+ * NULL. */
+void mk_filestore_release_maps(struct mk_filestore *s);
 
 enum mk_roster_step {
     MK_ROSTER_ACCEPT, /* new peers will get the time to fetch */

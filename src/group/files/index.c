@@ -194,6 +194,7 @@ void mk_file_index_close(struct mk_filestore *s)
         }
     }
     mk_table_done(&s->table);
+    mk_buf_done(&s->released);
     for (size_t i = 0; i < MK_COUNT(s->seen); i++)
         mk_trie_done(&s->seen[i]);
 }
@@ -264,6 +265,7 @@ struct index_diff {
     struct mk_filestore *store;
     unsigned surface;
     int sign;
+    void (*found)(struct mk_filestore *s, const struct mk_named_file *name, int sign);
 };
 
 static void index_changed(void *arg, struct mk_bytes key, struct mk_bytes was, struct mk_bytes is)
@@ -274,7 +276,32 @@ static void index_changed(void *arg, struct mk_bytes key, struct mk_bytes was, s
 
     if (value.p != NULL && d->store->hooks->name(&name, d->surface, key, value) &&
         name.id.size <= MK_FILE_MAX)
-        index_count_name(d->store, &name, d->sign);
+        d->found(d->store, &name, d->sign);
+}
+
+static void index_keep_name(struct mk_filestore *s, const struct mk_named_file *name, int sign)
+{
+    (void)sign;
+    mk_buf_put(&s->released, name, sizeof *name);
+}
+
+void mk_filestore_release_maps(struct mk_filestore *s)
+{
+    for (unsigned i = 0; s != NULL && i < MK_COUNT(s->seen); i++) {
+        if (s->seen[i].root != NULL)
+            mk_trie_diff(&(struct mk_trie){0}, &s->seen[i], index_changed,
+                         &(struct index_diff){s, i, +1, index_keep_name});
+        mk_trie_done(&s->seen[i]);
+    }
+}
+
+static void index_subtract_released(struct mk_filestore *s)
+{
+    const struct mk_named_file *names = (const void *)s->released.p;
+
+    for (size_t i = 0; i < s->released.n / sizeof *names; i++)
+        index_count_name(s, &names[i], -1);
+    mk_buf_done(&s->released);
 }
 
 /* New names come first, so that a file which moves to another entry is never unnamed. */
@@ -287,11 +314,12 @@ void mk_file_index_refresh(struct mk_filestore *s)
             if ((s->hooks->surfaces >> i & 1) == 0 || s->seen[i].root == now->v[i].map.root)
                 continue;
             mk_trie_diff(&s->seen[i], &now->v[i].map, index_changed,
-                         &(struct index_diff){s, i, sign});
+                         &(struct index_diff){s, i, sign, index_count_name});
             if (sign < 0) {
                 mk_trie_done(&s->seen[i]);
                 mk_trie_fork(&s->seen[i], &now->v[i].map);
             }
         }
     }
+    index_subtract_released(s);
 }

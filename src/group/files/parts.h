@@ -84,6 +84,7 @@ struct mk_filestore {
 
     /* index.c */
     struct mk_trie seen[MK_SURFACES_MAX]; /* the maps as they were last read */
+    struct mk_buf released;               /* of mk_named_file: still counted, but not in `seen` */
     struct mk_table table;
     struct mk_list queues[MK_FILE_QUEUES];
     struct mk_filestore_status counts;

@@ -1,6 +1,7 @@
 /* events.c - passes the events that cannot wait for a turn to the higher folders (core/wake.h). */
 #include "group/core/order.h"
 #include "group/core/wake.h"
+#include "group/files/files.h"
 #include "group/member/member.h"
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
@@ -34,6 +35,9 @@ void mk_events_pass_on(struct mk_group *g, const struct mk_group_event *e)
         break;
     case MK_EVENT_SEALED:
         mk_snap_check_sealed(g, e->sealed);
+        break;
+    case MK_EVENT_DROPPED:
+        mk_filestore_release_maps(g->files);
         break;
     case MK_EVENT_FOUNDED:
         mk_handoff_founded(g);

@@ -3,6 +3,7 @@
 #include "group/core/core.h"
 #include "group/core/handover.h"
 #include "group/core/order.h"
+#include "group/core/wake.h"
 #include "group/readers/serve.h"
 #include "group/roster/carry.h"
 #include "group/roster/roster.h"
@@ -26,6 +27,7 @@ int mk_snap_fill_instead(struct mk_group *g, uint64_t index, struct mk_filling *
     mk_state_cancel(g->st);
     mk_serve_replaced(g->serve); /* readers share the maps too */
     mk_surfaces_drop_data(mk_state_surfaces(g->st));
+    MK_GROUP_REPORT(g, MK_EVENT_DROPPED);
     rv = mk_snap_fill(g, index, ret, NULL);
     if (rv == 0)
         return 0;
