@@ -71,6 +71,7 @@ static void history_drop_oldest(struct mk_history *h)
     }
     h->before = p->hash;
     h->bytes -= p->n_payload;
+    h->erased_bytes -= p->erased ? p->n_payload : 0;
     history_bury(h, p->payload);
     p->payload = NULL;
     h->start = (h->start + 1) & (h->cap - 1);
@@ -171,6 +172,7 @@ static void history_add(struct mk_history *h, struct mk_past p)
     *history_slot(h, h->n) = p;
     h->n++;
     h->bytes += p.n_payload;
+    h->erased_bytes += p.erased ? p.n_payload : 0;
 }
 
 void mk_history_push(struct mk_history *h, const struct mk_id *hash, struct mk_bytes payload,
@@ -203,6 +205,7 @@ void mk_history_erase(struct mk_history *h, size_t i)
     history_bury(h, p->payload);
     p->payload = mk_memdup(&payload_hash, sizeof payload_hash);
     p->erased = true;
+    h->erased_bytes += p->n_payload;
 }
 
 void mk_history_outline(struct mk_history *h)

@@ -25,7 +25,8 @@ struct mk_history {
     size_t cap;   /* a power of two, or 0 */
     size_t start; /* of the oldest */
     size_t n;
-    size_t bytes; /* of payloads */
+    size_t bytes;        /* of payloads */
+    size_t erased_bytes; /* those of them that are no longer held */
     /* What machines see: the declared window, the same at every member. */
     size_t commits_max, bytes_max;
     size_t n_window, window_bytes;

@@ -6,6 +6,7 @@
 #include "collections/versions.h"
 
 #define OUTLINE_ALLOCATION 16u /* that the allocator adds to a block */
+#define OUTLINE_PLACE 64u      /* a node of a view, without its key */
 
 /* Hashing a branch needs the path of one leaf below it, so an empty leaf takes the side's place. */
 static void outline_prune_left(struct mk_trie *t, struct branch *b)
@@ -56,6 +57,27 @@ uint64_t mk_surfaces_data_memory(const struct mk_surfaces *s)
 
     for (const struct mk_surface *v = s->v; v < s->v + s->n; v++)
         bytes += v->map.count * mk_surface_entry_overhead(v) +
-                 v->history->n * mk_surface_commit_overhead();
+                 v->history->n * mk_surface_commit_overhead() - v->history->erased_bytes;
+    return bytes;
+}
+
+uint64_t mk_surface_view_overhead(const struct mk_surface *s, struct mk_bytes key)
+{
+    if (s->view.kind == MK_SURFACE_QUEUE)
+        return 2 * (OUTLINE_PLACE + key.n);
+    return s->view.kind == MK_SURFACE_VEC ? OUTLINE_PLACE + key.n : 0;
+}
+
+uint64_t mk_surfaces_views_memory(const struct mk_surfaces *s)
+{
+    uint64_t bytes = 0;
+
+    for (const struct mk_surface *v = s->v; v < s->v + s->n; v++) {
+        const struct mk_order *keys =
+            v->view.kind == MK_SURFACE_QUEUE ? &v->view.priorities : &v->view.places;
+
+        for (size_t i = 0; i < mk_order_count(keys); i++)
+            bytes += mk_surface_view_overhead(v, mk_order_at(keys, i));
+    }
     return bytes;
 }

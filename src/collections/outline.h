@@ -16,8 +16,12 @@ void mk_surfaces_drop_data(struct mk_surfaces *s);
 /** About the memory that an entry or a retained commit needs beyond its bytes. */
 uint64_t mk_surface_entry_overhead(const struct mk_surface *s);
 uint64_t mk_surface_commit_overhead(void);
-/** About the memory that mk_surfaces_drop_data() frees. */
+/** About the memory that mk_surfaces_drop_data() frees, apart from the views. */
 uint64_t mk_surfaces_data_memory(const struct mk_surfaces *s);
+/** About the memory that the order of a Vec or queue needs: for one key; for all, which it visits.
+ */
+uint64_t mk_surface_view_overhead(const struct mk_surface *s, struct mk_bytes key);
+uint64_t mk_surfaces_views_memory(const struct mk_surfaces *s);
 
 /* snapshot.c */
 /** Reduces what was filled, and all that follows, to an outline. The same bytes are accepted. */

@@ -322,7 +322,7 @@ static const char *snapshot_fill_map(struct mk_surfaces_filler *f, struct mk_sur
                                     : "keys are not in the order of their hashes";
     mk_trie_edge_version(&f->edge, version);
     mk_hasher_put_u64le(&f->versions, version);
-    f->memory += mk_surface_entry_overhead(s);
+    f->memory += mk_surface_entry_overhead(s) + mk_surface_view_overhead(s, key);
     if (!f->outline)
         mk_view_put(&s->view, key, value);
     if (--f->left == 0)

@@ -347,9 +347,25 @@ bool mk_filling_is_outline(const struct mk_filling *f)
     return f->outline;
 }
 
+/* By how much the machine grows when it is restored. Measuring its present size costs as much as
+ * freezing it, so only an outline, which is asked once, gets credit for that. */
+static uint64_t image_machine_growth(const struct mk_filling *f)
+{
+    struct mk_blocks present = {0};
+    uint64_t growth;
+
+    if (f->seen <= IMAGE_KEPT)
+        return 0;
+    if (f->outline && !mk_state_is_partial(f->beside))
+        image_put_first_part(f->beside, &present);
+    growth = mk_sub_sat(f->seen, present.bytes);
+    mk_blocks_done(&present);
+    return growth;
+}
+
 uint64_t mk_filling_memory(const struct mk_filling *f)
 {
-    return mk_min(f->seen, image_kept(f, /* outline= */ false)) +
+    return mk_min(f->seen, image_kept(f, /* outline= */ false)) + image_machine_growth(f) +
            mk_surfaces_fill_memory(f->filler);
 }
 

@@ -185,11 +185,34 @@ static void test_a_shared_state_has_the_same_bytes_and_is_read_in_pieces(void **
     mk_state_free(to);
 }
 
+static void test_an_outline_counts_the_growth_of_the_machine(void **state)
+{
+    const size_t size = RECORD * RECORDS;
+    struct mk_state *large = sharing_state_of(size), *small = sharing_state_of(RECORD);
+    struct mk_filling *beside[] = {mk_state_fill(large), mk_state_fill(small)};
+    struct mk_buf image = {0};
+    uint64_t memory[MK_COUNT(beside)];
+
+    (void)state;
+    mk_state_snapshot(large, &image);
+    for (size_t i = 0; i < MK_COUNT(beside); i++) {
+        mk_filling_outline(beside[i]);
+        assert_int_equal(mk_filling_put(beside[i], mk_buf_bytes(&image), NULL), 0);
+        memory[i] = mk_filling_memory(beside[i]);
+        mk_filling_free(beside[i]);
+    }
+    assert_int_equal(memory[1] - memory[0], size - RECORD);
+    mk_buf_done(&image);
+    mk_state_free(large);
+    mk_state_free(small);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_large_state_is_written_in_slices_and_read_again),
         cmocka_unit_test(test_a_shared_state_has_the_same_bytes_and_is_read_in_pieces),
+        cmocka_unit_test(test_an_outline_counts_the_growth_of_the_machine),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -126,10 +126,27 @@ static void test_a_changed_byte_gets_the_same_verdict(void **state)
     mk_buf_done(&bytes);
 }
 
+static void test_erased_payloads_count_as_free(void **state)
+{
+    static const uint8_t payload[1000];
+    struct mk_surfaces s = fresh();
+    uint64_t before;
+
+    (void)state;
+    mk_surface_commit(&s.v[2], &s.v[2].schema, MK_BYTES(payload, sizeof payload));
+    before = mk_surfaces_data_memory(&s);
+    mk_surface_erase_payload(&s.v[2], 1);
+    assert_int_equal(mk_surfaces_data_memory(&s), before - sizeof payload);
+    mk_surfaces_drop_data(&s);
+    assert_int_equal(mk_surfaces_data_memory(&s), 0);
+    mk_surfaces_done(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_it_has_the_same_hash_wherever_it_begins),
+        cmocka_unit_test(test_erased_payloads_count_as_free),
         cmocka_unit_test(test_a_long_history_is_not_kept),
         cmocka_unit_test(test_a_changed_byte_gets_the_same_verdict),
     };

@@ -22,12 +22,13 @@ void mk_snap_memory_limit(const struct mk_group *g, struct mk_filling *f, uint64
 
 uint64_t mk_snap_memory_lacking(const struct mk_group *g, struct mk_filling **io)
 {
-    const uint64_t growth =
-        mk_sub_sat(mk_filling_memory(*io), mk_surfaces_data_memory(mk_state_surfaces(g->st)));
-    uint64_t left;
+    const struct mk_surfaces *present = mk_state_surfaces(g->st);
+    uint64_t growth, left;
 
     if (!mk_filling_is_outline(*io))
         return 0;
+    growth = mk_sub_sat(mk_filling_memory(*io),
+                        mk_surfaces_data_memory(present) + mk_surfaces_views_memory(present));
     mk_filling_free(*io);
     *io = NULL;
     mk_env_return_memory(g->env);
