@@ -108,6 +108,11 @@ static bool composite_holds(const struct mk_machine *base, const struct mk_id *s
     return organism_penalties_hold_source(&m->penalties, stable_id, m->time_ms);
 }
 
+static bool composite_expects(const struct mk_machine *base, const struct mk_id *stable_id)
+{
+    return coa_table_find(&organism_machine_of(base)->waits.sources, stable_id) != NULL;
+}
+
 static bool composite_defers(const struct mk_machine *base, const struct mk_id *stable_id)
 {
     return organism_waits_hold_source(&organism_machine_of(base)->waits, stable_id);
@@ -268,6 +273,7 @@ int organism_compose(struct organism *o, struct mk_fault *reterr)
                                   .missed = composite_missed,
                                   .holds = composite_holds,
                                   .defers = composite_defers,
+                                  .expects = composite_expects,
                                   .needs_growth = composite_needs_growth,
                                   .unwrapped = organism_began_composite(o->author)};
     if (composite_cite(o, &role, reterr) != 0)

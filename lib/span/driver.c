@@ -177,7 +177,7 @@ static void driver_report_gap(struct span_driver *d, struct span_source *src)
             continue;
         if (w->after > c.u.skip.after) /* the commits are not gone: the state has gone back */
             span_source_pause(src, "it is read again from where the sealed log stands");
-        else
+        else if (mk_trust_tolerates_liars(mk_host_trust(d->host), mk_host_roster(d->host)->epoch))
             driver_send(d, &c, NULL);
         return;
     }

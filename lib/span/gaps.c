@@ -34,14 +34,24 @@ bool span_gap_reported(const struct span *s, const struct mk_peer *by, const str
            g->next >= gap->next;
 }
 
+/* A command that was logged before a rewind may begin after a commit that now waits. */
+static bool gaps_expects_deferred(const struct span *s, const struct mk_member_id *member)
+{
+    const struct span_seat *seat = span_seat_find(s, member);
+
+    return seat != NULL && s->rules.expects != NULL &&
+           s->rules.expects(s->inner, &seat->member.stable_id);
+}
+
 bool span_may_skip(const struct span *s, const struct mk_trust *trust, const struct mk_roster *r,
                    const struct span_skip *gap)
 {
     size_t reports = 0;
 
-    if (gap->next <= gap->after || gap->next - gap->after == 1 ||
-        !mk_trust_tolerates_liars(trust, r->epoch))
+    if (gap->next <= gap->after || gap->next - gap->after == 1)
         return true;
+    if (!mk_trust_tolerates_liars(trust, r->epoch))
+        return !gaps_expects_deferred(s, &gap->member);
     for (size_t i = 0; i < r->peers.n; i++)
         reports += span_gap_reported(s, &r->peers.v[i], gap);
     return reports >= mk_trust_to_forge(trust, r);

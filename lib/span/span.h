@@ -271,6 +271,9 @@ struct span_rules {
     /** As `holds`. If key() or missed() makes this true, that call has changed nothing else, and
      * its commit or gap is offered again afterwards. May be NULL. */
     bool (*defers)(const struct mk_machine *m, const struct mk_id *stable_id);
+    /** Is a deferred commit of that member still expected? This must end by itself, since the
+     * commit may be gone. May be NULL. */
+    bool (*expects)(const struct mk_machine *m, const struct mk_id *stable_id);
 };
 
 #define SPAN_REVISION_RUNS 3u   /* from which backlogs are observed whole, and gaps reported */

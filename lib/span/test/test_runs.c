@@ -222,6 +222,24 @@ static void test_gaps_are_recorded_until_they_are_accepted(void **state)
     assert_int_equal(frame()->missing.n, 0);
 }
 
+static bool always(const struct mk_machine *m, const struct mk_id *stable_id)
+{
+    (void)m;
+    (void)stable_id;
+    return true;
+}
+
+static void test_no_command_passes_a_deferred_commit(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(b->replicas); i++)
+        span_of(mk_state_machine(b->replicas[i]))->rules.expects = always;
+    bed_done(b, bed_say(b, &source, &(uint64_t){1}));
+    burst_of(&source, 1, 1);
+    bed_done(b, bed_say(b, &source, &(uint64_t){1}));
+    assert_true(frame()->progress.counts.taken == 1 && frame()->progress.lost == 0);
+}
+
 static void test_earlier_revisions_know_neither_command(void **state)
 {
     struct mk_burst burst;
@@ -249,6 +267,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_the_unread_end_of_a_deployment_is_a_gap, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_gaps_are_recorded_until_they_are_accepted, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_no_command_passes_a_deferred_commit, set_up,
                                         tear_down),
         cmocka_unit_test_teardown(test_earlier_revisions_know_neither_command, tear_down),
     };
