@@ -330,7 +330,7 @@ uint64_t mk_doubts_pause_ns(const struct mk_group *g, const struct mk_doubt *x)
 static uint64_t doubts_patience_ns(const struct mk_group *g, const struct mk_doubt *x)
 {
     const struct mk_run_note *note = mk_state_note(g->st, &x->place);
-    const uint64_t limits = mk_min(mk_max(x->attempt, 1), 2 * MK_ROSTER_MAX);
+    const uint64_t limits = mk_min(mk_max(x->attempt, 1), UINT64_C(2) * MK_ROSTER_MAX);
 
     return mk_members_patience_ns(g, DOUBTS_PATIENCE_MS, 8) +
            (note != NULL ? mk_min(note->limit_ms, UINT32_MAX) * MK_MS * limits : 0);
