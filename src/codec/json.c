@@ -1,8 +1,8 @@
 /* json.c - one value as one line of JSON.
  *
- * For people and scripts; nothing is ever read back from it. Numbers that a
- * double cannot hold are strings, since most readers use doubles. */
-#include <mosaik/datum.h>
+ * Numbers that a double cannot hold are strings, since most readers use doubles. In the exact form,
+ * so are all numbers of their types. */
+#include <internal/exact_json.h>
 
 #include "base/utf8.h"
 #include "base/assert.h"
@@ -52,7 +52,8 @@ static void json_put_decimal(struct mk_buf *out, mk_u128_d v)
     mk_buf_put(out, digits + n, sizeof digits - n);
 }
 
-static void json_put_integer(struct mk_buf *out, const struct mk_type *t, const void *value)
+static void json_put_integer(struct mk_buf *out, const struct mk_type *t, const void *value,
+                             bool exact)
 {
     bool is_signed = mk_scalar_is_signed(t->kind);
     mk_i128_d v = is_signed ? mk_scalar_load_signed(t->kind, value) : 0;
@@ -61,7 +62,7 @@ static void json_put_integer(struct mk_buf *out, const struct mk_type *t, const 
 
     if (v < 0)
         size = (mk_u128_d)0 - size;
-    quoted = mk_scalar_bits(t->kind) == 128 || size > JSON_EXACT;
+    quoted = mk_scalar_bits(t->kind) >= (exact ? 64 : 128) || size > JSON_EXACT;
     if (quoted)
         mk_buf_put_u8(out, '"');
     if (v < 0)
@@ -79,28 +80,33 @@ static void json_put_float(struct mk_buf *out, double v, int digits)
         mk_buf_put_str(out, isnan(v) ? "\"nan\"" : v > 0 ? "\"inf\"" : "\"-inf\"");
 }
 
-static void json_put_seq(struct mk_buf *out, const struct mk_type *t, const struct mk_ids *seq)
+static void json_put_value(struct mk_buf *out, const struct mk_type *t, const void *value,
+                           bool exact);
+
+static void json_put_seq(struct mk_buf *out, const struct mk_type *t, const struct mk_ids *seq,
+                         bool exact)
 {
     mk_buf_put_u8(out, '[');
     for (size_t i = 0; i < seq->n; i++) {
         if (i > 0)
             mk_buf_put_u8(out, ',');
-        mk_print_json(out, t->inner, (const uint8_t *)seq->v + i * t->inner->size);
+        json_put_value(out, t->inner, (const uint8_t *)seq->v + i * t->inner->size, exact);
     }
     mk_buf_put_u8(out, ']');
 }
 
-static void json_put_struct(struct mk_buf *out, const struct mk_type *t, const uint8_t *p)
+static void json_put_struct(struct mk_buf *out, const struct mk_type *t, const uint8_t *p,
+                            bool exact)
 {
     mk_buf_put_u8(out, '{');
     for (size_t i = 0; i < t->n_fields; i++) {
         mk_buf_printf(out, "%s\"%s\":", i > 0 ? "," : "", t->fields[i].name);
-        mk_print_json(out, t->fields[i].type, p + t->fields[i].offset);
+        json_put_value(out, t->fields[i].type, p + t->fields[i].offset, exact);
     }
     mk_buf_put_u8(out, '}');
 }
 
-static void json_put_enum(struct mk_buf *out, const struct mk_type *t, const uint8_t *p)
+static void json_put_enum(struct mk_buf *out, const struct mk_type *t, const uint8_t *p, bool exact)
 {
     const struct mk_field *v = mk_variant_of(t, *(const uint32_t *)(const void *)p);
 
@@ -110,11 +116,12 @@ static void json_put_enum(struct mk_buf *out, const struct mk_type *t, const uin
         return;
     }
     mk_buf_printf(out, "{\"%s\":", v->name);
-    mk_print_json(out, v->type, p + v->offset);
+    json_put_value(out, v->type, p + v->offset, exact);
     mk_buf_put_u8(out, '}');
 }
 
-void mk_print_json(struct mk_buf *out, const struct mk_type *t, const void *value)
+static void json_put_value(struct mk_buf *out, const struct mk_type *t, const void *value,
+                           bool exact)
 {
     const uint8_t *p = value;
 
@@ -141,21 +148,31 @@ void mk_print_json(struct mk_buf *out, const struct mk_type *t, const void *valu
         break;
     case MK_KIND_OPTION:
         if (*(const bool *)value)
-            mk_print_json(out, t->inner, p + t->offset);
+            json_put_value(out, t->inner, p + t->offset, exact);
         else
             mk_buf_put_str(out, "null");
         break;
     case MK_KIND_SEQ:
-        json_put_seq(out, t, value);
+        json_put_seq(out, t, value, exact);
         break;
     case MK_KIND_STRUCT:
-        json_put_struct(out, t, p);
+        json_put_struct(out, t, p, exact);
         break;
     case MK_KIND_ENUM:
-        json_put_enum(out, t, p);
+        json_put_enum(out, t, p, exact);
         break;
     default:
-        json_put_integer(out, t, value);
+        json_put_integer(out, t, value, exact);
         break;
     }
+}
+
+void mk_print_json(struct mk_buf *out, const struct mk_type *t, const void *value)
+{
+    json_put_value(out, t, value, false);
+}
+
+void mk_print_json_exact(struct mk_buf *out, const struct mk_type *t, const void *value)
+{
+    json_put_value(out, t, value, true);
 }
