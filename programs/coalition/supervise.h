@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#define CHILD_ARGS_MAX 16u
+#define CHILD_ARGS_MAX 32u
 
 struct child {
     char name[64];

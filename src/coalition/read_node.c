@@ -2,6 +2,7 @@
 #include <coalition/file.h>
 #include <internal/budgets.h>
 #include <internal/node_program.h>
+#include <internal/origins.h>
 #include <mosaik/reach.h>
 #include <mosaik/retention.h>
 
@@ -312,6 +313,58 @@ static int node_check_budgets(struct reader *r, const struct coa_tree *n, const 
     return node_read_budgets(r, &(struct coa_budgets){0}, n);
 }
 
+/* Skips the leading characters that are in the set, and says whether there were any. */
+static bool node_skip_any(struct mk_str *io, const char *set)
+{
+    const size_t before = io->n;
+
+    while (io->n > 0 && io->p[0] != '\0' && strchr(set, io->p[0]) != NULL)
+        *io = (struct mk_str){io->p + 1, io->n - 1};
+    return io->n < before;
+}
+
+bool coa_origin_is_valid(struct mk_str origin)
+{
+    static const char name[] = "abcdefghijklmnopqrstuvwxyz0123456789.-_";
+    struct mk_str rest = origin;
+    uint64_t port;
+
+    if (!node_skip_any(&rest, name) || !mk_str_skip(&rest, "://"))
+        return false;
+    if (mk_str_skip(&rest, "[")
+            ? !node_skip_any(&rest, "0123456789abcdef:") || !mk_str_skip(&rest, "]")
+            : !node_skip_any(&rest, name))
+        return false;
+    if (rest.n == 0)
+        return true;
+    if (!mk_str_skip(&rest, ":") || mk_str_starts(rest, "0") ||
+        mk_str_u64(&port, rest, UINT16_MAX) != 0)
+        return false;
+    return !(port == 80 && mk_str_starts(origin, "http:")) &&
+           !(port == 443 && mk_str_starts(origin, "https:"));
+}
+
+static int node_read_origins(struct reader *r, struct mk_origins *ret, const struct coa_tree *n)
+{
+    struct mk_origins all;
+    int rv = coa_read_texts(r, n, &(struct field){.min = 1, .max = 4096}, &all.v, &all.n);
+
+    for (size_t i = 0; rv == 0 && i < all.n; i++)
+        if (!coa_origin_is_valid(all.v[i]))
+            rv = coa_reader_fail(r, n->children[i].at, "this is not an origin; " MK_ORIGIN_RULE);
+    if (rv == 0)
+        *ret = all;
+    return rv;
+}
+
+static int node_check_origins(struct reader *r, const struct coa_tree *n, const struct field *f,
+                              void *ret)
+{
+    (void)f;
+    (void)ret;
+    return node_read_origins(r, &(struct mk_origins){0}, n);
+}
+
 static const struct field node_fields[] = {
     TEXT(struct coa_node_file, "key", key, true),
     TEXT(struct coa_node_file, "store_key", store_key, false),
@@ -333,6 +386,7 @@ static const struct field node_fields[] = {
     {"coalition", coa_read_ignore, 0, false},
     TEXT(struct coa_node_file, "releases", releases, false),
     {"budgets", node_check_budgets, 0, false},
+    {"origins", node_check_origins, 0, false},
     {"program", node_check_program, 0, false},
     {"wasmtime", node_check_engine, 0, false, 1, 4096},
 };
@@ -409,6 +463,21 @@ struct coa_budgets coa_budgets_read(struct mk_bytes text, struct mk_arena *a)
 
     if (n != NULL)
         (void)node_read_budgets(&r, &all, n);
+    coa_reader_done(&r, &(struct coa_warnings){0}, NULL);
+    return all;
+}
+
+struct mk_origins coa_origins_read(struct mk_bytes text, struct mk_arena *a)
+{
+    struct reader r = {.file = "", .arena = a};
+    struct mk_origins all = {0};
+    struct coa_tree root;
+    const struct coa_tree *n = coa_toml_parse(&root, "", text, a, NULL) == 0
+                                   ? coa_tree_key(&root, MK_STR("origins"))
+                                   : NULL;
+
+    if (n != NULL)
+        (void)node_read_origins(&r, &all, n);
     coa_reader_done(&r, &(struct coa_warnings){0}, NULL);
     return all;
 }

@@ -221,13 +221,14 @@ static void ws_begin(struct ws *w, struct mk_sock *carrier, struct mk_bytes firs
     ws_read_cb(carrier, first.p, first.n);
 }
 
-void mk_ws_accept(struct mk_sock **s, struct mk_bytes first)
+void mk_ws_accept(struct mk_sock **s, struct mk_bytes first, struct mk_origins origins)
 {
     struct mk_sock *carrier = *s;
     struct ws *w = mk_alloc(sizeof *w);
 
     w->sock = (struct mk_sock){carrier->cbs, carrier->owner, carrier->env, w, &ws_ops};
     snprintf(w->remote, sizeof w->remote, "wss://%s", mk_sock_remote(carrier));
+    w->stream.origins = origins;
     *s = &w->sock;
     ws_begin(w, carrier, first);
 }

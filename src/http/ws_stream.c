@@ -60,15 +60,23 @@ static int stream_refuse(struct mk_buf *reply, const char *status, const char *w
     return mk_fault(reterr, MK_EPROTOCOL, "%s", why);
 }
 
+/* A browser hides why a WebSocket failed. So a page may fetch this refusal, and nothing else. */
+static int stream_refuse_origin(struct mk_buf *reply, struct mk_fault *reterr)
+{
+    return stream_refuse(reply, "403 Forbidden\r\nAccess-Control-Allow-Origin: *",
+                         "a request from a web page that is not in the node's `origins`", reterr);
+}
+
 static int stream_answer(const struct mk_ws_stream *w, struct mk_buf *reply,
                          struct mk_fault *reterr)
 {
     const struct mk_http_message *m = &w->head->message;
     const struct mk_str key = mk_http_value(m, "Sec-WebSocket-Key");
+    const struct mk_str origin = mk_http_value(m, "Origin");
 
     /* Browsers always send it. Otherwise any web page could link to a node on loopback. */
-    if (mk_http_value(m, "Origin").p != NULL)
-        return stream_refuse(reply, "403 Forbidden", "a request from a web page", reterr);
+    if (origin.p != NULL && !mk_origins_have(w->origins, origin))
+        return stream_refuse_origin(reply, reterr);
     if (!mk_str_is(m->method, "GET") || w->head->http_1_0 || !mk_ws_is_upgrade(m) ||
         key.n != KEY_TEXT || !mk_str_is(mk_http_value(m, "Sec-WebSocket-Version"), "13"))
         return stream_refuse(reply, "426 Upgrade Required",

@@ -4,6 +4,7 @@
 
 #include "http/parser.h"
 #include "http/url.h"
+#include <internal/origins.h>
 
 #define MK_WS_STREAM_FRAME_MAX (64u << 10) /* bytes of payload that are accepted in one frame */
 
@@ -13,6 +14,7 @@ struct mk_ws_stream {
     bool open;   /* the handshake is complete */
     bool pinged; /* the owner answers with `ping`, and clears this */
     struct mk_buf ping;
+    struct mk_origins origins; /* the web pages that a server accepts; borrowed */
 
     bool fragmented;
     struct mk_http_parser *head;

@@ -6,8 +6,8 @@
  * keeps nobody out: the oldest gives its place to the newest, first that of an address with more
  * than its share, and a genuine newcomer speaks within a round trip.
  *
- * One that begins with GET comes through a reverse proxy. It stays here, under the same limits,
- * until the first bytes arrive inside its WebSocket.
+ * One that begins with GET comes from a web page or a reverse proxy. It stays here, under the same
+ * limits, until the first bytes arrive inside its WebSocket.
  *
  * Ends: bytes (handed on), the end of the connection, a newer one, the time for a handshake. */
 #include "http/ws_sock.h"
@@ -23,6 +23,11 @@ struct guest {
     char host[64];
     struct mk_list node;
 };
+
+void mk_net_allow_origins(struct mk_net *net, struct mk_origins origins)
+{
+    net->origins = origins;
+}
 
 static void lobby_guest_free(struct guest *g)
 {
@@ -45,7 +50,7 @@ static void lobby_guest_read(struct mk_sock *s, const uint8_t *p, size_t n)
     struct mk_net *net = g->net;
 
     if (s->ops == NULL && n > 0 && p[0] == 'G') {
-        mk_ws_accept(&g->sock, MK_BYTES(p, n));
+        mk_ws_accept(&g->sock, MK_BYTES(p, n), net->origins);
         return;
     }
     lobby_guest_free(g);

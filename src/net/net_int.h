@@ -21,6 +21,7 @@
 #include "net/chan.h"
 #include "net/frame.h"
 #include "net/net.h"
+#include <internal/origins.h>
 #include "net/relay.h"
 
 /* A conversation has this much more credit than MK_NET_WINDOW, so that credit can
@@ -89,6 +90,7 @@ struct mk_net {
     struct mk_net_stats stats;
     const struct mk_key *key;
     struct mk_id network;
+    struct mk_origins origins;
     bool closing;
     bool hidden;        /* see mk_net_hide() */
     struct mk_tls *tls; /* NULL: vouched */

@@ -57,6 +57,7 @@ const struct command builtin_commands[] = {
     {"host operator", cmd_host_operator},
     {"host quorum", cmd_host_quorum},
     {"host budget", cmd_host_budget},
+    {"host origins", cmd_host_origins},
     {"host remove", cmd_host_remove},
     {"host start", cmd_host_start},
     {"host stop", cmd_host_stop},

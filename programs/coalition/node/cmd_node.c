@@ -38,6 +38,7 @@
 struct node_process {
     struct coa_node_file file;
     const char *config, *http; /* http: of --http, or NULL */
+    struct origin_words origins;
     struct mk_arena arena;
     struct mk_key key;
     struct mk_env *loop;
@@ -172,6 +173,8 @@ static int node_set_reach(struct node_process *r, struct mk_fault *fault)
     const struct coa_node_file *f = &r->file;
     int rv = f->proxy.p != NULL ? mk_loop_set_proxy(r->loop, f->proxy.p, fault) : 0;
 
+    mk_network_allow_origins(mk_node_network(r->node),
+                             origins_load(r->config, &r->origins, &r->arena));
     if (rv == 0 && f->n_addresses > 1)
         rv = mk_network_advertise(mk_node_network(r->node), f->addresses, f->n_addresses, fault);
     if (rv == 0 && f->relay != NULL)
@@ -408,6 +411,7 @@ static void node_parse(struct node_process *r, int argc, char **argv)
          .given = &r->found},
         {"join", 'j', NULL, "Run a member that is not in the first roster and will be added later",
          .given = &r->join},
+        ORIGIN_OPTION(&r->origins, "Also let"),
         {"http", 'H', "[HOST:]PORT", "Serve metrics and pages here, overriding the file's `http`",
          .text = &r->http},
         {"log", 'l', "FORMAT", "Log as text (default) or as json, one object per line",

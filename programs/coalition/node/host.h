@@ -3,6 +3,7 @@
 #define PROGRAMS_HOST_H
 
 #include "budgets.h"
+#include "origins.h"
 #include "program.h"
 #include "host/running.h"
 
@@ -25,6 +26,7 @@ int cmd_host_remove(int argc, char **argv);
 int cmd_host_operator(int argc, char **argv);
 int cmd_host_quorum(int argc, char **argv);
 int cmd_host_budget(int argc, char **argv);
+int cmd_host_origins(int argc, char **argv);
 int cmd_host_start(int argc, char **argv);
 int cmd_host_stop(int argc, char **argv);
 
@@ -78,6 +80,11 @@ bool host_is_loopback(const char *address);
  */
 const char *host_choose_http(struct mk_arena *arena, const char *dir, const char *listen);
 
+/** Sets a key in a node file's text to a TOML value. Both functions return an exit status. */
+int host_set_key(struct mk_buf *io, const char *key, const char *value);
+/** Saves a node file with its present mode, and restarts a node that `host start` runs. */
+int host_replace_file(const char *config, struct mk_bytes text);
+
 /** The `http` of the node file in dir; NULL: there is none. */
 const char *host_stated_http(struct mk_arena *arena, const char *dir);
 
@@ -107,6 +114,7 @@ struct host_plan {
     /** Gets the path of each organism's file whose rules are a WebAssembly module, terminated. */
     struct mk_buf *code_files;
     struct budget_words budgets; /* they change those of the node file in dir */
+    struct origin_words origins; /* they are added to those of that file */
 };
 /** wrong_usage() unless each source is NAME=SOURCE. */
 void host_check_sources(const struct host_plan *plan);

@@ -6,13 +6,11 @@
 
 #include "toml_out.h"
 
-#include <coalition/changes.h>
 #include <mosaik/display.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 /* A mib of 0 removes the budget. */
 static struct coa_budget budget_parse(const char *word)
@@ -84,9 +82,7 @@ int budgets_check_names(const struct budget_words *words, const json_t *names)
 int budgets_put(struct mk_buf *io, struct coa_budgets all)
 {
     struct mk_buf value = {0};
-    struct mk_fault why = {{0}};
-    struct coa_node_file check;
-    int rv;
+    int status;
 
     mk_buf_put_str(&value, "[");
     for (size_t i = 0; i < all.n; i++) {
@@ -96,16 +92,9 @@ int budgets_put(struct mk_buf *io, struct coa_budgets all)
         mk_buf_printf(&value, "mib = %u }", all.v[i].mib);
     }
     mk_buf_put_str(&value, "]");
-    rv = coa_text_set(io, "budgets", mk_buf_text(&value), &why);
+    status = host_set_key(io, "budgets", mk_buf_text(&value));
     mk_buf_done(&value);
-    if (rv == 0)
-        rv = coa_node_file_parse(&check, HOST_CONFIG, mk_buf_bytes(io), &why);
-    if (rv != 0)
-        return complain(STATUS_CHECK,
-                        "cannot set `budgets` (%s); edit the node file, and restart the node",
-                        why.text);
-    coa_node_file_done(&check);
-    return 0;
+    return status;
 }
 
 int budgets_change(const char *config, const struct budget_words *words)
@@ -115,16 +104,11 @@ int budgets_change(const char *config, const struct budget_words *words)
     struct mk_buf text = {0};
     int status = complain_of(read_file(config, &text, &why), &why);
     const struct mk_bytes old = mk_arena_bytes(&a, mk_buf_bytes(&text));
-    struct stat mode; /* the file may hold a proxy's password */
 
     if (status == 0)
         status = budgets_put(&text, budgets_load(config, words, &a));
-    if (status == 0 && !mk_bytes_eq(old, mk_buf_bytes(&text))) {
-        status = save_file(config, mk_buf_bytes(&text),
-                           stat(config, &mode) == 0 ? mode.st_mode & 0777 : 0600);
-        if (status == 0)
-            status = host_restart(target_directory(config));
-    }
+    if (status == 0 && !mk_bytes_eq(old, mk_buf_bytes(&text)))
+        status = host_replace_file(config, mk_buf_bytes(&text));
     mk_buf_done(&text);
     mk_arena_done(&a);
     return status;

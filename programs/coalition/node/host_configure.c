@@ -113,6 +113,7 @@ static void host_parse(struct input *in, int argc, char **argv)
          "Serve the web page and metrics here (default: as before, or " HTTP_PORT " on loopback)",
          .text = &p->http},
         HOST_OPTION_ACCEPT_CODE(&in->consent, "Run"),
+        ORIGIN_OPTION(&p->origins, "Let"),
         BUDGET_OPTION(&p->budgets, "Limit"),
         {"force", 0, NULL, "Replace a node.toml that differs", .given = &in->force},
         {0},

@@ -441,6 +441,14 @@ static int file_put_budgets(struct draft *d, struct mk_buf *io)
     return status == 0 && all.n > 0 ? budgets_put(io, all) : status;
 }
 
+static int file_put_origins(struct draft *d, struct mk_buf *io)
+{
+    const struct mk_origins all =
+        origins_load(host_path(&d->arena, d->plan->dir, HOST_CONFIG), &d->plan->origins, &d->arena);
+
+    return all.n > 0 ? origins_put(io, all) : 0;
+}
+
 int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, struct mk_buf *text,
                    json_t *names)
 {
@@ -460,6 +468,8 @@ int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, str
         file_put(&d, text);
         status = file_put_budgets(&d, text);
     }
+    if (status == 0)
+        status = file_put_origins(&d, text);
     json_decref(d.peers);
     mk_buf_done(&d.added);
     mk_buf_done(&d.contents);

@@ -93,7 +93,8 @@ static int setup_apply(struct setup *s)
     const struct host_setup *in = s->in;
     const struct host_plan *p = &in->plan;
     const bool has_options = p->listen != NULL || p->http != NULL || p->role != NULL ||
-                             p->n_sources > 0 || p->budgets.n > 0 || in->found || in->force;
+                             p->n_sources > 0 || p->budgets.n > 0 || p->origins.n > 0 ||
+                             in->found || in->force;
 
     s->configured = read_file(s->config, &s->old, NULL) != MK_ENOTFOUND;
     if (s->configured && strstr(mk_buf_text(&s->old), s->copies.folder) == NULL && !in->force)

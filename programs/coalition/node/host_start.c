@@ -379,6 +379,7 @@ static void start_parse(struct start *s, int argc, char **argv)
          "With FILE: found the committees although the key is not new; only if they have never run",
          .given = &s->setup.found},
         HOST_OPTION_ACCEPT_CODE(&s->setup.consent, "With FILE: run"),
+        ORIGIN_OPTION(&p->origins, "With FILE: let"),
         BUDGET_OPTION(&p->budgets, "With FILE: limit"),
         {"no-systemd", 0, NULL, "Use a background process even if systemd or launchd is available",
          .given = &s->no_unit},
@@ -401,6 +402,8 @@ static void start_parse(struct start *s, int argc, char **argv)
     s->setup.consent.timeout_ms = timeout_was_given() ? s->timeout_ms : 0;
     if (p->dir != NULL)
         s->setup.file = s->words.v[0];
+    else if (p->origins.n > 0)
+        wrong_usage("--origin needs FILE and --dir; add an origin with `coalition host origins`");
     else if (p->budgets.n > 0)
         wrong_usage("--budget needs FILE and --dir; change a budget with `coalition host budget`");
     else if (p->listen != NULL || p->http != NULL || p->role != NULL || p->n_sources > 0 ||

@@ -355,6 +355,7 @@ static void up_parse(struct up_input *in, int argc, char **argv)
         {"ticket-seconds", 0, "S",
          "The lifetime of the tickets that are issued and renewed (default: 90d)",
          .number = &in->ticket_s, .min = 3, .max = TICKET_LIFE_S, .unit_ms = SECOND_MS},
+        ORIGIN_OPTION(&in->origins, "Let"),
         {"http", 0, NULL, "Each node serves its metrics and pages on a loopback port",
          .given = &in->http},
         {0},

@@ -15,6 +15,7 @@
 #define PROGRAMS_UP_H
 
 #include "agent.h"
+#include "origins.h"
 #include "supervise.h"
 
 #include <coalition/service.h>
@@ -32,6 +33,7 @@ struct up_input {
     const char *file, *dir;
     const char *with[WITH_MAX], *sources[WITH_MAX], *peers[WITH_MAX];
     unsigned n_with, n_sources, n_peers;
+    struct origin_words origins;
     const char *emulator; /* a TDX emulator's directory; NULL: none */
     uint64_t ticket_s;    /* the life of the tickets that it issues */
     bool json, http;

@@ -318,6 +318,23 @@ static int member_choose_http(struct up *u, char *ret, size_t size)
     return complain(STATUS_CHECK, "--http: no port is free on loopback");
 }
 
+static const char *const *member_command(struct up *u, const char *config, const char *http)
+{
+    const char *words[ARG_HTTP + ORIGIN_WORDS_MAX + 2] = {"node", config, "--found",
+                                                          "--rule-output"};
+    const struct origin_words *origins = &u->in.origins;
+    unsigned n = ARG_HTTP - 1;
+
+    if (u->in.http) {
+        words[n++] = "--http";
+        words[n++] = http;
+    }
+    for (unsigned i = 0; i < origins->n; i++)
+        words[n++] =
+            mk_arena_printf(&u->arena, "--origin=%.*s", (int)origins->v[i].n, origins->v[i].p);
+    return words_join(&u->arena, self_command(), words);
+}
+
 static int member_add_child(struct up *u, const char *node, const struct part *p)
 {
     const char *config = up_node_file(u, node, "node.toml");
@@ -331,11 +348,8 @@ static int member_add_child(struct up *u, const char *node, const struct part *p
     if (c == NULL && u->in.http && member_choose_http(u, http, sizeof http) != 0)
         return STATUS_CHECK;
     if (c == NULL)
-        c = children_add(
-            &u->children, node, up_node_file(u, node, "log"),
-            words_join(&u->arena, self_command(),
-                       (const char *const[]){"node", config, "--found", "--rule-output",
-                                             u->in.http ? "--http" : NULL, http, NULL}));
+        c = children_add(&u->children, node, up_node_file(u, node, "log"),
+                         member_command(u, config, http));
     c->keep_stdin |= p != NULL && p->source != NULL && strcmp(p->source, "-") == 0;
     return project_update_node_file(config);
 }

@@ -10,6 +10,7 @@
 #include "node/client/addresses.h"
 #include "node/client/strangers.h"
 #include "reader/wire.h"
+#include <internal/origins.h>
 #include <internal/reach.h>
 #include <mosaik/address.h>
 #include <mosaik/http_guard.h>
@@ -185,6 +186,11 @@ static bool network_is_private(const struct mk_network_options *o)
 
     return o->listen != NULL && mk_http_is_loopback(mk_str_of(o->listen)) &&
            !mk_address_is_url(at) && !mk_str_is(at, MK_ADDRESS_RELAYED);
+}
+
+void mk_network_allow_origins(struct mk_network *n, struct mk_origins origins)
+{
+    mk_net_allow_origins(n->net, origins);
 }
 
 void mk_network_expose(struct mk_network *n)

@@ -1,0 +1,32 @@
+/* host_edit.c - changes one key of an existing node file (host.h). */
+#include "host.h"
+#include "target.h"
+
+#include <coalition/changes.h>
+
+#include <sys/stat.h>
+
+int host_set_key(struct mk_buf *io, const char *key, const char *value)
+{
+    struct mk_fault why = {{0}};
+    struct coa_node_file check;
+    int rv = coa_text_set(io, key, value, &why);
+
+    if (rv == 0)
+        rv = coa_node_file_parse(&check, HOST_CONFIG, mk_buf_bytes(io), &why);
+    if (rv != 0)
+        return complain(STATUS_CHECK,
+                        "cannot set `%s` (%s); edit the node file, and restart the node", key,
+                        why.text);
+    coa_node_file_done(&check);
+    return 0;
+}
+
+int host_replace_file(const char *config, struct mk_bytes text)
+{
+    struct stat mode; /* the file may hold a proxy's password */
+    const int status =
+        save_file(config, text, stat(config, &mode) == 0 ? mode.st_mode & 0777 : 0600);
+
+    return status == 0 ? host_restart(target_directory(config)) : status;
+}
