@@ -1,0 +1,112 @@
+/** Integers of 64 bits and more are bigint. Bytes, ids and peers are strings of hex digits. */
+export type Value = any;
+
+/** The types of a handshake's organisms, by role. `write-types.js` writes them. */
+export type Schema = Record<string, {
+  calls: Record<string, { arguments: Value; answer: Value }>;
+  surfaces: Record<string, { key: Value; value: Value }>;
+}>;
+
+export interface Timeout {
+  /** The default is that of `connect`, or 10,000. */
+  timeoutMs?: number;
+}
+
+export interface ConnectOptions extends Timeout {
+  /** The URL of the handshake's folder or its `.json` file, or that file's text. In Node, also a path. */
+  handshake: string | URL | { text: string };
+  /** The trust fingerprint. A handshake that has another is refused. */
+  expect?: string;
+  /** 32 secret bytes, their hex digits, or the text of a key file. The default is the visitor's key from IndexedDB, and in Node a new key. */
+  key?: Uint8Array | string;
+  /** The contents of ticket files, if an ACL requires any. */
+  tickets?: Uint8Array[];
+  /** Where `client.wasm` is, if it is not beside the package's scripts. */
+  wasm?: string | URL;
+}
+
+/** `arguments` and `answer` are layouts. Each `about` is the author's text: never insert it as HTML. */
+export interface Call { kind: 'command' | 'query'; name: string; about?: string; arguments?: string; answer?: string }
+/** `key` and `value` are layouts. */
+export interface Surface { kind: string; name: string; about?: string; key?: string; value: string }
+export interface Organism { role: string; about?: string; calls: Call[]; surfaces: Surface[] }
+
+/** Unless it is `verified`, the value is one member's claim, as a query's answer always is. */
+export interface Answer<V = Value> { value: V; verified: boolean }
+export interface Entry<K = Value, V = Value> { key: K; value: V; verified: true }
+
+export interface RangeOptions<K = Value> extends Timeout {
+  prefix?: string;
+  /** The default is all entries. */
+  limit?: number;
+  /** This and the following need an ordered map. `from` and `through` are inclusive. */
+  from?: K;
+  after?: K;
+  through?: K;
+  before?: K;
+  reverse?: boolean;
+}
+
+export interface WatchOptions<K = Value> extends Timeout {
+  key?: K;
+  prefix?: string;
+  /** Where a stream begins. */
+  from?: 'oldest' | 'newest';
+}
+
+export type WatchEvent<K = Value, V = Value> =
+  | { type: 'set'; key: K; value: V; verified: true }
+  | { type: 'remove'; key: K; verified: true }
+  | { type: 'item'; index: bigint; value: V; verified: true }
+  /** These items of a stream are erased, or no longer retained. */
+  | { type: 'gap'; first: bigint; last: bigint }
+  /** The events so far are complete. */
+  | { type: 'current' }
+  /** No member serves the watch, so what you have may be old until the next `current`. */
+  | { type: 'stale'; code: string; message: string };
+
+export interface Watch<K = Value, V = Value> extends AsyncIterable<WatchEvent<K, V>> {
+  /** Ends the iteration. Leaving a `for await` loop does the same. */
+  close(): void;
+}
+
+type Name<T> = keyof T & string;
+type Rest<A> = undefined extends A ? [value?: A, options?: Timeout] : [value: A, options?: Timeout];
+
+export interface Client<S extends Schema = Schema> {
+  /** This client's public key, which rules see as the sender. */
+  readonly peer: string;
+  readonly name: string;
+  readonly organisms: Organism[];
+  /** Sends a command or a query, with its arguments as one object. */
+  call<R extends Name<S>, N extends Name<S[R]['calls']>>(
+    role: R, name: N, ...args: Rest<S[R]['calls'][N]['arguments']>
+  ): Promise<Answer<S[R]['calls'][N]['answer']>>;
+  /** The value is undefined if the key is proven to be absent. A cell takes no key. */
+  get<R extends Name<S>, N extends Name<S[R]['surfaces']>>(
+    role: R, map: N, ...key: Rest<S[R]['surfaces'][N]['key']>
+  ): Promise<Entry<S[R]['surfaces'][N]['key'], S[R]['surfaces'][N]['value'] | undefined>>;
+  /** Lists entries of a map, with proof that none is missing. */
+  range<R extends Name<S>, N extends Name<S[R]['surfaces']>>(
+    role: R, map: N, options?: RangeOptions<S[R]['surfaces'][N]['key']>
+  ): Promise<Entry<S[R]['surfaces'][N]['key'], S[R]['surfaces'][N]['value']>[]>;
+  /** Gives a map's entries and then each change, or a stream's items. */
+  watch<R extends Name<S>, N extends Name<S[R]['surfaces']>>(
+    role: R, surface: N, options?: WatchOptions<S[R]['surfaces'][N]['key']>
+  ): Watch<S[R]['surfaces'][N]['key'], S[R]['surfaces'][N]['value']>;
+  /** Ends the watches and connections. Open requests fail with the code `canceled`. */
+  close(): void;
+}
+
+export class CoalitionError extends Error {
+  constructor(code: string, message: string, options?: { cause?: unknown });
+  /** Such as `refused`, `not_admitted`, `timedout` or `origin`. */
+  code: string;
+  /** Present if a command's outcome is unknown. Sends the same command again; it acts at most once. */
+  retry?: (options?: Timeout) => Promise<Answer>;
+}
+
+/** Loads and checks the handshake. Members are dialed by the first request. */
+export function connect<S extends Schema = Schema>(options: ConnectOptions): Promise<Client<S>>;
+
+export {};

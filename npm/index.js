@@ -1,0 +1,37 @@
+// The package's entry for a page or a worker.
+import {Client} from './client.js';
+import {download} from './load.js';
+import {openStore, visitorKey} from './storage.js';
+
+export {CoalitionError} from './error.js';
+
+const DIAGNOSE_MS = 5000;
+
+/** A browser hides why a WebSocket failed, but a node lets a page fetch the refusal of its origin. @param {string} address */
+async function diagnose(address) {
+  const {origin, protocol} = location;
+  if (protocol === 'file:') return {code: 'origin', message: 'no node accepts a page that was opened from a file; serve it over HTTP'};
+  if (protocol === 'https:' && /^ws:\/\/(?!(127\.[\d.]+|localhost|\[::1\]):)/.test(address)) {
+    return {code: 'insecure', message: `an https page cannot connect to ${address}; its owner must put the node behind an HTTPS proxy, ` +
+      'add that wss:// address to `advertise` in the node file, and run `coalition handshake` again'};
+  }
+  const response = await fetch(address.replace(/^ws/, 'http'), {credentials: 'omit', redirect: 'error', signal: AbortSignal.timeout(DIAGNOSE_MS)})
+    .catch(() => undefined);
+  // A GET to the page's own server names no origin. There, 426 shows that the node runs, so it was the WebSocket that it refused.
+  if (response?.status !== (response?.type === 'basic' ? 426 : 403)) return undefined;
+  return {code: 'origin', message: `the node at ${address} does not accept pages from ${origin}; its owner must run ` +
+    `\`coalition host origins NODE ${origin}\`, or start \`coalition up\` with \`--origin ${origin}\``};
+}
+
+/** @type {import('./client.js').Platform} */
+const page = {
+  locate: (place) => new URL(place, globalThis.document?.baseURI ?? location.href),
+  read: download,
+  dial: (url) => new WebSocket(url),
+  diagnose,
+  key: visitorKey,
+  store: openStore,
+};
+
+/** @param {import('./index.js').ConnectOptions} options */
+export const connect = (options) => Client.connect(page, options);

@@ -1,0 +1,26 @@
+// The package's entry for Node.
+import {readFile} from 'node:fs/promises';
+import {pathToFileURL} from 'node:url';
+import NodeSocket from 'ws'; // Node 20 has no WebSocket of its own
+
+import {Client} from './client.js';
+import {download} from './load.js';
+
+export {CoalitionError} from './error.js';
+
+/** An orderly close would keep the process alive while a silent host does not answer it. */
+class Socket extends NodeSocket {
+  close() {
+    this.terminate();
+  }
+}
+
+/** @type {import('./client.js').Platform} */
+const node = {
+  locate: (place) => place instanceof URL || /^(https?|file):/.test(place) ? new URL(place) : pathToFileURL(place),
+  read: async (url) => url.protocol === 'file:' ? new Uint8Array(await readFile(url)) : download(url),
+  dial: (url) => /** @type {any} */ (new Socket(url, {perMessageDeflate: false, maxPayload: 1 << 20})),
+};
+
+/** @param {import('./index.js').ConnectOptions} options */
+export const connect = (options) => Client.connect(node, options);
