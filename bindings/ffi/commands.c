@@ -2,6 +2,7 @@
 #include "ffi/private.h"
 
 #include <internal/filestore.h>
+#include <internal/retry.h>
 
 #include <string.h>
 
@@ -23,11 +24,21 @@ void mkf_hash(const uint8_t *p, size_t n, char hex[MK_ID_HEX])
 int mkf_execute(struct mkf_agent *a, struct mk_bond *b, const uint8_t *command, size_t n,
                 bool certified, uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
 {
+    return mkf_execute_once(a, b, NULL, command, n, certified, timeout_ms, ret, err);
+}
+
+_Static_assert(sizeof(struct mk_attempt) <= MKF_ATTEMPT_WORDS * sizeof(uint64_t),
+               "callers allocate it");
+
+int mkf_execute_once(struct mkf_agent *a, struct mk_bond *b, void *io_attempt,
+                     const uint8_t *command, size_t n, bool certified, uint32_t timeout_ms,
+                     struct mkf_bytes *ret, char *err)
+{
     struct mk_arena arena = {0};
     struct mk_outcome outcome;
-    int rv = mk_execute_wait(b, &outcome, MK_BYTES(command, n),
-                             certified ? MK_STEP_CERTIFIED : MK_STEP_COMMITTED, timeout_ms, &arena,
-                             mkf_fault(err));
+    int rv = mk_execute_once_wait(b, &outcome, io_attempt, MK_BYTES(command, n),
+                                  certified ? MK_STEP_CERTIFIED : MK_STEP_COMMITTED, timeout_ms,
+                                  &arena, mkf_fault(err));
 
     if (rv == 0)
         mkf_lend_encoded(a, &mk_outcome_type, &outcome, ret);

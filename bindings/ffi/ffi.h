@@ -239,6 +239,11 @@ MKF void mkf_hash(const uint8_t *p, size_t n, char hex[MK_ID_HEX]);
 /** ret: pc(Outcome). */
 MKF int mkf_execute(struct mkf_agent *a, struct mk_bond *b, const uint8_t *command, size_t n,
                     bool certified, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+/** The same, as mk_execute_once(). io_attempt: MKF_ATTEMPT_WORDS of uint64_t, zero at first. */
+#define MKF_ATTEMPT_WORDS 32u
+MKF int mkf_execute_once(struct mkf_agent *a, struct mk_bond *b, void *io_attempt,
+                         const uint8_t *command, size_t n, bool certified, uint32_t timeout_ms,
+                         struct mkf_bytes *ret, char *err);
 MKF int mkf_query(struct mkf_agent *a, struct mk_bond *b, const uint8_t *query, size_t n,
                   bool linear, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
 /** mk_file_fetch() of a piece, until it ends; file and piece are hashes of 32 bytes. ret is lent.

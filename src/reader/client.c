@@ -87,6 +87,12 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
                      "%.300s; unknown whether the previous deployment committed it", fault->text);
         fault = &unknown;
     }
+    if (k->attempt != NULL && mk_attempt_end(k, status, known, fault) != status) {
+        status = mk_fault(&unknown, MK_EUNKNOWN,
+                          "%.300s; unknown whether an earlier attempt was committed", fault->text);
+        fault = &unknown;
+        known = false;
+    }
     for (size_t i = 0; outcome != NULL && i < outcome->commits.n; i++)
         client_record(k, &outcome->commits.v[i]);
     if (c->calls.next == &k->node)
@@ -540,8 +546,8 @@ static void client_up_cb(struct mk_net_watch *w, struct mk_link *l)
 
 /* --- calls ----------------------------------------------------------------------------------- */
 
-static int client_call_start(struct mk_client *c, struct mk_call *user, struct mk_client_call **ret,
-                             struct mk_bytes bytes, uint32_t timeout_ms)
+int mk_client_call_start(struct mk_client *c, struct mk_call *user, struct mk_client_call **ret,
+                         struct mk_bytes bytes, uint32_t timeout_ms)
 {
     struct mk_client_call *k;
 
@@ -572,7 +578,7 @@ int mk_client_execute(struct mk_client *c, struct mk_call *user, struct mk_bytes
                       enum mk_want want, uint32_t timeout_ms)
 {
     struct mk_client_call *k;
-    int rv = client_call_start(c, user, &k, command, timeout_ms);
+    int rv = mk_client_call_start(c, user, &k, command, timeout_ms);
 
     if (rv != 0)
         return rv;
@@ -598,7 +604,7 @@ int mk_client_query(struct mk_client *c, struct mk_call *user, struct mk_bytes q
 {
     struct mk_exec_request r = {.tag = mk_exec_request_Query};
     struct mk_client_call *k;
-    int rv = client_call_start(c, user, &k, query, timeout_ms);
+    int rv = mk_client_call_start(c, user, &k, query, timeout_ms);
 
     if (rv != 0)
         return rv;

@@ -4,6 +4,7 @@
 
 #include "reader/proof.h"
 #include "reader/choose.h"
+#include <internal/attempt.h>
 #include <mosaik/world.h>
 
 #define MK_CALL_SAID_MAX 200u
@@ -67,7 +68,8 @@ struct mk_client {
     struct mk_buf proven;               /* the commits that the last step 2 covered (proof.h) */
     struct mk_proof_pieces pieces;      /* of the proof of the next step 2 */
     struct mk_writer_time time;
-    struct mk_list calls;    /* oldest first */
+    uint64_t lineage;     /* names the deployments that share its sessions; 0 until it is needed */
+    struct mk_list calls; /* oldest first */
     struct mk_list sessions; /* idle ones */
     unsigned n_calls, n_sessions;
     uint64_t ids;
@@ -119,6 +121,9 @@ struct mk_client_call {
     int last;         /* status of the last "ask again" */
     char said[MK_CALL_SAID_MAX];
     struct mk_begun begun;
+    /* attempt.c */
+    struct mk_attempt *attempt; /* NULL: it cannot be retried */
+    bool resumed;               /* an earlier attempt may have been applied */
     /* signing.c */
     bool is_signed; /* when it was last sent */
     bool asks_time; /* a Time request was sent in its place */
@@ -127,6 +132,12 @@ struct mk_client_call {
     struct mk_buf turned; /* the members that turned it away, */
     int turned_status;    /* all with this */
 };
+
+/** Lists a call that has no request yet. Fails as mk_client_execute(). */
+int mk_client_call_start(struct mk_client *c, struct mk_call *user, struct mk_client_call **ret,
+                         struct mk_bytes bytes, uint32_t timeout_ms);
+/** Updates the attempt of a call that ends. Returns the status to report. */
+int mk_attempt_end(struct mk_client_call *k, int status, bool known, const struct mk_fault *fault);
 
 struct mk_client_session *mk_client_session_new(struct mk_client *c);
 /** An idle one, or a new one. */

@@ -56,6 +56,10 @@ void mk_client_session_use(struct mk_client_call *k, struct mk_client_session *s
                                                     .command = command}};
 
     k->session = s;
+    if (k->attempt != NULL) {
+        k->attempt->session = s->id;
+        k->attempt->number = s->number;
+    }
     k->command_len = command.n;
     mk_encode(&k->request, &mk_exec_request_type, &r);
 }

@@ -1,7 +1,9 @@
 /* exec.c - commands and queries on a bond: a thin layer over the group's client, which
  * retries under one (session, number) and checks the proofs. */
 #include "node/client/interrupt.h"
+#include "reader/attempt.h"
 
+#include <internal/retry.h>
 #include <mosaik/embed.h>
 #include <mosaik/node.h>
 #include <mosaik/values.h>
@@ -12,6 +14,7 @@ struct exec_call {
     struct mk_call call;
     struct mk_exec *x; /* NULL: its caller stopped waiting */
     struct mk_bond *bond;
+    struct mk_attempt attempt, *io_attempt; /* a copy, since the caller may stop waiting */
 };
 
 /* Released machines refuse what a later revision added as malformed, and their words cannot change.
@@ -36,6 +39,8 @@ static void exec_call_cb(struct mk_call *call, int status, const struct mk_outco
 
     if (status == 0)
         mk_bond_remember(c->bond, false);
+    if (x != NULL && c->io_attempt != NULL)
+        *c->io_attempt = c->attempt;
     mk_free(c);
     if (x != NULL)
         x->cb(x, status, outcome, status != 0 ? exec_advise(&advised, fault) : fault);
@@ -57,23 +62,35 @@ bool mk_bond_tolerates_liars(const struct mk_bond *b)
     return b->bound && b->component.trust.rule != MK_TRUST_ALL;
 }
 
-int mk_execute(struct mk_bond *b, struct mk_exec *x, struct mk_bytes command, enum mk_step step,
-               uint32_t timeout_ms)
+int mk_execute_once(struct mk_bond *b, struct mk_exec *x, struct mk_attempt *io,
+                    struct mk_bytes command, enum mk_step step, uint32_t timeout_ms)
 {
+    const bool certified =
+        step == MK_STEP_CERTIFIED || (step == MK_STEP_RELIABLE && mk_bond_tolerates_liars(b));
+    const enum mk_want want = certified ? MK_WANT_CERTIFIED : MK_WANT_COMMITTED;
     struct exec_call *c;
     int rv;
 
     if (!b->bound)
         return MK_EUNREACHABLE;
-    if (step == MK_STEP_RELIABLE && mk_bond_tolerates_liars(b))
-        step = MK_STEP_CERTIFIED;
     c = exec_call_new(b, x);
-    rv = mk_client_execute(b->client, &c->call, command,
-                           step == MK_STEP_CERTIFIED ? MK_WANT_CERTIFIED : MK_WANT_COMMITTED,
-                           timeout_ms);
+    if (io == NULL) {
+        rv = mk_client_execute(b->client, &c->call, command, want, timeout_ms);
+    } else {
+        c->io_attempt = io;
+        c->attempt = *io;
+        rv = mk_client_execute_once(b->client, &c->call, &c->attempt, command, want, timeout_ms);
+        *io = c->attempt;
+    }
     if (rv != 0)
         mk_free(c);
     return rv;
+}
+
+int mk_execute(struct mk_bond *b, struct mk_exec *x, struct mk_bytes command, enum mk_step step,
+               uint32_t timeout_ms)
+{
+    return mk_execute_once(b, x, NULL, command, step, timeout_ms);
 }
 
 int mk_query(struct mk_bond *b, struct mk_exec *x, struct mk_bytes query, enum mk_read read,
@@ -198,9 +215,19 @@ int mk_execute_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes c
                     enum mk_step step, uint32_t timeout_ms, struct mk_arena *arena,
                     struct mk_fault *reterr)
 {
-    struct exec_wait w = {.x = {.cb = exec_wait_cb}, .ret = ret, .arena = arena};
-    int rv = mk_execute(b, &w.x, command, step, timeout_ms);
+    return mk_execute_once_wait(b, ret, NULL, command, step, timeout_ms, arena, reterr);
+}
 
+int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_attempt *io,
+                         struct mk_bytes command, enum mk_step step, uint32_t timeout_ms,
+                         struct mk_arena *arena, struct mk_fault *reterr)
+{
+    struct exec_wait w = {.x = {.cb = exec_wait_cb}, .ret = ret, .arena = arena};
+    int rv = mk_execute_once(b, &w.x, io, command, step, timeout_ms);
+
+    if (rv == MK_EUNKNOWN)
+        return mk_fault(reterr, rv,
+                        "the command is not sent again, because it could be applied twice");
     if (rv != 0)
         return mk_fault(reterr, rv, "%.*s: %s", (int)b->reference.label.n, b->reference.label.p,
                         mk_strerror(rv));

@@ -1,0 +1,24 @@
+/* retry.h - sending a command again after its outcome stayed unknown. Not installed.
+ *
+ * A retry has the session, number and signed end of the first attempt. So a committee that has
+ * applied the command gives its first answer again (docs/spec/committees.md). */
+#ifndef INTERNAL_RETRY_H
+#define INTERNAL_RETRY_H
+
+#include <internal/attempt.h>
+#include <mosaik/network.h>
+
+/** As mk_execute(). *io is zero at first, and borrowed until the callback. If io->is_open then, the
+ * same io and command may be given again. io may be NULL.
+ *
+ * MK_EUNKNOWN, returned or in the callback: an earlier attempt may have been applied, and a retry
+ * cannot tell. It is returned, and nothing is sent, if io is in use or has its outcome, belongs to
+ * another command, key, process or state, or is too old. */
+int mk_execute_once(struct mk_bond *b, struct mk_exec *x, struct mk_attempt *io,
+                    struct mk_bytes command, enum mk_step step, uint32_t timeout_ms);
+/** The same, as mk_execute_wait(). */
+int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_attempt *io,
+                         struct mk_bytes command, enum mk_step step, uint32_t timeout_ms,
+                         struct mk_arena *arena, struct mk_fault *reterr);
+
+#endif
