@@ -43,16 +43,6 @@ static struct coa_loader *files_disk(void)
     return &disk.loader;
 }
 
-struct mk_id mkf_fingerprint(const struct coa_coalition_file *f)
-{
-    struct coa_organism_ids ids;
-
-    if (f->alone == NULL)
-        return coa_coalition_id(&f->config);
-    coa_organism_file_ids(f->alone, &ids);
-    return ids.organism_id;
-}
-
 int mkf_file_id(const char *path, char hex[MK_ID_HEX], char *err)
 {
     struct coa_coalition_file f;
@@ -61,7 +51,7 @@ int mkf_file_id(const char *path, char hex[MK_ID_HEX], char *err)
 
     if (rv != 0)
         return rv;
-    id = mkf_fingerprint(&f);
+    id = coa_file_fingerprint(&f);
     mk_id_hex(&id, hex);
     coa_coalition_file_done(&f);
     return 0;
@@ -84,11 +74,12 @@ int mkf_layout_check(const char *layout, char *err)
 static int files_expect(const struct coa_coalition_file *f, const char *path, const char *expect,
                         char *err)
 {
-    struct mk_id expected, actual = mkf_fingerprint(f);
+    struct mk_id expected;
     int rv = mkf_parse_id(&expected, "the expected fingerprint", expect, err);
 
-    if (rv == 0 && !mk_id_eq(&expected, &actual))
-        rv = mk_fault(mkf_fault(err), MK_EIDENTITY, "%s is the file of another %s", path,
+    if (rv == 0 && coa_file_expect(f, mk_str_of(MK_HEX(&expected)), path, NULL) != 0)
+        rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
+                      "%s is the file of another %s, or has other keys", path,
                       f->alone != NULL ? "organism" : "coalition");
     return rv;
 }
@@ -182,6 +173,30 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
     return rv;
 }
 
+/* The trust fingerprint covers a committee only beside its config. With a config that is fetched
+ * later, whoever wrote the file could choose the keys. */
+static int files_check_covered(const struct coa_coalition_file *f, const char *component,
+                               const char *expect, char *err)
+{
+    const struct mk_id own = coa_file_fingerprint(f);
+    struct mk_arena arena = {0};
+    struct coa_component c;
+    struct mk_id expected;
+    int rv = mkf_parse_id(&expected, "the expected fingerprint", expect, err);
+
+    if (rv != 0 || mk_id_eq(&expected, &own))
+        return rv;
+    rv = coa_file_component(&c, f, component, &arena, mkf_fault(err));
+    if (rv == 0 && !c.reference.has_version0 &&
+        (c.reference.n_addresses > 0 || !c.reference.operator_.some))
+        rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
+                      "the trust fingerprint does not cover the committee of %.*s; bind it through "
+                      "its own handshake",
+                      (int)c.reference.label.n, c.reference.label.p);
+    mk_arena_done(&arena);
+    return rv;
+}
+
 int mkf_bind_file(struct mkf_agent *a, struct mk_bond **ret, const char *path,
                   const char *component, const char *expect, char *err)
 {
@@ -194,6 +209,8 @@ int mkf_bind_pinned(struct mkf_agent *a, struct mk_bond **ret, const char *path,
     struct coa_coalition_file f;
     int rv = mkf_file_open(&f, path, expect, err);
 
+    if (rv == 0 && expect != NULL)
+        rv = files_check_covered(&f, component, expect, err);
     if (rv == 0)
         rv = coa_file_locate(&f, path, files_disk(), mkf_fault(err));
     if (rv == 0)

@@ -108,7 +108,7 @@ static void parsed_put_component(struct mk_buf *out, const struct coa_coalition_
 
 void mkf_file_describe(const struct mkf_file *f, struct mkf_bytes *ret)
 {
-    const struct mk_id fingerprint = mkf_fingerprint(&f->file);
+    const struct mk_id fingerprint = coa_file_fingerprint(&f->file);
     struct mk_arena arena = {0};
     struct coa_coalition_ids ids;
     struct mk_buf out = {0};

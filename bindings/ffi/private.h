@@ -4,6 +4,8 @@
 
 #include "ffi/ffi.h"
 
+#include <internal/pin.h>
+
 /** Makes the agent lend it. */
 void mkf_lend(struct mkf_agent *a, struct mk_bytes b, struct mkf_bytes *ret);
 /** Lends pc(*value). */
@@ -31,8 +33,6 @@ int mkf_acl(struct mk_acl_composition *ret, const uint8_t *p, size_t n, struct m
             char *err);
 struct mk_consumer *mkf_consumer_of(struct mkf_consumer *c);
 const struct coa_coalition_file *mkf_parsed(const struct mkf_file *f);
-/** The fingerprint of a coalition, or the organism id of an organism file. */
-struct mk_id mkf_fingerprint(const struct coa_coalition_file *f);
 /** mkf_feed_open() with callbacks. */
 int mkf_feed_follow(struct mk_bond *b, struct mk_feed **ret, const struct mkf_surface *s, int from,
                     const char *after, const struct mk_feed_cbs *cbs, void *owner, char *err);

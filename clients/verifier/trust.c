@@ -5,14 +5,9 @@
 
 #include <ctype.h>
 
-#define ANCHORS_MAX 4096u
 #define SURFACES_MAX 16384u
 #define LINE_BYTES 32u
 
-MK_STRUCT_DEFINE(verifier_founding, "TrustFounding", VERIFIER_FOUNDING_TABLE)
-MK_OPTION_DEFINE(verifier_opt_founding, verifier_founding)
-MK_STRUCT_DEFINE(verifier_anchor, "TrustAnchor", VERIFIER_ANCHOR_TABLE)
-MK_SEQ_DEFINE(verifier_anchors, verifier_anchor, ANCHORS_MAX, 0)
 MK_STRUCT_DEFINE(verifier_surface, "TrustSurface", VERIFIER_SURFACE_TABLE)
 MK_SEQ_DEFINE(verifier_surfaces, verifier_surface, SURFACES_MAX, 0)
 MK_STRUCT_DEFINE(verifier_trust, "TrustFile", VERIFIER_TRUST_TABLE)
@@ -41,16 +36,9 @@ struct verifier_trust verifier_trust_of(const struct door_catalog *c, struct mk_
     struct mk_buf anchors = {0}, surfaces = {0};
 
     for (const struct door_component *k = c->components; k != NULL; k = k->next) {
-        const struct mk_reference *r = &k->reference;
-        const struct verifier_anchor anchor = {
-            .role = mk_str_of(k->name),
-            .stable_id = r->stable_id,
-            .pinned_content = r->content_hash,
-            .founding = {r->has_version0, {r->deployed_content, r->roster}},
-            .operator_key = r->operator_,
-            .trust = r->trust};
+        struct coa_trust_anchor anchor;
 
-        if (!r->has_version0 && !r->operator_.some)
+        if (!coa_trust_anchor_of(&anchor, mk_str_of(k->name), &k->reference))
             continue;
         mk_buf_put(&anchors, &anchor, sizeof anchor);
         trust_list_surfaces(&surfaces, c, k, (uint32_t)t.anchors.n++);
@@ -83,7 +71,7 @@ bool verifier_trust_add_ancestries(struct verifier_trust *io, const struct door_
         for (size_t at = 0; at < r->ancestry.n && mk_reference_looks_back(r); at += piece) {
             const size_t n = mk_min(piece, r->ancestry.n - at);
             const char *hex = mk_arena_hex(a, r->ancestry.p + at, n);
-            const struct verifier_anchor row = {{hex, 2 * n}, trust_ancestry_id(&r->stable_id)};
+            const struct coa_trust_anchor row = {{hex, 2 * n}, trust_ancestry_id(&r->stable_id)};
 
             mk_buf_put(&anchors, &row, sizeof row);
             io->anchors.n++;
@@ -104,7 +92,7 @@ static struct mk_bytes trust_ancestry_of(const struct verifier_trust *t, size_t 
     size_t n;
 
     for (size_t i = 0; i < t->anchors.n; i++) {
-        const struct verifier_anchor *row = &t->anchors.v[i];
+        const struct coa_trust_anchor *row = &t->anchors.v[i];
 
         if (i < anchor && mk_id_eq(&row->stable_id, stable_id))
             break; /* duplicates must not multiply the memory that a file takes */
@@ -138,7 +126,7 @@ void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog 
         mk_arena_take(&ret->arena, (t->anchors.n + 1) * sizeof *components);
 
     for (size_t i = t->anchors.n; i-- > 0;) {
-        const struct verifier_anchor *a = &t->anchors.v[i];
+        const struct coa_trust_anchor *a = &t->anchors.v[i];
 
         components[i] =
             (struct door_component){.next = ret->components,
@@ -172,15 +160,7 @@ void verifier_trust_catalog(const struct verifier_trust *t, struct door_catalog 
  * the additions, so no verdict shows them. */
 struct mk_id verifier_trust_fingerprint(const struct verifier_trust *t)
 {
-    const struct verifier_trust covered = {t->name, t->coalition_id, t->anchors};
-    struct mk_buf preimage = {0};
-    struct mk_id fingerprint;
-
-    mk_buf_put_str(&preimage, VERIFIER_TRUST_HEADER);
-    mk_encode(&preimage, &verifier_trust_type, &covered);
-    fingerprint = mk_hash(mk_buf_bytes(&preimage));
-    mk_buf_done(&preimage);
-    return fingerprint;
+    return coa_trust_fingerprint(t->name, &t->coalition_id, t->anchors);
 }
 
 void verifier_trust_write(struct mk_buf *out, const struct verifier_trust *t)

@@ -7,24 +7,9 @@
 
 #include "gateway/data/catalog.h"
 
-#define VERIFIER_TRUST_HEADER "coalition.trust.v1" /* followed by the hex of pc(TrustFile) */
+#include <internal/pin.h>
 
-#define VERIFIER_FOUNDING_TABLE(F, S) \
-    F(S, mk_id, content_hash)         \
-    F(S, mk_roster, roster)
-MK_STRUCT_DECLARE(verifier_founding, VERIFIER_FOUNDING_TABLE)
-MK_OPTION_DECLARE(verifier_opt_founding, verifier_founding)
-
-/* The part of a struct mk_reference that decides whether a proof is valid. */
-#define VERIFIER_ANCHOR_TABLE(F, S)       \
-    F(S, mk_text, role)                   \
-    F(S, mk_id, stable_id)                \
-    F(S, mk_opt_id, pinned_content)       \
-    F(S, verifier_opt_founding, founding) \
-    F(S, mk_opt_peer, operator_key)       \
-    F(S, mk_trust, trust)
-MK_STRUCT_DECLARE(verifier_anchor, VERIFIER_ANCHOR_TABLE)
-MK_SEQ_DECLARE(verifier_anchors, verifier_anchor)
+#define VERIFIER_TRUST_HEADER COA_TRUST_DOMAIN /* followed by the hex of pc(TrustFile) */
 
 #define VERIFIER_SURFACE_TABLE(F, S)                   \
     F(S, mk_u32, anchor) /* an index into `anchors` */ \
@@ -34,10 +19,10 @@ MK_SEQ_DECLARE(verifier_anchors, verifier_anchor)
 MK_STRUCT_DECLARE(verifier_surface, VERIFIER_SURFACE_TABLE)
 MK_SEQ_DECLARE(verifier_surfaces, verifier_surface)
 
-#define VERIFIER_TRUST_TABLE(F, S)  \
-    F(S, mk_text, name)             \
-    F(S, mk_id, coalition_id)       \
-    F(S, verifier_anchors, anchors) \
+#define VERIFIER_TRUST_TABLE(F, S)   \
+    F(S, mk_text, name)              \
+    F(S, mk_id, coalition_id)        \
+    F(S, coa_trust_anchors, anchors) \
     F(S, verifier_surfaces, surfaces)
 MK_STRUCT_DECLARE(verifier_trust, VERIFIER_TRUST_TABLE)
 

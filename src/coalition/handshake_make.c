@@ -2,6 +2,7 @@
 #include "coalition/handshake.h"
 #include "coalition/published.h"
 
+#include <internal/pin.h>
 #include <coalition/service.h>
 #include <internal/contacts.h>
 #include <mosaik/text.h>
@@ -55,6 +56,19 @@ static void handshake_render(struct coa_handshake *ret, struct handshake *h)
     json_decref(h->facts);
 }
 
+static void handshake_add_pin(struct handshake *h, const char *path, struct coa_loader *loader)
+{
+    struct coa_coalition_file f;
+    struct mk_fault ignored;
+    struct mk_id pin;
+
+    if (coa_file_open(&f, path, loader, &ignored) != 0)
+        return;
+    if (coa_file_trust_fingerprint(&f, &pin))
+        json_object_set_new(h->facts, "trust_fingerprint", json_hex(pin.b, sizeof pin.b));
+    coa_coalition_file_done(&f);
+}
+
 static int handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w,
                             const char *path, struct coa_loader *loader, struct mk_fault *reterr)
 {
@@ -71,6 +85,7 @@ static int handshake_finish(struct coa_handshake *ret, struct handshake *h, stru
         json_decref(h->facts);
         return rv;
     }
+    handshake_add_pin(h, path, loader);
     copies = mk_arena_take(&arena, (w.n + 1) * sizeof *copies);
     for (size_t i = 0; i < w.n; i++)
         copies[i] = mk_arena_str(&arena, w.v[i]);

@@ -2,7 +2,7 @@ mosaik_src += files('diff.c', 'diff_advice.c', 'handshake.c', 'handshake_make.c'
                     'print_header.c')
 mosaik_src += files('bind.c', 'check.c', 'config.c', 'duplicates.c', 'feeds.c', 'form_amount.c', 'form_number.c',
   'form_print.c',
-                    'form_keys.c', 'form_read.c', 'identity.c', 'json_tree.c', 'modules.c', 'open.c', 'proof.c',
+                    'form_keys.c', 'form_read.c', 'identity.c', 'json_tree.c', 'modules.c', 'open.c', 'pin.c', 'proof.c',
                     'names.c', 'preimage.c', 'print_c.c', 'read_acl.c', 'read_attest.c', 'read_coalition.c', 'read_lattice.c',
                     'read_module.c', 'read_node.c', 'read_organism.c', 'read_trust.c', 'reader.c', 'referenced.c',
                     'serialise.c', 'service.c', 'stance.c', 'surfaces.c', 'toml.cc', 'toml_json.c', 'toml_scan.c', 'tool.c', 'tree.c')

@@ -17,7 +17,7 @@ static struct {
 static void trust_prepare(void)
 {
     const struct verifier_surface map = {0, MK_STR("map"), MK_STR("squares"), MK_STR("u8>u8")};
-    struct verifier_anchor anchor;
+    struct coa_trust_anchor anchor;
     const struct verifier_trust trust = {MK_STR("a"), .anchors = {&anchor, 1},
                                          .surfaces = {&map, 1}};
     const struct mk_deployment *d = &trusted.bed.record;
@@ -25,8 +25,8 @@ static void trust_prepare(void)
     if (trusted.file.n > 0)
         return;
     proof_bed_open(&trusted.bed);
-    anchor = (struct verifier_anchor){MK_STR("b"), d->stable_id,
-                                      .founding = {true, {d->content_hash, d->roster}}};
+    anchor = (struct coa_trust_anchor){MK_STR("b"), d->stable_id,
+                                       .founding = {true, {d->content_hash, d->roster}}};
     verifier_trust_catalog(&trust, &trusted.catalog, VERIFIER_FIRST_STRICT);
     verifier_trust_write(&trusted.file, &trust);
     trusted.fingerprint = verifier_trust_fingerprint(&trust);
@@ -78,7 +78,7 @@ bool fuzz_trust_file(const uint8_t *p, size_t n)
 
 static void trust_make_file(struct fuzz_random *r, struct mk_buf *out)
 {
-    const struct verifier_anchor anchor = {.role = MK_STR("board"), .operator_key = {true}};
+    const struct coa_trust_anchor anchor = {.role = MK_STR("board"), .operator_key = {true}};
     const struct verifier_surface surface = {(uint32_t)(fuzz_u64(r) % 2), MK_STR("stream"),
                                              MK_STR("events"), MK_STR("str")};
 

@@ -16,21 +16,10 @@
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/tasks.h"
 
+#include <internal/pin.h>
 #include <mosaik/files.h>
 
 #include <string.h>
-
-static int door_expect(const struct door *d, const struct door_options *o, struct mk_fault *reterr)
-{
-    struct mk_id expected;
-
-    if (mk_id_unhex(&expected, mk_str_of(o->expect)) != 0)
-        return mk_fault(reterr, MK_EINVALID, "the expected fingerprint is not 64 hex digits");
-    if (!mk_id_eq(&expected, &d->catalog.fingerprint))
-        return mk_fault(reterr, MK_EIDENTITY, "%s has the fingerprint %s, not the expected one",
-                        o->file, MK_HEX(&d->catalog.fingerprint));
-    return 0;
-}
 
 static int door_add_replica(struct door *d, const char *text, struct mk_fault *reterr)
 {
@@ -211,7 +200,7 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
     if (rv == 0)
         door_digest_coalition(d);
     if (rv == 0 && o->expect != NULL)
-        rv = door_expect(d, o, reterr);
+        rv = coa_file_expect(&d->catalog.file, mk_str_of(o->expect), o->file, reterr);
     for (const char *const *path = o->with; rv == 0 && path != NULL && *path != NULL; path++)
         rv = door_catalog_add(&d->catalog, NULL, *path, reterr);
     for (const char *const *text = o->through; rv == 0 && text != NULL && *text != NULL; text++)

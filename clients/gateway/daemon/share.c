@@ -6,6 +6,7 @@
 #include "gateway/directory/home.h"
 #include "gateway/tools/queue/queue.h"
 
+#include <internal/pin.h>
 #include <internal/os.h>
 #include <mosaik/files.h>
 #include <mosaik/loop.h>
@@ -232,10 +233,12 @@ static int share_add_others(struct door_share *s, const struct door_options *o,
 
 /* Why this door cannot serve the client at all; or NULL. */
 static const char *share_conflict(const struct door_share *s, const json_t *hello,
-                                  const struct door *wanted)
+                                  const char *expect, const struct door *wanted)
 {
     if (!mk_id_eq(&wanted->catalog.fingerprint, &s->door->catalog.fingerprint))
         return "it runs for another coalition";
+    if (expect != NULL && coa_file_expect(&s->door->catalog.file, mk_str_of(expect), "", NULL) != 0)
+        return "it trusts other keys than the expected ones";
     if (share_differs(s, hello, "attest") || share_differs(s, hello, "through"))
         return "it runs with another --attest or --through";
     return json_is_true(json_object_get(hello, "proxy")) ? "it does not use this proxy" : NULL;
@@ -268,7 +271,7 @@ static int share_judge(struct door_share *s, const char **ret_note, const json_t
     const bool unused =
         share_is_empty(door_share_clients(s)) &&
         (in_place || mk_id_eq(&wanted->files, &d->files) || share_is_empty(door_share_duties(s)));
-    const char *conflict = share_conflict(s, hello, wanted);
+    const char *conflict = share_conflict(s, hello, o->expect, wanted);
     const char *drawback = share_drawback(s, hello, wanted);
     struct mk_fault fault;
 

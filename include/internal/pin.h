@@ -1,0 +1,45 @@
+/* pin.h - the trust fingerprint: one value that pins a coalition with its keys. Not installed.
+ *
+ * A coalition's own fingerprint covers no keys, so anybody can run a committee with the same one.
+ * Nothing here does I/O. */
+#ifndef INTERNAL_PIN_H
+#define INTERNAL_PIN_H
+
+#include <coalition/bind.h>
+
+#define COA_TRUST_DOMAIN "coalition.trust.v1"
+
+#define COA_TRUST_FOUNDING_TABLE(F, S) \
+    F(S, mk_id, content_hash)          \
+    F(S, mk_roster, roster)
+MK_STRUCT_DECLARE(coa_trust_founding, COA_TRUST_FOUNDING_TABLE)
+MK_OPTION_DECLARE(coa_trust_opt_founding, coa_trust_founding)
+
+/* The part of a struct mk_reference that decides whether a proof is valid. */
+#define COA_TRUST_ANCHOR_TABLE(F, S)       \
+    F(S, mk_text, role)                    \
+    F(S, mk_id, stable_id)                 \
+    F(S, mk_opt_id, pinned_content)        \
+    F(S, coa_trust_opt_founding, founding) \
+    F(S, mk_opt_peer, operator_key)        \
+    F(S, mk_trust, trust)
+MK_STRUCT_DECLARE(coa_trust_anchor, COA_TRUST_ANCHOR_TABLE)
+MK_SEQ_DECLARE(coa_trust_anchors, coa_trust_anchor)
+
+/** *ret borrows from role and r. False: r states neither a committee nor an operator. */
+bool coa_trust_anchor_of(struct coa_trust_anchor *ret, struct mk_str role,
+                         const struct mk_reference *r);
+struct mk_id coa_trust_fingerprint(struct mk_str name, const struct mk_id *coalition_id,
+                                   struct coa_trust_anchors anchors);
+
+/** The coalition's id, or that of an organism which stands alone. */
+struct mk_id coa_file_fingerprint(const struct coa_coalition_file *f);
+/** What `coalition trust export` prints for a file of coa_file_open(). False: the file states no
+ * keys, or two different sets of keys for one component. */
+bool coa_file_trust_fingerprint(const struct coa_coalition_file *f, struct mk_id *ret);
+/** Is `expect` one of the file's two fingerprints? path is for the message. MK_EINVALID: it is not
+ * 64 hex digits. MK_EIDENTITY: it is neither. */
+int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
+                    struct mk_fault *reterr);
+
+#endif

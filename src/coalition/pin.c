@@ -1,0 +1,136 @@
+/* pin.c - see internal/pin.h. */
+#include <internal/pin.h>
+#include <mosaik/text.h>
+
+#define PIN_ANCHORS_MAX 4096u
+
+MK_STRUCT_DEFINE(coa_trust_founding, "TrustFounding", COA_TRUST_FOUNDING_TABLE)
+MK_OPTION_DEFINE(coa_trust_opt_founding, coa_trust_founding)
+MK_STRUCT_DEFINE(coa_trust_anchor, "TrustAnchor", COA_TRUST_ANCHOR_TABLE)
+MK_SEQ_DEFINE(coa_trust_anchors, coa_trust_anchor, PIN_ANCHORS_MAX, 0)
+
+bool coa_trust_anchor_of(struct coa_trust_anchor *ret, struct mk_str role,
+                         const struct mk_reference *r)
+{
+    *ret =
+        (struct coa_trust_anchor){.role = role,
+                                  .stable_id = r->stable_id,
+                                  .pinned_content = r->content_hash,
+                                  .founding = {r->has_version0, {r->deployed_content, r->roster}},
+                                  .operator_key = r->operator_,
+                                  .trust = r->trust};
+    return r->has_version0 || r->operator_.some;
+}
+
+struct mk_id coa_trust_fingerprint(struct mk_str name, const struct mk_id *coalition_id,
+                                   struct coa_trust_anchors anchors)
+{
+    struct mk_buf preimage = {0};
+    struct mk_id fingerprint;
+
+    mk_buf_put_str(&preimage, COA_TRUST_DOMAIN);
+    mk_encode(&preimage, &mk_text_type, &name);
+    mk_encode(&preimage, &mk_id_type, coalition_id);
+    mk_encode(&preimage, &coa_trust_anchors_type, &anchors);
+    mk_buf_put_u8(&preimage, 0); /* so it is a TrustFile without surfaces */
+    fingerprint = mk_hash(mk_buf_bytes(&preimage));
+    mk_buf_done(&preimage);
+    return fingerprint;
+}
+
+struct mk_id coa_file_fingerprint(const struct coa_coalition_file *f)
+{
+    struct coa_organism_ids ids;
+
+    if (f->alone == NULL)
+        return coa_coalition_id(&f->config);
+    coa_organism_file_ids(f->alone, &ids);
+    return ids.organism_id;
+}
+
+/* The second component of a role is "ROLE/2", as in refs and trust files. */
+static struct mk_str pin_free_name(struct coa_trust_anchors named, struct mk_str role,
+                                   struct mk_arena *a)
+{
+    struct mk_str name = role;
+    unsigned number = 1;
+
+    for (size_t i = 0; i < named.n;) {
+        if (mk_str_eq(named.v[i++].role, name)) {
+            name = mk_str_of(mk_arena_printf(a, "%.*s/%u", (int)role.n, role.p, ++number));
+            i = 0;
+        }
+    }
+    return name;
+}
+
+static bool pin_has_same_keys(const struct coa_trust_anchor *first, const struct mk_reference *r,
+                              struct mk_arena *a)
+{
+    struct coa_trust_anchor second;
+
+    coa_trust_anchor_of(&second, first->role, r);
+    second.pinned_content = first->pinned_content;
+    return mk_bytes_eq(mk_encode_in(a, &coa_trust_anchor_type, first),
+                       mk_encode_in(a, &coa_trust_anchor_type, &second));
+}
+
+/* A component that is listed twice has one anchor, which must hold for both entries. */
+static struct coa_trust_anchors pin_anchors(const struct coa_component *all, size_t n,
+                                            struct mk_arena *a)
+{
+    struct coa_trust_anchor *v = mk_arena_take(a, (n + 1) * sizeof *v);
+    size_t named = 0, keyed = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        const struct mk_reference *r = &all[i].reference;
+        size_t at = 0;
+
+        while (at < named && !mk_id_eq(&v[at].stable_id, &r->stable_id))
+            at++;
+        if (at == named)
+            coa_trust_anchor_of(&v[named++],
+                                pin_free_name((struct coa_trust_anchors){v, at}, r->label, a), r);
+        else if (!pin_has_same_keys(&v[at], r, a))
+            return (struct coa_trust_anchors){0};
+    }
+    for (size_t i = 0; i < named; i++) {
+        if (v[i].founding.some || v[i].operator_key.some)
+            v[keyed++] = v[i];
+    }
+    return (struct coa_trust_anchors){v, keyed};
+}
+
+bool coa_file_trust_fingerprint(const struct coa_coalition_file *f, struct mk_id *ret)
+{
+    struct coa_trust_anchors anchors;
+    struct coa_coalition_ids ids;
+    struct coa_component *all;
+    struct mk_arena a = {0};
+    size_t n;
+
+    coa_coalition_derive(&f->config, &ids, NULL);
+    n = coa_file_components(f, &ids, &all, &a);
+    anchors = pin_anchors(all, n, &a);
+    if (anchors.n > 0)
+        *ret = coa_trust_fingerprint(f->config.instance_name, &ids.coalition_id, anchors);
+    mk_arena_done(&a);
+    return anchors.n > 0;
+}
+
+int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
+                    struct mk_fault *reterr)
+{
+    const struct mk_id own = coa_file_fingerprint(f);
+    struct mk_id expected, trust;
+
+    if (mk_id_unhex(&expected, expect) != 0)
+        return mk_fault(reterr, MK_EINVALID, "the expected fingerprint is not 64 hex digits");
+    if (mk_id_eq(&expected, &own) ||
+        (coa_file_trust_fingerprint(f, &trust) && mk_id_eq(&expected, &trust)))
+        return 0;
+    return mk_fault(reterr, MK_EIDENTITY,
+                    "%s has the fingerprint %s, not the expected one. Its trust fingerprint does "
+                    "not match either; ask the operator for the right handshake",
+                    path, MK_HEX(&own));
+}
