@@ -27,7 +27,7 @@ int mkf_execute(struct mkf_agent *a, struct mk_bond *b, const uint8_t *command, 
     return mkf_execute_once(a, b, NULL, command, n, certified, timeout_ms, ret, err);
 }
 
-_Static_assert(sizeof(struct mk_attempt) <= MKF_ATTEMPT_WORDS * sizeof(uint64_t),
+_Static_assert(sizeof(struct mk_retry) <= MKF_ATTEMPT_WORDS * sizeof(uint64_t),
                "callers allocate it");
 
 int mkf_execute_once(struct mkf_agent *a, struct mk_bond *b, void *io_attempt,

@@ -5,7 +5,7 @@
 #include <mosaik/id.h>
 
 /** Plain data, valid in the process that made it. */
-struct mk_attempt {
+struct mk_retry {
     bool is_open; /* it has ended without an outcome, and may be retried */
     /* The rest is private. */
     bool has_left; /* a member may have the command */

@@ -14,10 +14,10 @@
  * MK_EUNKNOWN, returned or in the callback: an earlier attempt may have been applied, and a retry
  * cannot tell. It is returned, and nothing is sent, if io is in use or has its outcome, belongs to
  * another command, key, process or state, or is too old. */
-int mk_execute_once(struct mk_bond *b, struct mk_exec *x, struct mk_attempt *io,
+int mk_execute_once(struct mk_bond *b, struct mk_exec *x, struct mk_retry *io,
                     struct mk_bytes command, enum mk_step step, uint32_t timeout_ms);
 /** The same, as mk_execute_wait(). */
-int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_attempt *io,
+int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_retry *io,
                          struct mk_bytes command, enum mk_step step, uint32_t timeout_ms,
                          struct mk_arena *arena, struct mk_fault *reterr);
 

@@ -19,7 +19,7 @@ static struct mk_id attempt_digest(const struct mk_client *c, struct mk_bytes co
 }
 
 /* For how long it may still be sent. The monotonic clock stands still while a computer sleeps. */
-static uint64_t attempt_left_ms(const struct mk_client *c, const struct mk_attempt *a)
+static uint64_t attempt_left_ms(const struct mk_client *c, const struct mk_retry *a)
 {
     const uint64_t age_ms = mk_max((mk_clock(c->env) - a->first_ns) / MK_MS,
                                    mk_sub_sat(mk_wall_ms(c->env), a->first_wall_ms));
@@ -27,7 +27,7 @@ static uint64_t attempt_left_ms(const struct mk_client *c, const struct mk_attem
     return a->is_signed ? UINT64_MAX : mk_sub_sat(MK_SESSION_IDLE_NS / MK_MS, age_ms);
 }
 
-static bool attempt_can_resume(const struct mk_client *c, const struct mk_attempt *a,
+static bool attempt_can_resume(const struct mk_client *c, const struct mk_retry *a,
                                const struct mk_id *digest)
 {
     return a->is_open && a->forks == mk_env_forks(c->env) && mk_id_eq(&a->digest, digest) &&
@@ -35,8 +35,7 @@ static bool attempt_can_resume(const struct mk_client *c, const struct mk_attemp
            attempt_left_ms(c, a) > 0;
 }
 
-static struct mk_client_session *attempt_resume(struct mk_client_call *k,
-                                                const struct mk_attempt *a)
+static struct mk_client_session *attempt_resume(struct mk_client_call *k, const struct mk_retry *a)
 {
     struct mk_client_session *s = mk_client_session_new(k->client);
 
@@ -47,7 +46,7 @@ static struct mk_client_session *attempt_resume(struct mk_client_call *k,
     return s;
 }
 
-int mk_client_execute_once(struct mk_client *c, struct mk_call *call, struct mk_attempt *io,
+int mk_client_execute_once(struct mk_client *c, struct mk_call *call, struct mk_retry *io,
                            struct mk_bytes command, enum mk_want want, uint32_t timeout_ms)
 {
     const struct mk_id digest = attempt_digest(c, command);
@@ -65,12 +64,12 @@ int mk_client_execute_once(struct mk_client *c, struct mk_call *call, struct mk_
     while (c->lineage == 0)
         mk_entropy(c->env, &c->lineage, sizeof c->lineage);
     if (!resumes)
-        *io = (struct mk_attempt){.has_left = true,
-                                  .is_signed = c->component.trust.rule != MK_TRUST_ALL,
-                                  .forks = mk_env_forks(c->env),
-                                  .first_ns = mk_clock(c->env),
-                                  .first_wall_ms = mk_wall_ms(c->env),
-                                  .digest = digest};
+        *io = (struct mk_retry){.has_left = true,
+                                .is_signed = c->component.trust.rule != MK_TRUST_ALL,
+                                .forks = mk_env_forks(c->env),
+                                .first_ns = mk_clock(c->env),
+                                .first_wall_ms = mk_wall_ms(c->env),
+                                .digest = digest};
     io->is_open = false;
     k->attempt = io;
     k->certified = want == MK_WANT_CERTIFIED;
@@ -80,7 +79,7 @@ int mk_client_execute_once(struct mk_client *c, struct mk_call *call, struct mk_
 
 int mk_attempt_end(struct mk_client_call *k, int status, bool known, const struct mk_fault *fault)
 {
-    struct mk_attempt *a = k->attempt;
+    struct mk_retry *a = k->attempt;
     const bool is_outcome = status == 0 || (known && k->session != NULL &&
                                             strstr(fault->text, MK_PHRASE_LACKS_ROOM) == NULL);
 

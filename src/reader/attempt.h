@@ -7,7 +7,7 @@
 #include <internal/attempt.h>
 
 /** mk_client_execute(), with *io and MK_EUNKNOWN as for mk_execute_once(). */
-int mk_client_execute_once(struct mk_client *c, struct mk_call *call, struct mk_attempt *io,
+int mk_client_execute_once(struct mk_client *c, struct mk_call *call, struct mk_retry *io,
                            struct mk_bytes command, enum mk_want want, uint32_t timeout_ms);
 
 #endif

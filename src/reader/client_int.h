@@ -122,8 +122,8 @@ struct mk_client_call {
     char said[MK_CALL_SAID_MAX];
     struct mk_begun begun;
     /* attempt.c */
-    struct mk_attempt *attempt; /* NULL: it cannot be retried */
-    bool resumed;               /* an earlier attempt may have been applied */
+    struct mk_retry *attempt; /* NULL: it cannot be retried */
+    bool resumed;             /* an earlier attempt may have been applied */
     /* signing.c */
     bool is_signed; /* when it was last sent */
     bool asks_time; /* a Time request was sent in its place */

@@ -14,7 +14,7 @@ struct exec_call {
     struct mk_call call;
     struct mk_exec *x; /* NULL: its caller stopped waiting */
     struct mk_bond *bond;
-    struct mk_attempt attempt, *io_attempt; /* a copy, since the caller may stop waiting */
+    struct mk_retry attempt, *io_attempt; /* a copy, since the caller may stop waiting */
 };
 
 /* Released machines refuse what a later revision added as malformed, and their words cannot change.
@@ -62,7 +62,7 @@ bool mk_bond_tolerates_liars(const struct mk_bond *b)
     return b->bound && b->component.trust.rule != MK_TRUST_ALL;
 }
 
-int mk_execute_once(struct mk_bond *b, struct mk_exec *x, struct mk_attempt *io,
+int mk_execute_once(struct mk_bond *b, struct mk_exec *x, struct mk_retry *io,
                     struct mk_bytes command, enum mk_step step, uint32_t timeout_ms)
 {
     const bool certified =
@@ -218,7 +218,7 @@ int mk_execute_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes c
     return mk_execute_once_wait(b, ret, NULL, command, step, timeout_ms, arena, reterr);
 }
 
-int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_attempt *io,
+int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_retry *io,
                          struct mk_bytes command, enum mk_step step, uint32_t timeout_ms,
                          struct mk_arena *arena, struct mk_fault *reterr)
 {
