@@ -2,7 +2,7 @@
 import {CoalitionError, checkOptions} from './error.js';
 import {Instance} from './instance.js';
 import {loadHandshake, loadModule} from './load.js';
-import {fromJson, hex, parseLayout, toJson} from './values.js';
+import {fromJson, hex, keyLayout, parseLayout, toJson} from './values.js';
 import {Watch} from './watch.js';
 
 /** @import {Answer, ConnectOptions, Entry, Organism, RangeOptions, Timeout, WatchOptions} from './index.js' */
@@ -85,6 +85,7 @@ export class Client {
 
   /** @param {string} role @param {string} name @param {any} [args] @param {Timeout} [options] */
   async call(role, name, args, options = {}) {
+    checkOptions(options, []);
     const organism = this.#organism(role), call = choose(organism.calls, (c) => c.name, name, 'call');
     const request = {op: 'call', role: organism.role, name: call.name, arguments: toJson(parseLayout(call.arguments), args)};
     return this.#call(request, parseLayout(call.answer), options);
@@ -146,7 +147,7 @@ export class Client {
     return {
       kind: surface.kind,
       target: {role: organism.role, surface: surface.name},
-      types: {key: parseLayout(surface.key), value: parseLayout(surface.value)},
+      types: {key: parseLayout(keyLayout(surface)), value: parseLayout(surface.value)},
     };
   }
 
@@ -170,7 +171,6 @@ export class Client {
 
   /** @param {object} request @param {Type} answer @param {Timeout} options @returns {Promise<Answer>} */
   async #call(request, answer, options) {
-    checkOptions(options, []);
     const {id, result, error} = await this.#send(request, options);
     if (!error) return {value: fromJson(answer, result.value), verified: result.certified === true};
     const failure = this.#error(error);

@@ -16,6 +16,9 @@ const FLOATS = new Map([['nan', NaN], ['inf', Infinity], ['-inf', -Infinity]]);
 /** @param {Uint8Array} bytes */
 export const hex = (bytes) => Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('');
 
+/** A set is read by its elements. @param {import('./index.js').Surface} surface */
+export const keyLayout = ({kind, key, value}) => kind === 'set' ? value : key;
+
 /** @param {string | undefined} layout @returns {Type} */
 export function parseLayout(layout) {
   let rest = layout ?? '';

@@ -3,7 +3,7 @@
 import process from 'node:process';
 
 import {CoalitionError, connect} from './node.js';
-import {UNIT, WIDE, parseLayout} from './values.js';
+import {UNIT, WIDE, keyLayout, parseLayout} from './values.js';
 
 /** @import {Call, Organism, Surface} from './index.js' */
 /** @import {Type} from './values.js' */
@@ -53,8 +53,10 @@ function callLines(call, _index, all) {
 }
 
 /** @param {Surface} surface */
-const surfaceLine = ({about, name, key, value}) =>
-  `      ${comment(about)}${quote(name)}: {key: ${key ? write(parseLayout(key), false) : 'undefined'}; value: ${write(parseLayout(value), false)}};`;
+function surfaceLine(surface) {
+  const {about, name, value} = surface, key = keyLayout(surface);
+  return `      ${comment(about)}${quote(name)}: {key: ${key ? write(parseLayout(key), false) : 'undefined'}; value: ${write(parseLayout(value), false)}};`;
+}
 
 /** @param {Organism} organism */
 const organismLines = ({about, role, calls, surfaces}) => [

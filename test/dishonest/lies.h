@@ -1,7 +1,8 @@
 /* lies.h - a dishonest member: the real code, with a few functions replaced by the linker.
  *
- * ordering.c lies to the other members, and serving.c to clients. program.c makes that a program
- * for tests with real processes, and scenario_dishonest.c runs it in the simulator. */
+ * ordering.c lies to the other members, serving.c to clients, and values.c about data. program.c
+ * makes that a program for tests with real processes, and scenario_dishonest.c runs it in the
+ * simulator. */
 #ifndef DISHONEST_LIES_H
 #define DISHONEST_LIES_H
 
@@ -23,7 +24,10 @@
     F(slow_pings)  /* answers pings seconds late */                                       \
     F(mute)        /* accepts the requests of clients and owners, and never answers */    \
     F(redirects)   /* sends waiting clients to its neighbour on the roster */             \
-    F(stalls)      /* says that distance and a large transfer explain each wait */
+    F(stalls)      /* says that distance and a large transfer explain each wait */        \
+    F(alters)      /* sends clients the word "forgery" in the place of "genuine" */       \
+    F(omits)       /* leaves entries and commits out, and says that keys are absent */    \
+    F(replays)     /* repeats an earlier commit, lookup or page */
 
 #define LIE_ENUM(name) LIE_##name,
 #define LIE_NAME(name) #name,

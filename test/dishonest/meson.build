@@ -9,9 +9,9 @@ dishonest_exe = executable('coalition-dishonest', 'program.c', 'reporting.c', ob
   link_args: dishonest_wraps + '-Wl,--wrap=mk_code_put_status',
   include_directories: inc, dependencies: [organisms_dep, mosaik_dep, jansson_dep])
 # For $MOSAIK_LIBRARY, since a node with rules in Python runs in that interpreter.
-dishonest_ffi = shared_library('dishonest_ffi', 'program.c', objects: [mosaik_ffi.extract_all_objects(recursive: false), runtime_objects],
-  link_whole: dishonest_lib, link_args: dishonest_wraps + ['-Wl,--version-script,' + ffi_exports],
-  include_directories: inc, dependencies: program_dep, build_by_default: false)
+dishonest_ffi = shared_library('dishonest_ffi', 'program.c', 'values.c', objects: [mosaik_ffi.extract_all_objects(recursive: false), runtime_objects],
+  link_whole: dishonest_lib, link_args: dishonest_wraps + ['-Wl,--wrap=mk_conv_send,--wrap=mk_conv_sendv', '-Wl,--version-script,' + ffi_exports],
+  include_directories: inc, dependencies: program_dep)
 
 test('scenario_dishonest',
   executable('scenario_dishonest', 'scenario_dishonest.c', '../sim/liars/signatures.c', include_directories: inc,

@@ -15,9 +15,10 @@
 #include <cmocka.h>
 
 #define SOON_MS 10000u
-#define PINGS_MS 25000u   /* until late answers have changed the links' estimates */
-#define ENTRIES_PER_MS 4u /* that a slow machine verifies and applies */
-#define ALL_BUT(lies) (((1u << N_LIES) - 1) & ~(LIE(stays) | LIE(overloads) | (lies)))
+#define PINGS_MS 25000u                  /* until late answers have changed the links' estimates */
+#define ENTRIES_PER_MS 4u                /* that a slow machine verifies and applies */
+#define LIES_SIMULATED (LIE(alters) - 1) /* values.c is not linked here */
+#define ALL_BUT(lies) (LIES_SIMULATED & ~(LIE(stays) | LIE(overloads) | (lies)))
 
 static const unsigned mixes[] = {
     LIE(leads) | LIE(abstains) | LIE(censors),

@@ -29,6 +29,7 @@ CRITICAL = (
     'on_simplex_swarm', 'swarm_switch', 'liars_simplex_four', 'liars_simplex_three', 'live_dishonest',
     'live_wasm_sandbox', 'live_wasm_bursts',
     'python_threads', 'python_pauses',
+    'live_package',
     'rust_lint',
 )
 

@@ -1,0 +1,21 @@
+// Compiles only if each marked line is an error.
+import {connect} from 'coalition-client';
+import type {Organisms} from './organisms.js';
+
+const client = await connect<Organisms>({handshake: 'site'});
+export const count: bigint = (await client.call('poll', 'vote', {option: 'tea'})).value;
+export const read: bigint | undefined = (await client.get('poll', 'votes', 'tea')).value;
+export const wide: bigint[] = (await client.call('poll', 'echo', {sample: {narrow: 1, text: '', data: new Uint8Array()}})).value.wide;
+// @ts-expect-error: the argument
+await client.call('poll', 'vote', {opton: 'tea'});
+// @ts-expect-error: its type
+await client.call('poll', 'vote', {option: 3});
+// @ts-expect-error: no arguments
+await client.call('poll', 'vote');
+// @ts-expect-error: the call
+await client.call('poll', 'vot', {option: 'tea'});
+for await (const event of client.watch('poll', 'votes')) {
+  // @ts-expect-error: a bigint
+  if (event.type === 'set') event.value.toFixed();
+}
+await (await connect({handshake: 'site'})).call('any', 'thing');

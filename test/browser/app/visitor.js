@@ -1,0 +1,48 @@
+// A user of the package, in a page or in Node. In its JSON, a bigint is written as "1n".
+import {CoalitionError, connect} from 'coalition-client';
+
+export function visitor() {
+  /** @type {import('coalition-client').Client} */
+  let client;
+  /** @type {CoalitionError} */
+  let failure;
+  /** @type {unknown[][]} */
+  const watches = [];
+
+  /** @param {AsyncIterable<unknown>} watch @param {unknown[]} seen */
+  async function record(watch, seen) {
+    try {
+      for await (const event of watch) seen.push(event);
+      seen.push({type: 'ended'});
+    } catch (error) {
+      seen.push({type: 'failed', message: String(error)});
+    }
+  }
+
+  /** @type {Record<string, (...args: any[]) => unknown>} */
+  const steps = {
+    connect: async (options) => ({peer: (client = await connect(options)).peer}),
+    call: (name, args, options) => client.call('poll', name, args, options),
+    get: (map, key, options) => client.get('poll', map, key, options),
+    range: (map, options) => client.range('poll', map, options),
+    retry: (options) => failure.retry?.(options),
+    close: () => client.close(),
+    seen: (watch) => watches[watch],
+    watch(surface, options) {
+      const id = watches.push([]) - 1;
+      record(client.watch('poll', surface, options), watches[id]);
+      return id;
+    },
+  };
+
+  return async (/** @type {string} */ json) => {
+    const [step, ...args] = JSON.parse(json, (_, v) => typeof v === 'string' && /^\d+n$/.test(v) ? BigInt(v.slice(0, -1)) : v);
+    try {
+      return JSON.stringify(await steps[step](...args) ?? null, (_, v) => typeof v === 'bigint' ? `${v}n` : v);
+    } catch (error) {
+      if (!(error instanceof CoalitionError)) throw error;
+      if (step === 'call') failure = error;
+      return JSON.stringify({code: error.code, message: error.message});
+    }
+  };
+}

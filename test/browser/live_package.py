@@ -1,0 +1,172 @@
+"""The npm package in Node and in Chromium. The hosts run the library of test/dishonest."""
+import json
+import signal
+import sys
+from pathlib import Path
+
+from hosts_bed import ask, misbehave, told
+from package_bed import BRIEFLY, OPTIONS, Project, output, play_in_project, verified
+from tap import PATIENCE, free_port, until
+
+
+def in_node(p: Project) -> None:
+    """Node calls, reads and watches with a given or a new key, and values stay exact"""
+    me = p.node().connect(key=Path('operator.key').read_text(encoding='utf-8'))
+    assert me.peer == ask('key', 'show', 'operator.key')['peer']
+    assert me('call', 'vote', {'option': 'milk'}) == verified('1n')
+    assert me('call', 'vote', {'option': 'milk'}) == {'code': 'refused', 'message': 'you have already voted'}
+    assert me('get', 'votes', 'milk') == verified('1n', key='milk')
+    assert me('get', 'votes', 'water') == {'key': 'water', 'verified': True}
+    assert me('range', 'ballots') == [verified('milk', key=me.peer)]
+    me.sees(me('watch', 'log', {'from': 'oldest'}), type='item', value='milk')
+    sample = {'wide': ['0n', f'{2**64 - 1}n'], 'maybe': '7n', 'narrow': 7, 'text': '7 é\0😀', 'data': '00ff'}
+    assert me('call', 'echo', {'sample': sample}) == {'value': sample, 'verified': False}
+    assert 'bigint' in me('call', 'echo', {'sample': sample | {'maybe': 2**53 + 1}})['message']
+    watch = me('watch', 'notes')
+    me.sees(watch, type='current')
+    me('call', 'note', {'key': 'a', 'text': 'b'})
+    me('call', 'forget', {'key': 'a'})
+    me.sees(watch, type='remove', key='a')
+    me('close')
+    me.sees(watch, type='ended')
+    assert me('get', 'votes', 'milk')['code'] == 'closed'
+    script = f'''const client = await (await import('coalition-client')).connect({json.dumps(OPTIONS)});
+                 console.log((await client.call('poll', 'vote', {{option: 'milk'}})).value);
+                 client.close();'''
+    assert [output('node', '--input-type=module', '-e', script) for _ in range(2)] == ['2n\n', '3n\n']
+
+
+def mistakes(p: Project) -> None:
+    """a wrong pin, option, name or argument is refused with the reason"""
+    pin = json.loads(Path('site/handshake.json').read_text(encoding='utf-8'))['trust_fingerprint']
+    me = p.node().connect(expect=pin)
+    other = pin[:-1] + ('1' if pin[-1] == '0' else '0')
+    for option, value, code in (('expect', other, 'identity'), ('expects', pin, 'invalid'), ('expect', '', 'invalid'), ('key', 'ab', 'invalid'),
+                                ('handshake', 'absent', 'io'), ('handshake', {'text': '{}'}, 'malformed')):
+        answer = me('connect', OPTIONS | {option: value})
+        assert answer.get('code') == code, (option, answer)
+    assert 'Vote' in me('call', 'vot')['message']
+    assert 'option' in me('call', 'vote', {'opton': 'tea'})['message']
+    assert 'code' in me('call', 'vote', {'option': '\ud800'})
+    me('close')
+
+
+def two_visitors(p: Project) -> None:
+    """in Chromium two visitors vote with their own keys and see each other's votes; two tabs share a key"""
+    ann, again, bob = tabs = p.tab('ann'), p.tab('ann'), p.tab('bob')
+    peers = [answer['peer'] for answer in p.drive('together', *([tab.number, 'connect', OPTIONS] for tab in tabs))]
+    assert peers[0] == peers[1] != peers[2]
+    for tab in tabs:
+        tab.sees(tab('watch', 'ballots'), type='current')
+    assert ann('call', 'vote', {'option': 'tea'}) == verified('1n')
+    assert bob('call', 'vote', {'option': 'tea'}) == verified('2n')
+    assert again('call', 'vote', {'option': 'tea'})['code'] == 'refused'
+    for tab in tabs:
+        for peer in peers:
+            tab.sees(0, **verified('tea', key=peer))
+        tab('close')
+    assert ann.connect()('get', 'ballots', ann.peer) == verified('tea', key=peers[0])
+    ann('close')
+
+
+def other_origin(p: Project) -> None:
+    """a page of another origin is told the command that allows it"""
+    port = free_port()
+    p.serve(port, sys.executable, '-m', 'http.server', '--bind', '127.0.0.1', port)
+    page = p.tab('ann', f'http://127.0.0.1:{port}').connect()
+    until(lambda: f'coalition host origins NODE http://127.0.0.1:{port}' in page('get', 'votes', 'tea', BRIEFLY)['message'], 'the advice')
+    page.sees(page('watch', 'votes', BRIEFLY), type='stale', code='origin')
+    page('close')
+
+
+def beside_lie(p: Project, lie: str) -> None:
+    """Every member tells it, so that the page cannot avoid it. Then only one does."""
+    page, writer = p.tab('ann').connect(), p.node().connect()
+    old, new, only = 'before', 'genuine', {'prefix': lie}
+    early = page('watch', 'notes', only)
+    page.sees(early, type='current')
+    assert page('call', 'note', {'key': lie, 'text': old}) == verified(old)
+    page.sees(early, value=old)
+    assert [page('get', 'notes', lie)] == page('range', 'notes', only) == [verified(old, key=lie)]
+    for host in 'abc':
+        misbehave(host, lie)
+    answer = page('call', 'note', {'key': lie, 'text': new}, BRIEFLY if lie == 'alters' else {})
+    assert answer == verified(new) or (lie == 'alters' and 'code' in answer), answer
+    writer('call', 'note', {'key': 'other', 'text': lie})
+    late = page('watch', 'notes', only)
+    entry, entries = p.drive('together', [page.number, 'get', 'notes', lie, BRIEFLY], [page.number, 'range', 'notes', only | BRIEFLY])
+    truths = [verified(value, key=lie) for value in ([new] if 'value' in answer else [old, new])]
+    assert 'code' in entry or entry in truths, entry
+    assert 'code' in entries or entries in [[truth] for truth in truths], entries
+    until(lambda: any(lie in told(host) for host in 'abc'), 'the lie')
+    for host in 'bc':
+        misbehave(host, '')
+    assert 'value' in answer or page('retry', {'timeoutMs': 1000 * PATIENCE}) == verified(new)
+    for watch in early, late:
+        page.sees(watch, value=new)
+        values = [event.get('value') for event in page('seen', watch) if 'verified' in event]
+        assert values in ([old, new], [new]), values
+    first = next(event for event in page('seen', late) if event['type'] != 'stale')
+    assert first in [truth | {'type': 'set'} for truth in truths], first
+    assert page('get', 'notes', lie) == verified(new, key=lie)
+    misbehave('a', '')
+    page('close')
+    writer('close')
+
+
+def altered(p: Project) -> None:
+    """a page shows no value or answer that members alter"""
+    beside_lie(p, 'alters')
+
+
+def omitted(p: Project) -> None:
+    """a page takes no omitted entry for absent"""
+    beside_lie(p, 'omits')
+
+
+def replayed(p: Project) -> None:
+    """a page does not go back to a value that members replay"""
+    beside_lie(p, 'replays')
+
+
+def host_stops(p: Project) -> None:
+    """a page continues whichever host stops"""
+    page = p.tab('bob').connect()
+    watch = page('watch', 'notes')
+    page.sees(watch, type='current')
+    for host in 'abc':
+        p.hosts.kill(host)
+        assert page('call', 'note', {'key': 'down', 'text': host}) == verified(host)
+        page.sees(watch, key='down', value=host)
+        p.hosts.start(host)
+    assert [event['value'] for event in page('seen', watch) if event.get('key') == 'down'] == list('abc')
+    page('close')
+
+
+def retried(p: Project) -> None:
+    """a command that timed out acts once, however often it is retried"""
+    me = p.node().connect()
+    me('call', 'note', {'key': 'linked', 'text': ''})
+    for node in p.hosts.nodes.values():
+        node.send_signal(signal.SIGSTOP)
+    assert 'code' in me('call', 'vote', {'option': 'once'}, {'timeoutMs': 300}) and 'code' in me('retry')
+    for node in p.hosts.nodes.values():
+        node.send_signal(signal.SIGCONT)
+    assert me('retry', {'timeoutMs': 1000 * PATIENCE}) == me('retry') == verified('1n')
+    me('close')
+
+
+def pages(p: Project) -> None:
+    """a range goes on over several pages, in both directions"""
+    me, keys = p.node().connect(), [f'many/{i:04}' for i in range(1100)]
+    for first in range(0, len(keys), 100):
+        assert me('call', 'fill', {'first': first, 'n': 100})['verified']
+    for options, expected in (({'prefix': 'many/'}, keys), ({'prefix': 'many/', 'reverse': True, 'limit': 1050}, keys[:49:-1]),
+                              ({'from': keys[5], 'before': keys[-5]}, keys[5:-5])):
+        entries = me('range', 'notes', options)
+        assert entries == [verified('', key=key) for key in expected], (options, str(entries)[:200])
+    me('close')
+
+
+if __name__ == '__main__':
+    sys.exit(play_in_project(in_node, mistakes, two_visitors, other_origin, altered, omitted, replayed, host_stops, retried, pages))

@@ -1,0 +1,104 @@
+/* values.c - lies to clients about values. Each message stays well formed, and each signature in it
+ * is real, so only a client that checks the proofs can notice. */
+#include "lies.h"
+
+#include "net/net_int.h"
+#include "reader/wire.h"
+
+#include <string.h>
+
+#define KINDS_MAX 16u
+
+static struct mk_buf earlier[KINDS_MAX]; /* the last honest message of each kind */
+
+static void values_alter(struct mk_env *e, struct mk_buf *io)
+{
+    static const char from[] = "genuine", to[] = "forgery";
+    const size_t n = sizeof from - 1;
+
+    for (size_t i = 0; i + n <= io->n; i++)
+        if (memcmp(io->p + i, from, n) == 0 && lies_tell(e, LIE(alters)))
+            memcpy(io->p + i, to, n);
+}
+
+static bool values_omit(struct mk_surface_message *m)
+{
+    if (m->tag == mk_surface_message_SnapBegin && m->u.snap_begin.count > 0)
+        m->u.snap_begin.count--;
+    else if (m->tag == mk_surface_message_SnapItems && m->u.snap_items.n > 0)
+        m->u.snap_items.n--;
+    else if (m->tag == mk_surface_message_Records && m->u.records.records.n > 0)
+        m->u.records.records.n--;
+    else if (m->tag == mk_surface_message_Found)
+        m->u.found.value.some = false;
+    else if (m->tag == mk_surface_message_FoundRange && m->u.found_range.proof.entries.n > 0)
+        m->u.found_range.proof.entries.n--;
+    else
+        return false;
+    return true;
+}
+
+static bool values_replay(struct mk_surface_message *m, struct mk_arena *a)
+{
+    struct mk_surface_message old;
+
+    if (mk_decode(&old, &mk_surface_message_type, mk_buf_bytes(&earlier[m->tag]), a, NULL) != 0)
+        return false;
+    if (m->tag == mk_surface_message_Records)
+        old.u.records.first = m->u.records.first;
+    else if (m->tag == mk_surface_message_Found)
+        old.u.found.id = m->u.found.id;
+    else if (m->tag == mk_surface_message_FoundRange)
+        old.u.found_range.id = m->u.found_range.id;
+    else if (m->tag != mk_surface_message_SnapItems)
+        return false;
+    *m = old;
+    return true;
+}
+
+static void values_rewrite(struct mk_env *e, struct mk_buf *io)
+{
+    struct mk_arena a = {0};
+    const struct mk_bytes honest = mk_arena_bytes(&a, mk_buf_bytes(io));
+    struct mk_surface_message m;
+
+    if (mk_decode(&m, &mk_surface_message_type, honest, &a, NULL) == 0 && m.tag < KINDS_MAX) {
+        if ((lies_of(e) & LIE(replays)) == 0) {
+            mk_buf_clear(&earlier[m.tag]);
+            mk_buf_put(&earlier[m.tag], honest.p, honest.n);
+        } else if (values_replay(&m, &a)) {
+            lies_note(LIE(replays));
+        }
+        if ((lies_of(e) & LIE(omits)) != 0 && values_omit(&m))
+            lies_note(LIE(omits));
+        mk_buf_clear(io);
+        mk_encode(io, &mk_surface_message_type, &m);
+    }
+    mk_arena_done(&a);
+}
+
+REPLACE(int, mk_conv_sendv, struct mk_conv *c, const struct mk_bytes *parts, size_t n_parts)
+{
+    const struct conv *conv = mk_container_of(c, struct conv, pub);
+    const bool to_reader = strcmp(conv->proto, "surface") == 0;
+    struct mk_buf message = {0};
+    struct mk_bytes whole;
+    int rv;
+
+    if (conv->ours || (!to_reader && strcmp(conv->proto, "exec") != 0))
+        return __real_mk_conv_sendv(c, parts, n_parts);
+    for (size_t i = 0; i < n_parts; i++)
+        mk_buf_put(&message, parts[i].p, parts[i].n);
+    if (to_reader)
+        values_rewrite(c->link->net->env, &message);
+    values_alter(c->link->net->env, &message);
+    whole = mk_buf_bytes(&message);
+    rv = __real_mk_conv_sendv(c, &whole, 1);
+    mk_buf_done(&message);
+    return rv;
+}
+
+REPLACE(int, mk_conv_send, struct mk_conv *c, struct mk_bytes m)
+{
+    return __wrap_mk_conv_sendv(c, &m, 1);
+}
