@@ -46,7 +46,8 @@ typedef int mkf_driver_cb(void *arg, struct coa_io *io, const uint8_t *content, 
 
 struct mkf_organism;
 /** rule gets every kind, and ignores those that the author left out. driver may be NULL. Mistakes
- * in the calls that follow are reported by mkf_organism_service(). */
+ * in the calls that follow are reported by mkf_organism_service(). Descriptions of parts may follow
+ * in `about`, as for define_organism() of lib/wasm/abi.h. */
 struct mkf_organism *mkf_organism_new(const char *type, const char *about, uint16_t revision,
                                       mkf_rule_cb *rule, mkf_driver_cb *driver, void *arg);
 void mkf_organism_free(struct mkf_organism *o);

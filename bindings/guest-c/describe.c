@@ -159,12 +159,23 @@ static void describe_source(const struct coa_observed *s, struct mk_arena *a)
         wasm_import_define_adoption(s->adopts[i].source_revision, s->adopts[i].since);
 }
 
+static struct mk_str describe_about(const struct coa_organism *o, struct mk_arena *a)
+{
+    struct mk_buf text = {0};
+
+    mk_buf_put_str(&text, describe_text(o->about));
+    for (const struct coa_description *d = o->descriptions; d != NULL && d->kind != NULL; d++)
+        mk_buf_printf(&text, "\x1e%s\t%s\t%s", d->kind, describe_text(d->name),
+                      describe_text(d->text));
+    return mk_arena_keep(a, &text);
+}
+
 void coa_guest_describe(const struct coa_organism *o)
 {
     struct mk_arena a = {0};
+    const struct mk_str about = describe_about(o, &a);
 
-    wasm_import_define_organism(GUEST_TEXT(describe_text(o->type)),
-                                GUEST_TEXT(describe_text(o->about)), o->revision);
+    wasm_import_define_organism(GUEST_TEXT(describe_text(o->type)), GUEST_SPAN(about), o->revision);
     if (o->driver != NULL || o->settings.type != NULL)
         wasm_import_define_driver();
     describe_content(&o->content, &a);

@@ -162,6 +162,13 @@ struct coa_gap {
     uint64_t first, last; /* a stream's items or a map's changes, counting from 1 */
 };
 
+/** What a command, a query or a surface is for. Clients see it as one line of plain text, of up to
+ * 1,000 bytes. */
+struct coa_description {
+    const char *kind; /* "command", "query" or "surface" */
+    const char *name, *text;
+};
+
 /** Only `type` and one surface are required. */
 struct coa_organism {
     const char *type;  /* of [content] in its file */
@@ -183,6 +190,8 @@ struct coa_organism {
     /** Runs before a source's rule gets the commit after a gap. A commit whose rule was skipped is
      * a gap too. Its input is a struct coa_gap, and c->source is the member. */
     coa_rule *gap;
+    /** For its clients; the list ends with a zero. May be NULL. */
+    const struct coa_description *descriptions;
 };
 #define COA_COMMANDS(array) .commands = (array), .n_commands = MK_COUNT(array)
 #define COA_QUERIES(array) .queries = (array), .n_queries = MK_COUNT(array)

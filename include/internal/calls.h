@@ -24,6 +24,7 @@ struct coa_call {
     const struct mk_type *answer;    /* NULL: not stated */
     uint16_t withheld; /* arguments added in this revision or later cannot be given; 0: all can */
     bool first_answer; /* it does not ask for the fields that the answer has gained */
+    const char *about; /* one line (about.h); NULL: none */
 };
 struct coa_calls {
     const struct coa_call *v;
@@ -40,7 +41,7 @@ struct coa_calls coa_module_calls(const struct coa_service *const *services, uns
 /** From a list of coa_calls_json(), which may be a stranger's. Lent from a. */
 struct coa_calls coa_calls_parse(const json_t *list, struct mk_arena *a);
 /** A list of {kind, name, arguments?, answer?, tag?, outer_tag?, evidenced?, grown_arguments?,
- * grown_answer?}; given. Only the last two have what revisions added. */
+ * grown_answer?, about?}; given. Only the grown ones have what revisions added. */
 json_t *coa_calls_json(struct coa_calls calls);
 
 /** Are two names equal, apart from case, '-' and '_'? */
@@ -78,6 +79,8 @@ struct coa_calls coa_organism_calls(const struct coa_organism_file *f, struct mk
  * content and names no module, if its ids need its service's code, or if the text would exceed
  * `most` bytes. */
 void coa_neutral_put(struct mk_buf *io_text, const struct coa_organism_file *f, size_t most);
+/** Takes the descriptions out of the neutral form at the end of a text, if it has one. */
+void coa_neutral_drop_descriptions(struct mk_buf *io_text);
 
 /** MK_EMALFORMED with the reason if that member of f is disabled by an unreadable config. */
 int coa_member_check_readable(const struct coa_coalition_file *f, const struct mk_id *stable_id,

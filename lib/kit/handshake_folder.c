@@ -4,8 +4,7 @@
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
-static bool handshake_may_replace(struct mk_env *e, const char *entry,
-                                  const struct coa_handshake *h)
+bool coa_handshake_may_replace(struct mk_env *e, const char *entry, const struct coa_handshake *h)
 {
     struct mk_buf old = {0};
     const int rv = mk_files_read(e, &old, entry, 0, COA_SERIALISED_MAX, NULL);
@@ -27,7 +26,7 @@ int coa_handshake_save(struct mk_env *e, const char *folder, const struct coa_ha
     if (rv == 0)
         rv = mk_files_write(e, mk_arena_printf(&a, "%s/%s.json", folder, h->name.p),
                             MK_FILES_SPARE_SECRETS, mk_str_bytes(h->json), reterr);
-    if (rv == 0 && as_entry && handshake_may_replace(e, entry, h))
+    if (rv == 0 && as_entry && coa_handshake_may_replace(e, entry, h))
         rv = mk_files_write(e, entry, MK_FILES_SPARE_SECRETS, mk_str_bytes(h->json), reterr);
     mk_arena_done(&a);
     return rv;

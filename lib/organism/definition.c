@@ -3,6 +3,9 @@
 #include "organism/growth.h"
 #include "organism/guest.h"
 
+#include <internal/about.h>
+#include <mosaik/text.h>
+
 #include <string.h>
 
 #define HANDLERS_MAX 1024u
@@ -85,6 +88,31 @@ static int definition_check_handlers(const struct coa_handler *v, unsigned n, ui
     return 0;
 }
 
+static bool definition_has_part(const struct coa_organism *o, const struct coa_description *d)
+{
+    const struct mk_str name = mk_str_of(d->name != NULL ? d->name : "");
+    bool has = false;
+
+    for (unsigned i = 0; strcmp(d->kind, "surface") == 0 && i < o->n_specs; i++)
+        has |= mk_str_is(name, o->specs[i].name);
+    for (unsigned i = 0; strcmp(d->kind, "command") == 0 && i < o->n_commands; i++)
+        has |= mk_str_is(name, o->commands[i].name);
+    for (unsigned i = 0; strcmp(d->kind, "query") == 0 && i < o->n_queries; i++)
+        has |= mk_str_is(name, o->queries[i].name);
+    return has;
+}
+
+static int definition_check_descriptions(const struct coa_organism *o, struct mk_fault *reterr)
+{
+    for (const struct coa_description *d = o->descriptions; d != NULL && d->kind != NULL; d++) {
+        if (!definition_has_part(o, d))
+            return mk_fault(reterr, MK_EINVALID,
+                            "`descriptions` names the %s \"%s\", which does not exist", d->kind,
+                            d->name != NULL ? d->name : "");
+    }
+    return 0;
+}
+
 static int definition_check(const struct coa_organism *o, struct mk_fault *reterr)
 {
     const struct mk_type *content = organism_type_or_empty(o->content.type);
@@ -112,6 +140,8 @@ static int definition_check(const struct coa_organism *o, struct mk_fault *reter
         rv = definition_check_handlers(o->commands, o->n_commands, o->revision, reterr);
     if (rv == 0)
         rv = definition_check_handlers(o->queries, o->n_queries, o->revision, reterr);
+    if (rv == 0)
+        rv = definition_check_descriptions(o, reterr);
     return rv != 0 ? rv : organism_check_growth(o, reterr);
 }
 
@@ -146,6 +176,16 @@ static const struct coa_answer *definition_answers(struct mk_arena *a, const str
     return answers;
 }
 
+static const char *definition_about(struct mk_arena *a, const struct coa_organism *o)
+{
+    struct mk_buf text = {0};
+
+    mk_buf_put_str(&text, o->about != NULL ? o->about : "");
+    for (const struct coa_description *d = o->descriptions; d != NULL && d->kind != NULL; d++)
+        coa_about_put(&text, d->kind, d->name, d->text);
+    return mk_arena_keep(a, &text).p;
+}
+
 static int definition_open_machine(struct mk_machine **ret, const struct coa_start *s,
                                    struct mk_fault *reterr)
 {
@@ -177,7 +217,7 @@ int coa_organism_define(const struct coa_service **ret, const struct coa_organis
     o->ops = organism_machine_ops(author);
     o->first_tag = organism_began_composite(author) ? ORGANISM_TAG_COMPOSITE : 0;
     o->service = (struct coa_service){.type = author->type,
-                                      .about = author->about != NULL ? author->about : "",
+                                      .about = definition_about(&o->arena, author),
                                       .content = author->content,
                                       .settings = author->settings,
                                       .specs = organism_open_surfaces(author, &o->arena),

@@ -170,7 +170,9 @@ void WASM_IMPORT(set_timer)(const char *name, uint32_t n, uint64_t at_ms);
 
 /* --- at build time only; in a rule they trap. An empty text stands for NULL. ------------------ */
 
-/** Comes first, once. */
+/** Comes first, once. In `about`, descriptions may follow the organism's own: for each the byte
+ * 0x1e, "surface", "command" or "query", a tab, its name, a tab, and the text. They have no import
+ * of their own, because release 0.5.0 refuses a module with an unknown one. */
 void WASM_IMPORT(define_organism)(const char *type, uint32_t n_type, const char *about,
                                   uint32_t n_about, uint32_t revision);
 void WASM_IMPORT(define_content)(const char *layout, uint32_t n_layout, const char *defaults,

@@ -112,7 +112,12 @@ static int build_from(struct mk_buf *out, struct wasm_module *m, const struct wa
             wasm_put_image(&image, memory);
         else if (outline->exports[WASM_EXPORT_INITIALIZE])
             wasm_put_initialized(&image, outline, memory);
-        rv = wasm_seal(out, image.n > 0 ? mk_buf_bytes(&image) : m->bytes, &manifest, reterr);
+        else
+            mk_buf_put(&image, m->bytes.p, m->bytes.n);
+        if (recording.descriptions.n > 0 && outline->manifest.p == NULL) /* else it has them */
+            wasm_put_custom(&image, WASM_DESCRIPTIONS_SECTION,
+                            mk_str_bytes(recording.descriptions));
+        rv = wasm_seal(out, mk_buf_bytes(&image), &manifest, reterr);
         rv = rv == MK_EMALFORMED ? MK_EINVALID : rv;
     }
     mk_buf_done(&image);

@@ -27,7 +27,8 @@ struct wasm_recording {
     const struct wasm_build *build;
     struct wasm_definition definition; /* without its lists */
     struct mk_buf surfaces, commands, queries, sources;
-    struct mk_fault mistake; /* the first */
+    struct mk_str descriptions; /* for WASM_DESCRIPTIONS_SECTION */
+    struct mk_fault mistake;    /* the first */
     struct mk_arena arena;
 };
 

@@ -2,6 +2,9 @@
  * record; reading the sealed module checks the definition. */
 #include "wasm/host.h"
 
+#include <internal/about.h>
+#include <mosaik/text.h>
+
 #include <string.h>
 
 static uint64_t define_mistake(struct wasm_host *h, const char *why)
@@ -39,11 +42,16 @@ static uint64_t define_add(struct wasm_host *h, struct mk_buf *list, const void 
 static uint64_t define_organism(struct wasm_host *h, const struct wasm_argument *a)
 {
     struct wasm_definition *d = &h->recording->definition;
+    struct mk_str rest = wasm_text(a[1]);
+    struct wasm_argument own = a[1];
 
     if (d->type.p != NULL)
         return define_mistake(h, "a WebAssembly module defines only one organism");
     d->type = define_text(h, a[0]);
-    d->about = define_text(h, a[1]);
+    own.n = mk_str_cut(&rest, COA_ABOUT_MARK).n;
+    d->about = define_text(h, own);
+    rest.n = mk_min(rest.n, WASM_MANIFEST_MAX);
+    h->recording->descriptions = mk_arena_str(&h->recording->arena, rest);
     d->revision = define_number(h, a[2]);
     return 0;
 }

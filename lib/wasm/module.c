@@ -3,6 +3,7 @@
 #include "wasm/rollback.h"
 #include "wasm/types.h"
 
+#include <internal/about.h>
 #include <internal/assert.h>
 #include <mosaik/display.h>
 
@@ -67,10 +68,15 @@ static void module_declare(struct wasm_loaded *m)
 {
     struct wasm_definition *d = &m->shown.manifest.definition;
     struct organism_declared *o = &m->declared;
+    struct mk_bytes descriptions;
 
     d->type = mk_arena_str(&m->arena, d->type);
     d->about = mk_arena_str(&m->arena, d->about);
     organism_declared_init(o, d->type.p, d->about.p, d->revision, wasm_rule);
+    if (wasm_custom_section(&descriptions, m->outline.file, WASM_DESCRIPTIONS_SECTION) &&
+        descriptions.n <= WASM_MANIFEST_MAX)
+        o->author.about = mk_arena_printf(&m->arena, "%s%c%.*s", d->about.p, COA_ABOUT_MARK,
+                                          (int)descriptions.n, (const char *)descriptions.p);
     /* Members with a longer chain must start the same runs, so wasm_rule() looks at d->gaps. */
     o->author.gap = wasm_rule;
     (void)module_keep_name(m, &d->type);

@@ -559,21 +559,27 @@ void wasm_put_code(struct mk_buf *out, const struct wasm_outline *o)
     mk_buf_done(&memory);
 }
 
+void wasm_put_custom(struct mk_buf *out, const char *name, struct mk_bytes content)
+{
+    struct mk_buf body = {0};
+
+    sections_put_vector(&body, mk_str_bytes(mk_str_of(name)));
+    mk_buf_put(&body, content.p, content.n);
+    mk_buf_put_u8(out, SECTIONS_CUSTOM);
+    sections_put_vector(out, mk_buf_bytes(&body));
+    mk_buf_done(&body);
+}
+
 void wasm_put_sealed(struct mk_buf *out, const struct wasm_outline *o, struct mk_bytes manifest)
 {
     struct mk_reader in = sections_begin(o->file);
     struct sections_section x;
-    struct mk_buf body = {0};
 
     mk_buf_put(out, SECTIONS_MAGIC.p, SECTIONS_MAGIC.n);
     while (sections_next(&in, &x))
-        if (sections_is_kept(&x))
+        if (sections_is_kept(&x) || mk_str_is(x.name, WASM_DESCRIPTIONS_SECTION))
             mk_buf_put(out, x.whole.p, x.whole.n);
-    sections_put_vector(&body, mk_str_bytes(MK_STR(WASM_MANIFEST_SECTION)));
-    mk_buf_put(&body, manifest.p, manifest.n);
-    mk_buf_put_u8(out, SECTIONS_CUSTOM);
-    sections_put_vector(out, mk_buf_bytes(&body));
-    mk_buf_done(&body);
+    wasm_put_custom(out, WASM_MANIFEST_SECTION, manifest);
 }
 
 static void sections_put_segment(struct mk_buf *out, size_t offset, struct mk_bytes bytes)

@@ -6,6 +6,7 @@
 
 #include <mosaik/datum.h>
 
+#define WASM_DESCRIPTIONS_SECTION "coalition.descriptions"
 #define WASM_PAGE_BYTES 65536u
 #define WASM_FUNCREF 0x70u
 #define WASM_TABLES_MAX 4u
@@ -40,7 +41,9 @@ void wasm_outline_load_data(const struct wasm_outline *o, uint8_t *memory);
 void wasm_put_code(struct mk_buf *out, const struct wasm_outline *o);
 /** The name of the export of effects.globals[i]. */
 struct mk_str wasm_global_export(uint32_t i);
-/** Appends the file with this manifest, and without other custom sections except "name". */
+void wasm_put_custom(struct mk_buf *out, const char *name, struct mk_bytes content);
+/** Appends the file with this manifest. Of its custom sections, "name" and the descriptions stay.
+ */
 void wasm_put_sealed(struct mk_buf *out, const struct wasm_outline *o, struct mk_bytes manifest);
 /** Appends a module that has only this memory, a whole number of pages. */
 void wasm_put_image(struct mk_buf *out, struct mk_bytes memory);

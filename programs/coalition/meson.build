@@ -52,7 +52,7 @@ coalition_src += files('operate/backup_files.c', 'operate/backup_load.c', 'opera
   'operate/cmd_tickets.c', 'operate/issuer.c', 'operate/issuer_remote.c', 'operate/recover.c',
   'operate/restore_survey.c', 'operate/revoke.c', 'operate/status_driver.c', 'operate/status_print.c')
 coalition_src += files('node/node_keys.c')
-coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'node/present_view.c',
+coalition_src += files('cli/host_names.c', 'files/handshake_hosts.c', 'files/handshake_openapi.c', 'node/present_view.c',
   'operate/status_ordering.c', 'operate/status_proposals.c')
 coalition_src += files('node/host_code.c')
 coalition_src += files('operate/rotate_code.c', 'operate/draft_folder.c', 'operate/rotate_draft.c')

@@ -4,6 +4,7 @@
 #include "codec/scalar.h"
 
 #include <coalition/service.h>
+#include <internal/about.h>
 #include <internal/growth.h>
 #include <mosaik/text.h>
 
@@ -133,6 +134,11 @@ struct coa_calls coa_service_calls(const struct coa_service *s, struct mk_arena 
     if (s != NULL && s->query != NULL)
         calls_add_type(&list, (struct coa_call){.is_query = true, .outer_tag = -1}, s->query,
                        s->query_answers);
+    for (size_t i = 0; i < list.n / sizeof(struct coa_call); i++) {
+        struct coa_call *c = (struct coa_call *)(void *)list.p + i;
+
+        c->about = coa_about_part(s, calls_kind(c), mk_str_of(c->name), a);
+    }
     return calls_keep(&list, a);
 }
 
@@ -182,14 +188,14 @@ json_t *coa_calls_json(struct coa_calls calls)
 
         json_array_append_new(
             list,
-            json_pack("{s:s,s:s,s:s*,s:s*,s:o*,s:o*,s:o*,s:s*,s:s*}", "kind", calls_kind(c), "name",
-                      c->name, "arguments", calls_layout(c->arguments, c->name, 0, &arena),
+            json_pack("{s:s,s:s,s:s*,s:s*,s:o*,s:o*,s:o*,s:s*,s:s*,s:s*}", "kind", calls_kind(c),
+                      "name", c->name, "arguments", calls_layout(c->arguments, c->name, 0, &arena),
                       "answer", calls_layout(c->answer, "Answer", 0, &arena), "tag",
                       c->tag >= 0 ? json_integer(c->tag) : NULL, "outer_tag",
                       c->outer_tag >= 0 ? json_integer(c->outer_tag) : NULL, "evidenced",
                       c->evidenced ? json_true() : NULL, "grown_arguments",
                       calls_grown_layout(c->arguments, c->name, &arena), "grown_answer",
-                      calls_grown_layout(c->answer, "Answer", &arena)));
+                      calls_grown_layout(c->answer, "Answer", &arena), "about", c->about));
     }
     mk_arena_done(&arena);
     return list;
@@ -225,7 +231,7 @@ static bool calls_parse_one(struct coa_call *ret, const json_t *o, struct mk_are
 {
     const char *kind = json_string_value(json_object_get(o, "kind"));
     const char *name = json_string_value(json_object_get(o, "name"));
-    const json_t *arguments = json_object_get(o, "arguments");
+    const json_t *arguments = json_object_get(o, "arguments"), *about = json_object_get(o, "about");
 
     if (kind == NULL || name == NULL)
         return false;
@@ -234,6 +240,8 @@ static bool calls_parse_one(struct coa_call *ret, const json_t *o, struct mk_are
                              .evidenced = json_is_true(json_object_get(o, "evidenced")),
                              .arguments = calls_parse_type(o, "arguments", "grown_arguments", a),
                              .answer = calls_parse_type(o, "answer", "grown_answer", a)};
+    ret->about =
+        coa_about_line((struct mk_str){json_string_value(about), json_string_length(about)}, a);
     return strcmp(kind, calls_kind(ret)) == 0 && (arguments == NULL || ret->arguments != NULL) &&
            calls_parse_tag(&ret->tag, json_object_get(o, "tag")) &&
            calls_parse_tag(&ret->outer_tag, json_object_get(o, "outer_tag"));

@@ -19,6 +19,7 @@ struct handshake {
     const struct coa_service *const *services; /* set by the caller; may be NULL */
     const struct coa_present_hosts *present;   /* likewise */
     size_t n_present;
+    const struct coa_coalition_file *opened; /* the file as clients open it; may be NULL */
     struct coa_contacts contacts; /* all of the file's, for the hosts' names and addresses */
 };
 
@@ -39,6 +40,10 @@ void coa_handshake_module_service(const struct handshake *h, json_t *o,
 
 /** Appends a C header that defines an organism's config, as coa_print_header() does. */
 void coa_print_organism_header(struct mk_buf *out, const struct coa_organism_config *c);
+
+/** A list of {role, about?, rows: [{kind, signature, about?, example}]}, organisms first; given.
+ * name is the file name of the JSON. */
+json_t *coa_handshake_usage(const struct handshake *h, const char *name);
 
 /** Appends the page: self-contained, no script, nothing loaded from elsewhere. name is the file
  * name of the JSON, for a link. */

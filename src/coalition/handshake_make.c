@@ -3,6 +3,7 @@
 #include "coalition/published.h"
 
 #include <internal/pin.h>
+#include <coalition/bind.h>
 #include <coalition/service.h>
 #include <internal/contacts.h>
 #include <mosaik/text.h>
@@ -56,17 +57,12 @@ static void handshake_render(struct coa_handshake *ret, struct handshake *h)
     json_decref(h->facts);
 }
 
-static void handshake_add_pin(struct handshake *h, const char *path, struct coa_loader *loader)
+static void handshake_add_pin(struct handshake *h)
 {
-    struct coa_coalition_file f;
-    struct mk_fault ignored;
     struct mk_id pin;
 
-    if (coa_file_open(&f, path, loader, &ignored) != 0)
-        return;
-    if (coa_file_trust_fingerprint(&f, &pin))
+    if (h->opened != NULL && coa_file_trust_fingerprint(h->opened, &pin))
         json_object_set_new(h->facts, "trust_fingerprint", json_hex(pin.b, sizeof pin.b));
-    coa_coalition_file_done(&f);
 }
 
 static int handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w,
@@ -74,6 +70,8 @@ static int handshake_finish(struct coa_handshake *ret, struct handshake *h, stru
 {
     struct mk_arena arena = {0};
     struct mk_str *copies;
+    struct coa_coalition_file opened;
+    struct mk_fault ignored;
     int rv;
 
     h->files = json_array();
@@ -85,12 +83,15 @@ static int handshake_finish(struct coa_handshake *ret, struct handshake *h, stru
         json_decref(h->facts);
         return rv;
     }
-    handshake_add_pin(h, path, loader);
     copies = mk_arena_take(&arena, (w.n + 1) * sizeof *copies);
     for (size_t i = 0; i < w.n; i++)
         copies[i] = mk_arena_str(&arena, w.v[i]);
     *ret = (struct coa_handshake){.warnings = {copies, w.n}, .arena = arena};
+    h->opened = coa_file_open(&opened, path, loader, &ignored) == 0 ? &opened : NULL;
+    handshake_add_pin(h);
     handshake_render(ret, h);
+    h->opened = NULL;
+    coa_coalition_file_done(&opened);
     return 0;
 }
 

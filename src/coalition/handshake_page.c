@@ -1,9 +1,9 @@
 /* handshake_page.c - the facts of a handshake as one page for people.
  *
- * The page is drawn from the JSON alone, so both say the same. It has no script and loads
- * nothing: it can be mailed, archived, printed. Whatever comes from the file is escaped, and
- * only http and https texts become links. Ids break anywhere, so that a narrow screen never
- * scrolls sideways; in print the text is small and in two columns, for one sheet. */
+ * The page is drawn from the JSON and the files that it carries, so both say the same. It has no
+ * script and loads nothing: it can be mailed, archived, printed. Whatever comes from the file is
+ * escaped, and only http and https texts become links. Ids break anywhere, so that a narrow screen
+ * never scrolls sideways; in print the text is small and in two columns, for one sheet. */
 #include "coalition/handshake.h"
 
 #include <internal/tolerance.h>
@@ -36,6 +36,11 @@ static const char style[] =
     ".not{color:#b3261e;font-weight:600}\n"
     ".off h3{display:inline;font-weight:400}\n"
     "p{margin:.4rem 0}\n"
+    ".use{border-top:1px solid #8884;margin-top:.6rem;padding-top:.5rem}\n"
+    ".use>code{font-weight:600}\n"
+    ".use pre{background:#8882;border-radius:.3rem;padding:.4rem .5rem;word-break:normal}\n"
+    ".about{overflow:hidden}\n"
+    ".lines{display:block;white-space:pre-line}\n"
     "table{width:100%;table-layout:fixed;border-collapse:collapse}\n"
     "th,td{text-align:left;vertical-align:top;padding:.3rem;border-bottom:1px solid #8886}\n"
     "@media(prefers-color-scheme:dark){.not{color:#ff8a80}}\n"
@@ -131,6 +136,13 @@ static bool page_is_screen_only(const char *key)
     return strcmp(key, "layout") == 0 || strcmp(key, "grown") == 0 || strcmp(key, "signature") == 0;
 }
 
+static const char *page_class_of(const char *key)
+{
+    if (strcmp(key, "layouts") == 0)
+        return " class=\"layout lines\"";
+    return page_is_screen_only(key) ? " class=\"layout\"" : "";
+}
+
 /* An object within a row, on as few lines as it takes; what is null there does not apply. */
 static void page_put_inner(struct mk_buf *out, const json_t *o)
 {
@@ -141,8 +153,7 @@ static void page_put_inner(struct mk_buf *out, const json_t *o)
     {
         if (json_is_null(v))
             continue;
-        mk_buf_printf(out, "<span%s>%s<span class=\"k\">",
-                      page_is_screen_only(key) ? " class=\"layout\"" : "", separator);
+        mk_buf_printf(out, "<span%s>%s<span class=\"k\">", page_class_of(key), separator);
         page_put_label(out, key);
         mk_buf_put_str(out, "</span> ");
         page_put_value(out, v);
@@ -397,6 +408,56 @@ static void page_put_missing(struct mk_buf *out, const json_t *missing)
     mk_buf_put_str(out, "</p></section>\n");
 }
 
+/* Nothing if o lacks the key. It never becomes a link. */
+static void page_put_between(struct mk_buf *out, const char *before, const json_t *o,
+                             const char *key, const char *after)
+{
+    if (json_object_get(o, key) == NULL)
+        return;
+    mk_buf_put_str(out, before);
+    page_put_string(out, json_object_get(o, key));
+    mk_buf_put_str(out, after);
+}
+
+static void page_put_component_usage(struct mk_buf *out, const json_t *component)
+{
+    size_t i;
+    json_t *row;
+
+    page_put_between(out, "<article><h3>", component, "role", "</h3>\n");
+    page_put_between(out, "<p class=\"about\">", component, "about", "</p>\n");
+    json_array_foreach(json_object_get(component, "rows"), i, row)
+    {
+        page_put_between(out, "<div class=\"use\"><span class=\"k\">", row, "kind", "</span> ");
+        page_put_between(out, "<code>", row, "signature", "</code>\n");
+        page_put_between(out, "<p class=\"about\">", row, "about", "</p>\n");
+        page_put_between(out, "<pre class=\"example\">", row, "example", "</pre></div>\n");
+    }
+    mk_buf_put_str(out, "</article>\n");
+}
+
+/* It is left out in print, which is one sheet for comparing ids. */
+static void page_put_usage(struct mk_buf *out, const struct handshake *h, const char *json_name)
+{
+    json_t *usage = coa_handshake_usage(h, json_name);
+
+    if (json_array_size(usage) > 0) {
+        mk_buf_put_str(out, "<section id=\"usage\" class=\"layout\"><h2>Calls and "
+                            "surfaces</h2>\n<p>Save <a href=\"");
+        page_put_escaped(out, json_name, strlen(json_name));
+        mk_buf_put_str(out,
+                       "\">the handshake</a>, and run an example in its folder. Put in your own "
+                       "values, and add <code>--key FILE</code> to sign with your own key. The "
+                       "descriptions are the authors' text, which nobody has verified.</p>\n");
+        for (size_t i = 0; i < json_array_size(usage); i++)
+            page_put_component_usage(out, json_array_get(usage, i));
+        mk_buf_put_str(
+            out, "<p>For other languages, <code>coalition gateway</code> offers these over HTTP, "
+                 "with an OpenAPI document.</p>\n</section>\n<h2 class=\"layout\">Identity</h2>\n");
+    }
+    json_decref(usage);
+}
+
 static void page_put_head(struct mk_buf *out, const struct handshake *h, const char *json_name)
 {
     const json_t *name = json_object_get(h->facts, "name");
@@ -412,7 +473,9 @@ static void page_put_head(struct mk_buf *out, const struct handshake *h, const c
     mk_buf_put_str(out, style);
     mk_buf_put_str(out, "</head>\n<body>\n<main>\n<h1>");
     page_put_string(out, name);
-    mk_buf_put_str(out, "</h1>\n<p>A fingerprint names what is written here; it does not sign it. "
+    mk_buf_put_str(out, "</h1>\n");
+    page_put_usage(out, h, json_name);
+    mk_buf_put_str(out, "<p>A fingerprint names what is written here; it does not sign it. "
                         "Compare every id with what its own operator publishes. The same facts "
                         "for programs: <a href=\"");
     page_put_escaped(out, json_name, strlen(json_name));

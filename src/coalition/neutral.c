@@ -9,6 +9,7 @@
 #include "codec/rules.h"
 #include "coalition/toml.h"
 
+#include <internal/about.h>
 #include <internal/calls.h>
 #include <internal/code_key.h>
 #include <mosaik/text.h>
@@ -35,8 +36,9 @@ struct coa_calls coa_organism_calls(const struct coa_organism_file *f, struct mk
 
 void coa_neutral_lend(struct coa_organism_file *f, const struct coa_service *s)
 {
-    const struct neutral n = {{.type = s->type, .specs = s->specs, .n_specs = s->n_specs},
-                              coa_service_calls(s, &f->arena)};
+    const struct neutral n = {
+        {.type = s->type, .specs = s->specs, .n_specs = s->n_specs, .about = s->about},
+        coa_service_calls(s, &f->arena)};
 
     f->published = mk_arena_copy(&f->arena, &n, sizeof n);
     f->content_type = (struct mk_str){0};
@@ -112,9 +114,9 @@ json_t *coa_neutral_grown(const struct coa_surface *s)
     return s->grown.n > 0 && !mk_str_eq(s->grown, s->layout) ? json_text(s->grown) : NULL;
 }
 
-static void neutral_put_line(struct mk_buf *out, const struct coa_organism_file *f,
-                             struct mk_bytes text)
+static json_t *neutral_form(const struct coa_organism_file *f, struct mk_bytes text)
 {
+    const struct coa_service *service = coa_organism_interface(f);
     const struct mk_id check = neutral_check(text, f->config.content);
     json_t *surfaces = json_array(), *form;
     struct mk_arena arena = {0};
@@ -123,18 +125,35 @@ static void neutral_put_line(struct mk_buf *out, const struct coa_organism_file 
         const struct coa_surface *s = &f->surfaces.v[i];
 
         json_array_append_new(surfaces,
-                              json_pack("{s:o,s:o,s:o,s:o*}", "kind", json_text(s->kind), "name",
-                                        json_text(s->name), "layout", json_text(s->layout), "grown",
-                                        coa_neutral_grown(s)));
+                              json_pack("{s:o,s:o,s:o,s:o*,s:s*}", "kind", json_text(s->kind),
+                                        "name", json_text(s->name), "layout", json_text(s->layout),
+                                        "grown", coa_neutral_grown(s), "about",
+                                        coa_about_part(service, "surface", s->name, &arena)));
     }
-    form = json_pack("{s:o,s:o,s:o,s:o}", "content",
+    form = json_pack("{s:o,s:o,s:o,s:o,s:s*}", "content",
                      json_hex(f->config.content.p, f->config.content.n), "check", json_id(&check),
-                     "surfaces", surfaces, "calls", coa_calls_json(coa_organism_calls(f, &arena)));
+                     "surfaces", surfaces, "calls", coa_calls_json(coa_organism_calls(f, &arena)),
+                     "about", coa_about_line(coa_about_own(service), &arena));
+    mk_arena_done(&arena);
+    return form;
+}
+
+static void neutral_drop_descriptions(json_t *form)
+{
+    const json_t *lists[] = {json_object_get(form, "surfaces"), json_object_get(form, "calls")};
+
+    json_object_del(form, "about");
+    for (size_t k = 0; k < MK_COUNT(lists); k++) {
+        for (size_t i = 0; i < json_array_size(lists[k]); i++)
+            json_object_del(json_array_get(lists[k], i), "about");
+    }
+}
+
+static void neutral_put_line(struct mk_buf *out, const json_t *form)
+{
     mk_buf_put_str(out, MARK);
     mk_json_dump(out, form, JSON_COMPACT | JSON_ENSURE_ASCII);
     mk_buf_put_u8(out, '\n');
-    json_decref(form);
-    mk_arena_done(&arena);
 }
 
 /* The length without a neutral form at the end. An earlier one might be inside a string, so it
@@ -151,19 +170,44 @@ static size_t neutral_kept_length(struct mk_str text)
 void coa_neutral_put(struct mk_buf *io_text, const struct coa_organism_file *f, size_t most)
 {
     const size_t kept = neutral_kept_length(mk_buf_str(io_text));
+    const size_t room = kept < most ? mk_min(most - kept, NEUTRAL_MAX) : 0;
     struct mk_buf line = {0};
+    size_t start;
+    json_t *form;
 
     if (f->content != NULL ? f->service->derive != NULL
                            : f->published == NULL || !coa_code_of(NULL, f->config.content))
         return;
     if (kept > 0 && io_text->p[kept - 1] != '\n')
         mk_buf_put_u8(&line, '\n');
-    neutral_put_line(&line, f, mk_buf_bytes(io_text));
-    if (line.n <= NEUTRAL_MAX && kept + line.n <= most) {
+    start = line.n;
+    form = neutral_form(f, mk_buf_bytes(io_text));
+    neutral_put_line(&line, form);
+    if (line.n > room) { /* clients can do without descriptions, but not without layouts */
+        line.n = start;
+        neutral_drop_descriptions(form);
+        neutral_put_line(&line, form);
+    }
+    json_decref(form);
+    if (line.n <= room) {
         io_text->n = kept;
         mk_buf_put(io_text, line.p, line.n);
     }
     mk_buf_done(&line);
+}
+
+void coa_neutral_drop_descriptions(struct mk_buf *io_text)
+{
+    const size_t kept = neutral_kept_length(mk_buf_str(io_text));
+    const struct mk_str line = neutral_find(mk_buf_str(io_text));
+    json_t *form = kept < io_text->n ? json_loadb(line.p, line.n, 0, NULL) : NULL;
+
+    if (form != NULL && strstr(mk_buf_text(io_text) + kept, "\"about\":") != NULL) {
+        io_text->n = kept;
+        neutral_drop_descriptions(form);
+        neutral_put_line(io_text, form);
+    }
+    json_decref(form);
 }
 
 /* --- reading; unknown keys are ignored, so that later releases can add some ------------------- */
@@ -194,16 +238,22 @@ static void neutral_read_surfaces(struct coa_service *io, const json_t *list, bo
 {
     const size_t n = mk_min(json_array_size(list), MK_SURFACES_MAX);
     struct mk_surface_spec *specs = mk_arena_take(a, (n + 1) * sizeof *specs);
+    struct mk_buf about = {0};
 
+    mk_buf_put_str(&about, io->about != NULL ? io->about : "");
     for (size_t i = 0; i < n; i++) {
         bool usable =
             neutral_read_surface(&specs[io->n_specs], json_array_get(list, i), foreign, a);
 
         for (unsigned k = 0; usable && k < io->n_specs; k++)
             usable = strcmp(specs[k].name, specs[io->n_specs].name) != 0;
+        if (usable)
+            coa_about_put(&about, "surface", specs[io->n_specs].name,
+                          coa_about_line(neutral_text(json_array_get(list, i), "about"), a));
         io->n_specs += usable;
     }
     io->specs = specs;
+    io->about = mk_arena_keep(a, &about).p;
 }
 
 static int neutral_read(struct coa_organism_file *f, const json_t *form, struct mk_bytes text,
@@ -220,6 +270,7 @@ static int neutral_read(struct coa_organism_file *f, const json_t *form, struct 
     if (!mk_str_is(neutral_text(form, "check"), MK_HEX(&check)))
         return mk_fault(reterr, MK_EMALFORMED, "does not match [content]");
     n->service.type = f->content_type.p;
+    n->service.about = coa_about_line(neutral_text(form, "about"), &f->arena);
     neutral_read_surfaces(&n->service, json_object_get(form, "surfaces"), foreign, &f->arena);
     n->calls = coa_calls_parse(json_object_get(form, "calls"), &f->arena);
     f->config.content = MK_BYTES(content, hex.n / 2);

@@ -123,6 +123,31 @@ static json_t *call_describe(struct door_call *c, json_t *entry, bool with_layou
     return item;
 }
 
+/* They get the room that the layouts have left. An item's `untrusted` stays its layout alone. */
+static void call_add_descriptions(struct door_call *c, json_t *entries)
+{
+    const char *role = web_get_text(c->arguments, "role");
+    json_t *list = json_array(), *entry;
+    size_t i, size = door_size(c->result);
+
+    json_array_foreach(entries, i, entry)
+    {
+        const struct coa_call *call = call_resolve(c, entry).call;
+        json_t *item;
+
+        if (call == NULL || call->about == NULL || size >= DOOR_PAGE_BYTES ||
+            (role[0] != '\0' && !web_is(entry, "role", role)))
+            continue;
+        item = json_pack("{s:s,s:s,s:o}", "role", web_get_text(entry, "role"), "name",
+                         web_get_text(entry, "name"), "about", call_shown_text(call->about));
+        size += door_size(item);
+        json_array_append_new(list, item);
+    }
+    if (json_array_size(list) > 0)
+        json_object_set(c->result, "untrusted", list);
+    json_decref(list);
+}
+
 static void call_list(struct door_call *c)
 {
     json_t *mandate = door_mandate(c->door, NULL), *items = json_array(), *entry;
@@ -138,6 +163,7 @@ static void call_list(struct door_call *c)
     c->result = json_pack("{s:o,s:s}", "items", items, "note",
                           "?T is optional, *T a list, and (A=0,B=1{x:T}) either \"A\" or "
                           "{\"B\":{\"x\":...}}. Give bytes, id and peer in hex.");
+    call_add_descriptions(c, json_object_get(mandate, "calls"));
     json_decref(mandate);
 }
 

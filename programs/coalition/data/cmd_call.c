@@ -12,6 +12,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define USAGE "FILE [ROLE] [NAME [JSON]]"
 
@@ -139,15 +140,29 @@ static int call_select(struct calling *c)
                     names.n > 0 ? mk_arena_keep(arena, &names).p : "none", call_advice_if_stale(c));
 }
 
+/* Scripts expect one line for each call, so only a terminal gets this on standard output. */
+static void call_print_about(const struct coa_call *k)
+{
+    if (isatty(STDOUT_FILENO)) {
+        printf("           %s\n", k->about);
+        return;
+    }
+    fflush(stdout);
+    fprintf(stderr, "           %s: %s\n", k->name, k->about);
+}
+
 static void call_list(struct calling *c)
 {
     if (c->words.json) {
         print_json(json_pack("{s:o}", "calls", coa_calls_json(c->calls)));
         return;
     }
-    for (const struct coa_call *k = c->calls.v; k < c->calls.v + c->calls.n; k++)
+    for (const struct coa_call *k = c->calls.v; k < c->calls.v + c->calls.n; k++) {
         printf("%-8s %s\n", k->is_query ? "query" : "command",
                coa_call_signature(k, &c->agent.arena));
+        if (k->about != NULL)
+            call_print_about(k);
+    }
 }
 
 static void call_print_mandate(struct calling *c)

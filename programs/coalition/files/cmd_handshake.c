@@ -1,6 +1,7 @@
 /* cmd_handshake.c - `coalition handshake`: what an operator publishes, as a page and as JSON. */
 #include "handshake_folder.h"
 #include "handshake_hosts.h"
+#include "handshake_openapi.h"
 #include "target.h"
 
 #include <mosaik/loop.h>
@@ -21,7 +22,7 @@ struct handshake_input {
 static void handshake_parse(struct handshake_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
-        {"output", 'o', "DIR", "Where to write both files (default: the current directory)",
+        {"output", 'o', "DIR", "Where to write the files (default: the current directory)",
          .text = &in->dir},
         {"strict", 's', NULL, "Exit with status 1 if any fact is not stated", .given = &in->strict},
         {"follow", 0, NULL, "FILE is an old handshake; get the present one from its hosts",
@@ -57,6 +58,8 @@ static int handshake_write(const struct handshake_input *in, const struct coa_ha
     rv = mk_loop_open(&loop, NULL, &fault);
     if (rv == 0)
         rv = coa_handshake_save(loop, dir, h, /* as_entry= */ in->dir != NULL, &fault);
+    if (rv == 0)
+        rv = handshake_write_openapi(loop, dir, h, &fault);
     mk_loop_free(loop);
     json_array_append_new(files, json_sprintf("%s/%s.html", dir, h->name.p));
     json_array_append_new(files, json_sprintf("%s/%s.json", dir, h->name.p));

@@ -7,6 +7,7 @@
 
 #include "example.h"
 
+#include <internal/about.h>
 #include <mosaik/driver.h>
 
 #include <stdio.h>
@@ -91,8 +92,9 @@ static json_t *services_describe_service(const struct coa_service *s)
         json_array_append_new(metrics,
                               json_pack("{s:s, s:s?, s:s?, s:b}", "name", m->name, "labels",
                                         m->labels, "help", m->help, "counter", m->counter));
-    return json_pack("{s:s?, s:s?, s:o, s:o, s:o, s:o, s:o}", "type", s->type, "about", s->about,
-                     "content", services_describe_keys(&s->content), "settings",
+    return json_pack("{s:s?, s:o?, s:o, s:o, s:o, s:o, s:o}", "type", s->type, "about",
+                     s->about != NULL ? json_text(coa_about_own(s)) : NULL, "content",
+                     services_describe_keys(&s->content), "settings",
                      services_describe_keys(&s->settings), "surfaces",
                      services_describe_surfaces(s), "commands", commands, "metrics", metrics);
 }
@@ -150,7 +152,7 @@ static int services_show(const struct coa_service *s, bool json)
         print_json(o);
         return STATUS_DONE;
     }
-    printf("%s: %s\n", s->type, s->about);
+    printf("%s: %.*s\n", s->type, (int)coa_about_own(s).n, coa_about_own(s).p);
     if (is_module)
         services_print_module(chain[0]);
     for (size_t i = 0; i < MK_COUNT(sections); i++)
@@ -201,7 +203,7 @@ static int services_list(bool json)
         if (json)
             json_array_append_new(all, services_describe_service(*s));
         else if ((*s)->type != NULL)
-            printf("%-14s %s\n", (*s)->type, (*s)->about);
+            printf("%-14s %.*s\n", (*s)->type, (int)coa_about_own(*s).n, coa_about_own(*s).p);
     }
     if (json)
         print_json(json_pack("{s:o}", "services", all));

@@ -8,17 +8,39 @@
 #include "target.h"
 
 #include <coalition/report.h>
+#include <internal/calls.h>
 #include <mosaik/text.h>
 
 #include <dirent.h>
 #include <stdlib.h>
 #include <string.h>
 
+/* Descriptions come from the program, and a newer one must find the same folder. */
+static struct mk_id public_hash(const json_t *files)
+{
+    json_t *bare = json_deep_copy(files);
+    struct mk_buf text = {0};
+    struct mk_id hash;
+
+    for (size_t i = 0; i < json_array_size(bare); i++) {
+        json_t *file = json_array_get(bare, i);
+
+        mk_buf_put_str(&text, text_at(file, "text"));
+        coa_neutral_drop_descriptions(&text);
+        json_object_set_new(file, "text", json_text(mk_buf_str(&text)));
+        mk_buf_clear(&text);
+    }
+    mk_json_dump(&text, bare, JSON_COMPACT);
+    hash = mk_hash(mk_buf_bytes(&text));
+    mk_buf_done(&text);
+    json_decref(bare);
+    return hash;
+}
+
 int host_public_read(struct host_public *ret, const char *source, const char *dir,
                      struct mk_arena *arena)
 {
     struct coa_handshake handshake;
-    struct mk_buf text = {0};
     struct mk_fault fault;
     struct mk_id hash;
     json_t *facts, *files;
@@ -31,9 +53,7 @@ int host_public_read(struct host_public *ret, const char *source, const char *di
     coa_handshake_done(&handshake);
     if (files == NULL)
         return complain(STATUS_USAGE, "%s: its files cannot be copied", source);
-    mk_json_dump(&text, files, JSON_COMPACT);
-    hash = mk_hash(mk_buf_bytes(&text));
-    mk_buf_done(&text);
+    hash = public_hash(files);
     *ret = (struct host_public){.source = source, .dir = dir, .files = files};
     ret->folder = mk_arena_printf(arena, HOST_PUBLIC_FOLDER "/%.16s", MK_HEX(&hash));
     ret->first = mk_arena_printf(arena, "%s/%s/%s", dir, ret->folder,

@@ -7,6 +7,7 @@ import dis
 import enum
 import functools
 import inspect
+import itertools
 import json
 import re
 from typing import (Annotated, Any, Callable, ClassVar, Final, NamedTuple, Optional, TypeVar, get_args, get_origin,
@@ -206,6 +207,13 @@ class Surface(NamedTuple):
     view: Any  # Map, OrderedMap or Stream
     shapes: list[Shape]
     since: int
+    about: str = ''
+
+
+def _summary(doc: object) -> str:
+    """A docstring's first paragraph, as one line that C can take."""
+    lines = itertools.takewhile(str.strip, str(doc or '').strip().split('\n'))
+    return ' '.join(' '.join(lines).replace('\0', ' ').split()).encode(errors='replace').decode()
 
 
 class Definition:
@@ -235,6 +243,13 @@ class Definition:
             rules.sort(key=lambda rule: rule.mark.since)
         self.gaps = self._match_gaps(self.rules.pop(GAP))
 
+    def descriptions(self) -> str:
+        """`about` with the descriptions of the parts, as mkf_organism_new() takes them."""
+        parts = [('surface', surface.name, surface.about) for surface in self.surfaces]
+        for kind, word in (COMMAND, 'command'), (QUERY, 'query'):
+            parts += [(word, rule.variant, rule.method.__doc__) for rule in self.rules[kind]]
+        return self.about + ''.join(f'\x1e{word}\t{name}\t{_summary(doc)}' for word, name, doc in parts if doc)
+
     def _match_gaps(self, rules: list[Rule]) -> dict[int, Rule]:
         """The @observe_gap methods by the number of their source."""
         sources = {(rule.mark.role, rule.mark.surface): index for index, rule in enumerate(self.rules[SOURCE])}
@@ -263,6 +278,7 @@ class Definition:
 
     def _read_annotation(self, name: str, hint: Any, has_value: bool) -> None:
         path, since = f'{self.cls.__name__}.{name}', since_of(hint)
+        about = next((note for note in getattr(hint, '__metadata__', ()) if isinstance(note, str)), '')
         hint = get_args(hint)[0] if get_origin(hint) is Annotated else hint
         origin = get_origin(hint) or hint
         if origin in (ClassVar, Final):
@@ -272,7 +288,7 @@ class Definition:
         elif origin in (Map, OrderedMap, Stream) and get_args(hint) and not has_value:
             self._check_since(since, path)
             shapes = [outermost(shape_of(arg, path, stored=True)) for arg in get_args(hint)]
-            self.surfaces.append(Surface(name, origin, shapes, since))
+            self.surfaces.append(Surface(name, origin, shapes, since, about))
         else:
             raise TypeError(f'{path}: state is a Map[K, V] or Stream[T] of coalition.organism, declared without a '
                             'value; mark a constant as ClassVar')

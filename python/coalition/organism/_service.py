@@ -25,7 +25,7 @@ class Service(Rules):
         self._in_node = in_node
         self.error: Optional[BaseException] = None
         self._callbacks = RULE_CALLBACK(self._run), DRIVER_CALLBACK(self._drive) if 'drive' in definition.hooks else None
-        self.organism = native.organism_new(text(definition.type), text(definition.about), definition.revision,
+        self.organism = native.organism_new(text(definition.type), text(definition.descriptions()), definition.revision,
                                             *self._callbacks, None)
         self._declare(definition)
         if in_node:

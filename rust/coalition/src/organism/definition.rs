@@ -43,7 +43,10 @@ pub struct Call {
 #[derive(Default)]
 pub struct Declarations {
     pub name: &'static str,
-    pub about: &'static str,
+    /// The organism's description and then those of its parts, as `mkf_organism_new` takes them.
+    pub about: String,
+    /// The kind and the name of the part that can be described next.
+    last: Option<(&'static str, &'static str)>,
     pub revision: u16,
     pub content: Option<String>,
     pub defaults: Option<String>,
@@ -144,6 +147,7 @@ impl Declarations {
             return self.mistakes.push(format!("{text}, not {}", type_name::<I>()));
         };
         let (id, input, answer) = (TypeId::of::<(I, A)>(), schema.layout(), self.layout::<A>());
+        self.last = Some((if kind == sys::COMMAND { "command" } else { "query" }, name));
         self.calls[kind as usize].push(Call { id, name, input, answer, since: self.revision });
     }
 }
@@ -192,7 +196,7 @@ pub struct Organism<C = ()> {
 impl<C: Value> Organism<C> {
     /// `name` is the `type` under `[content]`; `about` is one sentence.
     pub fn new(name: &'static str, about: &'static str) -> Self {
-        let mut declared = Declarations { name, about, ..Declarations::default() };
+        let mut declared = Declarations { name, about: about.into(), ..Declarations::default() };
         declared.content = declared.layout::<C>();
         Self { declared, code: Code { rules: Default::default(), driver: None } }
     }
@@ -213,6 +217,7 @@ impl<C: Value> Organism<C> {
     /// Declares a map, ordered or not.
     pub fn map<K: Value, V: Value>(mut self, map: impl AnyMap<K, V>) -> Self {
         let surface = self.declared.map("", map);
+        self.declared.last = Some(("surface", surface.name));
         self.declared.surfaces.push(surface);
         self
     }
@@ -220,6 +225,7 @@ impl<C: Value> Organism<C> {
     /// Declares a stream.
     pub fn stream<T: Value>(mut self, stream: Stream<T>) -> Self {
         let surface = self.declared.stream::<T>("", stream.0);
+        self.declared.last = Some(("surface", surface.name));
         self.declared.surfaces.push(surface);
         self
     }
@@ -234,6 +240,16 @@ impl<C: Value> Organism<C> {
     pub fn query<I: Value, A: Value>(mut self, rule: Query<C, I, A>) -> Self {
         self.declared.add_call::<I, A>(sys::QUERY);
         self.rule(sys::QUERY, move |cx, bytes| rule(cx, input(bytes)?))
+    }
+
+    /// Tells clients what the map, stream, command or query that was declared last is for.
+    pub fn about(mut self, text: &str) -> Self {
+        let declared = &mut self.declared;
+        match declared.last.take() {
+            Some((kind, name)) => declared.about += &format!("\x1e{kind}\t{name}\t{text}"),
+            None => declared.mistakes.push("about must follow a map, stream or call".into()),
+        }
+        self
     }
 
     /// Observes a stream of the members that the file lists in `role`. The rule gets each certified

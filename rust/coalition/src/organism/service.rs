@@ -123,7 +123,7 @@ impl<C: Value> Service<C> {
         }
         let shared = Arc::new(Shared { declared: declared.into(), code });
         let (d, arg) = (&shared.declared, Arc::as_ptr(&shared).cast_mut().cast());
-        let [name, about] = [d.name, d.about].map(lossy);
+        let [name, about] = [d.name, &d.about].map(lossy);
         let driver: sys::OnDriver = shared.code.driver.is_some().then_some(on_driver::<C>);
         // SAFETY: the texts are copied, and `shared` outlives the organism.
         unsafe {

@@ -53,7 +53,7 @@ class Module(Rules):
 
     def describe(self) -> None:
         definition = self._definition
-        native.organism_new(text(definition.type), text(definition.about), definition.revision)
+        native.organism_new(text(definition.type), text(definition.descriptions()), definition.revision)
         self._declare(definition)
         for function, words in declarations:
             function(*words)

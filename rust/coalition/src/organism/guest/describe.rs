@@ -13,7 +13,7 @@ fn optional(given: &Option<String>) -> Bytes {
 }
 
 pub fn declare(d: &Declarations) {
-    let [name, about] = [d.name, d.about].map(text);
+    let [name, about] = [d.name, &d.about].map(text);
     define_organism(name.p, name.n, about.p, about.n, d.revision.into());
     if d.has_driver {
         return define_driver();

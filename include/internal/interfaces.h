@@ -1,0 +1,41 @@
+/* interfaces.h - what clients can call and read in a coalition, and the OpenAPI document of the
+ * gateway's routes for that (docs/reference/openapi.md). It is not installed. */
+#ifndef INTERNAL_INTERFACES_H
+#define INTERNAL_INTERFACES_H
+
+#include <coalition/bind.h>
+#include <coalition/service.h>
+#include <internal/about.h>
+#include <internal/calls.h>
+
+#define COA_OPENAPI_FILE "openapi.json"
+#define COA_OPENAPI_MARK "x-coalition-routes" /* a key of our documents */
+
+struct coa_interface_surface {
+    struct mk_surface_spec spec;
+    struct mk_str layout;
+    const char *about;
+};
+
+/** One component. Each `about` comes from coa_about_line(), and may be NULL. */
+struct coa_interface {
+    const char *role; /* as the gateway names it: ROLE/2 is the second with that role */
+    bool shares_role;
+    struct mk_id stable_id;
+    bool is_module;
+    const char *about;
+    struct coa_calls calls;
+    const struct coa_interface_surface *surfaces;
+    size_t n_surfaces;
+};
+
+/** Lists the components whose layouts are known, and returns their number. `services` gives the
+ * calls of modules. Lent from f and a. */
+size_t coa_file_interfaces(const struct coa_coalition_file *f, const struct coa_interface **ret,
+                           const struct coa_service *const *services, struct mk_arena *a);
+
+/** Appends the OpenAPI 3.0 document for them, as JSON. */
+void coa_openapi_put(struct mk_buf *out, const struct coa_coalition_file *f,
+                     const struct coa_service *const *services);
+
+#endif

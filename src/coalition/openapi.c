@@ -1,0 +1,324 @@
+/* openapi.c - the gateway's routes for one coalition, as an OpenAPI document
+ * (internal/interfaces.h).
+ *
+ * Generators paste a document's texts into source code. So a stranger's text appears only as an
+ * identifier that was made here, in a percent-encoded path, or through openapi_text(). */
+#include <internal/interfaces.h>
+
+#include "coalition/openapi_schema.h"
+
+#include <mosaik/text.h>
+
+#include <ctype.h>
+#include <string.h>
+
+struct openapi {
+    struct openapi_schemas schemas;
+    json_t *paths;
+    json_t *failure;        /* the schema of any error */
+    const char *role, *tag; /* of the present component */
+};
+
+/* One call or surface. */
+struct openapi_subject {
+    const char *path, *stem, *about;
+};
+
+/* --- texts ------------------------------------------------------------------------------------ */
+
+static bool openapi_is_word(char c)
+{
+    return (unsigned char)c >= 0x80 || isalnum((unsigned char)c);
+}
+
+/* Ordinary punctuation stays readable where it can begin no list, link, emphasis or comment. */
+static bool openapi_is_inert(const char *text, size_t i)
+{
+    const char c = text[i];
+
+    if (openapi_is_word(c) || strchr(" ,;?(", c) != NULL)
+        return true;
+    if (i == strspn(text, "0123456789"))
+        return false;
+    if (strchr(".:!", c) != NULL)
+        return text[i + 1] == ' ' || text[i + 1] == '\0';
+    return c == ')' || (strchr("'-_/", c) != NULL && openapi_is_word(text[i - 1]) &&
+                        openapi_is_word(text[i + 1]));
+}
+
+/* CommonMark that renders as this text. It uses character references, since a backslash would
+ * leave the character itself in a generated comment or string. NULL for none. */
+static const char *openapi_text(struct openapi *o, const char *text)
+{
+    struct mk_buf out = {0};
+
+    text = coa_about_line(mk_str_of(text != NULL ? text : ""), &o->schemas.arena);
+    if (text == NULL)
+        return NULL;
+    for (size_t i = 0; text[i] != '\0'; i++) {
+        if (openapi_is_inert(text, i))
+            mk_buf_put_u8(&out, (uint8_t)text[i]);
+        else
+            mk_buf_printf(&out, "&#%d;", text[i]);
+    }
+    return mk_arena_keep(&o->schemas.arena, &out).p;
+}
+
+static struct openapi_subject openapi_subject_of(struct openapi *o, const char *group,
+                                                 const char *name, const char *about)
+{
+    const char *const segments[] = {"v1", o->role, group, name};
+    struct mk_buf path = {0};
+
+    for (size_t i = 0; i < MK_COUNT(segments); i++) {
+        mk_buf_put_u8(&path, '/');
+        for (const unsigned char *c = (const void *)segments[i]; *c != '\0'; c++) {
+            if (*c < 0x80 && (isalnum(*c) || strchr("-_.", *c) != NULL))
+                mk_buf_put_u8(&path, *c);
+            else
+                mk_buf_printf(&path, "%%%02X", *c);
+        }
+    }
+    return (struct openapi_subject){mk_arena_keep(&o->schemas.arena, &path).p,
+                                    coa_openapi_join(&o->schemas, o->tag, name),
+                                    openapi_text(o, about)};
+}
+
+/* --- operations ------------------------------------------------------------------------------- */
+
+static const struct openapi_parameter {
+    const char *name, *in, *type, *description;
+} openapi_parameters[] = {
+    {"key", "query", "string", "A text key as it is, and any other as JSON."},
+    {"prefix", "query", "string", "Only keys that begin with this."},
+    {"from", "query", "string", "Only this key and higher ones."},
+    {"to", "query", "string", "Only lower keys."},
+    {"reverse", "query", "boolean", "The highest key first."},
+    {"limit", "query", "integer", "The size of a page, from 1 to 1000. The default is 100."},
+    {"after", "query", "string", "The value of next in the previous page."},
+    {"proof", "query", "boolean", "Also return the proof."},
+    {"Last-Event-ID", "header", "string", "Resume after the event with this id."},
+    {"Idempotency-Key", "header", "string",
+     "A command that repeats this key is not applied again."},
+};
+
+struct openapi_route {
+    const char *method, *suffix, *verb, *summary;
+    const char *parameters; /* their names, with spaces between them */
+    const char *events;     /* NULL: it answers with JSON */
+};
+
+#define OPENAPI_STATUS_EVENTS "synced (SyncedEvent), reset (ResetEvent) and unavailable (Failure)."
+
+static const struct openapi_route
+    openapi_command = {"post", "", "Call", "Send a command", "Idempotency-Key"},
+    openapi_query = {"post", "", "Call", "Send a query", ""},
+    openapi_get = {"get", "/entry", "Get", "Read one entry", "key proof"},
+    openapi_list = {"get", "", "List", "Read a page of entries", "prefix limit after proof"},
+    openapi_range = {"get", "", "List", "Read a range of entries",
+                     "prefix from to reverse limit after proof"},
+    openapi_items = {"get", "", "List", "Read a page of items", "limit after proof"},
+    openapi_changes = {"get",
+                       "/watch",
+                       "Watch",
+                       "Follow the entries",
+                       "prefix Last-Event-ID",
+                       "Server-sent events: put (this map's Entry), remove (its "
+                       "Removal), " OPENAPI_STATUS_EVENTS},
+    openapi_tail = {
+        "get",           "/watch",
+        "Watch",         "Follow the items",
+        "Last-Event-ID", "Server-sent events: item (this stream's Item), " OPENAPI_STATUS_EVENTS};
+
+static json_t *openapi_plain(const char *type)
+{
+    return json_pack("{s:s}", "type", type);
+}
+
+static json_t *openapi_array(json_t *item)
+{
+    return json_pack("{s:s,s:o}", "type", "array", "items", item);
+}
+
+static json_t *openapi_parameter_list(struct mk_str names)
+{
+    json_t *list = json_array();
+
+    while (names.n > 0) {
+        const struct mk_str name = mk_str_cut(&names, ' ');
+        const struct openapi_parameter *p = openapi_parameters;
+
+        while (!mk_str_is(name, p->name))
+            p++;
+        json_array_append_new(list,
+                              json_pack("{s:s,s:s,s:s,s:b,s:o}", "name", p->name, "in", p->in,
+                                        "description", p->description, "required",
+                                        mk_str_is(name, "key"), "schema", openapi_plain(p->type)));
+    }
+    return list;
+}
+
+static json_t *openapi_response(const char *description, const char *media_type, json_t *schema)
+{
+    return json_pack("{s:s,s:{s:{s:o}}}", "description", description, "content", media_type,
+                     "schema", schema);
+}
+
+/* The schema of the result is taken, and the operation is lent. */
+static json_t *openapi_add(struct openapi *o, struct openapi_subject s,
+                           const struct openapi_route *r, json_t *result)
+{
+    json_t *success = r->events != NULL ? openapi_response(r->events, "text/event-stream", result)
+                                        : openapi_response("Success.", "application/json", result);
+    json_t *failure = openapi_response(
+        "An error. The status is 404 for an absent key, and 422 if the organism refuses.",
+        "application/json", json_incref(o->failure));
+    json_t *operation = json_pack("{s:s,s:[s],s:s,s:s*,s:o,s:{s:o,s:o}}", "operationId",
+                                  coa_openapi_unique(&o->schemas, r->verb, s.stem), "tags", o->tag,
+                                  "summary", r->summary, "description", s.about, "parameters",
+                                  openapi_parameter_list(mk_str_of(r->parameters)), "responses",
+                                  "200", success, "default", failure);
+
+    json_object_set_new(o->paths, mk_arena_printf(&o->schemas.arena, "%s%s", s.path, r->suffix),
+                        json_pack("{s:o}", r->method, operation));
+    return operation;
+}
+
+static json_t *openapi_record(struct openapi *o, const char *stem, const char *part,
+                              size_t n_required, json_t *properties)
+{
+    return coa_openapi_define(&o->schemas, stem, part, coa_openapi_object(properties, n_required));
+}
+
+static json_t *openapi_answer(struct openapi *o, const char *stem, const struct mk_type *t)
+{
+    if (t != NULL)
+        return coa_openapi_type(&o->schemas, stem, "Answer", t, OPENAPI_OUTPUT);
+    return json_pack("{s:s,s:b,s:s,s:{s:o}}", "type", "object", "nullable", true, "description",
+                     "null, or the bytes of an answer that has no published type", "properties",
+                     "hex", openapi_plain("string"));
+}
+
+static void openapi_add_call(struct openapi *o, const struct coa_call *c)
+{
+    const struct openapi_subject s = openapi_subject_of(o, "calls", c->name, c->about);
+    json_t *result, *operation;
+
+    if (json_object_get(o->paths, s.path) != NULL) /* the route takes the first of that name */
+        return;
+    result = openapi_record(o, s.stem, "Result", 2,
+                            json_pack("{s:o,s:o}", "answer", openapi_answer(o, s.stem, c->answer),
+                                      "certified", openapi_plain("boolean")));
+    operation = openapi_add(o, s, c->is_query ? &openapi_query : &openapi_command, result);
+    if (c->arguments != NULL)
+        json_object_set_new(operation, "requestBody",
+                            json_pack("{s:b,s:{s:{s:o}}}", "required", true, "content",
+                                      "application/json", "schema",
+                                      coa_openapi_type(&o->schemas, s.stem, "Arguments",
+                                                       c->arguments, OPENAPI_INPUT)));
+}
+
+static void openapi_add_map(struct openapi *o, const struct coa_interface_surface *map)
+{
+    const struct mk_surface_spec *spec = &map->spec;
+    const struct openapi_subject s = openapi_subject_of(o, "maps", spec->name, map->about);
+    json_t *key = coa_openapi_type(&o->schemas, s.stem, "Key",
+                                   spec->key != NULL ? spec->key : &mk_blob_type, OPENAPI_OUTPUT);
+    json_t *value = coa_openapi_type(&o->schemas, s.stem, "Value", spec->value, OPENAPI_OUTPUT);
+    json_t *text = openapi_plain("string");
+    json_t *priority = spec->kind == MK_SURFACE_QUEUE ? text : NULL;
+    json_t *entry = openapi_record(
+        o, s.stem, "Entry", 2,
+        json_pack("{s:o,s:o,s:O*}", "key", key, "value", value, "priority", priority));
+    json_t *page = json_pack("{s:o,s:O,s:O,s:O}", "entries", openapi_array(entry), "index", text,
+                             "next", text, "proof", text);
+    json_t *lookup = json_pack("{s:O,s:O,s:O,s:O*,s:O}", "key", key, "value", value, "index", text,
+                               "priority", priority, "proof", text);
+
+    openapi_add(o, s, spec->kind == MK_SURFACE_ORDERED ? &openapi_range : &openapi_list,
+                openapi_record(o, s.stem, "Page", 2, page));
+    openapi_add(o, s, &openapi_get, openapi_record(o, s.stem, "Lookup", 3, lookup));
+    openapi_add(o, s, &openapi_changes, text);
+    json_decref(openapi_record(o, s.stem, "Removal", 1, json_pack("{s:O}", "key", key)));
+}
+
+static void openapi_add_stream(struct openapi *o, const struct coa_interface_surface *stream)
+{
+    const struct openapi_subject s =
+        openapi_subject_of(o, "streams", stream->spec.name, stream->about);
+    json_t *value =
+        coa_openapi_type(&o->schemas, s.stem, "Value", stream->spec.value, OPENAPI_OUTPUT);
+    json_t *text = openapi_plain("string");
+    json_t *item =
+        openapi_record(o, s.stem, "Item", 2, json_pack("{s:O,s:o}", "index", text, "value", value));
+    json_t *page = json_pack("{s:o,s:O,s:o,s:O}", "items", openapi_array(item), "next", text,
+                             "more", openapi_plain("boolean"), "proof", text);
+
+    openapi_add(o, s, &openapi_items, openapi_record(o, s.stem, "Page", 3, page));
+    openapi_add(o, s, &openapi_tail, text);
+}
+
+/* --- the document ----------------------------------------------------------------------------- */
+
+/* Returns its tag. */
+static json_t *openapi_add_component(struct openapi *o, const struct coa_interface *x)
+{
+    o->role = x->role;
+    o->tag = coa_openapi_unique(&o->schemas, x->role, "");
+    for (size_t i = 0; i < x->calls.n; i++)
+        openapi_add_call(o, &x->calls.v[i]);
+    for (size_t i = 0; i < x->n_surfaces; i++) {
+        if (x->surfaces[i].spec.kind == MK_SURFACE_STREAM)
+            openapi_add_stream(o, &x->surfaces[i]);
+        else
+            openapi_add_map(o, &x->surfaces[i]);
+    }
+    return json_pack("{s:s,s:s*}", "name", o->tag, "description", openapi_text(o, x->about));
+}
+
+static void openapi_add_shared(struct openapi *o)
+{
+    json_t *text = openapi_plain("string");
+    json_t *failure =
+        openapi_record(o, "Failure", "", 2, json_pack("{s:o,s:O}", "code", text, "message", text));
+
+    o->failure = openapi_record(o, "Error", "Body", 1, json_pack("{s:o}", "error", failure));
+    json_decref(openapi_record(o, "Synced", "Event", 1, json_pack("{s:O}", "index", text)));
+    json_decref(openapi_record(o, "Reset", "Event", 1, json_pack("{s:O}", "reason", text)));
+}
+
+static json_t *openapi_info(struct openapi *o, struct mk_str name)
+{
+    const char *title = openapi_text(o, mk_arena_str(&o->schemas.arena, name).p);
+
+    return json_pack(
+        "{s:s,s:s,s:s}", "title", title != NULL ? title : "coalition", "version", "1",
+        "description",
+        "The routes of a gateway that you run yourself, with the command coalition gateway. The "
+        "descriptions of calls and surfaces are their authors' text, which nobody has verified.");
+}
+
+void coa_openapi_put(struct mk_buf *out, const struct coa_coalition_file *f,
+                     const struct coa_service *const *services)
+{
+    struct openapi o = {{json_object(), json_object()}, json_object()};
+    const struct coa_interface *v;
+    const size_t n = coa_file_interfaces(f, &v, services, &o.schemas.arena);
+    json_t *tags = json_array(), *components, *document;
+
+    openapi_add_shared(&o);
+    for (size_t i = 0; i < n; i++)
+        json_array_append_new(tags, openapi_add_component(&o, &v[i]));
+    components = json_pack("{s:{s:{s:s,s:s}},s:o}", "securitySchemes", "token", "type", "http",
+                           "scheme", "bearer", "schemas", o.schemas.named);
+    document =
+        json_pack("{s:s,s:i,s:o,s:[{s:[]}],s:o,s:o,s:o}", "openapi", "3.0.3", COA_OPENAPI_MARK, 1,
+                  "info", openapi_info(&o, f->config.instance_name), "security", "token", "tags",
+                  tags, "paths", o.paths, "components", components);
+    mk_json_dump(out, document, JSON_INDENT(2));
+    mk_buf_put_u8(out, '\n');
+    json_decref(document);
+    json_decref(o.failure);
+    json_decref(o.schemas.uses);
+    mk_arena_done(&o.schemas.arena);
+}
