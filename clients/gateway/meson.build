@@ -94,3 +94,5 @@ organisms_src += files('calls/ranges.c', 'data/bounds.c')
 organisms_live += {'gateway_ranges': files('test/live_ranges.py')}
 organisms_live += {'gateway_claims': files('test/live_claims.py')}
 organisms_live += {'gateway_absence': files('test/live_absence.py')}
+organisms_src += files('commands/serve.c', 'data/exact.c', 'data/route.c', 'protocols/rest.c', 'protocols/rest_read.c',
+  'protocols/rest_watch.c')

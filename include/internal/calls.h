@@ -68,6 +68,9 @@ bool coa_call_fall_back(struct coa_call *io, int status, const struct mk_fault *
 /** An answer as JSON text, lent from a: null if it is empty, and {"hex": ...} if its type is not
  * stated, does not fit, or would give more than about 8 MiB. An unknown variant adds "error". */
 struct mk_str coa_call_answer(const struct coa_call *c, struct mk_bytes answer, struct mk_arena *a);
+/** The same in the form of exact_json.h. */
+struct mk_str coa_call_answer_exact(const struct coa_call *c, struct mk_bytes answer,
+                                    struct mk_arena *a);
 
 /* --- the neutral form of an organism file (neutral.c) ----------------------------------------- */
 

@@ -5,6 +5,7 @@
 #include "coalition/toml.h"
 
 #include <coalition/service.h>
+#include <internal/exact_json.h>
 #include <internal/growth.h>
 #include <mosaik/text.h>
 
@@ -119,7 +120,8 @@ static uint64_t call_names_size(const struct mk_type *t, const uint8_t *value)
     return size;
 }
 
-struct mk_str coa_call_answer(const struct coa_call *c, struct mk_bytes answer, struct mk_arena *a)
+static struct mk_str call_print_answer(const struct coa_call *c, struct mk_bytes answer, bool exact,
+                                       struct mk_arena *a)
 {
     void *value = c->answer != NULL ? mk_arena_take(a, c->answer->size) : NULL;
     const bool full = call_asks_full_answer(c);
@@ -131,7 +133,7 @@ struct mk_str coa_call_answer(const struct coa_call *c, struct mk_bytes answer, 
     if (value != NULL &&
         (full ? mk_decode_known : mk_decode)(value, c->answer, answer, a, NULL) == 0 &&
         call_names_size(c->answer, value) <= NAMES_MAX)
-        mk_print_json(&text, c->answer, value);
+        (exact ? mk_print_json_exact : mk_print_json)(&text, c->answer, value);
     else if (value != NULL && mk_decode_known(value, c->answer, answer, a, &why) != 0 &&
              mk_is_later_variant(&why))
         mk_buf_printf(&text, "{\"hex\":\"%s\",\"error\":\"" MK_LATER_VARIANT "\"}",
@@ -139,4 +141,15 @@ struct mk_str coa_call_answer(const struct coa_call *c, struct mk_bytes answer, 
     else
         mk_buf_printf(&text, "{\"hex\":\"%s\"}", mk_arena_hex(a, answer.p, answer.n));
     return mk_arena_keep(a, &text);
+}
+
+struct mk_str coa_call_answer(const struct coa_call *c, struct mk_bytes answer, struct mk_arena *a)
+{
+    return call_print_answer(c, answer, false, a);
+}
+
+struct mk_str coa_call_answer_exact(const struct coa_call *c, struct mk_bytes answer,
+                                    struct mk_arena *a)
+{
+    return call_print_answer(c, answer, true, a);
 }

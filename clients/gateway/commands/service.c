@@ -5,6 +5,7 @@
 #include "gateway/commands/commands.h"
 #include "gateway/commands/keys.h"
 #include "gateway/commands/queue.h"
+#include "gateway/commands/serve.h"
 #include "gateway/commands/watch.h"
 #include "gateway/daemon/share.h"
 #include "gateway/data/folder.h"
@@ -16,6 +17,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#define GATEWAY_TIMEOUT_MS 10000u
 #define CARD_BYTES_MAX (256u << 10)
 
 #define MADE_TABLE(F, S)   \
@@ -103,6 +105,17 @@ static int service_mcp(struct coa_tool *t)
                    d, t, door_path_absolute(&t->arena, o.directory != NULL ? o.directory : "."));
     door_close(d);
     return status;
+}
+
+static int service_gateway(struct coa_tool *t)
+{
+    struct door_options o = {coa_tool_word(t, "COALITION", 0),
+                             coa_tool_word_or(t, "--dir", "coalition-gateway")};
+    int status = service_options(t, &o);
+
+    if (!coa_tool_has(t, "--timeout"))
+        o.timeout_ms = GATEWAY_TIMEOUT_MS;
+    return status != 0 ? status : door_command_serve(t, o);
 }
 
 static int service_run(struct coa_tool *t)
@@ -380,11 +393,12 @@ static int service_check_card(struct coa_tool *t)
 #define HELP_WITH \
     "--with: Also read this organism file or agent directory; NAME=FILE gives it a name"
 #define USAGE_REACH "[--ticket FILE...] [--attest FILE] [--through REPLICA...] [--timeout S]"
-#define HELP_REACH                                                            \
-    "--key: Read with this key instead of a temporary one",                   \
-        "--ticket: Present this ticket; may be repeated",                     \
-        "--attest: Settings for presenting and verifying TDX quotes",         \
-        "--through: Read a component through a replica: ROLE=PEER@host:port", \
+#define HELP_ADMISSION                                                \
+    "--ticket: Present this ticket; may be repeated",                 \
+        "--attest: Settings for presenting and verifying TDX quotes", \
+        "--through: Read a component through a replica: ROLE=PEER@host:port"
+#define HELP_REACH                                                          \
+    "--key: Read with this key instead of a temporary one", HELP_ADMISSION, \
         "--timeout: How long a call waits for a committee (default: 4s)"
 #define HELP_WORKER \
     "--worker: Act as this worker (default: $COALITION_WORKER, or the git worktree's name)"
@@ -405,6 +419,17 @@ static const char *const mcp_help[] = {
     "--audience: The aud of those JWTs (default: the gateway's URL)",
     HELP_URL ", through a proxy",
     "--origin: Also let web pages of this origin call the gateway",
+    NULL};
+static const char *const gateway_help[] = {
+    "--dir: Keeps the key, token and idempotency keys (default: coalition-gateway)",
+    "--key: Copy this key into a new DIR, and sign with it (default: a new key)",
+    "--expect: Exit with status 1 unless the coalition has this fingerprint",
+    "--listen: The loopback address (default: 127.0.0.1:7790)",
+    "--token: The file with the bearer token; created if it is missing (default: DIR/token)",
+    HELP_URL ", through a proxy",
+    "--origin: Also let web pages of this origin call the gateway",
+    "--timeout: How long a request waits for a committee (default: 10s)",
+    HELP_ADMISSION,
     NULL};
 static const char *const run_help[] = {
     "--file: The coalition file (default: HOME/coalition.toml)",
@@ -458,6 +483,12 @@ static const struct coa_command commands[] = {
      "[--url URL] [--origin URL...] " USAGE_REACH,
      "Serve an agent's tools to MCP clients, and tasks to A2A clients.", NULL, service_mcp,
      mcp_help, true},
+    {"gateway",
+     "COALITION [--dir DIR] [--key FILE] [--expect HEX] [--listen ADDR] [--token FILE] "
+     "[--url URL] [--origin URL...] " USAGE_REACH,
+     "Serve a coalition's calls, maps and streams as plain HTTP.\n"
+     "It runs on your machine, verifies what it reads, and signs commands with its key.",
+     "url, token_file, peer, example", service_gateway, gateway_help, true},
     {"agent new",
      "NAME -o HOME [--mission TEXT] [--speaks STREAM...] [--judge NAME...] [--listen ADDR] "
      "[--private]",

@@ -4,7 +4,7 @@
  * `more`, `age_ms`, or the indices in `cites`, which the door knew from elsewhere. Nor does it
  * cover names: the verdict says whom they stand for. */
 #include "board/listing.h"
-#include "gateway/data/catalog.h"
+#include "gateway/data/exact.h"
 
 #include <mosaik/base64.h>
 
@@ -210,7 +210,47 @@ static json_t *answer_verdict(const struct answer *a, const json_t *page)
                      json_object_size(a->unproven) > 0 ? a->unproven : NULL);
 }
 
-static int answer_check(struct answer *a, json_t **ret, json_t *answer, struct mk_fault *reterr)
+/* An answer of the HTTP routes. Its `next` and `more` are not proven, and must hold no words. */
+static bool answer_plain_is_proven(const struct answer *a, const json_t *answer)
+{
+    json_t *shown = answer_as_reals(answer), *proven;
+    const struct mk_str next = web_get_str(answer, "next");
+    struct mk_buf text = {0};
+    bool same;
+
+    mk_buf_put_u8(&text, '{');
+    door_exact_page(&text, a->surface, &a->proof, !web_has(answer, "entries"));
+    mk_buf_put_u8(&text, '}');
+    proven = json_loads(mk_buf_text(&text), JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, NULL);
+    json_object_del(shown, "proof");
+    if (next.n > 0 && strspn(next.p, "0123456789abcdef-") == next.n)
+        json_object_del(shown, "next");
+    if (json_is_boolean(json_object_get(shown, "more")))
+        json_object_del(shown, "more");
+    same = json_equal(shown, proven);
+    json_decref(shown);
+    json_decref(proven);
+    mk_buf_done(&text);
+    return same;
+}
+
+static int answer_check_plain(struct answer *a, json_t **ret, json_t *answer,
+                              struct mk_fault *reterr)
+{
+    int rv = answer_read_proof(a, json_object_get(answer, "proof"), reterr);
+
+    if (rv == 0 && !answer_plain_is_proven(a, answer))
+        rv = mk_fault(reterr, MK_ESIGNATURE, "what it shows " DOOR_PHRASE_ITEM_DIFFERS);
+    if (rv == 0 && ret != NULL) {
+        json_t *page = json_pack("{s:o}", "items", door_items(a->surface, &a->proof, true));
+
+        *ret = answer_verdict(a, page);
+        json_decref(page);
+    }
+    return rv;
+}
+
+static int answer_check_mcp(struct answer *a, json_t **ret, json_t *answer, struct mk_fault *reterr)
 {
     json_t *pages = answer_pages(answer), *result = answer;
     int rv;
@@ -240,6 +280,14 @@ static int answer_check(struct answer *a, json_t **ret, json_t *answer, struct m
     json_decref(a->legend.used);
     json_decref(a->unproven);
     return rv;
+}
+
+static int answer_check(struct answer *a, json_t **ret, json_t *answer, struct mk_fault *reterr)
+{
+    const bool plain =
+        web_has(answer, "proof") && !web_has(answer, "_meta") && !web_has(answer, "result");
+
+    return (plain ? answer_check_plain : answer_check_mcp)(a, ret, answer, reterr);
 }
 
 int door_answer_check(const struct door_catalog *c, json_t **ret, json_t *answer,

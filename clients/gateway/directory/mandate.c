@@ -9,6 +9,7 @@
 
 #define COUNT_MAX 999999999u
 #define SCOPES_MAX 256u
+#define ALLOWED_CALLS_MAX 4096u
 #define COMPATIBILITY_RULE "compatibility: write \"0.2\", \"0.3\" or \"0.4\""
 #define RATE_RULE "a rate is like \"5/m\", \"60/h\" or \"confirm 10/d\""
 
@@ -58,7 +59,7 @@ MK_STRUCT_DEFINE(door_spend, "Spend", SPEND_TABLE)
 MK_STRUCT_DECLARE(door_allowed_call, CALL_TABLE)
 MK_STRUCT_DEFINE(door_allowed_call, "AllowedCall", CALL_TABLE)
 MK_SEQ_DECLARE(door_allowed_calls, door_allowed_call)
-MK_SEQ_DEFINE(door_allowed_calls, door_allowed_call, SCOPES_MAX, 0)
+MK_SEQ_DEFINE(door_allowed_calls, door_allowed_call, ALLOWED_CALLS_MAX, 0)
 #define MANDATE_TABLE(F, S)      \
     F(S, mk_u64, until)          \
     F(S, door_folders, folders)  \

@@ -1,4 +1,4 @@
-/* http.c - the door on loopback: MCP's streamable HTTP, A2A, the card, and who may come in.
+/* http.c - the door on loopback: MCP's streamable HTTP, A2A, the plain routes, and admission.
  *
  * Each request is a client of its own. Its answer is JSON, or an event stream if something is sent
  * before the response. Host and Origin are checked first, since any web page can reach loopback.
@@ -6,6 +6,7 @@
 #include "gateway/protocols/card.h"
 #include "gateway/protocols/oauth.h"
 #include "gateway/protocols/reply.h"
+#include "gateway/protocols/rest.h"
 #include "gateway/protocols/rpc.h"
 #include "gateway/tools/workspace.h"
 #include "web/http.h"
@@ -26,17 +27,18 @@
 #define STREAM_AFTER_NS (55 * MK_S)
 #define SESSION "Mcp-Session-Id"
 /* Requests that are answered at once find room whatever else is under way. */
-#define REQUESTS_MAX (RPC_CALLS_MAX + 2 * RPC_WAITS_MAX + DOOR_DOWNLOADS_MAX + 1)
+#define REQUESTS_MAX \
+    (RPC_CALLS_MAX + 2 * RPC_WAITS_MAX + DOOR_DOWNLOADS_MAX + 2 * REST_REQUESTS_MAX + 1)
 #define HEX_DIGITS "0123456789abcdefABCDEF"
 
 struct server {
     struct mk_http_server http;
     struct door *door;
-    const char *url, *auth_server, *worker;
+    const char *url, *local_url, *auth_server, *worker;
     bool worker_named, brief;
     struct mk_id token;       /* its hash */
     struct door_oauth *oauth; /* instead of the token */
-    struct mk_list visits, downloads;
+    struct mk_list visits, downloads, plain;
     unsigned load[RPC_KINDS];
     struct mk_str *origins; /* of --origin; ends with a zero */
     struct mk_id card;      /* the hash of the card that was served last */
@@ -59,6 +61,20 @@ struct visit {
 };
 
 /* --- answering -------------------------------------------------------------------------------- */
+
+static bool http_is_plain_route(struct mk_str path)
+{
+    return mk_str_starts(path, "/v1/") || mk_str_is(path, "/openapi.json");
+}
+
+static void http_turn_away(struct door_reply *r, struct mk_str path, unsigned status,
+                           const char *why)
+{
+    if (http_is_plain_route(path))
+        door_rest_refuse(r, status, "refused", why);
+    else
+        door_reply_refuse(r, status, why);
+}
 
 /* RFC 6750. error is NULL where no token was shown. */
 static void http_challenge(const struct server *s, struct door_reply *r, const char *error,
@@ -199,6 +215,7 @@ static void http_gone(struct mk_http_server *http, struct mk_http_asked *a)
 {
     struct server *s = mk_container_of(http, struct server, http);
 
+    door_rest_gone(&s->plain, a);
     door_downloads_end(&s->downloads, a);
     mk_list_each_of (struct visit, v, &s->visits, node) {
         if (a == NULL || v->reply.asked == a)
@@ -422,14 +439,16 @@ static void http_private(struct server *s, struct door_reply *r, const struct mk
 
     if (refusal == 503) {
         door_reply_field(r, "Retry-After", "1");
-        door_reply_refuse(r, refusal, fault.text);
+        http_turn_away(r, path, refusal, fault.text);
     } else if (refusal != 0) {
         http_challenge(s, r,
                        refusal == 403                            ? "insufficient_scope"
                        : mk_http_value(m, "Authorization").n > 0 ? "invalid_token"
                                                                  : NULL,
                        "read write");
-        door_reply_refuse(r, refusal, fault.text);
+        http_turn_away(r, path, refusal, fault.text);
+    } else if (http_is_plain_route(path)) {
+        door_rest_receive(&s->plain, &who, r, m);
     } else if (mk_str_is(path, "/metrics")) {
         http_metrics(s->door, r);
     } else if (mk_str_skip(&path, DOOR_ARTIFACTS_PATH)) {
@@ -456,14 +475,15 @@ static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
     if (ours && origin.n > 0) {
         door_reply_field(&r, "Access-Control-Allow-Origin", mk_arena_str(&r.arena, origin).p);
         door_reply_field(&r, "Access-Control-Expose-Headers",
-                         "WWW-Authenticate, Retry-After, ETag, " SESSION);
+                         "WWW-Authenticate, Retry-After, ETag, Idempotent-Replayed, " SESSION);
     }
     if (!ours)
-        door_reply_refuse(&r, 403,
-                          "Host and Origin must be loopback, the gateway's --url, or an --origin");
+        http_turn_away(&r, path, 403,
+                       "Host and Origin must be loopback, the gateway's --url, or an --origin");
     else if (mk_str_is(m->method, "OPTIONS"))
         http_preflight(&r, m);
     else if (mk_str_is(path, "/mcp") || mk_str_is(path, "/a2a") || mk_str_is(path, "/metrics") ||
+             http_is_plain_route(path) ||
              mk_str_skip(&(struct mk_str){path.p, path.n}, DOOR_ARTIFACTS_PATH))
         http_private(s, &r, m, path);
     else if (mk_str_is(path, DOOR_CARD_PATH))
@@ -473,7 +493,8 @@ static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
     else if (s->auth_server != NULL && http_skip(&path, METADATA_PATH))
         door_reply_json(&r, 200, http_metadata(s));
     else
-        door_reply_refuse(&r, 404, "MCP is at /mcp, A2A at /a2a");
+        door_reply_refuse(&r, 404,
+                          "MCP is at /mcp, A2A at /a2a; /openapi.json lists the other routes");
     mk_arena_done(&r.arena);
 }
 
@@ -536,9 +557,10 @@ static int http_read_origins(struct server *s, struct coa_tool *t)
     return 0;
 }
 
-static int http_configure(struct server *s, struct coa_tool *t, const char *listen)
+static int http_configure(struct server *s, struct coa_tool *t, const char *listen,
+                          const char *token)
 {
-    const char *token = coa_tool_word(t, "--token", 0), *issuer = coa_tool_word(t, "--issuer", 0);
+    const char *issuer = coa_tool_word(t, "--issuer", 0);
     int status = door_tool_url(t, "--url", &s->url);
 
     s->auth_server = coa_tool_word(t, "--auth-server", 0);
@@ -560,32 +582,48 @@ static int http_configure(struct server *s, struct coa_tool *t, const char *list
     return http_read_token(s, t, token);
 }
 
-int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
-                   const uint32_t *timeout_ms)
+int door_http_listen(struct door_http **ret, struct door *d, struct coa_tool *t, const char *listen,
+                     const char *token)
 {
     struct door_http *h = mk_arena_take(&t->arena, sizeof *h);
-    const char *listen = coa_tool_word_or(t, "--listen", ""), *local;
     struct server *s = &h->server;
     struct mk_fault fault;
     int status;
 
-    *s = (struct server){
-        {http_asked, http_gone, RPC_MESSAGE_MAX, REQUESTS_MAX}, d, .timeout_ms = timeout_ms};
+    *s = (struct server){{http_asked, http_gone, RPC_MESSAGE_MAX, REQUESTS_MAX}, d};
     mk_list_init(&s->visits);
     mk_list_init(&s->downloads);
-    status = http_configure(s, t, listen);
+    mk_list_init(&s->plain);
+    status = http_configure(s, t, listen, token);
     if (status == 0)
         status = coa_tool_fail(t, mk_http_listen(d->loop, &s->http, listen, &fault), &fault);
     if (status != 0) {
         door_http_close(h);
         return status;
     }
-    local = mk_arena_printf(&t->arena, "http://%.*s:%u", (int)(strrchr(listen, ':') - listen),
-                            listen, door_http_port(h));
-    s->url = s->url != NULL ? s->url : local;
-    coa_tool_print(t, "listening on %s/mcp", local);
+    s->local_url = mk_arena_printf(&t->arena, "http://%.*s:%u",
+                                   (int)(strrchr(listen, ':') - listen), listen, door_http_port(h));
+    s->url = s->url != NULL ? s->url : s->local_url;
     *ret = h;
     return 0;
+}
+
+int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
+                   const uint32_t *timeout_ms)
+{
+    const int status = door_http_listen(ret, d, t, coa_tool_word_or(t, "--listen", ""),
+                                        coa_tool_word(t, "--token", 0));
+
+    if (status == 0) {
+        (*ret)->server.timeout_ms = timeout_ms;
+        coa_tool_print(t, "listening on %s/mcp", door_http_local_url(*ret));
+    }
+    return status;
+}
+
+const char *door_http_local_url(const struct door_http *h)
+{
+    return h->server.local_url;
 }
 
 void door_http_set_brief(struct door_http *h, bool brief)

@@ -172,6 +172,11 @@ struct mk_str door_query_value(const struct mk_http_message *m, const char *name
 struct door_http;
 int door_http_open(struct door_http **ret, struct door *d, struct coa_tool *t,
                    const uint32_t *timeout_ms);
+/** The same with that address and token file (may be NULL), and it prints nothing. */
+int door_http_listen(struct door_http **ret, struct door *d, struct coa_tool *t, const char *listen,
+                     const char *token);
+/** "http://127.0.0.1:PORT"; lent from t. */
+const char *door_http_local_url(const struct door_http *h);
 /** The label (borrowed) of requests that name no worker. */
 void door_http_set_worker(struct door_http *h, const char *label, bool named);
 /** Makes all answers brief, not only those at /mcp?brief. */

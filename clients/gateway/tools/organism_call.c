@@ -2,12 +2,11 @@
  *
  * Nothing is known about the state machine, so a command that may have been sent is never sent
  * again. The names in a layout are a stranger's text, like answers and refusals. */
+#include "gateway/tools/organism_call.h"
 #include "gateway/calls/acts.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/table.h"
 #include "known_services.h"
-
-#include <internal/calls.h>
 
 #include <string.h>
 
@@ -33,14 +32,14 @@ static json_t *call_entry(const struct door_call *c)
     return found;
 }
 
-static struct coa_calls call_all_of(struct door_call *c, const struct door_component *k)
+struct coa_calls door_calls_of(const struct door_catalog *c, const struct door_component *k,
+                               struct mk_arena *a)
 {
     for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
-        if (mk_id_eq(&c->door->catalog.module_ids.modules[kind].module_root,
-                     &k->reference.stable_id))
-            return coa_module_calls(coa_known_services(), kind, &c->arena);
+        if (mk_id_eq(&c->module_ids.modules[kind].module_root, &k->reference.stable_id))
+            return coa_module_calls(coa_known_services(), kind, a);
     }
-    return coa_organism_calls(k->organism, &c->arena);
+    return coa_organism_calls(k->organism, a);
 }
 
 struct pinned {
@@ -61,7 +60,7 @@ static struct pinned call_resolve(struct door_call *c, const json_t *entry)
         k->organism == NULL)
         return (struct pinned){.why_not =
                                    "this member is disabled, because its config cannot be read"};
-    calls = call_all_of(c, k);
+    calls = door_calls_of(&c->door->catalog, k, &c->arena);
     for (size_t i = 0; i < calls.n; i++) {
         struct coa_call call = calls.v[i];
 
@@ -179,16 +178,20 @@ DOOR_CALL_STATE(call_sent, NULL)
 static void call_conclude(struct door_call *c)
 {
     const struct call_sent *sent = call_sent(c);
+    const bool exact = door_extra(c, DOOR_CALL_EXACT) != NULL;
     struct mk_str answer;
 
     if (c->status != 0) {
         door_fail_by(c, sent->component, c->status, &c->fault);
         return;
     }
-    answer = coa_call_answer(&sent->call, mk_buf_bytes(&c->answer), &c->arena);
-    c->result = json_pack("{s:b,s:b,s:o}", "done", true, "certified",
-                          c->sent && mk_bond_tolerates_liars(sent->component->bond), "untrusted",
-                          call_shown_answer(answer, c->raw));
+    answer = (exact ? coa_call_answer_exact : coa_call_answer)(&sent->call,
+                                                               mk_buf_bytes(&c->answer), &c->arena);
+    c->result =
+        json_pack("{s:b,s:b,s:o}", "done", true, "certified",
+                  c->sent && mk_bond_tolerates_liars(sent->component->bond),
+                  exact ? DOOR_CALL_EXACT : "untrusted",
+                  exact ? door_base64url(mk_str_bytes(answer)) : call_shown_answer(answer, c->raw));
 }
 
 static bool call_encode(struct door_call *c, struct mk_bytes *ret, const struct coa_call *call)

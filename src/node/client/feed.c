@@ -12,6 +12,8 @@
 #include "collections/erasures.h"
 #include "node/client/carried.h"
 
+#include <internal/changes.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -268,7 +270,7 @@ static struct mk_follow_options feed_starting_point(const struct mk_feed *f)
 {
     const bool resumes = f->has_reached && mk_bond_continues(f->bond, &f->reached.deployment);
 
-    if (resumes && f->reached.index > 0)
+    if (resumes && (f->reached.index > 0 || mk_surface_keyed(f->spec->kind)))
         return (struct mk_follow_options){.from = mk_from_After,
                                           .after = {f->reached.index, f->reached.commit}};
     if (f->options.from == MK_FEED_NEWEST && !f->has_reached &&
@@ -291,6 +293,10 @@ static void feed_part_rebind(struct mk_bond_part *p)
     if (f->tracing) {
         mk_follow_close(f->follow);
         f->follow = NULL;
+        return;
+    }
+    if (mk_surface_keyed(f->spec->kind) && !mk_bond_continues(f->bond, &f->reached.deployment)) {
+        feed_end(f, MK_ENOTFOUND, &(struct mk_fault){"the deployment has begun empty"});
         return;
     }
     f->unsure = f->options.from == MK_FEED_AFTER && f->came == 0 && f->bond->component.rebinds &&
@@ -324,13 +330,12 @@ static void feed_part_end(struct mk_bond_part *p, int status, const struct mk_fa
     f->bond = NULL;
 }
 
-int mk_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mk_surface_spec *spec,
-                 const struct mk_feed_options *o, const struct mk_feed_cbs *cbs, void *owner)
+static int feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mk_surface_spec *spec,
+                     const struct mk_feed_options *o, const struct mk_feed_cbs *cbs, void *owner)
 {
     struct mk_id surface = mk_surface_id(spec, &b->reference.stable_id);
     struct mk_feed *f;
 
-    MK_ASSERT(spec->kind == MK_SURFACE_STREAM);
     if (o != NULL && o->from == MK_FEED_AFTER && !mk_id_eq(&o->after.surface, &surface))
         return MK_EINVALID;
     f = mk_alloc(sizeof *f);
@@ -358,6 +363,32 @@ int mk_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mk_surfac
         feed_part_rebind(&f->part);
     *ret = f;
     return 0;
+}
+
+int mk_feed_open(struct mk_bond *b, struct mk_feed **ret, const struct mk_surface_spec *spec,
+                 const struct mk_feed_options *o, const struct mk_feed_cbs *cbs, void *owner)
+{
+    MK_ASSERT(spec->kind == MK_SURFACE_STREAM);
+    return feed_open(b, ret, spec, o, cbs, owner);
+}
+
+int mk_feed_open_changes(struct mk_bond *b, struct mk_feed **ret,
+                         const struct mk_surface_spec *spec, const struct mk_feed_cursor *after,
+                         const struct mk_feed_cbs *cbs, void *owner)
+{
+    MK_ASSERT(mk_surface_keyed(spec->kind));
+    return feed_open(b, ret, spec, &(struct mk_feed_options){MK_FEED_AFTER, *after}, cbs, owner);
+}
+
+struct mk_feed_standing mk_feed_standing(struct mk_feed *f, const struct mk_id *deployment)
+{
+    struct mk_id commit;
+    uint64_t delivered = 0;
+    const bool current = f->follow != NULL && mk_follow_is_current(f->follow) &&
+                         mk_follow_position(f->follow, &delivered, &commit) &&
+                         delivered >= mk_follow_certificate(f->follow)->head.index;
+
+    return (struct mk_feed_standing){current, mk_feed_continues(f, deployment), f->reached.index};
 }
 
 void mk_feed_close(struct mk_feed *f)

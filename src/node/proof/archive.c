@@ -7,6 +7,7 @@
 
 #include "collections/surface.h"
 
+#include <internal/changes.h>
 #include <mosaik/rollback.h>
 
 #include <string.h>
@@ -544,6 +545,27 @@ bool mk_archive_each(const struct mk_archive_state *s, struct mk_id *cursor,
                      struct mk_bytes *ret_key, struct mk_bytes *ret_value)
 {
     return mk_trie_next(&s->map, cursor, ret_key, ret_value);
+}
+
+bool mk_archive_entry_after(const struct mk_archive_state *s, struct mk_sort_key *io_place,
+                            struct mk_bytes *ret_key, struct mk_bytes *ret_value)
+{
+    struct mk_id path = {0};
+
+    if (s->map.order != NULL) {
+        struct mk_range_cursor cursor = {io_place->n > 0, *io_place};
+
+        if (!mk_trie_range_next(&s->map, &(struct mk_range){0}, &cursor, ret_key, ret_value))
+            return false;
+        *io_place = cursor.last;
+        return true;
+    }
+    memcpy(path.b, io_place->b, mk_min(io_place->n, sizeof path.b));
+    if (!mk_trie_next(&s->map, &path, ret_key, ret_value))
+        return false;
+    memcpy(io_place->b, path.b, sizeof path.b);
+    io_place->n = sizeof path.b;
+    return true;
 }
 
 void mk_archive_diff(const struct mk_archive_state *from, const struct mk_archive_state *to,

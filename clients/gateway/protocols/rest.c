@@ -1,0 +1,280 @@
+/* rest.c - the life of a request to the plain routes, and their errors.
+ *
+ * Commands and queries go through the tool `call`, so the mandate and the journal of idempotency
+ * keys apply as they do for every other client. */
+#include "gateway/protocols/rest.h"
+#include "gateway/tools/organism_call.h"
+
+#include <mosaik/base64.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+#define REST_ARGUMENTS_MAX 65536u /* these two as in tools.json */
+#define REST_ONCE_MAX 64u
+#define REST_KEY_MAX 255u
+
+static void rest_free(struct door_rest *x)
+{
+    door_cancel(&x->request);
+    if (x->watcher != NULL)
+        door_call_free(x->watcher);
+    mk_list_del(&x->node);
+    mk_buf_done(&x->body);
+    mk_arena_done(&x->reply.arena);
+    mk_free(x);
+}
+
+/* A command runs on without its client, so that a retry finds the outcome. */
+void door_rest_gone(struct mk_list *requests, const struct mk_http_asked *a)
+{
+    mk_list_each_of (struct door_rest, x, requests, node) {
+        if (a != NULL && x->reply.asked == a && x->route.kind == DOOR_ROUTE_CALL)
+            x->reply.asked = NULL;
+        else if (a == NULL || x->reply.asked == a)
+            rest_free(x);
+    }
+}
+
+/* --- errors ----------------------------------------------------------------------------------- */
+
+void door_rest_refuse(struct door_reply *r, unsigned status, const char *code, const char *message)
+{
+    door_reply_json(r, status,
+                    json_pack("{s:{s:s,s:s}}", "error", "code", code, "message", message));
+}
+
+/* Returns false. */
+static bool rest_refuse(struct door_rest *x, unsigned status, const char *code, const char *message)
+{
+    door_rest_refuse(&x->reply, status, code, message);
+    return false;
+}
+
+static bool rest_is_reused_key(const json_t *error)
+{
+    return web_is(error, "code", "argument") && mk_str_starts(web_get_str(error, "what"), "once:");
+}
+
+/* Is it about what a committee or the codec said, rather than about admission? */
+static bool rest_quotes_reason(const json_t *error)
+{
+    return strstr(web_get_text(error, "what"), "`untrusted`") != NULL;
+}
+
+static const char *rest_message(const json_t *error)
+{
+    if (rest_is_reused_key(error))
+        return "this Idempotency-Key was used for another request; use a new one";
+    if (web_is(error, "code", "unknown"))
+        return web_has(error, "final")
+                   ? "the command may have been applied, and is not sent again; read the state to "
+                     "find out"
+                   : "the outcome is unknown; repeat the request with the same Idempotency-Key";
+    return web_get_text(error, rest_quotes_reason(error) ? "untrusted" : "what");
+}
+
+json_t *door_rest_error(const json_t *error)
+{
+    return json_pack("{s:s,s:s,s:O*,s:O*,s:O*}", "code", web_get_text(error, "code"), "message",
+                     rest_message(error), "final", json_object_get(error, "final"), "approval",
+                     json_object_get(error, "approval"), "idempotency_key",
+                     json_object_get(error, "once"));
+}
+
+static unsigned rest_status(const struct door_rest *x, const json_t *error)
+{
+    static const struct {
+        const char *code;
+        unsigned status;
+    } all[] = {{"argument", 400},  {"refused", 403}, {"mandate", 403}, {"consent", 403},
+               {"not_found", 404}, {"stale", 409},   {"retired", 410}, {"unknown", 504}};
+
+    if (web_has(error, "final")) /* clients repeat a 5xx */
+        return 409;
+    if (web_has(error, "retry_s"))
+        return web_is(error, "code", "mandate") ? 429 : 503;
+    if (rest_is_reused_key(error) ||
+        (x->route.kind == DOOR_ROUTE_CALL && web_is(error, "code", "refused") &&
+         rest_quotes_reason(error)))
+        return 422;
+    for (size_t i = 0; i < MK_COUNT(all); i++) {
+        if (web_is(error, "code", all[i].code))
+            return all[i].status;
+    }
+    return 503;
+}
+
+void door_rest_fail(struct door_rest *x, const json_t *error)
+{
+    const unsigned status = rest_status(x, error);
+
+    if (status == 429 || status == 503)
+        door_reply_field(&x->reply, "Retry-After",
+                         mk_arena_printf(&x->reply.arena, "%" PRIu64,
+                                         mk_max(1, web_get_number(error, "retry_s"))));
+    door_reply_json(&x->reply, status, json_pack("{s:o}", "error", door_rest_error(error)));
+    rest_free(x);
+}
+
+/* --- requests: a function that returns false has answered --------------------------------------
+ */
+
+static void rest_answered(struct door_request *r, const struct door_answer *a)
+{
+    struct door_rest *x = mk_container_of(r, struct door_rest, request);
+
+    if (x->reply.asked == NULL) {
+        rest_free(x);
+        return;
+    }
+    if (web_has(a->value, "repeated"))
+        door_reply_field(&x->reply, "Idempotent-Replayed", "true");
+    if (web_has(a->value, "error")) {
+        door_rest_fail(x, json_object_get(a->value, "error"));
+        return;
+    }
+    if (x->route.kind == DOOR_ROUTE_CALL) {
+        mk_buf_put_str(&x->body, "{\"answer\":");
+        mk_base64url_get(&x->body, web_get_str(a->value, DOOR_CALL_EXACT));
+        mk_buf_printf(&x->body, ",\"certified\":%s}\n",
+                      json_is_true(json_object_get(a->value, "certified")) ? "true" : "false");
+    }
+    door_reply_send(&x->reply, 200, "application/json", mk_buf_bytes(&x->body));
+    rest_free(x);
+}
+
+/* NULL without a key. */
+static json_t *rest_once(struct mk_str key)
+{
+    struct mk_id hash;
+
+    if (key.n <= REST_ONCE_MAX)
+        return json_stringn(key.p, key.n);
+    hash = mk_hash(mk_str_bytes(key));
+    return json_id(&hash);
+}
+
+static bool rest_call(struct door_rest *x, struct door *d, const struct door_component *k,
+                      const struct mk_http_message *m)
+{
+    const struct mk_str key = mk_http_value(m, "Idempotency-Key"), name = x->route.name;
+    const struct coa_call *call =
+        coa_call_find(door_calls_of(&d->catalog, k, &x->reply.arena), name.p, false);
+    json_t *arguments;
+
+    if (call == NULL || strlen(name.p) != name.n)
+        return rest_refuse(x, 404, "not_found", "there is no such call; see /openapi.json");
+    if (m->body.n > REST_ARGUMENTS_MAX)
+        return rest_refuse(x, 413, "argument", "the body may have at most 64 KiB");
+    if (!mk_utf8_valid(m->body.p, m->body.n))
+        return rest_refuse(x, 400, "argument", "the body must be JSON in UTF-8");
+    if (key.p != NULL && (key.n == 0 || key.n > REST_KEY_MAX || !mk_utf8_valid(key.p, key.n)))
+        return rest_refuse(x, 400, "argument", "Idempotency-Key: expected 1 to 255 bytes of text");
+    arguments =
+        json_pack("{s:s,s:s,s:o,s:o*,s:{s:b}}", "role", k->name, "name", call->name, "arguments",
+                  door_body(m->body), "once", rest_once(key), "extra", DOOR_CALL_EXACT, true);
+    door_call(d, &x->request, "call", arguments);
+    json_decref(arguments);
+    return true;
+}
+
+static bool rest_is_watch(const struct door_rest *x)
+{
+    return x->route.kind == DOOR_ROUTE_WATCH_MAP || x->route.kind == DOOR_ROUTE_WATCH_STREAM;
+}
+
+static bool rest_select(struct door_rest *x, const struct door *d, const struct door_component *k)
+{
+    const bool keyed =
+        x->route.kind != DOOR_ROUTE_ITEMS && x->route.kind != DOOR_ROUTE_WATCH_STREAM;
+    struct door_surface *s = d->catalog.surfaces;
+    struct mk_fault fault;
+
+    while (s != NULL && !(s->component == k && mk_str_is(x->route.name, s->spec.name) &&
+                          mk_surface_keyed(s->spec.kind) == keyed))
+        s = s->next;
+    if (s == NULL)
+        return rest_refuse(x, 404, "not_found",
+                           keyed ? "there is no such map; see /openapi.json"
+                                 : "there is no such stream; see /openapi.json");
+    x->surface = s;
+    if (keyed &&
+        door_route_select(&x->selection, &x->route, &s->spec, &x->reply.arena, &fault) != 0)
+        return rest_refuse(x, 400, "argument", fault.text);
+    return true;
+}
+
+static void rest_start_read(struct door_rest *x, struct door *d)
+{
+    struct door_call *c = door_call_new(d, &door_rest_read);
+
+    c->request = &x->request;
+    c->raw = true;
+    c->limit_ms = c->timeout_ms = *x->request.timeout_ms;
+    x->request.call = c;
+}
+
+static bool rest_admit(struct door_rest *x, struct mk_list *requests, const struct door_client *who,
+                       struct mk_str method)
+{
+    const bool calls = x->route.kind == DOOR_ROUTE_CALL;
+    unsigned alike = 0;
+
+    if (!mk_str_is(method, calls ? "POST" : "GET")) {
+        door_reply_field(&x->reply, "Allow", calls ? "POST" : "GET");
+        return rest_refuse(x, 405, "argument", calls ? "use POST" : "use GET");
+    }
+    if (calls && who->read_only)
+        return rest_refuse(x, 403, "refused", "a call needs a token with the scope write");
+    mk_list_each_of (const struct door_rest, other, requests, node)
+        alike += rest_is_watch(other) == rest_is_watch(x);
+    if (alike <= REST_REQUESTS_MAX)
+        return true;
+    door_reply_field(&x->reply, "Retry-After", "1");
+    return rest_refuse(x, 503, "refused", "too many requests are open; try again later");
+}
+
+static bool rest_start(struct door_rest *x, struct door *d, const struct mk_http_message *m)
+{
+    const struct door_component *k = door_component_named(&d->catalog, x->route.role);
+
+    if (k == NULL)
+        return rest_refuse(x, 404, "not_found", "there is no such role; see /openapi.json");
+    if (x->route.kind == DOOR_ROUTE_CALL)
+        return rest_call(x, d, k, m);
+    if (!rest_select(x, d, k))
+        return false;
+    if (rest_is_watch(x))
+        return door_rest_watch(d, x, mk_http_value(m, "Last-Event-ID")) ||
+               rest_refuse(x, 400, "argument",
+                           "Last-Event-ID: pass the id of an event from this URL, or leave it out");
+    rest_start_read(x, d);
+    return true;
+}
+
+void door_rest_receive(struct mk_list *requests, const struct door_client *who,
+                       struct door_reply *io_reply, const struct mk_http_message *m)
+{
+    struct door_rest *x = mk_alloc(sizeof *x);
+    struct mk_fault fault;
+    int rv;
+
+    x->reply = *io_reply;
+    *io_reply = (struct door_reply){0};
+    x->request = (struct door_request){
+        .done = rest_answered,
+        .raw = true,
+        .unattended = true,
+        .needs_outcome = true,
+        .caller = mk_arena_str(&x->reply.arena, mk_str_of(who->caller)).p,
+        .timeout_ms = who->timeout_ms != NULL ? who->timeout_ms : &who->door->timeout_ms};
+    mk_list_add_tail(requests, &x->node);
+    rv = door_route_parse(&x->route, m->target, &x->reply.arena, &fault);
+    if (rv == MK_ENOTFOUND)
+        rest_refuse(x, 404, "not_found", fault.text);
+    else if (rv != 0)
+        rest_refuse(x, 400, "argument", fault.text);
+    if (rv != 0 || !rest_admit(x, requests, who, m->method) || !rest_start(x, who->door, m))
+        rest_free(x);
+}
