@@ -25,6 +25,10 @@
 #include <string_view>
 #include <vector>
 
+extern "C" {
+#include <internal/assert.h>
+}
+
 namespace
 {
 
@@ -34,7 +38,11 @@ struct broken_assertion {
 constexpr void toml_expect(bool holds, std::string_view what)
 {
     if (!holds && what.find("is_bare_key_character") == std::string_view::npos)
+#ifdef __cpp_exceptions
         throw broken_assertion{};
+#else // In WebAssembly, where an instance reads one handshake, the refusal ends the instance.
+        mk_assert_failed("the handshake has malformed TOML", __FILE__, __LINE__);
+#endif
 }
 
 } // namespace
@@ -151,12 +159,9 @@ void convert(coa_tree *out, const toml::node &in, const toml_place &around, mk_a
     }
 }
 
-} // namespace
-
-extern "C" int coa_toml_parse_scanned(struct coa_tree *ret, struct mk_bytes bytes,
-                                      struct mk_arena *arena, struct toml_place *ret_at,
-                                      struct mk_fault *ret_description)
-try {
+int parse(coa_tree *ret, mk_bytes bytes, mk_arena *arena, toml_place *ret_at,
+          struct mk_fault *ret_description)
+{
     const std::string_view text(reinterpret_cast<const char *>(bytes.p), bytes.n);
     const toml::parse_result result = toml::parse(text);
 
@@ -170,6 +175,21 @@ try {
     ret->at = toml_place{1, 1};
     convert(ret, result.table(), ret->at, arena);
     return 0;
-} catch (const broken_assertion &) {
-    return mk_fault(ret_description, MK_EMALFORMED, "something that the parser cannot place");
+}
+
+} // namespace
+
+extern "C" int coa_toml_parse_scanned(struct coa_tree *ret, struct mk_bytes bytes,
+                                      struct mk_arena *arena, struct toml_place *ret_at,
+                                      struct mk_fault *ret_description)
+{
+#ifdef __cpp_exceptions
+    try {
+        return parse(ret, bytes, arena, ret_at, ret_description);
+    } catch (const broken_assertion &) {
+        return mk_fault(ret_description, MK_EMALFORMED, "something that the parser cannot place");
+    }
+#else
+    return parse(ret, bytes, arena, ret_at, ret_description);
+#endif
 }

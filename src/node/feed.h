@@ -6,7 +6,8 @@
 #include <mosaik/feed.h>
 
 struct mk_env *mk_feed_env(const struct mk_feed *f);
-struct mk_signal *mk_feed_signal(struct mk_feed *f); /* raised with each item */
+struct mk_follow *mk_feed_follower(const struct mk_feed *f); /* lent; may be NULL */
+struct mk_signal *mk_feed_signal(struct mk_feed *f);         /* raised with each item */
 
 /* A feed without callbacks keeps items until they are taken; conditions count those, too. */
 struct mk_feed_waiting {

@@ -78,6 +78,7 @@ fuzz_src = files(
   'ws_stream.c',
   'transactions.c', '../unit/log_bed.c',
 )
+fuzz_src += files('browser_request.c') + browser_src
 
 datum_types = custom_target('datum_types', output: 'datum_types.inc',
   command: [python, files('list_types.py'), '@OUTPUT@',

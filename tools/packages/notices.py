@@ -73,6 +73,11 @@ def of_verifier() -> Texts:
             'wasi-libc': sorted((zig / 'lib/libc/wasi').rglob('LICENSE*'))}
 
 
+def of_client() -> Texts:
+    return {**of_verifier(), **of_pinned('openssl', 'tomlplusplus'),
+            'libc++': [toolchain.installed() / 'ziglang/lib/libcxx/LICENSE.TXT']}
+
+
 def joined(texts: Texts) -> str:
     notice = (f'coalition {VERSION}\nSPDX-License-Identifier: {LICENSE}\n\n'
               'This package includes the libraries below, each under its own licence.\n'

@@ -13,6 +13,11 @@ PINS = Path(__file__).with_name('toolchain.txt')
 DEPS = (ROOT / 'build-deps').resolve()
 
 
+def is_installed() -> bool:
+    """Here, or for the tests of `coalition build`, which CI runs."""
+    return any((DEPS / folder / 'ziglang/zig').exists() for folder in ('toolchain', 'outside/zig'))
+
+
 def installed() -> Path:
     folder = DEPS / 'toolchain'
     stamp = folder / PINS.name

@@ -15,6 +15,7 @@ from .recipes import Recipe, Target
 PLATFORMS = {
     Target('linux', 'x86_64'): 'linux-x86_64', Target('linux', 'aarch64'): 'linux-aarch64',
     Target('darwin', 'x86_64'): 'darwin64-x86_64', Target('darwin', 'aarch64'): 'darwin64-arm64',
+    Target('wasi', 'other'): 'linux-generic32',
 }
 # What remains is TLS 1.2 and 1.3, X.509, RSA, elliptic curves, AES, ChaCha20, SHA and scrypt.
 # The system's configuration file is for the system's OpenSSL, and may name modules that this one cannot load.
@@ -23,6 +24,10 @@ UNUSED = """apps argon2 aria async autoload-config bf blake2 camellia cast cmac 
     rfc3779 rmd160 seed shared siphash siv slh-dsa sm2 sm3 sm4 srp srtp ssl-trace tests thread-pool tls1 tls1_1 ts
     ui-console whirlpool""".split()
 OPTIONS = ['--prefix=/nonexistent', '--libdir=lib', '--openssldir=/etc/ssl', *(f'no-{name}' for name in UNUSED)]
+# In WebAssembly only a link uses it: TLS 1.3 with Ed25519 and X25519, and no system but a clock and entropy.
+WASI_UNUSED = """afalgeng asm atexit autoerrinit deprecated err filenames ktls ml-kem multiblock posix-io
+    scrypt secure-memory sock stdio threads tls1_2""".split()
+WASI_OPTIONS = [*OPTIONS, *(f'no-{name}' for name in WASI_UNUSED), '--with-rand-seed=getrandom']
 # It takes the compiler's place. The generators of assembly code choose instructions by the version that it prints.
 RECORDER = """#!/bin/sh
 case "$*" in
@@ -32,7 +37,7 @@ esac
 """
 
 
-def record(tree: Path, platform: str) -> Recipe:
+def record(tree: Path, platform: str, options: list[str]) -> Recipe:
     if not (shutil.which('perl') and shutil.which('make')):
         raise Failure('install the development files of OpenSSL 3 and pkg-config, or else perl and make to compile it')
     say(f'configuring openssl for {platform}')
@@ -41,7 +46,7 @@ def record(tree: Path, platform: str) -> Recipe:
         shutil.copytree(tree, work)
         (work / 'cc').write_text(RECORDER)
         env = {'PATH': os.environ['PATH'], 'SOURCE_DATE_EPOCH': '1', 'CC': 'sh cc', 'AR': 'true', 'RANLIB': 'true'}
-        run('perl', 'Configure', platform, *OPTIONS, cwd=work, env=env)
+        run('perl', 'Configure', platform, *options, cwd=work, env=env)
         for goals in ['build_generated'], ['libcrypto.a', 'libssl.a']:
             run('make', f'-j{JOBS}', *goals, cwd=work, env=env)
         commands = [line.split() for line in sorted((work / 'commands').read_text().splitlines())]
@@ -53,11 +58,23 @@ def record(tree: Path, platform: str) -> Recipe:
 
 def recorded(tree: Path, target: Target) -> Path:
     platform = PLATFORMS.get(target, 'linux-generic64')
+    options = WASI_OPTIONS if target.system == 'wasi' else OPTIONS
 
     def fill(folder: Path) -> None:
-        (folder / 'recipe.json').write_text(json.dumps(record(tree, platform)))
+        (folder / 'recipe.json').write_text(json.dumps(record(tree, platform, options)))
 
-    return cached(CACHE / 'src' / f'openssl-{platform}-{key_of(tree.name, OPTIONS, RECORDER)}', fill)
+    return cached(CACHE / 'src' / f'openssl-{platform}-{key_of(tree.name, options, RECORDER)}', fill)
+
+
+def for_links(whole: Recipe) -> Recipe:
+    here = Path(__file__).parent
+    rows = [line.split() for line in (here / 'openssl_link.txt').read_text().splitlines() if not line.startswith('#')]
+    flags = ['-Os', '-DNO_SYSLOG', '-DOPENSSL_SMALL_FOOTPRINT']
+    units = {unit: whole.units[unit] + flags for unit in (f'{row[0]}/{name}.c' for row in rows for name in row[1:])}
+    return whole._replace(units=units, generated=whole.generated | {
+        'crypto/provider_predefined.c': (here / 'openssl_link.c').read_text(),
+        'crypto/asn1/standard_methods.h':
+            'static const EVP_PKEY_ASN1_METHOD *standard_methods[] = {&ossl_ecx25519_asn1_meth, &ossl_ed25519_asn1_meth};'})
 
 
 def recipe(tree: Path, target: Target) -> Recipe:
@@ -67,4 +84,4 @@ def recipe(tree: Path, target: Target) -> Recipe:
     if target.system == 'darwin':  # zig lacks CommonCrypto's headers, so the seed comes from /dev/urandom
         for flags in found.units.values():
             flags.append('-DOPENSSL_NO_APPLE_CRYPTO_RANDOM')
-    return found
+    return for_links(found) if target.system == 'wasi' else found

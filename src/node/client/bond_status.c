@@ -1,5 +1,6 @@
 /* bond_status.c - what a bond's owner learns of it: its state, why it is not ready, and waiting
  * until it is. */
+#include "node/client/settled.h"
 #include "node/network.h"
 #include "node/client/carried.h"
 #include "node/client/ended.h"
@@ -192,17 +193,28 @@ static bool bond_has_records(void *arg)
     return has;
 }
 
+static uint32_t bond_records_due_ms(struct mk_bond *b)
+{
+    struct mk_env *e = b->network->env;
+
+    if (b->records_due_ns == 0)
+        b->records_due_ns = mk_clock(e) + mk_bond_patience_ms(b, BOND_RECORDS_MS, 3) * MK_MS;
+    return mk_request_left(e, b->records_due_ns);
+}
+
+bool mk_bond_is_settled(struct mk_bond *b)
+{
+    return bond_settled(b) && (bond_has_records(b) || bond_records_due_ms(b) == 0);
+}
+
 /* An old file binds a replaced deployment until gossip brings the present one. A look-up would get
  * its last values, and the move would cancel a command. A peer may be too busy to gossip, so this
  * takes at most half of the caller's time. */
 static void bond_wait_for_records(struct mk_bond *b, uint64_t deadline_ns)
 {
     struct mk_env *e = b->network->env;
-    uint32_t due_ms, half_ms = mk_request_left(e, deadline_ns) / 2;
+    const uint32_t due_ms = bond_records_due_ms(b), half_ms = mk_request_left(e, deadline_ns) / 2;
 
-    if (b->records_due_ns == 0)
-        b->records_due_ns = mk_clock(e) + mk_bond_patience_ms(b, BOND_RECORDS_MS, 3) * MK_MS;
-    due_ms = mk_request_left(e, b->records_due_ns);
     mk_loop_run_until(e, bond_has_records, b, due_ms < half_ms ? due_ms : half_ms);
     mk_bond_advance(b);
     mk_loop_run_until(e, bond_settled, b, mk_request_left(e, deadline_ns) + 1);
@@ -211,12 +223,18 @@ static void bond_wait_for_records(struct mk_bond *b, uint64_t deadline_ns)
 int mk_bond_wait(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr)
 {
     uint64_t deadline_ns = mk_clock(b->network->env) + timeout_ms * MK_MS;
-    char text[400];
 
     if (b->probe.elsewhere)
         mk_bond_probe_begin(b); /* that was then */
     if (mk_loop_run_until(b->network->env, bond_settled, b, timeout_ms) && !bond_has_records(b))
         bond_wait_for_records(b, deadline_ns);
+    return mk_bond_check_ready(b, timeout_ms, reterr);
+}
+
+int mk_bond_check_ready(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    char text[400];
+
     if (b->state == MK_BOND_READY)
         return 0;
     if (b->state == MK_BOND_FAILED)

@@ -410,6 +410,11 @@ struct mk_env *mk_feed_env(const struct mk_feed *f)
     return f->env;
 }
 
+struct mk_follow *mk_feed_follower(const struct mk_feed *f)
+{
+    return f->follow;
+}
+
 struct mk_signal *mk_feed_signal(struct mk_feed *f)
 {
     return &f->signal;

@@ -1,0 +1,202 @@
+/* request.c - reading a request's fields, and writing its events. */
+#include "browser/request.h"
+#include "browser/host.h"
+
+#include "node/client/settled.h"
+#include "node/request.h"
+
+#include <coalition/service.h>
+#include <internal/exact_json.h>
+#include <internal/following.h>
+#include <mosaik/text.h>
+#include <mosaik/values.h>
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+int browser_find_component(struct browser_request *r, const json_t *json)
+{
+    struct browser_client *c = r->client;
+    struct browser_component *k = c->components;
+    struct coa_component named;
+    const int rv =
+        coa_file_component(&named, &c->file, web_get_text(json, "role"), &r->arena, &r->fault);
+
+    if (rv != 0)
+        return rv;
+    while (!mk_id_eq(&k->declared.reference.stable_id, &named.reference.stable_id))
+        k++;
+    r->component = k;
+    return k->bond != NULL ? 0
+                           : mk_bond_open(c->network, &k->bond, &k->declared.reference, &r->fault);
+}
+
+int browser_find_surface(struct browser_request *r, const json_t *json)
+{
+    const int rv = browser_find_component(r, json);
+    struct mk_buf names = {0};
+
+    if (rv != 0)
+        return rv;
+    for (size_t i = 0; i < r->component->n_surfaces; i++) {
+        const struct mk_surface_spec *s = &r->component->surfaces[i];
+
+        if (web_is(json, "surface", s->name))
+            r->surface = s;
+        mk_buf_printf(&names, "%s%s", i > 0 ? ", " : "", s->name);
+    }
+    if (r->surface == NULL)
+        mk_fault(&r->fault, MK_ENOTFOUND, "there is no surface \"%.128s\"; the handshake has: %s",
+                 web_get_text(json, "surface"), names.n > 0 ? mk_buf_text(&names) : "none");
+    mk_buf_done(&names);
+    return r->surface != NULL ? 0 : MK_ENOTFOUND;
+}
+
+struct mk_str browser_text_of(struct browser_request *r, const json_t *value)
+{
+    struct mk_buf text = {0};
+
+    if (value != NULL)
+        mk_json_dump(&text, value, JSON_COMPACT | JSON_ENCODE_ANY);
+    return mk_arena_keep(&r->arena, &text);
+}
+
+int browser_read_key(struct browser_request *r, struct mk_bytes *ret, const struct mk_type *t,
+                     const json_t *json)
+{
+    const json_t *key = json_object_get(json, "key");
+    void *value = mk_arena_take(&r->arena, t->size + 1);
+    int rv;
+
+    if (key == NULL)
+        return mk_fault(&r->fault, MK_EINVALID, "give a key of %s", r->surface->name);
+    rv = coa_read_json(value, t, "key", browser_text_of(r, key), &r->arena, &r->fault);
+    if (rv == 0)
+        *ret = mk_encode_in(&r->arena, t, value);
+    return rv;
+}
+
+int browser_put_value(struct browser_request *r, struct mk_buf *out, const char *name,
+                      const struct mk_type *t, struct mk_bytes encoded)
+{
+    struct mk_arena a = {0};
+    void *value = mk_arena_take(&a, t->size + 1);
+    struct mk_fault why;
+    const int rv = mk_decode_known(value, t, encoded, &a, &why);
+
+    if (rv == 0) {
+        mk_buf_printf(out, "\"%s\":", name);
+        mk_print_json_exact(out, t, value);
+        mk_buf_put_u8(out, ',');
+    } else {
+        mk_fault(&r->fault, rv, "a %s of %s does not fit its layout; get a newer handshake: %s",
+                 name, r->surface->name, why.text);
+    }
+    mk_arena_done(&a);
+    return rv;
+}
+
+void browser_emit(struct browser_request *r, const char *format, ...)
+{
+    struct mk_buf event = {0};
+    va_list members;
+    size_t n;
+
+    if (r->has_ended)
+        return;
+    mk_buf_printf(&event, "{\"id\":%" PRIu64 ",", r->id);
+    va_start(members, format);
+    n = (size_t)vsnprintf(NULL, 0, format, members) + 1;
+    va_end(members);
+    va_start(members, format);
+    vsnprintf((char *)mk_buf_grow(&event, n), n, format, members);
+    va_end(members);
+    event.p[event.n - 1] = '}'; /* for the terminator */
+    browser_host_event(event.p, event.n);
+    mk_buf_done(&event);
+}
+
+static const char *request_error_name(int status, const char *message)
+{
+    const char *clause = strstr(message, MK_PHRASE_CLAUSE);
+
+    if (status == MK_EREFUSED && clause != NULL &&
+        isdigit((uint8_t)clause[strlen(MK_PHRASE_CLAUSE)]))
+        return "NOT_ADMITTED";
+    switch (status) {
+#define REQUEST_ERROR_NAME(name, code, text) \
+    case code:                               \
+        return #name;
+        MK_ERR_MAP(REQUEST_ERROR_NAME)
+    default:
+        return "UNKNOWN";
+    }
+}
+
+void browser_fail(struct browser_request *r, int status, const struct mk_fault *fault)
+{
+    const char *message =
+        fault != NULL && fault->text[0] != '\0' ? fault->text : mk_strerror(status);
+    struct mk_buf error = {0};
+    char code[16];
+
+    snprintf(code, sizeof code, "%s", request_error_name(status, message));
+    for (char *c = code; *c != '\0'; c++)
+        *c = (char)tolower(*c);
+    mk_json_write(&error, json_pack("{s:s,s:s,s:b}", "code", code, "message", message, "retry",
+                                    r->can_retry));
+    browser_emit(r, "\"error\":%s", mk_buf_text(&error));
+    mk_buf_done(&error);
+    r->has_ended = true;
+}
+
+void browser_finish(struct browser_request *r, int status, struct mk_buf *taken)
+{
+    if (status == 0)
+        browser_emit(r, "\"result\":%s", mk_buf_text(taken));
+    else
+        browser_fail(r, status, &r->fault);
+    mk_buf_done(taken);
+    r->has_ended = true;
+}
+
+void browser_succeed(struct browser_request *r, json_t *taken)
+{
+    struct mk_buf text = {0};
+
+    mk_json_write(&text, taken);
+    browser_finish(r, 0, &text);
+}
+
+uint64_t browser_now(const struct browser_request *r)
+{
+    return r->client->world.now_ns;
+}
+
+uint32_t browser_left_ms(const struct browser_request *r)
+{
+    return mk_request_left(&r->client->world.env, r->deadline_ns);
+}
+
+bool browser_is_ready(struct browser_request *r)
+{
+    struct mk_bond *b = r->component->bond;
+
+    if (!mk_bond_is_settled(b))
+        return false;
+    if (b->state == MK_BOND_FAILED || mk_bond_has_ended(b))
+        browser_fail(r, browser_explain_wait(r), &r->fault);
+    return b->state == MK_BOND_READY;
+}
+
+int browser_explain_wait(struct browser_request *r)
+{
+    const int rv = mk_bond_check_ready(r->component->bond, r->timeout_ms, &r->fault);
+
+    return rv != 0 ? rv
+                   : mk_fault(&r->fault, MK_ETIMEDOUT,
+                              "members are linked, but the committee has not answered in time; it "
+                              "may lack a majority: see `coalition status`");
+}

@@ -1,0 +1,108 @@
+"""The WebAssembly client while its committee loses its majority, changes its hosts and rotates."""
+import gzip
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from hosts_bed import ask, must
+from package_bed import BRIEFLY, OPTIONS, RULES, Project, Visitor, play_in_project, verified
+from tap import PATIENCE, until
+
+
+def values(visitor: Visitor, watch: int) -> list[object]:
+    return [event['value'] for event in visitor('seen', watch) if 'value' in event]
+
+
+def is_current(visitor: Visitor, watch: int) -> bool:
+    return [event['type'] for event in visitor('seen', watch) if 'value' not in event][-1:] == ['current']
+
+
+def small(_: Project) -> None:
+    """the module has under 1.5 MB compressed"""
+    assert len(gzip.compress(Path('node_modules/coalition-client/client.wasm').read_bytes())) < 1_500_000
+
+
+def refused(p: Project) -> None:
+    """malformed handshakes and oversized requests are refused, and the client goes on"""
+    me = p.node().connect()
+    for text in '', '[!', 'a = 1e999', 'a = ' + '[' * 100, '{"format": 1, "files": [{"text": 1}]}':
+        assert me('connect', OPTIONS | {'handshake': {'text': text}})['code'] == 'malformed', text
+    assert me('call', 'vote', {'option': 'x' * (2 << 20)})['code'] == 'limit'
+    assert me('get', 'votes', 'x' * 100_000)['code'] == 'limit'
+    assert me('get', 'log', 'x')['code'] == 'invalid'
+    assert me('get', 'votes', 'x') == {'key': 'x', 'verified': True}
+    me('close')
+
+
+def minority(p: Project) -> None:
+    """the valid certificates of one remaining host make nothing current, even for a new visitor"""
+    me = p.node().connect()
+    assert me('call', 'note', {'key': 'k', 'text': 'old'}) == verified('old')
+    watches = [(me, me('watch', surface)) for surface in ('notes', 'log')]
+    until(lambda: all(is_current(*each) for each in watches), 'current watches')
+    p.hosts.kill('a', 'b')
+    new = p.node().connect()
+    late = new('watch', 'notes', BRIEFLY)
+    watches.append((new, late))
+    assert new('get', 'notes', 'k', BRIEFLY).get('code') in ('timedout', 'unreachable')
+    for visitor, watch in watches:
+        visitor.sees(watch, type='stale')
+    assert [event['type'] for event in new('seen', late)] == ['stale']
+    p.hosts.start('a', 'b')
+    until(lambda: all(is_current(*each) for each in watches), 'current watches again')
+    assert values(new, late) == values(*watches[0]) == ['old']
+    me('close')
+    new('close')
+
+
+def replaced(p: Project) -> None:
+    """a page follows the replacement of every host, and finds the new ones when it returns"""
+    h, page = p.hosts, p.tab('ann').connect()
+    watch = page('watch', 'notes', {'prefix': 'host'})
+    page.sees(watch, type='current')
+    first = Path('site/handshake.json').read_text(encoding='utf-8')
+    for old, new in 'ad', 'be', 'cf':
+        owners = [host for host in h.nodes if host != old]
+        proposal = h.join(new, '--replaces', old, '--origin', p.origin, *RULES).split()[-1]
+        for owner in owners:
+            must('host', 'agree', owner, proposal, '--timeout', PATIENCE)
+        until(lambda: h.own(new)['state'] in ('leading', 'following'), 'the new host to vote')
+        must('committee', new, '--wait', '--timeout', PATIENCE)
+        h.kill(old)
+        assert page('call', 'note', {'key': 'host', 'text': new}) == verified(new)
+        page.sees(watch, value=new)
+    assert values(page, watch) == list('def')
+    page('close')
+    assert page.connect(handshake={'text': first})('get', 'notes', 'host') == verified('f', key='host')
+    page('close')
+
+
+def rotated(p: Project) -> None:
+    """calls, reads and watches go on in a successor, whose list of writers then holds"""
+    h, leader = p.hosts, next(iter(p.hosts.nodes))
+    must('handshake', leader, '-o', 'site')
+    me, other = p.node().connect(), p.node().connect()
+    assert other('call', 'vote', {'option': 'before'}) == verified('1n')
+    log, votes = me('watch', 'log', {'from': 'oldest'}), me('watch', 'votes')
+    until(lambda: is_current(me, log) and is_current(me, votes), 'current watches')
+    with ThreadPoolExecutor(1) as pool:
+        rotation = pool.submit(must, 'rotate', leader, '--component', 'poll', '--admit', me.peer, '--key', 'operator.key', '-o', 'next')
+        for host in h.nodes:
+            until(lambda: rotation.done() or ask('host', 'agree', host, '--list')['proposals'], 'the proposal')
+            if not rotation.done():
+                must('host', 'agree', host, '--yes')
+        rotation.result()
+    assert me('call', 'vote', {'option': 'after'}) == verified('1n')
+    me.sees(log, value='after')
+    me.sees(votes, key='after')
+    until(lambda: is_current(me, log) and is_current(me, votes), 'current watches again')
+    assert values(me, log) == ['before', 'after'] and values(me, votes) == ['1n', '1n']
+    assert other('call', 'forget', {'key': 'k'})['code'] == 'not_admitted'
+    other('close')
+    assert other.connect()('get', 'votes', 'after') == verified('1n', key='after')
+    me('close')
+    other('close')
+
+
+if __name__ == '__main__':
+    sys.exit(play_in_project(small, refused, minority, replaced, rotated))
