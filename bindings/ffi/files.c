@@ -17,6 +17,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 static int files_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
                       struct mk_fault *reterr)
@@ -32,6 +33,9 @@ static int files_load(struct coa_loader *l, const char *path, struct mk_buf *ret
         failed = ferror(f) != 0;
         fclose(f);
     }
+    if (failed && strstr(path, "://") != NULL)
+        return mk_fault(reterr, MK_ENOTFOUND,
+                        "%s: cannot be read; download the handshake, and give its path", path);
     return failed ? mk_fault(reterr, MK_ENOTFOUND, "%s: cannot be read", path) : 0;
 }
 

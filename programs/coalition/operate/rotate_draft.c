@@ -214,6 +214,10 @@ int draft_read_peer(struct mk_peer *ret, struct coa_contacts known, const char *
         named = &contact;
     if (named != NULL)
         *ret = named->peer;
+    else if (strcmp(word, "all") == 0)
+        return mk_fault(reterr, MK_EINVALID,
+                        "all is not a peer id; to admit everybody, copy the file, set `acl = []` "
+                        "in the copy, and run `coalition rotate OLD NEW --propose`");
     else if (mk_peer_unhex(ret, mk_str_of(word)) != 0)
         return mk_fault(reterr, MK_EINVALID,
                         "%s is not a peer id; its owner gets those 64 hex digits from `coalition "
