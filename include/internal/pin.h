@@ -5,7 +5,9 @@
 #ifndef INTERNAL_PIN_H
 #define INTERNAL_PIN_H
 
-#include <coalition/bind.h>
+#include <mosaik/network.h>
+
+struct coa_coalition_file;
 
 #define COA_TRUST_DOMAIN "coalition.trust.v1"
 
@@ -16,12 +18,12 @@ MK_STRUCT_DECLARE(coa_trust_founding, COA_TRUST_FOUNDING_TABLE)
 MK_OPTION_DECLARE(coa_trust_opt_founding, coa_trust_founding)
 
 /* The part of a struct mk_reference that decides whether a proof is valid. */
-#define COA_TRUST_ANCHOR_TABLE(F, S)       \
-    F(S, mk_text, role)                    \
-    F(S, mk_id, stable_id)                 \
-    F(S, mk_opt_id, pinned_content)        \
-    F(S, coa_trust_opt_founding, founding) \
-    F(S, mk_opt_peer, operator_key)        \
+#define COA_TRUST_ANCHOR_TABLE(F, S)                          \
+    F(S, mk_text, role) /* ROLE/2 for the second of a role */ \
+    F(S, mk_id, stable_id)                                    \
+    F(S, mk_opt_id, pinned_content)                           \
+    F(S, coa_trust_opt_founding, founding)                    \
+    F(S, mk_opt_peer, operator_key)                           \
     F(S, mk_trust, trust)
 MK_STRUCT_DECLARE(coa_trust_anchor, COA_TRUST_ANCHOR_TABLE)
 MK_SEQ_DECLARE(coa_trust_anchors, coa_trust_anchor)

@@ -1,4 +1,5 @@
 /* pin.c - see internal/pin.h. */
+#include <coalition/bind.h>
 #include <internal/pin.h>
 #include <mosaik/text.h>
 
