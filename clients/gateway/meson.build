@@ -32,6 +32,7 @@ organisms_live += {'gateway_offline_reads': files('test/live_offline_reads.py')}
 organisms_src += files('calls/lookups.c', 'tools/tasks/hints.c', 'tools/tasks/short_ids.c')
 organisms_src += files('data/envelope.c', 'directory/pins.c', 'tools/private.c', 'commands/keys.c')
 organisms_heavy += {'gateway_private': files('../../test/page/test_private_messages.py')}
+organisms_src += files('calls/attempts.c', 'tools/changes.c', 'tools/watches.c')
 organisms_src += files('tools/notes.c', 'tools/organism_call.c')
 organisms_src += files('tools/erase_artifacts.c', 'tools/erased_artifacts.c', 'tools/remove_artifact.c')
 organisms_src += files('tools/erase_mail.c', 'tools/erase_notes.c', 'tools/erased_posts.c')

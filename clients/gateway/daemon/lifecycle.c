@@ -1,5 +1,6 @@
 /* lifecycle.c - opening and closing a gateway (lifecycle.h). */
 #include "gateway/calls/approvals.h"
+#include "gateway/calls/attempts.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/ranges.h"
 #include "gateway/calls/tickets.h"
@@ -256,6 +257,7 @@ void door_close(struct door *d)
     door_upkeep_done(&d->upkeep);
     door_copies_release(d, /* all= */ true);
     door_board_keep_heads(d);
+    door_watches_close(d);
     for (struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
         mk_archive_close(s->archive);
         door_ranges_forget(s);
@@ -273,6 +275,7 @@ void door_close(struct door *d)
         mk_loop_turn(d->loop, 0); /* sends the farewells */
     mk_loop_free(d->loop);
     door_approvals_close(d);
+    door_attempts_close(d);
     door_board_close(d);
     mk_buf_done(&d->searched.bytes);
     door_workers_done(&d->workers);

@@ -96,6 +96,8 @@ struct door {
     struct door_member_list *member_list; /* NULL until a call needs it */
     struct door_keys *keys;               /* NULL until they are needed */
     struct door_board_state *board;       /* NULL until a call needs the board */
+    struct door_watch *watches;           /* tools/watches.c */
+    struct door_attempt *attempts;        /* calls/attempts.h */
     struct door_claiming claiming;
     struct door_searched searched;
     struct door_copy_reading *copy_reading; /* NULL outside door_read_copies() */

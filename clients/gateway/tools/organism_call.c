@@ -1,9 +1,14 @@
 /* organism_call.c - the tool `call`: a command or query of any organism, as the mandate pins it.
  *
  * Nothing is known about the state machine, so a command that may have been sent is never sent
- * again. The names in a layout are a stranger's text, like answers and refusals. */
+ * anew. The names in a layout are a stranger's text, like answers and refusals.
+ *
+ * Programs have more in `extra`. `layouts` lists a role's calls. With `encoded` the answer is hex,
+ * and a repeat continues the first attempt. `direct` is for a program without an agent directory,
+ * which has its own key and neither a mandate nor a journal. */
 #include "gateway/tools/organism_call.h"
 #include "gateway/calls/acts.h"
+#include "gateway/calls/attempts.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/table.h"
 #include "known_services.h"
@@ -71,6 +76,37 @@ static struct pinned call_resolve(struct door_call *c, const json_t *entry)
     return (struct pinned){.why_not = "its config has no call with the layout that mandate.toml "
                                       "pins; the owner can renew that with `coalition call FILE "
                                       "ROLE NAME --mandate RATE`"};
+}
+
+static bool call_is_direct(const json_t *arguments)
+{
+    return json_is_true(json_object_get(json_object_get(arguments, "extra"), "direct"));
+}
+
+static struct pinned call_resolve_direct(struct door_call *c)
+{
+    struct door_component *k =
+        door_component_named(&c->door->catalog, web_get_str(c->arguments, "role"));
+
+    if (c->door->home.path != NULL || k == NULL)
+        return (struct pinned){.why_not =
+                                   "an agent with a directory makes only the calls that it lists"};
+    return (struct pinned){k,
+                           coa_call_find(door_calls_of(&c->door->catalog, k, &c->arena),
+                                         web_get_text(c->arguments, "name"), false),
+                           "no such call is published"};
+}
+
+static void call_list_layouts(struct door_call *c)
+{
+    const struct door_component *k =
+        door_component_named(&c->door->catalog, web_get_str(c->arguments, "role"));
+
+    if (k == NULL)
+        door_fail(c, "not_found", "role: the coalition has none of that name");
+    else
+        c->result = json_pack("{s:o}", "calls",
+                              coa_calls_json(door_calls_of(&c->door->catalog, k, &c->arena)));
 }
 
 /* --- showing ---------------------------------------------------------------------------------- */
@@ -175,6 +211,49 @@ struct call_sent {
 };
 DOOR_CALL_STATE(call_sent, NULL)
 
+static void call_fail_for_good(struct door_call *c)
+{
+    door_fail(c, "unknown", "the first call may have been applied, and is not sent again");
+    door_advise(c, "Read or query the organism to find out. To send it anew, use another `once`.");
+    json_object_set_new(json_object_get(c->result, "error"), "final", json_true());
+}
+
+static bool call_can_continue(const struct door_call *c)
+{
+    return door_extra(c, "encoded") != NULL;
+}
+
+static void call_transmit(struct door_call *c, struct mk_bytes bytes)
+{
+    const struct call_sent *sent = call_sent(c);
+
+    c->limit_ms = c->elapsed_ms + c->timeout_ms + GRACE_MS;
+    if (sent->call.is_query)
+        door_query_bytes(c, sent->component, bytes);
+    else if (call_can_continue(c))
+        door_attempt_send(c, sent->component, bytes)->first_answer = sent->call.first_answer;
+    else
+        door_send_bytes(c, sent->component, bytes);
+}
+
+/* False: the command that was sent has no outcome, and the call has failed. */
+static bool call_settle_attempt(struct door_call *c)
+{
+    const struct door_attempt *a = door_attempt_find(c);
+
+    if (c->status == 0 || c->status == MK_EREFUSED || c->status == MK_ESTALE ||
+        c->status == MK_ERETIRED) {
+        door_attempt_forget(c);
+        return true;
+    }
+    if (c->status != MK_EUNKNOWN && a != NULL && (a->attempt.is_open || c->status == MK_EFULL))
+        return door_fail(c, "unknown",
+                         "no answer within %u ms, so the command may have been applied",
+                         c->timeout_ms);
+    call_fail_for_good(c);
+    return false;
+}
+
 static void call_conclude(struct door_call *c)
 {
     const struct call_sent *sent = call_sent(c);
@@ -183,6 +262,10 @@ static void call_conclude(struct door_call *c)
 
     if (c->status != 0) {
         door_fail_by(c, sent->component, c->status, &c->fault);
+        return;
+    }
+    if (door_extra(c, "encoded") != NULL) {
+        c->result = json_pack("{s:o}", "answer", web_json_hex(mk_buf_bytes(&c->answer)));
         return;
     }
     answer = (exact ? coa_call_answer_exact : coa_call_answer)(&sent->call,
@@ -210,27 +293,27 @@ static bool call_encode(struct door_call *c, struct mk_bytes *ret, const struct 
 
 static void call_send(struct door_call *c, json_t *entry)
 {
-    const struct pinned p = call_resolve(c, entry);
+    const bool is_direct = call_is_direct(c->arguments);
+    const struct pinned p = is_direct ? call_resolve_direct(c) : call_resolve(c, entry);
+    const struct door_attempt *earlier = call_can_continue(c) ? door_attempt_find(c) : NULL;
+    struct call_sent *sent = call_sent(c);
     struct mk_bytes bytes;
 
-    if (c->resumed && (p.call == NULL || !p.call->is_query)) {
-        door_fail(c, "unknown", "the first call may have been applied, and is not sent again");
-        door_advise(c,
-                    "Read or query the organism to find out. To send it anew, use another `once`.");
-        json_object_set_new(json_object_get(c->result, "error"), "final", json_true());
+    if (c->resumed && (p.call == NULL || (!p.call->is_query && earlier == NULL))) {
+        call_fail_for_good(c);
         return;
     }
     if (p.call == NULL) {
         door_fail(c, "mandate", "mandate: %s", p.why_not);
         return;
     }
-    if (!call_encode(c, &bytes, p.call) || !door_need_bond(c, p.component) ||
-        !door_act_begin(c, json_object(), NULL))
+    *sent = (struct call_sent){p.component, *p.call};
+    sent->call.first_answer |= earlier != NULL && earlier->first_answer;
+    if (!call_encode(c, &bytes, &sent->call) || !door_need_bond(c, p.component) ||
+        (!is_direct && !door_act_begin(c, json_object(), NULL)))
         return;
-    *call_sent(c) = (struct call_sent){p.component, *p.call};
-    c->resumed = false; /* only a query gets here again, and its refusal is final */
-    c->limit_ms = c->elapsed_ms + c->timeout_ms + GRACE_MS;
-    (p.call->is_query ? door_query_bytes : door_send_bytes)(c, p.component, bytes);
+    c->resumed = false; /* the refusal of a query or of a continued attempt is final */
+    call_transmit(c, bytes);
 }
 
 /* True if the call was refused for asking for fields of the answer that do not exist yet, and is
@@ -243,7 +326,7 @@ static bool call_send_again(struct door_call *c)
     if (!coa_call_fall_back(&sent->call, c->status, &c->fault))
         return false;
     if (call_encode(c, &bytes, &sent->call))
-        (sent->call.is_query ? door_query_bytes : door_send_bytes)(c, sent->component, bytes);
+        call_transmit(c, bytes);
     return true;
 }
 
@@ -252,12 +335,19 @@ static bool call_only_lists(const json_t *arguments)
     return !web_has(arguments, "name");
 }
 
+static bool call_needs_no_record(const json_t *arguments)
+{
+    return call_only_lists(arguments) || call_is_direct(arguments);
+}
+
 static void call_step(struct door_call *c)
 {
-    if (call_only_lists(c->arguments)) {
+    if (door_extra(c, "layouts") != NULL) {
+        call_list_layouts(c);
+    } else if (call_only_lists(c->arguments)) {
         call_list(c);
     } else if (c->sent || c->queried) {
-        if (!call_send_again(c))
+        if ((c->queried || !call_can_continue(c) || call_settle_attempt(c)) && !call_send_again(c))
             call_conclude(c);
     } else {
         json_t *entry = call_entry(c);
@@ -327,4 +417,4 @@ const struct door_tool door_organism_call = {"call",
                                              .scope = call_scope,
                                              .in_scope = call_is_allowed,
                                              .prepare = call_prepare,
-                                             .only_reads = call_only_lists};
+                                             .only_reads = call_needs_no_record};

@@ -460,6 +460,8 @@ static void read_step(struct door_call *c)
     else if (text != NULL &&
              (!door_ref_parse(&after, web_str(text)) || !mk_str_is(after.surface, s->name)))
         door_fail(c, "argument", "after: a ref of %s", s->name);
+    else if (door_wants_changes(c, s))
+        door_read_changes(c, s);
     else if (s->spec.kind == MK_SURFACE_ORDERED)
         read_ordered(c, s, text != NULL ? &after : NULL);
     else if (read_asks_for_order(c->arguments))

@@ -57,6 +57,7 @@
     X(update_task)     \
     X(verify)          \
     X(wait)            \
+    X(watch_map)       \
     X(write)
 
 #define DOOR_TOOL_DECLARE(name) extern const struct door_tool door_##name;
@@ -71,6 +72,12 @@ void door_quote(struct door_call *c);
 void door_rent(struct door_call *c);
 /** Is it the stream `questions` of one of that agent's judges? */
 bool door_is_judge_of(const struct door_component *agent, const struct door_surface *s);
+
+/** Is a `read` answered with only what has changed? And that answer (changes.c). */
+bool door_wants_changes(const struct door_call *c, const struct door_surface *s);
+void door_read_changes(struct door_call *c, struct door_surface *s);
+/** Before the bonds close. */
+void door_watches_close(struct door *d);
 
 /* --- the market (bid.c) ----------------------------------------------------------------------- */
 
