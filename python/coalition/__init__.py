@@ -13,6 +13,7 @@ Everything read is verified; refusals say which rule. docs/reference/python.md t
 """
 from . import admission, codec, when
 from . import reports as reports  # noqa: F401
+from ._errors import OutcomeUnknown as OutcomeUnknown  # noqa: F401
 from ._library import (BadSignature, Closed, Malformed, MosaikError, NotFound, Refused, Stale,
                        TimedOut, Unreachable, library)
 from .admission import Acl, JwtKeys, issue_jwt, issue_jwt_secret, jwt_ticket

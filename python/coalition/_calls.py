@@ -1,6 +1,7 @@
 """A component's commands and queries, by their published layouts (docs/reference/calls.md)."""
 from __future__ import annotations
 
+import json
 import re
 import warnings
 from typing import Any, Callable
@@ -29,11 +30,11 @@ def _layout(call: Call, part: str) -> str:
     return str(call.get('grown_' + part, call.get(part, '')))
 
 
-def arguments_of(call: Call, whole: Any, fields: dict[str, Any]) -> Any:
+def arguments_of(call: Call, whole: Any, fields: dict[str, Any], own: str = 'timeout') -> Any:
     if whole is not None and fields:
         raise TypeError('call(): give the arguments either as one value or by keyword')
-    if whole is None and re.search(r'\btimeout\b', _layout(call, 'arguments')):  # call() would have taken that keyword
-        raise TypeError(f'call(): {call["name"]} has a field `timeout`, so give its arguments as a dict')
+    if whole is None and re.search(rf'\b{own}\b', _layout(call, 'arguments')):  # call() would have taken that keyword
+        raise TypeError(f'call(): {call["name"]} has a field `{own}`, so give its arguments as a dict')
     return fields if whole is None else whole
 
 
@@ -56,7 +57,7 @@ def _warn_of_later_variant(call: Call, layout: str, data: bytes) -> None:
         convert(layout, KNOWN_TO_FLAT, data)
     except ValueError as e:
         if 'unknown variant' in str(e):
-            warnings.warn(f'the answer of {call["name"]} is returned as bytes: {e}', RuntimeWarning, stacklevel=6)
+            warnings.warn(f'the answer of {call["name"]} is returned as bytes: {e}', RuntimeWarning, stacklevel=8)
 
 
 def answer(call: Call, data: bytes) -> Any:
@@ -74,11 +75,35 @@ def answer(call: Call, data: bytes) -> Any:
         return data or None
 
 
-def make(call: Call, arguments: Any, send: Callable[[bytes], bytes]) -> Any:
-    if has_added_fields(_layout(call, 'answer')):
-        try:
-            return answer(call, send(encode(call, arguments, full_answer=True)))
-        except Refused as e:  # perhaps the revision that adds those fields is not in force yet
-            if 'command: unknown variant at revision' not in str(e):
-                raise
-    return answer(call, send(encode(call, arguments)))
+def prepare(call: Call, arguments: Any) -> Callable[[Callable[[bytes], bytes]], Any]:
+    """A function that makes the call with send(). It always sends the same bytes, even if the arguments change."""
+    plain = encode(call, arguments)
+    full = encode(call, arguments, full_answer=True) if has_added_fields(_layout(call, 'answer')) else None
+
+    def make(send: Callable[[bytes], bytes]) -> Any:
+        if full is not None:
+            try:
+                return answer(call, send(full))
+            except Refused as e:  # perhaps the revision that adds those fields is not in force yet
+                if 'command: unknown variant at revision' not in str(e):
+                    raise
+        return answer(call, send(plain))
+    return make
+
+
+def _plain(value: Any) -> Any:
+    if isinstance(value, dict):  # a mandate may withhold a field that was added later
+        return {key: _plain(part) for key, part in value.items() if part is not None}
+    if isinstance(value, list):
+        return [_plain(part) for part in value]
+    return value.hex() if isinstance(value, bytes) else value
+
+
+def as_json(call: Call, arguments: Any) -> str:
+    """The arguments as the gateway takes them. It raises what encode() raises."""
+    encode(call, arguments)
+    if layout := _layout(call, 'arguments'):
+        kind = type_of(layout)
+        assert kind.decode
+        arguments = _plain(kind.decode(kind.encode(arguments)))
+    return json.dumps(arguments, ensure_ascii=False, allow_nan=False, separators=(',', ':'))

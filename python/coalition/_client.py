@@ -9,6 +9,7 @@ from typing import Any, Awaitable, Callable, Optional, Sequence, TypeVar, Union
 
 from ._checked import checked, whole
 from ._door import Door, Setup, exception_of
+from ._known import Known
 from ._library import Unreachable
 from ._policy import Item, _items
 from ._queued import ref_of
@@ -26,26 +27,36 @@ class Client:
 
     def __init__(self, setup: Setup, confirm: Optional[Callable[[str], Union[bool, Awaitable[bool]]]] = None) -> None:
         self._confirm, self._door = confirm, Door(setup)
+        self._openings = 0
         self.purse = Purse(self)
         self.wallet = Wallet(setup, self._call)
 
     async def __aenter__(self: _Self) -> _Self:
         await self._door.open()
+        self._openings += 1
         return self
 
     async def __aexit__(self, *_: object) -> None:
         self._door.close()
 
     async def _call(self, tool: str, **arguments: Any) -> dict[str, Any]:
-        answer, question = await self._door.call(tool, arguments)
+        return await self._exchange(tool, arguments)
+
+    async def _exchange(self, tool: str, arguments: dict[str, Any], shield: bool = False) -> dict[str, Any]:
+        """shield: the gateway finishes a cancelled call, and so keeps its answer for a repeat."""
+        def send(confirmed: bool) -> Awaitable[Any]:
+            sent = self._door.call(tool, arguments, confirmed)
+            return asyncio.shield(sent) if shield else sent
+
+        answer, question = await send(confirmed=False)
         if question and self._confirm is not None:
             allowed = self._confirm(question)
             if (await allowed if inspect.isawaitable(allowed) else allowed) is True:
-                answer, _ = await self._door.call(tool, arguments, confirmed=True)
+                answer, _ = await send(confirmed=True)
         if 'error' in answer:
             raise exception_of(answer['error'])
         if 'as_of' in answer:  # most methods return only the items
-            warnings.warn(f'the hosts do not answer, so this is the copy of {answer["as_of"]}', stacklevel=3)
+            warnings.warn(f'the hosts do not answer, so this is the copy of {answer["as_of"]}', stacklevel=4)
         return dict(answer)
 
     async def overview(self) -> dict[str, Any]:
@@ -95,19 +106,21 @@ async def _first(waits: Sequence[Awaitable[Any]]) -> None:
 
 
 class _Cursor:
-    """A place in a surface."""
+    """A place in a surface. A collection is listed once, and then only its changes are read (tools/changes.c)."""
 
     def __init__(self, agent: Client, surface: str, after: Optional[str]) -> None:
         self.agent, self.surface, self.more = agent, surface, False
         self.after = surface + after if after == OLDEST else after
         self.deployment: Optional[str] = None
-        # A collection is read whole after each change: its values by key, in the last pass and in this one.
-        self.before: dict[str, str] = {}
-        self.now: dict[str, str] = {}
+        self.known = Known()
+        self.base: Optional[str] = None  # the ref of the state that `known` has, if it is of a single one
+        self.rest: dict[str, Any] = {}  # where a list of changes continues
 
     async def read(self, wait: int = 0, **extra: Any) -> dict[str, Any]:
         if self.after is None:
             return await self.agent._call('read', surface=self.surface, limit=1)
+        if self.rest or (self.known and not self.more):
+            extra['changes'] = {'known': len(self.known), **self.rest, **({'base': self.base} if self.base else {})}
         return await self.agent._call('read', surface=self.surface, after=self.after, limit=_PAGE, wait_s=wait,
                                       extra={'deployment': self.deployment, **extra})
 
@@ -125,13 +138,41 @@ class _Cursor:
 
     def advance(self, page: dict[str, Any]) -> dict[str, Any]:
         """Moves past a page, and returns it with what is new."""
-        moved = page['next'] != self.after
+        if 'changes' in page:
+            self._note_changes(page, **page.pop('changes'))
+        elif page['next'] != self.after:
+            self._note_listing(page)
         self.after, self.more, self.deployment = page['next'], page['more'], page['deployment']
-        self.now.update((i['key'], i['value']) for i in page['items'] if 'key' in i)
-        page['items'] = [i for i in page['items'] if self.before.get(i.get('key')) != i['value']]
-        if moved and not self.more:
-            self.before, self.now = self.now, {}
+        page['items'] = [i for i in page['items'] if 'key' not in i or self.known.update(i['key'], i['value'])]
+        if not self.more:
+            self.known.end_listing()
         return page
+
+    def _note_listing(self, page: dict[str, Any]) -> None:
+        state = _state_of(page['next'])
+        if self.after is None or _state_of(self.after) == self.after:
+            self.known.begin_listing()
+            self.base, self.rest = state, {}
+        elif self.base != state:
+            self.base = None
+
+    def _note_changes(self, page: dict[str, Any], removed: list[str], whole: bool, skipped: int) -> None:
+        if whole and not skipped:
+            self.known.begin_listing()
+            self.base = None
+        for key in removed:
+            self.known.update(key, None)
+        if page['more']:
+            self.rest = {'target': page['next'], 'skip': skipped + len(removed) + len(page['items'])}
+            page['next'] = self.surface + OLDEST  # a reader that stores this place must not skip the rest
+        else:
+            self.base, self.rest = page['next'], {}
+
+
+def _state_of(place: str) -> str:
+    """The ref without its position among the entries."""
+    surface, mark, rest = place.rpartition('#')
+    return surface + mark + rest.partition('@')[0]
 
 
 class Purse:

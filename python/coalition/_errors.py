@@ -1,7 +1,7 @@
 """The exceptions for the codes of mosaik/error.h."""
 from __future__ import annotations
 
-from typing import Any, Optional
+from typing import Any, Callable, Optional
 
 
 class MosaikError(Exception):
@@ -23,7 +23,27 @@ class NotFound(MosaikError):
     """It is not there; of a lookup: proven not to be there."""
 
 
-class TimedOut(MosaikError):
+class OutcomeUnknown(MosaikError):
+    """A command may have been applied, and a retry can no longer tell. Read the state to find out."""
+
+
+UNKNOWN = -21
+
+
+class Unanswered(MosaikError):
+    """The base of TimedOut and Unreachable."""
+
+    _retry: Optional[Callable[[Optional[float]], Any]] = None
+
+    def retry(self, timeout: Optional[float] = None) -> Any:
+        """Continues the call() or execute() that raised this, and returns its result. The command is applied
+        at most once. In asyncio, await it and give no timeout. OutcomeUnknown: that cannot be guaranteed."""
+        if self._retry is None:
+            raise OutcomeUnknown(UNKNOWN, 'only call() and execute() can be retried; read the state to see what happened')
+        return self._retry(timeout)
+
+
+class TimedOut(Unanswered):
     """Not in time; of a write: its outcome is not known."""
 
 
@@ -37,7 +57,7 @@ class Refused(MosaikError):
         return name if colon else ''
 
 
-class Unreachable(MosaikError):
+class Unreachable(Unanswered):
     """Nobody answered, or no majority."""
 
 

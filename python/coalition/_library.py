@@ -223,7 +223,7 @@ _SIGNATURES = {
     'lock': (c_int, [_A, _A, _S, c_size_t, _S, c_size_t, POINTER(c_uint64), _S]),
     'unlock': (c_int, [_A, _A, _S, c_size_t, c_uint32, _S]),
     'hash': (None, [_S, c_size_t, _S]),
-    'execute': (c_int, [_A, _A, _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
+    'execute_once': (c_int, [_A, _A, POINTER(c_uint64), _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
     'fetch_piece': (c_int, [_A, _A, _S, c_uint64, _S, c_uint64, c_uint64, c_uint32, POINTER(Bytes), _S]),
     'query': (c_int, [_A, _A, _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
     'fabric_claim': (c_int, [_A, _A, _S, _S, c_uint32, POINTER(Bytes), _S]),

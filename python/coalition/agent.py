@@ -18,6 +18,7 @@ from ._checked import F, checked, judge, named, whole
 from ._library import (ERR_ROOM, ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, direct,
                        fail, handle, library, text, texts)
 from ._process import hear_signals, new_guard, on_fork
+from ._retry import Command, retryable
 from .codec import BYTES, Type
 from .layout import type_of
 from .values import decode
@@ -375,7 +376,8 @@ class Agent:
         which blocks for up to 5 s.
 
         component: a module ("atlas"), or an organism by its role; None: the file's only one.
-        expect: the fingerprint that the file must have; without it, the file is believed.
+        expect: the trust fingerprint that the file must have, or its fingerprint, which covers no keys.
+        Without it, the file is believed.
         """
         with self._guard.lock:  # the agent keeps only the last binding's description
             return self._describe(Bond(self, handle(library.bind_file, self.handle, OUT, text(os.fspath(path)),
@@ -546,14 +548,17 @@ class Bond(Part):
     @checked
     def execute(self, command: bytes, timeout: float = 10, *, certified: bool = True) -> Outcome:
         """Sends an encoded command to the component's machine. Refused names the rule; after
-        TimedOut it is not known whether the command was applied."""
-        return self._call(library.execute, command, certified, timeout)
+        TimedOut it is not known whether the command was applied, and its retry() finds out."""
+        return retryable(self._command(bytes(command), certified).run, timeout)
+
+    def _command(self, data: bytes, certified: bool = True) -> Command[Outcome]:
+        return Command(self.wait, lambda attempt, timeout: self._call(library.execute_once, data, certified, timeout, attempt))
 
     @checked
     def query(self, query: bytes, timeout: float = 10, *, linear: bool = True) -> Outcome:
         """Asks the machine. One member answers, without a certificate. linear: the answer reflects
         every command that was answered before."""
-        return self._call(library.query, query, linear, timeout)
+        return self.wait(timeout)._call(library.query, query, linear, timeout)
 
     def calls(self) -> list[dict[str, Any]]:
         """Its published commands and queries: kind, name, and the layouts `arguments` and `answer`."""
@@ -566,13 +571,18 @@ class Bond(Part):
         Values are as for layout.type_of(). An answer without a fitting layout is bytes, or None if empty.
         After KeyError, TypeError and ValueError nothing was sent; the other errors are those of execute()."""
         call = _calls.find(self._calls, operation)
-        send = self.query if call['kind'] == 'query' else self.execute
-        return _calls.make(call, _calls.arguments_of(call, arguments, fields), lambda data: send(data, timeout).answer)
+        make = _calls.prepare(call, _calls.arguments_of(call, arguments, fields))
+        commands: dict[bytes, Command[Outcome]] = {}
 
-    def _call(self, function: Callable[..., int], data: bytes, strong: bool, timeout: float) -> Outcome:
+        def run(seconds: float) -> Any:
+            if call['kind'] == 'query':
+                return make(lambda data: self.query(data, seconds).answer)
+            return make(lambda data: commands.setdefault(data, self._command(data)).run(seconds).answer)
+        return retryable(run, timeout)
+
+    def _call(self, function: Callable[..., int], data: bytes, strong: bool, timeout: float, *attempt: Any) -> Outcome:
         out = Bytes()
-        self.wait(timeout)
-        check(function, self.agent.handle, self.handle, data, len(data), strong, milliseconds(timeout), byref(out))
+        check(function, self.agent.handle, self.handle, *attempt, data, len(data), strong, milliseconds(timeout), byref(out))
         outcome = decode(self.agent, type_of(_OUTCOME), out.take())
         return Outcome(outcome['answer'], outcome['commits'])
 

@@ -16,6 +16,7 @@ from typing import Any, AsyncIterator, Awaitable, Callable, Mapping, Optional, S
 from . import _life
 from ._checked import checked
 from ._client import _WAIT_S, OLDEST, Client, Purse, _Cursor, _first
+from ._commands import Commands
 from ._door import Forbidden, Setup
 from ._members import Member
 from ._policy import Item, Policy, Successor, _items
@@ -23,8 +24,10 @@ from ._queued import Queued
 from ._sharing import News, NoteVersion, Sharing
 from ._tasks import HistoryEntry, Task, TaskInfo, Tasks
 from ._wallet import Wallet
+from ._watching import AsyncWatch as AsyncWatch
 from .agent import Path
 from .layout import type_of
+from .watches import Change as Change  # noqa: F401
 
 __all__ = ['OLDEST', 'Agent', 'Answer', 'Forbidden', 'Item', 'Member', 'News', 'NoteVersion', 'Policy', 'Purse', 'Queued', 'Successor',
            'Task', 'TaskInfo', 'HistoryEntry', 'Wallet', 'live']
@@ -42,8 +45,8 @@ class Agent(Client, Sharing, Tasks):
     """One agent in one coalition; use it with `async with`. It runs on the event loop, so give long
     computations to asyncio.to_thread(). Cancelling a call ends its wait.
 
-    home: a folder from `coalition agent new`; without one the agent only reads. expect: the file's
-    fingerprint. others: organism files or HOMEs to read as well. timeout: seconds that a call waits
+    home: a folder from `coalition agent new`; without one the agent only reads and uses call(). expect:
+    as for bind_file(). others: organism files or HOMEs to read as well. timeout: seconds that a call waits
     for a committee. confirm: asks a person a question where the mandate wants that. key_file: the key
     of an agent without a HOME, which its tickets name. attest: a file as for --attest. proxy: as for
     coalition.Agent. worker: whose claims, file reservations and news it uses; by default
@@ -62,6 +65,20 @@ class Agent(Client, Sharing, Tasks):
             raise ValueError('Agent(): a HOME has its own key, so leave key_file out')
         super().__init__(Setup(file, home, expect, tickets, others, key_file, attest, timeout, proxy, worker), confirm)
         self._home = home
+        self._organism_calls = Commands(self, direct=home is None)
+
+    async def call(self, role: str, name: str, arguments: Any = None, /, *, once: Optional[str] = None, **fields: Any) -> Any:
+        """Sends an organism's command or query, with values as for Bond.call(). With a HOME, the mandate must list it.
+
+        After TimedOut, await its retry(). Cancelling ends only the wait: repeat the call with the same `once` to
+        get the answer. Both apply the command at most once, or raise OutcomeUnknown."""
+        return await self._organism_calls.call(role, name, arguments, fields, once)
+
+    def watch(self, surface: str, key: Any = None, *, prefix: Union[str, bytes] = '',
+              stale_after: Optional[float] = 10) -> AsyncWatch:
+        """A map's entries, and then each Change, removals included. Reading raises Stale once no member has
+        served it for stale_after seconds; None waits without a limit."""
+        return AsyncWatch(self, surface, key, prefix, stale_after)
 
     async def verify(self, ref: str, *, key: Any = None) -> Item:
         """The item behind a ref, with who certified it and what it cites."""

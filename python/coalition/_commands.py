@@ -1,0 +1,82 @@
+"""coalition.aio.Agent.call(). With an agent directory, the gateway's journal keeps each `once`. Without one, this does."""
+from __future__ import annotations
+
+import asyncio
+import secrets
+import time
+from collections import OrderedDict
+from typing import Any, Optional
+
+from . import _calls
+from ._client import Client
+from ._errors import MosaikError, TimedOut, Unanswered
+from ._retry import TIMED_OUT, outcome_unknown
+
+_ONCE_S = 24 * 3600  # as in the gateway
+_RETRY_S = _ONCE_S / 2
+
+
+class _Command:
+    def __init__(self, agent: Client, call: _calls.Call, request: dict[str, Any]) -> None:
+        self.agent, self.call, self.request = agent, call, request
+        self.began, self.opening = time.time(), agent._openings
+        self.timed_out = False
+        self.task: Optional[asyncio.Task[Any]] = None
+
+    async def _send(self) -> Any:
+        try:
+            answer = await self.agent._exchange('call', self.request, shield=True)
+        except Unanswered as e:
+            if (e.details or {}).get('final'):
+                raise outcome_unknown('the command is not sent again, because it could be applied twice') from e
+            error = TimedOut(TIMED_OUT, str(e)) if self.timed_out else e
+            self.timed_out, error._retry, self.task = isinstance(error, TimedOut), self._retry, None
+            raise error from None
+        return _calls.answer(self.call, bytes.fromhex(answer['answer']))
+
+    async def _retry(self, timeout: Optional[float]) -> Any:
+        if timeout is not None:
+            raise TypeError('retry(): in asyncio, it waits for the timeout of its Agent')
+        if time.time() - self.began > _RETRY_S:
+            raise outcome_unknown('the command is too old to be sent again')
+        return await self.run()
+
+    async def run(self) -> Any:
+        if not self.request['extra']['direct']:
+            return await self._send()
+        if self.task is None:
+            if self.opening != self.agent._openings:
+                raise outcome_unknown('the agent has been closed since')
+            self.task = asyncio.ensure_future(self._send())
+        return await asyncio.shield(self.task)
+
+
+class Commands:
+    def __init__(self, agent: Client, direct: bool) -> None:
+        self._agent, self._direct = agent, direct
+        self._layouts: dict[tuple[int, str], list[_calls.Call]] = {}
+        self._named: OrderedDict[str, _Command] = OrderedDict()
+
+    async def _find(self, role: str, name: str) -> _calls.Call:
+        key = self._agent._openings, role
+        if key not in self._layouts or not self._direct:  # a shared gateway may have read newer files
+            listed = await self._agent._call('call', once='list', role=role, extra={'layouts': True})
+            if 'calls' not in listed:
+                raise MosaikError(-1, 'the running gateway is too old for call(); end it with `coalition agent stop`')
+            self._layouts[key] = listed['calls']
+        return _calls.find(self._layouts[key], name)
+
+    def _remember(self, once: str, command: _Command) -> _Command:
+        while self._named and time.time() - next(iter(self._named.values())).began > _ONCE_S:
+            self._named.popitem(last=False)
+        first = self._named.setdefault(once, command)
+        if first.request != command.request:
+            raise ValueError('once: this idempotency key was used with other arguments')
+        return first
+
+    async def call(self, role: str, name: str, arguments: Any, fields: dict[str, Any], once: Optional[str]) -> Any:
+        call = await self._find(role, name)
+        command = _Command(self._agent, call, {
+            'role': role, 'name': call['name'], 'arguments': _calls.as_json(call, _calls.arguments_of(call, arguments, fields, 'once')),
+            'once': once or secrets.token_hex(16), 'extra': {'encoded': True, 'direct': self._direct}})
+        return await (self._remember(once, command) if once and self._direct else command).run()
