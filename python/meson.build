@@ -19,10 +19,11 @@ endif
 # The Python package, against real members.
 if python_loads_library
   python_rows = ['rows_cells', 'rows_maps', 'rows_sequences', 'rows_sync', 'rows_auth']
-  python_heavy = ['groups', 'served', 'streams', 'watch', 'threads', 'pauses'] + python_rows
+  python_heavy = ['groups', 'served', 'streams', 'watch', 'threads', 'pauses', 'clients'] + python_rows
   foreach name : ['types', 'layout', 'growth', 'organism', 'organism_ordered', 'crypto', 'examples', 'memory', 'move', 'trials', 'transactions', 'signed', 'mosaik', 'agent', 'command', 'ranges'] + python_heavy
     test('python_' + name, python, args: [apart, files('tests/run.py'), 'test_' + name],
-         depends: [mosaik_ffi, coalition_exe], env: python_env, protocol: 'tap',
+         depends: [mosaik_ffi, coalition_exe, clock_shift],
+         env: python_env + ['MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
          suite: name in python_heavy ? ['live', 'heavy'] : 'live',
          timeout: 600, priority: 1)
   endforeach

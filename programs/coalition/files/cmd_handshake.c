@@ -2,6 +2,7 @@
 #include "handshake_folder.h"
 #include "handshake_hosts.h"
 #include "handshake_openapi.h"
+#include "handshake_stubs.h"
 #include "target.h"
 
 #include <mosaik/loop.h>
@@ -60,6 +61,8 @@ static int handshake_write(const struct handshake_input *in, const struct coa_ha
         rv = coa_handshake_save(loop, dir, h, /* as_entry= */ in->dir != NULL, &fault);
     if (rv == 0)
         rv = handshake_write_openapi(loop, dir, h, &fault);
+    if (rv == 0)
+        rv = handshake_stubs_save(loop, dir, h->name.p, disk_loader(), &fault);
     mk_loop_free(loop);
     json_array_append_new(files, json_sprintf("%s/%s.html", dir, h->name.p));
     json_array_append_new(files, json_sprintf("%s/%s.json", dir, h->name.p));

@@ -1,0 +1,13 @@
+/* handshake_stubs.h - Python types for a handshake's organisms (docs/reference/python-clients.md).
+ */
+#ifndef COALITION_HANDSHAKE_STUBS_H
+#define COALITION_HANDSHAKE_STUBS_H
+
+#include <coalition/bind.h>
+
+/** Writes NAME_stubs.pyi and NAME_stubs.py beside folder/NAME.json, if that has an organism's
+ * config. It leaves a user's files of those names alone. Fails as mk_files_write() does. */
+int handshake_stubs_save(struct mk_env *e, const char *folder, const char *name,
+                         struct coa_loader *loader, struct mk_fault *reterr);
+
+#endif
