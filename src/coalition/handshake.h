@@ -41,7 +41,7 @@ void coa_handshake_module_service(const struct handshake *h, json_t *o,
 /** Appends a C header that defines an organism's config, as coa_print_header() does. */
 void coa_print_organism_header(struct mk_buf *out, const struct coa_organism_config *c);
 
-/** A list of {role, about?, rows: [{kind, signature, about?, example}]}, organisms first; given.
+/** A list of {role, about?, rows: [{kind, name, types, about?, example}]}, organisms first; given.
  * name is the file name of the JSON. */
 json_t *coa_handshake_usage(const struct handshake *h, const char *name);
 

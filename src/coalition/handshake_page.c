@@ -37,7 +37,6 @@ static const char style[] =
     ".off h3{display:inline;font-weight:400}\n"
     "p{margin:.4rem 0}\n"
     ".use{border-top:1px solid #8884;margin-top:.6rem;padding-top:.5rem}\n"
-    ".use>code{font-weight:600}\n"
     ".use pre{background:#8882;border-radius:.3rem;padding:.4rem .5rem;word-break:normal}\n"
     ".about{overflow:hidden}\n"
     ".lines{display:block;white-space:pre-line}\n"
@@ -429,7 +428,8 @@ static void page_put_component_usage(struct mk_buf *out, const json_t *component
     json_array_foreach(json_object_get(component, "rows"), i, row)
     {
         page_put_between(out, "<div class=\"use\"><span class=\"k\">", row, "kind", "</span> ");
-        page_put_between(out, "<code>", row, "signature", "</code>\n");
+        page_put_between(out, "<b>", row, "name", "</b> ");
+        page_put_between(out, "<code>", row, "types", "</code>\n");
         page_put_between(out, "<p class=\"about\">", row, "about", "</p>\n");
         page_put_between(out, "<pre class=\"example\">", row, "example", "</pre></div>\n");
     }

@@ -100,11 +100,11 @@ struct usage_target {
     const char *file, *role;
 };
 
-static json_t *usage_row(const char *kind, const char *signature, const char *about,
+static json_t *usage_row(const char *kind, const char *name, const char *types, const char *about,
                          const char *example)
 {
-    return json_pack("{s:s,s:s,s:s*,s:s}", "kind", kind, "signature", signature, "about", about,
-                     "example", example);
+    return json_pack("{s:s,s:s,s:s,s:s*,s:s}", "kind", kind, "name", name, "types", types, "about",
+                     about, "example", example);
 }
 
 static json_t *usage_call(struct usage_target to, struct coa_calls all, const struct coa_call *c,
@@ -122,7 +122,8 @@ static json_t *usage_call(struct usage_target to, struct coa_calls all, const st
                                                   : usage_word(mk_buf_text(&sample), a));
     }
     mk_buf_done(&sample);
-    return usage_row(c->is_query ? "query" : "command", coa_call_signature(c, a), c->about,
+    return usage_row(c->is_query ? "query" : "command", c->name,
+                     coa_call_signature(c, a) + strlen(c->name), c->about,
                      mk_arena_keep(a, &line).p);
 }
 
@@ -141,9 +142,7 @@ static json_t *usage_surface(struct usage_target to, const struct coa_interface_
     else
         example = mk_arena_printf(a, "coalition collection list %s %s %s %s", to.file, to.role,
                                   kind, last);
-    return usage_row(kind,
-                     mk_arena_printf(a, "%s %.*s", s->spec.name, (int)s->layout.n, s->layout.p),
-                     s->about, example);
+    return usage_row(kind, s->spec.name, mk_arena_str(a, s->layout).p, s->about, example);
 }
 
 static json_t *usage_component(const struct coa_interface *x, const char *file, struct mk_arena *a)
