@@ -6,3 +6,12 @@ if python_loads_library
   test('live_code_key', python, args: [apart, files('live_code_key.py'), coalition_exe, bank_exe], depends: mosaik_ffi,
        env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
 endif
+zoo_exe = executable('zoo', 'zoo.c', dependencies: program_dep)
+if python_loads_library
+  foreach name, suite : {'live_descriptions': 'live', 'interop_openapi': 'interop'}
+    test(name, python, args: [apart, files(name + '.py'), coalition_exe, zoo_exe], depends: mosaik_ffi,
+         env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: suite, timeout: 1200)
+  endforeach
+  test('module_descriptions', python, args: [apart, files('live_descriptions.py'), coalition_exe, zoo_exe, 'modules'],
+       protocol: 'tap', suite: ['program', 'heavy'], timeout: 1200)
+endif

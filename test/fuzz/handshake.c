@@ -10,6 +10,7 @@
 
 #include <coalition/bind.h>
 #include <coalition/members.h>
+#include <internal/interfaces.h>
 
 #include <string.h>
 
@@ -45,6 +46,16 @@ static struct handshake_folder handshake_folder_of(struct mk_bytes texts)
                                      mk_bytes_str(texts)};
 }
 
+static void handshake_check_openapi(const struct coa_coalition_file *f)
+{
+    struct mk_buf text = {0};
+
+    coa_openapi_put(&text, f, NULL);
+    FUZZ_CHECK(strstr(mk_buf_text(&text), "\"paths\"") != NULL &&
+               strstr(mk_buf_text(&text), "*/") == NULL);
+    mk_buf_done(&text);
+}
+
 /** The ids that a handshake of this file states; given. */
 static json_t *handshake_ids(const struct coa_coalition_file *f)
 {
@@ -58,6 +69,7 @@ static json_t *handshake_ids(const struct coa_coalition_file *f)
     struct mk_id anchors;
     size_t n;
 
+    handshake_check_openapi(f);
     coa_coalition_derive(&f->config, &ids, NULL);
     anchors = coa_file_anchors_digest(f, &ids, NULL);
     if (f->alone != NULL)

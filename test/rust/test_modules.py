@@ -66,6 +66,16 @@ def features(folder):
     assert_same_as_native(built, [native], file, '--commands', write(folder, 'samples', '\n'.join(SAMPLES)))
 
 
+def descriptions(folder):
+    """descriptions reach the handshake from the module and from the native program"""
+    built, native, file = everything()
+    for i, (program, source) in enumerate([(PROGRAM, file_for(built, file)), (native, file)]):
+        must(program, 'handshake', source, '-o', f'{folder}/{i}')
+        paths = json.loads(Path(f'{folder}/{i}/openapi.json').read_text())['paths']
+        assert paths['/v1/everything/calls/Put']['post']['description'] == 'Stores a note.'
+        assert paths['/v1/everything/maps/notes']['get']['description'] == 'Notes by name.'
+
+
 def failures(folder):
     """a panic, an overflow and a lack of memory are ordinary failures, and no static outlasts a call"""
     built, _, file = everything()
@@ -161,4 +171,4 @@ def clippy(_):
 
 
 with SHARED:
-    main(features, failures, reproducible, next_release, consent, mistakes, clippy)
+    main(features, descriptions, failures, reproducible, next_release, consent, mistakes, clippy)
