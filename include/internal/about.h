@@ -6,7 +6,9 @@
 #ifndef INTERNAL_ABOUT_H
 #define INTERNAL_ABOUT_H
 
-#include <coalition/service.h>
+#include <mosaik/bytes.h>
+
+struct coa_service;
 
 #define COA_ABOUT_MARK '\x1e'
 #define COA_ABOUT_MAX 1000u /* bytes of a line */

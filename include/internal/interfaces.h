@@ -3,10 +3,9 @@
 #ifndef INTERNAL_INTERFACES_H
 #define INTERNAL_INTERFACES_H
 
-#include <coalition/bind.h>
-#include <coalition/service.h>
 #include <internal/about.h>
 #include <internal/calls.h>
+#include <mosaik/machine.h>
 
 #define COA_OPENAPI_FILE "openapi.json"
 #define COA_OPENAPI_MARK "x-coalition-routes" /* a key of our documents */

@@ -1,6 +1,7 @@
 /* about.c - see internal/about.h. */
 #include <internal/about.h>
 
+#include <coalition/service.h>
 #include <mosaik/display.h>
 #include <mosaik/text.h>
 

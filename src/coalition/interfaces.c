@@ -1,6 +1,8 @@
 /* interfaces.c - lists what clients can call and read (internal/interfaces.h). */
 #include <internal/interfaces.h>
 
+#include <coalition/bind.h>
+#include <coalition/service.h>
 #include <mosaik/text.h>
 
 static struct coa_interface interfaces_of(const struct coa_component *c,

@@ -7,6 +7,7 @@
 
 #include "coalition/openapi_schema.h"
 
+#include <coalition/file.h>
 #include <mosaik/text.h>
 
 #include <ctype.h>
@@ -108,6 +109,8 @@ struct openapi_route {
     const char *events;     /* NULL: it answers with JSON */
 };
 
+#define OPENAPI_MAP_EVENTS \
+    "Server-sent events: put (this map's Entry), remove (its Removal), " OPENAPI_STATUS_EVENTS
 #define OPENAPI_STATUS_EVENTS "synced (SyncedEvent), reset (ResetEvent) and unavailable (Failure)."
 
 static const struct openapi_route
@@ -123,8 +126,13 @@ static const struct openapi_route
                        "Watch",
                        "Follow the entries",
                        "prefix Last-Event-ID",
-                       "Server-sent events: put (this map's Entry), remove (its "
-                       "Removal), " OPENAPI_STATUS_EVENTS},
+                       OPENAPI_MAP_EVENTS},
+    openapi_range_changes = {"get",
+                             "/watch",
+                             "Watch",
+                             "Follow a range of entries",
+                             "prefix from to Last-Event-ID",
+                             OPENAPI_MAP_EVENTS},
     openapi_tail = {
         "get",           "/watch",
         "Watch",         "Follow the items",
@@ -238,7 +246,8 @@ static void openapi_add_map(struct openapi *o, const struct coa_interface_surfac
     openapi_add(o, s, spec->kind == MK_SURFACE_ORDERED ? &openapi_range : &openapi_list,
                 openapi_record(o, s.stem, "Page", 2, page));
     openapi_add(o, s, &openapi_get, openapi_record(o, s.stem, "Lookup", 3, lookup));
-    openapi_add(o, s, &openapi_changes, text);
+    openapi_add(o, s, spec->kind == MK_SURFACE_ORDERED ? &openapi_range_changes : &openapi_changes,
+                text);
     json_decref(openapi_record(o, s.stem, "Removal", 1, json_pack("{s:O}", "key", key)));
 }
 

@@ -9,8 +9,10 @@
 #include "gateway/protocols/rest.h"
 #include "gateway/protocols/rpc.h"
 #include "gateway/tools/workspace.h"
+#include "known_services.h"
 #include "web/http.h"
 
+#include <internal/interfaces.h>
 #include <mosaik/http_guard.h>
 #include <inttypes.h>
 #include <string.h>
@@ -355,6 +357,15 @@ static json_t *http_metadata(const struct server *s)
                      "bearer_methods_supported", "header");
 }
 
+static void http_openapi(const struct door *d, struct door_reply *r)
+{
+    struct mk_buf text = {0};
+
+    coa_openapi_put(&text, &d->catalog.file, coa_known_services());
+    door_reply_send(r, 200, "application/json", mk_buf_bytes(&text));
+    mk_buf_done(&text);
+}
+
 static void http_metrics(const struct door *d, struct door_reply *r)
 {
     struct mk_buf text = {0};
@@ -447,6 +458,8 @@ static void http_private(struct server *s, struct door_reply *r, const struct mk
                                                                  : NULL,
                        "read write");
         http_turn_away(r, path, refusal, fault.text);
+    } else if (mk_str_is(path, "/" COA_OPENAPI_FILE) && mk_str_is(m->method, "GET")) {
+        http_openapi(s->door, r);
     } else if (http_is_plain_route(path)) {
         door_rest_receive(&s->plain, &who, r, m);
     } else if (mk_str_is(path, "/metrics")) {

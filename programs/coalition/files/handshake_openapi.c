@@ -4,6 +4,7 @@
 #include "known_services.h"
 #include "target.h"
 
+#include <coalition/bind.h>
 #include <internal/interfaces.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>

@@ -6,6 +6,7 @@
 #include "handshake_stubs.h"
 #include "known_services.h"
 
+#include <coalition/bind.h>
 #include <internal/interfaces.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
