@@ -13,7 +13,8 @@
 
 void mk_cells_init(struct mk_cells *c, size_t size)
 {
-    MK_ASSERT(size >= CELL && size % CELL == 0);
+    MK_ASSERT(size > 0);
+    size = (size + CELL - 1) / CELL * CELL;
     *c = (struct mk_cells){.size = size, .n_chunk = FIRST_CELLS * size};
 }
 

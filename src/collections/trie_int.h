@@ -31,10 +31,7 @@ struct branch {
     struct hashes *hash;
 };
 
-/* The one 32-bit build, the verifier for browsers, checks proofs and builds no trie. */
-#ifndef __wasm32__
-_Static_assert(sizeof(struct branch) % 32 == 0, "branches lie in cells");
-#endif
+_Static_assert(sizeof(struct branch) <= 32, "a branch fits the smallest cell");
 
 struct mk_trie_pool {
     size_t refs; /* forks */

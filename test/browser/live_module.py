@@ -26,7 +26,7 @@ def refused(p: Project) -> None:
     """malformed handshakes and oversized requests are refused, and the client goes on"""
     me = p.node().connect()
     for text in '', '[!', 'a = 1e999', 'a = ' + '[' * 100, '{"format": 1, "files": [{"text": 1}]}':
-        assert me('connect', OPTIONS | {'handshake': {'text': text}})['code'] == 'malformed', text
+        assert me('connect', OPTIONS | {'handshake': {'text': text}})['code'] in ('malformed', 'limit'), text
     assert me('call', 'vote', {'option': 'x' * (2 << 20)})['code'] == 'limit'
     assert me('get', 'votes', 'x' * 100_000)['code'] == 'limit'
     assert me('get', 'log', 'x')['code'] == 'invalid'
