@@ -85,6 +85,7 @@ export class Instance {
       const ms = this.#exports.browser_turn();
       if (ms >= 0) this.#timer = setTimeout(() => this.#run(() => {}), ms);
     } catch (error) {
+      console.error('coalition:', error); // with its stack, for a report
       this.#end({code: 'crashed', message: `the client has failed (${error}); call connect() again`});
       return;
     }

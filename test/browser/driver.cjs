@@ -30,6 +30,7 @@ const steps = {
     const page = await profiles[profile].newPage();
     page.setDefaultTimeout(1000 * Number(process.env.PATIENCE ?? 60));
     page.on('pageerror', (error) => errors.push(error.stack));
+    page.on('console', (message) => message.type() === 'error' && message.args().length > 0 && errors.push(message.text()));
     await page.goto(url);
     await page.waitForFunction('"step" in window');
     return visitors.push((json) => page.evaluate(`step(${JSON.stringify(json)})`)) - 1;

@@ -13,7 +13,7 @@ from typing import Any
 from check_page import browser
 from hosts_bed import Hosts, ask, must, temporary_hosts
 from stock import Script, node_modules
-from tap import PATIENCE, Missing, free_port, free_ports, play, until
+from tap import PATIENCE, Missing, free_port, free_ports, note, play, until
 
 HERE = Path(__file__).resolve().parent
 TOOLS = HERE.parents[1] / 'tools'
@@ -59,6 +59,7 @@ class Visitor:
 
 class Project(contextlib.ExitStack):
     driver: Script
+    last: Any = None
 
     def __init__(self, hosts: Hosts) -> None:
         super().__init__()
@@ -99,7 +100,7 @@ class Project(contextlib.ExitStack):
         until(listens, f'{command} to listen')
 
     def drive(self, *step: object) -> Any:
-        answer = self.driver(*step)
+        answer = self.last = self.driver(*step)
         assert not answer['errors'], answer['errors']
         return answer['result']
 
@@ -120,4 +121,7 @@ def installed(p: Project) -> None:
 
 def play_in_project(*cases: object) -> int:
     with temporary_hosts() as hosts, Project(hosts) as project:
-        return int(play([installed, *cases], project, go_on=False))
+        failed = int(play([installed, *cases], project, go_on=False))
+        if failed:
+            note(f'the last answer: {project.last}'[:1000])
+        return failed
