@@ -22,6 +22,7 @@
 #     make wheel    only the wheel for systems like this one
 #     make package  Debian packages, that wheel and a source archive
 #     make client-wasm      the client for browsers and Node, as build/client/client.wasm; installs zig
+#     make npm      that client as an npm package, build/coalition-client.tgz
 #     make docs     the manual as a site with search, in build-docs/site
 #     make screenshot       regenerates docs/images/backlog.png from a real society
 #
@@ -41,12 +42,15 @@ INSTALLED = $(PRODUCT) programs/coalition/libcoalition_program.a test/program/li
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all client-wasm setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test test-slow coverage interop nightly soak year day bench screenshot check format docs clean help
+.PHONY: all client-wasm npm setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test test-slow coverage interop nightly soak year day bench screenshot check format docs clean help
 
 all: build
 
 client-wasm:
 	@tools/client-wasm --for-user $(BUILD)/client
+
+npm: client-wasm
+	@tools/pack-npm $(BUILD)/client $(BUILD)
 
 setup:
 	@tools/setup test format

@@ -1,3 +1,5 @@
+// Call, read and watch a coalition's organisms. The manual is docs/reference/javascript.md in the project's repository.
+
 /** Integers of 64 bits and more are bigint. Bytes, ids and peers are strings of hex digits. */
 export type Value = any;
 

@@ -30,7 +30,7 @@ def secure(p: Project) -> None:
         p.hosts.start(host)
 
     def published() -> bool:
-        must('handshake', 'poll.toml', '-o', 'site', *RULES)
+        must('handshake', 'a', '-o', 'site', *RULES)
         return all(url in Path('site/handshake.json').read_text(encoding='utf-8') for url in urls)
     until(published, 'a handshake with the addresses')
     # A browser would allow ws:// to loopback.

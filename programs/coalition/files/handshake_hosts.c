@@ -13,7 +13,9 @@
 
 #include <internal/ancestry.h>
 #include <internal/present_hosts.h>
+#include <internal/reach.h>
 #include <mosaik/http_guard.h>
+#include <mosaik/reach.h>
 #include <mosaik/text.h>
 
 #define HANDSHAKE_ADDRESSES_MAX 2u /* of those that one host advertises */
@@ -60,21 +62,27 @@ static struct mk_str handshake_place(struct mk_str address)
 }
 
 /* A host that has moved advertises its new address. The known one is listed too, because a host
- * behind a NAT may advertise only a private address. */
+ * behind a NAT may advertise only a private address. A wss:// address is always listed, because an
+ * https page can dial no other. */
 static void handshake_add_member(struct handshake_census *c, const struct mk_peer *peer,
                                  struct mk_str surveyed)
 {
     const struct coa_contact *known = coa_contacts_find(c->node.hosts, peer);
     const struct mk_str stated = known != NULL ? known->address : surveyed;
     const struct mk_str place = handshake_place(stated);
-    struct mk_str advertised[HANDSHAKE_ADDRESSES_MAX];
-    size_t n = mk_survey_advertised(c->survey, advertised, MK_COUNT(advertised), peer);
+    struct mk_str advertised[MK_ADVERTISE_MAX];
+    const size_t n = mk_survey_advertised(c->survey, advertised, MK_COUNT(advertised), peer);
+    size_t n_new = mk_min(n, HANDSHAKE_ADDRESSES_MAX), url = 0;
 
-    for (size_t i = 0; i < n; i++) {
+    for (size_t i = 0; i < n_new; i++) {
         if (mk_str_eq(advertised[i], place))
-            n = 0;
+            n_new = 0;
     }
+    while (url < n && !mk_address_is_url(advertised[url]))
+        url++;
     for (size_t i = 0; i < n; i++) {
+        if (i >= n_new && i != url)
+            continue;
         if (place.n == 0 || mk_http_is_loopback(place) || !mk_http_is_loopback(advertised[i]))
             handshake_add_peer(c,
                                mk_str_of(mk_arena_printf(&c->agent.arena, "%s@%.*s", MK_HEX(peer),
