@@ -24,7 +24,7 @@
 #     make client-wasm      the client for browsers and Node, as build/client/client.wasm; installs zig
 #     make npm      that client as an npm package, build/coalition-client.tgz
 #     make docs     the manual as a site with search, in build-docs/site
-#     make screenshot       regenerates docs/images/backlog.png from a real society
+#     make screenshot       regenerates docs/images/backlog.png and poll.png from real hosts
 #
 # As root they install what they need; otherwise through sudo, or they print
 # the one command to run and end with 2. SETUP=no installs nothing.
@@ -88,12 +88,14 @@ docs:
 	@tools/setup docs
 	@tools/docs
 
-screenshot:
+screenshot: client-wasm
 	@tools/setup test page npm
 	@tools/npm install operations
 	@tools/build $(BUILD) -j $(JOBS) programs/coalition/coalition $(LIBRARY)
 	@PYTHONPATH=$(abspath harness):$(abspath python) MOSAIK_LIBRARY=$(abspath $(BUILD)/$(LIBRARY)) \
 		test/page/screenshot.py $(BUILD)/programs/coalition/coalition docs/images/backlog.png
+	@PYTHONPATH=$(abspath harness):$(abspath python) MOSAIK_LIBRARY=$(abspath $(BUILD)/$(LIBRARY)) \
+		test/page/screenshot_poll.py $(BUILD)/programs/coalition/coalition docs/images/poll.png
 
 demo:
 	@tools/setup test

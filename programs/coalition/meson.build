@@ -77,6 +77,20 @@ foreach symbol, texts : {
   coalition_generated += custom_target(output: symbol + '.c', input: texts,
     command: [python, embed, '@OUTPUT@', symbol, meson.current_source_dir() / 'help', '@INPUT@'])
 endforeach
+# What `up --web` serves: the explorer, the style of the operators' page, and the npm package's scripts.
+coalition_src += files('up/web.c', 'up/web_site.c')
+web_files = []
+foreach folder, file_names : {
+  'up/page': ['call.js', 'dom.js', 'fields.js', 'index.html', 'main.js', 'problem.js', 'style.css', 'surface.js', 'table.js'],
+  '../../src/node/monitor/page': ['icon.svg', 'style.css'],
+  '../../npm': ['client.js', 'error.js', 'index.js', 'instance.js', 'load.js', 'sockets.js', 'storage.js', 'values.js', 'wasi.js', 'watch.js'],
+}
+  foreach name : file_names
+    web_files += files(folder / name)
+  endforeach
+endforeach
+coalition_generated += custom_target(output: 'web_files.c', input: web_files,
+  command: [python, embed, '@OUTPUT@', 'web_files', meson.project_source_root(), '@INPUT@'])
 # What `coalition new organism` writes.
 starter_templates = []
 foreach name : ['README.md', 'commands.c', 'driver.c', 'example.toml', 'machine.c', 'meson.build',

@@ -1,4 +1,4 @@
-// The operator's and the owner's page in Chromium, for the tests in this folder.
+// The project's web pages in Chromium, for the tests in this folder.
 //
 //   browser.js CHROMIUM SCREENSHOTS
 //
@@ -12,6 +12,8 @@ const {chromium} = require('playwright-core');
 const [executablePath, screenshots] = process.argv.slice(2);
 const DESKTOP = {width: 1360, height: 900};
 const errors = [];
+const visitors = new Map();
+let browser;
 let page;
 
 const focused = () => page.evaluate(() => {
@@ -60,6 +62,9 @@ const steps = {
     ...[...document.querySelectorAll('input, textarea')].map((field) => field.value.replaceAll('<', ' '))].join('\n')),
   focused,
   refreshed,
+  visitor,
+  write: (text) => page.keyboard.insertText(text),
+  doubleClick: (selector) => page.locator(selector).dblclick({delay: 150}),
 
   async type(text) {
     await page.locator('#token:focus').waitFor();
@@ -163,15 +168,23 @@ function countFetches() {
   };
 }
 
-async function main() {
-  const browser = await chromium.launch({executablePath, args: ['--disable-gpu', '--disable-quic', '--no-proxy-server',
-    '--disable-lcd-text', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1']});
+// Later steps act as this visitor, who has a page and storage of their own.
+async function visitor(name) {
+  page = visitors.get(name);
+  if (page) return;
   page = await browser.newPage({viewport: DESKTOP, hasTouch: true});
   page.setDefaultTimeout(1000 * (process.env.PATIENCE ?? 60));
   page.on('pageerror', (error) => errors.push(error.stack));
   page.on('console', (message) => /Content Security Policy/.test(message.text()) && errors.push(message.text()));
   await page.clock.install();
   await page.addInitScript(countFetches);
+  visitors.set(name, page);
+}
+
+async function main() {
+  browser = await chromium.launch({executablePath, args: ['--disable-gpu', '--disable-quic', '--no-proxy-server',
+    '--disable-lcd-text', '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1']});
+  await visitor('first');
   console.log('ready');
   for await (const line of readline.createInterface({input: process.stdin})) {
     const [step, ...args] = JSON.parse(line);
@@ -180,7 +193,7 @@ async function main() {
       assert.deepEqual(errors.splice(0), []);
       console.log('ok', JSON.stringify(result ?? null));
     } catch (error) {
-      console.log('error', JSON.stringify([error.message, errors.splice(0), await page.locator('#health, #status, #task').allInnerTexts()]));
+      console.log('error', JSON.stringify([error.message, errors.splice(0), await page.locator('#health, #status, #task, #organism, #mark, #answer').allInnerTexts()]));
     }
   }
   await browser.close();

@@ -10,3 +10,10 @@ foreach name, stage : {'data': [], 'browser': ['heavy'], 'prometheus': ['heavy']
 endforeach
 test('monitor_unit', executable('test_page', 'test_page.c', dependencies: [mosaik_dep, cmocka_dep]),
      protocol: 'tap', env: 'CMOCKA_MESSAGE_OUTPUT=TAP', suite: 'unit')
+# `up --web`: its server, and its pages in Chromium.
+test('web_server', python, args: [apart, files('test_web_server.py'), coalition_exe], protocol: 'tap', suite: 'page', timeout: 300)
+if get_option('b_sanitize') == 'none'  # its Python loads the library
+  test('web_pages', python, args: [apart, files('test_web_pages.py'), coalition_exe, meson.project_build_root() / 'client'],
+       env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONDONTWRITEBYTECODE=1'],
+       depends: mosaik_ffi, protocol: 'tap', suite: ['page', 'heavy'], timeout: 1800)
+endif

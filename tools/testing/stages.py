@@ -30,6 +30,7 @@ CRITICAL = (
     'live_wasm_sandbox', 'live_wasm_bursts',
     'python_threads', 'python_pauses',
     'live_package',
+    'web_pages',
     'rust_lint',
 )
 

@@ -5,6 +5,7 @@
  * each catalogue entry. A directory that is there already is started as it is. */
 #include "code.h"
 #include "up.h"
+#include "web.h"
 #include "organism/definition.h"
 
 #include "atlas/atlas.h"
@@ -316,10 +317,15 @@ static int up_run(struct up *u)
             up_complain_ends(u);
         mk_network_close(a.net); /* it would displace a command that has the operator's key */
         a.net = NULL;
-        if (rv == 0 && !stopping && up_start_failure(u) == NULL)
+        if (rv == 0 && !stopping && up_start_failure(u) == NULL) {
+            if (u->web != NULL)
+                web_announce(u->web);
             up_say_ready(u);
+        }
         while (rv == 0 && !stopping) {
-            mk_loop_turn(a.loop, SLICE_MS);
+            mk_loop_turn(a.loop, u->web != NULL ? 0 : SLICE_MS);
+            if (u->web != NULL)
+                web_turn(u->web, SLICE_MS);
             up_tend(u);
             if (up_check_start(u, &fault) != 0)
                 rv = complain(STATUS_CHECK, "%s", fault.text);
@@ -358,6 +364,13 @@ static void up_parse(struct up_input *in, int argc, char **argv)
         ORIGIN_OPTION(&in->origins, "Let"),
         {"http", 0, NULL, "Each node serves its metrics and pages on a loopback port",
          .given = &in->http},
+        {"web", 0, NULL, "Serve a web page on loopback with each organism's calls and live data",
+         .given = &in->web},
+        {"site", 0, "DIR", "Also serve your own web pages from this folder; implies --web",
+         .text = &in->site, .given = &in->web},
+        {"web-port", 0, "PORT",
+         "The port for those pages, or 0 for any; implies --web (default: 8400)",
+         .number = &in->web_port, .max = UINT16_MAX, .given = &in->web},
         {0},
     };
     const struct syntax syntax = {
@@ -409,6 +422,7 @@ int cmd_up(int argc, char **argv)
 
     u->dir_fd = -1;
     u->in.ticket_s = TICKET_LIFE_S;
+    u->in.web_port = WEB_PORT;
     up_parse(&u->in, argc, argv);
     sigaction(SIGINT, &sa, NULL);
     sigaction(SIGTERM, &sa, NULL);
@@ -422,6 +436,8 @@ int cmd_up(int argc, char **argv)
         rv = up_collect_parts(u);
     if (rv == 0)
         rv = up_collect_peers(u);
+    if (rv == 0 && u->in.web)
+        rv = web_open(u);
     if (rv == 0)
         rv = up_open_directory(u);
     if (rv == 0) {
@@ -438,6 +454,7 @@ int cmd_up(int argc, char **argv)
             coa_organism_file_done(u->parts[i].organism);
         mk_key_done(&u->parts[i].operator_);
     }
+    web_close(u->web);
     json_decref(u->outside_peers);
     children_free(&u->children);
     if (u->dir_fd >= 0)

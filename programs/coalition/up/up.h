@@ -9,6 +9,7 @@
  *   up_lay_out.c  a new directory: Deployments, organism files, local.toml
  *   up_tickets.c  tickets for the members and the operator, where the file ships an issuer
  *   up_dir.c      whose directory it is; one that is there already is taken over
+ *   web.h         the web server of --web
  *   up_advice.c   what to type next
  *   up_members.c  the processes, and reports on them */
 #ifndef PROGRAMS_UP_H
@@ -36,7 +37,9 @@ struct up_input {
     struct origin_words origins;
     const char *emulator; /* a TDX emulator's directory; NULL: none */
     uint64_t ticket_s;    /* the life of the tickets that it issues */
-    bool json, http;
+    const char *site;     /* a folder of web pages; NULL: none */
+    uint64_t web_port;
+    bool json, http, web;
 };
 
 /** A component to run: a module (organism NULL), or an organism. */
@@ -76,6 +79,7 @@ struct up {
     struct mk_key operator_;
     struct place *places; /* while it is laid out */
     struct children children;
+    struct web *web;           /* NULL without --web */
     json_t *outside_peers;     /* the addresses from --peers, as keys */
     struct mk_id last_failure; /* the hash of the rule failure that was reported last */
     bool downgraded;           /* a member's code is older than its data */
