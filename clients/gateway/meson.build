@@ -97,3 +97,6 @@ organisms_live += {'gateway_claims': files('test/live_claims.py')}
 organisms_live += {'gateway_absence': files('test/live_absence.py')}
 organisms_src += files('commands/serve.c', 'data/exact.c', 'data/route.c', 'protocols/rest.c', 'protocols/rest_read.c',
   'protocols/rest_watch.c')
+if get_option('b_sanitize') == 'none' # its organism loads the library into a plain Python
+  organisms_live += {'gateway_routes': files('test/live_routes.py')}
+endif

@@ -43,7 +43,7 @@ fuzz_src = files(
   'history.c',
   'http.c', 'http_bed.c',
   'image.c', '../../lib/image/test/samples.c',
-  'envelope.c', 'git_urls.c', 'trust_file.c',
+  'envelope.c', 'git_urls.c', 'routes.c', 'trust_file.c',
   'invitation.c',
   'intent.c',
   'member_rules.c',

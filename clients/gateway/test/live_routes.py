@@ -1,0 +1,260 @@
+#!/usr/bin/env python3
+"""The plain HTTP routes (docs/reference/http.md), from a handshake. The cases build on each other."""
+import contextlib
+import json
+import os
+import shutil
+import signal
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from typing import Any
+from urllib.parse import quote
+
+from live_bed import ask, checked, run
+from rotation_bed import key
+from routes_bed import Gateway, Watch
+from started_bed import init, main, rotate, start
+from tap import PATIENCE, note, until
+
+SOURCE = Path(__file__).resolve().with_name('routes_organism.py')
+OWN = '--program', 'birds.py'
+ROBIN = b'{"name": "robin"}'
+g = Gateway('site', '--key', 'operator.key', '--timeout', str(int(PATIENCE)))
+running = contextlib.ExitStack()
+
+
+def put(name: str, count: int) -> tuple[str, Any]:
+    return 'put', {'key': name, 'value': str(count)}
+
+
+def one_command_starts_it() -> None:
+    shutil.copy(SOURCE, 'birds.py')
+    key('operator')
+    init('north')
+    Path('example.toml').write_text('schema_version = 1\nkind = "organism"\nname = "birds"\n[content]\ntype = "birds"\n', encoding='utf-8')
+    checked('compose', 'organism', 'birds', 'example.toml', '--key', 'operator.key', *OWN, '--hosts', 'north.host', '-o', 'birds.toml')
+    start('birds.toml', *OWN, '--dir', 'north')
+    checked('handshake', 'birds.toml', '-o', 'site', *OWN)
+    assert run('gateway', 'site', '--expect', '0' * 64, '--listen', '127.0.0.1:0').status == 1 and not Path('coalition-gateway').exists()
+    running.enter_context(g)
+    empty = Watch(g, 'maps/counts/watch')
+    assert empty.until() == []
+    assert g.call('add', name='wren') == g.call('total', name='wren') == '1'
+    assert empty.change() == put('wren', 1)
+    if shutil.which('curl'):
+        printed = subprocess.check_output(g.said['example'] + ' -s --noproxy 127.0.0.1', shell=True)
+        assert json.loads(printed)['entries'] == [{'key': 'wren', 'value': '1'}], printed
+
+
+def every_key_is_addressable_and_values_are_exact() -> None:
+    for name in '', 'a/b/', '..', 'watch', 'hex:00', '"q"', 'a+b c%?#&=', '\u202e\né':
+        g.call('add', name=name)
+        for surface in 'counts', 'calls':
+            assert g.get(f'maps/{surface}/entry', key=name)['key'] == g.get(f'maps/{surface}/entry/{quote(name)}')['key'] == name
+    seat, price = {'row': 'a/b', 'number': str(2**64 - 1)}, str(-2**63)
+    assert g.call('book', seat=seat, price=price, tag='00ff') is None
+    g.call('book', seat={'row': 'b', 'number': '1'}, price='-1', tag='12')
+    assert g.get('maps/entry/entry', key=json.dumps(seat))['value'] == price
+    assert g.entries('entry', prefix='{"row": "a/b"}') == [(seat, price)]
+    assert g.entries('maps', prefix='00') == [('00ff', 'a/b')] and g.get('maps/maps/entry/12')['value'] == 'b'
+    assert g.get(f'maps/numbers/entry/{price}')['value'] == g.get('maps/numbers/entry', key='"-1"')['value'] == 1
+
+
+def pages_leave_nothing_out() -> None:
+    g.call('fill', prefix='p/', n=30)
+    wanted = sorted((f'p/{n}', '1') for n in range(30))
+    assert sorted(g.entries('counts', prefix='p/', limit=7)) == g.entries('calls', prefix='p/', limit=7) == wanted
+    assert g.entries('calls', limit=2, reverse='true', **{'from': 'p/5', 'to': 'p/9'}) == wanted[-2:-6:-1]
+    first = g.get('streams/watch', limit=2)
+    rest = g.get('streams/watch', after=first['next'])
+    assert first['more'] and [item['index'] for item in first['items'] + rest['items']] == list('123456789')
+    assert g.get('streams/watch', after=rest['next']) == {'items': [], 'next': rest['next'], 'more': False}
+
+
+def a_saved_answer_is_verified_offline() -> None:
+    checked('trust', 'export', 'site', '-o', 'birds.trust')
+    fingerprint = ask('trust', 'show', 'birds.trust')['fingerprint']
+    for path in 'maps/counts/entry/wren', 'maps/calls/entry/wren', 'maps/counts', 'maps/calls', 'streams/watch':
+        saved = json.dumps(g.get(path, proof='true'))
+        for status, text in (0, saved), (1, saved.replace('wren', 'crow')), (1, '{"note": "x", ' + saved[1:]):
+            Path('saved.json').write_text(text, encoding='utf-8')
+            done = run('trust', 'check', 'saved.json', 'birds.trust', fingerprint)
+            assert done.status == run('check', 'answer', 'saved.json', '--file', 'site').status == status, (path, done)
+
+
+def errors_have_statuses() -> None:
+    assert g.ask('calls/add', b'{"name": "dodo"}') == (422, 'refused') and 'it is extinct' in g.error['message'], g.error
+    for body in b'{"nam": "a"}', b'{', b'[' * 60000, b'{"name": "\xff"}', b'', b'{"name": "a"}\0x':
+        assert g.ask('calls/add', body) == (400, 'argument'), body[:20]
+    for path in ('counts?limit=0', 'counts?prefx=a', 'counts?from=a', 'counts?after=00', 'counts/entry/%f', 'counts/entry/%ff', 'counts/entry',
+                 'counts/entry/' + 'k' * 2000, 'numbers/entry/x', 'numbers?prefix=1', 'maps/entry/0', 'counts/entry/a?key=b'):
+        assert g.ask('maps/' + path) == (400, 'argument'), path
+    for path in 'maps/counts/entry/none', 'maps/calls/entry/wre', 'maps/watch', 'counts', '/v1/none/maps/counts':
+        assert g.ask(path) == (404, 'not_found'), path
+    assert g.ask('calls/none', b'')[0] == 404 and g.ask('calls/add')[0] == 405 and g.ask('calls/add', b' ' * 70000)[0] == 413
+    other = Watch(g, 'maps/counts/watch?prefix=none')
+    other.until()
+    for last in other.id, '7':
+        assert g.ask('maps/counts/watch', headers={'Last-Event-ID': last}) == (400, 'argument')
+
+
+def the_token_origin_and_host_are_checked() -> None:
+    for status, header in ((401, {'Authorization': ''}), (401, {'Authorization': 'Bearer ' + '0' * 64}),
+                           (403, {'Origin': 'https://page.example'}), (403, {'Host': 'page.example'})):
+        for path, body in ('calls/add', ROBIN), ('maps/counts', None), ('streams/watch/watch', None), ('/openapi.json', None):
+            assert g.open(path, body, header).status == status, (path, header)
+    assert g.call('total', name='robin') == '0'
+
+
+def a_mandate_binds_the_routes() -> None:
+    checked('agent', 'new', 'me', '-o', 'me')
+    Path('me/mandate.toml').write_text('\n'.join(checked('call', 'site', 'birds', name, '--mandate', rate) for name, rate in (
+        ('total', '1/d'), ('forget', 'confirm 1/d'), ('flood', '1/d'))), encoding='utf-8')
+    with Gateway('site', '--dir', 'me', '--timeout', str(int(PATIENCE))) as mine:
+        assert mine.ask('calls/add', ROBIN) == (403, 'mandate')
+        assert mine.ask('calls/forget', ROBIN) == (403, 'consent') and mine.error['approval']
+        assert mine.call('total', name='wren') == '1' and mine.ask('calls/total', ROBIN) == (429, 'mandate')
+        assert mine.ask('calls/flood', b'{"n": 1}') == (403, 'refused') and '--admit' in mine.error['message'], mine.error
+    mandate = Path('coalition-gateway/mandate.toml')
+    generated = mandate.read_text(encoding='utf-8')
+    mandate.write_text(generated.replace('1000000/m', '0/m'), encoding='utf-8')
+    g.crash_and_restart()
+    refusal = g.ask('calls/add', ROBIN)
+    mandate.write_text(generated, encoding='utf-8')
+    assert refusal == (403, 'mandate')
+
+
+def an_idempotency_key_acts_once() -> None:
+    once = {'Idempotency-Key': 'k' * 100}
+    with ThreadPoolExecutor(8) as pool:
+        answers = list(pool.map(lambda _: g.ask('calls/add', ROBIN, once), range(8)))
+    g.crash_and_restart()
+    assert answers == 8 * [g.ask('calls/add', ROBIN, once)] and answers[0][1]['answer'] == '1', answers
+    assert g.open('calls/add', ROBIN, once).headers['Idempotent-Replayed'] == 'true'
+    assert g.ask('calls/add', b'{"name": "crow"}', once) == g.ask('calls/forget', ROBIN, once) == (422, 'argument')
+    assert g.call('total', name='robin') == '1'
+
+
+def an_outage_is_reported_and_a_retry_acts_once() -> None:
+    requests = [('calls/add', json.dumps({'name': name}).encode(), {'Idempotency-Key': name}) for name in ('late', 'lost')]
+    pid = ask('status', '--node', 'north')['nodes'][0]['pid']
+    g.__exit__()  # the two would have one key
+    with Gateway('site', '--timeout', '2') as hasty, ThreadPoolExecutor() as pool:
+        watch = Watch(hasty, 'maps/counts/watch?prefix=late')
+        watch.until()
+        until(lambda: hasty.ask('calls/add', b'{"name": "early"}')[0] == 200, 'a session')
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            assert list(pool.map(lambda request: hasty.ask(*request), requests)) == 2 * [(504, 'unknown')]
+            assert watch.until('unavailable') == []
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        before = watch.until()
+        until(lambda: hasty.ask(*requests[0])[0] < 500, 'the outcome')
+        note(f'RETRY {hasty.ask(*requests[0])}')
+        assert (before or [watch.change()]) == [put('late', 1)]
+    g.__enter__()
+    assert g.ask(*requests[1]) == (409, 'unknown') and g.error['final']
+    assert g.call('total', name='late') == '1' and g.call('total', name='lost') in '01'
+
+
+def a_watch_resumes_at_every_event() -> None:
+    watch, items = Watch(g, 'maps/counts/watch?prefix=r/'), Watch(g, 'streams/watch/watch')
+    assert watch.until() == [] and items.until()[0] == ('item', {'index': '1', 'value': 'wren'})
+    g.crash_and_restart()
+    g.call('fill', prefix='r/', n=3)
+    for operation, name in ('add', 'r/0'), ('add', 'other'), ('add', 'r/0'), ('forget', 'r/1'):
+        g.call(operation, name=name)
+    events = []
+    for _ in range(6):
+        watch.resume()
+        events.append(watch.change())
+    assert sorted(events[:3], key=str) == [put(f'r/{n}', 1) for n in range(3)], events
+    assert events[3:] == [put('r/0', 2), put('r/0', 3), ('remove', {'key': 'r/1'})] and watch.until() == [], events
+    items.resume()
+    assert [item['value'] for _, item in items.until()] == ['r/0', 'other', 'r/0']
+
+
+def the_first_entries_resume_after_changes_and_a_restart() -> None:
+    for surface in 'counts', 'calls':
+        g.call('fill', prefix=surface, n=40)
+        watch = Watch(g, f'maps/{surface}/watch?prefix={surface}')
+        seen = [watch.change()[1]['key'] for _ in range(15)]
+        g.call('fill', prefix=surface, n=40)
+        g.call('forget', name=seen[0])
+        g.crash_and_restart()
+        watch.resume()
+        wanted = [put(f'{surface}{n}', 2) for n in range(40)] + [('remove', {'key': seen[0]})]
+        events = watch.until()
+        assert sorted(events, key=str) == sorted(wanted, key=str), events
+
+
+def one_change_among_20000_keys_costs_under_5_kb() -> None:
+    for batch in range(20):
+        g.call('fill', prefix=f'many/{batch}/', n=1000)
+    watch = Watch(g, 'maps/counts/watch')
+    keys = [entry['key'] for _, entry in watch.until()]
+    assert len(keys) == len(set(keys)) > 20000
+    watch.size = 0
+    g.call('add', name='many/7/7')
+    assert watch.change() == put('many/7/7', 2)
+    note(f'one change: {watch.size} bytes')
+    watch.resume()
+    assert watch.until() == [] and watch.size < 5000
+
+
+def a_slow_reader_is_paced_and_lost_history_is_a_reset() -> None:
+    away = [Watch(g, 'maps/maps/watch'), Watch(g, 'streams/watch/watch')]
+    for watch in away:
+        watch.until()
+        watch.response.close()
+    for n in range(110):
+        g.call('flood', n=n)
+    for watch in away:
+        # 13 MB are due at once, and the server drops a client for which 4 MiB wait.
+        slow = Watch(g, watch.path, watch.id)
+        for _ in range(20):
+            g.call('total', name='wren')
+        assert [int(slow.change()[1]['value']) for _ in range(110)] == list(range(110))
+        slow.response.close()
+    for n in range(110, 160):
+        g.call('flood', n=n)
+    for watch in away:
+        watch.resume()
+        assert watch.change() == ('reset', {'reason': 'history_gone'})
+        assert '159' in [data['value'].strip() for _, data in watch.until()]
+    assert g.ask('streams/watch?after=1') == (409, 'stale')
+
+
+def watches_continue_across_rotations() -> None:
+    live = [Watch(g, 'maps/counts/watch?prefix=new'), Watch(g, 'streams/watch/watch')]
+    for how in 'keep-state', 'empty':
+        for watch in live:
+            watch.resume()
+            watch.until()
+        ids = [watch.id for watch in live]
+        rotate(['north'], 'north', '--admit', key(how), f'--{how}', '--window', '0', '--key', 'operator.key', *OWN, '-o', how)
+        if how == 'empty':
+            assert [watch.change()[0] for watch in live] == ['reset', 'reset']
+        g.call('add', name='new')
+        events = [watch.change() for watch in live]
+        assert events[0] == put('new', 1) and events[1][1]['value'] == 'new', events
+        g.crash_and_restart()
+        for watch, last, event in zip(live, ids, events, strict=True):
+            resumed = Watch(g, watch.path, last).until()
+            assert resumed == [('reset', {'reason': 'history_gone'})] * (how == 'empty') + [event], str(resumed)[:500]
+
+
+def it_stops_with_open_watches() -> None:
+    watch = Watch(g, 'maps/counts/watch')
+    watch.until()
+    running.close()
+
+
+with running:
+    main([one_command_starts_it, every_key_is_addressable_and_values_are_exact, pages_leave_nothing_out, a_saved_answer_is_verified_offline,
+          errors_have_statuses, the_token_origin_and_host_are_checked, a_mandate_binds_the_routes, an_idempotency_key_acts_once,
+          a_watch_resumes_at_every_event, the_first_entries_resume_after_changes_and_a_restart, one_change_among_20000_keys_costs_under_5_kb,
+          a_slow_reader_is_paced_and_lost_history_is_a_reset, an_outage_is_reported_and_a_retry_acts_once, watches_continue_across_rotations,
+          it_stops_with_open_watches], go_on=True)
