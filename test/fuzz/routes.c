@@ -19,7 +19,8 @@ static void routes_select(const struct door_route *r, const char *layout, enum m
 
 bool fuzz_route(const uint8_t *p, size_t n)
 {
-    static const char *const layouts[] = {"str>u8", "bytes>u8", "id>u8", "i64>u8", "?str>u8", "Key{a:str,b:u64}>u8"};
+    static const char *const layouts[] = {"str>u8", "bytes>u8", "id>u8",
+                                          "i64>u8", "?str>u8",  "Key{a:str,b:u64}>u8"};
     struct mk_arena a = {0};
     struct door_route r;
     struct mk_fault fault;
@@ -39,8 +40,10 @@ bool fuzz_route(const uint8_t *p, size_t n)
 
 void fuzz_make_route(struct fuzz_random *r, struct mk_buf *out)
 {
-    static const char *const routes[] = {"maps/m/entry/", "maps/m/entry?proof&key=", "maps/m/watch?prefix=",
-        "maps/m?limit=5&reverse=true&after=00&from=", "streams/s?after=", "calls/"};
+    static const char *const routes[] = {
+        "maps/m/entry/",        "maps/m/entry?proof&key=",
+        "maps/m/watch?prefix=", "maps/m?limit=5&reverse=true&after=00&from=",
+        "streams/s?after=",     "calls/"};
     static const char *const keys[] = {"a%2Fb+c", "00ff", "-12", "{\"a\":\"x\",\"b\":\"1\"}"};
 
     mk_buf_printf(out, "/v1/role/%s", routes[fuzz_below(r, MK_COUNT(routes))]);
@@ -66,5 +69,6 @@ bool fuzz_event_id(const uint8_t *p, size_t n)
 
 void fuzz_make_event_id(struct fuzz_random *r, struct mk_buf *out)
 {
-    door_position_put(out, &(struct door_position){.index = fuzz_below(r, 100000), .listed = {true, MK_BYTES("place", 5)}});
+    door_position_put(out, &(struct door_position){.index = fuzz_below(r, 100000),
+                                                   .listed = {true, MK_BYTES("place", 5)}});
 }

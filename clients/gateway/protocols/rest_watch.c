@@ -326,13 +326,26 @@ static void watcher_list(struct watcher *w)
     }
 }
 
+/* A feed that begins after the retirement marker would never report it. */
+static bool watcher_may_open_feed(struct watcher *w)
+{
+    struct door_surface *s = w->rest->surface;
+    const struct mk_archive_status *copy;
+
+    /* A current head shows that the bond has found the present deployment. */
+    if (!door_need_current_part(w->call, s, DOOR_HEAD))
+        return false;
+    copy = mk_archive_status(s->archive);
+    return copy->error != MK_ERETIRED || !mk_id_eq(&copy->newest->head.commit, &w->at.commit) ||
+           door_fail_by(w->call, s->component, copy->error, &copy->fault);
+}
+
 static void watcher_follow(struct watcher *w)
 {
     struct mk_feed_standing standing;
     struct mk_feed_cursor start;
 
-    /* A current head shows that the bond has found the present deployment. */
-    if (w->feed == NULL && !door_need_current_part(w->call, w->rest->surface, DOOR_HEAD))
+    if (w->feed == NULL && !watcher_may_open_feed(w))
         return;
     watcher_run_feed(w);
     standing = mk_feed_standing(w->feed, &w->at.deployment);

@@ -77,6 +77,7 @@ def issuer(bed):
         word = {'once': 'a', 'text': 'b'}
         log_in(scope='read rewrite')
         assert 'say' not in door.tools() and door.call('say', word, meta=PERSON)['error']['code'] == -32602
+        assert b'the scope write' in door.open('/v1/any/calls/any', door.request('ping')).read()
         log_in(scope='read write', sub='a')
         allowed = {'requestState': door.call('say', word, meta=PERSON)['result']['requestState'],
                    'inputResponses': {'consent': {'action': 'accept', 'content': {'allow': True}}}}

@@ -1,21 +1,25 @@
 #!/usr/bin/env python3
 """The plain HTTP routes (docs/reference/http.md), from a handshake. The cases build on each other."""
+import base64
 import contextlib
 import json
 import os
 import shutil
 import signal
 import subprocess
+import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from live_bed import ask, checked, run
-from rotation_bed import key
+from live_bed import ROOT, checked, run
 from routes_bed import Gateway, Watch
-from started_bed import init, main, rotate, start
 from tap import PATIENCE, note, until
+
+sys.path.append(str(Path(ROOT, 'clients/rotation/test')))
+from rotation_bed import key
+from started_bed import init, main, rotate, start
 
 SOURCE = Path(__file__).resolve().with_name('routes_organism.py')
 OWN = '--program', 'birds.py'
@@ -73,8 +77,7 @@ def pages_leave_nothing_out() -> None:
 
 
 def a_saved_answer_is_verified_offline() -> None:
-    checked('trust', 'export', 'site', '-o', 'birds.trust')
-    fingerprint = ask('trust', 'show', 'birds.trust')['fingerprint']
+    fingerprint = checked('trust', 'export', 'site', '-o', 'birds.trust').strip()
     for path in 'maps/counts/entry/wren', 'maps/calls/entry/wren', 'maps/counts', 'maps/calls', 'streams/watch':
         saved = json.dumps(g.get(path, proof='true'))
         for status, text in (0, saved), (1, saved.replace('wren', 'crow')), (1, '{"note": "x", ' + saved[1:]):
@@ -138,7 +141,8 @@ def an_idempotency_key_acts_once() -> None:
 
 def an_outage_is_reported_and_a_retry_acts_once() -> None:
     requests = [('calls/add', json.dumps({'name': name}).encode(), {'Idempotency-Key': name}) for name in ('late', 'lost')]
-    pid = ask('status', '--node', 'north')['nodes'][0]['pid']
+    supervisor = json.loads(start('birds.toml', *OWN, '--dir', 'north', '--json'))['pid']
+    pid = int(Path(f'/proc/{supervisor}/task/{supervisor}/children').read_text(encoding='utf-8'))
     g.__exit__()  # the two would have one key
     with Gateway('site', '--timeout', '2') as hasty, ThreadPoolExecutor() as pool:
         watch = Watch(hasty, 'maps/counts/watch?prefix=late')
@@ -209,21 +213,21 @@ def a_slow_reader_is_paced_and_lost_history_is_a_reset() -> None:
     for watch in away:
         watch.until()
         watch.response.close()
-    for n in range(110):
+    for n in range(220):
         g.call('flood', n=n)
     for watch in away:
         # 13 MB are due at once, and the server drops a client for which 4 MiB wait.
         slow = Watch(g, watch.path, watch.id)
         for _ in range(20):
             g.call('total', name='wren')
-        assert [int(slow.change()[1]['value']) for _ in range(110)] == list(range(110))
+        assert [int(slow.change()[1]['value']) for _ in range(220)] == list(range(220))
         slow.response.close()
-    for n in range(110, 160):
+    for n in range(220, 320):
         g.call('flood', n=n)
     for watch in away:
         watch.resume()
         assert watch.change() == ('reset', {'reason': 'history_gone'})
-        assert '159' in [data['value'].strip() for _, data in watch.until()]
+        assert '319' in [data['value'].strip() for _, data in watch.until()]
     assert g.ask('streams/watch?after=1') == (409, 'stale')
 
 
@@ -234,7 +238,7 @@ def watches_continue_across_rotations() -> None:
             watch.resume()
             watch.until()
         ids = [watch.id for watch in live]
-        rotate(['north'], 'north', '--admit', key(how), f'--{how}', '--window', '0', '--key', 'operator.key', *OWN, '-o', how)
+        rotate(['north'], 'north', '--admit', key(how), f'--{how}', '--window', '0', '--key', 'operator.key', '-o', how)
         if how == 'empty':
             assert [watch.change()[0] for watch in live] == ['reset', 'reset']
         g.call('add', name='new')
@@ -244,6 +248,22 @@ def watches_continue_across_rotations() -> None:
         for watch, last, event in zip(live, ids, events, strict=True):
             resumed = Watch(g, watch.path, last).until()
             assert resumed == [('reset', {'reason': 'history_gone'})] * (how == 'empty') + [event], str(resumed)[:500]
+
+
+def the_openapi_document_is_the_handshakes() -> None:
+    assert g.get('/openapi.json')['paths'] == json.loads(Path('site/openapi.json').read_bytes())['paths']
+
+
+def an_id_from_another_history_is_a_reset() -> None:
+    with Gateway('site', '--dir', 'reader', '--timeout', '2') as reader:
+        for path in 'maps/counts/watch', 'streams/watch/watch':
+            watch = Watch(reader, path)
+            contents = watch.until()
+            for offset in -3, -35:  # of the commit's hash, and of the index
+                position = bytearray(base64.urlsafe_b64decode(watch.id + '=='))
+                position[offset] ^= 0x40
+                lost = Watch(reader, path, base64.urlsafe_b64encode(position).decode().rstrip('='))
+                assert lost.until() == [('reset', {'reason': 'history_gone'}), *contents], (path, offset)
 
 
 def it_stops_with_open_watches() -> None:
@@ -257,4 +277,4 @@ with running:
           errors_have_statuses, the_token_origin_and_host_are_checked, a_mandate_binds_the_routes, an_idempotency_key_acts_once,
           a_watch_resumes_at_every_event, the_first_entries_resume_after_changes_and_a_restart, one_change_among_20000_keys_costs_under_5_kb,
           a_slow_reader_is_paced_and_lost_history_is_a_reset, an_outage_is_reported_and_a_retry_acts_once, watches_continue_across_rotations,
-          it_stops_with_open_watches], go_on=True)
+          the_openapi_document_is_the_handshakes, an_id_from_another_history_is_a_reset, it_stops_with_open_watches], go_on=True)

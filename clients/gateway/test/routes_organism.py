@@ -44,7 +44,7 @@ class Birds(Organism):
 
     @command
     def flood(self, n: u32) -> None:
-        self.maps[b'large'] = text = f'{n:<120000}'
+        self.maps[b'large'] = text = f'{n:<60000}'
         self.watch.append(text)
 
     @query
