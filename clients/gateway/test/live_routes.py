@@ -14,11 +14,12 @@ from typing import Any
 from urllib.parse import quote
 
 from live_bed import ROOT, checked, run
+from program import Up
 from routes_bed import Gateway, Watch
 from tap import PATIENCE, note, until
 
 sys.path.append(str(Path(ROOT, 'clients/rotation/test')))
-from rotation_bed import key
+from rotation_bed import WAIT, key
 from started_bed import init, main, rotate, start
 
 SOURCE = Path(__file__).resolve().with_name('routes_organism.py')
@@ -156,7 +157,7 @@ def an_outage_is_reported_and_a_retry_acts_once() -> None:
             os.kill(pid, signal.SIGCONT)
         before = watch.until()
         until(lambda: hasty.ask(*requests[0])[0] < 500, 'the outcome')
-        note(f'RETRY {hasty.ask(*requests[0])}')
+        assert hasty.ask(*requests[0])[1]['answer'] == '1'
         assert (before or [watch.change()]) == [put('late', 1)]
     g.__enter__()
     assert g.ask(*requests[1]) == (409, 'unknown') and g.error['final']
@@ -266,6 +267,24 @@ def an_id_from_another_history_is_a_reset() -> None:
                 assert lost.until() == [('reset', {'reason': 'history_gone'}), *contents], (path, offset)
 
 
+def other_collections_are_served_under_majority_trust() -> None:
+    surfaces = [('map', 'EUR/USD', 'Side(Buy=0,Sell=1)>str', ['put', '"Sell"', 'a']), ('set', 'tags', 'str', ['add', 'a']),
+                ('cell', 'one', 'str', ['write', 'a']), ('vec', 'list', 'str', ['push-back', 'a']), ('map', 'ids', 'id>str', ['put', '12' * 32, 'a'])]
+    Path('shop.toml').write_text('schema_version = 1\nkind = "organism"\nname = "shop"\ntrust = "majority"\n' + ''.join(
+        f'[[surface]]\nkind = "{kind}"\nname = "{name}"\nlayout = "{layout}"\n' for kind, name, layout, _ in surfaces), encoding='utf-8')
+    with Up(Path.cwd(), 'shop.toml') as up, Gateway(up.dir, '--dir', 'shopper', '--timeout', str(int(PATIENCE))) as shop:
+        for kind, name, _, words in surfaces:
+            path, write = '/v1/shop/maps/' + quote(name, safe=''), ('collection', 'write', up.dir, 'shop', kind, name)
+            watch = Watch(shop, path + '/watch')
+            assert watch.until() == []
+            checked(*write, *words, *WAIT)
+            entry = watch.change()[1]
+            until(lambda path=path, entry=entry: shop.get(path)['entries'] == [entry], 'the entry')
+            assert shop.get(path + '/entry', key=entry['key'])['value'] == 'a'
+            checked(*write, 'clear', *WAIT)
+            assert watch.change() in (('reset', {'reason': 'cleared'}), ('remove', {'key': entry['key']}))
+
+
 def it_stops_with_open_watches() -> None:
     watch = Watch(g, 'maps/counts/watch')
     watch.until()
@@ -277,4 +296,5 @@ with running:
           errors_have_statuses, the_token_origin_and_host_are_checked, a_mandate_binds_the_routes, an_idempotency_key_acts_once,
           a_watch_resumes_at_every_event, the_first_entries_resume_after_changes_and_a_restart, one_change_among_20000_keys_costs_under_5_kb,
           a_slow_reader_is_paced_and_lost_history_is_a_reset, an_outage_is_reported_and_a_retry_acts_once, watches_continue_across_rotations,
-          the_openapi_document_is_the_handshakes, an_id_from_another_history_is_a_reset, it_stops_with_open_watches], go_on=True)
+          the_openapi_document_is_the_handshakes, an_id_from_another_history_is_a_reset, other_collections_are_served_under_majority_trust,
+          it_stops_with_open_watches], go_on=True)

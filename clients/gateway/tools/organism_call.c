@@ -220,7 +220,7 @@ static void call_fail_for_good(struct door_call *c)
 
 static bool call_can_continue(const struct door_call *c)
 {
-    return door_extra(c, "encoded") != NULL;
+    return door_extra(c, "encoded") != NULL || door_extra(c, DOOR_CALL_EXACT) != NULL;
 }
 
 static void call_transmit(struct door_call *c, struct mk_bytes bytes)
