@@ -73,9 +73,12 @@ int browser_read_key(struct browser_request *r, struct mk_bytes *ret, const stru
     if (key == NULL)
         return mk_fault(&r->fault, MK_EINVALID, "give a key of %s", r->surface->name);
     rv = coa_read_json(value, t, "key", browser_text_of(r, key), &r->arena, &r->fault);
-    if (rv == 0)
-        *ret = mk_encode_in(&r->arena, t, value);
-    return rv;
+    if (rv != 0)
+        return rv;
+    *ret = mk_encode_in(&r->arena, t, value);
+    if (ret->n > MK_KEY_MAX && r->surface->kind != MK_SURFACE_SET)
+        return mk_fault(&r->fault, MK_ELIMIT, "a key has at most %u bytes", MK_KEY_MAX);
+    return 0;
 }
 
 int browser_put_value(struct browser_request *r, struct mk_buf *out, const char *name,

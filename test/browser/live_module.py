@@ -1,10 +1,12 @@
 """The WebAssembly client while its committee loses its majority, changes its hosts and rotates."""
 import gzip
+import itertools
+import os
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from hosts_bed import ask, must
+from hosts_bed import ask, misbehave, must
 from package_bed import BRIEFLY, OPTIONS, RULES, Project, Visitor, play_in_project, verified
 from tap import PATIENCE, until
 
@@ -28,9 +30,21 @@ def refused(p: Project) -> None:
     for text in '', '[!', 'a = 1e999', 'a = ' + '[' * 100, '{"format": 1, "files": [{"text": 1}]}':
         assert me('connect', OPTIONS | {'handshake': {'text': text}})['code'] in ('malformed', 'limit'), text
     assert me('call', 'vote', {'option': 'x' * (2 << 20)})['code'] == 'limit'
-    assert me('get', 'votes', 'x' * 100_000)['code'] == 'limit'
+    assert (answer := me('get', 'votes', 'x' * 10_000))['code'] == 'limit', answer
     assert me('get', 'log', 'x')['code'] == 'invalid'
     assert me('get', 'votes', 'x') == {'key': 'x', 'verified': True}
+    me('close')
+
+
+def large(p: Project) -> None:
+    """a watch gets all of 20,000 entries, and a range more than one page of them"""
+    me, n = p.node().connect(), 20_000
+    for first in range(0, n, 500):
+        assert me('call', 'fill', {'first': first, 'n': 500})['verified']
+    watch = me('watch', 'notes', {'prefix': 'many/'})
+    me.sees(watch, type='current')
+    assert len(values(me, watch)) == n
+    assert [entry['key'] for entry in me('range', 'notes', {'prefix': 'many/'})] == sorted(f'many/{i:04}' for i in range(n))
     me('close')
 
 
@@ -55,12 +69,30 @@ def minority(p: Project) -> None:
     new('close')
 
 
+def dripped(p: Project) -> None:
+    """a watch turns stale although valid certificates keep coming, if they are ever older"""
+    me, writer, count = p.node().connect(), p.node().connect(), itertools.count()
+    watch = me('watch', 'notes', {'prefix': 'drip'})
+    me.sees(watch, type='current')
+
+    def write() -> str:
+        return str(writer('call', 'note', {'key': 'drip', 'text': str(next(count))})['value'])
+
+    for host in 'abc':
+        misbehave(host, 'drips')
+    until(lambda: write() and not is_current(me, watch), 'a stale watch')
+    assert values(me, watch), 'nothing was dripped'
+    for host in 'abc':
+        misbehave(host, '')
+    me('close')
+    writer('close')
+
+
 def replaced(p: Project) -> None:
     """a page follows the replacement of every host, and finds the new ones when it returns"""
     h, page = p.hosts, p.tab('ann').connect()
     watch = page('watch', 'notes', {'prefix': 'host'})
     page.sees(watch, type='current')
-    first = Path('site/handshake.json').read_text(encoding='utf-8')
     for old, new in 'ad', 'be', 'cf':
         owners = [host for host in h.nodes if host != old]
         proposal = h.join(new, '--replaces', old, '--origin', p.origin, *RULES).split()[-1]
@@ -73,20 +105,25 @@ def replaced(p: Project) -> None:
         page.sees(watch, value=new)
     assert values(page, watch) == list('def')
     page('close')
-    assert page.connect(handshake={'text': first})('get', 'notes', 'host') == verified('f', key='host')
+    assert page.connect()('get', 'notes', 'host') == verified('f', key='host')
     page('close')
 
 
 def rotated(p: Project) -> None:
     """calls, reads and watches go on in a successor, whose list of writers then holds"""
-    h, leader = p.hosts, next(iter(p.hosts.nodes))
-    must('handshake', leader, '-o', 'site')
-    me, other = p.node().connect(), p.node().connect()
+    h, site = p.hosts, 'listed/site'
+    h.kill(*h.nodes)
+    os.mkdir('listed')
+    os.chdir('listed')
+    p.found(('--listed',))
+    me = p.node().connect(handshake=site)
+    other = p.node().connect(handshake=site, key=Path('operator.key').read_text(encoding='utf-8'))
+    assert me('call', 'vote', {'option': 'early'})['code'] == 'not_admitted'
     assert other('call', 'vote', {'option': 'before'}) == verified('1n')
     log, votes = me('watch', 'log', {'from': 'oldest'}), me('watch', 'votes')
     until(lambda: is_current(me, log) and is_current(me, votes), 'current watches')
     with ThreadPoolExecutor(1) as pool:
-        rotation = pool.submit(must, 'rotate', leader, '--component', 'poll', '--admit', me.peer, '--key', 'operator.key', '-o', 'next')
+        rotation = pool.submit(must, 'rotate', 'a', '--component', 'poll', '--admit', me.peer, '--key', 'operator.key', '-o', 'next')
         for host in h.nodes:
             until(lambda: rotation.done() or ask('host', 'agree', host, '--list')['proposals'], 'the proposal')
             if not rotation.done():
@@ -97,12 +134,11 @@ def rotated(p: Project) -> None:
     me.sees(votes, key='after')
     until(lambda: is_current(me, log) and is_current(me, votes), 'current watches again')
     assert values(me, log) == ['before', 'after'] and values(me, votes) == ['1n', '1n']
-    assert other('call', 'forget', {'key': 'k'})['code'] == 'not_admitted'
     other('close')
-    assert other.connect()('get', 'votes', 'after') == verified('1n', key='after')
+    assert other.connect(handshake=site)('get', 'votes', 'after') == verified('1n', key='after')
     me('close')
     other('close')
 
 
 if __name__ == '__main__':
-    sys.exit(play_in_project(small, refused, minority, replaced, rotated))
+    sys.exit(play_in_project(small, refused, minority, dripped, large, replaced, rotated))

@@ -79,12 +79,12 @@ class Project(contextlib.ExitStack):
         self.driver = self.enter_context(Script('operations', HERE / 'driver.cjs', browser() or ''))
         self.serve(self.port, sys.executable, '-m', 'http.server', '--bind', '127.0.0.1', self.port)
 
-    def found(self) -> None:
+    def found(self, acl: tuple[str, ...] = ('--admit', 'all')) -> None:
         h = self.hosts
         h.port = {host: free_ports(2) for host in 'abc'}
         contacts = [ask('host', 'init', f'127.0.0.1:{port}', '--name', host, '--dir', host)['contact'] for host, port in h.port.items()]
         must('key', 'new', 'operator.key')
-        must('compose', 'organism', 'poll', RULES[1], '--key', 'operator.key', '--admit', 'all', '--hosts', *contacts, '-o', 'poll.toml')
+        must('compose', 'organism', 'poll', RULES[1], '--key', 'operator.key', *acl, '--hosts', *contacts, '-o', 'poll.toml')
         for host in h.port:
             must('host', 'configure', 'poll.toml', '--found', '--origin', self.origin, *RULES, *h.place(host))
         h.start(*h.port)

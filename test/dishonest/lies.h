@@ -27,6 +27,7 @@
     F(stalls)      /* says that distance and a large transfer explain each wait */        \
     F(alters)      /* sends clients the word "forgery" in the place of "genuine" */       \
     F(omits)       /* leaves entries and commits out, and says that keys are absent */    \
+    F(drips)       /* sends a follower its commits at a tenth of their pace */            \
     F(replays)     /* repeats an earlier commit, lookup or page */
 
 #define LIE_ENUM(name) LIE_##name,

@@ -77,6 +77,28 @@ static void values_rewrite(struct mk_env *e, struct mk_buf *io)
     mk_arena_done(&a);
 }
 
+/* Replaces *io with the oldest message that was held back. False: nothing is to be sent now. It
+ * serves one follower at a time. */
+static bool values_drip(struct mk_env *e, struct mk_buf *io)
+{
+    static struct mk_buf held[4096];
+    static size_t n;
+    const uint8_t tag = io->p[0];
+
+    if (tag == mk_surface_message_Welcome)
+        n = 0;
+    if ((tag != mk_surface_message_Records && tag != mk_surface_message_Certificate) ||
+        !lies_tell(e, LIE(drips)))
+        return true;
+    if (n == MK_COUNT(held))
+        return false;
+    mk_buf_clear(&held[n]);
+    mk_buf_put(&held[n], io->p, io->n);
+    mk_buf_clear(io);
+    mk_buf_put(io, held[n / 10].p, held[n / 10].n);
+    return n++ % 10 == 0;
+}
+
 REPLACE(int, mk_conv_sendv, struct mk_conv *c, const struct mk_bytes *parts, size_t n_parts)
 {
     const struct conv *conv = mk_container_of(c, struct conv, pub);
@@ -91,6 +113,10 @@ REPLACE(int, mk_conv_sendv, struct mk_conv *c, const struct mk_bytes *parts, siz
         mk_buf_put(&message, parts[i].p, parts[i].n);
     if (to_reader)
         values_rewrite(c->link->net->env, &message);
+    if (to_reader && !values_drip(c->link->net->env, &message)) {
+        mk_buf_done(&message);
+        return 0;
+    }
     values_alter(c->link->net->env, &message);
     whole = mk_buf_bytes(&message);
     rv = __real_mk_conv_sendv(c, &whole, 1);

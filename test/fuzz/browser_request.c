@@ -111,12 +111,15 @@ void fuzz_make_browser_request(struct fuzz_random *r, struct mk_buf *out)
         "'cancel','of':1",
         "'close'",
         ("'connect','tickets':['00'],'stored':{'a':'00'},"
-         "'handshake':'schema_version=1\\nkind=\\'organism\\'\\nname=\\'b\\''"),
+         "'handshake':'schema_version=1\\nkind=\\'organism\\'\\nname=\\'b\\'\\n"
+         "content.type=\\'collections\\''"),
     };
 
     for (unsigned id = 1, n = 1 + (unsigned)fuzz_below(r, 6); id <= n; id++) {
+        const size_t choices = MK_COUNT(requests) - (id < n); /* nothing follows `connect` */
+
         mk_buf_printf(out, "{\"id\":%u,\"op\":", id);
-        for (const char *c = requests[fuzz_below(r, MK_COUNT(requests))]; *c != '\0'; c++)
+        for (const char *c = requests[fuzz_below(r, choices)]; *c != '\0'; c++)
             mk_buf_put_u8(out, *c == '\'' ? '"' : (uint8_t)*c);
         mk_buf_put_str(out, "}\n");
     }
