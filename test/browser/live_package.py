@@ -80,38 +80,42 @@ def other_origin(p: Project) -> None:
 
 
 def beside_lie(p: Project, lie: str) -> None:
-    """Every member tells it, so that the page cannot avoid it. Then only one does."""
-    page, writer = p.tab('ann').connect(), p.node().connect()
+    """Every member tells it, so that the page cannot avoid it. Then one is honest, and a new visit finds that one."""
+    def shown(watch: int) -> list[object]:
+        return [event.get('value') for event in page('seen', watch) if 'verified' in event]
+
+    page, writer = p.tab('ann').connect(), p.tab('bob').connect()
     old, new, only = 'before', 'genuine', {'prefix': lie}
+    truth = verified(new, key=lie)
     early = page('watch', 'notes', only)
     page.sees(early, type='current')
-    assert page('call', 'note', {'key': lie, 'text': old}) == verified(old)
+    assert writer('call', 'note', {'key': lie, 'text': old}) == verified(old)
     page.sees(early, value=old)
     assert [page('get', 'notes', lie)] == page('range', 'notes', only) == [verified(old, key=lie)]
     for host in 'abc':
         misbehave(host, lie)
-    answer = page('call', 'note', {'key': lie, 'text': new}, BRIEFLY if lie == 'alters' else {})
-    assert answer == verified(new) or (lie == 'alters' and 'code' in answer), answer
-    writer('call', 'note', {'key': 'other', 'text': lie})
-    late = page('watch', 'notes', only)
+    answer = writer('call', 'note', {'key': lie, 'text': new})
+    assert answer == verified(new) or 'no certified receipt' in answer['message']
+    late = page('watch', 'notes', only | BRIEFLY)
     entry, entries = p.drive('together', [page.number, 'get', 'notes', lie, BRIEFLY], [page.number, 'range', 'notes', only | BRIEFLY])
-    truths = [verified(value, key=lie) for value in ([new] if 'value' in answer else [old, new])]
-    assert 'code' in entry or entry in truths, entry
-    assert 'code' in entries or entries in [[truth] for truth in truths], entries
+    assert ('code' in entry or entry == truth) and ('code' in entries or entries == [truth])
     until(lambda: any(lie in told(host) for host in 'abc'), 'the lie')
-    for host in 'bc':
-        misbehave(host, '')
-    assert 'value' in answer or page('retry', {'timeoutMs': 1000 * PATIENCE}) == verified(new)
-    for watch in early, late:
-        page.sees(watch, value=new)
-        values = [event.get('value') for event in page('seen', watch) if 'verified' in event]
-        assert values in ([old, new], [new]), values
-    first = next(event for event in page('seen', late) if event['type'] != 'stale')
-    assert first in [truth | {'type': 'set'} for truth in truths], first
-    assert page('get', 'notes', lie) == verified(new, key=lie)
-    misbehave('a', '')
+    first = until(lambda: page('seen', late), 'the new watch to begin or give up')[0]
+    assert first['type'] in ('failed', 'stale') or first == truth | {'type': 'set'}
+    until(lambda: len(page('seen', early)) > 2, 'the old watch to go on or give up')
+    assert shown(early) in ([old], [old, new]) and shown(late) in ([], [new])
     page('close')
     writer('close')
+
+    misbehave('c', '')
+    watch = page.connect()('watch', 'notes', only)
+    assert [page('get', 'notes', lie)] == page('range', 'notes', only) == [truth]
+    assert page('call', 'note', {'key': lie, 'text': new}) == verified(new)
+    page.sees(watch, type='current')
+    assert set(shown(watch)) == {new}
+    page('close')
+    for host in 'ab':
+        misbehave(host, '')
 
 
 def altered(p: Project) -> None:
