@@ -3,6 +3,8 @@ from __future__ import annotations
 
 from typing import Any, Callable, Optional
 
+from ._checked import checked
+
 
 class MosaikError(Exception):
     """What the library refused or could not do: a code of mosaik/error.h, and one line."""
@@ -35,6 +37,7 @@ class Unanswered(MosaikError):
 
     _retry: Optional[Callable[[Optional[float]], Any]] = None
 
+    @checked
     def retry(self, timeout: Optional[float] = None) -> Any:
         """Continues the call() or execute() that raised this, and returns its result. The command is applied
         at most once. In asyncio, await it and give no timeout. OutcomeUnknown: that cannot be guaranteed."""
