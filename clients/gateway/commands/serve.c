@@ -97,10 +97,10 @@ static int serve_open(struct door **ret, const struct door_options *o, struct mk
     if (rv == 0)
         rv = door_open(ret, o, reterr);
     if (rv == MK_EINUSE)
-        rv = mk_fault(reterr, rv,
-                      "a gateway already uses %s; pass another --dir, or share that gateway with "
-                      "`coalition mcp --listen`",
-                      o->home);
+        mk_fault(reterr, rv,
+                 "a gateway already uses %s; pass another --dir, or share that gateway with "
+                 "`coalition mcp --listen`",
+                 o->home);
     if (rv == 0 && o->key != NULL && !mk_peer_eq(&guest->key.peer, &(*ret)->key.peer))
         rv = mk_fault(reterr, MK_EINVALID, "%s has another key than --key; pass a new --dir",
                       o->home);
