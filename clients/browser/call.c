@@ -39,6 +39,19 @@ static void call_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
     browser_finish(r, 0, &result);
 }
 
+/* For an error before anything was sent this time. An earlier attempt may still have acted. */
+static int call_not_sent(struct browser_call *k, int status)
+{
+    const struct mk_fault why = k->r.fault;
+
+    k->r.can_retry = status == MK_EFULL || status == MK_EUNREACHABLE || status == MK_ETIMEDOUT;
+    if (k->r.can_retry || !k->attempt.is_open)
+        return status;
+    return mk_fault(&k->r.fault, MK_EUNKNOWN,
+                    "%.300s; read the state to learn whether the call acted",
+                    why.text[0] != '\0' ? why.text : mk_strerror(status));
+}
+
 static int call_advance(struct browser_request *r)
 {
     struct browser_call *k = mk_container_of(r, struct browser_call, r);
@@ -48,9 +61,8 @@ static int call_advance(struct browser_request *r)
 
     if (r->is_executing)
         return 0;
-    r->can_retry = true;
-    if (ms == 0)
-        return browser_explain_wait(r);
+    if (ms == 0 || browser_is_hopeless(r))
+        return call_not_sent(k, browser_explain_wait(r));
     if (!browser_is_ready(r))
         return 0;
     k->is_certified = !k->call.is_query && mk_bond_tolerates_liars(b);
@@ -58,8 +70,7 @@ static int call_advance(struct browser_request *r)
              ? mk_query(b, &r->exec, k->encoded, MK_READ_LINEAR, ms)
              : mk_execute_once(b, &r->exec, &k->attempt, k->encoded, MK_STEP_RELIABLE, ms);
     r->is_executing = rv == 0;
-    r->can_retry = rv != MK_EUNKNOWN;
-    return rv;
+    return rv == 0 ? 0 : call_not_sent(k, rv);
 }
 
 static int call_start(struct browser_request *r, const json_t *json)

@@ -41,6 +41,8 @@ static void confirm_cb(struct mk_exec *x, int status, const struct mk_outcome *o
 
 void browser_confirm(struct browser_request *r)
 {
+    if (browser_is_hopeless(r))
+        browser_fail(r, browser_explain_wait(r), &r->fault);
     if (r->is_executing || browser_now(r) < r->asked_ns + CONFIRM_AGAIN_NS || !browser_is_ready(r))
         return;
     r->asked_ns = browser_now(r);

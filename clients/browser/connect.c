@@ -105,6 +105,21 @@ void browser_disconnect(struct browser_client *c)
     mk_arena_done(&c->arena);
 }
 
+/* A coalition's id is not accepted, since it covers no keys. */
+static int connect_check_pin(const struct coa_coalition_file *f, struct mk_str expect,
+                             struct mk_fault *reterr)
+{
+    struct mk_id expected, actual;
+
+    if (mk_unhex(expected.b, sizeof expected.b, expect.p, expect.n) != 0)
+        return mk_fault(reterr, MK_EINVALID, "expect: a trust fingerprint has 64 hex digits");
+    if (coa_file_trust_fingerprint(f, &actual) && mk_id_eq(&actual, &expected))
+        return 0;
+    return mk_fault(
+        reterr, MK_EIDENTITY,
+        "`expect` is not this handshake's trust fingerprint; ask the operator for both");
+}
+
 static int connect_start(struct browser_request *r, const json_t *json)
 {
     struct connect_loader files = {{connect_load}, web_get_str(json, "handshake")};
@@ -113,7 +128,7 @@ static int connect_start(struct browser_request *r, const json_t *json)
 
     json_object_update(c->world.stored, json_object_get(json, "stored"));
     if (rv == 0 && json_object_get(json, "expect") != NULL)
-        rv = coa_file_expect(&c->file, web_get_str(json, "expect"), CONNECT_NAME, &r->fault);
+        rv = connect_check_pin(&c->file, web_get_str(json, "expect"), &r->fault);
     if (rv == 0)
         rv = connect_open_network(r, json);
     if (rv == 0)

@@ -187,11 +187,14 @@ bool browser_is_ready(struct browser_request *r)
 {
     struct mk_bond *b = r->component->bond;
 
-    if (!mk_bond_is_settled(b))
-        return false;
-    if (b->state == MK_BOND_FAILED || mk_bond_has_ended(b))
-        browser_fail(r, browser_explain_wait(r), &r->fault);
-    return b->state == MK_BOND_READY;
+    return mk_bond_is_settled(b) && b->state == MK_BOND_READY;
+}
+
+bool browser_is_hopeless(struct browser_request *r)
+{
+    struct mk_bond *b = r->component->bond;
+
+    return mk_bond_is_settled(b) && (b->state == MK_BOND_FAILED || mk_bond_has_ended(b));
 }
 
 int browser_explain_wait(struct browser_request *r)

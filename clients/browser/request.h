@@ -81,8 +81,9 @@ void browser_fail(struct browser_request *r, int status, const struct mk_fault *
 
 uint64_t browser_now(const struct browser_request *r);
 uint32_t browser_left_ms(const struct browser_request *r);
-/** Can the bond be used? r fails if it never can. */
+/** Can the bond be used now? Can it never be? */
 bool browser_is_ready(struct browser_request *r);
+bool browser_is_hopeless(struct browser_request *r);
 /** The error of a request that has waited in vain. */
 int browser_explain_wait(struct browser_request *r);
 

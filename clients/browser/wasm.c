@@ -84,6 +84,7 @@ uint64_t browser_host_wall_ms(void)
 void browser_host_entropy(void *out, size_t n)
 {
     for (size_t at = 0; at < n; at += WASM_ENTROPY_MAX) {
+        /* tidy: ok, this is below the seam */
         const int rv = getentropy((uint8_t *)out + at, mk_min(n - at, WASM_ENTROPY_MAX));
 
         MK_ASSERT(rv == 0);

@@ -2,12 +2,13 @@
  *
  * A member could hide new commits behind a slow replay of old certificates. So their time must keep
  * up with the committee's, which is that of the last confirmation plus what has passed here since.
- * If it does not, the committee is asked again, and the reader leaves a member that is behind. */
+ * If it does not, the committee is asked again, and the watch is stale until it has that. */
 #include "browser/request.h"
 
 #include "node/feed.h"
 #include "node/map.h"
 
+#include <internal/changes.h>
 #include <mosaik/watch.h>
 
 #include <inttypes.h>
@@ -21,6 +22,8 @@ struct browser_watch {
     struct mk_map *map;
     struct mk_feed *feed;
     struct mk_feed_options options;
+    uint64_t next;            /* the index of the next item; 0: any */
+    struct mk_id deployment;  /* of the items so far */
     struct mk_bytes selected; /* a key, or else a prefix */
     bool is_of_key;
     enum { WATCH_STARTING, WATCH_CURRENT, WATCH_STALE } said;
@@ -74,16 +77,35 @@ static void watch_changed_cb(struct mk_map *m, struct mk_bytes key, struct mk_by
         watch_report(mk_map_owner(m), "remove", &key, NULL, version);
 }
 
+/* Accounts for a stream up to that index, so that no item is left out silently. */
+static void watch_pass(struct browser_watch *w, uint64_t last)
+{
+    struct browser_request *r = &w->r;
+
+    if (!mk_feed_standing(w->feed, &w->deployment).continues)
+        browser_fail(
+            r, MK_ERETIRED,
+            &(struct mk_fault){"the stream has begun again in a new deployment; watch it again"});
+    w->deployment = r->component->bond->component.deployment;
+    if (w->next != 0 && last >= w->next)
+        browser_emit(r, "\"type\":\"gap\",\"first\":\"%" PRIu64 "\",\"last\":\"%" PRIu64 "\"",
+                     w->next, last);
+    w->next = mk_max(w->next, last + 1);
+}
+
 static void watch_item_cb(struct mk_feed *f, uint64_t index, struct mk_bytes item)
 {
-    watch_report(mk_feed_owner(f), "item", NULL, &item, index);
+    struct browser_watch *w = watch_of(mk_feed_owner(f));
+
+    watch_pass(w, index - 1);
+    w->next = index + 1;
+    watch_report(&w->r, "item", NULL, &item, index);
 }
 
 static void watch_gap_cb(struct mk_feed *f, uint64_t first, uint64_t last)
 {
-    browser_emit(mk_feed_owner(f),
-                 "\"type\":\"gap\",\"first\":\"%" PRIu64 "\",\"last\":\"%" PRIu64 "\"", first,
-                 last);
+    watch_pass(watch_of(mk_feed_owner(f)), first - 1);
+    watch_pass(watch_of(mk_feed_owner(f)), last);
 }
 
 static void watch_map_ended_cb(struct mk_map *m, int status, const struct mk_fault *fault)
@@ -104,8 +126,15 @@ static int watch_open(struct browser_watch *w)
     struct browser_request *r = &w->r;
     struct mk_bond *b = r->component->bond;
 
-    if (r->surface->kind == MK_SURFACE_STREAM)
-        return mk_feed_open(b, &w->feed, r->surface, &w->options, &feed_cbs, r);
+    if (r->surface->kind == MK_SURFACE_STREAM) {
+        const int rv = mk_feed_open(b, &w->feed, r->surface, &w->options, &feed_cbs, r);
+
+        w->deployment = b->component.deployment;
+        w->next = w->options.from == MK_FEED_OLDEST ? 1 : 0;
+        if (rv == 0)
+            mk_feed_ask_all(w->feed);
+        return rv;
+    }
     return (w->is_of_key ? mk_map_watch_key : mk_map_watch_prefix)(b, &w->map, r->surface,
                                                                    w->selected, &map_cbs, r);
 }
@@ -146,6 +175,8 @@ static int watch_advance(struct browser_request *r)
     if (w->map == NULL && w->feed == NULL && browser_is_confirmed(r))
         return watch_open(w);
     if (watch_has_all(w, f) && age_ms < WATCH_STALE_MS) {
+        if (w->feed != NULL)
+            watch_pass(w, mk_feed_standing(w->feed, &w->deployment).reached);
         if (w->said != WATCH_CURRENT)
             browser_emit(r, "\"type\":\"current\"");
         w->said = WATCH_CURRENT;

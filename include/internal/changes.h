@@ -12,6 +12,10 @@ int mk_feed_open_changes(struct mk_bond *b, struct mk_feed **ret,
                          const struct mk_surface_spec *spec, const struct mk_feed_cursor *after,
                          const struct mk_feed_cbs *cbs, void *owner);
 
+/** Makes the feed ask each member before it accepts that commits are no longer retained, since one
+ * may lie or keep less. Call it before the loop runs again. */
+void mk_feed_ask_all(struct mk_feed *f);
+
 struct mk_feed_standing {
     bool current;     /* a member serves it, and it has delivered all that this member had */
     bool continues;   /* its history is that of the given deployment */

@@ -4,6 +4,7 @@
  * the surface declares, and one may lie. So the follower asks each member in turn, and then returns
  * to the one that offered the most. */
 #include "reader/follow_int.h"
+#include "reader/gap.h"
 
 #define MARGIN_MAX (1ull << 24)
 
@@ -36,19 +37,26 @@ static void gap_ask_for_changes(struct mk_follow *f, const struct mk_welcome *w)
     mk_follow_ask(f, f->conv->link);
 }
 
+void mk_follow_ask_all(struct mk_follow *f)
+{
+    f->asks_all = true;
+}
+
 bool mk_follow_avoids_gap(struct mk_follow *f, const struct mk_welcome *w)
 {
     const bool snapshot = mk_surface_keyed(f->o.kind) && !w->follows;
     const uint64_t next = snapshot ? w->oldest : w->next;
 
+    if (!f->chain.have && f->o.from == mk_from_Newest)
+        return false;
     if ((snapshot || next > f->chain.index + 1) && f->gap.margin == 0 && !gap_is_settled(f, next)) {
         mk_follow_drop_member(f, MK_CLOSE_NONE, "it no longer retains the next commit",
                               /* lied= */ false);
         return true;
     }
-    if (snapshot)
+    if (snapshot && f->o.thorough)
         gap_ask_for_changes(f, w);
     else
         f->gap = (struct follow_gap){0};
-    return snapshot;
+    return snapshot && f->o.thorough;
 }

@@ -14,7 +14,7 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
     f->owed_index = w->index;
     if (c->partial != NULL && mk_follow_partial_welcome(f, w))
         return;
-    if (f->o.thorough && mk_follow_avoids_gap(f, w))
+    if ((f->o.thorough || f->asks_all) && mk_follow_avoids_gap(f, w))
         return;
     if (mk_follow_discards_restored(f, w) || mk_follow_ends_probe(f, w))
         return;

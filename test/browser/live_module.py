@@ -1,6 +1,7 @@
 """The WebAssembly client while its committee loses its majority, changes its hosts and rotates."""
 import gzip
 import itertools
+import json
 import os
 import sys
 from concurrent.futures import ThreadPoolExecutor
@@ -25,10 +26,12 @@ def small(_: Project) -> None:
 
 
 def refused(p: Project) -> None:
-    """malformed handshakes and oversized requests are refused, and the client goes on"""
+    """malformed handshakes, a pin without keys and oversized requests are refused, and the client goes on"""
     me = p.node().connect()
     for text in '', '[!', 'a = 1e999', 'a = ' + '[' * 100, '{"format": 1, "files": [{"text": 1}]}':
         assert me('connect', OPTIONS | {'handshake': {'text': text}})['code'] in ('malformed', 'limit'), text
+    keyless = json.loads(Path('site/handshake.json').read_text(encoding='utf-8'))['organism_id']
+    assert me('connect', OPTIONS | {'expect': keyless})['code'] == 'identity'
     assert me('call', 'vote', {'option': 'x' * (2 << 20)})['code'] == 'limit'
     assert (answer := me('get', 'votes', 'x' * 10_000))['code'] == 'limit', answer
     assert me('get', 'log', 'x')['code'] == 'invalid'
@@ -88,6 +91,21 @@ def dripped(p: Project) -> None:
     writer('close')
 
 
+def skipped(p: Project) -> None:
+    """a stream's first items come from the one member that admits to them, or else are reported as a gap"""
+    me = p.node().connect()
+    assert me('call', 'vote', {'option': 'first'}) == verified('1n')
+    me('close')
+    for liars in 'ab', 'bc', 'ac', 'abc', '':
+        for host in 'abc':
+            misbehave(host, 'skips' if host in liars else '')
+        assert me.connect()('call', 'note', {'key': 'linked', 'text': liars}) == verified(liars)
+        watch = me('watch', 'log', {'from': 'oldest'})
+        me.sees(watch, type='current')
+        assert [event['type'] for event in me('seen', watch)] == ['gap' if liars == 'abc' else 'item', 'current'], (liars, me('seen', watch))
+        me('close')
+
+
 def replaced(p: Project) -> None:
     """a page follows the replacement of every host, and finds the new ones when it returns"""
     h, page = p.hosts, p.tab('ann').connect()
@@ -109,26 +127,36 @@ def replaced(p: Project) -> None:
     page('close')
 
 
+def running() -> set[str]:
+    return {c['deployment'] for c in ask('status', '--node', 'a/node.toml')['nodes'][0]['components'] if not c['retired']}
+
+
+def rotate(p: Project, *how: str) -> None:
+    before = running()
+    with ThreadPoolExecutor(1) as pool:
+        rotation = pool.submit(must, 'rotate', 'a', '--component', 'poll', '--key', 'operator.key', *how)
+        for host in p.hosts.nodes:
+            until(lambda: rotation.done() or ask('host', 'agree', host, '--list')['proposals'], 'the proposal')
+            if not rotation.done():
+                must('host', 'agree', host, '--yes')
+        rotation.result()
+    assert running() != before
+
+
 def rotated(p: Project) -> None:
     """calls, reads and watches go on in a successor, whose list of writers then holds"""
-    h, site = p.hosts, 'listed/site'
+    h, site = p.hosts, 'closed/site'
     h.kill(*h.nodes)
-    os.mkdir('listed')
-    os.chdir('listed')
-    p.found(('--listed',))
+    os.mkdir('closed')
+    os.chdir('closed')
+    p.found(acl=())
     me = p.node().connect(handshake=site)
     other = p.node().connect(handshake=site, key=Path('operator.key').read_text(encoding='utf-8'))
     assert me('call', 'vote', {'option': 'early'})['code'] == 'not_admitted'
     assert other('call', 'vote', {'option': 'before'}) == verified('1n')
     log, votes = me('watch', 'log', {'from': 'oldest'}), me('watch', 'votes')
     until(lambda: is_current(me, log) and is_current(me, votes), 'current watches')
-    with ThreadPoolExecutor(1) as pool:
-        rotation = pool.submit(must, 'rotate', 'a', '--component', 'poll', '--admit', me.peer, '--key', 'operator.key', '-o', 'next')
-        for host in h.nodes:
-            until(lambda: rotation.done() or ask('host', 'agree', host, '--list')['proposals'], 'the proposal')
-            if not rotation.done():
-                must('host', 'agree', host, '--yes')
-        rotation.result()
+    rotate(p, '--admit', me.peer, '-o', 'next')
     assert me('call', 'vote', {'option': 'after'}) == verified('1n')
     me.sees(log, value='after')
     me.sees(votes, key='after')
@@ -140,5 +168,16 @@ def rotated(p: Project) -> None:
     other('close')
 
 
+def emptied(p: Project) -> None:
+    """when a successor begins empty, no watch keeps the old data as current"""
+    me = p.node().connect(handshake='closed/site')
+    log, votes = me('watch', 'log', {'from': 'oldest'}), me('watch', 'votes')
+    until(lambda: is_current(me, log) and is_current(me, votes), 'current watches')
+    rotate(p, '--admit', me.peer, '--empty', '--window', '0', '-o', 'empty')
+    me.sees(log, type='failed')
+    until(lambda: {'remove', 'failed'} & {event['type'] for event in me('seen', votes)}, 'the end of the old entries')
+    me('close')
+
+
 if __name__ == '__main__':
-    sys.exit(play_in_project(small, refused, minority, dripped, large, replaced, rotated))
+    sys.exit(play_in_project(small, refused, minority, dripped, skipped, large, replaced, rotated, emptied))

@@ -28,6 +28,7 @@
     F(alters)      /* sends clients the word "forgery" in the place of "genuine" */       \
     F(omits)       /* leaves entries and commits out, and says that keys are absent */    \
     F(drips)       /* sends a follower its commits at a tenth of their pace */            \
+    F(skips)       /* says that it retains nothing of a stream */                         \
     F(replays)     /* repeats an earlier commit, lookup or page */
 
 #define LIE_ENUM(name) LIE_##name,

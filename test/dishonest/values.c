@@ -5,6 +5,8 @@
 #include "net/net_int.h"
 #include "reader/wire.h"
 
+#include <mosaik/values.h>
+
 #include <string.h>
 
 #define KINDS_MAX 16u
@@ -99,6 +101,33 @@ static bool values_drip(struct mk_env *e, struct mk_buf *io)
     return n++ % 10 == 0;
 }
 
+/* Holds back a welcome and the commits after it, and then welcomes at the first certificate's head.
+ * False: the message is not to be sent. It serves one follower at a time. */
+static bool values_skip(struct mk_conv *c, struct mk_bytes message)
+{
+    static struct mk_surface_message welcome;
+    static enum { IDLE, HOLDING, SENDING } state;
+    struct mk_welcome *w = &welcome.u.welcome;
+    struct mk_surface_message m;
+    struct mk_arena a = {0};
+
+    if (state == SENDING || !lies_tell(c->link->net->env, LIE(skips)) ||
+        mk_decode(&m, &mk_surface_message_type, message, &a, NULL) != 0)
+        return true;
+    if (m.tag == mk_surface_message_Welcome) {
+        welcome = m;
+        state = HOLDING;
+    } else if (m.tag == mk_surface_message_Certificate && state == HOLDING) {
+        w->oldest = w->next = m.u.certificate.head.index + 1;
+        w->before = m.u.certificate.head.commit;
+        state = SENDING;
+        mk_conv_send(c, mk_encode_in(&a, &mk_surface_message_type, &welcome));
+        state = IDLE;
+    }
+    mk_arena_done(&a);
+    return state == IDLE;
+}
+
 REPLACE(int, mk_conv_sendv, struct mk_conv *c, const struct mk_bytes *parts, size_t n_parts)
 {
     const struct conv *conv = mk_container_of(c, struct conv, pub);
@@ -113,7 +142,8 @@ REPLACE(int, mk_conv_sendv, struct mk_conv *c, const struct mk_bytes *parts, siz
         mk_buf_put(&message, parts[i].p, parts[i].n);
     if (to_reader)
         values_rewrite(c->link->net->env, &message);
-    if (to_reader && !values_drip(c->link->net->env, &message)) {
+    if (to_reader &&
+        (!values_skip(c, mk_buf_bytes(&message)) || !values_drip(c->link->net->env, &message))) {
         mk_buf_done(&message);
         return 0;
     }

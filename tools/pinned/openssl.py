@@ -72,7 +72,7 @@ def for_links(whole: Recipe) -> Recipe:
     flags = ['-Os', '-DNO_SYSLOG', '-DOPENSSL_SMALL_FOOTPRINT']
     units = {unit: whole.units[unit] + flags for unit in (f'{row[0]}/{name}.c' for row in rows for name in row[1:])}
     return whole._replace(units=units, generated=whole.generated | {
-        'crypto/provider_predefined.c': (here / 'openssl_link.c').read_text(),
+        'crypto/provider_predefined.c': (here / 'openssl_link.c.in').read_text(),
         'crypto/asn1/standard_methods.h':
             'static const EVP_PKEY_ASN1_METHOD *standard_methods[] = {&ossl_ecx25519_asn1_meth, &ossl_ed25519_asn1_meth};'})
 

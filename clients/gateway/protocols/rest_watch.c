@@ -266,6 +266,7 @@ static void watcher_run_feed(struct watcher *w)
         mk_feed_open_changes(s->component->bond, &w->feed, &s->spec, &o.after, &cbs, w);
     else if (w->feed == NULL)
         mk_feed_open(s->component->bond, &w->feed, &s->spec, &o, &cbs, w);
+    mk_feed_ask_all(w->feed);
     mk_feed_pause(w->feed, watcher_must_pause(w));
 }
 

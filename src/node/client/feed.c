@@ -9,6 +9,7 @@
  * reported with the next item, so a cursor saved earlier lies before the loss, and a feed that
  * resumes there reports it again. */
 #include "node/feed.h"
+#include "reader/gap.h"
 #include "collections/erasures.h"
 #include "node/client/carried.h"
 
@@ -44,7 +45,7 @@ struct mk_feed {
     struct mk_feed_cbs cbs;
     void *owner;
     struct mk_follow *follow;
-    bool blocking;
+    bool blocking, asks_all;
     struct mk_list queue;
     unsigned queued;
     uint64_t came; /* items, ever */
@@ -305,6 +306,8 @@ static void feed_part_rebind(struct mk_bond_part *p)
     if (!f->has_reached && !f->began)
         f->reached.deployment = f->bond->component.deployment;
     f->began = true;
+    if (rv == 0 && f->asks_all)
+        mk_follow_ask_all(f->follow);
     if (rv != 0)
         feed_end(f, rv, NULL);
     else
@@ -378,6 +381,13 @@ int mk_feed_open_changes(struct mk_bond *b, struct mk_feed **ret,
 {
     MK_ASSERT(mk_surface_keyed(spec->kind));
     return feed_open(b, ret, spec, &(struct mk_feed_options){MK_FEED_AFTER, *after}, cbs, owner);
+}
+
+void mk_feed_ask_all(struct mk_feed *f)
+{
+    f->asks_all = true;
+    if (f->follow != NULL)
+        mk_follow_ask_all(f->follow);
 }
 
 struct mk_feed_standing mk_feed_standing(struct mk_feed *f, const struct mk_id *deployment)
