@@ -131,9 +131,9 @@ def manual() -> None:
 
 def assert_valid(folder: str, values: list[tuple[Any, Any]]) -> None:
     """The document is valid, the values fit their schemas, and the code of both generators compiles."""
-    shutil.copy(Path(ROOT, 'test/calls/check_document.mts'), '.')
+    shutil.copy(Path(ROOT, 'test/calls/check_document.mjs'), '.')
     shell(f'''npx openapi-typescript {folder}/openapi.json -o api.ts
-              {TSC} api.ts check_document.mts
+              {TSC} --checkJs --noEmit api.ts check_document.mjs
               go tool oapi-codegen -generate types,client,skip-prune -package api -o api.go {folder}/openapi.json
               go build .''')
     shell('node check_document.mjs', json.dumps({'document': load(f'{folder}/openapi.json'), 'values': values}))

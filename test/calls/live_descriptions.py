@@ -87,14 +87,17 @@ def python() -> None:
 
 
 def same_host() -> None:
-    """a host that is configured again with other docstrings keeps its files"""
+    """a host that is started again with other docstrings keeps its files"""
     Path('birds.py').write_text(BIRDS)
     contact = json.loads(does('host', 'init', f'127.0.0.1:{free_port()}', '--dir', 'node', '--json'))['contact']
     does('key', 'new', 'operator.key')
     does('compose', 'organism', 'birds', 'birds.py', '--key', 'operator.key', '--admit', 'all', '--hosts', contact, '-o', 'birds.toml')
     for source in BIRDS, BIRDS.replace('Counts', 'Adds'):
         Path('birds.py').write_text(source)
-        does('host', 'configure', 'birds.toml', '--found', '--program', 'birds.py', '--dir', 'node')
+        try:
+            does('host', 'start', 'birds.toml', '--no-systemd', '--program', 'birds.py', '--dir', 'node', '--timeout', PATIENCE)
+        finally:
+            run('host', 'stop', 'node')
     assert len(list(Path('node').glob('*/*/organism.toml'))) == 1, list(Path('node').rglob('*'))
 
 
