@@ -9,7 +9,6 @@
 #include "gateway/protocols/rest.h"
 #include "gateway/protocols/rpc.h"
 #include "gateway/tools/workspace.h"
-#include "known_services.h"
 #include "web/http.h"
 
 #include <internal/interfaces.h>
@@ -361,7 +360,7 @@ static void http_openapi(const struct door *d, struct door_reply *r)
 {
     struct mk_buf text = {0};
 
-    coa_openapi_put(&text, &d->catalog.file, coa_known_services());
+    coa_openapi_put(&text, &d->catalog.file, d->catalog.files.base.services);
     door_reply_send(r, 200, "application/json", mk_buf_bytes(&text));
     mk_buf_done(&text);
 }
