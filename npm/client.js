@@ -18,7 +18,7 @@ import {Watch} from './watch.js';
  * @property {(url: string) => WebSocket} dial
  * @property {(url: string) => Promise<Problem | undefined>} [diagnose] why a WebSocket did not open
  * @property {() => Promise<Uint8Array>} [key]
- * @property {(name: string, handshake: string) => Promise<Store>} [store]
+ * @property {(trusted: string) => Promise<Store>} [store]
  */
 
 const BOUNDS = /** @type {const} */ (['from', 'after', 'through', 'before']);
@@ -68,12 +68,12 @@ export class Client {
     }
     const [handshake, module, key] = await Promise.all([
       loadHandshake(platform, options.handshake), loadModule(platform, options.wasm), options.key ?? platform.key?.()]);
-    const store = await platform.store?.(handshake.source, handshake.text);
+    const store = await platform.store?.(expect ?? handshake);
     const instance = new Instance(platform), client = new Client(instance, timeoutMs);
     if (store) instance.onStore = store.save;
     await instance.start(module);
     try {
-      const request = {op: 'connect', handshake: handshake.text, expect, key: keyDigits(key), tickets: tickets?.map(hex), stored: store?.pairs};
+      const request = {op: 'connect', handshake, expect, key: keyDigits(key), tickets: tickets?.map(hex), stored: store?.pairs};
       const {peer} = await client.#ask(request, {});
       const {name, organisms} = await client.#ask({op: 'describe'}, {});
       return Object.assign(client, {peer, name, organisms});

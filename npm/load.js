@@ -18,7 +18,7 @@ export async function download(url) {
 /** @param {Platform} platform @param {import('./index.js').ConnectOptions['handshake']} handshake */
 export async function loadHandshake(platform, handshake) {
   if (typeof handshake !== 'string' && !(handshake instanceof URL)) {
-    if (typeof handshake?.text === 'string') return {source: '', text: handshake.text};
+    if (typeof handshake?.text === 'string') return handshake.text;
     throw new CoalitionError('invalid', '`handshake` must be the URL of handshake.json or its folder, or {text} with that file\'s text');
   }
   const url = platform.locate(handshake);
@@ -26,7 +26,7 @@ export async function loadHandshake(platform, handshake) {
   try {
     const text = new TextDecoder().decode(await platform.read(url));
     if (text.trimStart().startsWith('<')) throw new Error('it is a web page'); // a development server's answer to any path
-    return {source: url.href, text};
+    return text;
   } catch (cause) {
     throw new CoalitionError('io', `cannot load the handshake ${url.host}${url.pathname} (${cause}); write it with ` +
       '`coalition handshake`, and serve it from the page\'s origin or with CORS', {cause});

@@ -38,20 +38,22 @@ export async function visitorKey() {
 }
 
 /**
- * What was verified from one handshake is never used with another. Without storage, each visit is like the first.
- * @param {string} source @param {string} handshake @returns {Promise<import('./client.js').Store>}
+ * Without storage, each visit is like the first.
+ * @param {string} trusted what the rosters were verified from: the pin, or else the handshake's text
+ * @returns {Promise<import('./client.js').Store>}
  */
-export async function openStore(source, handshake) {
-  const name = ['rosters', source];
-  const empty = {handshake, pairs: /** @type {Record<string, string>} */ ({})};
-  const {pairs} = await update(name, (/** @type {typeof empty | undefined} */ old) => old?.handshake === handshake ? old : empty)
-    .catch(() => empty);
+export async function openStore(trusted) {
+  /** @typedef {Record<string, string> | undefined} Pairs */
+  const name = ['rosters', trusted];
   return {
-    pairs,
+    pairs: await update(name, (/** @type {Pairs} */ old) => old).catch(() => undefined) ?? {},
     save(key, value) {
-      if (value === null) delete pairs[key];
-      else pairs[key] = value;
-      update(name, () => ({handshake, pairs})).catch(() => {});
+      update(name, (/** @type {Pairs} */ old) => {
+        const pairs = {...old};
+        if (value === null) delete pairs[key];
+        else pairs[key] = value;
+        return pairs;
+      }).catch(() => {});
     },
   };
 }

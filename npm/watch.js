@@ -18,6 +18,7 @@ export class Watch {
    * @type {Map<string, WatchEvent> | undefined}
    */
   #held = new Map();
+  #heldRemovals = 0; // the map's size bounds the other changes
   /** @type {CoalitionError | undefined} */
   #error;
   #closed = false;
@@ -73,6 +74,7 @@ export class Watch {
     } else if (type === 'current') {
       this.#queue = [...this.#queue, ...this.#held?.values() ?? [], {type}];
       this.#held = undefined;
+      this.#heldRemovals = 0;
     } else if (type === 'stale') {
       this.#held ??= new Map();
       this.#queue.push({type, ...this.#instance.sockets.explain({code: 'stale', message: event.message})});
@@ -82,7 +84,10 @@ export class Watch {
   /** @param {unknown} key as JSON @param {WatchEvent} change */
   #change(key, change) {
     if (this.#held) {
-      this.#held.set(JSON.stringify(key), change);
+      const name = JSON.stringify(key);
+      this.#heldRemovals += Number(change.type === 'remove') - Number(this.#held.get(name)?.type === 'remove');
+      this.#held.set(name, change);
+      if (this.#heldRemovals > UNREAD_MAX) this.#fail({code: 'full', message: 'the watch is too far behind; open a new one'});
       this.#unread--;
     } else {
       this.#queue.push(change);

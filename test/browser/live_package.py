@@ -1,11 +1,12 @@
 """The npm package in Node and in Chromium. The hosts run the library of test/dishonest."""
 import json
+import re
 import signal
 import sys
 from pathlib import Path
 
-from hosts_bed import ask, misbehave, told
-from package_bed import BRIEFLY, OPTIONS, Project, output, play_in_project, verified
+from hosts_bed import ask, misbehave, must, told
+from package_bed import BRIEFLY, HERE, OPTIONS, RULES, Project, output, play_in_project, verified
 from tap import PATIENCE, free_port, until
 
 
@@ -38,7 +39,8 @@ def in_node(p: Project) -> None:
 
 def mistakes(p: Project) -> None:
     """a wrong pin, option, name or argument is refused with the reason"""
-    pin = json.loads(Path('site/handshake.json').read_text(encoding='utf-8'))['trust_fingerprint']
+    facts = json.loads(Path('site/handshake.json').read_text(encoding='utf-8'))
+    pin = facts['trust_fingerprint']
     me = p.node().connect(expect=pin)
     other = pin[:-1] + ('1' if pin[-1] == '0' else '0')
     for option, value, code in (('expect', other, 'identity'), ('expects', pin, 'invalid'), ('expect', '', 'invalid'), ('key', 'ab', 'invalid'),
@@ -77,6 +79,30 @@ def other_origin(p: Project) -> None:
     until(lambda: f'coalition host origins NODE http://127.0.0.1:{port}' in page('get', 'votes', 'tea', BRIEFLY)['message'], 'the advice')
     page.sees(page('watch', 'votes', BRIEFLY), type='stale', code='origin')
     page('close')
+
+
+def remembered(p: Project) -> None:
+    """with a pin, a returning visitor knows a new host, although the handshake's text has changed"""
+    text = Path('site/handshake.json').read_text(encoding='utf-8')
+    pin = json.loads(text)['trust_fingerprint']
+    for port in p.hosts.port.values():
+        text = text.replace(f'127.0.0.1:{port}', f'127.0.0.1:{free_port()}')
+    proposal = re.findall('[0-9a-f]{64}', p.hosts.join('d', '--origin', p.origin, *RULES))[-1]
+    for host in 'ab':
+        until(lambda: proposal in json.dumps(ask('host', 'agree', host, '--list')), 'the proposal')
+        must('host', 'agree', host, proposal, '--timeout', PATIENCE)
+    until(lambda: p.hosts.peer['d'] in json.dumps(ask('committee', 'site')), 'the new host')
+    must('committee', 'site', '--wait', '--timeout', PATIENCE)
+    page = p.tab('ann')
+    for handshake in 'site', {'text': text}:
+        assert page.connect(handshake=handshake, expect=pin)('get', 'votes', 'tea').get('verified')
+        assert page('call', 'note', {'key': 'visit', 'text': ''}) == verified('')
+        page('close')
+
+
+def held_events(_: Project) -> None:
+    """a watch shows nothing of a map before `current`, and holds a bounded number of events"""
+    output('node', HERE / 'watch_limits.mjs')
 
 
 def beside_lie(p: Project, lie: str) -> None:
@@ -173,4 +199,5 @@ def pages(p: Project) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(play_in_project(in_node, mistakes, two_visitors, other_origin, altered, omitted, replayed, host_stops, retried, pages))
+    sys.exit(play_in_project(in_node, mistakes, two_visitors, other_origin, held_events, altered, omitted, replayed, host_stops, retried, pages,
+                             remembered))
