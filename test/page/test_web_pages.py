@@ -104,7 +104,7 @@ def outage(browser, shop):
         for card in STOCK, DELIVERIES:
             browser('sees', card, 'May be out of date')
         note(f'the marks went after {time.monotonic() - start:.1f} s')
-        browser('sees', form('Deliver'), 'No answer')
+        browser('sees', form('Deliver'), 'No answer.+The command may still')  # with the cause between them
         assert browser('count', '.good') == 0
         browser('audit', 'explorer-outage')
     for card in STOCK, DELIVERIES:
@@ -158,7 +158,7 @@ def poll(browser, _):
 
 
 def not_admitted(browser, shop):
-    """a visitor who may not write still reads, and is told which key to have admitted"""
+    """a visitor who may not write, or not even read, is told which key to have admitted"""
     peer = next(iter(shop.members.values()))['peer']
     with served(POLL, settings=f'acl = [{{ require = "listed", peers = ["{peer}"] }}]') as up:
         browser('open', url_of(up, 'explorer'))
@@ -171,6 +171,10 @@ def not_admitted(browser, shop):
         browser('sees', '#mark', 'Verified')
         browser('press', 'Tea')
         browser('sees', '#answer', f'admit your key, {visitor}')
+    with served(POLL, settings=f'acl = [{{ require = "peers", peers = ["{peer}"] }}, {{ require = "readers" }}]') as up:
+        browser('open', url_of(up, 'explorer'))
+        browser('sees', 'article', 'You are not admitted.*--admit')
+        assert browser('count', '.good') == 0
 
 
 def need_module(cases):

@@ -15,8 +15,10 @@ const answerView = ({value, verified}) => [
   valueView(value === undefined || value === null ? 'Done, with no value.' : displayText(value)),
 ];
 
-const unknownView = () => [
+/** @param {CoalitionError} error */
+const unknownView = (error) => [
   badge('warning', 'No answer'),
+  valueView(error.message),
   hint('The command may still take effect. Retry applies it at most once. If you give up and send it again, it may apply twice.'),
 ];
 
@@ -60,7 +62,7 @@ export function callCard(target, call) {
     } catch (error) {
       const known = error instanceof CoalitionError ? error : undefined;
       const isFinal = call.kind === 'query' || known?.code === 'refused' || (!unanswered && NOT_SENT.has(known?.code ?? ''));
-      if (known?.retry) settle(unknownView(), known);
+      if (known?.retry) settle(unknownView(known), known);
       else settle([...problemView(target, error), ...isFinal ? [] : [hint('The command may have taken effect. Check the data before you send it again.')]]);
     }
   });

@@ -13,7 +13,7 @@ function admission({client, role}) {
   return [
     h('p', {}, 'Ask the organism’s owners to admit your key, and then reload this page. If it has a list of writers, one owner runs this, and the others agree:'),
     h('code', {class: 'command'}, command),
-    hint('In your own trial, add that peer id to “acl” or “readers” in the organism’s file, or remove those keys. Then run coalition up with a new --dir.'),
+    hint('In your own trial, add that peer id to the acl in the organism’s file, or remove the acl. Then run coalition up with a new --dir.'),
   ];
 }
 
