@@ -47,7 +47,7 @@ export class SurfaceCard {
       case 'set': return this.#table.set(event.key, event.value);
       case 'remove': return this.#table.remove(event.key);
       case 'item': return this.#table.set(event.index, event.value);
-      case 'gap': return this.#gap.replaceChildren(hint(`The hosts no longer have items ${event.first} to ${event.last}.`));
+      case 'gap': return this.#gap.replaceChildren(hint(`Items ${event.first} to ${event.last} are missing. The hosts say that they no longer have them.`));
       case 'current': return this.#setState('good', 'Verified');
       case 'stale': return this.#setState('warning', 'May be out of date',
         hint('No host serves this now. The page keeps trying.'), hint(event.message));
