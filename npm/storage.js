@@ -45,8 +45,9 @@ export async function visitorKey() {
 export async function openStore(trusted) {
   /** @typedef {Record<string, string> | undefined} Pairs */
   const name = ['rosters', trusted];
+  const stored = await update(name, (/** @type {Pairs} */ old) => old).catch(() => undefined);
   return {
-    pairs: await update(name, (/** @type {Pairs} */ old) => old).catch(() => undefined) ?? {},
+    pairs: stored ?? {},
     save(key, value) {
       update(name, (/** @type {Pairs} */ old) => {
         const pairs = {...old};
