@@ -5,7 +5,7 @@ const DATABASE = 'coalition-client', TABLE = 'values';
 
 /**
  * Reads and replaces a value in one transaction, so that two tabs cannot both find it missing.
- * @template T @param {IDBValidKey} name @param {(old: T | undefined) => T} change
+ * @template T @param {IDBValidKey} name @param {(old: any) => T} change
  * @returns {Promise<T>} once it is on disk
  */
 async function update(name, change) {
