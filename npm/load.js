@@ -29,7 +29,7 @@ export async function loadHandshake(platform, handshake) {
     return text;
   } catch (cause) {
     throw new CoalitionError('io', `cannot load the handshake ${url.host}${url.pathname} (${cause}); write it with ` +
-      '`coalition handshake`, and serve it from the page\'s origin or with CORS', {cause});
+      '`coalition handshake`, and serve it from the page\'s origin or with CORS; `coalition up --web` needs --origin for that', {cause});
   }
 }
 

@@ -84,7 +84,8 @@ static void socket_answer_request(struct browser_socket *s)
         return;
     }
     socket_close(&s->sock);
-    snprintf(c->why, sizeof c->why, "the node is down, or its `origins` lack this page");
+    snprintf(c->why, sizeof c->why,
+             "the node is down, its `origins` lack this page, or the handshake is old");
     c->cb(c, NULL, MK_EUNREACHABLE);
 }
 
