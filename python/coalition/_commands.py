@@ -70,13 +70,14 @@ class Commands:
         while self._named and time.time() - next(iter(self._named.values())).began > _ONCE_S:
             self._named.popitem(last=False)
         first = self._named.setdefault(once, command)
-        if first.request != command.request:
+        if dict(first.request, once=once) != dict(command.request, once=once):
             raise ValueError('once: this idempotency key was used with other arguments')
         return first
 
     async def call(self, role: str, name: str, arguments: Any, fields: dict[str, Any], once: Optional[str]) -> Any:
         call = await self._find(role, name)
+        key = once if once and not self._direct else secrets.token_hex(16)  # so that only one side decides when `once` expires
         command = _Command(self._agent, call, {
             'role': role, 'name': call['name'], 'arguments': _calls.as_json(call, _calls.arguments_of(call, arguments, fields, 'once')),
-            'once': once or secrets.token_hex(16), 'extra': {'encoded': True, 'direct': self._direct}})
+            'once': key, 'extra': {'encoded': True, 'direct': self._direct}})
         return await (self._remember(once, command) if once and self._direct else command).run()

@@ -233,6 +233,39 @@ finally:
                              capture_output=True, text=True, timeout=2 * PATIENCE)
         self.assertIn('OutcomeUnknown: the command is not sent again', ran.stderr)
 
+    def test_an_expired_key_names_a_new_command(self):
+        script = '''
+import asyncio, contextlib, os, signal, sys, clocks, coalition.aio
+def tell(number):
+    for pid in sys.argv[1:]:
+        os.kill(int(pid), number)
+async def main(home, day):
+    async with coalition.aio.Agent('site', home=home, timeout=1) as me:
+        async def add(name, once, tries):
+            for _ in range(tries):
+                with contextlib.suppress(coalition.TimedOut, coalition.Unreachable):
+                    return await me.call('birds', 'add', name=f'{name} {day}', once=once)
+        await add('warm', 'warm', 60)
+        tell(signal.SIGSTOP)
+        try:
+            for hour in 0, 0.1:  # a repeat does not extend the day
+                clocks.set_clock('clock', ahead=(25 * day + hour) * clocks.HOUR)
+                await add('early', 'daily', 1)
+        finally:
+            tell(signal.SIGCONT)
+        clocks.set_clock('clock', ahead=(25 * day + 24.05) * clocks.HOUR)
+        print(await add('late', 'daily', 60))
+for day, home in enumerate(('daily', None)):
+    asyncio.run(main(home, day))
+'''
+        run('agent', 'new', 'daily', '-o', 'daily')
+        self.addCleanup(program.run, 'agent', 'stop', 'daily')
+        shutil.copy('me/mandate.toml', 'daily')
+        ran = subprocess.run([sys.executable, '-c', script, *(str(self.up.pid(m)) for m in self.up.members)],
+                             env=dict(ENVIRONMENT, **clocks.clock_variables('clock')),
+                             capture_output=True, text=True, timeout=4 * PATIENCE)
+        self.assertEqual(ran.stdout.split(), ['1', '1'], ran.stderr)
+
 
 class Signed(Retries, unittest.IsolatedAsyncioTestCase):
     trust = 'trust = "majority"\n'

@@ -29,7 +29,8 @@ struct door_attempt *door_attempt_send(struct door_call *c, struct door_componen
         a->next = c->door->attempts;
         c->door->attempts = a;
     }
-    a->until_ns = mk_now(c->door->loop) + ((uint64_t)c->timeout_ms + DOOR_DAY_MS) * MK_MS;
+    a->until_ms = DOOR_DAY_MS +
+                  (c->record != NULL ? web_get_number(c->record, "at") : mk_wall_ms(c->door->loop));
     c->sending = true;
     c->sent = false;
     c->sent_to = to;
@@ -39,12 +40,23 @@ struct door_attempt *door_attempt_send(struct door_call *c, struct door_componen
     return a;
 }
 
-static void attempts_sweep(struct door *d, const struct door_attempt *ended, uint64_t now_ns)
+static bool attempt_is_borrowed(const struct door *d, const struct door_attempt *a)
+{
+    char key[MK_ID_HEX];
+
+    mk_list_each_of (const struct door_call, c, &d->calls, node) {
+        if (c->sending && strcmp(door_once_key(key, c->tool->name, c->arguments), a->key) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void attempts_sweep(struct door *d, const struct door_attempt *ended, uint64_t now_ms)
 {
     for (struct door_attempt **at = &d->attempts; *at != NULL;) {
         struct door_attempt *a = *at;
 
-        if (a == ended || a->until_ns < now_ns) {
+        if (a == ended || (a->until_ms <= now_ms && !attempt_is_borrowed(d, a))) {
             *at = a->next;
             mk_free(a);
         } else {
@@ -53,12 +65,22 @@ static void attempts_sweep(struct door *d, const struct door_attempt *ended, uin
     }
 }
 
+void door_attempts_expire(struct door *d)
+{
+    attempts_sweep(d, NULL, mk_wall_ms(d->loop));
+}
+
 void door_attempt_forget(const struct door_call *c)
 {
-    attempts_sweep(c->door, door_attempt_find(c), mk_now(c->door->loop));
+    attempts_sweep(c->door, door_attempt_find(c), mk_wall_ms(c->door->loop));
 }
 
 void door_attempts_close(struct door *d)
 {
-    attempts_sweep(d, NULL, UINT64_MAX);
+    while (d->attempts != NULL) {
+        struct door_attempt *a = d->attempts;
+
+        d->attempts = a->next;
+        mk_free(a);
+    }
 }

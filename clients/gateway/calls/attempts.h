@@ -10,11 +10,13 @@
 struct door_attempt {
     struct door_attempt *next;
     char key[MK_ID_HEX];
-    uint64_t until_ns;
+    uint64_t until_ms; /* on the wall clock, like the journal's record */
     struct mk_retry attempt;
     bool first_answer; /* of the struct coa_call that was sent */
 };
 
+/** Forgets those whose `once` has expired, unless they are being sent. */
+void door_attempts_expire(struct door *d);
 /** That of the call's `once`; or NULL. */
 struct door_attempt *door_attempt_find(const struct door_call *c);
 /** door_send_bytes() to another owner's component, as that attempt, which it adds if need be. */

@@ -352,6 +352,7 @@ static void call_step(struct door_call *c)
     } else {
         json_t *entry = call_entry(c);
 
+        door_attempts_expire(c->door);
         call_send(c, entry);
         json_decref(entry);
     }
