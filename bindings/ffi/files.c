@@ -95,6 +95,17 @@ int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *
     return rv == 0 && expect != NULL ? files_expect(ret, path, expect, err) : rv;
 }
 
+bool mkf_pins_keys(const struct coa_coalition_file *f, const char *expect)
+{
+    struct mk_id expected, own;
+    struct mk_fault unused;
+
+    if (expect == NULL)
+        return false;
+    own = coa_file_fingerprint(f);
+    return mkf_parse_id(&expected, "", expect, unused.text) != 0 || !mk_id_eq(&expected, &own);
+}
+
 #define FILES_FETCH_MS 5000u
 
 /** A member that is down leaves f as it is: its bond says so later. */
@@ -138,7 +149,8 @@ static int files_pin(struct mk_reference *io, const struct mk_id *pin, struct mk
 }
 
 static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coalition_file *f,
-                      const char *component, const struct mk_id *pin, struct mk_fault *fault)
+                      const char *component, const struct mk_id *pin, bool pins_keys,
+                      struct mk_fault *fault)
 {
     struct mk_arena arena = {0};
     struct coa_coalition_ids ids;
@@ -147,7 +159,7 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
 
     coa_coalition_derive(&f->config, &ids, NULL);
     files_fetch(a, f, component);
-    rv = coa_know_issuers(f, &ids, mk_network_issuers(a->net), fault);
+    rv = pins_keys ? 0 : coa_know_issuers(f, &ids, mk_network_issuers(a->net), fault);
     if (rv == 0)
         rv = coa_file_component(&c, f, component, &arena, fault);
     if (rv == 0 && pin != NULL)
@@ -179,18 +191,12 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
 
 /* The trust fingerprint covers a committee only beside its config. With a config that is fetched
  * later, whoever wrote the file could choose the keys. */
-static int files_check_covered(const struct coa_coalition_file *f, const char *component,
-                               const char *expect, char *err)
+static int files_check_covered(const struct coa_coalition_file *f, const char *component, char *err)
 {
-    const struct mk_id own = coa_file_fingerprint(f);
     struct mk_arena arena = {0};
     struct coa_component c;
-    struct mk_id expected;
-    int rv = mkf_parse_id(&expected, "the expected fingerprint", expect, err);
+    int rv = coa_file_component(&c, f, component, &arena, mkf_fault(err));
 
-    if (rv != 0 || mk_id_eq(&expected, &own))
-        return rv;
-    rv = coa_file_component(&c, f, component, &arena, mkf_fault(err));
     if (rv == 0 && !c.reference.has_version0 &&
         (c.reference.n_addresses > 0 || !c.reference.operator_.some))
         rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
@@ -212,13 +218,14 @@ int mkf_bind_pinned(struct mkf_agent *a, struct mk_bond **ret, const char *path,
 {
     struct coa_coalition_file f;
     int rv = mkf_file_open(&f, path, expect, err);
+    const bool pins_keys = rv == 0 && mkf_pins_keys(&f, expect);
 
-    if (rv == 0 && expect != NULL)
-        rv = files_check_covered(&f, component, expect, err);
+    if (pins_keys)
+        rv = files_check_covered(&f, component, err);
     if (rv == 0)
         rv = coa_file_locate(&f, path, files_disk(), mkf_fault(err));
     if (rv == 0)
-        rv = files_bind(a, ret, &f, component, pin, mkf_fault(err));
+        rv = files_bind(a, ret, &f, component, pin, pins_keys, mkf_fault(err));
     coa_coalition_file_done(&f);
     return rv;
 }

@@ -19,6 +19,7 @@ struct mkf_zipnet {
     struct mk_buf message;
     bool sending;
     uint64_t sent_slot; /* 0: the last letter was lost */
+    bool pins_keys;
 };
 #define ZIPNET_OF(l) mk_container_of(l, struct mkf_zipnet, order.letter)
 
@@ -34,6 +35,11 @@ static const struct coa_organism_file *zipnet_find(struct mkf_zipnet *z, const c
     if (rv == 0 && (c.organism == NULL || !mk_str_is(c.organism->content_type, type)))
         rv = mk_fault(mkf_fault(err), MK_EINVALID,
                       "the component's `config` must be a file of type %s", type);
+    if (rv == 0 && z->pins_keys && !c.reference.has_version0)
+        rv = mk_fault(mkf_fault(err), MK_EINVALID,
+                      "the trust fingerprint does not cover a %s config without a committee; use a "
+                      "handshake that states it",
+                      type);
     return rv == 0 ? c.organism : NULL;
 }
 
@@ -42,8 +48,10 @@ int mkf_zipnet_open(struct mkf_agent *a, struct mk_bond *b, struct mkf_zipnet **
 {
     struct mkf_zipnet *z = mk_alloc(sizeof *z);
     int rv = mkf_file_open(&z->file, path, expect, err);
-    const struct coa_organism_file *f = rv == 0 ? zipnet_find(z, component, "zipnet", err) : NULL;
+    const struct coa_organism_file *f;
 
+    z->pins_keys = rv == 0 && mkf_pins_keys(&z->file, expect);
+    f = rv == 0 ? zipnet_find(z, component, "zipnet", err) : NULL;
     z->agent = a;
     if (f != NULL) {
         z->content = f->content;

@@ -70,6 +70,18 @@ int door_add(struct door *d, const char *with, struct mk_fault *reterr)
     return rv;
 }
 
+/* A trust fingerprint does not cover the issuers' keys, so they are not believed under one. */
+static int door_know_issuers(struct door *d, const char *expect, struct mk_fault *reterr)
+{
+    const struct mk_id own = coa_file_fingerprint(&d->catalog.file);
+    struct mk_id expected;
+
+    if (expect != NULL &&
+        (mk_id_unhex(&expected, mk_str_of(expect)) != 0 || !mk_id_eq(&expected, &own)))
+        return 0;
+    return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);
+}
+
 static int door_connect(struct door *d, const struct door_options *o, struct mk_fault *reterr)
 {
     struct mk_network_options net = {.key = &d->key};
@@ -97,7 +109,7 @@ static int door_connect(struct door *d, const struct door_options *o, struct mk_
     door_bid_extend(d);
     door_read_extend(d);
     door_broker_open(d, net.n_tickets > 0 || net.witness != NULL);
-    return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);
+    return door_know_issuers(d, o->expect, reterr);
 }
 
 static int door_open_loop(struct door *d, const struct door_options *o, struct mk_fault *reterr)
