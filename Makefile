@@ -178,6 +178,7 @@ test-slow:
 	@tools/setup test frameworks npm format page lint types coverage sandbox go interop spin rust docs
 	@tools/npm install
 	@tools/outside install wasmtime wasmtime-lines zig python-wasm frameworks rust-wasm
+	@tools/client-wasm build-deps/client
 	@tools/run-tests $(SUBJECT:%=--subject=%) heavy rust
 
 # Counts of earlier runs are dropped. The report is printed even if a test fails.
@@ -192,6 +193,7 @@ interop:
 	@tools/setup test npm sandbox frameworks images systemd package dist emulation page interop
 	@tools/npm install
 	@tools/outside install $(ONLY)
+	@tools/client-wasm build-deps/client
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(BUILD)/programs/coalition/coalition image kernel >/dev/null || echo "interop: no kernel, so no guest is booted"
 	@$(if $(filter dist,$(or $(ONLY),dist)),tools/dist -j $(JOBS))

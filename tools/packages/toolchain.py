@@ -14,8 +14,8 @@ DEPS = (ROOT / 'build-deps').resolve()
 
 
 def is_installed() -> bool:
-    """Here, or for the tests of `coalition build`, which CI runs."""
-    return any((DEPS / folder / 'ziglang/zig').exists() for folder in ('toolchain', 'outside/zig'))
+    stamp = DEPS / 'toolchain' / PINS.name
+    return stamp.exists() and stamp.read_bytes() == PINS.read_bytes()
 
 
 def installed() -> Path:
@@ -24,7 +24,7 @@ def installed() -> Path:
     DEPS.mkdir(exist_ok=True)
     with open(DEPS / 'toolchain.lock', 'wb') as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not stamp.exists() or stamp.read_bytes() != PINS.read_bytes():
+        if not is_installed():
             print(f'package: installing zig into {folder}', file=sys.stderr, flush=True)
             shutil.rmtree(folder, ignore_errors=True)
             run(sys.executable, '-m', 'pip', 'install', '--no-deps', '--no-compile', '--only-binary=:all:',
