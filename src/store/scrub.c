@@ -15,6 +15,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define FIRST_NS (60 * MK_S)
@@ -93,15 +94,18 @@ static void scrub_check_frames(struct mk_scrub *x, struct mk_bytes file)
 static void scrub_slot_run(struct mk_work *w)
 {
     struct mk_scrub *x = mk_container_of(w, struct mk_scrub, work);
-    struct mk_buf b = {0};
+    uint8_t *bytes = malloc(x->end); /* tidy: ok, a check must not end a node that is full */
     size_t got = 0;
 
-    x->status = mk_file_read(x->file, mk_buf_grow(&b, x->end), x->end, 0, &got);
+    x->status = 0;
+    if (bytes == NULL)
+        return; /* the next round tries again */
+    x->status = mk_file_read(x->file, bytes, x->end, 0, &got);
     if (x->status == 0) {
-        mk_frames_decrypt(b.p, got, x->env);
-        scrub_check_frames(x, MK_BYTES(b.p, got));
+        mk_frames_decrypt(bytes, got, x->env);
+        scrub_check_frames(x, MK_BYTES(bytes, got));
     }
-    mk_buf_done(&b);
+    free(bytes); /* tidy: ok, as above */
 }
 
 static void scrub_snap_run(struct mk_work *w)

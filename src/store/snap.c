@@ -18,6 +18,7 @@
  * The writer holds two blocks: one that is filled and one that is written. */
 #include "base/assert.h"
 #include "base/planted.h"
+#include "store/snap_block.h"
 #include "store/snap_parts.h"
 #include "store/store_int.h"
 
@@ -25,13 +26,15 @@
 #include <stdio.h>
 #include <string.h>
 
-#define BLOCK (2u << 20) /* the log's own syncs wait behind one of them at most */
+#define BLOCK (2u << 20)    /* the log's own syncs wait behind one of them at most */
+#define SCARCE (256u << 20) /* with less free memory, a block is one chunk */
 
 struct mk_snap_writer {
     struct mk_snap_name name; /* not the store: a file that is finished outlives it */
     const char *ext;          /* "tmp", or "part": it is resumed */
     struct mk_file *file;
     struct mk_buf fill, flight;
+    size_t block;
     uint64_t off; /* in the file, of what is next written */
     uint64_t size;
     struct mk_id *table;
@@ -207,7 +210,7 @@ static void snap_writer_step(struct mk_snap_writer *w)
         snap_writer_end(w);
         return;
     }
-    if (w->status == 0 && (w->fill.n >= BLOCK || w->finishing))
+    if (w->status == 0 && (w->fill.n >= w->block || w->finishing))
         snap_block_start(w);
     if (!w->finishing && w->watch != NULL)
         w->watch(w->watch_arg);
@@ -233,6 +236,7 @@ static struct mk_snap_writer *snap_writer_new(struct mk_store_group *g, struct m
 
     w->name = (struct mk_snap_name){g->store->env, g->id, index};
     w->ext = ext;
+    w->block = mk_env_headroom(g->store->env).memory_free < SCARCE ? MK_SNAP_CHUNK : BLOCK;
     mk_snap_path(w->dir, &g->id, 0, NULL);
     w->file = file;
     mk_file_bulk(file);
@@ -323,8 +327,13 @@ void mk_snap_put(struct mk_snap_writer *w, struct mk_bytes chunk, const struct m
     }
     snap_note_chunk(w, chunk.n, hash);
     snap_put_part(w, chunk);
-    if (w->fill.n >= BLOCK)
+    if (w->fill.n >= w->block)
         mk_later(w->name.env, &w->task);
+}
+
+size_t mk_snap_block(const struct mk_snap_writer *w)
+{
+    return w->block;
 }
 
 uint64_t mk_snap_pending(const struct mk_snap_writer *w)

@@ -6,9 +6,10 @@
 
 #include "group/core/wake.h"
 #include "state/image.h"
+#include "store/snap_block.h"
 
-#define COPY_CHUNKS 4u              /* of one turn */
-#define COPY_PENDING_MAX (8u << 20) /* bytes on their way to the disk above which reading waits */
+#define COPY_CHUNKS 4u      /* of one turn */
+#define COPY_PENDING_MAX 3u /* blocks on their way to the disk above which reading waits */
 
 static void copy_release(struct mk_snap_copy *c)
 {
@@ -80,7 +81,7 @@ static void copy_write(struct mk_snap_copy *c)
 {
     int rv = mk_snap_status(c->writer);
 
-    if (rv == 0 && mk_snap_pending(c->writer) > COPY_PENDING_MAX)
+    if (rv == 0 && mk_snap_pending(c->writer) > COPY_PENDING_MAX * mk_snap_block(c->writer))
         return;
     for (unsigned i = 0; i < COPY_CHUNKS && rv == 0; i++)
         rv = copy_next_chunk(c);

@@ -26,6 +26,7 @@
 #include "state/image.h"
 #include "state/runs.h"
 #include "state/statements.h"
+#include "store/snap_block.h"
 
 #include <internal/code_hooks.h>
 #include <string.h>
@@ -36,8 +37,8 @@
 #define AGAIN_NS (100 * MK_MS)
 #define AGAIN_MAX_NS (1 * MK_S)
 #define UNFIT_NS (30 * MK_S)
-#define AHEAD_EXTRA 2u         /* chunks asked for beyond those that the window holds */
-#define PENDING_MAX (8u << 20) /* bytes on their way to the disk above which asking waits */
+#define AHEAD_EXTRA 2u /* chunks asked for beyond those that the window holds */
+#define PENDING_MAX 4u /* blocks on their way to the disk above which asking waits */
 
 enum fetch_stage { FETCH_TABLE, FETCH_KEPT, FETCH_CHUNKS, FETCH_FINISHING, FETCH_WHOLE };
 
@@ -303,7 +304,7 @@ static void fetch_more(struct mk_group *g)
         return;
     }
     while (f->stage == FETCH_CHUNKS && f->asked < f->n && f->asked - f->have < fetch_ahead(f) &&
-           mk_snap_pending(f->writer) < PENDING_MAX) {
+           mk_snap_pending(f->writer) < PENDING_MAX * mk_snap_block(f->writer)) {
         if (!fetch_want(g, f->asked * MK_SNAP_CHUNK)) {
             fetch_pause(g);
             return;
@@ -383,7 +384,8 @@ static void fetch_kept_next(struct mk_fetching *f)
         return;
     }
     if (f->have < f->there) {
-        if (mk_snap_pending(f->writer) < PENDING_MAX) { /* else fetch_drained() goes on */
+        if (mk_snap_pending(f->writer) <
+            PENDING_MAX * mk_snap_block(f->writer)) { /* else fetch_drained() goes on */
             f->working = true;
             mk_work_start(g->env, &f->work);
         }

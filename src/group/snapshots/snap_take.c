@@ -33,13 +33,13 @@
 #include "group/core/wake.h"
 #include "group/snapshots/snapshots.h"
 #include "state/image.h"
+#include "store/snap_block.h"
 
 #include <string.h>
 
-#define SLICE (1u << 20)            /* bytes read of an image at a time */
-#define TAKE_PENDING_MAX (6u << 20) /* bytes on their way to the disk above which reading waits */
-#define SMALL (16u << 20)           /* bytes of a state up to which entries alone count */
-#define ENTRIES_FACTOR 8u           /* so many times the entries are enough, whatever their bytes */
+#define TAKE_PENDING_MAX 3u /* blocks on their way to the disk above which reading waits */
+#define SMALL (16u << 20)   /* bytes of a state up to which entries alone count */
+#define ENTRIES_FACTOR 8u   /* so many times the entries are enough, whatever their bytes */
 #define GIVING_FACTOR 4u
 #define REPLAY_NS (10 * MK_S)   /* of applying, which a restart would repeat */
 #define REPLAY_NS_PER_BYTE 100u /* of the state: a large one takes long to load as well */
@@ -62,6 +62,7 @@ struct mk_snapping {
     bool working, finishing;
     /* work's own while it works */
     struct mk_buf slice; /* from a chunk's beginning on */
+    size_t slice_bytes;  /* read of the image at a time */
     bool more;
     struct mk_buf hashes; /* of the slice's chunks */
     uint64_t n_entries;   /* in which rules had run when it was frozen (results.c) */
@@ -165,7 +166,7 @@ static void take_slice_run(struct mk_work *w)
     struct mk_snapping *s = mk_container_of(w, struct mk_snapping, work);
     size_t at = 0;
 
-    s->more = mk_image_read(s->image, &s->slice, SLICE);
+    s->more = mk_image_read(s->image, &s->slice, s->slice_bytes);
     mk_buf_clear(&s->hashes);
     while (s->slice.n - at >= MK_SNAP_CHUNK || (!s->more && at < s->slice.n)) {
         size_t n = mk_min(s->slice.n - at, MK_SNAP_CHUNK);
@@ -178,9 +179,11 @@ static void take_slice_run(struct mk_work *w)
 
 static void take_slice_next(struct mk_snapping *s)
 {
-    if (s->working || s->finishing || mk_snap_pending(s->writer) > TAKE_PENDING_MAX)
+    if (s->working || s->finishing ||
+        mk_snap_pending(s->writer) > TAKE_PENDING_MAX * mk_snap_block(s->writer))
         return;
     s->working = true;
+    s->slice_bytes = mk_max(mk_snap_block(s->writer) / 2, MK_SNAP_CHUNK);
     mk_work_start(s->g->env, &s->work);
 }
 
