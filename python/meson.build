@@ -20,7 +20,7 @@ endif
 if python_loads_library
   python_rows = ['rows_cells', 'rows_maps', 'rows_sequences', 'rows_sync', 'rows_auth']
   python_heavy = ['groups', 'served', 'streams', 'watch', 'threads', 'pauses', 'clients'] + python_rows
-  foreach name : ['types', 'layout', 'growth', 'organism', 'organism_ordered', 'crypto', 'examples', 'memory', 'move', 'trials', 'transactions', 'signed', 'mosaik', 'agent', 'command', 'ranges', 'pins'] + python_heavy
+  foreach name : ['types', 'layout', 'growth', 'organism', 'organism_ordered', 'crypto', 'examples', 'memory', 'move', 'trials', 'transactions', 'signed', 'mosaik', 'agent', 'command', 'ranges', 'trust_pins'] + python_heavy
     test('python_' + name, python, args: [apart, files('tests/run.py'), 'test_' + name],
          depends: [mosaik_ffi, coalition_exe, clock_shift],
          env: python_env + ['MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',

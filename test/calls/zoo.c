@@ -21,17 +21,30 @@ ZOO_OPTION(zoo_opt_shape, zoo_shape)
 MK_SEQ_DECLARE(zoo_shapes, zoo_opt_shape)
 MK_SEQ_DEFINE(zoo_shapes, zoo_opt_shape, 8, 0)
 
-#define ALL_TABLE(F, S)                                                                       \
-    F(S, mk_u8, u8)                                                                           \
-    F(S, mk_u16, u16)                                                                         \
-    F(S, mk_u32, u32)                                                                         \
-    F(S, mk_u64, u64) F(S, mk_u128, u128) F(S, mk_i8, i8) F(S, mk_i16, i16) F(S, mk_i32, i32) \
-        F(S, mk_i64, i64) F(S, mk_i128, i128) F(S, mk_bool, flag) F(S, mk_f32, f32)           \
-            F(S, mk_f64, f64) F(S, mk_text, type) F(S, mk_blob, bytes) F(S, mk_id, id)        \
-                F(S, mk_peer, peer) F(S, mk_b16, array) F(S, zoo_point, point)                \
-                    F(S, zoo_colour, colour) F(S, zoo_shape, shape) F(S, zoo_shapes, shapes)  \
-                        F(S, zoo_opt_u64, maybe_u64) F(S, zoo_opt_point, maybe_point)         \
-                            F(S, zoo_opt_colour, maybe_colour)
+#define ALL_TABLE(F, S)      \
+    F(S, mk_u8, u8)          \
+    F(S, mk_u16, u16)        \
+    F(S, mk_u32, u32)        \
+    F(S, mk_u64, u64)        \
+    F(S, mk_u128, u128)      \
+    F(S, mk_i8, i8)          \
+    F(S, mk_i16, i16)        \
+    F(S, mk_i32, i32)        \
+    F(S, mk_i64, i64)        \
+    F(S, mk_i128, i128)      \
+    F(S, mk_bool, flag)      \
+    F(S, mk_f32, f32)        \
+    F(S, mk_f64, f64)        \
+    F(S, mk_text, type)      \
+    F(S, mk_blob, bytes)     \
+    F(S, mk_id, id)          \
+    F(S, mk_peer, peer)      \
+    F(S, mk_b16, array)      \
+    F(S, zoo_point, point)   \
+    F(S, zoo_colour, colour) \
+    F(S, zoo_shape, shape)   \
+    F(S, zoo_shapes, shapes) \
+    F(S, zoo_opt_u64, maybe_u64) F(S, zoo_opt_point, maybe_point) F(S, zoo_opt_colour, maybe_colour)
 COA_STRUCT(zoo_all, "All", ALL_TABLE)
 
 enum { ZOO_BY_TYPE, ZOO_BY_POINT, ZOO_LOG };
