@@ -176,7 +176,7 @@ def links(folder):
     """each relative link of an installed page leads to something in share/, which the runtime package has too"""
     share, dead, count = Path(prefix(), 'share').resolve(), [], 0
     for page in share.rglob('*.md'):
-        for link in re.findall(r'\]\(([^)#:]+)[)#]', page.read_text(encoding='utf-8')):
+        for link in re.findall(r'\]\(([^)#:]+)[)#]', re.sub(r'(?s)```go.*?```', '', page.read_text(encoding='utf-8'))):
             target = (page.parent / link).resolve()
             count += 1
             if not target.exists() or share not in target.parents:
