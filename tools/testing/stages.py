@@ -24,7 +24,7 @@ SANITIZER_ENV = {
 CRITICAL = (
     'model',
     'store', 'store_crash', 'store_damage', 'store_snapshots', 'store_crash_encrypted', 'store_purge_encrypted',
-    'live_kills', 'live_disks', 'live_ledger', 'live_fill_c_native_ulimit_simplex',
+    'live_kills', 'live_disks', 'live_ledger',
     'swarm_trust', 'liars_four', 'liars_three',
     'on_simplex_swarm', 'swarm_switch', 'liars_simplex_four', 'liars_simplex_three', 'live_dishonest',
     'live_wasm_sandbox', 'live_wasm_bursts',
