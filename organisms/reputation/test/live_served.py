@@ -3,6 +3,7 @@
 
   live_served.py PROGRAM
 """
+import json
 import sys
 import tempfile
 from contextlib import suppress
@@ -57,7 +58,12 @@ def reported(up, seller, buyer):
     job = str(Path(__file__).parents[2] / 'compute/example.workload.toml')
     own = ask('compute', 'request', up.file, '--workload', job, '--for', '1h', '--key', up.key)['grant']['request_id']
     assert 'at least one measurement' in run(*report, own)[2]
-    assert until(lambda: ask(*report, own, '--served', '2m'), 'the report')['seconds'] == 120
+
+    def accepted():
+        status, out, err = run(*report, own, '--served', '2m', '--json')
+        assert status == 0 or 'not observed yet' in err, err
+        return status == 0 and json.loads(out)
+    assert until(accepted, 'the report')['seconds'] == 120
 
 
 def dashboard(up, seller, buyer):
