@@ -216,7 +216,8 @@ def no_engine(_):
     until(lambda: re.search(r'atlas +4 of 4', north.run('status', 'node')[1]), 'the Atlas at West')
     west.does('host', 'stop', 'node')
     del west.env['COALITION_WASMTIME']  # as under a service manager
-    assert 'WASMTIME' not in west.does('doctor', 'node', '--timeout', 1, status=1)
+    said = ' '.join(west.does('doctor', 'node', '--timeout', 1, status=1).split())
+    assert 'WASMTIME' not in said and said.count('Wasmtime') == said.count('security support ended'), said
     west.does(*RESTART, '--wait', *WAIT)
     west.env['COALITION_WASMTIME'] = wasm_bed.ENGINE
 
