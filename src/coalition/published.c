@@ -42,6 +42,34 @@ static int published_load(struct coa_loader *l, const char *path, struct mk_buf 
     return mk_fault(reterr, MK_ENOTFOUND, "the handshake does not carry %s", wanted);
 }
 
+/* No TOML file begins with a brace. The parser's message is cut before its quotation, since a
+ * mistaken path may name a secret. */
+static int published_parse(struct published *io, const char *name, struct mk_bytes bytes,
+                           struct mk_fault *reterr)
+{
+    const struct mk_str text = mk_str_trim(mk_bytes_str(bytes));
+    const char *quotation;
+    json_error_t e;
+
+    io->facts = json_loadb(text.p, text.n, JSON_REJECT_DUPLICATES, NULL);
+    if (json_object_get(io->facts, "format") != NULL)
+        return 0;
+    if (io->facts != NULL) {
+        coa_published_close(io);
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "%s:1:1: this JSON has no `format`, so it is not a handshake; give a TOML "
+                        "file, or the .json that `coalition handshake` writes",
+                        name);
+    }
+    /* Again with the leading blanks, so that the place is right. */
+    json_decref(json_loadb((const char *)bytes.p, bytes.n, JSON_REJECT_DUPLICATES, &e));
+    quotation = strstr(e.text, " near '");
+    return mk_fault(reterr, MK_EMALFORMED,
+                    "%s:%d:%d: not valid JSON: %.*s; get the handshake again", name,
+                    e.line > 0 ? e.line : 1, e.column > 0 ? e.column : 1,
+                    quotation != NULL ? (int)(quotation - e.text) : (int)strlen(e.text), e.text);
+}
+
 int coa_published_open(struct published *ret, const char *name, struct mk_bytes *io_bytes,
                        struct coa_loader **io_loader, struct mk_fault *reterr)
 {
@@ -57,11 +85,8 @@ int coa_published_open(struct published *ret, const char *name, struct mk_bytes 
                         name);
     if (text.n == 0 || text.p[0] != '{' || text.n > COA_SERIALISED_MAX)
         return 0;
-    ret->facts = json_loadb(text.p, text.n, JSON_REJECT_DUPLICATES, NULL);
-    if (json_object_get(ret->facts, "format") == NULL) {
-        coa_published_close(ret); /* the TOML parser says what is wrong */
-        return 0;
-    }
+    if (published_parse(ret, name, mk_without_bom(*io_bytes), reterr) != 0)
+        return MK_EMALFORMED;
     first = published_text(json_array_get(json_object_get(ret->facts, "files"), 0));
     if (first.n == 0)
         return mk_fault(reterr, MK_EMALFORMED,

@@ -67,6 +67,10 @@ def made_files():
         refused(d, HEAD + 'a = ' + '{b=' * 300000, ':3:53: nested too deeply')
         refused(d, HEAD + ''.join('a = [{' + 'b.' * 8 + 'c = [\n' for _ in range(100000)),
                 ': nested too deeply')
+        refused(d, '\n{"format": 1,\n "files": [', ':3:11: not valid JSON')
+        refused(d, '\ufeff{"format": 1,\n "format": 1}', ':2:9: not valid JSON: duplicate object key; get the handshake again')
+        refused(d, b'{"format": "\xff"}', 'not valid JSON')
+        refused(d, '{"files": []}', 'not a handshake')
         refused(d, HEAD + 'a = "' + 'x' * 3000000, ':3:3000006: not valid TOML')
         refused(d, HEAD + '\n'.join('k%d = 1' % i for i in range(100000)), ':3:1: unknown key')
         refused(d, HEAD + 'a = """\n' + '.' * 1000000 + '[' * 1000000 + '\n"""\n',
