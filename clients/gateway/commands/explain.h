@@ -17,5 +17,7 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments,
 const char *door_suggest_tool(json_t *tools, const char *typed, struct mk_arena *a);
 /** Warns of names for `hold` that seem to be relative to a subfolder of the worktree. */
 void door_warn_of_relative_names(struct coa_tool *t, const json_t *names);
+/** Says so if a successful `finish_task` gave its task back only because it had no result. */
+void door_warn_of_giving_back(struct coa_tool *t, const json_t *arguments, const json_t *answer);
 
 #endif

@@ -374,6 +374,8 @@ static int invoke_report(const struct invocation *v, json_t *value)
         door_outline(t, value);
     if (error == NULL && strcmp(v->name, "hold") == 0)
         door_warn_of_relative_names(t, json_object_get(v->arguments, "names"));
+    if (error == NULL && strcmp(v->name, "finish_task") == 0)
+        door_warn_of_giving_back(t, v->arguments, value);
     return error == NULL ? 0 : door_explain(t, v->options.home, v->arguments, error);
 }
 

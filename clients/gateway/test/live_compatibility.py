@@ -12,7 +12,9 @@ import tempfile
 from pathlib import Path
 
 from door_bed import Child, Door, WebDoor
+from frame import on_terminal
 from live_bed import ask, checked
+from program import run
 from service_bed import PYTHON_ENV, coalition_of, organism
 from tap import PATIENCE, play, until
 
@@ -88,6 +90,20 @@ def earlier_releases(up):
     with Door(up.file, '--home', home) as door:
         door.tools()
         assert [change(home, mandate)['worker_rules'] for mandate in (INFERRED, AS_0_3)] == ['0.4', '0.3']
+
+
+def at_a_shell(up):
+    """a terminal shows only rules that are not the default, and `finish_task` says when it gave a task back unasked"""
+    home = home_with(up, INFERRED.replace('say', 'hold'))
+    with Door(up.file, '--home', home) as door:
+        task = door.tool('post_task', text='From a shell')['task']
+        assert 'compatibility' not in on_terminal('agent', 'status', home) and 'mixed' in run('agent', 'status', home).out
+        for options, warns in ((), True), (('--outcome', 'give_back'), False), (('--result', 'Done'), False):
+            assert run('agent', 'do', home, 'take_task', task, '--file', up.file).status == 0
+            ran = run('agent', 'do', home, 'finish_task', task, '--file', up.file, *options)
+            assert (ran.status, 'was given back' in ran.err, 'given back' in ran.out) == (0, warns, False), ran
+        change(home, AS_0_3)
+        assert 'worker_rules' in on_terminal('agent', 'status', home)
 
 
 def answers(up):
@@ -210,4 +226,4 @@ def tokens(up):
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
     with coalition_of(folder, [organism(folder, 'board', 'board', 'lease = "5s"')]) as running:
-        sys.exit(1 if play([choice, earlier_releases, answers, tool_list, holder, one_worker, dead_workers, deadline, tokens], running) else 0)
+        sys.exit(1 if play([choice, earlier_releases, at_a_shell, answers, tool_list, holder, one_worker, dead_workers, deadline, tokens], running) else 0)
