@@ -10,7 +10,7 @@ from owner_bed import Page, join_alice_and, mandate
 from tap import play, until
 from team_bed import running_team
 
-MANDATE = mandate() + 'write = "9999/h"\nimport = "9/h"\n'
+MANDATE = mandate() + 'write = "9999/h"\nimport = "999/h"\n'
 ISSUE = 'https://git.example/team/web/issues/7'
 COMMIT = '3f9a12bc' * 5
 SECRET = 'tok_0123456789'
@@ -23,10 +23,9 @@ class Scene:
         self.team = team
         for name in 'alice', 'bob':
             (team.folder / name / 'mandate.toml').write_text(MANDATE)
-        (team.folder / 'issues.jsonl').write_text(json.dumps({
+        self.load('issues', [{
             'id': 'web-7', 'title': 'Login form', 'description': 'See #12.\n\n- [x] Fields\n- [ ] Errors\n- [ ] Tests',
-            'status': 'open', 'priority': 1, 'external_ref': ISSUE, 'created_at': '2020-06-15T12:00:00Z'}) + '\n')
-        team.does('agent', 'import', 'alice', 'issues.jsonl')
+            'status': 'open', 'priority': 1, 'external_ref': ISSUE, 'created_at': '2020-06-15T12:00:00Z'}])
         self.page = Page(team, 'alice', '--write')
         self.alice, self.bob = (team.stack.enter_context(team.door(name)) for name in ('alice', 'bob'))
         self.login = self.alice.tool('tasks', task='web-7')['task']
@@ -34,6 +33,10 @@ class Scene:
         self.part = self.post('Refunds', parent=self.epic, assignee='bob', priority=1, tags=['repo:api', 'money'])
         self.held = self.post('Style guide', tags=['repo:web'])
         self.bob.tool('take_task', task=self.held)
+
+    def load(self, name, records):
+        (self.team.folder / f'{name}.jsonl').write_text(''.join(json.dumps(record) + '\n' for record in records))
+        self.team.does('agent', 'import', 'alice', f'{name}.jsonl')
 
     def post(self, text, **arguments):
         return self.alice.tool('post_task', text=text, **arguments)['task']
@@ -180,6 +183,45 @@ def erase(s, do):
     until(lambda: SECRET not in do('markup') + str(s.bob.tool('read', surface='workspace:mail')), 'the erasure of the message')
 
 
+def epics_last(s, do):
+    """Ready ends with the epics, however urgent, and its pages have each task once"""
+    def pages(**filter_by):
+        found, after = [], ''
+        while after is not None:
+            group = s.page.call('page_view', state='ready', after=after, **filter_by)['groups']['ready']
+            found.append(''.join(task['title'][0] for task in group['items']))
+            after = group.get('next')
+        return found
+
+    s.load('epics', [{'id': f'e-{i}', 'title': 'Epic', 'status': 'open', 'priority': 0, 'labels': ['all', 'fifty']} for i in range(52)] +
+           [{'id': f'p-{i}', 'title': 'Part', 'status': 'open', 'priority': 4, 'labels': ['all'] + ['fifty'] * (i < 50),
+             'dependencies': [{'depends_on_id': f'e-{i}', 'type': 'parent-child'}]} for i in range(52)])
+    do('open', s.page.url + '#tag=all&state=ready')
+    do('sees', '.group', '^Ready 104Part')
+    assert pages(tag='all') == ['P' * 50, 'PP' + 'E' * 48, 'EEEE']
+    assert pages(tag='fifty') == ['P' * 50, 'E' * 50, 'EE']
+    assert pages(tag='all', priority=0) == ['E' * 50, 'EE']
+    do('tap', 'Next page')
+    do('sees', '.group', 'Epic with 1 open subtask')
+
+
+def source_dates(s, do):
+    """a task that ended in its source has that source's last date, or none; one that ended here has today's"""
+    created, updated, closed = ({f'{key}_at': f'{year}-06-15T12:00:00Z'} for year, key in enumerate(('created', 'updated', 'closed'), 2018))
+    records = {'Closed': created | updated | closed, 'Updated': created | updated, 'Created': created, 'Undated': {},
+               'Dropped': updated | {'resolution': 'cancelled'}, 'Here': updated | {'status': 'open'}, 'Again': closed}
+    s.load('dates', [{'id': f'd-{title}', 'title': title, 'status': 'closed', 'labels': ['dated'], **more} for title, more in records.items()])
+    for task, verdict in ('d-Again', 'redo'), ('d-Again', 'close'), ('d-Here', 'close'):
+        s.alice.tool('review_task', task=task, verdict=verdict, text='Decided')
+    groups = s.page.call('page_view', tag='dated', rows=9)['groups']
+    rows = {task['title']: task for group in groups.values() for task in group['items']}
+    now = rows['Here']['updated'][:4]
+    years = {title: task.get('ended', '')[:4] for title, task in rows.items()}
+    assert years == {'Closed': '2020', 'Updated': '2019', 'Created': '2018', 'Undated': '', 'Dropped': '2019', 'Here': now, 'Again': now}, years
+    do('open', s.page.url + '#tag=dated&state=done')
+    do('sees', f'#{rows["Updated"]["task"]} time', '2019')
+
+
 def offline(s, do):
     """without the hosts it shows the copy under a banner; with the opt-in it queues changes, and delivers them"""
     s.team.founder.stop()
@@ -204,7 +246,7 @@ def offline(s, do):
     until(lambda: do('count', '#queue li') == 0, 'an empty queue')
 
 
-CASES = [filters, board, postpone_and_close, links, notes, erase, offline]
+CASES = [filters, board, postpone_and_close, links, notes, erase, source_dates, epics_last, offline]
 need_chromium(CASES)
 with running_team() as society, chromium(None) as browser:
     failed = play(CASES, Scene(society), browser, go_on=False)

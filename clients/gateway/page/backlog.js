@@ -52,6 +52,7 @@ export function standing(task, now) {
     case 'done': return task.worker && (task.was_taken || !task.source) ? ['Done by ', member(task, 'worker')] : ['Done'];
     case 'blocked': return task.withheld ? withholding(task) : obstacle(task);
     default:
+      if (task.state === 'ready' && task.open_children) return [`Epic with ${plural(task.open_children, 'open subtask')}`];
       if (task.last) return outcome(task);
       return task.redo ? ['Changes requested: ', h('bdi', {}, words(task.redo.untrusted))] :
         [task.source ? 'Imported by ' : 'Posted by ', member(task, 'by')];

@@ -77,7 +77,7 @@ export const day = (ms, now) => new Date(ms).toLocaleDateString(undefined,
 export function identity(task, now) {
   const source = task.source?.untrusted ?? {};
   const ended = ['done', 'cancelled'].includes(task.state);
-  const date = ended ? !task.was_taken && source.closed || task.updated : source.created ?? task.created;
+  const date = ended ? task.ended : source.created ?? task.created;
   return h('span', {class: 'identity'},
     Boolean(source.id) && h('code', {class: 'imported'}, h('bdi', {}, words(source.id))), h('code', {}, task.task),
     Boolean(date) && h('time', {datetime: date, title: ended ? 'Ended' : 'Posted'}, day(Date.parse(date), now)));

@@ -25,6 +25,10 @@ json_t *door_page_mention(const struct door_board *v, const struct board_card *c
 json_t *door_page_row(const struct door_board *v, const struct board_card *card, unsigned after);
 /** Adds the arguments `assignee`, `unassigned`, `priority` and `repository`; lent for the step. */
 void door_page_read_filter(struct door_call *c, struct board_filter *io);
+/** As door_board_list() for ready tasks, but epics with open subtasks, which no agent gets, come
+ * last. Of the counts it sets only `total`. */
+bool door_page_list_ready(struct door_board *v, struct board_page *ret,
+                          const struct board_filter *f);
 /** Sets `tags` and `repositories` to the most frequent ones of unfinished tasks. */
 void door_page_put_choices(const struct door_board *v, json_t *io);
 /** A surface of the workspace. NULL: there is none, or its copy is not here. */

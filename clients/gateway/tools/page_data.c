@@ -124,6 +124,26 @@ static json_t *data_checklist(const struct door_board *v, const struct board_car
                            : NULL;
 }
 
+/* Only an import finishes a task without a worker's label. */
+static bool data_ended_in_source(const struct board_card *card, const struct board_detail *d)
+{
+    if (!d->source.some || card->stage.tag == board_stage_Done)
+        return d->source.some && !d->worker.some && card->claimed == 0;
+    return card->redo.n == 0 &&
+           (d->source.v.closed_ms != 0 || mk_str_is(d->source.v.status, "closed") ||
+            card->at_ms == d->created_ms);
+}
+
+/* Some sources record no closing date, or no date at all, which gives 0. */
+static uint64_t data_ended_ms(const struct board_card *card, const struct board_detail *d)
+{
+    const struct board_source *s = &d->source.v;
+
+    if (!data_ended_in_source(card, d))
+        return d->updated_ms;
+    return s->closed_ms != 0 ? s->closed_ms : mk_max(s->updated_ms, s->created_ms);
+}
+
 json_t *door_page_row(const struct door_board *v, const struct board_card *card, unsigned after)
 {
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
@@ -148,6 +168,8 @@ json_t *door_page_row(const struct door_board *v, const struct board_card *card,
         json_object_set_new(row, "parent", door_page_mention(v, parent));
     json_object_set_new(row, "was_taken", json_boolean(card->claimed != 0));
     json_object_set_new(row, "checklist", data_checklist(v, card));
+    if (card->stage.tag >= board_stage_Done)
+        json_object_set_new(row, "ended", door_task_date(data_ended_ms(card, &detail)));
     web_set_number(row, "until_ms", card->until_ms);
     web_set_number(row, "files", card->attachments.n + card->result.v.attachments.n);
     return row;
@@ -221,7 +243,7 @@ static bool data_put_backlog(struct door_board *v, json_t *io)
         f.after = chosen ? web_get_str(arguments, "after") : MK_STR("");
         f.limit = chosen ? PAGE_ROWS
                          : mk_min(PAGE_ROWS, mk_max(FEW_ROWS, web_get_number(arguments, "rows")));
-        if (!door_board_list(v, &page, &f) ||
+        if (!(stage == board_stage_Open ? door_page_list_ready : door_board_list)(v, &page, &f) ||
             ((all || chosen) &&
              json_object_set_new(groups, board_stage_names[stage], data_group(v, &page)) != 0))
             return false;

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #define FILTER_CHOICES_MAX 24u
+#define FILTER_AMONG_EPICS "epics:" /* begins a cursor */
 
 struct page_filter {
     bool by_member, unassigned;
@@ -64,6 +65,58 @@ void door_page_read_filter(struct door_call *c, struct board_filter *io)
         io->passes = filter_passes;
         io->passes_arg = f;
     }
+}
+
+struct page_kind {
+    const struct board_filter *filter;
+    bool epics;
+};
+
+static bool filter_is_of_kind(const void *arg, const struct board_card *card,
+                              const struct board_detail *d)
+{
+    const struct page_kind *kind = arg;
+
+    return (d->open_children > 0) == kind->epics &&
+           board_filter_passes_detail(kind->filter, card, d);
+}
+
+static bool filter_list_kind(struct door_board *v, struct board_page *ret, struct page_kind kind,
+                             struct mk_str after, size_t limit)
+{
+    struct board_filter f = *kind.filter;
+
+    f.passes = filter_is_of_kind;
+    f.passes_arg = &kind;
+    f.after = after;
+    f.limit = mk_max(limit, 1);
+    return door_board_list(v, ret, &f);
+}
+
+bool door_page_list_ready(struct door_board *v, struct board_page *ret,
+                          const struct board_filter *f)
+{
+    struct mk_str after = f->after;
+    const bool among_epics = mk_str_skip(&after, FILTER_AMONG_EPICS);
+    struct board_page epics;
+
+    if (!filter_list_kind(v, ret, (struct page_kind){f, false}, after, f->limit))
+        return false;
+    if (among_epics)
+        *ret = (struct board_page){ret->cards, .total = ret->total};
+    if (!filter_list_kind(v, &epics, (struct page_kind){f, true}, among_epics ? after : MK_STR(""),
+                          f->limit - ret->n))
+        return false;
+    ret->total += epics.total;
+    if (ret->next != NULL || epics.n == 0)
+        return true;
+    if (ret->n == f->limit)
+        ret->next = FILTER_AMONG_EPICS;
+    else if (epics.next != NULL)
+        ret->next = mk_arena_printf(&v->call->arena, FILTER_AMONG_EPICS "%s", epics.next);
+    for (size_t i = 0; i < epics.n && ret->n < f->limit; i++)
+        ret->cards[ret->n++] = epics.cards[i];
+    return true;
 }
 
 /* {items: [{tag, count}], total} of the most frequent names; counts is taken. */
