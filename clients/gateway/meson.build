@@ -73,8 +73,8 @@ organisms_live += {'gateway_mcp': files('test/live_mcp.py'), 'gateway_http': fil
                    'gateway_aio': files('test/live_aio.py')}
 organisms_live += {'gateway_protocol': files('test/live_protocol.py'), 'gateway_a2a': files('test/live_a2a.py')}
 organisms_live += {'gateway_sharing': files('test/live_sharing.py')}
-organisms_src += files('protocols/brief.c', 'tools/tasks/resumed.c', 'tools/tasks/titles.c', 'tools/tasks/withheld.c')
-organisms_live += {'gateway_withholding': files('test/live_withholding.py')}
+organisms_src += files('protocols/brief.c', 'tools/tasks/aside.c', 'tools/tasks/resumed.c', 'tools/tasks/titles.c', 'tools/tasks/withheld.c')
+organisms_live += {'gateway_aside': files('test/live_aside.py'), 'gateway_withholding': files('test/live_withholding.py')}
 organisms_live += {'gateway_tasks': files('test/live_tasks.py'), 'gateway_task_edits': files('test/live_task_edits.py')}
 organisms_live += {'gateway_compatibility': files('test/live_compatibility.py')}
 organisms_heavy += {'gateway_reach': files('test/live_reach.py')}

@@ -91,8 +91,14 @@ static int join_read_mandate(struct joining *j, struct mk_fault *reterr)
     return 0;
 }
 
-/* Programs of earlier releases do not expect offline work. So only a flag turns it on, or a person
- * who sees the proposal and is asked anyway; the inviter's mandate cannot. */
+/* Programs of earlier releases do not expect offline work or kept tasks. So only a flag turns each
+ * on, or a person who sees the proposal and is asked anyway; the inviter's mandate cannot. */
+static bool join_turns_on(struct coa_tool *t, const char *on, const char *off, bool asks)
+{
+    return coa_tool_has(t, on) || (asks && !coa_tool_has(t, off) && !coa_tool_has(t, "--yes") &&
+                                   isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
+}
+
 static int join_choose_mandate(struct joining *j, bool asks)
 {
     struct coa_tool *t = j->t;
@@ -100,11 +106,13 @@ static int join_choose_mandate(struct joining *j, bool asks)
     struct mk_fault fault;
     int rv;
 
-    j->offline = coa_tool_has(t, "--offline") ||
-                 (asks && !coa_tool_has(t, "--no-offline") && !coa_tool_has(t, "--yes") &&
-                  isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
+    j->offline = join_turns_on(t, "--offline", "--no-offline", asks);
     mk_buf_put(&text, j->invitation.mandate.p, j->invitation.mandate.n);
     rv = door_mandate_set_offline(&text, "the proposed mandate", j->offline, &fault);
+    if (rv == 0)
+        rv = door_mandate_set_keep_tasks(&text, "the proposed mandate",
+                                         join_turns_on(t, "--keep-tasks", "--no-keep-tasks", asks),
+                                         &fault);
     j->mandate = mk_arena_printf(&t->arena, "%s", mk_buf_text(&text));
     mk_buf_done(&text);
     return coa_tool_fail(t, rv, &fault);
@@ -114,16 +122,20 @@ static int join_choose_mandate(struct joining *j, bool asks)
 static int join_change_mandate(struct joining *j)
 {
     const char *path = join_file(j, "mandate.toml");
-    const bool on = coa_tool_has(j->t, "--offline");
+    const bool on = coa_tool_has(j->t, "--offline"), keeps = coa_tool_has(j->t, "--keep-tasks");
+    const bool sets_offline = on || coa_tool_has(j->t, "--no-offline");
+    const bool sets_keeping = keeps || coa_tool_has(j->t, "--no-keep-tasks");
     struct mk_buf text = {0};
     struct mk_fault fault;
     int rv;
 
-    if (!on && !coa_tool_has(j->t, "--no-offline"))
+    if (!sets_offline && !sets_keeping)
         return 0;
     rv = mk_files_read(j->t->loop, &text, path, 0, JOIN_MANDATE_MAX, &fault);
-    if (rv == 0)
+    if (rv == 0 && sets_offline)
         rv = door_mandate_set_offline(&text, path, on, &fault);
+    if (rv == 0 && sets_keeping)
+        rv = door_mandate_set_keep_tasks(&text, path, keeps, &fault);
     if (rv == 0)
         rv = mk_files_write(j->t->loop, supervisor_resolve(&j->t->arena, path), MK_FILES_SECRET,
                             mk_buf_bytes(&text), &fault);

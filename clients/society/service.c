@@ -168,6 +168,8 @@ static const char *const join_help[] = {
     "--entry: The name of the printed MCP entry, to tell two societies apart (default: coalition)",
     "--offline: Let the agent read a copy and queue changes while no host answers",
     "--no-offline: Do not propose that on a terminal",
+    "--keep-tasks: Keep a task for the agent for a day after its claim runs out",
+    "--no-keep-tasks: Do not propose keeping tasks on a terminal",
     HELP_ACCEPT,
     NULL};
 static const char *const fork_help[] = {HELP_AT, HELP_VIA, HELP_LISTEN,
@@ -263,7 +265,8 @@ static const struct coa_command commands[] = {
      archive_help, true},
     {"agent join",
      "[INVITATION] [-o HOME] [--name NAME] [--new-key] [--keep-key FILE] [--entry NAME] "
-     "[--offline | --no-offline] [--yes] [--expect HEX] [--timeout S]",
+     "[--offline | --no-offline] [--keep-tasks | --no-keep-tasks] [--yes] [--expect HEX] "
+     "[--timeout S]",
      "Join a society, and print the entry for an MCP client.",
      "society, fingerprint, name, home, peer, mcpServers", society_join, join_help, true},
     {"agent follow", "HOME FORK [--yes] [--expect HEX] [--timeout S]",

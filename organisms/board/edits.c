@@ -1,4 +1,5 @@
 /* edits.c - the command Update: edits and notes (state.h). */
+#include "board/aside.h"
 #include "board/checklist.h"
 #include "board/listing.h"
 #include "board/state.h"
@@ -65,6 +66,8 @@ static int edits_plan(const struct board_machine *b, struct mk_apply *a, struct 
         ret->changed |= BOARD_SET_TEXT;
     if ((u->set & BOARD_HAND_OVER) != 0) /* it is recorded even if the assignee stays */
         ret->changed |= BOARD_SET_ASSIGNEE;
+    if (board_sets_aside(b) && board_kept_until(from.tags) != 0) /* it lifts the time limit */
+        ret->changed |= u->set & BOARD_SET_ASSIGNEE;
     return 0;
 }
 
@@ -161,7 +164,10 @@ static int edits_check_sender(const struct board_machine *b, const struct mk_app
     return mk_fault(reterr, MK_EREFUSED,
                     "author: only a task's author, its reviewer and admins may edit it; its "
                     "worker may add blockers%s, and anybody a note",
-                    board_has_roles(b) ? ", check its checklist and hand it over" : "");
+                    board_sets_aside(b)
+                        ? ", check its checklist, hand it over, `keep` it or ask a `question`"
+                    : board_has_roles(b) ? ", check its checklist and hand it over"
+                                         : "");
 }
 
 static int edits_check(const struct board_machine *b, struct mk_apply *a,
@@ -252,6 +258,23 @@ static void edits_apply(struct board_machine *b, struct mk_apply *a, const struc
     board_card_replace(b, a, card);
 }
 
+/* A holder that may not postpone a task, and says why it wants to, is asking a question. */
+static const struct board_update *edits_as_question(const struct board_machine *b,
+                                                    struct mk_apply *a, struct board_edit *io,
+                                                    const struct board_update *u)
+{
+    struct board_update question = *u;
+
+    if (!board_sets_aside(b) || u->set != BOARD_SET_TAGS || u->note.n == 0 ||
+        !board_edit_only_postpones(io) || !edits_is_by_holder(b, a, u) ||
+        edits_check_sender(b, a, u, io, NULL) == 0)
+        return u;
+    question.set = BOARD_ASK;
+    io->to = io->from;
+    io->changed = 0;
+    return mk_arena_copy(mk_apply_arena(a), &question, sizeof question);
+}
+
 int board_update(struct board_machine *b, struct mk_apply *a, const struct board_update *u,
                  struct board_opt_source source, struct mk_fault *reterr)
 {
@@ -260,15 +283,26 @@ int board_update(struct board_machine *b, struct mk_apply *a, const struct board
 
     if (detail == NULL)
         return board_explain_absence(b, mk_apply_surfaces(a), &u->task, reterr);
-    if (u->set >= 2 * (board_has_roles(b) ? BOARD_HAND_OVER : BOARD_ADD_AFTER))
+    if (u->set >= 2 * (board_sets_aside(b)  ? BOARD_PROGRESS
+                       : board_has_roles(b) ? BOARD_HAND_OVER
+                                            : BOARD_ADD_AFTER))
         return mk_fault(reterr, MK_EREFUSED, "set: this board does not know all of these fields");
+    if ((u->set & BOARD_PROGRESS) != 0)
+        return board_aside_progress(b, a, u, edits_is_by_holder(b, a, u), reterr);
     if (board_timeline_has_nonce(a, detail, u->nonce))
         return MK_EEXISTS;
-    if (board_check_label(u->worker, reterr) != 0 || edits_plan(b, a, &edit, u, reterr) != 0 ||
-        edits_check(b, a, u, &edit, source.some, reterr) != 0)
+    if (board_check_label(u->worker, reterr) != 0 || edits_plan(b, a, &edit, u, reterr) != 0)
+        return MK_EREFUSED;
+    u = edits_as_question(b, a, &edit, u);
+    if (edits_check(b, a, u, &edit, source.some, reterr) != 0 ||
+        board_aside_plan(b, a, &edit, u, edits_is_by_holder(b, a, u), reterr) != 0)
         return MK_EREFUSED;
     if (edit.changed == 0 && !edits_has_note(u))
         return MK_EEXISTS;
+    if ((u->set & (BOARD_ASK | BOARD_KEEP)) != 0) { /* first, since it ends any keeping */
+        board_set_aside(b, a, board_find(b, &u->task), board_cause_GivenBack);
+        board_publish(b, a, board_find(b, &u->task));
+    }
     board_trace_update(b, a, &u->task, mk_apply_sender(a));
     if (edit.changed != 0)
         edits_apply(b, a, u, &edit);
@@ -335,6 +369,7 @@ uint32_t board_unassign(struct board_machine *b, struct mk_apply *a, const struc
             u.set |= BOARD_SET_REVIEWER;
         if (u.set == 0 || board_has_ended(b, &u.task) || edits_plan(b, a, &edit, &u, NULL) != 0)
             continue;
+        board_aside_plan(b, a, &edit, &u, /* by_holder= */ false, NULL);
         board_trace_update(b, a, &u.task, mk_apply_sender(a));
         edits_apply(b, a, &u, &edit);
         n++;

@@ -1,6 +1,7 @@
 /* listing.c - see listing.h. */
 #include "board/listing.h"
 
+#include "board/aside.h"
 #include "board/lookup.h"
 #include "board/words.h"
 
@@ -460,6 +461,13 @@ struct board_choice board_choice_of(const struct board_card *card,
         {returned ? 1 + card->seq : 0, board_order(&card->id, &task, peer, now_ms, half_life)}};
 }
 
+void board_choice_resume(struct board_choice *io, unsigned priority)
+{
+    io->tier = board_tier(priority, /* returned= */ false, io->reviews);
+    io->assigned = true;
+    io->rank.returned = 0;
+}
+
 unsigned board_tier(unsigned priority, bool returned, bool reviews)
 {
     /* By priority alone, a peer would get the urgent task that it cannot do again and again. */
@@ -507,6 +515,8 @@ const struct board_card *board_copy_pick(const struct board_copy *c, const struc
         if (!board_is_offered(&detail, &q->peer) || (brief.restricted && detail.version == 0))
             continue;
         choice = board_choice_of(card, &detail, &q->peer, c->now_ms, half_life);
+        if (detail.assignee.some && board_kept_until(card->tags) != 0)
+            board_choice_resume(&choice, detail.priority);
         if (!spread) /* of equals the first stays, which is the oldest */
             memset(choice.rank.order.distance, 0, sizeof choice.rank.order.distance);
         if (best == NULL || board_prefers(&choice, &best_choice)) {

@@ -7,6 +7,7 @@
  *
  * A row also keeps how long its task is withheld. That holds until one of the tasks that the rule
  * has read changes in a way that matters to it, which ordinary claims and results do not. */
+#include "board/aside.h"
 #include "board/listing.h"
 #include "board/state.h"
 #include "kit/numbers.h"
@@ -30,7 +31,7 @@ struct board_offer {
     uint8_t priority, n_tags;
     bool has_children, tried, assigned, reviewed, names_repository;
     struct offers_tag tags[BOARD_TAGS_MAX];
-    uint64_t at_ms, created_ms, updated_ms, postponed_ms;
+    uint64_t at_ms, created_ms, updated_ms, postponed_ms, kept_ms;
     struct mk_id id;
     struct mk_opt_id parent;
     struct mk_peer author, assignee, reviewer;
@@ -172,16 +173,17 @@ struct board_withholding board_offers_withholding(const struct board_machine *b,
     return w.until_ms > b->progress.now_ms ? w : (struct board_withholding){0};
 }
 
-/* Does the task have a date that is still to come, or has passed since the task last changed? */
-static bool offers_awaits_date(const struct board_offer *o)
+/* When its keeping ends, or a date passes that came after its last change; UINT64_MAX: never. */
+static uint64_t offers_due_ms(const struct board_offer *o)
 {
-    return o->updated_ms < o->postponed_ms && o->postponed_ms != UINT64_MAX;
+    return mk_min(o->updated_ms < o->postponed_ms ? o->postponed_ms : UINT64_MAX,
+                  o->kept_ms != 0 ? o->kept_ms : UINT64_MAX);
 }
 
 static void offers_note_date(struct board_offers *all, const struct board_offer *o)
 {
-    if (offers_awaits_date(o) && (all->due_ms == 0 || o->postponed_ms < all->due_ms))
-        all->due_ms = o->postponed_ms;
+    if (offers_due_ms(o) < (all->due_ms != 0 ? all->due_ms : UINT64_MAX))
+        all->due_ms = offers_due_ms(o);
 }
 
 void board_offers_announce_dates(struct board_machine *b, struct mk_apply *a)
@@ -195,7 +197,7 @@ void board_offers_announce_dates(struct board_machine *b, struct mk_apply *a)
     for (const struct board_offer *o = b->offers.v; o < b->offers.v + b->offers.n; o++) {
         if (o->stage == board_stage_Cancelled)
             continue;
-        if (offers_awaits_date(o) && o->postponed_ms <= b->progress.now_ms && n < BOARD_BATCH_MAX)
+        if (offers_due_ms(o) <= b->progress.now_ms && n < BOARD_BATCH_MAX)
             due[n++] = o->id;
         else
             offers_note_date(&b->offers, o);
@@ -204,6 +206,8 @@ void board_offers_announce_dates(struct board_machine *b, struct mk_apply *a)
         const struct board_entry *e = board_find(b, &due[i]);
         struct board_detail *detail = board_detail_of(b, &e->id);
 
+        if (board_kept_until(board_card_of(b, &e->id)->tags) <= b->progress.now_ms)
+            board_stop_keeping(b, &e->id, NULL);
         board_trace_update(b, a, &e->id, &e->task.author);
         detail->updated_ms = b->progress.now_ms;
         board_card_of(b, &e->id)->seq = detail->updated;
@@ -213,7 +217,8 @@ void board_offers_announce_dates(struct board_machine *b, struct mk_apply *a)
 
 /* --- the array -------------------------------------------------------------------------------- */
 
-static struct board_offer offers_row(const struct board_card *card, const struct board_detail *d)
+static struct board_offer offers_row(const struct board_machine *b, const struct board_card *card,
+                                     const struct board_detail *d)
 {
     struct board_offer o = {.posted = card->posted,
                             .until_ms = card->until_ms,
@@ -227,6 +232,7 @@ static struct board_offer offers_row(const struct board_card *card, const struct
                             .reviewed = card->review,
                             .names_repository = board_names_repository(card->tags),
                             .postponed_ms = board_postponed_until(card->tags),
+                            .kept_ms = board_sets_aside(b) ? board_kept_until(card->tags) : 0,
                             .parent = d->parent,
                             .at_ms = card->at_ms,
                             .created_ms = d->created_ms,
@@ -301,7 +307,7 @@ void board_offers_update(struct board_machine *b, const struct mk_id *task)
 
     offers_follow_relative(b, task, card, detail);
     if (card != NULL && detail != NULL) {
-        const struct board_offer o = offers_row(card, detail);
+        const struct board_offer o = offers_row(b, card, detail);
 
         offers_need_memo(b);
         offers_note_date(&b->offers, &o);
@@ -332,7 +338,7 @@ void board_offers_rebuild(struct board_machine *b)
         const struct board_detail *detail = board_detail_of(b, &card->id);
 
         if (detail != NULL && card->stage.tag != board_stage_Cancelled) {
-            const struct board_offer o = offers_row(card, detail);
+            const struct board_offer o = offers_row(b, card, detail);
 
             offers_need_memo(b);
             offers_note_date(&b->offers, &o);
@@ -490,6 +496,8 @@ const struct board_card *board_offers_best(const struct board_machine *b,
         card = board_card_of(b, &o->id);
         choice = board_choice_of(card, board_detail_of(b, &o->id), peer, b->progress.now_ms,
                                  b->terms.half_life);
+        if (o->assigned && o->kept_ms != 0)
+            board_choice_resume(&choice, o->priority);
         memset(choice.rank.order.distance, 0, sizeof choice.rank.order.distance);
         if (best == NULL || board_prefers(&choice, &best_choice)) {
             best = card;

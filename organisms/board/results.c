@@ -2,6 +2,7 @@
  *
  * Released readers take a trace Done as final. So a result for review travels in a mark of no
  * strength, and is repeated in Done once it is accepted. */
+#include "board/aside.h"
 #include "board/state.h"
 
 bool board_is_submitted(const struct board_machine *b, const struct mk_id *task)
@@ -52,6 +53,7 @@ void board_hand_in(struct board_machine *b, struct mk_apply *a, struct board_ent
                        &(struct board_handed){e->task.seq, mk_hash(s->result), s->attachments});
     coa_table_remove(&b->holds, &(struct board_touch){held->by, e->id});
     coa_table_put(&b->submissions, s);
+    board_stop_keeping(b, &e->id, NULL);
     held->until_ms = mk_add_sat(
         b->progress.now_ms, b->keeping.retention.retains ? SOCIETY_CENTURY_MS : b->terms.review);
 }

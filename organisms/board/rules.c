@@ -2,6 +2,7 @@
  *
  * A lease lapses only when somebody claims the task after its end, so a slow holder may still
  * finish. Each refusal begins with a word that clients can test for. */
+#include "board/aside.h"
 #include "board/state.h"
 
 /* A claim repeats the task once its Posted is so far back that readers may soon lose it. Both are a
@@ -64,6 +65,7 @@ void board_stamp(const struct board_machine *b, struct board_task *task)
 
 void board_let_go(struct board_machine *b, struct board_entry *e)
 {
+    board_stop_keeping(b, &e->id, NULL);
     if (e->task.state.tag != board_state_Held)
         return;
     coa_table_remove(&b->holds, &(struct board_touch){e->task.state.u.held.by, e->id});
@@ -287,6 +289,7 @@ int board_claim_task(struct board_machine *b, struct mk_apply *a, struct board_e
         return 0;
     e->task.state = (struct board_state){board_state_Held, .u.held = held};
     e->task.fence++;
+    board_stop_keeping(b, &e->id, &held.by);
     coa_table_put(&b->holds, &(struct board_touch){held.by, e->id});
     board_start_expiry(b, e);
     rules_trace(b, a, e,

@@ -4,6 +4,7 @@
  * distant ancestor as well, which finds any ancestor in logarithmic time (a skew-binary list). */
 #include "board/withholding.h"
 
+#include "board/aside.h"
 #include "board/words.h"
 
 #include <string.h>
@@ -72,7 +73,8 @@ bool board_postponed_is_wanted(struct board_tags of_task, struct board_tags aske
 
 bool board_tag_has_bad_date(struct mk_str tag)
 {
-    return withholding_skip(&tag, BOARD_DEFERRED ":") && !board_parse_day(&(uint64_t){0}, tag);
+    return !mk_str_is(tag, BOARD_QUESTION) && withholding_skip(&tag, BOARD_DEFERRED ":") &&
+           !board_parse_day(&(uint64_t){0}, tag);
 }
 
 uint64_t board_postponed_until(struct board_tags tags)

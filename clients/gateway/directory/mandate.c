@@ -66,6 +66,7 @@ MK_SEQ_DEFINE(door_allowed_calls, door_allowed_call, ALLOWED_CALLS_MAX, 0)
     F(S, mk_text, compatibility) \
     F(S, mk_bool, offline)       \
     F(S, mk_bool, git_results)   \
+    F(S, mk_bool, keep_tasks)    \
     F(S, door_may, may)          \
     F(S, door_spend, spend)      \
     F(S, door_allowed_calls, call)
@@ -175,9 +176,9 @@ static json_t *mandate_folders(const struct door_mandate *m)
 /* A line that is appended to the file lands in its last table. */
 static int mandate_check_top_level(struct coa_tree *table, struct mk_fault *reterr)
 {
-    static const char *const misplaced[] = {"may.compatibility", "spend.compatibility",
-                                            "may.offline",       "spend.offline",
-                                            "may.git_results",   "spend.git_results"};
+    static const char *const misplaced[] = {
+        "may.compatibility", "spend.compatibility", "may.offline",    "spend.offline",
+        "may.git_results",   "spend.git_results",   "may.keep_tasks", "spend.keep_tasks"};
 
     for (size_t i = 0; i < MK_COUNT(misplaced); i++) {
         struct coa_tree *key = coa_tree_at(table, misplaced[i]);
@@ -266,6 +267,8 @@ json_t *door_mandate_read(const char *file, struct mk_bytes text, struct mk_faul
                             json_stringn(m.compatibility.p, m.compatibility.n));
     if (mandate != NULL && m.offline)
         json_object_set_new(mandate, "offline", json_true());
+    if (mandate != NULL && m.keep_tasks)
+        json_object_set_new(mandate, "keep_tasks", json_true());
     if (mandate != NULL && !m.git_results)
         json_object_set_new(mandate, "git_results", json_false());
     if (mandate != NULL && m.call.n > 0)

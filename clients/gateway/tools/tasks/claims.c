@@ -1,22 +1,50 @@
 /* claims.c - see claims.h. */
 #include "gateway/tools/tasks/claims.h"
 
+#include "board/aside.h"
 #include "gateway/calls/connection.h"
 #include "gateway/calls/moves.h"
+#include "gateway/calls/site.h"
+#include "gateway/directory/checkout.h"
+#include "gateway/directory/home.h"
 #include "gateway/tools/reservations.h"
+
+#include <mosaik/files.h>
 
 #include <string.h>
 
 #define EXTENSIONS_PER_CLAIM 10u
 #define SLEEP_MS COA_MINUTE_MS /* between two steps, which normally come every second */
+#define CLAIMS_HEAD_MAX 300u   /* bytes of git's file HEAD */
 #define RETRY_MS 2000u
 
 struct claims_state {
     bool ended;
-    uint64_t stepped_ms; /* by the wall clock */
-    uint64_t release_ms; /* the age of the duty from which it may send a Release */
+    uint64_t stepped_ms;   /* by the wall clock */
+    uint64_t release_ms;   /* the age of the duty from which it may send a Release */
+    struct mk_id reported; /* a hash of the last report of progress */
+    bool reporting;        /* that was the last command */
+    uint64_t report_ms;    /* the age of the duty from which it may send another */
 };
 DOOR_CALL_STATE(claims_state, NULL)
+
+static void claims_plan_reports(const struct door_board *v, const struct board_card *card)
+{
+    struct door_call *c = v->call;
+    const struct mk_str label = door_task_label_for(v, card);
+    json_t *mandate = door_mandate(c->door, NULL);
+    struct door_checkout checkout;
+    const bool describes =
+        door_site_tag(c).n > 0 && !json_is_false(json_object_get(mandate, "git_results")) &&
+        door_checkout_find(c->door->loop, &checkout, door_site_folder(c), &c->arena);
+
+    if (describes || web_has(mandate, "keep_tasks"))
+        json_object_set_new(c->record, "progress",
+                            json_pack("{s:s%,s:b,s:o*}", "label", label.n > 0 ? label.p : "",
+                                      label.n, "keep", web_has(mandate, "keep_tasks"), "head",
+                                      describes ? json_sprintf("%s/HEAD", checkout.git) : NULL));
+    json_decref(mandate);
+}
 
 void door_claim_watch(const struct door_board *v, const struct board_card *card, uint64_t extend_ms)
 {
@@ -27,6 +55,8 @@ void door_claim_watch(const struct door_board *v, const struct board_card *card,
     web_set_number(record, "due", mk_wall_ms(v->call->door->loop) + v->terms->longest_claim);
     web_set_number(record, "fence", card->fence);
     web_set_number(record, "extend_ms", extend_ms);
+    if (door_board_last_revision(v->call->door) >= BOARD_ASIDE_REVISION)
+        claims_plan_reports(v, card);
     door_moves_renew(v->call);
 }
 
@@ -123,6 +153,51 @@ static void claims_extend(struct door_call *c, const struct door_surface *backlo
             &(struct board_command){board_command_Extend, .u.extend = {card->id, card->fence, ms}});
 }
 
+/* Empty on a detached HEAD, as during a rebase, and with reftables, whose HEAD names `.invalid`. */
+static struct mk_str claims_branch_line(struct door_call *c, const char *head)
+{
+    struct mk_buf text = {0};
+    struct mk_str branch;
+
+    if (head[0] != '\0')
+        mk_files_read(c->door->loop, &text, head, 0, CLAIMS_HEAD_MAX, NULL);
+    branch = mk_str_trim(mk_arena_keep(&c->arena, &text));
+    if (!mk_str_skip(&branch, "ref: refs/heads/") || mk_str_starts(branch, "."))
+        return MK_STR("");
+    return mk_str_of(mk_arena_printf(&c->arena, "git: branch=%.*s", (int)branch.n, branch.p));
+}
+
+/* A machine may go off without notice, so the board learns beforehand where the work is and that
+ * it should be kept. Agents often create their branch after the claim. True: a report was sent. */
+static bool claims_report(struct door_call *c, const struct door_surface *backlog,
+                          const struct board_card *card)
+{
+    const json_t *plan = json_object_get(c->record, "progress");
+    const bool keeps = json_is_true(json_object_get(plan, "keep"));
+    const uint64_t until_ms = keeps ? board_keep_deadline(card->until_ms) : 0;
+    struct board_update u = {card->id, web_get_str(plan, "label"),
+                             .set = BOARD_PROGRESS | (keeps ? BOARD_KEEP : 0)};
+    struct claims_state *s = claims_state(c);
+    struct mk_id report;
+
+    if (s->reporting && c->status != 0 && c->status != MK_EREFUSED) {
+        s->reported = MK_ZERO_ID;
+        s->report_ms = c->elapsed_ms + RETRY_MS;
+    }
+    s->reporting = false;
+    if (plan == NULL || card->until_ms <= door_time_ms(backlog) || c->elapsed_ms < s->report_ms)
+        return false;
+    u.note = mk_str_bytes(claims_branch_line(c, web_get_text(plan, "head")));
+    report = mk_hash_many((struct mk_bytes[]){MK_BYTES(&until_ms, sizeof until_ms), u.note}, 2);
+    if (mk_id_eq(&report, &s->reported) || !door_offers(c->door, c->tool->name))
+        return false;
+    s->reported = report;
+    s->reporting = true;
+    door_send(c, backlog->component, &board_command_type,
+              &(struct board_command){board_command_Update, .u.update = u});
+    return true;
+}
+
 /* True: the claim has ended. An outage or a refusal is waited out. */
 static bool claims_follow(struct door_call *c, const struct door_surface *traces)
 {
@@ -140,7 +215,8 @@ static bool claims_follow(struct door_call *c, const struct door_surface *traces
         return true;
     if (card.fence != fence || card.stage.tag != board_stage_Held)
         return card.fence >= fence;
-    claims_extend(c, backlog, &card);
+    if (!claims_report(c, backlog, &card))
+        claims_extend(c, backlog, &card);
     return false;
 }
 

@@ -1,4 +1,5 @@
 /* finish.c - the tool `finish_task`. */
+#include "board/aside.h"
 #include "gateway/calls/moves.h"
 #include "gateway/calls/scope.h"
 #include "gateway/tools/table.h"
@@ -132,6 +133,12 @@ static void tasks_finish(struct door_call *c)
             door_result_report_line(c, finish_result_max(&v));
             door_tasks_warn_of_subtasks(&v, &trace.task);
         }
+        if (web_is(c->result, "state", "ready") && !c->raw &&
+            door_board_last_revision(c->door) >= BOARD_ASIDE_REVISION)
+            json_object_set_new(
+                c->result, "advice",
+                json_string("It will be handed out again. If it needs a person's decision, take it "
+                            "and call coalition_update_task with `question`."));
         if (!v.revised && trace.body.n < web_get_str(c->arguments, "result").n)
             json_object_set_new(
                 c->result, "note",

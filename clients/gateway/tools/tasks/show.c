@@ -4,6 +4,7 @@
 #include "gateway/calls/scope.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
+#include "gateway/tools/tasks/aside.h"
 #include "gateway/tools/tasks/pages.h"
 #include "gateway/tools/tasks/source_fields.h"
 #include "gateway/tools/tasks/withheld.h"
@@ -326,6 +327,7 @@ json_t *door_task_details(const struct door_board *v, const struct board_card *c
                          : NULL,
         "last", show_last(v, card, SIZE_MAX));
     show_put_versions(v, details, card);
+    door_aside_describe(v, details, card);
     if (v->pending == 0)
         return details;
     json_decref(details);

@@ -4,6 +4,7 @@
 #include "gateway/calls/moves.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/action.h"
+#include "gateway/tools/tasks/aside.h"
 #include "gateway/tools/tasks/checkout.h"
 #include "gateway/tools/tasks/withheld.h"
 
@@ -42,6 +43,7 @@ static bool update_await(struct door_board *v)
         return false;
     door_tasks_succeed(v, door_task_state(v, card), r != NULL ? r->seq : card->posted);
     door_withheld_mark(v, c->result, card);
+    door_aside_advise(v, r);
     door_moves_report(c);
     door_withheld_warn_of_bad_date(c, card->tags);
     door_withheld_warn_of_resuming(c, update_state(c)->resumed_ms);
@@ -135,7 +137,8 @@ static bool update_read(struct door_board *v, struct board_update *ret,
         !door_tasks_bytes(c, &ret->note, "note", BOARD_TEXT_MAX) ||
         !door_tasks_attachments(c, &ret->attachments) ||
         !door_tasks_fields(v, &ret->fields, &ret->set) || !update_read_hand_to(v, ret, card) ||
-        !update_read_checklist(v, ret, card) || !door_withheld_read_postpone(v, ret, card))
+        !update_read_checklist(v, ret, card) || !door_aside_read(v, ret, card) ||
+        !door_withheld_read_postpone(v, ret, card))
         return false;
     update_state(c)->resumed_ms = door_withheld_ended_by_tags(c, card);
     door_tasks_keep_repository(c, &ret->fields.tags, card);

@@ -1,6 +1,7 @@
 /* withheld.c - the rule on a view, and the argument `postpone` (withheld.h). */
 #include "gateway/tools/tasks/withheld.h"
 
+#include "board/aside.h"
 #include "board/words.h"
 #include "gateway/tools/table.h"
 
@@ -97,6 +98,8 @@ json_t *door_withheld_reason(const struct door_board *v, const struct board_card
     if (w.ancestor.some)
         mk_buf_printf(&text, "epic %s is ", board_copy_name(&v->copy, &w.ancestor.v).text);
     mk_buf_put_str(&text, states[w.stop]);
+    if (board_has_question(card->tags))
+        mk_buf_put_str(&text, " until its question is answered");
     if (w.until_ms != UINT64_MAX)
         mk_buf_printf(&text, " until %.10s", mk_date_text(w.until_ms / COA_SECOND_MS, date));
     return web_json_string(&text);
@@ -203,12 +206,13 @@ bool door_withheld_read_postpone(const struct door_board *v, struct board_update
     struct mk_str *tags, tag;
     size_t n = 0;
 
-    if (!web_has(c->arguments, "postpone"))
+    /* A question postpones the task already, and its answer should resume it. */
+    if (!web_has(c->arguments, "postpone") || (io->set & BOARD_ASK) != 0)
         return true;
     if (!withheld_read_tag(c, &tag, v->copy.now_ms))
         return false;
     /* Some clients fill in every argument, and then "no" must not undo what `tags` asks for. */
-    if (replaces && tag.n == 0)
+    if ((replaces || (io->set & BOARD_ANSWER) != 0) && tag.n == 0)
         return true;
     tags = mk_arena_take(&c->arena, BOARD_TAGS_MAX * sizeof *tags);
     for (size_t i = 0; i < old.n; i++)

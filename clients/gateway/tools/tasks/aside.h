@@ -1,0 +1,20 @@
+/* aside.h - questions and kept tasks (board/aside.h), as the tools show and change them. */
+#ifndef DOOR_TOOLS_TASKS_ASIDE_H
+#define DOOR_TOOLS_TASKS_ASIDE_H
+
+#include "board/aside.h"
+#include "gateway/tools/tasks/tasks.h"
+
+/** The open question as {by, at, untrusted}, or NULL; given. It may raise v->pending. */
+json_t *door_task_question(const struct door_board *v, const struct board_card *card);
+/** Adds `question`, `answer`, `work` and `earlier_work` where the task has them. It may raise
+ * v->pending.
+ */
+void door_aside_describe(const struct door_board *v, json_t *io, const struct board_card *card);
+/** Applies the arguments `question`, `answer` and `keep` to an update that has its note. */
+bool door_aside_read(const struct door_board *v, struct board_update *io,
+                     const struct board_card *card);
+/** Tells the caller what follows from the record that its update has made, which may be NULL. */
+void door_aside_advise(const struct door_board *v, const struct board_record *r);
+
+#endif

@@ -1,0 +1,55 @@
+/* aside.h - tasks that are not for others now (revision 6; spec/society.md).
+ *
+ * A question postpones a task until it is answered. Keeping assigns a task for a limited time, and
+ * an answer keeps the task for the asker. Both are tags, so released readers see an ordinary
+ * postponed or assigned task. */
+#ifndef ORGANISMS_BOARD_ASIDE_H
+#define ORGANISMS_BOARD_ASIDE_H
+
+#include "board/board.h"
+
+#define BOARD_ASIDE_REVISION 6u
+#define BOARD_QUESTION "deferred:question"
+#define BOARD_KEPT "kept:" /* followed by "YYYY-MM-DDTHHZ", when the assignment ends */
+#define BOARD_KEEP_MS COA_DAY_MS
+#define BOARD_PROGRESS_MAX 512u /* bytes */
+
+/** More bits of an Update's `set`. The first three also appear in an edit's `changed`. */
+enum {
+    BOARD_ASK = 1024,    /* the note is the holder's question; its claim ends */
+    BOARD_ANSWER = 2048, /* the note is the answer */
+    BOARD_KEEP = 4096,   /* the holder's claim ends, and the task is kept for its key */
+    /* No edit, and the claim goes on: the note becomes the first line of the claim's record. With
+     * BOARD_KEEP, the task is kept beyond the claim's lease. */
+    BOARD_PROGRESS = 8192,
+};
+
+bool board_has_question(struct board_tags tags);
+/** When the task stops being kept for its assignee; 0: it is not kept. */
+uint64_t board_kept_until(struct board_tags tags);
+/** That time for a task whose worker was last there at `ms`. It is a full hour. */
+uint64_t board_keep_deadline(uint64_t ms);
+struct board_choice;
+/** Ranks a kept task as if its assignee had never let go of it. */
+void board_choice_resume(struct board_choice *io, unsigned priority);
+
+/* --- for the state machine; before revision 6 these change nothing ---------------------------- */
+
+struct board_machine;
+struct mk_apply;
+
+bool board_sets_aside(const struct board_machine *b);
+/** Would the edit do nothing but add the tag `deferred`? */
+bool board_edit_only_postpones(const struct board_edit *edit);
+/** Adds to a permitted edit what follows from the rule. Only the bits above can be refused. */
+int board_aside_plan(const struct board_machine *b, struct mk_apply *a, struct board_edit *io,
+                     const struct board_update *u, bool by_holder, struct mk_fault *reterr);
+/** Applies an Update with BOARD_PROGRESS. */
+int board_aside_progress(struct board_machine *b, struct mk_apply *a, const struct board_update *u,
+                         bool by_holder, struct mk_fault *reterr);
+/** Ends the keeping of a task, unless it is kept for `except`, which may be NULL. The caller
+ * publishes the task. */
+void board_stop_keeping(struct board_machine *b, const struct mk_id *task,
+                        const struct mk_peer *except);
+
+#endif /* ORGANISMS_BOARD_ASIDE_H */
