@@ -11,6 +11,7 @@
 #include "gateway/tools/workspace.h"
 
 #define COPIES_TICK_MS 900u /* a little less than the time between two steps of a call */
+#define COPIES_QUICK_MS 20u /* between the ticks of a new gateway that is idle */
 #define COPIES_RETRY_MS 5000u
 #define COPIES_SILENT_MS 4000u
 #define COPIES_OVERDUE_MS 10000u /* after that, a board that never rests is saved as it is */
@@ -20,14 +21,21 @@
 struct copies_state {
     struct mk_id mandate; /* the hash at which `opted_in` was read */
     bool opted_in, active, was_away;
-    uint64_t tick_ms, retry_ms, save_ms, silent_ms; /* ages of the chore */
-    uint64_t traces;                                /* their head at the last query */
+    bool complete; /* all copies have been whole and settled at once */
+    uint64_t ticked_ms, retry_ms, save_ms, silent_ms; /* ages of the chore */
+    uint64_t traces;                                  /* their head at the last query */
 };
 DOOR_CALL_STATE(copies_state, NULL)
 
 void door_copies_want(struct door *d)
 {
     d->copies_wanted_ns = mk_now(d->loop) + COPIES_WANTED_NS;
+}
+
+bool door_copy_is_coming(const struct door_surface *s)
+{
+    return s->is_kept && s->archive != NULL && mk_archive_status(s->archive)->error == 0 &&
+           !door_has_part(s, DOOR_WHOLE);
 }
 
 /* A refusal may pass, as when expired tickets are renewed. */
@@ -85,6 +93,15 @@ static bool copies_are_settled(struct door_call *c)
     return door_board_is_settled(c->door);
 }
 
+static bool copies_are_whole(const struct door *d)
+{
+    for (const struct door_surface *s = d->catalog.surfaces; s != NULL; s = s->next) {
+        if (door_copy_is_coming(s))
+            return false;
+    }
+    return true;
+}
+
 static void copies_save(struct door_call *c)
 {
     struct door *d = c->door;
@@ -122,6 +139,29 @@ static bool copies_notice_outage(struct door_call *c)
     return door_hosts_are_away(c->door, s) || own->silent_ms != c->elapsed_ms;
 }
 
+static bool copies_has_caller(const struct door *d)
+{
+    mk_list_each_of (const struct door_call, c, &d->calls, node) {
+        if (c->request != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* A gateway that `agent do` starts may have the network only for a moment. So it begins to copy as
+ * soon as that call has its answer. */
+static bool copies_tick_is_due(struct door_call *c)
+{
+    const struct copies_state *own = copies_state(c);
+    const bool due = c->elapsed_ms >= own->ticked_ms + COPIES_TICK_MS;
+
+    if (own->complete || c->elapsed_ms >= COPIES_OVERDUE_MS || (own->ticked_ms > 0 && !own->active))
+        return due;
+    door_before(c, c->elapsed_ms + COPIES_QUICK_MS);
+    return due ||
+           (c->elapsed_ms >= own->ticked_ms + COPIES_QUICK_MS && !copies_has_caller(c->door));
+}
+
 static void copies_step(struct door_call *c)
 {
     struct copies_state *own = copies_state(c);
@@ -130,9 +170,9 @@ static void copies_step(struct door_call *c)
     char why[MK_FAULT_MAX];
     bool away, settled;
 
-    if (c->elapsed_ms < own->tick_ms)
+    if (!copies_tick_is_due(c))
         return;
-    own->tick_ms = c->elapsed_ms + COPIES_TICK_MS;
+    own->ticked_ms = c->elapsed_ms;
     door_copies_release(d, /* all= */ false);
     if (!mk_id_eq(&own->mandate, &d->upkeep.offered))
         own->opted_in = door_may_work_offline(d);
@@ -150,6 +190,11 @@ static void copies_step(struct door_call *c)
     copies_follow_all(c, retry && door_member_expiry(d) == NULL);
     away = copies_notice_outage(c);
     settled = !away && copies_are_settled(c);
+    /* Saving a part must not put off saving the whole. */
+    if (settled && !own->complete && door_board_last_revision(d) > 0 && copies_are_whole(d)) {
+        own->complete = true;
+        own->save_ms = c->elapsed_ms;
+    }
     if (away ? !own->was_away : c->elapsed_ms >= own->save_ms + (settled ? 0 : COPIES_OVERDUE_MS))
         copies_save(c);
     own->was_away = away;

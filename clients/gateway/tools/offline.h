@@ -23,5 +23,7 @@ bool door_answer_is_newer(const struct door *d, const json_t *record);
 extern const struct door_tool door_copies_chore;
 /** Has the chore keep whole copies for the next minutes, whatever the mandate says. */
 void door_copies_want(struct door *d);
+/** Is the chore still fetching its whole copy of s? */
+bool door_copy_is_coming(const struct door_surface *s);
 
 #endif

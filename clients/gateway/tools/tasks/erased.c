@@ -8,6 +8,7 @@
 #include "gateway/directory/home.h"
 #include "gateway/directory/kept.h"
 #include "gateway/directory/state.h"
+#include "gateway/tools/offline.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
 #include "gateway/tools/tasks/erase.h"
@@ -75,9 +76,12 @@ static bool erased_copies_have_caught_up(const struct door_board *v)
 {
     bool all = true;
 
-    for (size_t i = 0; i < MK_COUNT(erased_surfaces); i++)
-        if (door_has_part(door_board_surface(v, erased_surfaces[i]), DOOR_WHOLE))
+    for (size_t i = 0; i < MK_COUNT(erased_surfaces); i++) {
+        const struct door_surface *s = door_board_surface(v, erased_surfaces[i]);
+
+        if (door_has_part(s, DOOR_WHOLE) || door_copy_is_coming(s))
             all &= door_board_need(v, erased_surfaces[i]) != NULL;
+    }
     return all && door_board_need(v, BOARD_TRACES) != NULL;
 }
 
