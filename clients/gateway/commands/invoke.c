@@ -372,6 +372,11 @@ static int invoke_report(const struct invocation *v, json_t *value)
     else if (error == NULL || t->json || web_has(error, "untrusted") || web_has(error, "once") ||
              web_has(error, "copy"))
         door_outline(t, value);
+    if (json_is_true(json_object_get(value, "queued")) && !t->json)
+        coa_tool_note(t,
+                      "if this machine restarts first, the change waits for the agent's next "
+                      "call, such as `coalition agent do %s overview`",
+                      v->options.home);
     if (error == NULL && strcmp(v->name, "hold") == 0)
         door_warn_of_relative_names(t, json_object_get(v->arguments, "names"));
     if (error == NULL && strcmp(v->name, "finish_task") == 0)

@@ -3,6 +3,7 @@
 #include "gateway/commands/queue.h"
 #include "gateway/commands/approvals.h"
 #include "gateway/commands/commands.h"
+#include "gateway/daemon/share.h"
 #include "gateway/directory/home.h"
 #include "gateway/directory/queue_files.h"
 #include "prompt.h"
@@ -36,6 +37,21 @@ void door_queue_add_status(json_t *io_status, struct coa_tool *t, const char *ho
     coa_tool_note(t, "`coalition agent queue %s` lists the changes that have not arrived", home);
     if (counts.open > 0 && json_is_false(json_object_get(io_status, "running")))
         coa_tool_note(t, "they are sent once a gateway runs; any call of the agent starts one");
+}
+
+void door_queue_warn_if_unsent(struct coa_tool *t, const char *home)
+{
+    json_t *entries = door_queue_load(t->loop, home, NULL);
+    const size_t open = door_queue_count(entries).open;
+    struct door_link link = {0};
+
+    json_decref(entries);
+    if (open > 0 && !t->json && door_link_connect(&link, t->loop, home, NULL) == MK_ENOTFOUND)
+        coa_tool_note(t,
+                      "warning: no gateway is running to send %zu queued %s; `coalition agent do "
+                      "%s overview` starts one",
+                      open, open == 1 ? "change" : "changes", home);
+    door_link_close(&link);
 }
 
 /* The rows of the change `id`, or of all; given. */
@@ -73,6 +89,7 @@ static void queue_print(struct coa_tool *t, json_t *rows)
             coa_tool_print(t, "%s", "");
         door_outline(t, json_array_get(rows, i));
     }
+    door_queue_warn_if_unsent(t, coa_tool_word(t, "HOME", 0));
 }
 
 /* The changes may be those of a membership that was ended on purpose, so a person must see them. */

@@ -155,6 +155,7 @@ static int service_stop(struct coa_tool *t)
         coa_tool_print(t, rv == 0                 ? "stopped"
                           : isatty(STDOUT_FILENO) ? "no gateway is running"
                                                   : "no door runs" /* scripts may match this */);
+    door_queue_warn_if_unsent(t, coa_tool_word(t, "HOME", 0));
     return 0;
 }
 
