@@ -9,7 +9,7 @@ organisms_src += files('tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', '
   'tools/read.c', 'tools/rent.c', 'tools/speak.c', 'tools/table.c', 'tools/team.c', 'tools/transfer.c',
   'tools/wait.c', 'tools/wallet.c', 'tools/workspace.c', 'tools/write.c')
 organisms_src += files('tools/tasks/cards.c', 'tools/tasks/news.c', 'tools/tasks/pages.c', 'tools/tasks/search.c',
-  'tools/tasks/texts.c', 'tools/tasks/update.c', 'commands/task_lines.c')
+  'tools/tasks/tags.c', 'tools/tasks/texts.c', 'tools/tasks/update.c', 'commands/task_lines.c')
 organisms_src += files('tools/tasks/action.c', 'tools/tasks/finish.c', 'tools/tasks/first.c',
   'tools/tasks/held_back.c', 'tools/tasks/history.c', 'tools/tasks/post.c', 'tools/tasks/review.c', 'tools/tasks/show.c', 'tools/tasks/take.c', 'tools/tasks/take_next.c',
   'tools/tasks/view.c')
@@ -59,7 +59,9 @@ organisms_generated += custom_target(output: 'door_files.c', input: 'tools.json'
 organisms_src += files('calls/approvals.c', 'tools/approve.c', 'commands/approvals.c', 'commands/markdown.c')
 organisms_src += files('tools/page_filter.c', 'tools/page_mail.c', 'tools/page_notes.c', 'tools/page_task.c')
 organisms_src += files('calls/stored.c', 'commands/queue.c', 'directory/queue_files.c', 'tools/queue/admission.c',
-  'tools/queue/arrival.c', 'tools/queue/delivery.c', 'tools/queue/intake.c', 'tools/queue/owner.c', 'tools/queue/report.c')
+  'tools/queue/arrival.c', 'tools/queue/conflicts.c', 'tools/queue/delivery.c',
+  'tools/queue/intake.c', 'tools/queue/owner.c', 'tools/queue/report.c')
+organisms_heavy += {'gateway_offline_backlog': files('test/live_offline_backlog.py')}
 organisms_heavy += {'gateway_queue': files('test/live_queue.py'), 'gateway_queue_seeded': files('test/live_queue_seeded.py')}
 # The owners' page shares two files with the operators'.
 organisms_generated += custom_target(output: 'door_page_files.c',

@@ -146,9 +146,10 @@ class Tasks:
                           tags: Optional[Sequence[str]] = None, if_version: Optional[int] = None,
                           check: Sequence[int] = (), uncheck: Sequence[int] = (), hand_to: Optional[str] = None,
                           postpone: Union[bool, datetime.date, None] = None, attachments: Sequence[str] = (),
+                          add_tags: Sequence[str] = (), remove_tags: Sequence[str] = (),
                           once: Optional[str] = None) -> int:
         """Adds a note or edits the task, and returns its version, or 0 if the change was queued.
-        None leaves a field as it is; '' or [] clears it.
+        None leaves a field as it is; '' or [] clears it. `add_tags` and `remove_tags` keep the other tags.
         `check` and `uncheck` name checklist items, from 1. `hand_to` passes a task that this agent holds to that member.
         `postpone` withholds the task and its subtasks, or does so until that day in UTC; False resumes it.
         Stale: its version is not `if_version`."""
@@ -156,7 +157,8 @@ class Tasks:
         answer = await self._on_board('update_task', once, task=task, note=note, text=text, priority=priority, parent=parent,
                                       assignee=assignee, reviewer=reviewer, after=after, tags=tags, if_version=if_version,
                                       check=check or None, uncheck=uncheck or None, hand_to=hand_to,
-                                      **_given(postpone=when, attachments=attachments or None))
+                                      **_given(postpone=when, attachments=attachments or None,
+                                               add_tags=add_tags or None, remove_tags=remove_tags or None))
         return 0 if answer.get('queued') else int(answer['version'])
 
     async def accept_task(self, ref: str, text: str = '', *, once: Optional[str] = None) -> str:

@@ -14,6 +14,7 @@
  *   task, id        the short and the whole id of its task, where they are known
  *   from            its task's newest trace in the gateway's copy when it was queued, or 0
  *   base            of an edit: the version that its worker could see
+ *   lacks_text      it checks items of an earlier entry's text, which was not applied
  *   act             its record for acts.jsonl
  *   record          what the tool noted before it sent something; absent until then
  *   erased          a secret was removed after something was sent, so it cannot be retried

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Changes that are queued while the host is away. Speaks TAP."""
 import asyncio
+import concurrent.futures
 import contextlib
 import json
 import os
@@ -196,6 +197,87 @@ def conflicts(team):
         assert bob.tool('tasks', task=dependant)['untrusted']['note'] == 'On the orphan'
     team.does('agent', 'queue', 'bob', '--drop', 'all')
     assert not entries(team, 'bob')
+
+
+def fields(team):
+    """of each pair of fields, only different values for the same one conflict"""
+    with client(team, 'bob', PATIENCE) as bob:
+        one, two = post(bob, 'One'), post(bob, 'Two')
+        values = {'text': ('Mine', 'Theirs'), 'priority': (0, 4), 'parent': (one, two), 'assignee': ('bob', 'ann'),
+                  'reviewer': ('bob', 'ann'), 'after': ([post(bob, 'Three')], [post(bob, 'Four')]), 'tags': (['mine'], ['theirs']),
+                  'postpone': ('yes', '2099-01-01')}
+        cases = [({own: values[own][0]}, {other: values[other][1]}, own == other or (own, other) == ('tags', 'postpone'))
+                 for own in values for other in values]
+        cases += [({name: value}, {name: value}, False) for name, (value, _) in values.items() if name != 'postpone']
+        cases += [({'check': [1]}, {'priority': 4}, False), ({'check': [1]}, {'text': 'Pair\n- [ ] new\n- [ ] one'}, True),
+                  ({'priority': 0, 'if_version': 1}, {'tags': ['theirs']}, True)]
+        tasks = [post(bob, 'Pair\n- [ ] one') for _ in cases]
+        bob.tool('tasks')
+    with outage(team) as bob:
+        changes = [queued(bob, 'update_task', task=task, **own)['change'] for task, (own, _, _) in zip(tasks, cases)]
+    for task, (_, other, _) in zip(tasks, cases):
+        ann.tool('update_task', task=task, **other)
+    deliver(team)
+    reported = told(team)
+    for task, change, (own, other, conflict) in zip(tasks, changes, cases):
+        causes = ['edited'] + (['note'] if conflict else ['edited'] * (own != other))
+        assert (change in reported, [cause for cause, _ in history(task)]) == (conflict, causes), (own, other, history(task))
+        ann.tool('review_task', task=task, verdict='cancel')
+
+
+def several_edits(team):
+    """a conflict stops only the later edits that depend on it, and an erasure only texts and tags"""
+    with client(team, 'bob', PATIENCE) as bob:
+        task, secret = post(bob, 'Several\n- [ ] old', tags=['old']), post(bob, 'Holds opensesame')
+        bob.tool('tasks')
+    with outage(team) as bob:
+        lost = {queued(bob, 'update_task', task=task, **edit)['change']
+                for edit in ({'priority': 0, 'text': 'Several\n- [ ] new'}, {'check': [1]}, {'priority': 1})}
+        for edit in {'assignee': 'ann'}, {'add_tags': ['mine']}, {'assignee': 'bob'}, {'remove_tags': ['old']}, {'postpone': 'yes'}:
+            queued(bob, 'update_task', task=task, **edit)
+        queued(bob, 'update_task', task=secret, priority=0)
+        bob.fails('argument', 'update_task', task=task, add_tags=['x' * 200])
+    ann.tool('update_task', task=task, priority=4)
+    ann.tool('update_task', task=task, add_tags=['theirs'])
+    team.does('agent', 'erase', 'ann', secret, '--all', '--yes', '--timeout', PATIENCE)
+    deliver(team)
+    seen = ann.tool('tasks', task=task)
+    assert seen['untrusted'] == {'text': 'Several\n- [ ] old', 'tags': ['theirs', 'mine', 'deferred']}, seen
+    assert (seen['priority'], seen['assignee']) == (4, 'bob') and set(told(team)) == lost
+    assert ann.tool('tasks', task=secret)['priority'] == 0
+
+
+def tags(team):
+    """writers that add tags at the same time keep each other's"""
+    def add(task, tag):
+        return team.ask('agent', 'do', ('ann', 'bob')[int(tag) % 2], 'update_task', task, '--add-tags', tag, '--note', tag,
+                        '--timeout', PATIENCE)['changed']
+    names = list('01234567')
+    with client(team, 'bob', PATIENCE) as bob, concurrent.futures.ThreadPoolExecutor(8) as pool:
+        for _ in range(5):
+            task = post(bob, 'Tagged')
+            assert list(pool.map(add, [task] * 8, names)) == [['tags']] * 8
+            assert sorted(ann.tool('tasks', task=task)['untrusted']['tags']) == names
+            assert sorted(text for cause, text in history(task) if cause == 'note') == names
+        for wrong in {'add_tags': ['ninth']}, {'add_tags': ['0'], 'tags': ['1']}, {'add_tags': ['0'], 'remove_tags': ['0']}:
+            bob.fails('argument', 'update_task', task=task, **wrong)
+        bob.fails('stale', 'update_task', task=task, remove_tags=['0'], if_version=1)
+        assert not bob.tool('update_task', task=task, add_tags=['0'], remove_tags=['absent']).get('changed')
+        bob.tool('update_task', task=task, remove_tags=names[1:], postpone='yes')
+        bob.tool('update_task', task=task, add_tags=['a', 'a'], postpone='no')
+        assert ann.tool('tasks', task=task)['untrusted']['tags'] == ['0', 'a']
+
+
+def reboot(team):
+    """the user is told of a queue without a gateway, and the command for a login sends it"""
+    with outage(team):
+        assert 'restarts first' in team.does('agent', 'do', 'bob', 'post_task', 'Before the reboot', '--timeout', 1)
+        assert 'no gateway' not in team.does('agent', 'queue', 'bob')
+    for command in 'queue', 'stop':
+        assert 'to send 1 queued change' in run('agent', command, 'bob', cwd=team.folder).err
+    team.does('agent', 'run', 'bob', '--background', '--linger', 10)
+    drained(team, 'bob')
+    assert titles('Before the reboot') == 1
 
 
 def mistakes(team):
@@ -560,6 +642,7 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
         society.join('bob')
         set_mandate(society, 'ann', offline=False)
         with client(society, 'ann', PATIENCE) as ann:
-            failed = play([opt_in, arrives, conflicts, unseen_edit, erased, mandate, leaving, narrowed, new_key, python, bounds, mistakes,
+            failed = play([opt_in, arrives, conflicts, fields, several_edits, tags, reboot,
+                           unseen_edit, erased, mandate, leaving, narrowed, new_key, python, bounds, mistakes,
                            interrupted, weeks_later, late_date, archived, restored, removal], society, go_on=True)
 sys.exit(1 if failed else 0)

@@ -5,7 +5,6 @@
 #include "board/erasure.h"
 #include "gateway/calls/member.h"
 #include "gateway/calls/outage.h"
-#include "gateway/calls/scope.h"
 #include "gateway/calls/stored.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/queue/queue.h"
@@ -189,64 +188,6 @@ static bool arrival_search(struct door_board *v)
     return absent;
 }
 
-/* --- versions --------------------------------------------------------------------------------- */
-
-static bool arrival_is_own(const struct door_board *v, const struct board_card *card,
-                           const struct board_record *r)
-{
-    return mk_peer_eq(&r->by, &v->call->door->key.peer) &&
-           (door_scope_includes(v->call, r->worker) ||
-            mk_str_eq(r->worker, door_task_label_for(v, card)));
-}
-
-/* Did this worker make all versions after the base? Without a base, all since the edit was queued
- * count. False: wait. */
-static bool arrival_compare_versions(struct door_board *v, bool *ret_own,
-                                     const struct board_card *card)
-{
-    const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
-    const uint64_t base = web_get_number(v->call->delivery, "base");
-    uint32_t version = detail.version;
-
-    for (uint32_t i = detail.records; i > 0 && version > mk_max(base, 1); i--) {
-        const struct board_record *r = door_task_record(v, &card->id, i - 1);
-
-        if (r == NULL)
-            return false;
-        if (base == 0 && r->at_ms < web_get_number(v->call->delivery, "queued_ms")) {
-            *ret_own = true;
-            return true;
-        }
-        if (r->kind.tag != board_kind_Edited && !board_record_is_erasure(r))
-            continue;
-        if (r->version != version || !arrival_is_own(v, card, r))
-            break;
-        version--;
-    }
-    *ret_own = version == mk_max(base, 1);
-    return true;
-}
-
-/* The board then refuses the edit if another one comes between this check and the command. */
-static bool arrival_check_edit(struct door_board *v)
-{
-    struct door_call *c = v->call;
-    const struct board_card *card;
-    bool own;
-
-    if (!v->has_details || !web_is(c->delivery, "state", "waiting") ||
-        !door_queue_is_edit(c->delivery))
-        return true;
-    if (!door_board_is_current(v) ||
-        !door_board_find(v, &card, "task", json_object_get(c->arguments, "task")) ||
-        !arrival_compare_versions(v, &own, card))
-        return false;
-    if (!own)
-        return door_fail(c, "stale", "somebody else edited the task meanwhile");
-    web_set_number(c->arguments, "if_version", board_copy_detail(&v->copy, &card->id).version);
-    return true;
-}
-
 /* A text that was written from an old copy may repeat what has been erased since. */
 static bool arrival_check_note(struct door_board *v)
 {
@@ -283,7 +224,7 @@ static bool arrival_check_board(struct door_call *c)
     if (!door_board_light_view(&v, c))
         return false;
     s->searched = s->searched || arrival_search(&v);
-    s->checked = s->searched && arrival_check_edit(&v) && arrival_check_note(&v);
+    s->checked = s->searched && door_queue_check_edit(&v) && arrival_check_note(&v);
     return s->checked;
 }
 

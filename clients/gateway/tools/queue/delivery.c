@@ -205,6 +205,7 @@ static void delivery_fail(struct door *d, json_t *entry, json_t *error)
         delivery_close(d, entry, "undelivered");
     } else if (!unknown && !web_is(error, "code", "mandate") &&
                (web_is(entry, "tool", door_finish_task.name) || door_queue_is_edit(entry))) {
+        door_queue_mark_dependants(d, entry);
         json_object_set_new(entry, "error", json_deep_copy(error));
         json_object_set_new(entry, "state", json_string("noting"));
         delivery_end_attempt(d->queue);

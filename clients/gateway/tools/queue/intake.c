@@ -110,49 +110,6 @@ static void intake_name_task(struct door_call *c, json_t *io_entry, uint64_t non
     intake_set_task(io_entry, &id, bytes);
 }
 
-/* --- edits ------------------------------------------------------------------------------------ */
-
-static bool intake_changes_field(const json_t *arguments)
-{
-    static const char *const fields[] = {"text",  "priority", "parent",  "assignee", "reviewer",
-                                         "after", "tags",     "hand_to", "postpone"};
-
-    for (size_t i = 0; i < MK_COUNT(fields); i++) {
-        if (web_has(arguments, fields[i]))
-            return true;
-    }
-    return json_array_size(json_object_get(arguments, "check")) > 0 ||
-           json_array_size(json_object_get(arguments, "uncheck")) > 0;
-}
-
-bool door_queue_is_edit(const json_t *entry)
-{
-    const json_t *arguments = json_object_get(entry, "arguments");
-
-    return web_is(entry, "tool", door_update_task.name) &&
-           (intake_changes_field(arguments) || web_get_number(arguments, "if_version") != 0);
-}
-
-/* An edit builds on its worker's earlier queued edits, so it has no later base than they have. */
-static void intake_set_base(struct door_call *c, json_t *io_entry, uint64_t seen)
-{
-    const json_t *entries = door_queue_entries(c->door);
-    uint64_t base = web_get_number(c->arguments, "if_version");
-
-    if (base == 0)
-        base = seen;
-    for (size_t i = 0; i < json_array_size(entries); i++) {
-        const json_t *earlier = json_array_get(entries, i);
-        const uint64_t its =
-            web_is(earlier, "tool", door_post_task.name) ? 1 : web_get_number(earlier, "base");
-
-        if (its != 0 && door_queue_is_open(earlier) && web_is(earlier, "worker", door_worker(c)) &&
-            door_queue_is_about(earlier, web_get_str(io_entry, "task")))
-            base = base == 0 ? its : mk_min(base, its);
-    }
-    web_set_number(io_entry, "base", base);
-}
-
 /* --- mistakes that need no host to be found --------------------------------------------------- */
 
 static bool intake_is_stranger(struct door_call *c, const char *argument)
@@ -286,7 +243,9 @@ static bool intake_check_update(struct door_call *c)
         return door_fail(c, "argument", "text: leave it out when you pass `check` or `uncheck`");
     if (web_has(arguments, "postpone") && !door_withheld_check_postpone(c))
         return false;
-    return intake_changes_field(arguments) || web_get_str(arguments, "note").n > 0 ||
+    if (!door_tasks_check_tag_changes(c))
+        return false;
+    return door_queue_changes_field(arguments) || web_get_str(arguments, "note").n > 0 ||
            json_array_size(json_object_get(arguments, "attachments")) > 0 ||
            door_fail(c, "argument", "update_task: pass a note, or a field to change");
 }
@@ -453,7 +412,7 @@ static json_t *intake_make_entry(struct door_call *c, const struct intake_copy *
     web_set_number(entry, "from", copy->seq);
     intake_name_task(c, entry, nonce, &copy->task);
     if (door_queue_is_edit(entry))
-        intake_set_base(c, entry, copy->version);
+        door_queue_set_base(c->door, entry, copy->version);
     return entry;
 }
 

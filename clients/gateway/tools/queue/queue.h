@@ -3,7 +3,8 @@
  *   admission.c  which calls are queued, and which wait behind the queue
  *   intake.c     turning a call into an entry (directory/queue_files.h)
  *   delivery.c   running the oldest entry until it has an outcome
- *   arrival.c    the checks before each attempt: membership, earlier attempts, versions, mandate
+ *   arrival.c    the checks before each attempt: membership, earlier attempts, mandate
+ *   conflicts.c  whether somebody else has changed the fields of an edit
  *   report.c     what the agent sees of its entries
  *   owner.c      dropping and retrying them
  *
@@ -15,6 +16,8 @@
 
 #include "gateway/calls/call.h"
 #include "gateway/directory/queue_files.h"
+
+struct door_board;
 
 /** For door.before_step. False: the tool's step must not run now. */
 bool door_queue_before_step(struct door_call *c);
@@ -56,6 +59,14 @@ bool door_queue_is_about(const json_t *entry, struct mk_str name);
 void door_queue_rename(json_t *io_entry, const json_t *post, json_t *id);
 /** Does an entry of `update_task` do more than add a note? */
 bool door_queue_is_edit(const json_t *entry);
+/** Do these arguments of `update_task` change a field? */
+bool door_queue_changes_field(const json_t *arguments);
+/** Sets the `base` of a new edit. seen is its task's version in the copy, or 0. */
+void door_queue_set_base(const struct door *d, json_t *io_entry, uint64_t seen);
+/** If an entry that will not be applied has a new text, marks those that check items of it. */
+void door_queue_mark_dependants(struct door *d, const json_t *entry);
+/** Fails an attempt whose edit conflicts, and else sets its `if_version`. */
+bool door_queue_check_edit(struct door_board *v);
 
 /** Makes the next attempt soon, because somebody waits for it. */
 void door_queue_hurry(struct door *d);

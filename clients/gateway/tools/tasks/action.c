@@ -191,7 +191,7 @@ void door_tasks_send(const struct door_board *v, const struct mk_id *id,
     note = json_pack("{s:o,s:o*,s:I}", "task", web_json_hex(MK_ID_BYTES(id)), "name",
                      card != NULL ? door_task_name(card) : NULL, "from",
                      (json_int_t)door_tasks_head(v)->index);
-    if (c->resumed)
+    if (c->resumed || (c->record != NULL && c->tool == &door_update_task)) /* the nonce must stay */
         json_object_del(note, "from");
     if (!door_act_begin(c, note, card != NULL ? door_tasks_posting(v, card) : NULL))
         return;
@@ -303,6 +303,14 @@ void door_tasks_warn_of_subtasks(const struct door_board *v, const struct mk_id 
         json_sprintf("It has open subtasks, which %s. coalition_tasks with `parent` lists them.",
                      web_is(result, "state", "cancelled") ? "are no longer handed out"
                                                           : "stay open"));
+}
+
+bool door_tasks_card_is_current(const struct door_board *v, const struct board_card *card)
+{
+    if (board_copy_detail(&v->copy, &card->id).updated <= v->seq)
+        return door_board_is_current(v);
+    door_board_ask_again(v->call);
+    return false;
 }
 
 bool door_tasks_holds(const struct door_board *v, const struct board_card *card)

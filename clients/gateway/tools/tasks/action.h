@@ -63,4 +63,14 @@ bool door_tasks_fields(struct door_board *v, struct board_fields *ret, uint16_t 
 bool door_tasks_named(struct door_board *v, const struct board_card **ret);
 bool door_tasks_need_revision(const struct door_board *v, const char *what);
 
+/** Is the card as new as the version in its detail? They come from two maps. False: wait. */
+bool door_tasks_card_is_current(const struct door_board *v, const struct board_card *card);
+/** Do `add_tags` or `remove_tags` name a tag? */
+bool door_tasks_merges_tags(const json_t *arguments);
+/** Checks those two arguments without a view. */
+bool door_tasks_check_tag_changes(struct door_call *c);
+/** Applies them to the card's tags, and guards the update by the task's version. */
+bool door_tasks_merge_tags(const struct door_board *v, struct board_update *io,
+                           const struct board_card *card);
+
 #endif

@@ -23,6 +23,12 @@ static bool update_has_note(const json_t *arguments)
            json_array_size(json_object_get(arguments, "attachments")) > 0;
 }
 
+static bool update_marks_items(const json_t *arguments)
+{
+    return json_array_size(json_object_get(arguments, "check")) > 0 ||
+           json_array_size(json_object_get(arguments, "uncheck")) > 0;
+}
+
 /* False: the command has failed, or is still to be sent. */
 static bool update_await(struct door_board *v)
 {
@@ -107,8 +113,7 @@ static bool update_read_checklist(struct door_board *v, struct board_update *io,
     struct door_task_texts texts;
     uint8_t *text;
 
-    if (json_array_size(json_object_get(c->arguments, "check")) == 0 &&
-        json_array_size(json_object_get(c->arguments, "uncheck")) == 0)
+    if (!update_marks_items(c->arguments))
         return true;
     if (web_has(c->arguments, "text"))
         return door_fail(c, "argument", "text: leave it out when you pass `check` or `uncheck`");
@@ -130,6 +135,8 @@ static bool update_read(struct door_board *v, struct board_update *ret,
 {
     struct door_call *c = v->call;
 
+    if (web_has(c->arguments, "postpone") && !door_tasks_card_is_current(v, card))
+        return false;
     door_moves_adopt(c, &card->id, card->fence);
     *ret = (struct board_update){card->id, door_task_label_for(v, card), door_tasks_nonce(v),
                                  (uint32_t)web_get_number(c->arguments, "if_version")};
@@ -138,10 +145,12 @@ static bool update_read(struct door_board *v, struct board_update *ret,
         !door_tasks_attachments(c, &ret->attachments) ||
         !door_tasks_fields(v, &ret->fields, &ret->set) || !update_read_hand_to(v, ret, card) ||
         !update_read_checklist(v, ret, card) || !door_aside_read(v, ret, card) ||
+        !door_tasks_merge_tags(v, ret, card) ||
         !door_withheld_read_postpone(v, ret, card))
         return false;
     update_state(c)->resumed_ms = door_withheld_ended_by_tags(c, card);
-    door_tasks_keep_repository(c, &ret->fields.tags, card);
+    if (!door_tasks_merges_tags(c->arguments))
+        door_tasks_keep_repository(c, &ret->fields.tags, card);
     if (web_has(c->arguments, "text"))
         ret->set |= BOARD_SET_TEXT;
     /* A holder names what it has found, not the finished blockers that it may not remove. */
@@ -160,6 +169,11 @@ static void update_send(const struct door_board *v, const struct board_command *
     door_tasks_send(v, &card->id, command, card);
 }
 
+static bool update_was_outdated(const struct door_call *c)
+{
+    return c->sent && c->status == MK_EREFUSED && mk_fault_is(&c->fault, "version");
+}
+
 static void update_step(struct door_call *c)
 {
     struct board_command command = {board_command_Update};
@@ -169,7 +183,11 @@ static void update_step(struct door_call *c)
     if (!door_tasks_light_view(&v, c) || !door_board_need_details(&v, "update_task") ||
         update_await(&v))
         return;
-    if (c->sent && c->status == MK_EREFUSED && mk_fault_is(&c->fault, "version"))
+    /* Tags can be merged again, but the items of a checklist may have moved. */
+    if (update_was_outdated(c) && web_get_number(c->arguments, "if_version") == 0 &&
+        !update_marks_items(c->arguments) && door_before(c, c->limit_ms * 3 / 4))
+        c->sent = false;
+    if (update_was_outdated(c))
         door_fail(
             c, "stale", "%s",
             web_get_number(c->arguments, "if_version") != 0

@@ -134,7 +134,9 @@ bool door_withheld_is_known(const struct door_board *v, const struct board_card 
 
 void door_withheld_warn_of_bad_date(struct door_call *c, struct board_tags tags)
 {
-    for (size_t i = 0; c->result != NULL && web_has(c->arguments, "tags") && i < tags.n; i++)
+    const bool sets = web_has(c->arguments, "tags") || web_has(c->arguments, "add_tags");
+
+    for (size_t i = 0; c->result != NULL && sets && i < tags.n; i++)
         if (board_tag_has_bad_date(tags.v[i]))
             json_object_set_new(c->result, "warning",
                                 json_string("Its tag `deferred:` has no valid date as YYYY-MM-DD, "
@@ -201,8 +203,8 @@ bool door_withheld_read_postpone(const struct door_board *v, struct board_update
                                  const struct board_card *card)
 {
     struct door_call *c = v->call;
-    const bool replaces = (io->set & BOARD_SET_TAGS) != 0;
-    const struct board_tags old = replaces ? io->fields.tags : card->tags;
+    const bool replaces = web_has(c->arguments, "tags");
+    const struct board_tags old = (io->set & BOARD_SET_TAGS) != 0 ? io->fields.tags : card->tags;
     struct mk_str *tags, tag;
     size_t n = 0;
 
