@@ -268,6 +268,42 @@ def tags(team):
         assert ann.tool('tasks', task=task)['untrusted']['tags'] == ['0', 'a']
 
 
+def aside(team):
+    """questions, answers and keeping arrive, unless the claim or the question is another by then"""
+    def ask(task, question):
+        ann.tool('take_task', task=task)
+        ann.tool('update_task', task=task, question=question)
+    asked, kept, lost, answered, overtaken = (post(ann, f'Aside {i}') for i in range(5))
+    for task in answered, overtaken:
+        ask(task, 'Keep the data?')
+    with client(team, 'bob', PATIENCE) as bob:
+        for task in asked, kept, lost:
+            bob.tool('take_task', task=task, minutes=1)
+        bob.tool('tasks')
+        bob.tool('tasks', task=answered)
+    with outage(team) as bob:
+        assert bob.tool('tasks', task=answered)['question']['untrusted'] == 'Keep the data?'
+        assert 'Nobody sees' in queued(bob, 'update_task', task=asked, question='Which port?')['warning']
+        queued(bob, 'update_task', task=kept, keep=True)
+        queued(bob, 'update_task', task=answered, answer='Yes')
+        late = [queued(bob, 'finish_task', task=kept, result='After all'), queued(bob, 'update_task', task=lost, question='Too late?'),
+                queued(bob, 'update_task', task=overtaken, answer='Yes')]
+        assert 'ends your claim' in late[0]['warning']
+        for wrong in {'keep': False}, {'question': 'A?', 'answer': 'B'}, {'question': 'é' * 40000}:
+            bob.fails('argument', 'update_task', task=asked, **wrong)
+    shift(600)
+    until(lambda: 'error' not in ann.value('take_task', task=lost, once=str(time.monotonic())), 'the claims to lapse')
+    for task in asked, kept, answered:
+        ann.tool('update_task', task=task, add_tags=['theirs'])
+    ann.tool('update_task', task=overtaken, answer='No')
+    ask(overtaken, 'Delete the backups too?')
+    deliver(team)
+    assert set(told(team)) == {change['change'] for change in late}
+    questions = [ann.tool('tasks', task=task).get('question', {}).get('untrusted') for task in (asked, lost, answered, overtaken)]
+    assert questions == ['Which port?', None, None, 'Delete the backups too?'], questions
+    assert ann.tool('tasks', task=kept)['assignee'] == 'bob' and history(lost)[-1][1].endswith('Too late?')
+
+
 def reboot(team):
     """the user is told of a queue without a gateway, and the command for a login sends it"""
     with outage(team):
@@ -642,7 +678,7 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:
         society.join('bob')
         set_mandate(society, 'ann', offline=False)
         with client(society, 'ann', PATIENCE) as ann:
-            failed = play([opt_in, arrives, conflicts, fields, several_edits, tags, reboot,
+            failed = play([opt_in, arrives, conflicts, fields, several_edits, tags, aside, reboot,
                            unseen_edit, erased, mandate, leaving, narrowed, new_key, python, bounds, mistakes,
                            interrupted, weeks_later, late_date, archived, restored, removal], society, go_on=True)
 sys.exit(1 if failed else 0)

@@ -2,6 +2,7 @@
  *
  * The timeline names the fields of each version, so an entry needs only the version that its worker
  * saw. An edit is applied whole or not at all, since its fields may depend on each other. */
+#include "board/aside.h"
 #include "board/erasure.h"
 #include "board/withholding.h"
 #include "gateway/calls/scope.h"
@@ -15,7 +16,7 @@
 static const struct {
     const char *name;
     unsigned fields;    /* whose change by somebody else it conflicts with */
-    bool lists_changes; /* so an empty list changes nothing */
+    bool needs_content; /* an empty list, a blank text and false change nothing */
 } conflicts_arguments[] = {{"text", BOARD_SET_TEXT},
                            {"check", BOARD_SET_TEXT, true},
                            {"uncheck", BOARD_SET_TEXT, true},
@@ -28,13 +29,18 @@ static const struct {
                            {"tags", BOARD_SET_TAGS},
                            {"add_tags", 0, true},
                            {"remove_tags", 0, true},
-                           {"postpone", CONFLICTS_POSTPONEMENT}};
+                           {"postpone", CONFLICTS_POSTPONEMENT | BOARD_ASK | BOARD_ANSWER},
+                           {"question", 0, true},
+                           {"answer", BOARD_ASK | BOARD_ANSWER, true},
+                           {"keep", 0, true}};
 
 static bool conflicts_has_argument(const json_t *arguments, size_t i)
 {
     const json_t *value = json_object_get(arguments, conflicts_arguments[i].name);
 
-    return conflicts_arguments[i].lists_changes ? json_array_size(value) > 0 : value != NULL;
+    if (!conflicts_arguments[i].needs_content)
+        return value != NULL;
+    return json_array_size(value) > 0 || json_is_true(value) || mk_str_trim(web_str(value)).n > 0;
 }
 
 bool door_queue_changes_field(const json_t *arguments)

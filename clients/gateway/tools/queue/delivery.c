@@ -77,7 +77,8 @@ bool door_queue_forget(struct door *d, json_t *entry)
 
 static bool delivery_is_text(const char *name)
 {
-    return strcmp(name, "text") == 0 || strcmp(name, "note") == 0 || strcmp(name, "result") == 0;
+    return strcmp(name, "text") == 0 || strcmp(name, "note") == 0 || strcmp(name, "result") == 0 ||
+           strcmp(name, "question") == 0 || strcmp(name, "answer") == 0;
 }
 
 static void delivery_put_arguments(struct mk_buf *out, json_t *arguments, bool texts)

@@ -30,6 +30,7 @@ struct intake_copy {
     const char *stranger; /* an argument that names no member; or NULL */
     const char *unknown;  /* one that names neither a task nor a queued post; or NULL */
     bool unclaimed;       /* this agent does not hold the call's task */
+    bool set_aside;       /* a queued change will end its claim */
 };
 
 /* --- names of tasks --------------------------------------------------------------------------- */
@@ -161,6 +162,31 @@ static const struct board_card *intake_find(struct door_board *v, struct intake_
     return NULL;
 }
 
+static size_t intake_length(const json_t *arguments, const char *name)
+{
+    return mk_str_trim(web_get_str(arguments, name)).n;
+}
+
+static bool intake_sets_aside(const json_t *arguments)
+{
+    return intake_length(arguments, "question") > 0 ||
+           json_is_true(json_object_get(arguments, "keep"));
+}
+
+static bool intake_has_set_aside(const struct door *d, const struct mk_id *task)
+{
+    const json_t *entries = door_queue_entries(d);
+
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const json_t *entry = json_array_get(entries, i);
+
+        if (door_queue_is_open(entry) && web_is(entry, "id", MK_HEX(task)) &&
+            intake_sets_aside(json_object_get(entry, "arguments")))
+            return true;
+    }
+    return false;
+}
+
 static void intake_read_task(struct door_board *v, struct intake_copy *io, json_t *name)
 {
     const struct board_card *card = intake_find(v, io, "task", name);
@@ -171,6 +197,7 @@ static void intake_read_task(struct door_board *v, struct intake_copy *io, json_
     io->fence = card->fence;
     io->unclaimed =
         card->stage.tag != board_stage_Held || !board_is_worker(card, &v->call->door->key.peer);
+    io->set_aside = intake_has_set_aside(v->call->door, &card->id);
     io->resumed_ms = door_withheld_ended_by_tags(v->call, card);
     io->version = board_copy_detail(&v->copy, &card->id).version;
     io->seq = mk_max(card->seq, board_copy_detail(&v->copy, &card->id).updated);
@@ -214,6 +241,19 @@ static void intake_warn(struct door_call *c, const struct intake_copy *copy)
             c->result, "warning",
             json_string("In the last copy you do not hold this task. If that is "
                         "right, it is not finished, and this becomes a note on it."));
+    else if (copy->set_aside && (c->tool == &door_finish_task || intake_sets_aside(c->arguments)))
+        json_object_set_new(
+            c->result, "warning",
+            json_string("A queued `question` or `keep` ends your claim first, so this becomes a "
+                        "note. Take the task again when the hosts are back."));
+    else if (intake_sets_aside(c->arguments))
+        json_object_set_new(
+            c->result, "warning",
+            json_string(copy->unclaimed
+                            ? "In the last copy you do not hold this task. If that is right, this "
+                              "becomes a note on it."
+                            : "Nobody sees this until the hosts are back. If your claim lapses and "
+                              "somebody takes the task first, this becomes a note on it."));
     else
         door_withheld_warn_of_resuming(c, copy->resumed_ms);
 }
@@ -235,7 +275,16 @@ static bool intake_check_cites(struct door_call *c)
 static bool intake_check_update(struct door_call *c)
 {
     const json_t *arguments = c->arguments;
+    const size_t question = intake_length(arguments, "question"),
+                 answer = intake_length(arguments, "answer");
+    const size_t note = web_get_str(arguments, "note").n;
 
+    if (question > 0 && answer > 0)
+        return door_fail(c, "argument", "answer: leave it out when you pass `question`");
+    if (question + answer > 0 &&
+        question + answer + (note > 0 ? strlen("\n\n") + note : 0) > BOARD_TEXT_MAX)
+        return door_fail(c, "argument", "%s: at most %u bytes, with the note",
+                         question > 0 ? "question" : "answer", BOARD_TEXT_MAX);
     if (web_has(arguments, "hand_to") && web_has(arguments, "assignee"))
         return door_fail(c, "argument", "hand_to: it sets the assignee, so leave `assignee` out");
     if (web_has(arguments, "text") && (json_array_size(json_object_get(arguments, "check")) > 0 ||
@@ -245,7 +294,7 @@ static bool intake_check_update(struct door_call *c)
         return false;
     if (!door_tasks_check_tag_changes(c))
         return false;
-    return door_queue_changes_field(arguments) || web_get_str(arguments, "note").n > 0 ||
+    return door_queue_changes_field(arguments) || note > 0 ||
            json_array_size(json_object_get(arguments, "attachments")) > 0 ||
            door_fail(c, "argument", "update_task: pass a note, or a field to change");
 }

@@ -145,8 +145,7 @@ static bool update_read(struct door_board *v, struct board_update *ret,
         !door_tasks_attachments(c, &ret->attachments) ||
         !door_tasks_fields(v, &ret->fields, &ret->set) || !update_read_hand_to(v, ret, card) ||
         !update_read_checklist(v, ret, card) || !door_aside_read(v, ret, card) ||
-        !door_tasks_merge_tags(v, ret, card) ||
-        !door_withheld_read_postpone(v, ret, card))
+        !door_tasks_merge_tags(v, ret, card) || !door_withheld_read_postpone(v, ret, card))
         return false;
     update_state(c)->resumed_ms = door_withheld_ended_by_tags(c, card);
     if (!door_tasks_merges_tags(c->arguments))
