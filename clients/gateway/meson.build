@@ -66,7 +66,7 @@ organisms_heavy += {'gateway_queue': files('test/live_queue.py'), 'gateway_queue
 # The owners' page shares two files with the operators'.
 organisms_generated += custom_target(output: 'door_page_files.c',
   input: files('page/index.html', 'page/style.css', 'page/main.js', 'page/parts.js', 'page/backlog.js', 'page/task.js',
-               'page/api.js', 'page/editor.js', 'page/forms.js', 'page/markdown.js', 'page/needs.js',
+               'page/api.js', 'page/aside.js', 'page/editor.js', 'page/forms.js', 'page/markdown.js', 'page/needs.js',
                'page/address.js', 'page/board.js', 'page/code.js', 'page/erase.js', 'page/filters.js', 'page/notes.js', 'page/queue.js',
                'page/team.js', '../../src/node/monitor/page/dom.js', '../../src/node/monitor/page/icon.svg'),
   command: [python, files('../../tools/embed'), '@OUTPUT@', 'door_page_files', meson.current_source_dir(), '@INPUT@'])

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The board, filters, notes, postponing, erasing and working offline on the owner's page, in Chromium.
+"""The board, filters, notes, postponing, questions, erasing and working offline on the owner's page, in Chromium.
 SCREENSHOTS=DIR keeps pictures. Speaks TAP."""
 import json
 import os
@@ -183,6 +183,66 @@ def erase(s, do):
     until(lambda: SECRET not in do('markup') + str(s.bob.tool('read', surface='workspace:mail')), 'the erasure of the message')
 
 
+def questions(s, do):
+    """Needs you shows a question as plain text; a draft does not answer a newer one unseen; an answer resumes the task"""
+    def ask(text):
+        s.bob.tool('take_task', task=task)
+        s.bob.tool('update_task', task=task, question=text)
+
+    task = s.post('Choose a <b>database</b>')
+    ask('Which licence?')
+    do('open', Page(s.team, 'alice').url)
+    do('sees', '#needs .question', 'Which licence')
+    assert do('count', '#needs form') == 0
+    do('open', s.page.url)
+    do('press', 'Answer and resume')
+    do('sees', '#needs .problem', 'Write an answer')
+    assert do('title').startswith('(1)')
+    do('fill', 'Your answer', 'Use <b>SQLite</b>.')
+    s.alice.tool('update_task', task=task, answer='MIT')
+    ask(text := 'SQLite or <b>Postgres</b>?\n[Both](https://db.example) pass **all** "tests" & <img src=x>.\n' + 'x' * 150)
+    do('sees', '#needs .question', 'bob asks about Choose a <b>database.*Postgres')
+    assert do('texts', '.question .prose') == [text] and do('count', 'main :is(b, img)') == 0
+    for width, scheme in (390, 'dark'), (1360, 'light'):
+        do('screen', width, scheme)
+        do('audit', f'owner-question-{width}')
+    do('press', 'Answer and resume')
+    do('sees', '#needs .problem', 'changed while you were writing')
+    do('press', 'Answer and resume')
+    do('sees', '#needs', 'Needs you 0')
+    assert 'SQLite</b>' in str(s.page.call('page_task', task=task)['history'])
+    ask('Which version?')
+    s.show(do, task)
+    do('sees', '#task', 'Waits for an answer.*Questionbob asks.*Which version.*asked a question.*answered the question')
+    do('audit', 'owner-question-task')
+    s.alice.tool('review_task', task=task, verdict='cancel', text='Not needed')
+    do('sees', '#needs', 'Needs you 0')
+
+
+def kept_and_withheld(s, do):
+    """a kept task says for whom, and stays kept when its tags are edited; it and withheld imported work can be released"""
+    task = s.post('Half done', tags=['aside'])
+    s.bob.tool('take_task', task=task)
+    s.bob.tool('update_task', task=task, keep=True)
+    s.load('started', [{'id': 's-1', 'title': 'Started elsewhere', 'status': 'in_progress', 'assignee': '<b>dora</b>', 'labels': ['aside']}])
+    do('open', f'{s.page.url}#tag=aside&task={task}')
+    do('press', 'Edit')
+    do('fill', 'Tags', 'aside, lunch')
+    do('press', 'Save')
+    do('sees', f'#{task}', 'Kept for bob until.*lunch')
+    do('sees', '#backlog', 'in its source it is in progress and assigned to <b>dora')
+    assert 'kept:' not in str(do('texts', '#backlog, #tags'))
+    for width, scheme in (390, 'dark'), (1360, 'light'):
+        do('screen', width, scheme)
+        do('audit', f'owner-kept-{width}')
+    do('press', 'Release to anyone')
+    do('sees', '#task', 'AssigneeAnyone')
+    do('tap', 'Started elsewhere')
+    do('press', 'Resume')
+    do('sees', '.group', 'Ready 2')
+    assert task in [s.alice.tool('take_task', task=name)['task'] for name in (task, 's-1')]
+
+
 def epics_last(s, do):
     """Ready ends with the epics, however urgent, and its pages have each task once"""
     def pages(**filter_by):
@@ -224,6 +284,10 @@ def source_dates(s, do):
 
 def offline(s, do):
     """without the hosts it shows the copy under a banner; with the opt-in it queues changes, and delivers them"""
+    s.bob.tool('take_task', task=(asked := s.post('Pick a colour')))
+    s.bob.tool('update_task', task=asked, question='Red or blue?')
+    do('open', s.page.url)
+    do('sees', '#needs', 'Red or blue')
     s.team.founder.stop()
     do('sees', '[role=alert]', 'not responding.*certified at.*offline = true')
     do('open', s.page.url + '#view=notes')
@@ -234,6 +298,9 @@ def offline(s, do):
     do('fill', 'Comment', 'Written on the train')
     do('key', 'Control+Enter')
     do('sees', '#task', 'Not yet on the boardQueued.*Written on the train')
+    do('fill', 'Your answer', 'Blue')
+    do('press', 'Answer and resume')
+    do('sees', '#needs', 'Red or blue.*Your answer is queued')
     do('audit', 'owner-offline')
     do('press', 'New task')
     do('fill', 'Task (Markdown', 'Posted on the train')
@@ -244,9 +311,10 @@ def offline(s, do):
     assert 'Written on the train' in str(s.bob.tool('tasks', task=s.login))
     do('sees', '#status', 'Live')
     until(lambda: do('count', '#queue li') == 0, 'an empty queue')
+    assert 'withheld' not in s.bob.tool('tasks', task=asked)
 
 
-CASES = [filters, board, postpone_and_close, links, notes, erase, source_dates, epics_last, offline]
+CASES = [filters, board, postpone_and_close, links, notes, erase, questions, kept_and_withheld, source_dates, epics_last, offline]
 need_chromium(CASES)
 with running_team() as society, chromium(None) as browser:
     failed = play(CASES, Scene(society), browser, go_on=False)

@@ -25,10 +25,17 @@ export function outcome({last}) {
   return [...who, ...last.untrusted ? [': ', h('bdi', {}, words(last.untrusted))] : []];
 }
 
+// An import withholds work that somebody has started or was given.
+function inSource({status, assignee}) {
+  const started = status === 'in_progress';
+  return (started || Boolean(assignee)) && ['; in its source it is ', started && 'in progress',
+    Boolean(assignee) && [started && ' and ', 'assigned to ', h('bdi', {}, words(assignee))]];
+}
+
 // The gateway's reason has no text of others: "postponed until 2027-01-05", "epic t-1234abcd is blocked".
-function withholding({withheld, parent}) {
+function withholding({withheld, parent, source}) {
   const [, epic, reason] = /^epic (\S+) is (.*)$/.exec(withheld) ?? [];
-  if (!epic) return [withheld.replace('postponed', 'Postponed')];
+  if (!epic) return [withheld[0].toUpperCase() + withheld.slice(1), inSource(source?.untrusted ?? source ?? {})];
   return ['Withheld: its epic ', epic === parent?.task ? h('bdi', {class: 'quoted'}, title(parent)) : epic, ` is ${reason}`];
 }
 
@@ -43,8 +50,12 @@ function obstacle({after}) {
 
 const NO_DEADLINE_MS = 50 * 365 * 86400000; // a board without time limits publishes a century
 
+const isKept = (task) => task.state === 'ready' && task.kept_until_ms > 0 && Boolean(task.assignee);
+
 // Where a task stands, in one sentence.
 export function standing(task, now) {
+  if (task.question && task.state === 'blocked') return ['Waits for an answer'];
+  if (isKept(task)) return ['Kept for ', member(task, 'assignee'), ` ${until(task.kept_until_ms, now)}`];
   switch (task.state) {
     case 'held': return [member(task, 'worker'), ` is working on it ${until(task.until_ms, now)}`];
     case 'review': return [member(task, 'worker'), ' submitted a result; ', task.reviewer ? member(task, 'reviewer') : member(task, 'by', memberOf(task.by)),
@@ -64,7 +75,7 @@ export const row = (task, now, id = task.task) => h('li', {'data-key': task.task
     dot(task.state),
     h('span', {class: 'what'},
       h('bdi', {class: 'title'}, title(task)), h('span', {class: 'standing'}, standing(task, now),
-        Boolean(task.assignee) && ['ready', 'blocked'].includes(task.state) && [' · assigned to ', member(task, 'assignee')],
+        Boolean(task.assignee) && !isKept(task) && ['ready', 'blocked'].includes(task.state) && [' · assigned to ', member(task, 'assignee')],
         Boolean(task.parent) && !task.withheld?.includes(task.parent.task) && [' · part of ', h('bdi', {class: 'quoted'}, title(task.parent))])),
     marks(task), identity(task, now)));
 

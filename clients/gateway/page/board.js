@@ -10,7 +10,7 @@ const ARROWS = {ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowD
 
 function card(task, now) {
   const who = task.was_taken && task.worker || task.assignee;
-  const needsWords = task.state !== 'done' && (task.state !== 'ready' || task.last || task.redo || task.open_children);
+  const needsWords = task.state !== 'done' && (task.state !== 'ready' || task.last || task.redo || task.open_children || task.kept_until_ms);
   return h('li', {'data-key': task.task},
     link({task: task.task}, {id: task.task, class: 'tile', 'aria-current': place().task === task.task},
       h('bdi', {class: 'title'}, title(task)),

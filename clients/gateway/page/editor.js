@@ -2,7 +2,7 @@
 import {href, link} from './address.js';
 import {h} from './dom.js';
 import {button, buttons, choice, discardButton, field, form} from './forms.js';
-import {DEFAULT_PRIORITY, PRIORITIES, isPostponed, toggle, unfolded} from './parts.js';
+import {DEFAULT_PRIORITY, PRIORITIES, isKeptTag, isPostponed, toggle, unfolded} from './parts.js';
 
 const NOBODY = 'none'; // clears a field; an empty argument would leave it unchanged
 
@@ -26,7 +26,7 @@ function fields(task, {agents}) {
       choice('Assignee', 'assignee', task.assignee ?? '', members('Anyone', task.assignee)),
       whole && choice('Reviewer', 'reviewer', task.reviewer ?? '', members('The author', task.reviewer)),
       field('Parent task', 'input', {name: 'parent', placeholder: 't-1a2b3c4d', initial: task.parent?.task}),
-      field('Tags, separated by commas', 'input', {name: 'tags', initial: task.untrusted?.tags?.filter((tag) => !postpones(tag)).join(', ')})),
+      field('Tags, separated by commas', 'input', {name: 'tags', initial: task.untrusted?.tags?.filter((tag) => !postpones(tag) && !isKeptTag(tag)).join(', ')})),
   ];
 }
 
@@ -71,7 +71,7 @@ const isWaiting = ({state}) => ['ready', 'blocked'].includes(state);
 export function postponeButtons(task) {
   const resume = () => ({tool: 'update_task', args: {task: task.task, postpone: 'no'}});
   const postponed = isPostponed(task) && task.withheld;
-  return isWaiting(task) && !unfolded.has(postponeKey(task)) && [
+  return isWaiting(task) && !task.question && !unfolded.has(postponeKey(task)) && [
     toggle(postponeKey(task), postponed ? 'Change the date' : 'Postpone', '', 'secondary edit'),
     Boolean(postponed) && form(`${task.task} resume`, {action: resume}, button('Resume', 'resume', 'secondary edit')),
   ];

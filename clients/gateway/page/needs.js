@@ -1,10 +1,11 @@
-// "Needs you": changed keys, actions to approve, results to review, and unread messages.
+// "Needs you": changed keys, actions to approve, questions, results to review, and unread messages.
 import {link} from './address.js';
 import {explain} from './api.js';
+import {QUESTION_TAG, question} from './aside.js';
 import {row} from './backlog.js';
 import {h} from './dom.js';
 import {access, button, buttons, form} from './forms.js';
-import {clock, count, marked, name, number, plural} from './parts.js';
+import {clock, count, marked, name, number, plural, title} from './parts.js';
 import {message} from './team.js';
 
 const OUTCOME_MS = 5 * 60000; // for which a decision stays on the page
@@ -20,7 +21,8 @@ const VERBS = {
 
 const isWaiting = (approval) => approval.state === 'waiting';
 export const needsCount = (view, approvals) =>
-  approvals.filter(isWaiting).length + (view?.key_changes?.length ?? 0) + (view?.reviews.total ?? 0) + (view?.unread?.total ?? 0);
+  approvals.filter(isWaiting).length + (view?.key_changes?.length ?? 0) +
+  (view?.questions?.total ?? 0) + (view?.reviews.total ?? 0) + (view?.unread?.total ?? 0);
 
 // Arguments are shown whole and never as Markdown, which could hide a part of what is approved.
 function argument([key, value]) {
@@ -60,10 +62,19 @@ function unread({unread: {items, total}, now_ms: now, society}) {
       access.write ? form('read', {action}, button(label, 'read', 'link')) : link({read: items[0].index}, {}, label))];
 }
 
+function questions(view) {
+  const {items, total} = view.questions;
+  return [...items.map((task) => h('li', {'data-key': `question ${task.task}`, class: 'approval question'},
+    question(task, view, [' about ', link({task: task.task}, {}, h('bdi', {}, title(task)))]))),
+  total > items.length && h('li', {'data-key': 'questions', class: 'more'},
+    link({tag: QUESTION_TAG}, {}, plural(total - items.length, 'more question')))];
+}
+
 export function needs(view, approvals) {
   const items = [
     ...view?.key_changes?.map((change) => keyChange(change, view.now_ms)) ?? [],
     ...approvals.filter((item) => isWaiting(item) || Date.now() - item.decided_ms < OUTCOME_MS).map(approvalItem),
+    ...view?.questions ? questions(view) : [],
     ...view?.reviews.items.map((task) => row(task, view.now_ms, `review-${task.task}`)) ?? [],
     view?.reviews.total > view?.reviews.items.length && h('li', {'data-key': 'reviews', class: 'more'},
       link({state: 'review'}, {}, `${plural(view.reviews.total - view.reviews.items.length, 'more result')} to review`)),
@@ -73,7 +84,7 @@ export function needs(view, approvals) {
   return [
     h('h2', {}, 'Needs you ', count(needsCount(view, approvals))),
     items.length > 0 ? h('ul', {class: 'card'}, items) :
-      h('p', {class: 'card more hint'}, 'No results to review, actions to approve or unread messages.'),
+      h('p', {class: 'card more hint'}, 'No results to review, actions to approve, questions or unread messages.'),
     !access.write && h('p', {class: 'hint'}, 'This page is read-only. To act here, start it with ', h('code', {}, '--write'), '.'),
   ];
 }

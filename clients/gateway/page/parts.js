@@ -39,8 +39,9 @@ export const dot = (state) => h('span', {class: `dot ${state}`, 'aria-hidden': '
 export const pill = (state) => h('span', {class: `pill ${state}`}, STATES[state] ?? 'No longer kept');
 export const count = (n) => h('span', {class: 'count'}, number(n));
 export const isPostponed = (task) => (task.untrusted.tags ?? []).some((tag) => /^deferred(:|$)/i.test(words(tag)));
+export const isKeptTag = (tag) => /^kept:\d{4}-\d\d-\d\dT\d\dZ$/.test(tag);
 export function tags(task) {
-  const isSaid = (tag) => task.withheld?.startsWith('postponed') && /^deferred(:|$)/i.test(tag);
+  const isSaid = (tag) => isKeptTag(tag) || ((task.question || task.withheld?.startsWith('postponed')) && /^deferred(:|$)/i.test(tag));
   return (task.untrusted.tags ?? []).map(words).filter((tag) => !isSaid(tag)).map((tag) => {
     const repository = /^repo:(.+?)(@[0-9a-f]{8})?$/i.exec(tag)?.[1];
     return h('bdi', repository ? {class: 'tag repository', title: 'Repository'} : {class: 'tag'}, repository ?? tag);
@@ -94,15 +95,16 @@ export const toggle = (key, closed, open, kind = 'link') =>
   h('button', {class: kind, 'data-unfold': key, 'aria-expanded': unfolded.has(key)}, unfolded.has(key) ? open : closed);
 
 // A long text shows its beginning until it is unfolded.
-export function prose(key, value, characters, lines, issues) {
-  const text = words(value);
+function folded(key, text, characters, lines, rendered) {
   const long = text.length > characters || text.split('\n').length > lines;
-  const rendered = !unfolded.has('source') && markdown(text, issues);
   return h('div', {},
     h('div', {class: `${rendered ? 'markdown' : 'prose'} ${long && !unfolded.has(key) ? 'folded' : ''}`, dir: 'auto'},
       rendered || text),
     long && toggle(key, `Show all ${plural([...text].length, 'character')}`, 'Show less'));
 }
+export const plainText = (key, value, characters, lines) => folded(key, words(value), characters, lines);
+export const prose = (key, value, characters, lines, issues) =>
+  folded(key, words(value), characters, lines, !unfolded.has('source') && markdown(words(value), issues));
 
 // A button that saves what a call gives.
 export function download(label, kind, file, tool, args) {

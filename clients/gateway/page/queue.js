@@ -11,7 +11,7 @@ const STATES = {queued: ['held', 'Queued'], noted: ['blocked', 'Became a comment
 
 function change({change: id, state, tool, task, queued_at: at, why, untrusted = {}}) {
   const [tone, label] = STATES[state] ?? STATES.undelivered;
-  const text = [untrusted.note, untrusted.text, untrusted.result, untrusted.value].find((value) => typeof value === 'string');
+  const text = [untrusted.question, untrusted.answer, untrusted.note, untrusted.text, untrusted.result, untrusted.value].find((value) => typeof value === 'string');
   const action = () => ({tool: 'queue_drop', args: {changes: [id]}});
   return h('li', {'data-key': id, class: 'approval'},
     h('p', {class: 'sender'},

@@ -1,5 +1,6 @@
 // One task: its text, its links to other tasks, its history, and its result with the proof.
 import {UNFILTERED, link, place} from './address.js';
+import {QUESTION_TAG, question, releaseButton} from './aside.js';
 import {outcome, standing} from './backlog.js';
 import {codeFacts, external, issuesOf, splitResult} from './code.js';
 import {h, hint} from './dom.js';
@@ -7,7 +8,7 @@ import {editKey, editTask, postponeButtons, postponeForm, respond} from './edito
 import {ERASED, textEraser} from './erase.js';
 import {access, hasDraft} from './forms.js';
 import {
-  DEFAULT_PRIORITY, PRIORITIES, clock, day, download, files, listed, member, memberOf, number, pill, progress, prose, rest, tags,
+  DEFAULT_PRIORITY, PRIORITIES, clock, day, download, files, isKeptTag, listed, member, memberOf, number, pill, progress, prose, rest, tags,
   title, toggle, unfolded, words,
 } from './parts.js';
 import {changes, queuedFor} from './queue.js';
@@ -18,7 +19,7 @@ const EVENTS = {
   note: 'commented', edited: 'edited the task', result: 'submitted a result', redo: 'requested changes',
   accepted: 'accepted the result', cancelled: 'cancelled the task', given_back: 'released the task',
   failed: 'reported a failure', lapsed: 'let the claim expire', claimed: 'took the task', imported: 'imported the task',
-  erased: 'erased a text',
+  erased: 'erased a text', asked: 'asked a question', answered: 'answered the question', kept: 'kept the task for later',
 };
 
 const part = (heading, ...children) => h('div', {class: 'part', 'data-key': heading}, h('h3', {}, heading), ...children);
@@ -121,16 +122,24 @@ function change(field, {from, to}) {
     `${field === 'after' ? 'dependencies' : field} from ${show(from[field])} to ${show(to[field])}`;
 }
 
+// Putting a task aside changes its tags and assignee, which the entry's heading says already.
+function isImplied(field, {aside, from, to}) {
+  const own = ({tags: all = []}) => all.filter((tag) => tag !== QUESTION_TAG && !isKeptTag(tag)).join();
+  if (field === 'tags') return Boolean(aside) && own(from) === own(to);
+  return field === 'assignee' && Boolean(aside) && [from, to].some((fields) => fields.tags?.some(isKeptTag));
+}
+
 function entry(item, task, now, you) {
   const key = `${task.task} entry ${item.index}`;
   const time = Number(item.source?.created_ms) || item.at_ms;
   const edited = item.kind === 'edited';
+  const changed = item.changed?.filter((field) => !isImplied(field, item)) ?? [];
   const hidden = edited ? !unfolded.has(`${key} old`) : item.kind === 'result' && item.text === task.result;
   return h('li', {'data-key': item.index, class: item.kind === 'erased' ? 'erasure' : undefined},
-    h('p', {class: 'sender'}, h('span', {}, member(item, 'by'), ` ${EVENTS[item.kind] ?? item.kind}`,
+    h('p', {class: 'sender'}, h('span', {}, member(item, 'by'), ` ${EVENTS[item.aside ?? item.kind] ?? item.kind}`,
       Boolean(item.source?.author) && [' (imported; by ', h('bdi', {}, item.source.author), ')']),
     time > 0 && h('span', {class: 'hint'}, clock(time, now))),
-    edited && h('p', {}, `Changed ${item.changed.map((field) => change(field, item)).join('; ')}.`),
+    changed.length > 0 && h('p', {}, `Changed ${changed.map((field) => change(field, item)).join('; ')}.`),
     edited && Boolean(item.text) && toggle(`${key} old`, 'Show the earlier text', 'Hide the earlier text'),
     !hidden && [Boolean(item.text) && text(task, `entry ${item.index}`, item.text), files(item.files),
       item.kind !== 'erased' && mayErase(task, item.text, edited ? task.by : item.by, you) &&
@@ -171,10 +180,11 @@ export function taskView(task, view) {
       h('bdi', {}, words(task.stated_by)), '. It is not certified, and cannot be changed.'),
     editing ? editTask(task, society) : facts(task, now),
     h('div', {class: 'tools', 'data-key': 'tools'},
-      mayChange && !editing && [toggle(editKey(task), 'Edit', 'Edit', 'secondary edit'), postponeButtons(task)],
+      mayChange && !editing && [toggle(editKey(task), 'Edit', 'Edit', 'secondary edit'), postponeButtons(task), releaseButton(task)],
       toggle('source', 'View source', 'View formatted')),
     mayChange && !editing && postponeForm(task),
     queued.length > 0 && part('Not yet on the board', changes(queued)),
+    Boolean(task.question) && part('Question', question(task, view)),
     description(task, society.you),
     subtasks(task),
     task.after.length > 0 && part('Depends on', mentions(task.after)),

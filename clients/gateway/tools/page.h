@@ -1,6 +1,6 @@
 /* page.h - what the tools of the owner's page share. Every list that is cut comes with its total.
  *
- *   page_data.c    `page_view`: the backlog, the results to review, members and reservations
+ *   page_data.c    `page_view`: the backlog, questions, results to review, members and reservations
  *   page_filter.c  its filters
  *   page_task.c    `page_task`: one task with its history and proof
  *   page_notes.c   `page_notes`: the shared notes
@@ -36,6 +36,8 @@ struct door_surface *door_page_peek(struct door_call *c, unsigned surface, bool 
 /** A file that is no longer kept has only its id. artifacts may be NULL. */
 json_t *door_page_files_of(const struct door_surface *artifacts, const struct mk_id *ids, size_t n);
 struct membership_hosts door_page_hosts(const struct door *d);
+/** This agent's role in its society. */
+membership_role_d door_page_role(struct door *d);
 /** Sets `mail` and `unread`. */
 void door_page_put_mail(struct door_call *c, json_t *io, const struct door_surface *mail,
                         const struct door_surface *artifacts);

@@ -1,6 +1,7 @@
 /* page_data.c - the tool `page_view` of {state?, tag?, query?, parent?, after?, rows?, mail?,
  * read?} and the filters of page_filter.c (page.h). Without a state it gives the first `rows` of
  * each. */
+#include "board/aside.h"
 #include "board/checklist.h"
 #include "gateway/calls/key_changes.h"
 #include "gateway/calls/member.h"
@@ -18,6 +19,7 @@
 
 #define FEW_ROWS 5u
 #define PAGE_ROWS 50u
+#define QUESTIONS_MAX 10u
 #define QUEUED_CHARACTERS 400u
 #define REVIEWS_MAX 10u
 #define TITLE_BYTES 160u
@@ -124,6 +126,11 @@ static json_t *data_checklist(const struct door_board *v, const struct board_car
                            : NULL;
 }
 
+static bool data_has_question(const struct board_card *card)
+{
+    return card->stage.tag < board_stage_Done && board_has_question(card->tags);
+}
+
 /* Only an import finishes a task without a worker's label. */
 static bool data_ended_in_source(const struct board_card *card, const struct board_detail *d)
 {
@@ -170,6 +177,10 @@ json_t *door_page_row(const struct door_board *v, const struct board_card *card,
     json_object_set_new(row, "checklist", data_checklist(v, card));
     if (card->stage.tag >= board_stage_Done)
         json_object_set_new(row, "ended", door_task_date(data_ended_ms(card, &detail)));
+    if (data_has_question(card) && !web_has(row, "question")) /* anybody can set the tag */
+        json_object_set_new(row, "question", json_object());
+    if (board_kept_until(card->tags) > v->copy.now_ms)
+        web_set_number(row, "kept_until_ms", board_kept_until(card->tags));
     web_set_number(row, "until_ms", card->until_ms);
     web_set_number(row, "files", card->attachments.n + card->result.v.attachments.n);
     return row;
@@ -273,6 +284,25 @@ static json_t *data_reviews(const struct door_board *v)
     }
     list = data_group(v, &page);
     web_set_number(list, "total", page.total);
+    return list;
+}
+
+/* The oldest tasks with a question. Any member but a reader may answer. NULL: the call must wait.
+ */
+static json_t *data_questions(const struct door_board *v)
+{
+    const bool may_answer = door_page_role(v->call->door) != membership_role_Reader;
+    const struct board_card *cards[QUESTIONS_MAX];
+    struct board_page page = {cards};
+    json_t *list;
+
+    for (size_t i = 0; may_answer && i < v->copy.n; i++) {
+        if (data_has_question(&v->copy.cards[i]) && ++page.total <= QUESTIONS_MAX)
+            cards[page.n++] = &v->copy.cards[i];
+    }
+    list = data_group(v, &page);
+    web_set_number(list, "total", page.total);
+    json_object_set_new(list, "may_answer", json_boolean(may_answer));
     return list;
 }
 
@@ -426,6 +456,7 @@ static void data_view(struct door_call *c)
         return;
     view = json_object();
     if (!data_put_backlog(&v, view) ||
+        json_object_set_new(view, "questions", data_questions(&v)) != 0 ||
         json_object_set_new(view, "reviews", data_reviews(&v)) != 0) {
         json_decref(view);
         return;

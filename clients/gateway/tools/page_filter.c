@@ -1,5 +1,6 @@
 /* page_filter.c - the page's filters by assignee, priority and repository, and the tags and
  * repositories that it offers (page.h). */
+#include "board/aside.h"
 #include "board/words.h"
 #include "gateway/calls/names.h"
 #include "gateway/tools/page.h"
@@ -159,7 +160,8 @@ void door_page_put_choices(const struct door_board *v, json_t *io)
                     ? BOARD_DEFERRED
                     : mk_arena_str(&v->call->arena, repository.n > 0 ? repository : tag).p;
 
-            web_set_number(counts, name, web_get_number(counts, name) + 1);
+            if (board_kept_until((struct board_tags){&tag, 1}) == 0)
+                web_set_number(counts, name, web_get_number(counts, name) + 1);
         }
     }
     json_object_set_new(io, "tags", filter_most_frequent(tags));

@@ -1,4 +1,5 @@
 /* page_task.c - the tool `page_task` of {task, history?}: one task on the owner's page (page.h). */
+#include "board/aside.h"
 #include "board/erasure.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/calls/names.h"
@@ -89,6 +90,15 @@ static json_t *task_fields(const struct door_board *v, const struct board_fields
                      door_task_tags(v, f->tags));
 }
 
+/* NULL: it is an ordinary edit. */
+static const char *task_aside(const struct board_edit *edit)
+{
+    return (edit->changed & BOARD_ASK) != 0      ? "asked"
+           : (edit->changed & BOARD_ANSWER) != 0 ? "answered"
+           : (edit->changed & BOARD_KEEP) != 0   ? "kept"
+                                                 : NULL;
+}
+
 static json_t *task_entry(const struct door_board *v, const struct door_surface *artifacts,
                           const struct board_record *r, uint64_t index)
 {
@@ -111,9 +121,10 @@ static json_t *task_entry(const struct door_board *v, const struct door_surface 
     if (r->source.some)
         json_object_set_new(entry, "source", web_json_of(&board_source_type, &r->source.v));
     if (r->kind.tag == board_kind_Edited)
-        json_object_update_new(
-            entry, json_pack("{s:o,s:o,s:o}", "changed", door_task_changed(edit->changed), "from",
-                             task_fields(v, &edit->from), "to", task_fields(v, &edit->to)));
+        json_object_update_new(entry, json_pack("{s:s*,s:o,s:o,s:o}", "aside", task_aside(edit),
+                                                "changed", door_task_changed(edit->changed), "from",
+                                                task_fields(v, &edit->from), "to",
+                                                task_fields(v, &edit->to)));
     return entry;
 }
 
@@ -155,7 +166,7 @@ static json_t *task_children(struct door_board *v, const struct board_detail *de
                           page.left_out > 0 ? mk_max(page.total, detail->children) : page.total);
 }
 
-static membership_role_d task_own_role(struct door *d)
+membership_role_d door_page_role(struct door *d)
 {
     const struct membership_list *l = door_member_list_all(d);
     const struct membership_record *x = membership_list_of(l, &d->key.peer);
@@ -169,7 +180,7 @@ static bool task_put_details(struct door_board *v, json_t *io, const struct boar
 {
     const struct board_detail detail = board_copy_detail(&v->copy, &card->id);
     const struct mk_peer *me = &v->call->door->key.peer;
-    const membership_role_d role = task_own_role(v->call->door);
+    const membership_role_d role = door_page_role(v->call->door);
     bool is_admin = false;
     bool may = mk_peer_eq(&card->author, me) ||
                (mk_peer_eq(board_reviewer_of(card, &detail), me) && !board_is_worker(card, me));
