@@ -14,6 +14,8 @@ function postpones(tag) {
   return /^deferred(:|$)/i.test(tag) && !(Date.parse(day) <= Date.now());
 }
 
+const editableTags = (task) => task.untrusted?.tags?.filter((tag) => !postpones(tag) && !isKeptTag(tag)).join(', ');
+
 function fields(task, {agents}) {
   const members = (nobody, current) =>
     [['', nobody], ...[...new Set([...agents, current ?? []].flat())].sort().map((agent) => [agent, agent])];
@@ -26,7 +28,7 @@ function fields(task, {agents}) {
       choice('Assignee', 'assignee', task.assignee ?? '', members('Anyone', task.assignee)),
       whole && choice('Reviewer', 'reviewer', task.reviewer ?? '', members('The author', task.reviewer)),
       field('Parent task', 'input', {name: 'parent', placeholder: 't-1a2b3c4d', initial: task.parent?.task}),
-      field('Tags, separated by commas', 'input', {name: 'tags', initial: task.untrusted?.tags?.filter((tag) => !postpones(tag) && !isKeptTag(tag)).join(', ')})),
+      field('Tags, separated by commas', 'input', {name: 'tags', initial: editableTags(task)})),
   ];
 }
 
@@ -48,13 +50,16 @@ export function newTask(society) {
 
 export const editKey = (task) => `${task.task} edit`;
 
-// Only changed fields are sent, so only a new text can overwrite somebody else's work unseen.
+// Only changed fields are sent, so only a new text or new tags can overwrite somebody else's work unseen.
 export function editTask(task, society) {
   const key = editKey(task);
   const action = (values, _, version) => {
     if (Object.keys(values).length === 0) return {problem: 'You have not changed anything.'};
     if ('text' in values && version !== task.version) {
       return {problem: 'The task changed while you were editing. Compare with the description below, then save again.'};
+    }
+    if ('tags' in values && version !== task.version) {
+      return {problem: `The task changed while you were editing. Its tags are now: ${editableTags(task) || 'none'}. Compare them, then save again.`};
     }
     const changes = toArguments(values, NOBODY);
     if (changes.tags && !changes.tags.some(postpones)) changes.tags.push(...(task.untrusted.tags ?? []).filter(postpones));

@@ -117,15 +117,15 @@ const subtasks = ({task, children: {items, total}}) => total > 0 && part('Subtas
     link({...UNFILTERED, parent: task, view: '', task: '', state: '', after: ''}, {}, `Show all ${number(total)} subtasks`));
 
 function change(field, {from, to}) {
-  const show = (value) => field === 'priority' ? `P${value}` : [value ?? []].flat().join(', ') || 'none';
+  const show = (value) => field === 'priority' ? `P${value}` : [value ?? []].flat().filter((word) => !isKeptTag(word)).join(', ') || 'none';
   return field === 'text' ? 'the text' :
     `${field === 'after' ? 'dependencies' : field} from ${show(from[field])} to ${show(to[field])}`;
 }
 
 // Putting a task aside changes its tags and assignee, which the entry's heading says already.
 function isImplied(field, {aside, from, to}) {
-  const own = ({tags: all = []}) => all.filter((tag) => tag !== QUESTION_TAG && !isKeptTag(tag)).join();
-  if (field === 'tags') return Boolean(aside) && own(from) === own(to);
+  const own = ({tags: all = []}) => all.filter((tag) => !(aside && tag === QUESTION_TAG) && !isKeptTag(tag)).join();
+  if (field === 'tags') return own(from) === own(to);
   return field === 'assignee' && Boolean(aside) && [from, to].some((fields) => fields.tags?.some(isKeptTag));
 }
 
@@ -184,8 +184,8 @@ export function taskView(task, view) {
       toggle('source', 'View source', 'View formatted')),
     mayChange && !editing && postponeForm(task),
     queued.length > 0 && part('Not yet on the board', changes(queued)),
-    Boolean(task.question) && part('Question', question(task, view)),
     description(task, society.you),
+    Boolean(task.question) && part('Question', question(task, view)),
     subtasks(task),
     task.after.length > 0 && part('Depends on', mentions(task.after)),
     task.dependents.total > 0 && part('Needed by', mentions(task.dependents.items), rest(task.dependents)),
