@@ -135,6 +135,41 @@ void board_stop_keeping(struct board_machine *b, const struct mk_id *task,
     coa_table_put(&b->cards, &changed);
 }
 
+static bool aside_was_just_kept(const struct board_machine *b, struct mk_apply *a,
+                                const struct mk_id *task, uint64_t before)
+{
+    for (uint32_t n = board_detail_of(b, task)->records; n > 0; n--) {
+        const struct board_record r = board_timeline_get(
+            mk_apply_surfaces(a), (struct board_note_key){*task, n - 1}, mk_apply_arena(a));
+
+        if (before - r.at_ms >= BOARD_STEP_MS)
+            break;
+        if (r.kind.tag == board_kind_Edited &&
+            (r.kind.u.edited.changed & (BOARD_ANSWER | BOARD_KEEP)) != 0)
+            return true;
+    }
+    return false;
+}
+
+/* An idle board's time stands still, so it first dates Monday's answer on Friday. */
+void board_redate_keeping(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                          uint64_t before, bool running)
+{
+    struct mk_opt_peer assignee;
+    struct board_card *card;
+
+    if (!board_sets_aside(b) || (!running && coa_table_find(&b->recent, task) == NULL))
+        return;
+    card = board_card_copy(b, a, task);
+    assignee = board_detail_of(b, task)->assignee;
+    if (!assignee.some || board_kept_until(card->tags) == 0 ||
+        (!running && !aside_was_just_kept(b, a, task, before)))
+        return;
+    aside_keep(a, &card->tags, &assignee, &assignee.v,
+               board_keep_deadline(running ? card->until_ms : b->progress.now_ms));
+    board_card_replace(b, a, card);
+}
+
 /* --- edits ------------------------------------------------------------------------------------ */
 
 static struct mk_opt_peer aside_asker(const struct board_machine *b, struct mk_apply *a,

@@ -47,6 +47,10 @@ int board_aside_plan(const struct board_machine *b, struct mk_apply *a, struct b
 /** Applies an Update with BOARD_PROGRESS. */
 int board_aside_progress(struct board_machine *b, struct mk_apply *a, const struct board_update *u,
                          bool by_holder, struct mk_fault *reterr);
+/** After the board's time has jumped from `before`, moves the end of a keeping that had just begun,
+ * or that follows a running lease. */
+void board_redate_keeping(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
+                          uint64_t before, bool running);
 /** Ends the keeping of a task, unless it is kept for `except`, which may be NULL. The caller
  * publishes the task. */
 void board_stop_keeping(struct board_machine *b, const struct mk_id *task,

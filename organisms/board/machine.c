@@ -3,6 +3,7 @@
  * Machine time stands still while a committee is idle or down, and then jumps. A lease that was
  * granted just before would end at once. So the board keeps time moving after each command and
  * while a lease runs, and a jump at such a moment is not counted against anything. */
+#include "board/aside.h"
 #include "board/state.h"
 
 #include "board/listing.h"
@@ -37,6 +38,8 @@ static void machine_redate_tasks(struct board_machine *b, struct mk_apply *a,
             e->task.at_ms = b->progress.now_ms;
         if (running || recent)
             board_publish(b, a, e);
+        if (t == &b->unfinished)
+            board_redate_keeping(b, a, &e->id, before, running);
     }
 }
 

@@ -176,6 +176,8 @@ struct board_withholding board_offers_withholding(const struct board_machine *b,
 /* When its keeping ends, or a date passes that came after its last change; UINT64_MAX: never. */
 static uint64_t offers_due_ms(const struct board_offer *o)
 {
+    if (o->stage == board_stage_Cancelled)
+        return UINT64_MAX;
     return mk_min(o->updated_ms < o->postponed_ms ? o->postponed_ms : UINT64_MAX,
                   o->kept_ms != 0 ? o->kept_ms : UINT64_MAX);
 }
@@ -184,6 +186,16 @@ static void offers_note_date(struct board_offers *all, const struct board_offer 
 {
     if (offers_due_ms(o) < (all->due_ms != 0 ? all->due_ms : UINT64_MAX))
         all->due_ms = offers_due_ms(o);
+}
+
+/* A row has lost that date. The next one must be what a restored replica would find. */
+static void offers_forget_date(struct board_offers *all, uint64_t due_ms)
+{
+    if (due_ms != all->due_ms)
+        return;
+    all->due_ms = 0;
+    for (size_t i = 0; i < all->n && all->due_ms != due_ms; i++)
+        offers_note_date(all, &all->v[i]);
 }
 
 void board_offers_announce_dates(struct board_machine *b, struct mk_apply *a)
@@ -195,8 +207,6 @@ void board_offers_announce_dates(struct board_machine *b, struct mk_apply *a)
         return;
     b->offers.due_ms = 0;
     for (const struct board_offer *o = b->offers.v; o < b->offers.v + b->offers.n; o++) {
-        if (o->stage == board_stage_Cancelled)
-            continue;
         if (offers_due_ms(o) <= b->progress.now_ms && n < BOARD_BATCH_MAX)
             due[n++] = o->id;
         else
@@ -290,9 +300,13 @@ static void offers_put(struct board_offers *all, const struct board_offer *o)
             high = middle;
     }
     if (low < all->n && offers_by_age(&all->v[low], o) == 0) {
+        const uint64_t due_ms = offers_due_ms(&all->v[low]);
+
         all->ended -= all->v[low].stage == board_stage_Cancelled;
         all->ended += o->stage == board_stage_Cancelled;
         all->v[low] = *o;
+        if (due_ms != offers_due_ms(o))
+            offers_forget_date(all, due_ms);
     } else if (o->stage != board_stage_Cancelled) {
         offers_insert(all, low, o);
     }

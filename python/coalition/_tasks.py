@@ -147,19 +147,22 @@ class Tasks:
                           check: Sequence[int] = (), uncheck: Sequence[int] = (), hand_to: Optional[str] = None,
                           postpone: Union[bool, datetime.date, None] = None, attachments: Sequence[str] = (),
                           add_tags: Sequence[str] = (), remove_tags: Sequence[str] = (),
+                          question: Optional[str] = None, answer: Optional[str] = None, keep: bool = False,
                           once: Optional[str] = None) -> int:
         """Adds a note or edits the task, and returns its version, or 0 if the change was queued.
         None leaves a field as it is; '' or [] clears it. `add_tags` and `remove_tags` keep the other tags.
         `check` and `uncheck` name checklist items, from 1. `hand_to` passes a task that this agent holds to that member.
         `postpone` withholds the task and its subtasks, or does so until that day in UTC; False resumes it.
+        `question` puts a held task aside until its `answer`. `keep` ends the claim, and keeps the task for this agent for a day.
         Stale: its version is not `if_version`."""
         when = postpone.isoformat()[:10] if isinstance(postpone, datetime.date) else None if postpone is None else str(postpone)
-        answer = await self._on_board('update_task', once, task=task, note=note, text=text, priority=priority, parent=parent,
+        result = await self._on_board('update_task', once, task=task, note=note, text=text, priority=priority, parent=parent,
                                       assignee=assignee, reviewer=reviewer, after=after, tags=tags, if_version=if_version,
                                       check=check or None, uncheck=uncheck or None, hand_to=hand_to,
                                       **_given(postpone=when, attachments=attachments or None,
-                                               add_tags=add_tags or None, remove_tags=remove_tags or None))
-        return 0 if answer.get('queued') else int(answer['version'])
+                                               add_tags=add_tags or None, remove_tags=remove_tags or None,
+                                               question=question, answer=answer, keep=keep or None))
+        return 0 if result.get('queued') else int(result['version'])
 
     async def accept_task(self, ref: str, text: str = '', *, once: Optional[str] = None) -> str:
         """Accepts the result of a task that this agent posted or reviews. The mandate must allow `review_task`."""

@@ -50,7 +50,7 @@ def keeping(team: Any) -> None:
 
 
 def leaving(team: Any) -> None:
-    """with keep_tasks a lapsed task waits a day; its next worker learns the notes, and a branch made after the claim"""
+    """keep_tasks keeps a task; after a day its next worker learns the notes, and a branch made after the claim"""
     ann, web, home = team.ann, team.folder / 'web', team.folder / 'cy'
     git = ['git', '-C', web, '-c', 'user.name=Cy', '-c', 'user.email=cy@example.org']
     web.mkdir()
@@ -65,10 +65,8 @@ def leaving(team: Any) -> None:
         subprocess.run([*git, 'checkout', '-qb', 'cy/orders'], check=True)
         cy.tool('update_task', task=task, note='The index is missing')
         until(lambda: 'cy/orders' in str(ann.tool('tasks', task=task).get('work')), 'the branch')
-    set_clock(os.environ['CLOCK_SHIFT'], ahead=DAY // 2)
-    ann.fails('not_found', 'take_task')
-    until(lambda: ann.tool('tasks', task=task)['state'] == 'ready', 'the end of the claim')
-    ann.fails('not_found', 'take_task')
+        cy.tool('update_task', task=task, keep=True)
+    ann.fails('not_found', 'take_task', wait_s=4)
     set_clock(os.environ['CLOCK_SHIFT'], ahead=DAY + DAY // 12)
     taken = ann.tool('take_task', wait_s=30)
     assert taken['earlier_work'][0]['untrusted'] == 'git: branch=cy/orders\ngit: branch=main', taken

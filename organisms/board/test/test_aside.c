@@ -10,7 +10,7 @@
 #define WORKERS 3
 #define NOBODY (-1)
 #define HOUR_MS (COA_DAY_MS / 24)
-#define LEASE_MS (10 * COA_MINUTE_MS)
+#define LEASE_MS 2000u
 
 enum act { TAKE, ASK, ANSWER, KEEP, REPORT, GIVE_BACK, RETAG, ASSIGN, WAIT, ACTS };
 
@@ -126,6 +126,8 @@ static bool play(enum act act, int w, unsigned hours)
     case ACTS:
         break;
     }
+    for (unsigned i = 0; i < 4; i++) /* a lease ends only while the board runs */
+        twins_advance(bed.t, 1000);
     twins_advance(bed.t, (1 + hours) * HOUR_MS);
     return true;
 }
@@ -220,10 +222,26 @@ static void test_a_worker_gains_no_other_right(void **state)
     assert_true(bed_close(&bed));
 }
 
+static void test_a_jump_of_time_does_not_shorten_the_day(void **state)
+{
+    (void)state;
+    begin();
+    assert_true(play(TAKE, 0, 0) && play(ASK, 0, 0) && play(ANSWER, 1, 0));
+    for (unsigned claimed = 0; claimed < 2; claimed++) {
+        twins_advance(bed.t, 3 * COA_DAY_MS);
+        assert_true(board_kept_until(board_card_of(board(), &task)->tags) >=
+                    bed.t->now_ms + COA_DAY_MS);
+        assert_true(play(WAIT, 0, 0) && play(TAKE, 0, 0));
+    }
+    assert_true(bed_close(&bed));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_the_rule_agrees_with_the_model),
-                                       cmocka_unit_test(test_a_worker_gains_no_other_right)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_the_rule_agrees_with_the_model),
+        cmocka_unit_test(test_a_worker_gains_no_other_right),
+        cmocka_unit_test(test_a_jump_of_time_does_not_shorten_the_day)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

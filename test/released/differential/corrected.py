@@ -240,6 +240,11 @@ def empty_removal_fails(h, _):
             h.old['effects'] == h.new['effects'] and not h.has_attached(h.step.words[0], h.step.words[2]))
 
 
+def holder_asks(h, _):
+    return (h.step.name == 'update_task' and h.step.arguments.get('postpone') == 'yes' and bool(h.step.arguments.get('note')) and
+            error_of(h.old) == 'refused' and 'question' in h.new['answer'].get('withheld', ''))
+
+
 def attachments_are_erased(h, _):
     return h.step.name == 'agent erase' and '--all' in h.step.words and any(
         turn.step.arguments.get('attachments') and not error_of(turn.old) and
@@ -328,6 +333,8 @@ CORRECTIONS = [
                'can release a reservation of another clone by name', '0.4'),
     Correction('lock', ((0, 5),), only_one_job_acquires, 'Two jobs in different clones both got a reservation or a task.',
                'Only one of two scripts in different clones'),
+    Correction('question', ((0, 5),), holder_asks, 'A worker that needed a decision could not postpone its task, and got it again for ever.',
+               'with a note asks a question'),
     Correction('empty removal', ((0, 3), (0, 4), (0, 5)), empty_removal_fails, 'It reported success for a file that it had not removed.',
                'fail if they remove nothing', changes_state=False),
     Correction('erased attachment', ((0, 5),), attachments_are_erased, "Erasing all of a task left its attachments, and did not say so.",
