@@ -13,7 +13,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#define REFUSALS_SHOWN 5u
+#define REFUSALS_SHOWN 50u
 #define GROUP_BATCHES 64u         /* whose hashes are sent with each of them */
 #define ROOM_RETRY_MS 200u        /* while the board is full */
 #define ROOM_PATIENCE_TIMEOUTS 4u /* how long one batch waits for room */
@@ -43,7 +43,9 @@ static void commands_refusal(struct run *r, const struct board_import_item *item
     const bool is_revision = item->tag == board_import_item_Revise;
     const struct mk_id *task =
         is_revision ? &item->u.revise.update.task : &item->u.update.update.task;
-    struct mk_str name = is_task ? item->u.task.source.id : MK_STR("");
+    struct mk_str name = is_task       ? item->u.task.source.id
+                         : is_revision ? item->u.revise.source.id
+                                       : MK_STR("");
 
     if (r->refused++ >= REFUSALS_SHOWN)
         return;
@@ -186,6 +188,10 @@ static int commands_send(struct run *r, json_t *permit)
     }
     if (status == 0 && r->refused == 0)
         return 0;
+    import_report_damage(r->tool, &r->backlog, 0);
+    if (r->refused > 0)
+        coa_tool_note(r->tool, "the board refused %s",
+                      import_counted(r->tool, r->refused, "change"));
     if (r->plan.updated > 0)
         coa_tool_note(r->tool, "updated %zu of %zu tasks", r->updated, r->plan.updated);
     coa_tool_note(
@@ -362,10 +368,10 @@ static const struct coa_command commands[] = {
      "Import tasks from beads, Backlog.md, Task Master or GitHub.\n"
      "PATH is a project's folder, a file, or - for standard input. The format is detected.\n"
      "It asks once on the terminal, unless you pass --yes or the mandate has a rate for `import`.\n"
-     "Running it again adds only what the board lacks. With --update it also applies the source's\n"
+     "Running it again adds only what the board lacks. With --update it also applies the source's "
      "changes, except to fields that were changed on the board too.",
      "format, source, dry_run, tasks, notes, links, present, unmapped, postponed, export_only, "
-     "skipped; with --update also updated, changes, left, close_commands",
+     "skipped, damaged; with --update also updated, changes, left, close_commands",
      commands_import, import_help, true},
     {"agent export", "HOME [-o FILE] [--offline] [--ignore-lost] [--file COALITION] [--timeout S]",
      "Export all tasks with their history, archived ones too, as beads JSON Lines.\n"

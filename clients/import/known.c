@@ -36,6 +36,7 @@ void import_knowledge_done(struct import_knowledge *k)
     json_decref(k->open);
     json_decref(k->unlisted);
     mk_buf_done(&k->tasks);
+    mk_buf_done(&k->unfinished);
     mk_arena_done(&k->arena);
 }
 
@@ -91,6 +92,14 @@ static void known_copy_key(char out[IMPORT_KEY_TEXT], const json_t *origin, cons
         memcpy(out, key.p, key.n);
 }
 
+/* May its record have got another id (drafts.c)? */
+static bool known_may_have_moved(const struct import_knowledge *k, const struct backlog *b,
+                                 const struct import_task *t)
+{
+    return k->for_update && t->origin != NULL && t->card.stage.tag < board_stage_Done &&
+           b->format != NULL && strcmp(b->format, BACKLOG_MARKDOWN) == 0;
+}
+
 /* It keeps its place among its namesakes. */
 static void known_fill(struct import_knowledge *k, struct import_known *io, const struct backlog *b,
                        const struct import_task *t)
@@ -112,6 +121,8 @@ static void known_fill(struct import_knowledge *k, struct import_known *io, cons
                                 .name_bytes = t->card.name_bytes,
                                 .postponed_until_ms =
                                     import_tags_until(json_object_get(t->origin, "tags"))};
+    io->name = mk_arena_str(a, t->detail.source.v.id).p;
+    io->assignee = mk_arena_str(a, t->detail.source.v.assignee);
     known_copy_key(io->title, t->origin, "title");
     known_copy_key(io->digest, t->origin, "digest");
     known_copy_key(io->text, t->origin, "text");
@@ -132,7 +143,8 @@ static void known_fill(struct import_knowledge *k, struct import_known *io, cons
     if (k->for_update && t->origin != NULL)
         io->state = import_state_of(t, io->late,
                                     io->erased_ms > 0 || backlog_lacks(b, BACKLOG_FIELD_URL) ||
-                                        backlog_lacks(b, BACKLOG_FIELD_BODY),
+                                        backlog_lacks(b, BACKLOG_FIELD_BODY) ||
+                                        known_may_have_moved(k, b, t),
                                     a);
 }
 
@@ -170,9 +182,15 @@ void import_knowledge_add(struct import_knowledge *k, const struct backlog *b,
     if (t->card.stage.tag < board_stage_Done) {
         mk_peer_hex(&t->card.author, hex);
         web_set_number(k->open, hex, web_get_number(k->open, hex) + 1);
-        if (k->for_update && t->origin != NULL && !named)
+        if (known_may_have_moved(k, b, t)) {
+            struct import_known unfinished = {0};
+
+            known_fill(k, &unfinished, b, t);
+            mk_buf_put(&k->unfinished, &unfinished, sizeof unfinished);
+        } else if (k->for_update && t->origin != NULL && !named) {
             backlog_tally(k->unlisted, web_get_text(t->origin, "source"),
                           mk_arena_str(&k->arena, name).p);
+        }
     }
     mk_id_hex(&t->card.id, hex);
     known = known_at(k, json_object_get(k->by_id, hex));

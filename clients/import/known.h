@@ -1,7 +1,7 @@
 /* known.h - the tasks of a board that a backlog's records may be. Pure.
  *
  * It keeps a few hundred bytes of each task whose imported id or own id the backlog names, and
- * nothing of the others. */
+ * nothing of the others, except for `unfinished`. */
 #ifndef IMPORT_KNOWN_H
 #define IMPORT_KNOWN_H
 
@@ -26,6 +26,8 @@ struct import_known {
     uint64_t postponed_until_ms;      /* as it was imported */
     uint64_t erased_ms;               /* when something in it was last erased; 0: never */
     const struct import_state *state; /* only for an update, and if it has an origin */
+    const char *name;                 /* its imported id */
+    struct mk_str assignee;           /* in the source */
     const char *parts;                /* the source ids of its notes, each between two line feeds */
 };
 
@@ -37,6 +39,7 @@ struct import_knowledge {
     struct mk_buf tasks; /* pointers to struct import_known */
     json_t *open;        /* by author in hex, the number of unfinished tasks */
     json_t *unlisted; /* by source, {count, first} of the unfinished tasks that the backlog lacks */
+    struct mk_buf unfinished; /* for an update from Backlog.md, each such struct import_known */
     bool for_update;
     struct mk_arena arena;
 };

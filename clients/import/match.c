@@ -80,11 +80,16 @@ static void match_find_renumbered(struct import_plan *p, const json_t *votes, st
 /* A new name comes from the content, so that two imports at once send the same tasks. */
 static const char *match_source(struct import_plan *p)
 {
+    const struct import_known *unfinished = (const void *)p->known->unfinished.p;
     json_t *all;
 
     for (const struct import_node *n = p->nodes; n < p->nodes + p->n_nodes; n++) {
         if (n->present != NULL && !n->is_own_export)
             return n->present->source;
+    }
+    for (size_t i = 0; i < p->known->unfinished.n / sizeof *unfinished; i++) {
+        if (unfinished[i].created_ms != 0 && import_successor(p, &unfinished[i]) != NULL)
+            return unfinished[i].source;
     }
     all = json_array();
     for (const struct import_node *n = p->nodes; n < p->nodes + p->n_nodes; n++)
@@ -121,13 +126,29 @@ static int match_check_update(const struct import_plan *p, struct mk_fault *rete
         doubtful->name, source);
 }
 
+static const char *match_why_left(const struct import_plan *p, const struct import_node *n)
+{
+    const enum backlog_status status = backlog_status_of(n->record);
+
+    if (n->present == NULL)
+        return NULL;
+    if (n->damage == BACKLOG_INCOMPLETE)
+        return "a part of its record is unreadable; correct it in the source";
+    if ((status == BACKLOG_DONE || status == BACKLOG_CANCELLED) &&
+        (p->backlog->n_skipped > 0 || backlog_unread(p->backlog, n->name) != NULL) &&
+        match_differences(n, n->present) > 0)
+        return "its title or date differs, so its real record may be one that was skipped";
+    return NULL;
+}
+
 static enum board_stage_tag match_stage(const struct import_plan *p, const struct import_node *n)
 {
     const enum backlog_status status = backlog_status_of(n->record);
 
     if (n->present != NULL && (n->present->state == NULL || n->is_own_export))
         return n->present->stage;
-    if (n->present != NULL && backlog_lacks(p->backlog, BACKLOG_FIELD_STATE))
+    if (n->present != NULL &&
+        (n->why_left != NULL || backlog_lacks(p->backlog, BACKLOG_FIELD_STATE)))
         return n->present->state->base.stage.tag;
     return status == BACKLOG_DONE        ? board_stage_Done
            : status == BACKLOG_CANCELLED ? board_stage_Cancelled
@@ -153,6 +174,7 @@ int import_match(struct import_plan *p, struct mk_fault *reterr)
     if (p->source == NULL)
         p->source = match_source(p);
     for (struct import_node *n = p->nodes; n < end; n++) {
+        n->why_left = match_why_left(p, n);
         n->stage = match_stage(p, n);
         if (n->present != NULL) {
             n->id = n->present->id;

@@ -45,10 +45,24 @@ static const char *order_why_no_blocker(const struct import_node *n, const struc
                                                   : NULL;
 }
 
+/* `to` is the record with the id that a link names, or NULL. */
+static void order_note_damage(const struct backlog *b, struct import_node *n, const json_t *link,
+                              const struct import_node *to)
+{
+    const bool is_unread = backlog_unread(b, web_get_text(link, "depends_on_id")) != NULL;
+    const bool awaits_children = backlog_relation_of(link) == BACKLOG_AFTER_CHILDREN;
+
+    /* A skipped record's id and parent may be unknown. */
+    n->awaits_skipped |= (b->n_skipped > 0 && (to == NULL || awaits_children)) ||
+                         (is_unread && (to == NULL || to->stage == board_stage_Cancelled));
+    n->may_lack_links |= n->awaits_skipped || (awaits_children && json_array_size(b->damaged) > 0);
+}
+
 static void order_resolve(struct import_plan *p, struct import_node *n, const json_t *index)
 {
     const json_t *list = json_object_get(n->record, "dependencies");
 
+    n->may_lack_links = n->damage >= BACKLOG_EMPTY_LINK;
     n->n_links = json_array_size(list);
     n->links = mk_arena_take(&p->arena, n->n_links * sizeof *n->links);
     for (size_t i = 0; i < n->n_links; i++) {
@@ -61,6 +75,7 @@ static void order_resolve(struct import_plan *p, struct import_node *n, const js
             continue;
         l->is_parent = relation == BACKLOG_PARENT;
         l->to = &p->nodes[web_get_number(index, other)];
+        order_note_damage(p->backlog, n, d, web_has(index, other) ? l->to : NULL);
         n->links_outside |= !web_has(index, other);
         if (!web_has(index, other))
             order_drop(p, n, l, "links to tasks that are not in the source");

@@ -202,13 +202,13 @@ static struct board_tags plan_tags(struct mapping *m)
     return (struct board_tags){tags, n};
 }
 
-static struct mk_opt_peer plan_member(const struct mapping *m, struct mk_str name)
+static struct mk_opt_peer plan_find_member(const struct mapping *m, struct mk_str name)
 {
     struct mk_opt_peer member = {0};
     const char *hex;
     json_t *known;
 
-    if (name.n == 0 || m->node->stage != board_stage_Open)
+    if (name.n == 0)
         return member;
     mk_str_skip(&name, "@");
     json_object_foreach(m->plan->board->names, hex, known)
@@ -216,9 +216,36 @@ static struct mk_opt_peer plan_member(const struct mapping *m, struct mk_str nam
         if (strcasecmp(web_str(known).p, name.p) == 0 && !web_has(m->plan->board->readers, hex))
             member.some = mk_peer_unhex(&member.v, mk_str_of(hex)) == 0;
     }
+    return member;
+}
+
+static struct mk_opt_peer plan_member(const struct mapping *m, struct mk_str name)
+{
+    const struct mk_opt_peer member = plan_find_member(m, name);
+
+    if (name.n == 0 || m->node->stage != board_stage_Open)
+        return (struct mk_opt_peer){0};
     if (!member.some)
         plan_count(m, "assignees and reviewers of open tasks who are not members");
     return member;
+}
+
+/* A source that does not list assignees has not removed them. */
+static struct mk_str plan_assignee(const struct mapping *m)
+{
+    return m->node->present != NULL && backlog_lacks(m->plan->backlog, BACKLOG_FIELD_ASSIGNEE)
+               ? m->node->present->assignee
+               : plan_source_text(m->node->record, "assignee");
+}
+
+static bool plan_has_outside_assignee(const struct mapping *m)
+{
+    const json_t *value = json_object_get(m->node->record, "assignee");
+    const struct mk_str name = plan_assignee(m);
+
+    if (mk_str_trim(name).n > 0)
+        return !plan_find_member(m, name).some;
+    return json_array_size(value) + json_object_size(value) > 0 || json_number_value(value) != 0;
 }
 
 static void plan_links(struct mapping *m, struct board_fields *io)
@@ -252,7 +279,9 @@ static void plan_postponement(struct mapping *m)
     m->postponed_until_ms = import_postponed_until(
         n->record, &why,
         (struct import_situation){strcmp(m->plan->backlog->format, "beads") == 0,
-                                  n->open_child != NULL, n->awaits_failure});
+                                  n->open_child != NULL, n->awaits_failure,
+                                  plan_has_outside_assignee(m), n->damage == BACKLOG_INCOMPLETE,
+                                  n->awaits_skipped && n->present == NULL});
     if (m->postponed_until_ms > m->plan->board->now_ms && n->present == NULL)
         backlog_tally(m->plan->postponed, why, n->name);
 }
@@ -325,10 +354,9 @@ static bool plan_task(struct mapping *m, struct board_import_task *ret)
 
     *ret = (struct board_import_task){
         .create = {.nonce = n->nonce, .fields = plan_fields(m)},
-        .source = {mk_str_of(n->name), plan_source_text(n->record, "created_by"),
-                   plan_source_text(n->record, "assignee"), plan_source_text(n->record, "status"),
-                   n->created_ms, import_date_ms(n->record, "updated_at"),
-                   import_date_ms(n->record, "closed_at")},
+        .source = {mk_str_of(n->name), plan_source_text(n->record, "created_by"), plan_assignee(m),
+                   plan_source_text(n->record, "status"), n->created_ms,
+                   import_date_ms(n->record, "updated_at"), import_date_ms(n->record, "closed_at")},
         .stage = {n->stage}};
     json_object_update_new(m->origin,
                            json_pack("{s:s,s:s,s:s,s:o}", "source", m->plan->source, "title",
@@ -437,39 +465,79 @@ static bool plan_revision(struct mapping *m, struct board_import_item *io)
 }
 
 /* A revision may name any new task, so it goes to `late`. Its notes follow it, since it is refused
- * if the task's history has grown. */
-static int plan_record(struct import_plan *p, struct mk_buf *late, const struct import_node *n,
-                       struct mk_fault *reterr)
+ * if the task's history has grown. False: the record is too large, and nothing was added. */
+static bool plan_record(struct import_plan *p, struct mk_buf *late, const struct import_node *n)
 {
     struct mapping m = {p, n, json_object(), json_deep_copy(n->record)};
     struct board_import_item item = {board_import_item_Task};
-    const bool fits = plan_task(&m, &item.u.task);
+    bool fits = plan_task(&m, &item.u.task);
     const bool revised = fits && n->present != NULL && plan_revision(&m, &item);
     struct mk_buf *out = revised ? late : &p->items;
-    int rv = 0;
 
     plan_remainder(&m, &m.text);
     plan_remainder(&m, &m.result);
     plan_remainder(&m, &m.record);
-    if (!fits || m.notes.n / sizeof item > NOTES_MAX ||
-        mk_validate(&board_import_item_type, &item, NULL) != 0)
-        rv = mk_fault(reterr, MK_ELIMIT, "%s is too large for one task; split it", n->name);
-    if (rv == 0 && (n->present == NULL || revised))
+    fits = fits && m.notes.n / sizeof item <= NOTES_MAX &&
+           mk_validate(&board_import_item_type, &item, NULL) == 0;
+    p->updated -= revised && !fits;
+    if (!fits || n->why_left != NULL)
+        m.notes.n = 0;
+    if (fits && (n->present == NULL || revised))
         plan_put(p, out, &item);
-    if (rv == 0 && n->present == NULL) {
+    if (fits && n->present == NULL) {
         p->tasks++;
         p->links += item.u.task.create.fields.after.n + (n->parent != NULL);
     }
     for (size_t i = 0; i < m.notes.n / sizeof item; i++)
         plan_put(p, out, (const struct board_import_item *)(const void *)m.notes.p + i);
     p->notes += m.notes.n / sizeof item;
-    if (n->present == NULL || n->present->state == NULL) /* else the merge has added them */
+    if (n->present == NULL ? fits : n->present->state == NULL) /* else the merge has added them */
         plan_late_links(&m, late);
     mk_buf_done(&m.notes);
     mk_arena_done(&m.arena);
     json_decref(m.origin);
     json_decref(m.rest);
-    return rv;
+    return fits;
+}
+
+/* Other tasks may wait for this one, so a new one is still posted, with its title and links. */
+static void plan_oversized(struct import_plan *p, struct mk_buf *late, const struct import_node *n)
+{
+    struct import_node reduced = *n;
+
+    reduced.damage = n->present == NULL ? BACKLOG_INCOMPLETE : BACKLOG_UNUSABLE;
+    backlog_note_damage(
+        p->backlog, reduced.damage, n->name,
+        n->present == NULL
+            ? "it is too large for one task, so only its title and links are kept; split it"
+            : "it is too large for one task; split it");
+    if (n->present != NULL)
+        return;
+    reduced.n_links = 0;
+    reduced.record = json_pack("{s:s,s:o,s:O}", "id", n->name, "title",
+                               json_text(plan_source_text(n->record, "title")), "priority",
+                               json_object_get(n->record, "priority"));
+    backlog_set_status(reduced.record, backlog_status_of(n->record));
+    plan_record(p, late, &reduced);
+    json_decref(reduced.record);
+}
+
+/* The unfinished tasks of this source that have no record any more. */
+static void plan_unlisted(struct import_plan *p, struct mk_buf *late)
+{
+    static const char what[] = "open tasks that the source no longer lists, left open";
+    const struct import_known *tasks = (const void *)p->known->unfinished.p;
+    struct board_import_item item;
+
+    json_object_set(p->backlog->unmapped, what, json_object_get(p->known->unlisted, p->source));
+    for (size_t i = 0; i < p->known->unfinished.n / sizeof *tasks; i++) {
+        if (strcmp(tasks[i].source, p->source) != 0)
+            continue;
+        if (import_retire(p, &item, &tasks[i]))
+            plan_put(p, late, &item);
+        else if (!web_has(p->backlog->records, tasks[i].name))
+            backlog_count(p->backlog, what, tasks[i].name);
+    }
 }
 
 /* --- the plan --------------------------------------------------------------------------------- */
@@ -526,7 +594,8 @@ int import_plan_make(struct import_plan *p, struct mk_fault *reterr)
     json_object_foreach(p->backlog->records, name, record)
     {
         p->nodes[p->n_nodes] =
-            (struct import_node){record, name, p->n_nodes, import_date_ms(record, "created_at")};
+            (struct import_node){record, name, p->n_nodes, import_date_ms(record, "created_at"),
+                                 (enum backlog_damage)web_get_number(p->backlog->damage, name)};
         p->n_nodes++;
     }
     mk_sort(p->nodes, p->n_nodes, sizeof *p->nodes, plan_by_age);
@@ -534,9 +603,7 @@ int import_plan_make(struct import_plan *p, struct mk_fault *reterr)
     if (rv == 0)
         rv = plan_check_room(p, reterr);
     if (rv == 0)
-        json_object_set(p->backlog->unmapped,
-                        "open tasks that the source no longer lists, left open",
-                        json_object_get(p->known->unlisted, p->source));
+        plan_unlisted(p, &late);
     if (rv == 0)
         import_order(p);
     for (const struct import_node *n = p->first; rv == 0 && n != NULL; n = n->next) {
@@ -544,8 +611,8 @@ int import_plan_make(struct import_plan *p, struct mk_fault *reterr)
         if (n->present != NULL && n->present->uncertified)
             backlog_count(p->backlog, "tasks that have only one host's uncertified record, skipped",
                           n->name);
-        else if (!n->is_own_export)
-            rv = plan_record(p, &late, n, reterr);
+        else if (!n->is_own_export && !plan_record(p, &late, n))
+            plan_oversized(p, &late, n);
         json_object_clear(n->record); /* so that the items can reuse its memory */
         if (p->progress != NULL)
             p->progress(p);

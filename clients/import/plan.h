@@ -19,10 +19,12 @@ struct import_node {
     const char *name; /* its id in the source */
     size_t position;
     uint64_t created_ms;
+    enum backlog_damage damage;
 
     /* By import_match(). */
     const struct import_known *present; /* NULL: it is new */
     bool is_own_export;                 /* of that very task */
+    const char *why_left;               /* not NULL: the record must not change that task */
     uint64_t nonce;
     struct mk_id id;
     enum board_stage_tag stage; /* on the board; for an update, in the source */
@@ -37,6 +39,8 @@ struct import_node {
     bool has_done_child;
     bool awaits_failure; /* as in struct import_situation */
     bool links_outside;  /* a blocker or parent of it is not in the source */
+    bool awaits_skipped; /* a blocker or parent of it may be a record that was skipped */
+    bool may_lack_links; /* because of its own damage or another record's */
     struct import_node *next;
 };
 
@@ -64,8 +68,8 @@ struct import_plan {
     struct mk_arena arena;
 };
 
-/** Fills a plan whose first seven members are set; they are borrowed. MK_ELIMIT: one record is
- * larger than a task with all its notes can be. MK_EFULL: the open tasks are more than the board
+/** Fills a plan whose first seven members are set; they are borrowed.
+ * MK_EFULL: the open tasks are more than the board
  * takes. MK_EINVALID: an update cannot tell which source it is. Call import_plan_done() anyway. */
 int import_plan_make(struct import_plan *p, struct mk_fault *reterr);
 void import_plan_done(struct import_plan *p);
@@ -78,5 +82,11 @@ struct board_import import_plan_batch(const struct import_plan *p, size_t *io_ne
 /** Its steps: which records are on the board already; and the links and order of posting. */
 int import_match(struct import_plan *p, struct mk_fault *reterr);
 void import_order(struct import_plan *p);
+/** The record that one of known->unfinished was promoted or demoted to, or NULL. */
+const struct import_node *import_successor(const struct import_plan *p,
+                                           const struct import_known *t);
+/** Gives and counts the item that cancels such a task; lent from p. False: the task stays. */
+bool import_retire(struct import_plan *p, struct board_import_item *ret,
+                   const struct import_known *t);
 
 #endif

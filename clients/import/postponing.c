@@ -54,8 +54,9 @@ static bool postponing_has_pinned_status(const json_t *record)
     return strcasecmp(web_get_text(record, "status"), "pinned") == 0;
 }
 
-/* Why `bd ready` leaves out an issue, but not its children; or NULL. */
-static const char *postponing_why_only_itself(const json_t *record, bool is_beads)
+/* Why a task is withheld, but not its children; or NULL. Work that is started or assigned is
+ * withheld whatever its source. The rest is what `bd ready` leaves out. */
+static const char *postponing_why_only_itself(const json_t *record, struct import_situation s)
 {
     static const char *const types[] = {"gate",  "molecule", "merge-request", "rig",
                                         "agent", "role",     "message"};
@@ -64,12 +65,16 @@ static const char *postponing_why_only_itself(const json_t *record, bool is_bead
     if (postponing_has_pinned_status(record))
         return "pinned";
     /* An export of a board says for itself whether the task was postponed. */
-    if (!is_beads || web_has(json_object_get(record, "coalition"), "task"))
+    if (web_has(json_object_get(record, "coalition"), "task"))
         return NULL;
-    if (json_is_true(json_object_get(record, "pinned")))
+    if (s.is_beads && json_is_true(json_object_get(record, "pinned")))
         return "pinned";
     if (status == BACKLOG_STARTED)
         return "in progress";
+    if (s.has_outside_assignee)
+        return "assigned to somebody who is not a member";
+    if (!s.is_beads)
+        return NULL;
     if (status == BACKLOG_UNKNOWN)
         return "with a custom status";
     for (size_t i = 0; i < MK_COUNT(types); i++) {
@@ -82,8 +87,12 @@ static const char *postponing_why_only_itself(const json_t *record, bool is_bead
 /* The tag also stops the subtasks. A task that has open ones is not handed out anyway. */
 static const char *postponing_why_indefinitely(const json_t *record, struct import_situation s)
 {
-    const char *why = postponing_why_only_itself(record, s.is_beads);
+    const char *why = postponing_why_only_itself(record, s);
 
+    if (s.is_incomplete)
+        return "with a record that is partly unreadable";
+    if (s.awaits_skipped)
+        return "that may wait for a skipped record";
     if (why != NULL && !s.has_open_children)
         return why;
     if (backlog_is_marked_blocked(record))

@@ -11,7 +11,10 @@
 struct import_situation {
     bool is_beads;
     bool has_open_children;
-    bool awaits_failure; /* it is wanted only if an unfinished task fails */
+    bool awaits_failure;       /* it is wanted only if an unfinished task fails */
+    bool has_outside_assignee; /* who is no member, so the board cannot keep it for them */
+    bool is_incomplete;        /* a part of the record is unreadable */
+    bool awaits_skipped;       /* as in struct import_node */
 };
 
 /** Until when the record's task is to be postponed. *ret_why names the cause, for the report. */

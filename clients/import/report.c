@@ -27,6 +27,13 @@ static const char *report_field(struct coa_tool *t, const json_t *o, const char 
     return report_escaped(t, web_get_str(o, key));
 }
 
+static const char *report_damage(struct coa_tool *t, const json_t *x)
+{
+    return mk_arena_printf(&t->arena, "%s %s: %s", web_get_text(x, "action"),
+                           web_is(x, "id", "") ? "a record" : report_field(t, x, "id"),
+                           report_field(t, x, "why"));
+}
+
 static void report_counts(struct coa_tool *t, const char *heading, json_t *counts)
 {
     const char *what;
@@ -54,7 +61,9 @@ static void report_list(struct coa_tool *t, const char *heading, const json_t *l
     for (size_t i = 0; i < mk_min(n, LINES_SHOWN); i++) {
         const json_t *x = json_array_get(list, i);
 
-        if (web_has(x, "file"))
+        if (web_has(x, "action"))
+            coa_tool_print(t, "  %s", report_damage(t, x));
+        else if (web_has(x, "file"))
             coa_tool_print(t, "  %s: %s", report_field(t, x, "file"), web_get_text(x, "why"));
         else
             coa_tool_print(t, "  %s (%s), %s: %s", report_field(t, x, "id"),
@@ -74,6 +83,7 @@ static void report_json(struct coa_tool *t, const struct import_plan *p, bool dr
                   (json_int_t)p->present, "unmapped", p->backlog->unmapped, "postponed",
                   p->postponed, "export_only", p->export_only, "skipped", p->backlog->skipped);
 
+    json_object_set(report, "damaged", p->backlog->damaged);
     if (p->update)
         json_object_update_new(
             report, json_pack("{s:I,s:O,s:O,s:O}", "updated", (json_int_t)p->updated, "changes",
@@ -83,6 +93,12 @@ static void report_json(struct coa_tool *t, const struct import_plan *p, bool dr
 
 void import_report(struct coa_tool *t, const struct import_plan *p, bool dry_run)
 {
+    const size_t skipped = p->backlog->n_skipped, damaged = json_array_size(p->backlog->damaged);
+
+    if (damaged > 0)
+        coa_tool_note(t, "warning: the source has %s; correct the source, and import it %s",
+                      import_counted(t, damaged, "damaged record"),
+                      dry_run ? "then" : "again with --update");
     if (t->json) {
         report_json(t, p, dry_run);
         return;
@@ -97,6 +113,10 @@ void import_report(struct coa_tool *t, const struct import_plan *p, bool dry_run
     report_list(t, "Left as they are:", p->left);
     report_counts(t, "Postponed, so not handed out:", p->postponed);
     report_counts(t, "Could not be mapped exactly:", p->backlog->unmapped);
+    report_list(t,
+                mk_arena_printf(&t->arena, "Damaged records, %zu repaired and %zu skipped:",
+                                damaged - skipped, skipped),
+                p->backlog->damaged);
     report_list(t, "Skipped:", p->backlog->skipped);
     report_counts(t, "Fields that only the export shows:", p->export_only);
     if (json_array_size(p->close_commands) > 0)
@@ -105,10 +125,16 @@ void import_report(struct coa_tool *t, const struct import_plan *p, bool dry_run
         coa_tool_print(t, "%s", web_str(json_array_get(p->close_commands, i)).p);
 }
 
+void import_report_damage(struct coa_tool *t, const struct backlog *b, size_t first)
+{
+    for (size_t i = first; i < mk_min(json_array_size(b->damaged), LINES_SHOWN); i++)
+        coa_tool_note(t, "%s", report_damage(t, json_array_get(b->damaged, i)));
+}
+
 void import_report_failed_load(struct coa_tool *t, const struct backlog *b)
 {
-    for (size_t i = 0; i < json_array_size(b->further_errors); i++)
-        coa_tool_note(t, "%s", report_escaped(t, web_str(json_array_get(b->further_errors, i))));
+    if (b->format == NULL) /* the error has named the first */
+        import_report_damage(t, b, 1);
     for (size_t i = 0; b->format == NULL && i < mk_min(json_array_size(b->skipped), LINES_SHOWN);
          i++)
         coa_tool_note(t, "%s is not a task: %s",

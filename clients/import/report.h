@@ -10,5 +10,7 @@ const char *import_summary(struct coa_tool *t, const struct import_plan *p);
 void import_report(struct coa_tool *t, const struct import_plan *p, bool dry_run);
 /** After backlog_load() has failed: the other mistakes, and the files that it skipped. */
 void import_report_failed_load(struct coa_tool *t, const struct backlog *b);
+/** Lists the damaged records from that one on, on standard error. */
+void import_report_damage(struct coa_tool *t, const struct backlog *b, size_t first);
 
 #endif

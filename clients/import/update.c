@@ -16,11 +16,13 @@ static void update_leave(struct import_plan *p, const struct import_node *n, con
 
 /* --- the source's version --------------------------------------------------------------------- */
 
-/* A link to a task that this part of the source does not list may still be there. */
+/* A link to a task that this part of the source does not list may still be there, as may any
+ * link that damage could hide. */
 static bool update_is_unlisted(const struct import_plan *p, const struct import_node *n,
                                const struct mk_id *id)
 {
-    return n->links_outside && import_known_by_id(p->known, MK_HEX(id)) == NULL;
+    return n->may_lack_links ||
+           (n->links_outside && import_known_by_id(p->known, MK_HEX(id)) == NULL);
 }
 
 static void update_links(const struct import_plan *p, struct import_version *io,
@@ -59,8 +61,8 @@ static struct import_version update_source(const struct import_plan *p,
         v.body = base->body;
     if (erased || backlog_lacks(b, BACKLOG_FIELD_LABELS))
         v.tags = base->tags;
-    if (backlog_lacks(b, BACKLOG_FIELD_LABELS))
-        v.postponed_until_ms = base->postponed_until_ms;
+    if (backlog_lacks(b, BACKLOG_FIELD_LABELS) || n->awaits_skipped)
+        v.postponed_until_ms = mk_max(v.postponed_until_ms, base->postponed_until_ms);
     if (backlog_lacks(b, BACKLOG_FIELD_STATE_REASON) && v.stage.tag == board_stage_Done &&
         base->stage.tag == board_stage_Cancelled)
         v.stage = base->stage;
@@ -217,6 +219,10 @@ struct import_outcome import_update(struct import_plan *p, struct board_import_i
                              known->state->claimed_until_ms > p->board->now_ms};
     struct import_outcome o = {0};
 
+    if (x->node->why_left != NULL) {
+        update_leave(p, x->node, "all", x->node->why_left);
+        return o;
+    }
     if (updated_ms > 0 && updated_ms < known->state->base.updated_ms) {
         update_leave(p, x->node, "all", "the source's record is older than the one last imported");
         return o;

@@ -5,7 +5,8 @@
  *     labels          a list of strings
  *     dependencies    a list of {depends_on_id, type}
  *     comments        a list of {text, author?, created_at?}
- * These types are checked. All other fields of the source stay in the record as they are. */
+ * A record with other types is repaired or skipped.
+ * All other fields of the source stay in the record as they are. */
 #ifndef BACKLOG_BACKLOG_H
 #define BACKLOG_BACKLOG_H
 
@@ -28,15 +29,29 @@ enum {
     BACKLOG_FIELD_URL = 128,
 };
 
+#define BACKLOG_MARKDOWN "Backlog.md"
+
+/** What is wrong with a record, from the mildest to the worst. */
+enum backlog_damage {
+    BACKLOG_SOUND,
+    BACKLOG_MINOR,      /* the repair changes neither what the work is nor when it is ready */
+    BACKLOG_EMPTY_LINK, /* a link without a target was dropped */
+    BACKLOG_INCOMPLETE, /* a value could not be read, and was dropped */
+    BACKLOG_UNUSABLE    /* the record was skipped */
+};
+
 struct backlog {
-    const char *format;     /* "beads", "Backlog.md", "Task Master", "GitHub"; NULL while empty */
-    json_t *records;        /* by id, in the source's order */
-    json_t *unmapped;       /* {what: {count, first}} */
-    json_t *repeats;        /* by id: how many further records had it */
-    json_t *skipped;        /* a list of {file, why}: what a folder has besides tasks */
-    json_t *further_errors; /* a list of the messages after the one that backlog_load() gives */
-    json_t *last_status;    /* in the settings of Backlog.md, or NULL */
-    unsigned has;           /* the BACKLOG_FIELD_... that some issue has */
+    const char *format;  /* "beads", "Backlog.md", "Task Master", "GitHub"; NULL while empty */
+    json_t *records;     /* by id, in the source's order */
+    json_t *unmapped;    /* {what: {count, first}} */
+    json_t *repeats;     /* by id: how many further records had it */
+    json_t *skipped;     /* a list of {file, why}: what a folder has besides tasks */
+    json_t *damaged;     /* a list of {id, action, why}; `why` begins with the place */
+    json_t *damage;      /* by id of a repaired record, its enum backlog_damage */
+    json_t *unread;      /* see backlog_unread() */
+    size_t n_skipped;    /* of `damaged` */
+    json_t *last_status; /* in the settings of Backlog.md, or NULL */
+    unsigned has;        /* the BACKLOG_FIELD_... that some issue has */
     uint64_t json_bytes, json_values; /* that were read */
     /* backlog_load() calls it between the parts of a long file. May be NULL. */
     void (*progress)(const struct backlog *b);
@@ -45,7 +60,8 @@ struct backlog backlog_new(void);
 void backlog_done(struct backlog *b);
 
 /** Adds the records of a file in UTF-8 or UTF-16, whose format is detected. `status` is NULL, or
- * replaces that of an unfinished Backlog.md task. MK_EMALFORMED: reterr has the name and line. */
+ * replaces that of an unfinished Backlog.md task. MK_EMALFORMED: the file as a whole is
+ * unreadable, or all its records are; reterr has the name and line. */
 int backlog_read(struct backlog *b, const char *name, struct mk_bytes file, const char *status,
                  struct mk_fault *reterr);
 /** Call it after the last file, to resolve the other spellings of ids that the format allows. */
@@ -59,7 +75,14 @@ bool backlog_may_be_stale(const char *path);
 /** Whether the whole backlog lacks a field: one of BACKLOG_FIELD_... */
 bool backlog_lacks(const struct backlog *b, unsigned field);
 
-/** Would this value be read as one issue of beads? */
+/** Lists a record as repaired or skipped. `id` is "" if it is unknown. The texts are copied. */
+void backlog_note_damage(struct backlog *b, enum backlog_damage damage, const char *id,
+                         const char *why);
+/** JSON's true if a record with this id was skipped, and its false if a file that is named after
+ * the id is not a task; else NULL. */
+const json_t *backlog_unread(const struct backlog *b, const char *id);
+
+/** Would this value be read as one sound issue of beads? */
 bool backlog_is_record(json_t *value);
 /** Appends to a list, which is created if it is missing. */
 void backlog_append(json_t *o, const char *key, json_t *taken);

@@ -3,7 +3,8 @@
 
 #include <string.h>
 
-/* Files that agents wrote by hand have bare ids, and `bd show` has whole issues. */
+/* Files that agents wrote by hand have bare ids, and `bd show` has whole issues.
+ * NULL: it has no target. */
 static json_t *beads_dependency(struct backlog_reader *r, json_t *value)
 {
     json_t *link =
@@ -12,8 +13,12 @@ static json_t *beads_dependency(struct backlog_reader *r, json_t *value)
     backlog_rename(link, "id", "depends_on_id");
     backlog_rename(link, "dependency_type", "type");
     json_object_del(link, "issue_id");
-    json_object_set_new(link, "depends_on_id",
-                        backlog_id(r, "depends_on_id", json_object_get(link, "depends_on_id")));
+    if (json_object_set_new(
+            link, "depends_on_id",
+            backlog_target(r, "depends_on_id", json_object_get(link, "depends_on_id"))) != 0) {
+        json_decref(link);
+        return NULL;
+    }
     if (backlog_string(r, link, "type").n == 0)
         json_object_set_new(link, "type", json_string("blocks"));
     return link;
@@ -30,8 +35,10 @@ static bool beads_is_outdated(struct backlog *b, const json_t *issue)
         !json_equal(json_object_get(twin, "created_at"), json_object_get(issue, "created_at")))
         return false;
     backlog_count(b, "older versions of a record, skipped", id);
-    if (age < 0)
+    if (age < 0) {
         json_object_del(b->records, id);
+        json_object_del(b->damage, id);
+    }
     return age > 0;
 }
 
@@ -57,7 +64,7 @@ static void beads_add_blockers(struct backlog_reader *r, json_t *record, const c
     }
     json_array_foreach(list, i, item)
     {
-        json_t *id = backlog_id(r, key, item);
+        json_t *id = backlog_target(r, key, item);
 
         if (!web_has(seen, web_str(id).p))
             backlog_link(record, "blocks", json_incref(id));
@@ -87,14 +94,14 @@ bool backlog_is_record(json_t *value)
 
     if (json_is_object(value))
         backlog_read_beads(&(struct backlog_reader){&b, ""}, value);
-    accepted = json_object_size(b.records) == 1;
+    accepted = json_object_size(b.records) == 1 && json_array_size(b.damaged) == 0;
     backlog_done(&b);
     return accepted;
 }
 
 void backlog_read_beads(struct backlog_reader *r, json_t *issue)
 {
-    const json_t *links = backlog_list(r, issue, "dependencies");
+    const json_t *links;
     bool has_parent = false;
     json_t *record, *comment;
     size_t i;
@@ -107,18 +114,21 @@ void backlog_read_beads(struct backlog_reader *r, json_t *issue)
     }
     if (beads_is_outdated(r->backlog, issue))
         return;
+    links = backlog_list(r, issue, "dependencies");
     record = json_deep_copy(issue);
     json_object_del(record, "dependencies");
     for (i = 0; i < json_array_size(links); i++) {
         json_t *link = beads_dependency(r, json_array_get(links, i));
 
+        if (link == NULL)
+            continue;
         has_parent |= backlog_relation_of(link) == BACKLOG_PARENT;
         backlog_append(record, "dependencies", link);
     }
     if (web_get_str(issue, "parent").n > 0) {
         if (!has_parent)
             backlog_link(record, "parent-child",
-                         backlog_id(r, "parent", json_object_get(issue, "parent")));
+                         backlog_target(r, "parent", json_object_get(issue, "parent")));
         json_object_del(record, "parent");
     }
     json_array_foreach(json_object_get(record, "comments"), i, comment)

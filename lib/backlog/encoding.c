@@ -45,6 +45,7 @@ bool backlog_decode(struct mk_buf *out, struct mk_bytes file)
     const bool big = file.n >= 2 && (file.p[0] == 0xfe || file.p[0] == 0);
     const bool wide = big || (file.n >= 2 && (file.p[0] == 0xff || file.p[1] == 0));
     int32_t c = 0, previous = 0;
+    bool valid = true;
 
     mk_buf_reserve(out, file.n);
     for (size_t i = 0; i < file.n; previous = c) {
@@ -60,13 +61,16 @@ bool backlog_decode(struct mk_buf *out, struct mk_bytes file)
         }
         n = wide ? encoding_utf16(&c, file.p + i, file.n - i, big)
                  : utf8proc_iterate(file.p + i, (ptrdiff_t)(file.n - i), &c);
-        if (n <= 0 || c == 0)
-            return false;
+        if (n <= 0 || c == 0) {
+            valid = false;
+            c = BACKLOG_BAD_BYTE;
+            n = wide ? 2 : 1;
+        }
         i += (size_t)n;
         if ((c == '\n' && previous == '\r') || (c == BYTE_ORDER_MARK && out->n == 0) ||
             (c == DOS_END_OF_FILE && i == file.n))
             continue;
         mk_buf_put(out, bytes, (size_t)utf8proc_encode_char(c == '\r' ? '\n' : c, bytes));
     }
-    return true;
+    return valid;
 }

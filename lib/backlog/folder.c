@@ -19,7 +19,6 @@ struct folder {
     struct backlog *backlog;
     struct mk_arena arena;
     struct mk_fault *fault;
-    int error; /* of the first task file that could not be read */
 };
 
 bool backlog_is_folder(const char *path)
@@ -40,7 +39,7 @@ static bool folder_has(struct folder *f, const char *folder, const char *name)
     return access(folder_join(f, folder, name), F_OK) == 0;
 }
 
-/* The start of a file, as far as it is Unicode; lent from a. Its `p` is NULL if it is unreadable.
+/* The start of a file; lent from a. Its `p` is NULL if it is unreadable.
  */
 static struct mk_str folder_start_of(const char *path, struct mk_arena *a)
 {
@@ -145,8 +144,17 @@ static const char *folder_why_no_task(const char *path, const char *name)
     return s.st_size == 0 ? "it is empty" : NULL;
 }
 
-/* A task with a mistake is not skipped, since others may wait for it. The remaining files are still
- * read, so that one run names all such mistakes. */
+/* The id in a name such as "task-7 - Title.md"; "" if it is no Markdown file. */
+static const char *folder_id_in(struct folder *f, const char *name)
+{
+    const char *dot = strrchr(name, '.');
+
+    if (dot == NULL || strcasecmp(dot, ".md") != 0)
+        return "";
+    return mk_arena_printf(&f->arena, "%.*s", (int)mk_min(strcspn(name, " "), (size_t)(dot - name)),
+                           name);
+}
+
 static void folder_read_task(struct folder *f, const char *path, const char *name,
                              const char *status)
 {
@@ -166,11 +174,9 @@ static void folder_read_task(struct folder *f, const char *path, const char *nam
         json_array_append_new(f->backlog->skipped,
                               json_pack("{s:s,s:s}", "file", path, "why", why));
         backlog_count(f->backlog, "files and folders that are not tasks, skipped", path);
+        backlog_note_unread(f->backlog, folder_id_in(f, name), false);
     } else if (rv != 0) {
-        if (f->error == 0)
-            f->error = mk_fault(f->fault, rv, "%s", fault.text);
-        else
-            json_array_append_new(f->backlog->further_errors, json_string(fault.text));
+        backlog_note_damage(f->backlog, BACKLOG_UNUSABLE, folder_id_in(f, name), fault.text);
     }
 }
 
@@ -206,8 +212,8 @@ static int folder_read_markdown(struct folder *f, const char *project, const cha
         rv = folder_read_tasks(f, folder_join(f, folder, parts[i][0]), parts[i][1]);
     if (rv == 0 && !has_parts)
         rv = folder_read_tasks(f, folder, NULL);
-    if (rv != 0 || f->error != 0 || f->backlog->format != NULL)
-        return rv != 0 ? rv : f->error;
+    if (rv != 0 || f->backlog->n_skipped > 0 || f->backlog->format != NULL)
+        return rv;
     if (!has_parts) /* then it is probably another folder altogether */
         json_array_clear(f->backlog->skipped);
     return mk_fault(f->fault, MK_EINVALID,

@@ -11,14 +11,17 @@ static const char *github_url(const json_t *issue)
     return web_get_text(issue, web_has(issue, "html_url") ? "html_url" : "url");
 }
 
-static json_t *github_id(struct backlog_reader *r, const json_t *issue)
+/* NULL: it has no number, which does that damage to the current record. */
+static json_t *github_id(struct backlog_reader *r, const json_t *issue, enum backlog_damage damage)
 {
     const char *last = strrchr(github_url(issue), '/');
     uint64_t number = 0;
 
     if (!web_get_u64(&number, issue, "number") &&
-        (last == NULL || mk_str_u64(&number, mk_str_of(last + 1), UINT64_MAX) != 0))
-        backlog_expected(r, "number", "the issue's number; add it to the fields of --json");
+        (last == NULL || mk_str_u64(&number, mk_str_of(last + 1), UINT64_MAX) != 0)) {
+        backlog_expected(r, damage, "number", "the issue's number; add it to the fields of --json");
+        return NULL;
+    }
     return json_sprintf("gh-%llu", (unsigned long long)number);
 }
 
@@ -29,7 +32,8 @@ static void github_link(struct backlog_reader *r, json_t *record, const char *ty
     const char *own = github_url(r->at), *last = strrchr(own, '/'), *url = github_url(other);
     const bool foreign = last != NULL && *url != '\0' && strncmp(own, url, last + 1 - own) != 0;
 
-    backlog_link(record, type, foreign ? json_sprintf("%.200s", url) : github_id(r, other));
+    backlog_link(record, type,
+                 foreign ? json_sprintf("%.200s", url) : github_id(r, other, BACKLOG_INCOMPLETE));
 }
 
 static json_t *github_nodes(struct backlog_reader *r, const json_t *issue, const char *key)
@@ -130,7 +134,7 @@ void backlog_read_github(struct backlog_reader *r, json_t *issue)
     backlog_string(r, issue, "body");
     for (size_t i = 0; i < MK_COUNT(names); i++)
         backlog_rename(record, names[i][0], names[i][1]);
-    json_object_set_new(record, "id", github_id(r, issue));
+    json_object_set_new(record, "id", github_id(r, issue, BACKLOG_UNUSABLE));
     github_flatten(record, "created_by", "login");
     json_object_set(record, "assignee", json_array_get(github_nodes(r, issue, "assignees"), 0));
     github_flatten(record, "assignee", "login");

@@ -129,5 +129,5 @@ int backlog_load(struct backlog *b, const char *path, struct mk_fault *reterr)
 
     if (rv == 0)
         backlog_finish(b);
-    return rv;
+    return rv != 0 ? rv : backlog_check_readable(b, reterr);
 }

@@ -191,11 +191,11 @@ static void markdown_fields(struct backlog_reader *r, json_t *record)
     parents = markdown_take_list(record, "parent_task_id");
     json_array_foreach(parents, i, id)
     {
-        backlog_link(record, "parent-child", backlog_id(r, "parent_task_id", id));
+        backlog_link(record, "parent-child", backlog_target(r, "parent_task_id", id));
     }
     json_array_foreach(blockers, i, id)
     {
-        backlog_link(record, "blocks", backlog_id(r, "dependencies", id));
+        backlog_link(record, "blocks", backlog_target(r, "dependencies", id));
     }
     json_object_set(record, "assignee", json_array_get(assignees, 0));
     if (json_array_size(assignees) > 1)
@@ -225,13 +225,33 @@ static void markdown_apply_last_status(const struct backlog *b, json_t *record)
         backlog_set_status(record, BACKLOG_DONE);
 }
 
+/* As in Backlog.md, any line that begins with --- ends the front matter. False: there is none. */
+static bool markdown_cut_front(struct backlog_reader *r, struct mk_str *io, struct mk_str *ret)
+{
+    struct mk_str rest;
+
+    *ret = *io;
+    while (io->n > 0 && !mk_str_starts(*io, "---"))
+        mk_str_cut(io, '\n');
+    ret->n -= io->n;
+    if (!mk_str_skip(io, "---"))
+        return false;
+    rest = *io;
+    if (mk_str_trim(mk_str_cut(&rest, '\n')).n == 0)
+        *io = rest;
+    else
+        backlog_flaw_at(r, BACKLOG_MINOR, backlog_line_at(r, (size_t)(io->p - r->text.p)),
+                        "a line break must follow the --- that ends the front matter");
+    return true;
+}
+
 void backlog_read_markdown(struct backlog_reader *r, const char *status)
 {
     struct mk_str body = mk_str_trim(r->text), yaml;
     json_t *record;
 
     mk_str_cut(&body, '\n');
-    if (!markdown_cut_at_rule(&body, &yaml)) {
+    if (!markdown_cut_front(r, &body, &yaml)) {
         backlog_fail_at(r, 1, "the front matter must end with a line ---");
         return;
     }
@@ -251,8 +271,7 @@ void backlog_read_markdown(struct backlog_reader *r, const char *status)
 
 /* --- references ------------------------------------------------------------------------------- */
 
-/* "TASK-007.01" is "task-7.1"; lent from a. */
-static const char *markdown_spelling(const char *id, struct mk_arena *a)
+const char *backlog_spelling(const char *id, struct mk_arena *a)
 {
     char *key = mk_arena_take(a, strlen(id) + 1);
 
@@ -268,7 +287,7 @@ static const char *markdown_spelling(const char *id, struct mk_arena *a)
  */
 static void markdown_resolve(json_t *link, const json_t *spellings, struct mk_arena *a)
 {
-    struct mk_str key = mk_str_of(markdown_spelling(web_get_text(link, "depends_on_id"), a));
+    struct mk_str key = mk_str_of(backlog_spelling(web_get_text(link, "depends_on_id"), a));
 
     if (!web_has(spellings, key.p))
         mk_str_skip(&key, "task-");
@@ -287,7 +306,7 @@ void backlog_finish(struct backlog *b)
     spellings = json_object();
     json_object_foreach(b->records, id, record)
     {
-        const char *key = markdown_spelling(id, &arena), *dash = strrchr(key, '-');
+        const char *key = backlog_spelling(id, &arena), *dash = strrchr(key, '-');
 
         if (!web_has(spellings, key))
             json_object_set_new(spellings, key, json_string(id));

@@ -1,4 +1,4 @@
-/* reader.c - detects a file's format, and finds the line of an error.
+/* reader.c - detects a file's format, and parses JSON.
  *
  * JSON is read as a sequence of values. That covers JSON Lines, one list, and a list for each page.
  */
@@ -7,85 +7,29 @@
 #include <stdio.h>
 #include <string.h>
 
-#define NAME_SHOWN 200u /* bytes; a fault must have room for the line and the reason */
+#define NOT_UNICODE "the text is neither UTF-8 nor UTF-16; save the file as UTF-8"
+#define SKIPPED_MAX 100000u /* since each takes memory, however short its line is */
+#define EMPTIED_MAX 100u    /* records of one JSON value, which is parsed again after each */
 /* A value takes up to 250 bytes of memory, however short it is in the file. */
 #define VALUES_FREE 500000u
 #define VALUE_BYTES_MIN 6u /* on average, beyond those */
 
-size_t backlog_line(struct mk_str text, size_t offset)
+bool backlog_begin_record(struct backlog_reader *r, const json_t *value)
 {
-    size_t line = 1;
-
-    for (size_t i = 0; i < offset && i < text.n; i++)
-        line += text.p[i] == '\n';
-    return line;
-}
-
-void backlog_fail_at(struct backlog_reader *r, size_t line, const char *what)
-{
-    const size_t cut = mk_sub_sat(strlen(r->name), NAME_SHOWN);
-
-    if (r->error == 0)
-        r->error = mk_fault(r->fault, MK_EMALFORMED, "%s%s:%zu: %s", cut > 0 ? "..." : "",
-                            r->name + cut, r->lines_before + line, what);
-}
-
-/* Counts the objects that begin before `wanted`. */
-static bool reader_rank(size_t *io, json_t *value, const json_t *wanted)
-{
-    const char *key;
-    json_t *member;
-
-    if (value == wanted)
-        return true;
-    *io += json_is_object(value);
-    json_object_foreach(value, key, member)
-    {
-        if (reader_rank(io, member, wanted))
-            return true;
+    if (!json_is_object(value)) {
+        backlog_expected(r, BACKLOG_UNUSABLE, "each record", "a JSON object");
+        backlog_end_record(r, "");
+        return false;
     }
-    for (size_t i = 0; i < json_array_size(value); i++) {
-        if (reader_rank(io, json_array_get(value, i), wanted))
-            return true;
-    }
-    return false;
-}
-
-/* jansson keeps no positions, but it keeps the order: the nth object is at the nth brace. */
-static size_t reader_record_offset(const struct backlog_reader *r)
-{
-    bool quoted = false;
-    size_t rank = 0;
-
-    if (!json_is_object(r->at) || !reader_rank(&rank, r->root, r->at))
-        return r->offset;
-    for (size_t i = r->offset; i < r->text.n; i++) {
-        if (r->text.p[i] == '\\')
-            i++;
-        else if (r->text.p[i] == '"')
-            quoted = !quoted;
-        else if (r->text.p[i] == '{' && !quoted && rank-- == 0)
-            return i;
-    }
-    return r->offset;
-}
-
-void backlog_expected(struct backlog_reader *r, const char *field, const char *expected)
-{
-    const size_t line = web_get_number(r->lines, field);
-    char what[MK_FAULT_MAX];
-
-    snprintf(what, sizeof what, "%s must be %s", field, expected);
-    if (r->error == 0)
-        backlog_fail_at(r, line > 0 ? line : backlog_line(r->text, reader_record_offset(r)), what);
+    r->at = value;
+    return r->emptied == 0 || json_object_size(value) > 0;
 }
 
 static void reader_value(struct backlog_reader *r, json_t *value)
 {
-    r->at = value;
-    if (!json_is_object(value))
-        backlog_expected(r, "each record", "a JSON object");
-    else if (backlog_is_taskmaster(value))
+    if (!backlog_begin_record(r, value))
+        return;
+    if (backlog_is_taskmaster(value))
         backlog_read_taskmaster(r, value);
     else if (!web_has(value, "status") && !web_has(value, "description") &&
              (web_has(value, "number") || web_has(value, "body") || web_has(value, "state") ||
@@ -95,26 +39,54 @@ static void reader_value(struct backlog_reader *r, json_t *value)
         backlog_read_beads(r, value);
 }
 
-static void reader_syntax_error(struct backlog_reader *r, struct mk_str rest, const json_error_t *e)
+static void reader_explain(char out[MK_FAULT_MAX], const struct backlog_reader *r,
+                           struct mk_str text, const json_error_t *e)
 {
-    const struct mk_str first = mk_str_cut(&rest, '\n');
-    /* The parser notices a line that was cut short only on the next one. */
-    const bool one_line = mk_str_starts(first, "{") && (rest.n == 0 || mk_str_starts(rest, "{"));
-    char what[MK_FAULT_MAX];
-
-    if (json_error_code(e) == json_error_out_of_memory || e->text[0] == '\0')
-        snprintf(what, sizeof what, BACKLOG_NO_MEMORY);
-    else if (mk_str_starts(first, "<<<<<<<"))
-        snprintf(what, sizeof what, "resolve this merge conflict first");
-    else if (r->backlog->format == NULL && first.p[0] != '{' && first.p[0] != '[')
-        snprintf(what, sizeof what,
+    if (memchr(text.p, BACKLOG_BAD_BYTE, text.n) != NULL)
+        snprintf(out, MK_FAULT_MAX, NOT_UNICODE);
+    else if (r->backlog->format == NULL && text.p[0] != '{' && text.p[0] != '[')
+        snprintf(out, MK_FAULT_MAX,
                  "expected the JSON of beads, Task Master or `gh issue list "
                  "--json`, or a Backlog.md task that begins with ---");
     else
-        snprintf(what, sizeof what, "invalid JSON: %s", e->text);
-    backlog_fail_at(
-        r, backlog_line(r->text, r->offset) + (one_line || e->line < 1 ? 0 : (size_t)e->line - 1),
-        what);
+        snprintf(out, MK_FAULT_MAX, "invalid JSON: %s", e->text);
+}
+
+/* Skips the record that does not parse: a line is removed from *io_rest, and a record within a
+ * larger value is emptied in `text`, which is r->text. Fails if the record's bounds are unclear. */
+static void reader_recover(struct backlog_reader *r, uint8_t *text, struct mk_str *io_rest,
+                           bool has_lines, const json_error_t *e)
+{
+    struct mk_str after = *io_rest;
+    const struct mk_str first = mk_str_cut(&after, '\n');
+    const bool is_line = has_lines && !backlog_begins_document(first);
+    const struct mk_str record =
+        is_line ? first : backlog_record_around(*io_rest, mk_sub_sat((size_t)e->position, 1));
+    /* The parser notices a line that was cut short only on the next one. */
+    const size_t line =
+        backlog_line_at(r, r->offset) + (is_line || e->line < 1 ? 0 : (size_t)e->line - 1);
+    char what[MK_FAULT_MAX];
+
+    reader_explain(what, r, record.n > 0 ? record : *io_rest, e);
+    if (json_error_code(e) == json_error_out_of_memory || e->text[0] == '\0')
+        backlog_fail_at(r, line, BACKLOG_NO_MEMORY);
+    else if (mk_str_starts(first, "<<<<<<<"))
+        backlog_fail_at(r, line, "resolve this merge conflict first");
+    else if (record.n == 0 || r->emptied == EMPTIED_MAX)
+        backlog_fail_at(r, line, what);
+    else if (r->backlog->n_skipped > SKIPPED_MAX)
+        backlog_fail_at(r, line, "too many lines are not JSON; check that this is the right file");
+    if (r->error != 0)
+        return;
+    backlog_flaw_at(r, BACKLOG_UNUSABLE, line, what);
+    backlog_end_record(r, "");
+    if (is_line) {
+        *io_rest = web_trim(mk_str_bytes(mk_str_trim(after)));
+        return;
+    }
+    r->emptied++;
+    for (size_t i = 1; i + 1 < record.n; i++)
+        text[(size_t)(record.p - r->text.p) + i] = record.p[i] == '\n' ? '\n' : ' ';
 }
 
 /* Refuses a text that would need far more memory than it has bytes, before it is parsed. */
@@ -141,8 +113,10 @@ static void reader_count_values(struct backlog_reader *r)
     b->json_bytes += r->text.n;
 }
 
-static void reader_json(struct backlog_reader *r)
+static void reader_json(struct backlog_reader *r, uint8_t *text)
 {
+    const bool has_lines = backlog_has_record_lines(r->text) ||
+                           (r->lines_before > 0 && !mk_str_starts(r->text, "{\n"));
     struct mk_str rest = mk_str_trim(r->text);
 
     reader_count_values(r);
@@ -153,14 +127,17 @@ static void reader_json(struct backlog_reader *r)
         r->root = json_loadb(rest.p, rest.n,
                              JSON_DISABLE_EOF_CHECK | JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, &e);
         if (r->root == NULL) {
-            reader_syntax_error(r, rest, &e);
-            return;
+            reader_recover(r, text, &rest, has_lines, &e);
+            continue;
         }
         if (json_is_object(r->root))
             reader_value(r, r->root);
         for (size_t i = 0; r->error == 0 && i < json_array_size(r->root); i++)
             reader_value(r, json_array_get(r->root, i));
         json_decref(r->root);
+        json_object_clear(r->lines);
+        r->at = NULL;
+        r->emptied = 0;
         /* Files that were joined may each have had a byte order mark. */
         rest = mk_str_trim((struct mk_str){rest.p + e.position, rest.n - (size_t)e.position});
         rest = web_trim(mk_str_bytes(rest));
@@ -178,13 +155,13 @@ int backlog_read_part(struct backlog *b, const char *name, struct mk_bytes part,
     r.text = (struct mk_str){mk_buf_text(&text), text.n};
     if (mk_str_starts(r.text, "SQLite format"))
         backlog_fail_at(&r, 1, "this is a database; import the output of `bd export`");
-    else if (!decoded)
-        backlog_fail_at(&r, backlog_line(r.text, text.n),
-                        "the text is neither UTF-8 nor UTF-16; save the file as UTF-8");
-    else if (mk_str_starts(mk_str_trim(r.text), "---"))
+    else if (!mk_str_starts(mk_str_trim(r.text), "---"))
+        reader_json(&r, text.p);
+    else if (decoded)
         backlog_read_markdown(&r, status);
     else
-        reader_json(&r);
+        backlog_fail_at(&r, backlog_line(r.text, strcspn(r.text.p, (char[]){BACKLOG_BAD_BYTE, 0})),
+                        NOT_UNICODE);
     *io_lines += backlog_line(r.text, r.text.n) - 1;
     json_decref(r.lines);
     mk_buf_done(&text);
@@ -194,5 +171,7 @@ int backlog_read_part(struct backlog *b, const char *name, struct mk_bytes part,
 int backlog_read(struct backlog *b, const char *name, struct mk_bytes file, const char *status,
                  struct mk_fault *reterr)
 {
-    return backlog_read_part(b, name, file, status, &(size_t){0}, reterr);
+    const int rv = backlog_read_part(b, name, file, status, &(size_t){0}, reterr);
+
+    return rv != 0 ? rv : backlog_check_readable(b, reterr);
 }

@@ -6,12 +6,14 @@
 #include <strings.h>
 
 #define ID_MAX 256u /* bytes */
+#define ID_EXPECTED "a number, or a string of 1 to 256 bytes"
+#define ID_STEM_MAX 200u /* before ~2 */
 #define RECORDS_NESTING_MAX 64u
 
 struct backlog backlog_new(void)
 {
-    return (struct backlog){NULL,          json_object(), json_object(),
-                            json_object(), json_array(),  json_array()};
+    return (struct backlog){NULL,         json_object(), json_object(), json_object(),
+                            json_array(), json_array(),  json_object(), json_object()};
 }
 
 void backlog_done(struct backlog *b)
@@ -20,7 +22,9 @@ void backlog_done(struct backlog *b)
     json_decref(b->unmapped);
     json_decref(b->repeats);
     json_decref(b->skipped);
-    json_decref(b->further_errors);
+    json_decref(b->damaged);
+    json_decref(b->damage);
+    json_decref(b->unread);
     json_decref(b->last_status);
 }
 
@@ -49,14 +53,14 @@ void backlog_count(struct backlog *b, const char *what, const char *where)
 json_t *backlog_list(struct backlog_reader *r, const json_t *o, const char *key)
 {
     if (web_has(o, key) && !json_is_array(json_object_get(o, key)))
-        backlog_expected(r, key, "a list");
+        backlog_expected(r, BACKLOG_INCOMPLETE, key, "a list");
     return json_object_get(o, key);
 }
 
 struct mk_str backlog_string(struct backlog_reader *r, const json_t *o, const char *key)
 {
     if (web_has(o, key) && !json_is_string(json_object_get(o, key)))
-        backlog_expected(r, key, "a string");
+        backlog_expected(r, BACKLOG_INCOMPLETE, key, "a string");
     return web_get_str(o, key);
 }
 
@@ -65,7 +69,7 @@ bool backlog_is_blank(const json_t *value)
     return value == NULL || json_is_null(value) || (json_is_string(value) && web_str(value).n == 0);
 }
 
-json_t *backlog_id(struct backlog_reader *r, const char *field, const json_t *value)
+json_t *backlog_id(const json_t *value)
 {
     const struct mk_str text = mk_str_trim(web_str(value));
     struct mk_buf number = {0};
@@ -78,8 +82,17 @@ json_t *backlog_id(struct backlog_reader *r, const char *field, const json_t *va
     }
     if (text.n > 0 && text.n <= ID_MAX && memchr(text.p, 0, text.n) == NULL)
         return json_text(text);
-    backlog_expected(r, field, "a number, or a string of 1 to 256 bytes");
-    return json_string("?");
+    return NULL;
+}
+
+json_t *backlog_target(struct backlog_reader *r, const char *field, const json_t *value)
+{
+    json_t *id = backlog_id(value);
+
+    if (id == NULL)
+        backlog_expected(r, backlog_is_blank(value) ? BACKLOG_EMPTY_LINK : BACKLOG_INCOMPLETE,
+                         field, ID_EXPECTED);
+    return id;
 }
 
 void backlog_rename(json_t *o, const char *from, const char *to)
@@ -99,8 +112,9 @@ void backlog_append(json_t *o, const char *key, json_t *taken)
 
 void backlog_link(json_t *record, const char *type, json_t *id)
 {
-    backlog_append(record, "dependencies",
-                   json_pack("{s:o,s:s}", "depends_on_id", id, "type", type));
+    if (id != NULL)
+        backlog_append(record, "dependencies",
+                       json_pack("{s:o,s:s}", "depends_on_id", id, "type", type));
 }
 
 /* --- statuses, relations and priorities ------------------------------------------------------- */
@@ -127,7 +141,8 @@ enum backlog_status backlog_status_of(const json_t *record)
 {
     static const char *const words[BACKLOG_UNKNOWN] = {
         [BACKLOG_OPEN] = " open todo pending new ready backlog planned notstarted blocked ",
-        [BACKLOG_STARTED] = " inprogress doing started hooked review inreview testing ",
+        [BACKLOG_STARTED] = " inprogress doing started hooked review inreview testing wip "
+                            "underreview codereview qa inqa ",
         [BACKLOG_DEFERRED] = " deferred draft pinned onhold icebox ",
         [BACKLOG_DONE] = " closed done completed complete finished resolved merged ",
         [BACKLOG_CANCELLED] = " cancelled canceled tombstone wontdo wontfix archived rejected "};
@@ -236,27 +251,69 @@ static bool records_is_shallow(json_t *value, unsigned levels)
     return shallow;
 }
 
-static void records_check(struct backlog_reader *r, json_t *record)
+/* Keeps the items that are strings, or that have one as `member` if that is not NULL. */
+static void records_repair_list(struct backlog_reader *r, json_t *record, const char *key,
+                                const char *member, enum backlog_damage damage)
+{
+    json_t *list = json_object_get(record, key), *kept = json_array(), *item;
+    size_t i;
+
+    json_array_foreach(list, i, item)
+    {
+        if (json_is_string(member != NULL ? json_object_get(item, member) : item))
+            json_array_append(kept, item);
+    }
+    if (web_has(record, key) && (!json_is_array(list) || json_array_size(kept) < i)) {
+        backlog_expected(r, damage, key,
+                         member != NULL ? "a list of objects, each with a text"
+                                        : "a list of strings");
+        json_object_set(record, key, kept);
+    }
+    json_decref(kept);
+}
+
+static void records_repair(struct backlog_reader *r, json_t *record)
 {
     static const char *const strings[] = {"description", "design",       "acceptance_criteria",
                                           "notes",       "close_reason", "status"};
-    const json_t *labels = backlog_list(r, record, "labels");
-    const json_t *comments = backlog_list(r, record, "comments");
+    const char *key;
+    json_t *value;
+    void *next;
 
+    if (json_is_number(json_object_get(record, "title"))) {
+        backlog_expected(r, BACKLOG_MINOR, "title", "a string");
+        json_object_set_new(record, "title", backlog_id(json_object_get(record, "title")));
+    }
     if (mk_str_trim(web_get_str(record, "title")).n == 0)
-        backlog_expected(r, "title", "a string that is not empty");
-    for (size_t i = 0; i < MK_COUNT(strings); i++)
-        backlog_string(r, record, strings[i]);
-    for (size_t i = 0; i < json_array_size(labels); i++) {
-        if (!json_is_string(json_array_get(labels, i)))
-            backlog_expected(r, "labels", "a list of strings");
+        backlog_expected(r, BACKLOG_UNUSABLE, "title", "a string that is not empty");
+    for (size_t i = 0; i < MK_COUNT(strings); i++) {
+        if (backlog_string(r, record, strings[i]).n == 0 &&
+            !backlog_is_blank(json_object_get(record, strings[i])))
+            json_object_del(record, strings[i]);
     }
-    for (size_t i = 0; i < json_array_size(comments); i++) {
-        if (!json_is_string(json_object_get(json_array_get(comments, i), "text")))
-            backlog_expected(r, "comments", "a list of objects, each with a text");
+    records_repair_list(r, record, "labels", NULL, BACKLOG_INCOMPLETE);
+    records_repair_list(r, record, "comments", "text", BACKLOG_MINOR);
+    json_object_foreach_safe(record, next, key, value)
+    {
+        if (!records_is_shallow(value, RECORDS_NESTING_MAX - 1)) {
+            backlog_expected(r, BACKLOG_INCOMPLETE, "a record", "nested at most 64 levels deep");
+            json_object_del(record, key);
+        }
     }
-    if (!records_is_shallow(record, RECORDS_NESTING_MAX))
-        backlog_expected(r, "a record", "nested at most 64 levels deep");
+}
+
+static void records_check_id(struct backlog_reader *r, json_t *record)
+{
+    const enum backlog_status status = backlog_status_of(record);
+
+    if (json_object_set_new(record, "id", backlog_id(json_object_get(record, "id"))) != 0) {
+        backlog_expected(r, BACKLOG_UNUSABLE, "id", ID_EXPECTED);
+        json_object_del(record, "id");
+    }
+    /* It would take the other's place, and so end that task and release those that wait for it. */
+    if ((status == BACKLOG_DONE || status == BACKLOG_CANCELLED) &&
+        json_is_true(backlog_unread(r->backlog, web_get_text(record, "id"))))
+        backlog_expected(r, BACKLOG_UNUSABLE, "id", "different from that of a skipped record");
 }
 
 /* Backlog.md reuses the ids of archived tasks, and merges leave two tasks with one id. */
@@ -264,11 +321,15 @@ static void records_renumber(struct backlog *b, json_t *record)
 {
     json_t *id = json_incref(json_object_get(record, "id"));
     uint64_t repeats = web_get_number(b->repeats, web_str(id).p);
+    size_t stem = mk_min(web_str(id).n, ID_STEM_MAX);
 
+    while ((web_str(id).p[stem] & 0xc0) == 0x80)
+        stem--;
     backlog_count(b, "repeated ids, imported as ID~2 and so on", web_str(id).p);
     while (web_has(b->records, web_get_text(record, "id")))
-        json_object_set_new(record, "id",
-                            json_sprintf("%.200s~%zu", web_str(id).p, (size_t)++repeats + 1));
+        json_object_set_new(
+            record, "id",
+            json_sprintf("%.*s~%zu", (int)stem, web_str(id).p, (size_t)++repeats + 1));
     web_set_number(b->repeats, web_str(id).p, repeats);
     json_decref(id);
 }
@@ -279,9 +340,12 @@ void backlog_add(struct backlog_reader *r, const char *format, json_t *record)
 
     if (record == NULL)
         backlog_fail_at(r, backlog_line(r->text, r->offset), BACKLOG_NO_MEMORY);
-    json_object_set_new(record, "id", backlog_id(r, "id", json_object_get(record, "id")));
-    records_check(r, record);
-    if (r->error == 0) {
+    records_check_id(r, record);
+    records_repair(r, record);
+    /* The file has no other record. Its folder decides whether it was meant to be a task. */
+    if (r->error == 0 && r->damage == BACKLOG_UNUSABLE && strcmp(format, BACKLOG_MARKDOWN) == 0)
+        r->error = mk_fault(r->fault, MK_EMALFORMED, "%s", r->flaw);
+    if (r->error == 0 && r->damage != BACKLOG_UNUSABLE) {
         const json_t *twin = json_object_get(b->records, web_get_text(record, "id"));
 
         b->format = format;
@@ -292,5 +356,7 @@ void backlog_add(struct backlog_reader *r, const char *format, json_t *record)
             records_renumber(b, record);
         json_object_set(b->records, web_get_text(record, "id"), record);
     }
+    if (r->error == 0)
+        backlog_end_record(r, web_get_text(record, "id"));
     json_decref(record);
 }

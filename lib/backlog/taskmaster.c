@@ -14,6 +14,7 @@ struct level {
     const char *prefix;   /* of all ids under the tag */
     const json_t *parent; /* its record, or NULL */
     json_t *siblings;     /* a set of ids */
+    bool lacks_id;        /* one of them has none */
 };
 
 bool backlog_is_taskmaster(json_t *file)
@@ -54,19 +55,20 @@ static void taskmaster_details(json_t *record, struct mk_str details)
     mk_buf_done(&rest);
 }
 
-/* `local` says whether an id without a dot is relative to the parent. */
-static json_t *taskmaster_id(struct backlog_reader *r, const struct level *l, const char *field,
-                             const json_t *value, bool local)
+/* `local` says whether an id without a dot is relative to the parent. NULL: it is no id. */
+static json_t *taskmaster_id(const struct level *l, const json_t *value, bool local)
 {
-    json_t *own = backlog_id(r, field, value), *id;
+    json_t *own = backlog_id(value), *id = NULL;
     const char *text = web_str(own).p;
 
-    if (local && l->parent != NULL && strchr(text, '.') == NULL)
-        id = json_sprintf("%s.%s", web_get_text(l->parent, "id"), text);
-    else
+    if (own == NULL)
+        return NULL;
+    if (!local || l->parent == NULL || strchr(text, '.') != NULL)
         id = json_sprintf("%s%s", l->prefix, text);
+    else if (web_has(l->parent, "id"))
+        id = json_sprintf("%s.%s", web_get_text(l->parent, "id"), text);
     json_decref(own);
-    own = backlog_id(r, field, id);
+    own = backlog_id(id);
     json_decref(id);
     return own;
 }
@@ -75,12 +77,17 @@ static json_t *taskmaster_id(struct backlog_reader *r, const struct level *l, co
 static void taskmaster_link(struct backlog_reader *r, const struct level *l, json_t *record,
                             const json_t *value)
 {
-    json_t *id = taskmaster_id(r, l, "each dependency", value, true);
+    json_t *id = taskmaster_id(l, value, true);
 
     if (!web_has(l->siblings, web_str(id).p) || web_is(record, "id", web_str(id).p)) {
         json_decref(id);
-        id = taskmaster_id(r, l, "each dependency", value, false);
+        id = taskmaster_id(l, value, false);
+        if (l->parent != NULL && l->lacks_id)
+            backlog_expected(r, BACKLOG_INCOMPLETE, "the other subtasks' ids",
+                             "readable, since a dependency may mean one of them");
     }
+    if (id == NULL)
+        id = backlog_target(r, "each dependency", value);
     backlog_link(record, "blocks", id);
 }
 
@@ -91,7 +98,10 @@ static json_t *taskmaster_record(struct backlog_reader *r, const struct level *l
 
     json_object_del(record, "subtasks");
     json_object_del(record, "dependencies");
-    json_object_set_new(record, "id", taskmaster_id(r, l, "id", json_object_get(task, "id"), true));
+    if (l->parent != NULL && !web_has(l->parent, "id"))
+        backlog_expected(r, BACKLOG_UNUSABLE, "its parent's id", "readable");
+    if (json_object_set_new(record, "id", taskmaster_id(l, json_object_get(task, "id"), true)) != 0)
+        json_object_del(record, "id");
     taskmaster_details(record, backlog_string(r, task, "details"));
     backlog_string(r, task, "testStrategy");
     backlog_rename(record, "details", "design");
@@ -115,24 +125,25 @@ static json_t *taskmaster_record(struct backlog_reader *r, const struct level *l
 static void taskmaster_list(struct backlog_reader *r, struct level l, const json_t *owner)
 {
     const char *key = l.parent != NULL ? "subtasks" : "tasks";
-    const json_t *tasks;
+    const json_t *tasks = json_object_get(owner, key);
 
     r->at = owner;
-    tasks = backlog_list(r, owner, key);
+    if (web_has(owner, key) && !json_is_array(tasks)) {
+        backlog_expected(r, BACKLOG_UNUSABLE, key, "a list");
+        backlog_end_record(r, "");
+    }
     l.siblings = json_object();
     for (size_t i = 0; i < json_array_size(tasks); i++) {
-        json_t *task = json_array_get(tasks, i), *id;
+        json_t *id = taskmaster_id(&l, json_object_get(json_array_get(tasks, i), "id"), true);
 
-        r->at = json_is_object(task) ? task : owner;
-        if (r->at == owner)
-            backlog_expected(r, key, "a list of objects");
-        id = taskmaster_id(r, &l, "id", json_object_get(task, "id"), true);
+        l.lacks_id |= id == NULL;
         json_object_set_new(l.siblings, web_str(id).p, id);
     }
     for (size_t i = 0; r->error == 0 && i < json_array_size(tasks); i++) {
         json_t *task = json_array_get(tasks, i), *record;
 
-        r->at = task;
+        if (!backlog_begin_record(r, task))
+            continue;
         record = taskmaster_record(r, &l, task);
         backlog_add(r, "Task Master", json_incref(record));
         taskmaster_list(r, (struct level){l.tag, l.prefix, record}, task);

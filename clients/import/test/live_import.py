@@ -171,7 +171,7 @@ def a_project_folder_is_checked_before_anything_is_written(team, _):
             f'---\r\nid: e-{number}\r\ntitle: {name}\r\nstatus: {status}\r\n---\r\n', 'utf-16')
     bad = project / 'backlog/completed/e-9.md'
     bad.write_text('---\nid: e-9\ntitle: a: b\n---\n')
-    assert 'project/backlog/completed/e-9.md:3: ' in team.does('agent', 'import', 'alice', 'project', status=2)
+    assert 'project/backlog/completed/e-9.md:3: ' in team.does('agent', 'import', 'alice', 'project', '--dry-run')
     bad.unlink()
     assert '"Shipped", imported as open' in team.does('agent', 'import', 'alice', 'project', '--dry-run')
     report = imported(team, project, '--done', 'shipped')
@@ -204,7 +204,7 @@ def the_settings_of_backlog_md_are_read_and_stray_files_named(team, _):
     tasks = [do(team, 'tasks', '--task', f's-{i}') for i in range(1, 5)]
     assert [(t.get('withheld', t['state']), t['priority']) for t in tasks] == [('done', 1)] * 2 + [('postponed', 1)] * 2, tasks
     write_files(project / 'docs/plans', {f'tasks/bad-{i}.md': f'---\nid: b-{i}\ntitle: a: b\n---\n' for i in range(3)})
-    said = team.does('agent', 'import', 'alice', project, status=2)
+    said = team.does('agent', 'import', 'alice', project)
     assert all(f'bad-{i}.md:3: invalid YAML' in said for i in range(3)), said
     write_files(project, {'backlog.config.yml': 'backlog_directory: ../project/backlog\n'})
     assert 'inside the project' in team.does('agent', 'import', 'alice', project, status=2)

@@ -175,21 +175,50 @@ static void test_utf16_in_both_byte_orders_with_and_without_a_mark(void **state)
     }
 }
 
+#define GOOD "{'id':1,'title':'{ \\' {'}"
+
+static void test_a_bad_record_is_named_and_the_others_are_read(void **state)
+{
+    static const char *const cases[][3] = {
+        {GOOD "\r\n{'id':2,'title':'b'\r\n" GOOD, "skipped", "f:2: invalid JSON"},
+        {"Warning: x\n" GOOD, "skipped", "f:1: expected the JSON"},
+        {GOOD "\n\n{'id':2}", "skipped", "f:3: title must"},
+        {GOOD "\n{'id':2,'title':'\xe9'}", "skipped", "f:2: the text is neither"},
+        {"[" GOOD ",\n{'id':2,\n'id':3}]", "skipped", "f:3: invalid JSON"},
+        {"[{'id':2,'title':'\\ud83d'}," GOOD "]", "skipped", "f:1: invalid JSON"},
+        {"[" GOOD ",null]", "skipped", "f:1: each record"},
+        {"{'tasks':[\n{'id':2,'x':[{'y':}]},\n" GOOD "]}", "skipped", "f:2: invalid JSON"},
+        {"{'tasks':[\n{'id':2,'title':'{','subtasks':[\n{'title':'c'}]}]}", "skipped",
+         "f:3: id must"},
+        {"{'id':2,'title':'b','comments':[1]}", "repaired", "f:1: comments must"},
+        {"{'id':2,'title':'b','dependencies':['']}", "repaired", "f:1: depends_on_id must"},
+        {"---\nid: 1\ntitle: a\n---## Description\nb\n---\n", "repaired", "f:4: a line break"},
+        {"---\nid: 1\ntitle: a\nlabels: {a: b}\n---\n", "repaired", "f:4: labels must"}};
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        struct backlog b = backlog_new();
+        const json_t *entry;
+
+        add(&b, cases[i][0]);
+        entry = json_array_get(b.damaged, 0);
+        if (!mk_str_starts(web_get_str(entry, "why"), cases[i][2]))
+            assert_string_equal(web_get_text(entry, "why"), cases[i][2]);
+        assert_string_equal(web_get_text(entry, "action"), cases[i][1]);
+        assert_int_equal(json_array_size(b.damaged), 1);
+        assert_int_equal(json_object_size(b.records), 1);
+        backlog_done(&b);
+    }
+}
+
 static void test_errors_name_the_line(void **state)
 {
-#define GOOD "{'id':1,'title':'{ \\' {'}"
     static const char *const cases[][2] = {
-        {GOOD "\r\n{'id':2,'title':'b'\r\n" GOOD, "f:2: invalid JSON"},
-        {GOOD "\n\n{'id':2}", "f:3: title must"},
         {GOOD "\n<<<<<<< HEAD\n", "f:2: resolve"},
-        {GOOD "\n{'id':2,'title':'\xe9'}", "f:2: the text is neither"},
-        {"{'id':2,'title':'b','comments':[1]}", "f:1: comments must"},
-        {"{'tasks':[\n" GOOD ",\n{'id':2,'title':'b','subtasks':[\n{'title':'c'}]}]}",
-         "f:4: id must"},
+        {"[" GOOD ",\n{'id':2,'title':'b'," GOOD "]", "f:2: invalid JSON"},
         {"[\n {'number':1,\n'title':}]", "f:3: invalid JSON"},
         {"[\n{'title':'a','body':''}]", "f:2: number must"},
         {"---\nid: 1\ntitle: a: b\n---\n", "f:3: invalid YAML"},
-        {"---\nid: 1\ntitle: a\nlabels: {a: b}\n---\n", "f:4: labels must"},
         {"---\nid: 1\ntitle: &a [*a]\n---\n", "f:3: invalid YAML"},
         {"---\nid: 1\n", "f:1: the front matter"},
         {"id,title\n", "f:1: expected the JSON"}};
@@ -250,7 +279,9 @@ static size_t load(const char *start, const char *middle, unsigned n, const char
     fputs(end, file);
     assert_int_equal(fclose(file), 0);
     assert_true(size == 0 || truncate(path, size) == 0);
-    backlog_load(&b, path, &fault);
+    if (backlog_load(&b, path, &fault) == 0)
+        snprintf(fault.text, sizeof fault.text, "%s",
+                 web_get_text(json_array_get(b.damaged, 0), "why"));
     unlink(path);
     if (error == NULL || strstr(fault.text, error) == NULL)
         assert_string_equal(fault.text, error != NULL ? error : "");
@@ -284,6 +315,7 @@ int main(void)
         cmocka_unit_test(test_github),
         cmocka_unit_test(test_backlog_md),
         cmocka_unit_test(test_utf16_in_both_byte_orders_with_and_without_a_mark),
+        cmocka_unit_test(test_a_bad_record_is_named_and_the_others_are_read),
         cmocka_unit_test(test_errors_name_the_line),
         cmocka_unit_test(test_any_number_of_unquoted_mentions),
         cmocka_unit_test(test_large_files_are_read_in_parts_or_refused_by_their_start),

@@ -1,0 +1,153 @@
+#!/usr/bin/env python3
+"""`agent import` of damaged records, of work that is started or assigned, and of promoted drafts."""
+import copy
+import json
+import re
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from import_bed import do, exported, imported, issue, saved
+from tap import play
+from team_bed import Team, running_team
+
+Record = dict[str, Any]
+DATE = '2026-01-02T03:04:05Z'
+FORMATS = {'beads': 'b-', 'GitHub': 'gh-', 'Task Master': 'tm-', 'Backlog.md': 'task-'}
+ODD = [..., None, '', ' ', -7, True, [[]], {'a': 1}, '\0\x1b\n', '€' * 300, json.loads('[' * 70 + ']' * 70)]  # ... removes the field
+
+
+def record(form: str, number: int, *blockers: int, who: str = 'alice') -> Record:
+    title = f'Task {number}'
+    if form == 'beads':
+        made: Record = issue(f'b-{number}', *(f'b-{b}' for b in blockers), description='a', design='b', acceptance_criteria='c', notes='d',
+                             close_reason='', labels=['x'], assignee=who, issue_type='bug', created_at=DATE, updated_at=DATE, defer_until='',
+                             created_by='ann', comments=[{'text': 'e', 'author': 'ann', 'created_at': DATE}])
+        return made
+    if form == 'GitHub':
+        return {'number': number, 'title': title, 'body': 'a', 'state': 'OPEN', 'stateReason': '', 'labels': [{'name': 'x'}], 'url': '',
+                'assignees': [{'login': who}], 'author': {'login': 'ann'}, 'createdAt': DATE, 'parent': None, 'milestone': {'title': 'm'},
+                'blockedBy': {'nodes': [{'number': b} for b in blockers]}, 'comments': [{'body': 'e', 'author': {'login': 'ann'}}]}
+    if form == 'Task Master':
+        return {'id': number, 'title': title, 'description': 'a', 'details': 'b', 'testStrategy': 'c', 'status': 'pending', 'priority': 'high',
+                'assignee': who, 'dependencies': list(blockers), 'subtasks': [{'id': 1, 'title': 'Part', 'status': 'done', 'dependencies': []}]}
+    return {'id': f'task-{number}', 'title': title, 'status': 'To Do', 'assignee': [who], 'labels': ['x'], 'priority': 'high',
+            'created_date': '2026-01-02 03:04', 'parent_task_id': '', 'dependencies': [f'task-{b}' for b in blockers]}
+
+
+def written(team: Team, form: str, records: dict[int, Record]) -> Path:
+    path: Path = team.folder / form
+    if form == 'Backlog.md':
+        path.mkdir(exist_ok=True)
+        for old in path.iterdir():
+            old.unlink()
+        for number, r in records.items():
+            (path / f'task-{number} - A.md').write_text('---\n' + ''.join(f'{k}: {json.dumps(v)}\n' for k, v in r.items()) + '---\n')
+    elif form == 'beads':
+        path.write_text(''.join(json.dumps(r) + '\n' for r in records.values()))
+    else:
+        listed = list(records.values())
+        path.write_text(json.dumps(listed if form == 'GitHub' else {'master': {'tasks': listed}}, indent=1))
+    return path
+
+
+def fields(value: Any) -> Iterator[list[Any]]:
+    for key in value if isinstance(value, dict) else range(len(value)) if isinstance(value, list) else ():
+        yield [key]
+        yield from ([key, *rest] for rest in fields(value[key]))
+
+
+def damaged(sound: Record, field: list[Any], value: Any) -> Record:
+    whole = inner = copy.deepcopy(sound)
+    for key in field[:-1]:
+        inner = inner[key]
+    if value is ...:
+        del inner[field[-1]]
+    else:
+        inner[field[-1]] = value
+    return whole
+
+
+def waits(task: Record) -> bool:
+    return bool(task['coalition']['state'] == 'blocked' or task['coalition'].get('postponed'))
+
+
+def started_or_assigned_work_is_withheld_in_every_format(team: Team) -> None:
+    for form, prefix in FORMATS.items():
+        free = {n: record(form, n, who='') for n in range(9001, 9005)}
+        busy = {**free, 9002: record(form, 9002, who='dana'), 9003: record(form, 9003)}
+        busy[9004] = record(form, 9004, who='eve') if form == 'GitHub' else {**free[9004], 'status': 'In Progress'}
+        for records in busy, free, busy:
+            imported(team, written(team, form, records), '--update')
+            tasks = [do(team, 'tasks', '--task', f'{prefix}{n}') for n in free]
+            found = [t.get('assignee') or t.get('withheld') for t in tasks]
+            assert found == ([None, 'postponed', 'alice', 'postponed'] if records is busy else [None] * 4), (form, tasks)
+    for _ in range(2):
+        assert not imported(team, [damaged(record('GitHub', 9002), ['assignees'], ...)], '--update')['changes']
+
+
+def each_field_is_damaged_in_turn(team: Team) -> None:
+    for form, prefix in FORMATS.items():
+        sound = {1: record(form, 1)}
+        broken = dict(sound)
+        for field in fields(record(form, 2, 1)):
+            for value in ODD:  # an even task is damaged, and the next one waits for it
+                n = len(sound) + 1
+                sound[n], sound[n + 1] = record(form, n, 1), record(form, n + 1, n)
+                broken[n], broken[n + 1] = damaged(sound[n], field, value), sound[n + 1]
+        imported(team, written(team, form, sound), '--source', f'old {form}')
+        for age in 'new', 'old':
+            report = imported(team, written(team, form, broken), '--source', f'{age} {form}', '--update')
+            tasks = {r['coalition'].get('source_id', r['id']): r for r in exported(team, report).values()}
+            assert all(re.search(r':\d+: ', d['why']) for d in report['damaged']), report['damaged']
+            assert not waits(tasks[f'{prefix}1'])
+            assert all(waits(tasks[f'{prefix}{n}']) for n in range(3, len(sound) + 1, 2)), (form, age)
+            skipped = sum(d['action'] == 'skipped' for d in report['damaged'])
+            assert skipped > 0 and (form == 'Task Master' or report['tasks'] + report['present'] + skipped == len(sound)), (form, age)
+        assert not {'closed', 'cancelled'} & report['changes'].keys(), report['changes']
+        named = {d['id'] for d in report['damaged']}
+        assert all(waits(tasks[f'{prefix}{n}']) for n in sound if f'{prefix}{n}' in named), form
+        print(f'# {form}: {len(sound) // 2} cases, {len(report["damaged"]) - skipped} repaired, {skipped} skipped')
+
+
+def a_corrected_source_completes_the_import(team: Team) -> None:
+    records = [issue('c-1'), issue('c-2', 'c-1'), issue('c-3', description='Words'), issue('c-4'), issue('c-5', 'c-4')]
+    path = saved(team, [*records[:2], issue('c-3', description=['Words']), issue('c-4', *['c-3'] * 1000), records[4]])
+    path.write_text(path.read_text().replace('}', '', 1))
+    said = team.does('agent', 'import', 'alice', path)
+    assert all(words in said for words in ('2 repaired and 1 skipped', 'issues.jsonl:1: ', 'issues.jsonl:3: ', 'c-4: it is too large')), said
+    assert all(do(team, 'tasks', '--task', f'c-{n}')['withheld'] == 'postponed' for n in (2, 3, 4))
+    tasks = exported(team, imported(team, records, '--update'))
+    assert {n for n, t in tasks.items() if waits(t)} == {'c-2', 'c-5'} and tasks['c-3']['description'] == 'Words', tasks
+
+
+def an_archived_namesake_does_not_replace_a_skipped_record(team: Team) -> None:
+    records = [issue('n-1'), issue('n-2', 'n-1'), issue('n-1', title='Earlier', status='archived')]
+    imported(team, records)
+    for broken in {'id': 'n-1'}, {'title': 'Do n-1'}:
+        report = imported(team, [broken, *records[1:]], '--update')
+        assert report['tasks'] == report['updated'] == 0, report
+
+
+def a_promoted_draft_leaves_one_open_task(team: Team) -> None:
+    task = record('Backlog.md', 8001)
+    imported(team, written(team, 'Backlog.md', {1: {**task, 'id': 'DRAFT-1', 'status': 'Draft'}}))
+    for name, changes in ('task-8001', {'promoted': 1}), ('task-8001', {}), ('DRAFT-2', {'demoted': 1}):
+        report = imported(team, written(team, 'Backlog.md', {1: {**task, 'id': name}}), '--update')
+        assert report['changes'] == changes and not report['unmapped'], report
+        assert [n for n, r in exported(team, report).items() if r['status'] != 'closed'] == [name]
+
+
+def main() -> int:
+    with running_team() as team:
+        team.join('alice')
+        path = team.folder / 'alice/mandate.toml'
+        path.write_text(path.read_text().replace('[may]', '[may]\nimport = "99/d"'))
+        return int(play([started_or_assigned_work_is_withheld_in_every_format, a_corrected_source_completes_the_import,
+                         an_archived_namesake_does_not_replace_a_skipped_record, a_promoted_draft_leaves_one_open_task,
+                         each_field_is_damaged_in_turn], team))
+
+
+if __name__ == '__main__':
+    sys.exit(1 if main() else 0)
