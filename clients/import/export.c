@@ -4,6 +4,7 @@
  * replaces that. What beads has no field for goes under `coalition`. */
 #include "import/export.h"
 
+#include "board/aside.h"
 #include "board/withholding.h"
 #include "gateway/tools/tasks/source_fields.h"
 #include "gateway/tools/workspace.h"
@@ -232,8 +233,10 @@ static void export_labels(struct line *l)
     json_t *labels = export_take_list(l, "labels"), *tags = json_array(), *label;
     size_t i;
 
-    for (i = 0; i < l->task->card.tags.n; i++)
-        json_array_append_new(tags, json_text(l->task->card.tags.v[i]));
+    for (i = 0; i < l->task->card.tags.n; i++) {
+        if (!import_tag_keeps(l->task->card.tags.v[i]))
+            json_array_append_new(tags, json_text(l->task->card.tags.v[i]));
+    }
     json_array_foreach(labels, i, label)
     {
         if (export_lists(tags, web_str(label)) || !export_lists(imported, web_str(label)))
@@ -340,7 +343,8 @@ static void export_fields(struct line *l)
 
     if (!web_has(l->record, "priority") || web_get_number(t->origin, "priority") != d->priority)
         web_set_number(l->record, "priority", d->priority);
-    if (d->assignee.some && !web_is(t->origin, "assignee", MK_HEX(&d->assignee.v)))
+    if (d->assignee.some && board_kept_until(t->card.tags) == 0 &&
+        !web_is(t->origin, "assignee", MK_HEX(&d->assignee.v)))
         json_object_set_new(l->record, "assignee", export_opt_member(l, &d->assignee));
     if (!d->assignee.some && web_has(t->origin, "assignee"))
         json_object_del(l->record, "assignee");

@@ -134,9 +134,8 @@ static const char *match_why_left(const struct import_plan *p, const struct impo
         return NULL;
     if (n->damage == BACKLOG_INCOMPLETE)
         return "a part of its record is unreadable; correct it in the source";
-    if ((status == BACKLOG_DONE || status == BACKLOG_CANCELLED) &&
-        (p->backlog->n_skipped > 0 || backlog_unread(p->backlog, n->name) != NULL) &&
-        match_differences(n, n->present) > 0)
+    if (n->may_be_namesake && (status == BACKLOG_DONE || status == BACKLOG_CANCELLED ||
+                               json_is_true(backlog_unread(p->backlog, n->name))))
         return "its title or date differs, so its real record may be one that was skipped";
     return NULL;
 }
@@ -174,6 +173,10 @@ int import_match(struct import_plan *p, struct mk_fault *reterr)
     if (p->source == NULL)
         p->source = match_source(p);
     for (struct import_node *n = p->nodes; n < end; n++) {
+        n->may_be_namesake =
+            n->present != NULL &&
+            (p->backlog->n_skipped > 0 || backlog_unread(p->backlog, n->name) != NULL) &&
+            match_differences(n, n->present) > 0;
         n->why_left = match_why_left(p, n);
         n->stage = match_stage(p, n);
         if (n->present != NULL) {

@@ -1,6 +1,7 @@
 /* merge.c - see merge.h. */
 #include "import/merge.h"
 
+#include "board/aside.h"
 #include "import/postponing.h"
 
 #define BOTH_SIDES "changed both here and in the source"
@@ -172,7 +173,7 @@ static uint64_t merge_postponed(struct import_merge *m)
     return verdict == MERGE_APPLY ? source : now;
 }
 
-/* The tag that postpones comes first, so that it is the last to lack room. */
+/* The tags that withhold a task come first, so that they are the last to lack room. */
 static void merge_tags(struct import_merge *m, uint64_t until_ms, struct mk_arena *a)
 {
     const struct import_version *now = &m->board->now;
@@ -182,6 +183,10 @@ static void merge_tags(struct import_merge *m, uint64_t until_ms, struct mk_aren
     bool changed = false, full = false;
     size_t n = 0;
 
+    for (size_t i = 0; i < m->fields.tags.n && n + 1 < BOARD_TAGS_MAX; i++) {
+        if (mk_str_is(m->fields.tags.v[i], BOARD_QUESTION) || import_tag_keeps(m->fields.tags.v[i]))
+            tags[n++] = m->fields.tags.v[i];
+    }
     if (until_ms > 0)
         tags[n++] = import_postponing_tag(until_ms, a);
     for (size_t i = 0; i < m->fields.tags.n; i++) {
@@ -190,7 +195,8 @@ static void merge_tags(struct import_merge *m, uint64_t until_ms, struct mk_aren
             merge_has_hash(m->base.tags, hash) && !merge_has_hash(m->source.tags, hash);
 
         changed |= removed;
-        if (removed || import_tag_until(m->fields.tags.v[i]) != 0)
+        if (removed || import_tag_keeps(m->fields.tags.v[i]) ||
+            import_tag_until(m->fields.tags.v[i]) != 0)
             continue;
         full |= n == BOARD_TAGS_MAX;
         if (n < BOARD_TAGS_MAX)

@@ -55,6 +55,7 @@ static void order_note_damage(const struct backlog *b, struct import_node *n, co
     /* A skipped record's id and parent may be unknown. */
     n->awaits_skipped |= (b->n_skipped > 0 && (to == NULL || awaits_children)) ||
                          (is_unread && (to == NULL || to->stage == board_stage_Cancelled));
+    n->n_unread += to == NULL && (is_unread || json_is_true(backlog_unread(b, "")));
     n->may_lack_links |= n->awaits_skipped || (awaits_children && json_array_size(b->damaged) > 0);
 }
 
@@ -62,7 +63,7 @@ static void order_resolve(struct import_plan *p, struct import_node *n, const js
 {
     const json_t *list = json_object_get(n->record, "dependencies");
 
-    n->may_lack_links = n->damage >= BACKLOG_EMPTY_LINK;
+    n->may_lack_links = n->damage >= BACKLOG_EMPTY_LINK || n->may_be_namesake;
     n->n_links = json_array_size(list);
     n->links = mk_arena_take(&p->arena, n->n_links * sizeof *n->links);
     for (size_t i = 0; i < n->n_links; i++) {

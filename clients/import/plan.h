@@ -25,6 +25,7 @@ struct import_node {
     const struct import_known *present; /* NULL: it is new */
     bool is_own_export;                 /* of that very task */
     const char *why_left;               /* not NULL: the record must not change that task */
+    bool may_be_namesake; /* of a skipped record, which would be that task's real one */
     uint64_t nonce;
     struct mk_id id;
     enum board_stage_tag stage; /* on the board; for an update, in the source */
@@ -34,7 +35,8 @@ struct import_node {
     size_t n_links;
     struct import_node *parent, *after[BOARD_AFTER_MAX];
     size_t n_after;
-    size_t rank;                                   /* in the order of posting, from 1 */
+    size_t n_unread; /* its links to ids that a skipped record has or may have */
+    size_t rank;     /* in the order of posting, from 1 */
     struct import_node *open_child, *open_sibling; /* the list of its unfinished children */
     bool has_done_child;
     bool awaits_failure; /* as in struct import_situation */

@@ -44,6 +44,18 @@ static void update_links(const struct import_plan *p, struct import_version *io,
         io->parent = base->parent;
 }
 
+/* Has it more links to skipped records than the board keeps for it? */
+static bool update_lacks_new_link(const struct import_plan *p, const struct import_node *n)
+{
+    const struct import_version *base = &n->present->state->base;
+    size_t kept =
+        base->parent.some && import_known_by_id(p->known, MK_HEX(&base->parent.v)) == NULL;
+
+    for (size_t i = 0; i < base->after.n; i++)
+        kept += import_known_by_id(p->known, MK_HEX(&base->after.v[i])) == NULL;
+    return n->n_unread > kept;
+}
+
 /* What the source does not say, or must not bring back, counts as unchanged. */
 static struct import_version update_source(const struct import_plan *p,
                                            const struct import_mapped *x, struct mk_arena *a)
@@ -55,13 +67,15 @@ static struct import_version update_source(const struct import_plan *p,
     struct import_version v = import_version_of(x->text, n->stage, &x->task->create.fields, a);
 
     update_links(p, &v, n, a);
+    if (n->stage == board_stage_Open && update_lacks_new_link(p, n))
+        v.postponed_until_ms = UINT64_MAX;
     if (erased)
         v.title = base->title;
     if (erased || backlog_lacks(b, BACKLOG_FIELD_BODY))
         v.body = base->body;
     if (erased || backlog_lacks(b, BACKLOG_FIELD_LABELS))
         v.tags = base->tags;
-    if (backlog_lacks(b, BACKLOG_FIELD_LABELS) || n->awaits_skipped)
+    if (backlog_lacks(b, BACKLOG_FIELD_LABELS) || n->awaits_skipped || n->may_be_namesake)
         v.postponed_until_ms = mk_max(v.postponed_until_ms, base->postponed_until_ms);
     if (backlog_lacks(b, BACKLOG_FIELD_STATE_REASON) && v.stage.tag == board_stage_Done &&
         base->stage.tag == board_stage_Cancelled)

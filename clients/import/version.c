@@ -1,6 +1,7 @@
 /* version.c - see version.h. */
 #include "import/version.h"
 
+#include "board/aside.h"
 #include "board/withholding.h"
 #include "gateway/tools/tasks/source_fields.h"
 #include "import/known.h"
@@ -31,11 +32,16 @@ struct import_version import_version_of(struct mk_str text, enum board_stage_tag
                                .after = f->after,
                                .tags = {tags}};
 
+    /* Keeping a task and asking a question happen only on the board. */
+    if (board_kept_until(f->tags) != 0)
+        v.assignee = (struct mk_opt_peer){0};
     v.title = import_hash(mk_str_cut(&text, '\n'));
     v.body = import_hash(text);
     for (size_t i = 0; i < f->tags.n; i++) {
         const uint64_t until_ms = import_tag_until(f->tags.v[i]);
 
+        if (mk_str_is(f->tags.v[i], BOARD_QUESTION) || import_tag_keeps(f->tags.v[i]))
+            continue;
         v.postponed_until_ms = mk_max(v.postponed_until_ms, until_ms);
         if (until_ms == 0 && board_repository_of(f->tags.v[i]).name.n == 0)
             tags[v.tags.n++] = import_hash(f->tags.v[i]);

@@ -141,8 +141,8 @@ enum backlog_status backlog_status_of(const json_t *record)
 {
     static const char *const words[BACKLOG_UNKNOWN] = {
         [BACKLOG_OPEN] = " open todo pending new ready backlog planned notstarted blocked ",
-        [BACKLOG_STARTED] = " inprogress doing started hooked review inreview testing wip "
-                            "underreview codereview qa inqa ",
+        [BACKLOG_STARTED] = (" inprogress doing started hooked review inreview testing wip "
+                             "underreview codereview qa inqa "),
         [BACKLOG_DEFERRED] = " deferred draft pinned onhold icebox ",
         [BACKLOG_DONE] = " closed done completed complete finished resolved merged ",
         [BACKLOG_CANCELLED] = " cancelled canceled tombstone wontdo wontfix archived rejected "};

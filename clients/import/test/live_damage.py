@@ -103,12 +103,12 @@ def each_field_is_damaged_in_turn(team: Team) -> None:
             assert all(re.search(r':\d+: ', d['why']) for d in report['damaged']), report['damaged']
             assert not waits(tasks[f'{prefix}1'])
             assert all(waits(tasks[f'{prefix}{n}']) for n in range(3, len(sound) + 1, 2)), (form, age)
-            skipped = sum(d['action'] == 'skipped' for d in report['damaged'])
+            skipped = sum(d['action'] == 'skipped' for d in report['damaged']) + len(report['skipped'])
             assert skipped > 0 and (form == 'Task Master' or report['tasks'] + report['present'] + skipped == len(sound)), (form, age)
         assert not {'closed', 'cancelled'} & report['changes'].keys(), report['changes']
         named = {d['id'] for d in report['damaged']}
         assert all(waits(tasks[f'{prefix}{n}']) for n in sound if f'{prefix}{n}' in named), form
-        print(f'# {form}: {len(sound) // 2} cases, {len(report["damaged"]) - skipped} repaired, {skipped} skipped')
+        print(f'# {form}: {len(sound) // 2} cases, {skipped} skipped')
 
 
 def a_corrected_source_completes_the_import(team: Team) -> None:
@@ -130,6 +130,36 @@ def an_archived_namesake_does_not_replace_a_skipped_record(team: Team) -> None:
         assert report['tasks'] == report['updated'] == 0, report
 
 
+def a_new_blocker_that_is_skipped_still_withholds(team: Team) -> None:
+    imported(team, [issue('s-1'), issue('s-2', 's-1')])
+    records = [issue('s-1', status='closed'), issue('s-2', 's-1', 's-3')]
+    assert imported(team, [*records, {'id': 's-3'}], '--update')['changes'] == {'closed': 1, 'postponed': 1}
+    assert imported(team, [*records, issue('s-3')], '--update')['changes'] == {'blockers': 1, 'no longer postponed': 1}
+
+
+def a_refusal_is_named_and_the_rest_arrives(team: Team) -> None:
+    imported(team, [issue(f'r-{n}') for n in (1, 2, 3)])
+    do(team, 'update_task', 'r-1', '--after', 'r-2')
+    path = saved(team, [issue('r-1'), issue('r-2', 'r-1'), issue('r-3', priority=0), {'id': 'r-4'}])
+    said = team.does('agent', 'import', 'alice', path, '--update', status=1)
+    assert all(words in said for words in ('the update of r-2', 'refused 1 change', 'skipped r-4')), said
+    assert do(team, 'tasks', '--task', 'r-3')['priority'] == 0
+
+
+def an_update_leaves_a_question_and_a_kept_task(team: Team) -> None:
+    imported(team, [issue('q-1'), issue('q-2')])
+    with team.door('alice') as door:
+        for name, how in ('q-1', {'question': 'Which?'}), ('q-2', {'keep': True}):
+            door.tool('take_task', task=name)
+            door.tool('update_task', task=name, **how)
+    for status in 'in_progress', 'open':
+        report = imported(team, [issue(name, labels=[status], status=status) for name in ('q-1', 'q-2')], '--update')
+        assert report['changes']['tags'] == 2 and not report['left'], report
+        assert 'question' in do(team, 'tasks', '--task', 'q-1') and do(team, 'tasks', '--task', 'q-2')['assignee'] == 'alice'
+    kept = exported(team, report)['q-2']
+    assert kept['labels'] == ['open'] and 'assignee' not in kept, kept
+
+
 def a_promoted_draft_leaves_one_open_task(team: Team) -> None:
     task = record('Backlog.md', 8001)
     imported(team, written(team, 'Backlog.md', {1: {**task, 'id': 'DRAFT-1', 'status': 'Draft'}}))
@@ -146,7 +176,8 @@ def main() -> int:
         path.write_text(path.read_text().replace('[may]', '[may]\nimport = "99/d"'))
         return int(play([started_or_assigned_work_is_withheld_in_every_format, a_corrected_source_completes_the_import,
                          an_archived_namesake_does_not_replace_a_skipped_record, a_promoted_draft_leaves_one_open_task,
-                         each_field_is_damaged_in_turn], team))
+                         a_new_blocker_that_is_skipped_still_withholds, a_refusal_is_named_and_the_rest_arrives,
+                         an_update_leaves_a_question_and_a_kept_task, each_field_is_damaged_in_turn], team))
 
 
 if __name__ == '__main__':
