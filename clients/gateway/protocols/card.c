@@ -84,7 +84,8 @@ json_t *door_card_new(const struct door_card_facts *f, const char *url, const st
         card, "securitySchemes",
         json_pack("{s:{s:{s:s}}}", "token", "httpAuthSecurityScheme", "scheme", "Bearer"));
     json_object_set_new(card, "securityRequirements",
-                        json_pack("[{s:{s:{}}}]", "schemes", "token"));
+                        json_pack("[{s:{s:{s:o*}}}]", "schemes", "token", "list",
+                                  f->scope != NULL ? json_pack("[s]", f->scope) : NULL));
     json_object_set_new(card, "defaultInputModes", json_pack("[s]", "text/plain"));
     json_object_set_new(card, "defaultOutputModes", json_pack("[s]", "text/plain"));
     if (f->takes_tasks)
@@ -119,6 +120,7 @@ json_t *door_card_of(struct door *d, const char *url)
         .stable_id = guest ? d->catalog.fingerprint : d->home.component->reference.stable_id,
         .takes_tasks = door_offers(d, door_post_task.name)};
 
+    facts.scope = facts.takes_tasks ? "write" : "read";
     return door_card_new(&facts, url, &d->key);
 }
 

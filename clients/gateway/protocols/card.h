@@ -21,6 +21,9 @@ struct door_card_facts {
     uint64_t version;
     struct mk_id coalition, stable_id;
     bool takes_tasks;
+    /* That a token needs. NULL gives the card of the published vectors, whose empty requirement
+     * A2A's SDKs drop before they verify it. */
+    const char *scope;
 };
 /** url has no slash at its end. */
 json_t *door_card_new(const struct door_card_facts *facts, const char *url,

@@ -9,11 +9,12 @@ import http.server
 import json
 import os
 import pathlib
+import re
 import subprocess
 import threading
 import time
 
-from door_bed import LONG, MANDATE, PERSON, WebDoor, example, play_in_society
+from door_bed import EXAMPLES, LONG, MANDATE, PERSON, WebDoor, example, play_in_society
 from live_bed import PROGRAM, ask, checked, run
 from stock import node_env, node_modules
 from tap import PATIENCE, Missing, note, until
@@ -166,6 +167,25 @@ def stock(bed):
                        env={**node_env('agents'), 'DOOR_TOKEN': door.token}, check=True, timeout=4 * PATIENCE)
 
 
+def stock_cards(bed):
+    """the official A2A SDK verifies each signature of every kind of card, and refuses an altered one"""
+    env, found = node_env('agents'), []
+    if int(subprocess.check_output(['node', '-p', 'parseInt(process.versions.node)'])) < 20:
+        return note('the A2A SDK needs Node.js 20')
+    for options in (), ('--home', bed.home(mandate='')), ('--home', home := bed.home()):
+        with web(bed, *options) as door:
+            key, = json.load(door.open('/.well-known/jwks.json'))['keys']
+            found += [(json.load(door.open(CARD + query)), key) for query in ('', '?nonce=' + 'ab' * 16)]
+    for notes in '', 'Zürich 東京 😀 "a/b"\t\\ \u2028':
+        line = notes and 'notes = ' + json.dumps(notes, ensure_ascii=False)
+        text = line.join(re.split(r'(?m)^notes *=.*', (EXAMPLES / 'society.toml').read_text()))
+        card = json.loads(checked('agent', 'card', bed.write('notes.toml', text), '--home', home, '--url', door.url))
+        assert notes in card['description'], card
+        found.append((card, key))
+    subprocess.run(['node', pathlib.Path(__file__).with_name('stock_cards.js')], input=json.dumps(found), text=True,
+                   env=env, check=True, timeout=PATIENCE)
+
+
 def reference(bed):
     """the specification's own client passes on both transports"""
     client = pathlib.Path(os.environ['MK_VECTORS']).resolve().parent / 'reference/mcp_client.mjs'
@@ -189,4 +209,4 @@ def reference(bed):
             assert ' passed, ' in lines[-1] and node.returncode == 0 and not failed, failed
 
 
-play_in_society(cards, admission, issuer, providers, a2a, stock, reference)
+play_in_society(cards, admission, issuer, providers, a2a, stock, stock_cards, reference)
