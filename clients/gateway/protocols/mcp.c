@@ -127,15 +127,15 @@ static void mcp_dispatch(struct door_exchange *x)
     const struct {
         const char *name;
         void (*run)(struct door_exchange *x);
-        bool exists;
+        bool exists, lists;
     } methods[] = {
         {"tools/call", door_mcp_call_tool, true},
-        {"tools/list", door_mcp_list_tools, true},
+        {"tools/list", door_mcp_list_tools, true, .lists = true},
         {"server/discover", mcp_discover, true},
         {"initialize", mcp_initialize, !x->modern},
         {"ping", mcp_ping, !x->modern},
-        {"resources/list", door_mcp_list_resources, true},
-        {"resources/templates/list", door_mcp_list_templates, true},
+        {"resources/list", door_mcp_list_resources, true, .lists = true},
+        {"resources/templates/list", door_mcp_list_templates, true, .lists = true},
         {"resources/read", door_mcp_read_resource, true},
         {"resources/subscribe", door_mcp_subscribe, session},
         {"resources/unsubscribe", door_mcp_unsubscribe, session},
@@ -144,7 +144,13 @@ static void mcp_dispatch(struct door_exchange *x)
 
     for (size_t i = 0; i < MK_COUNT(methods); i++) {
         if (methods[i].exists && web_is(x->message, "method", methods[i].name)) {
-            methods[i].run(x);
+            /* No cursor is ever given out. Some clients ask for the first page with an empty one.
+             */
+            if (methods[i].lists && web_get_str(x->params, "cursor").n > 0)
+                door_rpc_fail(x, RPC_PARAMS,
+                              "Invalid cursor: this list has one page, so leave it out", NULL);
+            else
+                methods[i].run(x);
             return;
         }
     }

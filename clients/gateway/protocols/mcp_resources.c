@@ -45,9 +45,10 @@ static struct door_surface *resources_find(const struct door_exchange *x, const 
 static struct door_surface *resources_named(struct door_exchange *x)
 {
     struct door_surface *s = resources_find(x, web_get_text(x->params, "uri"));
+    const bool has_own_code = !x->modern && web_get_str(x->params, "uri").n > 0;
 
     if (s == NULL)
-        door_rpc_fail(x, RPC_PARAMS, "Resource not found",
+        door_rpc_fail(x, has_own_code ? MCP_NO_RESOURCE : RPC_PARAMS, "Resource not found",
                       json_pack("{s:s}", "uri", web_get_text(x->params, "uri")));
     return s;
 }

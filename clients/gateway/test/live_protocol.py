@@ -169,6 +169,21 @@ def versions(bed):
         assert door.receive()[0]['result'] == {}
 
 
+def listings(bed):
+    """an invented cursor is refused, a missing resource has its version's code, and tools that overwrite say so"""
+    with Door(bed.file, '--home', bed.home(mandate='[may]\npost_task = "1/h"\nupdate_task = "1/h"\nreview_task = "1/h"')) as door:
+        assert door.rpc('resources/read', uri='coalition://no/such')['error']['code'] == -32602
+        door.legacy = True
+        door.rpc('initialize', protocolVersion='2025-11-25', capabilities={})
+        assert door.rpc('resources/read', uri='coalition://no/such')['error']['code'] == -32002
+        assert door.rpc('resources/read')['error']['code'] == -32602
+        for method in 'tools/list', 'resources/list', 'resources/templates/list':
+            assert door.rpc(method, cursor='x')['error']['code'] == -32602
+            assert door.rpc(method, cursor='')['result'] == door.rpc(method, cursor=None)['result'] == door.rpc(method)['result']
+        assert {tool['name'] for tool in door.rpc('tools/list')['result']['tools'] if tool['annotations'].get('destructiveHint')} == {
+            'coalition_review_task', 'coalition_update_task'}
+
+
 def scopes(bed):
     """a token that only reads is told which scope an act needs"""
     def b64(data):
@@ -218,4 +233,4 @@ def card(bed):
         assert door.open(CARD + '?nonce=00').headers['Cache-Control'] == 'no-store'
 
 
-play_in_society(long_texts, saved, prefix, names, consent, browsers, versions, scopes, cancelling, waiting, card)
+play_in_society(long_texts, saved, prefix, names, consent, browsers, versions, listings, scopes, cancelling, waiting, card)
