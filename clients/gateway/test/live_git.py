@@ -481,6 +481,26 @@ def queued(team):
         assert f' commit={commit} ' in shown(team, task)['result'] and shown(team, posted['task'])['tags'] == [team.tag]
 
 
+def windows(team):
+    """once a repository is set up, clients that are one worker are warned, and the advice ends that"""
+    place = repository(team, 'windows')
+    with Client(team, 'bob', team.folder) as outside, Client(team, 'bob', place) as first, Client(team, 'bob', place) as second:
+        assert 'warning' not in outside.tool('hold', names=['a'])
+        assert run('agent', 'setup', team.folder / 'bob', 'git', '--yes', cwd=place).status == 0
+        task = outside.tool('post_task', text='A task')['task']
+        for answer in outside.tool('hold', names=['a']), outside.tool('take_task', task=task):
+            assert 'worktree is unknown' in answer['warning'], answer
+        assert 'warning' not in outside.tool('hold', names=['a'], minutes=0)
+        own = str(worktree(place, 'window'))
+        for answer in outside.tool('take_task', task=task, worktree=own), outside.tool('hold', names=['a'], worktree=own):
+            assert 'warning' not in answer, answer
+        assert 'warning' not in first.tool('hold', names=['b'])
+        assert 'Another window' in second.tool('hold', names=['b'])['warning']
+        outside.tool('finish_task', task=task, result='Done', worktree=own)
+        first.release()
+    assert run('agent', 'setup', team.folder / 'bob', 'git', '--yes', '--undo', cwd=place).status == 0
+
+
 def main(folder):
     os.environ.update(GIT_CONFIG_GLOBAL=os.devnull, GIT_CONFIG_NOSYSTEM='1')
     (folder / 'bin').mkdir()
@@ -497,7 +517,7 @@ def main(folder):
         team.join('bob')
         team.ann = team.stack.enter_context(Client(team, 'ann', team.api))
         return play([identity, twice, order, spellings, tags, planning, imports, results, uncommitted, subagents, moving, roots, programs,
-                     hanging, remote, queued], team, go_on=True)
+                     windows, hanging, remote, queued], team, go_on=True)
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:

@@ -9,6 +9,7 @@
 #include "gateway/calls/site.h"
 #include "gateway/tools/hook_warning.h"
 #include "gateway/tools/table.h"
+#include "gateway/tools/worktrees.h"
 #include "gateway/tools/reservations.h"
 #include "gateway/tools/tasks/claims.h"
 
@@ -272,6 +273,8 @@ static void hold_conclude(struct door_call *c, const struct door_surface *s,
         json_pack("{s:o,s:o*,s:o}", "ref", door_ref(s->name, head->index, &head->commit), "fence",
                   takes ? json_integer((json_int_t)fence) : NULL, "holds", door_holds_of(c, s));
     door_hook_warning_add(c);
+    if (takes)
+        door_worktrees_warn_if_shared(c);
 }
 
 static bool hold_names_have(struct workspace_names names, struct mk_str name)

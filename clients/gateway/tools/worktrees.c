@@ -3,7 +3,9 @@
 
 #include "gateway/calls/connection.h"
 #include "gateway/calls/moves.h"
+#include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
+#include "gateway/directory/commit_hook.h"
 #include "gateway/tools/workspace.h"
 
 #define WORKTREES_MAIL_MAX 256u /* messages that a connection remembers */
@@ -83,4 +85,45 @@ void door_worktrees_mark_mail(struct door_call *c, json_t *io_rows)
         if (json_object_size(k->mail) > WORKTREES_MAIL_MAX)
             json_object_del(k->mail, json_object_iter_key(json_object_iter(k->mail)));
     }
+}
+
+static bool worktrees_has_other_client(const struct door_connection *k)
+{
+    for (const struct door_connection *o = k->door->workers.connections; o != NULL; o = o->next) {
+        if (o->id != 0 && o->id != k->id && o->has_called && o->worktrees == NULL &&
+            mk_str_is(mk_str_of(o->worker), k->worker))
+            return true;
+    }
+    return false;
+}
+
+static const char *worktrees_sharing_advice(const struct door_call *c)
+{
+    const struct door_connection *k = door_site_connection(c);
+
+    if (k == NULL || k->id == 0 || c->worker_named || !door_scope_rules(c)->separates_worktrees)
+        return NULL;
+    if (c->worker[0] == '\0')
+        return "Your worktree is unknown, so your owner's other windows can get the same tasks and "
+               "files, and your own reservations can block your commits. Release your files, take "
+               "and reserve again with your checkout's path as `worktree`, and pass that in every "
+               "call.";
+    if (worktrees_has_other_client(k))
+        return "Another window works in this worktree, and can get the same tasks and files. Work "
+               "in "
+               "your own and pass its path as `worktree`, or ask your owner to give each window a "
+               "--worker name.";
+    return NULL;
+}
+
+void door_worktrees_warn_if_shared(struct door_call *c)
+{
+    const char *advice = worktrees_sharing_advice(c), *other = web_get_text(c->result, "warning");
+    json_t *repositories =
+        advice != NULL ? door_hook_repositories(c->door->loop, c->door->home.path) : NULL;
+
+    if (json_array_size(repositories) > 0)
+        json_object_set_new(c->result, "warning",
+                            json_sprintf("%s%s%s", other, other[0] != '\0' ? " " : "", advice));
+    json_decref(repositories);
 }

@@ -1,4 +1,4 @@
-/* worktrees.h - what a connection is told when its calls have named several worktrees.
+/* worktrees.h - what a connection is told when its calls name several worktrees, or none.
  *
  * It may be one agent that has moved, or several subagents, and the gateway cannot tell which. So
  * the workers stay separate, and each gets its messages. The answers only point out the others. */
@@ -13,5 +13,9 @@ void door_worktrees_put_holds(struct door_call *c, json_t *io_you,
                               const struct door_surface *holds);
 /** `wait` delivers these rows. Marks the messages that the connection got as another worker. */
 void door_worktrees_mark_mail(struct door_call *c, json_t *io_rows);
+
+/** For `hold` and `take_task` of a member that has set up a repository: adds to the result's
+ * `warning` if the calling MCP client cannot be told from the member's others. */
+void door_worktrees_warn_if_shared(struct door_call *c);
 
 #endif

@@ -11,6 +11,7 @@
 #include "gateway/tools/tasks/claims.h"
 #include "gateway/tools/tasks/pages.h"
 #include "gateway/tools/tasks/withheld.h"
+#include "gateway/tools/worktrees.h"
 
 #include <mosaik/refusal.h>
 
@@ -340,6 +341,7 @@ void door_take_succeed(struct door_board *v, const struct board_card *card,
     json_object_update_new(c->result, context);
     json_object_update_new(c->result, page);
     door_tasks_warn_if_elsewhere(c, card);
+    door_worktrees_warn_if_shared(c);
     door_moves_report(c);
     json_object_set_new(c->result, "untrusted",
                         tasks_first_text(v, card, c->result, texts->body.v));
