@@ -4,7 +4,7 @@ organisms_src += files('directory/autostart.c', 'directory/cursors.c', 'director
   'directory/journal.c', 'directory/mandate.c', 'directory/proxy.c', 'directory/purse.c', 'directory/roots.c')
 organisms_src += files('calls/acts.c', 'calls/call.c', 'calls/log.c', 'calls/member.c', 'calls/names.c',
   'calls/once.c', 'calls/rollback.c', 'calls/surfaces.c', 'calls/tickets.c')
-organisms_src += files('tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', 'tools/bid.c', 'tools/budget.c',
+organisms_src += files('tools/a2a_status.c', 'tools/a2a_tasks.c', 'tools/artifact.c', 'tools/ask.c', 'tools/bid.c', 'tools/budget.c',
   'tools/hold.c', 'tools/life.c', 'tools/mail.c', 'tools/old_mail.c', 'tools/outbox.c', 'tools/overview.c', 'tools/page_data.c',
   'tools/read.c', 'tools/rent.c', 'tools/speak.c', 'tools/table.c', 'tools/team.c', 'tools/transfer.c',
   'tools/wait.c', 'tools/wallet.c', 'tools/workspace.c', 'tools/write.c')

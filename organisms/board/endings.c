@@ -194,6 +194,8 @@ struct board_entry *board_reopen(struct board_machine *b, struct mk_apply *a, st
         endings_note(
             b, a, e,
             (struct board_outcome){.cause.tag = board_cause_Redo, .by = *by, .reason = advice});
+    else if (board_dates_states(b))
+        board_stamp(b, &e->task);
     board_start_expiry(b, e);
     e = coa_table_put(&b->unfinished, e);
     coa_table_remove(from, e);

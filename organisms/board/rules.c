@@ -314,6 +314,8 @@ static int rules_renew(struct board_machine *b, struct mk_apply *a, struct board
         (board_claimable(&e->task, b->progress.now_ms) &&
          rules_check_claims(b, a, detail != NULL ? detail->worker : NO_LABEL) != 0))
         return MK_EREFUSED;
+    if (board_dates_states(b) && board_claimable(&e->task, b->progress.now_ms))
+        board_stamp(b, &e->task);
     *until_ms = mk_max(board_is_revised(b) ? *until_ms : 0, mk_add_sat(b->progress.now_ms, ms));
     return 0;
 }

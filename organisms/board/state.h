@@ -180,6 +180,12 @@ static inline bool board_has_archive(const struct board_machine *b)
     return b->base.machine.revision >= 5;
 }
 
+/** Does `at_ms` date the changes of state that the timeline does not record? */
+static inline bool board_dates_states(const struct board_machine *b)
+{
+    return b->base.machine.revision >= 6;
+}
+
 static inline bool board_limits_hosts(const struct board_machine *b)
 {
     return b->base.machine.revision >= 6;

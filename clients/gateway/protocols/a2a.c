@@ -1,7 +1,8 @@
 /* a2a.c - the board for agents that speak A2A 1.0: its methods and errors.
  *
  * A message is the act post_task, under the mandate, and its messageId is the `once`. A
- * cancellation is the act review_task. a2a_tasks.c shows the tasks. */
+ * cancellation is the act review_task, and the answer to a question is update_task. a2a_tasks.c
+ * shows the tasks. */
 #include "gateway/protocols/rpc.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/tasks.h"
@@ -108,10 +109,11 @@ static json_t *a2a_option(const struct door_exchange *x, const char *name)
 static void a2a_posted(struct door_request *r, const struct door_answer *a)
 {
     struct door_exchange *x = DOOR_EXCHANGE_OF(r);
+    json_t *named = json_object_get(json_object_get(x->params, "message"), "taskId");
 
     if (!a2a_failed(x, a, RPC_PARAMS))
-        a2a_show(x, json_object_get(a->value, "id"), a2a_option(x, "returnImmediately") == NULL,
-                 a2a_shown);
+        a2a_show(x, json_string_length(named) > 0 ? named : json_object_get(a->value, "id"),
+                 a2a_option(x, "returnImmediately") == NULL, a2a_shown);
 }
 
 /* The door fetches nothing from elsewhere, so a file must be an artifact of the society. */
@@ -153,23 +155,52 @@ static json_t *a2a_post_of(const struct door_exchange *x, const json_t *message)
     return NULL;
 }
 
+/* The arguments of update_task, or NULL as above. */
+static json_t *a2a_answer_of(const struct door_exchange *x, const json_t *message)
+{
+    json_t *post = a2a_post_of(x, message), *answer;
+
+    if (post == NULL)
+        return NULL;
+    answer = json_pack("{s:O,s:O,s:O,s:O*}", "once", json_object_get(post, "once"), "task",
+                       json_object_get(message, "taskId"), "answer", json_object_get(post, "text"),
+                       "attachments", json_object_get(post, "attachments"));
+    json_decref(post);
+    return answer;
+}
+
+/* arguments are taken, and may be NULL. */
+static void a2a_submit(struct door_exchange *x, const struct door_tool *tool, json_t *arguments)
+{
+    if (arguments == NULL)
+        a2a_fail(x, A2A_CONTENT_TYPE, "Each part must be text, or the URL of an artifact here");
+    else if (tool == &door_update_task && web_get_str(arguments, "answer").n == 0)
+        a2a_fail(x, RPC_PARAMS, "message.parts: an answer needs some text");
+    else if (a2a_option(x, "returnImmediately") != NULL || door_rpc_admit(x, RPC_SENDER))
+        a2a_call(x, tool, json_incref(arguments), a2a_posted);
+    json_decref(arguments);
+}
+
+/* A2A requires a role in every message, but released programs post tasks without one. */
 static void a2a_continued(struct door_request *r, const struct door_answer *a)
 {
     struct door_exchange *x = DOOR_EXCHANGE_OF(r);
+    const json_t *message = json_object_get(x->params, "message");
+    const struct mk_str context = web_get_str(message, "contextId");
 
-    if (!a2a_failed(x, a, A2A_NO_TASK))
-        a2a_fail(x, A2A_UNSUPPORTED, "A task takes no further messages: send one without taskId");
-}
-
-static void a2a_post(struct door_exchange *x, const json_t *message)
-{
-    json_t *post = a2a_post_of(x, message);
-
-    if (post == NULL)
-        a2a_fail(x, A2A_CONTENT_TYPE, "Each part must be text, or the URL of an artifact here");
-    else if (a2a_option(x, "returnImmediately") != NULL || door_rpc_admit(x, RPC_SENDER))
-        a2a_call(x, &door_post_task, json_incref(post), a2a_posted);
-    json_decref(post);
+    if (a2a_failed(x, a, A2A_NO_TASK))
+        return;
+    if (!web_is(json_object_get(a->value, "status"), "state", "TASK_STATE_INPUT_REQUIRED"))
+        a2a_fail(x, A2A_UNSUPPORTED,
+                 "This task has no open question: follow it with GetTask, or send a message "
+                 "without taskId");
+    else if (!web_is(message, "role", "ROLE_USER") && web_get_number(message, "role") != 1)
+        a2a_fail(x, RPC_PARAMS, "message.role: it must be ROLE_USER");
+    else if (context.n > 0 && !mk_str_eq(context, web_get_str(a->value, "contextId")))
+        a2a_fail(x, RPC_PARAMS, "message.contextId: pass that of the task, or leave it out");
+    else if (a2a_may(x, &door_update_task, A2A_UNSUPPORTED,
+                     "Answering needs a mandate with update_task"))
+        a2a_submit(x, &door_update_task, a2a_answer_of(x, message));
 }
 
 static void a2a_send_message(struct door_exchange *x)
@@ -187,7 +218,7 @@ static void a2a_send_message(struct door_exchange *x)
         a2a_show(x, json_object_get(message, "taskId"), false, a2a_continued);
     else if (a2a_may(x, &door_post_task, A2A_UNSUPPORTED,
                      "Posting needs a board, and a mandate with post_task"))
-        a2a_post(x, message);
+        a2a_submit(x, &door_post_task, a2a_post_of(x, message));
 }
 
 /* --- the other methods ------------------------------------------------------------------------ */

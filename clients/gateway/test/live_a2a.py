@@ -14,9 +14,13 @@ import uuid
 from door_bed import Door, WebDoor
 from live_bed import ROOT, ask
 from service_bed import Running
-from tap import play, until
+from tap import PATIENCE, play, until
 
-MANDATE = '[may]\n' + ''.join(f'{tool} = "999/h"\n' for tool in ('post_task', 'take_task', 'finish_task', 'review_task', 'attach', 'fetch'))
+import coalition
+from coalition.board import Board
+
+MANDATE = '[may]\n' + ''.join(f'{tool} = "999/h"\n' for tool in ('post_task', 'take_task', 'finish_task', 'review_task', 'attach', 'fetch',
+                                                                  'update_task'))
 
 
 class Sender(WebDoor):
@@ -108,6 +112,88 @@ def files(door, worker, folder):
     assert worker.tool('take_task', task=again['id'])['attachments'] == [artifact]
 
 
+def timestamps(door, worker, folder):
+    """each change of state moves the timestamp, so polling finds it; a note or an edit does not"""
+    task = door.send()['id']
+
+    def stamp(of=task):
+        return door.a2a('GetTask', id=of)['status']['timestamp']
+
+    def later_time():
+        return (now := stamp(door.send()['id'])) > stamp() and now
+
+    for client, tool, arguments, expected in (
+            (worker, 'take_task', {}, ['WORKING']), (door, 'update_task', {'note': 'Soon', 'priority': 1}, []),
+            (worker, 'finish_task', {}, ['SUBMITTED']), (worker, 'take_task', {}, ['WORKING']),
+            (worker, 'update_task', {'question': 'Which?'}, ['INPUT_REQUIRED']), (door, 'update_task', {'answer': 'This'}, ['SUBMITTED']),
+            (worker, 'take_task', {}, ['WORKING']), (worker, 'finish_task', {'result': 'Done'}, ['COMPLETED']),
+            (door, 'review_task', {'verdict': 'redo', 'text': 'Again'}, ['SUBMITTED']), (door, 'review_task', {'verdict': 'cancel'}, ['CANCELED'])):
+        since = until(later_time, "the board's clock")
+        client.tool(tool, task=task, **arguments)
+        polled = door.a2a('ListTasks', statusTimestampAfter=since)['tasks']
+        assert [state(t) for t in polled if t['id'] == task] == expected and (stamp() >= since) == bool(expected), (tool, arguments, polled)
+
+
+def unrecorded(door, worker, folder):
+    """the timestamp also follows a lapse, a late extension and a plain reopening, which the history lacks"""
+    with coalition.Agent() as agent:
+        board = Board(agent.bind_file(door.file, 'board').wait(PATIENCE), PATIENCE)
+        task = board.post(b'add')
+
+        def stamp(expected):
+            return until(lambda: state(t := door.a2a('GetTask', id=task)) == expected and t['status']['timestamp'], expected)
+
+        def time_after(before):
+            return until(lambda: (now := door.send()['status']['timestamp']) > before and now, "the board's clock")
+
+        posted, claim = stamp('SUBMITTED'), board.claim(task, seconds=1)
+        assert (lapsed := stamp('SUBMITTED')) > posted
+        since = time_after(lapsed)
+        claim.extend(60)
+        assert stamp('WORKING') >= since
+        claim.fail()
+        while state(door.a2a('GetTask', id=task)) != 'FAILED':
+            board.claim(task).fail()
+        since = time_after(stamp('FAILED'))
+        board.reopen(task)
+        assert stamp('SUBMITTED') >= since
+
+
+def contexts(door, worker, folder):
+    """a task keeps its context whatever happens to its tags, also for a gateway that starts later"""
+    tasks = door.send(), door.send(contextId='kept')
+    kept = door.tool('post_task', text='add', tags=['kept:2099-01-01T00Z'])['id']
+    assert door.a2a('GetTask', id=kept)['contextId'] == kept
+    for task in tasks:
+        for change in {'priority': 1}, {'postpone': '2099-01-01'}, {'tags': ['finance']}, {'tags': []}, {'tags': ['finance']}:
+            door.tool('update_task', task=task['id'], **change)
+            assert door.a2a('GetTask', id=task['id'])['contextId'] == task['contextId'], change
+    with Sender(door.file, token=str(folder / 'token')) as guest:
+        for task in tasks:
+            assert [t['id'] for t in guest.a2a('ListTasks', contextId=task['contextId'])['tasks']] == [task['id']]
+        assert guest.a2a('ListTasks', contextId='finance')['totalSize'] == 0
+
+
+def questions(door, worker, folder):
+    """a question ends the sender's wait with INPUT_REQUIRED, and its next message is the answer"""
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        sender, question = pool.submit(door.send, wait=True, contextId='asks'), 'Which currency?\n' + 'Details. ' * 400 + 'End'
+        worker.tool('update_task', task=worker.tool('take_task', tags=['asks'], wait_s=50)['task'], question=question)
+        task = sender.result()
+        assert (state(task), task['contextId'], task['status']['message']['parts']) == ('INPUT_REQUIRED', 'asks', [{'text': question}]), task
+        listed = door.a2a('ListTasks', status='TASK_STATE_INPUT_REQUIRED')
+        assert [t['id'] for t in listed['tasks']] == [task['id']] and listed['totalSize'] == 1
+        assert door.a2a('ListTasks', status='TASK_STATE_SUBMITTED', contextId='asks')['tasks'] == []
+        answer = {'text': 'Euros', 'taskId': task['id'], 'role': 'ROLE_USER'}
+        for wrong in {'role': None}, {'role': 'ROLE_AGENT'}, {'contextId': 'other'}, {'text': ''}:
+            assert door.send(**{**answer, **wrong}) == -32602, wrong
+        assert door.send(**answer, parts=[{'data': {}}]) == -32005
+        sender = pool.submit(door.send, wait=True, contextId='asks', **answer)
+        assert 'Euros' in json.dumps(worker.tool('take_task', tags=['asks'], wait_s=50))
+        worker.tool('finish_task', task=task['id'], result='12')
+        assert state(sender.result()) == 'COMPLETED' and door.send(**answer) == -32004
+
+
 def crowd(door, worker, folder):
     """more senders that wait than there may be short calls keep no worker out"""
     with concurrent.futures.ThreadPoolExecutor(65) as pool:
@@ -125,7 +211,8 @@ def main(folder):
         (folder / name / 'mandate.toml').write_text(f'folders = ["{folder}/out"]\n' + MANDATE)
     with Running(str(folder), f'{ROOT}/examples/team/coalition.toml') as up, Door(up.file, '--home', folder / 'ben') as worker, \
             Sender(up.file, '--home', folder / 'ann', token=str(folder / 'token')) as door:
-        return play([errors, endings, lists, files, crowd], door, worker, folder)
+        door.file = up.file
+        return play([errors, endings, lists, files, timestamps, unrecorded, contexts, questions, crowd], door, worker, folder)
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-live-') as temporary:

@@ -1,9 +1,11 @@
 /* a2a_tasks.c - the board's tasks as A2A shows them, one or a list.
  *
- * A task's id is its id on the board. Its context is its first tag, or else that id. A list has the
- * board's tasks by the time of their last change, and then the archive's. */
+ * A task's id is its id on the board. A list has the board's tasks by the time of their status, and
+ * then the archive's. */
+#include "gateway/tools/a2a_status.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
+#include "gateway/tools/tasks/aside.h"
 #include "gateway/tools/workspace.h"
 #include "sources/json.h"
 
@@ -15,18 +17,19 @@
 
 #define PAGE_USUAL 50u
 #define PAGE_MAX 100u
+#define A2A_INPUT_REQUIRED "TASK_STATE_INPUT_REQUIRED"
 
 static const char *const a2a_states[BOARD_STAGES] = {
     "TASK_STATE_SUBMITTED", "TASK_STATE_SUBMITTED", "TASK_STATE_WORKING", "TASK_STATE_WORKING",
     "TASK_STATE_COMPLETED", "TASK_STATE_FAILED",    "TASK_STATE_CANCELED"};
-static const char *const unused_states[] = {"TASK_STATE_INPUT_REQUIRED", "TASK_STATE_REJECTED",
-                                            "TASK_STATE_AUTH_REQUIRED"};
+static const char *const unused_states[] = {"TASK_STATE_REJECTED", "TASK_STATE_AUTH_REQUIRED"};
 
 /* --- one task --------------------------------------------------------------------------------- */
 
-static struct mk_str a2a_context(const struct board_card *card, char id[MK_ID_HEX])
+static const char *a2a_state_name(const struct door_board *v, const struct board_card *card)
 {
-    return card->tags.n > 0 ? card->tags.v[0] : mk_str_of(mk_id_hex(&card->id, id));
+    return door_a2a_needs_input(v, card) ? A2A_INPUT_REQUIRED
+                                         : a2a_states[board_stage_at(card, v->copy.now_ms)];
 }
 
 static json_t *a2a_timestamp(uint64_t ms)
@@ -49,15 +52,17 @@ static void a2a_put_message(json_t *task, const struct board_card *card, struct 
                                   "text", text.p, text.n));
 }
 
+/* Given. It may raise v->pending. */
 static json_t *a2a_task(const struct door_board *v, const struct board_card *card)
 {
     char id[MK_ID_HEX];
-    const struct mk_str context = a2a_context(card, id);
+    const struct mk_str context = door_a2a_context(v, card, id);
+    const struct board_record *question =
+        door_a2a_needs_input(v, card) ? door_task_question_note(v, card) : NULL;
     json_t *marks = json_object();
-    json_t *task =
-        json_pack("{s:s,s:s%,s:{s:s,s:o}}", "id", MK_HEX(&card->id), "contextId", context.p,
-                  context.n, "status", "state", a2a_states[board_stage_at(card, v->copy.now_ms)],
-                  "timestamp", a2a_timestamp(card->at_ms));
+    json_t *task = json_pack("{s:s,s:s%,s:{s:s,s:o}}", "id", MK_HEX(&card->id), "contextId",
+                             context.p, context.n, "status", "state", a2a_state_name(v, card),
+                             "timestamp", a2a_timestamp(door_a2a_status_ms(v, card)));
 
     door_archived_mark(v, marks, card);
     if (web_has(marks, "stated_by"))
@@ -65,6 +70,9 @@ static json_t *a2a_task(const struct door_board *v, const struct board_card *car
     json_decref(marks);
     if (card->stage.tag > board_stage_Done && card->last.some && card->last.v.reason.n > 0)
         a2a_put_message(task, card, card->last.v.reason);
+    if (question != NULL)
+        a2a_put_message(task, card,
+                        (struct mk_str){(const char *)question->text.p, question->text.n});
     return task;
 }
 
@@ -148,13 +156,14 @@ static void a2a_get(struct door_call *c)
     }
     if (!door_board_view(&v, c) || !door_board_card(&v, &card, "id", &id, bytes))
         return;
-    if (json_is_true(json_object_get(c->arguments, "wait")) && card->stage.tag < board_stage_Done) {
+    if (json_is_true(json_object_get(c->arguments, "wait")) && card->stage.tag < board_stage_Done &&
+        !door_a2a_needs_input(&v, card)) {
         door_board_forget_miss(c);
         c->limit_ms = UINT64_MAX;
         return;
     }
     task = a2a_task(&v, card);
-    if (a2a_put_result(&v, task, card))
+    if (a2a_put_result(&v, task, card) && v.pending == 0)
         c->result = json_incref(task);
     json_decref(task);
 }
@@ -163,10 +172,11 @@ static void a2a_get(struct door_call *c)
 
 struct listing {
     unsigned stages;
+    struct mk_str state; /* if the stages do not decide it; else empty */
     struct mk_str context;
     uint64_t since_ms, size;
     struct board_card before; /* the last of the page before: at_ms and posted */
-    struct mk_buf cards;      /* pointers to those that follow it */
+    struct mk_buf cards;      /* pointers to those that follow it, with at_ms of their status */
     size_t total;
     struct mk_str in_archive; /* the page token, if it is a cursor of the archive */
     bool reaches_archive;     /* since_ms is before the oldest done task of the board */
@@ -189,6 +199,8 @@ static bool a2a_read_status(unsigned *ret, const json_t *params)
     *ret = known ? BOARD_ANY_STAGE : 0;
     for (unsigned i = 0; i < BOARD_STAGES; i++)
         *ret |= web_is(params, "status", a2a_states[i]) ? 1u << i : 0;
+    if (web_is(params, "status", A2A_INPUT_REQUIRED))
+        *ret = BOARD_STAGE(Open) | BOARD_STAGE(Blocked);
     for (size_t i = 0; i < MK_COUNT(unused_states); i++)
         known |= web_is(params, "status", unused_states[i]);
     return known || *ret != 0;
@@ -203,6 +215,8 @@ static bool a2a_read_listing(struct listing *ret, struct door_call *c, const jso
                             .before = {.at_ms = UINT64_MAX}};
     if (!a2a_read_status(&ret->stages, params))
         return door_fail(c, "argument", "status: a TaskState, such as TASK_STATE_WORKING");
+    if (ret->stages == (BOARD_STAGE(Open) | BOARD_STAGE(Blocked)))
+        ret->state = web_get_str(params, "status");
     if (web_has(params, "pageSize") &&
         (!web_get_u64(&ret->size, params, "pageSize") || ret->size < 1 || ret->size > PAGE_MAX))
         return door_fail(c, "argument", "pageSize: 1 to %u", PAGE_MAX);
@@ -222,20 +236,40 @@ static bool a2a_read_listing(struct listing *ret, struct door_call *c, const jso
     return true;
 }
 
-static bool a2a_passes(const void *listing, const struct board_card *card)
+static bool a2a_archived_passes(const void *listing, const struct board_archived *r)
 {
     const struct listing *l = listing;
     char id[MK_ID_HEX];
 
-    return card->at_ms >= l->since_ms &&
-           (l->context.n == 0 || mk_str_eq(l->context, a2a_context(card, id)));
+    return r->card.at_ms >= l->since_ms &&
+           (l->context.n == 0 || mk_str_eq(l->context, door_a2a_archived_context(r, id)));
+}
+
+/* The card with the time of its status as at_ms; lent for the step. */
+static const struct board_card *a2a_dated(const struct door_board *v, const struct board_card *card)
+{
+    const uint64_t ms = door_a2a_status_ms(v, card);
+    struct board_card *dated;
+
+    if (ms == card->at_ms)
+        return card;
+    dated = mk_arena_take(&v->call->arena, sizeof *dated);
+    *dated = *card;
+    dated->at_ms = ms;
+    return dated;
 }
 
 static void a2a_gather(struct listing *l, const struct door_board *v, const struct board_card *card)
 {
     const struct board_card *before = &l->before;
+    char id[MK_ID_HEX];
 
-    if ((l->stages & 1u << board_stage_at(card, v->copy.now_ms)) == 0 || !a2a_passes(l, card))
+    if ((l->stages & 1u << board_stage_at(card, v->copy.now_ms)) == 0 ||
+        (l->state.n > 0 && !mk_str_is(l->state, a2a_state_name(v, card))) ||
+        (l->context.n > 0 && !mk_str_eq(l->context, door_a2a_context(v, card, id))))
+        return;
+    card = a2a_dated(v, card);
+    if (card->at_ms < l->since_ms)
         return;
     l->total++;
     if (a2a_newest_first(&before, &card) < 0)
@@ -245,7 +279,7 @@ static void a2a_gather(struct listing *l, const struct door_board *v, const stru
 /* Done tasks come newest first. Where the board has counted them, only a page of them is read. */
 static bool a2a_gather_all(struct listing *l, struct door_board *v)
 {
-    const bool counted = l->context.n == 0 && l->since_ms == 0;
+    const bool counted = l->context.n == 0 && l->since_ms == 0 && l->state.n == 0;
     const struct board_card *done = NULL;
     uint64_t oldest_ms = l->since_ms;
     struct board_page all;
@@ -267,7 +301,7 @@ static bool a2a_gather_all(struct listing *l, struct door_board *v)
     }
     l->total = counted ? all.total : l->total;
     l->reaches_archive = counted || done == NULL;
-    return rv == 0;
+    return rv == 0 && v->pending == 0;
 }
 
 /* Sorts the board's cards, and fills what they leave of the page from the archive. */
@@ -278,7 +312,7 @@ static bool a2a_add_archive(struct listing *l, struct door_board *v)
     struct board_page page = {
         (const struct board_card **)mk_arena_take(&v->call->arena, l->size * pointer),
         mk_min(n, l->size), l->total, .next = n > l->size ? "" : NULL};
-    const struct door_task_test test = {a2a_passes, l};
+    const struct door_task_test test = {a2a_archived_passes, l};
     int rv;
 
     if (n > 0)
@@ -328,11 +362,13 @@ static void a2a_list(struct door_call *c)
         (door_board_traces(c->door) == NULL ||
          (door_board_view(&v, c) && a2a_gather_all(&l, &v) && a2a_add_archive(&l, &v))))
         page = a2a_page(&l, &v, json_is_true(json_object_get(params, "includeArtifacts")));
-    if (page != NULL)
-        c->result = page;
+    if (page != NULL && v.pending == 0)
+        c->result = json_incref(page);
+    json_decref(page);
     mk_buf_done(&l.cards);
 }
 
-/** A2A's Task of {id, wait, url}, with `wait` once it has ended; ListTasks of {params, url}. */
+/** A2A's Task of {id, wait, url}, with `wait` once it has ended or needs input; ListTasks of
+ * {params, url}. */
 const struct door_tool door_a2a_task = {"a2a_task", a2a_get};
 const struct door_tool door_a2a_tasks = {"a2a_tasks", a2a_list};

@@ -142,7 +142,7 @@ int door_list_with_archive(struct door_board *v, struct board_page *ret,
 
 /** A further condition on the tasks of a list. */
 struct door_task_test {
-    bool (*passes)(const void *arg, const struct board_card *card);
+    bool (*passes)(const void *arg, const struct board_archived *r);
     const void *arg;
 };
 /** Adds the archive to a page of the board, which has room for f->limit cards. If the page has no

@@ -17,6 +17,8 @@ static bool aside_did(const struct board_record *r, unsigned bits)
 static json_t *aside_entry(const struct door_board *v, const struct board_card *card,
                            const struct board_record *r)
 {
+    if (r == NULL)
+        return NULL;
     return door_mark(v->call->door,
                      json_pack("{s:o,s:o*,s:o*}", "by", door_task_actor(v, r), "at",
                                door_task_date(r->at_ms), "untrusted",
@@ -25,8 +27,9 @@ static json_t *aside_entry(const struct door_board *v, const struct board_card *
 }
 
 /* The note of the newest question or answer among so many records, if it is of that kind. */
-static json_t *aside_last_note(const struct door_board *v, const struct board_card *card,
-                               unsigned kind, uint32_t most)
+static const struct board_record *aside_last_note(const struct door_board *v,
+                                                  const struct board_card *card, unsigned kind,
+                                                  uint32_t most)
 {
     const uint32_t records = board_copy_detail(&v->copy, &card->id).records;
     const struct board_record *next = NULL;
@@ -37,18 +40,24 @@ static json_t *aside_last_note(const struct door_board *v, const struct board_ca
         if (r == NULL || aside_did(r, BOARD_ASK | BOARD_ANSWER))
             return aside_did(r, kind) && next != NULL && next->seq == r->seq &&
                            next->kind.tag == board_kind_Note
-                       ? aside_entry(v, card, next)
+                       ? next
                        : NULL;
         next = r;
     }
     return NULL;
 }
 
-json_t *door_task_question(const struct door_board *v, const struct board_card *card)
+const struct board_record *door_task_question_note(const struct door_board *v,
+                                                   const struct board_card *card)
 {
     return card->stage.tag < board_stage_Done && board_has_question(card->tags)
                ? aside_last_note(v, card, BOARD_ASK, BOARD_RECORDS_MAX)
                : NULL;
+}
+
+json_t *door_task_question(const struct door_board *v, const struct board_card *card)
+{
+    return aside_entry(v, card, door_task_question_note(v, card));
 }
 
 /* A later worker may have done nothing, so this names several of the claims that have ended. */
@@ -100,7 +109,9 @@ void door_aside_describe(const struct door_board *v, json_t *io, const struct bo
     if (card->fence <= (unsigned)held || card->stage.tag > board_stage_Held)
         return;
     if (d.version > 2)
-        json_object_set_new(io, "answer", aside_last_note(v, card, BOARD_ANSWER, ASIDE_RECORDS));
+        json_object_set_new(
+            io, "answer",
+            aside_entry(v, card, aside_last_note(v, card, BOARD_ANSWER, ASIDE_RECORDS)));
     json_object_set_new(io, "earlier_work", aside_earlier_work(v, card, d.records));
     if (web_has(io, "earlier_work"))
         json_object_set_new(io, "advice",

@@ -7,6 +7,9 @@
 
 /** The open question as {by, at, untrusted}, or NULL; given. It may raise v->pending. */
 json_t *door_task_question(const struct door_board *v, const struct board_card *card);
+/** The same as its record, with the whole text; lent for the step. */
+const struct board_record *door_task_question_note(const struct door_board *v,
+                                                   const struct board_card *card);
 /** Adds `question`, `answer`, `work` and `earlier_work` where the task has them. It may raise
  * v->pending.
  */

@@ -55,7 +55,7 @@ static bool older_visit(void *arg, const struct door_scanned *x)
 
     if ((l->tag.n == 0 || board_word_occurs(&l->tag, x->bytes)) &&
         door_scanned_decode(&r, x, &arena) && board_archived_passes(l->filter, &r) &&
-        (l->test == NULL || l->test->passes(l->test->arg, &r.card))) {
+        (l->test == NULL || l->test->passes(l->test->arg, &r))) {
         const bool listed = (l->filter->stages & 1u << r.card.stage.tag) != 0 && order <= l->from;
 
         l->counts[r.card.stage.tag]++;
