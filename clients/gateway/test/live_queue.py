@@ -17,7 +17,7 @@ import time
 from clocks import DAY, clock_variables, set_clock
 from door_bed import PERSON
 from program import PROGRAM, run
-from queue_bed import client, crash_gateway, drained, entries, files_with, news, set_mandate
+from queue_bed import client, crash_gateway, drained, entries, files_with, news, pages, set_mandate
 from tap import NEVER, PATIENCE, play, until
 from team_bed import Team
 
@@ -58,7 +58,7 @@ def history(task):
 
 
 def titles(text):
-    return [row['untrusted']['title'] for row in ann.tool('tasks')['items']].count(text)
+    return [row['untrusted']['title'] for page in pages(ann, 'tasks') for row in page['items']].count(text)
 
 
 def messages():

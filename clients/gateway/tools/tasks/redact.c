@@ -121,6 +121,8 @@ static int redact_queue(struct door *d, const json_t *tasks, struct mk_fault *re
             json_object_del(arguments, "text");
             json_object_del(arguments, "note");
             json_object_del(arguments, "result");
+            json_object_del(arguments, "question");
+            json_object_del(arguments, "answer");
         } else if (redact_is_outdated_edit(tasks, entry)) {
             json_object_del(arguments, "text");
             if (web_has(entry, "record"))
