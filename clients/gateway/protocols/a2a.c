@@ -192,8 +192,8 @@ static void a2a_continued(struct door_request *r, const struct door_answer *a)
         return;
     if (!web_is(json_object_get(a->value, "status"), "state", "TASK_STATE_INPUT_REQUIRED"))
         a2a_fail(x, A2A_UNSUPPORTED,
-                 "This task has no open question: follow it with GetTask, or send a message "
-                 "without taskId");
+                 "This task has no open question. If you sent this answer before, do not repeat "
+                 "it: follow the task with GetTask");
     else if (!web_is(message, "role", "ROLE_USER") && web_get_number(message, "role") != 1)
         a2a_fail(x, RPC_PARAMS, "message.role: it must be ROLE_USER");
     else if (context.n > 0 && !mk_str_eq(context, web_get_str(a->value, "contextId")))
