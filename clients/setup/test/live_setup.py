@@ -304,7 +304,7 @@ def join_proposes_offline(team):
                            cwd=team.folder)
         assert load(team.folder / name / 'mandate.toml').get('offline') is expected and ('Offline: ' in said) == bool(expected), said
     assert [line.split('  #')[0] for line in (team.folder / 'o1/mandate.toml').read_text().splitlines()] == [
-        '# Mine.', '', 'offline = true', '# About folders.', 'folders = []']
+        '# Mine.', '', 'keep_tasks = true', 'offline = true', '# About folders.', 'folders = []']
     team.does('agent', 'join', 'o1', '--name', 'o6', '--timeout', PATIENCE)
     assert not load(team.folder / 'o6/mandate.toml')['offline']
     team.does('agent', 'join', 'o1', '--name', 'o6', '--offline', '--timeout', PATIENCE)
