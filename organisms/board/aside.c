@@ -172,6 +172,17 @@ void board_redate_keeping(struct board_machine *b, struct mk_apply *a, const str
 
 /* --- edits ------------------------------------------------------------------------------------ */
 
+void board_drop_question(struct board_machine *b, struct mk_apply *a, const struct mk_id *task)
+{
+    struct board_card *card;
+
+    if (!board_sets_aside(b) || !board_has_question(board_card_of(b, task)->tags))
+        return;
+    card = board_card_copy(b, a, task);
+    aside_replace(a, &card->tags, aside_is_question, MK_STR(""));
+    coa_table_put(&b->cards, card);
+}
+
 static struct mk_opt_peer aside_asker(const struct board_machine *b, struct mk_apply *a,
                                       const struct mk_id *task)
 {

@@ -51,6 +51,8 @@ int board_aside_progress(struct board_machine *b, struct mk_apply *a, const stru
  * or that follows a running lease. */
 void board_redate_keeping(struct board_machine *b, struct mk_apply *a, const struct mk_id *task,
                           uint64_t before, bool running);
+/** A result makes an open question obsolete. The caller publishes the task. */
+void board_drop_question(struct board_machine *b, struct mk_apply *a, const struct mk_id *task);
 /** Ends the keeping of a task, unless it is kept for `except`, which may be NULL. The caller
  * publishes the task. */
 void board_stop_keeping(struct board_machine *b, const struct mk_id *task,

@@ -37,10 +37,12 @@ void board_hand_in(struct board_machine *b, struct mk_apply *a, struct board_ent
                    const struct board_submit *s)
 {
     const struct board_card *card = board_card_of(b, &e->id);
+    const bool reviewed = card != NULL && card->review;
     struct board_held *held = &e->task.state.u.held;
 
+    board_drop_question(b, a, &e->id);
     board_timeline_add_result(b, a, s);
-    if (card == NULL || !card->review) {
+    if (!reviewed) {
         board_finish(b, a, e, s);
         return;
     }

@@ -236,11 +236,25 @@ static void test_a_jump_of_time_does_not_shorten_the_day(void **state)
     assert_true(bed_close(&bed));
 }
 
+static void test_a_result_ends_the_question(void **state)
+{
+    const struct board_card *done;
+
+    (void)state;
+    begin();
+    assert_true(play(TAKE, 0, 0) && play(ASK, 0, 0) && play(TAKE, 0, 0));
+    assert_true(send(worker(0), Conclude, conclude, task, .fence = 2));
+    done = bed_get(&bed, BOARD_FINISHED, &task);
+    assert_false(board_has_question(done->tags));
+    assert_true(bed_close(&bed));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_the_rule_agrees_with_the_model),
         cmocka_unit_test(test_a_worker_gains_no_other_right),
+        cmocka_unit_test(test_a_result_ends_the_question),
         cmocka_unit_test(test_a_jump_of_time_does_not_shorten_the_day)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
