@@ -18,6 +18,7 @@ void import_knowledge_init(struct import_knowledge *ret, const struct backlog *b
                                      json_object(),
                                      .open = json_object(),
                                      .unlisted = json_object(),
+                                     .linked = json_object(),
                                      .for_update = for_update};
     json_object_foreach(b->records, name, record)
     {
@@ -35,8 +36,9 @@ void import_knowledge_done(struct import_knowledge *k)
     json_decref(k->by_name);
     json_decref(k->open);
     json_decref(k->unlisted);
+    json_decref(k->linked);
     mk_buf_done(&k->tasks);
-    mk_buf_done(&k->unfinished);
+    mk_buf_done(&k->movable);
     mk_arena_done(&k->arena);
 }
 
@@ -96,7 +98,10 @@ static void known_copy_key(char out[IMPORT_KEY_TEXT], const json_t *origin, cons
 static bool known_may_have_moved(const struct import_knowledge *k, const struct backlog *b,
                                  const struct import_task *t)
 {
-    return k->for_update && t->origin != NULL && t->card.stage.tag < board_stage_Done &&
+    return k->for_update && t->origin != NULL &&
+           (t->card.stage.tag < board_stage_Done ||
+            (t->card.stage.tag == board_stage_Done && t->rank != IMPORT_REPLACED &&
+             web_get_number(t->origin, "stage") == board_stage_Open)) &&
            b->format != NULL && strcmp(b->format, BACKLOG_MARKDOWN) == 0;
 }
 
@@ -122,6 +127,7 @@ static void known_fill(struct import_knowledge *k, struct import_known *io, cons
                                 .postponed_until_ms =
                                     import_tags_until(json_object_get(t->origin, "tags"))};
     io->name = mk_arena_str(a, t->detail.source.v.id).p;
+    io->replaces = mk_arena_str(a, web_get_str(t->origin, "replaces")).p;
     io->assignee = mk_arena_str(a, t->detail.source.v.assignee);
     known_copy_key(io->title, t->origin, "title");
     known_copy_key(io->digest, t->origin, "digest");
@@ -130,7 +136,10 @@ static void known_fill(struct import_knowledge *k, struct import_known *io, cons
     known_copy_key(io->rest, t->origin, "rest");
     for (size_t i = 0; i < t->n_records; i++) {
         const struct mk_str id = t->records[i].source.v.id;
+        const enum board_kind_tag kind = t->records[i].kind.tag;
 
+        io->has_work |=
+            kind == board_kind_Claimed || (kind == board_kind_Note && !t->records[i].source.some);
         if (t->records[i].nonce == late_links)
             io->late.n = 0;
         if (board_record_is_erasure(&t->records[i]))
@@ -169,25 +178,40 @@ static void known_link(struct import_knowledge *k, struct mk_str name, json_t *i
     before->namesake = added;
 }
 
+static void known_note_links(struct import_knowledge *k, const struct import_task *t,
+                             const struct import_state *state)
+{
+    const struct import_version base = state != NULL ? state->base : (struct import_version){0};
+
+    for (size_t i = 0; i < t->card.after.n; i++) {
+        if (!mk_id_among(&t->card.after.v[i], base.after.v, base.after.n))
+            json_object_set_new(k->linked, MK_HEX(&t->card.after.v[i]), json_true());
+    }
+    if (t->detail.parent.some &&
+        !(base.parent.some && mk_id_eq(&base.parent.v, &t->detail.parent.v)))
+        json_object_set_new(k->linked, MK_HEX(&t->detail.parent.v), json_true());
+}
+
 void import_knowledge_add(struct import_knowledge *k, const struct backlog *b,
                           const struct import_task *t)
 {
     const struct mk_str name = t->detail.source.v.id;
     const bool named =
         t->origin != NULL && name.n > 0 && json_object_getn(b->records, name.p, name.n) != NULL;
-    struct import_known *known;
+    struct import_known *known, movable = {0};
     char hex[MK_ID_HEX];
     json_t *index;
 
+    if (known_may_have_moved(k, b, t)) {
+        known_fill(k, &movable, b, t);
+        mk_buf_put(&k->movable, &movable, sizeof movable);
+    }
     if (t->card.stage.tag < board_stage_Done) {
         mk_peer_hex(&t->card.author, hex);
         web_set_number(k->open, hex, web_get_number(k->open, hex) + 1);
-        if (known_may_have_moved(k, b, t)) {
-            struct import_known unfinished = {0};
-
-            known_fill(k, &unfinished, b, t);
-            mk_buf_put(&k->unfinished, &unfinished, sizeof unfinished);
-        } else if (k->for_update && t->origin != NULL && !named) {
+        if (k->for_update)
+            known_note_links(k, t, movable.state);
+        if (movable.state == NULL && k->for_update && t->origin != NULL && !named) {
             backlog_tally(k->unlisted, web_get_text(t->origin, "source"),
                           mk_arena_str(&k->arena, name).p);
         }

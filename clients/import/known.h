@@ -1,7 +1,7 @@
 /* known.h - the tasks of a board that a backlog's records may be. Pure.
  *
  * It keeps a few hundred bytes of each task whose imported id or own id the backlog names, and
- * nothing of the others, except for `unfinished`. */
+ * nothing of the others, except for `movable`. */
 #ifndef IMPORT_KNOWN_H
 #define IMPORT_KNOWN_H
 
@@ -29,6 +29,8 @@ struct import_known {
     const char *name;                 /* its imported id */
     struct mk_str assignee;           /* in the source */
     const char *parts;                /* the source ids of its notes, each between two line feeds */
+    const char *replaces; /* in hex, the task for which it was postponed (drafts.c), or "" */
+    bool has_work;        /* somebody took it or wrote a note on the board */
 };
 
 /** All zero is empty. */
@@ -39,7 +41,9 @@ struct import_knowledge {
     struct mk_buf tasks; /* pointers to struct import_known */
     json_t *open;        /* by author in hex, the number of unfinished tasks */
     json_t *unlisted; /* by source, {count, first} of the unfinished tasks that the backlog lacks */
-    struct mk_buf unfinished; /* for an update from Backlog.md, each such struct import_known */
+    /* For an update from Backlog.md (drafts.c). */
+    struct mk_buf movable; /* of struct import_known: unfinished, or done only on the board */
+    json_t *linked; /* the set of ids in hex that were made a blocker or parent on the board */
     bool for_update;
     struct mk_arena arena;
 };

@@ -80,16 +80,16 @@ static void match_find_renumbered(struct import_plan *p, const json_t *votes, st
 /* A new name comes from the content, so that two imports at once send the same tasks. */
 static const char *match_source(struct import_plan *p)
 {
-    const struct import_known *unfinished = (const void *)p->known->unfinished.p;
+    const struct import_known *movable = (const void *)p->known->movable.p;
     json_t *all;
 
     for (const struct import_node *n = p->nodes; n < p->nodes + p->n_nodes; n++) {
         if (n->present != NULL && !n->is_own_export)
             return n->present->source;
     }
-    for (size_t i = 0; i < p->known->unfinished.n / sizeof *unfinished; i++) {
-        if (unfinished[i].created_ms != 0 && import_successor(p, &unfinished[i]) != NULL)
-            return unfinished[i].source;
+    for (size_t i = 0; i < p->known->movable.n / sizeof *movable; i++) {
+        if (movable[i].created_ms != 0 && import_successor(p, &movable[i]) != NULL)
+            return movable[i].source;
     }
     all = json_array();
     for (const struct import_node *n = p->nodes; n < p->nodes + p->n_nodes; n++)
@@ -168,6 +168,7 @@ int import_match(struct import_plan *p, struct mk_fault *reterr)
     for (struct import_node *n = p->nodes; n < end; n++)
         match_find_renumbered(p, votes, n);
     json_decref(votes);
+    import_index_moves(p);
     if (p->source == NULL && p->update && match_check_update(p, reterr) != 0)
         return MK_EINVALID;
     if (p->source == NULL)

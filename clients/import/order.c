@@ -3,6 +3,7 @@
  * A task follows its parent and its blockers, so that nobody can take it too early. Only where
  * those two conflict, as when an epic waits for its own children, a link is added afterwards. */
 #include "import/plan.h"
+#include "import/texts.h"
 
 enum walk { WALK_PARENTS, WALK_BLOCKERS, WALK_BOTH };
 
@@ -59,6 +60,26 @@ static void order_note_damage(const struct backlog *b, struct import_node *n, co
     n->may_lack_links |= n->awaits_skipped || (awaits_children && json_array_size(b->damaged) > 0);
 }
 
+/* Any type but those of beads may be a misspelled `blocks`. */
+static void order_note_type(struct import_plan *p, const struct import_node *n, const json_t *link)
+{
+    static const char *const known[] = {
+        "related",    "relates-to",  "discovered-from", "replies-to",  "duplicates",
+        "supersedes", "authored-by", "assigned-to",     "approved-by", "attests",
+        "tracks",     "until",       "caused-by",       "validates",   "delegated-from"};
+    const struct mk_str type = import_clip(web_get_str(link, "type"), BOARD_TAG_MAX);
+
+    for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
+        if (mk_str_is(type, known[i]))
+            return;
+    }
+    backlog_count(p->backlog,
+                  mk_arena_printf(&p->arena,
+                                  "dependencies of the unknown type \"%.*s\", which do not block",
+                                  (int)type.n, type.p),
+                  n->name);
+}
+
 static void order_resolve(struct import_plan *p, struct import_node *n, const json_t *index)
 {
     const json_t *list = json_object_get(n->record, "dependencies");
@@ -72,8 +93,11 @@ static void order_resolve(struct import_plan *p, struct import_node *n, const js
         const char *other = web_get_text(d, "depends_on_id");
         struct import_link *l = &n->links[i];
 
-        if (relation == BACKLOG_RELATED) /* shown.c has those */
+        if (relation == BACKLOG_RELATED) { /* shown.c has those */
+            if (order_is_unfinished(n))
+                order_note_type(p, n, d);
             continue;
+        }
         l->is_parent = relation == BACKLOG_PARENT;
         l->to = &p->nodes[web_get_number(index, other)];
         order_note_damage(p->backlog, n, d, web_has(index, other) ? l->to : NULL);

@@ -282,6 +282,11 @@ static void plan_postponement(struct mapping *m)
                                   n->open_child != NULL, n->awaits_failure,
                                   plan_has_outside_assignee(m), n->damage == BACKLOG_INCOMPLETE,
                                   n->awaits_skipped && n->present == NULL});
+    if (n->replaces != NULL && n->stage == board_stage_Open) {
+        json_object_set_new(m->origin, "replaces", json_id(&n->replaces->id));
+        m->postponed_until_ms = UINT64_MAX;
+        why = "still on the board under an earlier id";
+    }
     if (m->postponed_until_ms > m->plan->board->now_ms && n->present == NULL)
         backlog_tally(m->plan->postponed, why, n->name);
 }
@@ -526,16 +531,16 @@ static void plan_oversized(struct import_plan *p, struct mk_buf *late, const str
 static void plan_unlisted(struct import_plan *p, struct mk_buf *late)
 {
     static const char what[] = "open tasks that the source no longer lists, left open";
-    const struct import_known *tasks = (const void *)p->known->unfinished.p;
+    const struct import_known *tasks = (const void *)p->known->movable.p;
     struct board_import_item item;
 
     json_object_set(p->backlog->unmapped, what, json_object_get(p->known->unlisted, p->source));
-    for (size_t i = 0; i < p->known->unfinished.n / sizeof *tasks; i++) {
+    for (size_t i = 0; i < p->known->movable.n / sizeof *tasks; i++) {
         if (strcmp(tasks[i].source, p->source) != 0)
             continue;
         if (import_retire(p, &item, &tasks[i]))
             plan_put(p, late, &item);
-        else if (!web_has(p->backlog->records, tasks[i].name))
+        else if (tasks[i].stage < board_stage_Done && !web_has(p->backlog->records, tasks[i].name))
             backlog_count(p->backlog, what, tasks[i].name);
     }
 }
@@ -628,6 +633,7 @@ void import_plan_done(struct import_plan *p)
     json_decref(p->export_only);
     json_decref(p->changes);
     json_decref(p->left);
+    json_decref(p->moves);
     json_decref(p->close_commands);
     mk_buf_done(&p->items);
     mk_arena_done(&p->arena);

@@ -30,6 +30,10 @@ struct import_node {
     struct mk_id id;
     enum board_stage_tag stage; /* on the board; for an update, in the source */
 
+    /* By drafts.c. */
+    struct import_node *twin; /* the next of its kind with the same title and creation time */
+    const struct import_known *replaces; /* its task under an earlier id, if that task stays */
+
     /* By import_order(). */
     struct import_link *links; /* one for each dependency, and then the implied ones */
     size_t n_links;
@@ -57,6 +61,7 @@ struct import_plan {
 
     struct import_node *nodes, *first; /* oldest first; and as a list in the order of posting */
     size_t n_nodes;
+    json_t *moves;       /* by import_index_moves() */
     struct mk_buf items; /* of struct mk_bytes, each an encoded board_import_item */
     size_t tasks, notes, links, present;
     size_t open; /* of `tasks`, the unfinished ones */
@@ -84,10 +89,12 @@ struct board_import import_plan_batch(const struct import_plan *p, size_t *io_ne
 /** Its steps: which records are on the board already; and the links and order of posting. */
 int import_match(struct import_plan *p, struct mk_fault *reterr);
 void import_order(struct import_plan *p);
-/** The record that one of known->unfinished was promoted or demoted to, or NULL. */
-const struct import_node *import_successor(const struct import_plan *p,
-                                           const struct import_known *t);
-/** Gives and counts the item that cancels such a task; lent from p. False: the task stays. */
+/** Prepares for the next two, once each node's `present` is set. */
+void import_index_moves(struct import_plan *p);
+/** The record that one of known->movable may have been promoted or demoted to, or NULL. */
+struct import_node *import_successor(const struct import_plan *p, const struct import_known *t);
+/** Gives and counts the item that cancels such a task; lent from p. False: the task stays,
+ * which is reported, and its successor may have got `replaces`. */
 bool import_retire(struct import_plan *p, struct board_import_item *ret,
                    const struct import_known *t);
 

@@ -68,7 +68,7 @@ static void report_list(struct coa_tool *t, const char *heading, const json_t *l
         else
             coa_tool_print(t, "  %s (%s), %s: %s", report_field(t, x, "id"),
                            web_get_text(x, "task"), web_get_text(x, "field"),
-                           web_get_text(x, "why"));
+                           report_field(t, x, "why"));
     }
     if (n > LINES_SHOWN)
         coa_tool_print(t, "  and %zu more, which --json lists", n - LINES_SHOWN);

@@ -169,6 +169,53 @@ def a_promoted_draft_leaves_one_open_task(team: Team) -> None:
         assert [n for n, r in exported(team, report).items() if r['status'] != 'closed'] == [name]
 
 
+def a_promoted_draft_with_work_stays_the_only_one_offered(team: Team) -> None:
+    def update(prefix: str, **more: str) -> Any:
+        records = {n: {**record('Backlog.md', n, who=''), 'id': f'{prefix}-{n}', **more} for n in numbers}
+        return imported(team, written(team, 'Backlog.md', records), '--update', '--source', 'drafts')
+
+    def offered() -> list[int]:
+        return [n for n in numbers if not do(team, 'tasks', '--task', f'task-{n}').get('withheld')]
+
+    numbers = range(8101, 8108)
+    report = update('DRAFT')
+    with team.door('alice') as door:
+        for name, how in ('DRAFT-8101', {'question': 'Which?'}), ('DRAFT-8102', {'keep': True}):
+            door.tool('take_task', task=name)
+            door.tool('update_task', task=name, **how)
+        door.tool('update_task', task='DRAFT-8103', priority=4)
+        door.tool('update_task', task='DRAFT-8104', note='Mind the cache.')
+        door.tool('update_task', task='DRAFT-8105', after=['DRAFT-8106'])
+        before = exported(team, report)
+        del before['DRAFT-8107']  # which nobody touched
+        for more in {}, {}, {'title': 'Renamed'}, {}:
+            report = update('task', **more)
+            assert {x['id'] for x in report['left']} == set(before) and offered() == [8107], report
+        after = exported(team, report)
+        assert {name: after[name] for name in before} == before
+        door.tool('take_task', task='DRAFT-8102')
+        door.tool('finish_task', task='DRAFT-8102', result='Done.')
+        door.tool('review_task', task='DRAFT-8103', verdict='cancel')
+    assert 'it is done here' in str(update('task')['left']) and offered() == [8103, 8107]
+
+
+def a_title_alone_cancels_nothing(team: Team) -> None:
+    task = damaged(record('Backlog.md', 8201), ['created_date'], ...)
+    for name in 'DRAFT-8201', 'task-8201':
+        report = imported(team, written(team, 'Backlog.md', {1: {**task, 'id': name}}), '--update', '--source', 'undated')
+    assert not report['changes'] and 'DRAFT-8201' in str(report['unmapped']), report
+
+
+def a_dependency_blocks_or_its_unknown_type_is_named(team: Team) -> None:
+    wide = ''.join(chr(ord(c) + 0xfee0) for c in 'blocks')
+    records = [issue('u-0'), *(issue(f'u-{n}', dependencies=[{'depends_on_id': 'u-0', 'type': kind}])
+                               for n, kind in enumerate(('BLOCKS', wide, 'bloks', 'related'), 1))]
+    for _ in range(2):
+        report = imported(team, records, '--update')
+        assert {what.split('"')[1]: x['first'] for what, x in report['unmapped'].items()} == {wide: 'u-2', 'bloks': 'u-3'}, report
+    assert waits(exported(team, report)['u-1'])
+
+
 def main() -> int:
     with running_team() as team:
         team.join('alice')
@@ -177,6 +224,8 @@ def main() -> int:
         return int(play([started_or_assigned_work_is_withheld_in_every_format, a_corrected_source_completes_the_import,
                          an_archived_namesake_does_not_replace_a_skipped_record, a_promoted_draft_leaves_one_open_task,
                          a_new_blocker_that_is_skipped_still_withholds, a_refusal_is_named_and_the_rest_arrives,
+                         a_promoted_draft_with_work_stays_the_only_one_offered, a_title_alone_cancels_nothing,
+                         a_dependency_blocks_or_its_unknown_type_is_named,
                          an_update_leaves_a_question_and_a_kept_task, each_field_is_damaged_in_turn], team))
 
 

@@ -2,6 +2,8 @@
 #include "unit.h"
 
 #include "import/merge.h"
+#include "import/plan.h"
+#include "import/texts.h"
 
 #define ROUNDS 3000u
 #define ITEMS 6u /* tags or blockers to choose from */
@@ -161,9 +163,33 @@ static void test_each_side_keeps_its_changes_and_a_repeat_changes_nothing(void *
     }
 }
 
+/* Each node is overwritten after its turn, so a lookup that scans the nodes crashes. */
+static void a_successor_is_found_without_visiting_other_records(void **state)
+{
+    struct import_node nodes[64] = {{0}};
+    const struct import_knowledge known = {.movable.n = sizeof(struct import_known)};
+    struct import_plan p = {.known = &known, .nodes = nodes, .n_nodes = 64};
+    struct import_known draft = {.name = "DRAFT-1", .created_ms = 1};
+
+    (void)state;
+    for (size_t i = 0; i < p.n_nodes; i++)
+        nodes[i] = (struct import_node){json_pack("{s:o}", "title", json_sprintf("%zu", i)),
+                                        "task-1", i, 1};
+    import_index_moves(&p);
+    for (size_t i = 0; i < p.n_nodes; i++) {
+        memcpy(draft.title, import_key(web_get_str(nodes[i].record, "title"), &p.arena),
+               sizeof draft.title);
+        assert_ptr_equal(import_successor(&p, &draft), &nodes[i]);
+        json_decref(nodes[i].record);
+        memset(&nodes[i], 0xff, sizeof nodes[i]);
+    }
+    import_plan_done(&p);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_successor_is_found_without_visiting_other_records),
         cmocka_unit_test(test_each_side_keeps_its_changes_and_a_repeat_changes_nothing)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
