@@ -3,10 +3,12 @@
 SCREENSHOTS=DIR keeps pictures. Speaks TAP."""
 import json
 import os
+import subprocess
 import sys
 
 from browser_bed import chromium, need_chromium
-from owner_bed import Page, join_alice_and, mandate
+from door_bed import Door
+from owner_bed import PROGRAM, Page, join_alice_and, mandate
 from tap import play, until
 from team_bed import running_team
 
@@ -247,6 +249,49 @@ def kept_and_withheld(s, do):
     assert task in [s.alice.tool('take_task', task=name)['task'] for name in (task, 's-1')]
 
 
+def kept_blocker(s, do):
+    """a kept task is under its member, and under Needs you while it blocks all work; Edit shows whether there is a review"""
+    task = s.post('Design the schema')
+    blocked = s.post('Write the queries', after=[task])
+    s.bob.tool('take_task', task=task)
+    s.bob.tool('update_task', task=task, keep=True)
+    do('open', s.page.url)
+    do('sees', '#members', 'bob.*Design the schemakept until')
+    do('sees', '#needs', 'Needs you 0')
+    assert do('texts', '[name=to] option') == ['Everyone else', 'alice', 'bob']
+    others = [row['task'] for row in s.page.call('page_view', state='ready')['groups']['ready']['items'] if row['task'] != task]
+    for other in others:
+        s.alice.tool('update_task', task=other, postpone='yes')
+    do('sees', '#needs', 'Needs you 1Design the schema is kept for bob.*blocks 1 task')
+    do('audit', 'owner-blocker')
+    for other in others:
+        s.alice.tool('update_task', task=other, postpone='no')
+    s.show(do, blocked)
+    do('press', 'Edit')
+    do('sees', '#task', 'ReviewerNo review')
+    do('audit', 'owner-no-review')
+    do('choose', 'Reviewer', 'alice')
+    do('press', 'Save')
+    until(lambda: s.bob.tool('tasks', task=blocked).get('review'), 'the review')
+
+
+def branches(s, do):
+    """History tells a claim's last branch from those before it"""
+    web, home, task = s.team.folder / 'web', s.team.folder / 'bob', s.post('Migrate the orders')
+    git = ['git', '-c', 'user.name=Bob', '-c', 'user.email=bob@example.org']
+    web.mkdir()
+    for command in [*git, 'init', '-b', 'main'], [*git, 'commit', '-m', 'Begin', '--allow-empty'], [PROGRAM, 'agent', 'setup', home, 'git', '--yes']:
+        subprocess.run(command, cwd=web, check=True, capture_output=True)
+    with Door(None, '--home', str(home), '--directory', str(web)) as bob:
+        bob.tool('take_task', task=task)
+        s.show(do, task)
+        do('sees', '.history', 'branch=main')
+        subprocess.run([*git, 'checkout', '-qb', 'orders'], cwd=web, check=True)
+        bob.tool('update_task', task=task, note='Started')
+        do('sees', '.history', 'branch=orders.*checked out earlier: git: branch=main')
+        do('audit', 'owner-branches')
+
+
 def epics_last(s, do):
     """Ready ends with the epics, however urgent, and its pages have each task once"""
     def pages(**filter_by):
@@ -318,7 +363,7 @@ def offline(s, do):
     assert 'withheld' not in s.bob.tool('tasks', task=asked)
 
 
-CASES = [filters, board, postpone_and_close, links, notes, erase, questions, kept_and_withheld, source_dates, epics_last, offline]
+CASES = [filters, board, postpone_and_close, links, notes, erase, questions, kept_and_withheld, kept_blocker, branches, source_dates, epics_last, offline]
 need_chromium(CASES)
 with running_team() as society, chromium(None) as browser:
     failed = play(CASES, Scene(society), browser, go_on=False)

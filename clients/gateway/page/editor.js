@@ -26,7 +26,7 @@ function fields(task, {agents}) {
     h('div', {class: 'fields'},
       choice('Priority', 'priority', task.priority ?? DEFAULT_PRIORITY, PRIORITIES.map((label, i) => [i, `P${i} ${label}`])),
       choice('Assignee', 'assignee', task.assignee ?? '', members('Anyone', task.assignee)),
-      whole && choice('Reviewer', 'reviewer', task.reviewer ?? '', members('The author', task.reviewer)),
+      whole && choice('Reviewer', 'reviewer', task.reviewer ?? '', members(task.review ? 'The author' : 'No review', task.reviewer)),
       field('Parent task', 'input', {name: 'parent', placeholder: 't-1a2b3c4d', initial: task.parent?.task}),
       field('Tags, separated by commas', 'input', {name: 'tags', initial: editableTags(task)})),
   ];
@@ -45,7 +45,7 @@ export function newTask(society) {
     done: ({task}) => location.replace(href({task}))});
   return h('article', {'data-key': 'new'},
     h('div', {class: 'head'}, h('h2', {}, 'New task'), link({task: ''}, {class: 'close'}, 'Close')),
-    form('new', {action}, fields({text: ''}, society), buttons(button('Post task', 'post', 'primary'))));
+    form('new', {action}, fields({text: '', review: true}, society), buttons(button('Post task', 'post', 'primary'))));
 }
 
 export const editKey = (task) => `${task.task} edit`;

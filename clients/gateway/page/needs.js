@@ -1,11 +1,11 @@
-// "Needs you": changed keys, actions to approve, questions, results to review, and unread messages.
+// "Needs you": changed keys, actions to approve, questions, blocking kept tasks, results to review, and unread messages.
 import {link} from './address.js';
 import {explain} from './api.js';
 import {QUESTION_TAG, question} from './aside.js';
 import {row} from './backlog.js';
 import {h} from './dom.js';
 import {access, button, buttons, form} from './forms.js';
-import {clock, count, marked, name, number, plural, title} from './parts.js';
+import {clock, count, marked, member, name, number, plural, title, until} from './parts.js';
 import {message} from './team.js';
 
 const OUTCOME_MS = 5 * 60000; // for which a decision stays on the page
@@ -20,9 +20,10 @@ const VERBS = {
 };
 
 const isWaiting = (approval) => approval.state === 'waiting';
+const blocking = (view) => view?.kept.items.filter((task) => task.blocks > 0) ?? [];
 export const needsCount = (view, approvals) =>
   approvals.filter(isWaiting).length + (view?.key_changes?.length ?? 0) +
-  (view?.questions?.total ?? 0) + (view?.reviews.total ?? 0) + (view?.unread?.total ?? 0);
+  blocking(view).length + (view?.questions?.total ?? 0) + (view?.reviews.total ?? 0) + (view?.unread?.total ?? 0);
 
 // Arguments are shown whole and never as Markdown, which could hide a part of what is approved.
 function argument([key, value]) {
@@ -70,11 +71,16 @@ function questions(view) {
     link({tag: QUESTION_TAG}, {}, plural(total - items.length, 'more question')))];
 }
 
+const keptItem = (task, now) => h('li', {'data-key': `kept ${task.task}`, class: 'approval'},
+  h('p', {}, link({task: task.task}, {}, h('bdi', {}, title(task))), ' is kept for ', member(task, 'assignee'), ` ${until(task.kept_until_ms, now)}.`),
+  h('p', {class: 'hint'}, `It blocks ${plural(task.blocks, 'task')}, and nothing else is ready. Ask that member to continue, or open the task and release it.`));
+
 export function needs(view, approvals) {
   const items = [
     ...view?.key_changes?.map((change) => keyChange(change, view.now_ms)) ?? [],
     ...approvals.filter((item) => isWaiting(item) || Date.now() - item.decided_ms < OUTCOME_MS).map(approvalItem),
     ...view?.questions ? questions(view) : [],
+    ...blocking(view).map((task) => keptItem(task, view.now_ms)),
     ...view?.reviews.items.map((task) => row(task, view.now_ms, `review-${task.task}`)) ?? [],
     view?.reviews.total > view?.reviews.items.length && h('li', {'data-key': 'reviews', class: 'more'},
       link({state: 'review'}, {}, `${plural(view.reviews.total - view.reviews.items.length, 'more result')} to review`)),

@@ -63,7 +63,7 @@ function bodyOf(task) {
   return first?.trim() === task.title ? others.join('\n').replace(/^[\r\n]+/, '') : task.text;
 }
 
-export const taskTexts = (task) => [bodyOf(task), splitResult(task.result).text, ...task.history?.items.map((item) => item.text) ?? []];
+export const taskTexts = (task) => [bodyOf(task), splitResult(task.result).text, ...task.history?.items.map(entryText) ?? []];
 
 function description(task, you) {
   const body = bodyOf(task);
@@ -129,6 +129,10 @@ function isImplied(field, {aside, from, to}) {
   return field === 'assignee' && Boolean(aside) && [from, to].some((fields) => fields.tags?.some(isKeptTag));
 }
 
+// A claim's text has a line for each branch, the last one first.
+const entryText = ({kind, text: said}) =>
+  kind === 'claimed' && typeof said === 'string' ? said.replaceAll('\n', '\n\nchecked out earlier: ') : said;
+
 function entry(item, task, now, you) {
   const key = `${task.task} entry ${item.index}`;
   const time = Number(item.source?.created_ms) || item.at_ms;
@@ -141,7 +145,7 @@ function entry(item, task, now, you) {
     time > 0 && h('span', {class: 'hint'}, clock(time, now))),
     changed.length > 0 && h('p', {}, `Changed ${changed.map((field) => change(field, item)).join('; ')}.`),
     edited && Boolean(item.text) && toggle(`${key} old`, 'Show the earlier text', 'Hide the earlier text'),
-    !hidden && [Boolean(item.text) && text(task, `entry ${item.index}`, item.text), files(item.files),
+    !hidden && [Boolean(item.text) && text(task, `entry ${item.index}`, entryText(item)), files(item.files),
       item.kind !== 'erased' && mayErase(task, item.text, edited ? task.by : item.by, you) &&
         textEraser(task.task, edited ? 'this earlier text' : `the text of entry ${item.index + 1}`, {entries: [item.index + 1]})]);
 }

@@ -9,17 +9,20 @@ const panel = (id, heading, total, ...children) => h('section', {id, 'aria-label
   h('h2', {}, heading, ' ', total !== undefined && count(total)), ...children);
 const unavailable = () => hint('The workspace cannot be read, or this coalition has none.');
 
-function members({society, claims, now_ms: now}) {
+function members({society, claims, kept, now_ms: now}) {
   const names = [...new Set([...society.agents, ...claims.items.map((claim) => memberOf(claim.worker))])].sort();
   const person = (who) => {
     const own = claims.items.filter((claim) => memberOf(claim.worker) === who);
+    const waiting = kept.items.filter((task) => task.assignee === who);
     return h('li', {'data-key': who, class: 'person'}, avatar(who), h('div', {},
       h('p', {}, marked(who, Object.hasOwn(society.marks ?? {}, who) ? society.marks[who] : {}),
         who === society.you && h('span', {class: 'hint'}, ' your agent')),
       own.map((claim) => h('p', {class: 'claim', 'data-key': claim.task},
         link({task: claim.task}, {}, h('bdi', {}, title(claim))),
         h('span', {class: 'hint'}, claim.worker !== who && [h('bdi', {}, claim.worker), ', '], until(claim.until_ms, now)))),
-      own.length === 0 && claims.total === claims.items.length && hint('Has no task')));
+      waiting.map((task) => h('p', {class: 'claim', 'data-key': task.task},
+        link({task: task.task}, {}, h('bdi', {}, title(task))), h('span', {class: 'hint'}, `kept ${until(task.kept_until_ms, now)}`))),
+      own.length + waiting.length === 0 && [claims, kept].every((list) => list.total === list.items.length) && hint('Has no task')));
   };
   return panel('members', 'Members', names.length, h('ul', {}, names.map(person)),
     claims.total > claims.items.length && link({view: '', state: 'held', after: '', tag: '', task: ''}, {}, 'All tasks in progress'),
@@ -53,7 +56,7 @@ export const message = (item, now, you) => h('li', {'data-key': item.index, clas
 
 const compose = ({agents}) => form('message', {action: (args) => ({tool: 'say', args})},
   field('New message', 'textarea', {id: 'message', name: 'text', rows: 2, required: ''}),
-  buttons(choice('To', 'to', '', [['', 'Everyone else'], ...agents.toSorted().map((agent) => [agent, agent])]),
+  buttons(choice('To', 'to', '', [['', 'Everyone else'], ...[...new Set(agents)].sort().map((agent) => [agent, agent])]),
     choice('Readable by', 'private', '', [['', 'All members'], ['true', 'Recipient only']]),
     button('Send', 'send')));
 

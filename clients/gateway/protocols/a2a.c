@@ -181,6 +181,21 @@ static void a2a_submit(struct door_exchange *x, const struct door_tool *tool, js
     json_decref(arguments);
 }
 
+/* If so, update_task repeats its outcome, or refuses other arguments. */
+static bool a2a_was_sent(const struct door_exchange *x, const json_t *message)
+{
+    json_t *once = a2a_once(x, web_get_str(message, "messageId")), *act;
+    const char *key;
+    bool found = false;
+
+    json_object_foreach(x->client->door->home.acts, key, act)
+    {
+        found |= web_is(act, "tool", door_update_task.name) && web_is(act, "once", web_str(once).p);
+    }
+    json_decref(once);
+    return found;
+}
+
 /* A2A requires a role in every message, but released programs post tasks without one. */
 static void a2a_continued(struct door_request *r, const struct door_answer *a)
 {
@@ -190,7 +205,8 @@ static void a2a_continued(struct door_request *r, const struct door_answer *a)
 
     if (a2a_failed(x, a, A2A_NO_TASK))
         return;
-    if (!web_is(json_object_get(a->value, "status"), "state", "TASK_STATE_INPUT_REQUIRED"))
+    if (!web_is(json_object_get(a->value, "status"), "state", "TASK_STATE_INPUT_REQUIRED") &&
+        !a2a_was_sent(x, message))
         a2a_fail(x, A2A_UNSUPPORTED,
                  "This task has no open question. If you sent this answer before, do not repeat "
                  "it: follow the task with GetTask");

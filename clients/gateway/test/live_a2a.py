@@ -188,10 +188,12 @@ def questions(door, worker, folder):
         for wrong in {'role': None}, {'role': 'ROLE_AGENT'}, {'contextId': 'other'}, {'text': ''}:
             assert door.send(**{**answer, **wrong}) == -32602, wrong
         assert door.send(**answer, parts=[{'data': {}}]) == -32005
-        sender = pool.submit(door.send, wait=True, contextId='asks', **answer)
+        sender = pool.submit(door.send, wait=True, contextId='asks', messageId='reply', **answer)
         assert 'Euros' in json.dumps(worker.tool('take_task', tags=['asks'], wait_s=50))
         worker.tool('finish_task', task=task['id'], result='12')
         assert state(sender.result()) == 'COMPLETED' and door.send(**answer) == -32004
+        assert door.send(messageId='reply', **answer) == sender.result()
+        assert door.send(messageId='reply', **{**answer, 'text': 'Pounds'}) == -32602
 
 
 def crowd(door, worker, folder):

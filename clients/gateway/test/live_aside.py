@@ -44,7 +44,11 @@ def keeping(team: Any) -> None:
     bob.tool('take_task')
     assert 'kept_until' in bob.tool('update_task', task=task, keep=True)
     ann.fails('not_found', 'take_task')
+    blocked = ann.tool('post_task', text='Publish', after=[task])['task']
+    assert f'{task} blocks other tasks, and is kept for bob until 2' in ann.fails('not_found', 'take_task')['next']
+    ann.tool('review_task', task=blocked, verdict='cancel', text='Not needed')
     assert bob.tool('take_task')['task'] == task
+    assert 'held by bob until 2' in ann.fails('stale', 'take_task', task=task)['next']
     assert 'question' in bob.tool('finish_task', task=task, outcome='give_back')['advice']
     ann.tool('finish_task', task=ann.tool('take_task')['task'], result='Done')
 
@@ -69,7 +73,7 @@ def leaving(team: Any) -> None:
     ann.fails('not_found', 'take_task', wait_s=4)
     set_clock(os.environ['CLOCK_SHIFT'], ahead=DAY + DAY // 12)
     taken = ann.tool('take_task', wait_s=30)
-    assert taken['earlier_work'][0]['untrusted'] == 'git: branch=cy/orders\ngit: branch=main', taken
+    assert taken['earlier_work'][0]['untrusted'] == 'git: branch=cy/orders\nchecked out earlier: git: branch=main', taken
     assert 'The index is missing' in str(taken['history']) and 'assignee' not in taken, taken
 
 

@@ -13,6 +13,7 @@
 #include "gateway/tools/reservations.h"
 #include "gateway/tools/table.h"
 #include "gateway/tools/tasks/archived.h"
+#include "gateway/tools/tasks/aside.h"
 #include "gateway/tools/workspace.h"
 
 #include <mosaik/values.h>
@@ -326,6 +327,45 @@ static json_t *data_claims(const struct door_board *v)
     return door_page_list(list, total);
 }
 
+static bool data_only_kept_are_ready(const struct door_board *v)
+{
+    for (size_t i = 0; i < v->copy.n; i++) {
+        const struct board_card *card = &v->copy.cards[i];
+
+        if (board_stage_at(card, v->copy.now_ms) == board_stage_Open &&
+            !board_copy_withholds(&v->copy, card) && !door_task_is_kept(v, card) &&
+            !door_task_is_held_back(v, card) &&
+            board_copy_detail(&v->copy, &card->id).open_children == 0)
+            return false;
+    }
+    return true;
+}
+
+/* The rows have `blocks` only if no other task is ready. */
+static json_t *data_kept(const struct door_board *v)
+{
+    const bool stalled = data_only_kept_are_ready(v);
+    json_t *list = json_array();
+    size_t total = 0;
+
+    for (size_t i = 0; i < v->copy.n; i++) {
+        const struct board_card *card = &v->copy.cards[i];
+        struct mk_peer member;
+        json_t *row;
+
+        if (!door_task_is_kept(v, card) || ++total > DOOR_PAGE_LIST_MAX)
+            continue;
+        member = board_copy_detail(&v->copy, &card->id).assignee.v;
+        row = door_page_mention(v, card);
+        json_object_set_new(row, "assignee", door_name_of(v->call->door, &member));
+        web_set_number(row, "kept_until_ms", board_kept_until(card->tags));
+        if (stalled)
+            web_set_number(row, "blocks", door_task_count_blocked(v, card));
+        json_array_append_new(list, door_mark(v->call->door, row, "assignee", &member));
+    }
+    return door_page_list(list, total);
+}
+
 /* --- the workspace ---------------------------------------------------------------------------- */
 
 struct door_surface *door_page_peek(struct door_call *c, unsigned surface, bool *io_coming)
@@ -467,6 +507,7 @@ static void data_view(struct door_call *c)
                                      door_may_work_offline(c->door), "claims", data_claims(&v),
                                      "holds", holds != NULL ? data_holds(c, holds) : NULL));
     door_page_put_choices(&v, view);
+    json_object_set_new(view, "kept", data_kept(&v));
     json_object_set_new(view, "queue", data_queue(c->door));
     json_object_set_new(view, "key_changes", door_key_changes(c->door));
     if (mail != NULL)

@@ -14,6 +14,21 @@ static bool aside_did(const struct board_record *r, unsigned bits)
     return r != NULL && r->kind.tag == board_kind_Edited && (r->kind.u.edited.changed & bits) != 0;
 }
 
+/* A claim's text has a line for each branch, the last one first. */
+static struct mk_bytes aside_text(const struct door_board *v, const struct board_record *r)
+{
+    struct mk_buf text = {0};
+
+    if (r->kind.tag != board_kind_Claimed)
+        return r->text;
+    for (size_t i = 0; i < r->text.n; i++) {
+        mk_buf_put(&text, &r->text.p[i], 1);
+        if (r->text.p[i] == '\n')
+            mk_buf_put_str(&text, "checked out earlier: ");
+    }
+    return mk_str_bytes(mk_arena_keep(&v->call->arena, &text));
+}
+
 static json_t *aside_entry(const struct door_board *v, const struct board_card *card,
                            const struct board_record *r)
 {
@@ -22,7 +37,7 @@ static json_t *aside_entry(const struct door_board *v, const struct board_card *
     return door_mark(v->call->door,
                      json_pack("{s:o,s:o*,s:o*}", "by", door_task_actor(v, r), "at",
                                door_task_date(r->at_ms), "untrusted",
-                               door_task_excerpt(v, card, r->text, ASIDE_SHOWN)),
+                               door_task_excerpt(v, card, aside_text(v, r), ASIDE_SHOWN)),
                      "by", &r->by);
 }
 
@@ -117,6 +132,27 @@ void door_aside_describe(const struct door_board *v, json_t *io, const struct bo
         json_object_set_new(io, "advice",
                             json_string("Before you start, read `history` and look at the branches "
                                         "in `earlier_work`. Ask for any that was not pushed."));
+}
+
+bool door_task_is_kept(const struct door_board *v, const struct board_card *card)
+{
+    return board_kept_until(card->tags) > v->copy.now_ms &&
+           board_stage_at(card, v->copy.now_ms) == board_stage_Open &&
+           !board_copy_withholds(&v->copy, card) &&
+           board_copy_detail(&v->copy, &card->id).assignee.some;
+}
+
+size_t door_task_count_blocked(const struct door_board *v, const struct board_card *card)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < v->copy.n; i++) {
+        const struct board_card *other = &v->copy.cards[i];
+
+        for (size_t k = 0; other->stage.tag == board_stage_Blocked && k < other->after.n; k++)
+            n += mk_id_eq(&other->after.v[k], &card->id);
+    }
+    return n;
 }
 
 /* --- changing --------------------------------------------------------------------------------- */

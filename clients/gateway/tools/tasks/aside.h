@@ -14,6 +14,10 @@ const struct board_record *door_task_question_note(const struct door_board *v,
  * v->pending.
  */
 void door_aside_describe(const struct door_board *v, json_t *io, const struct board_card *card);
+/** Is the task ready, but kept for its assignee? This and the next need a full view. */
+bool door_task_is_kept(const struct door_board *v, const struct board_card *card);
+/** The number of tasks that wait directly for this one. */
+size_t door_task_count_blocked(const struct door_board *v, const struct board_card *card);
 /** Applies the arguments `question`, `answer` and `keep` to an update that has its note. */
 bool door_aside_read(const struct door_board *v, struct board_update *io,
                      const struct board_card *card);

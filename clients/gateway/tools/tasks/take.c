@@ -7,6 +7,7 @@
 #include "gateway/calls/site.h"
 #include "gateway/tools/news.h"
 #include "gateway/tools/table.h"
+#include "gateway/tools/tasks/aside.h"
 #include "gateway/tools/tasks/checkout.h"
 #include "gateway/tools/tasks/claims.h"
 #include "gateway/tools/tasks/pages.h"
@@ -18,10 +19,12 @@
 /* Some clients fill in the default of `minutes`, so it counts as asking for no certain time. */
 #define DEFAULT_CLAIM_MS (10 * COA_MINUTE_MS)
 #define RENEWALS_PER_LEASE 3u
-#define TAKE_RETRY_MS 1000u /* until a waiting call tries again the tasks that it has lost */
+#define TAKE_RETRY_MS 1000u   /* until a waiting call tries again the tasks that it has lost */
+#define TAKE_EXPLAIN_MS 1000u /* for which advice may wait for a copy of the backlog */
 
 struct take_state {
     struct mk_buf lost; /* the ids of the tasks that other agents claimed first */
+    uint64_t explain_by_ms;
     bool has_news;
 };
 
@@ -118,6 +121,18 @@ static bool tasks_is_skipped(struct door_call *c, const struct board_card *card)
     return false;
 }
 
+/* "bob until DATE"; lent for the step. */
+static const char *tasks_member_until(struct door_call *c, const struct mk_peer *peer, uint64_t ms)
+{
+    json_t *name = door_name_of(c->door, peer);
+    char date[MK_DATE_TEXT];
+    const char *text = mk_arena_printf(&c->arena, "%s until %s", web_str(name).p,
+                                       mk_date_text(ms / COA_SECOND_MS, date));
+
+    json_decref(name);
+    return text;
+}
+
 /* `untrusted` has the reason in the form in which the board refuses a claim. */
 static void tasks_refuse_claim(const struct door_board *v, const struct board_card *card)
 {
@@ -132,6 +147,11 @@ static void tasks_refuse_claim(const struct door_board *v, const struct board_ca
     else if (card->stage.tag == board_stage_Failed)
         reason = json_string("parked: this task has failed; its author may release it");
     door_tasks_refuse(v, card, "it cannot be taken");
+    if (card->stage.tag == board_stage_Held)
+        door_advise(v->call,
+                    mk_arena_printf(&v->call->arena, "%s It is held by %s.",
+                                    web_get_text(json_object_get(v->call->result, "error"), "next"),
+                                    tasks_member_until(v->call, &card->worker.v, card->until_ms)));
     json_object_set_new(json_object_get(v->call->result, "error"), "untrusted", reason);
 }
 
@@ -167,12 +187,48 @@ static const char *tasks_advice_for_none(struct door_call *c, const struct board
                : "No task is ready for you now. With wait_s this call waits for one.";
 }
 
+/* Names a task that is kept for another member and blocks others, or is empty. NULL: the call must
+ * wait. */
+static const char *tasks_advice_on_kept(struct door_call *c, const struct board_counts *n)
+{
+    struct take_state *s = take_state(c);
+    struct door_board v;
+
+    if (n->restricted == 0 || n->blocked == n->withheld ||
+        door_board_last_revision(c->door) < BOARD_ASIDE_REVISION)
+        return "";
+    if (s->explain_by_ms == 0)
+        s->explain_by_ms =
+            c->elapsed_ms + mk_min(TAKE_EXPLAIN_MS, mk_sub_sat(c->limit_ms, c->elapsed_ms) / 2);
+    if (!door_board_peek(&v, c))
+        return c->result != NULL || door_before(c, s->explain_by_ms) ? NULL : "";
+    for (size_t i = 0; i < v.copy.n; i++) {
+        const struct board_card *card = &v.copy.cards[i];
+        struct mk_peer member;
+
+        if (!door_task_is_kept(&v, card))
+            continue;
+        member = board_copy_detail(&v.copy, &card->id).assignee.v;
+        if (!mk_peer_eq(&member, &c->door->key.peer) && door_task_count_blocked(&v, card) > 0)
+            return mk_arena_printf(
+                &c->arena,
+                " %s blocks other tasks, and is kept for %s. Ask that member to continue, or ask "
+                "your owner whether to take it over with `task`.",
+                board_copy_name(&v.copy, &card->id).text,
+                tasks_member_until(c, &member, board_kept_until(card->tags)));
+    }
+    return "";
+}
+
 void door_take_fail_none(struct door_call *c, const struct board_counts *n)
 {
     /* `tasks` calls blocked and held tasks open too, but released programs look for these words. */
     const char *none =
         c->request != NULL && c->request->brief ? "none is ready for you" : "none is open";
+    const char *kept = tasks_advice_on_kept(c, n);
 
+    if (kept == NULL)
+        return;
     door_fail(
         c, "not_found", "task: %s%s; %u %s blocked%s, %u held, %u in review%s%s%s", none,
         web_has(c->arguments, "tags") ? " with one of these tags" : "", n->blocked,
@@ -183,7 +239,7 @@ void door_take_fail_none(struct door_call *c, const struct board_counts *n)
         n->held, n->review, tasks_count_if_any(c, n->restricted, "assigned or with open subtasks"),
         tasks_count_if_any(c, n->elsewhere, "for other repositories"),
         tasks_count_if_any(c, n->held_back, "held back after a removal"));
-    door_advise(c, tasks_advice_for_none(c, n));
+    door_advise(c, mk_arena_printf(&c->arena, "%s%s", tasks_advice_for_none(c, n), kept));
 }
 
 static void tasks_none_is_ready(struct door_board *v, const struct board_wanted *wanted)

@@ -14,6 +14,7 @@ bool door_take_has_news(struct door_call *c);
 uint64_t door_take_claim_ms(const struct door_call *c);
 /** Sets the tags and the repository that the call asks for; lent for the step. */
 bool door_take_match(struct door_call *c, struct board_match *io);
+/** The call may first have to wait briefly for its advice. */
 void door_take_fail_none(struct door_call *c, const struct board_counts *n);
 /** Ends the call with the task that it has claimed, unless it must wait. `ref` is borrowed, and
  * names the task's first trace; with NULL, the traces that are held supply one. parent_title is
