@@ -208,13 +208,17 @@ class Collections(Served):
 
     def sleep(self, minutes, how):
         """A lease that ran out meanwhile gets about ten seconds more, which then pass."""
-        super().sleep(minutes, how)
+        def leases():
+            self.advance(1)
+            self.effects()  # the committee's clock stands still until somebody reads
+            return json.loads(self.run('collection', 'lease', 'list', 'run/local.toml', 'store', '--json', *WAIT))['leases']
 
         def none_is_about_to_end():
-            self.advance(1)
-            leases = json.loads(self.run('collection', 'lease', 'list', 'run/local.toml', 'store', '--json', *WAIT))['leases']
-            return all(lease['remaining_ms'] > 60_000 for lease in leases)
+            return all(lease['remaining_ms'] > 60_000 for lease in leases())
 
+        # A lease starts at the clock reading after its grant, so a very new one would outlast the sleep.
+        until(lambda: all(lease['remaining_ms'] < lease['ttl_ms'] for lease in leases()), 'the leases to start')
+        super().sleep(minutes, how)
         self.run('put', 'run/local.toml', '--map', 'map', 'slept', f'{minutes} minutes', *WAIT)
         until(none_is_about_to_end, 'the leases to end', 2 * PATIENCE)
 
