@@ -6,6 +6,7 @@
 #include <internal/about.h>
 #include <internal/assert.h>
 #include <mosaik/display.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <string.h>
