@@ -4,6 +4,7 @@
 #     make test     the same, then runs the tests
 #     make test SUBJECT=team    builds and runs only one subject's tests (layers.txt)
 #     make test-slow   the tutorials, browsers, packages and other slow tests that CI leaves out; also takes SUBJECT
+#     make counts   rewrites the table of syncs, messages and signatures that the tests allow for each request
 #     make coverage the tests under gcov: coverage by folder, and the refusals that no test reaches
 #     make interop  tests against outside programs that are slow to build (tools/outside)
 #     make nightly STAGE=asan MINUTES=60    a long stage, or all; the same command goes on where it stopped
@@ -42,7 +43,7 @@ INSTALLED = $(PRODUCT) programs/coalition/libcoalition_program.a test/program/li
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all client-wasm npm setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test test-slow coverage interop nightly soak year day bench screenshot check format docs clean help
+.PHONY: all client-wasm npm setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test test-slow coverage interop nightly soak year day counts bench screenshot check format docs clean help
 
 all: build
 
@@ -172,6 +173,13 @@ test:
 	@if command -v npm >/dev/null || [ -n '$(SUBJECT)' ]; then tools/npm try; else \
 		tools/build build build.ninja && tools/build build -j $(JOBS) >&2 | tools/npm try; fi
 	@tools/run-tests $(SUBJECT:%=--subject=%) $(if $(STRICT),--strict) $(STAGES)
+
+counts:
+	@tools/setup test
+	@tools/build build -j $(JOBS) test/sim/scenario_counts
+	@build/test/sim/scenario_counts >build/counts.txt
+	@cp build/counts.txt test/sim/counts.txt
+	@cat test/sim/counts.txt
 
 # It installs every tool that these tests need, so none of them is skipped.
 test-slow:

@@ -39,6 +39,17 @@ test('scenario_proposals',
              dependencies: [host_dep, mosaik_dep, sim_dep, cmocka_dep],
              link_args: blocking_calls),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+counted_calls = []
+foreach name : ['mk_alloc', 'mk_realloc', 'mk_memdup', 'mk_strdup', 'mk_sign', 'mk_verified_has', 'mk_verified_add',
+                'mk_conv_open', 'mk_conv_open_datum', 'mk_conv_send', 'mk_conv_sendv', 'mk_conv_send_datum',
+                'sim_dir_sync', 'sim_file_sync', 'sim_file_write', 'sim_write_sync', 'sim_net_flush', 'sim_sock_write']
+  counted_calls += '-Wl,--wrap=' + name
+endforeach
+# Without TLS, the counts do not depend on the version of OpenSSL.
+test('scenario_counts',
+  executable('scenario_counts', 'scenario_counts.c', 'counted_load.c', 'counters.c', 'plain_links.c', '../../bench/kv.c',
+             include_directories: inc, dependencies: [mosaik_dep, sim_dep], link_args: blocking_calls + plain_links + counted_calls),
+  args: files('counts.txt'), protocol: 'tap', suite: 'sim', timeout: 900)
 test('scenario_role',
   executable('scenario_role', 'scenario_role.c', 'liars/signatures.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),

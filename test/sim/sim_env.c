@@ -89,7 +89,8 @@ void sim_life_arm(struct sim_life *l)
         sim_event_cancel(&l->timer);
     else
         sim_event_at(l->w, l, &l->timer,
-                     true_time(l, top->at) + prng_below(&l->w->prng[SIM_SCHED], TIMER_LATE_MAX));
+                     true_time(l, top->at) +
+                         prng_below(&l->w->prng[SIM_SCHED], l->w->steady ? 0 : TIMER_LATE_MAX));
 }
 
 static void timer_fire(struct sim_event *ev)
@@ -211,8 +212,8 @@ static void sim_work_start(struct mk_env *e, struct mk_work *w)
     sw->work = w;
     w->impl = sw;
     sim_event_at(l->w, l, &sw->ev,
-                 l->w->now_ns +
-                     1000 * prng_delay(&l->w->prng[SIM_SCHED], WORK_MIN_US, WORK_MEAN_US));
+                 l->w->now_ns + 1000 * prng_delay(&l->w->prng[SIM_SCHED], WORK_MIN_US,
+                                                  l->w->steady ? WORK_MIN_US : WORK_MEAN_US));
 }
 
 static void sim_work_cancel(struct mk_env *e, struct mk_work *w)

@@ -281,7 +281,7 @@ static void end_flush(struct end *e)
     while (sent < n) {
         size_t piece = mk_min(n - sent, segment);
 
-        if (prng_one_in(p, 8))
+        if (!e->conn->w->steady && prng_one_in(p, 8))
             piece = 1 + prng_below(p, piece);
         end_send(e, SEG_DATA, e->queue.p + sent, piece);
         sent += piece;

@@ -185,6 +185,11 @@ static void step_top(struct world *w, const struct mk_heap_slot *top)
     mk_list_add_tail(&ev->life->backlog, &ev->waiting);
 }
 
+void world_steady(struct world *w)
+{
+    w->steady = true;
+}
+
 bool world_step(struct world *w)
 {
     const struct mk_heap_slot *top = mk_heap_top(&w->heap);

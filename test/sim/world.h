@@ -91,6 +91,9 @@ uint64_t world_time_ns(const struct world *w);
 uint64_t world_time(const struct world *w); /* ms */
 /** What the wall clock of a node shows, unix, also while it is down. */
 uint64_t world_wall_ms(struct world *w, unsigned i);
+/** From now on timers are punctual, work on other threads takes a fixed time, and no segment is
+ * split at random. */
+void world_steady(struct world *w);
 /** Fires the next event; false when there is none. */
 bool world_step(struct world *w);
 /** Runs all events of the next ms. */

@@ -105,6 +105,7 @@ struct world {
     void (*on_step)(void *arg);
     void *on_step_arg;
     bool hash_bytes;
+    bool steady; /* see world_steady() */
     FILE *out;
     bool (*skip_match)(void *arg, const char *path, const void *p, size_t n); /* for all nodes */
     void *skip_arg;
