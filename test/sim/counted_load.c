@@ -243,7 +243,7 @@ struct counts load_count(const struct load *load)
     counters_take();
     run_requests(r, load->kind, load->requests);
     if (load->planted_sync)
-        must(mk_dir_sync(world_node(r->w, 0), "."), NULL);
+        must(mk_dir_sync(world_node(r->w, 0), ""), NULL);
     counts = counters_take();
 
     if (watcher != NULL)
