@@ -78,7 +78,7 @@ if cc.get_define('__ARM_FEATURE_GCS_DEFAULT') != ''
   no_shadow_stack += '-mbranch-protection=pac-ret+bti'
 endif
 mosaik_lib = static_library('mosaik', mosaik_src, mosaik_generated, include_directories: inc, c_args: visible + no_shadow_stack, install: true,
-  dependencies: [mosaik_needs, http_parser_dep, bls_dep, toml_dep])
+  dependencies: [mosaik_needs, http_parser_dep, bls_dep, s2n_dep, toml_dep])
 mosaik_dep = declare_dependency(link_with: mosaik_lib, include_directories: inc, dependencies: mosaik_needs)
 
 subdir('lib')

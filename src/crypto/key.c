@@ -1,4 +1,4 @@
-/* key.c - ed25519 on libsodium.
+/* key.c - ed25519 on s2n-bignum where that runs, and otherwise on libsodium.
  *
  * The rule (spec/identity.md) is narrower than "what libsodium accepts":
  * cofactorless equation, S < L, canonical A and R, neither of small order.
@@ -13,6 +13,7 @@
 #include <mosaik/text.h>
 
 #include "base/assert.h"
+#include "crypto/ed25519.h"
 #include "crypto/edwards.h"
 #include "crypto/sodium_ready.h"
 #include "crypto/verified.h"
@@ -48,8 +49,13 @@ void mk_key_done(struct mk_key *k)
 
 void mk_sign(const struct mk_key *k, struct mk_bytes message, struct mk_signature *ret)
 {
+    const struct mk_ed25519_library *s2n = mk_s2n();
+
     mk_sodium_ready();
-    crypto_sign_detached(ret->b, NULL, message.p, message.n, k->secret);
+    if (s2n != NULL)
+        s2n->sign(k, message, ret);
+    else
+        crypto_sign_detached(ret->b, NULL, message.p, message.n, k->secret);
 }
 
 /* little-endian a < b */
@@ -163,6 +169,10 @@ static bool key_equation_is_exact(const struct mk_peer *peer, struct mk_bytes me
 static bool key_library_accepts(const struct mk_peer *peer, struct mk_bytes message,
                                 const struct mk_signature *sig)
 {
+    const struct mk_ed25519_library *s2n = mk_s2n();
+
+    if (s2n != NULL)
+        return s2n->accepts(peer, message, sig);
     return crypto_sign_verify_detached(sig->b, message.p, message.n, peer->b) == 0 &&
            (!key_library_is_cofactored() || key_equation_is_exact(peer, message, sig));
 }

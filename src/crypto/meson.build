@@ -2,6 +2,9 @@ mosaik_src += files('digest.c', 'ecdsa.c', 'edwards.c', 'hash.c', 'hash_long.c',
                     'keccak.c', 'key.c', 'last_blocks.c', 'rs256.c', 'rsa.c', 'seal.c', 'secp256k1.c',
                     'suite.c', 'verified.c', 'vrf.c', 'box.c', 'x25519.c')
 
+s2n_dep = declare_dependency(link_with: static_library('s2n', 's2n.c', s2n_src, include_directories: [inc, s2n_inc],
+  c_args: ['-fno-lto', s2n_args, visible], dependencies: sodium_dep))
+
 bls_libs = [static_library('bls', 'bls.c', include_directories: [inc, blst_inc], c_args: ['-fno-lto', visible]), blst_lib]
 bls_dep = declare_dependency(link_with: bls_libs)
 # With GNU binutils they become one object in which blst's names are local, so a program may link a blst of its own.

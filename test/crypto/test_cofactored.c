@@ -1,6 +1,7 @@
 /* test_cofactored.c - mk_verify() keeps its rule with a libsodium that verifies by the cofactored
  * equation. Every signature here fulfils that one, so a stand-in that accepts them all will do. */
 #include "ed25519_edges.h"
+#include "sodium_only.h"
 
 #include <mosaik/key.h>
 

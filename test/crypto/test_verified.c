@@ -1,6 +1,7 @@
 /* test_verified.c - mk_verify() asks libsodium once for a good signature, and its memory of those
  * changes no verdict. */
 #include "crypto/verified.h"
+#include "sodium_only.h"
 
 #include <mosaik/key.h>
 

@@ -45,6 +45,9 @@ def licences(folder):
         assert not {*LIBRARIES, *['musl', 'mimalloc'] * has_musl} - set(included), included
         assert 'GNU LESSER GENERAL PUBLIC LICENSE' in notice and 'Conveying Non-Source Forms' in notice
         assert files['LICENSE'] == (ROOT / 'LICENSE').read_bytes()
+    for target in TARGETS.values():
+        has_s2n = b'==== Included: s2n-bignum' in wheel_files(target)['NOTICE']
+        assert has_s2n == (target.cpu == 'x86_64' and target.libc != 'macos'), target.name
     assert any(name.endswith('/src/raft.c') for name in contents(released(f'{STEM}.tar.gz')))
 
 

@@ -24,6 +24,7 @@ fuzz_src = files(
   'door_rpc.c',
   'door_socket.c',
   'dossier.c',
+  'ed25519.c',
   'encryption.c',
   'ethereum.c',
   'blocks.c',

@@ -7,7 +7,8 @@ sim_dep = declare_dependency(link_with: sim_lib, link_whole: seeded_openssl,
 # With this, the library's blocking calls run the simulator (blocking.h).
 blocking_calls = ['-Wl,--wrap=mk_loop_run_until']
 # What a program needs that links liars/signatures.c.
-cheap_signatures = ['-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message']
+cheap_signatures = ['-Wl,--wrap=mk_s2n',
+                    '-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message']
 # The same for plain_links.c.
 plain_links = ['-Wl,--wrap=mk_tls_open,--wrap=mk_tls_close,--wrap=mk_chan_tls,--wrap=mk_chan_tls_name']
 scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],

@@ -50,6 +50,17 @@ def next_origin(tree):
     assert deps(tree, 'fetch', 'utf8proc', origins='').stdout == p.stdout
 
 
+def stalled(tree):
+    """a download that never ends is given up at the timeout, and the next attempt succeeds"""
+    (tree / 'first.tgz').unlink(missing_ok=True)
+    os.mkfifo(tree / 'first.tgz')
+    p = deps(tree, 'fetch', '--timeout=1', 'utf8proc')
+    (tree / 'first.tgz').unlink()
+    assert p.returncode == 1 and 'did not finish in 1 s' in p.stderr, p
+    pack(tree / 'first.tgz', FILES)
+    assert deps(tree, 'fetch', '--timeout=60', 'utf8proc').returncode == 0
+
+
 def compiled(tree):
     """a library is compiled once for each compiler, names no folder, and is not kept if a step failed"""
     pack(tree / 'first.tgz', FILES)
@@ -87,5 +98,5 @@ with tempfile.TemporaryDirectory(prefix='two words') as folder:
     with open(top / 'tools/pinned/sources.py', 'a') as table:
         table.write(f"SOURCES = {{'utf8proc': Source('1', 'MIT', [], 'utf8proc.h', '.*[.]c', '{pin.hexdigest()}', "
                     f"[Upstream('{top.as_uri()}/first.tgz'), Upstream('{top.as_uri()}/second.tgz')])}}\n")
-    sys.exit(play([altered, next_origin, compiled, compared], top,
+    sys.exit(play([altered, next_origin, stalled, compiled, compared], top,
                   between=lambda: shutil.rmtree(top / 'build-deps', ignore_errors=True)) > 0)

@@ -87,6 +87,7 @@ def ninja(target: Target) -> list[str]:
 
 def compile_for(target: Target, jobs: int) -> None:
     build_tools.provide()
+    fetch('s2n-bignum')  # other builds may lack it, but a release must not depend on the state of the network
     configure(target)
     if subprocess.run([*ninja(target), f'-j{jobs}', PROGRAM, target.library]).returncode != 0:
         sys.exit(f'dist: the build for {target.name} failed; the cause is above')

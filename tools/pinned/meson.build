@@ -88,6 +88,31 @@ foreach name : to_fetch
   pinned_dirs += {name: '../../build-deps/src' / fs.name(fetched.stdout().split('\n')[pinned_dirs.keys().length()])}
 endforeach
 
+# s2n-bignum only makes Ed25519 faster, so a build can do without it.
+s2n_fits = host_machine.system() == 'linux' and host_machine.cpu_family() == 'x86_64'
+s2n_src = []
+s2n_inc = []
+s2n_args = []
+if s2n_fits and get_option('libraries') != 'system'
+  fetched = run_command(deps_tool, 'fetch', '--timeout=60', 's2n-bignum', check: false)
+  if fetched.returncode() == 0
+    to_fetch += 's2n-bignum'
+    aws_lc_dir = '../../build-deps/src' / fs.name(fetched.stdout().strip())
+    s2n_dir = aws_lc_dir / 'third_party/s2n-bignum/s2n-bignum-imported'
+    foreach name : ['bignum_madd_n25519', 'bignum_mod_n25519', 'bignum_neg_p25519', 'edwards25519_decode',
+                    'edwards25519_encode', 'edwards25519_scalarmulbase', 'edwards25519_scalarmuldouble']
+      s2n_src += files(s2n_dir / 'x86_att/curve25519' / name + '.S')
+    endforeach
+    s2n_inc = include_directories(s2n_dir / 'include', aws_lc_dir / 'include', is_system: true)
+    s2n_args = ['-DMK_HAVE_S2N', '-DS2N_BN_HIDE_SYMBOLS', '-Wno-undef', '-include', 'crypto/s2n_names.h']
+  else
+    message(fetched.stderr())
+    # tools/build shows this line.
+    warning('building without s2n-bignum, so signatures are slower. To add it, run `tools/deps fetch s2n-bignum`,',
+            'delete', meson.project_build_root(), 'and build again.')
+  endif
+endif
+
 foreach name : to_build
   message('compiling', name, 'from its pinned source, unless build-deps has it')
   built = run_command(deps_tool, 'build', name, '--cc', '"' + '" "'.join(cc.cmd_array()) + '"',

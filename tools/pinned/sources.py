@@ -75,6 +75,13 @@ SOURCES = {
         '0.22.1', 'LGPL-3.0-only WITH LGPL-3.0-linking-exception', ['LICENSE'], 'include/raft.h.in', r'(src|include)/.*\.[ch]',
         'f5c019cbf42248fad54e020e630cbac8e5487a3edabcea6214d80034fea76959',
         [Apt('raft'), tag('cowsql/raft', 'v0.22.1')]),
+    's2n-bignum': Source(  # the copy in this version of AWS-LC
+        '5.15.0', 'Apache-2.0 OR ISC OR MIT-0', ['LICENSE'], 'third_party/s2n-bignum/s2n-bignum-imported/include/s2n-bignum.h',
+        r'include/openssl/boringssl_prefix_symbols_asm\.h|third_party/s2n-bignum/s2n-bignum-imported/(include/\w*x86_att\.h|'
+        r'x86_att/curve25519/(bignum_(madd_n|mod_n|neg_p)25519|edwards25519_(decode|encode|scalarmulbase|scalarmuldouble))\.S)',
+        'c3bdf98b6968b1d78c955cb3e832f7a7d810d71c981689f06fb16ceecd71fa8e',
+        [Cargo('aws-lc-sys', '0.48.0'), Pip('awscrt==0.38.3', '0c9ba8bcd504aec7a7fd1dadd7055e832ef5d9306896954c14ed36814a4a4e91'),
+         tag('aws/aws-lc', 'v5.15.0')]),
     'secp256k1': Source(
         '0.5.0', 'MIT', ['COPYING'], 'include/secp256k1.h', r'(src|include)/(?!.*(tests|bench|wycheproof)).*\.[ch]',
         '622a02b08740806e5569ce686cc3c2ea86216abe8fe2180f41f3a09946e4eb2b',

@@ -38,8 +38,8 @@ class Builder:
             return [n for n in names if Path(folder) == source and n.startswith(('build', 'dist', '.git', 'guest'))]
 
         shutil.copytree(source, self.home, ignore=ours, symlinks=True)
-        for blst in ROOT.glob('build-deps/src/blst-*'):
-            shutil.copytree(blst, self.home / blst.relative_to(ROOT))
+        for pinned in *ROOT.glob('build-deps/src/blst-*'), *ROOT.glob('build-deps/src/s2n-bignum-*'):
+            shutil.copytree(pinned, self.home / pinned.relative_to(ROOT))
         for file in self.home.rglob('*'):
             os.utime(file, follow_symlinks=False)
         lay_out(self.home / 'guest', 'command = ["coalition", "--version"]\n')

@@ -1,5 +1,6 @@
 /* signatures.c - see signatures.h. */
 #include "signatures.h"
+#include "../../crypto/sodium_only.h"
 #include "collections/certificate.h"
 
 #include <string.h>
