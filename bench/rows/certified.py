@@ -1,4 +1,5 @@
 """Certified writes of four members with trust = "majority". Each client has its own key and one write outstanding."""
+import os
 import signal
 
 from cometbft import VALIDATORS, CometBft, FarCometBft
@@ -37,6 +38,17 @@ def rows_certified_cpu(b: Bench) -> None:
 
     b.compare('certified with trust, 64 clients: server CPU against a plain write (us)',
               b.alternate(lambda: certified(b, 64), plain), 'srv_cpu_us_per_op', '<= 3.5')
+
+
+def signature_limit(b: Bench) -> Figures:
+    """The rate at which a writer's signature and each member's verification of it fill all processors."""
+    times = b.run('sign_bench')
+    return {'rate': len(os.sched_getaffinity(0)) * 1e6 / (VALIDATORS * times['verify_us'] + times['sign_us'])}
+
+
+def rows_signature_limit(b: Bench) -> None:
+    b.compare('certified with trust, 64 clients: rate against the signature limit',
+              b.alternate(lambda: certified(b, 64), lambda: signature_limit(b)), 'rate', '>= 0.6')
 
 
 def trial(b: Bench, tuning: tuple[int, int]) -> dict[int, float]:

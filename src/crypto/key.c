@@ -177,22 +177,24 @@ static bool key_library_accepts(const struct mk_peer *peer, struct mk_bytes mess
            (!key_library_is_cofactored() || key_equation_is_exact(peer, message, sig));
 }
 
+static bool key_is_well_formed(const struct mk_peer *peer, const struct mk_signature *sig)
+{
+    return key_y_is_canonical(peer->b) && !key_is_small_order(peer->b) &&
+           key_y_is_canonical(sig->b) && !key_is_small_order(sig->b) &&
+           key_scalar_is_canonical(sig->b + 32);
+}
+
 int mk_verify(const struct mk_peer *peer, struct mk_bytes message, const struct mk_signature *sig)
 {
     struct mk_id name = mk_verified_name(peer, message, sig);
+    bool is_good;
 
-    if (mk_verified_has(&name))
-        return 0;
-    mk_sodium_ready();
-    if (!key_y_is_canonical(peer->b) || key_is_small_order(peer->b))
-        return MK_ESIGNATURE;
-    if (!key_y_is_canonical(sig->b) || key_is_small_order(sig->b) ||
-        !key_scalar_is_canonical(sig->b + 32))
-        return MK_ESIGNATURE;
-    if (!key_library_accepts(peer, message, sig))
-        return MK_ESIGNATURE;
-    mk_verified_add(&name);
-    return 0;
+    if (!mk_verified_find(&name, &is_good)) {
+        mk_sodium_ready();
+        is_good = key_is_well_formed(peer, sig) && key_library_accepts(peer, message, sig);
+        mk_verified_add(&name, is_good);
+    }
+    return is_good ? 0 : MK_ESIGNATURE;
 }
 
 int mk_verify_record(const struct mk_peer *peer, const char *tag, const struct mk_id *deployment,

@@ -12,6 +12,7 @@
 struct verified_set {
     atomic_bool locked;
     uint8_t n, next; /* the names in use, and the one to replace */
+    bool is_good[VERIFIED_WAYS];
     struct mk_id names[VERIFIED_WAYS];
 };
 
@@ -38,26 +39,29 @@ struct mk_id mk_verified_name(const struct mk_peer *peer, struct mk_bytes messag
     return mk_hash_many(parts, MK_COUNT(parts));
 }
 
-bool mk_verified_has(const struct mk_id *name)
+bool mk_verified_find(const struct mk_id *name, bool *ret_good)
 {
     struct verified_set *s = verified_lock(name);
     bool found = false;
 
     if (s == NULL)
         return false;
-    for (unsigned i = 0; i < s->n && !found; i++)
+    for (unsigned i = 0; i < s->n && !found; i++) {
         found = mk_id_eq(&s->names[i], name);
+        *ret_good = found && s->is_good[i];
+    }
     verified_unlock(s);
     return found;
 }
 
-void mk_verified_add(const struct mk_id *name)
+void mk_verified_add(const struct mk_id *name, bool is_good)
 {
     struct verified_set *s = verified_lock(name);
 
     if (s == NULL)
         return;
     s->names[s->next] = *name;
+    s->is_good[s->next] = is_good;
     s->next = (s->next + 1) % VERIFIED_WAYS;
     s->n += s->n < VERIFIED_WAYS;
     verified_unlock(s);

@@ -204,6 +204,13 @@ void mk_work_cancel(struct mk_work *w)
         w->env->ops->work_cancel(w->env, w);
 }
 
+void mk_work_ahead(struct mk_env *e, mk_ahead_fn *run, const void *input, size_t n)
+{
+    MK_ASSERT(n <= MK_AHEAD_INPUT_MAX);
+    if (e->ops->work_ahead != NULL)
+        e->ops->work_ahead(e, run, input, n);
+}
+
 int mk_tsm_quote(struct mk_env *e, const char *dir, const char *entry, const uint8_t data[64],
                  size_t max, struct mk_buf *out, struct mk_fault *reterr)
 {

@@ -6,6 +6,7 @@
 #ifndef ENV_ENV_OPS_H
 #define ENV_ENV_OPS_H
 
+#include "env/ahead.h"
 #include "env/env.h"
 
 #include <stdatomic.h>
@@ -54,6 +55,8 @@ struct mk_env_ops {
     void (*entropy)(struct mk_env *e, void *out, size_t n);
     void (*work_start)(struct mk_env *e, struct mk_work *w);
     void (*work_cancel)(struct mk_env *e, struct mk_work *w);
+    /* may be NULL */
+    void (*work_ahead)(struct mk_env *e, mk_ahead_fn *run, const void *input, size_t n);
     int (*tsm_quote)(struct mk_env *e, const char *dir, const char *entry, const uint8_t data[64],
                      size_t max, struct mk_buf *out, struct mk_fault *reterr);
 

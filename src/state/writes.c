@@ -8,6 +8,7 @@
 #include "base/planted.h"
 #include "collections/history.h"
 #include "state/state_int.h"
+#include "state/write_check.h"
 
 #include <string.h>
 
@@ -41,37 +42,47 @@ static struct mk_id writes_digest(const struct mk_signed_write *w,
     return mk_hasher_end(&h);
 }
 
-static void writes_message(struct mk_buf *out, const struct mk_id *deployment,
-                           const struct mk_id *digest)
+static struct mk_write_check writes_check(const struct mk_signed_write *w,
+                                          const struct mk_id *deployment,
+                                          const struct mk_id *digest)
 {
-    mk_buf_put_str(out, "mosaik.write.v1");
-    mk_buf_put(out, deployment->b, sizeof deployment->b);
-    mk_buf_put(out, digest->b, sizeof digest->b);
+    struct mk_write_check c = {w->sender, w->signature, MK_WRITE_TAG};
+    uint8_t *ids = c.message + strlen(MK_WRITE_TAG);
+
+    memcpy(ids, deployment->b, sizeof deployment->b);
+    memcpy(ids + sizeof deployment->b, digest->b, sizeof digest->b);
+    return c;
+}
+
+struct mk_write_check mk_write_check_of(const struct mk_signed_write *w,
+                                        const struct mk_id *deployment)
+{
+    struct mk_id commands[MK_WRITE_COMMANDS_MAX], digest = writes_digest(w, commands);
+
+    return writes_check(w, deployment, &digest);
+}
+
+bool mk_write_check_passes(const struct mk_write_check *c)
+{
+    return mk_verify(&c->sender, MK_BYTES(c->message, sizeof c->message), &c->signature) == 0;
 }
 
 void mk_write_sign(struct mk_signed_write *w, const struct mk_key *key,
                    const struct mk_id *deployment)
 {
-    struct mk_id commands[MK_WRITE_COMMANDS_MAX], digest;
-    struct mk_buf m = {0};
+    struct mk_write_check c;
 
     w->sender = key->peer;
-    digest = writes_digest(w, commands);
-    writes_message(&m, deployment, &digest);
-    mk_sign(key, mk_buf_bytes(&m), &w->signature);
-    mk_buf_done(&m);
+    c = mk_write_check_of(w, deployment);
+    mk_sign(key, MK_BYTES(c.message, sizeof c.message), &w->signature);
 }
 
 static bool writes_is_signed(const struct mk_state *s, const struct mk_signed_write *w,
                              const struct mk_id *digest)
 {
-    struct mk_buf m = {0};
-    bool good;
+    const struct mk_write_check c = writes_check(w, &s->deployment, digest);
 
-    writes_message(&m, &s->deployment, digest);
-    good = mk_verify(&w->sender, mk_buf_bytes(&m), &w->signature) == 0;
-    mk_buf_done(&m);
-    return good || MK_PLANTED(UNSIGNED_WRITE);
+    return mk_write_check_passes(&c) || MK_PLANTED(UNSIGNED_WRITE);
 }
 
 static void writes_name(const struct mk_signed_write *w, const struct mk_id *digest,

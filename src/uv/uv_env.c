@@ -450,6 +450,7 @@ static const struct mk_env_ops mk_uv_ops = {
     .timer_start = env_timer_start,
     .timer_stop = env_timer_stop,
     .entropy = env_entropy,
+    .work_ahead = mk_uv_work_ahead,
     .work_start = env_work_start,
     .work_cancel = env_work_cancel,
     .tsm_quote = mk_uv_tsm_quote,
@@ -631,6 +632,7 @@ void mk_loop_free(struct mk_env *base)
     env_end_writes(e);
     mk_uv_pool_done(&e->disk);
     mk_uv_pool_done(&e->work);
+    mk_uv_ahead_done(e);
     mk_uv_lookups_abandon(e);
     mk_uv_children_reap(e);
     mk_uv_reserve_done(e);

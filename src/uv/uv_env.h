@@ -9,7 +9,7 @@
  * uv_lookup.c names                                     uv_child.c child processes
  * uv_cast.c  multicast                                  uv_tsm.c   quotes of this machine
  * uv_watch.c a program's own descriptors                uv_share.c one loop for several threads
- * uv_fork.c  the child of a fork() */
+ * uv_fork.c  the child of a fork()                      uv_ahead.c threads for optional work */
 #ifndef UV_UV_ENV_H
 #define UV_UV_ENV_H
 
@@ -121,6 +121,7 @@ struct mk_uv_env {
     pthread_cond_t finished; /* a job came to done */
     struct mk_list done;     /* struct mk_uv_job.node */
     struct mk_uv_pool disk, work;
+    struct mk_uv_ahead *ahead;        /* NULL until its first job */
     struct mk_list queries, children; /* of uv_lookup.c and uv_child.c */
     uv_signal_t signals[2];
     void (*signal_cb)(void *arg, int signo);
@@ -158,6 +159,13 @@ void mk_uv_share_detach(struct mk_share *s);
 /* uv_fork.c: see mk_share_before_fork() and mk_share_adopt() */
 void mk_uv_fork_prepare(struct mk_uv_env *e);
 int mk_uv_fork_adopt(struct mk_uv_env *e, struct mk_fault *reterr);
+
+/* uv_ahead.c */
+void mk_uv_work_ahead(struct mk_env *base, mk_ahead_fn *run, const void *input, size_t n);
+/** Drops the waiting jobs, and waits for those that run. */
+void mk_uv_ahead_done(struct mk_uv_env *e);
+/** In the child of a fork(), which has none of the threads. */
+void mk_uv_ahead_forget(struct mk_uv_env *e);
 
 /* uv_reserve.c */
 void mk_uv_reserve_fill(struct mk_uv_env *e);

@@ -30,6 +30,7 @@ void mk_loop_abandon(struct mk_env *base)
 
 int mk_loop_adopt(struct mk_env *e)
 {
+    mk_uv_ahead_forget(mk_uv_env_of(e));
     errno = -uv_loop_fork(&mk_uv_env_of(e)->loop);
     return errno == 0 ? 0 : -1;
 }

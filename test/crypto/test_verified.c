@@ -1,4 +1,4 @@
-/* test_verified.c - mk_verify() asks libsodium once for a good signature, and its memory of those
+/* test_verified.c - mk_verify() asks libsodium once for a signature, and its memory of those
  * changes no verdict. */
 #include "crypto/verified.h"
 #include "sodium_only.h"
@@ -73,6 +73,20 @@ static void test_a_good_signature_is_verified_once(void **state)
     }
 }
 
+static void test_a_forgery_is_verified_once(void **state)
+{
+    struct sample s = sample_of(3), forged = s;
+
+    (void)state;
+    forged.signature = sample_of(4).signature;
+    n_calls = 0;
+    for (unsigned i = 0; i < 3; i++) {
+        assert_int_equal(sample_verify(&forged), MK_ESIGNATURE);
+        assert_int_equal(n_calls, 1);
+    }
+    assert_int_equal(sample_verify(&s), 0);
+}
+
 static void test_no_neighbour_of_a_good_signature_passes(void **state)
 {
     struct sample s = sample_of(2);
@@ -87,7 +101,7 @@ static void test_no_neighbour_of_a_good_signature_passes(void **state)
         assert_int_equal(sample_verify(&changed), MK_ESIGNATURE);
     }
     assert_int_equal(mk_verify(&s.peer, MK_BYTES(s.message, 7), &s.signature), MK_ESIGNATURE);
-    assert_false(mk_verified_has(&MK_ZERO_ID));
+    assert_false(mk_verified_find(&MK_ZERO_ID, &(bool){false}));
 }
 
 static void test_old_names_make_room(void **state)
@@ -99,13 +113,14 @@ static void test_old_names_make_room(void **state)
     for (uint32_t i = 0; i < added; i++) {
         struct mk_id name = name_of(i);
 
-        mk_verified_add(&name);
+        mk_verified_add(&name, i % 2 == 0);
     }
     for (uint32_t i = 0; i < 2 * added; i++) {
         struct mk_id name = name_of(i);
-        bool has = mk_verified_has(&name);
+        bool is_good, has = mk_verified_find(&name, &is_good);
 
         assert_true(i < added || !has);
+        assert_true(!has || is_good == (i % 2 == 0));
         kept += has;
         newest += has && i >= added - 100;
     }
@@ -122,8 +137,8 @@ static void *thread_run(void *samples)
         struct mk_id added = name_of(i), absent = name_of(~i);
 
         added.b[0] = added.b[1] = absent.b[0] = absent.b[1] = 0;
-        mk_verified_add(&added);
-        right &= !mk_verified_has(&absent);
+        mk_verified_add(&added, /* is_good= */ true);
+        right &= !mk_verified_find(&absent, &(bool){false});
     }
     for (unsigned i = 0; i < 4 * SHARED; i++)
         right &= (sample_verify((struct sample *)samples + i % SHARED) == 0) == (i % 2 == 0);
@@ -156,6 +171,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_good_signature_is_verified_once),
+        cmocka_unit_test(test_a_forgery_is_verified_once),
         cmocka_unit_test(test_no_neighbour_of_a_good_signature_passes),
         cmocka_unit_test(test_old_names_make_room),
         cmocka_unit_test(test_threads_share_it),

@@ -1,7 +1,8 @@
 # HTTP, processes and the real loop: in both worlds, and against programs that are not ours.
 io_bed = static_library('http_bed', 'http_bed.c', dependencies: headers_dep)
 io_link_args = {'loop': '-Wl,--wrap=pthread_create,--wrap=readdir64,--wrap=fstatfs64,--wrap=getaddrinfo,--wrap=uv_run'}
-foreach name : ['fiber', 'guard', 'http_client', 'http_server', 'https', 'loop', 'process']
+io_link_args += {'ahead': '-Wl,--wrap=pthread_create,--wrap=mk_os_processors'}
+foreach name : ['ahead', 'fiber', 'guard', 'http_client', 'http_server', 'https', 'loop', 'process']
   test(name, executable('test_' + name, 'test_' + name + '.c', link_with: io_bed,
                         link_args: io_link_args.get(name, []),
                         include_directories: include_directories('../unit'),

@@ -7,6 +7,7 @@
 struct node_cache {
     size_t added;
     struct mk_id names[MK_VERIFIED_MAX];
+    bool is_good[MK_VERIFIED_MAX];
 };
 
 static struct world *world;
@@ -105,22 +106,25 @@ WRAP(void, mk_sign, const struct mk_key *k, struct mk_bytes message, struct mk_s
     __real_mk_sign(k, message, ret);
 }
 
-WRAP(bool, mk_verified_has, const struct mk_id *name)
+WRAP(bool, mk_verified_find, const struct mk_id *name, bool *ret_good)
 {
     const struct node_cache *c = running_cache();
 
     for (size_t i = mk_min(c->added, MK_VERIFIED_MAX); i-- > 0;)
-        if (c->names[i].b[0] == name->b[0] && mk_id_eq(&c->names[i], name))
+        if (c->names[i].b[0] == name->b[0] && mk_id_eq(&c->names[i], name)) {
+            *ret_good = c->is_good[i];
             return true;
+        }
     return false;
 }
 
-/* This follows each successful verification, whichever library has done it. */
-WRAP(void, mk_verified_add, const struct mk_id *name)
+/* This follows each verification, whichever library has done it. */
+WRAP(void, mk_verified_add, const struct mk_id *name, bool is_good)
 {
     struct node_cache *c = running_cache();
 
     counts.of[COUNT_VERIFICATIONS]++;
+    c->is_good[c->added % MK_VERIFIED_MAX] = is_good;
     c->names[c->added++ % MK_VERIFIED_MAX] = *name;
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,bugprone-macro-parentheses) */

@@ -41,7 +41,7 @@ test('scenario_proposals',
              link_args: blocking_calls),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 counted_calls = []
-foreach name : ['mk_alloc', 'mk_realloc', 'mk_memdup', 'mk_strdup', 'mk_sign', 'mk_verified_has', 'mk_verified_add',
+foreach name : ['mk_alloc', 'mk_realloc', 'mk_memdup', 'mk_strdup', 'mk_sign', 'mk_verified_find', 'mk_verified_add',
                 'mk_conv_open', 'mk_conv_open_datum', 'mk_conv_send', 'mk_conv_sendv', 'mk_conv_send_datum',
                 'sim_dir_sync', 'sim_file_sync', 'sim_file_write', 'sim_write_sync', 'sim_net_flush', 'sim_sock_write']
   counted_calls += '-Wl,--wrap=' + name

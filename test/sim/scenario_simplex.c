@@ -1,10 +1,13 @@
 /* Committees whose log is ordered by Simplex: src/group/simplex. */
 #include "cluster.h"
+#include "crypto/verified.h"
 #include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/simplex/driver_int.h"
 #include "simplex/simplex_int.h"
 #include "state/image.h"
+#include "state/write_check.h"
+#include "state/writes.h"
 #include "toy.h"
 
 #include <internal/fork.h>
@@ -681,6 +684,35 @@ static void idle_members_notice_a_silent_link_without_polling(void **state)
     finish(c);
 }
 
+static void a_write_is_verified_before_it_is_ordered(void **state)
+{
+    struct cluster *c = founded((struct cluster_options){.seed = 33});
+    const struct mk_id *deployment = &cluster_group(c, 0)->deployment;
+
+    (void)state;
+    for (unsigned forged = 0; forged < 2; forged++) {
+        struct mk_write_command command = {.session = 1, .command = MK_BYTES("set a b", 7)};
+        struct mk_logged e = {mk_logged_Write, .u.write = {.commands = {&command, 1}}};
+        struct mk_write_check check;
+        struct mk_buf pc = {0};
+        struct mk_id name;
+        bool is_good;
+
+        mk_write_sign(&e.u.write, &c->keys[1], deployment);
+        command.number += forged;
+        check = mk_write_check_of(&e.u.write, deployment);
+        name = mk_verified_name(&check.sender, MK_BYTES(check.message, sizeof check.message),
+                                &check.signature);
+        assert_false(mk_verified_find(&name, &is_good));
+        mk_encode(&pc, &mk_logged_type, &e);
+        mk_sx_queue_received(slot(c, 0, 1), &(struct mk_sx_input){0, mk_buf_bytes(&pc)});
+        assert_true(mk_verified_find(&name, &is_good));
+        assert_int_equal(is_good, !forged);
+        mk_buf_done(&pc);
+    }
+    finish(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -697,6 +729,7 @@ int main(void)
         cmocka_unit_test(a_lost_disk_votes_only_after_its_seat),
         cmocka_unit_test(the_largest_commands_pass_slow_links),
         cmocka_unit_test(a_flood_fills_only_its_senders_queue),
+        cmocka_unit_test(a_write_is_verified_before_it_is_ordered),
         cmocka_unit_test(a_payload_that_breaks_a_rule_is_invalid),
         cmocka_unit_test(a_member_far_behind_installs_a_snapshot_and_votes),
         cmocka_unit_test(a_true_snapshot_with_a_false_block_or_tail_is_refused),

@@ -216,6 +216,12 @@ static void sim_work_start(struct mk_env *e, struct mk_work *w)
                                                   l->w->steady ? WORK_MIN_US : WORK_MEAN_US));
 }
 
+static void sim_work_ahead(struct mk_env *e, mk_ahead_fn *run, const void *input, size_t n)
+{
+    (void)e, (void)n;
+    run(input);
+}
+
 static void sim_work_cancel(struct mk_env *e, struct mk_work *w)
 {
     struct sim_work *sw = w->impl;
@@ -324,6 +330,7 @@ static const struct mk_env_ops sim_ops = {
     .timer_stop = sim_timer_stop,
     .tasks_wait = sim_tasks_wait,
     .entropy = sim_entropy,
+    .work_ahead = sim_work_ahead,
     .work_start = sim_work_start,
     .work_cancel = sim_work_cancel,
     .tsm_quote = sim_tsm_quote,

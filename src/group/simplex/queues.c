@@ -3,19 +3,22 @@
  * A member sends its inputs to all, and each keeps a bounded queue for each sender. A leader draws
  * from the queues in turn, so a sender that floods delays only itself. An input stays until it is
  * finalized. A queue ends with its sender's conversation, and is sent again on the next one. */
+#include "env/ahead.h"
 #include "group/certificates/seals.h"
 #include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
 #include "group/simplex/driver_int.h"
 #include "state/statements.h"
+#include "state/write_check.h"
 
 #include <string.h>
 
 #define QUEUES_LOOK_BACK 4096u /* entries that are searched for an input that comes late */
 #define QUEUES_BACKLOG_BYTES (64u << 20)
-#define QUEUES_LAG_ENTRIES 256u /* that are left to apply after a turn */
-#define QUEUES_LAG_SHARE 16u    /* inputs of each member in a block, beyond that */
+#define QUEUES_LAG_ENTRIES 256u        /* that are left to apply after a turn */
+#define QUEUES_LAG_SHARE 16u           /* inputs of each member in a block, beyond that */
+#define QUEUES_AHEAD_BYTES (16u << 10) /* a larger write is not worth hashing twice */
 
 struct queues_input {
     struct mk_list node;
@@ -95,6 +98,27 @@ static bool queues_is_logged(const struct mk_sx *x, const struct mk_id *hash, ui
     return false;
 }
 
+static void queues_verify(const void *check)
+{
+    (void)mk_write_check_passes(check);
+}
+
+/* When the state applies the write, it then finds the verdict in crypto/verified.h. */
+static void queues_verify_ahead(const struct mk_sx *x, struct mk_bytes input)
+{
+    struct mk_arena arena = {0};
+    struct mk_logged e;
+
+    if (input.n == 0 || input.p[0] != mk_logged_Write || input.n > QUEUES_AHEAD_BYTES)
+        return;
+    if (mk_decode(&e, &mk_logged_type, input, &arena, NULL) == 0) {
+        const struct mk_write_check c = mk_write_check_of(&e.u.write, &x->g->deployment);
+
+        mk_work_ahead(x->g->env, queues_verify, &c, sizeof c);
+    }
+    mk_arena_done(&arena);
+}
+
 /* Room does not depend on the input's size, so a small one never overtakes a large one. */
 static bool queues_add(struct mk_sx *x, unsigned slot, struct mk_bytes input, uint64_t after)
 {
@@ -121,6 +145,7 @@ static bool queues_add(struct mk_sx *x, unsigned slot, struct mk_bytes input, ui
     mk_table_add(&q->by_hash, &in->by_hash, queues_key(q, &hash));
     q->n++;
     q->bytes += input.n;
+    queues_verify_ahead(x, input);
     mk_group_wake(x->g);
     return true;
 }
