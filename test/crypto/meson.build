@@ -16,6 +16,7 @@ test('cofactored', executable('test_cofactored', 'test_cofactored.c', dependenci
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'unit', timeout: 300)
 if s2n_fits
   test('s2n', executable('test_s2n', 'test_s2n.c', '../unit/vectors.c', dependencies: [mosaik_dep, cmocka_dep, thread_dep],
-      include_directories: include_directories('../organisms', '../unit'), c_args: s2n_args),
+      include_directories: include_directories('../organisms', '../unit'), c_args: s2n_args,
+      link_args: '-Wl,--wrap=mk_edwards25519_decode'),
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MK_VECTORS=' + vectors], suite: 'unit', timeout: 300)
 endif

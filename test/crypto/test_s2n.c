@@ -99,6 +99,35 @@ static void test_extreme_points(void **state)
     }
 }
 
+#ifdef MK_HAVE_S2N
+static bool is_off_curve;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names */
+uint64_t __real_mk_edwards25519_decode(uint64_t *point, const uint8_t *bytes);
+uint64_t __wrap_mk_edwards25519_decode(uint64_t *point, const uint8_t *bytes);
+uint64_t __wrap_mk_edwards25519_decode(uint64_t *point, const uint8_t *bytes)
+{
+    return __real_mk_edwards25519_decode(point, bytes) | is_off_curve;
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
+
+/* We know no key off the curve for which the equation holds, so a good key is reported as one. */
+static void test_a_key_that_does_not_decode_is_refused(void **state)
+{
+    struct mk_signature sig;
+    struct mk_key key;
+    int rv;
+
+    (void)state;
+    mk_key_from_seed(&key, (const uint8_t[32]){1});
+    mk_sign(&key, MK_BYTES(NULL, 0), &sig);
+    is_off_curve = true;
+    rv = mk_verify(&key.peer, MK_BYTES(NULL, 0), &sig);
+    is_off_curve = false;
+    assert_int_equal(rv, mk_s2n() != NULL ? MK_ESIGNATURE : 0);
+}
+#endif
+
 static struct mk_buf hex_field(const json_t *object, const char *name)
 {
     return unit_unhex(json_string_value(json_object_get(object, name)));
@@ -161,6 +190,9 @@ int main(void)
         cmocka_unit_test(test_seeded_signatures_and_flipped_bits),
         cmocka_unit_test(test_torsion_and_other_encodings),
         cmocka_unit_test(test_extreme_points),
+#ifdef MK_HAVE_S2N
+        cmocka_unit_test(test_a_key_that_does_not_decode_is_refused),
+#endif
         cmocka_unit_test(test_wycheproof_vectors),
         cmocka_unit_test(test_signing_leaves_no_secret_on_the_stack),
     };
