@@ -82,6 +82,7 @@ void mk_store_wait_cancel(struct mk_store_wait *w)
 static void append_gather_reset(struct mk_store *s)
 {
     s->batch++;
+    s->batch_groups = 0;
     mk_buf_clear(&s->gather);
     memset(mk_buf_grow(&s->gather, MK_FRAME_HEADER), 0, MK_FRAME_HEADER);
     s->gather_run = 0;
@@ -295,7 +296,7 @@ static void append_flush(struct mk_store *s)
     struct mk_slot *slot = mk_slot_current(s);
     struct mk_buf t = s->flight;
 
-    if (s->writing || s->status != 0 || !append_gathered(s))
+    if (s->writing || s->status != 0 || !append_gathered(s) || s->defer_timer.armed)
         return;
     if (s->rotate_now || slot->end + mk_frame_bound(&s->gather, s->env) > slot->size) {
         append_rotate(s);
@@ -350,6 +351,19 @@ static void append_retry_cb(struct mk_timer *t)
     mk_append_wake(mk_container_of(t, struct mk_store, retry_timer));
 }
 
+static void append_defer_cb(struct mk_timer *t)
+{
+    mk_append_wake(mk_container_of(t, struct mk_store, defer_timer));
+}
+
+void mk_store_defer(struct mk_store_group *g, uint64_t ns)
+{
+    struct mk_store *s = g->store;
+
+    if (g->batch == s->batch && s->batch_groups == 1 && !s->defer_timer.armed)
+        mk_timer_start(s->env, &s->defer_timer, mk_now(s->env) + ns);
+}
+
 void mk_append_open_failed(struct mk_store *s, int status)
 {
     if (status == MK_EFULL)
@@ -379,6 +393,7 @@ void mk_append_init(struct mk_store *s)
     s->flush_task.cb = append_flush_cb;
     s->ready_task.cb = append_ready_cb;
     s->retry_timer.cb = append_retry_cb;
+    s->defer_timer.cb = append_defer_cb;
     s->seal_timer.cb = append_seal_cb;
     append_gather_reset(s);
 }
@@ -423,6 +438,7 @@ static int append_add(struct mk_store_group *g, uint64_t *ret_lsn, struct mk_rec
     }
     if (g->batch != s->batch) {
         g->batch = s->batch;
+        s->batch_groups++;
         g->before_first = g->first;
         g->before_last = g->last;
     }
@@ -433,6 +449,8 @@ static int append_add(struct mk_store_group *g, uint64_t *ret_lsn, struct mk_rec
     if (r->kind == MK_REC_ENTRY)
         mk_slot_note(mk_slot_current(s), g, r->index);
     s->lsn++;
+    if (s->defer_timer.armed)
+        mk_timer_stop(&s->defer_timer);
     if (ret_lsn != NULL)
         *ret_lsn = s->lsn;
     if (!s->writing)

@@ -117,6 +117,7 @@ void mk_store_close(struct mk_store *s, void (*cb)(void *arg), void *arg)
     s->closing = true;
     mk_timer_stop(&s->seal_timer);
     mk_timer_stop(&s->retry_timer);
+    mk_timer_stop(&s->defer_timer);
     mk_room_close(s);
     mk_scrub_close(s);
     mk_purge_stop(s);

@@ -202,6 +202,10 @@ void mk_store_wait_cancel(struct mk_store_wait *w);
  * used as above. Its status is 0 once that is durable; MK_ENOSPACE, MK_ECORRUPT or MK_EIO mean that
  * it has to be asked for again. The store stays usable meanwhile. */
 void mk_store_purge(struct mk_store *s, struct mk_store_wait *w);
+/** The group expects to add another record soon, which should share a sync with those that it has
+ * just added. Their write waits for any next record, but at most for ns. It does not wait if the
+ * batch has another group's records. */
+void mk_store_defer(struct mk_store_group *g, uint64_t ns);
 /** The highest lsn known durable. */
 uint64_t mk_store_durable(const struct mk_store *s);
 /** Bytes gathered and not yet durable: the owner's back-pressure. */

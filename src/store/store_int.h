@@ -109,6 +109,8 @@ struct mk_store {
     uint64_t write_ns;    /* when it began */
     bool sealed, sealing; /* the last frame is an empty one; the one in flight is */
     struct mk_timer seal_timer;
+    struct mk_timer defer_timer; /* while it runs, the batch is not written */
+    unsigned batch_groups;       /* that have records in the batch */
     struct mk_timer retry_timer; /* a slot could not be opened for lack of descriptors */
     struct mk_store_stats stats;
     uint64_t recent_ns[MK_STORE_RECENT]; /* of the last syncs; a ring */

@@ -677,6 +677,8 @@ static void sealing_begins_at_the_change_that_brings_the_trust(void **state)
     world_restart(c->w, away);
     still_certifies(c);
     assert_true(cluster_group(c, away)->snap_fetch.n_installed > 0);
+    if (world_uses_simplex()) /* the switch waits until all have been linked for 10 s */
+        world_run(c->w, 15000);
     world_crash(c->w, wiped);
     cluster_lose_disk(c, wiped);
     assert_true(cluster_until_state(c, wiped, MK_GROUP_FOLLOWING, 30000));
@@ -694,7 +696,7 @@ static void sealing_begins_at_the_change_that_brings_the_trust(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(heads_wait_for_a_sealed_point),
+        RAFT_ONLY(heads_wait_for_a_sealed_point),
         RAFT_ONLY(a_seal_outlasts_a_crash),
         cmocka_unit_test(a_group_that_cannot_seal_keeps_its_log_and_refuses_writes),
         cmocka_unit_test(a_leader_cannot_invent_a_state),

@@ -241,6 +241,30 @@ static void a_turn_is_one_write(void **state)
     world_free(w);
 }
 
+static void a_deferred_write_delays_no_other_record(void **state)
+{
+    enum { ALONE, BEFORE_ANOTHER, BESIDE_ANOTHER_GROUP, N_CASES };
+    struct world *w = world_new(14);
+    struct node *n = boot(w);
+    const struct mk_id id = group_id(0);
+
+    (void)state;
+    model_begin();
+    settle(w);
+    for (unsigned k = 0; k < N_CASES; k++) {
+        put_term(w, n->store, k == BESIDE_ANOTHER_GROUP);
+        put_term(w, n->store, 0);
+        mk_store_defer(mk_store_group(n->store, &id), 50 * MK_MS);
+        if (k == BEFORE_ANOTHER)
+            put_term(w, n->store, 0);
+        world_run(w, 40);
+        assert_int_equal(mk_store_durable(n->store) < model.ops[model.n - 1].lsn, k == ALONE);
+        world_run(w, 20);
+        assert_int_equal(mk_store_durable(n->store), model.ops[model.n - 1].lsn);
+    }
+    world_free(w);
+}
+
 static bool drop_entries(void *group, bool pressed)
 {
     (void)pressed;
@@ -381,6 +405,7 @@ int main(void)
         cmocka_unit_test(wrong_calls_are_refused),
         cmocka_unit_test(reading_changes_nothing),
         cmocka_unit_test(a_turn_is_one_write),
+        cmocka_unit_test(a_deferred_write_delays_no_other_record),
         cmocka_unit_test(a_group_that_is_not_run_does_not_pin_the_log),
         cmocka_unit_test(entries_that_are_written_again_do_not_pin_the_log),
         cmocka_unit_test(a_dropped_log_keeps_its_facts),

@@ -33,6 +33,9 @@ static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg
     case mk_sx_message_Stored:
         p->stored = msg->u.stored;
         break;
+    case mk_sx_message_NoWaiters:
+        p->no_waiters = msg->u.no_waiters;
+        break;
     case mk_sx_message_AskSnapshot:
         mk_sx_transfer_asked(m);
         break;
@@ -150,6 +153,8 @@ static void driver_notify(struct mk_group *g, const struct mk_order_event *e)
         driver_part(x, e->member);
     } else if (e->kind == MK_ORDER_SEATS || e->kind == MK_ORDER_RESUMED) {
         mk_group_wake(g);
+    } else if (e->kind == MK_ORDER_WAITER_CAME) {
+        x->waiter_at = mk_sx_last(x);
     } else if (e->kind == MK_ORDER_STEP_ASIDE) {
         mk_sx_role_step_aside(x, e->n);
     } else if (e->kind == MK_ORDER_COMPUTED) {
@@ -187,6 +192,7 @@ static void driver_commit(struct mk_sx *x)
         return;
     driver_route_commands(x);
     mk_sx_tell_sync_time(x);
+    mk_sx_tell_demand(x);
     mk_sx_queues_relay(x);
     mk_sx_instances_turn(x);
     x->was_waiting = mk_sx_queues_wait(x);
@@ -218,6 +224,7 @@ static void driver_plan_next_turn(struct mk_sx *x)
 {
     struct mk_group *g = x->g;
 
+    mk_sx_journal_defer(x);
     if (x->was_available && mk_state_is_paused(g->st))
         mk_sx_wake_at(x, mk_now(g->env) + MK_SX_POLL_NS);
     if (x->was_waiting != mk_sx_queues_wait(x))

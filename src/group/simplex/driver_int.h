@@ -75,14 +75,15 @@ struct mk_sx_peer {
     uint64_t stored, told_stored; /* its last durable entry, and what it knows of ours */
     struct mk_sx_report report;
     struct mk_sx_wish wish;
-    bool lacks_report, lacks_wish;  /* the present ones of this member */
-    uint64_t relayed;               /* the number of the last own input that it was sent */
-    bool needs_repair;              /* it may have missed messages of the core */
-    uint64_t asks;                  /* its round of reads that is not answered yet; 0: none */
-    struct mk_sx_highest highest;   /* its last answer */
-    struct mk_buf offer;            /* pc(AnchoredSnapshot), until it is tried */
-    uint64_t snapshot_size;         /* that it has claimed */
-    uint64_t sync_ns, told_sync_ns; /* of its disk, and what it knows of ours */
+    bool lacks_report, lacks_wish;    /* the present ones of this member */
+    uint64_t relayed;                 /* the number of the last own input that it was sent */
+    bool no_waiters, told_no_waiters; /* for certificates: there, and here */
+    bool needs_repair;                /* it may have missed messages of the core */
+    uint64_t asks;                    /* its round of reads that is not answered yet; 0: none */
+    struct mk_sx_highest highest;     /* its last answer */
+    struct mk_buf offer;              /* pc(AnchoredSnapshot), until it is tried */
+    uint64_t snapshot_size;           /* that it has claimed */
+    uint64_t sync_ns, told_sync_ns;   /* of its disk, and what it knows of ours */
 };
 
 struct mk_sx {
@@ -108,7 +109,9 @@ struct mk_sx {
         uint64_t stored, durable;   /* indices of the log */
         uint64_t synced;            /* the sequence number of the last durable record */
         uint64_t lsn;
+        bool has_grown; /* the log, in this turn */
     } journal;
+    uint64_t waiter_at; /* the last index when somebody here waited for a certificate */
     struct {
         uint64_t number;        /* of the last own input */
         uint64_t reading_at;    /* the index of the last own clock reading */
@@ -241,6 +244,8 @@ bool mk_sx_journal_block(const struct mk_sx_instance *in, struct mk_simplex_bloc
                          const struct mk_simplex_ref *ref);
 /** Writes the new entries and records, and lets the member apply those entries. */
 void mk_sx_journal_flush(struct mk_sx *x);
+/** At the end of a turn: lets new entries wait for the record of their result, to save a sync. */
+void mk_sx_journal_defer(struct mk_sx *x);
 /** The same, and writes all that the store has once more. */
 void mk_sx_journal_rewrite(struct mk_sx *x);
 void mk_sx_journal_close(struct mk_sx *x);
@@ -290,6 +295,7 @@ bool mk_sx_is_linked(const struct mk_member *m); /* and it has a log */
 bool mk_sx_has_room(const struct mk_member *m);  /* for messages that can wait */
 bool mk_sx_is_available(const struct mk_sx *x);  /* a quorum answers */
 void mk_sx_tell_sync_time(struct mk_sx *x);
+void mk_sx_tell_demand(struct mk_sx *x);
 void mk_sx_tell_progress(struct mk_sx *x);
 uint64_t mk_sx_timeout_ns(const struct mk_sx *x);
 

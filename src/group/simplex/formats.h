@@ -131,7 +131,8 @@ MK_STRUCT_DECLARE(mk_sx_wish, MK_SX_WISH_TABLE)
     F(S, Report, 12, mk_sx_report, report)      \
     F(S, Wish, 13, mk_sx_wish, wish)            \
     F(S, Role, 20, mk_sx_role, role)            \
-    F(S, Stored, 21, mk_u64, stored)
+    F(S, Stored, 21, mk_u64, stored)            \
+    F(S, NoWaiters, 22, mk_bool, no_waiters)
 MK_ENUM_DECLARE(mk_sx_message, MK_SX_MESSAGE_TABLE)
 
 #endif

@@ -1,4 +1,5 @@
 /* links.c - sending to the other members, and what their links allow. */
+#include "group/certificates/heads.h"
 #include "group/core/core.h"
 #include "group/core/distance.h"
 #include "group/simplex/driver_int.h"
@@ -11,6 +12,7 @@
 #define LINKS_SYNC_MAX_NS (4 * MK_S)    /* a disk that hung once must not delay later views */
 #define LINKS_SYNC_STEP_NS (20 * MK_MS) /* a smaller change is not worth a message */
 #define LINKS_PROGRESS_NS (250 * MK_MS)
+#define LINKS_DEMAND_ENTRIES 32u /* after its last waiter, for which a member expects another */
 
 _Static_assert(MK_SIMPLEX_MESSAGE_MAX < MK_WIRE_RAFT_MAX, "the core's messages fit a link");
 
@@ -80,6 +82,22 @@ void mk_sx_tell_sync_time(struct mk_sx *x)
                        &(struct mk_sx_message){mk_sx_message_SyncTime, .u.sync_ns = ns}))
             *told = ns;
     }
+}
+
+/* Signed heads need no packet of their own to a member where nobody waits for a certificate. */
+void mk_sx_tell_demand(struct mk_sx *x)
+{
+    bool none;
+
+    for (unsigned i = 0; i < mk_state_n_signed(x->g->st); i++)
+        if (x->g->heads.surfaces[i].interest > 0)
+            x->waiter_at = mk_sx_last(x);
+    none = mk_sx_last(x) > x->waiter_at + LINKS_DEMAND_ENTRIES;
+    for (unsigned i = 0; i < x->g->members.n; i++)
+        if (x->peers[i].told_no_waiters != none && mk_sx_is_linked(x->g->members.v[i]) &&
+            mk_sx_send(x->g->members.v[i],
+                       &(struct mk_sx_message){mk_sx_message_NoWaiters, .u.no_waiters = none}))
+            x->peers[i].told_no_waiters = none;
 }
 
 /* Nobody acknowledges entries, but the hub's status shows how far each member is. All are told,

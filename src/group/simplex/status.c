@@ -132,9 +132,10 @@ bool mk_sx_holds(struct mk_group *g, enum mk_order_fact fact, const struct mk_me
         return status_lost_disk(m);
     case MK_ORDER_BUSY:
         return status_is_busy(g);
+    case MK_ORDER_SENDS_SOON:
+        return x->peers[m->i].no_waiters;
     case MK_ORDER_ALONE:
     case MK_ORDER_PASSIVE:
-    case MK_ORDER_SENDS_SOON:
         break;
     }
     return false;
