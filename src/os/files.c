@@ -1,6 +1,8 @@
 /* files.c - syncing, copying, renaming and opening files (internal/os.h).
  *
  * Linux's newer calls go through syscall(), since glibc 2.17 and musl lack their wrappers. */
+#include "os/tmpfs.h"
+
 #include <internal/libc.h>
 #include <internal/os.h>
 
@@ -28,6 +30,7 @@
 #define LINUX_RENAME_NOREPLACE 1
 #define LINUX_MFD_CLOEXEC 1
 #define LINUX_NFS_MAGIC 0x6969
+#define LINUX_TMPFS_MAGIC 0x01021994
 #define COPY_BYTES (32u << 10)
 
 /* libuv's wrappers answer any failure of F_FULLFSYNC with a weaker sync, which may then report
@@ -211,6 +214,13 @@ bool mk_os_is_nfs(int fd)
     return fstatfs(fd, &fs) == 0 && fs.f_type == LINUX_NFS_MAGIC;
 }
 
+bool mk_os_is_tmpfs(int fd)
+{
+    struct statfs fs;
+
+    return fstatfs(fd, &fs) == 0 && fs.f_type == LINUX_TMPFS_MAGIC;
+}
+
 struct timespec mk_os_modified(const struct stat *st)
 {
     return st->st_mtim;
@@ -245,6 +255,12 @@ bool mk_os_is_nfs(int fd)
     struct statfs fs;
 
     return fstatfs(fd, &fs) == 0 && strcmp(fs.f_fstypename, "nfs") == 0;
+}
+
+bool mk_os_is_tmpfs(int fd)
+{
+    (void)fd;
+    return false;
 }
 
 struct timespec mk_os_modified(const struct stat *st)

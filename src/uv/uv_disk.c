@@ -7,6 +7,7 @@
 #include "uv/uv_env.h"
 
 #include "base/assert.h"
+#include "os/tmpfs.h"
 #include "uv/uv_unlink.h"
 
 #include <internal/libc.h>
@@ -30,6 +31,8 @@ struct mk_uv_file {
     struct mk_write_sync *req;
     int dir_fd; /* of a request that syncs a directory; -1: it could not be opened */
     int status;
+    bool is_probed, is_in_memory;  /* set by the disk thread, with the first write */
+    struct mk_uv_deferred on_loop; /* a write that needs no thread */
 };
 
 static struct mk_uv_file *disk_file_of(struct mk_file *f)
@@ -341,6 +344,9 @@ static void disk_write_sync_run(struct mk_uv_job *j)
     const uint8_t *p = f->req->p;
     size_t n = f->req->n, done = 0;
 
+    if (!f->is_probed)
+        f->is_in_memory = mk_os_is_tmpfs(f->fd);
+    f->is_probed = true;
     if (f->base.bulk)
         done = mk_uv_bulk_write(&f->writes, f->fd, p, n, f->req->off);
     f->status = disk_fd_write(f->fd, p + done, n - done, f->req->off + done);
@@ -360,6 +366,16 @@ static void disk_write_sync_done(struct mk_uv_job *j)
     f->req = NULL;
     mk_uv_env_of(f->base.env)->n_writes--;
     w->cb(w, f->status);
+}
+
+/* A file in memory has no disk that could hang, and a small write to it takes less time than waking
+ * a thread. It runs in the next turn, so this turn's messages leave first. */
+static void disk_write_on_loop(struct mk_uv_deferred *d)
+{
+    struct mk_uv_file *f = mk_container_of(d, struct mk_uv_file, on_loop);
+
+    disk_write_sync_run(&f->job);
+    disk_write_sync_done(&f->job);
 }
 
 static void disk_dir_sync_run(struct mk_uv_job *j)
@@ -393,6 +409,11 @@ void mk_uv_disk_write_sync(struct mk_file *base, struct mk_write_sync *w)
         f->status = disk_dir_open(base->env, w->dir, &f->dir_fd);
         f->job = (struct mk_uv_job){.run = disk_dir_sync_run, .done = disk_dir_sync_done};
         mk_uv_pool_add(&e->disk, &f->job);
+        return;
+    }
+    if (f->is_in_memory && w->n <= WRITE_BYTES_MAX) {
+        f->on_loop.cb = disk_write_on_loop;
+        mk_uv_defer(e, &f->on_loop);
         return;
     }
     f->job = (struct mk_uv_job){.run = disk_write_sync_run, .done = disk_write_sync_done};
