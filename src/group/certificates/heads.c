@@ -410,8 +410,18 @@ static bool heads_may_sign(const struct mk_group *g)
     return !g->rejoin.sign_wait && heads_counts(g, g->members.self);
 }
 
+/* Released heads that somebody waits for do not wait for the timer. */
+static void heads_sign_awaited(struct mk_group *g)
+{
+    if (!g->heads.sign_timer.armed || g->heads.marked != 0 || !mk_order_is(g, MK_ORDER_MARKS_FAST))
+        return;
+    mk_timer_stop(&g->heads.sign_timer);
+    heads_sign_due(&g->heads.sign_timer);
+}
+
 void mk_heads_turn(struct mk_group *g)
 {
+    heads_sign_awaited(g);
     /* Also without a head to sign: an idle committee that took the trust with most of its members
      * still waiting could never seal again. */
     if (g->heads.marked == 0)

@@ -95,6 +95,13 @@ static bool results_is_urgent(struct mk_group *g, const struct mk_member *to)
            (mk_order_is_hub(g) || to == mk_order_remote_hub(g) || mk_state_tolerates_liars(g->st));
 }
 
+/* It cannot use the hub's report yet, which can therefore travel with the entry or its commit. */
+static bool results_lacks_entry(const struct mk_member *m, uint64_t index)
+{
+    return !mk_state_tolerates_liars(m->g->st) && mk_order_is_hub(m->g) &&
+           m->g->ordering->stored_by(m) < index;
+}
+
 /* Could a quorum skip an input that the hub and one follower have completed? Then that follower
  * presumes nothing, and waits for the hub to say that it has a quorum. */
 static bool results_need_confirmation(const struct mk_group *g)
@@ -113,7 +120,7 @@ static void results_send(struct mk_member *m, const struct results_point *p,
         return;
     if (kind == MK_RESULT_DIFFERS ||
         (!p->repeats && (kind == MK_RESULT_OWN || results_need_confirmation(m->g)) &&
-         results_is_urgent(m->g, m)))
+         results_is_urgent(m->g, m) && !results_lacks_entry(m, p->at.index)))
         mk_member_send(m, &msg);
     else
         mk_member_send_late(m, &msg);

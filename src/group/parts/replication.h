@@ -12,6 +12,7 @@ struct mk_apply_part {
     unsigned waited;   /* turns that it has left to consensus */
     bool yielded;      /* its slice is used up; the timer of the next loop turn ends this */
     uint64_t moved_ns; /* when an entry was last applied */
+    uint64_t spent_ns; /* on the last slice */
     uint64_t n_executed;
 };
 

@@ -39,6 +39,9 @@
 #define NUDGE_AGAIN_NS (12 * MK_MS) /* after a commit; later the next heartbeat tells of it */
 #define NUDGE_IDLE_NS (50 * MK_MS)  /* between commits, for a leader that is not busy */
 
+#define QUICK_APPLY_NS 50000u /* about what another message costs its sender and its receiver */
+#define QUICK_APPLY_ENTRIES 8u
+
 #define BUSY_NS \
     (2500u * 1000u) /* less than the 3 ms after which an idle leader tells of a commit */
 
@@ -502,6 +505,21 @@ static void drive_tell_before_applying(struct mk_group *g)
     }
 }
 
+/* Once the whole log is committed, messages only announce or acknowledge that. A certificate also
+ * needs their sender's result, so it applies first and sends both together. A leader does so only
+ * if applying is quick, since its followers could apply meanwhile. */
+static bool drive_sends_with_result(const struct mk_group *g)
+{
+    const uint64_t unapplied = mk_sub_sat(g->order.committed, mk_state_index(g->st));
+
+    if (unapplied == 0 || mk_consensus_last(g->drive.raft) != g->order.committed ||
+        !mk_list_empty(&g->drive.persists) || !drive_commit_is_awaited(g) ||
+        mk_state_tolerates_liars(g->st))
+        return false;
+    return !mk_group_leads(g) || (!g->options.skips && unapplied <= QUICK_APPLY_ENTRIES &&
+                                  g->apply.spent_ns < QUICK_APPLY_NS);
+}
+
 void mk_drive_turn(struct mk_group *g)
 {
     struct mk_effects fx;
@@ -539,6 +557,7 @@ void mk_drive_turn(struct mk_group *g)
         mk_reads_confirmed(g, fx.reads_done, fx.read_index);
     } while (!drive_no_effects(&fx));
     mk_candidacy_turn(g);
+    g->drive.busy = g->drive.busy && !drive_sends_with_result(g);
     if (g->drive.busy)
         mk_heads_hurry(g);
 }

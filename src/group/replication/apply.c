@@ -210,7 +210,8 @@ static void apply_end_slice(struct mk_group *g, const struct mk_group_slice *sli
     if (mk_state_halted(g->st) || g->recorded.stops)
         return;
     g->apply.moved_ns = mk_now(g->env);
-    mk_snap_spent(g, mk_slice_spent_ns(slice));
+    g->apply.spent_ns = mk_slice_spent_ns(slice);
+    mk_snap_spent(g, g->apply.spent_ns);
     if (mk_state_is_partial(g->st))
         return;
     mk_overdue_applied(g);
