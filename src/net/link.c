@@ -395,15 +395,10 @@ uint64_t mk_link_tick(struct mk_link *l, uint64_t now)
 
 /* --- made ---------------------------------------------------------------------------- */
 
-struct mk_link *mk_link_new(struct mk_net *net, struct mk_sock *s, bool dialed)
+struct mk_link *mk_link_on(struct mk_net *net, struct mk_sock *s, struct mk_chan *chan, bool dialed)
 {
-    struct mk_chan *chan = net->tls != NULL ? mk_chan_tls(net->tls, dialed, &net->wire)
-                                            : mk_chan_vouched(s, &net->wire);
-    struct mk_link *l;
+    struct mk_link *l = mk_alloc(sizeof *l);
 
-    if (chan == NULL)
-        return NULL;
-    l = mk_alloc(sizeof *l);
     l->net = net;
     l->sock = s;
     l->chan = chan;
@@ -420,11 +415,23 @@ struct mk_link *mk_link_new(struct mk_net *net, struct mk_sock *s, bool dialed)
     mk_list_init(&l->credits);
     mk_list_init(&l->waiting);
     mk_list_init(&l->ready);
-    mk_list_add_tail(&net->greeting, &l->node);
-    net->n_handshakes += dialed ? 0 : 1;
     s->cbs = &link_sock_cbs;
     s->owner = l;
     link_limit(l, mk_net_source_is_local(l->remote) ? MK_SOCK_QUEUE_MAX : SOCK_LIMIT_FIRST);
+    return l;
+}
+
+struct mk_link *mk_link_new(struct mk_net *net, struct mk_sock *s, bool dialed)
+{
+    struct mk_chan *chan = net->tls != NULL ? mk_chan_tls(net->tls, dialed, &net->wire)
+                                            : mk_chan_vouched(s, &net->wire);
+    struct mk_link *l;
+
+    if (chan == NULL)
+        return NULL;
+    l = mk_link_on(net, s, chan, dialed);
+    mk_list_add_tail(&net->greeting, &l->node);
+    net->n_handshakes += dialed ? 0 : 1;
     return l;
 }
 

@@ -5,6 +5,7 @@
  * the other side (GOAWAY, or TLS's alert), ends the conversations, tells the watchers, and lingers
  * until the other side has read the reason or NET_LINGER_MS is over. Closing at once instead would
  * make the kernel answer unread bytes with a reset, and the reason would be lost with it. */
+#include "net/inner.h"
 #include "net/net_int.h"
 
 #include <stdio.h>
@@ -14,6 +15,8 @@ static void link_leave(struct mk_link *l)
 {
     struct mk_net *net = l->net;
 
+    if (mk_link_is_inner(l))
+        return;
     if (l->state == LINK_UP) {
         mk_net_table_remove(l);
         net->stats.links--;

@@ -340,6 +340,7 @@ int mk_net_open(struct mk_env *e, struct mk_net **ret, const struct mk_net_optio
     mk_list_init(&net->greeting);
     mk_list_init(&net->links);
     mk_list_init(&net->ending);
+    mk_list_init(&net->inner);
     *ret = net;
     return 0;
 }
@@ -430,6 +431,7 @@ void mk_net_close(struct mk_net *net)
     mk_dial_stop_all(net);
     mk_net_lobby_end(net);
     net_end_links(&net->greeting);
+    net_end_links(&net->inner);
     net_end_relayed(net);
     net_end_links(&net->links);
     net_end_links(&net->ending);

@@ -13,6 +13,7 @@
 #include "state/carry.h"
 
 #include "base/assert.h"
+#include "net/inner.h"
 
 #include <internal/unsent.h>
 
@@ -34,6 +35,7 @@
 #define OVERDUE_SIGNED_MS 750u
 #define OVERDUE_SIGNED_TRIPS 10u
 #define OVERDUE_SIGNED_DOUBLINGS 6u
+#define OWN_RETRY_MS 30000u /* after the member in this process has failed a client */
 
 void mk_client_enter(struct mk_client *c)
 {
@@ -188,25 +190,46 @@ static size_t client_bytes_out(const struct mk_client *c)
     return n;
 }
 
+static void client_open_conv(struct mk_client *c, struct mk_link *link);
+
+/* If the leader is in this process, a call through another member takes two more round trips. The
+ * chooser knows only other nodes, to which the client returns after any failure. */
+static bool client_may_use_own(struct mk_client *c)
+{
+    char detail[MK_REASON_MAX];
+
+    return mk_peer_eq(&c->leader, mk_net_self(c->net)) && mk_now(c->env) >= c->own_retry_ns &&
+           c->component.trust.rule == MK_TRUST_ALL && mk_net_served(c->net, "exec") != NULL &&
+           mk_chooser_still(&c->chooser, &c->leader, detail);
+}
+
 /* All open calls go to the leader. Large ones are not sent twice: they are waited for, and new
  * calls are held back meanwhile. */
 void mk_client_move(struct mk_client *c)
 {
+    bool own;
+
     if (!c->moving || client_bytes_out(c) >= MK_EXEC_LARGE)
         return;
     c->moving = false;
     mk_client_wake(c);
-    if (!mk_chooser_prefer(&c->chooser, &c->leader))
+    own = client_may_use_own(c);
+    if (!own && !mk_chooser_prefer(&c->chooser, &c->leader))
         return;
     c->moved_ns = mk_now(c->env);
     client_close_conv(c, MK_CLOSE_NONE, "to the leader");
     client_leave_member(c);
+    if (own)
+        client_open_conv(c, mk_net_inner_link(c->net));
 }
 
 static void client_lose_member(struct mk_client *c, unsigned close, const char *detail, bool lied)
 {
     client_leave_member(c);
-    mk_chooser_failed(&c->chooser, &c->peer, close, detail, lied);
+    if (mk_peer_eq(&c->peer, mk_net_self(c->net)))
+        c->own_retry_ns = mk_now(c->env) + OWN_RETRY_MS * MK_MS;
+    else
+        mk_chooser_failed(&c->chooser, &c->peer, close, detail, lied);
 }
 
 void mk_client_drop_member(struct mk_client *c, unsigned close, const char *detail, bool lied)

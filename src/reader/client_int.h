@@ -61,6 +61,7 @@ struct mk_client {
     uint64_t oldest_ns;   /* since when the oldest call is that, at this member */
     unsigned stuck;       /* members in a row that were left because they answered none */
     uint64_t moved_ns;    /* when it last went to the leader on a member's advice */
+    uint64_t own_retry_ns; /* the member in this process is not asked before */
     bool moving;          /* to `leader`, once the large calls that the member has are answered */
     struct mk_peer leader;
     char turned_away[MK_CALL_SAID_MAX]; /* if not empty, why the member is to be left */

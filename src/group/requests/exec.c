@@ -20,6 +20,7 @@
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
 #include "group/requests/proving.h"
+#include "net/inner.h"
 #include "reader/behind.h"
 #include "state/carry.h"
 #include "state/writes.h"
@@ -59,6 +60,11 @@ static unsigned exec_judge(struct mk_exec_conv *x, char detail[MK_REASON_MAX])
     if (!read.admitted && read.again_ms < x->expires_ms)
         x->expires_ms = read.again_ms;
     x->denied = write.admitted ? read : write;
+    /* Quotes and renewed tickets come over links to other nodes, so those decide on a refusal. */
+    if (mk_link_is_inner(x->conv->link) && !(write.admitted && read.admitted)) {
+        snprintf(detail, MK_REASON_MAX, "ask another member");
+        return MK_CLOSE_NOT_READY;
+    }
     if (!write.pending && !read.pending && (write.admitted || read.admitted))
         return 0;
     mk_admission_note(g, &write);
