@@ -189,6 +189,8 @@ int mk_consensus_submit(struct mk_consensus *c, uint64_t *ret_first, struct mk_b
 /** While on, a leader that gets writes in quick succession sends each at once only to the quickest
  * majority, and to the other voters a few milliseconds later (thrifty.c). Off at first. */
 void mk_consensus_thrifty(struct mk_consensus *c, bool on);
+/** The last commit was certified just now, so the pause since then was no stall. */
+void mk_consensus_certified(struct mk_consensus *c, uint64_t now_ms);
 
 /** The link to a server came up or broke. A hint: it may end the wait for a dead
  * leader early, and costs nothing when wrong (pre-vote protects a living one).

@@ -60,6 +60,12 @@ void mk_core_thrifty_moved(struct mk_consensus *c)
     c->moved_ms = c->now;
 }
 
+void mk_consensus_certified(struct mk_consensus *c, uint64_t now_ms)
+{
+    if (c->commit == mk_consensus_last(c) && now_ms <= c->moved_ms + STALL_MS)
+        c->moved_ms = now_ms;
+}
+
 bool mk_core_thrifty_holds(const struct mk_consensus *c, const struct mk_core_flow *f)
 {
     return c->thrifty && c->steady == STEADY_MOVES && c->now < thrifty_release_ms(c, f) &&

@@ -1,11 +1,13 @@
 /* send.c - sending to another member, and ending its conversation. transport/peers.c opens it. */
 #include "group/core/core.h"
+#include "group/core/order.h"
 #include "group/core/wake.h"
 
 #include <stdio.h>
 
 #define LATE_NS (2 * MK_MS)  /* what may wait for another message waits so long at most */
 #define LATE_MAX (64u << 10) /* and is no more than that */
+#define LATE_SPARE_NS (10 * MK_MS) /* instead of LATE_NS; longer than entries are held back */
 
 static void send_now(struct mk_member *m, const struct mk_bytes *parts, size_t n)
 {
@@ -37,9 +39,20 @@ void mk_member_put(struct mk_member *m, const struct mk_bytes *parts, size_t n)
     mk_member_flush_late(m);
 }
 
+/* Where the hub's writers await certificates that it makes with any one follower, waking the other
+ * would only delay those two. */
+static bool send_is_spare(const struct mk_member *m)
+{
+    const struct mk_member *hub = mk_order_remote_hub(m->g);
+
+    return !m->waits && (hub != NULL ? hub->waits : m->g->proving.n > 0) &&
+           mk_group_quorum(m->g) == 2 && !mk_state_tolerates_liars(m->g->st);
+}
+
 void mk_member_send_late(struct mk_member *m, const struct mk_member_message *msg)
 {
     struct mk_buf b = {0};
+    uint64_t due_ns;
 
     if (!m->up)
         return;
@@ -47,8 +60,9 @@ void mk_member_send_late(struct mk_member *m, const struct mk_member_message *ms
     mk_buf_put_u32le(&m->late, (uint32_t)b.n);
     mk_buf_put(&m->late, b.p, b.n);
     mk_buf_done(&b);
-    if (m->late_ns == 0)
-        m->late_ns = mk_now(m->g->env) + LATE_NS;
+    due_ns = mk_now(m->g->env) + (send_is_spare(m) ? LATE_SPARE_NS : LATE_NS);
+    if (m->late_ns == 0 || due_ns < m->late_ns)
+        m->late_ns = due_ns;
     if (m->late.n > LATE_MAX)
         mk_member_flush_late(m);
     else

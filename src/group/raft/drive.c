@@ -526,6 +526,9 @@ void mk_drive_turn(struct mk_group *g)
 
     drive_tell_paths(g);
     mk_consensus_thrifty(g->drive.raft, mk_group_leads(g) && drive_may_be_thrifty(g));
+    if (g->drive.n_certificates != g->heads.n_certificates)
+        mk_consensus_certified(g->drive.raft, mk_drive_now_ms(g));
+    g->drive.n_certificates = g->heads.n_certificates;
     if (mk_drive_now_ms(g) >= g->drive.deadline_ms && mk_candidacy_may(g)) {
         int rv = drive_tell_transfers(g);
 
