@@ -211,7 +211,8 @@ void mk_link_up(struct mk_link *l)
 
 void mk_link_check_use(struct mk_link *l)
 {
-    if (l->state == LINK_UP && l->dialed && l->n_convs == 0 && (mk_link_is_inner(l) || !mk_dial_wanted(l->net, &l->peer)))
+    if (l->state == LINK_UP && l->dialed && l->n_convs == 0 &&
+        (mk_link_is_inner(l) || !mk_dial_wanted(l->net, &l->peer)))
         mk_link_fail(l, MK_CLOSE_NONE, /* tell= */ true, "not needed any more");
 }
 

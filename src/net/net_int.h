@@ -107,7 +107,7 @@ struct mk_net {
     bool vouched;
     struct mk_list lobby;                    /* of connections without a byte, oldest first */
     struct mk_list greeting, links, ending;  /* of struct mk_link, oldest first */
-    struct mk_list inner; /* of struct mk_link (inner.h) */
+    struct mk_list inner;                    /* of struct mk_link (inner.h) */
     struct mk_link *peers[NET_PEER_BUCKETS]; /* links that are UP */
     uint32_t handshake_ms;
     uint32_t keepalive_ms; /* MK_NET_IDLE_MS, unless the owner asked for less */
@@ -254,7 +254,8 @@ uint32_t mk_credit_max(const struct mk_link *l);
 void mk_link_lift_limit(struct mk_link *l);
 struct mk_link *mk_link_new(struct mk_net *net, struct mk_sock *s, bool dialed);
 /** The same on a given channel. It is in none of the net's lists yet. */
-struct mk_link *mk_link_on(struct mk_net *net, struct mk_sock *s, struct mk_chan *chan, bool dialed);
+struct mk_link *mk_link_on(struct mk_net *net, struct mk_sock *s, struct mk_chan *chan,
+                           bool dialed);
 void mk_link_start(struct mk_link *l);
 /** Bytes that came before it had the socket. */
 void mk_link_feed_first(struct mk_link *l, struct mk_bytes first);

@@ -57,12 +57,12 @@ struct mk_client {
     struct mk_client_call *begun; /* the query that this member runs; or NULL */
     bool stays;                   /* see mk_client_stay() */
     uint64_t heard_ns;
-    uint64_t answered_ns; /* a call, or when they began to wait */
-    uint64_t oldest_ns;   /* since when the oldest call is that, at this member */
-    unsigned stuck;       /* members in a row that were left because they answered none */
-    uint64_t moved_ns;    /* when it last went to the leader on a member's advice */
+    uint64_t answered_ns;  /* a call, or when they began to wait */
+    uint64_t oldest_ns;    /* since when the oldest call is that, at this member */
+    unsigned stuck;        /* members in a row that were left because they answered none */
+    uint64_t moved_ns;     /* when it last went to the leader on a member's advice */
     uint64_t own_retry_ns; /* the member in this process is not asked before */
-    bool moving;          /* to `leader`, once the large calls that the member has are answered */
+    bool moving;           /* to `leader`, once the large calls that the member has are answered */
     struct mk_peer leader;
     char turned_away[MK_CALL_SAID_MAX]; /* if not empty, why the member is to be left */
     struct mk_buf receipts;             /* the hashes of those that were proven last */

@@ -4,6 +4,7 @@
 #include "../unit/unit.h"
 
 #include "discovery/callback.h"
+#include "group/requests/exec.h"
 #include "node/node.h"
 #include <mosaik/reach.h>
 
@@ -273,6 +274,91 @@ static void test_neighbours_behind_one_nat(void **state)
     scene_free(s);
 }
 
+struct own_write {
+    struct mk_exec exec;
+    bool done;
+};
+
+static void own_write_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                         const struct mk_fault *fault)
+{
+    (void)outcome, (void)fault;
+    assert_int_equal(status, 0);
+    mk_container_of(x, struct own_write, exec)->done = true;
+}
+
+static bool is_set(void *flag)
+{
+    return *(bool *)flag;
+}
+
+/* Of the last of several writes, by which time the bond has found the leader. */
+static uint64_t trips_of_a_write(struct shelf *c, struct mk_bond *bond, enum mk_step step)
+{
+    uint64_t began = 0;
+
+    for (unsigned i = 0; i < 3; i++) {
+        struct own_write w = {.exec.cb = own_write_cb};
+        struct mk_buf number = {0}, command = {0};
+        const struct mk_bytes pc = shelf_number(&number, world_time(c->w));
+        struct mk_op_entry entry = {pc, pc};
+
+        mk_collection_command_put(&command, &shelf_specs[SHELF_MAP],
+                                  &(struct mk_op){.tag = mk_op_Extend, .u.extend = {{&entry, 1}}});
+        world_run(c->w, 1000);
+        began = world_time(c->w);
+        assert_int_equal(mk_execute(bond, &w.exec, mk_buf_bytes(&command), step, 5000), 0);
+        assert_true(world_run_until(c->w, is_set, &w.done, 6000));
+        mk_buf_done(&command);
+        mk_buf_done(&number);
+    }
+    return (world_time(c->w) - began) / 80;
+}
+
+static void lead(struct shelf *c, unsigned leader)
+{
+    for (unsigned i = 0; i < SHELF_MEMBERS; i++)
+        (void)mk_group_transfer(c->members[i].host->group, &c->peers[leader]);
+    world_run(c->w, 2000);
+    assert_int_equal(c->members[leader].host->group->life.state, MK_GROUP_LEADING);
+}
+
+static void test_a_node_reaches_its_own_leader(void **state)
+{
+    struct shelf *c = far(shelf_new(11));
+    const struct mk_reference reference = shelf_reference(c);
+    const struct mk_acl_clause others = {mk_acl_clause_PeerList,
+                                         .u.peer_list.peers = {c->peers + 1, 2}};
+    struct mk_group *own;
+    struct mk_bond *bond;
+
+    (void)state;
+    assert_true(world_run_until(c->w, all_founded, c, 6000));
+    world_run(c->w, 3000);
+    own = c->members[0].host->group;
+    lead(c, 0);
+    assert_int_equal(mk_bond_open(member(c, 0), &bond, &reference, NULL), 0);
+    assert_int_equal(trips_of_a_write(c, bond, MK_STEP_COMMITTED), 1);
+    assert_int_equal(trips_of_a_write(c, bond, MK_STEP_CERTIFIED), 2);
+    lead(c, 1);
+    assert_int_equal(trips_of_a_write(c, bond, MK_STEP_COMMITTED), 2);
+    assert_int_equal(own->exec.n_clients, 0);
+    lead(c, 0);
+    assert_int_equal(trips_of_a_write(c, bond, MK_STEP_COMMITTED), 1);
+
+    /* Only the others admit it now, as when they alone have seen its quote. */
+    own->acl = (struct mk_acl_composition){{&others, 1}};
+    mk_exec_rejudge(own, NULL);
+    assert_int_equal(trips_of_a_write(c, bond, MK_STEP_COMMITTED), 3);
+    own->acl = (struct mk_acl_composition){0};
+    lead(c, 1);
+    (void)trips_of_a_write(c, bond, MK_STEP_COMMITTED);
+    world_run(c->w, 30000);
+    lead(c, 0);
+    assert_int_equal(trips_of_a_write(c, bond, MK_STEP_COMMITTED), 1);
+    shelf_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -283,6 +369,7 @@ int main(void)
         cmocka_unit_test(test_a_call_back),
         cmocka_unit_test(test_call_backs_that_are_ignored),
         cmocka_unit_test(test_neighbours_behind_one_nat),
+        cmocka_unit_test(test_a_node_reaches_its_own_leader),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,6 +7,7 @@
 #include "group/skips/doubts.h"
 #include "group/upkeep/warning.h"
 #include "group/core/clocks.h"
+#include "group/certificates/heads.h"
 #include "group/certificates/results.h"
 #include "raft_only.h"
 
@@ -24,11 +25,15 @@
 
 static const enum mk_trust_rule both_trusts[] = {MK_TRUST_ALL, MK_TRUST_MAJORITY};
 
+static bool awaited; /* somebody waits at the leader for the certificate of each payment */
+
 static int pay(struct cluster *c, unsigned amount, uint64_t ms)
 {
     const int leader = cluster_leader(c);
     char command[32];
 
+    if (awaited && leader >= 0)
+        mk_heads_interest(cluster_group(c, (unsigned)leader), 0, 1);
     (void)snprintf(command, sizeof command, "pay %u", amount);
     return cluster_command(c, leader >= 0 ? (unsigned)leader : cluster_follower(c), command, ms);
 }
@@ -471,6 +476,27 @@ static void the_lives_find_an_unchecked_replay(void **state)
     needs_rule(a_life_certifies_two_histories, MK_PLANTED_UNCHECKED_REPLAY);
 }
 
+/* Members then report with the commit, and sign in the turn in which the record is durable. */
+static void the_same_holds_while_certificates_are_awaited(void **state)
+{
+    awaited = true;
+    a_result_is_durable_before_it_is_signed(state);
+    a_split_signs_nothing_and_can_be_corrected(state);
+    for (unsigned odd = 0; odd < 3; odd++) {
+        struct cluster *c = committee(9, 3, MK_TRUST_ALL);
+
+        restart(c, 1u << odd, /* edited= */ true);
+        assert_true(certifies(c, 20000));
+        assert_true(cluster_until_equal(c, 20000));
+        (void)pay(c, EDITED_LARGE, 5000);
+        assert_true(cluster_until_state(c, odd, MK_GROUP_FAILED, 10000));
+        restart(c, ALL, /* edited= */ false);
+        assert_one_history(c);
+        edited_free(c);
+    }
+    awaited = false;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -485,6 +511,7 @@ int main(void)
         cmocka_unit_test(followers_need_no_links_to_each_other),
         cmocka_unit_test(no_life_certifies_two_histories),
         cmocka_unit_test(the_lives_find_an_unchecked_replay),
+        cmocka_unit_test(the_same_holds_while_certificates_are_awaited),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

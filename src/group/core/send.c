@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 
-#define LATE_NS (2 * MK_MS)  /* what may wait for another message waits so long at most */
-#define LATE_MAX (64u << 10) /* and is no more than that */
+#define LATE_NS (2 * MK_MS)        /* what may wait for another message waits so long at most */
+#define LATE_MAX (64u << 10)       /* and is no more than that */
 #define LATE_SPARE_NS (10 * MK_MS) /* instead of LATE_NS; longer than entries are held back */
 
 static void send_now(struct mk_member *m, const struct mk_bytes *parts, size_t n)

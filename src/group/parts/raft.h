@@ -52,7 +52,7 @@ struct mk_drive_part {
     bool held_waiting;
     struct mk_list persists;
     uint64_t persisted_ns;            /* when entries last became durable here */
-    uint64_t n_certificates; /* of which consensus was told */
+    uint64_t n_certificates;          /* of which consensus was told */
     bool busy;                        /* something was written or sent in this turn */
     uint64_t nudge_ns;                /* tell followers of the commit then; 0: no need */
     uint64_t told_term, committed_ns; /* of the last commit, as the leader */
