@@ -327,8 +327,7 @@ static void test_a_node_reaches_its_own_leader(void **state)
 {
     struct shelf *c = far(shelf_new(11));
     const struct mk_reference reference = shelf_reference(c);
-    const struct mk_acl_clause others = {mk_acl_clause_PeerList,
-                                         .u.peer_list.peers = {c->peers + 1, 2}};
+    const struct mk_acl_clause attested = {.tag = mk_acl_clause_TdxInSet};
     struct mk_group *own;
     struct mk_bond *bond;
 
@@ -347,12 +346,14 @@ static void test_a_node_reaches_its_own_leader(void **state)
     assert_int_equal(trips_of_a_write(c, bond, MK_STEP_COMMITTED), 1);
 
     /* Only the others admit it now, as when they alone have seen its quote. */
-    own->acl = (struct mk_acl_composition){{&others, 1}};
+    own->acl = (struct mk_acl_composition){{&attested, 1}};
     mk_exec_rejudge(own, NULL);
     assert_int_equal(trips_of_a_write(c, bond, MK_STEP_COMMITTED), 3);
     own->acl = (struct mk_acl_composition){0};
-    lead(c, 1);
-    (void)trips_of_a_write(c, bond, MK_STEP_COMMITTED);
+    for (unsigned i = 1; i < SHELF_MEMBERS; i++) { /* a member names the same leader only once */
+        lead(c, i);
+        assert_int_equal(trips_of_a_write(c, bond, MK_STEP_COMMITTED), 2);
+    }
     world_run(c->w, 30000);
     lead(c, 0);
     assert_int_equal(trips_of_a_write(c, bond, MK_STEP_COMMITTED), 1);
