@@ -6,7 +6,9 @@
  *
  *   client --records--> leader --records--> two followers (write, sync, acknowledge a count)
  *                         `--own disk, in a thread of its own
- *   the leader tells the client how many are durable on two of three. */
+ *   the leader tells the client how many are durable on two of three.
+ *
+ * With FLOOR_MAJORITY in the environment, the second follower gets nothing. */
 #include "loopback.h"
 #include "measure.h"
 
@@ -26,7 +28,9 @@
 
 #define RECORD 144u /* bytes of a write: 128 and a header */
 #define BUFFER (1u << 20)
-#define LOG_BYTES (128u << 20)
+#define LOG_BYTES (16u << 20)
+
+static bool majority_only;
 
 /* --- TLS over blocking setup, then non-blocking sockets ------------------------------------ */
 
@@ -206,7 +210,8 @@ static void read_acks(struct acks *a)
 static void leader_take(struct writer *w, struct acks f[2], const char *b, size_t n)
 {
     write_all(f[0].s, b, n);
-    write_all(f[1].s, b, n);
+    if (!majority_only)
+        write_all(f[1].s, b, n);
     pthread_mutex_lock(&w->mutex);
     if (w->n + n > 8 * BUFFER)
         measure_fail("too much outstanding");
@@ -331,6 +336,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: floor DIR OUTSTANDING WARM_S MEASURE_S\n");
         return 2;
     }
+    majority_only = getenv("FLOOR_MAJORITY") != NULL;
     signal(SIGPIPE, SIG_IGN);
     for (int i = 0; i < 3; i++)
         listeners[i] = loopback_listen(&ports[i]);

@@ -13,7 +13,7 @@ Figures = dict[str, float]  # what one measurement printed, by name
 Round = tuple[Figures, Figures]  # ours, and the baseline
 
 ROOT = Path(__file__).resolve().parents[1]
-RELATIONS = {'<': operator.lt, '<=': operator.le, '>=': operator.ge}
+RELATIONS = {'<': operator.lt, '<=': operator.le, '>': operator.gt, '>=': operator.ge}
 LINE = '{:<72} {:>10} {:>10} {:>8}   {:<9} {}'
 
 

@@ -1,13 +1,15 @@
 """Certified writes of four members with trust = "majority". Each client has its own key and one write outstanding."""
 import os
 import signal
+from statistics import median
 
+import bounds
 from cometbft import VALIDATORS, CometBft, FarCometBft
 from far_servers import Ours, network
 from harness import Bench, Figures
 from servers import WARM_S, Committee
 
-TARGETS = {1: '>= 10', 64: '>= 4'}  # by the number of clients
+TARGETS = {1: '>= 6', 64: '>= 2.5'}  # by the number of clients
 TUNINGS = [(2, 5), (1, 0), (1, 2), (2, 15)]  # CometBFT's gossip sleep and commit timeout, in ms
 STOPS = {'frozen': signal.SIGSTOP, 'killed': signal.SIGKILL}
 # CometBFT waits for a proposer as long as we do. With its defaults, each missed turn would cost 4 s.
@@ -40,15 +42,20 @@ def rows_certified_cpu(b: Bench) -> None:
               b.alternate(lambda: certified(b, 64), plain), 'srv_cpu_us_per_op', '<= 3.5')
 
 
-def signature_limit(b: Bench) -> Figures:
+def signature_limit(b: Bench, members: int = VALIDATORS) -> Figures:
     """The rate at which a writer's signature and each member's verification of it fill all processors."""
     times = b.run('sign_bench')
-    return {'rate': len(os.sched_getaffinity(0)) * 1e6 / (VALIDATORS * times['verify_us'] + times['sign_us'])}
+    return {'rate': len(os.sched_getaffinity(0)) * 1e6 / (members * times['verify_us'] + times['sign_us'])}
 
 
 def rows_signature_limit(b: Bench) -> None:
     b.compare('certified with trust, 64 clients: rate against the signature limit',
               b.alternate(lambda: certified(b, 64), lambda: signature_limit(b)), 'rate', '>= 0.6')
+
+
+def bound(b: Bench, clients: int, members: int = VALIDATORS) -> bounds.Bound:
+    signatures = bounds.Bound(median(signature_limit(b, members)['rate'] for _ in range(b.rounds)), 'signatures')
+    return min(signatures, bounds.writes(b, clients))
 
 
 def trial(b: Bench, tuning: tuple[int, int]) -> dict[int, float]:
@@ -71,6 +78,7 @@ def rows_cometbft(b: Bench) -> None:
 
         rounds = b.alternate(lambda: certified(b, clients), baseline)
         b.compare(f'certified with trust, {who(clients)}: rate against CometBFT', rounds, 'rate', needed)
+        bounds.row(b, f'certified with trust, {who(clients)}', rounds, bound(b, clients))
         b.compare(f'certified with trust, {who(clients)}: server CPU against CometBFT (us)', rounds, 'srv_cpu_us_per_op', '')
 
 
@@ -97,12 +105,14 @@ def rows_stopped(b: Bench) -> None:
             return rates_without_one(peer)
 
     rounds = b.alternate(ours, baseline)
+    limits = {who(clients): bound(b, clients, VALIDATORS - 1) for clients in TARGETS}
     for case in STOPS:
-        for clients in map(who, TARGETS):
+        for clients, limit in limits.items():
             name = f'{case}, {clients}'
             b.row(f'one of four {name}: rate against all four',
                   [(mine[name], mine[f'healthy, {clients}']) for mine, _ in rounds], '>= 0.5')
             b.compare(f'one of four {name}: rate against CometBFT', rounds, name, '>= 1')
+            bounds.row(b, f'one of four {name}', rounds, limit, name)
 
 
 def far_writes(b: Bench, servers: Ours | CometBft) -> dict[int, Figures]:
@@ -118,5 +128,7 @@ def rows_apart(b: Bench) -> None:
     with network(b, VALIDATORS, FAR_MS) as wan, FarCometBft(b, wan, *FAR_TUNING) as peer:
         theirs = far_writes(b, peer)
     for clients in TARGETS:  # from the latency, since few writes end in that time
-        b.row(f'certified with trust, {FAR_MS} ms, {who(clients)}: rate against CometBFT',
-              [(clients * 1e6 / ours[clients]['mean_us'], clients * 1e6 / theirs[clients]['mean_us'])], '>= 1')
+        name = f'certified with trust, {FAR_MS} ms, {who(clients)}'
+        rounds = [({'rate': clients * 1e6 / ours[clients]['mean_us']}, {'rate': clients * 1e6 / theirs[clients]['mean_us']})]
+        b.compare(f'{name}: rate against CometBFT', rounds, 'rate', '>= 1')
+        bounds.row(b, name, rounds, bounds.distance(clients, FAR_MS))

@@ -5,6 +5,7 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from typing import TypeVar
 
+import bounds
 from harness import Bench, Figures
 from peers import ETCD, Etcd, JetStream, faster
 from servers import WARM_S, Committee
@@ -27,6 +28,13 @@ class Load:
     def run(self, b: Bench, store: Committee | Etcd | JetStream, keys: int) -> Figures:
         return store.client(self.mode, self.outstanding, WARM_S, b.seconds, *([self.value_bytes] * (self.mode == 'load')),
                             KV_KEYS=str(keys), KV_CLIENTS=str(self.clients), **self.env)
+
+    def bound(self, b: Bench) -> bounds.Bound:
+        if self.mode == 'watch':
+            return min(bounds.push(b, self.clients), bounds.writes(b, 1))
+        if self.mode == 'load' and self.value_bytes == bounds.VALUE_BYTES:  # the floor has no other size
+            return bounds.writes(b, self.outstanding, self.clients)
+        return bounds.echo(b, self.outstanding, self.clients, self.value_bytes)
 
 
 CERTIFIED = {'KV_CERTIFIED': '1'}
@@ -53,6 +61,7 @@ def against_etcd(b: Bench, sizes: tuple[int, ...], *loads: Load) -> None:
                 etcd = etcds[faster(b, f'etcd, {name}', ETCD, lambda program: load.run(b, etcds[program], keys)['rate'])]
                 rounds = b.alternate(lambda: load.run(b, ours, keys), lambda: load.run(b, etcd, keys))
                 b.compare(f'{name}: rate against etcd', rounds, 'rate', load.needed)
+                bounds.row(b, name, rounds, load.bound(b))
                 b.compare(f'{name}: server CPU against etcd (us)', rounds, 'srv_cpu_us_per_op', '')
 
 
@@ -77,3 +86,4 @@ def rows_jetstream(b: Bench) -> None:
         for load in (Load('1 outstanding', 'load', 1), Load('64 outstanding', 'load', 64), MANY):
             rounds = b.alternate(lambda: load.run(b, ours, KEYS[0]), lambda: load.run(b, peer, KEYS[0]))
             b.compare(f'{load.name}: rate against JetStream', rounds, 'rate', '>= 2')
+            bounds.row(b, load.name, rounds, load.bound(b))

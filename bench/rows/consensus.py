@@ -1,6 +1,7 @@
 """Commits and fail-over, against etcd and against the floor of disk and network."""
 import signal
 
+import bounds
 from harness import Bench, Figures
 from peers import ETCD, Etcd, faster
 from servers import WARM_S, Committee
@@ -22,6 +23,7 @@ def rows_commits(b: Bench) -> None:
         etcd = faster_etcd(b, n)
         rounds = b.alternate(lambda: load(Committee(b), n), lambda: load(Etcd(b, program=etcd), n))
         b.compare(f'commits, {n} outstanding: rate against etcd', rounds, 'rate', rate)
+        bounds.row(b, f'commits, {n} outstanding', rounds, bounds.writes(b, n))
         b.compare(f'commits, {n} outstanding: server CPU a write against etcd (us)', rounds, CPU, cpu)
         b.compare(f'commits, {n} outstanding: p99 against the p50 of etcd (us)', rounds, 'p99_us', '<= 1', 'p50_us')
     rounds = b.alternate(lambda: load(Committee(b), 1), lambda: b.run('floor', b.dir, 1, WARM_S, b.seconds))
@@ -38,6 +40,7 @@ def rows_groups(b: Bench) -> None:
     etcd = faster_etcd(b, 256)
     rounds = b.alternate(lambda: load(Committee(b, groups=64), 256), lambda: load(Etcd(b, program=etcd), 256))
     b.compare('commits, 64 groups, 4 each: rate against etcd at 256', rounds, 'rate', '>= 6')
+    bounds.row(b, 'commits, 64 groups, 4 each', rounds, bounds.writes(b, 256))
     b.compare('commits, 64 groups, 4 each: server CPU a write against etcd', rounds, CPU, '<= 0.167')
 
 

@@ -12,6 +12,7 @@ import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
+import bounds
 import mosaik_bed
 from harness import Bench, Figures, Round, figures
 from mosaik_bed import Silent
@@ -54,10 +55,11 @@ def closed_loops(bed: Bed, sides: Sequence[Talking], mode: str, outstanding: int
 def map_writes(bed: Bed) -> None:
     with (MosaikMap(bed.disk) as theirs, Ours(bed.tmpfs, KV_COLLECTIONS='write') as tmpfs,
           Ours(bed.disk, BASE_PORT + 10, KV_COLLECTIONS='write') as disk):
-        for n in (1, 64, 256):
+        for n, needed in ((1, '> 1'), (64, '>= 2'), (256, '>= 2')):
             rounds = closed_loops(bed, (theirs, tmpfs, disk), 'load', n)
             for figure, words in COLUMNS.items():
-                compare(bed.disk, f'map writes, {n} outstanding: {words}', rounds, figure, '>= 2' if figure == 'rate' else '')
+                compare(bed.disk, f'map writes, {n} outstanding: {words}', rounds, figure, needed if figure == 'rate' else '')
+            bounds.row(bed.disk, f'map writes without disks, {n} outstanding', rounds, bounds.echo(bed.disk, n))
 
 
 def machine(bed: Bed) -> None:

@@ -2,6 +2,7 @@
 import shutil
 from contextlib import ExitStack
 
+import bounds
 from harness import Bench, Figures
 from peers import ETCD, Etcd, faster
 from servers import MEMBERS, WARM_S, Committee
@@ -22,9 +23,8 @@ def fill(store: Committee | Etcd, keys: int) -> None:
     store.client('fill', 256, keys, VALUE_BYTES)
 
 
-def rows_ranges(b: Bench) -> None:
+def ranges(b: Bench, keys: int) -> None:
     """Our client verifies each page. A page comes from one member, as etcd's does when it is serializable."""
-    keys = size(b)
     name = f'ten keys by prefix among {keys:,}'
 
     def read(store: Committee | Etcd, outstanding: int = OUTSTANDING, **env: str) -> Figures:
@@ -39,11 +39,18 @@ def rows_ranges(b: Bench) -> None:
         b.limit(f'{name}, with a proof (bytes)', [alone['bytes_per_op']], BYTES_MAX)
         b.limit(f'{name}, a new client with its handshakes (bytes)', [alone['first_bytes']], BYTES_MAX)
         etcd = etcds[faster(b, f'etcd, {name}', ETCD, lambda program: read(etcds[program])['rate'])]
+        bound = bounds.echo(b, OUTSTANDING, value_bytes=10 * VALUE_BYTES)
         for kind, env in ETCD_READS.items():
             rounds = b.alternate(lambda: read(ours), lambda: read(etcd, OUTSTANDING, **env))
             b.compare(f'{name}: rate against etcd{kind}', rounds, 'rate', '>= 2')
+            bounds.row(b, name + kind, rounds, bound)
             b.compare(f'{name}: server CPU against etcd{kind} (us)', rounds, 'srv_cpu_us_per_op', '')
         b.compare(f'{name}: bytes against etcd', rounds, 'bytes_per_op', '')
+
+
+def rows_ranges(b: Bench) -> None:
+    for keys in size(b) // 10, size(b):
+        ranges(b, keys)
 
 
 def rows_ordered_writes(b: Bench) -> None:

@@ -14,7 +14,7 @@ from rows.idle import at_rest
 from servers import Committee
 
 VERSION = os.environ.get('BENCH_RELEASE', '0.5.0')
-COMMIT = {'0.4.0': '12b695db', '0.5.0': '40b40474'}.get(VERSION, VERSION)
+COMMITS = {'0.4.0': '12b695db', '0.5.0': '40b40474'}
 NEEDED = '>= 0.95'  # what is closer to 1 is noise
 NEEDED_WITH_TRUST = '>= 0.8'  # Simplex takes one more round than the Raft of 0.5.0
 IDLE_GROUPS = 1000
@@ -45,14 +45,15 @@ TRUST = Setup([Load('certified with trust, 1 client', 'load', 1, env=CERTIFIED),
                Load('certified with trust, 64 clients', 'load', 64, clients=64, env=CERTIFIED)], members=4, env={'KV_TRUST': '1'})
 
 
-def released_build() -> Path:
+def released_build(version: str = VERSION) -> Path:
     """Builds the release from git, once."""
-    tree = ROOT / 'build-deps' / 'released' / f'{COMMIT}-bench'
+    commit = COMMITS.get(version, version)
+    tree = ROOT / 'build-deps' / 'released' / f'{commit}-bench'
     build, targets = tree / 'build-release', ['bench/kv_node', 'bench/kv_load']
     if not all((build / target).exists() for target in targets):
-        source = subprocess.run(['git', '-C', ROOT, 'archive', COMMIT], capture_output=True)
+        source = subprocess.run(['git', '-C', ROOT, 'archive', commit], capture_output=True)
         if source.returncode != 0:
-            raise Skip(f'needs a clone with the commit {COMMIT}')
+            raise Skip(f'needs a clone with the commit {commit}')
         tree.mkdir(parents=True, exist_ok=True)
         subprocess.run(['tar', '-xC', tree], input=source.stdout, check=True)
         subprocess.run([tree / 'tools/build', build.name, '--buildtype=release', '-Dwerror=false', *targets],
@@ -73,16 +74,23 @@ def rates(b: Bench, setup: Setup) -> Figures:
         return {load.name: rate(b, committee, setup, load) for load in setup.loads}
 
 
-def compare(b: Bench, setup: Setup, needed: str) -> None:
-    released = dataclasses.replace(b, build=released_build())
+def compare(b: Bench, setup: Setup, needed: str, version: str = VERSION, needed_certified: str = '') -> None:
+    released = dataclasses.replace(b, build=released_build(version))
     rounds = b.alternate(lambda: rates(b, setup), lambda: rates(released, setup))
     for load in setup.loads:
-        b.compare(f'{load.name}: rate against {VERSION}', rounds, load.name, needed)
+        certified = (load.mode, load.env) == ('load', CERTIFIED)
+        b.compare(f'{load.name}: rate against {version}', rounds, load.name, (needed_certified or needed) if certified else needed)
 
 
 def rows_release(b: Bench) -> None:
     for setup in SETUPS:
         compare(b, setup, NEEDED)
+
+
+def rows_fastest_release(b: Bench) -> None:
+    """Small losses against each last release would add up. Certified writes have since gained a sync of their result."""
+    for setup in SETUPS:
+        compare(b, setup, '>= 0.97', '0.4.0', needed_certified='>= 0.85')
 
 
 def rows_release_trust(b: Bench) -> None:

@@ -1,11 +1,13 @@
 """Streams against NATS, conditions, and a reader that catches up."""
 import tempfile
 
+import bounds
 from harness import Bench, Figures
 from peers import NATS, Nats, faster
 from servers import BASE_PORT
 
 RATE = 'delivered_per_s'
+SUBSCRIBERS = (1, 8, 64)
 
 
 def fan(b: Bench, mode: str, subscribers: int, *rate: int) -> Figures:
@@ -18,9 +20,10 @@ def rows_fan_out(b: Bench) -> None:
             return nats.fan(8)[RATE]
 
     with Nats(b, faster(b, 'NATS, 8 subscribers', NATS, trial)) as nats:
-        for n in (1, 8, 64):
+        for n in SUBSCRIBERS:
             rounds = b.alternate(lambda: fan(b, 'rate', n), lambda: nats.fan(n))
             b.compare(f'fan-out with TLS, {n} subscribers: messages/s against NATS', rounds, RATE, '>= 1.3')
+            bounds.row(b, f'fan-out with TLS, {n} subscribers', rounds, bounds.deliveries(b, n), RATE)
             b.compare(f'fan-out with TLS, {n} subscribers: CPU a delivery (us)', rounds, 'cpu_us_per_delivery', '<= 1')
         rounds = b.alternate(lambda: fan(b, 'pace', 8, 10000), lambda: nats.fan(8, 10000))
         for p in ('p50', 'p99'):
