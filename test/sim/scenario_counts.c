@@ -4,8 +4,7 @@
  *     scenario_counts          prints a new table, which `make counts` stores */
 #include "counted_load.h"
 
-#include <stdlib.h>
-#include <string.h>
+#include <limits.h>
 
 static const char *const columns[COUNTERS] = {"syncs",      "messages",      "sends",
                                               "signatures", "verifications", "allocations"};
@@ -49,19 +48,35 @@ static void print_table(void)
     printf("\n");
 }
 
+static bool read_number(struct mk_str *rest, unsigned long *ret)
+{
+    uint64_t value;
+
+    if (rest->p == NULL)
+        return false;
+    *rest = mk_str_trim(*rest);
+    if (mk_str_u64(&value, mk_str_cut(rest, ' '), ULONG_MAX) != 0)
+        return false;
+    *ret = (unsigned long)value;
+    return true;
+}
+
 static bool read_row(FILE *table, const struct load *load, struct counts *ret)
 {
-    const size_t n = strlen(load->name);
-    char line[256], *at;
+    char line[256];
 
     if (fseek(table, 0, SEEK_SET) != 0)
         return false;
     while (fgets(line, sizeof line, table) != NULL) {
-        if (strncmp(line, load->name, n) != 0 || strtoul(line + n, &at, 10) != load->requests)
-            continue;
-        for (unsigned k = 0; k < COUNTERS; k++)
-            ret->of[k] = strtoul(at, &at, 10);
-        return true;
+        struct mk_str rest = mk_str_of(line);
+        unsigned long requests;
+        bool ok = mk_str_is(mk_str_cut(&rest, ' '), load->name) && read_number(&rest, &requests) &&
+                  requests == load->requests;
+
+        for (unsigned k = 0; ok && k < COUNTERS; k++)
+            ok = read_number(&rest, &ret->of[k]);
+        if (ok)
+            return true;
     }
     printf("# %s has no row\n", load->name);
     return false;
