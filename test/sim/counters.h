@@ -12,7 +12,7 @@ enum counter {
     COUNT_MESSAGES,      /* in conversations, including the one that opens each */
     COUNT_SENDS,         /* writes to sockets; one can carry many messages */
     COUNT_SIGNATURES,    /* Ed25519 */
-    COUNT_VERIFICATIONS, /* of good signatures that were not in the node's cache */
+    COUNT_VERIFICATIONS, /* of signatures that were not in the node's cache */
     COUNT_ALLOCATIONS,   /* except those of the simulated network and disks */
     COUNTERS
 };
