@@ -160,6 +160,7 @@ int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_j
     uint64_t deadline = mk_now(r->o->loop) + r->o->timeout_ms * MK_MS;
     struct mk_survey *survey = mk_survey_new(r->o->network);
     uint32_t pause_ms = COMMITTEES_AGAIN_MIN_MS;
+    uint64_t relinked_ns = 0;
     bool was_cut_off = false;
     int rv;
 
@@ -170,12 +171,14 @@ int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_j
         committees_look(r, &v, survey, committees_left_ms(r, deadline),
                         pause_ms >= COMMITTEES_AGAIN_MAX_MS);
         /* Our own links return one by one, and a member that still has followers may be last. */
-        if (was_cut_off && v.n_answered > 0 && v.n_answered < v.health.n) {
-            was_cut_off = false;
+        if (was_cut_off)
+            relinked_ns = mk_now(r->o->loop) + COMMITTEES_ASK_MS * MK_MS;
+        was_cut_off = v.n_answered == 0;
+        if (!was_cut_off && v.n_answered < v.health.n && mk_now(r->o->loop) < relinked_ns) {
+            rotation_pause(r, COMMITTEES_AGAIN_MIN_MS);
             pause_ms = COMMITTEES_AGAIN_MAX_MS;
             continue;
         }
-        was_cut_off = v.n_answered == 0;
         v.left_ms = committees_left_ms(r, deadline);
         rv = judge(r, &v, arg);
         if (rv != MK_ETIMEDOUT || committees_left_ms(r, deadline) <= 2 * pause_ms)
