@@ -1,6 +1,7 @@
 /* Files below one directory, held by its descriptor: renaming that directory or
  * changing the process's own does not move them. The data path is mk_uv_disk_write_sync():
- * pwrite and fdatasync on a disk thread. Everything else blocks and is for opening.
+ * pwrite and fdatasync on a disk thread, unless the file is in memory. Everything else blocks and
+ * is for opening.
  *
  * A failed fdatasync is final: the kernel may have dropped the pages and would answer
  * the next one with success. So the status goes to the owner, who stops using the file. */
