@@ -16,8 +16,6 @@
 #include "base/planted.h"
 #include "consensus/core.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 /* Nobody's term runs ahead of ours by more than this: a single member could else use
@@ -26,26 +24,29 @@
 /* A forced configuration skips every term that the lost members may have used. */
 #define TERM_JUMP_FORCED 1000u
 
-struct address {
-    char text[24];
-};
+#define ADDRESS_ROOM 24u
 
-static struct address receive_address_of(uint64_t id)
+/* The id in decimal. snprintf would cost about as much as the step that takes the message. */
+static const char *receive_address_of(char room[ADDRESS_ROOM], uint64_t id)
 {
-    struct address a;
+    char *p = room + ADDRESS_ROOM;
 
-    snprintf(a.text, sizeof a.text, "%" PRIu64, id);
-    return a;
+    *--p = '\0';
+    do {
+        *--p = (char)('0' + id % 10);
+        id /= 10;
+    } while (id > 0);
+    return p;
 }
 
 static int receive_feed(struct mk_consensus *c, struct raft_message *rm, uint64_t from,
                         struct raft_entry *array, const struct mk_entry *entries, unsigned n)
 {
-    struct address a = receive_address_of(from);
+    char address[ADDRESS_ROOM];
     struct raft_event ev = {.type = RAFT_RECEIVE};
 
     rm->server_id = from;
-    rm->server_address = a.text; /* the core copies it */
+    rm->server_address = receive_address_of(address, from); /* the core copies it */
     ev.receive.message = rm;
     return mk_core_step(c, &ev, array, entries, n);
 }

@@ -6,8 +6,9 @@
  * the others, and takes the place of one that it beats.
  *
  * Nothing is held once commits pause for STALL_MS. That is the most that a voter which stalls or
- * dies adds to a commit. Holding begins again only after a run of quick commits, so writes that
+ * dies adds to a commit. Holding begins only after a run of quick commits, so writes that
  * come alone or in short bursts go to all, and so do all writes where disks or paths are slow.
+ * An occasional short stall, as when a state root is hashed, does not end that run.
  *
  * Safety does not rest on this: to Raft a held entry is a slow message. */
 #include "consensus/core.h"
@@ -15,6 +16,7 @@
 #define HOLD_MS 8u
 #define STALL_MS 2u
 #define STEADY_MOVES 32u /* without a stall, before anything is held */
+#define STALL_MOVES 8u   /* that make up for one short stall */
 
 static bool thrifty_votes(const struct mk_consensus *c, uint64_t id)
 {
@@ -53,9 +55,11 @@ void mk_consensus_thrifty(struct mk_consensus *c, bool on)
 
 void mk_core_thrifty_moved(struct mk_consensus *c)
 {
-    if (c->now > c->moved_ms + STALL_MS)
+    if (c->now > c->moved_ms + HOLD_MS)
         c->steady = 0;
-    else if (c->steady < STEADY_MOVES)
+    else if (c->now > c->moved_ms + STALL_MS)
+        c->steady -= mk_min(c->steady, STALL_MOVES);
+    else if (c->steady < 2 * STEADY_MOVES)
         c->steady++;
     c->moved_ms = c->now;
 }
@@ -68,7 +72,7 @@ void mk_consensus_certified(struct mk_consensus *c, uint64_t now_ms)
 
 bool mk_core_thrifty_holds(const struct mk_consensus *c, const struct mk_core_flow *f)
 {
-    return c->thrifty && c->steady == STEADY_MOVES && c->now < thrifty_release_ms(c, f) &&
+    return c->thrifty && c->steady >= STEADY_MOVES && c->now < thrifty_release_ms(c, f) &&
            thrifty_is_spare(c, f);
 }
 

@@ -102,6 +102,32 @@ static void a_short_burst_goes_to_all(void **state)
     done(w);
 }
 
+static bool holds_despite_stalls(unsigned every_ms)
+{
+    struct world *w = committee(3, 3, true);
+    bool holds = false;
+
+    stream(w, 100);
+    for (unsigned i = 0; i < 30; i++) {
+        world_run(w, STALL_MS + 1);
+        stream(w, every_ms);
+    }
+    for (unsigned ms = 0; ms < HOLD_MS; ms++) {
+        stream(w, 1);
+        for (unsigned id = 1; id <= 3; id++)
+            holds |= mk_consensus_last(w->node[id].c) < mk_consensus_last(world_leader(w)->c);
+    }
+    done(w);
+    return holds;
+}
+
+static void only_frequent_stalls_end_the_holding(void **state)
+{
+    (void)state;
+    assert_true(holds_despite_stalls(16));
+    assert_false(holds_despite_stalls(4));
+}
+
 /* Each follower in turn, at each moment of a hold. No link is known to break. */
 static void a_silent_voter_costs_one_stall(void **state)
 {
@@ -183,6 +209,7 @@ int main(void)
         cmocka_unit_test(only_a_majority_writes_each_batch),
         cmocka_unit_test(a_spared_voter_is_never_far_behind),
         cmocka_unit_test(a_short_burst_goes_to_all),
+        cmocka_unit_test(only_frequent_stalls_end_the_holding),
         cmocka_unit_test(a_silent_voter_costs_one_stall),
         cmocka_unit_test(commits_survive_the_leader),
         cmocka_unit_test(faults_during_holds_end_in_agreement),
