@@ -11,6 +11,7 @@
  * A job is done when its hash was lifted to the depth at which its parent wants it; each step of
  * a lift is one more rank. Jobs lie in a table of fixed size: when it is full, those that
  * are in it are run. All of what they depend on is in it, too, or done. */
+#include "base/prefetch.h"
 #include "collections/ordered.h"
 #include "crypto/hashes.h"
 
@@ -20,6 +21,8 @@
 #define LANES 64u
 #define RANKS (DEPTH_MAX + 2)
 #define NODE_SIZE (5 + 2 * sizeof(struct mk_id)) /* a tag, and two hashes */
+#define AHEAD_NODES 2048u /* about what the writes between two marks change */
+#define AHEAD_LEAF_BYTES 256u
 #define NONE UINT16_MAX
 
 struct job {
@@ -206,6 +209,28 @@ static struct placed hash_visit(struct batch *b, const struct mk_trie_node *n, u
     return hash_add(b, n, depth, out, below);
 }
 
+/* Changed nodes have often left the cache again. Breadth first, the misses of a level overlap. */
+static void hash_prefetch(const struct mk_trie_node *top)
+{
+    const struct mk_trie_node *queue[AHEAD_NODES];
+    size_t n = 0;
+
+    queue[n++] = top;
+    for (size_t i = 0; i < n; i++) {
+        if (is_leaf(queue[i])) {
+            mk_prefetch((uintptr_t)queue[i], AHEAD_LEAF_BYTES);
+            continue;
+        }
+        __builtin_prefetch(as_branch(queue[i])->hash);
+        for (unsigned side = 0; side < 2 && n < MK_COUNT(queue); side++) {
+            if ((queue[i]->hashed >> side & 1) != 0)
+                continue;
+            queue[n] = as_branch(queue[i])->child[side];
+            __builtin_prefetch(queue[n++]);
+        }
+    }
+}
+
 static void hash_begin(struct batch *b, bool ordered)
 {
     b->n = b->top = 0;
@@ -218,6 +243,7 @@ struct mk_id mk_trie_hash_below(struct mk_trie_node *n, unsigned depth)
     struct batch b;
     struct mk_id h;
 
+    hash_prefetch(n);
     hash_begin(&b, false);
     hash_visit(&b, n, depth, &h);
     hash_run(&b);
