@@ -93,6 +93,11 @@ static bool append_gathered(const struct mk_store *s)
     return s->gather.n > MK_FRAME_HEADER;
 }
 
+bool mk_store_has_batch(const struct mk_store *s)
+{
+    return append_gathered(s);
+}
+
 /* The slots that are needed, and a mark on them: the others are free once this is
  * durable, even if more become free meanwhile. */
 static void append_put_slots(struct mk_store *s, struct mk_buf *out, size_t *at_run)

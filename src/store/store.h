@@ -208,6 +208,8 @@ void mk_store_purge(struct mk_store *s, struct mk_store_wait *w);
 void mk_store_defer(struct mk_store_group *g, uint64_t ns);
 /** The highest lsn known durable. */
 uint64_t mk_store_durable(const struct mk_store *s);
+/** Are there records whose write has not begun? */
+bool mk_store_has_batch(const struct mk_store *s);
 /** Bytes gathered and not yet durable: the owner's back-pressure. */
 uint64_t mk_store_pending(const struct mk_store *s);
 

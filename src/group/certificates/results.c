@@ -32,6 +32,9 @@
 #define EARLY_MAX 64u    /* reports of one member on entries that are not applied here yet */
 #define ENTRY_START 128u /* bytes that hold a command's sender, session and number */
 
+#define STEADY_ENTRIES 32u /* between two records */
+#define RECORD_WAIT_NS (10 * MK_MS)
+
 struct results_point {
     struct mk_activity at;
     struct mk_id log, result;
@@ -581,15 +584,26 @@ static void results_await(struct mk_group *g)
     results_drop_points(g, done);
 }
 
+/* Under steady writes, a record that nobody awaits can share the sync of the next entries. */
+static bool results_record_can_wait(struct mk_group *g, uint64_t index)
+{
+    return index >= g->results.stored + STEADY_ENTRIES && !mk_store_has_batch(g->store) &&
+           !mk_state_tolerates_liars(g->st) && !mk_order_is(g, MK_ORDER_MARKS_FAST);
+}
+
 void mk_results_record(struct mk_group *g)
 {
     uint64_t index = g->results.agreed;
+    bool can_wait;
 
     if (g->life.state == MK_GROUP_FAILED || !mk_group_may(g, MK_ENDORSE))
         return;
     if (mk_state_tolerates_liars(g->st)) /* entries beyond it may still be replaced */
         index = mk_min(index, mk_seals_fixed(g));
+    can_wait = results_record_can_wait(g, index);
     results_store_up_to(g, index);
+    if (can_wait)
+        mk_store_defer(g->disk, RECORD_WAIT_NS);
     results_await(g);
 }
 
