@@ -236,6 +236,8 @@ struct counts load_count(const struct load *load)
         r->slots[i] = (struct slot){r, bond, .exec.cb = executed_cb, .proving.cb = proven_cb};
     }
     run_requests(r, LOAD_WRITE, KEYS);
+    for (unsigned i = 0; load->never_wrote && i < load->clients; i++)
+        r->slots[i].bond = run_connect(r, load->clients + i);
     if (load->kind == LOAD_WATCHED)
         watcher = run_watch(r);
     run_requests(r, load->kind, 2 * load->outstanding);

@@ -19,6 +19,7 @@ struct load {
     unsigned requests, clients;
     unsigned outstanding; /* of all clients together */
     bool majority;        /* four members with majority trust, instead of three without */
+    bool never_wrote;     /* so no write has led the clients to the leader */
     bool planted_sync;    /* a member syncs once more in the whole run */
 };
 

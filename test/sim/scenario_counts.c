@@ -21,6 +21,7 @@ static const struct load loads[] = {
     {"linearizable/lone", LOAD_LINEAR, 100, 1, 1},
     {"linearizable/batched", LOAD_LINEAR, 1000, 1, 50},
     {"linearizable/clients", LOAD_LINEAR, 1000, 25, 25},
+    {"linearizable/readers", LOAD_LINEAR, 1000, 5, 5, .never_wrote = true},
     {"proven/lone", LOAD_PROVEN, 100, 1, 1},
     {"proven/batched", LOAD_PROVEN, 1000, 1, 50},
     {"majority/lone", LOAD_CERTIFIED, 100, 1, 1, .majority = true},

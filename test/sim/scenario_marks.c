@@ -203,6 +203,33 @@ static void one_in_256_is_marked_in_a_burst(void **state)
     many_free(m);
 }
 
+/* Only a full turn plans the capacity, so a plan that stays erased shows short turns. */
+static void upkeep_is_rare_but_never_late_under_load(void **state)
+{
+    struct many *m = quiet(7, 2);
+    unsigned l = (unsigned)leader_of(m, 0), n = 300, answered = 0, n_planned = 0, planned_at = 0;
+    struct asked *a = mk_alloc(n * sizeof *a);
+    struct mk_group *g = shop_of(m, l)->groups[0];
+
+    (void)state;
+    for (unsigned ms = 0; ms < n; ms++) {
+        g->capacity.planned.holds = 0;
+        a[ms].answered = &answered;
+        ask(m, l, 0, &a[ms], "set key 1");
+        world_run(m->w, 1);
+        if (g->capacity.planned.holds != 0) {
+            n_planned++;
+            planned_at = ms;
+        }
+        assert_in_range(ms - planned_at, 0, 21);
+    }
+    assert_in_range(n_planned, 1, n / 2);
+    assert_true(until(m, all_quiet, 10000));
+    assert_int_equal(answered, n);
+    mk_free(a);
+    many_free(m);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -211,6 +238,7 @@ int main(void)
         cmocka_unit_test(a_head_that_an_epoch_lost_is_signed_again),
         cmocka_unit_test(a_mark_that_was_refused_comes_again),
         cmocka_unit_test(one_in_256_is_marked_in_a_burst),
+        cmocka_unit_test(upkeep_is_rare_but_never_late_under_load),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -128,6 +128,7 @@ static const struct {
 
 bool mk_group_may(const struct mk_group *g, enum mk_action action)
 {
+#pragma GCC unroll 32 /* so that the tests are inlined: a turn asks a dozen times */
     for (size_t i = 0; i < MK_COUNT(restraints_table); i++)
         if ((restraints_table[i].forbids & action) != 0 && restraints_table[i].holds(g))
             return false;

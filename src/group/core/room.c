@@ -37,7 +37,7 @@ uint64_t mk_headroom_log_max(const struct mk_group *g)
 bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
 {
     const struct mk_headroom *m = &g->headroom.measured;
-    const char *self = MK_HEX(mk_net_self(g->net));
+    const struct mk_peer *self = mk_net_self(g->net);
     const struct mk_unfit_snapshot *unfit = &g->snap_fetch.unfit;
 
     if (unfit->size > 0 &&
@@ -46,23 +46,23 @@ bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
             out, MK_REASON_MAX,
             "member %.16s is short of memory and cannot catch up (the state needs at least %" PRIu64
             " MiB more): give it as much as the others have, or delete data",
-            self, (unfit->lacking >> 20) + 1);
+            MK_HEX(self), (unfit->lacking >> 20) + 1);
         return true;
     }
     if (g->headroom.lacks_memory)
         snprintf(out, MK_REASON_MAX,
-                 "member %.16s is short of memory (%" PRIu64 " MiB used, %" PRIu64 " left)%s", self,
-                 m->memory_used >> 20, m->memory_free >> 20,
+                 "member %.16s is short of memory (%" PRIu64 " MiB used, %" PRIu64 " left)%s",
+                 MK_HEX(self), m->memory_used >> 20, m->memory_free >> 20,
                  g->headroom.has_left ? " and has stopped following the others: give it more"
                                       : ": give it more, or delete data");
     else if (g->headroom.lacks_disk)
         snprintf(out, MK_REASON_MAX,
                  "member %.16s is short of disk space (%" PRIu64 " MiB free, %" PRIu64
                  " needed for its next snapshot and its log): free some, or delete data",
-                 self, m->disk_free >> 20, mk_headroom_disk_needed(g) >> 20);
+                 MK_HEX(self), m->disk_free >> 20, mk_headroom_disk_needed(g) >> 20);
     else if (g->headroom.over_budget)
-        snprintf(out, MK_REASON_MAX, "member %.16s is over its budget of %" PRIu64 " MiB%s", self,
-                 g->headroom.budget >> 20,
+        snprintf(out, MK_REASON_MAX, "member %.16s is over its budget of %" PRIu64 " MiB%s",
+                 MK_HEX(self), g->headroom.budget >> 20,
                  g->headroom.has_left ? " and has stopped following the others: raise the budget"
                                       : ": raise it, or delete data");
     return g->headroom.lacks_memory || g->headroom.lacks_disk || g->headroom.over_budget;

@@ -1,9 +1,21 @@
 /* wake.c - see wake.h. */
 #include "group/core/wake.h"
 
-void mk_group_wake(struct mk_group *g)
+void mk_group_wake_log(struct mk_group *g)
 {
     mk_later(g->env, &g->wake.task);
+}
+
+void mk_group_wake(struct mk_group *g)
+{
+    g->wake.full = true;
+    mk_group_wake_log(g);
+}
+
+void mk_group_applied(struct mk_group *g)
+{
+    g->wake.changed = true;
+    mk_group_wake_log(g);
 }
 
 void mk_group_changed(struct mk_group *g)

@@ -8,7 +8,11 @@
  * follower.
  *
  * While an entry is half applied, a turn leaves out the steps that inspect the state. The turn in
- * which that entry ends begins no other, so those steps get their chance under any load. */
+ * which that entry ends begins no other, so those steps get their chance under any load.
+ *
+ * A write takes four or five turns on each member, in which nearly all steps find nothing to do. So
+ * a busy member takes short turns, which only order and apply plain commands. Every other event and
+ * every deadline gets a full turn, and one follows each short turn within TURN_UPKEEP_NS. */
 #include "env/shared.h"
 #include "group/admin/admin.h"
 #include "group/admin/described.h"
@@ -39,6 +43,9 @@
 #include "group/upkeep/headroom.h"
 #include "group/upkeep/purge.h"
 
+#define TURN_UPKEEP_NS (20 * MK_MS)
+#define TURN_BUSY_STREAK 32u /* so that occasional writes need no later turn */
+
 static void turn_stop(struct mk_group *g)
 {
     if (g->turn.stopped)
@@ -59,13 +66,12 @@ static bool turn_runs_consensus(const struct mk_group *g)
 
 static uint64_t turn_founded_deadline(const struct mk_group *g)
 {
-    uint64_t at = mk_min(g->ordering->deadline(g), mk_apply_deadline(g));
+    uint64_t at = mk_headroom_deadline(g);
 
     if (mk_group_may(g, MK_SUBMIT)) {
         at = mk_min(at, mk_level_deadline(g));
         at = mk_min(at, mk_revise_time_deadline(g));
     }
-    at = mk_min(at, mk_headroom_deadline(g));
     at = mk_min(at, mk_purge_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
     at = mk_min(at, mk_snap_check_deadline(g));
@@ -75,7 +81,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
     return mk_min(at, mk_snap_deadline(g));
 }
 
-static void turn_rearm(struct mk_group *g)
+static uint64_t turn_upkeep_deadline(const struct mk_group *g)
 {
     uint64_t at = mk_min(mk_peers_deadline(g), mk_exec_deadline(g));
 
@@ -87,8 +93,17 @@ static void turn_rearm(struct mk_group *g)
     at = mk_min(at, mk_restored_deadline(g));
     at = mk_min(at, mk_handoff_deadline(g));
     at = mk_min(at, mk_carry_deadline(g));
-    if (turn_runs_consensus(g))
-        at = mk_min(at, turn_founded_deadline(g));
+    return turn_runs_consensus(g) ? mk_min(at, turn_founded_deadline(g)) : at;
+}
+
+static void turn_rearm(struct mk_group *g, uint64_t at)
+{
+    g->turn.upkeep_ns = mk_min(at, mk_now(g->env) + TURN_UPKEEP_NS);
+    if (turn_runs_consensus(g)) {
+        at = mk_min(at, g->ordering->deadline(g));
+        g->turn.full_ns = mk_min(at, g->turn.upkeep_ns);
+        at = mk_min(at, mk_apply_deadline(g));
+    }
     if (at == g->turn.timer_ns && g->turn.timer.armed)
         return;
     g->turn.timer_ns = at;
@@ -162,10 +177,18 @@ static void turn_explain_waits(struct mk_group *g)
     }
 }
 
-static void turn_run(struct mk_task *t)
+static void turn_end(struct mk_group *g)
 {
-    struct mk_group *g = mk_container_of(t, struct mk_group, wake.task);
+    if (g->trace.active != NULL)
+        mk_trace_turn(g);
+    if (mk_env_checks_invariants(g->env))
+        mk_group_check_invariants(g);
+    mk_wake_watches(g);
+}
 
+static void turn_run_full(struct mk_group *g)
+{
+    g->wake.full = false;
     if (mk_handoff_revives(g))
         return;
     mk_apply_continue(g);
@@ -195,13 +218,58 @@ static void turn_run(struct mk_task *t)
         turn_stop(g);
         mk_timer_stop(&g->turn.timer);
     } else {
-        turn_rearm(g);
+        turn_rearm(g, turn_upkeep_deadline(g));
     }
-    if (g->trace.active != NULL)
-        mk_trace_turn(g);
-    if (mk_env_checks_invariants(g->env))
-        mk_group_check_invariants(g);
-    mk_wake_watches(g);
+    turn_end(g);
+}
+
+/* If a step asks for a full turn, that one comes next and does the rest. */
+static void turn_run_short(struct mk_group *g)
+{
+    g->ordering->run(g, MK_ORDER_TURN_BEGINS);
+    if (g->wake.full)
+        return;
+    g->ordering->run(g, MK_ORDER_TURN_COMMITS);
+    if (g->life.state != MK_GROUP_FAILED && mk_state_index(g->st) < g->order.committed) {
+        const uint64_t awaited_ms = mk_state_waits_for(g->st);
+
+        mk_apply_turn(g);
+        MK_ORDER_NOTIFY(g, MK_ORDER_COMPUTED);
+        if (!mk_group_may(g, MK_INSPECT) || mk_state_waits_for(g->st) < awaited_ms)
+            mk_group_wake(g);
+    }
+    if (g->wake.full)
+        return;
+    MK_ASSERT(g->life.state != MK_GROUP_FAILED);
+    mk_pending_turn(g);
+    g->ordering->run(g, MK_ORDER_TURN_SIGNED);
+    turn_rearm(g, g->turn.upkeep_ns);
+    turn_end(g);
+}
+
+/* Seals and votes on skipping follow every entry, so groups that have them take only full turns. */
+static bool turn_may_be_short(const struct mk_group *g, uint64_t now)
+{
+    return !g->wake.full && g->turn.streak == TURN_BUSY_STREAK && now < g->turn.full_ns &&
+           (g->life.state == MK_GROUP_LEADING || g->life.state == MK_GROUP_FOLLOWING) &&
+           turn_runs_consensus(g) && !g->options.skips && !mk_state_tolerates_liars(g->st) &&
+           mk_group_may(g, MK_INSPECT);
+}
+
+static void turn_run(struct mk_task *t)
+{
+    struct mk_group *g = mk_container_of(t, struct mk_group, wake.task);
+    const uint64_t now = mk_now(g->env);
+
+    if (now >= g->turn.last_ns + TURN_UPKEEP_NS)
+        g->turn.streak = 0;
+    else if (g->turn.streak < TURN_BUSY_STREAK)
+        g->turn.streak++;
+    g->turn.last_ns = now;
+    if (turn_may_be_short(g, now))
+        turn_run_short(g);
+    else
+        turn_run_full(g);
 }
 
 static void turn_timer_cb(struct mk_timer *t)
@@ -209,7 +277,7 @@ static void turn_timer_cb(struct mk_timer *t)
     struct mk_group *g = mk_container_of(t, struct mk_group, turn.timer);
 
     mk_apply_resume(g);
-    mk_group_wake(g);
+    mk_group_wake_log(g);
 }
 
 void mk_turn_init(struct mk_group *g)

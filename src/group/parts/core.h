@@ -33,6 +33,7 @@ struct mk_wake_part {
     struct mk_task task;
     struct mk_list watches;
     bool changed; /* the watches have not heard of it yet */
+    bool full;    /* a short turn will not do */
 };
 
 /** A slot for each peer that matters, this one included.

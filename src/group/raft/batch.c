@@ -37,7 +37,7 @@ void mk_batch_persisted(struct mk_group *g, uint64_t index)
 {
     if (g->batch.last != 0 && index >= g->batch.last) {
         g->batch.last = 0;
-        mk_group_wake(g);
+        mk_group_wake_log(g);
     }
 }
 

@@ -85,7 +85,7 @@ int mk_commands_submit(struct mk_group *g, struct mk_pending *p, struct mk_fault
     MK_ASSERT(p->input.where == MK_INPUT_WAITS);
     if (mk_group_leads(g)) {
         commands_enqueue(g, p);
-        mk_group_wake(g);
+        mk_group_wake_log(g);
     } else if (!commands_wanted_here(p)) {
         return mk_fault(reterr, MK_ENOTLEADER, "not the leader");
     } else if (leader != NULL && leader->up) {

@@ -66,7 +66,7 @@ static void drive_input_done(struct mk_group *g, int rv)
     if (rv != 0)
         mk_group_fail(g, rv, "the log and consensus contradict each other");
     else
-        mk_group_wake(g);
+        mk_group_wake_log(g);
 }
 
 /* --- opening ------------------------------------------------------------------------ */

@@ -4,8 +4,20 @@
 #include "group/core/core.h"
 #include "group/core/wake.h"
 #include "group/raft/raft_int.h"
+#include "group/requests/exec.h"
 #include "group/requests/query.h"
 #include "group/roster/switched.h"
+
+#define READS_BEFORE_HINT 32u
+
+/* A frequent reader saves two messages for each read by moving to the leader. It stays if the
+ * leader is distant, since its weak reads would slow down, or if this member runs its queries. */
+static void reads_hint(struct mk_group *g, struct mk_exec_conv *x, const struct mk_member *leader)
+{
+    if (++x->n_forwarded_reads >= READS_BEFORE_HINT && mk_pacing_hooks(g) == NULL &&
+        mk_link_least_rtt_ms(leader->conv->link) == 0)
+        mk_exec_hint(x, &leader->peer);
+}
 
 static void reads_forward(struct mk_group *g, struct mk_query *q, struct mk_member *leader)
 {
@@ -19,6 +31,8 @@ static void reads_forward(struct mk_group *g, struct mk_query *q, struct mk_memb
     q->wants_index = q->is_paced && mk_link_speaks(leader->conv->link, MK_PROTOCOL_QUERIES);
     f->execute.command = q->wants_index ? mk_str_bytes(QUERY_INDEX) : MK_BYTES(q->p, q->n);
     q->where = mk_member_send(leader, &msg) ? MK_QUERY_FORWARDED : MK_QUERY_WAITS;
+    if (q->where == MK_QUERY_FORWARDED && q->x != NULL)
+        reads_hint(g, q->x, leader);
 }
 
 /* This member leads: it confirms that with a round, or with the lease that it holds. */
@@ -28,7 +42,7 @@ static void reads_confirm(struct mk_group *g, struct mk_query *q)
     int rv = q->read == MK_READ_LEASE ? mk_consensus_read_leased(g->drive.raft, &q->ticket, now_ms)
                                       : mk_consensus_read(g->drive.raft, &q->ticket, now_ms);
 
-    mk_group_wake(g);
+    mk_group_wake_log(g);
     if (rv != 0)
         return;
     q->where = MK_QUERY_CONFIRMING;

@@ -64,6 +64,8 @@ static void apply_stop(struct mk_group *g, const char *why)
 static void apply_conclude(struct mk_group *g, uint64_t index, const struct mk_order_entry *e,
                            const struct mk_applied *a)
 {
+    if (a->kind != mk_logged_Execute || a->marked)
+        mk_group_wake(g);
     mk_throttle_applied(g, e->bytes, a);
     if (a->beyond != NULL) {
         apply_stop(g, a->beyond);
@@ -141,6 +143,7 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_orde
         mk_doubts_applied(g);
         mk_results_applied(g, e, NULL);
         MK_ORDER_NOTIFY(g, MK_ORDER_SKIPPED, .n = index);
+        mk_group_wake(g);
         return;
     }
     mk_throttle_applying(g, slice->began_ns);
@@ -217,7 +220,7 @@ static void apply_end_slice(struct mk_group *g, const struct mk_group_slice *sli
     mk_overdue_applied(g);
     mk_query_applied(g);
     mk_snap_turn(g);
-    mk_group_changed(g);
+    mk_group_applied(g);
 }
 
 void mk_apply_turn(struct mk_group *g)

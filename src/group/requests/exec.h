@@ -15,12 +15,13 @@ struct mk_exec_conv {
     struct mk_query_lane lane;
     unsigned n_waiting; /* commands and queries in flight */
     bool may_write, may_read;
-    uint64_t epoch;                    /* the newest that it knows */
-    uint64_t expires_ms;               /* of its admission; unix */
-    struct mk_verdict denied;          /* of the scope that it lacks; counted when it is used */
-    uint64_t said_ns;                  /* when it was last told that it waits */
-    uint64_t barriers_ns;              /* its rate limit (barriers.c) */
-    struct mk_peer hinted;             /* the leader it was told of last */
+    uint64_t epoch;           /* the newest that it knows */
+    uint64_t expires_ms;      /* of its admission; unix */
+    struct mk_verdict denied; /* of the scope that it lacks; counted when it is used */
+    uint64_t said_ns;         /* when it was last told that it waits */
+    uint64_t barriers_ns;     /* its rate limit (barriers.c) */
+    struct mk_peer hinted;    /* the leader it was told of last */
+    uint64_t n_forwarded_reads;
     uint64_t proven_after, proven_to;  /* the receipts of the last proof that it was sent */
     uint64_t unshown[MK_SURFACES_MAX]; /* the first index beyond the last certificate it was sent */
     uint64_t shared_round;             /* in which its last step 2 had complete proofs; or 0 */

@@ -188,13 +188,14 @@ static bool reserved_agrees(const struct mk_member *m)
 
 static void reserved_answer(struct mk_member *m)
 {
-    struct mk_member_message msg = {.tag = mk_member_message_SeatIsFree};
+    struct mk_member_message msg;
     enum mk_seat_answer answer;
 
     if (!m->up || m->founded || m->raft_id != 0 ||
         mk_min(m->newest, mk_net_protocols(m->g->net).newest) < MK_PROTOCOL_RESERVED)
         return;
-    msg.u.seat_is_free = reserved_agrees(m);
+    msg = (struct mk_member_message){mk_member_message_SeatIsFree,
+                                     .u.seat_is_free = reserved_agrees(m)};
     answer = msg.u.seat_is_free ? MK_SEAT_AGREED : MK_SEAT_REFUSED;
     if (answer != m->seat_told && mk_member_send(m, &msg))
         m->seat_told = answer;

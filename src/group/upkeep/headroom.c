@@ -106,6 +106,8 @@ uint64_t mk_headroom_budget(const struct mk_group *g)
 void mk_headroom_applied(struct mk_group *g, size_t bytes)
 {
     g->headroom.applied_bytes += bytes;
+    if (g->headroom.applied_bytes >= MEASURE_BYTES)
+        mk_group_wake(g);
 }
 
 /* --- voting ----------------------------------------------------------------------------------- */
