@@ -11,6 +11,7 @@
  * again in a new one. */
 #include "reader/client_int.h"
 #include "state/carry.h"
+#include "state/writes.h"
 
 #include "base/assert.h"
 #include "net/inner.h"
@@ -649,6 +650,7 @@ int mk_client_open(struct mk_env *e, struct mk_net *net, struct mk_client **ret,
     c->net = net;
     c->memory = memory;
     mk_component_copy(&c->component, component, &c->arena);
+    c->receipts_id = mk_receipts_id(&c->component.stable_id);
     mk_chooser_init(&c->chooser, e, net, memory, &c->component, report, &c->task);
     mk_list_init(&c->calls);
     mk_list_init(&c->sessions);
@@ -686,6 +688,7 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
     mk_chooser_done(&c->chooser);
     mk_arena_done(&c->arena);
     mk_component_copy(&c->component, component, &c->arena);
+    c->receipts_id = mk_receipts_id(&c->component.stable_id);
     mk_chooser_init(&c->chooser, c->env, c->net, memory, &c->component, report, &c->task);
     mk_lookups_inherit(c);
 }

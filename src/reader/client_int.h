@@ -65,6 +65,7 @@ struct mk_client {
     bool moving;           /* to `leader`, once the large calls that the member has are answered */
     struct mk_peer leader;
     char turned_away[MK_CALL_SAID_MAX]; /* if not empty, why the member is to be left */
+    struct mk_id receipts_id;           /* costly to derive for each proof */
     struct mk_buf receipts;             /* the hashes of those that were proven last */
     struct mk_buf proven;               /* the commits that the last step 2 covered (proof.h) */
     struct mk_proof_pieces pieces;      /* of the proof of the next step 2 */

@@ -97,9 +97,8 @@ int mk_signing_send(struct mk_client_call *first)
 int mk_signing_learn(struct mk_client *c, const struct mk_commit_proofs *proofs,
                      struct mk_fault *reterr)
 {
-    const struct mk_id surface = mk_receipts_id(&c->component.stable_id);
     const struct mk_commit_proof *p = proofs->v;
-    bool receipts = proofs->n == 1 && mk_id_eq(&p->commit.surface, &surface);
+    bool receipts = proofs->n == 1 && mk_id_eq(&p->commit.surface, &c->receipts_id);
     int rv;
 
     if (proofs->n != 1 ||

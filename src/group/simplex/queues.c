@@ -30,17 +30,19 @@ struct queues_input {
     uint8_t p[];
 };
 
-static uint64_t queues_key(const struct mk_sx_queue *q, const struct mk_id *hash)
+/* The same in all queues. */
+static uint64_t queues_key(const struct mk_sx *x, const struct mk_id *hash)
 {
     struct mk_peer bytes;
 
     memcpy(bytes.b, hash->b, sizeof bytes.b);
-    return mk_table_hash(&q->by_hash, &bytes, 0, 0);
+    return mk_table_hash(&x->g->pending.table, &bytes, 0, 0);
 }
 
-static struct queues_input *queues_find(const struct mk_sx_queue *q, const struct mk_id *hash)
+static struct queues_input *queues_find(const struct mk_sx_queue *q, uint64_t key,
+                                        const struct mk_id *hash)
 {
-    struct mk_table_node *at = q->n > 0 ? mk_table_first(&q->by_hash, queues_key(q, hash)) : NULL;
+    struct mk_table_node *at = mk_table_first(&q->by_hash, key);
 
     for (; at != NULL; at = mk_table_next(at)) {
         struct queues_input *in = mk_container_of(at, struct queues_input, by_hash);
@@ -74,8 +76,10 @@ void mk_sx_queue_clear(struct mk_sx_queue *q)
 
 void mk_sx_queues_remove(struct mk_sx *x, const struct mk_id *hash)
 {
+    const uint64_t key = queues_key(x, hash);
+
     for (unsigned i = 0; i < x->g->members.n; i++) {
-        struct queues_input *in = queues_find(&x->peers[i].queue, hash);
+        struct queues_input *in = queues_find(&x->peers[i].queue, key, hash);
 
         if (in == NULL)
             continue;
@@ -126,10 +130,11 @@ static bool queues_add(struct mk_sx *x, unsigned slot, struct mk_bytes input, ui
     /* Commands leave room for the member's other inputs, and a receiver may be behind. */
     const size_t parts = !is_own ? 1 : mk_sx_input_is_command(input) ? 4 : 2;
     const struct mk_id hash = mk_hash(input);
+    const uint64_t key = queues_key(x, &hash);
     struct mk_sx_queue *q = &x->peers[slot].queue;
     struct queues_input *in;
 
-    if (queues_find(q, &hash) != NULL || queues_is_logged(x, &hash, after))
+    if (queues_find(q, key, &hash) != NULL || queues_is_logged(x, &hash, after))
         return true;
     if (!mk_sx_input_is_valid(input) || q->n >= MK_SX_QUEUE_INPUTS / parts ||
         q->bytes >= MK_SX_QUEUE_BYTES / parts)
@@ -141,8 +146,7 @@ static bool queues_add(struct mk_sx *x, unsigned slot, struct mk_bytes input, ui
     if (input.n > 0)
         memcpy(in->p, input.p, input.n);
     mk_list_add_tail(&q->inputs, &in->node);
-    q->by_hash.seed = x->g->pending.table.seed;
-    mk_table_add(&q->by_hash, &in->by_hash, queues_key(q, &hash));
+    mk_table_add(&q->by_hash, &in->by_hash, key);
     q->n++;
     q->bytes += input.n;
     queues_verify_ahead(x, input);
@@ -159,7 +163,7 @@ bool mk_sx_queue_has_own(const struct mk_sx *x, struct mk_bytes input)
 {
     const struct mk_id hash = mk_hash(input);
 
-    return queues_find(&x->peers[x->g->members.self].queue, &hash) != NULL;
+    return queues_find(&x->peers[x->g->members.self].queue, queues_key(x, &hash), &hash) != NULL;
 }
 
 bool mk_sx_queue_has_reading(const struct mk_sx *x)
@@ -287,8 +291,10 @@ bool mk_sx_queues_have_few_commands(const struct mk_sx *x, size_t commands, size
 /* Several members may have sent the same input. */
 static void queues_mark_taken(struct mk_sx *x, struct mk_id hash)
 {
+    const uint64_t key = queues_key(x, &hash);
+
     for (unsigned i = 0; i < x->g->members.n; i++) {
-        struct queues_input *in = queues_find(&x->peers[i].queue, &hash);
+        struct queues_input *in = queues_find(&x->peers[i].queue, key, &hash);
 
         if (in != NULL)
             in->is_taken = true;
