@@ -12,7 +12,7 @@ struct mk_waiting;
 #define MK_PLACE_TEXT 104u
 
 /** Signatures and certificates.
- * Also used by requests, files, replication, transport, member. */
+ * Also used by requests, files, replication, transport, member, simplex. */
 struct mk_heads_part {
     struct mk_surface_heads *surfaces;
     struct mk_timer sign_timer;
@@ -36,7 +36,7 @@ struct mk_activity {
 };
 
 /** Comparing results with the other members.
- * Also used by core, snapshots, admin, upkeep, member. */
+ * Also used by core, snapshots, admin, upkeep, member, simplex. */
 struct mk_results_part {
     struct mk_buf points, tips;
     struct mk_activity now;
