@@ -1,10 +1,9 @@
 /* files.c - syncing, copying, renaming and opening files (internal/os.h).
  *
  * Linux's newer calls go through syscall(), since glibc 2.17 and musl lack their wrappers. */
-#include "os/tmpfs.h"
-
 #include <internal/libc.h>
 #include <internal/os.h>
+#include <internal/tmpfs.h>
 
 #include <dirent.h>
 #include <errno.h>

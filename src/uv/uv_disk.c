@@ -8,11 +8,11 @@
 #include "uv/uv_env.h"
 
 #include "base/assert.h"
-#include "os/tmpfs.h"
 #include "uv/uv_unlink.h"
 
 #include <internal/libc.h>
 #include <internal/os.h>
+#include <internal/tmpfs.h>
 #include <mosaik/gitignore.h>
 #include <dirent.h>
 #include <errno.h>

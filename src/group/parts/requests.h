@@ -40,7 +40,7 @@ struct mk_exec_part {
 };
 
 /** Clients' commands that wait for certificates.
- * Also used by raft, simplex, member. */
+ * Also used by core, raft, simplex, member. */
 struct mk_proving_part {
     struct mk_list waiters;
     unsigned n;

@@ -1,6 +1,6 @@
 /* tmpfs.h - files without a disk. */
-#ifndef OS_TMPFS_H
-#define OS_TMPFS_H
+#ifndef INTERNAL_TMPFS_H
+#define INTERNAL_TMPFS_H
 
 #include <stdbool.h>
 
