@@ -223,12 +223,12 @@ static void turn_run_full(struct mk_group *g)
     turn_end(g);
 }
 
-/* If a step asks for a full turn, that one comes next and does the rest. */
-static void turn_run_short(struct mk_group *g)
+/* false: a step needs a full turn. That follows at once, so that their messages share a send. */
+static bool turn_run_short(struct mk_group *g)
 {
     g->ordering->run(g, MK_ORDER_TURN_BEGINS);
     if (g->wake.full)
-        return;
+        return false;
     g->ordering->run(g, MK_ORDER_TURN_COMMITS);
     if (g->life.state != MK_GROUP_FAILED && mk_state_index(g->st) < g->order.committed) {
         const uint64_t awaited_ms = mk_state_waits_for(g->st);
@@ -239,12 +239,13 @@ static void turn_run_short(struct mk_group *g)
             mk_group_wake(g);
     }
     if (g->wake.full)
-        return;
+        return false;
     MK_ASSERT(g->life.state != MK_GROUP_FAILED);
     mk_pending_turn(g);
     g->ordering->run(g, MK_ORDER_TURN_SIGNED);
     turn_rearm(g, g->turn.upkeep_ns);
     turn_end(g);
+    return true;
 }
 
 /* Seals and votes on skipping follow every entry, so groups that have them take only full turns. */
@@ -266,9 +267,7 @@ static void turn_run(struct mk_task *t)
     else if (g->turn.streak < TURN_BUSY_STREAK)
         g->turn.streak++;
     g->turn.last_ns = now;
-    if (turn_may_be_short(g, now))
-        turn_run_short(g);
-    else
+    if (!turn_may_be_short(g, now) || !turn_run_short(g))
         turn_run_full(g);
 }
 
