@@ -20,14 +20,17 @@
 #include <stdio.h>
 #include <string.h>
 
+/* Their messages are encrypted and sent while still in the cache, before the next are made. */
+#define TURN_READERS 16u
 #define TURN_BYTES (2u << 20)          /* sent in one turn of the loop, to all readers */
 #define READER_TURN_BYTES (256u << 10) /* to one */
 
 static void serve_turn(struct mk_serve *s)
 {
     size_t left = TURN_BYTES;
+    unsigned served = 0;
 
-    for (unsigned i = s->n_readers; i > 0 && left > 0; i--) {
+    for (unsigned i = s->n_readers; i > 0 && left > 0 && served < TURN_READERS; i--) {
         struct mk_list *at = mk_list_pop(&s->readers);
         struct mk_serve_reader *r;
         size_t sent;
@@ -40,8 +43,9 @@ static void serve_turn(struct mk_serve *s)
         if (sent >= READER_TURN_BYTES)
             mk_timer_start(s->env, &s->again, mk_now(s->env));
         left -= sent < left ? sent : left;
+        served += sent > 0;
     }
-    if (left == 0)
+    if (left == 0 || served == TURN_READERS)
         mk_timer_start(s->env, &s->again, mk_now(s->env));
 }
 
@@ -52,7 +56,8 @@ static void serve_task_cb(struct mk_task *t)
 
 static void serve_again_cb(struct mk_timer *t)
 {
-    serve_turn(mk_container_of(t, struct mk_serve, again));
+    /* A timer that is started from here would fire before anything is sent. */
+    mk_serve_wake(mk_container_of(t, struct mk_serve, again));
 }
 
 void mk_serve_wake(struct mk_serve *s)
