@@ -667,6 +667,7 @@ static void sealing_begins_at_the_change_that_brings_the_trust(void **state)
 {
     struct cluster *c = committee(13, MK_TRUST_ALL, 0);
     unsigned away = follower(c, 0), wiped = follower(c, 1);
+    uint64_t epoch;
 
     (void)state;
     world_crash(c->w, away);
@@ -677,16 +678,20 @@ static void sealing_begins_at_the_change_that_brings_the_trust(void **state)
     world_restart(c->w, away);
     still_certifies(c);
     assert_true(cluster_group(c, away)->snap_fetch.n_installed > 0);
-    if (world_uses_simplex()) /* the switch waits until all have been linked for 10 s */
+    if (world_uses_simplex()) /* unless that change was the switch, one follows after 10 s */
         world_run(c->w, 15000);
+    assert_int_equal(leader_of(c)->simplex != NULL, world_uses_simplex());
+    epoch = mk_state_roster(leader_of(c)->st)->epoch;
+    assert_in_range(epoch, 2, 2 + world_uses_simplex());
     world_crash(c->w, wiped);
     cluster_lose_disk(c, wiped);
     assert_true(cluster_until_state(c, wiped, MK_GROUP_FOLLOWING, 30000));
+    assert_true(cluster_until_certified(c, 10000)); /* it follows before its seals are durable */
     for (unsigned i = 0; i < c->n; i++) {
         world_crash(c->w, i);
         world_restart(c->w, i);
         assert_int_equal(mk_seals_trust(cluster_group(c, i))->since, 2);
-        assert_int_equal(cluster_group(c, i)->seals.sealed.point.epoch, 2 + world_uses_simplex());
+        assert_int_equal(cluster_group(c, i)->seals.sealed.point.epoch, epoch);
     }
     still_certifies(c);
     cluster_check_durable(c);
