@@ -24,6 +24,11 @@ void mk_group_changed(struct mk_group *g)
     mk_group_wake(g);
 }
 
+void mk_wake_begin_full(struct mk_group *g)
+{
+    g->wake.full = false;
+}
+
 void mk_wake_watches(struct mk_group *g)
 {
     if (!g->wake.changed)

@@ -32,7 +32,8 @@ void mk_group_changed(struct mk_group *g); /* tells the watches */
 /** Asks for a turn that needs only to order and apply entries. The rest may follow a little later.
  */
 void mk_group_wake_log(struct mk_group *g);
-void mk_group_applied(struct mk_group *g); /* the same, and tells the watches */
+void mk_group_applied(struct mk_group *g);   /* the same, and tells the watches */
+void mk_wake_begin_full(struct mk_group *g); /* the first step of a full turn */
 /** Notifies the watches if anything has changed; the last step of a turn. */
 void mk_wake_watches(struct mk_group *g);
 void mk_wake_init(struct mk_group *g, void (*turn)(struct mk_task *t));

@@ -188,7 +188,7 @@ static void turn_end(struct mk_group *g)
 
 static void turn_run_full(struct mk_group *g)
 {
-    g->wake.full = false;
+    mk_wake_begin_full(g);
     if (mk_handoff_revives(g))
         return;
     mk_apply_continue(g);
