@@ -32,6 +32,7 @@ CRITICAL = (
     'live_package',
     'web_pages',
     'rust_lint',
+    'check-includes',
 )
 
 
