@@ -83,6 +83,7 @@ static void append_gather_reset(struct mk_store *s)
 {
     s->batch++;
     s->batch_groups = 0;
+    s->was_deferred = false;
     mk_buf_clear(&s->gather);
     memset(mk_buf_grow(&s->gather, MK_FRAME_HEADER), 0, MK_FRAME_HEADER);
     s->gather_run = 0;
@@ -365,8 +366,10 @@ void mk_store_defer(struct mk_store_group *g, uint64_t ns)
 {
     struct mk_store *s = g->store;
 
-    if (g->batch == s->batch && s->batch_groups == 1 && !s->defer_timer.armed)
-        mk_timer_start(s->env, &s->defer_timer, mk_now(s->env) + ns);
+    if (g->batch != s->batch || s->batch_groups != 1 || s->was_deferred)
+        return;
+    s->was_deferred = true;
+    mk_timer_start(s->env, &s->defer_timer, mk_now(s->env) + ns);
 }
 
 void mk_append_open_failed(struct mk_store *s, int status)

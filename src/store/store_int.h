@@ -110,6 +110,7 @@ struct mk_store {
     bool sealed, sealing; /* the last frame is an empty one; the one in flight is */
     struct mk_timer seal_timer;
     struct mk_timer defer_timer; /* while it runs, the batch is not written */
+    bool was_deferred;           /* a batch waits once, or steady records could hold it for ever */
     unsigned batch_groups;       /* that have records in the batch */
     struct mk_timer retry_timer; /* a slot could not be opened for lack of descriptors */
     struct mk_store_stats stats;

@@ -265,6 +265,24 @@ static void a_deferred_write_delays_no_other_record(void **state)
     world_free(w);
 }
 
+static void a_write_is_deferred_only_once(void **state)
+{
+    struct world *w = world_new(15);
+    struct node *n = boot(w);
+    const struct mk_id id = group_id(0);
+
+    (void)state;
+    model_begin();
+    settle(w);
+    for (unsigned turn = 0; turn < 4; turn++) {
+        put_term(w, n->store, 0);
+        mk_store_defer(mk_store_group(n->store, &id), 50 * MK_MS);
+        world_run(w, 40);
+        assert_int_equal(mk_store_durable(n->store) == model.ops[model.n - 1].lsn, turn % 2);
+    }
+    world_free(w);
+}
+
 static bool drop_entries(void *group, bool pressed)
 {
     (void)pressed;
@@ -406,6 +424,7 @@ int main(void)
         cmocka_unit_test(reading_changes_nothing),
         cmocka_unit_test(a_turn_is_one_write),
         cmocka_unit_test(a_deferred_write_delays_no_other_record),
+        cmocka_unit_test(a_write_is_deferred_only_once),
         cmocka_unit_test(a_group_that_is_not_run_does_not_pin_the_log),
         cmocka_unit_test(entries_that_are_written_again_do_not_pin_the_log),
         cmocka_unit_test(a_dropped_log_keeps_its_facts),
