@@ -16,6 +16,17 @@
 
 /* More than signing uses. */
 #define S2N_STACK_BYTES 4096u
+#define S2N_DECODED_KEYS 512u
+
+/* Decoding the public key is nearly a tenth of a verification, and most signers sign again. */
+struct s2n_decoded {
+    atomic_bool locked;
+    bool is_valid;
+    struct mk_peer peer;
+    uint64_t point[8];
+};
+
+static struct s2n_decoded s2n_decoded[S2N_DECODED_KEYS];
 
 /* SHA-512(a || b || message) modulo the group order. */
 static void s2n_hash(uint64_t ret[4], struct mk_bytes a, struct mk_bytes b, struct mk_bytes message)
@@ -65,13 +76,31 @@ static void s2n_sign(const struct mk_key *key, struct mk_bytes message, struct m
     s2n_wipe_stack();
 }
 
+/* false: the key is not on the curve. A thread that finds the entry locked goes on without it. */
+static bool s2n_decode(uint64_t ret[8], const struct mk_peer *peer)
+{
+    struct s2n_decoded *d = &s2n_decoded[(peer->b[0] << 8 | peer->b[1]) % S2N_DECODED_KEYS];
+    bool is_valid;
+
+    if (atomic_exchange_explicit(&d->locked, true, memory_order_acquire))
+        return edwards25519_decode(ret, peer->b) == 0;
+    if (!d->is_valid || memcmp(d->peer.b, peer->b, sizeof peer->b) != 0) {
+        d->peer = *peer;
+        d->is_valid = edwards25519_decode(d->point, d->peer.b) == 0;
+    }
+    is_valid = d->is_valid;
+    memcpy(ret, d->point, sizeof d->point);
+    atomic_store_explicit(&d->locked, false, memory_order_release);
+    return is_valid;
+}
+
 static bool s2n_accepts(const struct mk_peer *peer, struct mk_bytes message,
                         const struct mk_signature *sig)
 {
     uint64_t a[8], k[4], s[4], point[8];
     uint8_t r[32];
 
-    if (edwards25519_decode(a, peer->b) != 0)
+    if (!s2n_decode(a, peer))
         return false;
     s2n_hash(k, MK_BYTES(sig->b, sizeof r), MK_BYTES(peer->b, sizeof peer->b), message);
     memcpy(s, sig->b + sizeof r, sizeof s);

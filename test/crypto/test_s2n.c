@@ -101,12 +101,20 @@ static void test_extreme_points(void **state)
 
 #ifdef MK_HAVE_S2N
 static bool is_off_curve;
+static unsigned n_decoded;
+static void (*while_decoding)(void); /* runs once, as another thread might */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names */
 uint64_t __real_mk_edwards25519_decode(uint64_t *point, const uint8_t *bytes);
 uint64_t __wrap_mk_edwards25519_decode(uint64_t *point, const uint8_t *bytes);
 uint64_t __wrap_mk_edwards25519_decode(uint64_t *point, const uint8_t *bytes)
 {
+    void (*run)(void) = while_decoding;
+
+    n_decoded++;
+    while_decoding = NULL;
+    if (run != NULL)
+        run();
     return __real_mk_edwards25519_decode(point, bytes) | is_off_curve;
 }
 /* NOLINTEND(bugprone-reserved-identifier) */
@@ -125,6 +133,36 @@ static void test_a_key_that_does_not_decode_is_refused(void **state)
     rv = mk_verify(&key.peer, MK_BYTES(NULL, 0), &sig);
     is_off_curve = false;
     assert_int_equal(rv, mk_s2n() != NULL ? MK_ESIGNATURE : 0);
+}
+
+static int verify_new_message(void)
+{
+    static unsigned n;
+    struct mk_signature sig;
+    struct mk_key key;
+    const unsigned message = n++;
+
+    mk_key_from_seed(&key, (const uint8_t[32]){2});
+    mk_sign(&key, MK_BYTES(&message, sizeof message), &sig);
+    return mk_verify(&key.peer, MK_BYTES(&message, sizeof message), &sig);
+}
+
+static void verify_off_and_on_the_curve(void)
+{
+    is_off_curve = true;
+    assert_int_equal(verify_new_message(), MK_ESIGNATURE);
+    is_off_curve = false;
+    assert_int_equal(verify_new_message(), 0);
+}
+
+static void test_a_key_is_decoded_once_unless_its_entry_is_locked(void **state)
+{
+    (void)state;
+    n_decoded = 0;
+    while_decoding = verify_off_and_on_the_curve;
+    for (unsigned i = 0; i < 10; i++)
+        assert_int_equal(verify_new_message(), 0);
+    assert_int_equal(n_decoded, mk_s2n() != NULL ? 1 + 2 : 0);
 }
 #endif
 
@@ -192,6 +230,7 @@ int main(void)
         cmocka_unit_test(test_extreme_points),
 #ifdef MK_HAVE_S2N
         cmocka_unit_test(test_a_key_that_does_not_decode_is_refused),
+        cmocka_unit_test(test_a_key_is_decoded_once_unless_its_entry_is_locked),
 #endif
         cmocka_unit_test(test_wycheproof_vectors),
         cmocka_unit_test(test_signing_leaves_no_secret_on_the_stack),
