@@ -74,8 +74,9 @@ static uint64_t memory_left_in_group(const char *folder, const char *limit_file,
     char text[TEXT_MAX];
     uint64_t limit;
 
-    if (!memory_file(text, folder, limit_file) || (limit = memory_digits(text)) == 0)
-        return UINT64_MAX; /* it says "max" */
+    if (!memory_file(text, folder, limit_file) || (limit = memory_digits(text)) == 0 ||
+        limit > INT64_MAX / 2)
+        return UINT64_MAX; /* it says "max", or nearly 2^63 in version 1 */
     return memory_file(text, folder, "memory.stat")
                ? mk_sub_sat(limit, memory_field(text, field, 1))
                : UINT64_MAX;
