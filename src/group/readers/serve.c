@@ -24,6 +24,8 @@
 #define TURN_READERS 16u
 #define TURN_BYTES (2u << 20)          /* sent in one turn of the loop, to all readers */
 #define READER_TURN_BYTES (256u << 10) /* to one */
+/* A reader verifies its first proofs while the next are made. */
+#define LOOKUPS_TURN_BYTES (12u << 10)
 
 static void serve_turn(struct mk_serve *s)
 {
@@ -33,14 +35,15 @@ static void serve_turn(struct mk_serve *s)
     for (unsigned i = s->n_readers; i > 0 && left > 0 && served < TURN_READERS; i--) {
         struct mk_list *at = mk_list_pop(&s->readers);
         struct mk_serve_reader *r;
-        size_t sent;
+        size_t sent, share;
 
         if (at == NULL)
             break;
         mk_list_add_tail(&s->readers, at);
         r = mk_container_of(at, struct mk_serve_reader, node);
-        sent = mk_serve_reader_turn(r, left < READER_TURN_BYTES ? left : READER_TURN_BYTES);
-        if (sent >= READER_TURN_BYTES)
+        share = r->from.tag == mk_from_Lookups ? LOOKUPS_TURN_BYTES : READER_TURN_BYTES;
+        sent = mk_serve_reader_turn(r, left < share ? left : share);
+        if (sent >= share)
             mk_timer_start(s->env, &s->again, mk_now(s->env));
         left -= sent < left ? sent : left;
         served += sent > 0;
