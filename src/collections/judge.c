@@ -212,7 +212,7 @@ static enum mk_blame judge_crossing(const struct judge *j, const struct judge_pa
         return at->index <= p->high->s.u.sealed.point.index
                    ? judge_snapshot(j, p->low, to, &c->member)
                    : MK_BLAME_GUILTY;
-    /* `from` stands for all heads before. A member that signed beyond it adds an EARLIER. */
+    /* A head is signed only up to a sealed point, so `from` stands for all heads before. */
     return judge_snapshot(j, p->low->s.tag == mk_statement_Sealed ? p->low : from, to, &c->member);
 }
 

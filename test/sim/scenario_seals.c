@@ -701,7 +701,7 @@ static void sealing_begins_at_the_change_that_brings_the_trust(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        RAFT_ONLY(heads_wait_for_a_sealed_point),
+        cmocka_unit_test(heads_wait_for_a_sealed_point),
         RAFT_ONLY(a_seal_outlasts_a_crash),
         cmocka_unit_test(a_group_that_cannot_seal_keeps_its_log_and_refuses_writes),
         cmocka_unit_test(a_leader_cannot_invent_a_state),

@@ -1,12 +1,9 @@
 /* Directed lies against members that Simplex orders: false votes, forks and slow snapshots. */
 #include "cluster.h"
 #include "group/certificates/conflicts.h"
-#include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/roster/ended.h"
 #include "group/simplex/driver_int.h"
-
-#include <mosaik/distrust.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -351,109 +348,6 @@ static void unapplied_entries_prove_no_roster_change(void **state)
     cluster_free(c);
 }
 
-/* --- heads without seals ---------------------------------------------------------------------- */
-
-static void withhold_seals(struct cluster *c, bool withholds)
-{
-    mk_seals_pause(cluster_group(c, 1), withholds);
-    mk_seals_pause(cluster_group(c, 2), withholds);
-}
-
-static bool signs_a_write(struct cluster *c, unsigned i)
-{
-    const uint64_t before = cluster_group(c, i)->heads.n_signed;
-
-    assert_int_equal(cluster_command(c, 0, "set k unsealed", SOON_MS), 0);
-    world_run(c->w, 1000);
-    return cluster_group(c, i)->heads.n_signed > before;
-}
-
-static void heads_need_the_disk_and_drivers_need_seals(void **state)
-{
-    struct cluster *c = founded((struct cluster_options){.seed = 11, .n = 4});
-    struct mk_sighting seen = {0};
-
-    (void)state;
-    withhold_seals(c, true);
-    assert_true(signs_a_write(c, 0));
-    assert_false(mk_group_sealed(cluster_group(c, 0), &seen, MK_BYTES("k", 1)));
-    withhold_seals(c, false);
-    world_run(c->w, 50);
-    assert_true(mk_group_sealed(cluster_group(c, 0), &seen, MK_BYTES("k", 1)));
-    world_disk_speed(c->w, 3, 5000000, 5000000);
-    assert_false(signs_a_write(c, 3));
-    cluster_free(c);
-}
-
-static void the_last_write_is_sealed_soon_and_at_once_for_a_driver(void **state)
-{
-    struct cluster *c = founded((struct cluster_options){.seed = 12, .n = 4});
-    struct mk_group *g = cluster_group(c, 0);
-
-    (void)state;
-    for (unsigned asks = 0; asks < 2; asks++) {
-        assert_true(cluster_write_many(c, 3));
-        world_run(c->w, 10);
-        assert_true(g->seals.durable < g->seals.marked);
-        if (asks)
-            assert_false(mk_group_sealed(g, &(struct mk_sighting){0}, MK_BYTES("k", 1)));
-        world_run(c->w, asks ? 10 : 110);
-        assert_int_equal(g->seals.durable, g->seals.marked);
-        world_run(c->w, 200);
-    }
-    cluster_free(c);
-}
-
-static bool withholds_seals_of_epoch_2(void *c)
-{
-    for (unsigned i = 1; i <= 2; i++) {
-        struct mk_group *g = cluster_group(c, i);
-
-        if (!g->seals.paused && mk_state_roster(g->st)->epoch == 2 && mk_state_draft(g->st) == NULL)
-            mk_seals_pause(g, true);
-    }
-    return cluster_group(c, 1)->seals.paused && cluster_group(c, 2)->seals.paused;
-}
-
-static void a_new_roster_seals_before_it_signs_heads(void **state)
-{
-    struct cluster *c = founded((struct cluster_options){.seed = 13, .n = 4, .spares = 1});
-
-    (void)state;
-    assert_int_equal(cluster_propose(c, 0x17), 0);
-    assert_true(world_run_until(c->w, withholds_seals_of_epoch_2, c, LATER_MS));
-    assert_false(signs_a_write(c, 0));
-    withhold_seals(c, false);
-    assert_true(cluster_until_certified(c, SOON_MS));
-    cluster_free(c);
-}
-
-/* Had those heads been on the other side of a fork, its sealed point would not excuse them. */
-static void a_crossing_accounts_for_unsealed_heads(void **state)
-{
-    (void)state;
-    for (unsigned unsealed = 0; unsealed < 2; unsealed++) {
-        struct cluster *c =
-            founded((struct cluster_options){.seed = 14, .n = 4, .snapshot_entries = 100});
-        struct mk_arena arena = {0};
-        struct mk_crossings all;
-
-        withhold_seals(c, unsealed);
-        assert_true(signs_a_write(c, 3));
-        world_crash(c->w, 3);
-        withhold_seals(c, false);
-        assert_true(cluster_write_many(c, 300));
-        world_restart(c->w, 3);
-        assert_true(world_run_until(c->w, has_installed, c, LATER_MS));
-        all = mk_testimony_stored(cluster_group(c, 3)->disk, &arena).crossings;
-        assert_int_equal(all.n, 1 + unsealed);
-        assert_int_equal(all.v[unsealed].kind,
-                         unsealed ? MK_CROSSING_EARLIER : MK_CROSSING_SNAPSHOT);
-        mk_arena_done(&arena);
-        cluster_free(c);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -464,10 +358,6 @@ int main(void)
         cmocka_unit_test(a_slow_giver_loses_its_turn),
         cmocka_unit_test(claimed_conflicts_are_verified_at_a_limited_rate),
         cmocka_unit_test(unapplied_entries_prove_no_roster_change),
-        cmocka_unit_test(heads_need_the_disk_and_drivers_need_seals),
-        cmocka_unit_test(the_last_write_is_sealed_soon_and_at_once_for_a_driver),
-        cmocka_unit_test(a_new_roster_seals_before_it_signs_heads),
-        cmocka_unit_test(a_crossing_accounts_for_unsealed_heads),
     };
 
     world_use_simplex(true);

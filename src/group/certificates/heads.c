@@ -457,9 +457,7 @@ void mk_heads_release(struct mk_group *g, unsigned surface, const struct mk_head
 {
     MK_ASSERT_RULE(index <= g->results.durable && !mk_state_in_doubt(g->st));
     MK_ASSERT_RULE(!mk_state_tolerates_liars(g->st) ||
-                   (!g->rejoin.sign_wait &&
-                    (index <= g->seals.durable ||
-                     (mk_order_is(g, MK_ORDER_LEADERLESS) && index <= g->seals.own_durable))));
+                   (index <= g->seals.durable && !g->rejoin.sign_wait));
     heads_add_own(g, surface, h, index <= g->heads.caught_up);
     mk_timer_start(g->env, &g->heads.sign_timer, mk_now(g->env));
 }

@@ -15,7 +15,6 @@
 
 #include "base/planted.h"
 #include "group/certificates/certificates.h"
-#include "group/certificates/seals.h"
 #include "group/core/code.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
@@ -91,10 +90,11 @@ static bool results_speaks(const struct mk_member *m)
     return mk_min(m->newest, mk_net_protocols(m->g->net).newest) >= MK_PROTOCOL_RESULTS;
 }
 
-/* Under the default trust a follower mostly needs only the hub's report. */
+/* Under the default trust a follower mostly needs only the hub's report. On Simplex a report
+ * travels with the seal of its entry, without which it cannot be recorded. */
 static bool results_is_urgent(struct mk_group *g, const struct mk_member *to)
 {
-    return mk_order_is(g, MK_ORDER_MARKS_FAST) &&
+    return mk_order_is(g, MK_ORDER_MARKS_FAST) && !mk_order_is(g, MK_ORDER_LEADERLESS) &&
            (mk_order_is_hub(g) || to == mk_order_remote_hub(g) || mk_state_tolerates_liars(g->st));
 }
 
@@ -599,7 +599,7 @@ void mk_results_record(struct mk_group *g)
     if (g->life.state == MK_GROUP_FAILED || !mk_group_may(g, MK_ENDORSE))
         return;
     if (mk_state_tolerates_liars(g->st)) /* entries beyond it may still be replaced */
-        index = mk_min(index, mk_seals_fixed(g));
+        index = mk_min(index, g->seals.sealed.point.index);
     can_wait = results_record_can_wait(g, index);
     results_store_up_to(g, index);
     if (can_wait)

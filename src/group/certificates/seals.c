@@ -8,10 +8,6 @@
  * and the first Seat of a new peer, which frees that peer to sign. While a change of the roster is
  * under way there are no other points, and the old roster seals.
  *
- * On Simplex a finalization has already fixed the log, so heads wait only until our own point is
- * durable. Drivers, ballots, snapshots and roster changes still need seals. Unless one of them
- * waits, a busy member seals only one point in each interval, and those that others have sealed.
- *
  * Nobody acknowledges a seal. A member that comes up is sent the newest ones again. One that is
  * behind keeps the last few of each member until it has applied their entries.
  *
@@ -38,9 +34,8 @@
 #define STALL_ENTRIES 16384u
 #define STALL_BYTES (64u << 20)
 #define STALL_NS (20 * MK_S)
-#define SEALS_INTERVAL_NS (100 * MK_MS)
 
-enum seals_own { OWN_DUE, OWN_STORING, OWN_STORED, OWN_SENT, OWN_SKIPPED };
+enum seals_own { OWN_DUE, OWN_STORING, OWN_SENT, OWN_SKIPPED };
 
 struct mk_open_point {
     struct mk_sealed_copy got; /* the point, and the seals that have come */
@@ -118,26 +113,6 @@ bool mk_seals_cover(const struct mk_group *g, uint64_t index)
     bool sealed = index <= g->seals.durable && g->seals.durable <= mk_state_index(g->st);
 
     return mk_group_may(g, MK_SEAL) && (sealed || MK_PLANTED(UNSEALED_HEADS));
-}
-
-/* An epoch's first entries were finalized by the roster before it, which may have lied since. So
- * finalizations count only after a point that the present roster has sealed. */
-static bool seals_finality_suffices(const struct mk_group *g)
-{
-    return mk_order_is(g, MK_ORDER_LEADERLESS) && mk_seals_floor(g) <= mk_state_index(g->st) &&
-           g->seals.durable != 0 && g->seals.durable_epoch == mk_state_roster(g->st)->epoch;
-}
-
-uint64_t mk_seals_fixed(const struct mk_group *g)
-{
-    return seals_finality_suffices(g) ? mk_seals_floor(g) : g->seals.sealed.point.index;
-}
-
-bool mk_seals_allow_heads(const struct mk_group *g, uint64_t index)
-{
-    if (index <= g->seals.own_durable && seals_finality_suffices(g))
-        return mk_group_may(g, MK_SEAL);
-    return mk_seals_cover(g, index);
 }
 
 bool mk_seals_stalled(const struct mk_group *g)
@@ -406,7 +381,7 @@ static void seals_drop_all(struct mk_group *g)
 {
     seals_drop_if(g, NULL);
     mk_withheld_clear(g);
-    g->seals.marked = g->seals.waits_ns = g->seals.command = g->seals.own_durable = 0;
+    g->seals.marked = g->seals.waits_ns = g->seals.command = 0;
     mk_sightings_void(g);
 }
 
@@ -423,9 +398,6 @@ void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s)
     seals_drop_all(g);
     mk_fact_put(g, FACT_SNAPSHOT_SEALS, &mk_sealed_type, s);
     mk_testimony_crosses(g, s->signatures.n > 0 ? MK_CROSSING_SNAPSHOT : MK_CROSSING_ORDER, s);
-    /* That crossing accounts only for the heads up to the sealed point. */
-    if (mk_order_is(g, MK_ORDER_LEADERLESS) && g->recorded.own.index > g->seals.sealed.point.index)
-        mk_testimony_crosses(g, MK_CROSSING_EARLIER, s);
     p = seals_open_point(g, &s->point);
     p->own = OWN_SKIPPED;
     mk_sealed_copy(&p->got, s);
@@ -495,36 +467,6 @@ static void seals_put_own(struct mk_buf *out, const struct mk_open_point *p)
     mk_buf_put(out, &s, sizeof s);
 }
 
-static void seals_note_stored(struct mk_group *g)
-{
-    for (unsigned i = 0; i < g->seals.n; i++) {
-        struct mk_open_point *p = g->seals.v[i];
-
-        if (p->own == OWN_STORING && p->own_lsn <= mk_store_durable(g->store)) {
-            p->own = OWN_STORED;
-            g->seals.own_durable = mk_max(g->seals.own_durable, p->got.point.index);
-        }
-    }
-}
-
-/* Members' intervals end at different points, so each also seals those that another has chosen. */
-static bool seals_is_due(const struct mk_group *g, const struct mk_open_point *p)
-{
-    if (!seals_finality_suffices(g) || seals_is_special(p) || p->got.n > 0)
-        return true;
-    return p->got.point.index == g->seals.own_durable &&
-           (mk_now(g->env) >= g->seals.next_ns || g->sightings.is_awaited ||
-            mk_group_is(g, MK_RESTRAINT_IN_DOUBT));
-}
-
-uint64_t mk_seals_deadline(const struct mk_group *g)
-{
-    const struct mk_open_point *p = seals_find(g, g->seals.own_durable);
-
-    return p != NULL && p->own == OWN_STORED && mk_group_may(g, MK_SEAL) ? g->seals.next_ns
-                                                                         : UINT64_MAX;
-}
-
 static void seals_sign(struct mk_group *g)
 {
     struct mk_buf seals = {0};
@@ -532,7 +474,7 @@ static void seals_sign(struct mk_group *g)
     for (unsigned i = 0; i < g->seals.n; i++) {
         struct mk_open_point *p = g->seals.v[i];
 
-        if (p->own != OWN_STORED || !seals_is_due(g, p))
+        if (p->own != OWN_STORING || p->own_lsn > mk_store_durable(g->store))
             continue;
         /* The pause ends with the next epoch, when points of the last one may still be open. */
         if (mk_removal_has_ended(g, p->got.point.epoch)) {
@@ -542,9 +484,6 @@ static void seals_sign(struct mk_group *g)
         MK_ASSERT_RULE(!g->rejoin.sign_wait && !g->seals.paused);
         MK_ASSERT_RULE(p->got.point.index <= g->seals.own.index);
         p->own = OWN_SENT;
-        /* Or a liar's seals on old points could keep the newest one waiting. */
-        if (p->got.point.index == g->seals.own_durable)
-            g->seals.next_ns = mk_now(g->env) + SEALS_INTERVAL_NS;
         mk_log_point_sign(g->key, &p->got.point, &p->signature);
         seals_count(p, mk_net_self(g->net), &p->signature, true);
         seals_put_own(&seals, p);
@@ -592,7 +531,6 @@ void mk_seals_turn(struct mk_group *g)
         return;
     if (mk_group_may(g, MK_SEAL)) {
         seals_store_own(g);
-        seals_note_stored(g);
         seals_sign(g);
     }
     for (unsigned i = g->seals.n; i > 0; i--)

@@ -22,7 +22,6 @@ void mk_seals_applied(struct mk_group *g, const struct mk_applied *a, size_t byt
 void mk_seals_installed(struct mk_group *g, const struct mk_sealed *s);
 void mk_seals_rewound(struct mk_group *g); /* the state was taken back */
 void mk_seals_turn(struct mk_group *g);
-uint64_t mk_seals_deadline(const struct mk_group *g);
 void mk_seals_greet(struct mk_member *m);
 void mk_seals_repeat(struct mk_member *m); /* it is sent the newest seals again */
 void mk_seals_received(struct mk_group *g, struct mk_member *m, const struct mk_log_seals *seals);
@@ -31,10 +30,6 @@ void mk_seals_offered(struct mk_group *g, struct mk_member *m, const struct mk_s
 bool mk_seals_heard(const struct mk_member *m);
 /** May this member sign what follows from its log up to index? */
 bool mk_seals_cover(const struct mk_group *g, uint64_t index);
-/** The same for heads, which on Simplex need no quorum of seals. */
-bool mk_seals_allow_heads(const struct mk_group *g, uint64_t index);
-/** The log up to this index is the committee's, and precedes whatever is stored next. */
-uint64_t mk_seals_fixed(const struct mk_group *g);
 /** Sealing is so far behind that no commands are proposed. */
 bool mk_seals_stalled(const struct mk_group *g);
 /** For how long a mark has waited for its seals; 0 if none waits. */

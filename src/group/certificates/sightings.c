@@ -24,8 +24,6 @@ bool mk_group_sealed(struct mk_group *g, struct mk_sighting *s, struct mk_bytes 
         *s = (struct mk_sighting){hash, history, g->seals.command};
     if (mk_seals_cover(g, s->index))
         return true;
-    if (!g->sightings.is_awaited) /* its seal may have been put off */
-        mk_group_wake(g);
     g->sightings.awaited =
         g->sightings.is_awaited ? mk_min(g->sightings.awaited, s->index) : s->index;
     g->sightings.is_awaited = true;

@@ -1,8 +1,8 @@
 /* withheld.c - heads that may not be signed yet (spec/trust.md, "Seals").
  *
  * A head is computed at its mark, but heads.c gets it only when the results up to that mark are
- * agreed and recorded. Where a minority may lie, the log must also be durably fixed up to there
- * (seals.c). Where too many wait, the older half keeps only the last head of each surface,
+ * agreed and recorded. Where a minority may lie, the log must also be sealed up to there, with the
+ * seals durable. Where too many wait, the older half keeps only the last head of each surface,
  * which certifies the commits of those before it. */
 #include "base/planted.h"
 #include "group/certificates/heads.h"
@@ -51,8 +51,7 @@ static bool withheld_is_covered(const struct mk_group *g, uint64_t index)
 {
     if (!mk_state_tolerates_liars(g->st))
         return mk_results_cover(g, index);
-    return mk_seals_allow_heads(g, index) &&
-           (mk_results_cover(g, index) || MK_PLANTED(UNSEALED_HEADS));
+    return mk_seals_cover(g, index) && (mk_results_cover(g, index) || MK_PLANTED(UNSEALED_HEADS));
 }
 
 void mk_withheld_turn(struct mk_group *g)

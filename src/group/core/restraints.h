@@ -7,7 +7,7 @@
  *
  *   REPORT its result --> a quorum has the same --> ENDORSE it on disk --> SIGN_HEAD
  *
- * Where a minority may lie, the log must also be fixed. So a member in doubt, which may neither
+ * Where a minority may lie, the log must also be sealed. So a member in doubt, which may neither
  * report nor endorse, signs no head of a state that a vote could still undo. */
 #ifndef GROUP_CORE_RESTRAINTS_H
 #define GROUP_CORE_RESTRAINTS_H

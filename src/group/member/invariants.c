@@ -70,7 +70,6 @@ static void invariants_of_results(const struct mk_group *g)
     MK_ASSERT_RULE(r->n_agreed <= r->now.n_entries);
     MK_ASSERT_RULE(IMPLIES(r->durable == r->stored, r->lsn <= mk_store_durable(g->store)));
     MK_ASSERT_RULE(g->seals.durable <= g->seals.sealed.point.index);
-    MK_ASSERT_RULE(g->seals.own_durable <= g->seals.own.index);
     MK_ASSERT_RULE(g->seals.sealed_bytes <= g->seals.bytes);
     MK_ASSERT_RULE(g->completed.stored <= g->completed.index);
 }

@@ -75,7 +75,6 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
     at = mk_min(at, mk_purge_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
     at = mk_min(at, mk_snap_check_deadline(g));
-    at = mk_min(at, mk_seals_deadline(g));
     at = mk_min(at, mk_rejoin_deadline(g));
     at = mk_min(at, mk_doubts_deadline(g));
     return mk_min(at, mk_snap_deadline(g));

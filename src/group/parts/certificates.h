@@ -36,7 +36,7 @@ struct mk_activity {
 };
 
 /** Comparing results with the other members.
- * Also used by core, snapshots, admin, upkeep, member, simplex. */
+ * Also used by core, snapshots, admin, upkeep, member. */
 struct mk_results_part {
     struct mk_buf points, tips;
     struct mk_activity now;
@@ -96,8 +96,6 @@ struct mk_seals_part {
     unsigned n, room;
     struct mk_log_point own;         /* the highest that this member may have sealed */
     uint64_t own_lsn;                /* of that fact */
-    uint64_t own_durable;            /* the highest applied point that such a fact on disk covers */
-    uint64_t next_ns;                /* until then, a point that nobody awaits is not sealed */
     struct mk_sealed_copy sealed;    /* the highest sealed point of this log, as put to the store */
     uint64_t durable, durable_epoch; /* index and epoch of the highest that is on disk */
     uint64_t marked;                 /* the last marked entry that was applied */

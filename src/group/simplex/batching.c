@@ -1,6 +1,6 @@
 /* batching.c - larger blocks under load.
  *
- * Whatever its size, a block costs each member three syncs and four signatures or more. Between
+ * Whatever its size, a block costs each member four syncs and five signatures or more. Between
  * nearby members, blocks that overlap only compete for the same disks and processors. So under load
  * the next block waits until the last one is certified. Its writers usually write again at once,
  * and are then awaited for as long as that took.
@@ -51,7 +51,7 @@ static uint64_t batching_wanted_ns(struct mk_sx *x)
     if (x->current->tip.view + 1 < x->batching.view) /* the last block's inputs are still queued */
         return queued >= BATCHING_LOAD_INPUTS ? BATCHING_HOLD_NS : 0;
     if (x->batching.certified_ns == 0 && mk_state_index(g->st) == mk_sx_last(x) &&
-        g->results.durable >= g->seals.marked && g->proving.n == 0)
+        g->seals.waits_ns == 0 && g->proving.n == 0)
         x->batching.certified_ns = mk_now(g->env);
     if (queued == 0 || queued >= x->batching.expected ||
         x->batching.expected < BATCHING_LOAD_INPUTS)

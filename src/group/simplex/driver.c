@@ -224,7 +224,6 @@ static void driver_plan_next_turn(struct mk_sx *x)
 {
     struct mk_group *g = x->g;
 
-    mk_sx_journal_defer(x);
     if (x->was_available && mk_state_is_paused(g->st))
         mk_sx_wake_at(x, mk_now(g->env) + MK_SX_POLL_NS);
     if (x->was_waiting != mk_sx_queues_wait(x))

@@ -109,7 +109,6 @@ struct mk_sx {
         uint64_t stored, durable;   /* indices of the log */
         uint64_t synced;            /* the sequence number of the last durable record */
         uint64_t lsn;
-        bool has_grown; /* the log, in this turn */
     } journal;
     uint64_t waiter_at; /* the last index when somebody here waited for a certificate */
     struct {
@@ -244,8 +243,6 @@ bool mk_sx_journal_block(const struct mk_sx_instance *in, struct mk_simplex_bloc
                          const struct mk_simplex_ref *ref);
 /** Writes the new entries and records, and lets the member apply those entries. */
 void mk_sx_journal_flush(struct mk_sx *x);
-/** At the end of a turn: lets new entries wait for the record of their result, to save a sync. */
-void mk_sx_journal_defer(struct mk_sx *x);
 /** The same, and writes all that the store has once more. */
 void mk_sx_journal_rewrite(struct mk_sx *x);
 void mk_sx_journal_close(struct mk_sx *x);

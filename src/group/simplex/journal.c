@@ -10,8 +10,6 @@
 #include "group/core/wake.h"
 #include "group/simplex/driver_int.h"
 
-#define JOURNAL_DEFER_NS (2 * MK_MS) /* nearby members have reported their results by then */
-
 struct journal_record {
     struct mk_list node;
     struct mk_simplex_record r;
@@ -187,32 +185,10 @@ void mk_sx_journal_flush(struct mk_sx *x)
     struct mk_store_state disk;
 
     mk_store_state(x->g->disk, &disk);
-    x->journal.has_grown = x->journal.stored < mk_sx_last(x);
-    if (x->journal.has_grown)
+    if (x->journal.stored < mk_sx_last(x))
         journal_written(x, journal_write_all_from(x, x->journal.stored + 1));
     else if (x->journal.written < x->journal.sequence)
         journal_written(x, journal_write_records(x, x->journal.written, disk.last_index + 1));
-}
-
-static bool journal_holds_back_vote(const struct mk_sx *x)
-{
-    mk_list_each_of (struct journal_record, kept, &x->journal.records, node) {
-        if (kept->sequence > x->journal.synced && kept->r.fact.tag == mk_simplex_fact_Vote &&
-            mk_simplex_record_view(&kept->r) != x->current->tip.view)
-            return true;
-    }
-    return false;
-}
-
-/* Where inputs can be skipped, the report itself waits for the sync, and so is not sent yet. */
-void mk_sx_journal_defer(struct mk_sx *x)
-{
-    const struct mk_group *g = x->g;
-    const uint64_t last = mk_sx_last(x);
-
-    if (x->journal.has_grown && g->results.reported == last && g->results.agreed < last &&
-        g->results.stored == g->results.durable && !journal_holds_back_vote(x))
-        mk_store_defer(g->disk, JOURNAL_DEFER_NS);
 }
 
 void mk_sx_journal_rewrite(struct mk_sx *x)
