@@ -16,6 +16,7 @@
 
 #include "base/assert.h"
 #include "collections/hosts.h"
+#include "net/bulk.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -106,6 +106,7 @@ static void test_receipts_count_only_from_epochs_that_tolerate_byzantine_members
     const struct mk_roster roster = signers_roster(3);
     struct mk_client client = {
         .component = {.stable_id = stable_id, .trust = {MK_TRUST_MAJORITY, 1}},
+        .receipts_id = mk_receipts_id(&stable_id),
         .memory = mk_reader_memory_new(&roster)};
     const struct mk_commit_proofs one = {&proof, 1}, none = {&proof, 0};
 

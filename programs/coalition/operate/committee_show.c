@@ -6,6 +6,7 @@
 #include "status_proposals.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define LOOK_TRIPS 16u
 #define FIRST_LOOK_MS 10000u /* for any member to answer: a far one takes several round trips */

@@ -1,5 +1,6 @@
 /* upgrade_withdraw.c - see upgrade.h. The decision is a file in the node's directory, so it also
  * works while the node is down or does not answer. */
+#include "agent.h"
 #include "host/code/hosted_code.h"
 #include "host/code/withdrawn.h"
 #include "node/host_owner.h"

@@ -3,6 +3,7 @@
 #include "group/core/wake.h"
 #include "group/simplex/driver_int.h"
 #include "state/retirement.h"
+#include "state/statements.h"
 
 #define DUTIES_MISSED_TURNS 3u
 #define DUTIES_MISSED_NS (5 * MK_S) /* a member that is cut off needs time to notice that */
