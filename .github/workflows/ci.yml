@@ -4,6 +4,7 @@ on:
   push:
     branches: [main]
   pull_request:
+  workflow_call: # from release.yml
 
 permissions:
   contents: read
@@ -55,6 +56,7 @@ jobs:
         with:
           name: dist
           path: dist
+          overwrite: true
 
   install:
     needs: dist

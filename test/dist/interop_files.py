@@ -120,8 +120,8 @@ def macos(folder):
 
 
 def workflow(folder):
-    """actionlint accepts the hosted workflow"""
-    must(outside('checkers/bin/actionlint'), '.github/workflows/ci.yml', cwd=ROOT)
+    """actionlint accepts the hosted workflows"""
+    must(outside('checkers/bin/actionlint'), *ROOT.glob('.github/workflows/*.yml'), cwd=ROOT)
 
 
 frame.main(checksums, licences, no_paths, static, tags, libraries, canary, macos, workflow)

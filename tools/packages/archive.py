@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from . import notices
-from .project import LICENSES, NAME, SUMMARY, VERSION
+from .project import LICENSES, NAME, SUMMARY, VERSION, npm_repository
 
 LAUNCHER = Path(__file__).with_name('npm-launcher')
 DATE = 946684800  # fixed, so that two builds are identical; tar warns about 1970
@@ -36,7 +36,7 @@ def of_program(system: str, program: Path, texts: notices.Texts, out: Path) -> P
 def for_npm(programs: Mapping[str, Path], verifier: Path, texts: notices.Texts, out: Path) -> Path:
     """programs: by system. One package has them all, because optional dependencies need a registry."""
     manifest = {
-        'name': NAME, 'version': VERSION, 'description': SUMMARY, 'license': LICENSES,
+        'name': NAME, 'version': VERSION, 'description': SUMMARY, 'license': LICENSES, **npm_repository(),
         'bin': {'coalition': 'bin/coalition'},
         'exports': {'./verify': {'types': './verify.d.mts', 'default': './verify.mjs'},
                     './verify.wasm': './verify.wasm', './verify.html': './verify.html', './package.json': './package.json'},

@@ -1,6 +1,7 @@
 """What all packages say about the project, and how their builders run commands."""
 from __future__ import annotations
 
+import os
 import re
 import subprocess
 import sys
@@ -36,6 +37,12 @@ Requires-Python: >=3.9
 Provides-Extra: wasm
 Requires-Dist: wasmtime=={WASMTIME}; extra == "wasm"
 """
+
+
+def npm_repository() -> dict[str, dict[str, str]]:
+    """For package.json. npm accepts a package from a workflow only if it names that workflow's repository."""
+    name = os.environ.get('GITHUB_REPOSITORY')
+    return {'repository': {'type': 'git', 'url': f'git+https://github.com/{name}.git'}} if name else {}
 
 
 def run(*command: str | Path, cwd: Path | None = None) -> str:
