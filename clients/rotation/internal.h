@@ -229,6 +229,8 @@ uint64_t rotation_grace_ms(const struct rotation *r);
 /** Has it committed, unless there is a marker already. */
 int rotation_mark(struct rotation *r, const struct rotation_move *m);
 int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference *of);
+/** For a move that starts a deployment: MK_EREFUSED if the old one's marker names another. */
+int rotation_check_winner(struct rotation *r, const struct rotation_move *m);
 
 /* --- rosters.c -------------------------------------------------------------------------------- */
 

@@ -37,6 +37,19 @@ int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference 
     return rotation_await(r, of, markers_read, ret);
 }
 
+int rotation_check_winner(struct rotation *r, const struct rotation_move *m)
+{
+    const struct mk_reference *new = &m->change.after->component.reference;
+    const struct mk_opt_id named = rotation_ask_predecessor(r, m).successor;
+
+    if (!named.some || mk_id_eq(&named.v, &new->deployment))
+        return 0;
+    return mk_fault(
+        r->fault, MK_EREFUSED,
+        "the change was NOT made: another rotation has replaced %s; %s in another folder",
+        new->label.p, r->o->propose ? "propose it again" : "start from that rotation's new file,");
+}
+
 /* Where the members must sign, each owner runs the same command. */
 static int markers_ask_owners(struct rotation *r, const struct rotation_move *m, uint64_t at_ms)
 {
@@ -69,17 +82,20 @@ static int markers_commit(struct rotation *r, const struct rotation_move *m)
     const uint64_t at_ms = rotation_time_ms(r, old) + r->o->grace_ms;
     const struct mk_retirement_marker marker = rotation_marker(m, at_ms);
     const struct mk_signers by = {rotation_authority(r, m->change.before), 1};
-    bool changed, marked = false;
+    bool changed = false, marked = false;
     int rv = rotation_commit_marker(r->o, &changed, old, &marker, &by, r->fault);
 
     if (rv == MK_EREFUSED && rotation_is_marked(r, &marked, old) != 0)
         rv = MK_ETIMEDOUT;
     if (rv == MK_EREFUSED && !marked && old->trust.rule != MK_TRUST_ALL)
         rv = markers_ask_owners(r, m, at_ms);
-    return marked ? 0 : rotation_blame(r, rv, old->label.p);
+    if (rv != 0 && !marked)
+        return rotation_blame(r, rv, old->label.p);
+    return changed || !m->starts ? 0 : rotation_check_winner(r, m);
 }
 
-/* A marker that is there stands, be it of an earlier run or of `coalition retire`. */
+/* A marker that is there stands, be it of an earlier run or of `coalition retire`. It must not
+ * name another successor. */
 int rotation_mark(struct rotation *r, const struct rotation_move *m)
 {
     if (r->proposal != NULL)

@@ -710,20 +710,6 @@ static int propose_is_marked(struct rotation *r, const struct rotation_view *v, 
                     v->of->label.p);
 }
 
-/* The marker may be that of another rotation, which the members have not noticed yet. */
-static int propose_check_winner(struct rotation *r, const struct rotation_move *m)
-{
-    const struct mk_reference *new = &m->change.after->component.reference;
-    const struct mk_opt_id named = rotation_ask_predecessor(r, m).successor;
-
-    if (!named.some || mk_id_eq(&named.v, &new->deployment))
-        return 0;
-    return mk_fault(r->fault, MK_EREFUSED,
-                    "the change was NOT made: another rotation has replaced %s; propose it again "
-                    "in another folder",
-                    new->label.p);
-}
-
 int rotation_request_marker(struct rotation *r, const struct rotation_move *m)
 {
     const struct mk_reference *old = &m->change.before->component.reference;
@@ -736,5 +722,5 @@ int rotation_request_marker(struct rotation *r, const struct rotation_move *m)
     rv = rotation_send_stage(r, &due, /* complete= */ false);
     if (rv == 0)
         rv = rotation_await(r, old, propose_is_marked, NULL);
-    return rv != 0 || !m->starts ? rv : propose_check_winner(r, m);
+    return rv != 0 || !m->starts ? rv : rotation_check_winner(r, m);
 }

@@ -25,6 +25,8 @@ static int steps_works_and_fits(struct rotation *r, const struct rotation_view *
                         "another rotation has replaced the %s of OLD; start from a node's "
                         "directory or the newest handshake",
                         v->of->label.p);
+    if (rv == 0 && v->marked && !r->o->propose && m->starts)
+        return rotation_check_winner(r, m);
     /* Once it is proposed, the members apply later changes of hosts to the successor. */
     if (rv != 0 || !m->starts || v->marked || r->proposal != NULL)
         return rv;

@@ -177,6 +177,27 @@ def emergency(h):
     assert state['in_effect'] and (state['marker']['reason'], state['marker']['replacement']) == ('Emergency', None)
 
 
+def rival(h):
+    """a rotation fails if the marker names another successor, at its first step or at the cutover"""
+    host = Host('contested')
+    h.hosts.append(host)
+    old = edit(h.organism('contested'), 'contested.toml', (h.hosts[0].address, host.address))
+    host.configure(['{ file = "../../contested.toml" }'])
+    host.start('--found')
+    checked('committee', old, '--wait', *WAIT)
+
+    def admitting(name):
+        new = edit(old, f'{name}.toml', ('acl = []', f'acl = [{{ require = "peers", peers = ["{host.peer}", "{key(name)}"] }}]'))
+        return rotation(old, new, '--deliver', 'cp -r "$1" hosts/contested/releases')
+
+    winner, slow, late = map(admitting, ('winner', 'slow', 'late'))
+    checked(*slow, '--until', 'publish')
+    checked(*winner)
+    fails(1, 'another rotation has replaced', *slow)
+    fails(1, 'another rotation has replaced', *late)
+    assert not (host.folder / 'releases/to-late').exists()
+
+
 def end(h):
     """a coalition ends, its Chronicle last of all, also if the last step is taken twice"""
     args = rotation('1.toml', '--end', '-o', 'end', '--grace', '0')
@@ -189,4 +210,4 @@ def end(h):
     fails(1, 'retired', 'chronicle', 'append', '1.toml', 'advisory', 'late', '--key', 'operator.key')
 
 
-main([mistakes, ticket_root, measurements, second_seal, cut_copy, go_ahead, founds_once, drain, retire, emergency, end], size=1)
+main([mistakes, ticket_root, measurements, second_seal, cut_copy, go_ahead, founds_once, drain, retire, emergency, rival, end], size=1)
