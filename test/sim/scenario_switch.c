@@ -4,6 +4,7 @@
 #include "cluster.h"
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
+#include "group/core/order.h"
 #include "group/core/wake.h"
 #include "group/raft/frozen/ballot.h"
 #include "group/raft/frozen/removal.h"
@@ -273,7 +274,7 @@ static void power_fails_at_each_step_of_taking_the_trust(void **state)
         for (unsigned events = 0; was_cut; events += stride()) {
             struct cluster *c = taking_the_trust((struct cluster_options){.seed = who}, 0xf);
 
-            UNTIL(c, mk_switched_ends_log(cluster_group(c, 0)));
+            UNTIL(c, mk_order_has_ended(cluster_group(c, 0)));
             was_cut = cut_after(c, events, victims[who]);
             finish(c, 0xf, 2);
         }
@@ -310,7 +311,7 @@ static void a_member_returns_from_before_it(void **state)
 
         world_disk_copy(c->w, BACKUP, late, NULL);
         UNTIL(c, how == AWAY               ? mk_group_level(leader(c)) > OLDER
-                 : how == AWAY_AFTER_ENTRY ? mk_switched_ends_log(cluster_group(c, late))
+                 : how == AWAY_AFTER_ENTRY ? mk_order_has_ended(cluster_group(c, late))
                                            : have_switched(c, 0xf));
         world_isolate(c->w, late);
         world_run(c->w, SOON_MS);
@@ -529,7 +530,7 @@ static struct cluster *restarted_without_founder(void)
     assert_int_equal(cluster_propose(c, 0xe), 0);
     world_run(c->w, SOON_MS);
     assert_int_equal(cluster_propose_taking(c, 0x1e, MK_TRUST_MAJORITY), 0);
-    UNTIL(c, mk_switched_ends_log(cluster_group(c, 4)));
+    UNTIL(c, mk_order_has_ended(cluster_group(c, 4)));
     world_isolate(c->w, 4);
     world_run(c->w, 1000);
     reboot(c, 0x10);
@@ -578,7 +579,7 @@ static void an_unserved_offer_does_not_delay_it(void **state)
     mk_snap_fetch(g, &offer, from);
     assert_non_null(g->snap_fetch.running);
     UNTIL(c, g->snap_fetch.running == NULL);
-    assert_true(mk_switched_ends_log(g));
+    assert_true(mk_order_has_ended(g));
     mk_snap_fetch(g, &offer, from);
     assert_null(g->snap_fetch.running);
     finish(c, 0xf, 2);
@@ -672,7 +673,7 @@ static void backups_apply_their_last_copy_after_listening(void **state)
     (void)state;
     upgrade(c);
     for (unsigned i = 0; i < 3; i++)
-        UNTIL(c, mk_switched_ends_log(cluster_group(c, i)));
+        UNTIL(c, mk_order_has_ended(cluster_group(c, i)));
     for (unsigned i = 0; i < 3; i++)
         world_disk_copy(c->w, BACKUP + i, i, NULL);
     UNTIL(c, cluster_group(c, 3)->simplex != NULL);
@@ -680,7 +681,7 @@ static void backups_apply_their_last_copy_after_listening(void **state)
         world_crash(c->w, i);
     for (unsigned i = 0; i < 3; i++) {
         cluster_restore(c, i, BACKUP + i, 0xf, /* marked= */ true);
-        assert_false(mk_switched_ends_log(cluster_group(c, i)));
+        assert_false(mk_order_has_ended(cluster_group(c, i)));
     }
     for (unsigned i = 0; i < 3; i++) {
         UNTIL(c, cluster_group(c, i)->simplex != NULL);
@@ -698,7 +699,7 @@ static void a_sealed_log_may_be_the_last_copy(void **state)
     const struct mk_group *g = cluster_group(c, late);
 
     (void)state;
-    UNTIL(c, mk_switched_ends_log(g) && g->seals.durable == mk_state_index(g->st));
+    UNTIL(c, mk_order_has_ended(g) && g->seals.durable == mk_state_index(g->st));
     world_crash(c->w, late);
     world_run(c->w, SOON_MS);
     world_restart(c->w, late);
@@ -823,7 +824,7 @@ static void a_forced_removal_completes_it(void **state)
         owners[i] = (struct cluster_owner){i, 1u << liar, .epoch = 1};
     }
     world_run(c->w, 1000);
-    assert_true(mk_switched_ends_log(cluster_group(c, late)));
+    assert_true(mk_order_has_ended(cluster_group(c, late)));
     world_crash(c->w, liar);
     for (unsigned step = 0; cluster_group(c, late)->order.is_open; step++) {
         assert_true(step < 10000);
@@ -889,7 +890,7 @@ static void a_node_leads_two_switches_at_a_time(void **state)
         assert_true(world_step(c->w) && world_time(c->w) < LATER_MS);
         done = 0;
         for (unsigned k = 0; k < MK_COUNT(v); k += 3) {
-            busy += mk_switched_ends_log(v[k]);
+            busy += mk_order_has_ended(v[k]);
             done += mk_state_change(v[k]->st, 2) != NULL;
         }
         most = mk_max(most, busy);

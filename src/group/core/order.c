@@ -1,6 +1,8 @@
 /* order.c - what every user of order.h would otherwise repeat. */
 #include "group/core/order.h"
 
+#include "state/statements.h"
+
 struct mk_id mk_order_entry_hash(struct mk_order_entry e)
 {
     MK_ASSERT(e.exists);
@@ -44,6 +46,11 @@ bool mk_order_can_cut(struct mk_group *g, uint64_t index)
 
     mk_buf_done(&s.position);
     return rv == 0;
+}
+
+bool mk_order_has_ended(const struct mk_group *g)
+{
+    return g->simplex == NULL && mk_state_log_is_untrusted(g->st);
 }
 
 bool mk_group_settled(const struct mk_group *g)

@@ -266,6 +266,8 @@ static inline struct mk_member *mk_order_remote_hub(struct mk_group *g)
     return mk_order_is_hub(g) ? NULL : g->ordering->hub(g);
 }
 
+/** Has a member that still runs Raft applied the switch to Simplex? It applies nothing more. */
+bool mk_order_has_ended(const struct mk_group *g);
 /** Could the log be cut at that index? */
 bool mk_order_can_cut(struct mk_group *g, uint64_t index);
 

@@ -2,11 +2,11 @@
  * still leads (messages, no disk). While it holds a lease it need not ask, if the read allows that.
  */
 #include "group/core/core.h"
+#include "group/core/order.h"
 #include "group/core/wake.h"
 #include "group/raft/raft_int.h"
 #include "group/requests/exec.h"
 #include "group/requests/query.h"
-#include "group/roster/switched.h"
 
 #define READS_BEFORE_HINT 32u
 
@@ -56,7 +56,7 @@ void mk_reads_begin(struct mk_group *g, struct mk_query *q)
 {
     struct mk_member *leader = mk_member_leader(g);
 
-    if (mk_switched_ends_log(g)) /* the others may be writing under Simplex, despite a lease */
+    if (mk_order_has_ended(g)) /* the others may be writing under Simplex, despite a lease */
         return;
     if (mk_group_leads(g))
         reads_confirm(g, q);

@@ -13,9 +13,9 @@
  * Failure modes: a quorum does not get there in time. Writes then go on for as long again before
  * the next try, which lasts twice as long. */
 #include "group/core/distance.h"
+#include "group/core/order.h"
 #include "group/core/restraints.h"
 #include "group/raft/raft_int.h"
-#include "group/roster/switched.h"
 #include "state/skips.h"
 
 #define SETTLE_MS 2000u /* less than followers wait for a write before they complain */
@@ -23,7 +23,7 @@
 
 bool mk_settle_holds(const struct mk_group *g)
 {
-    return mk_now(g->env) < g->settle.until_ns || mk_switched_ends_log(g);
+    return mk_now(g->env) < g->settle.until_ns || mk_order_has_ended(g);
 }
 
 static bool settle_is_at_rest(const struct mk_group *g)
@@ -83,7 +83,7 @@ bool mk_settle_permits(const struct mk_group *g, const struct mk_blob *entry, un
 {
     const uint64_t last = mk_consensus_last(g->drive.raft);
 
-    if (mk_switched_ends_log(g))
+    if (mk_order_has_ended(g))
         return false;
     if (!g->options.skips || entry->n < 2)
         return true;

@@ -21,11 +21,11 @@
  * The peer loses its disk again meanwhile: a new Seat, and the learner's id has no seat. */
 #include "group/core/core.h"
 #include "group/core/distance.h"
+#include "group/core/order.h"
 #include "group/core/wake.h"
 #include "group/raft/prepare.h"
 #include "group/raft/raft_int.h"
 #include "group/recovery/standing.h"
-#include "group/roster/switched.h"
 
 #define STEP_NS (20 * MK_MS) /* between looks while something is to be done */
 #define SEAT_MS 500u
@@ -336,7 +336,7 @@ void mk_voters_turn(struct mk_group *g)
     if (now < g->voters.step_ns)
         return;
     prepares = mk_prepare_step(g);
-    if (!mk_group_leads(g) || mk_switched_ends_log(g))
+    if (!mk_group_leads(g) || mk_order_has_ended(g))
         more = false;
     else if (!mk_consensus_ready(g->drive.raft) || mk_consensus_changing(g->drive.raft) != 0)
         more = true;

@@ -30,7 +30,6 @@
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
 #include "group/roster/roster.h"
-#include "group/roster/switched.h"
 #include "group/skips/doubts.h"
 #include "group/snapshots/snapshots.h"
 #include "group/upkeep/headroom.h"
@@ -202,7 +201,7 @@ uint64_t mk_apply_deadline(const struct mk_group *g)
     if (mk_state_is_partial(g->st) && mk_order_entry(g, next).exists)
         return mk_now(g->env);
     if (next > g->order.committed || !mk_order_entry(g, next).exists || g->doubts.blocked ||
-        mk_switched_ends_log(g) || mk_snap_delays_applying(g))
+        mk_order_has_ended(g) || mk_snap_delays_applying(g))
         return UINT64_MAX;
     return apply_gathers(g) ? g->apply.moved_ns + GATHER_NS : mk_now(g->env);
 }
@@ -248,7 +247,7 @@ void mk_apply_turn(struct mk_group *g)
 
         if (!e.exists)
             break; /* a snapshot that covers it is being fetched */
-        if (mk_switched_ends_log(g) || mk_snap_delays_applying(g) ||
+        if (mk_order_has_ended(g) || mk_snap_delays_applying(g) ||
             (e.is_input && !mk_doubts_allow(g, e.bytes)))
             break;
         mk_snap_check_limit(g);

@@ -130,7 +130,7 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
         return;
     if (known == NULL && epoch_awaits_newcomers(g, draft))
         return;
-    if (mk_switched_ends_log(g)) { /* Simplex will log it */
+    if (mk_order_has_ended(g)) { /* Simplex will log it */
         mk_switched_learn(g, old, &c);
         return;
     }
@@ -145,13 +145,13 @@ void mk_epoch_turn(struct mk_group *g)
     if (draft == NULL || mk_group_is(g, MK_RESTRAINT_EPOCH_ENDED))
         return;
     /* The switch lets members drop their logs, so a quorum must have stored its state. */
-    if (mk_switched_ends_log(g) && mk_order_index(g, MK_ORDER_SNAPSHOT) < mk_state_index(g->st))
+    if (mk_order_has_ended(g) && mk_order_index(g, MK_ORDER_SNAPSHOT) < mk_state_index(g->st))
         return;
     if (g->epoch.vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)) &&
         mk_group_may(g, MK_SIGN_CHANGE) && mk_results_may_sign_change(g) &&
         mk_rejoin_may_vouch(g, draft))
         epoch_vouch(g, draft);
-    if (mk_order_is(g, MK_ORDER_TAKES_DUE) || mk_switched_ends_log(g))
+    if (mk_order_is(g, MK_ORDER_TAKES_DUE) || mk_order_has_ended(g))
         epoch_assemble(g, draft);
 }
 

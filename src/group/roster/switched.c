@@ -15,11 +15,6 @@
 
 #define FACT_SEATED "seated" /* a roster id */
 
-bool mk_switched_ends_log(const struct mk_group *g)
-{
-    return g->simplex == NULL && mk_state_log_is_untrusted(g->st);
-}
-
 const struct mk_roster_change *mk_switched_change(const struct mk_group *g, uint64_t epoch)
 {
     const struct mk_switched *s = g->switched.proof;

@@ -5,8 +5,6 @@
 
 #include "group/parts/parts.h"
 
-/** Has a member that still runs Raft applied the switch? It then applies nothing more. */
-bool mk_switched_ends_log(const struct mk_group *g);
 /** Keeps a copy of the verified change, if that is the switch. */
 void mk_switched_learn(struct mk_group *g, const struct mk_roster *before,
                        const struct mk_roster_change *c);

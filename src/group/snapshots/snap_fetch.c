@@ -25,7 +25,6 @@
 #include "net/bulk.h"
 #include "state/image.h"
 #include "state/runs.h"
-#include "state/statements.h"
 #include "store/snap_block.h"
 
 #include <internal/code_hooks.h>
@@ -419,19 +418,14 @@ static void fetch_kept_done(struct mk_work *w)
 
 /* --- fetching ------------------------------------------------------------------------------ */
 
-/* At the end of Raft's log, a fetch would only keep the member from storing its own state. */
-static bool fetch_hinders_switch(const struct mk_group *g)
-{
-    return mk_state_log_is_untrusted(g->st) && !mk_order_is(g, MK_ORDER_LEADERLESS);
-}
-
 static int fetch_new(struct mk_group *g, const struct mk_order_snapshot *meta, uint64_t from)
 {
     struct mk_fetching *f = mk_alloc(sizeof *f);
     int rv = MK_EMALFORMED;
 
     f->info = meta->info;
-    if (f->info.size <= MK_SNAP_MAX && !fetch_hinders_switch(g) &&
+    /* At the end of Raft's log, a fetch would only keep the member from storing its own state. */
+    if (f->info.size <= MK_SNAP_MAX && !mk_order_has_ended(g) &&
         !mk_snap_memory_declines(g, f->info.size) &&
         g->ordering->snapshot(g, MK_SNAPSHOT_OFFERED,
                               &(struct mk_order_snapshot){meta->index, meta->info, .from = from,
@@ -628,7 +622,7 @@ void mk_snap_stalled(struct mk_group *g)
         return;
     if (g->snap_fetch.beside && (f->paused || !mk_state_in_doubt(g->st))) {
         fetch_forget(g);
-    } else if ((fetch_hinders_switch(g) ||
+    } else if ((mk_order_has_ended(g) ||
                 (!g->snap_fetch.beside && mk_state_index(g->st) >= f->index)) &&
                f->stage != FETCH_FINISHING) {
         /* the log was faster; consensus takes the next offer only when it knows that */
