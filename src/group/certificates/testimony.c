@@ -22,10 +22,7 @@
 static void testimony_read(const struct mk_store_group *disk, void *ret, const char *fact,
                            const struct mk_type *type, struct mk_arena *arena)
 {
-    struct mk_bytes pc;
-
-    if (mk_store_get(disk, &pc, fact) != 0 ||
-        mk_decode(ret, type, mk_arena_bytes(arena, pc), arena, NULL) != 0)
+    if (!mk_fact_get(disk, ret, fact, type, arena))
         memset(ret, 0, type->size);
 }
 

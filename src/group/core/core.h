@@ -93,6 +93,9 @@ bool mk_fact_is_founding(const struct mk_group *g, struct mk_bytes founding);
  * comes. */
 uint64_t mk_fact_put(struct mk_group *g, const char *fact, const struct mk_type *type,
                      const void *value);
+/** Decodes a copy of a fact into the arena. false: there is none, or it is malformed. */
+bool mk_fact_get(const struct mk_store_group *disk, void *ret, const char *fact,
+                 const struct mk_type *type, struct mk_arena *arena);
 /** Reads a fact that is a pc(Sealed). false: there is none. */
 bool mk_fact_get_sealed(const struct mk_group *g, struct mk_sealed_copy *ret, const char *fact);
 

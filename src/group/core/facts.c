@@ -18,6 +18,15 @@ uint64_t mk_fact_put(struct mk_group *g, const char *fact, const struct mk_type 
     return lsn;
 }
 
+bool mk_fact_get(const struct mk_store_group *disk, void *ret, const char *fact,
+                 const struct mk_type *type, struct mk_arena *arena)
+{
+    struct mk_bytes pc;
+
+    return mk_store_get(disk, &pc, fact) == 0 &&
+           mk_decode(ret, type, mk_arena_bytes(arena, pc), arena, NULL) == 0;
+}
+
 bool mk_fact_get_sealed(const struct mk_group *g, struct mk_sealed_copy *ret, const char *fact)
 {
     struct mk_arena arena = {0};

@@ -1,6 +1,7 @@
 /* stored.c - groups' logs without their groups (mosaik/stored.h). */
 #include <mosaik/stored.h>
 
+#include "group/core/core.h"
 #include "group/core/written.h"
 
 #include <mosaik/files.h>
@@ -16,15 +17,6 @@ static int stored_skip_chunk(void *arg, struct mk_bytes chunk, struct mk_fault *
     return 0;
 }
 
-static bool stored_fact(const struct mk_store_group *g, void *ret, const char *key,
-                        const struct mk_type *type, struct mk_arena *a)
-{
-    struct mk_bytes pc;
-
-    return mk_store_get(g, &pc, key) == 0 &&
-           mk_decode(ret, type, mk_arena_bytes(a, pc), a, NULL) == 0;
-}
-
 /** Appends a struct mk_stored_log, unless the group is blank. */
 static int stored_check_group(struct mk_store_group *g, struct mk_buf *out, struct mk_arena *a,
                               struct mk_fault *reterr)
@@ -36,10 +28,10 @@ static int stored_check_group(struct mk_store_group *g, struct mk_buf *out, stru
     if (mk_store_damage(g)[0] != '\0')
         return mk_fault(reterr, MK_ECORRUPT, "%s", mk_store_damage(g));
     mk_store_state(g, &state);
-    if (state.last_index == 0 || !stored_fact(g, &founding, FACT_FOUNDING, &mk_founding_type, a))
+    if (state.last_index == 0 || !mk_fact_get(g, &founding, FACT_FOUNDING, &mk_founding_type, a))
         return 0;
     log.last = state.last_index;
-    if (!stored_fact(g, &log.roster, FACT_ROSTER, &mk_roster_type, a))
+    if (!mk_fact_get(g, &log.roster, FACT_ROSTER, &mk_roster_type, a))
         log.roster = founding.roster;
     mk_buf_put(out, &log, sizeof log);
     if (state.snapshot_index == 0)

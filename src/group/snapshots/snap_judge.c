@@ -27,14 +27,6 @@ void mk_snap_judge_learn(struct mk_group *g, const struct mk_roster *old,
     mk_fact_put(g, FACT_ENDED_ROSTER, &mk_roster_type, old);
 }
 
-static bool judge_read(const struct mk_group *g, void *ret, const char *fact,
-                       const struct mk_type *type, struct mk_arena *arena)
-{
-    struct mk_bytes pc;
-
-    return mk_store_get(g->disk, &pc, fact) == 0 && mk_decode(ret, type, pc, arena, NULL) == 0;
-}
-
 static int judge_ended(const struct mk_group *g, const struct mk_sealed *s, struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
@@ -43,8 +35,8 @@ static int judge_ended(const struct mk_group *g, const struct mk_sealed *s, stru
     int rv;
 
     if (s->point.epoch + 1 == mk_rosters_epoch(g) &&
-        judge_read(g, &end, FACT_ENDED, &mk_log_point_type, &arena) &&
-        judge_read(g, &roster, FACT_ENDED_ROSTER, &mk_roster_type, &arena) &&
+        mk_fact_get(g->disk, &end, FACT_ENDED, &mk_log_point_type, &arena) &&
+        mk_fact_get(g->disk, &roster, FACT_ENDED_ROSTER, &mk_roster_type, &arena) &&
         (mk_log_point_eq(&end, &s->point) || MK_PLANTED(ENDED_SNAPSHOT)))
         rv = mk_log_point_eq(&end, &s->point) /* after a removal it has no seals */
                  ? 0

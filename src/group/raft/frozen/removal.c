@@ -249,10 +249,8 @@ static void removal_learn_shown(struct mk_group *g)
     const struct mk_roster_change *c = mk_ended_change(g, mk_rosters_epoch(g));
     struct mk_arena arena = {0};
     struct mk_roster old;
-    struct mk_bytes pc;
 
-    if (c != NULL && mk_store_get(g->disk, &pc, FACT_ENDED_ROSTER) == 0 &&
-        mk_decode(&old, &mk_roster_type, mk_arena_bytes(&arena, pc), &arena, NULL) == 0 &&
+    if (c != NULL && mk_fact_get(g->disk, &old, FACT_ENDED_ROSTER, &mk_roster_type, &arena) &&
         old.epoch + 1 == c->roster.epoch)
         mk_removal_learn(g, &old, c);
     mk_arena_done(&arena);
