@@ -93,6 +93,8 @@ bool mk_fact_is_founding(const struct mk_group *g, struct mk_bytes founding);
  * comes. */
 uint64_t mk_fact_put(struct mk_group *g, const char *fact, const struct mk_type *type,
                      const void *value);
+/** The hash of a value's encoding, which a fact may hold in its place. */
+struct mk_id mk_fact_hash(const struct mk_type *type, const void *value);
 /** Decodes a copy of a fact into the arena. false: there is none, or it is malformed. */
 bool mk_fact_get(const struct mk_store_group *disk, void *ret, const char *fact,
                  const struct mk_type *type, struct mk_arena *arena);

@@ -41,6 +41,17 @@ bool mk_fact_get_sealed(const struct mk_group *g, struct mk_sealed_copy *ret, co
     return there;
 }
 
+struct mk_id mk_fact_hash(const struct mk_type *type, const void *value)
+{
+    struct mk_buf pc = {0};
+    struct mk_id id;
+
+    mk_encode(&pc, type, value);
+    id = mk_hash(mk_buf_bytes(&pc));
+    mk_buf_done(&pc);
+    return id;
+}
+
 bool mk_fact_is_founding(const struct mk_group *g, struct mk_bytes founding)
 {
     struct mk_bytes stored;

@@ -77,22 +77,13 @@ void mk_founding_greet(struct mk_member *m)
                                                       .u.founding = g->found.founding});
 }
 
-static struct mk_id founding_hash(const struct mk_founding *f)
-{
-    struct mk_arena arena = {0};
-    const struct mk_id hash = mk_hash(mk_encode_in(&arena, &mk_founding_type, f));
-
-    mk_arena_done(&arena);
-    return hash;
-}
-
 /* Notes that m shows f. Returns how many members of the newest roster do. */
 static size_t founding_count(struct mk_member *m, const struct mk_founding *f)
 {
     const struct mk_group *g = m->g;
     size_t n = 0;
 
-    m->offer = founding_hash(f);
+    m->offer = mk_fact_hash(&mk_founding_type, f);
     for (unsigned i = 0; i < g->members.n; i++)
         n += g->members.v[i]->up && mk_roster_has(mk_rosters_newest(g), &g->members.v[i]->peer) &&
              mk_id_eq(&g->members.v[i]->offer, &m->offer);
@@ -106,7 +97,7 @@ void mk_founding_compare(struct mk_member *m, const struct mk_founding *f)
     struct mk_group *g = m->g;
     const struct mk_roster *r = mk_rosters_newest(g);
     const struct mk_trust *trust = mk_seals_trust(g);
-    const struct mk_id own = founding_hash(&g->found.founding);
+    const struct mk_id own = mk_fact_hash(&mk_founding_type, &g->found.founding);
 
     if (!mk_trust_tolerates_liars(trust, r->epoch) ||
         mk_store_get(g->disk, &(struct mk_bytes){0}, FACT_SEALED) == 0 ||
@@ -120,7 +111,7 @@ void mk_founding_compare(struct mk_member *m, const struct mk_founding *f)
 
 bool mk_founding_may_be_true(const struct mk_group *g, const struct mk_founding *f)
 {
-    const struct mk_id hash = founding_hash(f);
+    const struct mk_id hash = mk_fact_hash(&mk_founding_type, f);
     struct mk_bytes shown;
 
     return mk_store_get(g->disk, &shown, FACT_SHOWN) != 0 || mk_bytes_eq(shown, MK_ID_BYTES(&hash));

@@ -15,17 +15,6 @@
 
 #define FACT_RESTART "recovery" /* pc(RecoveryRecord) */
 
-static struct mk_id restart_hash(const struct mk_type *type, const void *value)
-{
-    struct mk_buf pc = {0};
-    struct mk_id id;
-
-    mk_encode(&pc, type, value);
-    id = mk_hash(mk_buf_bytes(&pc));
-    mk_buf_done(&pc);
-    return id;
-}
-
 static bool restart_is_same(const struct mk_sx_generation *a, const struct mk_sx_generation *b)
 {
     return a->epoch == b->epoch && mk_id_eq(&a->recovery, &b->recovery) &&
@@ -122,9 +111,9 @@ static bool restart_is_needless(const struct mk_sx *x)
 int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr)
 {
     struct mk_sx_restart *own = &g->simplex->restart.record;
-    const struct mk_id id = restart_hash(&mk_recovery_type, r);
+    const struct mk_id id = mk_fact_hash(&mk_recovery_type, r);
     const struct mk_id disks =
-        restart_hash(&mk_recovery_type, &(struct mk_recovery){.raft_ids = r->raft_ids});
+        mk_fact_hash(&mk_recovery_type, &(struct mk_recovery){.raft_ids = r->raft_ids});
     int rv;
 
     if (g->life.state == MK_GROUP_FAILED)
