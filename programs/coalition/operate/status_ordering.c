@@ -5,6 +5,7 @@
 #include "status_conflict.h"
 #include "membership/membership.h"
 
+#include <mosaik/files.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -13,18 +14,19 @@
 
 struct ordering_review {
     json_t *faults;
-    json_t *membership; /* the file of a society's directory; NULL elsewhere */
+    const struct membership_state *membership; /* of a society's directory; NULL elsewhere */
     struct mk_arena arena;
 };
 
 /* NULL: it has none. A society has no names in its coalition file. */
-static const char *ordering_name(const struct ordering_review *r, const char *peer)
+static const char *ordering_name(struct ordering_review *r, const char *peer)
 {
-    const json_t *hosts = json_object_get(json_object_get(r->membership, "status"), "hosts");
+    for (size_t i = 0; r->membership != NULL && i < r->membership->status.hosts.n; i++) {
+        const struct membership_host *h = &r->membership->status.hosts.v[i];
 
-    for (size_t i = 0; i < json_array_size(hosts); i++)
-        if (strcmp(text_at(json_array_get(hosts, i), "peer"), peer) == 0)
-            return shown_at(json_array_get(hosts, i), "name");
+        if (strcmp(MK_HEX(&h->peer), peer) == 0)
+            return mk_arena_str(&r->arena, h->name).p;
+    }
     return host_name_of(peer);
 }
 
@@ -130,15 +132,19 @@ json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust,
 {
     struct ordering_review r = {json_array()};
     json_t *o = mk_reports_ordering(&h->reports, &h->verdict);
+    struct membership_state state;
+    struct mk_fault unused;
 
-    r.membership = json_load_file(mk_arena_printf(&r.arena, "%s/" MEMBERSHIP_STATE, path), 0, NULL);
+    if (membership_json_read(mk_files_env(), &state, &membership_state_type,
+                             mk_arena_printf(&r.arena, "%s/" MEMBERSHIP_STATE, path), &r.arena,
+                             &unused) == 0)
+        r.membership = &state;
     if (!health_is_retired(h)) {
         ordering_find_conflicts(&r, h, trust);
         ordering_find_misses(&r, json_object_get(o, "turns"));
         ordering_find_awaited(&r, json_object_get(o, "switch_awaits"));
     }
     json_object_set_new(o, "faults", r.faults);
-    json_decref(r.membership);
     mk_arena_done(&r.arena);
     return o;
 }
