@@ -3,6 +3,8 @@
 
 #include "sources/source.h"
 
+#include <internal/escape.h>
+
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
@@ -185,11 +187,9 @@ void sources_put_symbol(struct mk_buf *url, struct mk_str symbol, bool lower)
 {
     for (size_t i = 0; i < symbol.n; i++) {
         const unsigned char c = (unsigned char)symbol.p[i];
+        const char wanted = (char)(lower && c < 0x80 ? tolower(c) : c);
 
-        if (c < 0x80 && (isalnum(c) || c == '_'))
-            mk_buf_put_u8(url, lower ? (uint8_t)tolower(c) : c);
-        else
-            mk_buf_printf(url, "%%%02X", c);
+        mk_escape_percent(url, (struct mk_str){&wanted, 1}, "_");
     }
 }
 

@@ -3,6 +3,7 @@
 #include "sources/json.h"
 #include "threshold/threshold.h"
 
+#include <internal/escape.h>
 #include <internal/libc.h>
 #include <mosaik/base64.h>
 
@@ -115,12 +116,7 @@ const char *bridge_percent(struct bridge_task *t, const char *text)
 {
     struct mk_buf b = {0};
 
-    for (; *text != '\0'; text++) {
-        if (compute_is_plain((struct mk_str){text, 1}, "-_.~"))
-            mk_buf_put_u8(&b, (uint8_t)*text);
-        else
-            mk_buf_printf(&b, "%%%02X", (uint8_t)*text);
-    }
+    mk_escape_percent(&b, mk_str_of(text), "-_.~");
     return bridge_scratch(t, &b);
 }
 

@@ -3,6 +3,7 @@
  *
  * Generators paste a document's texts into source code. So a stranger's text appears only as an
  * identifier that was made here, in a percent-encoded path, or through openapi_text(). */
+#include <internal/escape.h>
 #include <internal/interfaces.h>
 
 #include "coalition/openapi_schema.h"
@@ -73,12 +74,7 @@ static struct openapi_subject openapi_subject_of(struct openapi *o, const char *
 
     for (size_t i = 0; i < MK_COUNT(segments); i++) {
         mk_buf_put_u8(&path, '/');
-        for (const unsigned char *c = (const void *)segments[i]; *c != '\0'; c++) {
-            if (*c < 0x80 && (isalnum(*c) || strchr("-_.", *c) != NULL))
-                mk_buf_put_u8(&path, *c);
-            else
-                mk_buf_printf(&path, "%%%02X", *c);
-        }
+        mk_escape_percent(&path, mk_str_of(segments[i]), "-_.");
     }
     return (struct openapi_subject){mk_arena_keep(&o->schemas.arena, &path).p,
                                     coa_openapi_join(&o->schemas, o->tag, name),

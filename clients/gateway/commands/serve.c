@@ -8,9 +8,9 @@
 #include "gateway/tools/organism_call.h"
 #include "toml_out.h"
 
+#include <internal/escape.h>
 #include <mosaik/files.h>
 
-#include <ctype.h>
 #include <string.h>
 
 #define SERVE_ADDRESS "127.0.0.1:7790"
@@ -116,12 +116,7 @@ static int serve_open(struct door **ret, const struct door_options *o, struct mk
 static void serve_put_segment(struct mk_buf *out, const char *name)
 {
     mk_buf_put_u8(out, '/');
-    for (const unsigned char *c = (const unsigned char *)name; *c != '\0'; c++) {
-        if (*c < 0x80 && (isalnum(*c) || strchr("-._", *c) != NULL))
-            mk_buf_put_u8(out, *c);
-        else
-            mk_buf_printf(out, "%%%02X", *c);
-    }
+    mk_escape_percent(out, mk_str_of(name), "-._");
 }
 
 static const char *serve_example(const struct door *d, const char *url, const char *token,

@@ -4,27 +4,21 @@
 #include "gateway/calls/surfaces.h"
 #include "gateway/protocols/rpc.h"
 
-#include <ctype.h>
+#include <internal/escape.h>
+
 #include <string.h>
 
 #define LIST_TTL_MS 3600000
 #define MIME "application/json"
-
-static void resources_escape(struct mk_buf *out, const char *name)
-{
-    for (const unsigned char *p = (const void *)name; *p != '\0'; p++)
-        mk_buf_printf(
-            out, (isascii(*p) && isalnum(*p)) || strchr("-._~", *p) != NULL ? "%c" : "%%%02X", *p);
-}
 
 static json_t *resources_uri(const struct door_surface *s)
 {
     struct mk_buf uri = {0};
 
     mk_buf_put_str(&uri, "coalition://");
-    resources_escape(&uri, s->component->name);
+    mk_escape_percent(&uri, mk_str_of(s->component->name), "-._~");
     mk_buf_put_u8(&uri, '/');
-    resources_escape(&uri, s->spec.name);
+    mk_escape_percent(&uri, mk_str_of(s->spec.name), "-._~");
     return web_json_string(&uri);
 }
 

@@ -1,0 +1,17 @@
+/* escape.c - see internal/escape.h. */
+#include <internal/escape.h>
+
+#include <ctype.h>
+#include <string.h>
+
+void mk_escape_percent(struct mk_buf *out, struct mk_str text, const char *plain)
+{
+    for (size_t i = 0; i < text.n; i++) {
+        const uint8_t c = (uint8_t)text.p[i];
+
+        if (c != 0 && c < 0x80 && (isalnum(c) || strchr(plain, c) != NULL))
+            mk_buf_put_u8(out, c);
+        else
+            mk_buf_printf(out, "%%%02X", c);
+    }
+}
