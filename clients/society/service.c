@@ -5,6 +5,8 @@
 #include "quorum.h"
 #include "roles.h"
 
+#include <internal/escape.h>
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -86,10 +88,7 @@ const char *society_quote(struct mk_arena *a, const char *word)
 
     if (word[strspn(word, plain)] == '\0')
         return word;
-    mk_buf_put_u8(&out, '\'');
-    for (const char *p = word; *p != '\0'; p++)
-        mk_buf_printf(&out, "%s%c", *p == '\'' ? "'\\'" : "", *p);
-    mk_buf_put_u8(&out, '\'');
+    mk_escape_sh(&out, mk_str_of(word));
     return mk_arena_keep(a, &out).p;
 }
 

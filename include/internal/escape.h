@@ -6,5 +6,9 @@
 
 /** Appends the text with %XX for each byte but ASCII letters, digits and those in `plain`. */
 void mk_escape_percent(struct mk_buf *out, struct mk_str text, const char *plain);
+/** Appends the text in single quotes, as one word for /bin/sh. */
+void mk_escape_sh(struct mk_buf *out, struct mk_str text);
+/** The same, also for fish, which reads two backslashes in quotes as one. */
+void mk_escape_any_shell(struct mk_buf *out, struct mk_str text);
 
 #endif

@@ -5,6 +5,8 @@
 #include "sources/header_files.h"
 #include "sources/input.h"
 
+#include <internal/escape.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -162,13 +164,7 @@ static void child_open(struct mk_timer *t)
 
 void sources_put_shell_word(struct mk_buf *out, const char *word)
 {
-    mk_buf_put_u8(out, '\'');
-    for (; *word != '\0'; word++) {
-        if (*word == '\'')
-            mk_buf_put_str(out, "'\\'");
-        mk_buf_put_u8(out, (uint8_t)*word);
-    }
-    mk_buf_put_u8(out, '\'');
+    mk_escape_sh(out, mk_str_of(word));
 }
 
 static void child_prepare_job(struct sources_child *c, const struct coa_start *s, const char *verb)

@@ -8,6 +8,7 @@
 #include "compute/remote.h"
 #include "threshold/threshold.h"
 
+#include <internal/escape.h>
 #include <internal/libc.h>
 
 static const char remote_script[] =
@@ -25,13 +26,8 @@ static const char remote_script[] =
 
 static void remote_put_argument(struct mk_buf *out, struct mk_str text)
 {
-    mk_buf_put_str(out, " '");
-    for (size_t i = 0; i < text.n; i++) {
-        if (text.p[i] == '\'')
-            mk_buf_put_str(out, "'\\'");
-        mk_buf_put_u8(out, (uint8_t)text.p[i]);
-    }
-    mk_buf_put_u8(out, '\'');
+    mk_buf_put_u8(out, ' ');
+    mk_escape_sh(out, text);
 }
 
 /* Sends a file as one line for printf's %b, without the BOM and CRs that ssh would refuse. */

@@ -5,6 +5,7 @@
 
 #include "codec/scalar.h"
 
+#include <internal/escape.h>
 #include <internal/interfaces.h>
 #include <mosaik/text.h>
 
@@ -16,21 +17,14 @@
 #define USAGE_PEER "5866666666666666666666666666666666666666666666666666666666666666"
 
 /* Only single quotes hold each character. The page escapes invisible ones with a backslash, which
- * is harmless there. fish reads two backslashes in quotes as one, so they are put outside. */
+ * is harmless there. */
 static const char *usage_word(const char *word, struct mk_arena *a)
 {
     struct mk_buf out = {0};
 
     if (word[strspn(word, USAGE_PLAIN)] == '\0')
         return word;
-    mk_buf_put_u8(&out, '\'');
-    for (; *word != '\0'; word++) {
-        if (*word == '\'' || *word == '\\')
-            mk_buf_printf(&out, "'\\%c'", *word);
-        else
-            mk_buf_put_u8(&out, (uint8_t)*word);
-    }
-    mk_buf_put_u8(&out, '\'');
+    mk_escape_any_shell(&out, mk_str_of(word));
     return mk_arena_keep(a, &out).p;
 }
 

@@ -125,13 +125,9 @@ static const char *serve_example(const struct door *d, const char *url, const ch
     const struct door_surface *s = d->catalog.surfaces;
     struct mk_buf line = {0};
 
-    mk_buf_put_str(&line, "curl -H \"Authorization: Bearer $(cat '");
-    for (const char *c = token; *c != '\0'; c++) {
-        if (*c == '\'')
-            mk_buf_put_str(&line, "'\\'");
-        mk_buf_put_u8(&line, (uint8_t)*c);
-    }
-    mk_buf_printf(&line, "')\" %s", url);
+    mk_buf_put_str(&line, "curl -H \"Authorization: Bearer $(cat ");
+    mk_escape_sh(&line, mk_str_of(token));
+    mk_buf_printf(&line, ")\" %s", url);
     while (s != NULL && (s->component == d->home.component || s->component->organism == NULL))
         s = s->next;
     mk_buf_put_str(&line, s != NULL ? "/v1" : "/openapi.json");

@@ -6,6 +6,7 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <internal/escape.h>
 
 #include <ctype.h>
 #include <string.h>
@@ -16,18 +17,12 @@ static const char *advice_word(struct up *u, const char *word)
     struct mk_buf b = {0};
     bool plain = true;
 
-    mk_buf_put_u8(&b, '\'');
-    for (const char *c = word; *c != '\0'; c++) {
+    for (const char *c = word; *c != '\0'; c++)
         plain &= isalnum((unsigned char)*c) || strchr("-_./:@", *c) != NULL;
-        if (*c == '\'')
-            mk_buf_put_str(&b, "'\\'");
-        mk_buf_put_u8(&b, (uint8_t)*c);
-    }
-    mk_buf_put_u8(&b, '\'');
-    if (!plain)
-        word = mk_arena_str(&u->arena, mk_buf_str(&b)).p;
-    mk_buf_done(&b);
-    return word;
+    if (plain)
+        return word;
+    mk_escape_sh(&b, mk_str_of(word));
+    return mk_arena_keep(&u->arena, &b).p;
 }
 
 static const char *advice_sample(const struct mk_type *t, const char *text, const char *otherwise)
