@@ -28,6 +28,8 @@ MK_OPTION_DECLARE(coa_trust_opt_founding, coa_trust_founding)
 MK_STRUCT_DECLARE(coa_trust_anchor, COA_TRUST_ANCHOR_TABLE)
 MK_SEQ_DECLARE(coa_trust_anchors, coa_trust_anchor)
 
+/** The name of the second or a later component of a role, as "ROLE/2"; lent from a. */
+const char *coa_role_numbered(struct mk_str role, unsigned number, struct mk_arena *a);
 /** *ret borrows from role and r. False: r states neither a committee nor an operator. */
 bool coa_trust_anchor_of(struct coa_trust_anchor *ret, struct mk_str role,
                          const struct mk_reference *r);

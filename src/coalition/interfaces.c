@@ -3,6 +3,7 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <internal/pin.h>
 #include <mosaik/text.h>
 
 static struct coa_interface interfaces_of(const struct coa_component *c,
@@ -41,7 +42,7 @@ static bool interfaces_take_name(json_t *taken, struct coa_interface *io, struct
     if (json_object_get(taken, id) != NULL)
         return false;
     for (unsigned n = 2; json_object_get(taken, io->role) != NULL; n++) {
-        io->role = mk_arena_printf(a, "%s/%u", role, n);
+        io->role = coa_role_numbered(mk_str_of(role), n, a);
         io->shares_role = true;
     }
     json_object_set_new(taken, id, json_true());

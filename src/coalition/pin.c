@@ -49,7 +49,11 @@ struct mk_id coa_file_fingerprint(const struct coa_coalition_file *f)
     return ids.organism_id;
 }
 
-/* The second component of a role is "ROLE/2", as in refs and trust files. */
+const char *coa_role_numbered(struct mk_str role, unsigned number, struct mk_arena *a)
+{
+    return mk_arena_printf(a, "%.*s/%u", (int)role.n, role.p, number);
+}
+
 static struct mk_str pin_free_name(struct coa_trust_anchors named, struct mk_str role,
                                    struct mk_arena *a)
 {
@@ -58,7 +62,7 @@ static struct mk_str pin_free_name(struct coa_trust_anchors named, struct mk_str
 
     for (size_t i = 0; i < named.n;) {
         if (mk_str_eq(named.v[i++].role, name)) {
-            name = mk_str_of(mk_arena_printf(a, "%.*s/%u", (int)role.n, role.p, ++number));
+            name = mk_str_of(coa_role_numbered(role, ++number, a));
             i = 0;
         }
     }

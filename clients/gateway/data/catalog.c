@@ -6,6 +6,7 @@
 #include "known_services.h"
 #include "overlay.h"
 
+#include <internal/pin.h>
 #include <mosaik/files.h>
 
 #include <string.h>
@@ -40,7 +41,7 @@ static const char *catalog_free_name(struct door_catalog *c, struct mk_str role)
     const char *name = mk_arena_str(&c->arena, role).p;
 
     for (unsigned n = 2; door_component_named(c, mk_str_of(name)) != NULL; n++)
-        name = mk_arena_printf(&c->arena, "%.*s/%u", (int)role.n, role.p, n);
+        name = coa_role_numbered(role, n, &c->arena);
     return name;
 }
 
