@@ -452,14 +452,20 @@ void coa_node_file_done(struct coa_node_file *f)
     *f = (struct coa_node_file){0};
 }
 
+/* NULL: the text is not TOML, or lacks that key. */
+static const struct coa_tree *node_find_key(struct mk_bytes text, const char *key,
+                                            struct mk_arena *a)
+{
+    struct coa_tree *root = mk_arena_take(a, sizeof *root);
+
+    return coa_toml_parse(root, "", text, a, NULL) == 0 ? coa_tree_key(root, mk_str_of(key)) : NULL;
+}
+
 struct coa_budgets coa_budgets_read(struct mk_bytes text, struct mk_arena *a)
 {
     struct reader r = {.file = "", .arena = a};
     struct coa_budgets all = {0};
-    struct coa_tree root;
-    const struct coa_tree *n = coa_toml_parse(&root, "", text, a, NULL) == 0
-                                   ? coa_tree_key(&root, MK_STR("budgets"))
-                                   : NULL;
+    const struct coa_tree *n = node_find_key(text, "budgets", a);
 
     if (n != NULL)
         (void)node_read_budgets(&r, &all, n);
@@ -471,10 +477,7 @@ struct mk_origins coa_origins_read(struct mk_bytes text, struct mk_arena *a)
 {
     struct reader r = {.file = "", .arena = a};
     struct mk_origins all = {0};
-    struct coa_tree root;
-    const struct coa_tree *n = coa_toml_parse(&root, "", text, a, NULL) == 0
-                                   ? coa_tree_key(&root, MK_STR("origins"))
-                                   : NULL;
+    const struct coa_tree *n = node_find_key(text, "origins", a);
 
     if (n != NULL)
         (void)node_read_origins(&r, &all, n);
