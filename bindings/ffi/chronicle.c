@@ -22,7 +22,7 @@ int mkf_chronicle_open(struct mkf_agent *a, struct mkf_chronicle **ret, const ch
     c->agent = a;
     /* The record is checked with the coalition's operator, whom the module's own hides from a pin.
      */
-    if (rv == 0 && n > 0 && mkf_pins_keys(&c->file, expect) && own->some &&
+    if (rv == 0 && n > 0 && coa_file_pins_keys(&c->file, expect) && own->some &&
         !mk_peer_eq(&own->v, &c->file.operator.v))
         rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
                       "the trust fingerprint does not cover the operator who signs this record; "

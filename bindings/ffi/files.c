@@ -95,17 +95,6 @@ int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *
     return rv == 0 && expect != NULL ? files_expect(ret, path, expect, err) : rv;
 }
 
-bool mkf_pins_keys(const struct coa_coalition_file *f, const char *expect)
-{
-    struct mk_id expected, own;
-    struct mk_fault unused;
-
-    if (expect == NULL)
-        return false;
-    own = coa_file_fingerprint(f);
-    return mkf_parse_id(&expected, "", expect, unused.text) != 0 || !mk_id_eq(&expected, &own);
-}
-
 #define FILES_FETCH_MS 5000u
 
 /** A member that is down leaves f as it is: its bond says so later. */
@@ -218,7 +207,7 @@ int mkf_bind_pinned(struct mkf_agent *a, struct mk_bond **ret, const char *path,
 {
     struct coa_coalition_file f;
     int rv = mkf_file_open(&f, path, expect, err);
-    const bool pins_keys = rv == 0 && mkf_pins_keys(&f, expect);
+    const bool pins_keys = rv == 0 && coa_file_pins_keys(&f, expect);
 
     if (pins_keys)
         rv = files_check_covered(&f, component, err);

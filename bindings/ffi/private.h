@@ -25,9 +25,6 @@ struct coa_coalition_file;
 /** Reads a file and compares its fingerprint unless expect is NULL. End it with _done in any case.
  */
 int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *expect, char *err);
-/** Is the expect that mkf_file_open() accepted a trust fingerprint? Then no key of the file may be
- * used that it does not cover. */
-bool mkf_pins_keys(const struct coa_coalition_file *f, const char *expect);
 /** A roster and addresses out of "<peer>@host:port" texts, in arena. */
 int mkf_roster(struct mk_roster *ret, struct mk_str **ret_addresses, const struct mk_id *deployment,
                const char *const *addresses, size_t n, struct mk_arena *arena, char *err);

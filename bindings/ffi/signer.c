@@ -29,7 +29,7 @@ int mkf_signer_open(struct mkf_agent *a, struct signer_client **ret, const char 
 
     if (rv == 0)
         rv = coa_file_component(&c, &file, component, &file.arena, mkf_fault(err));
-    if (rv == 0 && c.organism != NULL && mkf_pins_keys(&file, expect) &&
+    if (rv == 0 && c.organism != NULL && coa_file_pins_keys(&file, expect) &&
         !signer_is_covered(&c, &file.arena))
         rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
                       "the trust fingerprint does not cover the committee in the signer's config; "

@@ -39,7 +39,7 @@ int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect
     struct mk_buf ticket = {0}; /* not a->lent, which other threads may use during the wait */
     int rv = mkf_file_open(&file, path, expect, err);
 
-    if (rv == 0 && mkf_pins_keys(&file, expect))
+    if (rv == 0 && coa_file_pins_keys(&file, expect))
         rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
                       "the trust fingerprint does not cover ticket issuers; get the file from its "
                       "operator, and pass the coalition's own fingerprint");

@@ -50,7 +50,7 @@ int mkf_zipnet_open(struct mkf_agent *a, struct mk_bond *b, struct mkf_zipnet **
     int rv = mkf_file_open(&z->file, path, expect, err);
     const struct coa_organism_file *f;
 
-    z->pins_keys = rv == 0 && mkf_pins_keys(&z->file, expect);
+    z->pins_keys = rv == 0 && coa_file_pins_keys(&z->file, expect);
     f = rv == 0 ? zipnet_find(z, component, "zipnet", err) : NULL;
     z->agent = a;
     if (f != NULL) {

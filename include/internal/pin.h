@@ -45,5 +45,8 @@ bool coa_file_trust_fingerprint(const struct coa_coalition_file *f, struct mk_id
  * 64 hex digits. MK_EIDENTITY: it is neither. */
 int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
                     struct mk_fault *reterr);
+/** After coa_file_expect(): is `expect` the trust fingerprint? Keys that it does not cover must not
+ * be believed then. NULL: nothing is expected. */
+bool coa_file_pins_keys(const struct coa_coalition_file *f, const char *expect);
 
 #endif

@@ -139,3 +139,13 @@ int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, co
                     "not match either; ask the operator for the right handshake",
                     path, MK_HEX(&own));
 }
+
+bool coa_file_pins_keys(const struct coa_coalition_file *f, const char *expect)
+{
+    struct mk_id expected, own;
+
+    if (expect == NULL)
+        return false;
+    own = coa_file_fingerprint(f);
+    return mk_id_unhex(&expected, mk_str_of(expect)) != 0 || !mk_id_eq(&expected, &own);
+}

@@ -73,11 +73,7 @@ int door_add(struct door *d, const char *with, struct mk_fault *reterr)
 /* A trust fingerprint does not cover the issuers' keys, so they are not believed under one. */
 static int door_know_issuers(struct door *d, const char *expect, struct mk_fault *reterr)
 {
-    const struct mk_id own = coa_file_fingerprint(&d->catalog.file);
-    struct mk_id expected;
-
-    if (expect != NULL &&
-        (mk_id_unhex(&expected, mk_str_of(expect)) != 0 || !mk_id_eq(&expected, &own)))
+    if (coa_file_pins_keys(&d->catalog.file, expect))
         return 0;
     return coa_know_issuers(&d->catalog.file, &d->catalog.ids, mk_network_issuers(d->net), reterr);
 }
