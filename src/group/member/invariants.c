@@ -38,7 +38,7 @@ static void invariants_of_requests(const struct mk_group *g)
     MK_ASSERT_RULE(g->pending.n_held <= g->pending.table.n);
     MK_ASSERT_RULE((g->proving.n == 0) == mk_list_empty(&g->proving.waiters));
     MK_ASSERT_RULE((g->query.n == 0) == mk_list_empty(&g->query.all));
-    MK_ASSERT_RULE(IMPLIES(g->query.n == 0, g->query.held_bytes == 0 && g->query.begun == NULL));
+    MK_ASSERT_RULE(IMPLIES(g->query.n == 0, g->query.held_bytes == 0 && g->lanes.begun == NULL));
     MK_ASSERT_RULE(IMPLIES(!g->options.skips, g->pending.n_held == 0 && g->query.held_bytes == 0));
 }
 
@@ -104,7 +104,7 @@ static void invariants_of_slices(const struct mk_group *g)
     MK_ASSERT_RULE(
         IMPLIES(mk_state_is_partial(g->st), g->heads.marked == 0 && mk_group_withholds(g)));
     MK_ASSERT_RULE(
-        IMPLIES(mk_state_is_queried(g->st), g->query.begun != NULL && g->query.timer.armed));
+        IMPLIES(mk_state_is_queried(g->st), g->lanes.begun != NULL && g->lanes.timer.armed));
 }
 
 void mk_group_check_invariants(const struct mk_group *g)

@@ -206,6 +206,7 @@ struct mk_group {
     struct mk_exec_part exec;
     struct mk_proving_part proving;
     struct mk_query_part query;
+    struct mk_lanes_part lanes;
     struct mk_pacing_part pacing;
     struct mk_throttle_part throttle;
     struct mk_heads_part heads;

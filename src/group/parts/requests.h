@@ -73,7 +73,12 @@ struct mk_query_part {
     unsigned n;
     uint64_t due_ns;
     size_t held_bytes; /* of answers that wait for agreed results */
-    struct mk_list lanes;
+};
+
+/** Paced queries that are ready or running.
+ * Also used by member. */
+struct mk_lanes_part {
+    struct mk_list ready; /* lanes that are not empty */
     struct mk_query_lane members_lane, driver_lane;
     struct mk_query *begun; /* it runs when the timer ends; or NULL */
     struct mk_timer timer;

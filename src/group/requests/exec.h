@@ -37,7 +37,7 @@ void mk_exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
 void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text);
 /** The chain of rosters comes before the first answer that needs it. */
 void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id);
-/** Answers a query with MK_READ_AGAIN (query.c). false: it is to be run. */
+/** Answers a query with MK_READ_AGAIN (lanes.c). false: it is to be run. */
 bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request);
 /** Answers a Time request (proving.c). */
 void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request);

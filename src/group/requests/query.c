@@ -8,14 +8,11 @@
  * A change of role or link sends everything back to WAITS: a read can be repeated. A driver's query
  * to one member (ask.h) stays ASKED until that member answers or its time is up.
  *
- * An author's query is paced (pacing.h), and only the member that the client has asked runs it. A
+ * An author's query is paced (lanes.c), and only the member that the client has asked runs it. A
  * follower asks the leader only up to where it must apply. So no member names a sender to another,
  * and a change of leader repeats nothing.
  *
  *   FORWARDED --> APPLYING --> READY --> BEGUN (the client is told) --> answer
- *
- * A module's query runs in slices, and stays BEGUN until the last. Queries and entries take turns:
- * neither begins while the other is suspended.
  *
  * After an expensive run, the state may be shown only once a quorum has the same result. Under a
  * steady flow of such runs that is never true of the newest state. So the query runs at once, and
@@ -25,10 +22,10 @@
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
-#include "group/core/slice.h"
 #include "group/core/wake.h"
 #include "group/requests/ask.h"
 #include "group/requests/exec.h"
+#include "group/requests/lanes.h"
 #include "group/requests/pacing.h"
 #include "reader/newest.h"
 #include "state/retirement.h"
@@ -38,8 +35,7 @@
 #include <string.h>
 
 #define QUERY_LIFE_NS (10 * MK_S)
-#define QUERY_RETRY_NS (100 * MK_MS)  /* and the client is told that it waits */
-#define QUERY_WITHHELD_NS (5 * MK_MS) /* until the state is looked at again */
+#define QUERY_RETRY_NS (100 * MK_MS) /* and the client is told that it waits */
 #define QUERY_HELD_NS (3 * MK_S)     /* a client would soon take a begun query for lost (begun.c) */
 #define QUERY_HELD_BYTES (16u << 20) /* of held answers, above which no further query runs */
 #define QUERIES_MAX 65536u
@@ -66,23 +62,6 @@ static void query_answer_to(struct mk_exec_conv *x, struct mk_member *m, uint64_
         query_answer_member(m, id, outcome);
 }
 
-static struct mk_query_lane *query_lane(struct mk_group *g, const struct mk_query *q)
-{
-    if (q->x != NULL)
-        return &q->x->lane;
-    return q->is_local ? &g->query.driver_lane : &g->query.members_lane;
-}
-
-static void query_leave_lane(struct mk_group *g, struct mk_query *q)
-{
-    struct mk_query_lane *lane = query_lane(g, q);
-
-    mk_list_del(&q->in_lane);
-    if (--lane->n == 0)
-        mk_list_del(&lane->node);
-    q->where = MK_QUERY_WAITS;
-}
-
 /* The result is given. */
 static struct mk_buf query_take_outcome(struct mk_group *g, struct mk_query *q)
 {
@@ -101,26 +80,10 @@ static void query_drop_outcome(struct mk_group *g, struct mk_query *q)
     mk_buf_done(&outcome);
 }
 
-/* A query is charged also if it is cancelled, or a client could avoid the pauses by leaving. */
-static void query_end_run(struct mk_group *g, struct mk_query *q)
-{
-    MK_ASSERT(g->query.begun == q);
-    if (mk_state_is_queried(g->st))
-        mk_state_cancel(g->st);
-    if (q->has_started)
-        q->was_slow = mk_pacing_end(g, &q->paced, mk_clock(g->env) - q->spent_ns);
-    q->has_started = false;
-    q->spent_ns = 0;
-    g->query.begun = NULL;
-}
-
 static void query_free(struct mk_group *g, struct mk_query *q)
 {
-    if (g->query.begun == q)
-        query_end_run(g, q);
+    mk_lanes_remove(g, q);
     query_drop_outcome(g, q);
-    if (q->where == MK_QUERY_READY)
-        query_leave_lane(g, q);
     if (q->x != NULL)
         q->x->n_waiting--;
     if (q->ask != NULL)
@@ -177,8 +140,7 @@ void mk_query_fail(struct mk_group *g, struct mk_query *q, int err, const char *
     mk_buf_done(&b);
 }
 
-/* The machine's answer, as pc(Outcome). */
-static void query_evaluate(struct mk_group *g, struct mk_bytes query, struct mk_buf *outcome)
+void mk_query_evaluate(struct mk_group *g, struct mk_bytes query, struct mk_buf *outcome)
 {
     struct mk_buf answer = {0};
     struct mk_fault f = {{0}};
@@ -245,7 +207,7 @@ static void query_index(struct mk_group *g, const struct mk_query *q, struct mk_
 /* --- held answers ----------------------------------------------------------------------------- */
 
 /* A state in doubt will probably be undone, so it is not worth a run. */
-static bool query_must_wait(const struct mk_group *g)
+bool mk_query_must_wait(const struct mk_group *g)
 {
     return mk_group_withholds(g) && (!mk_group_may(g, MK_INSPECT) || !mk_group_may_show(g, 0) ||
                                      g->query.held_bytes >= QUERY_HELD_BYTES);
@@ -253,21 +215,16 @@ static bool query_must_wait(const struct mk_group *g)
 
 static void query_release(struct mk_group *g, struct mk_query *q)
 {
-    struct mk_kept_outcome *k = &g->query.kept;
     struct mk_buf b = query_take_outcome(g, q);
 
     mk_shown_up_to(g, q->ran_at);
-    if (q->was_slow && q->x != NULL) {
-        *k = (struct mk_kept_outcome){q->paced.sender, q->id, q->paced.by_arguments, k->outcome};
-        mk_buf_clear(&k->outcome);
-        mk_buf_put(&k->outcome, b.p, b.n);
-    }
+    if (q->was_slow && q->x != NULL)
+        mk_lanes_keep(g, q, mk_buf_bytes(&b));
     query_answer(g, q, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
 
-/* q->outcome was just computed from the present state. */
-static void query_conclude(struct mk_group *g, struct mk_query *q)
+void mk_query_conclude(struct mk_group *g, struct mk_query *q)
 {
     q->where = MK_QUERY_HELD;
     q->ran_at = mk_state_index(g->st);
@@ -279,7 +236,7 @@ static void query_conclude(struct mk_group *g, struct mk_query *q)
 }
 
 /* A client that was told of the run asks again itself, so that no query runs twice unannounced. */
-static void query_start_over(struct mk_group *g, struct mk_query *q)
+void mk_query_start_over(struct mk_group *g, struct mk_query *q)
 {
     query_drop_outcome(g, q);
     q->where = MK_QUERY_WAITS;
@@ -298,7 +255,7 @@ void mk_query_answer_held(struct mk_group *g)
         if (mk_group_may_show(g, q->needed))
             query_release(g, q);
         else if (q->is_paced && q->x != NULL && mk_now(g->env) >= q->ran_ns + QUERY_HELD_NS)
-            query_start_over(g, q);
+            mk_query_start_over(g, q);
     }
 }
 
@@ -306,187 +263,8 @@ void mk_query_forget_held(struct mk_group *g)
 {
     mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (q->where == MK_QUERY_HELD)
-            query_start_over(g, q);
+            mk_query_start_over(g, q);
     }
-}
-
-/* --- paced queries ---------------------------------------------------------------------------- */
-
-static void query_evaluate_begun(void *group)
-{
-    struct mk_group *g = group;
-    struct mk_query *q = g->query.begun;
-    const struct mk_query_hooks *hooks = mk_pacing_hooks(g);
-    const bool older_client =
-        q->x != NULL && !mk_link_speaks(q->x->conv->link, MK_PROTOCOL_QUERIES);
-
-    if (hooks->set_risky != NULL)
-        hooks->set_risky(mk_state_own_machine(g->st), mk_pacing_is_risky(g, &q->paced));
-    if (hooks->set_older_client != NULL)
-        hooks->set_older_client(mk_state_own_machine(g->st), older_client);
-    hooks->set_sender(mk_state_own_machine(g->st), q->has_sender ? &q->paced.sender : NULL);
-    query_evaluate(g, MK_BYTES(q->p, q->n), &q->outcome);
-    if (mk_fiber_is_cancelled())
-        mk_buf_done(&q->outcome);
-    hooks->set_sender(mk_state_own_machine(g->st), NULL);
-    if (hooks->set_older_client != NULL)
-        hooks->set_older_client(mk_state_own_machine(g->st), false);
-}
-
-static bool query_is_kept(const struct mk_group *g, uint64_t id, const struct mk_paced *q)
-{
-    const struct mk_kept_outcome *k = &g->query.kept;
-
-    return k->outcome.n > 0 && k->id == id && k->arguments == q->by_arguments &&
-           mk_peer_eq(&k->sender, &q->sender);
-}
-
-static void query_run_begun(struct mk_group *g, struct mk_query *q)
-{
-    struct mk_group_slice slice = mk_slice_begin(g);
-    const bool has_ended = q->has_started
-                               ? mk_state_continue_query(g->st, &slice.base)
-                               : mk_state_begin_query(g->st, query_evaluate_begun, g, &slice.base);
-
-    MK_ORDER_NOTIFY(g, MK_ORDER_COMPUTED);
-    q->has_started = true;
-    q->spent_ns += mk_slice_spent_ns(&slice);
-    if (has_ended) {
-        query_end_run(g, q);
-        query_conclude(g, q);
-    } else {
-        mk_pacing_suspend(g);
-    }
-}
-
-bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request)
-{
-    struct mk_group *g = x->g;
-    const struct mk_paced paced = mk_pacing_describe(mk_link_peer(x->conv->link), request->query);
-    struct mk_fault why;
-
-    if (query_is_kept(g, request->id, &paced)) {
-        mk_exec_plain(x, request->id, 1, mk_buf_bytes(&g->query.kept.outcome));
-        return true;
-    }
-    if ((request->read & MK_READ_NO_RUN) == 0)
-        return false;
-    mk_fault(&why, 0, MK_QUERY_LOST_TEXT " %.16s", MK_HEX(mk_net_self(g->net)));
-    mk_exec_error(x, request->id, 1, MK_EREFUSED, why.text);
-    return true;
-}
-
-static void query_say_begun(struct mk_group *g, const struct mk_query *q)
-{
-    uint8_t bytes[16];
-    struct mk_buf step = {.p = bytes, .cap = sizeof bytes}, b = {0};
-
-    if (q->x == NULL || q->x->conv == NULL ||
-        !mk_link_speaks(q->x->conv->link, MK_PROTOCOL_QUERIES))
-        return;
-    mk_put_varint(&step, mk_pacing_hooks(g)->deadline_ms(mk_state_own_machine(g->st)));
-    mk_buf_put_u8(&step, mk_pacing_was_quick(g, &q->paced));
-    mk_outcome_put(&b, 0, "", MK_BYTES(NULL, 0), 0, mk_buf_bytes(&step));
-    mk_exec_plain(q->x, q->id, MK_EXEC_STEP_BEGUN, mk_buf_bytes(&b));
-    mk_buf_done(&b);
-}
-
-/* A client asks again, and soon another member. The driver has no other, so its query waits. */
-static void query_put_off(struct mk_group *g, struct mk_query *q, uint64_t rest_ns)
-{
-    struct mk_fault why;
-
-    mk_fault(&why, 0, "busy: this query has been slow, so it is paused; try again in %llu s",
-             (unsigned long long)((rest_ns + MK_S - 1) / MK_S));
-    if (q->is_local)
-        mk_group_wake(g);
-    else
-        mk_query_fail(g, q, MK_EFULL, why.text);
-}
-
-/* The first query of the next lane, which then goes to the back. */
-static struct mk_query *query_take_ready(struct mk_group *g)
-{
-    struct mk_list *first = mk_list_pop(&g->query.lanes);
-    struct mk_query_lane *lane = mk_container_of(first, struct mk_query_lane, node);
-    struct mk_query *q = mk_container_of(lane->queries.next, struct mk_query, in_lane);
-
-    mk_list_add_tail(&g->query.lanes, &lane->node);
-    query_leave_lane(g, q);
-    return q;
-}
-
-/* Announces the next query. It runs in the loop's next turn, when the announcement has left. */
-static void query_begin_next(struct mk_group *g)
-{
-    const uint64_t now = mk_now(g->env);
-    const uint64_t next_ns = query_must_wait(g) ? now + QUERY_WITHHELD_NS : mk_pacing_next_ns(g);
-
-    while (next_ns <= now && g->query.begun == NULL && !mk_list_empty(&g->query.lanes)) {
-        struct mk_query *q = query_take_ready(g);
-        const uint64_t rest_ns = mk_pacing_rest_ns(g, &q->paced);
-
-        if (rest_ns > 0) {
-            query_put_off(g, q, rest_ns);
-            continue;
-        }
-        if (query_is_kept(g, q->id, &q->paced)) /* a new client counts its ids from 1 again */
-            mk_buf_clear(&g->query.kept.outcome);
-        q->where = MK_QUERY_BEGUN;
-        g->query.begun = q;
-        mk_pacing_begin(g);
-        query_say_begun(g, q);
-    }
-    if (g->query.begun != NULL || !mk_list_empty(&g->query.lanes))
-        mk_timer_start(g->env, &g->query.timer,
-                       mk_state_is_queried(g->st) ? now : mk_max(now, next_ns));
-}
-
-/* The state may have changed since the query was announced, or been replaced since it started. */
-static bool query_may_run(struct mk_group *g, const struct mk_query *q)
-{
-    if (q->has_started)
-        return mk_state_is_queried(g->st);
-    return !query_must_wait(g) && q->index <= mk_state_index(g->st) &&
-           (q->is_local || g->life.state != MK_GROUP_DAMAGED);
-}
-
-void mk_query_continue(struct mk_group *g)
-{
-    struct mk_query *q = g->query.begun;
-
-    if (g->life.state == MK_GROUP_FAILED || g->query.n == 0)
-        return;
-    if (q != NULL && query_may_run(g, q)) {
-        query_run_begun(g, q);
-    } else if (q != NULL && mk_group_may(g, MK_INSPECT)) {
-        query_end_run(g, q);
-        query_start_over(g, q);
-    }
-    query_begin_next(g);
-}
-
-static void query_timer_cb(struct mk_timer *t)
-{
-    mk_query_continue(mk_container_of(t, struct mk_group, query.timer));
-}
-
-static void query_make_ready(struct mk_group *g, struct mk_query *q)
-{
-    struct mk_query_lane *lane = query_lane(g, q);
-    /* The first query after a pause may be slow again. */
-    const bool goes_first =
-        mk_pacing_next_ns(g) > mk_now(g->env) && mk_pacing_was_quick(g, &q->paced);
-
-    if (lane->n++ == 0) {
-        mk_list_init(&lane->queries);
-        mk_list_add_tail(goes_first ? g->query.lanes.next : &g->query.lanes, &lane->node);
-    }
-    mk_list_add_tail(&lane->queries, &q->in_lane);
-    q->where = MK_QUERY_READY;
-    /* Nothing may be answered here, since the caller may be going through the list of all. */
-    if (!g->query.timer.armed)
-        mk_timer_start(g->env, &g->query.timer, mk_now(g->env));
 }
 
 /* --- running ---------------------------------------------------------------------------------- */
@@ -496,14 +274,14 @@ static void query_run(struct mk_group *g, struct mk_query *q)
     struct mk_buf b = {0};
 
     if (q->is_paced) {
-        query_make_ready(g, q);
+        mk_lanes_add(g, q);
     } else if (query_asks_index(g, q)) {
         query_index(g, q, &b);
         query_answer(g, q, mk_buf_bytes(&b));
-    } else if (!query_must_wait(g)) { /* else it is tried again */
+    } else if (!mk_query_must_wait(g)) { /* else it is tried again */
         if (!query_newest(g, MK_BYTES(q->p, q->n), &q->outcome))
-            query_evaluate(g, MK_BYTES(q->p, q->n), &q->outcome);
-        query_conclude(g, q);
+            mk_query_evaluate(g, MK_BYTES(q->p, q->n), &q->outcome);
+        mk_query_conclude(g, q);
     }
     mk_buf_done(&b);
 }
@@ -570,7 +348,7 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
         else if (!at_once)
             mk_outcome_plain(&b, MK_EFULL, "too many reads in flight here");
         else
-            query_evaluate(g, query, &b);
+            mk_query_evaluate(g, query, &b);
         query_answer_to(x, m, id, mk_buf_bytes(&b));
         mk_buf_done(&b);
         return;
@@ -747,8 +525,7 @@ void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, struct mk
 void mk_query_init(struct mk_group *g)
 {
     mk_list_init(&g->query.all);
-    mk_list_init(&g->query.lanes);
-    g->query.timer.cb = query_timer_cb;
+    mk_lanes_init(g);
 }
 
 void mk_query_close(struct mk_group *g)
@@ -759,7 +536,6 @@ void mk_query_close(struct mk_group *g)
         else
             query_free(g, q);
     }
-    mk_timer_stop(&g->query.timer);
-    mk_buf_done(&g->query.kept.outcome);
+    mk_lanes_close(g);
     mk_pacing_close(g);
 }
