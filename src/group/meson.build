@@ -39,7 +39,7 @@ mosaik_src += files('simplex/blocks.c', 'simplex/change.c', 'simplex/driver.c', 
   'simplex/queues.c', 'simplex/reads.c', 'simplex/seat.c', 'simplex/snapshots.c', 'simplex/start.c', 'simplex/status.c',
   'simplex/submit.c', 'simplex/transfer.c')
 mosaik_src += files('skips/bypass.c', 'skips/doubts.c', 'skips/rewind.c', 'skips/stances.c')
-mosaik_src += files('snapshots/snap_carry.c', 'snapshots/snap_check.c', 'snapshots/snap_fetch.c',
+mosaik_src += files('snapshots/snap_carry.c', 'snapshots/snap_check.c', 'snapshots/snap_fetch.c', 'snapshots/snap_install.c',
   'snapshots/snap_give.c', 'snapshots/snap_judge.c', 'snapshots/snap_load.c', 'snapshots/snap_memory.c', 'snapshots/snap_take.c')
 mosaik_src += files('transport/dispatch.c', 'transport/hub.c', 'transport/peers.c', 'transport/replica.c')
 mosaik_src += files('upkeep/capacity.c')

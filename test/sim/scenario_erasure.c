@@ -223,7 +223,7 @@ static void test_simplex_never_logs_a_queued_copy_again(void **state)
         world_run(c->w, MINUTE_MS);
         world_disk_speed(c->w, deaf, 100000, 100001); /* it leads before it has the snapshot */
         world_heal(c->w);
-        for (unsigned i = 0; i < 300 && cluster_group(c, deaf)->snap_fetch.n_installed == 0; i++) {
+        for (unsigned i = 0; i < 300 && cluster_group(c, deaf)->snap_install.n_done == 0; i++) {
             assert_int_equal(cluster_command(c, 1, "set k v", MINUTE_MS), 0);
             world_run(c->w, 40);
         }

@@ -48,7 +48,7 @@ static bool is_installing(void *cluster)
 {
     const struct mk_group *g = cluster_group(cluster, 0);
 
-    return g != NULL && g->snap_fetch.installing != NULL;
+    return g != NULL && g->snap_install.running != NULL;
 }
 
 /* Without the others, it must have all from its own disk. Returns the value of `a` there. */

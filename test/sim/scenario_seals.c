@@ -243,7 +243,7 @@ static bool is_installed(enum mk_trust_rule trust,
     world_restart(c->w, victim);
     stop_checking(c);
     world_run(c->w, 3000);
-    installed = cluster_group(c, victim)->snap_fetch.n_installed > 0;
+    installed = cluster_group(c, victim)->snap_install.n_done > 0;
     if (!installed) {
         assert_true(cluster_warns(c, victim, "sent a snapshot that is refused"));
         assert_int_equal(cluster_group(c, victim)->epoch.vouched, 0);
@@ -677,7 +677,7 @@ static void sealing_begins_at_the_change_that_brings_the_trust(void **state)
     world_run(c->w, 3000);
     world_restart(c->w, away);
     still_certifies(c);
-    assert_true(cluster_group(c, away)->snap_fetch.n_installed > 0);
+    assert_true(cluster_group(c, away)->snap_install.n_done > 0);
     if (world_uses_simplex()) /* unless that change was the switch, one follows after 10 s */
         world_run(c->w, 15000);
     assert_int_equal(leader_of(c)->simplex != NULL, world_uses_simplex());

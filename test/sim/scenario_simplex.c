@@ -277,7 +277,7 @@ static void a_member_far_behind_installs_a_snapshot_and_votes(void **state)
     world_restart(c->w, 2);
     assert_true(cluster_until_equal(c, LATER_MS));
     assert_true(cluster_until_certified(c, LATER_MS)); /* so the snapshot is durable */
-    assert_true(cluster_group(c, 3)->snap_fetch.n_installed > 0);
+    assert_true(cluster_group(c, 3)->snap_install.n_done > 0);
     world_crash(c->w, 3);
     world_restart(c->w, 3);
     finish(c);
@@ -309,7 +309,7 @@ static void a_true_snapshot_with_a_false_block_or_tail_is_refused(void **state)
         world_partition(c->w, 0x3);
         world_restart(c->w, 3);
         assert_true(world_run_until(c->w, has_refused_the_block, c, LATER_MS));
-        assert_int_equal(cluster_group(c, 3)->snap_fetch.n_installed, 0);
+        assert_int_equal(cluster_group(c, 3)->snap_install.n_done, 0);
         world_heal(c->w);
         finish(c);
     }

@@ -252,7 +252,7 @@ static bool is_fetching(void *c)
 
 static bool has_installed(void *c)
 {
-    return cluster_group(c, 3)->snap_fetch.n_installed > 0;
+    return cluster_group(c, 3)->snap_install.n_done > 0;
 }
 
 /* First one giver is slow, and then all are: the member must still finish. */

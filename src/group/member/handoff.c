@@ -186,7 +186,7 @@ bool mk_handoff_turn(struct mk_group *g)
 
     if (g->switched.proof == NULL || g->simplex != NULL || !g->order.is_open ||
         g->life.state == MK_GROUP_FAILED || g->snap_take.running != NULL ||
-        g->snap_fetch.installing != NULL)
+        g->snap_install.running != NULL)
         return false;
     if (handoff_is_at_end(g)) {
         if (mk_order_index(g, MK_ORDER_SNAPSHOT) == mk_state_index(g->st))

@@ -49,7 +49,7 @@ static void invariants_of_log(const struct mk_group *g)
     const uint64_t snapshot = mk_order_index(g, MK_ORDER_SNAPSHOT);
 
     MK_ASSERT_RULE(g->found.known && g->life.state != MK_GROUP_BLANK);
-    if (g->snap_fetch.installing !=
+    if (g->snap_install.running !=
         NULL) /* the state is ahead of the ordering until it is durable */
         return;
     MK_ASSERT_RULE(mk_order_index(g, MK_ORDER_FIRST) <= snapshot + 1);

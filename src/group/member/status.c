@@ -404,7 +404,7 @@ void mk_group_snap_stats(const struct mk_group *g, struct mk_group_snap_stats *r
 {
     *ret = (struct mk_group_snap_stats){
         .taken = g->snap_take.n_taken,
-        .installed = g->snap_fetch.n_installed,
+        .installed = g->snap_install.n_done,
         .given_bytes = g->snap_give.bytes,
         .fetched_bytes = g->snap_fetch.bytes,
         .kept_bytes = g->snap_fetch.kept_bytes,

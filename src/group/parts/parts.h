@@ -231,6 +231,7 @@ struct mk_group {
     struct mk_snap_take_part snap_take;
     struct mk_snap_give_part snap_give;
     struct mk_snap_fetch_part snap_fetch;
+    struct mk_snap_install_part snap_install;
     struct mk_full_disk_part full_disk;
     struct mk_headroom_part headroom;
     struct mk_capacity_part capacity;

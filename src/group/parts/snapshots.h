@@ -55,13 +55,18 @@ struct mk_unfit_snapshot {
  * Also used by core, roster, skips, raft, member, simplex. */
 struct mk_snap_fetch_part {
     struct mk_fetching *running; /* NULL: none */
-    struct mk_installing *installing;
-    mk_fetched_fn *beside; /* gets that one, if it is not for the ordering */
-    bool owes_request;     /* the leader waits for us to install what we had no room for */
+    mk_fetched_fn *beside;       /* gets that one, if it is not for the ordering */
+    bool owes_request;           /* the leader waits for us to install what we had no room for */
     struct mk_unfit_snapshot unfit;
-    uint64_t n_installed;
     uint64_t bytes;
     uint64_t kept_bytes;
+};
+
+/** Received snapshots that have replaced the state.
+ * Also used by skips, raft, member, simplex. */
+struct mk_snap_install_part {
+    struct mk_installing *running; /* not durable yet; NULL: none */
+    uint64_t n_done;
 };
 
 #endif

@@ -38,7 +38,7 @@ static bool quiet_is_idle(const struct mk_group *g)
     return mk_list_empty(&g->pending.all) && mk_list_empty(&g->batch.extras) &&
            mk_list_empty(&g->query.all) && mk_list_empty(&g->drive.held) &&
            mk_list_empty(&g->drive.persists) && g->snap_take.running == NULL &&
-           g->snap_fetch.running == NULL && g->snap_fetch.installing == NULL &&
+           g->snap_fetch.running == NULL && g->snap_install.running == NULL &&
            !g->pending.reroute && g->marks.unmarked == 0 &&
            mk_state_index(g->st) == g->order.committed;
 }

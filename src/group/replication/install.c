@@ -63,5 +63,5 @@ void mk_snap_install(struct mk_group *g, const struct mk_order_snapshot *meta,
     if (rv != 0)
         mk_group_fail(g, rv, f.text[0] != 0 ? f.text : "a snapshot could not be installed");
     if (g->life.state != MK_GROUP_FAILED)
-        mk_snap_fetch_await(g, meta->index, lsn);
+        mk_snap_install_await(g, meta->index, lsn);
 }

@@ -203,7 +203,7 @@ void mk_sx_transfer_turn(struct mk_sx *x)
         mk_sx_wake_at(x, transfer_deadline_ns(x));
         return;
     }
-    if (x->g->snap_fetch.installing != NULL || x->g->life.state == MK_GROUP_FAILED ||
+    if (x->g->snap_install.running != NULL || x->g->life.state == MK_GROUP_FAILED ||
         !transfer_may_be_needed(x))
         return;
     if (now >= x->transfer.ask_ns) {

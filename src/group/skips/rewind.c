@@ -32,7 +32,7 @@ static uint64_t rewind_snapshot_index(const struct mk_group *g)
 bool mk_rewind_is_possible(const struct mk_group *g)
 {
     return (rewind_snapshot_index(g) < mk_state_doubt_index(g->st) || mk_bypass_is_ready(g)) &&
-           g->snap_fetch.installing == NULL;
+           g->snap_install.running == NULL;
 }
 
 static int rewind_restore(struct mk_group *g, struct mk_fault *reterr)

@@ -1,4 +1,4 @@
-/* Snapshots, fetched and installed.
+/* Fetching a snapshot.
  *
  * A member that was away too long is offered one: consensus names it by its size and root,
  * the bytes travel beside, asked for by the member, so that it sets the pace:
@@ -62,12 +62,6 @@ struct mk_fetching {
     /* work's own while it works */
     struct mk_buf kept;
     int status;
-};
-
-struct mk_installing {
-    struct mk_group *g;
-    uint64_t index;
-    struct mk_store_wait wait;
 };
 
 static struct mk_member *fetch_giver(const struct mk_fetching *f)
@@ -645,21 +639,7 @@ uint64_t mk_snap_deadline(const struct mk_group *g)
                : UINT64_MAX;
 }
 
-/* --- installing ---------------------------------------------------------------------------- */
-
-static void fetch_installed(struct mk_store_wait *w, int status)
-{
-    struct mk_installing *i = mk_container_of(w, struct mk_installing, wait);
-    struct mk_group *g = i->g;
-    uint64_t index = i->index;
-
-    g->snap_fetch.installing = NULL;
-    mk_free(i);
-    g->snap_fetch.n_installed++;
-    if (status != 0 || fetch_tell(g, MK_SNAPSHOT_INSTALLED, index) != 0)
-        mk_group_fail(g, status != 0 ? status : MK_ECORRUPT, "a snapshot could not be installed");
-    mk_group_wake(g);
-}
+/* --- the result ---------------------------------------------------------------------------- */
 
 bool mk_snap_fetch_is_whole(const struct mk_group *g, const struct mk_order_snapshot *meta)
 {
@@ -682,23 +662,8 @@ struct mk_filling *mk_snap_fetch_take(struct mk_group *g, struct mk_sealed_copy 
     return filling;
 }
 
-void mk_snap_fetch_await(struct mk_group *g, uint64_t index, uint64_t lsn)
-{
-    struct mk_installing *i = mk_alloc(sizeof *i);
-
-    i->g = g;
-    i->index = index;
-    i->wait.cb = fetch_installed;
-    g->snap_fetch.installing = i;
-    mk_store_wait(g->store, &i->wait, lsn);
-}
-
 void mk_snap_fetch_stop(struct mk_group *g)
 {
     fetch_forget(g);
-    if (g->snap_fetch.installing == NULL)
-        return;
-    mk_store_wait_cancel(&g->snap_fetch.installing->wait);
-    mk_free(g->snap_fetch.installing);
-    g->snap_fetch.installing = NULL;
+    mk_snap_install_stop(g);
 }

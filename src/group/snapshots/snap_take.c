@@ -234,7 +234,7 @@ static uint64_t take_log_max(const struct mk_group *g)
 bool mk_snap_is_busy(const struct mk_group *g)
 {
     return g->snap_take.running != NULL || g->snap_fetch.running != NULL ||
-           g->snap_fetch.installing != NULL;
+           g->snap_install.running != NULL;
 }
 
 static uint64_t take_changed(const struct mk_snapping *s)

@@ -68,8 +68,12 @@ bool mk_snap_fetch_is_whole(const struct mk_group *g, const struct mk_order_snap
  * otherwise NULL. */
 struct mk_filling *mk_snap_fetch_take(struct mk_group *g, struct mk_sealed_copy *ret_seals,
                                       const struct mk_order_snapshot *meta);
+
+/* --- snap_install.c --------------------------------------------------------------------------- */
+
 /** That snapshot is installed. The ordering is told once lsn is durable. */
-void mk_snap_fetch_await(struct mk_group *g, uint64_t index, uint64_t lsn);
+void mk_snap_install_await(struct mk_group *g, uint64_t index, uint64_t lsn);
+void mk_snap_install_stop(struct mk_group *g); /* part of mk_snap_fetch_stop() */
 
 /* --- snap_load.c ------------------------------------------------------------------------------ */
 

@@ -411,7 +411,7 @@ static void snapshot_behind(struct life *x, unsigned away)
     world_run(x->c->w, 100);
     heal(x);
     demand(x, cluster_until_equal(x->c, PATIENCE_MS), "a member that catches up");
-    tally.events[EVENT_SNAPSHOT] += cluster_group(x->c, away)->snap_fetch.n_installed;
+    tally.events[EVENT_SNAPSHOT] += cluster_group(x->c, away)->snap_install.n_done;
 }
 
 static void live_honestly(struct life *x)

@@ -499,7 +499,7 @@ static void check_members(const struct life *x)
             continue;
         if (x->liar == NULL && g->conflicts != NULL)
             give_up(x, "there is evidence against an honest member");
-        life_counts.snapshots += g->snap_fetch.n_installed;
+        life_counts.snapshots += g->snap_install.n_done;
     }
     replays_check(x->c, honest(x), /* settled= */ true, &life_counts.replays);
 }
