@@ -1,7 +1,7 @@
 /* state_int.h - what the files of the state share.
  *
  * state.c  entries and time      machine.c  what a machine calls during apply
- * image.c  snapshot, restore, hash
+ * image.c  snapshot and hash     filling.c, restore.c  from a snapshot to a state
  * rosters.c  seats and epochs */
 #ifndef STATE_STATE_INT_H
 #define STATE_STATE_INT_H
