@@ -211,6 +211,7 @@ interop:
 nightly:
 	@tools/setup test format nightly package page sandbox interop
 	@tools/npm try
+	@$(if $(filter histories,$(or $(STAGE),$(STAGES),histories)),tools/outside install porcupine || true)
 	@tools/nightly $(if $(MINUTES),--minutes '$(MINUTES)') $(if $(ONLY),--only '$(ONLY)') $(if $(AFRESH),--afresh) \
 	    $(or $(STAGE),$(STAGES)) || [ $$? -eq 75 ]
 

@@ -40,6 +40,19 @@ class History:
             assert time.monotonic() < deadline, f'no {n} more answers in {PATIENCE} s'
             threading.Event().wait(0.05)
 
+    def completed_since(self, offset: int) -> tuple[list[int], list[int]]:
+        """The process of each read, and of each write, that was both begun and answered after this byte of the file."""
+        with open(self.path, 'rb') as f:
+            f.seek(offset)
+            events = re.findall(rb':process (\d+), :type :(\w+), :f :(\w+),', f.read())
+        begun, completed = set(), {b'get': [], b'put': []}
+        for process, kind, operation in events:
+            if kind == b'invoke':
+                begun.add(process)
+            elif kind == b'ok' and process in begun:
+                completed[operation].append(int(process))
+        return completed[b'get'], completed[b'put']
+
     def so_far(self):
         """A file of the lines that are whole."""
         path = self.path + '.part'
@@ -73,8 +86,8 @@ def linearizable(program, path, at_least):
     assert fact['operations'] >= at_least, fact
 
 
-def refused_when_changed(program, path):
-    """The last answer of key 0 is the first one's: the judge must refuse that."""
+def with_stale_read(path: str) -> str:
+    """A file with the history of key 0, whose last read has the answer of the first."""
     with open(path, encoding='utf-8') as f:
         lines = [x for x in f.read().splitlines() if ':key "0"' in x]  # each key is judged alone
     read = re.compile(r'(.*:type :ok, :f :get, :key "0", :value )"(\d+)"}')
@@ -85,7 +98,11 @@ def refused_when_changed(program, path):
     changed = path + '.changed'
     with open(changed, 'w', encoding='utf-8') as f:
         f.write('\n'.join(lines) + '\n')
-    status, fact = judge(program, changed)
+    return changed
+
+
+def refused_when_changed(program, path):
+    status, fact = judge(program, with_stale_read(path))
     assert (status, fact['verdict']) == (1, 'refused'), fact
 
 

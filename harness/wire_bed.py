@@ -154,6 +154,7 @@ class Committee:
         self.log_path = os.path.join(folder, 'members.log')
         self.log = open(self.log_path, 'ab')
         self.members = [None] * members
+        self.nodes = [node] * members  # the program of each
         self.addresses = None
 
     def environment(self):
@@ -165,7 +166,7 @@ class Committee:
     def start(self, i, *more):
         assert self.members[i] is None or self.members[i].poll() is not None, f'member {i} runs'
         self.members[i] = subprocess.Popen(
-            self.at(i, [self.node, os.path.join(self.dirs[i], 'state'), str(i), str(self.n),
+            self.at(i, [self.nodes[i], os.path.join(self.dirs[i], 'state'), str(i), str(self.n),
                         str(self.base), *more]),
             stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log, preexec_fn=dies_with_us,
             env=dict(self.environment(), **self.env.get(i, {})))

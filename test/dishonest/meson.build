@@ -12,6 +12,9 @@ dishonest_exe = executable('coalition-dishonest', 'program.c', 'reporting.c', ob
 dishonest_ffi = shared_library('dishonest_ffi', 'program.c', 'values.c', objects: [mosaik_ffi.extract_all_objects(recursive: false), runtime_objects],
   link_whole: dishonest_lib, link_args: dishonest_wraps + ['-Wl,--wrap=mk_conv_send,--wrap=mk_conv_sendv', '-Wl,--version-script,' + ffi_exports],
   include_directories: inc, dependencies: program_dep)
+# A member of the committee whose clients record histories.
+kv_dishonest = executable('kv_dishonest', '../../bench/kv_node.c', 'program.c', 'values.c', link_whole: dishonest_lib,
+  link_args: dishonest_wraps + '-Wl,--wrap=mk_conv_send,--wrap=mk_conv_sendv', include_directories: inc, dependencies: measure_dep)
 
 test('scenario_dishonest',
   executable('scenario_dishonest', 'scenario_dishonest.c', '../sim/liars/signatures.c', include_directories: inc,

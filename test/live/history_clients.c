@@ -1,5 +1,5 @@
 /* history_clients.c - clients of a real committee, who write down what they do as EDN, for
- * `coalition check history --model kv`.
+ * `coalition check history --model kv` and Porcupine.
  *
  *     history_clients MEMBERS BASE_PORT CLIENTS KEYS SEED [PAUSE_MS [leases]]
  *                                                              until end of standard input
@@ -9,7 +9,9 @@
  * loop, so the lines stand in the order in which things happened. A write
  * whose outcome is not known ends as :info, and its client goes on under a new number.
  * With `leases` reads ask for no more than a leader's lease gives, and every second client only
- * reads: no write of its own ever leads it away from a leader that was. */
+ * reads: no write of its own ever leads it away from a leader that was.
+ * With KV_TRUST writes are certified, and every second client relies on no single member for a
+ * read: it sends a barrier, and reads its verified copy of the map once that has caught up. */
 #include "bench/kv.h"
 #include "sim/prng.h"
 #include <mosaik/map.h>
@@ -30,11 +32,13 @@ struct client {
     struct mk_exec x;
     struct mk_network *net;
     struct mk_bond *bond;
+    struct mk_map *map;
     struct recorder *all;
     unsigned process, key;
-    uint64_t next_ms; /* no operation before it */
-    uint64_t value;   /* written; 0: a read */
-    bool busy, reads;
+    uint64_t next_ms;              /* no operation before it */
+    uint64_t value;                /* written; 0: a read */
+    uint64_t version, deadline_ms; /* of the copy that it awaits */
+    bool busy, reads, verifies, awaits_copy;
 };
 
 struct recorder {
@@ -44,7 +48,6 @@ struct recorder {
     bool leases;
     struct prng prng;
     struct mk_env *loop;
-    struct mk_map *map;
 };
 
 static void record(const struct client *x, const char *type, const char *value)
@@ -53,20 +56,16 @@ static void record(const struct client *x, const char *type, const char *value)
            x->value > 0 ? "put" : "get", x->key, value);
 }
 
-static void done(struct mk_exec *exec, int status, const struct mk_outcome *outcome,
-                 const struct mk_fault *fault)
+static void finish(struct client *x, int status, struct mk_bytes answer)
 {
-    struct client *x = mk_container_of(exec, struct client, x);
     char text[64] = "\"\"";
 
-    (void)fault;
-    x->busy = false;
+    x->busy = x->awaits_copy = false;
     if (x->value > 0)
         snprintf(text, sizeof text, "\"%" PRIu64 "\"", x->value);
     else if (status == 0)
-        snprintf(text, sizeof text, "\"%.*s\"",
-                 (int)(outcome->answer.n < 20 ? outcome->answer.n : 20),
-                 (const char *)outcome->answer.p);
+        snprintf(text, sizeof text, "\"%.*s\"", (int)(answer.n < 20 ? answer.n : 20),
+                 (const char *)answer.p);
     if (status == 0 || (status == MK_ENOTFOUND && x->value == 0)) {
         x->all->answered++;
         record(x, "ok", text);
@@ -84,6 +83,35 @@ static uint64_t now_ms(void)
 
     clock_gettime(CLOCK_MONOTONIC, &t);
     return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+static void done(struct mk_exec *exec, int status, const struct mk_outcome *outcome,
+                 const struct mk_fault *fault)
+{
+    struct client *x = mk_container_of(exec, struct client, x);
+
+    (void)fault;
+    if (status == 0 && x->verifies && x->value == 0) {
+        x->version = outcome->commits.v[0].index;
+        x->deadline_ms = now_ms() + PATIENCE_MS;
+        x->awaits_copy = true;
+    } else {
+        finish(x, status, status == 0 ? outcome->answer : (struct mk_bytes){0});
+    }
+}
+
+static void read_copy(struct client *x)
+{
+    struct mk_bytes value = {0};
+    int status = MK_ETIMEDOUT;
+    char key[16];
+
+    snprintf(key, sizeof key, "%u", x->key);
+    if (mk_map_synced(x->map) && mk_map_version(x->map) >= x->version)
+        status = mk_map_read(x->map, MK_BYTES(key, strlen(key)), &value);
+    else if (now_ms() < x->deadline_ms)
+        return;
+    finish(x, status, value);
 }
 
 static void begin(struct client *x)
@@ -107,7 +135,10 @@ static void begin(struct client *x)
         record(x, "invoke", quoted);
         mk_encode(&b, &kv_put_type,
                   &(struct kv_put){MK_BYTES(key, strlen(key)), MK_BYTES(value, strlen(value))});
-        rv = mk_execute(x->bond, &x->x, mk_buf_bytes(&b), MK_STEP_COMMITTED, PATIENCE_MS);
+        rv = mk_execute(x->bond, &x->x, mk_buf_bytes(&b), MK_STEP_RELIABLE, PATIENCE_MS);
+    } else if (x->verifies) {
+        record(x, "invoke", "nil");
+        rv = mk_barrier(x->bond, &x->x, &kv_surfaces[0], PATIENCE_MS);
     } else {
         record(x, "invoke", "nil");
         mk_buf_put_str(&b, key);
@@ -132,6 +163,7 @@ static int open_client(struct recorder *r, unsigned i, const struct kv_committee
     ref = kv_reference(c, &group);
     x->all = r;
     x->reads = i % 2 == 1;
+    x->verifies = i % 2 == 0 && group.trust.rule != MK_TRUST_ALL;
     x->process = r->next_process++;
     if (mk_network_open(r->loop, &x->net, &(struct mk_network_options){0}, &fault) == 0 &&
         mk_bond_open(x->net, &x->bond, &ref, &fault) == 0 &&
@@ -187,8 +219,10 @@ int main(int argc, char **argv)
     for (unsigned i = 0; i < r.n; i++)
         if (open_client(&r, i, &c) != 0)
             return 1;
-    if (mk_map_open(r.v[0].bond, &r.map, &kv_surfaces[0], NULL, NULL) != 0)
-        return 1;
+    for (unsigned i = 0; i < r.n; i++)
+        if ((i == 0 || r.v[i].verifies) &&
+            mk_map_open(r.v[i].bond, &r.v[i].map, &kv_surfaces[0], NULL, NULL) != 0)
+            return 1;
     while (!end || busy(&r)) {
         end = end || told_to_end();
         for (unsigned i = 0; i < r.n && !end; i++)
@@ -196,12 +230,17 @@ int main(int argc, char **argv)
                 prng_below(&r.prng, 4) == 0) /* not all at once */
                 begin(&r.v[i]);
         mk_loop_turn(r.loop, 2);
+        for (unsigned i = 0; i < r.n; i++)
+            if (r.v[i].awaits_copy)
+                read_copy(&r.v[i]);
         fflush(stdout);
     }
     fprintf(stderr, "answered=%" PRIu64 "\n", r.answered);
-    mk_map_close(r.map);
-    for (unsigned i = 0; i < r.n; i++)
+    for (unsigned i = 0; i < r.n; i++) {
+        if (r.v[i].map != NULL)
+            mk_map_close(r.v[i].map);
         mk_network_close(r.v[i].net);
+    }
     mk_loop_free(r.loop);
     return 0;
 }

@@ -82,6 +82,11 @@ foreach name, programs : live_tests
          priority: name in long_live ? 2 : 1)
   endforeach
 endforeach
+foreach name, variables : {'raft': [], 'leases': ['KV_LEASES=1'], 'simplex': ['KV_TRUST=1']}
+  test('porcupine_' + name, python,
+       args: [apart, files('live_porcupine.py'), coalition_exe, kv_node, kv_dishonest, history_clients, wire, fault_disk],
+       env: variables, protocol: 'tap', suite: ['live', 'alone'], timeout: 900)
+endforeach
 if python_loads_library
   test('live_poll_module', python,
        args: [apart, files('live_poll_module.py'), coalition_exe, meson.project_build_root(),

@@ -92,6 +92,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('pairs', tests=('pairs_range',), defaults={'SIM_SEEDS': '1000'}),
     Stage('liars', tests=('liars_four_full', 'liars_seven_full', 'liars_three_full', 'liars_honest_full', 'liars_switch_full',
                           'liars_simplex_four_full', 'liars_simplex_seven_full', 'liars_simplex_three_full')),
+    Stage('histories', tests=('porcupine_raft', 'porcupine_leases', 'porcupine_simplex')),
     Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
     Stage('caps', tests=('caps_odd', 'caps_even')),
     Stage('released', tests=tuple(f'released_tests_{commit}' for commit in RELEASES)),
@@ -106,7 +107,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
-NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'pairs', 'liars', 'year', 'caps', 'released',
+NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'pairs', 'liars', 'histories', 'year', 'caps', 'released',
            'differential', 'team', 'operators', 'soak', 'writes', 'package', 'fuzz', 'repeat')
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
