@@ -100,7 +100,7 @@ void mk_state_retry(struct mk_state *s, const struct mk_doubt *d)
     struct mk_run_note *note = runs_note(s, runs_id_of(&d->place));
 
     note->id.attempt = d->attempt + 1;
-    note->abandoned = false;
+    note->abandoned = note->retries_now = false;
     if (d->foreseen != 0)
         note->false_hint = d->foreseen;
 }

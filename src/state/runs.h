@@ -31,6 +31,7 @@ struct mk_run_note {
     char why[MK_RUN_WHY_MAX];
     uint64_t decided_at; /* a decision to skip it was applied there, before a rewind */
     uint64_t false_hint; /* a decision was foreseen there, and did not come */
+    bool retries_now;    /* the cause may be gone since that attempt, so the next does not wait */
 };
 
 /** There is no committee: an abandoned run is skipped at once, at any protocol. */

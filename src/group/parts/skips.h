@@ -20,7 +20,6 @@ struct mk_doubts_part {
     uint64_t final_at;    /* the last decision that is known to be final */
     bool blocked;         /* the next entry is a roster change */
     bool lags;            /* the first doubt will not be skipped, and the next attempt must wait */
-    bool retries_now;     /* it was opened again, so the cause may be gone */
 };
 
 /** Questions about an abandoned run.

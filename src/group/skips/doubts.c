@@ -65,7 +65,9 @@ static void doubts_store(struct mk_group *g)
     g->doubts.lsn = mk_fact_put(g, FACT_DOUBTS, &mk_stored_doubts_type, &all);
 }
 
-static void doubts_load_note(struct mk_group *g, const struct mk_stored_run *x)
+/* A restart may have corrected the cause, or brought a missing module. That is judged for each run:
+ * one that ends the process would else never pause, and its votes never stand together. */
+static void doubts_load_note(struct mk_group *g, const struct mk_stored_run *x, bool new_code)
 {
     struct mk_run_note note = {{x->index, x->skips, x->number, x->attempt, x->log},
                                x->abandoned,
@@ -73,9 +75,10 @@ static void doubts_load_note(struct mk_group *g, const struct mk_stored_run *x)
                                x->limit_ms};
 
     (void)snprintf(note.why, sizeof note.why, "%.*s", (int)x->why.n, x->why.p);
+    note.retries_now =
+        new_code ||
+        (note.abandoned && (!doubts_after_fatal_run || mk_code_lacked_in(note.why) != NULL));
     mk_state_add_note(g->st, &note);
-    g->doubts.retries_now |= note.abandoned && !doubts_after_fatal_run;
-    g->doubts.retries_now |= mk_code_lacked_in(note.why) != NULL; /* it may have that module now */
 }
 
 void mk_doubts_open(struct mk_group *g)
@@ -88,12 +91,12 @@ void mk_doubts_open(struct mk_group *g)
     if (!MK_PLANTED(FORGOTTEN_VOTE) && mk_store_get(g->disk, &pc, FACT_DOUBTS) == 0 &&
         mk_decode(&all, &mk_stored_doubts_type, pc, &arena, NULL) == 0) {
         const struct mk_code code = mk_code_from_wire(&all.code);
+        const bool new_code = code.hash[0] != '\0' && !mk_code_eq(&code, &g->code);
 
         g->doubts.ballot = all.ballot;
         g->doubts.open = all.open;
-        g->doubts.retries_now = code.hash[0] != '\0' && !mk_code_eq(&code, &g->code);
         for (size_t i = 0; i < all.runs.n; i++)
-            doubts_load_note(g, &all.runs.v[i]);
+            doubts_load_note(g, &all.runs.v[i], new_code);
     }
     mk_arena_done(&arena);
 }
@@ -317,9 +320,16 @@ static bool doubts_may_vote(const struct mk_group *g, const struct mk_doubt *x,
                                            : !others->awaited;
 }
 
+static bool doubts_retries_now(const struct mk_group *g, const struct mk_doubt *x)
+{
+    const struct mk_run_note *note = mk_state_note(g->st, &x->place);
+
+    return note != NULL && note->retries_now;
+}
+
 uint64_t mk_doubts_pause_ns(const struct mk_group *g, const struct mk_doubt *x)
 {
-    if (x->attempt == 0 || g->doubts.retries_now)
+    if (x->attempt == 0 || doubts_retries_now(g, x))
         return 0;
     return mk_min(DOUBTS_PAUSE_NS << 2 * mk_min(x->attempt - 1, 8), DOUBTS_PAUSE_MAX_NS);
 }
@@ -369,7 +379,6 @@ static void doubts_step_aside(struct mk_group *g, const struct mk_member *finish
 void mk_doubts_next_attempt(struct mk_group *g, const struct mk_doubt *x)
 {
     mk_state_retry(g->st, x);
-    g->doubts.retries_now = false;
     doubts_store(g);
 }
 
@@ -403,7 +412,7 @@ static void doubts_pursue(struct mk_group *g, const struct mk_doubt *x)
         others.completed + (mk_doubts_abstains(g) && g->members.v[g->members.self]->in_roster);
     hopeless = doubts_is_closed(g, x) || against > spare || others.answered;
     late = against > 0 && now >= mk_max(d->since_ns, d->signed_ns) + doubts_patience_ns(g, x);
-    late |= against > 0 && d->retries_now && x->attempt > 0;
+    late |= against > 0 && doubts_retries_now(g, x) && x->attempt > 0;
     due = now >= d->since_ns + mk_doubts_pause_ns(g, x) && mk_rewind_is_possible(g) &&
           g->snap_fetch.running == NULL;
     if (!hopeless && doubts_may_vote(g, x, &others))

@@ -15,6 +15,7 @@
 #define ROUNDS 3u
 #define FAULTS_MAX 4u /* of one round */
 #define POLL_MS 250u
+#define ATTEMPTS_MAX 16u /* at one run; the pauses between them add up to two hours */
 #define NOBODY (~0u)
 
 struct committee {
@@ -404,6 +405,17 @@ static void pursue_replacement(struct life *x)
     }
 }
 
+/* Members that retry without end would take very long to use up patience_ms(). */
+static void check_progress(const struct life *x, const struct mk_group *g)
+{
+    const struct mk_doubt *first = mk_state_doubt(g->st, 0);
+
+    if (g->life.state == MK_GROUP_FAILED)
+        give_up(x, "an honest member has stopped");
+    if (first != NULL && first->attempt >= ATTEMPTS_MAX)
+        give_up(x, "an honest member tries one run again and again");
+}
+
 /* A lying leader can always stop Raft, so it is deposed. It may lie on as a follower. */
 static void poll(struct life *x)
 {
@@ -412,9 +424,8 @@ static void poll(struct life *x)
     pursue_replacement(x);
     world_run(x->w, POLL_MS);
     for (unsigned i = 0; i < x->c->n; i++)
-        if (has(honest(x), i) && cluster_group(x->c, i) != NULL &&
-            cluster_group(x->c, i)->life.state == MK_GROUP_FAILED)
-            give_up(x, "an honest member has stopped");
+        if (has(honest(x), i) && cluster_group(x->c, i) != NULL)
+            check_progress(x, cluster_group(x->c, i));
 }
 
 /* false: it is still not settled after ms. */

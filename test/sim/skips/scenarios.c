@@ -318,6 +318,22 @@ static void a_restart_tries_an_undecided_run_at_once(void **state)
     end();
 }
 
+/* The note of the earlier input must not make each restart look like a corrected cause. */
+static void a_run_that_ends_the_process_keeps_its_pauses(void **state)
+{
+    const unsigned all = found((struct cluster_options){1, 4, .trust = MK_TRUST_MAJORITY}, 10);
+
+    (void)state;
+    assert_int_equal(await(send_job(0, (struct job){JOB_HALT})), MK_EREFUSED);
+    await_agreement(all);
+    for (unsigned i = 1; i <= 2; i++)
+        *jobs_host((leader() + i) % 4) = (struct job_host){HOPELESS, .restarts = true};
+    (void)send_job(leader(), (struct job){JOB_GOOD, 5});
+    world_run(c->w, 100000);
+    assert_in_range(counts.deaths, 2 * 3, 2 * 4); /* after pauses of 0, 5 and 20 s */
+    end();
+}
+
 static void a_member_that_once_completed_a_run_waits_ever_longer(void **state)
 {
     unsigned only = 0;
@@ -809,6 +825,7 @@ int main(void)
         cmocka_unit_test(a_committee_of_one_skips_alone),
         cmocka_unit_test(a_small_host_fetches_a_snapshot),
         cmocka_unit_test(a_restart_tries_an_undecided_run_at_once),
+        cmocka_unit_test(a_run_that_ends_the_process_keeps_its_pauses),
         cmocka_unit_test(a_member_that_once_completed_a_run_waits_ever_longer),
         cmocka_unit_test(a_member_whose_snapshot_holds_a_skipped_run_fetches_another),
         cmocka_unit_test(a_fast_member_waits_for_much_slower_ones),
