@@ -293,6 +293,8 @@ void mk_spread_announced(struct mk_gossip *g, struct mk_reader *r);
 void mk_spread_asked(struct mk_gossip *g, struct mk_reader *r);
 /** A record came, by whatever way. */
 void mk_spread_came(struct mk_discovery *d, uint64_t hash, bool taken);
+/** g ends: asks others for what it still owed. Wishes thus name only open conversations. */
+void mk_spread_lost(struct mk_gossip *g);
 /** Asks others for what was not given in time. Returns when the next one is due. */
 uint64_t mk_spread_expire(struct mk_discovery *d);
 /** Announces, gives, asks. Returns when the next announcement is due. */

@@ -129,6 +129,8 @@ static struct mk_gossip *gossip_new(struct mk_discovery *d, struct mk_conv *conv
 
 static void gossip_free(struct mk_gossip *g)
 {
+    mk_spread_lost(g);
+    mk_discovery_poke(g->d);
     mk_list_del(&g->node);
     mk_compare_done(g);
     mk_buf_done(&g->asked);
@@ -255,7 +257,6 @@ static void gossip_closed(struct mk_conv *c, unsigned close, const char *detail)
     gossip_pause(d, &g->source.peer,
                  mk_now(d->env) + (close == MK_CLOSE_BUSY ? GOSSIP_EXPELLED_NS : GOSSIP_RETRY_NS));
     gossip_free(g);
-    mk_discovery_poke(d);
 }
 
 static void gossip_writable(struct mk_conv *c)

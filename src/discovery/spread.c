@@ -7,11 +7,12 @@
  * announce it meanwhile (a wish). So records travel along the fastest links, as a tree, and names
  * along all others.
  *
- * Failure. A record that does not arrive within a second is requested from the next announcer. If
- * none is left, the wish is forgotten, and the next comparison finds what is missing. A peer that
- * lets many requests lapse in a row loses the conversation. A record that was refused here is not
- * asked for again for half a minute, however many announce it. Wishes are bounded, in all and for
- * each conversation, so a peer that announces nonexistent records crowds nobody out. */
+ * Failure. If a record does not arrive within a second, or its announcer leaves, it is requested
+ * from the next announcer. If none is left, the wish is forgotten, and the next comparison finds
+ * what is missing. A peer that lets many requests lapse in a row loses the conversation. A record
+ * that was refused here is not asked for again for half a minute, however many announce it. Wishes
+ * are bounded, in all and for each conversation, so a peer that announces nonexistent records
+ * crowds nobody out. */
 #include "discovery/discovery_int.h"
 
 #include <string.h>
@@ -93,14 +94,35 @@ static void spread_wish_free(struct mk_discovery *d, struct mk_wish *w)
     mk_free(w);
 }
 
-static void spread_wish_also(struct mk_wish *w, uint32_t id)
+static void spread_wish_drop_other(struct mk_wish *w, uint32_t id)
 {
+    unsigned n = 0;
+
     for (unsigned i = 0; i < w->n_others; i++) {
-        if (w->others[i] == id)
-            return;
+        if (w->others[i] != id)
+            w->others[n++] = w->others[i];
     }
-    if (w->asked != id && w->n_others < SPREAD_OTHERS)
-        w->others[w->n_others++] = id;
+    w->n_others = n;
+}
+
+static bool spread_is_contact(const struct mk_gossip *g)
+{
+    return mk_contacts_find(g->d, &g->source.peer) != NULL;
+}
+
+/* A peer announces a record only once. So one that we chose takes the place of a guest, which may
+ * be a client that is about to exit. */
+static void spread_wish_also(struct mk_wish *w, const struct mk_gossip *g)
+{
+    if (w->asked == g->id)
+        return;
+    spread_wish_drop_other(w, g->id);
+    for (unsigned i = 0; i < SPREAD_OTHERS && w->n_others == SPREAD_OTHERS; i++) {
+        if (spread_is_contact(g) && !spread_is_contact(mk_gossip_by_id(g->d, w->others[i])))
+            spread_wish_drop_other(w, w->others[i]);
+    }
+    if (w->n_others < SPREAD_OTHERS)
+        w->others[w->n_others++] = g->id;
 }
 
 void mk_spread_announced(struct mk_gossip *g, struct mk_reader *r)
@@ -122,7 +144,7 @@ void mk_spread_announced(struct mk_gossip *g, struct mk_reader *r)
             continue;
         w = spread_wish_find(d, hash);
         if (w != NULL)
-            spread_wish_also(w, g->id);
+            spread_wish_also(w, g);
         else
             spread_wish_new(g, hash);
     }
@@ -138,11 +160,17 @@ void mk_spread_came(struct mk_discovery *d, uint64_t hash, bool taken)
     if (w == NULL)
         return;
     g = mk_gossip_by_id(d, w->asked);
-    if (g != NULL) {
-        g->n_wishes--;
-        g->lapses = 0;
-    }
+    g->n_wishes--;
+    g->lapses = 0;
     spread_wish_free(d, w);
+}
+
+static void spread_wish_ask_next(struct mk_discovery *d, struct mk_wish *w)
+{
+    if (w->n_others > 0)
+        spread_wish_ask(w, mk_gossip_by_id(d, w->others[--w->n_others]));
+    else
+        spread_wish_free(d, w);
 }
 
 /* One that was not given in time. */
@@ -151,19 +179,19 @@ static void spread_wish_lapse(struct mk_discovery *d, struct mk_wish *w)
     struct mk_gossip *g = mk_gossip_by_id(d, w->asked);
 
     d->stats.lapsed++;
-    if (g != NULL) {
-        g->n_wishes--;
-        if (++g->lapses >= SPREAD_LAPSES_MAX)
-            mk_gossip_doom(g, MK_CLOSE_SLOW, false, "announced a record and did not deliver it");
+    g->n_wishes--;
+    if (++g->lapses >= SPREAD_LAPSES_MAX)
+        mk_gossip_doom(g, MK_CLOSE_SLOW, false, "announced a record and did not deliver it");
+    spread_wish_ask_next(d, w);
+}
+
+void mk_spread_lost(struct mk_gossip *g)
+{
+    mk_list_each_of (struct mk_wish, w, &g->d->wishes, node) {
+        spread_wish_drop_other(w, g->id);
+        if (w->asked == g->id)
+            spread_wish_ask_next(g->d, w);
     }
-    while (w->n_others > 0) {
-        g = mk_gossip_by_id(d, w->others[--w->n_others]);
-        if (g != NULL && g->doomed == 0) {
-            spread_wish_ask(w, g);
-            return;
-        }
-    }
-    spread_wish_free(d, w);
 }
 
 uint64_t mk_spread_expire(struct mk_discovery *d)
@@ -183,8 +211,7 @@ uint64_t mk_spread_expire(struct mk_discovery *d)
 
 void mk_spread_close(struct mk_discovery *d)
 {
-    mk_list_each_of (struct mk_wish, w, &d->wishes, node)
-        spread_wish_free(d, w);
+    MK_ASSERT(d->n_wishes == 0); /* they ended with the conversations */
     mk_free(d->chains);
     mk_free(d->declined);
     d->chains = NULL;
@@ -238,7 +265,8 @@ static void spread_ask(struct mk_gossip *g)
     struct mk_buf m = {0};
 
     mk_buf_put_u8(&m, GOSSIP_ASK);
-    mk_buf_put(&m, g->asking.p, g->asking.n);
+    /* Wishes that others left to g may exceed one request; the rest lapse. */
+    mk_buf_put(&m, g->asking.p, mk_min(g->asking.n, GOSSIP_ANNOUNCE_MAX * sizeof(uint64_t)));
     mk_gossip_send(g, mk_buf_bytes(&m)); /* no room: the wishes lapse, and others are asked */
     mk_buf_done(&m);
     mk_buf_done(&g->asking);

@@ -86,6 +86,7 @@ static void listener_close(struct listener *l)
     mk_compare_done(&l->g);
     mk_buf_done(&l->g.asked);
     mk_buf_done(&l->g.asking);
+    mk_spread_lost(&l->g);
     mk_spread_close(&l->d);
     mk_catalog_done(&l->d.table);
     mk_key_done(&l->key);

@@ -256,6 +256,49 @@ static void test_another_is_asked(void **state)
     bed_rogue_free(r2);
 }
 
+#define CLIENTS (SPREAD_OTHERS + 1) /* as many as a wish remembers */
+
+static void clients_announce(struct scene *s, struct bed_rogue *ret[CLIENTS], uint64_t hash)
+{
+    for (unsigned i = 0; i < CLIENTS; i++)
+        ret[i] = bed_rogue(s->b, 42 + i, 0);
+    for (unsigned i = 0; i < CLIENTS; i++)
+        announce(ret[i], &hash, 1);
+    world_run(s->b->w, 200);
+}
+
+/* A command-line client announces what it has learned, and exits before it is asked. */
+static void test_announcers_that_left_hide_no_record(void **state)
+{
+    struct scene *s = *state;
+    struct bed_rogue *clients[CLIENTS];
+    const uint64_t hash = 0x1234567;
+
+    clients_announce(s, clients, hash);
+    for (unsigned i = 0; i < CLIENTS; i++)
+        bed_rogue_free(clients[i]);
+    world_run(s->b->w, 200);
+    announce(s->r, &hash, 1);
+    world_run(s->b->w, 10000);
+    assert_true(was_asked(s->r, hash));
+    assert_int_equal(stats(s).lapsed, 1); /* no time was spent on the clients */
+}
+
+static void test_silent_guests_hide_no_record_of_a_contact(void **state)
+{
+    struct scene *s = *state;
+    struct bed_rogue *clients[CLIENTS];
+    const uint64_t hash = 0x1234567;
+
+    mk_discovery_want(bed_d(s->b, 0), &s->r->key.peer, NULL);
+    clients_announce(s, clients, hash);
+    announce(s->r, &hash, 1);
+    world_run(s->b->w, 10000);
+    assert_true(was_asked(s->r, hash));
+    for (unsigned i = 0; i < CLIENTS; i++)
+        bed_rogue_free(clients[i]);
+}
+
 static void test_an_old_version_is_not_news(void **state)
 {
     struct scene *s = *state;
@@ -827,6 +870,8 @@ int main(void)
         SCENE(test_an_entry_from_the_future),
         SCENE(test_announced_and_not_given),
         SCENE(test_another_is_asked),
+        SCENE(test_announcers_that_left_hide_no_record),
+        SCENE(test_silent_guests_hide_no_record_of_a_contact),
         SCENE(test_an_old_version_is_not_news),
         SCENE(test_two_entries_of_one_version),
         SCENE(test_a_version_that_jumps),
