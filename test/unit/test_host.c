@@ -4,6 +4,8 @@
 #include "probe.h"
 
 #include "collections/certificate.h"
+#include "net/net_int.h"
+#include "node/node.h"
 #include "state/state.h"
 
 #include <mosaik/excerpt.h>
@@ -342,6 +344,36 @@ static void test_a_roster_is_proposed_with_keys_alone(void **state)
     site_close();
 }
 
+static bool site_dials(const struct mk_peer *peer)
+{
+    return mk_dial_wanted(mk_node_network(site.node)->net, peer);
+}
+
+static void test_the_hundredth_pair_of_newcomers_is_dialed(void **state)
+{
+    struct mk_peer pair[2];
+    struct mk_roster next;
+    unsigned dialed = 0;
+
+    (void)state;
+    site_open();
+    site_append(MK_BYTES("a", 1), 1);
+    next = (struct mk_roster){
+        site.probe.roster.deployment, 2, mk_roster_id(&site.probe.roster), {pair, 2}};
+    for (uint8_t i = 0; i < 100; i++) {
+        pair[0] = (struct mk_peer){{1, i}};
+        pair[1] = (struct mk_peer){{2, i}};
+        assert_int_equal(mk_node_propose(site.reader, mk_str_of(site.address), &next, &site.key, 1,
+                                         PATIENCE_MS, NULL),
+                         MK_EREFUSED);
+        assert_true(site_dials(&pair[0]) && site_dials(&pair[1]));
+    }
+    for (uint8_t i = 0; i < 100; i++)
+        dialed += site_dials(&(struct mk_peer){{1, i}});
+    assert_in_range(dialed, 1, MK_HOST_WANTED_MAX / 2);
+    site_close();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -351,6 +383,7 @@ int main(void)
         cmocka_unit_test(test_large_evidence_is_for_machines_that_ask_for_it),
         cmocka_unit_test(test_a_note_is_there_after_a_restart),
         cmocka_unit_test(test_a_roster_is_proposed_with_keys_alone),
+        cmocka_unit_test(test_the_hundredth_pair_of_newcomers_is_dialed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -414,23 +414,46 @@ static void host_close_inner(struct mk_host *h)
     h->dials = NULL;
 }
 
-static void host_want(struct mk_host *h, const struct mk_peer *peer, const char *hint)
+/* Returns a free index of h->wanted. A full list gives up a former member, or a peer that was
+ * proposed and never added, but none of next (may be NULL). */
+static size_t host_place_for_wanted(struct mk_host *h, const struct mk_roster *next)
 {
-    if (mk_peer_eq(peer, mk_host_peer(h)) || h->n_wanted == MK_HOST_WANTED_MAX)
+    size_t i = 0;
+
+    _Static_assert(MK_HOST_WANTED_MAX > MK_MEMBERS_MAX + MK_ROSTER_MAX, "one can always go");
+    if (h->n_wanted < MK_HOST_WANTED_MAX) {
+        h->wanted = mk_realloc(h->wanted, (h->n_wanted + 1) * sizeof *h->wanted);
+        return h->n_wanted++;
+    }
+    while (mk_members_find(h->group, &h->wanted[i]) != NULL ||
+           (next != NULL && mk_roster_has(next, &h->wanted[i])))
+        i++;
+    mk_discovery_unwant(h->of->network->discovery, &h->wanted[i]);
+    if (h->inner != NULL) {
+        mk_net_undial(&h->dials[i].dial);
+        h->dials[i].is = false;
+    }
+    return i;
+}
+
+static void host_want(struct mk_host *h, const struct mk_peer *peer, const char *hint,
+                      const struct mk_roster *next)
+{
+    size_t i;
+
+    if (mk_peer_eq(peer, mk_host_peer(h)) || mk_peer_among(peer, h->wanted, h->n_wanted))
         return;
-    if (mk_peer_among(peer, h->wanted, h->n_wanted))
-        return;
-    h->wanted = mk_realloc(h->wanted, (h->n_wanted + 1) * sizeof *h->wanted);
-    h->wanted[h->n_wanted++] = *peer;
+    i = host_place_for_wanted(h, next);
+    h->wanted[i] = *peer;
     mk_discovery_want(h->of->network->discovery, peer, hint);
     mk_addresses_track(h->of->network, &MK_ZERO_ID, peer, hint);
-    host_dial_inner(h, h->n_wanted - 1);
+    host_dial_inner(h, i);
 }
 
 void mk_host_dial_roster(struct mk_host *h, const struct mk_roster *next)
 {
     for (size_t i = 0; i < next->peers.n; i++)
-        host_want(h, &next->peers.v[i], NULL);
+        host_want(h, &next->peers.v[i], NULL, next);
 }
 
 void mk_host_redial(struct mk_host *h)
@@ -448,7 +471,7 @@ static void host_want_newcomers(struct mk_host *h)
     bool linked;
 
     for (unsigned i = 0; mk_group_member(h->group, i, &peer, &linked, &match, detail); i++)
-        host_want(h, &peer, NULL);
+        host_want(h, &peer, NULL, NULL);
 }
 
 /* Readers learn of another operator by gossip, which forgets; the log does not. */
@@ -510,7 +533,7 @@ static void host_want_members(struct mk_host *h, const struct mk_component_optio
 
     for (size_t i = 0; i < o->n_addresses; i++)
         if (mk_net_parse_address(&peer, address, o->addresses[i], NULL) == 0)
-            host_want(h, &peer, address);
+            host_want(h, &peer, address, NULL);
 }
 
 static void host_unwant_members(struct mk_host *h)
