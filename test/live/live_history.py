@@ -64,6 +64,8 @@ def disturb(committee, history, chance):
 
 def record(scene):
     """clients are answered through kills and stops of members, two at once too"""
+    # Under `make coverage`, a member that exits with a file size limit would truncate the counts of all tests.
+    scene.committee.env = {i: {'GCOV_PREFIX': scene.folder} for i in range(MEMBERS)}
     scene.committee.found()
     scene.history = History(scene.recorder, scene.folder, MEMBERS, scene.committee.base, SEED,
                             more=())
