@@ -44,7 +44,7 @@ spec:
                 matchLabels: {app.kubernetes.io/name: coalition}
       containers:
         - name: node
-          image: localhost/coalition:0.5.0
+          image: localhost/coalition:0.6.0
           workingDir: /var/lib/coalition
           command:
             - sh
