@@ -6,10 +6,14 @@ import sys
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'team'))
-from year import SEED, live_through, main  # noqa: E402
-from operators import Operators  # noqa: E402
-from tap import note, until  # noqa: E402
-from users import ORGANISMS  # noqa: E402
+from year import SEED, live_through, main
+import access
+import faults
+import founding
+import revisions
+from operators import Operators
+from tap import note, until
+from users import ORGANISMS
 
 
 def of(organism, method):
@@ -20,30 +24,30 @@ def of(organism, method):
 
 
 # The events of one row keep their order. Three of the first four hosts leave at most, since a client needs one address that answers.
-ROWS = [[Operators.host_dies], [Operators.host_lies], [Operators.operator_joins, Operators.first_operator_leaves],
-        [Operators.native_rules_are_upgraded], [Operators.module_is_upgraded], [Operators.rule_is_edited],
-        [Operators.disk_fills], [Operators.memory_fills], *([of(organism, Operators.bad_inputs_arrive)] for organism in ORGANISMS)]
+ROWS = [[faults.host_dies], [faults.host_lies], [access.operator_joins, access.first_operator_leaves],
+        [revisions.native_rules_are_upgraded], [revisions.module_is_upgraded], [revisions.rule_is_edited],
+        [faults.disk_fills], [faults.memory_fills], *([of(organism, revisions.bad_inputs_arrive)] for organism in ORGANISMS)]
 
 
 def began(operators):
     """four owners run an organism on 0.4.0, and upgrade on four days, one at a time"""
-    operators.start_books()
+    founding.start_books(operators)
     for host in operators.random.sample(operators.present(), 4):
-        operators.upgrade(host)
+        founding.upgrade(operators, host)
         operators.pass_days(1)
     until(lambda: host.orderings('site') == {'simplex'}, 'the switch to Simplex')
 
 
 def founded(operators):
     """they add a module, an observer of both, an Atlas and a Chronicle"""
-    operators.found_coalition()
+    founding.found_coalition(operators)
     operators.users.check()
 
 
 def year(operators):
     """users can write and read throughout, whatever happens to one host"""
-    joins = operators.random.sample((Operators.writer_joins, Operators.backup_is_restored), 2)
-    writers = [[of(organism, join), of(organism, Operators.writer_leaves)] for organism, join in zip(ORGANISMS, joins)]
+    joins = operators.random.sample((access.writer_joins, faults.backup_is_restored), 2)
+    writers = [[of(organism, join), of(organism, access.writer_leaves)] for organism, join in zip(ORGANISMS, joins)]
     turns = [row for row in map(list, ROWS + writers) for _ in row]
     operators.random.shuffle(turns)
     live_through(operators, [row.pop(0) for row in turns])

@@ -1,0 +1,73 @@
+"""Events in which the rules change or fail."""
+from operators import edited
+from tap import note, until
+
+
+def roll_out(ops, rules):
+    ops.rules = rules
+    for host in ops.random.sample(ops.present(), len(ops.hosts)):
+        host.write('rules.py', rules)
+        host.restart_node()
+        ops.wait_for_hosts()
+
+
+def has_begun(ops, organism):
+    ops.users.revisions[organism] += 1
+    until(lambda: ops.users.write(organism) == ops.users.revisions[organism], f'the next revision of {organism}')
+
+
+def native_rules_are_upgraded(ops):
+    if ops.failing == 'books':
+        roll_out(ops, edited('rules.py', REVISION=1, UPGRADE_FAILS=True))
+        until(lambda: 'ended with an error' in ops.anyone().run('coalition', 'status', 'site').out, 'status to name the failure')
+        ops.pass_days(2)
+    roll_out(ops, edited('rules.py', REVISION=1))
+    has_begun(ops, 'books')
+
+
+def propose_module(ops):
+    """Returns the proposal, the owner who is late, and the last owner's result."""
+    author = ops.operator_of('visits')
+    proposal = author.ask('upgrade', 'node', 'visits.wasm')['hash']
+    late, *voters = ops.random.sample([host for host in ops.present() if host is not author], len(ops.hosts) - 1)
+    return proposal, late, [voter.run('coalition', 'host', 'agree', 'node', proposal) for voter in voters]
+
+
+def module_is_upgraded(ops):
+    if ops.failing == 'visits':
+        ops.build(1, fails=True)
+        _, _, results = propose_module(ops)
+        assert any('`upgrade` rule failed' in ran.err for ran in results), results
+        ops.pass_days(2)
+    module = ops.build(1)
+    proposal, late, results = propose_module(ops)
+    assert all(ran.status == 0 for ran in results), results
+    ops.modules.append(module)
+    has_begun(ops, 'visits')
+    ops.pass_days(ops.random.randint(0, 5))
+    late.agree(proposal)
+    ops.wait_for_hosts()
+
+
+def rule_is_edited(ops):
+    """An owner changes a rule without a revision, and restarts."""
+    with ops.without(ops.anyone()) as host:
+        log = host.home / 'node/host.log'
+        before = log.read_text().count('another result')
+        host.write('rules.py', ops.rules.replace(b'+ amount', b'+ 2 + amount'))
+        host.coalition('host', 'stop', 'node')
+        host.run('coalition', 'host', 'start', 'node')
+        ops.pass_days(1)
+        until(lambda: log.read_text().count('another result') > before, 'the log to name the mistake')
+        ops.pass_days(1)
+        host.write('rules.py', ops.rules)
+        host.restart_node()
+
+
+def bad_inputs_arrive(ops, organism):
+    for name in ops.random.sample(('fail', 'crash', 'loop'), 3):
+        note(f'{organism}: {name}')
+        ops.users.send_bad_input(organism, name)
+        ops.wait_for_hosts()
+        ops.pass_days(1)
+    ops.users.send_malformed(organism)
