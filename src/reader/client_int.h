@@ -25,6 +25,7 @@ struct mk_lookups {
     uint64_t ids;
     uint64_t heard_ns; /* the answer that was due first, or when gets began to wait */
     unsigned misses;   /* members in a row that were left without a useful answer */
+    unsigned silences; /* the last of them that gave no answer at all, as on a slow line */
     bool of_ranges;
     /* Of ranges, on the present conversation: */
     unsigned unanswered;               /* also those that have ended here */

@@ -146,9 +146,9 @@ static int lookup_check_fresh(struct mk_lookups *l, const struct get *g,
     return mk_reader_fresh(newest, mk_wall_ms(l->client->env), g->max_age_ms, reterr);
 }
 
-static unsigned lookups_doublings(const struct mk_lookups *l)
+static unsigned lookups_doublings(const struct mk_lookups *l, unsigned members)
 {
-    return mk_chooser_doublings(&l->chooser, l->misses, DOUBLINGS);
+    return mk_chooser_doublings(&l->chooser, members, DOUBLINGS);
 }
 
 static void lookup_try_next_member(struct mk_lookups *l, const char *why)
@@ -167,7 +167,7 @@ static void lookup_on_stale(struct mk_lookups *l, struct get *g)
     if (g->stale_ns == 0)
         g->stale_ns = now;
     if (now - g->stale_ns >= mk_chooser_patience_ns(&l->chooser, &l->peer, ms, LOOKUP_TRIPS)
-                                 << lookups_doublings(l) &&
+                                 << lookups_doublings(l, l->misses) &&
         mk_chooser_has_other(&l->chooser, &l->peer)) {
         lookup_try_next_member(l, g->said.text);
         return;
@@ -269,6 +269,7 @@ static void lookups_got_gone(struct mk_lookups *l, const struct mk_gone *m)
 static bool lookup_accept(struct mk_lookups *l, struct get *g, const struct mk_certificate *c)
 {
     mk_chooser_served(&l->chooser, &l->peer);
+    l->silences = 0;
     if (lookup_check_fresh(l, g, c, &g->said) != 0) {
         lookup_on_stale(l, g);
         return false;
@@ -454,14 +455,28 @@ static struct get *lookup_late_get(struct mk_lookups *l)
     return NULL;
 }
 
+/* Its claim of a transfer was believed until this get's deadline, and would be for each later one.
+ */
+static bool lookup_waited_in_vain(struct mk_lookups *l, const struct get *g)
+{
+    return g->with_member && l->heard_ns <= g->sent_ns &&
+           lookups_doublings(l, l->silences) == DOUBLINGS &&
+           mk_chooser_distrusts(&l->chooser, &l->peer);
+}
+
 /* Both: a callback may close the client, which frees l; then nothing of it is touched. */
 static void lookup_end_late(struct mk_lookups *l)
 {
     struct mk_client *c = l->client;
     struct get *g;
 
-    for (unsigned n = l->n_gets; n > 0 && !c->closed && (g = lookup_late_get(l)) != NULL; n--)
+    for (unsigned n = l->n_gets; n > 0 && !c->closed && (g = lookup_late_get(l)) != NULL; n--) {
+        const bool leaves = lookup_waited_in_vain(l, g);
+
         lookup_get_expire(l, g);
+        if (leaves && !c->closed && l->conv != NULL)
+            lookup_try_next_member(l, "silent: no answer");
+    }
 }
 
 static void lookup_end_hopeless(struct mk_lookups *l)
@@ -496,7 +511,8 @@ static uint64_t lookups_excused_ns(struct mk_lookups *l)
     const uint64_t claimed_ns = mk_max(l->heard_ns, mk_link_transfer_ns(l->conv->link));
     const uint64_t earned_ms = mk_conv_arriving(l->conv).bytes / MK_SLOW_LINE_BYTES_PER_MS;
 
-    return lookups_doublings(l) < DOUBLINGS && mk_chooser_distrusts(&l->chooser, &l->peer)
+    return lookups_doublings(l, l->silences) < DOUBLINGS &&
+                   mk_chooser_distrusts(&l->chooser, &l->peer)
                ? mk_min(claimed_ns, l->heard_ns + earned_ms * MK_MS)
                : claimed_ns;
 }
@@ -506,7 +522,7 @@ static uint64_t lookups_silent_ns(struct mk_lookups *l)
     const struct get *oldest = mk_container_of(l->gets.next, struct get, node);
     const uint64_t ms = mk_chooser_has_other(&l->chooser, &l->peer)
                             ? mk_min(LOOKUP_SILENT_MS, mk_max(oldest->timeout_ms / 2, AGAIN_MS))
-                                  << lookups_doublings(l)
+                                  << lookups_doublings(l, l->silences)
                             : LOOKUP_SILENT_MS << DOUBLINGS;
 
     return lookups_excused_ns(l) +
@@ -561,6 +577,7 @@ static void lookups_advance(struct mk_lookups *l)
     if (l->conv != NULL)
         waiting = lookups_send(l);
     if (waiting && now >= lookups_silent_ns(l)) {
+        l->silences++;
         lookup_try_next_member(l, "silent: no answer");
         return; /* which asked for another turn */
     }
@@ -595,7 +612,7 @@ void mk_lookups_inherit(struct mk_client *c)
             mk_conv_close(l->conv, MK_CLOSE_NONE, NULL);
         l->conv = NULL;
         l->blocked = false;
-        l->misses = 0;
+        l->misses = l->silences = 0;
         mk_list_each_of (struct get, g, &l->gets, node) {
             g->with_member = g->stale = false;
             g->again_ns = g->stale_ns = 0;

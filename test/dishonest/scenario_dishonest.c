@@ -190,9 +190,62 @@ static void two_of_seven(void **state)
     play_all((struct setting){7, 0xc, .timeouts = 9});
 }
 
+static struct reader *begin_stalling(unsigned liars)
+{
+    struct reader *r = reader_new(begin((struct setting){4, liars}, 1), READER_NODE);
+    struct call x;
+
+    assert_int_equal(reader_execute(r, &x, "set k v", MK_WANT_CERTIFIED), 0);
+    bed.lies = LIE(mute) | LIE(stalls);
+    world_run(r->c->w, 1000);
+    return r;
+}
+
+static void end_stalling(struct reader *r)
+{
+    struct cluster *c = r->c;
+
+    bed.lies = 0;
+    reader_free(r);
+    cluster_free(c);
+}
+
+/* While it waits for a renewed head, a look-up leaves honest members, and so comes to the liar. */
+static void stale_answers_excuse_no_liar(void **state)
+{
+    struct reader *r = begin_stalling(0x1);
+    struct call x;
+
+    (void)state;
+    for (unsigned i = 0; i < 8; i++) {
+        assert_int_equal(reader_get(r, &x, "k", 1000), 0);
+        world_run(r->c->w, 1100);
+    }
+    end_stalling(r);
+}
+
+/* All are silent at first, as on a slow line, so the reader believes whoever claims a transfer. */
+static void an_excuse_lasts_for_one_lookup(void **state)
+{
+    (void)state;
+    for (unsigned liar = 0; liar < 4; liar++) {
+        struct reader *r = begin_stalling(0xf);
+        struct call x;
+
+        assert_int_equal(reader_get_within(r, &x, "k", 0, 5000), MK_ETIMEDOUT);
+        for (unsigned i = 0; i < 4; i++)
+            bed.liars[i] = i == liar ? bed.liars[i] : NULL;
+        if (reader_get_within(r, &x, "k", 0, 5000) != 0)
+            assert_int_equal(reader_get(r, &x, "k", 0), 0);
+        end_stalling(r);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(stale_answers_excuse_no_liar),
+        cmocka_unit_test(an_excuse_lasts_for_one_lookup),
         cmocka_unit_test(more_writes_than_can_be_verified),
         cmocka_unit_test(one_of_four),
         cmocka_unit_test(one_of_four_far_apart),

@@ -259,13 +259,18 @@ int reader_query(struct reader *r, struct call *x, const char *text, bool linear
 
 int reader_get(struct reader *r, struct call *x, const char *key, uint64_t max_age_ms)
 {
+    return reader_get_within(r, x, key, max_age_ms, 20000);
+}
+
+int reader_get_within(struct reader *r, struct call *x, const char *key, uint64_t max_age_ms,
+                      uint32_t ms)
+{
     struct mk_id map = mk_surface_id(&cluster_surfaces[CLUSTER_MAP], &r->c->stable_id);
     struct mk_buf pc = {0};
 
     *x = (struct call){.get.cb = get_cb};
     toy_text(&pc, key);
-    assert_int_equal(mk_client_get(r->client, &x->get, &map, mk_buf_bytes(&pc), max_age_ms, 20000),
-                     0);
+    assert_int_equal(mk_client_get(r->client, &x->get, &map, mk_buf_bytes(&pc), max_age_ms, ms), 0);
     mk_buf_done(&pc);
     return reader_finish(r, x);
 }

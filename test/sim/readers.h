@@ -63,5 +63,7 @@ int reader_finish(struct reader *r, struct call *x);
 int reader_execute(struct reader *r, struct call *x, const char *command, enum mk_want want);
 int reader_query(struct reader *r, struct call *x, const char *text, bool linearizable);
 int reader_get(struct reader *r, struct call *x, const char *key, uint64_t max_age_ms);
+int reader_get_within(struct reader *r, struct call *x, const char *key, uint64_t max_age_ms,
+                      uint32_t ms);
 
 #endif
