@@ -1,52 +1,45 @@
-"""Events in which hosts fail."""
-import sys
-from pathlib import Path
-
+"""Events in which machines fail, and later return."""
 from access import writer_joins
-from host import KEY, PROGRAM
-from tap import note, until
+from host import PROGRAM
+from operators import Operators
+from tap import note
 from users import ORGANISMS
 
-LIES = 'leads abstains censors', 'raises withholds', 'delays slow_disk slow_pings', 'late', 'mute stalls', 'equivocates'  # ../dishonest/lies.h
+
+def two_hosts_fail(ops: Operators) -> None:
+    """One loses its data. Before it returns, another loses power or is suspended, and comes back at a new address."""
+    with ops.without(ops.anyone()) as first:
+        with ops.users.writing(*ORGANISMS):
+            first.lose_power()
+        second = ops.anyone()
+        fault = ops.random.choice((second.lose_power, second.sleep))
+        note(f'{second.name}: {fault.__name__}')
+        fault()
+        for organism in ORGANISMS:
+            assert not ops.users.try_write(organism), 'acknowledged without a quorum'
+        ops.skip_days(1)
+        first.wake()
+        first.must('rm', '-r', 'node/state')
+        first.start_node()
+        second.wake()
+        second.move_node()
+        ops.users.work()
+    ops.publish(second)
 
 
-def host_dies(ops):
-    """Its owner has a copy of the operator's key, and none of the host's."""
-    with ops.without(ops.anyone()) as dead:
-        dead.lose_power()
-        ops.pass_days(ops.random.randint(1, 12))
-        host = ops.join(dead.owner, '--replaces', dead.owner)
-        host.receive(dead.home / KEY)
-    ops.publish()
+def gateway_is_killed(ops: Operators) -> None:
+    with ops.users.writing(*ORGANISMS):
+        ops.users.followers.kill_gateway()
+    ops.users.followers.start_gateway()
 
 
-def host_lies(ops):
-    """An intruder replaces its library. Weeks later its owner sets up another host, while the old one keeps lying."""
-    with ops.without(ops.anyone()) as liar:
-        log = liar.home / 'node/host.log'
-        liar.coalition('host', 'stop', 'node')
-        liar.receive(Path(sys.argv[3]), 'dishonest.so')
-        liar.must('env', f'MISBEHAVIOUR={liar.home}/lies', f'MOSAIK_LIBRARY={liar.home}/dishonest.so', 'coalition', 'host', 'start', 'node')
-        ops.wait_for_hosts()
-        for lies in ops.random.sample(LIES, len(LIES)):
-            note(f'{liar.name}: {lies}')
-            liar.write('lies', lies.encode())
-            ops.pass_days(ops.random.randint(2, 5))
-            until(lambda: ops.users.work() or all(f'misbehaves: {lie}' in log.read_text() for lie in lies.split()), 'the lies')
-        liar.write('lies', ' '.join(('stays', *LIES)).encode())
-        ops.join(liar.owner, '--replaces', liar.owner).receive(liar.home / KEY)
-    ops.publish()
-    ops.pass_days(3)
-    liar.lose_power()
-
-
-def disk_fills(ops):
+def disk_fills(ops: Operators) -> None:
     with ops.without(ops.anyone()) as host, host.full_disk():
         for _ in range(2):
             ops.pass_days(ops.random.randint(1, 4))
 
 
-def memory_fills(ops):
+def memory_fills(ops: Operators) -> None:
     """One host is off meanwhile, and another restarts while it is full."""
     with ops.without(ops.anyone()) as host:
         host.coalition('host', 'stop', 'node')
@@ -59,11 +52,11 @@ def memory_fills(ops):
         ops.users.clear_books(batches)
 
 
-def backup_is_restored(ops, organism):
+def backup_is_restored(ops: Operators) -> None:
     """A writer has joined since the backup."""
     host = ops.anyone()
     host.coalition('backup', 'node', '-o', 'monday', '--with-key')
-    writer_joins(ops, organism)
+    writer_joins(ops)
     with ops.without(host):
         host.lose_power()
         ops.pass_days(2)

@@ -1,71 +1,58 @@
-"""The first days: the owners found the coalition, and upgrade their hosts."""
-import json
-
+"""The first days: the owners found the coalition on release 0.5.0, and upgrade their hosts."""
 from host import KEY, PROGRAM
-from tap import PATIENCE
+from operators import Operators
+from tap import until
+from users import ORGANISMS
 
 
-def start_books(ops):
-    """As the manual of 0.4.0 says, whose ACLs must list the hosts."""
-    north, writer = ops.hosts['north'], ops.users.new_writer()
-    contacts = []
-    for host in ops.hosts.values():
-        host.coalition('key', 'new', KEY)
-        host.must('mkdir', 'node')
-        contacts.append(host.coalition('host', 'init', host.address, '--dir', 'node').strip())
-        host.write('rules.py', ops.rules)
-    ops.first_keys = north.peer(), north.peer('node/node.key')
-    admitted = [*(contact[:64] for contact in contacts), north.peer(), writer.peer]
-    north.write('books.toml', f'schema_version = 1\nkind = "organism"\nname = "books"\noperator = "{north.peer()}"\n'
-                f'committee = {json.dumps(contacts)}\ntrust = "majority"\nacl = [{{ require = "peers", peers = {json.dumps(admitted)} }}]\n'
-                '[content]\ntype = "books"\n'.encode())
-    north.coalition('handshake', 'books.toml', '-o', 'site', *PROGRAM)
-    ops.send(north, 'books.toml', 'site')
-    for host in ops.hosts.values():
-        host.coalition('host', 'configure', 'books.toml', '--dir', 'node', '--found', *PROGRAM)
-        host.old_node = host.start('old-node.log', 'node', 'node/node.toml')
-    ops.wait_for_hosts()
-    ops.users.get_first_handshake(north.home / 'site')
-    ops.users.writers['books'].append(writer)
-    ops.pass_days(1)
-
-
-def upgrade(ops, host):
-    host.old_node.terminate()
-    assert host.old_node.wait(PATIENCE) == 0
-    host.pip('uninstall', '--yes', 'coalition-agents')
-    host.pip('install', '--no-index', '--no-compile', ops.wheel)
-    host.install_engine()
-    host.start_node()
-    ops.wait_for_hosts()
-
-
-def found_coalition(ops):
+def compose(ops: Operators) -> None:
     north, south, east = (ops.hosts[owner] for owner in ('north', 'south', 'east'))
-    writer, contacts = ops.users.new_writer(), [f'{owner}.host' for owner in ops.hosts]
-    for owner, host in ops.hosts.items():
-        host.write(f'{owner}.host', host.coalition('host', 'init', host.address, '--name', owner, '--dir', 'node').encode())
-        ops.send(host, f'{owner}.host')
-    ours = '--key', KEY, '--hosts', *contacts, '-o'
+    ours = '--key', KEY, '--hosts', *(f'{owner}.host' for owner in ops.hosts), '-o'
+    for host, name in (north, 'books'), (east, 'totals'):
+        host.write('example.toml', f'schema_version = 1\nkind = "organism"\nname = "{name}"\n[content]\ntype = "{name}"\n'.encode())
     ops.modules.append(ops.build(0))
-    south.coalition('compose', 'organism', 'visits', 'visits.wasm', '--admit', writer.peer, *ours, 'visits.toml')
-    south.coalition('deploy', 'visits.toml', '--component', 'visits', '--key', KEY, '-o', 'visits.deployment')
-    ops.send(south, 'visits.toml', 'visits.deployment')
-    north.coalition('deploy', 'site', '--component', 'books', '--key', KEY, '-o', 'books.deployment')
-    ops.send(north, 'books.deployment')
-    east.write('example.toml', b'schema_version = 1\nkind = "organism"\nname = "totals"\n[content]\ntype = "totals"\n')
+    for host, name, *source in (north, 'books', 'example.toml', *PROGRAM), (south, 'visits', 'visits.wasm'):
+        writers = ops.users.writers[name] = [ops.users.new_writer() for _ in range(2)]
+        host.coalition('compose', 'organism', name, *source, *(f'--admit={writer.peer}' for writer in writers), *ours, f'{name}.toml')
+        host.coalition('deploy', f'{name}.toml', '--component', name, '--key', KEY, '-o', f'{name}.deployment')
+        ops.send(host, f'{name}.toml', f'{name}.deployment')
     east.coalition('compose', 'organism', 'totals', 'example.toml', 'books=books.toml', 'visits=visits.toml', *PROGRAM, *ours, 'totals.toml')
     ops.send(east, 'totals.toml')
     north.coalition('compose', 'coalition', 'harbour', 'books.toml', 'visits.toml', 'totals.toml', '--module', 'atlas', '--module', 'chronicle',
                     *PROGRAM, *ours, 'harbour.toml')
     ops.send(north, 'harbour.toml')
+
+
+def found_coalition(ops: Operators) -> None:
+    for owner, host in ops.hosts.items():
+        host.install_engine(ops.old_engine)
+        host.coalition('key', 'new', KEY)
+        host.write('rules.py', ops.rules)
+        host.write(f'{owner}.host', host.coalition('host', 'init', host.address, '--name', owner, '--dir', 'node').encode())
+        ops.send(host, f'{owner}.host')
+    compose(ops)
     for host in ops.hosts.values():
-        host.coalition('committee', 'site', '--wait')
-        host.coalition('host', 'configure', 'harbour.toml', '--dir', 'node', '--found', '--force', *PROGRAM, '--accept-code', ops.modules[0])
-        host.restart_node()
+        host.coalition('host', 'start', 'harbour.toml', '--dir', 'node', *PROGRAM, '--accept-code', ops.modules[0])
+    north = ops.hosts['north']
     north.coalition('committee', 'node', '--wait')
     ops.publish(north)
     ops.users.get_first_handshake(north.home / 'site')
-    ops.users.writers['visits'].append(writer)
-    ops.users.follow()
     ops.pass_days(1)
+
+
+def upgrade_hosts(ops: Operators) -> None:
+    """The writers stay on 0.5.0 until the switch is over."""
+    def orderings() -> set[str]:
+        return ops.users.integrator.orderings(ops.users.handshake)
+    hosts = ops.random.sample(ops.present(), len(ops.hosts))
+    for host in hosts:
+        assert orderings() == {'raft'}
+        with ops.users.writing(*ORGANISMS):
+            host.upgrade(ops.wheel)
+            host.install_engine()
+            host.restart_node()
+            ops.wait_for_hosts()
+            if host is hosts[-1]:
+                until(lambda: orderings() == {'simplex'}, 'the switch to Simplex')
+        ops.pass_days(1)
+    ops.users.office.upgrade(ops.wheel)

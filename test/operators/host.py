@@ -13,19 +13,20 @@ class Host(Machine):
 
     def __init__(self, network, owner, wheel):
         super().__init__(network, f'{owner}{len(network.machines)}', wheel)
-        self.owner, self.old_node = owner, None
+        self.owner = owner
 
     def command(self, *words):
         return ['prlimit', f'--data={MEMORY}', '--core=0', *super().command(*words)]
 
-    def install_engine(self):
+    def install_engine(self, library=wasm_bed.ENGINE):
         """What the wheel's extra `wasm` would download."""
         packages = next(self.home.glob('venv/lib/*/site-packages')).relative_to(self.home)
-        for folder in Path(wasm_bed.ENGINE).parents[2].glob('wasmtime*'):
+        self.must('rm', '-rf', *(self.home / packages).glob('wasmtime*'))
+        for folder in Path(library).parents[2].glob('wasmtime*'):
             self.receive(folder, packages / folder.name)
 
-    def peer(self, key=KEY):
-        return self.coalition('key', 'show', key).strip()
+    def peer(self):
+        return self.coalition('key', 'show', KEY).strip()
 
     def start_node(self):
         self.coalition('host', 'start', 'node')
@@ -33,6 +34,15 @@ class Host(Machine):
     def restart_node(self):
         self.coalition('host', 'stop', 'node')
         self.start_node()
+
+    def move_node(self, address: str | None = None) -> None:
+        before = self.address
+        self.move(address)
+        self.write('node/node.toml', (self.home / 'node/node.toml').read_text().replace(f'{before}:', f'{self.address}:').encode())
+        self.restart_node()
+
+    def log(self) -> str:
+        return (self.home / 'node/host.log').read_text()
 
     def agree(self, proposal):
         self.coalition('host', 'agree', 'node', proposal)

@@ -1,16 +1,21 @@
 """The operators of a coalition, and the steps that several events share. They use the manual's commands with default settings."""
 import contextlib
 import itertools
+import os
 import re
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from random import Random
 
 import build_bed
+import builds
+import wasm_bed
 from host import KEY, PROGRAM, Host
 from tap import PATIENCE, note, until
 from users import ORGANISMS, Users
 
 HERE = Path(__file__).parent
+RELEASE = '40b40474'  # 0.5.0
 MODULES = 'atlas', 'chronicle'
 
 
@@ -26,13 +31,16 @@ class Operators:
     def __init__(self, network, random, old_wheel, wheel):
         build_bed.use_engine()
         build_bed.use_zig()
+        self.old_engine = wasm_bed.engine_of(51)
         self.network, self.random, self.wheel, self.numbers, self.day = network, random, wheel, itertools.count(1), 0
         self.hosts = {owner: Host(network, owner, old_wheel) for owner in ('north', 'south', 'east', 'west')}
-        self.users = Users(network, Random(random.random()), wheel)  # their number of writes must not change the events
+        self.founders, self.first_addresses = list(self.hosts.values()), {host.address for host in self.hosts.values()}
+        self.users = Users(network, Random(random.random()), old_wheel, wheel)  # their number of writes must not change the events
         self.operator = {'coalition': 'north', 'books': 'north', 'visits': 'south', 'totals': 'east'}
         self.card_holder = {member: owner for member, owner in self.operator.items() if member != 'coalition'}
         self.rules, self.modules, self.absent = edited('rules.py'), [], None
         self.failing = random.choice(ORGANISMS)  # whose first upgrade fails
+        self.listed, self.unlisted = random.sample(ORGANISMS, 2)
 
     def present(self):
         return [host for host in self.hosts.values() if host is not self.absent]
@@ -40,19 +48,26 @@ class Operators:
     def anyone(self):
         return self.random.choice(self.present())
 
+    def a_founder(self) -> Host:
+        """One of the first hosts, except north's, which leaves with its owner."""
+        return self.random.choice([host for host in self.present() if host in self.founders and host.owner != 'north'])
+
     def operator_of(self, component):
         return self.hosts[self.operator['coalition' if component in MODULES else component]]
+
+    def skip_days(self, days: int) -> None:
+        self.network.pass_hours(24 * days)
+        self.day += days
 
     def pass_days(self, days):
         """Only the last day has work."""
         if days <= 0:
             return
-        self.network.pass_hours(24 * days)
-        self.day += days
-        self.users.work(ORGANISMS if self.modules else ['books'])
+        self.skip_days(days)
+        self.users.work()
         member = self.random.choice([None, *self.card_holder])
         host = self.hosts[self.card_holder[member]] if member else self.operator_of('chronicle')
-        if self.modules and host is not self.absent:
+        if host is not self.absent:
             self.users.publish_card(host, KEY, member) if member else self.users.advise(host, KEY)
 
     def wait_for_hosts(self):
@@ -79,41 +94,40 @@ class Operators:
         self.wait_for_hosts()
 
     def build(self, revision, fails=False):
-        """The author's own machine has the compiler. Returns the module's hash, and gives its operator the file."""
+        """The author's own machine has the compiler, and 0.5.0 at first. Returns the module's hash, and gives its operator the file."""
         project = self.network.folder / f'project{next(self.numbers)}'
         project.mkdir()
         (project / 'visits.c').write_bytes(edited('visits.c', REVISION=revision, UPGRADE_FAILS=int(fails)))
-        built = build_bed.build(project, '-o', project / 'visits.wasm')
+        old = {'program': builds.built(Path(RELEASE)), 'env': {**os.environ, 'COALITION_WASMTIME': self.old_engine}}
+        built = build_bed.build(project, '-o', project / 'visits.wasm', **(old if revision == 0 else {}))
         self.operator_of('visits').receive(project / 'visits.wasm')
         return built['hash']
 
+    def quorum_agrees(self, proposal: str, author: Host | None = None) -> None:
+        """All owners but one, counting the author."""
+        others = [host for host in self.present() if host is not author]
+        voters = self.random.sample(others, len(self.hosts) - 1 - bool(author))
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda host: host.agree(proposal), voters))
+
     def rotate(self, component, *change):
-        """Writers go on meanwhile, and one owner agrees only days later."""
-        def has_ended():
-            if component in ORGANISMS:
-                self.users.write(component)
-            return rotation.poll() is not None
+        """Writers go on meanwhile, and one owner never agrees."""
         operator, folder = self.operator_of(component), f'rotation{next(self.numbers)}'
         log = operator.home / f'{folder}.log'
-        late = self.random.choice([host for host in self.present() if host is not operator])
-        note(f'{operator.name} rotates {component}; {late.name} is late')
-        rotation = operator.start(log.name, 'rotate', 'node', '--component', component, *change, '--key', KEY, '-o', folder,
-                                  *('--window', 0) * (component in MODULES))
-        until(lambda: 'host agree' in log.read_text() or rotation.poll() is not None, 'the proposal')
-        assert rotation.poll() is None, log.read_text()
-        proposal = re.search(r'host agree NODE (\w{64})', log.read_text())[1]
-        for host in self.present():
-            if host is not late:
-                host.agree(proposal)
-        until(has_ended, 'the rotation', 3 * PATIENCE)
-        assert rotation.returncode == 0 and 'the rotation is complete' in log.read_text(), log.read_text()
+        note(f'{operator.name} rotates {component}')
+        with self.users.writing(*{component} & set(ORGANISMS)):
+            rotation = operator.start(log.name, 'rotate', 'site' if operator is self.absent else 'node', '--component', component, *change,
+                                      '--key', KEY, '-o', folder, *('--window', 0) * (component in MODULES))
+            until(lambda: 'host agree' in log.read_text() or rotation.poll() is not None, 'the proposal')
+            assert rotation.poll() is None, log.read_text()
+            self.quorum_agrees(re.search(r'host agree NODE (\w{64})', log.read_text())[1])
+            assert rotation.wait(3 * PATIENCE) == 0 and 'the rotation is complete' in log.read_text(), log.read_text()
         log.unlink()
-        self.publish(operator)
+        self.publish(None if operator is self.absent else operator)
         if (archive := operator.home / f'{folder}.chronicle').exists():
             self.users.chronicle_continues(archive)
-        self.pass_days(self.random.randint(0, 3))
-        late.agree(proposal)
-        self.wait_for_hosts()
+        if not self.absent:
+            self.wait_for_hosts()
 
     def join(self, owner, *options):
         host = Host(self.network, owner, self.wheel)
@@ -123,8 +137,10 @@ class Operators:
         proposal = host.ask('host', 'join', 'site', '--at', host.address, '--name', owner, '--dir', 'node', *PROGRAM, *options,
                             *(f'--accept-code={module}' for module in self.modules))['hash']
         host.start_node()
-        for voter in self.random.sample(self.present(), len(self.hosts) - 1):
-            voter.agree(proposal)
+        self.quorum_agrees(proposal)
         self.hosts[owner] = host
         host.coalition('host', 'start', 'node', '--wait', '--timeout', PATIENCE)
         return host
+
+    def replace(self, old: Host) -> None:
+        self.join(old.owner, '--replaces', old.owner).receive(old.home / KEY)

@@ -1,9 +1,12 @@
 """Events in which the rules change or fail."""
-from operators import edited
+from host import Host
+from operators import Operators, edited
+from program import Ran
 from tap import note, until
+from users import ORGANISMS
 
 
-def roll_out(ops, rules):
+def roll_out(ops: Operators, rules: bytes) -> None:
     ops.rules = rules
     for host in ops.random.sample(ops.present(), len(ops.hosts)):
         host.write('rules.py', rules)
@@ -11,12 +14,12 @@ def roll_out(ops, rules):
         ops.wait_for_hosts()
 
 
-def has_begun(ops, organism):
+def has_begun(ops: Operators, organism: str) -> None:
     ops.users.revisions[organism] += 1
     until(lambda: ops.users.write(organism) == ops.users.revisions[organism], f'the next revision of {organism}')
 
 
-def native_rules_are_upgraded(ops):
+def native_rules_are_upgraded(ops: Operators) -> None:
     if ops.failing == 'books':
         roll_out(ops, edited('rules.py', REVISION=1, UPGRADE_FAILS=True))
         until(lambda: 'ended with an error' in ops.anyone().run('coalition', 'status', 'site').out, 'status to name the failure')
@@ -25,7 +28,7 @@ def native_rules_are_upgraded(ops):
     has_begun(ops, 'books')
 
 
-def propose_module(ops):
+def propose_module(ops: Operators) -> tuple[str, Host, list[Ran]]:
     """Returns the proposal, the owner who is late, and the last owner's result."""
     author = ops.operator_of('visits')
     proposal = author.ask('upgrade', 'node', 'visits.wasm')['hash']
@@ -33,7 +36,7 @@ def propose_module(ops):
     return proposal, late, [voter.run('coalition', 'host', 'agree', 'node', proposal) for voter in voters]
 
 
-def module_is_upgraded(ops):
+def module_is_upgraded(ops: Operators) -> None:
     if ops.failing == 'visits':
         ops.build(1, fails=True)
         _, _, results = propose_module(ops)
@@ -49,25 +52,25 @@ def module_is_upgraded(ops):
     ops.wait_for_hosts()
 
 
-def rule_is_edited(ops):
+def rule_is_edited(ops: Operators) -> None:
     """An owner changes a rule without a revision, and restarts."""
     with ops.without(ops.anyone()) as host:
-        log = host.home / 'node/host.log'
-        before = log.read_text().count('another result')
+        before = host.log().count('another result')
         host.write('rules.py', ops.rules.replace(b'+ amount', b'+ 2 + amount'))
         host.coalition('host', 'stop', 'node')
         host.run('coalition', 'host', 'start', 'node')
         ops.pass_days(1)
-        until(lambda: log.read_text().count('another result') > before, 'the log to name the mistake')
+        until(lambda: host.log().count('another result') > before, 'the log to name the mistake')
         ops.pass_days(1)
         host.write('rules.py', ops.rules)
         host.restart_node()
 
 
-def bad_inputs_arrive(ops, organism):
-    for name in ops.random.sample(('fail', 'crash', 'loop'), 3):
-        note(f'{organism}: {name}')
-        ops.users.send_bad_input(organism, name)
-        ops.wait_for_hosts()
-        ops.pass_days(1)
-    ops.users.send_malformed(organism)
+def bad_inputs_arrive(ops: Operators) -> None:
+    for organism in ORGANISMS:
+        for name in ops.random.sample(('fail', 'crash', 'loop'), 3):
+            note(f'{organism}: {name}')
+            ops.users.send_bad_input(organism, name)
+            ops.wait_for_hosts()
+            ops.pass_days(1)
+        ops.users.send_malformed(organism)

@@ -1,65 +1,77 @@
-"""A coalition's year, from the wheels of 0.4.0 and of this build. README.md describes it.
+"""A coalition's year, from the packages of 0.5.0 and of this build. README.md describes it.
 
-  [MK_SEED=N] test_operators_year.py PROGRAM CLOCK_SHIFT DISHONEST_LIBRARY
+  [MK_SEED=N] [YEAR_EVENTS='NAME...'] test_operators_year.py PROGRAM CLOCK_SHIFT DISHONEST_LIBRARY
 """
+import os
 import sys
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'team'))
-from year import SEED, live_through, main
+from year import DAYS, SEED, main, spent
 import access
 import faults
 import founding
+import liar
 import revisions
-from operators import Operators
-from tap import note, until
-from users import ORGANISMS
+import roster
+from operators import RELEASE, Operators
+from tap import note
+
+# The events of one row keep their order.
+ROWS = [[roster.host_dies], [roster.host_retires], [roster.host_moves] * 3, [roster.owner_joins, access.first_owner_leaves],
+        [liar.host_lies], [faults.two_hosts_fail], [faults.disk_fills], [faults.memory_fills], [faults.gateway_is_killed],
+        [faults.backup_is_restored, access.writer_leaves], [access.crowd_joins, access.crowd_changes], [access.operator_key_is_lost],
+        [revisions.native_rules_are_upgraded], [revisions.module_is_upgraded], [revisions.rule_is_edited], [revisions.bad_inputs_arrive]]
+EVENTS = {event.__name__: event for row in ROWS for event in row}
+CHOSEN = [EVENTS[name] for name in os.environ.get('YEAR_EVENTS', '').split()]
+QUIET_DAYS = 8  # before each event
 
 
-def of(organism, method):
-    def event(operators):
-        method(operators, organism)
-    event.__name__ = f'{method.__name__} ({organism})'
-    return event
+def founded(ops: Operators) -> None:
+    """four owners found a coalition on 0.5.0, and clients in Python, HTTP and Node follow it"""
+    founding.found_coalition(ops)
+    ops.users.check_data()
 
 
-# The events of one row keep their order. Three of the first four hosts leave at most, since a client needs one address that answers.
-ROWS = [[faults.host_dies], [faults.host_lies], [access.operator_joins, access.first_operator_leaves],
-        [revisions.native_rules_are_upgraded], [revisions.module_is_upgraded], [revisions.rule_is_edited],
-        [faults.disk_fills], [faults.memory_fills], *([of(organism, revisions.bad_inputs_arrive)] for organism in ORGANISMS)]
+def switched(ops: Operators) -> None:
+    """while writers work, they upgrade one at a time, the committees switch to Simplex, and an organism becomes listed"""
+    founding.upgrade_hosts(ops)
+    ops.rotate(ops.listed, '--listed')
+    ops.users.check_data()
 
 
-def began(operators):
-    """four owners run an organism on 0.4.0, and upgrade on four days, one at a time"""
-    founding.start_books(operators)
-    for host in operators.random.sample(operators.present(), 4):
-        founding.upgrade(operators, host)
-        operators.pass_days(1)
-    until(lambda: host.orderings('site') == {'simplex'}, 'the switch to Simplex')
+def year(ops: Operators) -> None:
+    """users can write and read whenever at most one host fails or lies, and two faults lose nothing"""
+    turns = [row for row in map(list, ROWS) for _ in row]
+    ops.random.shuffle(turns)
+    played = []
+    for event in CHOSEN or [row.pop(0) for row in turns]:
+        played.append(event)
+        ops.random.seed(f'{SEED} {event.__name__} {played.count(event)}')  # so it draws the same when others are left out
+        ops.pass_days(QUIET_DAYS)
+        note(f'day {ops.day}, {spent()}: {event.__name__}')
+        event(ops)
+        ops.users.check_data()
+    ops.pass_days(DAYS - ops.day)
+    assert CHOSEN or not any(host in ops.founders or host.address in ops.first_addresses for host in ops.present())
 
 
-def founded(operators):
-    """they add a module, an observer of both, an Atlas and a Chronicle"""
-    founding.found_coalition(operators)
-    operators.users.check()
-
-
-def year(operators):
-    """users can write and read throughout, whatever happens to one host"""
-    joins = operators.random.sample((access.writer_joins, faults.backup_is_restored), 2)
-    writers = [[of(organism, join), of(organism, access.writer_leaves)] for organism, join in zip(ORGANISMS, joins)]
-    turns = [row for row in map(list, ROWS + writers) for _ in row]
-    operators.random.shuffle(turns)
-    live_through(operators, [row.pop(0) for row in turns])
-
-
-def kept(operators):
+def kept(ops: Operators) -> None:
     """every acknowledged write is there once, every proof verifies, and no former writer gets in"""
-    operators.users.check()
-    assert operators.anyone().orderings('site') == {'simplex'}
-    for log in operators.network.folder.glob('*/node/host.log'):
+    ops.users.check()
+    assert ops.anyone().orderings('site') == {'simplex'}
+    for log in ops.network.folder.glob('*/node/host.log'):
         assert 'out of memory' not in log.read_text(), log
-    note(f'seed {SEED}: {operators.users.summary()}')
 
 
-main((began, founded, year, kept), Operators, '12b695db')
+def found_again(ops: Operators) -> None:
+    """once a host serves an address of the first handshake, new clients read the whole year with it"""
+    vacant = ops.first_addresses - {machine.address for machine in ops.network.machines if not machine.asleep}
+    if vacant:
+        roster.host_moves(ops, min(vacant))
+    ops.users.replace_followers(ops.wheel)
+    ops.users.check_writes()
+    note(f'seed {SEED}, {ops.day} days, {spent()}: {ops.users.summary()}')
+
+
+main((founded, switched, year, kept, found_again), Operators, RELEASE)

@@ -1,16 +1,23 @@
 """Writers and an integrator use the coalition through this, and it remembers what they were told. It reads nothing of the hosts' state."""
+import contextlib
 import itertools
 import json
+import threading
 import time
 from collections import Counter
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
+from followers import Followers
 from machines import Machine
+from program import Ran
 from tap import PATIENCE, note, until
 
 ORGANISMS = 'books', 'visits'
 FIRST = 'first'  # the first handshake; clients of the organisms never get another
+PACE = 0.5  # seconds between the calls of a writer that keeps working
 RAW_COMMAND = '''import sys, coalition
 with coalition.Agent(key=coalition.read_key(sys.argv[1])) as agent:
     agent.bind_file(sys.argv[2], sys.argv[3]).wait(60).execute(bytes.fromhex(sys.argv[4]), 60)
@@ -34,13 +41,15 @@ class Segment:
 
 
 class Users:
-    def __init__(self, network, random, wheel):
+    def __init__(self, network, random, old_wheel, wheel):
         self.random, self.numbers = random, itertools.count(1)
-        self.office, self.integrator = Machine(network, 'office', wheel), Machine(network, 'integrator', wheel)
+        self.office, self.integrator = Machine(network, 'office', old_wheel), Machine(network, 'integrator', wheel)
         self.writers, self.former = {o: [] for o in ORGANISMS}, []
         self.revisions, self.amounts = dict.fromkeys(ORGANISMS, 0), {o: {} for o in ORGANISMS}
         self.unanswered = set()  # these names may have been written, or not
-        self.proofs, self.cards, self.segments, self.followers = [], {}, [], {}
+        self.times = {}  # when each acknowledged write was sent, and answered
+        self.proofs, self.cards, self.segments = [], {}, [Segment(FIRST)]
+        self.followers = Followers(Machine(network, 'followers', wheel))
         self.handshake = None  # the newest, which only readers of the modules and verifiers of new proofs need
         self.repeated, self.slowest = 0, 0
 
@@ -66,22 +75,26 @@ class Users:
         key = f'writer{next(self.numbers)}.key'
         return Writer(self.office, key, self.office.coalition('key', 'new', key).strip())
 
+    def copy_key(self, file: Path) -> Writer:
+        self.office.receive(file, key := f'copy{next(self.numbers)}.key')
+        return Writer(self.office, key, self.office.coalition('key', 'show', key).strip())
+
     # --- what the operators publish ---
 
     def get_first_handshake(self, site):
         for machine in self.office, self.integrator:
             machine.receive(site, FIRST)
         self.handshake = FIRST
+        self.followers.start(site, ORGANISMS)
 
     def get_handshake(self, site):
         self.handshake = f'site{next(self.numbers)}'
         self.integrator.receive(site, self.handshake)
 
-    def follow(self):
-        self.segments.append(Segment(FIRST))
-        self.integrator.receive(Path(__file__).with_name('follower.py'))
-        for organism in ORGANISMS:
-            self.followers[organism] = self.integrator.start(f'{organism}.log', 'follower.py', FIRST, organism, program='python3')
+    def replace_followers(self, wheel: Path) -> None:
+        self.followers.machine.lose_power()
+        self.followers = Followers(Machine(self.office.network, 'newcomer', wheel))
+        self.followers.start(self.office.home / FIRST, ORGANISMS)
 
     def chronicle_continues(self, archive):
         self.integrator.receive(archive)
@@ -90,16 +103,51 @@ class Users:
 
     # --- work ---
 
+    def send(self, organism: str, writer: Writer, amount: int, *options: object) -> Ran:
+        """Each attempt has a name of its own, since a repeated command is a new one. A liar alters the word "genuine"."""
+        name, sent = f'genuine-{organism}-{next(self.numbers)}', time.monotonic()
+        ran = writer.call(organism, {'name': name, 'amount': amount}, *options)
+        if ran.status == 0:
+            self.amounts[organism][name], self.times[name] = int(ran.out), (sent, time.monotonic())
+        else:
+            self.unanswered.add(name)
+        return ran
+
     def write(self, organism, writer=None):
-        """Returns the revision whose rule answered. Each attempt has a name of its own, since a repeated command is a new one."""
-        def attempt():
-            names.append(f'{organism}-{next(self.numbers)}')
-            return writer.call(organism, {'name': names[-1], 'amount': amount})
-        writer, names, amount = writer or self.random.choice(self.writers[organism]), [], self.random.randrange(1000)
-        answer = int(self.soon(f'a write to {organism}', attempt))
-        self.amounts[organism][names.pop()] = answer
-        self.unanswered.update(names)
-        return answer - amount
+        """Returns the revision whose rule answered."""
+        writer, amount = writer or self.random.choice(self.writers[organism]), self.random.randrange(1000)
+        return int(self.soon(f'a write to {organism}', lambda: self.send(organism, writer, amount))) - amount
+
+    def try_write(self, organism: str) -> bool:
+        return self.send(organism, self.random.choice(self.writers[organism]), 1, '--timeout', 3).status == 0
+
+    def try_read(self, organism: str) -> bool:
+        """It may get no answer, but not a wrong one."""
+        name = self.random.choice(list(self.amounts[organism]))
+        ran = self.office.run('coalition', 'get', FIRST, name, '--component', organism, '--timeout', 3)
+        assert int(ran.out) == self.amounts[organism][name] if ran.status == 0 else ran.status == 3, ran
+        return ran.status == 0
+
+    def write_together(self, organism: str, writers: list[Writer]) -> None:
+        with ThreadPoolExecutor(10) as pool:
+            assert set(pool.map(lambda writer: self.write(organism, writer), writers)) <= {self.revisions[organism]}
+
+    @contextlib.contextmanager
+    def writing(self, *organisms: str) -> Iterator[None]:
+        """A writer of each keeps working during the block, and writes once more after it."""
+        def keep_writing(organism: str) -> None:
+            self.write(organism)
+            while not done.wait(PACE):
+                self.write(organism)
+            self.write(organism)
+        done = threading.Event()
+        with ThreadPoolExecutor() as pool:
+            results = pool.map(keep_writing, organisms)
+            try:
+                yield
+            finally:
+                done.set()
+            list(results)
 
     def prove(self, organism):
         name, proof = self.random.choice(list(self.amounts[organism])), f'{next(self.numbers)}.proof'
@@ -107,10 +155,12 @@ class Users:
         self.proofs.append((proof, self.handshake, organism, name))
         self.check_proof(*self.proofs[-1])
 
-    def work(self, organisms=ORGANISMS):
-        for organism in organisms:
+    def work(self):
+        for organism in ORGANISMS:
             assert self.write(organism) == self.revisions[organism]
-        self.prove(self.random.choice(organisms))
+        self.prove(self.random.choice(ORGANISMS))
+        for organism in ORGANISMS:
+            self.followers.wait_for(organism, set(self.amounts[organism]))
 
     def advise(self, machine, key):
         text, segment = f'Notice {next(self.numbers)}', self.segments[-1]
@@ -166,7 +216,6 @@ class Users:
         return {e['key']: e['value'] for e in json.loads(self.read('get', FIRST, '--component', organism, '--json'))['entries']}
 
     def check_writes(self):
-        """Returns the names that each organism has."""
         found = {organism: self.entries(organism) for organism in ORGANISMS}
         for organism, told in self.amounts.items():
             answered = {name: amount for name, amount in found[organism].items() if name not in self.unanswered}
@@ -174,11 +223,16 @@ class Users:
         names = Counter(itertools.chain(*found.values()))
         until(lambda: self.entries('totals').keys() >= names.keys(), 'the observer to see every write')
         assert (seen := self.entries('totals')) == names, seen.items() ^ names.items()
-        for organism, follower in self.followers.items():
-            printed = (self.integrator.home / f'{organism}.log').read_text
-            until(lambda: follower.poll() is not None or set(printed().split()) >= found[organism].keys(), f'the follower of {organism}')
-            assert follower.poll() is None and sorted(printed().split()) == sorted(found[organism]), printed()
-            assert [name for name in printed().split() if name not in self.unanswered] == list(self.amounts[organism])
+        for organism in ORGANISMS:
+            self.check_order(self.followers.order(organism, set(found[organism])))
+
+    def check_order(self, names: list[str]) -> None:
+        """No write may follow one that was sent after its answer."""
+        latest = 0
+        for name in filter(self.times.get, names):
+            sent, answered = self.times[name]
+            assert answered > latest, (name, names)
+            latest = max(latest, sent)
 
     def check_chronicle(self):
         for i, segment in enumerate(self.segments):
@@ -188,15 +242,18 @@ class Users:
             self.read('chronicle', 'verify', *log, *(f'--proof={seq}.tlog-proof' for seq in segment.entries),
                       *(f'--earlier={earlier.archive}' for earlier in self.segments[:i]))
 
-    def check(self):
-        for former in self.former:
-            self.check_refused(*former)
+    def check_data(self):
         self.check_writes()
-        for proof in self.proofs:
-            self.check_proof(*proof)
         self.check_chronicle()
         listed = self.read('atlas', 'list', self.handshake)
         assert all(hint in listed.split() for hint in self.cards.values()), (self.cards, listed)
+
+    def check(self):
+        for former in self.former:
+            self.check_refused(*former)
+        for proof in self.proofs:
+            self.check_proof(*proof)
+        self.check_data()
 
     def summary(self):
         advisories = sum(len(segment.entries) for segment in self.segments)

@@ -10,6 +10,7 @@ import re
 import shutil
 import signal
 import subprocess
+import tempfile
 import zipfile
 from pathlib import Path
 
@@ -36,8 +37,10 @@ class Network:
         self.machines, self.numbers, self.hours = [], itertools.count(1), 0
 
     def share(self, file):
-        """A copy that every user can read."""
-        return shutil.copyfile(file, self.folder / Path(file).name)
+        """A copy that every user can read. It gets a folder, since two wheels may have one name."""
+        folder = Path(tempfile.mkdtemp(dir=self.folder))
+        folder.chmod(0o755)
+        return shutil.copyfile(file, folder / Path(file).name)
 
     def pass_hours(self, hours):
         self.hours += hours
@@ -93,6 +96,9 @@ class Machine:
     def pip(self, *words):
         self.must('python3', self.network.pip / 'pip', '--disable-pip-version-check', *words)
 
+    def upgrade(self, wheel):
+        self.pip('install', '--no-index', '--no-compile', '--force-reinstall', wheel)  # before a release, both have one number
+
     def start(self, log, *words, program='coalition'):
         with (self.home / log).open('a') as out:
             return subprocess.Popen(self.command(program, *words), stdin=subprocess.DEVNULL, stdout=out, stderr=out)
@@ -132,15 +138,22 @@ class Machine:
         must('ip', 'link', 'set', self.link, 'master', 'lan')
         self.signal(signal.SIGCONT)
 
-    def move(self):
+    def move(self, address=None):
         """Its connections are not closed; their packets are lost."""
-        self.address = f'10.0.0.{next(self.network.numbers)}'
+        self.address = address or f'10.0.0.{next(self.network.numbers)}'
         must('ip', '-n', self.name, 'address', 'flush', 'eth0')
         must('ip', '-n', self.name, 'address', 'add', f'{self.address}/24', 'dev', 'eth0')
 
     def lose_power(self):
         self.sleep()
         self.signal(signal.SIGKILL)
+
+    @contextlib.contextmanager
+    def cut_off_from(self, machines):
+        for machine in machines:
+            must('ip', '-n', self.name, 'route', 'add', 'unreachable', machine.address)
+        yield
+        must('ip', '-n', self.name, 'route', 'flush', 'type', 'unreachable')
 
     @contextlib.contextmanager
     def full_disk(self):

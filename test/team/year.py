@@ -1,4 +1,5 @@
 """Runs the cases of a year on machines of its own, for this folder and ../operators. The arguments are PROGRAM CLOCK_SHIFT."""
+import contextlib
 import os
 import random
 import subprocess
@@ -11,6 +12,7 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / 'released'))
 import builds  # noqa: E402
 import wheel_bed  # noqa: E402
 from machines import PIP, Network  # noqa: E402
+from program import ROOT  # noqa: E402
 from tap import Missing, note, play, skip_all  # noqa: E402
 
 SEED, DAYS, BEGAN = int(os.environ.get('MK_SEED', 1)), 365, time.monotonic()
@@ -18,11 +20,20 @@ SEED, DAYS, BEGAN = int(os.environ.get('MK_SEED', 1)), 365, time.monotonic()
 ISOLATED = 'unshare', '--net', '--pid', '--mount-proc', '--kill-child', 'sh', '-c', '"$@"; exit', 'sh'
 
 
+def spent() -> str:
+    """The CPU time is that of all processes in this PID namespace, including those that have ended."""
+    ticks = 0
+    for stat in Path('/proc').glob('[0-9]*/stat'):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            ticks += sum(map(int, stat.read_text().rpartition(')')[2].split()[11:15]))
+    return f'{time.monotonic() - BEGAN:.0f} s, {ticks // os.sysconf("SC_CLK_TCK")} s of CPU'
+
+
 def live_through(people, events):
     """Spreads the events over the year. `people` has `day` and `pass_days`."""
     for i, event in enumerate(events):
         people.pass_days(i * (DAYS - 30) // len(events) - people.day)
-        note(f'day {people.day}, {time.monotonic() - BEGAN:.0f} s: {event.__name__}')
+        note(f'day {people.day}, {spent()}: {event.__name__}')
         event(people)
     people.pass_days(DAYS - people.day)
 
@@ -42,7 +53,8 @@ def set_up(make, release):
     os.umask(0o022)
     network = Network(sys.argv[2])
     with tempfile.TemporaryDirectory() as folder:
-        wheels = builds.wheel(Path(release)), wheel_bed.of_build(folder)
+        given = os.environ.get('YEAR_WHEEL')
+        wheels = builds.wheel(Path(release)), Path(ROOT, given) if given else wheel_bed.of_build(folder)
         return make(network, random.Random(SEED), *map(network.share, wheels))
 
 
