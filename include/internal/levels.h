@@ -16,8 +16,9 @@
  *      Ballot: a quorum skips an input whose rule does not finish; erased commits
  *   7  Access: a quorum changes the writers or the operator;
  *      a Propose raises the quorum; an observed commit whose run is skipped becomes a gap;
- *      members state their capacities, and timers and sources wait for room. A group enters this
- *      level only for such a change, for an author's machine, for a large state, or for Simplex.
+ *      members state their capacities, and timers and sources wait for room; an evicted session
+ *      cannot begin again. A group enters this level only for such a change, for an author's
+ *      machine, for a large state, for many sessions, or for Simplex.
  *      So all others can still admit a member of release 0.5.0, or go back to it */
 #ifndef INTERNAL_LEVELS_H
 #define INTERNAL_LEVELS_H
@@ -57,5 +58,6 @@
 #define MK_PROTOCOL_CAPACITY 7u
 #define MK_PROTOCOL_ACCESS 7u
 #define MK_PROTOCOL_STATEMENTS 7u
+#define MK_PROTOCOL_EVICTIONS 7u
 
 #endif

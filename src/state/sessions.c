@@ -7,10 +7,12 @@
 #include "base/assert.h"
 #include "base/planted.h"
 
+#include <internal/levels.h>
 #include <mosaik/cap.h>
 #include <string.h>
 
 #define SESSION_COST 128u /* bytes counted for a session besides its answer */
+#define SESSIONS_TIME_STEP_MS 10000u
 
 struct tombstone {
     struct mk_peer peer;
@@ -63,15 +65,38 @@ static struct mk_session *sessions_oldest(const struct mk_sessions *s)
     return mk_container_of(s->order.next, struct mk_session, order);
 }
 
-void mk_sessions_done(struct mk_sessions *s)
+static void sessions_free_all(struct mk_sessions *s)
 {
-    if (s->order.next == NULL)
-        return;
     while (!mk_list_empty(&s->order))
         session_free(s, sessions_oldest(s));
     mk_table_done(&s->table);
     mk_table_done(&s->peers);
     mk_buf_done(&s->tombstones);
+}
+
+void mk_sessions_done(struct mk_sessions *s)
+{
+    if (s->order.next == NULL)
+        return;
+    sessions_free_all(s);
+    if (s->evicted != NULL)
+        sessions_free_all(s->evicted);
+    mk_free(s->evicted);
+    s->evicted = NULL;
+}
+
+static struct mk_sessions *sessions_evicted(struct mk_sessions *s)
+{
+    if (s->evicted == NULL) {
+        s->evicted = mk_alloc(sizeof *s->evicted);
+        mk_sessions_init(s->evicted, s->table.seed);
+    }
+    return s->evicted;
+}
+
+static size_t sessions_count_evicted(const struct mk_sessions *s)
+{
+    return s->evicted != NULL ? s->evicted->table.n : 0;
 }
 
 static struct mk_session *sessions_find(const struct mk_sessions *s, const struct mk_peer *peer,
@@ -98,6 +123,8 @@ enum mk_session_verdict mk_sessions_look(const struct mk_sessions *s, const stru
 {
     struct mk_session *x = mk_sessions_find(s, peer, session);
 
+    if (x == NULL && s->evicted != NULL && mk_sessions_find(s->evicted, peer, session) != NULL)
+        return MK_SESSION_UNKNOWN;
     if (x == NULL)
         return number <= 1 ? MK_SESSION_NEW : MK_SESSION_UNKNOWN;
     if (number > x->number)
@@ -260,8 +287,20 @@ static bool sessions_is_greedy(const struct mk_sessions *s, const struct mk_sess
     return p->n > MK_SESSIONS_MAX / s->peers.n || p->bytes > MK_SESSIONS_BYTES_MAX / s->peers.n;
 }
 
-void mk_sessions_trim(struct mk_sessions *s, bool fair)
+/* Sessions are not evicted in the order of their use, but each table must be in that order. */
+static void sessions_note_evicted(struct mk_sessions *s, const struct mk_session *x)
 {
+    struct mk_sessions *to = sessions_evicted(s);
+    const uint64_t last_ms = to->table.n > 0 ? sessions_last_used(to)->used_ms : 0;
+
+    mk_sessions_keep(to, &x->peer, x->id, x->number, mk_max(x->used_ms, last_ms),
+                     MK_BYTES(NULL, 0));
+}
+
+void mk_sessions_trim(struct mk_sessions *s, unsigned level)
+{
+    const bool fair = level >= MK_PROTOCOL_SESSIONS;
+
     while (s->table.n > MK_SESSIONS_MAX || s->bytes > MK_SESSIONS_BYTES_MAX) {
         struct mk_session *newest = sessions_last_used(s), *x = sessions_oldest(s);
 
@@ -269,11 +308,31 @@ void mk_sessions_trim(struct mk_sessions *s, bool fair)
             x = mk_container_of(newest->owner->order.next, struct mk_session, of_peer);
         if (x == newest)
             return;
+        if (level >= MK_PROTOCOL_EVICTIONS && x->number <= 1 &&
+            mk_sub_sat(newest->used_ms, x->used_ms) < MK_SESSION_RETRIED_MS)
+            sessions_note_evicted(s, x);
         session_forget(s, x);
     }
 }
 
-void mk_sessions_age(struct mk_sessions *s, uint64_t was_ms, uint64_t used_ms)
+bool mk_sessions_accepts(const struct mk_sessions *s, const struct mk_peer *peer, uint64_t session)
+{
+    return sessions_count_evicted(s) == 0 || mk_sessions_find(s, peer, session) != NULL ||
+           sessions_has_room(s->evicted, peer, session, /* parts= */ 0);
+}
+
+bool mk_sessions_is_crowded(const struct mk_sessions *s)
+{
+    return s->table.n > MK_SESSIONS_MAX / 2 || s->bytes > MK_SESSIONS_BYTES_MAX / 2;
+}
+
+/* In small steps, since a session ages only from the step after its use. */
+uint64_t mk_sessions_waits_for(const struct mk_sessions *s, uint64_t now_ms)
+{
+    return sessions_count_evicted(s) > 0 ? mk_add_sat(now_ms, SESSIONS_TIME_STEP_MS) : UINT64_MAX;
+}
+
+static void sessions_age(struct mk_sessions *s, uint64_t was_ms, uint64_t used_ms)
 {
     for (struct mk_list *at = s->order.prev; at != &s->order; at = at->prev) {
         struct mk_session *x = mk_container_of(at, struct mk_session, order);
@@ -284,18 +343,28 @@ void mk_sessions_age(struct mk_sessions *s, uint64_t was_ms, uint64_t used_ms)
     }
 }
 
-void mk_sessions_expire(struct mk_sessions *s, uint64_t now_ms)
+void mk_sessions_age(struct mk_sessions *s, uint64_t was_ms, uint64_t used_ms)
 {
-    struct mk_session *x;
-
-    while ((x = sessions_oldest(s)) != NULL && now_ms >= MK_SESSION_LIFE_MS &&
-           x->used_ms <= now_ms - MK_SESSION_LIFE_MS)
-        session_forget(s, x);
+    sessions_age(s, was_ms, used_ms);
+    if (s->evicted != NULL)
+        sessions_age(s->evicted, was_ms, used_ms);
 }
 
-void mk_sessions_snapshot(const struct mk_sessions *s, struct mk_buf *out)
+static bool sessions_has_expired(const struct mk_sessions *s, uint64_t now_ms, uint64_t life_ms)
 {
-    mk_buf_put_u64le(out, s->table.n);
+    return s->table.n > 0 && mk_sub_sat(now_ms, sessions_oldest(s)->used_ms) >= life_ms;
+}
+
+void mk_sessions_expire(struct mk_sessions *s, uint64_t now_ms)
+{
+    while (sessions_has_expired(s, now_ms, MK_SESSION_LIFE_MS))
+        session_forget(s, sessions_oldest(s));
+    while (s->evicted != NULL && sessions_has_expired(s->evicted, now_ms, MK_SESSION_RETRIED_MS))
+        session_free(s->evicted, sessions_oldest(s->evicted));
+}
+
+static void sessions_put(const struct mk_sessions *s, struct mk_buf *out)
+{
     mk_list_each_of (const struct mk_session, x, &s->order, order) {
         mk_buf_put(out, x->peer.b, sizeof x->peer.b);
         mk_buf_put_u64le(out, x->id);
@@ -304,6 +373,15 @@ void mk_sessions_snapshot(const struct mk_sessions *s, struct mk_buf *out)
         mk_buf_put_u64le(out, x->n);
         mk_buf_put(out, x->outcome, x->n);
     }
+}
+
+/* Only an evicted session has an empty outcome. */
+void mk_sessions_snapshot(const struct mk_sessions *s, struct mk_buf *out)
+{
+    mk_buf_put_u64le(out, s->table.n + sessions_count_evicted(s));
+    sessions_put(s, out);
+    if (s->evicted != NULL)
+        sessions_put(s->evicted, out);
 }
 
 bool mk_sessions_restore(struct mk_sessions *s, struct mk_reader *in)
@@ -321,7 +399,7 @@ bool mk_sessions_restore(struct mk_sessions *s, struct mk_reader *in)
             break;
         memcpy(p.b, peer.p, sizeof p.b);
         if (!MK_PLANTED(LOST_SESSIONS))
-            mk_sessions_keep(s, &p, id, number, used, outcome);
+            mk_sessions_keep(len > 0 ? s : sessions_evicted(s), &p, id, number, used, outcome);
     }
     return !in->failed;
 }

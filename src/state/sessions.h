@@ -15,7 +15,9 @@
  *
  * A retry of number 1 after its session was forgotten would be a new command. So a session is
  * kept an hour, and one peer's flood of sessions forgets that peer's: above the limits the
- * writer loses its own oldest while it has more than its share of them.
+ * writer loses its own oldest while it has more than its share of them. From protocol 7, a
+ * session that is evicted while its first command may still be retried moves to a second table,
+ * without its answer. That retry is then unknown. While that table is full, new sessions wait.
  *
  * A forgotten session leaves a tombstone with its last number. A later number of it has never been
  * applied and never will be, however often it was sent, so its writer may use a new session.
@@ -36,10 +38,16 @@
  */
 #define MK_SESSION_NEVER_APPLIED "not applied: its session had ended"
 
+#define MK_SESSIONS_FULL                                                                       \
+    "full: too many sessions have written in the last minutes; try again later, and keep one " \
+    "client open for many commands"
+
 #define MK_SESSIONS_MAX 65536u      /* a group remembers */
 #define MK_SESSION_LIFE_MS 3600000u /* of machine time */
 /* A writer gives up a session that was idle this long, well before the group forgets it. */
 #define MK_SESSION_IDLE_NS (MK_SESSION_LIFE_MS / 6 * MK_MS)
+/* A writer retries for MK_SESSION_IDLE_NS, and its last retry needs time to reach the log. */
+#define MK_SESSION_RETRIED_MS (MK_SESSION_LIFE_MS / 5)
 #define MK_SESSIONS_BYTES_MAX                                           \
     (64u << 20) /* of kept answers; above it the least recently used go \
                  */
@@ -73,7 +81,8 @@ struct mk_sessions {
     size_t bytes;
     struct mk_buf tombstones; /* a ring of the sessions that were forgotten last */
     uint64_t n_forgotten;
-    uint64_t forgotten_end_ms; /* the latest end of any forgotten session */
+    uint64_t forgotten_end_ms;   /* the latest end of any forgotten session */
+    struct mk_sessions *evicted; /* the second table; NULL until it is needed */
 };
 
 enum mk_session_verdict { MK_SESSION_NEW, MK_SESSION_REPEATED, MK_SESSION_UNKNOWN };
@@ -104,9 +113,16 @@ void mk_session_bind(struct mk_session *x, uint64_t end_ms, const struct mk_id *
  * false: there is no room. */
 bool mk_sessions_make_room(struct mk_sessions *s, const struct mk_peer *peer, uint64_t session,
                            uint64_t now_ms, size_t parts);
-/** Forgets the least recently used above the limits, never the one just kept. fair: of a peer that
- * has more than its share first (base/protocol.h, MK_PROTOCOL_SESSIONS). */
-void mk_sessions_trim(struct mk_sessions *s, bool fair);
+/** Forgets the least recently used above the limits, never the one just kept, by the rules of that
+ * protocol level. */
+void mk_sessions_trim(struct mk_sessions *s, unsigned level);
+/** For an unsigned command. false: it would begin a session, and the peer has used up its share of
+ * the evicted ones. */
+bool mk_sessions_accepts(const struct mk_sessions *s, const struct mk_peer *peer, uint64_t session);
+/** Is half of a limit used? */
+bool mk_sessions_is_crowded(const struct mk_sessions *s);
+/** The next machine time that evicted sessions need in order to expire; UINT64_MAX: none. */
+uint64_t mk_sessions_waits_for(const struct mk_sessions *s, uint64_t now_ms);
 /** Machine time is no longer was_ms: those used while it was are as if used at used_ms. If that
  * is below the present time, the next call does not take them for used since. */
 void mk_sessions_age(struct mk_sessions *s, uint64_t was_ms, uint64_t used_ms);

@@ -253,19 +253,32 @@ void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_appl
     ret->n_cited = a->n_cited;
 }
 
+static void state_turn_away(struct mk_state *s, struct mk_applied *ret, int status, const char *why)
+{
+    ret->refused = true;
+    mk_buf_clear(&s->outcome);
+    mk_outcome_plain(&s->outcome, status, why);
+}
+
 static void state_run_unsigned(struct mk_state *s, const struct mk_execute *x,
                                struct mk_applied *ret)
 {
+    /* Nothing can run twice any more, and machine time may have stopped for good. */
+    const bool retired = mk_state_retired(s);
+
     if (mk_state_tolerates_liars(s) && !MK_PLANTED(UNSIGNED_WRITE)) {
-        ret->refused = true;
-        mk_buf_clear(&s->outcome);
-        mk_outcome_plain(&s->outcome, MK_ENOTSUP, MK_WRITE_UNSIGNED);
+        state_turn_away(s, ret, MK_ENOTSUP, MK_WRITE_UNSIGNED);
+        return;
+    }
+    if (!retired && !mk_sessions_accepts(&s->sessions, &x->sender, x->session) &&
+        !mk_roster_has(&s->roster, &x->sender)) {
+        state_turn_away(s, ret, MK_EFULL, MK_SESSIONS_FULL);
         return;
     }
     mk_state_run(s, x, ret);
     mk_sessions_keep(&s->sessions, &x->sender, x->session, x->number, s->time_ms,
                      mk_buf_bytes(&s->outcome));
-    mk_sessions_trim(&s->sessions, s->level >= MK_PROTOCOL_SESSIONS);
+    mk_sessions_trim(&s->sessions, retired ? MK_PROTOCOL_SESSIONS : s->level);
 }
 
 static void state_apply_execute(struct mk_state *s, const struct mk_execute *x,
@@ -286,12 +299,10 @@ static void state_apply_execute(struct mk_state *s, const struct mk_execute *x,
         mk_buf_put(&s->outcome, first.p, first.n);
         break;
     case MK_SESSION_UNKNOWN:
-        ret->refused = true;
-        mk_buf_clear(&s->outcome);
-        mk_outcome_plain(&s->outcome, MK_EUNKNOWN,
-                         mk_sessions_never_applied(&s->sessions, &x->sender, x->session, x->number)
-                             ? MK_SESSION_NEVER_APPLIED
-                             : "this session's answer is not kept any more");
+        state_turn_away(s, ret, MK_EUNKNOWN,
+                        mk_sessions_never_applied(&s->sessions, &x->sender, x->session, x->number)
+                            ? MK_SESSION_NEVER_APPLIED
+                            : "this session's answer is not kept any more");
         break;
     }
     ret->outcome = mk_buf_bytes(&s->outcome);
@@ -510,6 +521,11 @@ enum mk_session_verdict mk_state_look(const struct mk_state *s, const struct mk_
     return mk_sessions_look(&s->sessions, sender, session, number, ret_outcome);
 }
 
+bool mk_state_may_evict_sessions(const struct mk_state *s)
+{
+    return !mk_state_tolerates_liars(s) && mk_sessions_is_crowded(&s->sessions);
+}
+
 uint64_t mk_state_index(const struct mk_state *s)
 {
     return s->index - s->sliced.is_partial;
@@ -534,7 +550,8 @@ uint64_t mk_state_last_ms(const struct mk_state *s, const struct mk_peer *peer)
 
 uint64_t mk_state_waits_for(const struct mk_state *s)
 {
-    uint64_t at = mk_admissions_waits_for(&s->writes.admissions);
+    uint64_t at = mk_min(mk_admissions_waits_for(&s->writes.admissions),
+                         mk_sessions_waits_for(&s->sessions, s->time_ms));
 
     if (mk_state_retired(s))
         return mk_retirement_waits_for(s);

@@ -218,9 +218,7 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
     if (c->end_ms <= s->time_ms && !MK_PLANTED(ENDLESS_WRITE))
         return writes_ended(s, c);
     if (!mk_sessions_make_room(&s->sessions, &x.sender, x.session, s->time_ms, member ? parts : 0))
-        return writes_turn_away(s, MK_EFULL,
-                                "full: too many sessions have written in the last minutes; try "
-                                "again later, and keep one client open for many commands");
+        return writes_turn_away(s, MK_EFULL, MK_SESSIONS_FULL);
     mk_state_run(s, &x, io);
     mk_session_bind(mk_sessions_keep(&s->sessions, &x.sender, x.session, x.number, s->time_ms,
                                      mk_buf_bytes(&s->outcome)),

@@ -6,6 +6,7 @@
 #include "state/state.h"
 #include "toy.h"
 
+#include <internal/levels.h>
 #include <mosaik/key.h>
 
 #include <setjmp.h>
@@ -19,7 +20,7 @@
 
 struct bed {
     struct mk_key keys[3];
-    struct mk_peer peers[3];
+    struct mk_peer peers[3], sender;
     struct mk_roster roster;
     struct mk_id deployment;
     struct mk_state *s;
@@ -58,6 +59,7 @@ static struct bed *bed_new(void)
     }
     for (unsigned i = 0; i < 3; i++)
         b->peers[i] = b->keys[i].peer;
+    b->sender = b->peers[0];
     b->deployment = mk_id_of_text(MK_STR("deployment"));
     b->roster = (struct mk_roster){.deployment = b->deployment, .epoch = 1};
     b->roster.peers = (struct mk_peers){b->peers, 3};
@@ -109,7 +111,7 @@ static int execute(struct bed *b, uint64_t session, uint64_t number, const char 
                    unsigned frame)
 {
     struct mk_logged e = {.tag = mk_logged_Execute,
-                          .u.execute = {.sender = b->peers[0],
+                          .u.execute = {.sender = b->sender,
                                         .session = session,
                                         .number = number,
                                         .command = MK_BYTES(text, strlen(text))}};
@@ -334,12 +336,85 @@ static void a_peer_of_many_sessions_loses_its_own(void **state)
     mk_sessions_keep(&s, &victim, 7, 1, 1000, MK_BYTES("x", 1));
     for (uint64_t i = 0; i < 2 * MK_SESSIONS_MAX; i++) {
         mk_sessions_keep(&s, &greedy, i, 1, 1000, MK_BYTES("y", 1));
-        mk_sessions_trim(&s, /* fair= */ true);
+        mk_sessions_trim(&s, MK_PROTOCOL_SESSIONS);
     }
     assert_int_equal(s.table.n, MK_SESSIONS_MAX);
     assert_int_equal(mk_sessions_look(&s, &victim, 7, 1, &kept), MK_SESSION_REPEATED);
     assert_int_equal(mk_sessions_look(&s, &greedy, 2, 2, &kept), MK_SESSION_UNKNOWN);
     mk_sessions_done(&s);
+}
+
+static void advance_all(struct bed *b, uint64_t ms)
+{
+    for (unsigned i = 0; i < 3; i++)
+        advance(b, i, ms, 0);
+}
+
+/* A writer that is no member has lost its session 1. */
+static struct bed *bed_after_eviction(uint16_t newest)
+{
+    struct bed *b = bed_new();
+
+    found(b);
+    for (uint16_t level = 2; level <= newest; level++)
+        apply(b, &(struct mk_logged){.tag = mk_logged_Level, .u.level.protocol = level}, 0);
+    advance_all(b, 1000);
+    b->sender = (struct mk_peer){{1}};
+    for (uint64_t i = 1; i <= MK_SESSIONS_MAX + 1; i++)
+        assert_int_equal(execute(b, i, 1, "set a 1", 0), 0);
+    return b;
+}
+
+static void an_evicted_session_stays_unknown_after_a_snapshot_and_a_rest(void **state)
+{
+    struct bed *b = bed_after_eviction(MK_PROTOCOL_EVICTIONS);
+    const struct mk_id before = mk_state_hash(b->s);
+    struct mk_buf image = {0};
+    struct mk_id after;
+
+    (void)state;
+    mk_state_snapshot(b->s, &image);
+    mk_state_free(b->s);
+    b->s = state_of(b);
+    assert_int_equal(mk_state_restore(b->s, mk_buf_bytes(&image), NULL), 0);
+    after = mk_state_hash(b->s);
+    assert_true(mk_id_eq(&before, &after));
+    advance_all(b, 5 * HOUR);
+    advance_all(b, 5 * HOUR + MK_SESSION_IDLE_NS / MK_MS);
+    assert_int_equal(execute(b, 1, 1, "set a 1", 0), MK_EUNKNOWN);
+    mk_buf_done(&image);
+    bed_free(b);
+}
+
+static void an_older_log_replays_evictions_as_it_was_applied(void **state)
+{
+    struct bed *b = bed_after_eviction(MK_PROTOCOL_EVICTIONS - 1);
+
+    (void)state;
+    assert_int_equal(execute(b, 1, 1, "set a 1", 0), 0);
+    assert_false(b->last.repeated);
+    bed_free(b);
+}
+
+static void a_flood_of_sessions_waits_until_its_evicted_ones_expire(void **state)
+{
+    struct bed *b = bed_after_eviction(MK_PROTOCOL_EVICTIONS);
+    const struct mk_peer flooder = b->sender;
+    uint64_t next = MK_SESSIONS_MAX + 2;
+
+    (void)state;
+    while (next < 2 * MK_SESSIONS_MAX && execute(b, next, 1, "set a 1", 0) == 0)
+        next++;
+    assert_int_equal(execute(b, next, 1, "set a 1", 0), MK_EFULL);
+    assert_int_equal(execute(b, next - 1, 2, "set a 1", 0), 0);
+    b->sender = (struct mk_peer){{2}};
+    assert_int_equal(execute(b, 1, 1, "set a 1", 0), 0);
+    b->sender = flooder;
+    while (mk_state_waits_for(b->s) < HOUR)
+        advance_all(b, mk_state_waits_for(b->s));
+    assert_in_range(mk_state_time_ms(b->s), MK_SESSION_RETRIED_MS, MK_SESSION_RETRIED_MS + 60000);
+    assert_int_equal(execute(b, next, 1, "set a 1", 0), 0);
+    bed_free(b);
 }
 
 /* --- marks ----------------------------------------------------------------------------------- */
@@ -673,6 +748,9 @@ int main(void)
         cmocka_unit_test(a_refusal_is_kept_too_and_unchanged_makes_no_commit),
         cmocka_unit_test(too_many_sessions_forget_the_least_recently_used),
         cmocka_unit_test(a_peer_of_many_sessions_loses_its_own),
+        cmocka_unit_test(an_evicted_session_stays_unknown_after_a_snapshot_and_a_rest),
+        cmocka_unit_test(an_older_log_replays_evictions_as_it_was_applied),
+        cmocka_unit_test(a_flood_of_sessions_waits_until_its_evicted_ones_expire),
         cmocka_unit_test(marks_name_what_changed_or_is_five_seconds_old),
         cmocka_unit_test(empty_surfaces_have_heads_too),
         cmocka_unit_test(a_snapshot_is_the_state),

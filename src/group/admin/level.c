@@ -57,7 +57,8 @@ static uint16_t level_automatic(const struct mk_group *g)
     if (mk_state_log_is_untrusted(g->st))
         return (uint16_t)mk_min(known.newest, mk_state_common_level(g->st));
     /* A vote shows that another member may need to state its capacity. */
-    if (mk_state_skips_observed(g->st) || g->capacity.shares || mk_headroom_has_votes(g->st))
+    if (mk_state_skips_observed(g->st) || g->capacity.shares || mk_headroom_has_votes(g->st) ||
+        mk_state_may_evict_sessions(g->st))
         return known.newest;
     return mk_protocols_automatic(known);
 }

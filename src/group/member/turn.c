@@ -231,10 +231,12 @@ static bool turn_run_short(struct mk_group *g)
     g->ordering->run(g, MK_ORDER_TURN_COMMITS);
     if (g->life.state != MK_GROUP_FAILED && mk_state_index(g->st) < g->order.committed) {
         const uint64_t awaited_ms = mk_state_waits_for(g->st);
+        const bool might_evict = mk_state_may_evict_sessions(g->st);
 
         mk_apply_turn(g);
         MK_ORDER_NOTIFY(g, MK_ORDER_COMPUTED);
-        if (!mk_group_may(g, MK_INSPECT) || mk_state_waits_for(g->st) < awaited_ms)
+        if (!mk_group_may(g, MK_INSPECT) || mk_state_waits_for(g->st) < awaited_ms ||
+            mk_state_may_evict_sessions(g->st) != might_evict)
             mk_group_wake(g);
     }
     if (g->wake.full)
