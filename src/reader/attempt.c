@@ -41,6 +41,7 @@ static struct mk_client_session *attempt_resume(struct mk_client_call *k, const 
 
     s->id = a->session;
     s->number = a->number - 1;
+    s->first_wall_ms = a->first_wall_ms;
     k->end_ms = a->end_ms;
     k->resumed = k->sent = k->exposed = true;
     return s;

@@ -324,6 +324,10 @@ static void client_send(struct mk_client *c)
 
             if (signs && !mk_signing_can_send(k))
                 continue;
+            if (!signs && mk_client_session_is_too_old(k)) {
+                k->deadline_ns = now;
+                continue;
+            }
             if ((signs ? mk_signing_send(k) : mk_conv_send(c->conv, mk_buf_bytes(&k->request))) !=
                 0) {
                 c->blocked = true;

@@ -85,7 +85,8 @@ struct mk_client {
 struct mk_client_session {
     struct mk_list node;
     uint64_t id, number, used_ns;
-    unsigned forks; /* mk_env_forks() when it was made */
+    uint64_t first_wall_ms; /* when its first command began */
+    unsigned forks;         /* mk_env_forks() when it was made */
 };
 
 /** A query that a member has begun (begun.c). */
@@ -151,6 +152,8 @@ void mk_client_session_give(struct mk_client *c, struct mk_client_session *s, bo
 void mk_client_session_use(struct mk_client_call *k, struct mk_client_session *s,
                            struct mk_bytes command);
 void mk_client_session_replace(struct mk_client_call *k); /* by a new one */
+/** Could the group have applied this unsigned command, and now take it for a new one? */
+bool mk_client_session_is_too_old(const struct mk_client_call *k);
 struct mk_bytes mk_client_call_command(const struct mk_client_call *k);
 
 /** Sends this call, and the next ones that are ready, under one signature. As mk_conv_send(). */

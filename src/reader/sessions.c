@@ -9,6 +9,7 @@ struct mk_client_session *mk_client_session_new(struct mk_client *c)
 
     mk_list_init(&s->node);
     s->forks = mk_env_forks(c->env);
+    s->first_wall_ms = mk_wall_ms(c->env);
     while (s->id == 0)
         mk_entropy(c->env, &s->id, sizeof s->id);
     return s;
@@ -77,6 +78,17 @@ void mk_client_session_replace(struct mk_client_call *k)
     k->with_member = false;
     mk_client_session_use(k, mk_client_session_new(k->client), command);
     mk_buf_done(&old);
+}
+
+/* A deadline does not count the time for which the computer sleeps, so this uses the wall clock. A
+ * long timeout is honoured for nearly as long as the group keeps a session. */
+bool mk_client_session_is_too_old(const struct mk_client_call *k)
+{
+    const uint64_t idle_ms = MK_SESSION_IDLE_NS / MK_MS;
+    const uint64_t limit_ms = mk_min(mk_max(k->timeout_ms, idle_ms), MK_SESSION_LIFE_MS - idle_ms);
+
+    return (k->exposed || k->inherited) && k->session != NULL && k->session->number <= 1 &&
+           mk_sub_sat(mk_wall_ms(k->client->env), k->session->first_wall_ms) > limit_ms;
 }
 
 struct mk_bytes mk_client_call_command(const struct mk_client_call *k)

@@ -407,6 +407,58 @@ static void test_a_command_that_was_applied_gets_no_new_session(void **state)
     cluster_free(c);
 }
 
+static void check_nothing(void *process, uint64_t index)
+{
+    (void)process;
+    (void)index;
+}
+
+/* The checkers are off, since they would hash 64 MiB after each entry. */
+static void test_a_retry_is_unknown_after_its_session_was_evicted(void **state)
+{
+    struct cluster *c =
+        cluster_new(&(struct cluster_options){.seed = 623, .applied = check_nothing});
+    unsigned leader;
+    char sum[64];
+
+    (void)state;
+    assert_true(cluster_until_ready(c, 10000));
+    leader = (unsigned)cluster_leader(c);
+    assert_int_equal(cluster_command_as(c, leader, 1, 1, "add 1", 5000, sum), 0);
+    for (unsigned i = 0; i < MK_SESSIONS_BYTES_MAX / MK_ANSWER_MAX; i++)
+        assert_int_equal(cluster_command_as(c, leader, 9000 + i, 1, "talk", 5000, NULL), 0);
+    world_run(c->w, MK_SESSION_IDLE_NS / MK_MS);
+    assert_int_equal(cluster_command_as(c, leader, 1, 1, "add 1", 5000, sum), MK_EUNKNOWN);
+    assert_int_equal(cluster_command_as(c, leader, 2, 1, "add 1", 5000, sum), 0);
+    assert_string_equal(sum, "2");
+    world_run(c->w, 3 * 60000);
+    assert_int_equal(mk_state_waits_for(cluster_group(c, leader)->st), UINT64_MAX);
+    cluster_free(c);
+}
+
+/* The answer is lost, and the client's computer sleeps until the session has ended. */
+static void test_a_first_command_is_not_sent_again_after_a_sleep(void **state)
+{
+    struct cluster *c = rested(624);
+    struct reader *r = reader_new(c, READER_NODE);
+    struct call x;
+
+    (void)state;
+    world_run(c->w, 1000);
+    for (unsigned i = 0; i < c->n; i++)
+        world_cut(c->w, i, READER_NODE);
+    reader_start(r, &x, "add 1", MK_WANT_COMMITTED, 120000);
+    world_run(c->w, 200);
+    world_clock_jump(c->w, READER_NODE, MK_SESSION_LIFE_MS);
+    catch_up(c);
+    world_heal(c->w);
+    assert_int_equal(reader_finish(r, &x), MK_ETIMEDOUT);
+    assert_int_equal(reader_execute(r, &x, "add 1", MK_WANT_COMMITTED), 0);
+    assert_string_equal(x.text, "2");
+    reader_free(r);
+    cluster_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -420,6 +472,8 @@ int main(void)
         cmocka_unit_test(test_an_old_newcomer_is_no_peer),
         cmocka_unit_test(test_a_command_whose_session_ended_gets_a_new_one),
         cmocka_unit_test(test_a_command_that_was_applied_gets_no_new_session),
+        cmocka_unit_test(test_a_retry_is_unknown_after_its_session_was_evicted),
+        cmocka_unit_test(test_a_first_command_is_not_sent_again_after_a_sleep),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
