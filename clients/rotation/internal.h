@@ -229,7 +229,7 @@ uint64_t rotation_grace_ms(const struct rotation *r);
 /** Has it committed, unless there is a marker already. */
 int rotation_mark(struct rotation *r, const struct rotation_move *m);
 int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference *of);
-/** For a move that starts a deployment: MK_EREFUSED if the old one's marker names another. */
+/** MK_EREFUSED if the old deployment's marker names a successor that is not this move's. */
 int rotation_check_winner(struct rotation *r, const struct rotation_move *m);
 
 /* --- rosters.c -------------------------------------------------------------------------------- */
@@ -365,6 +365,8 @@ int rotation_issue_tickets(struct rotation *r);
 /** Signs a component's next Deployment into the folder, once. ret is empty if one is in use. */
 int rotation_sign_record(struct rotation *r, struct mk_bytes *ret, const struct mk_reference *of);
 const char *rotation_record_name(struct rotation *r, const struct mk_id *deployment);
+/** The name of its file in the folder; for NULL, the coalition's. */
+const char *rotation_file_of(struct rotation *r, const struct coa_organism_file *organism);
 /** Writes the release and has it copied to the hosts. */
 int rotation_deliver(struct rotation *r, enum rotation_stage_tag stage);
 int rotation_write_handshake(struct rotation *r);

@@ -37,13 +37,60 @@ int rotation_is_marked(struct rotation *r, bool *ret, const struct mk_reference 
     return rotation_await(r, of, markers_read, ret);
 }
 
+/* With a coalition's file, `retire` would also mark the card that the winner's deployment has. */
+static void markers_advise_retiring(struct rotation *r, const struct coa_part *p)
+{
+    const struct coa_organism_file *own = p->component.organism;
+
+    rotation_note(r,
+                  "the new %s still runs. Unless another rotation has led or will lead to it, "
+                  "end it: coalition retire %s %s --reason retired --key KEY",
+                  p->ref.role.p, rotation_path(r, rotation_file_of(r, own)),
+                  own != NULL ? own->config.name.p : p->ref.role.p);
+}
+
+/* The command does not retire them itself: a later rotation may have made the same change, and
+ * then uses the same deployments. */
+static void markers_name_leftovers(struct rotation *r)
+{
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        struct mk_opt_id named;
+
+        if (!m->starts || !m->ends || m->carries)
+            continue;
+        named = rotation_ask_predecessor(r, m).successor;
+        if (!named.some || !mk_id_eq(&named.v, &m->change.after->component.reference.deployment))
+            markers_advise_retiring(r, m->change.after);
+    }
+}
+
+/* Without a proposal, an organism that leaves may have a successor by `coalition retire --to`. */
+static int markers_check_end(struct rotation *r, const struct rotation_move *m)
+{
+    const struct coa_component *old = &m->change.before->component;
+
+    if (m->change.after != NULL || (!old->is_module && !r->o->propose) ||
+        !rotation_ask_predecessor(r, m).successor.some)
+        return 0;
+    return mk_fault(r->fault, MK_EREFUSED,
+                    "another rotation has replaced the %s of OLD; start from a node's "
+                    "directory or the newest handshake",
+                    old->reference.label.p);
+}
+
 int rotation_check_winner(struct rotation *r, const struct rotation_move *m)
 {
-    const struct mk_reference *new = &m->change.after->component.reference;
-    const struct mk_opt_id named = rotation_ask_predecessor(r, m).successor;
+    const struct mk_reference *new;
+    struct mk_opt_id named;
 
+    if (!m->starts)
+        return markers_check_end(r, m);
+    new = &m->change.after->component.reference;
+    named = rotation_ask_predecessor(r, m).successor;
     if (!named.some || mk_id_eq(&named.v, &new->deployment))
         return 0;
+    if (!r->o->propose && r->step > ROTATION_DEPLOY)
+        markers_name_leftovers(r);
     return mk_fault(
         r->fault, MK_EREFUSED,
         "the change was NOT made: another rotation has replaced %s; %s in another folder",
@@ -91,7 +138,7 @@ static int markers_commit(struct rotation *r, const struct rotation_move *m)
         rv = markers_ask_owners(r, m, at_ms);
     if (rv != 0 && !marked)
         return rotation_blame(r, rv, old->label.p);
-    return changed || !m->starts ? 0 : rotation_check_winner(r, m);
+    return changed ? 0 : rotation_check_winner(r, m);
 }
 
 /* A marker that is there stands, be it of an earlier run or of `coalition retire`. It must not

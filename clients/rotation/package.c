@@ -113,7 +113,7 @@ static void package_link(struct package *p, struct copy *by, const char *key, st
                               p->r->fault);
 }
 
-static const char *package_file_of(struct rotation *r, const struct coa_organism_file *organism)
+const char *rotation_file_of(struct rotation *r, const struct coa_organism_file *organism)
 {
     struct coa_organism_ids ids;
 
@@ -133,10 +133,10 @@ static void package_member(struct package *p, struct copy *coalition, const stru
     for (unsigned i = 0; lattice != NULL && c.rv == 0 && i < COA_LATTICE_ORGANISMS; i++)
         package_link(p, &c, COA_LATTICE_ORGANISM_NAMES[i],
                      package_begin_named(p, &c, lattice->paths[i]),
-                     package_file_of(p->r, lattice->organisms[i]));
+                     rotation_file_of(p->r, lattice->organisms[i]));
     package_link(p, coalition, key, c,
                  lattice != NULL ? package_name(p->r, &member->ref.stable_id, "toml")
-                                 : package_file_of(p->r, member->component.organism));
+                                 : rotation_file_of(p->r, member->component.organism));
 }
 
 static int package_files(struct package *p)
@@ -151,7 +151,7 @@ static int package_files(struct package *p)
             (notes->lattice != NULL || notes->organism != NULL))
             package_member(p, &c, m->change.after);
     }
-    return package_finish(p, c, package_file_of(r, r->after.file.alone));
+    return package_finish(p, c, rotation_file_of(r, r->after.file.alone));
 }
 
 /* --- the manifest ----------------------------------------------------------------------------- */
@@ -177,7 +177,7 @@ static void package_component(struct package *p, const struct mk_reference *of,
 {
     struct rotation *r = p->r;
     const char *name = rotation_record_name(r, &of->deployment);
-    struct rotation_component c = {.file = mk_str_of(package_file_of(r, organism)),
+    struct rotation_component c = {.file = mk_str_of(rotation_file_of(r, organism)),
                                    .component = {organism == NULL, of->label},
                                    .stable_id = of->stable_id,
                                    .deployment = of->deployment,

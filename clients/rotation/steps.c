@@ -19,13 +19,7 @@ static int steps_works_and_fits(struct rotation *r, const struct rotation_view *
     const struct rotation_move *m = move;
     const int rv = steps_works(r, v, NULL);
 
-    if (rv == 0 && v->marked && r->o->propose && r->proposal == NULL && m->change.after == NULL &&
-        rotation_ask_predecessor(r, m).successor.some)
-        return mk_fault(r->fault, MK_EREFUSED,
-                        "another rotation has replaced the %s of OLD; start from a node's "
-                        "directory or the newest handshake",
-                        v->of->label.p);
-    if (rv == 0 && v->marked && !r->o->propose && m->starts)
+    if (rv == 0 && v->marked && (!r->o->propose || (r->proposal == NULL && !m->starts)))
         return rotation_check_winner(r, m);
     /* Once it is proposed, the members apply later changes of hosts to the successor. */
     if (rv != 0 || !m->starts || v->marked || r->proposal != NULL)

@@ -1,10 +1,11 @@
 """What `rotate` refuses and waits for, and the rotations that the year does not have; on one node."""
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
 
-from live_bed import PROGRAM, ask, checked
+from live_bed import PROGRAM, ask, checked, run
 from rotation_bed import WAIT, Host, edit, entries, fails, key, main, member, rotation
 from tap import until
 
@@ -193,9 +194,20 @@ def rival(h):
     winner, slow, late = map(admitting, ('winner', 'slow', 'late'))
     checked(*slow, '--until', 'publish')
     checked(*winner)
-    fails(1, 'another rotation has replaced', *slow)
+    status, out, err = run(*slow)
+    assert status == 1 and 'another rotation has replaced' in err, err
+    advice = re.search('coalition (retire .*) KEY', out + err)
+    assert advice, out + err
+    checked(*advice[1].split(), 'operator.key', *WAIT)
+    running = [c['deployment'] for c in ask('status', '--node', host.address)['nodes'][0]['components'] if not c.get('retired')]
+    assert running == [ask('organism', 'winner.toml')['organism_id']], running
     fails(1, 'another rotation has replaced', *late)
     assert not (host.folder / 'releases/to-late').exists()
+
+
+def stale_end(_):
+    """a coalition is not reported as ended from a file that a rotation has replaced"""
+    fails(1, 'another rotation has replaced', *rotation('0.toml', '--end', '-o', 'stale-end', '--grace', '0'))
 
 
 def end(h):
@@ -210,4 +222,4 @@ def end(h):
     fails(1, 'retired', 'chronicle', 'append', '1.toml', 'advisory', 'late', '--key', 'operator.key')
 
 
-main([mistakes, ticket_root, measurements, second_seal, cut_copy, go_ahead, founds_once, drain, retire, emergency, rival, end], size=1)
+main([mistakes, ticket_root, measurements, second_seal, cut_copy, go_ahead, founds_once, drain, retire, emergency, stale_end, rival, end], size=1)
