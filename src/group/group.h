@@ -56,6 +56,7 @@ struct mk_group_options {
     unsigned lease_ms;                  /* reads under a lease: see consensus.h; 0: none */
     uint64_t snapshot_entries;          /* take one every so many entries; 0: default */
     uint32_t quiet_ms;                  /* without anything to do, before it is quiet; 0: default */
+    uint32_t switch_ms;                 /* the delay of a switch to Simplex; 0: default */
     unsigned uncured;                   /* tests: see consensus.h */
     /** Tests: called after each entry that was applied; nothing may be called back. NULL: nobody */
     void (*applied)(void *arg, uint64_t index);

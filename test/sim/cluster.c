@@ -7,7 +7,6 @@
 #include "collections/certificate.h"
 #include "group/group.h"
 #include "group/parts/parts.h"
-#include "group/raft/prepare.h"
 #include "group/roster/reserved.h"
 #include "state/state.h"
 
@@ -64,6 +63,7 @@ static int open_group(struct process *p, struct mk_fault *f)
         .snapshot_entries = c->o.snapshot_entries,
         .election_ms = c->o.election_ms,
         .quiet_ms = c->o.quiet_ms,
+        .switch_ms = 2000, /* so that it fits between the faults of a swarm */
         .lease_ms = c->o.lease_ms,
         .applied = c->o.applied != NULL ? c->o.applied : checks_applied,
         .applied_arg = p,
@@ -594,10 +594,4 @@ const char *cluster_value(struct cluster *c, unsigned member, const char *key)
         memcpy(text, v.p + 1, v.n - 1);
     mk_buf_done(&k);
     return text;
-}
-
-/* So that a switch to Simplex fits between the faults of a swarm. */
-uint64_t mk_switching_delay_ns(void)
-{
-    return 2 * MK_S;
 }

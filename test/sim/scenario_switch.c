@@ -864,6 +864,7 @@ static struct mk_group *open_other(struct cluster *c, unsigned i, unsigned k,
                                        .key = &c->keys[i],
                                        .machine = toy_new(),
                                        .acl = &acl,
+                                       .switch_ms = p->group->options.switch_ms,
                                        .found = true};
     struct mk_group *g;
 

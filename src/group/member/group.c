@@ -47,6 +47,8 @@
 #define SNAPSHOT_ENTRIES 65536u
 #define TRAILING_ENTRIES 8192u
 #define QUIET_MS 1000u
+/* A script that starts hosts or changes the roster should see the epoch that it expects. */
+#define GROUP_SWITCH_MS 10000u
 
 /* --- what the server of readers asks ---------------------------------------------------- */
 
@@ -157,6 +159,7 @@ static void group_copy_options(struct mk_group *g, const struct mk_group_options
     g->options.heartbeat_ms = o->heartbeat_ms;
     g->options.uncured = o->uncured;
     g->options.quiet_ms = o->quiet_ms > 0 ? o->quiet_ms : QUIET_MS;
+    g->options.switch_ms = o->switch_ms > 0 ? o->switch_ms : GROUP_SWITCH_MS;
     g->options.snapshot_entries = o->snapshot_entries > 0 ? o->snapshot_entries : SNAPSHOT_ENTRIES;
     g->options.trailing =
         o->snapshot_entries > 0 ? (unsigned)(o->snapshot_entries / 4) : TRAILING_ENTRIES;

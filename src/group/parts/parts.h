@@ -143,7 +143,7 @@ struct mk_group {
     struct {      /* as in struct mk_group_options */
         bool found, join, gathers;
         bool skips; /* the machine's `skips_inputs` */
-        unsigned election_ms, heartbeat_ms, lease_ms, quiet_ms, uncured;
+        unsigned election_ms, heartbeat_ms, lease_ms, quiet_ms, switch_ms, uncured;
         uint64_t snapshot_entries;
         unsigned trailing; /* entries that are kept below a snapshot */
         void (*applied)(void *arg, uint64_t index);

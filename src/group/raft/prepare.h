@@ -23,7 +23,6 @@ void mk_voters_seat(struct mk_member *m);
 /** switching.c: begins the switch to Simplex, and keeps it going once its entry is applied. */
 void mk_switching_turn(struct mk_group *g);
 uint64_t mk_switching_deadline(const struct mk_group *g);
-uint64_t mk_switching_delay_ns(void); /* once it is possible; the simulator links a shorter one */
 bool mk_switching_is_possible(const struct mk_group *g); /* with the next epoch */
 
 /** As the leader: mk_prepare_begin(), unless a new peer is absent or too old. */

@@ -21,12 +21,6 @@
 #define SWITCHING_POLL_NS (250 * MK_MS)
 #define SWITCHING_SLOT_NS (30 * MK_S) /* after which a group that is stuck holds up no other */
 
-/* A script that starts hosts or changes the roster should see the epoch that it expects. */
-__attribute__((weak)) uint64_t mk_switching_delay_ns(void)
-{
-    return 10 * MK_S;
-}
-
 bool mk_switching_is_possible(const struct mk_group *g)
 {
     return mk_state_can_switch(g->st) &&
@@ -108,7 +102,7 @@ void mk_switching_turn(struct mk_group *g)
     } else if (!switching_is_due(g)) {
         g->switching.due_ns = 0;
     } else if (g->switching.due_ns == 0) {
-        g->switching.due_ns = now + mk_switching_delay_ns();
+        g->switching.due_ns = now + g->options.switch_ms * MK_MS;
     } else if (now >= g->switching.due_ns) {
         g->switching.due_ns = now + SWITCHING_POLL_NS;
         if (switching_take_slot(g))
