@@ -6,18 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool preempt_wanted;
-
-void preempt_use(bool yes)
-{
-    preempt_wanted = yes;
-}
-
 bool preempt_is_used(void)
 {
     const char *setting = getenv("SIM_PREEMPT"); /* tidy: ok, it chooses the kind of run */
 
-    return preempt_wanted || (setting != NULL && strcmp(setting, "1") == 0);
+    return setting != NULL && strcmp(setting, "1") == 0;
 }
 
 /* Some slices take time, so that messages, syncs and faults come before the next. */

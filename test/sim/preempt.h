@@ -6,10 +6,9 @@
 
 struct mk_env;
 
-/** For processes that boot from now on. SIM_PREEMPT=1 in the environment does the same. */
-void preempt_use(bool yes);
+/** Is SIM_PREEMPT=1 in the environment? */
 bool preempt_is_used(void);
-/** The answer of mk_env_preempts() in such a process. */
+/** The answer of mk_env_preempts() in such a run. */
 bool preempt_draw(struct mk_env *e);
 
 #endif

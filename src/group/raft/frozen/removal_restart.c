@@ -31,7 +31,6 @@
 
 struct mk_writing {
     struct mk_removal *r;
-    struct mk_env *env;
     struct mk_snap_writer *writer;
     struct mk_image *image; /* NULL: it was read, and the file is being finished */
     struct mk_buf slice;
@@ -192,7 +191,6 @@ static void restart_write(struct mk_removal *r)
     int rv = mk_snap_create(r->g->disk, &w->writer, mk_state_index(r->g->st));
 
     w->r = r;
-    w->env = r->g->env;
     r->restart.writing = w;
     r->restart.step = MK_RESTART_WRITING;
     if (rv != 0)
@@ -209,7 +207,7 @@ static uint64_t restart_write_more(struct mk_writing *w)
     if (w == NULL || w->image == NULL)
         return UINT64_MAX;
     if (mk_snap_pending(w->writer) > PENDING_MAX && mk_snap_status(w->writer) == 0)
-        return mk_now(w->env) + DRAIN_NS;
+        return mk_now(w->r->g->env) + DRAIN_NS;
     more = mk_image_read(w->image, &w->slice, MK_SNAP_CHUNK);
     while (w->slice.n >= MK_SNAP_CHUNK || (!more && w->slice.n > 0)) {
         size_t n = mk_min(w->slice.n, MK_SNAP_CHUNK);
@@ -218,7 +216,7 @@ static uint64_t restart_write_more(struct mk_writing *w)
         mk_buf_drop_front(&w->slice, n);
     }
     if (more && mk_snap_status(w->writer) == 0)
-        return mk_now(w->env);
+        return mk_now(w->r->g->env);
     mk_image_free(w->image);
     w->image = NULL;
     mk_snap_finish(w->writer, NULL, restart_written, w);
