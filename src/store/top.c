@@ -155,7 +155,7 @@ int mk_top_open(struct mk_store *s)
     }
     if (rv != 0)
         return rv;
-    top_current(s, s->top); /* also where it stands there: see write_again() in recover.c */
+    top_current(s, s->top); /* also where it stands there: see recover_write_again() */
     rv = mk_file_write(s->top_file, s->top, SECTOR, top_place(s));
     return rv != 0 ? rv : mk_file_sync(s->top_file);
 }

@@ -1,6 +1,6 @@
 /* A group at rest: no timer, no message, no work (spec/committees.md is silent on heartbeats).
  *
- *   nothing happened for MK_QUIET_MS --leader--> mk_consensus_rest(): all agree? --> quiet
+ *   nothing happened for quiet_ms --leader--> mk_consensus_rest(): all agree? --> quiet
  *   quiet: the processes' beats (beat.c) stand for the heartbeats of all such groups
  *   anything that happens wakes; so does a process that is silent, or whose link breaks
  *
