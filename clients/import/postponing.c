@@ -1,7 +1,6 @@
 /* postponing.c - see postponing.h. */
 #include "import/postponing.h"
 
-#include "board/aside.h"
 #include "board/withholding.h"
 #include "import/texts.h"
 #include "kit/numbers.h"
@@ -13,11 +12,6 @@
 uint64_t import_tag_until(struct mk_str tag)
 {
     return board_postponed_until((struct board_tags){&tag, 1});
-}
-
-bool import_tag_keeps(struct mk_str tag)
-{
-    return board_kept_until((struct board_tags){&tag, 1}) != 0;
 }
 
 uint64_t import_tags_until(const json_t *tags)

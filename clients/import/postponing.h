@@ -26,8 +26,6 @@ void import_set_postponed(json_t *record, uint64_t until_ms);
 /** The time that a tag states, and the latest of a list of tags. */
 uint64_t import_tag_until(struct mk_str tag);
 uint64_t import_tags_until(const json_t *tags);
-/** Is it the tag with which the board limits an assignment (board/aside.h)? */
-bool import_tag_keeps(struct mk_str tag);
 /** The tag for a time that is not 0; lent from a. */
 struct mk_str import_postponing_tag(uint64_t until_ms, struct mk_arena *a);
 

@@ -25,6 +25,11 @@ bool board_has_question(struct board_tags tags)
     return false;
 }
 
+bool board_awaits_answer(const struct board_card *card)
+{
+    return card->stage.tag < board_stage_Done && board_has_question(card->tags);
+}
+
 static uint64_t aside_time_of(struct mk_str tag)
 {
     uint64_t day_ms;
@@ -36,7 +41,7 @@ static uint64_t aside_time_of(struct mk_str tag)
     return day_ms + (uint64_t)((tag.p[0] - '0') * 10 + tag.p[1] - '0') * ASIDE_HOUR_MS;
 }
 
-static bool aside_is_kept(struct mk_str tag)
+bool board_tag_keeps(struct mk_str tag)
 {
     return aside_time_of(tag) != 0;
 }
@@ -105,7 +110,7 @@ static bool aside_keep(struct mk_apply *a, struct board_tags *io_tags,
     if (io_assignee->some && board_kept_until(*io_tags) == 0)
         return mk_peer_eq(&io_assignee->v, peer);
     mk_date_text(until_ms / COA_SECOND_MS, date);
-    if (!aside_replace(a, io_tags, aside_is_kept,
+    if (!aside_replace(a, io_tags, board_tag_keeps,
                        mk_str_of(mk_arena_printf(mk_apply_arena(a), BOARD_KEPT "%.10sT%02uZ", date,
                                                  (unsigned)(until_ms / ASIDE_HOUR_MS % 24)))))
         return false;
@@ -130,7 +135,7 @@ void board_stop_keeping(struct board_machine *b, const struct mk_id *task,
     changed = *card;
     changed.tags = (struct board_tags){tags, 0};
     for (size_t i = 0; i < card->tags.n; i++)
-        if (!aside_is_kept(card->tags.v[i]))
+        if (!board_tag_keeps(card->tags.v[i]))
             tags[changed.tags.n++] = card->tags.v[i];
     coa_table_put(&b->cards, &changed);
 }
@@ -223,7 +228,7 @@ static void aside_carry_limit(struct mk_apply *a, struct board_edit *io, unsigne
 
     if ((io->changed & (BOARD_SET_TAGS | BOARD_SET_ASSIGNEE)) == 0 && (set & BOARD_ASK) == 0)
         return;
-    aside_replace(a, &io->to.tags, aside_is_kept, MK_STR(""));
+    aside_replace(a, &io->to.tags, board_tag_keeps, MK_STR(""));
     if (until_ms == 0 || (io->changed & BOARD_SET_ASSIGNEE) != 0)
         return;
     io->to.assignee = (struct mk_opt_peer){0};

@@ -25,6 +25,10 @@ enum {
 };
 
 bool board_has_question(struct board_tags tags);
+/** Has the task a question, and not ended? */
+bool board_awaits_answer(const struct board_card *card);
+/** Is it BOARD_KEPT with a valid time? */
+bool board_tag_keeps(struct mk_str tag);
 /** When the task stops being kept for its assignee; 0: it is not kept. */
 uint64_t board_kept_until(struct board_tags tags);
 /** That time for a task whose worker was last there at `ms`. It is a full hour. */

@@ -15,7 +15,7 @@ static struct mk_str a2a_status_context(const struct board_card *card, struct bo
 {
     /* The board adds and removes the tag of a kept task without recording an edit. */
     for (size_t i = 0; i < posted.n; i++) {
-        if (board_kept_until((struct board_tags){&posted.v[i], 1}) == 0)
+        if (!board_tag_keeps(posted.v[i]))
             return posted.v[i];
     }
     return mk_str_of(mk_id_hex(&card->id, id));

@@ -127,11 +127,6 @@ static json_t *data_checklist(const struct door_board *v, const struct board_car
                            : NULL;
 }
 
-static bool data_has_question(const struct board_card *card)
-{
-    return card->stage.tag < board_stage_Done && board_has_question(card->tags);
-}
-
 /* Only an import finishes a task without a worker's label. */
 static bool data_ended_in_source(const struct board_card *card, const struct board_detail *d)
 {
@@ -178,7 +173,7 @@ json_t *door_page_row(const struct door_board *v, const struct board_card *card,
     json_object_set_new(row, "checklist", data_checklist(v, card));
     if (card->stage.tag >= board_stage_Done)
         json_object_set_new(row, "ended", door_task_date(data_ended_ms(card, &detail)));
-    if (data_has_question(card) && !web_has(row, "question")) /* anybody can set the tag */
+    if (board_awaits_answer(card) && !web_has(row, "question")) /* anybody can set the tag */
         json_object_set_new(row, "question", json_object());
     if (board_kept_until(card->tags) > v->copy.now_ms)
         web_set_number(row, "kept_until_ms", board_kept_until(card->tags));
@@ -298,7 +293,7 @@ static json_t *data_questions(const struct door_board *v)
     json_t *list;
 
     for (size_t i = 0; may_answer && i < v->copy.n; i++) {
-        if (data_has_question(&v->copy.cards[i]) && ++page.total <= QUESTIONS_MAX)
+        if (board_awaits_answer(&v->copy.cards[i]) && ++page.total <= QUESTIONS_MAX)
             cards[page.n++] = &v->copy.cards[i];
     }
     list = data_group(v, &page);

@@ -160,7 +160,7 @@ void door_page_put_choices(const struct door_board *v, json_t *io)
                     ? BOARD_DEFERRED
                     : mk_arena_str(&v->call->arena, repository.n > 0 ? repository : tag).p;
 
-            if (board_kept_until((struct board_tags){&tag, 1}) == 0)
+            if (!board_tag_keeps(tag))
                 web_set_number(counts, name, web_get_number(counts, name) + 1);
         }
     }

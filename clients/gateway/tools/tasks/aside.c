@@ -65,9 +65,8 @@ static const struct board_record *aside_last_note(const struct door_board *v,
 const struct board_record *door_task_question_note(const struct door_board *v,
                                                    const struct board_card *card)
 {
-    return card->stage.tag < board_stage_Done && board_has_question(card->tags)
-               ? aside_last_note(v, card, BOARD_ASK, BOARD_RECORDS_MAX)
-               : NULL;
+    return board_awaits_answer(card) ? aside_last_note(v, card, BOARD_ASK, BOARD_RECORDS_MAX)
+                                     : NULL;
 }
 
 json_t *door_task_question(const struct door_board *v, const struct board_card *card)
