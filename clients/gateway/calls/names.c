@@ -196,10 +196,16 @@ json_t *door_mark_optional(struct door *d, json_t *io_row, const char *field,
 
 json_t *door_names_all(struct door *d)
 {
-    json_t *list = json_array();
+    json_t *list = json_array(), *seen = json_object();
 
-    for (struct known k = {0}; names_next(d, &k);)
-        json_array_append_new(list, door_name_of(d, &k.peer));
+    for (struct known k = {0}; names_next(d, &k);) {
+        json_t *name = door_name_of(d, &k.peer);
+
+        if (json_object_get(seen, json_string_value(name)) == NULL)
+            json_array_append(list, name);
+        json_object_set_new(seen, json_string_value(name), name);
+    }
+    json_decref(seen);
     return list;
 }
 

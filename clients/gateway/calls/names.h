@@ -27,7 +27,7 @@ json_t *door_mark_optional(struct door *d, json_t *io_row, const char *field,
 /** The reverse of door_name_of(), in any case of letters. All 64 hex digits of any peer work too.
  */
 bool door_peer_named(struct door *d, struct mk_peer *ret, struct mk_str name);
-/** The list of all names, in which some may stand twice; given. */
+/** The list of all names, each once; given. */
 json_t *door_names_all(struct door *d);
 
 #endif

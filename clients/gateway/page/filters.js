@@ -39,7 +39,7 @@ function menu(key, any, options) {
 export function menus({society, tags, repositories}) {
   const named = ({items}) => items.map(({tag}) => [tag, tag]);
   return [
-    menu('assignee', 'Any assignee', [[UNASSIGNED, 'Unassigned'], ...[...new Set(society.agents)].sort().map((name) => [name, name])]),
+    menu('assignee', 'Any assignee', [[UNASSIGNED, 'Unassigned'], ...[...society.agents].sort().map((name) => [name, name])]),
     menu('priority', 'Any priority', PRIORITIES.map((label, i) => [String(i), `P${i} ${label}`])),
     menu('repository', 'Any repository', named(repositories)),
     place().view === 'board' && menu('tag', 'Any tag', named(tags)), // the list has them in its sidebar

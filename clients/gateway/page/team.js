@@ -56,7 +56,7 @@ export const message = (item, now, you) => h('li', {'data-key': item.index, clas
 
 const compose = ({agents}) => form('message', {action: (args) => ({tool: 'say', args})},
   field('New message', 'textarea', {id: 'message', name: 'text', rows: 2, required: ''}),
-  buttons(choice('To', 'to', '', [['', 'Everyone else'], ...[...new Set(agents)].sort().map((agent) => [agent, agent])]),
+  buttons(choice('To', 'to', '', [['', 'Everyone else'], ...[...agents].sort().map((agent) => [agent, agent])]),
     choice('Readable by', 'private', '', [['', 'All members'], ['true', 'Recipient only']]),
     button('Send', 'send')));
 
