@@ -5,7 +5,10 @@
 #include "handshake_stubs.h"
 #include "target.h"
 
+#include <internal/interfaces.h>
+#include <mosaik/files.h>
 #include <mosaik/loop.h>
+#include <mosaik/text.h>
 
 #include <errno.h>
 #include <stdio.h>
@@ -43,6 +46,33 @@ static void handshake_parse(struct handshake_input *in, int argc, char **argv)
     parse_command(&in->words, &syntax, argc, argv);
 }
 
+/* It reads the saved handshake as a gateway would, so that both give the same OpenAPI document.
+ * A folder that stands for another handshake keeps that one's document. */
+static int handshake_write_interfaces(struct mk_env *e, const char *dir,
+                                      const struct coa_handshake *h, struct mk_fault *reterr)
+{
+    struct mk_arena a = {0};
+    const char *saved = mk_arena_printf(&a, "%s/%s.json", dir, h->name.p);
+    const char *openapi = mk_files_join(&a, dir, MK_STR(COA_OPENAPI_FILE));
+    const bool is_entry =
+        coa_handshake_may_replace(e, mk_files_join(&a, dir, MK_STR(COA_HANDSHAKE_ENTRY)), h);
+    struct coa_coalition_file file = {0};
+    struct mk_fault why;
+    int rv = 0;
+
+    if (coa_file_open(&file, saved, disk_loader(), &why) == 0) {
+        if (is_entry)
+            rv = handshake_openapi_save(e, openapi, &file, reterr);
+        if (rv == 0)
+            rv = handshake_stubs_save(e, dir, h->name.p, &file, reterr);
+    } else if (is_entry) {
+        complain(STATUS_DONE, "warning: %s was not written: %s", openapi, why.text);
+    }
+    coa_coalition_file_done(&file);
+    mk_arena_done(&a);
+    return rv;
+}
+
 static int handshake_write(const struct handshake_input *in, const struct coa_handshake *h,
                            json_t *files)
 {
@@ -60,9 +90,7 @@ static int handshake_write(const struct handshake_input *in, const struct coa_ha
     if (rv == 0)
         rv = coa_handshake_save(loop, dir, h, /* as_entry= */ in->dir != NULL, &fault);
     if (rv == 0)
-        rv = handshake_write_openapi(loop, dir, h, &fault);
-    if (rv == 0)
-        rv = handshake_stubs_save(loop, dir, h->name.p, disk_loader(), &fault);
+        rv = handshake_write_interfaces(loop, dir, h, &fault);
     mk_loop_free(loop);
     json_array_append_new(files, json_sprintf("%s/%s.html", dir, h->name.p));
     json_array_append_new(files, json_sprintf("%s/%s.json", dir, h->name.p));

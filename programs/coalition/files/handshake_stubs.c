@@ -367,18 +367,13 @@ static int stubs_write(struct stubs *s, struct mk_env *e, const char *folder, co
 }
 
 int handshake_stubs_save(struct mk_env *e, const char *folder, const char *name,
-                         struct coa_loader *loader, struct mk_fault *reterr)
+                         const struct coa_coalition_file *file, struct mk_fault *reterr)
 {
     struct stubs s = {.names = json_object(), .dicts = json_object()};
     const struct coa_interface *all = NULL;
-    struct coa_coalition_file file;
-    struct mk_fault ignored;
-    size_t n = 0;
+    const size_t n = coa_file_interfaces(file, &all, coa_known_services(), &s.arena);
     int rv;
 
-    if (coa_file_open(&file, mk_arena_printf(&s.arena, "%s/%s.json", folder, name), loader,
-                      &ignored) == 0)
-        n = coa_file_interfaces(&file, &all, coa_known_services(), &s.arena);
     mk_buf_put_str(&s.runtime, STUBS_MARK "import coalition.typed as _c\n\n");
     mk_buf_put_str(
         &s.types, STUBS_MARK
@@ -391,7 +386,6 @@ int handshake_stubs_save(struct mk_env *e, const char *folder, const char *name,
         stubs_put_class(&s, &all[i], /* is_async= */ true);
     }
     rv = s.classes.n > 0 ? stubs_write(&s, e, folder, name, reterr) : 0;
-    coa_coalition_file_done(&file);
     mk_buf_done(&s.types);
     mk_buf_done(&s.classes);
     mk_buf_done(&s.runtime);

@@ -5,9 +5,9 @@
 
 #include <coalition/bind.h>
 
-/** Writes NAME_stubs.pyi and NAME_stubs.py beside folder/NAME.json, if that has an organism's
+/** Writes NAME_stubs.pyi and NAME_stubs.py into the folder, if the file has an organism's
  * config. It leaves a user's files of those names alone. Fails as mk_files_write() does. */
 int handshake_stubs_save(struct mk_env *e, const char *folder, const char *name,
-                         struct coa_loader *loader, struct mk_fault *reterr);
+                         const struct coa_coalition_file *file, struct mk_fault *reterr);
 
 #endif
