@@ -323,7 +323,7 @@ bool rotation_same_committee(const struct mk_reference *a, const struct mk_refer
 int rotation_find_objection(struct rotation *r, const struct rotation_owner *owner,
                             const struct rotation_roster *present);
 
-/* --- propose.c -------------------------------------------------------------------------------- */
+/* --- propose.c, propose_folder.c -------------------------------------------------------------- */
 
 /** Sets r->proposal if the folder has one. */
 int rotation_read_proposal(struct rotation *r);

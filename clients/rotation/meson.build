@@ -2,7 +2,7 @@ organisms_src += files('cards.c', 'committees.c', 'files.c', 'losses.c', 'packag
                        'steps.c', 'story.c', 'tickets.c')
 organisms_src += files('carry.c', 'markers.c')
 organisms_src += files('abandon.c', 'consent.c', 'cutover.c', 'detach.c', 'logs.c', 'predecessors.c', 'rebase.c')
-organisms_src += files('explain.c', 'follow.c', 'objections.c', 'propose.c', 'rosters.c', 'terms.c', 'texts.c', 'withdraw.c')
+organisms_src += files('explain.c', 'follow.c', 'objections.c', 'propose.c', 'propose_folder.c', 'rosters.c', 'terms.c', 'texts.c', 'withdraw.c')
 organisms_headers += 'rotation/rotation.h'
 organisms_tests += {'rotation_files': files('test/test_files.c'),
                     'rotation_outages': files('test/test_outages.c', 'test/hosts.c', '../../test/sim/sim_host.c'),

@@ -1,4 +1,4 @@
-/* propose.h - the operator's own proposal, as propose.c and withdraw.c share it. */
+/* propose.h - the operator's own proposal, as propose*.c and withdraw.c share it. */
 #ifndef ROTATION_PROPOSE_H
 #define ROTATION_PROPOSE_H
 
@@ -14,6 +14,8 @@ struct rotation_proposal {
     bool has_no_folder;              /* it was fetched from the members */
 };
 
+/** Signs a new r->proposal, and writes it to the folder. MK_ELIMIT: it is too large. */
+int rotation_create_proposal(struct rotation *r);
 /** Plans again if the terms keep or drop state and the operator has not chosen. */
 int rotation_plan_as_proposed(struct rotation *r, const struct rotation_terms *terms);
 bool rotation_proposal_is_cancelled(const struct mk_proposal_record *record);
