@@ -12,8 +12,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PRIORITIES (BOARD_PRIORITY_MAX + 1)
-
 const char *const board_stage_names[BOARD_STAGES] = {"ready", "blocked", "held",     "review",
                                                      "done",  "failed",  "cancelled"};
 
@@ -436,62 +434,6 @@ struct board_name board_copy_name(const struct board_copy *c, const struct mk_id
 
 /* --- choosing --------------------------------------------------------------------------------- */
 
-bool board_precedes(const struct board_rank *x, const struct board_rank *y)
-{
-    if (x->returned != y->returned)
-        return x->returned < y->returned;
-    return memcmp(&x->order, &y->order, sizeof x->order) < 0;
-}
-
-struct board_choice board_choice_of(const struct board_card *card,
-                                    const struct board_detail *detail, const struct mk_peer *peer,
-                                    uint64_t now_ms, uint64_t half_life)
-{
-    const struct board_task task = {.strength = card->strength, .at_ms = card->at_ms};
-    const bool reviews = card->review && mk_peer_eq(board_reviewer_of(card, detail), peer);
-    bool returned = board_is_worker(card, peer); /* it has let the lease end */
-
-    for (size_t i = 0; i < card->returned.n; i++)
-        returned |= mk_peer_eq(&card->returned.v[i], peer);
-    return (struct board_choice){
-        board_tier(detail->priority, returned, reviews),
-        reviews,
-        detail->assignee.some && !returned,
-        board_was_tried(card),
-        {returned ? 1 + card->seq : 0, board_order(&card->id, &task, peer, now_ms, half_life)}};
-}
-
-void board_choice_resume(struct board_choice *io, unsigned priority)
-{
-    io->tier = board_tier(priority, /* returned= */ false, io->reviews);
-    io->assigned = true;
-    io->rank.returned = 0;
-}
-
-unsigned board_tier(unsigned priority, bool returned, bool reviews)
-{
-    /* By priority alone, a peer would get the urgent task that it cannot do again and again. */
-    const unsigned tier = returned ? PRIORITIES : priority;
-
-    return reviews && tier >= BOARD_PRIORITY_DEFAULT ? tier + PRIORITIES : tier;
-}
-
-bool board_was_tried(const struct board_card *card)
-{
-    return card->returned.n > 0 || card->stage.tag == board_stage_Held;
-}
-
-bool board_prefers(const struct board_choice *x, const struct board_choice *y)
-{
-    if (x->tier != y->tier)
-        return x->tier < y->tier;
-    if (x->reviews != y->reviews)
-        return y->reviews;
-    if (x->assigned != y->assigned)
-        return x->assigned;
-    return x->tried != y->tried ? y->tried : board_precedes(&x->rank, &y->rank);
-}
-
 const struct board_card *board_copy_pick(const struct board_copy *c, const struct board_wanted *q,
                                          struct mk_ids except, bool spread, uint64_t half_life)
 {
@@ -611,7 +553,8 @@ static void listing_add_backlog(const struct board_copy *c, struct board_page *i
 {
     const bool passes_all = listing_is_tallied(f) && f->author == NULL;
     const size_t room = mk_min(f->limit, c->n) + 1;
-    size_t *kept = mk_arena_take(c->arena, PRIORITIES * room * sizeof *kept), n[PRIORITIES] = {0};
+    size_t *kept = mk_arena_take(c->arena, BOARD_PRIORITIES * room * sizeof *kept),
+           n[BOARD_PRIORITIES] = {0};
 
     for (size_t i = 0; i < c->n; i++) {
         struct board_brief b = listing_brief(c, i);
@@ -627,7 +570,7 @@ static void listing_add_backlog(const struct board_copy *c, struct board_page *i
             (b.priority == from.priority ? b.posted >= from.posted : b.priority > from.priority))
             kept[b.priority * room + n[b.priority]++] = i;
     }
-    for (unsigned priority = 0; priority < PRIORITIES; priority++) {
+    for (unsigned priority = 0; priority < BOARD_PRIORITIES; priority++) {
         for (size_t i = 0; i < n[priority] && io->next == NULL; i++) {
             const struct board_card *card = &c->cards[kept[priority * room + i]];
 
@@ -684,7 +627,7 @@ int board_copy_list(const struct board_copy *c, struct board_page *ret,
     const bool wants_done = (f->stages & BOARD_STAGE(Done)) != 0 && f->worker == NULL;
     struct mk_id from_done;
     const bool among_done = f->after.n > 0 && mk_id_unhex(&from_done, f->after) == 0;
-    struct place from = {among_done ? PRIORITIES : 0};
+    struct place from = {among_done ? BOARD_PRIORITIES : 0};
     int rv = 0;
 
     if (f->after.n > 0 && !among_done && !listing_parse_place(&from, f->after))

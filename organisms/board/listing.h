@@ -8,6 +8,7 @@
 #include "board/claim.h"
 #include "board/withholding.h"
 
+#define BOARD_PRIORITIES (BOARD_PRIORITY_MAX + 1)
 #define BOARD_STAGES (board_stage_Cancelled + 1u)
 #define BOARD_STAGE(name) (1u << board_stage_##name) /* in a set of stages */
 #define BOARD_ANY_STAGE ((1u << BOARD_STAGES) - 1)

@@ -1,4 +1,4 @@
-organisms_src += files('browse.c', 'cards.c', 'commands.c', 'endings.c', 'history.c', 'listing.c', 'machine.c',
+organisms_src += files('browse.c', 'cards.c', 'commands.c', 'endings.c', 'history.c', 'listing.c', 'machine.c', 'ranking.c',
   'results.c', 'retain.c', 'retention.c', 'rules.c', 'service.c', 'types.c', 'words.c')
 organisms_src += files('details.c', 'edits.c', 'hints.c', 'links.c', 'posts.c', 'revise.c', 'timeline.c', 'transfer.c')
 organisms_headers += 'board/board.h'
