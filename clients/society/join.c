@@ -11,9 +11,9 @@
 #include "gateway/directory/roots.h"
 #include "fork.h"
 #include "internal.h"
+#include "join_mandate.h"
 #include "lookup.h"
 #include "prompt.h"
-#include "supervisor/supervisor.h"
 
 #include <internal/output.h>
 #include <internal/roots.h>
@@ -25,7 +25,6 @@
 #include <unistd.h>
 
 #define EXPECT_DIGITS_MIN 16u
-#define JOIN_MANDATE_MAX (1u << 20)
 #define VARIABLE "COALITION_INVITATION"
 #define PASTED_MIN 128u /* characters; a longer argument that names no file may hold a secret */
 
@@ -42,9 +41,7 @@ struct joining {
     struct society_place place;
     struct mk_key key;
     bool has_key;
-    const char *mandate; /* what a new agent directory gets */
-    bool offline;        /* that mandate allows it */
-    const char *warning; /* what the proposed mandate lets the agent do; or NULL */
+    struct society_mandate mandate;
     uint32_t timeout_ms;
     struct membership_call call;
 };
@@ -70,78 +67,6 @@ static struct mk_str join_society(const struct membership *m)
 }
 
 /* --- before anything is written --------------------------------------------------------------- */
-
-/* Of what a mandate can allow, only files, money and calls reach beyond the society. */
-static int join_read_mandate(struct joining *j, struct mk_fault *reterr)
-{
-    json_t *mandate = door_mandate_read("its mandate", mk_str_bytes(j->invitation.mandate), reterr);
-    const json_t *folders = json_object_get(mandate, "folders");
-
-    if (mandate == NULL)
-        return MK_EINVALID;
-    for (size_t i = 0; i < json_array_size(folders); i++) {
-        if (!mk_str_is(web_str(json_array_get(folders, i)), DOOR_OUTBOX))
-            j->warning = "hand your files to the society; see `folders`";
-    }
-    if (j->warning == NULL && web_get_number(mandate, "per_day") > 0)
-        j->warning = "spend money; see [spend]";
-    if (j->warning == NULL && web_has(mandate, "calls"))
-        j->warning = "send commands to other organisms; see [[call]]";
-    json_decref(mandate);
-    return 0;
-}
-
-/* Programs of earlier releases do not expect offline work or kept tasks. So only a flag turns each
- * on, or a person who sees the proposal and is asked anyway; the inviter's mandate cannot. */
-static bool join_turns_on(struct coa_tool *t, const char *on, const char *off, bool asks)
-{
-    return coa_tool_has(t, on) || (asks && !coa_tool_has(t, off) && !coa_tool_has(t, "--yes") &&
-                                   isatty(STDIN_FILENO) && isatty(STDOUT_FILENO));
-}
-
-static int join_choose_mandate(struct joining *j, bool asks)
-{
-    struct coa_tool *t = j->t;
-    struct mk_buf text = {0};
-    struct mk_fault fault;
-    int rv;
-
-    j->offline = join_turns_on(t, "--offline", "--no-offline", asks);
-    mk_buf_put(&text, j->invitation.mandate.p, j->invitation.mandate.n);
-    rv = door_mandate_set_offline(&text, "the proposed mandate", j->offline, &fault);
-    if (rv == 0)
-        rv = door_mandate_set_keep_tasks(&text, "the proposed mandate",
-                                         join_turns_on(t, "--keep-tasks", "--no-keep-tasks", asks),
-                                         &fault);
-    j->mandate = mk_arena_printf(&t->arena, "%s", mk_buf_text(&text));
-    mk_buf_done(&text);
-    return coa_tool_fail(t, rv, &fault);
-}
-
-/* An existing directory keeps its mandate, except for what a flag says. */
-static int join_change_mandate(struct joining *j)
-{
-    const char *path = join_file(j, "mandate.toml");
-    const bool on = coa_tool_has(j->t, "--offline"), keeps = coa_tool_has(j->t, "--keep-tasks");
-    const bool sets_offline = on || coa_tool_has(j->t, "--no-offline");
-    const bool sets_keeping = keeps || coa_tool_has(j->t, "--no-keep-tasks");
-    struct mk_buf text = {0};
-    struct mk_fault fault;
-    int rv;
-
-    if (!sets_offline && !sets_keeping)
-        return 0;
-    rv = mk_files_read(j->t->loop, &text, path, 0, JOIN_MANDATE_MAX, &fault);
-    if (rv == 0 && sets_offline)
-        rv = door_mandate_set_offline(&text, path, on, &fault);
-    if (rv == 0 && sets_keeping)
-        rv = door_mandate_set_keep_tasks(&text, path, keeps, &fault);
-    if (rv == 0)
-        rv = mk_files_write(j->t->loop, supervisor_resolve(&j->t->arena, path), MK_FILES_SECRET,
-                            mk_buf_bytes(&text), &fault);
-    mk_buf_done(&text);
-    return coa_tool_fail(j->t, rv, &fault);
-}
 
 static int join_refused(const struct joining *j);
 static int join_explain(struct joining *j, int rv);
@@ -226,7 +151,7 @@ static int join_read_invitation(struct joining *j, bool host)
     if (status != 0)
         return status;
     if (rv == 0 && !host)
-        rv = join_read_mandate(j, &fault);
+        rv = society_mandate_review(&j->mandate, j->invitation.mandate, &fault);
     return rv != 0 ? coa_tool_error(t, rv, "%s: %s", j->path, fault.text) : 0;
 }
 
@@ -471,8 +396,8 @@ static void join_show(const struct joining *j)
         coa_tool_print(j->t, "The agent keeps its key and %s.\n", join_file(j, "mandate.toml"));
     else
         coa_tool_print(j->t, "The proposed mandate, which is yours to change in %s:\n\n%s",
-                       join_file(j, "mandate.toml"), j->mandate);
-    if (j->offline)
+                       join_file(j, "mandate.toml"), j->mandate.text);
+    if (j->mandate.offline)
         coa_tool_print(j->t, "\n" DOOR_OFFLINE_NOTE);
 }
 
@@ -492,8 +417,8 @@ static int join_confirm(const struct joining *j)
 {
     if (!j->t->json)
         join_show(j);
-    if (j->warning != NULL && !j->has_key)
-        coa_tool_note(j->t, "warning: this mandate lets the agent %s", j->warning);
+    if (j->mandate.warning != NULL && !j->has_key)
+        coa_tool_note(j->t, "warning: this mandate lets the agent %s", j->mandate.warning);
     return society_ask_user(j->t, j->path, "nothing was done; the invitation is still valid");
 }
 
@@ -509,7 +434,7 @@ static int join_make_key(struct joining *j, struct mk_fault *reterr)
         mk_arena_printf(&t->arena, "Work in the society %.*s.", SOCIETY_STR(join_society(&j->m))),
         .speaks = speaks,
         .judges = judges,
-        .mandate = j->mandate,
+        .mandate = j->mandate.text,
         .closed = true,
         .key = &j->key};
     struct coa_disk_writer w = {t->loop, j->m.folder, reterr};
@@ -620,11 +545,11 @@ static int join_run(struct joining *j, bool host)
     if (status == 0)
         status = own ? join_own(j, &done) : join_ask(j, true);
     if (status == 0 && !host && !j->has_key)
-        status = join_choose_mandate(j, /* asks= */ !own);
+        status = society_mandate_choose(t, &j->mandate, j->invitation.mandate, /* asks= */ !own);
     if (status == 0 && !own)
         status = join_confirm(j);
     if (status == 0 && !host && j->has_key)
-        status = join_change_mandate(j);
+        status = society_mandate_change(t, join_file(j, "mandate.toml"));
     if (status == 0 && !j->has_key)
         status = coa_tool_fail(t, join_make_key(j, &fault), &fault);
     if (status == 0 && !done)
