@@ -14,7 +14,7 @@ coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/cmd_collectio
   'data/collection_text.c', 'data/collection_txn.c', 'data/collection_write.c', 'data/entry_print.c', 'data/entry_watch.c',
   'data/entry_range.c', 'data/key_range.c')
 coalition_src += files('cli/confirm.c', 'cli/examined.c', 'cli/followed.c', 'cli/target.c', 'cli/target_words.c')
-coalition_src += files('doctor/cmd_doctor.c', 'doctor/files.c', 'doctor/member.c', 'doctor/network.c', 'doctor/probe.c')
+coalition_src += files('doctor/cmd_doctor.c', 'doctor/committees.c', 'doctor/files.c', 'doctor/member.c', 'doctor/network.c', 'doctor/probe.c')
 coalition_src += files('doctor/code.c', 'doctor/gaps.c', 'doctor/hooks.c', 'doctor/skips.c', 'doctor/up_logs.c')
 coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_diff.c', 'files/cmd_emulator.c', 'files/cmd_freeze.c',
   'files/cmd_anchor.c',

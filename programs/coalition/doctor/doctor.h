@@ -78,6 +78,22 @@ struct health_member;
 void doctor_check_older_readers(struct doctor *d, const char *name, const struct health_member *v,
                                 size_t n); /* gaps.c */
 
+/* --- committees.c: parts of the network check ------------------------------------------------- */
+
+struct doctor_round {
+    json_t *nodes;               /* health_node() by peer id */
+    json_t *deployments;         /* the set of those whose committee was asked */
+    json_t *replaced;            /* the set of names of retired committees that have a successor */
+    json_t *orderings;           /* a line for each committee on Simplex */
+    uint64_t began_ms, ended_ms; /* every answer was made between these */
+};
+
+struct examined_committee;
+struct health;
+void doctor_check_committee(struct doctor *d, struct doctor_round *r, const struct health *h,
+                            const struct examined_committee *c);
+void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r, const json_t *node);
+
 /* --- code.c ----------------------------------------------------------------------------------- */
 
 /** Part of the check of files: the engine, and the modules in the node's directory. */
