@@ -71,10 +71,14 @@ test('scenario_simplex',
   executable('scenario_simplex', 'scenario_simplex.c', 'liars/signatures.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures + ['-Wl,--wrap=mk_loop_turn']),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
-scenario_switch = executable('scenario_switch', 'scenario_switch.c', 'liars/signatures.c', include_directories: inc,
-  dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures)
-test('scenario_switch', scenario_switch, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
-test('scenario_switch_every_step', scenario_switch, args: ['power*'], protocol: 'tap',
+switch_lib = static_library('sim_switch', 'switch_bed.c', include_directories: inc, dependencies: [headers_dep, cmocka_dep])
+foreach name : ['scenario_switch', 'scenario_switch_groups', 'scenario_switch_liars', 'scenario_switch_restored']
+  scenarios += {name:
+    executable(name, name + '.c', 'liars/signatures.c', include_directories: inc, link_with: switch_lib,
+               dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures)}
+  test(name, scenarios[name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+endforeach
+test('scenario_switch_every_step', scenarios['scenario_switch'], args: ['power*'], protocol: 'tap',
      env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SWITCH_STRIDE=1'], suite: ['sim', 'nightly'], timeout: 1800)
 test('scenario_simplex_liars',
   executable('scenario_simplex_liars', 'scenario_simplex_liars.c', 'liars/signatures.c', include_directories: inc,

@@ -1,0 +1,39 @@
+/* switch_bed.h - takes a cluster through the switch from Raft to Simplex (spec/simplex.md). */
+#ifndef SIM_SWITCH_BED_H
+#define SIM_SWITCH_BED_H
+
+#include "cluster.h"
+#include "group/group_int.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define SOON_MS 10000u
+#define LATER_MS 60000u
+#define OLDER (MK_PROTOCOL_STATEMENTS - 1)
+#define BACKUP 12u /* a node that is not in use */
+
+#define UNTIL(c, condition)                                                    \
+    for (const uint64_t end_ms = world_time((c)->w) + LATER_MS; !(condition);) \
+    assert_true(world_step((c)->w) && world_time((c)->w) < end_ms)
+
+/** Member 0 is an older host. */
+struct cluster *switch_on_raft(struct cluster_options o);
+/** The switch from Raft to Simplex, and the choice at a founding (spec/simplex.md).
+ *
+ *   scenario_switch [PATTERN]      SWITCH_STRIDE=1 cuts the power after every event of a switch */
+void switch_reboot(struct cluster *c, unsigned bits);
+struct mk_group *switch_leader(struct cluster *c);
+/** Upgrades the older host. Returns the leader, which is about to begin the switch. */
+unsigned switch_upgrade(struct cluster *c);
+/** Of the members that are up. */
+bool switch_is_done(struct cluster *c, unsigned bits);
+/** Checks that the roster votes and writes on Simplex in that epoch, and frees c. */
+void switch_finish(struct cluster *c, unsigned roster, uint64_t epoch);
+struct mk_member *switch_slot(struct cluster *c, unsigned i, unsigned other);
+/** The leader signs the change and goes. Nothing commits until `late` has Raft's last state. */
+unsigned switch_leave_two(struct cluster *c, unsigned first);
+
+#endif
