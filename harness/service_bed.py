@@ -11,7 +11,8 @@ from frame import write
 from live_bed import Up, ask, checked, nodes
 from tap import Missing, on_term, until
 
-IS_TSAN = 'thread' in os.environ.get('MK_SANITIZERS', '')
+SANITIZERS = os.environ.get('MK_SANITIZERS', 'none')
+IS_TSAN = 'thread' in SANITIZERS
 
 signal.signal(signal.SIGTERM, on_term)
 # These let this interpreter load the instrumented library; the programs that it starts look for leaks.
@@ -27,7 +28,7 @@ if 'LD_PRELOAD' in os.environ:
 
 def need_python_library():
     """Skips the case if Python cannot load this build's library."""
-    if 'MK_NO_PYTHON_LIBRARY' in os.environ:
+    if SANITIZERS != 'none' and 'LD_PRELOAD' not in PYTHON_ENV:
         raise Missing("of the sanitizers, Python can load gcc's ASan only")
 
 

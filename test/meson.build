@@ -24,14 +24,12 @@ python_env = ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'COALITION=' + coaliti
               'PYTHONDONTWRITEBYTECODE=1']
 sanitizer = get_option('b_sanitize')
 sanitizers_env = 'MK_SANITIZERS=' + sanitizer
-if sanitizer.contains('address')
-  found = run_command(cc.cmd_array() + ['-print-file-name=libasan.so'], check: false).stdout().strip()
-  python_env += ['LD_PRELOAD=' + found, 'ASAN_OPTIONS=detect_leaks=0']
-endif
+python_env += sanitizers_env
 # clang keeps its runtime elsewhere, and an interpreter that is not instrumented makes no sense of TSan.
 python_loads_library = sanitizer == 'none' or (sanitizer.contains('address') and cc.get_id() == 'gcc')
-if not python_loads_library
-  python_env += 'MK_NO_PYTHON_LIBRARY=1' # for tests that need it only in some cases
+if python_loads_library and sanitizer.contains('address')
+  found = run_command(cc.cmd_array() + ['-print-file-name=libasan.so'], check: false).stdout().strip()
+  python_env += ['LD_PRELOAD=' + found, 'ASAN_OPTIONS=detect_leaks=0']
 endif
 subdir('sim')
 subdir('dishonest')
