@@ -1,5 +1,6 @@
 """For the live tests of services: a service's example, and `coalition up` for the time of a block."""
 import contextlib
+import json
 import os
 import shlex
 import signal
@@ -7,7 +8,7 @@ import sys
 import tempfile
 
 from clocks import clock_variables
-from frame import write
+from frame import run, write
 from live_bed import Up, ask, checked, nodes
 from tap import Missing, on_term, until
 
@@ -71,6 +72,14 @@ class Running(Up):
     def wait_for_clocks(self):
         """A new committee's time is 0 until a majority has stated its own, which `up` does not wait for."""
         until(lambda: all(c['time_ms'] for n in nodes(self) for c in n['components']), 'every committee to have a time')
+
+    def check_replay(self) -> None:
+        """Retries because running members change their logs. A divergence fails at once, since a later snapshot would hide it."""
+        def replays() -> bool:
+            status, out, err = run('replay', self.dir, '--snapshots', '--json')
+            assert status in (0, 1) and not json.loads(out).get('divergence'), (status, out, err)
+            return status == 0
+        until(replays, 'each log to replay')
 
     def drivers(self, name):
         """What the driver of each member says in `status`."""

@@ -8,7 +8,7 @@ Speaks TAP.
 import os
 
 import mosaik
-from frame import PATIENCE, ROOT, facts, main, run, until
+from frame import PATIENCE, ROOT, facts, main
 from service_bed import Running
 
 
@@ -21,7 +21,7 @@ def case(service):
             if os.path.exists(up.organism(name)):
                 facts('bind', up.organism(name), '--timeout', int(PATIENCE))
             assert up.drivers(name)
-            until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'each log to replay')
+            up.check_replay()
             assert not up.ended, up.ended
     test.__doc__ = f'{service}: up, bind, Python, status and replay know it'
     return test

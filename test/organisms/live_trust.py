@@ -95,7 +95,7 @@ def whole_coalition(folder):
                                 if (c['component'], c['state']) == ('almanac', 'leading')], 'a leader')[0]
         up.kill([name for name, m in up.members.items() if m['peer'] == leader])
         use_each(up, folder, agent, 2)
-        until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'each log to replay')
+        up.check_replay()
 
 
 main(whole_coalition)

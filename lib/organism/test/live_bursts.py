@@ -98,7 +98,7 @@ def bursts(folder, keys=''):
         print(f'# {10 * unit} items and as many changes of a map in {time.monotonic() - began:.0f} s')
         assert all(driver['lost'] == 0 for driver in up.drivers('books') if driver)
         assert 'has missed' not in doctor(up)[1]
-        until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
+        up.check_replay()
 
 
 def bursts_with_trust(folder):
@@ -231,7 +231,7 @@ def budget(folder, keys=''):
         set_budget(up, 'books=none')
         expect(up, last)
         healthy(up)
-        until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
+        up.check_replay()
 
 
 def budget_with_trust(folder):

@@ -36,7 +36,7 @@ def agree(up):
     until(lambda: min(applied()) >= newest, 'every member to catch up')
     # A member in doubt applies entries too, but may yet replace its state with another member's snapshot.
     until(lambda: not any('undecided' in n['components'][0] for n in nodes(up)), 'no member to be in doubt')
-    until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
+    up.check_replay()
 
 
 def halt_on_one(up, folder):
@@ -151,7 +151,7 @@ def composite(folder):
         until(lambda: answer(up, 'get', 'driven', 'watcher'), "the driver's command")
         until(lambda: answer(up, 'get', 'timer', 'watcher') == 1, 'the timer')
         assert any('the first start fails' in log for _, log in up.logs())
-        until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
+        up.check_replay()
 
 
 main(failures, failures_with_trust, lost_disk_after_fix, crash, composite)

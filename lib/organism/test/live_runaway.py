@@ -86,7 +86,7 @@ def commands(folder):
         for how in 'crash', 'grow', 'stack':
             survive(up, how)
         assert not up.ended, 'the supervisor must have had no part in it'
-        until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
+        up.check_replay()
 
 
 def rare_commands(folder):

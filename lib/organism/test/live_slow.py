@@ -48,7 +48,7 @@ def commands(up, key):
     assert sum('paused:' in text and 'try again in' in text for text in texts) == 6, texts
     facts(*words(up, 'act', how='good'), '--key', key)
     answer(up, 'emit', names=[])
-    until(lambda: run('replay', up.dir, '--snapshots')[0] == 0, 'the logs to replay alike')
+    up.check_replay()
 
 
 def callers(folder):
