@@ -61,6 +61,25 @@ def failure_on_one(up, folder, state):
     agree(up)
 
 
+def failure_in_doubt(up, folder):
+    """The member may restart or fetch a snapshot, so only its state is checked."""
+    victim = member(up, 'following')
+    pid = up.pid(victim)
+
+    def is_in_doubt():
+        return any('undecided' in n['components'][0] for n in nodes(up) if n.get('peer') == up.members[victim]['peer'])
+    markers = [write(folder, f'halt-{pid}', '')]
+    assert answer(up, 'count', 'doubt') == 1
+    until(is_in_doubt, 'the member to be in doubt')
+    markers.append(write(folder, f'fail-{pid}', ''))
+    run(*words(up, 'count', 'doubt'))  # it fails if the victim is asked
+    until(lambda: not is_in_doubt(), 'the doubt to end')
+    for marker in markers:
+        os.remove(marker)
+    assert answer(up, 'count', 'doubt') == 3
+    agree(up)
+
+
 def bug_and_fix(up, folder):
     refused(1, 'failed: the rule has a bug', *words(up, 'count', 'bug'))
     assert answer(up, 'get', 'bug') == 0
@@ -83,6 +102,7 @@ def failures(folder, keys=''):
         halt_on_one(up, folder)
         failure_on_one(up, folder, 'following')
         failure_on_one(up, folder, 'leading')
+        failure_in_doubt(up, folder)
         bug_and_fix(up, folder)
 
 
