@@ -142,15 +142,18 @@ def founding():
 
 
 def lost_folder():
-    """without its folder, a proposal is withdrawn although the hosts have changed, but not for a file with other addresses; no copy goes on"""
-    later = 'north', *EARLY[:-1], 'later'
-    proposal = propose(*later)
+    """without its folder, a proposal is withdrawn although the hosts have changed, but not for a file with other addresses"""
+    keys['later'] = propose('north', *EARLY[:-1], 'later')
     shutil.copytree('later/new', 'edited')
     file = Path('edited/coalition.toml')
     file.write_text(file.read_text(encoding='utf-8').replace(keys['moved'], place()[0]), encoding='utf-8')
     fails(2, 'no open one', 'rotate', 'north', file, '--propose', '--key', 'north.key', '-o', 'none', '--withdraw', *WAIT)
     assert keys['early'] in checked('rotate', 'north', *EARLY, '--withdraw', *WAIT)
 
+
+def withdrawn():
+    """a withdrawn rotation resumes neither from its folder nor from an earlier copy"""
+    later, proposal = ('north', *EARLY[:-1], 'later'), keys['later']
     for name in OWNERS:
         agree(name, proposal)
     checked('rotate', *later, '--until', 'check', *WAIT)
@@ -365,7 +368,7 @@ with tempfile.TemporaryDirectory(prefix='propose-') as scratch:
     os.chdir(scratch)
     os.environ['HOME'] = scratch
     try:
-        failed = play((founding, lost_folder, admit, add, cards, remove, catch_up, exclude, competing, handover), go_on=False)
+        failed = play((founding, lost_folder, withdrawn, admit, add, cards, remove, catch_up, exclude, competing, handover), go_on=False)
         for owner in nodes if failed else ():
             print(owner, Path(f'{owner}.log').read_text(encoding='utf-8')[-2500:], file=sys.stderr)
     finally:
