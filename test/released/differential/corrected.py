@@ -268,17 +268,18 @@ def claim_repeats_text(h, d):
 
 def refused_claim_is_tried_again(h, d):
     """0.2.0 stored the refusal under the key. It repeated that, or refused the key for other arguments."""
-    if not h.is_unnamed_call('take_task') or 'once' not in h.step.arguments or not d.path.startswith(('status', 'answer', 'effects.tasks')):
+    if not h.is_unnamed_call('take_task') or 'once' not in h.step.arguments:
         return False
     first = next((turn for turn in h.calls(h.caller.agent, 'take_task', or_failed=True)
                   if turn.step.arguments.get('once') == h.step.arguments['once']), None)
     if first is None or error_of(first.old) != 'stale':
         return False
+    is_taken = error_of(h.new) is None and bool(re.match(r'status|answer|effects\.rows\.\d+\.state', d.path))
     if first.step.arguments != h.step.arguments:
-        return error_of(h.old) == 'argument' and error_of(h.new) in (None, 'stale')
+        return error_of(h.old) == 'argument' and (is_taken or error_of(h.new) == 'stale' and d.path.startswith('answer.error'))
     since = [turn.step for turn in h.earlier[h.earlier.index(first):]]
     may_be_free = any(step.kind == 'event' or step.name == 'finish_task' for step in since)
-    return may_be_free and error_of(h.old) == 'stale' and error_of(h.new) in (None, 'stale')
+    return may_be_free and error_of(h.old) == 'stale' and (is_taken or (d.path, d.old) == ('answer.error.untrusted', 'held'))
 
 
 CORRECTIONS = [
