@@ -33,11 +33,12 @@ struct node_proposals {
     struct mk_buf backed; /* struct proposals_backing */
 };
 
-static int proposals_admit_cb(void *arg, struct mk_buf *summary, const struct mk_proposal_header *h,
+static int proposals_admit_cb(void *arg, struct mk_buf *summary, const struct mk_proposal_record *r,
                               bool by_stranger, struct mk_fault *reterr)
 {
     const struct node_proposals *p = arg;
-    const struct proposal_kind *kind = proposal_kind_of(h->kind);
+    const struct proposal_kind *kind = proposal_kind_of(r->header.kind);
+    int rv;
 
     if (kind == NULL)
         return mk_fault(reterr, MK_ENOTSUP, "the node does not know this kind; upgrade it first");
@@ -45,7 +46,8 @@ static int proposals_admit_cb(void *arg, struct mk_buf *summary, const struct mk
         return mk_fault(reterr, MK_EREFUSED,
                         "only a member or the operator of a committee may propose a %s",
                         kind == &access_kind ? "change of access" : kind->name);
-    return kind->summarise(&p->site, summary, h, reterr);
+    rv = kind->summarise(&p->site, summary, &r->header, reterr);
+    return rv == 0 && kind->check != NULL ? kind->check(&p->site, r, reterr) : rv;
 }
 
 /* Once every first host has been replaced, the node's files name nobody who still runs. */

@@ -61,6 +61,9 @@ struct proposal_kind {
     /** In the node, when a proposal arrives: appends one line, or refuses it. */
     int (*summarise)(const struct proposal_site *s, struct mk_buf *out,
                      const struct mk_proposal_header *h, struct mk_fault *reterr);
+    /** Then, for a refusal that depends on who has agreed. May be NULL. */
+    int (*check)(const struct proposal_site *s, const struct mk_proposal_record *r,
+                 struct mk_fault *reterr);
     /** In the node, at least every two seconds until the proposal ends, whether or not the owner
      * has agreed: see mk_proposal_agreed_by(). It must not run the loop. */
     void (*work)(const struct proposal_site *s, const struct mk_proposal_view *v);

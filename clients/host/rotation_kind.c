@@ -6,6 +6,7 @@
 #include "rotation/proposal.h"
 
 #include <internal/gather.h>
+#include <internal/hosted.h>
 #include <internal/libc.h>
 #include <mosaik/text.h>
 
@@ -15,7 +16,6 @@ static int rotation_kind_summarise(const struct proposal_site *s, struct mk_buf 
                                    const struct mk_proposal_header *h, struct mk_fault *reterr)
 {
     const struct present *p;
-    bool has_seat = false;
     size_t named = 0;
 
     if (h->body.n > 0 || h->content.size == 0)
@@ -26,13 +26,38 @@ static int rotation_kind_summarise(const struct proposal_site *s, struct mk_buf 
     for (size_t i = 0; i < h->committees.n; i++) {
         const struct present_component *c = present_find(p, &h->committees.v[i].deployment);
 
-        has_seat |= mk_seating_is_done(
-            s->node, &(struct mk_seating){{h->committees.v[i].deployment}, s->self});
         if (c != NULL)
             mk_buf_printf(text, "%s%s", named++ == 0 ? " of " : ", ", c->name);
     }
-    /* A host that waits for a seat knows only the first rosters. */
-    return has_seat ? proposal_site_check_epochs(s, h, reterr) : 0;
+    return 0;
+}
+
+/* The others delete the old copy, so a member that is behind may never reach the named epoch. One
+ * without a seat or data knows only the first roster, and leaves the check to them. Any other
+ * relies on the consent of more members than may lie, since their nodes have checked it. */
+static bool rotation_kind_judges_epoch(const struct proposal_site *s,
+                                       const struct mk_proposal_record *r,
+                                       const struct mk_id *deployment)
+{
+    struct mk_hosted own;
+
+    return mk_seating_is_done(s->node, &(struct mk_seating){{*deployment}, s->self}) &&
+           mk_hosted_state(s->node, &own, deployment) &&
+           mk_proposal_count(r, own.roster) <= (own.roster->peers.n - 1) / 2;
+}
+
+static int rotation_kind_check(const struct proposal_site *s, const struct mk_proposal_record *r,
+                               struct mk_fault *reterr)
+{
+    struct mk_proposal_header one = r->header;
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && i < r->header.committees.n; i++) {
+        one.committees = (struct mk_proposal_committees){&r->header.committees.v[i], 1};
+        if (rotation_kind_judges_epoch(s, r, &one.committees.v->deployment))
+            rv = proposal_site_check_epochs(s, &one, reterr);
+    }
+    return rv;
 }
 
 struct rotation_kind_release {
@@ -194,6 +219,7 @@ static void rotation_kind_work_slowly(const struct proposal_site *s,
 const struct proposal_kind rotation_kind = {
     .name = ROTATION_KIND,
     .summarise = rotation_kind_summarise,
+    .check = rotation_kind_check,
     .work = rotation_kind_work,
     .work_slowly = rotation_kind_work_slowly,
     .clean_up = rotation_kind_clean_up,

@@ -148,7 +148,7 @@ struct mk_proposals;
 struct mk_proposals_options {
     /** Decides whether a new proposal is kept: 0 with one line for people in summary, or an error
      * that the sender is told. */
-    int (*admit)(void *arg, struct mk_buf *summary, const struct mk_proposal_header *h,
+    int (*admit)(void *arg, struct mk_buf *summary, const struct mk_proposal_record *r,
                  bool by_stranger, struct mk_fault *reterr);
     void *arg;
 };

@@ -101,11 +101,11 @@ static void committee_failed(void *arg, const char *why)
     fuzz_broken(why, __FILE__, __LINE__);
 }
 
-static int committee_admit(void *arg, struct mk_buf *summary, const struct mk_proposal_header *h,
+static int committee_admit(void *arg, struct mk_buf *summary, const struct mk_proposal_record *r,
                            bool by_stranger, struct mk_fault *reterr)
 {
     (void)arg, (void)by_stranger, (void)reterr;
-    mk_buf_put(summary, h->body.p, h->body.n);
+    mk_buf_put(summary, r->header.body.p, r->header.body.n);
     return 0;
 }
 

@@ -47,10 +47,10 @@ static struct scene {
 
 /* --- the scene -------------------------------------------------------------------------------- */
 
-static int admit(void *arg, struct mk_buf *summary, const struct mk_proposal_header *h,
+static int admit(void *arg, struct mk_buf *summary, const struct mk_proposal_record *r,
                  bool by_stranger, struct mk_fault *reterr)
 {
-    (void)arg, (void)h, (void)by_stranger, (void)reterr;
+    (void)arg, (void)r, (void)by_stranger, (void)reterr;
     mk_buf_put_str(summary, "a change");
     return 0;
 }

@@ -219,7 +219,7 @@ static int intake_admit(struct intake *x, struct mk_fault *reterr)
                       "names and this node runs",
                       MK_HEX(&r->header.proposer));
     if (rv == 0)
-        rv = x->p->o.admit(x->p->o.arg, &summary, &r->header, by_stranger, reterr);
+        rv = x->p->o.admit(x->p->o.arg, &summary, r, by_stranger, reterr);
     x->next.summary =
         mk_str_of(mk_arena_printf(&x->arena, "%s", mk_proposal_line(mk_buf_str(&summary)).text));
     x->next.received_ms = mk_wall_ms(x->p->node->env);
