@@ -128,6 +128,18 @@ static void trial_check_repeated(json_t *record)
     FUZZ_CHECK(door_trial_record_check(&trial_bed()->catalog, &found, record, NULL) == MK_EREFUSED);
 }
 
+/* The report counts only with a certificate of the agent's own committee. */
+static void trial_check_signers(json_t *record)
+{
+    struct mk_peers *committee = &trial_bed()->parties[TRIAL_AGENT].reference.roster.peers;
+    struct door_trial_record found;
+
+    committee->v += 2;
+    FUZZ_CHECK(door_trial_record_check(&trial_bed()->catalog, &found, record, NULL) ==
+               MK_ESIGNATURE);
+    committee->v -= 2;
+}
+
 bool fuzz_trial_record(const uint8_t *p, size_t n)
 {
     struct door_trial_record found = {0};
@@ -143,6 +155,7 @@ bool fuzz_trial_record(const uint8_t *p, size_t n)
     FUZZ_CHECK(accepted || fault.text[0] != '\0');
     if (accepted) {
         trial_check_tally(&found.tally, json_object_get(record, "trial"));
+        trial_check_signers(record);
         trial_check_repeated(record);
     }
     json_decref(record);

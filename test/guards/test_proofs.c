@@ -66,6 +66,27 @@ static void test_each_commit_needs_its_own_proof(void **state)
     }
 }
 
+static void test_pieces_name_the_certified_place_and_are_bounded(void **state)
+{
+    const struct mk_roster roster = signers_roster(3);
+    struct mk_reader_memory *memory = mk_reader_memory_new(&roster);
+    const struct mk_head head = proofs_head((struct mk_id){{1}});
+    const struct mk_commit_proof good = {{head.surface, head.index, head.commit},
+                                         signers_certify(&head)};
+    struct mk_commit_proof later = good, foreign = good;
+    struct mk_proof_pieces p = {0};
+
+    (void)state;
+    later.commit.index++;
+    foreign.commit.surface.b[0] ^= 1;
+    assert_refused(mk_proof_pieces_add(memory, &p, &later, &fault), fault, "do not add up");
+    assert_refused(mk_proof_pieces_add(memory, &p, &foreign, &fault), fault, "do not add up");
+    assert_int_equal(mk_proof_pieces_add(memory, &p, &good, &fault), 0);
+    mk_buf_grow(&p.commits, (size_t)MK_SURFACES_MAX * MK_COMMITS_MAX * sizeof good.commit);
+    assert_refused(mk_proof_pieces_add(memory, &p, &good, &fault), fault, "more pieces");
+    mk_reader_memory_free(memory);
+}
+
 static void test_pieces_prove_only_what_reaches_a_certificate(void **state)
 {
     const struct mk_roster roster = signers_roster(3);
@@ -258,6 +279,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_commit_needs_its_own_proof),
+        cmocka_unit_test(test_pieces_name_the_certified_place_and_are_bounded),
         cmocka_unit_test(test_pieces_prove_only_what_reaches_a_certificate),
         cmocka_unit_test(test_receipts_count_only_from_epochs_that_tolerate_byzantine_members),
         cmocka_unit_test(test_an_invented_page_cannot_borrow_a_certificate),

@@ -4,6 +4,7 @@
   live_former_roster.py PROGRAM
 """
 import contextlib
+import ctypes
 import os
 import shutil
 import sys
@@ -15,6 +16,7 @@ from program import run
 from tap import PATIENCE, until
 
 import coalition
+from coalition._library import _load
 
 BRIEFLY = '--timeout', 1
 
@@ -125,7 +127,7 @@ def proofs(o):
 
 
 def library_proofs(o):
-    """Python's check of a proof remembers the same rosters"""
+    """Python's check of a proof remembers the same rosters, and so does the function that Rust calls"""
     early, false = ((o.folder / name).read_bytes() for name in ('early.proof', 'false.proof'))
     become(o, 'uninformed')
     assert coalition.check_proof(false, o.file).value == 'false'
@@ -133,6 +135,11 @@ def library_proofs(o):
     assert coalition.check_proof(early, o.file).value == 'old'
     with contextlib.suppress(coalition.BadSignature):
         raise AssertionError(coalition.check_proof(false, o.file))
+    c, file, out, error = _load(), ctypes.c_void_p(), ctypes.create_string_buffer(16), ctypes.create_string_buffer(4096)
+    assert c.mkf_file_new(ctypes.byref(file), bytes(o.file), error) == 0
+    status = c.mkf_file_check_entry(file, false, ctypes.c_size_t(len(false)), out, error)
+    c.mkf_file_free(file)
+    assert status != 0 and b'beyond its last' in error.value, error.value
 
 
 def exported(o):
@@ -156,6 +163,7 @@ def damaged_store(o):
     for path in store.glob('*/*'):
         path.write_bytes(path.read_bytes()[:-1] + bytes([path.read_bytes()[-1] ^ 1]))
     o.shows('k', 'false')
+    assert 'former members' not in (ran := run('get', o.folder / 'trial' / o.file.name, 'k', *WAIT)).err, ran
     become(o, 'blocked')
     (o.folder / 'blocked/.local').write_text('')
     o.shows('k', 'false')

@@ -7,6 +7,7 @@
 #include "issuance/transfer.h"
 #include "tickets/book.h"
 #include "tickets/quorum.h"
+#include "tickets/times.h"
 
 #include <internal/transfer.h>
 #include <mosaik/text.h>
@@ -295,6 +296,71 @@ static void test_a_stranger_gets_nothing(void **state)
     ASK(SECOND, "has not signed", .certificate = certificate, .ticket = ticket_by(1, ANN));
 }
 
+static void test_an_offer_continues_the_previous_transfer(void **state)
+{
+    const struct mk_bytes offered = offer(SECOND, pass(ANN, NONE, SECOND), THIRD);
+    struct mk_issuer_request honest = {mk_issuer_request_Accept}, forged;
+
+    (void)state;
+    mk_decode(&honest.u.accept, &mk_issuer_accept_type, offered, &t.arena, NULL);
+    forged = honest;
+    forged.u.accept.transfer.number++;
+    poll_signers(THIRD, forged, "not from the holder");
+    forged = honest;
+    forged.u.accept.previous.v.transfer.origin = t.peers[BOB];
+    poll_signers(THIRD, forged, "not from the holder");
+}
+
+static void test_a_revoked_key_neither_offers_nor_applies(void **state)
+{
+    const struct mk_b16 entry = mk_revocation_of_bearer(&t.peers[ANN]);
+    const struct mk_bytes ticket = ticket_by(SIGNERS, ANN);
+    struct mk_issuer_request issue = {mk_issuer_request_Issue};
+    struct mk_claims c = claims_of(ticket);
+    struct mk_buf claims = {0};
+
+    (void)state;
+    memcpy(c.jti, mk_issuer_jti(&c.sub, &issue.u.issue.nonce).b, sizeof c.jti);
+    mk_claims_format(&c, &claims);
+    issue.u.issue.claims = mk_arena_keep_bytes(&t.arena, &claims);
+    ASK(ANN, NULL, .ticket = ticket, .check = true);
+    replace_list(&entry, 1);
+    poll_signers(ANN, issue, "this key was revoked");
+    ASK(ANN, "passed to another", .ticket = ticket, .check = true);
+    ASK(SECOND, "passed to another", .offer = offer(ANN, NONE, SECOND));
+}
+
+static void test_only_a_signer_renews_the_list_and_only_to_the_present(void **state)
+{
+    struct mk_issuer_signer *signer = t.parties[0].signer;
+    struct mk_issuer_extend x;
+    struct mk_buf list = {0};
+    struct mk_fault why;
+
+    (void)state;
+    replace_list(NULL, 0);
+    world_run(t.w, GOSSIP_MS);
+    mk_signer_refresh_list(signer);
+    x = (struct mk_issuer_extend){signer->signed_list, signer->list.version + 1};
+    expect(mk_signer_judge_extend(signer, &list, &t.peers[1], &x, &why), &why, NULL);
+    expect(mk_signer_judge_extend(signer, &list, &t.peers[BOB], &x, &why), &why, "operator");
+    x.version--;
+    expect(mk_signer_judge_extend(signer, &list, &t.peers[OPERATOR], &x, &why), &why, "version:");
+    x.version = now_ms() + 2ull * MK_TICKET_SKEW_MS;
+    expect(mk_signer_judge_extend(signer, &list, &t.peers[OPERATOR], &x, &why), &why, "version:");
+    mk_buf_done(&list);
+}
+
+static void test_a_host_that_is_no_signer_takes_only_applications(void **state)
+{
+    (void)state;
+    for (unsigned i = 0; i < SIGNERS; i++) {
+        mk_issuer_signer_close(t.parties[i].signer);
+        t.parties[i].signer = mk_registrar_serve(t.parties[i].network, &ROOT, NULL);
+    }
+    ASK(SECOND, "only applications", .offer = offer(ANN, NONE, SECOND));
+}
+
 static void test_the_operator_keeps_control(void **state)
 {
     const struct mk_bytes first = ticket_by(SIGNERS, ANN), certificate = pass(ANN, NONE, SECOND);
@@ -433,6 +499,10 @@ int main(void)
         cmocka_unit_test_prestate_setup_teardown(test_a_ticket_has_one_holder_at_a_time, set_up,
                                                  tear_down, &majority),
         CASE(test_a_stranger_gets_nothing),
+        CASE(test_an_offer_continues_the_previous_transfer),
+        CASE(test_a_revoked_key_neither_offers_nor_applies),
+        CASE(test_only_a_signer_renews_the_list_and_only_to_the_present),
+        CASE(test_a_host_that_is_no_signer_takes_only_applications),
         CASE(test_the_operator_keeps_control),
         CASE(test_signers_that_missed_a_transfer_catch_up),
         CASE(test_a_holder_cannot_leave_its_predecessor_unrevoked),

@@ -8,6 +8,7 @@
 
 #include "disk.h"
 #include "host/host_change.h"
+#include "node/host/tombstones.h"
 #include "node/proposals/parts.h"
 
 #include <internal/gather.h>
@@ -541,6 +542,96 @@ static void nothing_is_signed_without_a_quorum_and_a_withdrawal_holds(void **sta
     assert_true(is_seated(3, 0));
 }
 
+static void a_record_is_verified_wherever_it_comes_from(void **state)
+{
+    struct mk_proposal_record r = proposal(&s.keys[0], NOTHING);
+    const struct mk_id hash = mk_proposal_hash(&r.header);
+    struct mk_proposal_answer answer = {mk_proposal_answer_View};
+
+    (void)state;
+    assert_int_equal(mk_proposals_add(host_at(0)->proposals, &r, NULL), 0);
+    world_run(s.w, 3000);
+    answer.u.view = view(0, &r);
+    r.signature.b[0] ^= 1;
+    assert_int_equal(mk_proposals_add(host_at(0)->proposals, &r, NULL), MK_ESIGNATURE);
+    answer.u.view.record = r;
+    assert_int_equal(
+        mk_proposal_answer_read(&answer, mk_encode_in(&s.arena, &mk_proposal_answer_type, &answer),
+                                &s.arena, NULL),
+        MK_ESIGNATURE);
+    world_disk_rot(s.w, 1, mk_arena_printf(&s.arena, "proposals/%s", MK_HEX(&hash)),
+                   mk_encoded_len(&mk_proposal_header_type, &r.header) + 5);
+    for (unsigned i = 0; i <= 1; i++) {
+        world_isolate(s.w, i);
+        world_crash(s.w, i);
+        world_restart(s.w, i);
+        world_run(s.w, 1000);
+        assert_int_equal(has(i, &r), i == 0);
+    }
+}
+
+static void only_valid_signatures_of_members_are_gathered(void **state)
+{
+    const struct mk_roster first = {s.committees[0].deployment, 1, .peers = {s.peers, MEMBERS}};
+    const struct mk_roster next = {first.deployment, 2, mk_roster_id(&first), first.peers};
+    const struct mk_gathered x = {first.deployment, mk_roster_id(&next)};
+    struct mk_status_answer a;
+
+    (void)state;
+    mk_gather_hear(host_at(0)->node, &x.subject, &(struct mk_peer_signature){s.peers[1]});
+    assert_int_equal(mk_gather_roster(host_at(0)->node, &next, MK_TRUST_TWO_THIRDS, NULL),
+                     MK_ENOMAJORITY);
+    mk_network_hint(s.net, s.addresses[0], NULL);
+    mk_network_ask(s.net, "signatures", mk_encode_in(&s.arena, &mk_gathered_type, &x), s.peers, &a,
+                   1, 5000);
+    mk_buf_done(&a.json);
+    assert_non_null(strstr(a.fault.text, "only members"));
+}
+
+static void a_seat_was_agreed_only_by_a_quorum(void **state)
+{
+    const struct mk_seating seating = {s.committees[0], &s.keys[3].peer};
+    const struct mk_proposal_record r = newcomer(3), one = decide(0, &r, true);
+    const struct mk_proposal_record two = decide(1, &r, true);
+
+    (void)state;
+    work(&r, seating.joins, NULL);
+    assert_true(mk_seating_was_agreed(host_at(0)->node, &seating, &two));
+    assert_false(mk_seating_was_agreed(host_at(0)->node, &seating, &one));
+}
+
+static bool keeps_tombstone(const struct mk_id *successor, size_t signers)
+{
+    const struct mk_id digest = mk_marker_digest();
+    struct mk_node *node = host_at(0)->node;
+    struct mk_peer_signature v[MEMBERS];
+    struct mk_last_head last = {{{{{9}}, 1, .index = 1}, {v, signers}}};
+    struct mk_head *head = &last.certificate.head;
+    const struct mk_tombstone t = {
+        {head->deployment, 1, .peers = {s.peers, MEMBERS}},
+        .marker.replacement = {true, {.role = MK_STR("toy"), .deployment = {true, *successor}}},
+        .heads = {&last, 1}};
+    const struct mk_id marker =
+        mk_hash(mk_encode_in(&s.arena, &mk_retirement_marker_type, &t.marker));
+
+    head->commit = mk_commit_hash(&last.before, 1, &digest, &marker);
+    for (size_t i = 0; i < signers; i++) {
+        v[i].peer = s.peers[i];
+        mk_head_sign(&s.keys[i], head, &v[i].signature);
+    }
+    mk_tombstones_take(mk_node_host_of(node, &s.committees[0].deployment),
+                       (struct mk_tombstones){&t, 1});
+    return mk_tombstone_of(node, &head->deployment, &s.arena) != NULL;
+}
+
+static void a_host_keeps_only_certified_tombstones_of_its_predecessors(void **state)
+{
+    (void)state;
+    assert_false(keeps_tombstone(&s.committees[0].deployment, 1));
+    assert_false(keeps_tombstone(&s.committees[1].deployment, 2));
+    assert_true(keeps_tombstone(&s.committees[0].deployment, 2));
+}
+
 static void old_consent_does_not_seat_a_removed_host_again(void **state)
 {
     const struct mk_proposal_committee twice[] = {s.committees[0], {s.committees[0].deployment, 3}};
@@ -727,6 +818,10 @@ int main(void)
         IN_A_SCENE(a_stranger_reads_nothing_and_stores_nothing),
         IN_A_SCENE(nobody_crowds_out_another),
         IN_A_SCENE(nothing_is_signed_without_a_quorum_and_a_withdrawal_holds),
+        IN_A_SCENE(a_record_is_verified_wherever_it_comes_from),
+        IN_A_SCENE(only_valid_signatures_of_members_are_gathered),
+        IN_A_SCENE(a_seat_was_agreed_only_by_a_quorum),
+        IN_A_SCENE(a_host_keeps_only_certified_tombstones_of_its_predecessors),
         IN_A_SCENE(old_consent_does_not_seat_a_removed_host_again),
         IN_A_SCENE(two_changes_at_once_both_finish_despite_a_crash),
         IN_A_SCENE(a_quorum_retires_a_committee_whose_members_then_back_nothing),

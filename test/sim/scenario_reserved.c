@@ -9,6 +9,7 @@
 #include "group/group_int.h"
 #include "group/raft/prepare.h"
 #include "group/roster/reserved.h"
+#include "group/roster/roster.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -144,6 +145,29 @@ static void test_the_late_member_restores_a_lost_majority(void **state)
     works(c, "2");
     cluster_lose_disk(c, 2);
     finish(c);
+}
+
+static void test_neither_a_stranger_nor_a_claimed_founding_makes_a_quorum(void **state)
+{
+    struct cluster *c = release_new((struct cluster_options){.seed = 1, .spares = 1});
+    struct mk_member *stranger;
+    char why[MK_REASON_MAX];
+    struct mk_group *g;
+
+    (void)state;
+    accept_release(c, 0x3);
+    stays_blank(c, 0, "2 can found it");
+    g = cluster_group(c, 0);
+    stranger = mk_members_slot(g, &c->peers[4]);
+    stranger->up = true;
+    stranger->seat_heard = MK_SEAT_AGREED;
+    mk_reserved_explain(g, why, sizeof why);
+    stranger->up = false;
+    assert_non_null(strstr(why, "2 can found it"));
+    mk_members_slot(g, &c->peers[1])->founded = true;
+    mk_reserved_turn(g);
+    assert_true(g->found.undecided);
+    cluster_free(c);
 }
 
 static void test_the_rest_is_given_a_moment(void **state)
@@ -344,6 +368,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_any_member_may_come_late),
         cmocka_unit_test(test_the_late_member_restores_a_lost_majority),
+        cmocka_unit_test(test_neither_a_stranger_nor_a_claimed_founding_makes_a_quorum),
         cmocka_unit_test(test_the_rest_is_given_a_moment),
         cmocka_unit_test(test_it_needs_a_release_and_its_permission),
         cmocka_unit_test(test_lost_disks_found_nothing),

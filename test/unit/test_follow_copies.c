@@ -2,6 +2,7 @@
 #include "reader_bed.h"
 
 #include "reader/chain.h"
+#include "reader/stored.h"
 
 static const struct mk_selection one_key = {MK_SELECT_KEY, {(const uint8_t *)"k1", 2}};
 static const struct mk_selection prefix = {MK_SELECT_PREFIX, {(const uint8_t *)"k1", 2}};
@@ -75,6 +76,31 @@ static void test_one_copy_on_a_loop(void **state)
     assert_true(bed_until_synced(second, 2000));
     bed_assert_map(second);
     bed_reader_free(second);
+    bed_free(b);
+}
+
+static void test_a_copy_that_catches_up_checks_earlier_heads(void **state)
+{
+    struct bed *b = bed_new(1);
+    struct bed_reader *r = bed_reader(b, 10);
+    struct mk_certificate earlier;
+    struct mk_head head;
+
+    (void)state;
+    bed_append(b, "a");
+    bed_certify(b, 7);
+    head = b->newest[BED_STREAM].head;
+    head.commit.b[0] ^= 1;
+    bed_sign(b, &earlier, &head, 7, (struct mk_peer_signature[BED_MEMBERS]){0});
+    assert_int_equal(mk_reader_accept(r->memory, &earlier, NULL), 0);
+    bed_append(b, "b");
+    bed_certify(b, 7);
+    bed_dial(r, 0);
+    bed_follow_stream(r, mk_from_Oldest, 0);
+    mk_follow_catch_up_first(r->follow);
+    assert_true(bed_until_said(r, 1, 2000));
+    assert_true(bed_said(r, MK_FOLLOW_DIVERGES));
+    bed_reader_free(r);
     bed_free(b);
 }
 
@@ -344,6 +370,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_copy_on_a_loop),
+        cmocka_unit_test(test_a_copy_that_catches_up_checks_earlier_heads),
         cmocka_unit_test(test_a_shared_copy_replaces_no_check),
         cmocka_unit_test(test_one_subscription_for_a_bond),
         cmocka_unit_test(test_a_fold_gives_the_root),

@@ -187,6 +187,11 @@ def former_members() -> None:
         fails(1, 'replaced its signers', 'check', 'proof', 'false.proof', '--trust', 'last')
     fails(1, 'contradicts the roster changes', 'check', 'proof', 'false.proof', '--trust', 'first')
     assert run('get', 'first', '7', *BERTHS, '--timeout', '2').status == 3
+    with newcomer() as site:  # they sign a second successor
+        rotate([f'former-{name}' for name in OWNERS], 'former-north', *BERTHS, '--admit', key('pirate'), *OPERATOR, '-o', 'pirate')
+        checked('get', site, '7', *BERTHS, '--proof', 'successor.proof', *WAIT)
+        checked('check', 'proof', 'successor.proof', '--trust', site)
+    fails(1, 'contradicts the roster changes', 'check', 'proof', 'successor.proof', '--trust', 'first')
 
 
 main([founding, freed_organism, freed_atlas, replaced, one_trust_file, exported, commands, pins, followed, false_files, removed, former_members])

@@ -5,6 +5,7 @@
 #include "group/files/files.h"
 #include "group/group_int.h"
 #include "group/admin/code_in_force.h"
+#include "group/roster/roster.h"
 #include "group/upkeep/undecided.h"
 #include "group/signed.h"
 #include "state/runs.h"
@@ -586,6 +587,30 @@ static void a_false_claim_of_a_minority_stops_nobody(void **state)
     }
 }
 
+static void a_claim_from_outside_the_roster_does_not_count(void **state)
+{
+    const struct coa_code_module module = bed_module('R');
+    struct mk_member *stranger;
+    struct mk_buf code = {0};
+    struct mk_group *g;
+
+    (void)state;
+    reopen(found((struct cluster_options){4, 4, .trust = MK_TRUST_MAJORITY}), "AF");
+    await(0xf, "A", 0);
+    g = cluster_group(c, 3);
+    stranger = mk_members_slot(g, &(struct mk_peer){{9}});
+    mk_encode(&code, &coa_code_module_type, &module);
+    mk_code_in_force_received(mk_members_slot(g, &c->peers[0]), mk_buf_bytes(&code));
+    stranger->up = true;
+    mk_code_in_force_received(stranger, mk_buf_bytes(&code));
+    stranger->up = false;
+    assert_null(mk_code_in_force_lacked(g));
+    mk_code_in_force_received(mk_members_slot(g, &c->peers[1]), mk_buf_bytes(&code));
+    assert_non_null(mk_code_in_force_lacked(g));
+    mk_buf_done(&code);
+    end();
+}
+
 static void a_leader_that_drops_approvals_is_replaced(void **state)
 {
     (void)state;
@@ -758,6 +783,7 @@ int main(void)
         TEST(a_member_without_the_module_outlasts_a_split_vote),
         TEST(a_late_member_replaces_a_lost_approver),
         TEST(a_false_claim_of_a_minority_stops_nobody),
+        TEST(a_claim_from_outside_the_roster_does_not_count),
         TEST(a_leader_that_drops_approvals_is_replaced),
         TEST(approvals_follow_the_roster),
         TEST(a_module_may_add_the_first_source),

@@ -231,6 +231,26 @@ static void a_commit_after_the_look_up_did_not_write_its_value(void **state)
         MK_EREFUSED);
 }
 
+static void both_look_ups_need_a_certificate(void **state)
+{
+    const struct mk_key honest = signers.members[0];
+    struct coa_code_proof good, forged;
+
+    (void)state;
+    run("s1,5");
+    good = (struct coa_code_proof){.value = value(1), .period = period("current")};
+    signers.members[0] = signers.operator_;
+    signers.members[0].peer = honest.peer;
+    forged = (struct coa_code_proof){.value = value(1), .period = period("current")};
+    expect(VALUES, good, 'A', true);
+    assert_int_equal(
+        verify(VALUES, (struct coa_code_proof){.value = forged.value, .period = good.period}),
+        MK_ESIGNATURE);
+    assert_int_equal(
+        verify(VALUES, (struct coa_code_proof){.value = good.value, .period = forged.period}),
+        MK_ESIGNATURE);
+}
+
 static void no_altered_byte_is_accepted(void **state)
 {
     struct mk_buf bytes = {0};
@@ -265,6 +285,7 @@ int main(void)
         TEST(a_code_map_from_before_the_result_is_stale),
         TEST(a_value_needs_its_commit_after_an_upgrade),
         TEST(a_commit_after_the_look_up_did_not_write_its_value),
+        TEST(both_look_ups_need_a_certificate),
         TEST(no_altered_byte_is_accepted),
     };
 

@@ -4,6 +4,7 @@
 
 #include "collections/certificate.h"
 #include "span/driver.h"
+#include "state/state_int.h"
 
 #define COMMITS 3500u
 
@@ -150,6 +151,21 @@ static void test_a_run_must_lead_to_a_certified_head(void **state)
     assert_int_equal(cursor(), 0);
 }
 
+static void test_a_conflicting_chain_does_not_replace_the_certificate(void **state)
+{
+    const struct mk_roster_change change = {{source.deployment, 1, .peers = {&b->node.peer, 1}}};
+    struct mk_burst burst = burst_of(&source, 20, 1);
+    struct span_run run = next_run(&burst, 20);
+
+    (void)state;
+    run.head.v.chain.v = &change;
+    run.head.v.chain.n = 1;
+    run.head.v.certificate.signatures.n = 0;
+    bed_refused(b, send_run(run), "0 signatures");
+    run.head.v.certificate.signatures.n = 1;
+    bed_done(b, send_run(run));
+}
+
 static void test_a_checkpoint_proves_only_its_own_history(void **state)
 {
     struct bed_member fork = source;
@@ -201,6 +217,26 @@ static void test_the_unread_end_of_a_deployment_is_a_gap(void **state)
     bed_done(b, bed_say(b, &source, &(uint64_t){1}));
     assert_int_equal(frame()->missing.n, 2);
     bed_done(b, accept_gaps(&b->operator_, 4));
+}
+
+static void test_a_removed_hosts_consent_to_a_gap_lapses(void **state)
+{
+    const struct mk_peer hosts[] = {{{1}}, {{2}}, {{3}}, {{4}}};
+    const struct span_accept accept = {mk_member_id_of(&source.stable_id), 3};
+    struct mk_state distrusting = {.trust = {MK_TRUST_MAJORITY, 1}, .roster.epoch = 1};
+
+    (void)state;
+    burst_of(&source, 3, 1);
+    bed_done(b, bed_say(b, &source, &(uint64_t){1}));
+    for (size_t i = 0; i < 3; i++) { /* the first host is replaced after its consent */
+        struct mk_apply a = {&distrusting, .sender = &hosts[i]};
+
+        distrusting.roster.peers = (struct mk_peers){hosts + (i > 0), 3};
+        assert_int_equal(span_apply_accept((struct span *)(uintptr_t)frame(), &a, &accept), 0);
+        assert_int_equal(frame()->missing.n, i < 2);
+        mk_buf_done(&a.answer);
+        mk_arena_done(&a.arena);
+    }
 }
 
 static void test_gaps_are_recorded_until_they_are_accepted(void **state)
@@ -260,11 +296,15 @@ int main(void)
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_run_must_lead_to_a_certified_head, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(test_a_conflicting_chain_does_not_replace_the_certificate,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_a_checkpoint_proves_only_its_own_history, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_a_run_that_contradicts_the_cursor_ends_the_member,
                                         set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_the_unread_end_of_a_deployment_is_a_gap, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_a_removed_hosts_consent_to_a_gap_lapses, set_up,
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_gaps_are_recorded_until_they_are_accepted, set_up,
                                         tear_down),

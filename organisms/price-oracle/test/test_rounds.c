@@ -154,6 +154,17 @@ static void dirty_46_a_liar_wins_only_where_two_report(void **state)
     }
 }
 
+static void a_removed_members_quotes_do_not_count(void **state)
+{
+    (void)state;
+    assert_int_equal(rounds_observe(2, 1, PRICES(1, 1, 1)), 0);
+    assert_int_equal(rounds_observe(0, 1, PRICES(2000, 2000)), 0);
+    twins_remove(twins);
+    assert_int_not_equal(rounds_close(1), 0);
+    assert_int_equal(rounds_observe(1, 1, PRICES(2000, 2000)), 0);
+    assert_int_equal(rounds_close(1), 0);
+}
+
 static void dirty_47_a_clock_an_hour_ahead(void **state)
 {
     (void)state;
@@ -413,6 +424,7 @@ int main(void)
         ROUNDS_TEST(dirty_41_42_43_44_outliers),
         ROUNDS_TEST(dirty_45_one_source_and_none),
         ROUNDS_TEST(dirty_46_a_liar_wins_only_where_two_report),
+        ROUNDS_TEST(a_removed_members_quotes_do_not_count),
         ROUNDS_TEST(dirty_47_a_clock_an_hour_ahead),
         ROUNDS_TEST(a_member_returns_once_its_clock_is_right),
         ROUNDS_TEST(dirty_51_replayed_and_foreign_observations),
