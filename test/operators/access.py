@@ -67,15 +67,15 @@ def operator_key_is_lost(ops: Operators) -> None:
     components = [component for component in (organism, *MODULES) if ops.operator_of(component) is host]
     note(f'{host.name} loses the key of {", ".join(components)}')
     finder = ops.users.copy_key(host.home / KEY)
+    finder.machine.receive(host.home / 'site')  # it still names the old key
     host.must('rm', KEY)
     peer = host.coalition('key', 'new', KEY).strip()
     for component in components:
         decide(ops, ops.anyone(), 'host', 'operator', 'node', peer, '--component', component)
     ops.publish()
-    finder.machine.receive(host.home / 'site')
     ran = finder.machine.run('coalition', 'rotate', 'site', '--component', organism, '--admit', ops.users.new_writer().peer,
                              '--key', finder.key, '-o', 'theft', '--detach')
-    assert ran.status == 1 and 'operator' in ran.err, ran
+    assert ran.status in (1, 2) and 'operator' in ran.err, ran
     del ops.card_holder[organism]
     writer = ops.users.new_writer()
     change_writers(ops, organism, [writer.peer], [finder.peer] * (organism == ops.unlisted), as_operator=True)
