@@ -1,5 +1,5 @@
-/* upgrade_history.c - see upgrade.h. The file has a hash on each line, and may end with the line
- * "failed HASH TIME". */
+/* upgrade_history.c - see upgrade.h. After a comment, the file has a hash on each line, and may
+ * end with the line "failed HASH TIME". */
 #include "host/code/withdrawn.h"
 #include "host/upgrade/upgrade.h"
 
@@ -7,6 +7,8 @@
 
 #include <inttypes.h>
 
+/* A private file with a single hash would look like a key, and never be replaced. */
+#define HISTORY_COMMENT "# The WebAssembly modules that have been in force, oldest first.\n"
 #define HISTORY_FAILED "failed "
 
 static const char *history_path(const char *config, const struct mk_id *deployment,
@@ -45,6 +47,8 @@ struct upgrade_history upgrade_history_read(struct host_io *io, const char *conf
     for (struct mk_str rest = mk_bytes_str(text); rv == 0 && rest.n > 0;) {
         struct mk_str line = mk_str_cut(&rest, '\n');
 
+        if (mk_str_starts(line, "#"))
+            continue;
         if (!mk_str_skip(&line, HISTORY_FAILED))
             rv = mk_id_unhex(&v[h.modules.n++], line);
         else if ((rv = mk_id_unhex(&h.failed, mk_str_cut(&line, ' '))) == 0)
@@ -60,6 +64,7 @@ int upgrade_history_write(struct host_io *io, const char *config, const struct m
     struct mk_arena a = {0};
     int rv;
 
+    mk_buf_put_str(&text, HISTORY_COMMENT);
     for (size_t i = 0; i < h->modules.n; i++)
         mk_buf_printf(&text, "%s\n", MK_HEX(&h->modules.v[i]));
     if (!mk_id_is_zero(&h->failed))
