@@ -5,7 +5,10 @@
 #include "bridge/bridge.h"
 #include "voice/voice.h"
 
-#define FLOOD 1500u /* commands of a careless key */
+#include <string.h>
+
+#define DROPPED 256u /* receipts in one command */
+#define FLOOD 1500u  /* commands of a careless key */
 
 /* --- bridge ----------------------------------------------------------------------------------- */
 
@@ -27,20 +30,42 @@ static void bridge_book(struct run *r, struct bridge_purchases running)
     run_must(r, run_send(r, run_member(r), &c));
 }
 
+static int bridge_send_receipt(struct run *r, struct mk_id grant)
+{
+    return run_send(
+        r, run_member(r),
+        &(struct bridge_command){bridge_command_Answer,
+                                 .u.answer = {grant, run_filler(r, COMPUTE_ITEM_SIZE)}});
+}
+
+/* As the leader does with those that have no grant. */
+static void bridge_drop_receipts(struct run *r)
+{
+    struct mk_id grants[DROPPED], at = {{0}};
+    struct mk_bytes key, value;
+    size_t n = 0;
+
+    while (n < DROPPED &&
+           mk_map_next(sim_committee_surfaces(r->c), BRIDGE_RECEIPTS, &at, &key, &value))
+        memcpy(&grants[n++], key.p, sizeof *grants);
+    if (n > 0)
+        run_must(r,
+                 run_send(r, run_member(r),
+                          &(struct bridge_command){bridge_command_Drop, .u.drop = {{grants, n}}}));
+}
+
 /* Each letter gets a machine and a receipt. An hour after the grants, both are gone. */
 static void bridge_use(struct run *r, unsigned n)
 {
     struct bridge_purchase *purchases = mk_arena_take(&r->scratch, n * sizeof *purchases);
     struct mk_id *grants = mk_arena_take(&r->scratch, n * sizeof *grants);
 
+    bridge_drop_receipts(r);
     for (unsigned i = 0; i < n; i++) {
         purchases[i].grant = grants[i] = run_fresh_id(r);
         run_must(r, bridge_post(r, run_writer(r, i)));
         bridge_book(r, (struct bridge_purchases){purchases, i + 1});
-        run_must(r, run_send(r, run_member(r),
-                             &(struct bridge_command){
-                                 bridge_command_Answer,
-                                 .u.answer = {grants[i], run_filler(r, COMPUTE_ITEM_SIZE)}}));
+        run_must(r, bridge_send_receipt(r, grants[i]));
         run_expect(r, run_get(r, BRIDGE_RECEIPTS, &grants[i]) != NULL, "a grant has no receipt");
     }
     run_pass(r, COA_HOUR_MS);
@@ -57,7 +82,16 @@ static void bridge_careless(struct run *r)
         bridge_post(r, key);
 }
 
-const struct workload bridge_workload = {"bridge", bridge_use, bridge_careless, .sourceless = true};
+static int bridge_add_receipt(struct run *r, const struct mk_key *writer)
+{
+    (void)writer; /* only members may */
+    return bridge_send_receipt(r, run_fresh_id(r));
+}
+
+static const struct fill bridge_fills[] = {{"receipts", bridge_add_receipt, .slow = true}, {0}};
+
+const struct workload bridge_workload = {"bridge", bridge_use, bridge_careless, bridge_fills,
+                                         .sourceless = true};
 
 /* --- broker-worker ---------------------------------------------------------------------------- */
 
