@@ -11,7 +11,7 @@ test('released_checks', python,
      depends: installed_targets, protocol: 'tap', suite: ['program', 'checks'],
      is_parallel: false, priority: 4, timeout: 600)
 # They build each release from git, which takes minutes.
-foreach name : ['upgrade', 'upgrade_archive', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_hosts', 'upgrade_import', 'upgrade_members',
+foreach name : ['upgrade', 'upgrade_archive', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_import', 'upgrade_members',
                 'upgrade_reports', 'upgrade_roster', 'upgrade_tasks', 'upgrade_trust']
   test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
@@ -20,12 +20,19 @@ if python_loads_library
   test('released_upgrade_retention', python, args: [apart, files('test_upgrade_retention.py'), coalition_exe, clock_shift],
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
-  foreach name : ['upgrade_board', 'upgrade_layouts', 'upgrade_python']
+  foreach name : ['upgrade_board', 'upgrade_layouts']
     test('released_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
          env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
          protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
   endforeach
 endif
+foreach commit : ['12b695db', '40b40474']
+  foreach name : python_loads_library ? ['upgrade_hosts', 'upgrade_python'] : ['upgrade_hosts']
+    test('released_' + name + '_' + commit, python, args: [apart, files('test_' + name + '.py'), coalition_exe, commit],
+         env: name == 'upgrade_python' ? python_env + ['PYTHONPATH=' + root / 'python'] : [], depends: mosaik_ffi,
+         protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+  endforeach
+endforeach
 # 0.2.0 has fixed timeouts and no relays, so the newest release does not cover it.
 foreach name, commit : {'far': '22289b03', 'far_f1e0b37b': 'f1e0b37b', 'far_12b695db': '12b695db', 'far_40b40474': '40b40474'}
   test('released_upgrade_' + name, python, args: [apart, files('test_upgrade_far.py'), coalition_exe, wire, commit],

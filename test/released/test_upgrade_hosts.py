@@ -1,6 +1,6 @@
-"""The three hosts of a society of 0.4.0 are upgraded one by one, and then one of its two gateways. Speaks TAP.
+"""The three hosts of a society of a release are upgraded one by one, and then one of its two gateways. Speaks TAP.
 
-  test_upgrade_hosts.py PROGRAM
+  test_upgrade_hosts.py PROGRAM COMMIT
 
 Both agents work after every step. Bob's gateway stays at the release, and keeps running.
 """
@@ -16,7 +16,7 @@ from program import PROGRAM as NEW
 from program import run
 from tap import PATIENCE, free_port, note, play, until
 
-RELEASE = Path('12b695db')
+RELEASE = Path(sys.argv[2])
 WAIT = '--timeout', str(PATIENCE)
 HOSTS = 'carol', 'team', 'dave'  # in the order of their upgrade
 
@@ -44,6 +44,9 @@ class Society:
     def members(self, host):
         return json.loads(must(self.programs[host], 'society', 'members', host, '--json'))
 
+    def components(self):
+        return [c for node in json.loads(run('status', 'carol', '--json').out)['nodes'] for c in node.get('components', [])]
+
     def work(self, step):
         for author, worker in ('ann', 'bob'), ('bob', 'ann'):
             text = f'{step}, by {author}'
@@ -61,7 +64,7 @@ class Society:
 
 
 def founded(s):
-    """release 0.4.0 makes a society with three hosts, and a named worker begins a task"""
+    """the release makes a society with three hosts, and a named worker begins a task"""
     date_of(RELEASE)
     old = built(RELEASE)
     must(old, 'society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')
@@ -85,8 +88,7 @@ def founded(s):
 def seats(s):
     """an upgraded host and hosts of the release seat a fourth host together, and remove it again"""
     def sizes():
-        status = json.loads(run('status', 'carol', '--json').out)
-        return {len(c['roster']) for node in status['nodes'] for c in node.get('components', [])}
+        return {len(c['roster']) for c in s.components()}
 
     old = built(RELEASE)
     s.start(NEW, 'carol')
@@ -106,11 +108,13 @@ def seats(s):
 
 
 def hosts(s):
-    """work continues after each host's upgrade, and after the first one goes back to the release"""
+    """work continues after each host's upgrade, after the first one goes back to the release, and on Simplex"""
     for step, (name, program) in enumerate([(HOSTS[0], NEW), (HOSTS[0], built(RELEASE)), *((name, NEW) for name in HOSTS)]):
         s.start(program, name)
         must(NEW, 'committee', 'team/coalition.toml', '--wait', *WAIT)
         s.work(f'Step {step}')
+    until(lambda: {c.get('ordering') for c in s.components()} == {'simplex'}, 'the switch')
+    s.work('After the switch')
     must(NEW, 'agent', 'join', 'late.invite', '--yes', *WAIT)
 
 

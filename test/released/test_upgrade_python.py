@@ -1,6 +1,6 @@
-"""A Python organism of 0.4.0 gets this build's package and library, one member at a time. Speaks TAP.
+"""A Python organism of a release gets this build's package and library, one member at a time. Speaks TAP.
 
-  test_upgrade_python.py PROGRAM
+  test_upgrade_python.py PROGRAM COMMIT
 
 The class is the release's examples/counter.py, and does not change. Clients of both builds write at every step.
 """
@@ -15,7 +15,7 @@ from program import PROGRAM, ROOT, Up, unharmed, use_program
 from tap import PATIENCE, play
 from versions_bed import restart
 
-RELEASE = Path('12b695db')
+RELEASE = Path(sys.argv[2])
 WAIT = '--timeout', str(PATIENCE)
 
 
