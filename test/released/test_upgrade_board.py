@@ -6,7 +6,9 @@
 The released program posts, claims and finishes throughout.
 """
 import json
+import os
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -82,6 +84,21 @@ def at_the_door(up, name):
         assert door.tool('tasks', task=tasks[1])['untrusted'] == {'text': f'{name} 1', 'result': 'ok'}
 
 
+def reads_own_posts(up):
+    """Each member lags in turn, so the copy of the map can fall behind that of the stream."""
+    for agent in range(12):  # each picks at random which members it reads from
+        must(PROGRAM, 'agent', 'new', f'poster-{agent}', '-o', home := Path(up.dir).parent / f'poster-{agent}')
+        with Door(up.file, '--home', str(home)) as door:
+            door.tool('tasks')
+            for count, member in enumerate(up.members, 1):
+                os.kill(pid := up.pid(member), signal.SIGSTOP)
+                (resume := threading.Timer(0.2, os.kill, (pid, signal.SIGCONT))).start()
+                posted = door.tool('post_task', once=member, text=member)
+                listed = door.tool('tasks', state='posted')['items']
+                resume.join()
+                assert 'ref' in posted and len(listed) == count, (agent, posted, listed)
+
+
 def roll(up, old, workers):
     unwanted = board(old, up, 'post', '--body', 'unwanted')[1]['task']
     for member in sorted(up.members):
@@ -116,6 +133,7 @@ def upgrade(folder):
     workers = []
     try:
         up.wait(lambda: up.ready, '`up` to be ready')
+        reads_own_posts(up)
         workers += [Worker(old, up, f'{folder}/{i}.key') for i in range(2)]
         roll(up, old, workers)
         for worker in workers:

@@ -322,7 +322,12 @@ uint64_t door_board_least(const struct door_board *v, const struct door_surface 
 {
     struct heads_call *own = heads_call(v->call);
 
-    return own->has_heads && door_before(v->call, own->patience_ms) ? heads_of(&own->heads, s) : 0;
+    if (!own->has_heads || !door_before(v->call, own->patience_ms))
+        return 0;
+    /* A member of 0.2.0 reports no heads, but the copy must still have this agent's writes. */
+    if (own->heads.revision == 0 && own->heads.traces == 0 && door_board_newest(s) != NULL)
+        return mk_bond_expected(s->component->bond, &door_board_newest(s)->head);
+    return heads_of(&own->heads, s);
 }
 
 bool door_board_is_current(const struct door_board *v)
