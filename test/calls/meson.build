@@ -13,5 +13,6 @@ if python_loads_library
          env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: suite, timeout: 1200)
   endforeach
   test('module_descriptions', python, args: [apart, files('live_descriptions.py'), coalition_exe, zoo_exe, 'modules'],
+       depends: mosaik_ffi, env: python_env + ['PYTHONPATH=' + root / 'python'],
        protocol: 'tap', suite: ['program', 'heavy'], timeout: 1200)
 endif

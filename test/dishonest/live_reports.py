@@ -165,6 +165,7 @@ def dashboard(h: Hosts) -> None:
             return {series['metric']['owner'] for series in query(f'{text} > 0.5')}
         for text in 'ALERTS{alertname="MemberMissesTurns"}', PANELS['Missed turns']['expr'], PANELS['Conflicting signatures']['expr']:
             until(lambda: owners(text) == set(h.program), text)
+        assert {series['value'][1] for series in query('coalition_component_member_awaited')} == {'0'}
 
 
 def page(h: Hosts) -> None:

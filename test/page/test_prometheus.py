@@ -13,6 +13,7 @@ from tap import PATIENCE, Unanswered, skip_all, until
 ONLY_FOR_NAMESAKES = {'deployment', 'stable_id'}  # labels
 OF_OTHER_SERVICES = {'Grants per request', 'Age of the last scores'}  # live_served.py has these panels
 OF_OTHER_SERVICES |= {'Missed turns', 'Conflicting signatures'}  # these need Simplex: test/dishonest/live_reports.py
+OF_MAJORITY_TRUST = {'coalition_component_member_failing', 'coalition_component_member_awaited'}  # that test has these too
 
 
 def firing(query):
@@ -41,7 +42,7 @@ def shows(query, title, value):
 def names(scene, query):
     """real nodes emit every metric of the rules, and raise no alert while healthy"""
     scene.be_refused()
-    for name in set(re.findall(r'coalition_\w+', RULES)):
+    for name in set(re.findall(r'coalition_\w+', RULES)) - OF_MAJORITY_TRUST:
         until(lambda: query(name), name)
     fire_alone(query)
 
