@@ -359,6 +359,34 @@ static void test_a_removal_needs_a_quorums_seals_and_votes(void **state)
     }
 }
 
+/* During a removal that also adds the stranger, members 0 and 1 have abandoned a run.
+ * True if it is skipped once this third host reports the same. */
+static bool removal_skips_run(unsigned third)
+{
+    const struct mk_roster next = proposal_by(QUORUM, MK_TRUST_ALL).roster;
+    const struct mk_doubt doubt = {{.epoch = 1, .index = mk_state_index(g->st)}};
+    const struct mk_id run =
+        mk_hash(mk_encode_in(&signers_arena, &mk_run_place_type, &doubt.place));
+    struct mk_removal r = {g, .record.decision = {true, {.order = {.next = next, .wish = next}}}};
+    struct mk_party others[] = {{&r, c->peers[1], .abandoned = run},
+                                {&r, c->peers[third], .abandoned = run}};
+
+    r.parties[r.n_parties++] = &others[0];
+    r.parties[r.n_parties++] = &others[1];
+    mk_buf_clear(&g->st->runs.doubts);
+    mk_buf_put(&g->st->runs.doubts, &doubt, sizeof doubt);
+    mk_rebuild_doubt_turn(&r);
+    return r.rebuild.step == MK_REBUILD_REACHED;
+}
+
+static void test_only_a_quorum_of_members_skips_a_run_in_a_removal(void **state)
+{
+    (void)state;
+    start_on_raft();
+    assert_false(removal_skips_run(STRANGER));
+    assert_true(removal_skips_run(2));
+}
+
 static void test_a_switch_that_takes_the_trust_continues_the_roster(void **state)
 {
     struct mk_reconfigure r = {0};
@@ -612,6 +640,7 @@ int main(void)
         cmocka_unit_test_teardown(test_a_vote_for_carried_state_is_a_members_own, stop),
         cmocka_unit_test_teardown(test_only_a_majority_of_members_bars_a_leader, stop),
         cmocka_unit_test_teardown(test_a_removal_needs_a_quorums_seals_and_votes, stop),
+        cmocka_unit_test_teardown(test_only_a_quorum_of_members_skips_a_run_in_a_removal, stop),
         cmocka_unit_test_teardown(test_a_switch_that_takes_the_trust_continues_the_roster, stop),
         cmocka_unit_test_teardown(test_a_past_switch_is_signed_for_this_deployment, stop),
         cmocka_unit_test_teardown(test_a_certificate_has_its_signers_signatures, stop),

@@ -1,4 +1,5 @@
-/* test_reports.c - an Atlas counts one report for each present member of its committee. */
+/* test_reports.c - an Atlas counts one report for each present member of its committee,
+ * and a reader checks the reported cards itself. */
 #include "signers.h"
 
 #include "atlas/earlier.h"
@@ -118,11 +119,55 @@ static void test_one_member_cannot_bring_back_an_old_card(void **state)
     sim_committee_free(c);
 }
 
+/* A dishonest committee's rule: it stores a carried card without any check. */
+static int reports_store_unchecked(struct mk_machine *m, struct mk_apply *a, struct mk_bytes bytes)
+{
+    const struct atlas_command *c = mk_decode_in(mk_apply_arena(a), &atlas_command_type, bytes);
+
+    (void)m;
+    assert_non_null(c);
+    if (c->tag != atlas_command_Carry)
+        return 0;
+    return mk_apply_set(a, ATLAS_EARLIER, &c->u.carry.earlier.card.member_id,
+                        &(struct atlas_earlier){{true, c->u.carry.earlier}});
+}
+
+static void test_a_reader_refuses_an_earlier_card_that_the_committee_altered(void **state)
+{
+    struct world *w = world_new(3);
+    struct sim_committee *c =
+        sim_committee_open(w, &(struct sim_committee_options){&atlas_service, .members = 1});
+    struct mk_machine_ops dishonest = *sim_committee_host(c, 0)->machine->ops;
+    struct atlas_command command = {atlas_command_Carry, .u.carry.earlier.rotations = 1};
+    struct atlas_card *card = &command.u.carry.earlier.card;
+    struct mk_bytes stored;
+    struct mk_map *map;
+
+    (void)state;
+    world_run(w, 5000);
+    dishonest.apply = reports_store_unchecked;
+    sim_committee_host(c, 0)->machine->ops = &dishonest;
+    assert_int_equal(atlas_read_earlier(c->bond, &map, NULL, NULL), 0);
+    card->role = MK_STR("oracle");
+    atlas_card_sign(card, &command.u.carry.earlier.atlas, &c->operator_);
+    for (unsigned altered = 0; altered <= 1; altered++) {
+        card->version += altered;
+        assert_int_equal(sim_committee_send(c, &atlas_command_type, &command), 0);
+        world_run(w, 1000);
+        assert_int_equal(mk_map_read(map, MK_ID_BYTES(&card->member_id), &stored), 0);
+        assert_int_equal(atlas_earlier_of(map, &card->member_id, &signers_arena).some, !altered);
+    }
+    mk_map_close(map);
+    world_free(w);
+    sim_committee_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_neither_a_repeated_report_nor_a_former_member_counts),
         cmocka_unit_test(test_one_member_cannot_bring_back_an_old_card),
+        cmocka_unit_test(test_a_reader_refuses_an_earlier_card_that_the_committee_altered),
     };
 
     return cmocka_run_group_tests(tests, signers_set_up, signers_tear_down);

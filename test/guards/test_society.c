@@ -3,7 +3,9 @@
 
 #include "gateway/directory/gateway.h"
 #include "gateway/directory/kept.h"
+#include "gateway/tools/workspace.h"
 #include "issuance/wire.h"
+#include "sim_committee.h"
 #include "society/internal.h"
 #include "state/entry.h"
 #include "tickets/book.h"
@@ -14,6 +16,7 @@
 
 #include <internal/archive.h>
 #include <mosaik/loop.h>
+#include <mosaik/values.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -200,6 +203,47 @@ static void test_a_kept_answer_has_the_members_own_signature(void **state)
     mk_loop_free(d.loop);
 }
 
+static void ignore_change(void *arg)
+{
+    (void)arg;
+}
+
+static bool shows_archived(const struct door_surface *mail, const struct workspace_letter *letter)
+{
+    struct door_call call = {.door = mail->component->door};
+    json_t *row = door_mail_archived_row(&call, mail,
+                                         mk_encode_in(&call.arena, &workspace_letter_type, letter));
+    const bool shown = row != NULL;
+
+    json_decref(row);
+    mk_arena_done(&call.arena);
+    return shown;
+}
+
+static void test_archived_mail_has_its_authors_signature(void **state)
+{
+    struct world *w = world_new(1);
+    struct sim_committee *c =
+        sim_committee_open(w, &(struct sim_committee_options){&workspace_service, .members = 1});
+    struct door d = {.key = signers_keys[MEMBER], .home.component = &(struct door_component){0}};
+    struct door_surface mail = {.component = &(struct door_component){.door = &d, .bond = c->bond}};
+    struct workspace_letter letter = {signers_peers[FOUNDER], .act.body = MK_BYTES("yes", 3)};
+
+    (void)state;
+    mail.archive =
+        mk_archive_open(c->bond, &workspace_surfaces[WORKSPACE_MAIL], ignore_change, NULL);
+    world_run(w, 5000);
+    assert_non_null(mk_archive_status(mail.archive)->newest);
+    mk_sign_value(&workspace_letter_type, &letter, WORKSPACE_LETTER_TAG, &c->reference.deployment,
+                  &signers_keys[FOUNDER]);
+    assert_true(shows_archived(&mail, &letter));
+    letter.act.body = MK_BYTES("no", 2);
+    assert_false(shows_archived(&mail, &letter));
+    mk_archive_close(mail.archive);
+    world_free(w);
+    sim_committee_free(c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -209,6 +253,7 @@ int main(void)
         cmocka_unit_test(test_neither_a_later_host_nor_a_removed_founder_imports_members),
         cmocka_unit_test(test_a_former_host_does_not_count_as_a_files_holder),
         cmocka_unit_test(test_a_kept_answer_has_the_members_own_signature),
+        cmocka_unit_test(test_archived_mail_has_its_authors_signature),
     };
 
     return cmocka_run_group_tests(tests, signers_set_up, signers_tear_down);
