@@ -18,8 +18,10 @@
 
 #include "organism/code.h"
 
+#include <internal/code.h>
 #include <internal/freed.h>
 #include <internal/skips.h>
+#include <internal/trial.h>
 #include <mosaik/loop.h>
 #include <mosaik/replay.h>
 
@@ -319,6 +321,9 @@ static json_t *replay_result_json(struct replayed *x)
         json_object_set_new(o, "files", replay_files_json(&x->files));
     if (json_array_size(mk_replay_skipped(x->r)) > 0)
         json_object_set(o, "skipped", mk_replay_skipped(x->r));
+    if (mk_replay_contradicted(x->r) != 0)
+        json_object_set_new(o, "contradicted",
+                            json_integer((json_int_t)mk_replay_contradicted(x->r)));
     if (mk_replay_undecided(x->r) != NULL)
         json_object_set(o, "undecided", mk_replay_undecided(x->r));
     return o;
@@ -430,9 +435,32 @@ static const struct replayed *replay_divergence(const struct replaying *all,
     return NULL;
 }
 
-static int replay_report(struct replaying *all, const struct followed *f, json_t *certified,
-                         bool json)
+/* A rule that now refuses a write makes fewer commits. Beside the certified heads, that looks like
+ * a log that is merely behind. */
+static const struct replayed *replay_first_contradicted(const struct replaying *all)
 {
+    for (unsigned i = 0; i < all->n; i++) {
+        if (!all->v[i].beside && mk_replay_contradicted(all->v[i].r) != 0)
+            return &all->v[i];
+    }
+    return NULL;
+}
+
+/* Without --live, the command only compares the members with each other. */
+static int replay_complain_of_result(const struct replayed *x, bool live)
+{
+    return complain(live ? STATUS_CHECK : STATUS_DONE,
+                    "%s%s: %s: entry %" PRIu64 " or an earlier one " MK_PHRASE_OTHER_RESULT
+                    " " MK_PHRASE_SIGNED_OTHER ", so the member would stop with this program; "
+                    "change a rule only under a new revision",
+                    live ? "" : "warning: ", x->member, x->label, mk_replay_contradicted(x->r));
+}
+
+static int replay_report(struct replaying *all, const struct followed *f, json_t *certified,
+                         const struct replay_input *in)
+{
+    const bool json = in->words.json, live = in->live != NULL;
+    const struct replayed *changed = replay_first_contradicted(all);
     const json_t *lie = audit_first_false(certified);
     const struct replayed *b = NULL;
     struct mk_replay_step at;
@@ -447,8 +475,9 @@ static int replay_report(struct replaying *all, const struct followed *f, json_t
         replay_warn_of_files(&all->v[i]);
     }
     o = json_pack("{s:b, s:o, s:o, s:n, s:o, s:O}", "ok",
-                  lie == NULL && a == NULL && !f->has_broken && all->n_unread == 0, "replays", v,
-                  "unread", replay_unread_json(all, json), "divergence", "evidence",
+                  lie == NULL && a == NULL && !f->has_broken && all->n_unread == 0 &&
+                      !(live && changed != NULL),
+                  "replays", v, "unread", replay_unread_json(all, json), "divergence", "evidence",
                   followed_json(f), "certified", certified);
     json_object_set_new(o, "chain", chain_follow(all->v, all->n));
     if (!json)
@@ -480,6 +509,8 @@ static int replay_report(struct replaying *all, const struct followed *f, json_t
                         "%s: %s: entry %" PRIu64 " rests on what is not there (clock %" PRIu64
                         "): %s",
                         f->at->member, f->at->label, f->cite.entry, f->cite.pointer.clock, f->why);
+    if (changed != NULL && replay_complain_of_result(changed, live) != 0)
+        return STATUS_CHECK;
     if (!json && all->n > 1)
         printf("ok: no two members differ on an entry that both have\n");
     return STATUS_DONE;
@@ -548,7 +579,7 @@ int cmd_replay(int argc, char **argv)
     if (rv == 0 && in.live != NULL)
         rv = audit_certified(certified, all->v, all->n, in.live, &in.reach);
     if (rv == 0)
-        rv = replay_report(all, &f, certified, in.words.json);
+        rv = replay_report(all, &f, certified, &in);
     json_decref(certified);
     for (unsigned i = 0; i < all->n; i++)
         mk_replay_close(all->v[i].r);

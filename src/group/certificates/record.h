@@ -24,4 +24,8 @@ MK_STRUCT_DECLARE(mk_recorded_result, MK_RECORDED_RESULT_TABLE)
 MK_STRUCT_DECLARE(mk_result_sample, MK_RESULT_SAMPLE_TABLE)
 MK_SEQ_DECLARE(mk_result_trail, mk_result_sample)
 
+struct mk_state;
+/** Does s stand at the entry of r, with another result? */
+bool mk_recorded_result_differs(const struct mk_recorded_result *r, struct mk_state *s);
+
 #endif

@@ -211,14 +211,20 @@ void mk_recorded_close(struct mk_group *g)
 
 enum recorded_finding { RECORDED_NOTHING, RECORDED_SAME, RECORDED_OTHER };
 
-static bool recorded_differs(const struct mk_group *g, const struct mk_expected *x)
+bool mk_recorded_result_differs(const struct mk_recorded_result *r, struct mk_state *s)
 {
     struct mk_id now;
 
-    if (x->index != mk_state_index(g->st))
+    if (r->index != mk_state_index(s))
         return false;
-    now = recorded_hash(g->st, x->with_receipts);
-    return !mk_id_eq(&now, &x->result);
+    now = recorded_hash(s, r->with_receipts);
+    return !mk_id_eq(&now, &r->result);
+}
+
+static bool recorded_differs(const struct mk_group *g, const struct mk_expected *x)
+{
+    return mk_recorded_result_differs(
+        &(struct mk_recorded_result){x->index, x->result, x->with_receipts}, g->st);
 }
 
 static enum recorded_finding recorded_compare(const struct mk_group *g)

@@ -6,6 +6,7 @@
 #include "node/proof/inquiry.h"
 #include "group/files/offline.h"
 #include "group/certificates/conflicts.h"
+#include "group/certificates/record.h"
 #include "group/raft/fork.h"
 #include "group/simplex/driver.h"
 #include "state/image.h"
@@ -60,6 +61,8 @@ struct mk_replay {
     uint64_t until;      /* the first entry that is left out */
     struct mk_buf blank; /* the state before the first entry, if it may be needed again */
     struct mk_replay_skips skips;
+    struct mk_recorded_result signed_result; /* the member's last; index 0: none */
+    bool contradicts;                        /* that result */
     struct mk_replay_step *steps;
     size_t n_steps, cap_steps;
     uint64_t state_bytes; /* when it was last hashed */
@@ -244,6 +247,8 @@ static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
     }
     replay_walk_entry(r, e, &before);
     replay_note_step(r, e);
+    r->contradicts |=
+        !mk_state_in_doubt(r->state) && mk_recorded_result_differs(&r->signed_result, r->state);
     return 0;
 }
 
@@ -260,6 +265,7 @@ static int replay_pass(struct mk_replay *r, bool again)
     if (rv != 0)
         return rv;
     r->n_steps = r->n_cites = 0;
+    r->contradicts = false;
     for (unsigned i = 0; i < MK_SURFACES_MAX; i++) {
         r->made[i].n = 0;
         mk_buf_clear(&r->commits[i].links);
@@ -301,6 +307,17 @@ static int replay_passes(struct mk_replay *r)
                     mk_state_doubt_index(r->state));
 }
 
+static void replay_read_signed_result(struct mk_replay *r)
+{
+    struct mk_recorded_result x;
+    struct mk_arena none = {0};
+    struct mk_bytes pc;
+
+    if (mk_store_get(r->group, &pc, FACT_SIGNED) == 0 &&
+        mk_decode(&x, &mk_recorded_result_type, pc, &none, NULL) == 0)
+        r->signed_result = (struct mk_recorded_result){x.index, x.result, x.with_receipts};
+}
+
 static int replay_run(struct mk_replay *r, struct mk_env *e, const struct mk_replay_options *o)
 {
     struct mk_store_options so = {.read_only = true};
@@ -324,6 +341,7 @@ static int replay_run(struct mk_replay *r, struct mk_env *e, const struct mk_rep
     if (rv != 0 && rv != MK_ENOTFOUND)
         return rv;
     replay_read_conflicts(r, e, &o->deployment);
+    replay_read_signed_result(r);
     return replay_passes(r);
 }
 
@@ -437,6 +455,11 @@ int mk_replay_revise(struct mk_replay *r, struct mk_fault *reterr)
     if (rv != 0)
         return rv;
     return replay_append(r, (struct mk_logged){mk_logged_Revise, .u.revise = next}, reterr);
+}
+
+uint64_t mk_replay_contradicted(const struct mk_replay *r)
+{
+    return r->contradicts ? r->signed_result.index : 0;
 }
 
 uint64_t mk_replay_snapshot(const struct mk_replay *r)
