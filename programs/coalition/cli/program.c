@@ -65,7 +65,7 @@ void complain_through(void (*print)(const char *event, const char *text))
     complaint_printer = print;
 }
 
-static char program_unlisted_advice[256], program_writer_advice[256];
+static char program_unlisted_advice[384], program_writer_advice[384];
 
 void complain_as_client(const struct mk_peer *peer)
 {
@@ -76,7 +76,7 @@ void complain_as_client(const struct mk_peer *peer)
         snprintf(
             program_unlisted_advice, sizeof program_unlisted_advice,
             "; ask the operator to admit this key with `coalition rotate NODE --component NAME "
-            "--admit %s --key KEY -o DIR`",
+            "--admit %s --key KEY -o DIR`; if that rotation has begun, use its new handshake",
             MK_HEX(peer));
     if (peer == NULL)
         memcpy(program_writer_advice, program_unlisted_advice, sizeof program_writer_advice);

@@ -114,15 +114,34 @@ static bool handover_acl_omits(const struct mk_acl_composition *acl, const struc
     return false;
 }
 
-/* A rotation writes to the modules, so such an operator could not even admit itself. */
-static void handover_warn_of_acl(const struct handover_input *in, const struct component *c,
-                                 const struct mk_peer *next)
+static bool handover_chronicle_omits(struct agent *a, const struct mk_peer *peer)
 {
-    if (c->is_module && handover_acl_omits(c->reference.acl, next))
+    struct component *v = NULL;
+    const size_t n = agent_components(a, &v);
+
+    for (size_t i = 0; i < n; i++) {
+        if (v[i].is_module && v[i].kind == COA_CHRONICLE)
+            return handover_acl_omits(v[i].reference.acl, peer);
+    }
+    return false;
+}
+
+/* A rotation is announced in the Chronicle, so an operator whom that omits cannot admit itself. */
+static void handover_warn_of_acl(const struct handover_input *in, struct agent *a,
+                                 const struct component *c, const struct mk_peer *next)
+{
+    if (c->is_module && handover_chronicle_omits(a, next))
         complain(STATUS_DONE,
-                 "warning: the ACL of %s does not list the new operator, who could neither write "
-                 "to it nor rotate it; before the handover, run `coalition rotate %s --component "
-                 "%s --admit %s`",
+                 "warning: the ACL of chronicle does not list the new operator, who therefore "
+                 "cannot rotate the modules. Admit it before the handover, with `coalition rotate "
+                 "%s --component chronicle --admit %s --key KEY -o DIR`. Afterwards, the owners "
+                 "would have to name another key with `coalition host operator`",
+                 in->words.v[0], MK_HEX(next));
+    else if (c->is_module && handover_acl_omits(c->reference.acl, next))
+        complain(STATUS_DONE,
+                 "warning: the ACL of %s does not list the new operator, who cannot write to it "
+                 "yet. Once it operates all modules, it can admit itself with `coalition rotate %s "
+                 "--component %s --admit %s --key KEY -o DIR`",
                  in->words.v[1], in->words.v[0], in->words.v[1], MK_HEX(next));
 }
 
@@ -137,7 +156,7 @@ static int handover_run(const struct handover_input *in, struct agent *a)
         status = handover_read_successor(&h.successor, in, &c.reference, &a->arena);
     if (status != 0)
         return status;
-    handover_warn_of_acl(in, &c, &h.successor.operator);
+    handover_warn_of_acl(in, a, &c, &h.successor.operator);
     h.statement = mk_handover_statement(&c.reference.stable_id, &h.successor.operator);
     if (in->signing.message) {
         h.statement.operator= in->signing.by.n_keys> 0 ? in->signing.keys[0].peer
