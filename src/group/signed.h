@@ -25,4 +25,7 @@ void mk_admit_judged_in(struct mk_member *m, const struct mk_admit_judged *j);
 void mk_admit_init(struct mk_group *g);
 void mk_admit_close(struct mk_group *g);
 
+/** What to tell a writer that waits for machine time, which moves only while a quorum commits. */
+const char *mk_signed_why_held(const struct mk_group *g);
+
 #endif

@@ -77,7 +77,9 @@ static void committee_check_input(const struct committee_input *in)
     if ((in->check || in->force) && in->wait)
         wrong_usage("run --wait and %s as two commands", in->check ? "--check" : "--force");
     if (in->accept_loss && (!in->recover || s->by.n_keys + s->by.n_made == 0))
-        wrong_usage("--accept-loss needs --recover and the operator's --key");
+        wrong_usage("--accept-loss needs --recover and, with trust = \"majority\", a --signature "
+                    "from each of a quorum of the owners, who make it with --recover --message and "
+                    "their member's --key; otherwise the operator's --key");
 }
 
 static void committee_parse(struct committee_input *in, int argc, char **argv)
@@ -115,7 +117,9 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
         {"recover", 'R', NULL,
          "After a majority lost its data: show the best survivor, and what may be lost",
          .given = &in->recover},
-        {"accept-loss", 'A', NULL, "With --recover and the operator's key: perform the recovery",
+        {"accept-loss", 'A', NULL,
+         "With --recover: perform the recovery, signed by the operator or, with trust = "
+         "\"majority\", by a quorum of the owners",
          .given = &in->accept_loss},
         {"wait", 'w', NULL, "Wait until every member answers, votes and has caught up",
          .given = &in->wait},

@@ -368,8 +368,7 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
                       "the committee's time is ahead of this host's clock, and not certified yet");
     } else {
         mk_time_holds_write(g);
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT,
-                      "the committee's time is behind; waiting for members' clocks");
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT, mk_signed_why_held(g));
     }
 }
 

@@ -4,6 +4,7 @@
  * of machine time, which stands still while a group rests. So the member that was given the Write
  * holds it, and asks for both. It verifies no signature: all members do when they apply it. */
 #include "group/core/clocks.h"
+#include "group/core/order.h"
 #include "group/requests/barriers.h"
 #include "group/requests/pending.h"
 #include "group/signed.h"
@@ -11,6 +12,15 @@
 
 /* Writing keeps machine time so close, so that ends pass and sessions can be forgotten. */
 #define TIME_LAG_MS 60000u
+
+const char *mk_signed_why_held(const struct mk_group *g)
+{
+    if (mk_order_is(g, MK_ORDER_AVAILABLE))
+        return "the committee's time is behind; waiting for members' clocks";
+    return mk_order_is(g, MK_ORDER_LEADERLESS)
+               ? "the committee has no quorum; its status shows which members are missing"
+               : "the committee has no quorum, or is electing a leader";
+}
 
 static int signed_time_ready(struct mk_group *g, uint64_t end_ms, struct mk_fault *reterr)
 {
@@ -24,7 +34,7 @@ static int signed_time_ready(struct mk_group *g, uint64_t end_ms, struct mk_faul
     if (end_ms > now_ms + MK_WRITE_AHEAD_MS)
         return mk_fault(reterr, MK_EREFUSED, MK_WRITE_AHEAD);
     mk_time_holds_write(g);
-    mk_fault(reterr, MK_ETIMEDOUT, "the committee's time is behind; waiting for members' clocks");
+    mk_fault(reterr, MK_ETIMEDOUT, "%s", mk_signed_why_held(g));
     return MK_SIGNED_HOLD;
 }
 
