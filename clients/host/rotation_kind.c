@@ -74,6 +74,13 @@ static bool rotation_kind_may_found(void *arg, const struct mk_reference *added)
     return additions_allow(x->site, x->proposal, x->folder, added);
 }
 
+static bool rotation_kind_has_hosted(void *arg, const struct mk_reference *added)
+{
+    const struct rotation_kind_release *x = arg;
+
+    return additions_is_known(proposal_site_present(x->site), added);
+}
+
 /* A longer chain stays, since the old deployment runs it until it has retired. */
 static int rotation_kind_allow_code(void *arg, const struct coa_organism_file *f,
                                     struct mk_fault *reterr)
@@ -150,6 +157,7 @@ static bool rotation_kind_follower(struct rotation_kind_release *x, struct rotat
         x->folder,
         .allow_code = rotation_kind_allow_code,
         .may_found = rotation_kind_may_found,
+        .has_hosted = rotation_kind_has_hosted,
         .has_elsewhere = rotation_kind_has_elsewhere,
         .arg = x,
         .hosts = rotation_kind_copy_hosts(p->hosts, a),

@@ -11,6 +11,7 @@
 
 #define FOLLOW_PROGRESS "progress.json"
 #define FOLLOW_MEMORY "memory.json"
+#define FOLLOW_ARCHIVED "archived"
 #define FOLLOW_ASK_MS 1000u
 #define FOLLOW_MOVES_MAX 65536u
 
@@ -252,6 +253,15 @@ static int follow_read_history(struct rotation *r, const struct rotation_view *v
 }
 
 /* Only for a complete rotation, so that a withdrawal never abandons an added organism's data. */
+static void follow_choose_additions(struct following *x, enum rotation_stage_tag stage)
+{
+    struct rotation *r = &x->p.r;
+
+    for (struct rotation_move *m = r->moves; m < r->moves_end; m++)
+        m->founds = stage == rotation_stage_Complete && rotation_addition(r, m, x->self) != NULL &&
+                    x->f->may_found(x->f->arg, follow_new(m));
+}
+
 static int follow_take_additions(struct following *x)
 {
     struct rotation *r = &x->p.r;
@@ -260,7 +270,6 @@ static int follow_take_additions(struct following *x)
     for (struct rotation_move *m = r->moves; rv == 0 && m < r->moves_end; m++) {
         const struct coa_organism_file *f = rotation_addition(r, m, x->self);
 
-        m->founds = f != NULL && x->f->may_found(x->f->arg, follow_new(m));
         if (m->founds)
             rotation_await(r, follow_new(m), follow_read_history, &m->has_run);
         if (m->founds && coa_code_of(NULL, f->config.content))
@@ -277,6 +286,10 @@ static struct mk_id follow_hash_sources(struct following *x)
     mk_buf_put(&all, x->encoded.p, x->encoded.n);
     mk_encode(&all, &rotation_learned_moves_type, &x->memory.moves);
     mk_buf_put_u8(&all, mk_proposal_agreed_by(x->record, x->self));
+    for (const struct rotation_move *m = x->p.r.moves; m < x->p.r.moves_end; m++) {
+        if (m->founds)
+            mk_buf_put(&all, &follow_new(m)->deployment, sizeof(struct mk_id));
+    }
     return mk_hash(mk_arena_keep_bytes(&x->p.arena, &all));
 }
 
@@ -285,9 +298,11 @@ static int follow_write_release(struct following *x)
     const struct rotation_update *u = &x->update;
     struct rotation *r = &x->p.r;
     const enum rotation_stage_tag stage = follow_choose_stage(x);
-    const struct mk_id sources = follow_hash_sources(x);
+    struct mk_id sources;
     int rv = 0;
 
+    follow_choose_additions(x, stage);
+    sources = follow_hash_sources(x);
     if (mk_id_eq(&sources, &x->progress.update) && stage == x->progress.stage.tag)
         return 0;
     for (size_t i = 0; rv == 0 && i < u->records.n; i++)
@@ -309,7 +324,7 @@ static int follow_write_release(struct following *x)
         rv = follow_take_ticket(x, u->tickets.v[i]);
     if (rv == 0)
         rv = follow_allow_code(x);
-    if (rv == 0 && stage == rotation_stage_Complete)
+    if (rv == 0)
         rv = follow_take_additions(x);
     if (rv == 0 && r->starts)
         rv = rotation_deliver(r, stage);
@@ -319,22 +334,37 @@ static int follow_write_release(struct following *x)
 
 /* --- a round ---------------------------------------------------------------------------------- */
 
-/* The proposal stays open while this owner could still agree to run an added organism. */
+/* The proposal may stay open for many more rounds. */
+static int follow_archive_once(struct following *x)
+{
+    struct rotation *r = &x->p.r;
+    struct mk_bytes unused;
+    int rv;
+
+    if (rotation_read(r->o->loop, &unused, rotation_path(r, FOLLOW_ARCHIVED), &r->arena, NULL) == 0)
+        return 0;
+    rv = rotation_archive_own(x);
+    return rv != 0 ? rv : rotation_write(r, FOLLOW_ARCHIVED, MK_BYTES("", 0));
+}
+
+/* The proposal stays open while this owner could still agree to run an added organism. An owner
+ * who has agreed may have lacked its code then, or have restored an older backup since. */
 static int follow_finish(struct following *x)
 {
     struct rotation *r = &x->p.r;
+    bool lacks_archive;
 
     if (!r->is_detached && x->update.stage.tag != rotation_stage_Complete)
         return mk_fault(r->fault, MK_ETIMEDOUT, "the old deployments have retired");
+    lacks_archive = r->is_detached && follow_archive_once(x) != 0;
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        if (mk_proposal_decision_of(x->record, x->self) == NULL &&
-            rotation_addition(r, m, x->self) != NULL &&
-            !x->f->has_elsewhere(x->f->arg, &follow_new(m)->deployment))
+        if (!m->founds && rotation_addition(r, m, x->self) != NULL &&
+            !x->f->has_hosted(x->f->arg, follow_new(m)))
             return mk_fault(r->fault, MK_ETIMEDOUT,
-                            ROTATION_NOTE_COMPLETE ", but %s runs here only if the owner agrees",
+                            ROTATION_NOTE_COMPLETE ", but %s " ROTATION_NOTE_NOT_RUN,
                             follow_new(m)->label.p);
     }
-    if (r->is_detached && rotation_archive_own(x) != 0) {
+    if (lacks_archive) {
         rotation_blame(r, MK_EIO, ROTATION_NOTE_COMPLETE ", but the old Chronicle is not archived");
         return 0;
     }

@@ -62,6 +62,8 @@ MK_STRUCT_DECLARE(rotation_mandate, ROTATION_MANDATE_TABLE)
 #define ROTATION_NOTE_COMPLETE "the rotation is complete"
 #define ROTATION_NOTE_RETIRING "retiring "
 #define ROTATION_NOTE_NEEDS_OWNER "a quorum has agreed, but this node needs its owner's consent"
+/* How the note ends while the node does not run an added organism that names it as a host. */
+#define ROTATION_NOTE_NOT_RUN "runs here only if the owner agrees to run it"
 
 /* The operator and the owners are told the same about a new Atlas. */
 #define ROTATION_CARDS_FATE \
@@ -113,6 +115,8 @@ struct rotation_follower {
     int (*allow_code)(void *arg, const struct coa_organism_file *f, struct mk_fault *reterr);
     /** Has the owner agreed to a description in which offer_founding() accepted that organism? */
     bool (*may_found)(void *arg, const struct mk_reference *added);
+    /** Does the node run any deployment of that organism, or has it run one? */
+    bool (*has_hosted)(void *arg, const struct mk_reference *added);
     /** Has the node that deployment from its node file, or from another release that is not
      * abandoned? */
     bool (*has_elsewhere)(void *arg, const struct mk_id *deployment);

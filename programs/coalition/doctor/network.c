@@ -398,7 +398,12 @@ static void network_check_proposals(struct doctor *d, const json_t *node)
     for (size_t i = 0; i < json_array_size(proposals); i++) {
         const json_t *p = json_array_get(proposals, i);
         const char *command = status_proposal_command(p, node, "@", &d->arena);
+        const char *advice = status_addition_advice(p, "@", &d->arena);
 
+        if (advice != NULL) {
+            doctor_note(d, DOCTOR_PROPOSALS, DOCTOR_WARNING, advice, "%s", text_at(p, "note"));
+            continue;
+        }
         doctor_note(d, DOCTOR_PROPOSALS, command != NULL ? DOCTOR_WARNING : DOCTOR_OK,
                     command != NULL
                         ? mk_arena_printf(&d->arena,

@@ -111,6 +111,12 @@ static void progress_add_absent(struct host_progress *p, const struct progress_v
     json_array_append_new(p->absent, entry);
 }
 
+static bool progress_has_failed(const json_t *c)
+{
+    return strcmp(text_at(c, "state"), "failed") == 0 && !health_has_ended(c) &&
+           mk_code_lacked_in(text_at(c, "why")) == NULL;
+}
+
 static void progress_add_component(struct host_progress *p, const struct progress_view *v,
                                    const json_t *c)
 {
@@ -131,10 +137,10 @@ static void progress_add_component(struct host_progress *p, const struct progres
     json_array_append_new(p->components,
                           json_pack("{s:s, s:b, s:s}", "component", text_at(c, "component"),
                                     "ready", ready, "why", ready || why[0] != '\0' ? why : state));
-    if (mk_code_lacked_in(why) != NULL) { /* it has closed its links itself */
-        p->lacks_code = true;
-        return;
-    }
+    p->lacks_code |= mk_code_lacked_in(why) != NULL;
+    p->has_failed |= progress_has_failed(c);
+    if (mk_code_lacked_in(why) != NULL || progress_has_failed(c))
+        return; /* it has closed its links itself */
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *m = json_array_get(members, i);
 
@@ -189,6 +195,20 @@ static void progress_ask(struct host_progress *io, const struct progress_view *v
     io->status = status;
 }
 
+/* A node looks ready before it has worked on a rotation, which may turn out to need its owner. */
+static bool progress_is_rotating(const struct host_progress *p)
+{
+    const json_t *all = json_object_get(p->status, "proposals");
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *x = json_array_get(all, i);
+
+        if (strcmp(text_at(x, "kind"), ROTATION_KIND) == 0 && text_at(x, "note")[0] == '\0')
+            return true;
+    }
+    return false;
+}
+
 void host_progress_await(struct host_progress *ret, struct mk_env *loop, const char *dir,
                          uint32_t timeout_ms, bool patient)
 {
@@ -209,10 +229,10 @@ void host_progress_await(struct host_progress *ret, struct mk_env *loop, const c
         bool needs_others;
 
         progress_ask(ret, &v, net, address);
-        needs_others =
-            ret->unseated || ret->lacks_code || ret->n_left > 0 || json_array_size(ret->absent) > 0;
-        if (ret->ready || left_until(deadline) <= 1 ||
-            (!patient && needs_others && left_until(linked_by) <= 1))
+        needs_others = ret->unseated || ret->lacks_code || ret->has_failed || ret->n_left > 0 ||
+                       json_array_size(ret->absent) > 0;
+        if ((ret->ready && (!progress_is_rotating(ret) || left_until(linked_by) <= 1)) ||
+            left_until(deadline) <= 1 || (!patient && needs_others && left_until(linked_by) <= 1))
             break;
         mk_loop_pause(loop, PROGRESS_PAUSE_MS);
     }
@@ -297,6 +317,34 @@ static void progress_print_missed(const struct host_progress *p, const char *dir
     mk_arena_done(&a);
 }
 
+static void progress_print_additions(const struct host_progress *p, const char *dir)
+{
+    const json_t *all = json_object_get(p->status, "proposals");
+    struct mk_arena a = {0};
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *x = json_array_get(all, i);
+        const char *advice = status_addition_advice(x, dir, &a);
+
+        if (advice != NULL)
+            printf("An organism is missing: %s. For that, %s.\n", text_at(x, "note"), advice);
+    }
+    mk_arena_done(&a);
+}
+
+void host_progress_warn(const struct host_progress *p, const char *dir)
+{
+    const json_t *all = json_object_get(p->status, "components");
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *c = json_array_get(all, i);
+
+        if (progress_has_failed(c))
+            complain(STATUS_DONE, "warning: %s: %s; see `coalition doctor %s`",
+                     text_at(c, "component"), text_at(c, "why"), dir);
+    }
+}
+
 void host_progress_print(const struct host_progress *p, const char *dir)
 {
     const size_t n_absent = json_array_size(p->absent);
@@ -319,6 +367,7 @@ void host_progress_print(const struct host_progress *p, const char *dir)
     else if (p->n_left == 0 || p->n_waiting > 0)
         progress_print_waiting(p);
     progress_print_missed(p, dir);
+    progress_print_additions(p, dir);
 }
 
 void host_progress_done(struct host_progress *p)

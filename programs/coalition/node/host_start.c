@@ -179,6 +179,7 @@ static void start_print(struct start *s, const struct host_progress *p,
                text_at(p->code, "hash"));
     printf("The node in %s %s\n", s->host.shown,
            p->ready                             ? "is ready."
+           : p->has_failed                      ? "runs, but is not ready: a component has failed."
            : p->n_left > 0 && p->n_waiting == 0 ? "runs."
            : p->answered                        ? "runs, but is not ready yet."
                                                 : "runs. Its log says whether it is ready.");
@@ -235,6 +236,7 @@ static int start_report(struct start *s, bool is_new)
         start_print_json(s, &p, &o);
     else
         start_print(s, &p, &o);
+    host_progress_warn(&p, s->host.shown);
     if (s->wait && !p.ready)
         status = complain(STATUS_TIMEOUT, "the node is not ready, and keeps trying");
     host_progress_done(&p);

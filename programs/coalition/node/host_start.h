@@ -27,6 +27,7 @@ struct host_progress {
     bool unfounded;        /* it is a first member of each of its committees, and has no data */
     bool unseated;         /* a roster lacks it */
     bool lacks_code;       /* an organism waits for its WebAssembly module, or cannot run it */
+    bool has_failed;       /* a member has stopped */
     bool joining;          /* its own proposal is open */
     bool needs_consent;    /* and lacks a quorum */
     struct mk_id proposal; /* the hash of that */
@@ -44,6 +45,8 @@ void host_progress_await(struct host_progress *ret, struct mk_env *loop, const c
                          uint32_t timeout_ms, bool patient);
 /** dir is quoted for a shell. */
 void host_progress_print(const struct host_progress *p, const char *dir);
+/** Names each member that has stopped, on stderr. */
+void host_progress_warn(const struct host_progress *p, const char *dir);
 void host_progress_done(struct host_progress *p);
 
 #endif

@@ -3,6 +3,8 @@
 #include "host_names.h"
 #include "target.h"
 
+#include "rotation/proposal.h"
+
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -58,6 +60,21 @@ const char *status_proposal_command(const json_t *proposal, const json_t *node, 
     return mk_arena_printf(a, "coalition host agree %s %s", dir, MK_HEX(&hash));
 }
 
+const char *status_addition_advice(const json_t *proposal, const char *dir, struct mk_arena *a)
+{
+    const char *note = text_at(proposal, "note");
+    struct mk_id hash;
+
+    if (!mk_str_starts(mk_str_of(note), ROTATION_NOTE_COMPLETE) ||
+        strstr(note, ROTATION_NOTE_NOT_RUN) == NULL ||
+        mk_id_unhex(&hash, mk_str_of(text_at(proposal, "hash"))) != 0)
+        return NULL;
+    return mk_arena_printf(a,
+                           "run `coalition host agree %s %s`, even if you have agreed before; add "
+                           "--program if the node lacks the code",
+                           dir, MK_HEX(&hash));
+}
+
 void status_print_proposals(const json_t *node, const char *dir)
 {
     const json_t *proposals = json_object_get(node, "proposals");
@@ -66,12 +83,15 @@ void status_print_proposals(const json_t *node, const char *dir)
     for (size_t i = 0; dir != NULL && i < json_array_size(proposals); i++) {
         const json_t *p = json_array_get(proposals, i);
         const char *command = status_proposal_command(p, node, target_fill("@", dir), &arena);
+        const char *advice = status_addition_advice(p, target_fill("@", dir), &arena);
 
         printf("%s\n", status_proposal_text(p, &arena));
         if (command != NULL)
             printf("  if its proposer confirms the hash, agree with `%s`\n", command);
         if (text_at(p, "note")[0] != '\0')
             printf("  now: %s\n", status_one_line(text_at(p, "note"), &arena));
+        if (advice != NULL)
+            printf("  for that, %s\n", advice);
     }
     mk_arena_done(&arena);
 }

@@ -12,6 +12,8 @@ const char *status_proposal_text(const json_t *proposal, struct mk_arena *a);
  * already. NULL: the owner has agreed. */
 const char *status_proposal_command(const json_t *proposal, const json_t *node, const char *dir,
                                     struct mk_arena *a);
+/** What to do if the node does not run an organism that the proposal has added; else NULL. */
+const char *status_addition_advice(const json_t *proposal, const char *dir, struct mk_arena *a);
 /** Prints those of a node, which may be NULL. dir: its directory. */
 void status_print_proposals(const json_t *node, const char *dir);
 /** The commands that accept the rotations which a quorum has agreed to without the node's owner,
