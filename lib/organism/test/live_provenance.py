@@ -58,6 +58,20 @@ def refuses_changes(up, folder):
         assert run('check', 'proof', os.path.join(folder, 'proof'), '--trust', up.dir, *options)[0] == 1, options
 
 
+def keeps_sources(up, folder):
+    """--proof replaces a temporary file or an earlier proof, but no source or key."""
+    key = os.path.join(folder, 'spare.key')
+    run('key', 'new', key)
+    for path in write(folder, 'rules.py', 'print(1)\n' * 50), key:
+        size = os.path.getsize(path)
+        for words in ('get', up.dir, 1), ('get', up.dir, 1, '--code'), ('code', up.dir, '--stream', 'log', '--item', 1):
+            status, _, err = run(*words, '--proof', path, *WAIT)
+            assert status == 2 and 'overwrit' in err[0] and os.path.getsize(path) == size, err
+    for path in 2 * (write(folder, 'tmp.x1', 'scratch'), write(folder, 'empty.py', '')):
+        facts('get', up.dir, 1, '--proof', path, *WAIT)
+        facts('check', 'proof', path, '--trust', up.dir)
+
+
 def in_python(up, first, second):
     with coalition.Agent() as agent:
         bond = agent.bind_file(up.dir).wait(PATIENCE)
@@ -86,6 +100,7 @@ def upgrade(folder):
             assert author(up, folder, 'code', up.dir, '--stream', 'log', '--item', index) == (wanted, True)
             assert author(up, folder, 'get', up.dir, index, '--code') == (wanted, True)
         refuses_changes(up, folder)
+        keeps_sources(up, folder)
         modules = facts('code', up.dir, *WAIT)['modules']
         assert [(m['module'], m['began_after']) for m in modules] == [(first, {}), (second, {'marks': 1, 'log': 1})]
         in_python(up, first, second)

@@ -19,6 +19,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define ENTRY_AGAIN_MS 10u /* before a member that was behind is asked again */
 
@@ -413,6 +414,29 @@ static int entry_look_up(struct entry_call *c, struct mk_bytes key, struct mk_pr
     return rv;
 }
 
+/* Scripts replace earlier proofs and temporary files of any name, so only these are protected. */
+static bool entry_is_source(const char *path)
+{
+    static const char *const endings[] = {".c",  ".h",    ".cc", ".cpp",  ".py",
+                                          ".rs", ".go",   ".js", ".mjs",  ".ts",
+                                          ".sh", ".html", ".md", ".toml", ".wasm"};
+    const char *ending = strrchr(path, '.');
+    struct mk_buf old = {0};
+    struct mk_fault unused;
+    struct stat st;
+    bool is = false;
+
+    for (size_t i = 0; ending != NULL && i < MK_COUNT(endings); i++)
+        is |= strcmp(ending, endings[i]) == 0;
+    if (!is || stat(path, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size == 0)
+        return false;
+    /* A proof is one line of hex digits. */
+    is = read_file(path, &old, &unused) != 0 ||
+         strspn(mk_buf_text(&old), "0123456789abcdef") + 1 < old.n;
+    mk_buf_done(&old);
+    return is;
+}
+
 int entry_save_proof(const char *path, struct mk_bytes proof, struct mk_arena *arena)
 {
     char *line = mk_arena_hex(arena, proof.p, proof.n);
@@ -421,6 +445,11 @@ int entry_save_proof(const char *path, struct mk_bytes proof, struct mk_arena *a
         puts(line);
         return 0;
     }
+    if (entry_is_source(path))
+        return complain(STATUS_USAGE,
+                        "--proof would overwrite %s, which is not a proof; choose another name, "
+                        "such as value.proof",
+                        path);
     line[2 * proof.n] = '\n';
     return save_file(path, MK_BYTES(line, 2 * proof.n + 1), 0644);
 }
