@@ -83,7 +83,8 @@ def mistakes(up, site):
     """a wrong folder, a port in use and a missing module are explained before anything is created"""
     port = urlsplit(url_of(up, 'site')).port
     for words, env, advice in ((['--site', up.dir], {}, 'index.html'), (['--site', site / 'none'], {}, 'No such file'),
-                               (['--web-port', port], {}, '--web-port'), (['--web'], {'COALITION_CLIENT_WASM': up.key}, 'make client-wasm')):
+                               (['--web-port', port], {}, '--web-port'), (['--web'], {'COALITION_CLIENT_WASM': up.key}, 'make client-wasm'),
+                               (['--web'], {'COALITION_CLIENT_WASM': up.key}, '=node_modules/coalition-client/client.wasm')):
         done = run('up', FILE, '--dir', site / 'new', *words, env={**os.environ, **env})
         assert done.status != 0 and advice in done.err and not (site / 'new').exists(), done
 

@@ -195,8 +195,10 @@ static int web_load_module(struct web *w)
     if (web_read(&w->module, path) && w->module.n > 4 && memcmp(w->module.p, "\0asm", 4) == 0)
         return 0;
     return complain(STATUS_USAGE,
-                    "web pages need the client's WebAssembly module, which is not at %s; run `make "
-                    "client-wasm` once in coalition's source folder, or set " WEB_VARIABLE,
+                    "web pages need the client's WebAssembly module, which is not at %s; install "
+                    "this release's coalition-client.tgz with npm and set " WEB_VARIABLE
+                    "=node_modules/coalition-client/client.wasm, or run `make client-wasm` once in "
+                    "coalition's source folder",
                     path);
 }
 
