@@ -436,6 +436,26 @@ static void page_put_component_usage(struct mk_buf *out, const json_t *component
     mk_buf_put_str(out, "</article>\n");
 }
 
+static void page_put_javascript(struct mk_buf *out, const char *json_name)
+{
+    mk_buf_put_str(out, "<article id=\"javascript\"><h3>From JavaScript</h3>\n"
+                        "<p>In a web page or Node, use <code>coalition-client.tgz</code> of a "
+                        "coalition release, with the names above.</p>\n"
+                        "<div class=\"use\"><pre>import {connect} from \"coalition-client\";\n\n"
+                        "const client = await connect({handshake: \"./");
+    page_put_escaped(out, json_name, strlen(json_name));
+    mk_buf_put_str(out, "\"});\n"
+                        "console.log(client.organisms);\n"
+                        "// await client.call(\"ORGANISM\", \"COMMAND\", {FIELD: VALUE});\n"
+                        "// await client.get(\"ORGANISM\", \"MAP\", KEY);\n"
+                        "client.close();</pre>\n"
+                        "<p>A host refuses a web page until its owner allows the page's origin. "
+                        "Ask every owner to run:</p>\n"
+                        "<pre>coalition host origins NODE https://YOUR_SITE</pre>\n"
+                        "<p>An https page also needs hosts with <code>wss://</code> addresses. A "
+                        "program in Node needs neither.</p></div></article>\n");
+}
+
 /* It is left out in print, which is one sheet for comparing ids. */
 static void page_put_usage(struct mk_buf *out, const struct handshake *h, const char *json_name)
 {
@@ -451,6 +471,7 @@ static void page_put_usage(struct mk_buf *out, const struct handshake *h, const 
                        "descriptions are the authors' text, which nobody has verified.</p>\n");
         for (size_t i = 0; i < json_array_size(usage); i++)
             page_put_component_usage(out, json_array_get(usage, i));
+        page_put_javascript(out, json_name);
         mk_buf_put_str(
             out, "<p>For other languages, <code>coalition gateway</code> offers these over HTTP, "
                  "with an OpenAPI document.</p>\n</section>\n<h2 class=\"layout\">Identity</h2>\n");

@@ -155,6 +155,8 @@ def examples() -> None:
     with Up('.', organism_file('zoo', operator=False), ['--program', ZOO]) as up:
         does('handshake', up.dir, '-o', 'site')
         run_examples(6)
+        named = re.search(r'connect\({handshake: "(.*?)"', page_of('site'))
+        assert named and Path('site', named[1]).is_file() and 'host origins' in page_of('site')
         does('agent', 'new', 'me', '-o', 'me')
         Path('me/mandate.toml').write_text(does('call', 'site', '--mandate', '9/h'))
         with Door('site', '--home', 'me') as door:
