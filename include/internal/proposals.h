@@ -181,4 +181,15 @@ void mk_proposals_note(struct mk_proposals *p, const struct mk_id *hash, const c
  * passed to members that were away. */
 void mk_proposals_end(struct mk_proposals *p, const struct mk_id *hash, const char *outcome);
 
+struct mk_proposal_survey {
+    struct mk_id hash;
+    uint32_t timeout_ms;
+    /** v is that member's own claim, lent for the call; NULL: it has not answered. */
+    bool (*counts)(void *arg, const struct mk_peer *member, const struct mk_proposal_view *v);
+    void *arg;
+};
+/** Asks the other members that agree for their views. Would the proposal have its quorum with only
+ * this node and those that count? It runs the loop. */
+bool mk_proposals_survey(struct mk_proposals *p, const struct mk_proposal_survey *s);
+
 #endif

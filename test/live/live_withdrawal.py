@@ -156,13 +156,52 @@ def again() -> None:
     healthy()
 
 
+def stays_stopped(awaited: str) -> None:
+    assert run('call', 'site', 'Visit', ADA, '--timeout', 5).status != 0 and state('north') == 'withdrawn'
+    until(lambda: must('host', 'agree', 'north', '--list').endswith(f'not ready: {awaited}'), f'north to wait for {awaited}')
+
+
+def refuser_agrees() -> None:
+    """an owner who refused a module agrees to its rollback: the module stays stopped, --yes does not accept it, and the owner is told what is needed"""
+    upgrade = ask('upgrade', 'north', module('worse', 6))['hash']
+    must('host', 'agree', 'west', upgrade, '--refuse')
+    carry(upgrade)
+    assert missed('west')['hash'] == hashes['worse']
+    must('host', 'agree', 'north', hashes['worse'], '--refuse')
+    rollback = ask('upgrade', 'north', '--rollback')['hash']
+    must('host', 'agree', 'south', rollback)
+    says('west', rollback, 'has the module')
+    shown = must('host', 'agree', 'west', '--yes')
+    assert live_upgrades.proposal('west', rollback)['decision'] == 'agreed' and 'You refused' in shown, shown
+    told = must('host', 'agree', 'west', rollback, '--timeout', 1)
+    stays_stopped('west')
+    assert f'host agree west {hashes["worse"]}' in told and 'by itself' not in told, told
+    refused('nothing was stored', 'host', 'agree', 'west', '--yes', status=2)
+    says('west', rollback, hashes['worse'])
+
+
+def refuser_accepts() -> None:
+    """it accepts the module only for the rollback, which also waits for a node that agreed and went down"""
+    rollback = ask('host', 'agree', 'north', '--list')['proposals'][0]['hash']
+    kill('south')
+    must('host', 'agree', 'west', hashes['worse'])
+    until(lambda: state('west') == 'withdrawn', 'west to compile both modules')
+    stays_stopped('south')
+    start('south')
+    for host in 'north', 'south', 'west':
+        says(host, rollback, 'is in force')
+    assert visit() == 1
+    carry(rollback, ('east',))
+    healthy()
+
+
 def other_hosts() -> None:
     """members that restart without consent count a quorum by the newest roster, though they replay nothing"""
     removal = ask('host', 'remove', 'north', 'west')['hash']
     for host in QUORUM[1:]:
         must('host', 'agree', host, removal, *WAIT)
     kill('west')
-    carry(ask('upgrade', 'north', module('last', 6))['hash'])
+    carry(ask('upgrade', 'north', module('last', 8))['hash'])
     kill(*QUORUM)
     for host in QUORUM[:2]:
         assert 'does not answer' in must('host', 'agree', host, hashes['last'], '--refuse')
@@ -217,8 +256,8 @@ def main() -> int:
         os.chdir(folder)
         os.environ['COALITION_CODE_CACHE'] = os.path.abspath('cache')
         try:
-            failed = play([founding, unfit, one_withdraws, forking, all_withdraw, withdrawn_rules, again, other_hosts, replaced],
-                          go_on=False)
+            failed = play([founding, unfit, one_withdraws, forking, all_withdraw, withdrawn_rules, again, refuser_agrees,
+                           refuser_accepts, other_hosts, replaced], go_on=False)
             for log in sorted(Path().glob('*.log')) if failed else ():
                 for line in log.read_text(encoding='utf-8').splitlines()[-15:]:
                     note(f'{log.stem}: {line}')

@@ -11,6 +11,11 @@
 
 #include <internal/reopen.h>
 
+/* A proposal's note begins with one of these once the node needs nothing but a running committee.
+ * Other nodes read them, so they must not change. */
+#define UPGRADE_NOTE_READY "this node is ready"
+#define UPGRADE_NOTE_APPROVED "this node has approved it"
+
 /** An open proposal. */
 struct upgrade_offer {
     struct upgrade_offer *next; /* oldest first */
@@ -24,6 +29,11 @@ struct upgrade_offer {
     bool seen;               /* in this round */
     bool verified;           /* the module is here, and may follow the one that it replaces */
     struct mk_fault invalid; /* why the module can never run; empty: it may */
+
+    /* upgrade_suspend.c, if it replaces a withdrawn module */
+    uint64_t survey_ns;      /* when the other nodes are asked next */
+    unsigned surveys_left;   /* that may fail before the member stops; 0: no quorum is ready */
+    struct mk_fault awaited; /* the names of those that were not ready */
 };
 
 /** A member that runs a module, or a read replica, which needs it for its layouts. */
@@ -83,7 +93,8 @@ struct upgrade_round {
     struct code_map map;
     bool stopped; /* it lacks the module `lacked`, which has begun, or is undecided without it */
     struct mk_id lacked;
-    bool busy; /* the next round should come soon */
+    const struct upgrade_offer *ready; /* its next step needs a running committee; or NULL */
+    bool busy;                         /* the next round should come soon */
     struct mk_arena arena;
 };
 
@@ -99,6 +110,8 @@ void upgrade_offers_work(struct upgrade_round *r, bool retired);
 
 /** Compiles, records, reopens and approves, or undoes that. It may run the loop. */
 void upgrade_chain_work(struct upgrade_round *r);
+/** Instead of that, for a member that has not replayed its log, which may take a quorum. */
+void upgrade_chain_await_log(struct upgrade_round *r);
 /** Reopens a member that has no state yet with the chain that is allowed now. An upgrade during a
  * rotation changes that chain, and the successor needs it to read the state that it takes over. */
 void upgrade_chain_follow_record(struct upgrade_round *r);

@@ -98,12 +98,12 @@ static void chain_vote(struct upgrade_round *r, const struct upgrade_offer *next
         chain_submit(r, NULL);
     } else if (runs && (approved == NULL || !coa_code_module_eq(approved, &m->chain[n]))) {
         chain_submit(r, &m->chain[n]);
-        chain_note(r, m->running, "this node is ready, and approves it in the log");
+        chain_note(r, m->running, UPGRADE_NOTE_READY ", and approves it in the log");
     } else if (runs) {
         r->busy |= next->missing == 0;
         chain_note(r, m->running,
-                   next->missing > 0 ? "this node has approved it, and waits for more owners"
-                                     : "this node has approved it, and waits for the other nodes");
+                   next->missing > 0 ? UPGRADE_NOTE_APPROVED ", and waits for more owners"
+                                     : UPGRADE_NOTE_APPROVED ", and waits for the other nodes");
     }
 }
 
@@ -370,6 +370,43 @@ static struct mk_ids chain_wanted(struct upgrade_round *r, struct mk_ids allowed
     return next != NULL ? chain_append(history, &next->terms.module, &r->arena) : history;
 }
 
+/* The chain stays as it is for now. Says why `next` is not approved, unless others do. */
+static void chain_note_wait(struct upgrade_round *r, const struct upgrade_offer *next)
+{
+    const struct upgrade_member *m = r->member;
+    const struct mk_ids history = m->history.modules;
+    const char *note = UPGRADE_NOTE_READY ", and waits for its committee";
+
+    if (next == NULL)
+        return;
+    if (upgrade_common(history, m->running) < history.n) {
+        note = mk_arena_printf(&r->arena,
+                               "this node cannot continue until its owner also accepts the module "
+                               "in force, with `coalition host agree NODE %s`",
+                               MK_HEX(&next->terms.replaces));
+    } else if (mk_id_among(&next->terms.module, m->running.v, m->running.n)
+                   ? r->current
+                   : r->n_shared > history.n) {
+        return; /* see chain_vote() and chain_may_drop() */
+    } else {
+        r->ready = next;
+        if (m->suspended && next->missing > 0)
+            note = UPGRADE_NOTE_READY ", and waits for more owners";
+        else if (m->suspended && next->awaited.text[0] != '\0')
+            note = mk_arena_printf(
+                &r->arena, UPGRADE_NOTE_READY ", and keeps the old module stopped; not ready: %s",
+                next->awaited.text);
+    }
+    chain_note(r, (struct mk_ids){&next->terms.module, 1}, note);
+}
+
+void upgrade_chain_await_log(struct upgrade_round *r)
+{
+    const struct mk_ids history = r->member->history.modules;
+
+    chain_note_wait(r, chain_successor(r, &history.v[history.n - 1], NULL));
+}
+
 void upgrade_chain_work(struct upgrade_round *r)
 {
     struct upgrade_member *m = r->member;
@@ -396,6 +433,7 @@ void upgrade_chain_work(struct upgrade_round *r)
         chain_vote(r, next);
     if (chain_eq(wanted, m->running)) {
         chain_release(m);
+        chain_note_wait(r, next);
         return;
     }
     r->busy = true;

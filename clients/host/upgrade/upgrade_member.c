@@ -338,6 +338,8 @@ static bool member_work(struct upgrade_members *u, struct upgrade_member *m,
     upgrade_offers_work(&r, view.retired);
     if (!view.retired && (r.current || r.stopped) && m->history.modules.n > 0)
         upgrade_chain_work(&r);
+    else if (!view.retired && m->history.modules.n > 0)
+        upgrade_chain_await_log(&r);
     else if (m->history.modules.n == 0 && !mk_hosted_state(s->node, &hosted, &m->deployment))
         upgrade_chain_follow_record(&r);
     upgrade_suspend_work(&r, u->all);

@@ -4,16 +4,85 @@
  * skip inputs that are valid.
  *
  * Only the log can replace a module, and only that module can apply the log up to there. So the
- * member runs it again once its owner and a quorum have agreed to a replacement. */
+ * member runs it again once its owner and a quorum have agreed to a replacement. That also lets
+ * it serve new commands, so the nodes of such a quorum must be ready to replace it at once. */
 #include "host/code/withdrawn.h"
 #include "host/upgrade/member_parts.h"
 
 #include <mosaik/text.h>
+#include <mosaik/world.h>
+
+#define SUSPEND_SURVEY_MS 3000u
+#define SUSPEND_SURVEYS 3u /* that fail in a row stop the member again; a node may just be busy */
+
+/* --- whether a replacement can finish --------------------------------------------------------- */
+
+struct suspend_survey {
+    struct upgrade_round *round;
+    struct mk_buf awaited;
+};
+
+static bool suspend_says_ready(const struct mk_proposal_view *v)
+{
+    if (v->ended)
+        return !mk_str_starts(v->note, MK_PROPOSAL_NOT_DONE);
+    return mk_str_starts(v->note, UPGRADE_NOTE_READY) ||
+           mk_str_starts(v->note, UPGRADE_NOTE_APPROVED);
+}
+
+static bool suspend_counts_cb(void *arg, const struct mk_peer *member,
+                              const struct mk_proposal_view *v)
+{
+    struct suspend_survey *s = arg;
+
+    if (v != NULL && suspend_says_ready(v))
+        return true;
+    mk_buf_printf(&s->awaited, "%s%s", s->awaited.n > 0 ? ", " : "",
+                  proposal_site_name(s->round->site, member, &s->round->arena));
+    return false;
+}
+
+static void suspend_survey(struct upgrade_round *r, struct upgrade_offer *o)
+{
+    struct suspend_survey s = {r};
+    const struct mk_proposal_survey survey = {o->hash, SUSPEND_SURVEY_MS, suspend_counts_cb, &s};
+    const uint64_t began = mk_now(r->site->loop);
+    uint64_t now;
+
+    r->busy = true;
+    if (began < o->survey_ns)
+        return;
+    if (mk_proposals_survey(r->site->proposals, &survey))
+        o->surveys_left = SUSPEND_SURVEYS;
+    else if (o->surveys_left > 0)
+        o->surveys_left--;
+    mk_fault(&o->awaited, 0, "%s", mk_buf_text(&s.awaited));
+    mk_buf_done(&s.awaited);
+    now = mk_now(r->site->loop);
+    o->survey_ns = now + mk_max(now - began, MK_S); /* leaves time for the node's other work */
+}
+
+static void suspend_survey_all(struct upgrade_round *r)
+{
+    const struct upgrade_member *m = r->member;
+
+    for (struct upgrade_offer *o = m->offers; o != NULL; o = o->next) {
+        const bool is_ready = m->suspended ? o == r->ready : mk_now(r->site->loop) >= m->retry_ns;
+
+        if (is_ready && o->agreed && o->verified && o->missing == 0 &&
+            code_is_withdrawn(r->node->io, r->node->config, &o->terms.replaces))
+            suspend_survey(r, o);
+        else
+            o->surveys_left = 0;
+    }
+}
+
+/* --- stopping and resuming -------------------------------------------------------------------- */
 
 static bool suspend_is_being_replaced(const struct upgrade_member *m, const struct mk_id *module)
 {
     for (const struct upgrade_offer *o = m->offers; o != NULL; o = o->next) {
-        if (o->agreed && o->verified && o->missing == 0 && mk_id_eq(&o->terms.replaces, module))
+        if (o->agreed && o->surveys_left > 0 && mk_id_eq(&o->terms.replaces, module))
             return true;
     }
     return false;
@@ -89,8 +158,10 @@ static void suspend_resume(struct upgrade_round *r)
 void upgrade_suspend_work(struct upgrade_round *r, const struct upgrade_member *all)
 {
     struct upgrade_member *m = r->member;
-    const struct mk_id *module = upgrade_withdrawn_module(r->node, all, m);
+    const struct mk_id *module;
 
+    suspend_survey_all(r);
+    module = upgrade_withdrawn_module(r->node, all, m);
     if (module != NULL && !m->suspended) {
         mk_node_step_down(r->site->node, &m->deployment);
         upgrade_suspend(r->site->node, m, module);

@@ -299,20 +299,31 @@ static int agree_await(struct agreeing *a, struct mk_proposal_view *io)
     return 0;
 }
 
+static struct upgrade_missed_options agree_options(const struct agreeing *a)
+{
+    return (struct upgrade_missed_options){a->digits, a->is_whole, a->yes,
+                                           a->refuse, a->list,     a->words.json};
+}
+
 static int agree_store(struct agreeing *a, struct mk_proposal_view *io)
 {
     const struct proposal_text *kind = proposal_text_of(io->record.header.kind);
     const bool too_late =
         mk_proposal_agreed_by(&io->record, a->owner.site.self) && io->missing == 0;
     struct mk_proposal_record r = io->record;
+    const struct upgrade_missed_options o = agree_options(a);
     struct mk_fault why = {{0}};
-    int rv;
+    bool lacks_code = false;
+    int rv, status;
 
     mk_proposal_decide(&r, &a->owner.key, !a->refuse, mk_wall_ms(a->owner.site.loop), &a->arena);
     rv = mk_proposals_hand(&a->owner.client, io, &r, (struct mk_bytes){0}, (struct mk_bytes){0},
                            &a->arena, &why);
     if (rv != 0)
         return host_owner_complain(&a->owner, rv, &why);
+    status = a->refuse ? 0 : upgrade_missed_follow_up(&a->owner, &lacks_code, io, &o);
+    if (status != 0 || lacks_code)
+        return status;
     if (a->refuse)
         agree_say(a, too_late ? "You withdraw, and your node signs nothing more for it. A quorum "
                                 "had agreed, so what it has signed may still take effect."
@@ -441,12 +452,6 @@ static int agree_to_waiting_code(struct agreeing *a, bool *ret_done)
                                    !a->list && !a->refuse && (a->is_whole || !a->yes));
 }
 
-static struct upgrade_missed_options agree_options(const struct agreeing *a)
-{
-    return (struct upgrade_missed_options){a->digits, a->is_whole, a->yes,
-                                           a->refuse, a->list,     a->words.json};
-}
-
 static int agree_on_running_code(struct agreeing *a, bool *ret_done)
 {
     const struct upgrade_missed_options o = agree_options(a);
@@ -460,11 +465,11 @@ static int agree_on_running_code(struct agreeing *a, bool *ret_done)
 static int agree_to_missed(struct agreeing *a, bool *ret_done)
 {
     const struct upgrade_missed_options o = agree_options(a);
-    const int status = upgrade_missed_agree(&a->missed, &a->owner.site, a->owner.dir, &o);
+    const int status = upgrade_missed_agree(&a->missed, &a->owner, &o);
 
     *ret_done = a->missed.decided || (a->missed.n > 0 && a->digits != NULL);
-    if (status != 0 || a->missed.n == 0 || a->missed.decided || a->list || a->refuse ||
-        (!a->yes && !a->words.json && mk_os_is_interactive()))
+    if (status != 0 || a->missed.n == 0 || a->missed.decided || a->missed.deferred || a->list ||
+        a->refuse || (!a->yes && !a->words.json && mk_os_is_interactive()))
         return status;
     return complain(STATUS_USAGE, "nothing was stored: %s", agree_hash_advice(a));
 }

@@ -25,24 +25,31 @@ void upgrade_put_caution(struct mk_buf *out);
 
 /* --- missed upgrades (upgrade_missed.c) ------------------------------------------------------- */
 
+struct host_owner;
+
 /** What `host agree` was asked. */
 struct upgrade_missed_options {
     const char *digits; /* of HASH; NULL: none was given */
     bool is_whole, yes, refuse, list, json;
 };
 struct upgrade_missed {
-    size_t n;     /* organisms that wait for consent, and that HASH matches */
-    bool decided; /* the command has done its job */
-    json_t *json; /* an array; given */
+    size_t n;      /* organisms that wait for consent, and that HASH matches */
+    bool decided;  /* the command has done its job */
+    json_t *json;  /* an array; given */
+    bool deferred; /* a proposal to replace such a module must be decided first */
 };
 /** Shows the modules in force that the node's owner has not allowed, and stores a consent. A
  * status, after a complaint. */
-int upgrade_missed_agree(struct upgrade_missed *ret, const struct proposal_site *s, const char *dir,
+int upgrade_missed_agree(struct upgrade_missed *ret, struct host_owner *owner,
                          const struct upgrade_missed_options *o);
+/** After the owner has agreed to v: if that replaces a missed module, shows what the node still
+ * needs, and asks on a terminal. *ret_lacks: it cannot continue. A status, after a complaint. */
+int upgrade_missed_follow_up(struct host_owner *owner, bool *ret_lacks,
+                             const struct mk_proposal_view *v,
+                             const struct upgrade_missed_options *o);
 
 /* --- withdrawing consent (upgrade_withdraw.c) ------------------------------------------------- */
 
-struct host_owner;
 /** If HASH names a module that the node runs, withdraws consent from it or gives that again.
  * Without HASH it shows the withdrawals. A status, after a complaint. */
 int upgrade_withdraw(struct upgrade_missed *ret, struct host_owner *owner,

@@ -43,7 +43,8 @@ void upgrade_put_withdrawal(struct mk_buf *out, const char *config, const struct
         mk_buf_put_str(
             out,
             "You have withdrawn consent from the old module. If you and a quorum agree, your node\n"
-            "runs it again, up to the entry at which the new one begins.\n");
+            "runs it again once their nodes are ready, up to the entry at which the new one "
+            "begins.\n");
 }
 
 /* The withdrawn module may itself be a rollback, so the origins are compared. */

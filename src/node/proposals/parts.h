@@ -44,6 +44,8 @@ int mk_proposals_put(struct mk_proposals *p, const struct mk_stored_proposal *ne
                      struct mk_fault *reterr);
 /** Drops what has expired, and strangers' proposals that are no longer offered. */
 void mk_proposals_expire(struct mk_proposals *p);
+/** A view's `missing`. The decisions may be in any order. */
+uint32_t mk_proposals_missing(const struct mk_proposals *p, const struct mk_proposal_record *r);
 /** Lent from e. */
 struct mk_proposal_view mk_proposals_view(const struct mk_proposals *p,
                                           const struct mk_proposal_entry *e);

@@ -186,7 +186,7 @@ void mk_proposals_expire(struct mk_proposals *p)
 
 /* --- views ------------------------------------------------------------------------------------ */
 
-static uint32_t table_missing(const struct mk_proposals *p, const struct mk_proposal_record *r)
+uint32_t mk_proposals_missing(const struct mk_proposals *p, const struct mk_proposal_record *r)
 {
     uint64_t most = 0;
 
@@ -214,7 +214,7 @@ struct mk_proposal_view mk_proposals_view(const struct mk_proposals *p,
                                      .note = ended ? e->is.outcome : mk_str_of(e->note.text),
                                      .ended = ended,
                                      .backed = mk_proposals_is_backed(p, &e->is.record),
-                                     .missing = table_missing(p, &e->is.record)};
+                                     .missing = mk_proposals_missing(p, &e->is.record)};
 }
 
 static json_t *table_json_of(const struct mk_proposals *p, const struct mk_proposal_view *v)
