@@ -66,7 +66,7 @@ def agrees_again() -> None:
         assert 'tides will RUN' in checked('host', 'agree', name, proposals[0], *PROGRAM)
     checked('committee', 'tides.toml', '--wait', *WAIT)
     checked(*ADD, *WAIT)
-    until(lambda: not any(ask('host', 'agree', name, '--list')['proposals'] for name in OWNERS), 'the proposal to end')
+    until(lambda: not any(proposals[0] in run('status', name).out for name in OWNERS), 'the proposal to end')
 
 
 def edited_rule() -> None:

@@ -30,7 +30,7 @@ def propose(words: tuple[str, ...]) -> str:
 
 def released(owner: str, proposal: str) -> int:
     """Waits until the owner's node has finished the rotation, and counts the organisms of its release."""
-    until(lambda: ask('host', 'agree', owner, proposal, '--list')['proposals'][0]['note'].startswith('the rotation is complete'), f'{owner} to finish')
+    until(lambda: ask('host', 'agree', owner, proposal, '--list')['proposals'][0]['ended'], f'{owner} to finish')
     manifest = json.loads(Path(f'{owner}/releases/proposal-{proposal[:16]}/release.json').read_bytes())
     return sum(not entry.get('component') for entry in manifest['components'])
 
@@ -60,7 +60,6 @@ def built_in() -> None:
     checked('rotate', *words, *WAIT)
     checked('put', 'berths.toml', '7', 'Albatross', *AS_EAST)
     assert [released(owner, proposal) for owner in OWNERS] == [1, 1, 0]
-    assert [ask('host', 'agree', owner, proposal, '--list')['proposals'][0]['ended'] for owner in OWNERS] == [True, True, False]
 
 
 def native() -> None:

@@ -12,6 +12,7 @@
 #include "host_owner.h"
 #include "prompt.h"
 #include "quorum_consent.h"
+#include "rotation/proposal.h"
 #include "target.h"
 #include "upgrade/upgrade.h"
 
@@ -51,6 +52,15 @@ static const char *agree_decision(const struct agreeing *a, const struct mk_prop
     const struct mk_proposal_decision *d = mk_proposal_decision_of(&v->record, a->owner.site.self);
 
     return d == NULL ? NULL : d->agrees ? "agreed" : "refused";
+}
+
+/* A complete rotation stays open so that its owner can agree again, to run an added organism.
+ * Scripts that wait for its end must not wait for that. */
+static bool agree_has_ended(struct agreeing *a, const struct mk_proposal_view *v)
+{
+    return v->ended ||
+           (agree_decision(a, v) != NULL && mk_str_starts(v->note, ROTATION_NOTE_COMPLETE) &&
+            strstr(mk_arena_str(&a->arena, v->note).p, ROTATION_NOTE_NOT_RUN) != NULL);
 }
 
 static int agree_describe(struct agreeing *a, struct mk_str *ret, const struct mk_proposal_view *v,
@@ -149,13 +159,13 @@ static json_t *agree_json_of(struct agreeing *a, const struct mk_proposal_view *
         if (r->decisions.v[i].agrees)
             json_array_append_new(agreed, json_string(MK_HEX(&r->decisions.v[i].peer)));
     }
-    return json_pack("{s:o, s:o, s:o, s:o, s:s?, s:o, s:I, s:b, s:b, s:o, s:I}", "hash",
-                     json_id(&v->hash), "kind", json_text(r->header.kind), "summary",
-                     json_text(v->summary), "description", json_text(text), "decision",
-                     agree_decision(a, v), "agreed", agreed, "needed",
-                     (json_int_t)json_array_size(agreed) + (json_int_t)v->missing, "backed",
-                     v->backed, "ended", v->ended, "note", json_text(agree_note(v, described)),
-                     "expires_ms", (json_int_t)r->header.expires_ms);
+    return json_pack(
+        "{s:o, s:o, s:o, s:o, s:s?, s:o, s:I, s:b, s:b, s:o, s:I}", "hash", json_id(&v->hash),
+        "kind", json_text(r->header.kind), "summary", json_text(v->summary), "description",
+        json_text(text), "decision", agree_decision(a, v), "agreed", agreed, "needed",
+        (json_int_t)json_array_size(agreed) + (json_int_t)v->missing, "backed", v->backed, "ended",
+        agree_has_ended(a, v), "note", json_text(agree_note(v, described)), "expires_ms",
+        (json_int_t)r->header.expires_ms);
 }
 
 static void agree_print_json(struct agreeing *a)
@@ -194,7 +204,7 @@ static int agree_fetch_once(struct agreeing *a, struct mk_fault *reterr)
     for (size_t i = 0; i < all.n; i++) {
         if (a->digits != NULL
                 ? strncasecmp(MK_HEX(&all.v[i].hash), a->digits, strlen(a->digits)) == 0
-                : !all.v[i].ended)
+                : !agree_has_ended(a, &all.v[i]))
             a->v[a->n++] = all.v[i];
     }
     return 0;
