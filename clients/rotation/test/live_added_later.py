@@ -1,7 +1,7 @@
 """Owners whose nodes do not run an added organism, and other mistakes of a coalition's first month. The cases build on each other."""
 import shutil
 
-from live_bed import ask, checked, run
+from live_bed import checked, run
 from proposals_bed import OPERATOR, agreed, propose, says
 from rotation_bed import WAIT, edit, fails, key
 from service_bed import need_python_library
@@ -44,6 +44,8 @@ def restored() -> None:
     checked('host', 'stop', 'west')
     shutil.rmtree('west')
     checked('restore', 'saved', 'west', *PROGRAM)
+    start('west')
+    until(lambda: 'tides runs here only if' in run('status', 'west').out, 'the proposal to reach west')
     is_told('west', start('west'))
 
 
