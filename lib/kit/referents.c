@@ -11,6 +11,7 @@
 #include <internal/evidence.h>
 #include <mosaik/describe.h>
 #include <mosaik/evidence.h>
+#include <mosaik/member.h>
 #include <mosaik/reference.h>
 
 #define REFERENTS_ROUND_NS (2 * MK_S)
@@ -115,6 +116,13 @@ static void referents_stop_reading(struct referent *m)
     m->suspected = false;
 }
 
+static void referents_unbind(struct referent *m)
+{
+    referents_stop_reading(m);
+    mk_bond_close(m->bond);
+    m->bond = NULL;
+}
+
 static void referents_note_bond(struct referent *m, const struct mk_bond_status *b)
 {
     struct coa_sighting *s = &m->seen;
@@ -156,11 +164,8 @@ static void referents_look(struct referent *m, struct mk_host *h)
     if (m->bond == NULL && mk_bond_open(mk_host_network(h), &m->bond, &m->reference, NULL) != 0)
         return;
     mk_bond_status(m->bond, &b);
-    if (b.state == MK_BOND_FAILED) { /* a later Deployment may mend it */
-        referents_stop_reading(m);
-        mk_bond_close(m->bond);
-        m->bond = NULL;
-    }
+    if (b.state == MK_BOND_FAILED) /* a later Deployment may mend it */
+        referents_unbind(m);
     if (b.state == MK_BOND_FAILED || b.state == MK_BOND_RESOLVING)
         return;
     referents_note_bond(m, &b);
@@ -179,6 +184,12 @@ static void referents_round(struct mk_timer *t)
     struct coa_referents *r = mk_container_of(t, struct coa_referents, timer);
     struct mk_env *loop = mk_host_loop(r->host);
 
+    /* A retired module can record nothing more, and a node may keep one from every rotation. */
+    if (mk_host_marker(r->host).n > 0) {
+        for (size_t i = 0; i < r->n; i++)
+            referents_unbind(&r->v[i]);
+        return;
+    }
     for (size_t i = 0; i < r->n; i++)
         referents_look(&r->v[i], r->host);
     mk_timer_start(loop, t, mk_now(loop) + REFERENTS_ROUND_NS);
@@ -249,8 +260,7 @@ void coa_referents_free(struct coa_referents *r)
         return;
     mk_timer_stop(&r->timer);
     for (struct referent *m = r->v; m < r->v + r->n; m++) {
-        referents_stop_reading(m);
-        mk_bond_close(m->bond);
+        referents_unbind(m);
         mk_arena_done(&m->arena);
         mk_arena_done(&m->marker_arena);
     }

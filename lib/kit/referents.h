@@ -28,7 +28,8 @@ struct coa_referents;
 
 /** Given; independent of f. */
 struct coa_referents *coa_referents_new(const struct coa_coalition_file *f);
-/** Begins to look, and calls looked(arg) after each round, about every two seconds. */
+/** Begins to look, and calls looked(arg) after each round, about every two seconds, until
+ * h has retired. */
 void coa_referents_start(struct coa_referents *r, struct mk_host *h, void (*looked)(void *arg),
                          void *arg);
 /** The i-th; lent until the loop is entered again. NULL past the last. */

@@ -7,6 +7,10 @@
 #include "sim_committee.h"
 #include "twins.h"
 
+#include <coalition/retirement.h>
+#include <mosaik/redeploy.h>
+#include <mosaik/text.h>
+
 extern const struct coa_service atlas_service;
 
 static struct atlas_command card_by(const struct sim_committee *c, const struct mk_key *key,
@@ -88,6 +92,38 @@ static void test_gated_cards_are_not_on_a_page(void **state)
     assert_null(mk_drivers_page(world_state(w, 0), MK_STR("/atlas.json"), &page));
     world_free(w);
     sim_committee_free(c);
+}
+
+static void test_a_retired_atlas_stops_watching_the_members(void **state)
+{
+    const struct mk_retirement_marker marker = coa_retired(coa_at_sequence(0));
+    const struct mk_key operator_ = sim_committee_operator();
+    struct mk_arena a = {0};
+    const char *text = mk_arena_printf(
+        &a,
+        "schema_version = 1\ninstance_name = \"t\"\n[atlas]\ninstance = \"a\"\nacl = []\n"
+        "[[organism]]\nrole = \"book\"\nstable_id = \"%064d\"\noperator = \"%s\"\n",
+        1, MK_HEX(&operator_.peer));
+    struct world *w = world_new(4);
+    struct sim_committee *c =
+        sim_committee_open(w, &(struct sim_committee_options){&atlas_service, text});
+    struct mk_host *leader;
+
+    (void)state;
+    world_run(w, 5000);
+    leader = sim_committee_host(c, sim_committee_leader(c));
+    assert_false(mk_list_empty(&mk_host_network(leader)->bonds));
+    assert_int_equal(mk_host_retire(leader, &marker, &c->operator_, NULL), 0);
+    for (unsigned restarts = 0; restarts < 2; restarts++) {
+        world_run(w, 10000);
+        for (unsigned i = 0; i < c->members; i++)
+            assert_true(mk_list_empty(&mk_host_network(sim_committee_host(c, i))->bonds));
+        sim_committee_strike(c, SIM_KILL_ALL);
+        sim_committee_recover(c);
+    }
+    world_free(w);
+    sim_committee_free(c);
+    mk_arena_done(&a);
 }
 
 /** Stores any card. A command is its tag, then the card, which begins with the member id. */
@@ -283,6 +319,7 @@ int main(void)
         cmocka_unit_test(test_versions_count_anew_after_a_hand_over),
         cmocka_unit_test(test_an_earlier_card_is_its_operators_and_never_goes_back),
         cmocka_unit_test(test_gated_cards_are_not_on_a_page),
+        cmocka_unit_test(test_a_retired_atlas_stops_watching_the_members),
         cmocka_unit_test(test_a_dishonest_majority_misleads_but_cannot_sign_as_an_operator),
     };
 
