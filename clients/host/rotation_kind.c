@@ -32,9 +32,15 @@ static int rotation_kind_summarise(const struct proposal_site *s, struct mk_buf 
     return 0;
 }
 
+bool rotation_kind_is_vouched_for(const struct mk_proposal_record *r,
+                                  const struct mk_roster *roster)
+{
+    return mk_proposal_count(r, roster) > (roster->peers.n - 1) / 2;
+}
+
 /* The others delete the old copy, so a member that is behind may never reach the named epoch. One
  * without a seat or data knows only the first roster, and leaves the check to them. Any other
- * relies on the consent of more members than may lie, since their nodes have checked it. */
+ * relies on the consent of more members than may lie, since `host agree` checks it too. */
 static bool rotation_kind_judges_epoch(const struct proposal_site *s,
                                        const struct mk_proposal_record *r,
                                        const struct mk_id *deployment)
@@ -43,7 +49,7 @@ static bool rotation_kind_judges_epoch(const struct proposal_site *s,
 
     return mk_seating_is_done(s->node, &(struct mk_seating){{*deployment}, s->self}) &&
            mk_hosted_state(s->node, &own, deployment) &&
-           mk_proposal_count(r, own.roster) <= (own.roster->peers.n - 1) / 2;
+           !rotation_kind_is_vouched_for(r, own.roster);
 }
 
 static int rotation_kind_check(const struct proposal_site *s, const struct mk_proposal_record *r,

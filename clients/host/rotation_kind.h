@@ -10,4 +10,9 @@
 
 extern const struct proposal_kind rotation_kind;
 
+/** Have more members agreed than may lie? Then a member accepts an epoch that it has not reached.
+ */
+bool rotation_kind_is_vouched_for(const struct mk_proposal_record *r,
+                                  const struct mk_roster *roster);
+
 #endif

@@ -14,8 +14,9 @@ foreach name : ['barriers', 'committee', 'coupons', 'files', 'keys', 'lookups', 
        protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 endforeach
 
-forger_exe = executable('coalition-forger', 'key_forger.c', 'mail_forger.c', 'claim_forger.c', 'member_forger.c',
-  link_args: ['-Wl,--wrap=mk_stream_append', '-Wl,--wrap=signer_session_await', '-Wl,--wrap=mk_apply_answer', '-Wl,--wrap=mk_apply_set'],
+forger_exe = executable('coalition-forger', 'key_forger.c', 'mail_forger.c', 'claim_forger.c', 'member_forger.c', 'epoch_forger.c',
+  link_args: ['-Wl,--wrap=mk_stream_append', '-Wl,--wrap=signer_session_await', '-Wl,--wrap=mk_apply_answer', '-Wl,--wrap=mk_apply_set',
+              '-Wl,--wrap=mk_proposal_sign', '-Wl,--wrap=mk_proposal_count'],
   objects: coalition_objects, dependencies: [organisms_dep, mosaik_dep])
 if python_loads_library
   test('guards_gateway', python, args: [apart, files('live_gateway.py'), forger_exe], depends: mosaik_ffi,
@@ -24,6 +25,8 @@ if python_loads_library
        env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services'], timeout: 600)
   test('guards_commands', python, args: [apart, files('live_commands.py'), forger_exe], depends: mosaik_ffi,
        env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services'], timeout: 600)
+  test('guards_epochs', python, args: [apart, files('live_epochs.py'), forger_exe], depends: mosaik_ffi,
+       env: python_env + [organisms_path + ':' + root / 'clients/rotation/test'], protocol: 'tap', suite: ['live', 'services'], timeout: 600)
   test('guards_hosts', python, args: [apart, files('live_society.py'), forger_exe], depends: mosaik_ffi,
        env: python_env + [organisms_path + ':' + root / 'test/page'], protocol: 'tap', suite: ['live', 'services'], timeout: 600)
 endif

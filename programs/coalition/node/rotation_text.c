@@ -6,6 +6,7 @@
 #include "host/rotation_kind.h"
 #include "rotation/proposal.h"
 
+#include <internal/json.h>
 #include <internal/libc.h>
 #include <mosaik/text.h>
 
@@ -89,6 +90,49 @@ static int rotation_text_offer_founding(void *arg, struct mk_buf *code,
     return 0;
 }
 
+static bool rotation_text_says(const json_t *component, const char *key, const char *value)
+{
+    const char *text = json_string_value(json_object_get(component, key));
+
+    return text != NULL && strcmp(text, value) == 0;
+}
+
+static bool rotation_text_judges_epoch(const struct proposal_site *s,
+                                       const struct mk_proposal_record *r, const json_t *component)
+{
+    const json_t *all = json_object_get(component, "roster");
+    struct mk_peer peers[MK_ROSTER_MAX];
+    struct mk_roster roster = {.peers = {peers, 0}};
+
+    for (size_t i = 0; i < mk_min(json_array_size(all), MK_ROSTER_MAX); i++) {
+        const char *hex = json_string_value(json_array_get(all, i));
+
+        if (hex != NULL && mk_peer_unhex(&peers[roster.peers.n], mk_str_of(hex)) == 0)
+            roster.peers.n++;
+    }
+    return (rotation_text_says(component, "state", "leading") ||
+            rotation_text_says(component, "state", "following")) &&
+           mk_roster_has(&roster, s->self) && !rotation_kind_is_vouched_for(r, &roster);
+}
+
+/* The node may have taken the proposal while it had no data or no seat. The other members rely on
+ * this owner's consent, so the node's check is repeated with what it knows now. */
+static bool rotation_text_is_ahead(const struct proposal_site *s,
+                                   const struct mk_proposal_record *r,
+                                   const struct mk_proposal_committee *named)
+{
+    const json_t *all = json_object_get(s->status, "components");
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        const json_t *c = json_array_get(all, i);
+
+        if (rotation_text_says(c, "deployment", MK_HEX(&named->deployment)))
+            return (uint64_t)json_integer_value(json_object_get(c, "epoch")) < named->epoch &&
+                   rotation_text_judges_epoch(s, r, c);
+    }
+    return false;
+}
+
 static int rotation_text_describe(const struct proposal_site *s, struct mk_buf *text,
                                   const struct mk_proposal_view *v, struct mk_bytes content,
                                   struct mk_fault *reterr)
@@ -134,6 +178,12 @@ static int rotation_text_describe(const struct proposal_site *s, struct mk_buf *
     rv = p.generations.node.releases.p == NULL
              ? mk_fault(reterr, MK_EINVALID, ROTATION_KIND_NO_RELEASES)
              : rotation_explain(&owner, text, h, content, reterr);
+    for (size_t i = 0; rv == 0 && followed == NULL && i < h->committees.n; i++) {
+        if (rotation_text_is_ahead(s, &v->record, &h->committees.v[i]))
+            rv = mk_fault(reterr, MK_ESTALE,
+                          "your node has not reached the proposal's epoch; try again after "
+                          "`coalition committee NODE --wait`, and refuse it if this remains");
+    }
     if (rv == 0 && s->additions->adopts_program)
         mk_buf_put_str(text, "What you have named with --program becomes your node's own program, "
                              "which needs a restart. It runs with all the rights of the node.\n");
