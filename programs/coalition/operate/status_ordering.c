@@ -5,6 +5,7 @@
 #include "status_conflict.h"
 #include "membership/membership.h"
 
+#include <internal/folders.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
