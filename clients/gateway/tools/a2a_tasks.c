@@ -142,6 +142,11 @@ static bool a2a_put_result(const struct door_board *v, json_t *task, const struc
     return parts != NULL;
 }
 
+struct a2a_get_call {
+    bool has_asked_again; /* since it saw the question */
+};
+DOOR_CALL_STATE(a2a_get_call, NULL)
+
 static void a2a_get(struct door_call *c)
 {
     const struct board_card *card;
@@ -159,7 +164,14 @@ static void a2a_get(struct door_call *c)
     if (json_is_true(json_object_get(c->arguments, "wait")) && card->stage.tag < board_stage_Done &&
         !door_a2a_needs_input(&v, card)) {
         door_board_forget_miss(c);
+        a2a_get_call(c)->has_asked_again = false;
         c->limit_ms = UINT64_MAX;
+        return;
+    }
+    /* The card can arrive before the maps that have the question's text. */
+    if (door_a2a_needs_input(&v, card) && !a2a_get_call(c)->has_asked_again) {
+        a2a_get_call(c)->has_asked_again = true;
+        door_board_ask_again(c);
         return;
     }
     task = a2a_task(&v, card);
