@@ -32,12 +32,15 @@ void mk_os_random(void *out, size_t n);
 const char *mk_os_program(char out[PATH_MAX]);
 /** Unique among the running threads of all processes. */
 unsigned long long mk_os_thread_id(void);
-/** Makes all threads share one heap, where the allocator would give each its own. */
-void mk_os_share_heap(void);
+/** Makes all threads share one heap, where the allocator would give each its own. Under a low
+ * `ulimit`, it also keeps large blocks from extending the heap. */
+void mk_os_configure_heap(void);
 /** The most bytes that this process has had resident. A signal handler may call it. */
 uint64_t mk_os_peak_memory(void);
 struct mk_os_memory {
     uint64_t used, free; /* 0 and UINT64_MAX: not known */
+    uint64_t large;      /* of `free`, what large blocks can use: at least half */
+    uint64_t fragmented; /* of `used`, gaps in the heap */
 };
 /** What this process uses, and what more it can get under all of its limits. `exact` counts unused
  * parts of the heap as free, which can take long. */

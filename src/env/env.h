@@ -47,6 +47,7 @@ int mk_tsm_quote(struct mk_env *e, const char *dir, const char *entry, const uin
  * counts as unused and unlimited. */
 struct mk_headroom {
     uint64_t memory_used, memory_free, disk_size, disk_free;
+    uint64_t memory_fragmented; /* of memory_used, gaps in the heap */
 };
 /** The figures may be a moment old. */
 struct mk_headroom mk_env_headroom(struct mk_env *e);

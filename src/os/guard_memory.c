@@ -92,7 +92,7 @@ static bool memory_fits_in(struct mk_os_memory m, uint64_t bytes)
 {
     const uint64_t part = mk_add_sat(m.used, m.free) / MEMORY_RESERVE_PART;
 
-    return mk_sub_sat(m.free, bytes) >=
+    return mk_sub_sat(m.large, bytes) >=
            mk_min(mk_max(part, MEMORY_RESERVE_MIN), MEMORY_RESERVE_MAX);
 }
 

@@ -2,6 +2,8 @@
  *
  * Four things can end it: the machine's memory, its control group's limit, and the limits on its
  * data and its address space. Only Linux is measured. */
+#include "os/heap.h"
+
 #include <internal/os.h>
 #include <mosaik/text.h>
 
@@ -11,9 +13,6 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
-#ifdef __GLIBC__
-#include <malloc.h>
-#endif
 
 #define CGROUP_ROOT "/sys/fs/cgroup"
 #define TEXT_MAX 4096u
@@ -114,48 +113,35 @@ static uint64_t memory_left_in_machine(void)
     return memory_field(text, "MemAvailable:", 1024) + memory_field(text, "SwapFree:", 1024);
 }
 
-/* What the allocator has handed out, and what it keeps for later. False: it does not tell. */
-static bool memory_heap(uint64_t *ret_used, uint64_t *ret_unused)
+/* Unused parts of the heap all count against this process's own limits, but against the shared ones
+ * only while they are resident.
+ *
+ * Under its own limits, a small gap serves only data that fits into it. If all gaps counted as
+ * free, larger data would exhaust the rest unnoticed. If none did, scattered deletes would make no
+ * room. So they count for at most half of what is free. */
+static struct mk_os_memory memory_with_heap(uint64_t resident, uint64_t own, uint64_t shared)
 {
-#ifdef __GLIBC__
-#if __GLIBC_PREREQ(2, 33)
-    const struct mallinfo2 heap = mallinfo2();
-#else
-    const struct mallinfo heap = mallinfo(); /* it counts modulo 2^32, so it may say too little */
-#endif
-    const uint64_t mask = UINT64_MAX >> (64 - 8 * sizeof heap.fordblks);
+    const struct mk_os_heap heap = mk_os_heap(/* counts_large= */ own != UINT64_MAX);
+    const uint64_t reusable = mk_min(heap.unused, mk_sub_sat(resident, heap.used));
+    const uint64_t all = mk_min(mk_add_sat(own, heap.unused), mk_add_sat(shared, reusable));
+    const uint64_t large = mk_min(all, mk_add_sat(own, heap.large));
+    const uint64_t fragmented = mk_sub_sat(all - large, large);
 
-    *ret_used = ((uint64_t)heap.uordblks & mask) + ((uint64_t)heap.hblkhd & mask);
-    *ret_unused = (uint64_t)heap.fordblks & mask;
-    return true;
-#else
-    *ret_used = *ret_unused = 0;
-    return false;
-#endif
+    return (struct mk_os_memory){resident - reusable + fragmented, all - fragmented, large,
+                                 fragmented};
 }
 
 struct mk_os_memory mk_os_memory(bool exact)
 {
     char text[TEXT_MAX];
-    uint64_t resident, own, shared, heap = 0, unused = 0, reusable = 0;
+    uint64_t resident, own, shared;
 
     if (!mk_os_is_linux() || !memory_file(text, "/proc/self", "status"))
-        return (struct mk_os_memory){0, UINT64_MAX};
+        return (struct mk_os_memory){0, UINT64_MAX, UINT64_MAX};
     resident = memory_field(text, "RssAnon:", 1024);
     own = mk_min(memory_left_under(RLIMIT_DATA, memory_field(text, "VmData:", 1024)),
                  memory_left_under(RLIMIT_AS, memory_field(text, "VmSize:", 1024)));
     shared = mk_min(memory_left_in_machine(), memory_left_in_groups());
-    /* Unused parts of the heap all count against this process's own limits, but against the shared
-     * ones only while they are resident. */
-    if (exact && memory_heap(&heap, &unused))
-        reusable = mk_min(unused, mk_sub_sat(resident, heap));
-    return (struct mk_os_memory){resident - reusable,
-                                 mk_min(mk_add_sat(own, unused), mk_add_sat(shared, reusable))};
-}
-
-void mk_os_return_memory(void)
-{
-#ifdef __GLIBC__
-    malloc_trim(0);
-#endif
+    return exact ? memory_with_heap(resident, own, shared)
+                 : (struct mk_os_memory){resident, mk_min(own, shared), mk_min(own, shared)};
 }

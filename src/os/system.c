@@ -5,7 +5,6 @@
 #include <string.h>
 #include <sys/resource.h>
 #ifdef __linux__
-#include <malloc.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -53,13 +52,6 @@ unsigned long long mk_os_thread_id(void)
 
     pthread_threadid_np(NULL, &id);
     return id;
-#endif
-}
-
-void mk_os_share_heap(void)
-{
-#ifdef __GLIBC__
-    mallopt(M_ARENA_MAX, 1);
 #endif
 }
 

@@ -498,7 +498,7 @@ static const struct mk_env_ops mk_uv_ops = {
  * SIGPIPE or SIGXFSZ: what cannot be written is an error. */
 static void env_process_settle(void)
 {
-    mk_os_share_heap();
+    mk_os_configure_heap();
     signal(SIGPIPE, SIG_IGN);
     signal(SIGXFSZ, SIG_IGN);
 }

@@ -1,6 +1,13 @@
 # Nodes under a real memory limit, which leaves no room for a sanitizer.
 if sanitizer == 'none' and host_machine.system() == 'linux'
   memory_env = rust_env + ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONPATH=' + root / 'python', 'MALLOC_PERTURB_=0']
+  fragments_exe = executable('test_fragments', 'test_fragments.c', dependencies: [product_dep, cmocka_dep])
+  foreach name : ['rule_is_stopped', 'larger_values_are_refused', 'small_gaps_are_reused', 'large_gap_is_counted',
+                  'buffers_leave_no_gaps']
+    # Not in the suite `unit`, which also runs with valgrind's allocator.
+    test('fragments_' + name, fragments_exe, args: name, protocol: 'tap', suite: 'program', timeout: 300,
+         env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MALLOC_PERTURB_=0', 'COALITION_PORTABLE=0'])
+  endforeach
   store_exe = executable('store', 'store.c', dependencies: program_dep)
   foreach name : ['raft', 'simplex', 'raft_group', 'simplex_group']
     test('live_catch_up_' + name, python, args: [apart, files('live_catch_up.py'), coalition_exe, name], env: memory_env,

@@ -23,6 +23,7 @@ void mk_snap_memory_limit(const struct mk_group *g, struct mk_filling *f, uint64
 uint64_t mk_snap_memory_lacking(const struct mk_group *g, struct mk_filling **io)
 {
     const struct mk_surfaces *present = mk_state_surfaces(g->st);
+    struct mk_headroom room;
     uint64_t growth, left;
 
     if (!mk_filling_is_outline(*io))
@@ -32,7 +33,8 @@ uint64_t mk_snap_memory_lacking(const struct mk_group *g, struct mk_filling **io
     mk_filling_free(*io);
     *io = NULL;
     mk_env_return_memory(g->env);
-    left = mk_env_headroom(g->env).memory_free;
+    room = mk_env_headroom(g->env);
+    left = room.memory_free + room.memory_fragmented; /* dropping the state joins its gaps */
     return mk_sub_sat(growth, left - left / MEMORY_SPARE);
 }
 
