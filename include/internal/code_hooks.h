@@ -29,6 +29,8 @@ struct mk_code_hooks {
     void (*adopt)(const struct mk_machine *m, const struct mk_machine *native,
                   const uint64_t *commits,
                   void (*put)(void *arg, struct mk_bytes key, struct mk_bytes value), void *arg);
+    /** Is it a vote on the next code? Such a command runs no rule, whoever sends it. */
+    bool (*is_approval)(struct mk_bytes command);
 };
 
 /** Those of the innermost machine; NULL: its code is part of the program. */

@@ -31,6 +31,9 @@ bool mk_node_can_spare(struct mk_node *n, const struct mk_id *deployment);
 void mk_node_recall_roster(struct mk_node *n, const struct mk_id *deployment);
 /** If that member leads, it hands over. This runs the loop for two seconds at most. */
 void mk_node_step_down(struct mk_node *n, const struct mk_id *deployment);
+/** While an earlier revision is in force, that member counts as down for all commands except
+ * approvals. Call it after each mk_node_add(), before the loop runs. */
+void mk_node_consent_from(struct mk_node *n, const struct mk_id *deployment, uint32_t revision);
 /** Stops that member until it is opened again. It runs no more rules, but its node still takes part
  * in the committee's proposals. why is copied, and must have MK_PHRASE_LACKS_CODE. */
 void mk_node_stop_member(struct mk_node *n, const struct mk_id *deployment, const char *why);

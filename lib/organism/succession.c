@@ -357,6 +357,11 @@ static int succession_load(struct mk_machine *base, struct mk_bytes saved, bool 
     return succession_lacks(reterr, &module);
 }
 
+static bool succession_is_approval(struct mk_bytes command)
+{
+    return mk_read_varint(&(struct mk_reader){command.p, command.n}) == ORGANISM_TAG_APPROVE;
+}
+
 static bool succession_name_file(struct mk_named_file *ret, unsigned surface, struct mk_bytes key,
                                  struct mk_bytes value)
 {
@@ -377,7 +382,8 @@ static bool succession_name_file(struct mk_named_file *ret, unsigned surface, st
 }
 
 static const struct mk_code_hooks succession_code_hooks = {succession_save, succession_load,
-                                                           succession_try_next, succession_adopt};
+                                                           succession_try_next, succession_adopt,
+                                                           succession_is_approval};
 static const struct mk_file_hooks succession_file_hooks = {
     1u << MK_CODE_SURFACE, succession_name_file, .code = &succession_code_hooks};
 

@@ -16,6 +16,18 @@
 #define MK_HOST_WANTED_MAX (4u * MK_ROSTER_MAX)
 #define MK_HOST_QUEUE_MAX 1024u /* commands of one driver that wait */
 
+/** A host's own commands: one in flight, in order, retried under one number. */
+struct mk_host_lane {
+    struct mk_host *host;
+    uint64_t session, number, answered_ns;
+    struct mk_submit submit;
+    struct mk_exec exec;  /* in its place on a replica */
+    struct mk_list queue; /* struct queued_exec, host.c */
+    unsigned queued;
+    bool in_flight;
+    struct mk_timer retry;
+};
+
 struct mk_host {
     struct mk_node *of;
     struct mk_list node; /* of of->hosts */
@@ -58,13 +70,8 @@ struct mk_host {
     struct mk_list quotes;
     unsigned n_quotes;
 
-    /* Commands of the driver: one in flight, in order, retried under one number. */
-    uint64_t session, number, answered_ns;
-    struct mk_submit submit;
-    struct mk_exec exec;  /* in its place on a replica */
-    struct mk_list queue; /* struct queued_exec, host.c */
-    unsigned queued;
-    bool in_flight;
+    struct mk_host_lane commands;
+    struct mk_host_lane approvals; /* of a module, which the driver's commands may wait for */
     bool closing;
     bool failed;                    /* the group has stopped, and the log says why */
     enum mk_group_state seen_state; /* what the log said last */
@@ -77,7 +84,6 @@ struct mk_host {
     } skips_logged;
     char estranged[MK_REASON_MAX]; /* what was logged of members of another version */
     uint64_t refused_ns;           /* when it last told of a refusal */
-    struct mk_timer retry;
 };
 
 /** A component of another committee that is served to readers here (mirror.c). */

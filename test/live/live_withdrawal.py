@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import threading
 from pathlib import Path
 
 sys.dont_write_bytecode = True
@@ -53,10 +54,39 @@ def prove(revision: int) -> None:
     until(names_it, 'a proof of the newest write', 15)
 
 
+class Writers:
+    """They visit under one name until finish(). The low bits of its value are the revisions that have written it."""
+
+    def __init__(self, name: str) -> None:
+        self.name, self.ends = name, threading.Event()
+        self.threads = [threading.Thread(target=self.write, daemon=True) for _ in range(3)]
+        for thread in self.threads:
+            thread.start()
+
+    def write(self) -> None:
+        while not self.ends.wait(0.1):
+            run('call', 'site', 'Visit', f'{{"name": "{self.name}"}}', '--timeout', 3)
+
+    def finish(self, revision: int) -> None:
+        """Only the rules of that revision may have seen their commands, answered or not."""
+        def written() -> list[int]:
+            done = run('get', 'site', self.name, '--map', 'visits')
+            return [r for r in range(16) if done.status == 0 and int(done.out) >> r & 1]
+
+        until(lambda: revision in written(), 'a write under the replacement')
+        self.ends.set()
+        for thread in self.threads:
+            thread.join()
+        assert written() == [revision], written()
+
+
+writers: list[Writers] = []
+
+
 def unfit() -> None:
     """a rollback needs an earlier module that has all the layouts"""
     kill('mirror')
-    live_upgrades.SOURCE = live_upgrades.SOURCE.replace('{REVISION}', '{c->revision}')
+    live_upgrades.SOURCE = live_upgrades.SOURCE.replace('{REVISION}', '{c->revision}').replace('n++;', 'n = (n + 65536) | 1u << c->revision;')
     refused('only one module', 'upgrade', 'north', '--rollback')
     forged = Path(module('never', 0, ABOUT='"Other."'))
     forged.write_bytes(forged.read_bytes() + b'\0\x15\x12coalition.rollback\1\0')
@@ -100,12 +130,13 @@ def forking() -> None:
 
 
 def all_withdraw() -> None:
-    """the owner who costs the quorum is told; neither the operator nor two owners can return, but three can; one who agrees and then refuses stays stopped"""
+    """the owner who costs the quorum is told; neither the operator nor two owners can return, but three can, and no waiting command reaches the module; one who agrees and then refuses stays stopped"""
     assert not ask('upgrade', 'site', '--rollback', '--key', 'operator.key', *WAIT)['in_force']
     assert visit() == 2
     must('upgrade', 'site', '--cancel', '--key', 'operator.key')
     lost = [ask('host', 'agree', host, hashes['bad'], '--refuse')['modules'][0]['loses_quorum'] for host in HOSTS]
     assert lost == [False, True, True, True], lost
+    writers.append(Writers('bob'))
     for command in 'status', 'doctor':
         said = run(command, 'north')
         assert 'withdrawn consent' in said.out + said.err and '--recover' not in said.out + said.err, said
@@ -124,6 +155,7 @@ def all_withdraw() -> None:
     assert run('call', 'site', 'Visit', ADA, '--timeout', 2).status != 0
     assert all(state(host) == 'withdrawn' for host in HOSTS)
     carry(proposal)
+    writers.pop().finish(1)
     assert visit() == 1 and conversions() == 2 and state('west') == 'withdrawn'
     refused('already rolled back', 'upgrade', 'north', '--rollback')
     assert hashes['bad'] in must('check', 'proof', '2.proof', '--trust', 'site')
@@ -168,6 +200,7 @@ def refuser_agrees() -> None:
     carry(upgrade)
     assert missed('west')['hash'] == hashes['worse']
     must('host', 'agree', 'north', hashes['worse'], '--refuse')
+    writers.append(Writers('cy'))
     rollback = ask('upgrade', 'north', '--rollback')['hash']
     must('host', 'agree', 'south', rollback)
     says('west', rollback, 'has the module')
@@ -181,7 +214,7 @@ def refuser_agrees() -> None:
 
 
 def refuser_accepts() -> None:
-    """it accepts the module only for the rollback, which also waits for a node that agreed and went down"""
+    """it accepts the module only for the rollback, which also waits for a node that agreed and went down; no waiting command reaches the module"""
     rollback = ask('host', 'agree', 'north', '--list')['proposals'][0]['hash']
     kill('south')
     must('host', 'agree', 'west', hashes['worse'])
@@ -190,6 +223,7 @@ def refuser_accepts() -> None:
     start('south')
     for host in 'north', 'south', 'west':
         says(host, rollback, 'is in force')
+    writers.pop().finish(1)
     assert visit() == 1
     carry(rollback, ('east',))
     healthy()

@@ -300,7 +300,7 @@ void sim_committee_stop_driver(struct sim_committee *c, unsigned i)
 {
     const uint64_t until = world_time(c->w) + SIM_PATIENCE_MS;
 
-    while (sim_committee_host(c, i) == NULL || sim_committee_host(c, i)->queued > 0)
+    while (sim_committee_host(c, i) == NULL || sim_committee_host(c, i)->commands.queued > 0)
         assert_true(world_step(c->w) && world_time(c->w) < until);
     mk_driver_stop(sim_committee_host(c, i));
 }

@@ -123,11 +123,11 @@ void upgrade_chain_reset(struct upgrade_member *m);
 
 /* --- upgrade_suspend.c ------------------------------------------------------------------------ */
 
-/** The module that m would have to run without its owner's consent, lent from m; NULL: none.
- * `all` is the node's list. */
-const struct mk_id *upgrade_withdrawn_module(const struct upgrade_node *node,
-                                             const struct upgrade_member *all,
-                                             struct upgrade_member *m);
+/** Keeps commands from m's withdrawn modules. Returns the one for which it must also stop, lent
+ * from m; NULL: none. `all` is the node's list. */
+const struct mk_id *upgrade_apply_withdrawals(struct mk_node *n, const struct upgrade_node *node,
+                                              const struct upgrade_member *all,
+                                              struct upgrade_member *m);
 /** Stops the member for that module. It does not run the loop. */
 void upgrade_suspend(struct mk_node *n, struct upgrade_member *m, const struct mk_id *module);
 /** Stops the member, or opens it again, as its owner wants now. It may run the loop. */

@@ -134,7 +134,8 @@ void upgrade_members_added(struct upgrade_members *u, struct mk_node *n,
                            const struct mk_id *deployment)
 {
     struct upgrade_member *m = member_find(u, deployment);
-    const struct mk_id *module = m != NULL ? upgrade_withdrawn_module(&u->node, u->all, m) : NULL;
+    const struct mk_id *module =
+        m != NULL ? upgrade_apply_withdrawals(n, &u->node, u->all, m) : NULL;
 
     if (m != NULL)
         mk_node_recall_roster(n, deployment);

@@ -4,8 +4,9 @@
  * skip inputs that are valid.
  *
  * Only the log can replace a module, and only that module can apply the log up to there. So the
- * member runs it again once its owner and a quorum have agreed to a replacement. That also lets
- * it serve new commands, so the nodes of such a quorum must be ready to replace it at once. */
+ * member runs it again once its owner and a quorum have agreed to a replacement. It takes no
+ * commands then. But timers and queries run, so the nodes of such a quorum must be ready to replace
+ * the module at once. */
 #include "host/code/withdrawn.h"
 #include "host/upgrade/member_parts.h"
 
@@ -115,19 +116,26 @@ static size_t suspend_count_begun(const struct upgrade_node *node, const struct 
     return n;
 }
 
-const struct mk_id *upgrade_withdrawn_module(const struct upgrade_node *node,
-                                             const struct upgrade_member *all,
-                                             struct upgrade_member *m)
+const struct mk_id *upgrade_apply_withdrawals(struct mk_node *n, const struct upgrade_node *node,
+                                              const struct upgrade_member *all,
+                                              struct upgrade_member *m)
 {
+    const struct mk_id *stops = NULL;
+    uint32_t consents_from = 0;
+
     m->n_begun = mk_min(mk_max(m->n_begun, suspend_count_begun(node, m)), m->running.n);
     for (size_t i = mk_sub_sat(m->n_begun, 1); !m->is_replica && i < m->running.n; i++) {
         const struct mk_id *module = &m->running.v[i];
 
-        if (code_is_withdrawn(node->io, node->config, module) &&
-            !suspend_is_being_replaced(m, module) && !suspend_was_replaced(all, m, module))
-            return module;
+        if (!code_is_withdrawn(node->io, node->config, module) ||
+            suspend_was_replaced(all, m, module))
+            continue;
+        consents_from = m->chain[i].revision + 1u;
+        if (stops == NULL && !suspend_is_being_replaced(m, module))
+            stops = module;
     }
-    return NULL;
+    mk_node_consent_from(n, &m->deployment, consents_from);
+    return stops;
 }
 
 void upgrade_suspend(struct mk_node *n, struct upgrade_member *m, const struct mk_id *module)
@@ -161,7 +169,7 @@ void upgrade_suspend_work(struct upgrade_round *r, const struct upgrade_member *
     const struct mk_id *module;
 
     suspend_survey_all(r);
-    module = upgrade_withdrawn_module(r->node, all, m);
+    module = upgrade_apply_withdrawals(r->site->node, r->node, all, m);
     if (module != NULL && !m->suspended) {
         mk_node_step_down(r->site->node, &m->deployment);
         upgrade_suspend(r->site->node, m, module);

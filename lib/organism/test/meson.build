@@ -90,6 +90,9 @@ code_bed = static_library('code_bed', 'code_bed.c', include_directories: organis
 test('organism_code', executable('test_code', 'test_code.c', include_directories: organisms_test_inc, link_with: code_bed,
                                  dependencies: [organisms_dep, cmocka_dep]),
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+test('organism_consent', executable('test_consent', 'test_consent.c', include_directories: organisms_test_inc, link_with: code_bed,
+                                    dependencies: organisms_test_deps, link_args: blocking_calls),
+     protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
 scenario_code = executable('scenario_code', 'scenario_code.c', include_directories: organisms_test_inc, link_with: code_bed,
                            dependencies: [organisms_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take')
 test('scenario_code', scenario_code, protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900, priority: 1)

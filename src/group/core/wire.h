@@ -190,7 +190,8 @@ MK_STRUCT_DECLARE(mk_switched, MK_SWITCHED_TABLE)
 /* Revisions: the newest that the sender knows. AskSeat: sign your Raft id, which is this one.
  * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now.
  * SeatIsFree: as far as the sender knows, the receiver may take its reserved seat.
- * InForce: which WebAssembly module is (admin/code_in_force.h). */
+ * InForce: which WebAssembly module is (admin/code_in_force.h).
+ * Consent: the first revision for which the sender takes commands (requests/consent.h). */
 #define MK_MEMBER_MESSAGE_TABLE(F, S)                     \
     F(S, Hello, 0, mk_member_hello, hello)                \
     F(S, Founding, 1, mk_founding, founding)              \
@@ -238,7 +239,8 @@ MK_STRUCT_DECLARE(mk_switched, MK_SWITCHED_TABLE)
     F(S, InForce, 43, mk_blob, in_force)                  \
     F(S, Access, 44, mk_signed_access, access)            \
     F(S, Simplex, 45, mk_wire_raft, simplex)              \
-    F(S, Switched, 46, mk_switched, switched)
+    F(S, Switched, 46, mk_switched, switched)             \
+    F(S, Consent, 47, mk_u32, consent)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

@@ -112,6 +112,9 @@ struct mk_member {
     uint64_t complains_until_ns;
     uint64_t querying_ns; /* pacing.c: when it last said that it runs queries; 0: it runs none */
     uint64_t pausing_ns;  /* ... the end of its pause after a slow one */
+
+    uint32_t consents_from; /* consent.c: the revision that it has named on this conversation */
+    bool owes_consent;      /* it has named none yet */
 };
 
 struct mk_group {
@@ -160,6 +163,7 @@ struct mk_group {
     struct mk_removals_part removals;
     struct mk_rosters_part rosters;
     struct mk_diverged_part diverged;
+    struct mk_consent_part consent;
     struct mk_filestore *files; /* NULL: the machine names no files */
     struct mk_carrying *carry;  /* NULL: it neither continues a deployment nor is continued */
     /* mk_group_reopen() begins all of these afresh. */

@@ -17,6 +17,12 @@ struct mk_pending_part {
     uint64_t n_answered;
     unsigned n_held; /* whose answers wait */
     bool reroute;
+    bool awaits_consent; /* some do, and later ones must not overtake them */
+};
+
+/** What this member's owner lets commands reach. */
+struct mk_consent_part {
+    uint32_t from; /* the first such revision */
 };
 
 /** Clients' commands that wait for their turn. */

@@ -4,7 +4,8 @@
  *   add --session knows it--> answer at once
  *      \--else--> submitted (core/order.h) --applied--> answers; told why every 100 ms until then
  *
- * A client's command for an author's rule first waits for its turn (throttle.h).
+ * A client's command for an author's rule first waits for its turn (throttle.h). All wait while
+ * a stopped module is being replaced (consent.h).
  *
  * One that the ordering may have lost is submitted again: the session makes a second commit
  * impossible.
@@ -17,6 +18,8 @@
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
+#include "group/core/wake.h"
+#include "group/requests/consent.h"
 #include "group/requests/exec.h"
 #include "group/requests/proving.h"
 #include "group/signed.h"
@@ -310,6 +313,19 @@ static bool pending_hold(struct mk_group *g, struct mk_pending *p)
     return rv != 0;
 }
 
+static int pending_submit(struct mk_group *g, struct mk_pending *p, struct mk_fault *reterr)
+{
+    const struct mk_bytes input = MK_BYTES(p->input.entry->p + 1, p->input.entry->n - 1);
+
+    if (!(g->pending.awaits_consent || mk_consent_holds_commands(g)) ||
+        !mk_consent_is_needed(g, input))
+        return g->ordering->submit(g, &p->input, reterr);
+    if (!g->pending.awaits_consent)
+        mk_group_wake(g);
+    g->pending.awaits_consent = true;
+    return 0;
+}
+
 static void pending_route(struct mk_group *g, struct mk_pending *p)
 {
     struct mk_fault why;
@@ -324,7 +340,7 @@ static void pending_route(struct mk_group *g, struct mk_pending *p)
     p->input.kind = p->is_signed ? mk_logged_Write : mk_logged_Execute;
     rv = mk_throttle_admit(g, p, &why);
     if (rv == 0)
-        rv = g->ordering->submit(g, &p->input, &why);
+        rv = pending_submit(g, p, &why);
     if (rv < 0)
         pending_give_up(g, p, rv, why.text);
 }
@@ -333,6 +349,13 @@ void mk_pending_turn(struct mk_group *g)
 {
     struct mk_pending *p;
 
+    if (g->pending.awaits_consent && !mk_consent_holds_commands(g)) {
+        g->pending.awaits_consent = false;
+        mk_list_each_of (struct mk_pending, held, &g->pending.all, order) {
+            if (held->input.where == MK_INPUT_WAITS)
+                pending_route(g, held);
+        }
+    }
     while ((p = mk_throttle_next(g)) != NULL)
         pending_route(g, p);
 }
@@ -412,12 +435,15 @@ static bool pending_answered_at_once(struct mk_group *g, const struct mk_execute
     return true;
 }
 
-/* Each member may have one overdue write taken into a full queue. */
-static size_t pending_room(const struct mk_waiter *w)
+/* Each member may have one overdue write taken into a full queue, or the approval for which the
+ * other commands wait. */
+static size_t pending_room(const struct mk_group *g, const struct mk_waiter *w,
+                           struct mk_bytes command)
 {
-    bool overdue = w != NULL && w->kind == MK_WAITER_MEMBER && w->id == OVERDUE_ID;
+    const bool is_urgent = (w != NULL && w->kind == MK_WAITER_MEMBER && w->id == OVERDUE_ID) ||
+                           (g->pending.awaits_consent && mk_consent_is_approval(g, command));
 
-    return MK_PROPOSED_MAX + (overdue ? (size_t)w->member->g->members.n * WRITE_MAX : 0);
+    return MK_PROPOSED_MAX + (is_urgent ? (size_t)g->members.n * WRITE_MAX : 0);
 }
 
 int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t session,
@@ -429,7 +455,8 @@ int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t se
 
     if (command.n > MK_COMMAND_MAX)
         return MK_ELIMIT;
-    if (fresh && g->pending.bytes + command.n > pending_room(w) && !MK_PLANTED(UNBOUNDED_QUEUE))
+    if (fresh && g->pending.bytes + command.n > pending_room(g, w, command) &&
+        !MK_PLANTED(UNBOUNDED_QUEUE))
         return MK_EFULL;
     if (fresh && w->kind != MK_WAITER_SUBMIT && pending_answered_at_once(g, &x, w))
         return 0;
@@ -466,6 +493,8 @@ int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *writ
                           struct mk_waiter **waiters, size_t n)
 {
     size_t bytes = mk_encoded_len(&mk_signed_write_type, write);
+    const struct mk_bytes only =
+        write->commands.n == 1 ? write->commands.v[0].command : MK_BYTES(NULL, 0);
     struct mk_execute name = {.sender = write->sender};
     struct mk_pending *p;
     bool fresh;
@@ -475,7 +504,7 @@ int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *writ
     mk_write_name(write, &name.session, &name.number);
     p = mk_pending_find(g, &name.sender, name.session, name.number, /* is_signed= */ true);
     fresh = p == NULL;
-    if (fresh && g->pending.bytes + bytes > pending_room(n > 0 ? waiters[0] : NULL))
+    if (fresh && g->pending.bytes + bytes > pending_room(g, n > 0 ? waiters[0] : NULL, only))
         return MK_EFULL;
     if (fresh)
         p = pending_new_signed(g, &name, write, bytes);
@@ -531,8 +560,11 @@ static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned n
 void mk_pending_old(struct mk_group *g, const char *why)
 {
     uint64_t now = mk_now(g->env);
+    const bool lacks_consent = mk_consent_is_lacking(g, mk_group_roster(g));
     unsigned said = 0;
 
+    if (lacks_consent)
+        why = MK_CONSENT_BUSY;
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         const bool is_lost = !pending_in_time(g, p) && g->ordering->is_lost(g, &p->input);
 
@@ -544,7 +576,7 @@ void mk_pending_old(struct mk_group *g, const char *why)
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         if (now < p->since_ns + MK_SAY_NS)
             break;
-        pending_say_why(g, p, said++, mk_throttle_why(g, p, why));
+        pending_say_why(g, p, said++, lacks_consent ? why : mk_throttle_why(g, p, why));
     }
     g->pending.old_ns = now + REROUTE_NS;
 }

@@ -8,6 +8,7 @@
 #include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
+#include "group/requests/consent.h"
 #include "group/simplex/driver_int.h"
 #include "state/statements.h"
 #include "state/write_check.h"
@@ -123,12 +124,19 @@ static void queues_verify_ahead(const struct mk_sx *x, struct mk_bytes input)
     mk_arena_done(&arena);
 }
 
+static bool queues_lack_consent(const struct mk_sx *x)
+{
+    return x->current != NULL && mk_consent_is_lacking(x->g, &x->current->roster);
+}
+
 /* Room does not depend on the input's size, so a small one never overtakes a large one. */
 static bool queues_add(struct mk_sx *x, unsigned slot, struct mk_bytes input, uint64_t after)
 {
     const bool is_own = slot == x->g->members.self;
+    const bool is_command =
+        queues_lack_consent(x) ? mk_consent_is_needed(x->g, input) : mk_sx_input_is_command(input);
     /* Commands leave room for the member's other inputs, and a receiver may be behind. */
-    const size_t parts = !is_own ? 1 : mk_sx_input_is_command(input) ? 4 : 2;
+    const size_t parts = !is_own ? 1 : is_command ? 4 : 2;
     const struct mk_id hash = mk_hash(input);
     const uint64_t key = queues_key(x, &hash);
     struct mk_sx_queue *q = &x->peers[slot].queue;
@@ -247,11 +255,12 @@ static bool queues_can_wait(struct mk_bytes input)
 
 bool mk_sx_queues_accept(const struct mk_sx *x, struct mk_bytes payload)
 {
-    const bool is_overloaded = queues_is_overloaded(x);
+    const bool is_overloaded = queues_is_overloaded(x), lacks_consent = queues_lack_consent(x);
     size_t room = queues_share(x) * x->current->roster.peers.n;
 
     for (struct mk_bytes rest = payload, input; mk_sx_payload_next(&rest, &input);)
-        if (room-- == 0 || (is_overloaded && queues_can_wait(input)))
+        if (room-- == 0 || (is_overloaded && queues_can_wait(input)) ||
+            (lacks_consent && mk_consent_is_needed(x->g, input)))
             return false;
     return !is_overloaded || payload.n <= MK_SX_TAIL_MAX;
 }
@@ -264,11 +273,12 @@ static bool queues_hold_commands(const struct mk_sx *x)
 
 bool mk_sx_queues_wait(const struct mk_sx *x)
 {
-    const bool holds = queues_hold_commands(x);
+    const bool holds = queues_hold_commands(x), lacks_consent = queues_lack_consent(x);
 
     for (unsigned i = 0; i < x->g->members.n; i++) {
         mk_list_each_of (struct queues_input, in, &x->peers[i].queue.inputs, node) {
-            if (!holds || !queues_can_wait(in->bytes))
+            if ((!holds || !queues_can_wait(in->bytes)) &&
+                (!lacks_consent || !mk_consent_is_needed(x->g, in->bytes)))
                 return true;
         }
     }
@@ -341,14 +351,15 @@ static bool queues_draw_one(struct mk_sx *x, struct queues_draft *d, unsigned sl
 
 void mk_sx_queues_draw(struct mk_sx *x, const struct mk_bytes *pending, size_t n_pending)
 {
-    const bool holds = queues_hold_commands(x);
+    const bool holds = queues_hold_commands(x), lacks_consent = queues_lack_consent(x);
     const unsigned n = x->g->members.n;
     struct queues_draft d = {.room = holds ? MK_SX_TAIL_MAX : MK_SIMPLEX_PAYLOAD_MAX};
 
     for (unsigned i = 0; i < n; i++) {
         d.next[i] = x->peers[i].queue.inputs.next;
         mk_list_each_of (struct queues_input, in, &x->peers[i].queue.inputs, node)
-            in->is_taken = holds && queues_can_wait(in->bytes);
+            in->is_taken = (holds && queues_can_wait(in->bytes)) ||
+                           (lacks_consent && mk_consent_is_needed(x->g, in->bytes));
     }
     for (size_t i = 0; i < n_pending; i++)
         for (struct mk_bytes rest = pending[i], input; mk_sx_payload_next(&rest, &input);)

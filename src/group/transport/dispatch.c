@@ -10,6 +10,7 @@
 #include "group/core/admission.h"
 #include "group/recovery/mend.h"
 #include "group/requests/ask.h"
+#include "group/requests/consent.h"
 #include "group/requests/pacing.h"
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
@@ -140,6 +141,9 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         break;
     case mk_member_message_InForce:
         mk_code_in_force_received(m, msg->u.in_force);
+        break;
+    case mk_member_message_Consent:
+        mk_consent_received(m, msg->u.consent);
         break;
     case mk_member_message_Advance:
     case mk_member_message_Admit:

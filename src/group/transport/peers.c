@@ -25,6 +25,7 @@
 #include "group/core/written.h"
 #include "group/readers/serve.h"
 #include "group/recovery/mend.h"
+#include "group/requests/consent.h"
 #include "group/requests/exec.h"
 #include "group/requests/pending.h"
 #include "group/roster/carry.h"
@@ -146,6 +147,7 @@ static void peers_member_up(struct mk_member *m)
     m->estranged = 0;
     m->detail[0] = 0;
     mk_link_monitor(m->conv->link);
+    mk_consent_greet(m); /* before any vote */
     MK_ORDER_NOTIFY(g, MK_ORDER_MEMBER_UP, m);
     mk_conflicts_greet(m);
     mk_results_greet(m);

@@ -5,6 +5,7 @@
  * under one session and a rising number. A command whose outcome is not known (the
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
+#include "group/requests/consent.h"
 #include "node/client/addresses.h"
 #include "node/code.h"
 #include "group/core/core.h"
@@ -35,121 +36,132 @@ struct queued_exec {
     uint8_t command[];
 };
 
-static void host_send_next(struct mk_host *h);
+static void host_send_next(struct mk_host_lane *l);
 
-static struct queued_exec *host_front(struct mk_host *h)
+static struct queued_exec *host_front(struct mk_host_lane *l)
 {
-    return mk_container_of(h->queue.next, struct queued_exec, node);
+    return mk_container_of(l->queue.next, struct queued_exec, node);
 }
 
-static void host_retry_later(struct mk_host *h)
+static void host_retry_later(struct mk_host_lane *l)
 {
-    mk_timer_start(h->of->env, &h->retry, mk_now(h->of->env) + HOST_RETRY_NS);
+    mk_timer_start(l->host->of->env, &l->retry, mk_now(l->host->of->env) + HOST_RETRY_NS);
 }
 
 static void host_retry_cb(struct mk_timer *t)
 {
-    host_send_next(mk_container_of(t, struct mk_host, retry));
+    host_send_next(mk_container_of(t, struct mk_host_lane, retry));
 }
 
-static void host_begin_session(struct mk_host *h)
+static void host_begin_session(struct mk_host_lane *l)
 {
-    mk_entropy(h->of->env, &h->session, sizeof h->session);
-    h->number = 1;
+    mk_entropy(l->host->of->env, &l->session, sizeof l->session);
+    l->number = 1;
 }
 
 /** The first command of the queue has its answer. */
-static void host_answer(struct mk_host *h, int status, const struct mk_outcome *outcome,
+static void host_answer(struct mk_host_lane *l, int status, const struct mk_outcome *outcome,
                         const struct mk_fault *fault)
 {
-    struct queued_exec *q = host_front(h);
+    struct queued_exec *q = host_front(l);
     struct mk_exec *x = q->x;
 
     mk_list_del(&q->node);
     mk_free(q);
-    h->queued--;
-    h->number++;
-    h->answered_ns = mk_now(h->of->env);
+    l->queued--;
+    l->number++;
+    l->answered_ns = mk_now(l->host->of->env);
     if (status == MK_EUNKNOWN)
-        host_begin_session(h);
-    host_send_next(h);
+        host_begin_session(l);
+    host_send_next(l);
     x->cb(x, status, outcome, fault);
 }
 
 static void host_submit_cb(struct mk_submit *s, int status, const struct mk_outcome *outcome)
 {
-    struct mk_host *h = mk_container_of(s, struct mk_host, submit);
+    struct mk_host_lane *l = mk_container_of(s, struct mk_host_lane, submit);
     struct mk_fault fault = {{0}};
 
-    h->in_flight = false;
-    if (h->closing)
+    l->in_flight = false;
+    if (l->host->closing)
         return; /* the driver has gone, and its request with it */
     if (status == MK_EUNKNOWN && outcome != NULL) { /* MK_SESSION_NEVER_APPLIED */
-        host_begin_session(h);
-        host_send_next(h);
+        host_begin_session(l);
+        host_send_next(l);
         return;
     }
     if (outcome == NULL && status != MK_ECANCELED && status != MK_EUNKNOWN) {
-        host_retry_later(h);
+        host_retry_later(l);
         return;
     }
     if (outcome != NULL && status != 0)
         mk_fault(&fault, status, "%.*s", (int)outcome->rule.n, outcome->rule.p);
     else if (status != 0)
         mk_fault(&fault, status, "%s", mk_strerror(status));
-    host_answer(h, status, outcome, &fault);
+    host_answer(l, status, outcome, &fault);
 }
 
 /* The bond has retried under its own session; sent again, the command could be committed twice. */
 static void host_bond_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                          const struct mk_fault *fault)
 {
-    struct mk_host *h = mk_container_of(x, struct mk_host, exec);
+    struct mk_host_lane *l = mk_container_of(x, struct mk_host_lane, exec);
 
-    h->in_flight = false;
-    if (!h->closing)
-        host_answer(h, status, outcome, fault);
+    l->in_flight = false;
+    if (!l->host->closing)
+        host_answer(l, status, outcome, fault);
 }
 
-static void host_send_next(struct mk_host *h)
+static void host_send_next(struct mk_host_lane *l)
 {
     struct queued_exec *q;
     int rv;
 
-    if (h->in_flight || mk_list_empty(&h->queue))
+    if (l->in_flight || mk_list_empty(&l->queue))
         return;
-    q = host_front(h);
-    h->submit.cb = host_submit_cb;
-    h->exec.cb = host_bond_cb;
-    if (h->mirror != NULL)
-        rv = mk_execute(h->mirror->bond, &h->exec, MK_BYTES(q->command, q->n), MK_STEP_RELIABLE,
-                        BOND_TIMEOUT_MS);
+    q = host_front(l);
+    l->submit.cb = host_submit_cb;
+    l->exec.cb = host_bond_cb;
+    if (l->host->mirror != NULL)
+        rv = mk_execute(l->host->mirror->bond, &l->exec, MK_BYTES(q->command, q->n),
+                        MK_STEP_RELIABLE, BOND_TIMEOUT_MS);
     else
-        rv = mk_group_submit(h->group, &h->submit, h->session, h->number,
+        rv = mk_group_submit(l->host->group, &l->submit, l->session, l->number,
                              MK_BYTES(q->command, q->n));
     if (rv == 0)
-        h->in_flight = true;
+        l->in_flight = true;
     else
-        host_retry_later(h);
+        host_retry_later(l);
+}
+
+static void host_init_lane(struct mk_host *h, struct mk_host_lane *l)
+{
+    l->host = h;
+    mk_list_init(&l->queue);
+    l->retry.cb = host_retry_cb;
 }
 
 int mk_host_execute(struct mk_host *h, struct mk_exec *x, struct mk_bytes command)
 {
+    struct mk_host_lane *l = h->group != NULL && mk_consent_is_approval(h->group, command)
+                                 ? &h->approvals
+                                 : &h->commands;
     struct queued_exec *q;
 
     if (command.n > MK_COMMAND_MAX)
         return MK_ELIMIT;
-    if (h->queued >= MK_HOST_QUEUE_MAX)
+    if (l->queued >= MK_HOST_QUEUE_MAX)
         return MK_EFULL;
-    if (h->queued == 0 && h->number > 1 && mk_now(h->of->env) - h->answered_ns > MK_SESSION_IDLE_NS)
-        host_begin_session(h);
+    if (l->number == 0 || (l->queued == 0 && l->number > 1 &&
+                           mk_now(h->of->env) - l->answered_ns > MK_SESSION_IDLE_NS))
+        host_begin_session(l);
     q = mk_alloc(sizeof *q + command.n);
     q->x = x;
     q->n = command.n;
     memcpy(q->command, command.p, command.n);
-    mk_list_add_tail(&h->queue, &q->node);
-    h->queued++;
-    host_send_next(h);
+    mk_list_add_tail(&l->queue, &q->node);
+    l->queued++;
+    host_send_next(l);
     return 0;
 }
 
@@ -597,9 +609,9 @@ struct mk_host *mk_host_new(struct mk_node *n, const struct mk_component_options
     h->deployment = o->deployment;
     h->machine = o->machine;
     mk_datum_copy(&h->roster, &mk_roster_type, o->roster, &h->arena);
-    mk_list_init(&h->queue);
-    h->retry.cb = host_retry_cb;
-    host_begin_session(h);
+    host_init_lane(h, &h->commands);
+    host_init_lane(h, &h->approvals);
+    host_begin_session(&h->commands);
     return h;
 }
 
@@ -639,7 +651,9 @@ err_host:
 void mk_host_free(struct mk_host *h)
 {
     /* The driver is gone already, and its requests with it. */
-    mk_list_each_of (struct queued_exec, q, &h->queue, node)
+    mk_list_each_of (struct queued_exec, q, &h->commands.queue, node)
+        mk_free(q);
+    mk_list_each_of (struct queued_exec, q, &h->approvals.queue, node)
         mk_free(q);
     mk_free(h->citations);
     mk_free(h->wanted);
@@ -651,7 +665,8 @@ void mk_host_stop(struct mk_host *h)
 {
     mk_signal_close(&h->signal);
     mk_driver_stop(h);
-    mk_timer_stop(&h->retry);
+    mk_timer_stop(&h->commands.retry);
+    mk_timer_stop(&h->approvals.retry);
     h->closing = true;
 }
 

@@ -6,6 +6,7 @@
 #include "group/transport/replica.h"
 #include "group/core/restraints.h"
 #include "group/parts/parts.h"
+#include "group/requests/consent.h"
 #include "node/node.h"
 #include "state/revision.h"
 #include "state/runs.h"
@@ -153,6 +154,14 @@ const struct mk_roster *mk_host_deciders(const struct mk_host *h)
     const struct mk_roster *applied = mk_group_roster(h->group);
 
     return h->logged.epoch > applied->epoch ? &h->logged : applied;
+}
+
+void mk_node_consent_from(struct mk_node *n, const struct mk_id *deployment, uint32_t revision)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+
+    if (h != NULL)
+        mk_consent_set(h->group, revision);
 }
 
 void mk_node_stop_member(struct mk_node *n, const struct mk_id *deployment, const char *why)

@@ -371,7 +371,7 @@ static void metrics_gather(struct component_facts *f, const struct mk_subject *s
     uint64_t expires_ms = mk_group_expires_ms(h->group);
     char cause[MK_REASON_MAX];
 
-    *f = (struct component_facts){.host = h, .subject = subject, .queued = h->queued};
+    *f = (struct component_facts){.host = h, .subject = subject, .queued = h->commands.queued};
     mk_group_status(h->group, &f->st);
     mk_group_serve_stats(h->group, &f->serve);
     if (mk_group_filestore(h->group) != NULL)
