@@ -179,5 +179,15 @@ def emptied(p: Project) -> None:
     me('close')
 
 
+def lone_refusal(p: Project) -> None:
+    """one host's refusal of a key is quoted, but is not taken for the committee's"""
+    me = p.node().connect(handshake='closed/site')
+    assert me('call', 'vote', {'option': 'late'})['code'] == 'not_admitted'
+    p.hosts.kill('a', 'b')
+    answer = me('call', 'vote', {'option': 'late'}, {'timeoutMs': 5000})
+    assert answer['code'] == 'timedout' and 'the peer is not listed' in answer['message'], answer
+    me('close')
+
+
 if __name__ == '__main__':
-    sys.exit(play_in_project(small, refused, minority, dripped, skipped, large, replaced, rotated, emptied))
+    sys.exit(play_in_project(small, refused, minority, dripped, skipped, large, replaced, rotated, emptied, lone_refusal))
