@@ -34,12 +34,14 @@ foreach name : ['admission', 'bulk', 'busy', 'byzantine', 'certified', 'clients'
     timeout: 900, priority: name == 'many' ? 2 : 0,
     suite: name in heavy_scenarios ? ['sim', 'heavy'] : 'sim')
 endforeach
-test('scenario_proposals',
-  executable('scenario_proposals', 'scenario_proposals.c',
-             include_directories: inc,
-             dependencies: [host_dep, mosaik_dep, sim_dep, cmocka_dep],
-             link_args: blocking_calls),
-  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+foreach name : ['scenario_proposals', 'scenario_proposals_consent']
+  test(name,
+    executable(name, name + '.c', 'proposals_bed.c',
+               include_directories: inc,
+               dependencies: [host_dep, mosaik_dep, sim_dep, cmocka_dep],
+               link_args: blocking_calls),
+    protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+endforeach
 counted_calls = []
 foreach name : ['mk_alloc', 'mk_realloc', 'mk_memdup', 'mk_strdup', 'mk_sign', 'mk_verified_find', 'mk_verified_add',
                 'mk_conv_open', 'mk_conv_open_datum', 'mk_conv_send', 'mk_conv_sendv', 'mk_conv_send_datum',

@@ -22,11 +22,13 @@ foreach name, args : {'skips_2100': [], 'skips_2100_liar': ['--liar']}
   test(name, swarm_skips, args: args, protocol: 'tap', env: ['SKIPS_SEEDS=2100'], suite: ['sim', 'nightly'],
        timeout: 3600)
 endforeach
-scenario_skips = executable('scenario_skips', 'jobs.c', 'outcomes.c', 'scenarios.c', 'senders.c', include_directories: inc,
-                            dependencies: [mosaik_dep, sim_dep, cmocka_dep])
-test('scenario_skips', scenario_skips, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 600)
-test('simplex_scenario_skips', scenario_skips, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_SIMPLEX=1'],
-     suite: ['sim', 'heavy'], timeout: 600)
+foreach name, source : {'scenario_skips': 'scenarios.c', 'scenario_yielding': 'yielding.c'}
+  exe = executable(name, source, 'jobs.c', 'outcomes.c', 'scenario_bed.c', 'senders.c', include_directories: inc,
+                   dependencies: [mosaik_dep, sim_dep, cmocka_dep])
+  test(name, exe, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 600)
+  test('simplex_' + name, exe, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_SIMPLEX=1'],
+       suite: ['sim', 'heavy'], timeout: 600)
+endforeach
 test('simplex_skips_sample', swarm_skips, protocol: 'tap', env: ['SIM_SIMPLEX=1'], suite: 'sim', timeout: 900)
 test('simplex_skips_1000', swarm_skips, protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SKIPS_SEEDS=1000'],
      suite: ['sim', 'nightly'], timeout: 3600)

@@ -1,128 +1,17 @@
 /* Skipping an input, in the cases that a seeded life seldom or never reaches. */
-#include "base/protocol.h"
-#include "group/core/order.h"
 #include "group/group_int.h"
 #include "group/upkeep/undecided.h"
-#include "group/requests/ask.h"
-#include "jobs.h"
 #include "outcomes.h"
 #include "raft_only.h"
+#include "scenario_bed.h"
 #include "senders.h"
 #include "state/runs.h"
-#include "state/slices.h"
 #include "state/statements.h"
 
 #include <inttypes.h>
-#include <setjmp.h>
-#include <stdarg.h>
-#include <string.h>
 
-#include <cmocka.h>
-
-#define LIMIT_MS 500u
 #define DEFAULT_LIMIT_MS 15000u
-#define PATIENCE_MS 300000u
 #define HOPELESS 100000u /* a slowness at which no limit is enough */
-
-static struct cluster *c;
-static struct job_counts counts;
-
-static void ignore(void *process, uint64_t index)
-{
-    (void)process;
-    (void)index;
-}
-
-static struct mk_state *state_of(unsigned i)
-{
-    return cluster_group(c, i)->st;
-}
-
-/* --- commands, as a member's driver sends them ------------------------------------------------ */
-
-struct sent {
-    struct mk_submit submit;
-    bool ended;
-    int status;
-};
-
-static void sent_ended(struct mk_submit *s, int status, const struct mk_outcome *o)
-{
-    struct sent *x = mk_container_of(s, struct sent, submit);
-
-    (void)o;
-    x->ended = true;
-    x->status = status;
-}
-
-static struct sent *send_job(unsigned member, struct job j)
-{
-    static struct sent all[JOBS_MAX];
-    const uint32_t job = jobs_add(j);
-
-    all[job] = (struct sent){{sent_ended}};
-    assert_int_equal(mk_group_submit(cluster_group(c, member), &all[job].submit, job + 1, 1,
-                                     MK_BYTES(&job, sizeof job)),
-                     0);
-    return &all[job];
-}
-
-static void run_until(bool (*holds)(void *arg), void *arg)
-{
-    struct mk_group_status s;
-
-    if (world_run_until(c->w, holds, arg, PATIENCE_MS))
-        return;
-    for (unsigned i = 0; i < c->n; i++) {
-        if (cluster_group(c, i) == NULL)
-            continue;
-        cluster_status(c, i, &s);
-        print_error("member %u: %s, applied %" PRIu64 " of %" PRIu64 ": %s\n", i,
-                    mk_group_state_name(s.state), s.applied, s.last, s.why);
-    }
-    fail_msg("seed %" PRIu64 ", %u members, trust %d", c->o.seed, c->n, c->o.trust);
-}
-
-static bool has_ended(void *sent)
-{
-    return ((struct sent *)sent)->ended;
-}
-
-static int await(struct sent *x)
-{
-    run_until(has_ended, x);
-    return x->status;
-}
-
-/* --- conditions ------------------------------------------------------------------------------- */
-
-static bool all_agree(void *members)
-{
-    const unsigned bits = *(unsigned *)members;
-    struct mk_id first = MK_ZERO_ID;
-
-    for (unsigned i = 0; i < c->n; i++) {
-        const struct mk_group *g = cluster_group(c, i);
-        struct mk_id hash;
-
-        if ((bits >> i & 1) == 0)
-            continue;
-        if (g == NULL || !g->order.is_open || mk_group_withholds(g) ||
-            mk_group_level(g) < MK_PROTOCOL_SKIPS ||
-            mk_state_index(g->st) < mk_order_index(g, MK_ORDER_LAST))
-            return false;
-        hash = mk_state_hash(g->st);
-        if (!mk_id_is_zero(&first) && !mk_id_eq(&first, &hash))
-            return false;
-        first = hash;
-    }
-    return cluster_leader(c) >= 0;
-}
-
-static void await_agreement(unsigned bits)
-{
-    run_until(all_agree, &bits);
-}
 
 static bool one_has_skipped(void *n)
 {
@@ -135,52 +24,6 @@ static bool one_has_skipped(void *n)
 static void await_skips(uint64_t n)
 {
     run_until(one_has_skipped, &n);
-}
-
-static bool is_certified(void *member)
-{
-    struct mk_group *g = cluster_group(c, *(unsigned *)member);
-    const struct mk_surface *steps = mk_state_surface(g->st, 0);
-    const struct mk_certificate *newest;
-
-    return mk_group_certificate(g, &steps->id, &newest) == 0 && newest->head.index == steps->index;
-}
-
-static void expect_writes(unsigned member)
-{
-    assert_int_equal(await(send_job(member, (struct job){JOB_GOOD})), 0);
-    run_until(is_certified, &member);
-}
-
-/* --- committees ------------------------------------------------------------------------------- */
-
-static unsigned found(struct cluster_options o, uint64_t limit_ms)
-{
-    const unsigned all = (1u << o.n) - 1;
-
-    o.applied = ignore;
-    counts = (struct job_counts){0};
-    c = jobs_open(o, limit_ms, &counts);
-    outcomes_open(c, 0);
-    for (unsigned i = 0; i < c->n; i++)
-        jobs_host(i)->slowness = 1;
-    await_agreement(all);
-    expect_writes(0);
-    world_run(c->w, 2000);
-    await_agreement(all);
-    return all;
-}
-
-static void end(void)
-{
-    jobs_close();
-    outcomes_close();
-}
-
-static unsigned leader(void)
-{
-    assert_true(cluster_leader(c) >= 0);
-    return (unsigned)cluster_leader(c);
 }
 
 static void drop_ballots(unsigned member)
@@ -217,7 +60,7 @@ static void lose_one_limit(unsigned n, enum mk_trust_rule trust, unsigned how)
                  world_time(c->w) - began);
     await_agreement(up);
     assert_int_equal(counts.retries, 0);
-    end();
+    finish();
 }
 
 static void a_quorum_spends_the_time_limit_at_once(void **state)
@@ -252,7 +95,7 @@ static void a_follower_that_hears_first_does_not_double_the_outage(void **state)
         await_skips(1);
         if (world_time(c->w) - began > DEFAULT_LIMIT_MS + 7000)
             fail_msg("seed %u: %" PRIu64 " ms", seed, world_time(c->w) - began);
-        end();
+        finish();
     }
 }
 
@@ -262,7 +105,7 @@ static void a_committee_of_one_skips_alone(void **state)
     found((struct cluster_options){1, 1}, LIMIT_MS);
     assert_int_equal(await(send_job(0, (struct job){JOB_ENDLESS})), MK_EREFUSED);
     expect_writes(0);
-    end();
+    finish();
 }
 
 /* --- members that cannot follow --------------------------------------------------------------- */
@@ -282,7 +125,7 @@ static void a_small_host_fetches_a_snapshot(void **state)
         assert_int_equal(counts.retries, 1);
         world_kill(c->w, other);
         expect_writes(small);
-        end();
+        finish();
     }
 }
 
@@ -315,7 +158,7 @@ static void a_restart_tries_an_undecided_run_at_once(void **state)
         jobs_start(small[i]);
     }
     assert_true(world_run_until(c->w, all_agree, &all, 20000));
-    end();
+    finish();
 }
 
 /* The note of the earlier input must not make each restart look like a corrected cause. */
@@ -331,7 +174,7 @@ static void a_run_that_ends_the_process_keeps_its_pauses(void **state)
     (void)send_job(leader(), (struct job){JOB_GOOD, 5});
     world_run(c->w, 100000);
     assert_in_range(counts.deaths, 2 * 3, 2 * 4); /* after pauses of 0, 5 and 20 s */
-    end();
+    finish();
 }
 
 static void a_member_that_once_completed_a_run_waits_ever_longer(void **state)
@@ -351,7 +194,7 @@ static void a_member_that_once_completed_a_run_waits_ever_longer(void **state)
     jobs_host(0)->fails = false;
     assert_true(world_run_until(c->w, has_no_doubt, &only, 1200000));
     expect_writes(0);
-    end();
+    finish();
 }
 
 static bool has_agreed_on_last_run(void *member)
@@ -412,7 +255,7 @@ static void a_member_whose_snapshot_holds_a_skipped_run_fetches_another(void **s
     (void)state;
     for (uint64_t seed = 1; seed <= 8; seed++) {
         forgotten += forget_a_completed_run(seed);
-        end();
+        finish();
     }
     assert_true(forgotten > 0);
 }
@@ -432,7 +275,7 @@ static void a_fast_member_waits_for_much_slower_ones(void **state)
         assert_int_equal(await(x), MK_EREFUSED);
         await_agreement(all);
         assert_int_equal(mk_group_undone(cluster_group(c, first)), 0);
-        end();
+        finish();
     }
 }
 
@@ -452,7 +295,7 @@ static void a_member_reports_an_answer_that_only_it_could_compute(void **state)
     assert_int_equal(skips.n, 1);
     assert_int_equal(mk_group_undone(cluster_group(c, first)), skips.v[0].place.index);
     assert_int_equal(mk_group_undone(cluster_group(c, (first + 1) % 3)), 0);
-    end();
+    finish();
 }
 
 /* --- queries ---------------------------------------------------------------------------------- */
@@ -474,7 +317,7 @@ static void query_beside_expensive_runs(unsigned n)
     }
     assert_true(senders_was_answered(senders, query));
     senders_free(senders);
-    end();
+    finish();
 }
 
 static void a_steady_flow_of_expensive_runs_starves_no_query(void **state)
@@ -485,25 +328,6 @@ static void a_steady_flow_of_expensive_runs_starves_no_query(void **state)
         query_beside_expensive_runs(3);
         query_beside_expensive_runs(5);
     }
-}
-
-struct asked {
-    struct mk_ask ask;
-    uint64_t step; /* 0: it has no answer yet */
-};
-
-static void asked_ended(struct mk_ask *x, int status, struct mk_bytes answer)
-{
-    struct asked *a = mk_container_of(x, struct asked, ask);
-
-    assert_int_equal(status, 0);
-    assert_int_equal(answer.n, sizeof a->step);
-    memcpy(&a->step, answer.p, sizeof a->step);
-}
-
-static bool has_answer(void *asked)
-{
-    return ((struct asked *)asked)->step != 0;
 }
 
 static void a_query_never_shows_a_run_that_is_then_skipped(void **state)
@@ -523,186 +347,8 @@ static void a_query_never_shows_a_run_that_is_then_skipped(void **state)
     assert_int_equal(await(x), MK_EREFUSED);
     run_until(has_answer, &query);
     assert_int_equal(outcomes_skips(query.step), 1);
-    end();
+    finish();
     jobs_pace_queries = false;
-}
-
-/* --- runs that yield ------------------------------------------------------------------------- */
-
-#define LONG_JOB ((struct job){JOB_GOOD, 20}) /* 16 to 24 s */
-
-static unsigned found_yielding(unsigned seed)
-{
-    const enum mk_trust_rule trust = seed % 2 == 0 ? MK_TRUST_ALL : MK_TRUST_MAJORITY;
-    const unsigned all = found((struct cluster_options){seed, 4, .trust = trust}, 100000);
-
-    for (unsigned i = 0; i < c->n; i++)
-        jobs_host(i)->yields = true;
-    return all;
-}
-
-static bool is_partial(void *member)
-{
-    return cluster_group(c, *(unsigned *)member) != NULL &&
-           mk_state_is_partial(state_of(*(unsigned *)member));
-}
-
-static bool has_lost_lead(void *member)
-{
-    return cluster_leader(c) != (int)*(unsigned *)member;
-}
-
-static void a_long_run_holds_up_neither_the_log_nor_earlier_certificates(void **state)
-{
-    (void)state;
-    for (unsigned seed = 1; seed <= 4; seed++) {
-        const unsigned all = found_yielding(seed);
-        unsigned first = leader();
-        uint64_t committed;
-
-        assert_int_equal(await(send_job(first, (struct job){JOB_GOOD})), 0);
-        while (mk_state_surface(state_of(first), 0)->head_index !=
-               mk_state_surface(state_of(first), 0)->index)
-            world_step(c->w); /* until its mark */
-        send_job(first, LONG_JOB);
-        run_until(is_partial, &first);
-        assert_false(world_run_until(c->w, has_lost_lead, &first, 7500));
-        committed = cluster_group(c, first)->order.committed;
-        send_job((first + 1) % 4, (struct job){JOB_GOOD});
-        assert_false(world_run_until(c->w, has_lost_lead, &first, 7500));
-        assert_true(is_partial(&first) && is_certified(&first));
-        assert_true(cluster_group(c, first)->order.committed > committed);
-        await_agreement(all);
-        assert_int_equal(leader(), first);
-        end();
-    }
-}
-
-/* None of these runs yields by itself, as with a native organism. */
-static void a_query_sees_all_timers_of_one_moment_or_none(void **state)
-{
-    struct asked query = {{asked_ended}};
-    unsigned first;
-
-    (void)state;
-    jobs_pace_queries = true;
-    (void)found((struct cluster_options){1, 3}, LIMIT_MS);
-    first = leader();
-    send_job(first, (struct job){JOB_GOOD, .timers = 16});
-    for (unsigned i = 0; i < 16; i++)
-        (void)jobs_add((struct job){JOB_GOOD, 8});
-    run_until(is_partial, &first);
-    assert_int_equal(mk_group_query(cluster_group(c, first), &query.ask, MK_BYTES("", 0)), 0);
-    run_until(has_answer, &query);
-    await_agreement(7);
-    assert_int_equal(query.step, jobs_step(mk_state_machine(state_of(first))));
-    end();
-    jobs_pace_queries = false;
-}
-
-static bool has_cancelled(void *unused)
-{
-    (void)unused;
-    return counts.cancelled + counts.cancelled_queries > 0;
-}
-
-static void compact_without(unsigned member)
-{
-    world_isolate(c->w, member);
-    world_run(c->w, 60000); /* until its links have ended, with all that waits in them */
-    for (unsigned round = 0; round < 2; round++) {
-        expect_writes((member + 1) % 4);
-        for (unsigned i = 1; i < 4; i++) {
-            mk_snap_vacate(cluster_group(c, (member + i) % 4));
-            mk_group_snapshot(cluster_group(c, (member + i) % 4));
-        }
-        world_run(c->w, 2000);
-    }
-    world_heal(c->w);
-}
-
-static void a_snapshot_cancels_a_suspended_run_or_query(void **state)
-{
-    (void)state;
-    jobs_pace_queries = true;
-    for (unsigned seed = 1; seed <= 4; seed++) {
-        const unsigned all = found_yielding(seed);
-        struct asked query = {{asked_ended}};
-        unsigned slow = (leader() + 1) % 4;
-
-        if (seed <= 2) {
-            jobs_host(slow)->slowness = 20;
-            send_job(leader(), LONG_JOB);
-            run_until(is_partial, &slow);
-        }
-        jobs_query_ms = 100000;
-        assert_int_equal(mk_group_query(cluster_group(c, slow), &query.ask, MK_BYTES("", 0)), 0);
-        compact_without(slow);
-        jobs_query_ms = 0;
-        run_until(has_cancelled, NULL);
-        assert_int_equal(counts.cancelled, seed <= 2);
-        run_until(has_answer, &query);
-        await_agreement(all);
-        assert_int_equal(query.step, jobs_step(mk_state_machine(state_of(slow))));
-        assert_null(mk_state_note_at(state_of(slow), 0));
-        end();
-    }
-    jobs_pace_queries = false;
-}
-
-static void a_suspended_run_outlasts_its_leader_and_is_repeated_after_a_restart(void **state)
-{
-    (void)state;
-    for (unsigned seed = 1; seed <= 4; seed++) {
-        const unsigned all = found_yielding(seed);
-        unsigned first = leader();
-
-        send_job(first, LONG_JOB);
-        world_run(c->w, 1000);
-        world_kill(c->w, first);
-        assert_int_equal(counts.cancelled, 1);
-        world_run(c->w, 5000);
-        assert_true(is_partial(&(unsigned){leader()}));
-        jobs_start(first);
-        run_until(is_partial, &first);
-        await_agreement(all);
-        assert_int_equal(mk_state_n_skips(state_of(first)) + counts.retries, 0);
-        end();
-    }
-}
-
-static void a_suspended_upgrade_is_not_in_force(void **state)
-{
-    const unsigned all = found_yielding(2);
-    unsigned first = 0;
-
-    (void)state;
-    jobs_set_upgrade(LONG_JOB);
-    for (unsigned i = 0; i < c->n; i++) {
-        jobs_host(i)->upgraded = true;
-        world_kill(c->w, i);
-        jobs_start(i);
-    }
-    run_until(is_partial, &first);
-    assert_true(counts.upgrades > 0);
-    assert_int_equal(mk_state_revision_in_force(state_of(first)), 0);
-    await_agreement(all);
-    assert_int_equal(mk_state_revision_in_force(state_of(first)), 1);
-    end();
-}
-
-static void a_removal_cancels_a_suspended_run(void **state)
-{
-    (void)state;
-    (void)found_yielding(1);
-    send_job(leader(), (struct job){JOB_ENDLESS});
-    world_run(c->w, 1000);
-    world_kill(c->w, 3);
-    assert_true(cluster_remove(c, 7, 8, 0, 60000));
-    assert_int_equal(counts.cancelled, 4);
-    await_agreement(7);
-    expect_writes(0);
-    end();
 }
 
 /* --- leaders and rosters ---------------------------------------------------------------------- */
@@ -718,7 +364,7 @@ static void a_leader_that_drops_ballots_is_replaced(void **state)
     assert_int_equal(await(send_job((liar + 1) % 4, (struct job){JOB_ENDLESS})), MK_EREFUSED);
     await_agreement(all);
     assert_int_not_equal(leader(), liar);
-    end();
+    finish();
 }
 
 static bool is_in_second_epoch(void *unused)
@@ -746,7 +392,7 @@ static void a_roster_changes_among_bad_inputs(void **state)
         await_agreement(next);
         assert_true(is_in_second_epoch(NULL));
         expect_writes(4);
-        end();
+        finish();
     }
 }
 
@@ -787,7 +433,7 @@ static void a_member_signs_a_change_that_it_reached_by_a_snapshot(void **state)
         }
         run_until(is_in_second_epoch, NULL);
         expect_writes(small);
-        end();
+        finish();
     }
     world_use_simplex(false);
 }
@@ -807,7 +453,7 @@ static void remove_after_open_run(struct job j, uint64_t n_skips)
     await_agreement(stay | 16);
     assert_int_equal(mk_state_n_skips(state_of(4)), n_skips);
     expect_writes(1);
-    end();
+    finish();
 }
 
 static void a_removal_decides_a_run_whose_votes_were_never_logged(void **state)
@@ -832,12 +478,6 @@ int main(void)
         cmocka_unit_test(a_member_reports_an_answer_that_only_it_could_compute),
         cmocka_unit_test(a_steady_flow_of_expensive_runs_starves_no_query),
         cmocka_unit_test(a_query_never_shows_a_run_that_is_then_skipped),
-        cmocka_unit_test(a_long_run_holds_up_neither_the_log_nor_earlier_certificates),
-        cmocka_unit_test(a_query_sees_all_timers_of_one_moment_or_none),
-        cmocka_unit_test(a_snapshot_cancels_a_suspended_run_or_query),
-        cmocka_unit_test(a_suspended_run_outlasts_its_leader_and_is_repeated_after_a_restart),
-        cmocka_unit_test(a_suspended_upgrade_is_not_in_force),
-        RAFT_ONLY(a_removal_cancels_a_suspended_run),
         RAFT_ONLY(a_leader_that_drops_ballots_is_replaced),
         cmocka_unit_test(a_roster_changes_among_bad_inputs),
         cmocka_unit_test(a_member_signs_a_change_that_it_reached_by_a_snapshot),
