@@ -288,7 +288,7 @@ static const struct mk_doubt *replay_open_doubt(const struct mk_replay *r)
 
 static int replay_passes(struct mk_replay *r)
 {
-    mk_replay_skips_open(&r->skips, r->group, r->state);
+    mk_replay_skips_open(&r->skips, r->group, r->state, r->signed_result.index);
     r->until = UINT64_MAX;
     for (unsigned pass = 0; pass < REPLAY_PASSES_MAX; pass++) {
         int rv = replay_pass(r, /* again= */ pass > 0);

@@ -2,7 +2,6 @@
 #include "node/host/replay_skips.h"
 
 #include "consensus/consensus.h"
-#include "group/certificates/record.h"
 #include "group/core/skip_record.h"
 
 #include <stdio.h>
@@ -47,17 +46,16 @@ static void replay_skips_recall(const struct mk_replay_skips *k, struct mk_state
     mk_state_add_note(s, &note);
 }
 
-void mk_replay_skips_open(struct mk_replay_skips *k, struct mk_store_group *log, struct mk_state *s)
+void mk_replay_skips_open(struct mk_replay_skips *k, struct mk_store_group *log, struct mk_state *s,
+                          uint64_t signed_index)
 {
-    struct mk_recorded_result record;
     struct mk_stored_doubts doubts;
     struct mk_arena arena = {0};
 
     if (!mk_state_skips_inputs(s))
         return;
     (void)replay_skips_read(log, &k->completed, FACT_COMPLETED, &mk_u64_type, &arena);
-    if (replay_skips_read(log, &record, FACT_SIGNED, &mk_recorded_result_type, &arena))
-        k->completed = mk_max(k->completed, record.index);
+    k->completed = mk_max(k->completed, signed_index);
     k->certain = k->completed;
     mk_state_recall(s, k->completed, /* recorded= */ 0); /* so that every run has a limit */
     (void)mk_store_each_entry(log, replay_skips_collect, k);

@@ -9,16 +9,17 @@
 #include "store/store.h"
 
 struct mk_replay_skips {
-    struct mk_buf ballots; /* the log's Ballot entries, each after its u64le index and length */
+    struct mk_buf ballots; /* entries to foresee, each after its u64le index and length */
     size_t shown;          /* bytes of them that the state has seen */
     uint64_t completed;    /* the member has completed all runs up to this entry */
     uint64_t certain;      /* and no later vote names a run up to this one */
     json_t *skipped, *undecided;
 };
 
-/** Reads the log ahead. s has not applied any of it. */
-void mk_replay_skips_open(struct mk_replay_skips *k, struct mk_store_group *log,
-                          struct mk_state *s);
+/** Reads the log ahead. s has not applied any of it. signed_index is the entry of the member's last
+ * signed result, or 0. */
+void mk_replay_skips_open(struct mk_replay_skips *k, struct mk_store_group *log, struct mk_state *s,
+                          uint64_t signed_index);
 void mk_replay_skips_done(struct mk_replay_skips *k);
 /** s stands at the beginning of the log, for the first time or again. */
 void mk_replay_skips_begin(struct mk_replay_skips *k, struct mk_state *s);
