@@ -21,9 +21,7 @@
 
 /** Member 0 is an older host. */
 struct cluster *switch_on_raft(struct cluster_options o);
-/** The switch from Raft to Simplex, and the choice at a founding (spec/simplex.md).
- *
- *   scenario_switch [PATTERN]      SWITCH_STRIDE=1 cuts the power after every event of a switch */
+/** Those members lose power together, and start again. */
 void switch_reboot(struct cluster *c, unsigned bits);
 struct mk_group *switch_leader(struct cluster *c);
 /** Upgrades the older host. Returns the leader, which is about to begin the switch. */

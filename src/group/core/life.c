@@ -2,9 +2,10 @@
  *
  *   DAMAGED <--> BLANK --> LOST_DISK, OUTSIDE, JOINING, FOLLOWING, LEADING     any --> FAILED
  *
- * Once consensus runs, the state follows from the log and the role (raft/voters.c). One snapshot or
- * one batch of entries can change roster, seat and vote together, so those five states reach each
- * other directly. None of them leads back: a member that has voted must never look blank.
+ * Once consensus runs, the state follows from the log and the role (raft/voters.c, simplex/seat.c).
+ * One snapshot or one batch of entries can change roster, seat and vote together, so those five
+ * states reach each other directly. None of them leads back: a member that has voted must never
+ * look blank.
  *
  * A member fails when its disk does, or when its log contradicts consensus. It stays failed until
  * it is closed, and the others go on. Where a minority may lie, a liar may have caused that, so a

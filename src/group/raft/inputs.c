@@ -71,7 +71,7 @@ static void inputs_request(struct mk_member *m, const struct mk_logged *e)
 static const struct inputs_route {
     enum mk_logged_tag kind;
     enum mk_member_message_tag message;
-    void (*filter)(struct mk_member *m, const struct mk_logged *e); /* NULL: all are logged */
+    void (*filter)(struct mk_member *m, const struct mk_logged *e);
     bool filters_own; /* the leader's own inputs too */
     uint16_t since;   /* the protocol that the leader must know */
 } inputs_routes[] = {
@@ -150,10 +150,7 @@ void mk_inputs_take(struct mk_member *m, const struct mk_logged *e)
     MK_ASSERT(route != NULL);
     if (!mk_group_leads(m->g) && e->tag != mk_logged_Propose) /* that one is passed on */
         return;
-    if (route->filter != NULL)
-        route->filter(m, e);
-    else
-        mk_level_propose(m->g, e);
+    route->filter(m, e);
 }
 
 void mk_inputs_received(struct mk_member *m, const struct mk_member_message *msg)

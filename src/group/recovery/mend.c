@@ -106,7 +106,7 @@ static void mend_ask(struct mk_group *g, struct mk_member *m)
 }
 
 /** Of the newest roster that we know: what is left here may be of an older one, and only a leader
- * answers; others show us the chain of rosters as soon as we are linked (raft/voters.c). */
+ * answers; others show us the chain of rosters as soon as we are linked (roster/reseat.c). */
 static bool mend_may_lead(const struct mk_group *g, const struct mk_member *m)
 {
     return m->in_roster || (g->reseat.ahead.epoch > g->reseat.roster.epoch &&

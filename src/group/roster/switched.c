@@ -112,7 +112,6 @@ void mk_switched_learn(struct mk_group *g, const struct mk_roster *before,
     for (unsigned i = 0; i < g->members.n; i++)
         mk_switched_greet(g->members.v[i]);
     mk_group_changed(g);
-    mk_group_wake(g);
 }
 
 void mk_switched_received(struct mk_group *g, const struct mk_switched *s)
@@ -132,10 +131,8 @@ void mk_switched_open(struct mk_group *g)
 {
     struct mk_arena arena = {0};
     struct mk_switched s;
-    struct mk_bytes pc;
 
-    if (mk_store_get(g->disk, &pc, FACT_SWITCHED) == 0 &&
-        mk_decode(&s, &mk_switched_type, pc, &arena, NULL) == 0)
+    if (mk_fact_get(g->disk, &s, FACT_SWITCHED, &mk_switched_type, &arena))
         switched_keep(g, &s);
     mk_arena_done(&arena);
 }
