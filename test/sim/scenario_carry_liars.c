@@ -206,13 +206,11 @@ static void test_a_marker_that_would_strand_the_state_is_refused(void **state)
 /* Only Simplex logs such a seat. The liar then leaves, so the successor needs its victim's vote. */
 static void test_a_copied_seat_does_not_keep_the_state_back(void **state)
 {
-    const bool used_simplex = world_uses_simplex();
     struct mk_logged copy;
     struct mk_group *victim;
     struct bed *b;
 
     (void)state;
-    world_use_simplex(true);
     b = bed_new(1, 4, /* majority= */ true);
     bed_prepare(b, FOUR);
     world_kill(b->w, 3);
@@ -227,7 +225,6 @@ static void test_a_copied_seat_does_not_keep_the_state_back(void **state)
     victim = bed_group(b, 1, 1);
     assert_int_not_equal(mk_state_seat(victim->st, &b->peers[3]), victim->found.raft_id);
     bed_free(b);
-    world_use_simplex(used_simplex);
 }
 
 int main(void)

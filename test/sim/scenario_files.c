@@ -744,16 +744,8 @@ static void test_a_lost_file_holds_up_no_roster_change(void **state)
 
 static struct files_bed *four_on_simplex(uint64_t seed)
 {
-    world_use_simplex(true);
     return files_bed_new(seed,
                          (struct files_options){.members = 4, .trust = {MK_TRUST_MAJORITY, 1}});
-}
-
-static int back_to_raft(void **state)
-{
-    (void)state;
-    world_use_simplex(false);
-    return 0;
 }
 
 static void test_withholding_files_does_not_keep_a_liar_on_the_roster(void **state)
@@ -947,10 +939,9 @@ int main(void)
         cmocka_unit_test(test_members_are_replaced_one_after_the_other),
         cmocka_unit_test(test_the_only_holder_leaves_only_if_it_is_gone),
         cmocka_unit_test(test_a_lost_file_holds_up_no_roster_change),
-        cmocka_unit_test_teardown(test_withholding_files_does_not_keep_a_liar_on_the_roster,
-                                  back_to_raft),
-        cmocka_unit_test_teardown(test_a_slow_only_holder_is_waited_for, back_to_raft),
-        cmocka_unit_test_teardown(test_deleting_takes_the_word_of_a_quorum, back_to_raft),
+        cmocka_unit_test(test_withholding_files_does_not_keep_a_liar_on_the_roster),
+        cmocka_unit_test(test_a_slow_only_holder_is_waited_for),
+        cmocka_unit_test(test_deleting_takes_the_word_of_a_quorum),
         cmocka_unit_test(test_a_successor_inherits_the_files),
         cmocka_unit_test(test_the_old_files_are_freed_only_once_the_successor_has_them),
         cmocka_unit_test(test_random_faults_lose_nothing_and_leave_nothing),

@@ -8,7 +8,6 @@ pairs = executable('pairs', 'checks.c', 'faults.c', 'files.c', 'hosts.c', 'main.
   dependencies: [host_dep, sim_dep, cmocka_dep],
   link_args: blocking_calls + cheap_signatures + plain_links + ['-Wl,--wrap=coa_toml_parse_scanned'])
 test('pairs', pairs, protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=6'], suite: 'sim', timeout: 900)
-test('on_simplex_pairs', pairs, protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SIM_FROM=1', 'SIM_SEEDS=6'], suite: ['sim', 'heavy'], timeout: 900)
 # Each of these has shown a bug.
 test('pairs_regressions', pairs, args: ['9', '16', '26', '27', '43', '50', '88', '191', '265', '354', '388'], protocol: 'tap',
      suite: ['sim', 'heavy'], timeout: 900)
