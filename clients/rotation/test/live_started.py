@@ -1,9 +1,10 @@
 """One host under `host start`, with an issuer and an Atlas that requires its tickets. The cases build on each other."""
 import json
+import os
 import tomllib
 from pathlib import Path
 
-from live_bed import ask, checked
+from live_bed import ask, checked, run
 from rotation_bed import WAIT, key
 from started_bed import agree, init, main, start
 from tap import until
@@ -42,6 +43,20 @@ def configured_again() -> None:
     assert second != first and supervisor('north') == second
 
 
+def foreign_file() -> None:
+    """root neither takes over another user's node file, nor restarts that node as root"""
+    file, first = Path('north/node.toml'), supervisor('north')
+    before = file.read_bytes()
+    os.chown(file, 1, -1)
+    for command, value in ('budget', '64'), ('origins', 'https://app.example'):
+        ran = run('host', command, 'north', value)
+        assert (ran.status, file.stat().st_uid) == (2, 1) and 'belongs to another user' in ran.err, (ran, file.stat().st_uid)
+    os.chown(file, 0, -1)
+    assert file.read_bytes() == before and supervisor('north') == first
+    checked('host', 'budget', 'north', '64')
+    assert supervisor('north') != first
+
+
 def joined_while_running() -> None:
     """after `host join --force` on a running node, `host start` makes it propose itself"""
     init('south')
@@ -56,4 +71,4 @@ def joined_while_running() -> None:
     start('north', '--wait')
 
 
-main([renewal, configured_again, joined_while_running])
+main([renewal, configured_again, *([foreign_file] if os.geteuid() == 0 else []), joined_while_running])

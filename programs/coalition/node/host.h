@@ -43,6 +43,8 @@ int cmd_host_stop(int argc, char **argv);
 int host_create_directory(const char *dir);
 /** Checks that dir is writable. Root first becomes its owner. */
 int host_become_owner(const char *dir);
+/** Refuses an existing file of the node in dir, unless it is the caller's or root's. */
+int host_check_owner(const char *dir, const char *file);
 /** Is dir that of coalition.service? */
 bool host_is_service(const char *dir);
 /** The command that starts the node in dir, for a message. */

@@ -30,6 +30,17 @@ int host_become_owner(const char *dir)
     return 0;
 }
 
+/* A node file can start commands, and root would leave files that the owner cannot read. */
+int host_check_owner(const char *dir, const char *file)
+{
+    struct stat st;
+
+    if (stat(file, &st) != 0 || st.st_uid == geteuid() || st.st_uid == 0)
+        return 0;
+    return complain(STATUS_USAGE, "%s belongs to another user (uid %u); run this as that user",
+                    target_fill("@", dir), (unsigned)st.st_uid);
+}
+
 bool host_is_service(const char *dir)
 {
     struct stat named, service;

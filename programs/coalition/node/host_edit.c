@@ -24,9 +24,13 @@ int host_set_key(struct mk_buf *io, const char *key, const char *value)
 
 int host_replace_file(const char *config, struct mk_bytes text)
 {
+    const char *dir = target_directory(config);
     struct stat mode; /* the file may hold a proxy's password */
-    const int status =
-        save_file(config, text, stat(config, &mode) == 0 ? mode.st_mode & 0777 : 0600);
+    int status = host_is_service(dir) ? host_become_owner(dir) : 0;
 
-    return status == 0 ? host_restart(target_directory(config)) : status;
+    if (status == 0) /* the new file is the caller's, so a later check would pass */
+        status = host_check_owner(dir, config);
+    if (status == 0)
+        status = save_file(config, text, stat(config, &mode) == 0 ? mode.st_mode & 0777 : 0600);
+    return status == 0 ? host_restart(dir) : status;
 }

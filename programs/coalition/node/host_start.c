@@ -14,7 +14,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #define START_STALE ".restart" /* exists if the node file was replaced while the node ran */
@@ -46,18 +45,14 @@ static void start_note(void *arg, const char *text)
 static int start_open(struct start *s, const char *dir)
 {
     struct mk_fault fault;
-    struct stat st;
+    int status;
 
     s->host = (struct supervised){&start_kind, supervisor_resolve(&s->arena, dir),
                                   target_fill("@", dir), .arena = &s->arena, .note = start_note};
     s->config = host_path(&s->arena, s->host.dir, HOST_CONFIG);
-    /* A node file can start commands, and root would leave files that the owner cannot read. */
-    if ((stat(s->config, &st) == 0 ||
-         stat(host_path(&s->arena, s->host.dir, HOST_KEY), &st) == 0) &&
-        st.st_uid != geteuid() && st.st_uid != 0)
-        return complain(STATUS_USAGE, "%s belongs to another user (uid %u); run this as that user",
-                        s->host.shown, (unsigned)st.st_uid);
-    return complain_of(mk_loop_open(&s->host.loop, NULL, &fault), &fault);
+    status = host_check_owner(
+        dir, path_exists(s->config) ? s->config : host_path(&s->arena, s->host.dir, HOST_KEY));
+    return status != 0 ? status : complain_of(mk_loop_open(&s->host.loop, NULL, &fault), &fault);
 }
 
 static int start_close(struct start *s, int status)
