@@ -5,7 +5,8 @@ import os
 from pathlib import Path
 
 import wasm_bed
-from live_bed import ask, checked, run
+from live_bed import ask, checked
+from proposals_bed import propose
 from rotation_bed import WAIT, edit, fails, key
 from service_bed import need_python_library
 from started_bed import agree, init, main, rotate, start_all
@@ -19,13 +20,6 @@ AS_EAST = '--key', 'east.key', *WAIT
 
 def change(folder: str, *words: str) -> tuple[str, ...]:
     return 'north', *words, '--key', 'north.key', '-o', folder, '--window', '0', '--force'
-
-
-def propose(words: tuple[str, ...]) -> str:
-    def attempt() -> str:
-        events = map(json.loads, run('rotate', *words, '--json', '--timeout', '3').out.splitlines())
-        return next((event['text'] for event in events if event.get('event') == 'proposed'), '')
-    return str(until(attempt, 'the proposal'))
 
 
 def released(owner: str, proposal: str) -> int:
@@ -53,7 +47,7 @@ def founding() -> None:
 def built_in() -> None:
     """a quorum founds a map; a node whose owner was not told that it would run, as by release 0.5.0, only lists it"""
     words = change('june', '--add', 'berths=berths.toml')
-    proposal = propose(words)
+    proposal = propose(*words)
     for owner in OWNERS:
         assert 'berths will RUN on your node' in agree(owner, proposal)
     next(Path('east/releases').glob('.agreed-*')).unlink()
@@ -65,7 +59,7 @@ def built_in() -> None:
 def native() -> None:
     """each owner must name all scripts, and one who agrees after the rotation gets a seat too"""
     words = change('july', '--add', 'tides=tides.toml', '--remove', 'berths')
-    proposal, before = propose(words), Path('north/node.toml').read_bytes()
+    proposal, before = propose(*words), Path('north/node.toml').read_bytes()
     assert 'tides will NOT run' in checked('host', 'agree', 'north', proposal)
     fails(1, 'also runs pledges', 'host', 'agree', 'north', proposal, *TIDES)
     Path('north/node.toml').write_bytes(before.replace(b'program =', b'# program ='))
@@ -91,7 +85,7 @@ def namesake() -> None:
     """listing another deployment of an organism that the node runs does not replace it"""
     edit('berths.toml', 'other.toml', (ask('key', 'show', 'east.key')['peer'], key('other')))
     words = change('august', '--add', 'berths=other.toml')
-    proposal = propose(words)
+    proposal = propose(*words)
     for owner in 'north', 'south':
         assert 'will RUN' not in agree(owner, proposal)
     checked('rotate', *words, *WAIT)
@@ -103,7 +97,7 @@ def moved() -> None:
     checked('compose', 'organism', 'quays', './berths', '--key', 'east.key', *HOSTS, '-o', 'quays.toml')
     edit('quays.toml', 'moved.toml', ('kind = "organism"', f'kind = "organism"\npeers = ["{key("later")}@127.0.0.1:1"]'))
     words = change('moved', '--add', 'quays=moved.toml')
-    proposal = propose(words)
+    proposal = propose(*words)
     for owner in 'north', 'south':
         assert 'will RUN' not in agree(owner, proposal)
     checked('rotate', *words, *WAIT)
@@ -115,7 +109,7 @@ def module() -> None:
     Path('poll.wasm').write_bytes(wasm_bed.counter(step=3))
     checked('compose', 'organism', 'poll', 'poll.wasm', '--key', 'east.key', *HOSTS, '-o', 'poll.toml')
     words = change('october', '--add', 'poll=poll.toml')
-    proposal = propose(words)
+    proposal = propose(*words)
     assert 'poll will NOT run' in agree('north', proposal)
     for owner in 'north', 'south':
         shown = checked('host', 'agree', owner, proposal, '--program', 'poll.wasm')
@@ -141,7 +135,7 @@ def window() -> None:
     """nothing is founded while the rotation can still be withdrawn"""
     checked('compose', 'organism', 'docks', './berths', '--key', 'east.key', *HOSTS, '-o', 'docks.toml')
     words = *change('november', '--add', 'docks=docks.toml'), '--window', '1d'
-    proposal = propose(words)
+    proposal = propose(*words)
     for owner in 'north', 'south':
         assert 'will RUN' in agree(owner, proposal)
     fails(3, 'the window is open', 'rotate', *words, *WAIT)
