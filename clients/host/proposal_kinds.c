@@ -60,13 +60,9 @@ const char *proposal_site_name(const struct proposal_site *s, const struct mk_pe
 
 const char *proposal_site_label(const struct proposal_site *s, const struct mk_id *deployment)
 {
-    const struct present *p = proposal_site_present(s);
+    const struct present_component *c = present_find(proposal_site_present(s), deployment);
 
-    for (size_t k = 0; k < p->n; k++) {
-        if (mk_id_eq(&p->v[k].deployment, deployment))
-            return p->v[k].name;
-    }
-    return NULL;
+    return c != NULL ? c->name : NULL;
 }
 
 void proposal_site_put_committees(const struct proposal_site *s, struct mk_buf *text,

@@ -201,8 +201,8 @@ struct json_t *rotation_content_of(struct rotation *r, const struct rotation_sid
                                    const struct coa_part *p);
 /** Plans again, and keeps the state also where the [content] changes. */
 int rotation_plan_keeping_changed(struct rotation *r);
-/** The file of an organism that the move starts on that host without data, if its rules are a
- * WebAssembly module; otherwise NULL. Kept data also keeps its code, so that needs no consent. */
+/** The file of a WebAssembly organism that the move starts on that host; otherwise NULL. One that
+ * keeps both its data and its module needs no consent, and also gives NULL. */
 const struct coa_organism_file *rotation_new_code(const struct rotation_move *m,
                                                   const struct mk_peer *host);
 /** Sets m->carries, or refuses --keep-state. */

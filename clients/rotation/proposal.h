@@ -65,6 +65,14 @@ MK_STRUCT_DECLARE(rotation_mandate, ROTATION_MANDATE_TABLE)
 /* How the note ends while the node does not run an added organism that names it as a host. */
 #define ROTATION_NOTE_NOT_RUN "runs here only if the owner agrees to run it"
 
+static inline bool rotation_note_lacks_addition(struct mk_str note)
+{
+    const size_t n = sizeof ROTATION_NOTE_NOT_RUN - 1;
+
+    return mk_str_starts(note, ROTATION_NOTE_COMPLETE) && note.n >= n &&
+           mk_str_is((struct mk_str){note.p + note.n - n, n}, ROTATION_NOTE_NOT_RUN);
+}
+
 /* The operator and the owners are told the same about a new Atlas. */
 #define ROTATION_CARDS_FATE \
     "its cards stay readable as earlier cards until their operators sign them again"

@@ -16,6 +16,14 @@
 #define UPGRADE_NOTE_READY "this node is ready"
 #define UPGRADE_NOTE_APPROVED "this node has approved it"
 
+static inline bool upgrade_note_says_ready(const struct mk_proposal_view *v)
+{
+    if (v->ended)
+        return !mk_str_starts(v->note, MK_PROPOSAL_NOT_DONE);
+    return mk_str_starts(v->note, UPGRADE_NOTE_READY) ||
+           mk_str_starts(v->note, UPGRADE_NOTE_APPROVED);
+}
+
 /** An open proposal. */
 struct upgrade_offer {
     struct upgrade_offer *next; /* oldest first */

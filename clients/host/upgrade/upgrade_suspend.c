@@ -23,20 +23,12 @@ struct suspend_survey {
     struct mk_buf awaited;
 };
 
-static bool suspend_says_ready(const struct mk_proposal_view *v)
-{
-    if (v->ended)
-        return !mk_str_starts(v->note, MK_PROPOSAL_NOT_DONE);
-    return mk_str_starts(v->note, UPGRADE_NOTE_READY) ||
-           mk_str_starts(v->note, UPGRADE_NOTE_APPROVED);
-}
-
 static bool suspend_counts_cb(void *arg, const struct mk_peer *member,
                               const struct mk_proposal_view *v)
 {
     struct suspend_survey *s = arg;
 
-    if (v != NULL && suspend_says_ready(v))
+    if (v != NULL && upgrade_note_says_ready(v))
         return true;
     mk_buf_printf(&s->awaited, "%s%s", s->awaited.n > 0 ? ", " : "",
                   proposal_site_name(s->round->site, member, &s->round->arena));

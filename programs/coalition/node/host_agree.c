@@ -58,9 +58,7 @@ static const char *agree_decision(const struct agreeing *a, const struct mk_prop
  * Scripts that wait for its end must not wait for that. */
 static bool agree_has_ended(struct agreeing *a, const struct mk_proposal_view *v)
 {
-    return v->ended ||
-           (agree_decision(a, v) != NULL && mk_str_starts(v->note, ROTATION_NOTE_COMPLETE) &&
-            strstr(mk_arena_str(&a->arena, v->note).p, ROTATION_NOTE_NOT_RUN) != NULL);
+    return v->ended || (agree_decision(a, v) != NULL && rotation_note_lacks_addition(v->note));
 }
 
 static int agree_describe(struct agreeing *a, struct mk_str *ret, const struct mk_proposal_view *v,

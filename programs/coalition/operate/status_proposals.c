@@ -62,11 +62,9 @@ const char *status_proposal_command(const json_t *proposal, const json_t *node, 
 
 const char *status_addition_advice(const json_t *proposal, const char *dir, struct mk_arena *a)
 {
-    const char *note = text_at(proposal, "note");
     struct mk_id hash;
 
-    if (!mk_str_starts(mk_str_of(note), ROTATION_NOTE_COMPLETE) ||
-        strstr(note, ROTATION_NOTE_NOT_RUN) == NULL ||
+    if (!rotation_note_lacks_addition(mk_str_of(text_at(proposal, "note"))) ||
         mk_id_unhex(&hash, mk_str_of(text_at(proposal, "hash"))) != 0)
         return NULL;
     return mk_arena_printf(a,

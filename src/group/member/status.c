@@ -13,6 +13,7 @@
 #include "group/roster/diverged.h"
 #include "group/roster/reserved.h"
 #include "group/upkeep/undecided.h"
+#include "group/upkeep/warning.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -231,7 +232,8 @@ static void status_why_not(const struct mk_group *g, char out[256])
     if (reachable < mk_roster_majority(&g->reseat.roster))
         status_why_no_majority(g, out, 256, reachable);
     else if (!mk_order_is(g, MK_ORDER_AVAILABLE) && mk_order_is(g, MK_ORDER_LEADERLESS))
-        snprintf(out, 256, "%u members are linked and the quorum is %zu: start the others",
+        snprintf(out, 256,
+                 "%u members are linked and " MK_PHRASE_QUORUM_IS " %zu: start the others",
                  reachable, mk_group_quorum(g));
     else if (!mk_order_is(g, MK_ORDER_AVAILABLE))
         snprintf(out, 256, "an election is under way%s",

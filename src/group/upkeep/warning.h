@@ -5,6 +5,9 @@
 #include "group/group.h"
 #include "group/parts/parts.h"
 
+/* Surveys look for it in a member's status, so it must not change. */
+#define MK_PHRASE_QUORUM_IS "the quorum is"
+
 /** That node is refused a surface, whose commits its release would lose. */
 void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface);
 /** After rules have run: the time that they took must not count as a disk that hangs. */

@@ -14,6 +14,7 @@
 #include <internal/stored_files.h>
 #include <mosaik/health.h>
 
+#include "group/upkeep/warning.h"
 #include "node/status/stall.h"
 #include "state/writes.h"
 
@@ -451,7 +452,7 @@ static void health_explain_minority(struct mk_health *h, const struct health_mem
         const char *cause = health_text(
             members[i].component, mk_reports_say_simplex(members->all) ? "why" : "writes_blocked");
 
-        if (strstr(cause, "the quorum is") != NULL) {
+        if (strstr(cause, MK_PHRASE_QUORUM_IS) != NULL) {
             health_say(h, "no majority of the size that it needs: %.200s", cause);
             return;
         }
