@@ -5,12 +5,13 @@ from .meson import ROOT
 from .results import Test, short_name_of, skips_of
 
 VECTORS = ROOT.parent / 'shared/vectors'  # public data, which is not in the repository
-# For each test, a part of the skipped case's line.
+# A test, and a part of the skipped case's line.
 ALLOWED = {
-    'install': 'this Python searches nowhere below the prefix',  # the case applies only to the system's own Python
-    'live_broker': 'apertium-eng-spa is missing',  # `make nightly` installs that translator, and runs the case
-    'live_gateway_http': 'needs TEST_LONG=1',  # `make nightly` runs it
-    'wasm_guests': 'a_host_without_the_promised_memory_halts',  # it cannot run under a sanitizer, so `quick` runs it
+    ('install', 'this Python searches nowhere below the prefix'),  # the case applies only to the system's own Python
+    ('live_broker', 'apertium-eng-spa is missing'),  # `make nightly` installs that translator, and runs the case
+    ('live_gateway_http', 'needs TEST_LONG=1'),  # `make nightly` runs it
+    ('live_gateway_http', 'needs Node.js 20'),  # Debian 12 has Node.js 18
+    ('wasm_guests', 'a_host_without_the_promised_memory_halts'),  # it cannot run under a sanitizer, so `quick` runs it
 }
 
 
@@ -20,4 +21,4 @@ def unexpected_skips(tests: list[Test]) -> Iterator[tuple[str, str]]:
         name = short_name_of(test)
         if not VECTORS.is_dir() and 'vectors' in (test.get('stdout') or '').lower():
             continue
-        yield from ((name, line) for line in skips_of(test) if name not in ALLOWED or ALLOWED[name] not in line)
+        yield from ((name, line) for line in skips_of(test) if not any(name == allowed and part in line for allowed, part in ALLOWED))

@@ -171,7 +171,7 @@ def stock_cards(bed):
     """the official A2A SDK verifies each signature of every kind of card, and refuses an altered one"""
     env, found = node_env('agents'), []
     if int(subprocess.check_output(['node', '-p', 'parseInt(process.versions.node)'])) < 20:
-        return note('the A2A SDK needs Node.js 20')
+        raise Missing('the A2A SDK needs Node.js 20')
     for options in (), ('--home', bed.home(mandate='')), ('--home', home := bed.home()):
         with web(bed, *options) as door:
             key, = json.load(door.open('/.well-known/jwks.json'))['keys']
