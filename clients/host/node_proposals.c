@@ -76,10 +76,11 @@ static void proposals_timer_cb(struct mk_timer *t)
     p->rested = true;
 }
 
-struct node_proposals *
-node_proposals_open(struct host_io *io, struct mk_env *loop, struct mk_node *node,
-                    const char *config, const struct mk_key *key, struct upgrade_members *upgrades,
-                    const struct node_code *code, struct rotation_submission *submission)
+struct node_proposals *node_proposals_open(struct host_io *io, struct mk_env *loop,
+                                           struct mk_node *node, const char *config,
+                                           const struct mk_key *key,
+                                           struct upgrade_members *upgrades,
+                                           const struct node_code *code)
 {
     struct node_proposals *p = mk_alloc(sizeof *p);
 
@@ -87,7 +88,6 @@ node_proposals_open(struct host_io *io, struct mk_env *loop, struct mk_node *nod
     p->site.proposals =
         mk_proposals_open(node, &(struct mk_proposals_options){proposals_admit_cb, p});
     p->site.upgrades = upgrades;
-    p->site.submission = submission;
     p->key = key;
     p->code = code;
     p->timer.cb = proposals_timer_cb;

@@ -9,7 +9,6 @@
 #include <internal/proposals.h>
 
 struct host_additions;
-struct rotation_submission;
 struct upgrade_members;
 
 /** The node's files, as they were last read. All zero is valid. */
@@ -27,10 +26,9 @@ struct proposal_site {
     struct mk_node *node;           /* NULL in `host agree` */
     struct mk_proposals *proposals; /* likewise */
     struct proposal_files *files;
-    struct upgrade_members *upgrades;       /* NULL in `host agree` */
-    json_t *status;                         /* the node's, in `host agree`; otherwise NULL */
-    struct host_additions *additions;       /* likewise; describe() fills it */
-    struct rotation_submission *submission; /* NULL in `host agree` */
+    struct upgrade_members *upgrades; /* NULL in `host agree` */
+    json_t *status;                   /* the node's, in `host agree`; otherwise NULL */
+    struct host_additions *additions; /* likewise; describe() fills it */
 };
 /** The name of a committee. NULL: the node does not run it, or a rotation has retired it. */
 const char *proposal_site_label(const struct proposal_site *s, const struct mk_id *deployment);

@@ -170,8 +170,7 @@ static bool rotation_kind_follower(struct rotation_kind_release *x, struct rotat
         .archive =
             mk_arena_printf(a, "%s/%.16s.chronicle",
                             mk_files_beside(a, s->config, MK_STR("archives")), MK_HEX(x->proposal)),
-        .proposals = s->proposals,
-        .submission = s->submission};
+        .proposals = s->proposals};
     return true;
 }
 

@@ -266,8 +266,8 @@ void running_begin(struct running *r)
     r->releases = releases_new(r->io, r->config, r->file, &r->key->peer);
     releases_set_gate(r->releases, running_may_start_released, r);
     running_take_releases(r);
-    r->proposals = node_proposals_open(r->io, r->loop, r->node, r->config, r->key, r->upgrades,
-                                       r->code, &r->submission);
+    r->proposals =
+        node_proposals_open(r->io, r->loop, r->node, r->config, r->key, r->upgrades, r->code);
 }
 
 bool running_is_due(const struct running *r)

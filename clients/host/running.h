@@ -12,7 +12,6 @@
 #include "host/components.h"
 #include "host/node_proposals.h"
 #include "host/node_tickets.h"
-#include "rotation/proposal.h"
 
 #include <internal/budgets.h>
 
@@ -38,7 +37,6 @@ struct running {
 
     struct component_use use;
     struct releases *releases;
-    struct rotation_submission submission;
     struct upgrade_members *upgrades;
     struct mk_id outline; /* see node_outline_refresh() */
     struct node_proposals *proposals;

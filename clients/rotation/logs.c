@@ -13,21 +13,10 @@ logs_machine(const struct following *x, struct mk_hosted *ret, const struct rota
     return mk_container_of(mk_machine_innermost(ret->machine), struct chronicle_machine, machine);
 }
 
-/* The next round finds out whether the entry is there. */
-static void logs_submitted(struct mk_exec *exec, int status, const struct mk_outcome *outcome,
-                           const struct mk_fault *fault)
-{
-    (void)status;
-    (void)outcome;
-    (void)fault;
-    mk_container_of(exec, struct rotation_submission, exec)->is_busy = false;
-}
-
 /* One at a time, so they keep their order. A member may write whatever the ACL says, so it submits
  * only what the proposer has signed. */
 int rotation_append_entries(struct following *x)
 {
-    struct rotation_submission *s = x->f->submission;
     struct rotation *r = &x->p.r;
     struct mk_hosted own;
     const struct chronicle_machine *m = logs_machine(x, &own, &r->after);
@@ -44,11 +33,8 @@ int rotation_append_entries(struct following *x)
                                             .author = d->author,
                                             .author_nonce = d->author_nonce}) != CHRONICLE_NOWHERE)
             continue;
-        s->exec.cb = logs_submitted;
-        if (!s->is_busy)
-            s->is_busy =
-                mk_hosted_submit(x->f->node, &s->exec, &m->log.module,
-                                 mk_encode_in(&r->arena, &chronicle_command_type, &c)) == 0;
+        mk_hosted_submit_unawaited(x->f->node, &m->log.module,
+                                   mk_encode_in(&r->arena, &chronicle_command_type, &c));
         return mk_fault(r->fault, MK_ETIMEDOUT,
                         "appends the operator's entries to the new Chronicle");
     }

@@ -108,12 +108,6 @@ int rotation_explain(const struct rotation_owner *owner, struct mk_buf *out,
                      const struct mk_proposal_header *h, struct mk_bytes terms,
                      struct mk_fault *reterr);
 
-/** A node's command that is under way. All zero is a valid one; it must outlive the node. */
-struct rotation_submission {
-    struct mk_exec exec;
-    bool is_busy;
-};
-
 /** A node that has the proposal; all borrowed. */
 struct rotation_follower {
     struct mk_env *loop;
@@ -132,7 +126,6 @@ struct rotation_follower {
     struct coa_contacts hosts;
     const char *archive; /* the folder for a copy of the old Chronicle */
     struct mk_proposals *proposals;
-    struct rotation_submission *submission;
 };
 /** If the owner or a quorum has consented, it writes the release as far as the update (may be
  * empty) is valid, and signs what is due. It may run the loop for seconds. Call it regularly until

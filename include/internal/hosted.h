@@ -25,10 +25,14 @@ bool mk_hosted_marker(struct mk_node *n, struct mk_retirement_marker *ret,
 /** The certified roster change that led to an epoch; lent as above, and from a. */
 bool mk_hosted_change(struct mk_node *n, struct mk_roster_change *ret,
                       const struct mk_id *deployment, uint64_t epoch, struct mk_arena *a);
-/** mk_host_execute() in that member's name; x is borrowed until cb, or until the node closes.
+/** mk_host_execute() in that member's name; x is borrowed until cb, or until the member closes.
  * MK_ENOTFOUND: it is not on the roster. */
 int mk_hosted_submit(struct mk_node *n, struct mk_exec *x, const struct mk_id *deployment,
                      struct mk_bytes command);
+/** For a caller that repeats a command until the state shows its effect. It does nothing while that
+ * member has such a command under way. */
+void mk_hosted_submit_unawaited(struct mk_node *n, const struct mk_id *deployment,
+                                struct mk_bytes command);
 
 /** Proposes the next roster through that member. 0: it is on its way. Asking again does no harm. */
 int mk_hosted_propose(struct mk_node *n, const struct mk_roster *next,

@@ -72,6 +72,7 @@ struct mk_host {
 
     struct mk_host_lane commands;
     struct mk_host_lane approvals; /* of a module, which the driver's commands may wait for */
+    struct mk_exec unawaited;      /* under way if it has a callback: hosted.c */
     bool closing;
     bool failed;                    /* the group has stopped, and the log says why */
     enum mk_group_state seen_state; /* what the log said last */

@@ -73,6 +73,29 @@ int mk_hosted_submit(struct mk_node *n, struct mk_exec *x, const struct mk_id *d
     return mk_host_execute(h, x, command);
 }
 
+static void hosted_unawaited_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                                const struct mk_fault *fault)
+{
+    (void)status;
+    (void)outcome;
+    (void)fault;
+    x->cb = NULL;
+}
+
+/* The request lives in the host, because a host that closes drops its commands without an answer.
+ */
+void mk_hosted_submit_unawaited(struct mk_node *n, const struct mk_id *deployment,
+                                struct mk_bytes command)
+{
+    struct mk_host *h = mk_node_host_of(n, deployment);
+
+    if (h == NULL || h->unawaited.cb != NULL)
+        return;
+    h->unawaited.cb = hosted_unawaited_cb;
+    if (mk_hosted_submit(n, &h->unawaited, deployment, command) != 0)
+        h->unawaited.cb = NULL;
+}
+
 int mk_hosted_propose(struct mk_node *n, const struct mk_roster *next,
                       struct mk_peer_signatures signatures, struct mk_fault *reterr)
 {
