@@ -121,7 +121,9 @@ class Collection(Part):
         """Is a verified copy here, and is it current?"""
         if self._in_callback():
             return bool(library.collection_online(self.handle))
-        if library.collection_wait_current(self.handle, self._share, 0, create_string_buffer(ERR_ROOM)) == 0:
+        # Programs for earlier releases expect a new collection to be offline until the loop has run.
+        is_new = not self._is_kept and self._said_absent == -math.inf and not library.collection_online(self.handle)
+        if not is_new and library.collection_wait_current(self.handle, self._share, 0, create_string_buffer(ERR_ROOM)) == 0:
             self._keep_current()
             return True
         if not self._is_kept:
