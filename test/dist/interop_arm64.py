@@ -27,6 +27,18 @@ def emulated(path):
     return tool('qemu-aarch64-static'), '-cpu', CPU, str(path)
 
 
+def emulated_with_engine(folder):
+    engine = next(ROOT.glob('build-deps/outside/wasmtime-arm64/wasmtime/*/_libwasmtime.so'), None)
+    dynamic = TARGETS['aarch64-linux-gnu'].build / 'programs/coalition/coalition'  # the static program cannot load the engine
+    if not (engine and wasm_bed.ENGINE and dynamic.exists()):
+        raise Missing('needs `make dist` and `tools/outside install wasmtime wasmtime-arm64`')
+    arm = Path(folder, 'emulated')
+    variables = f'COALITION_WASMTIME={engine}', f'COALITION_CODE_CACHE={folder}/cache', 'QEMU_LD_PREFIX=/usr/aarch64-linux-gnu'
+    arm.write_text(f'#!/bin/sh\nexec env {shlex.join([*variables, *emulated(dynamic)])} "$@"\n')
+    arm.chmod(0o755)
+    return arm
+
+
 def vectors(folder):
     """all test vectors agree"""
     archive('linux-arm64')
@@ -54,7 +66,7 @@ def replays(folder):
         members, replayed = sorted(path.parent for path in data.rglob('node.toml')), 0
         for member in members:
             status, out = replay([frame.PROGRAM], member)
-            for command in others:
+            for command in [[emulated_with_engine(folder)]] if 'wasm-organism' in member.parts else others:
                 assert replay(command, member) == (status, out), (command, member)
             replayed += status == 0 and any(one['surfaces'] for one in json.loads(out)['replays'])
         note(f'{release.name}: {replayed} of {len(members)} directories have state, and all agree')
@@ -103,14 +115,7 @@ def arithmetic():
 
 def modules(folder):
     """it certifies a WebAssembly module's results with an x86-64 member, also NaNs and inputs near the fuel limit"""
-    engine = next(ROOT.glob('build-deps/outside/wasmtime-arm64/wasmtime/*/_libwasmtime.so'), None)
-    dynamic = TARGETS['aarch64-linux-gnu'].build / 'programs/coalition/coalition'  # the static program cannot load the engine
-    if not (engine and wasm_bed.ENGINE and dynamic.exists()):
-        raise Missing('needs `make dist` and `tools/outside install wasmtime wasmtime-arm64`')
-    arm, native, module = Path(folder, 'emulated'), Path(folder, 'native'), Path(folder, 'arithmetic.wasm')
-    variables = f'COALITION_WASMTIME={engine}', f'COALITION_CODE_CACHE={folder}/cache', 'QEMU_LD_PREFIX=/usr/aarch64-linux-gnu'
-    arm.write_text(f'#!/bin/sh\nexec env {shlex.join([*variables, *emulated(dynamic)])} "$@"\n')
-    arm.chmod(0o755)
+    arm, native, module = emulated_with_engine(folder), Path(folder, 'native'), Path(folder, 'arithmetic.wasm')
     module.write_bytes(arithmetic())
     shutil.copy2(frame.PROGRAM, native)
     program.use_program(str(native))
