@@ -24,6 +24,9 @@
 #define FACT_NEEDLESS "needless-since" /* pc(u64): when the grace began, in Unix milliseconds */
 #define FACT_WAITS "waits-since"       /* the same, for an absent member */
 #define FACT_FREED "freed"             /* the stable id */
+#define FACT_MARKED "marked-since"     /* when this node first had the certified marker */
+/* A marker's time may be long past, and its sender still waits for the confirmation. */
+#define FREED_MARKED_MS 10000u
 
 static const struct mk_carry_step *freed_step(const struct mk_host *h, const struct mk_id *from)
 {
@@ -264,7 +267,8 @@ static void freed_try_retired(struct mk_host *old, struct mk_tombstone t, struct
     const struct mk_host *next =
         successor != NULL ? mk_node_host_or_successor(old->of, successor) : NULL;
 
-    if (next != NULL && at->tag == mk_retirement_instant_AtTimestamp &&
+    if (next != NULL && freed_has_lasted(old, FACT_MARKED, FREED_MARKED_MS) &&
+        at->tag == mk_retirement_instant_AtTimestamp &&
         mk_sub_sat(mk_wall_ms(old->of->env), at->u.at_timestamp.unix_ms) >= MK_FREED_RETIRED_MS &&
         freed_is_needless(old, next) && mk_tombstone_add_entries(&t, old, arena))
         freed_delete(old, &t, MK_PHRASE_FREED, arena);
