@@ -275,7 +275,7 @@ def refused_claim_is_tried_again(h, d):
     if first is None or error_of(first.old) != 'stale':
         return False
     is_taken = error_of(h.new) is None and bool(re.match(r'status|answer|effects\.rows\.\d+\.state', d.path))
-    if first.step.arguments != h.step.arguments:
+    if {'minutes': 10, **first.step.arguments} != {'minutes': 10, **h.step.arguments}:
         return error_of(h.old) == 'argument' and (is_taken or error_of(h.new) == 'stale' and d.path.startswith('answer.error'))
     since = [turn.step for turn in h.earlier[h.earlier.index(first):]]
     may_be_free = any(step.kind == 'event' or step.name == 'finish_task' for step in since)
