@@ -227,7 +227,8 @@ def only_one_job_acquires(h, _):
         return False
     others = [turn for turn in h.elsewhere(h.step.name) if not is_worker(turn.step.caller)]
     if h.step.name == 'take_task':
-        return error_of(h.new) == 'stale' and any(turn.old['answer'].get('task') == h.step.arguments.get('task') for turn in others)
+        return error_of(h.new) == 'stale' and 'task' in h.step.arguments and any(  # as an id or as a reference
+            turn.old['answer'].get('task') == h.old['answer'].get('task') for turn in others)
     theirs = {name for turn in others for name in turn.step.arguments['names']} & h.before.get('holds', {}).keys()
     if h.step.arguments.get('minutes') == 0:
         left = h.new['effects']['holds'].keys() - h.old['effects']['holds'].keys()
