@@ -232,9 +232,7 @@ static void status_why_not(const struct mk_group *g, char out[256])
     if (reachable < mk_roster_majority(&g->reseat.roster))
         status_why_no_majority(g, out, 256, reachable);
     else if (!mk_order_is(g, MK_ORDER_AVAILABLE) && mk_order_is(g, MK_ORDER_LEADERLESS))
-        snprintf(out, 256,
-                 "%u members are linked and " MK_PHRASE_QUORUM_IS " %zu: start the others",
-                 reachable, mk_group_quorum(g));
+        snprintf(out, 256, MK_FORMAT_BELOW_QUORUM, reachable, (unsigned)mk_group_quorum(g));
     else if (!mk_order_is(g, MK_ORDER_AVAILABLE))
         snprintf(out, 256, "an election is under way%s",
                  reachable < g->reseat.roster.peers.n

@@ -253,32 +253,43 @@ static bool queues_can_wait(struct mk_bytes input)
     return mk_sx_input_is_command(input) || input.n > MK_SX_TAIL_MAX / 2;
 }
 
+/* Why inputs are kept out of blocks for now. */
+struct queues_hold {
+    bool is_busy, lacks_consent;
+};
+
+static bool queues_is_held(const struct mk_sx *x, struct queues_hold hold, struct mk_bytes input)
+{
+    return (hold.is_busy && queues_can_wait(input)) ||
+           (hold.lacks_consent && mk_consent_is_needed(x->g, input));
+}
+
 bool mk_sx_queues_accept(const struct mk_sx *x, struct mk_bytes payload)
 {
-    const bool is_overloaded = queues_is_overloaded(x), lacks_consent = queues_lack_consent(x);
+    const struct queues_hold hold = {queues_is_overloaded(x), queues_lack_consent(x)};
     size_t room = queues_share(x) * x->current->roster.peers.n;
 
     for (struct mk_bytes rest = payload, input; mk_sx_payload_next(&rest, &input);)
-        if (room-- == 0 || (is_overloaded && queues_can_wait(input)) ||
-            (lacks_consent && mk_consent_is_needed(x->g, input)))
+        if (room-- == 0 || queues_is_held(x, hold, input))
             return false;
-    return !is_overloaded || payload.n <= MK_SX_TAIL_MAX;
+    return !hold.is_busy || payload.n <= MK_SX_TAIL_MAX;
 }
 
 /* A member that has been away does not know yet which of its commands are in the log. */
-static bool queues_hold_commands(const struct mk_sx *x)
+static struct queues_hold queues_own_hold(const struct mk_sx *x)
 {
-    return x->reads.goal == 0 || mk_state_is_paused(x->g->st) || queues_is_overloaded(x);
+    return (struct queues_hold){x->reads.goal == 0 || mk_state_is_paused(x->g->st) ||
+                                    queues_is_overloaded(x),
+                                queues_lack_consent(x)};
 }
 
 bool mk_sx_queues_wait(const struct mk_sx *x)
 {
-    const bool holds = queues_hold_commands(x), lacks_consent = queues_lack_consent(x);
+    const struct queues_hold hold = queues_own_hold(x);
 
     for (unsigned i = 0; i < x->g->members.n; i++) {
         mk_list_each_of (struct queues_input, in, &x->peers[i].queue.inputs, node) {
-            if ((!holds || !queues_can_wait(in->bytes)) &&
-                (!lacks_consent || !mk_consent_is_needed(x->g, in->bytes)))
+            if (!queues_is_held(x, hold, in->bytes))
                 return true;
         }
     }
@@ -351,15 +362,14 @@ static bool queues_draw_one(struct mk_sx *x, struct queues_draft *d, unsigned sl
 
 void mk_sx_queues_draw(struct mk_sx *x, const struct mk_bytes *pending, size_t n_pending)
 {
-    const bool holds = queues_hold_commands(x), lacks_consent = queues_lack_consent(x);
+    const struct queues_hold hold = queues_own_hold(x);
     const unsigned n = x->g->members.n;
-    struct queues_draft d = {.room = holds ? MK_SX_TAIL_MAX : MK_SIMPLEX_PAYLOAD_MAX};
+    struct queues_draft d = {.room = hold.is_busy ? MK_SX_TAIL_MAX : MK_SIMPLEX_PAYLOAD_MAX};
 
     for (unsigned i = 0; i < n; i++) {
         d.next[i] = x->peers[i].queue.inputs.next;
         mk_list_each_of (struct queues_input, in, &x->peers[i].queue.inputs, node)
-            in->is_taken = (holds && queues_can_wait(in->bytes)) ||
-                           (lacks_consent && mk_consent_is_needed(x->g, in->bytes));
+            in->is_taken = queues_is_held(x, hold, in->bytes);
     }
     for (size_t i = 0; i < n_pending; i++)
         for (struct mk_bytes rest = pending[i], input; mk_sx_payload_next(&rest, &input);)

@@ -178,9 +178,7 @@ bool mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX])
         !mk_order_is(g, MK_ORDER_AVAILABLE))
         return false;
     if (mk_order_is_hub(g) && linked < quorum)
-        snprintf(ret, MK_REASON_MAX,
-                 "%u members are linked and " MK_PHRASE_QUORUM_IS " %u: start the others", linked,
-                 quorum);
+        snprintf(ret, MK_REASON_MAX, MK_FORMAT_BELOW_QUORUM, linked, quorum);
     else if (mk_time_blocks_writes(g))
         snprintf(ret, MK_REASON_MAX,
                  "the committee's time is %" PRIu64 " s behind: set the clock of member %.16s, and "

@@ -7,6 +7,9 @@
 
 /* Surveys look for it in a member's status, so it must not change. */
 #define MK_PHRASE_QUORUM_IS "the quorum is"
+/* Takes the linked members and the quorum, as unsigned. */
+#define MK_FORMAT_BELOW_QUORUM \
+    "%u members are linked and " MK_PHRASE_QUORUM_IS " %u: start the others"
 
 /** That node is refused a surface, whose commits its release would lose. */
 void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface);

@@ -2,6 +2,7 @@
 #include "node/host/replay_skips.h"
 
 #include "consensus/consensus.h"
+#include "group/core/core.h"
 #include "group/core/skip_record.h"
 
 #include <stdio.h>
@@ -25,14 +26,6 @@ static int replay_skips_collect(void *arg, const struct mk_store_entry *e)
     return 0;
 }
 
-static bool replay_skips_read(const struct mk_store_group *log, void *ret, const char *fact,
-                              const struct mk_type *type, struct mk_arena *arena)
-{
-    struct mk_bytes pc;
-
-    return mk_store_get(log, &pc, fact) == 0 && mk_decode(ret, type, pc, arena, NULL) == 0;
-}
-
 /* A run that the member is trying again has not finished either. */
 static void replay_skips_recall(const struct mk_replay_skips *k, struct mk_state *s,
                                 const struct mk_stored_run *x)
@@ -54,12 +47,12 @@ void mk_replay_skips_open(struct mk_replay_skips *k, struct mk_store_group *log,
 
     if (!mk_state_skips_inputs(s))
         return;
-    (void)replay_skips_read(log, &k->completed, FACT_COMPLETED, &mk_u64_type, &arena);
+    (void)mk_fact_get(log, &k->completed, FACT_COMPLETED, &mk_u64_type, &arena);
     k->completed = mk_max(k->completed, signed_index);
     k->certain = k->completed;
     mk_state_recall(s, k->completed, /* recorded= */ 0); /* so that every run has a limit */
     (void)mk_store_each_entry(log, replay_skips_collect, k);
-    if (replay_skips_read(log, &doubts, FACT_DOUBTS, &mk_stored_doubts_type, &arena))
+    if (mk_fact_get(log, &doubts, FACT_DOUBTS, &mk_stored_doubts_type, &arena))
         for (size_t i = 0; i < doubts.runs.n; i++)
             replay_skips_recall(k, s, &doubts.runs.v[i]);
     mk_arena_done(&arena);
