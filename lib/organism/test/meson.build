@@ -93,8 +93,11 @@ test('organism_code', executable('test_code', 'test_code.c', include_directories
 test('organism_consent', executable('test_consent', 'test_consent.c', include_directories: organisms_test_inc, link_with: code_bed,
                                     dependencies: organisms_test_deps, link_args: blocking_calls),
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
-scenario_code = executable('scenario_code', 'scenario_code.c', include_directories: organisms_test_inc, link_with: code_bed,
-                           dependencies: [organisms_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take')
+code_cluster_dep = declare_dependency(sources: 'code_cluster.c', include_directories: organisms_test_inc, link_with: code_bed,
+                                      dependencies: [organisms_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take')
+test('scenario_withdrawal', executable('scenario_withdrawal', 'scenario_withdrawal.c', dependencies: code_cluster_dep),
+     protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900)
+scenario_code = executable('scenario_code', 'scenario_code.c', dependencies: code_cluster_dep)
 test('scenario_code', scenario_code, protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900, priority: 1)
 test('on_simplex_code', scenario_code, protocol: 'tap', env: organisms_env + ['SIM_SIMPLEX=1'], suite: ['sim', 'heavy'], timeout: 900)
 test('scenario_code_500', scenario_code, protocol: 'tap', env: organisms_env + ['TEST_LONG=1'], suite: ['sim', 'nightly'],
