@@ -17,7 +17,7 @@ export interface Timeout {
 export interface ConnectOptions extends Timeout {
   /** The URL of the handshake's folder or its `.json` file, or that file's text. In Node, also a path. */
   handshake: string | URL | { text: string };
-  /** The trust fingerprint. A handshake that has another is refused. */
+  /** The handshake's client fingerprint, or its trust fingerprint, which does not cover the calls. A handshake that has another is refused. */
   expect?: string;
   /** 32 secret bytes, their hex digits, or the text of a key file. The default is the visitor's key from IndexedDB, and in Node a new key. */
   key?: Uint8Array | string;

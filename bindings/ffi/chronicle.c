@@ -25,7 +25,7 @@ int mkf_chronicle_open(struct mkf_agent *a, struct mkf_chronicle **ret, const ch
     if (rv == 0 && n > 0 && coa_file_pins_keys(&c->file, expect) && own->some &&
         !mk_peer_eq(&own->v, &c->file.operator.v))
         rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
-                      "the trust fingerprint does not cover the operator who signs this record; "
+                      "the expected fingerprint does not cover the operator who signs this record; "
                       "use a handshake that states the Chronicle's committee, without a record");
     if (rv == 0)
         rv = chronicle_trust_open(&c->trust, &c->file, MK_BYTES(mk_arena_copy(arena, record, n), n),

@@ -83,7 +83,7 @@ static int files_expect(const struct coa_coalition_file *f, const char *path, co
 
     if (rv == 0 && coa_file_expect(f, mk_str_of(MK_HEX(&expected)), path, NULL) != 0)
         rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
-                      "%s is the file of another %s, or has other keys", path,
+                      "%s is the file of another %s, or has other keys or calls", path,
                       f->alone != NULL ? "organism" : "coalition");
     return rv;
 }
@@ -188,10 +188,11 @@ static int files_check_covered(const struct coa_coalition_file *f, const char *c
 
     if (rv == 0 && !c.reference.has_version0 &&
         (c.reference.n_addresses > 0 || !c.reference.operator_.some))
-        rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
-                      "the trust fingerprint does not cover the committee of %.*s; bind it through "
-                      "its own handshake",
-                      (int)c.reference.label.n, c.reference.label.p);
+        rv = mk_fault(
+            mkf_fault(err), MK_EIDENTITY,
+            "the expected fingerprint does not cover the committee of %.*s; bind it through "
+            "its own handshake",
+            (int)c.reference.label.n, c.reference.label.p);
     mk_arena_done(&arena);
     return rv;
 }

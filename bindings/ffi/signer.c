@@ -31,9 +31,10 @@ int mkf_signer_open(struct mkf_agent *a, struct signer_client **ret, const char 
         rv = coa_file_component(&c, &file, component, &file.arena, mkf_fault(err));
     if (rv == 0 && c.organism != NULL && coa_file_pins_keys(&file, expect) &&
         !signer_is_covered(&c, &file.arena))
-        rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
-                      "the trust fingerprint does not cover the committee in the signer's config; "
-                      "ask the operator for the right handshake");
+        rv = mk_fault(
+            mkf_fault(err), MK_EIDENTITY,
+            "the expected fingerprint does not cover the committee in the signer's config; "
+            "ask the operator for the right handshake");
     if (rv == 0)
         rv = signer_client_open(ret, a->loop, a->net, c.organism, mkf_fault(err));
     if (rv == 0)

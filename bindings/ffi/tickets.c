@@ -40,9 +40,10 @@ int mkf_ticket_request(struct mkf_agent *a, const char *path, const char *expect
     int rv = mkf_file_open(&file, path, expect, err);
 
     if (rv == 0 && coa_file_pins_keys(&file, expect))
-        rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
-                      "the trust fingerprint does not cover ticket issuers; get the file from its "
-                      "operator, and pass the coalition's own fingerprint");
+        rv = mk_fault(
+            mkf_fault(err), MK_EIDENTITY,
+            "the expected fingerprint does not cover ticket issuers; get the file from its "
+            "operator, and pass the coalition's own fingerprint");
     if (rv == 0)
         rv = mk_scope_parse(&c, mk_str_of(scope), mkf_fault(err));
     r.read = c.read;

@@ -36,10 +36,11 @@ static const struct coa_organism_file *zipnet_find(struct mkf_zipnet *z, const c
         rv = mk_fault(mkf_fault(err), MK_EINVALID,
                       "the component's `config` must be a file of type %s", type);
     if (rv == 0 && z->pins_keys && !c.reference.has_version0)
-        rv = mk_fault(mkf_fault(err), MK_EINVALID,
-                      "the trust fingerprint does not cover a %s config without a committee; use a "
-                      "handshake that states it",
-                      type);
+        rv = mk_fault(
+            mkf_fault(err), MK_EINVALID,
+            "the expected fingerprint does not cover a %s config without a committee; use a "
+            "handshake that states it",
+            type);
     return rv == 0 ? c.organism : NULL;
 }
 

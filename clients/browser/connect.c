@@ -109,15 +109,15 @@ void browser_disconnect(struct browser_client *c)
 static int connect_check_pin(const struct coa_coalition_file *f, struct mk_str expect,
                              struct mk_fault *reterr)
 {
-    struct mk_id expected, actual;
+    struct mk_id expected;
 
     if (mk_unhex(expected.b, sizeof expected.b, expect.p, expect.n) != 0)
-        return mk_fault(reterr, MK_EINVALID, "expect: a trust fingerprint has 64 hex digits");
-    if (coa_file_trust_fingerprint(f, &actual) && mk_id_eq(&actual, &expected))
+        return mk_fault(reterr, MK_EINVALID, "expect: a fingerprint has 64 hex digits");
+    if (coa_file_has_pin(f, &expected))
         return 0;
-    return mk_fault(
-        reterr, MK_EIDENTITY,
-        "`expect` is not this handshake's trust fingerprint; ask the operator for both");
+    return mk_fault(reterr, MK_EIDENTITY,
+                    "`expect` is neither this handshake's client fingerprint nor its trust "
+                    "fingerprint; ask the operator for the handshake and its pin");
 }
 
 static int connect_start(struct browser_request *r, const json_t *json)

@@ -147,6 +147,7 @@ struct coa_organism_file {
      * and its layouts, without code. `service`, `content` and `content_type` are then NULL. */
     const struct coa_service *published;
     struct coa_contacts peers; /* further hosts to dial, such as later members; part of no id */
+    struct mk_bytes text;      /* the TOML that was read */
 };
 /** As coa_coalition_file_parse(): TOML bytes, name for messages, nothing borrowed. */
 int coa_organism_file_parse(struct coa_organism_file *ret, const char *name, struct mk_bytes bytes,

@@ -1,6 +1,8 @@
-/* pin.h - the trust fingerprint: one value that pins a coalition with its keys. Not installed.
+/* pin.h - values that pin a coalition with its keys. Not installed.
  *
  * A coalition's own fingerprint covers no keys, so anybody can run a committee with the same one.
+ * The trust fingerprint adds the keys. The client fingerprint also adds the published calls, since
+ * false ones would make a client sign another command than it means.
  * Nothing here does I/O. */
 #ifndef INTERNAL_PIN_H
 #define INTERNAL_PIN_H
@@ -41,11 +43,15 @@ struct mk_id coa_file_fingerprint(const struct coa_coalition_file *f);
 /** What `coalition trust export` prints for a file of coa_file_open(). False: the file states no
  * keys, or two different sets of keys for one component. */
 bool coa_file_trust_fingerprint(const struct coa_coalition_file *f, struct mk_id *ret);
-/** Is `expect` one of the file's two fingerprints? path is for the message. MK_EINVALID: it is not
- * 64 hex digits. MK_EIDENTITY: it is neither. */
+/** What a handshake states as `client_fingerprint`, if f was read from it. False: as above. */
+bool coa_file_client_fingerprint(const struct coa_coalition_file *f, struct mk_id *ret);
+/** Is that the file's trust fingerprint or its client fingerprint? */
+bool coa_file_has_pin(const struct coa_coalition_file *f, const struct mk_id *pin);
+/** Is `expect` one of the file's three fingerprints? path is for the message. MK_EINVALID: it is
+ * not 64 hex digits. MK_EIDENTITY: it is none of them. */
 int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
                     struct mk_fault *reterr);
-/** After coa_file_expect(): is `expect` the trust fingerprint? Keys that it does not cover must not
+/** After coa_file_expect(): is `expect` one that covers keys? Keys that it does not cover must not
  * be believed then. NULL: nothing is expected. */
 bool coa_file_pins_keys(const struct coa_coalition_file *f, const char *expect);
 

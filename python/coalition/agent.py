@@ -376,7 +376,8 @@ class Agent:
         which blocks for up to 5 s.
 
         component: a module ("atlas"), or an organism by its role; None: the file's only one.
-        expect: the trust fingerprint that the file must have, or its fingerprint, which covers no keys.
+        expect: the client fingerprint that the handshake must have. It may also be the trust fingerprint,
+        which covers no calls, or the plain fingerprint, which covers no keys either.
         Without it, the file is believed.
         """
         with self._guard.lock:  # the agent keeps only the last binding's description

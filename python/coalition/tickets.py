@@ -21,7 +21,7 @@ def request(agent: Agent, path: Path, component: str, *, scope: str = 'read writ
     """A ticket that admits this agent to a component: a module, a role or a stable id.
 
     In place of read, the scope may list surfaces: 'read:refunds read:pool'.
-    path and expect are as in Agent.bind_file(), but a trust fingerprint is refused: it does not cover the issuer.
+    path and expect are as in Agent.bind_file(), but a client or trust fingerprint is refused: it does not cover the issuer.
     Refused gives a signer's reason.
     """
     if scope not in ('read', 'write', 'read write') and not scope.startswith('read:'):

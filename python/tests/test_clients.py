@@ -286,6 +286,24 @@ class Signed(Retries, unittest.IsolatedAsyncioTestCase):
             with self.assertRaisesRegex(MosaikError, 'other keys'):
                 await aio.Agent('site', home='misled', expect=pin).__aenter__()
 
+    def test_the_client_fingerprint_covers_the_calls(self):
+        text, agent = Path('site/handshake.json').read_text(), self.bond.agent
+        facts = json.loads(text)
+        pin = facts['client_fingerprint']
+        self.assertIn(pin, Path('site/birds.html').read_text())
+        agent.bind_file('site', 'birds', expect=pin)
+        Path('renamed.json').write_text(text.replace(r'\"Add\"', r'\"Plus\"').replace(r'\"Forget\"', r'\"Add\"'))
+        self.call('add', name='pinned')
+        agent.bind_file('renamed.json', 'birds', expect=facts['trust_fingerprint']).call('add', name='pinned')
+        self.assertEqual(self.call('total', name='pinned'), 0)  # it has signed `forget`
+        Path('rehosted.json').write_text(text.replace(next(iter(self.up.members.values()))['peer'], coalition.peer_of(coalition.new_key())))
+        for forged in 'renamed.json', 'rehosted.json':
+            self.assertRaisesRegex(MosaikError, 'other keys or calls', agent.bind_file, forged, 'birds', expect=pin)
+            self.assertEqual(program.run('mcp', forged, '--expect', pin)[0], 1)
+        self.assertEqual(program.run('mcp', 'site', '--expect', pin)[0], 0)
+        Path('moved.json').write_text(text.replace('127.0.0.1', 'localhost'), newline='\r\n')
+        agent.bind_file('moved.json', 'birds', expect=pin)
+
     def test_the_pin_refuses_a_committee_that_it_does_not_cover(self):
         operator, host = (coalition.peer_of(coalition.new_key()) for _ in range(2))
         text = (f'schema_version = 1\ninstance_name = "far"\n[[organism]]\nrole = "birds"\nstable_id = "{"ab" * 32}"\n'

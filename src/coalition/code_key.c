@@ -148,8 +148,7 @@ static int code_take_unpublished(struct reader *r, struct coa_organism_file *f,
                            why.text);
 }
 
-static void code_finish(struct reader *r, struct coa_organism_file *f, const struct coa_code *c,
-                        struct mk_bytes text)
+static void code_finish(struct reader *r, struct coa_organism_file *f, const struct coa_code *c)
 {
     const struct coa_service *later = code_finder != NULL ? code_finder->later(r->file, f) : NULL;
     struct neutral *n;
@@ -158,11 +157,10 @@ static void code_finish(struct reader *r, struct coa_organism_file *f, const str
         coa_neutral_lend(f, later);
     n = (struct neutral *)f->published;
     n->service.type = mk_arena_printf(r->arena, COA_CODE_TYPE_PREFIX "%s", c->type.p);
-    n->text = mk_arena_bytes(r->arena, text);
 }
 
 int coa_code_take(struct reader *r, struct coa_organism_file *f, struct coa_tree *table,
-                  const struct coa_service *native, struct mk_bytes text)
+                  const struct coa_service *native)
 {
     const struct coa_tree *key = coa_tree_key(table, MK_STR("code"));
     const struct coa_organism_config before = f->config;
@@ -173,13 +171,13 @@ int coa_code_take(struct reader *r, struct coa_organism_file *f, struct coa_tree
 
     if (key == NULL || key->kind != TOML_TEXT || mk_id_unhex(&c.module.hash, key->text) != 0)
         return MK_ENOTFOUND;
-    is_published = coa_neutral_take(f, text, /* foreign= */ true, &ignored) == 0;
+    is_published = coa_neutral_take(f, /* foreign= */ true, &ignored) == 0;
     if (is_published && coa_code_of(NULL, f->config.content))
         rv = code_check_neutral(r, key, &c, f->config.content);
     else if (!is_published && !code_is_own_key(native))
         rv = code_take_unpublished(r, f, table, c, native);
     if (rv == 0)
-        code_finish(r, f, &c, text);
+        code_finish(r, f, &c);
     if (rv == MK_ENOTFOUND) {
         f->config = before;
         f->content_type = c.type;
@@ -197,8 +195,7 @@ static int code_read_stated(struct reader *r, const void **ret, const struct coa
 {
     struct coa_tree root, *table;
     struct mk_bytes fields;
-    int rv = coa_toml_parse(&root, r->file, ((const struct neutral *)f->published)->text, r->arena,
-                            r->reterr);
+    int rv = coa_toml_parse(&root, r->file, f->text, r->arena, r->reterr);
 
     if (rv != 0)
         return rv;

@@ -19,7 +19,7 @@ size_t coa_content_surfaces(struct coa_surface *ret, const struct coa_organism_f
  * f->content_type. native is the loader's service of that type, or NULL. MK_ENOTFOUND without a
  * message: it names no module, and f is unchanged. */
 int coa_code_take(struct reader *r, struct coa_organism_file *f, struct coa_tree *table,
-                  const struct coa_service *native, struct mk_bytes text);
+                  const struct coa_service *native);
 /** For the message about an unknown type: a hint if `code` was meant to name a module, or "". */
 const char *coa_code_hint(const struct coa_tree *table);
 

@@ -57,12 +57,42 @@ static void handshake_render(struct coa_handshake *ret, struct handshake *h)
     json_decref(h->facts);
 }
 
-static void handshake_add_pin(struct handshake *h)
+/* Serves a handshake that has not been written yet as the file `path`. */
+struct handshake_draft {
+    struct coa_service_loader base;
+    const struct handshake *h;
+    const char *path;
+};
+
+static int handshake_load_draft(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                                struct mk_fault *reterr)
 {
+    const struct handshake_draft *d = mk_container_of(l, struct handshake_draft, base.loader);
+    json_t *facts;
+
+    if (strcmp(path, d->path) != 0)
+        return mk_fault(reterr, MK_ENOTFOUND, "the handshake does not carry %s", path);
+    facts = json_copy(d->h->facts);
+    json_object_set(facts, "files", d->h->files);
+    mk_json_write(ret, facts);
+    return 0;
+}
+
+/* Publishing adds the calls to the files, so the pins are computed from what a client will read. */
+static void handshake_add_pins(struct handshake *h, const char *path)
+{
+    struct handshake_draft draft = {COA_SERVICE_LOADER(handshake_load_draft, h->services), h, path};
+    struct coa_coalition_file published;
+    struct mk_fault ignored;
     struct mk_id pin;
 
-    if (h->opened != NULL && coa_file_trust_fingerprint(h->opened, &pin))
-        json_object_set_new(h->facts, "trust_fingerprint", json_hex(pin.b, sizeof pin.b));
+    if (coa_file_open(&published, path, &draft.base.loader, &ignored) != 0)
+        return;
+    if (coa_file_trust_fingerprint(&published, &pin))
+        json_object_set_new(h->facts, "trust_fingerprint", json_id(&pin));
+    if (coa_file_client_fingerprint(&published, &pin))
+        json_object_set_new(h->facts, "client_fingerprint", json_id(&pin));
+    coa_coalition_file_done(&published);
 }
 
 static int handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w,
@@ -88,7 +118,7 @@ static int handshake_finish(struct coa_handshake *ret, struct handshake *h, stru
         copies[i] = mk_arena_str(&arena, w.v[i]);
     *ret = (struct coa_handshake){.warnings = {copies, w.n}, .arena = arena};
     h->opened = coa_file_open(&opened, path, loader, &ignored) == 0 ? &opened : NULL;
-    handshake_add_pin(h);
+    handshake_add_pins(h, path);
     handshake_render(ret, h);
     h->opened = NULL;
     coa_coalition_file_done(&opened);

@@ -107,6 +107,11 @@ static struct mk_id neutral_check(struct mk_bytes text, struct mk_bytes content)
     return check;
 }
 
+struct mk_id coa_neutral_digest(const struct coa_organism_file *f)
+{
+    return neutral_check(f->text, mk_str_bytes(mk_str_trim(neutral_find(mk_bytes_str(f->text)))));
+}
+
 /* --- writing ---------------------------------------------------------------------------------- */
 
 json_t *coa_neutral_grown(const struct coa_surface *s)
@@ -256,8 +261,8 @@ static void neutral_read_surfaces(struct coa_service *io, const json_t *list, bo
     io->about = mk_arena_keep(a, &about).p;
 }
 
-static int neutral_read(struct coa_organism_file *f, const json_t *form, struct mk_bytes text,
-                        bool foreign, struct mk_fault *reterr)
+static int neutral_read(struct coa_organism_file *f, const json_t *form, bool foreign,
+                        struct mk_fault *reterr)
 {
     const struct mk_str hex = neutral_text(form, "content");
     uint8_t *content = mk_arena_take(&f->arena, hex.n / 2 + 1);
@@ -266,7 +271,7 @@ static int neutral_read(struct coa_organism_file *f, const json_t *form, struct 
 
     if (form == NULL || mk_unhex(content, hex.n / 2, hex.p, hex.n) != 0)
         return mk_fault(reterr, MK_EMALFORMED, "is damaged");
-    check = neutral_check(text, MK_BYTES(content, hex.n / 2));
+    check = neutral_check(f->text, MK_BYTES(content, hex.n / 2));
     if (!mk_str_is(neutral_text(form, "check"), MK_HEX(&check)))
         return mk_fault(reterr, MK_EMALFORMED, "does not match [content]");
     n->service.type = f->content_type.p;
@@ -281,10 +286,9 @@ static int neutral_read(struct coa_organism_file *f, const json_t *form, struct 
     return 0;
 }
 
-int coa_neutral_take(struct coa_organism_file *f, struct mk_bytes text, bool foreign,
-                     struct mk_fault *reterr)
+int coa_neutral_take(struct coa_organism_file *f, bool foreign, struct mk_fault *reterr)
 {
-    const struct mk_str line = neutral_find(mk_bytes_str(text));
+    const struct mk_str line = neutral_find(mk_bytes_str(f->text));
     json_t *form;
     int rv;
 
@@ -293,7 +297,7 @@ int coa_neutral_take(struct coa_organism_file *f, struct mk_bytes text, bool for
     if (line.n > NEUTRAL_MAX)
         return mk_fault(reterr, MK_EMALFORMED, "is larger than 1 MiB");
     form = json_loadb(line.p, line.n, JSON_REJECT_DUPLICATES, NULL);
-    rv = neutral_read(f, form, text, foreign, reterr);
+    rv = neutral_read(f, form, foreign, reterr);
     json_decref(form);
     return rv;
 }

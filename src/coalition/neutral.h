@@ -10,17 +10,19 @@
 struct neutral {
     struct coa_service service;
     struct coa_calls calls;
-    struct mk_bytes text; /* of the file, if it names a WebAssembly module */
 };
 
 /** Sets f->published and the content's bytes from the neutral form in the file's text; they are
  * lent from f->arena. `foreign`: this build lacks its type, so its values may have gained fields
  * since. MK_ENOTFOUND: it has none. MK_EMALFORMED with the reason. */
-int coa_neutral_take(struct coa_organism_file *f, struct mk_bytes text, bool foreign,
-                     struct mk_fault *reterr);
+int coa_neutral_take(struct coa_organism_file *f, bool foreign, struct mk_fault *reterr);
 
 /** Sets f->published to the layouts of a service, which is borrowed, but not to its code. */
 void coa_neutral_lend(struct coa_organism_file *f, const struct coa_service *s);
+
+/** A hash of all in the file's text that says which calls it has: [content] and the neutral form.
+ * It is the same in every build, whether or not that has the service. */
+struct mk_id coa_neutral_digest(const struct coa_organism_file *f);
 
 /** The surface's layout with its additions, as it is published; given. NULL: it has none. */
 json_t *coa_neutral_grown(const struct coa_surface *s);

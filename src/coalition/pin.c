@@ -1,9 +1,12 @@
 /* pin.c - see internal/pin.h. */
+#include "coalition/neutral.h"
+
 #include <coalition/bind.h>
 #include <internal/pin.h>
 #include <mosaik/text.h>
 
 #define PIN_ANCHORS_MAX 4096u
+#define PIN_CLIENT_DOMAIN "coalition.client.v1"
 
 MK_STRUCT_DEFINE(coa_trust_founding, "TrustFounding", COA_TRUST_FOUNDING_TABLE)
 MK_OPTION_DEFINE(coa_trust_opt_founding, coa_trust_founding)
@@ -123,20 +126,55 @@ bool coa_file_trust_fingerprint(const struct coa_coalition_file *f, struct mk_id
     return anchors.n > 0;
 }
 
+bool coa_file_client_fingerprint(const struct coa_coalition_file *f, struct mk_id *ret)
+{
+    struct coa_coalition_ids ids;
+    struct mk_buf preimage = {0};
+    struct coa_component *all;
+    struct mk_arena a = {0};
+    struct mk_id trust;
+    size_t n;
+
+    if (!coa_file_trust_fingerprint(f, &trust))
+        return false;
+    coa_coalition_derive(&f->config, &ids, NULL);
+    n = coa_file_components(f, &ids, &all, &a);
+    mk_buf_put_str(&preimage, PIN_CLIENT_DOMAIN);
+    mk_encode(&preimage, &mk_id_type, &trust);
+    for (size_t i = 0; i < n; i++) {
+        struct mk_opt_id digest = {0};
+
+        if (all[i].organism != NULL)
+            digest = (struct mk_opt_id){true, coa_neutral_digest(all[i].organism)};
+        mk_encode(&preimage, &mk_opt_id_type, &digest);
+    }
+    *ret = mk_hash(mk_buf_bytes(&preimage));
+    mk_buf_done(&preimage);
+    mk_arena_done(&a);
+    return true;
+}
+
+bool coa_file_has_pin(const struct coa_coalition_file *f, const struct mk_id *pin)
+{
+    struct mk_id own;
+
+    return (coa_file_trust_fingerprint(f, &own) && mk_id_eq(pin, &own)) ||
+           (coa_file_client_fingerprint(f, &own) && mk_id_eq(pin, &own));
+}
+
 int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
                     struct mk_fault *reterr)
 {
     const struct mk_id own = coa_file_fingerprint(f);
-    struct mk_id expected, trust;
+    struct mk_id expected;
 
     if (mk_id_unhex(&expected, expect) != 0)
         return mk_fault(reterr, MK_EINVALID, "the expected fingerprint is not 64 hex digits");
-    if (mk_id_eq(&expected, &own) ||
-        (coa_file_trust_fingerprint(f, &trust) && mk_id_eq(&expected, &trust)))
+    if (mk_id_eq(&expected, &own) || coa_file_has_pin(f, &expected))
         return 0;
     return mk_fault(reterr, MK_EIDENTITY,
-                    "%s has the fingerprint %s, not the expected one. Its trust fingerprint does "
-                    "not match either; ask the operator for the right handshake",
+                    "%s has the fingerprint %s, not the expected one. Its client and trust "
+                    "fingerprints do not match either; ask the operator for the right handshake",
                     path, MK_HEX(&own));
 }
 

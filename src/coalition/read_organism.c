@@ -55,7 +55,6 @@ struct surface_inputs {
 };
 
 struct organism_input {
-    struct mk_bytes text;
     struct mk_str name;
     struct mk_opt_id network;
     struct mk_acl_composition acl;
@@ -233,7 +232,7 @@ static int organism_take_native(struct reader *r, const struct organism_input *i
     const int rv = organism_take_typed(r, &in->content, f);
     const bool known = organism_kind_matches(f->service);
     struct mk_fault why;
-    const int neutral = rv != 0 ? coa_neutral_take(f, in->text, !known, &why) : MK_ENOTFOUND;
+    const int neutral = rv != 0 ? coa_neutral_take(f, !known, &why) : MK_ENOTFOUND;
 
     if (neutral == 0 && known)
         coa_reader_warn(r, in->content.table->at,
@@ -259,7 +258,7 @@ static int organism_take_content(struct reader *r, const struct organism_input *
     f->content_type = c->type;
     if (c->type.p == NULL)
         return 0;
-    rv = coa_code_take(r, f, c->table, coa_service_of(organism_services_of(r), c->type), in->text);
+    rv = coa_code_take(r, f, c->table, coa_service_of(organism_services_of(r), c->type));
     if (rv != MK_ENOTFOUND)
         return rv;
     rv = organism_take_native(r, in, f);
@@ -514,7 +513,7 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
     r.arena = &ret->arena;
     in = mk_arena_take(r.arena, sizeof *in);
     rv = coa_published_open(&handshake, name, &bytes, &r.loader, reterr);
-    in->text = bytes;
+    ret->text = mk_arena_bytes(r.arena, bytes);
     if (rv == 0)
         rv = coa_toml_parse(&root, name, bytes, r.arena, reterr);
     if (rv == 0)

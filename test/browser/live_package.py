@@ -40,8 +40,10 @@ def in_node(p: Project) -> None:
 def mistakes(p: Project) -> None:
     """a wrong pin, option, name or argument is refused with the reason"""
     facts = json.loads(Path('site/handshake.json').read_text(encoding='utf-8'))
-    pin = facts['trust_fingerprint']
+    pin = facts['client_fingerprint']
     me = p.node().connect(expect=pin)
+    renamed = {'text': json.dumps(facts).replace(r'\"Vote\"', r'\"Abstain\"')}
+    assert me('connect', OPTIONS | {'handshake': renamed, 'expect': pin}).get('code') == 'identity'
     other = pin[:-1] + ('1' if pin[-1] == '0' else '0')
     for option, value, code in (('expect', other, 'identity'), ('expects', pin, 'invalid'), ('expect', '', 'invalid'), ('key', 'ab', 'invalid'),
                                 ('handshake', 'absent', 'io'), ('handshake', {'text': '{}'}, 'malformed')):
