@@ -46,13 +46,13 @@ struct mk_network {
     struct mk_witness_watch evidence;
     struct mk_net_watch links;
     struct mk_discovery_watch records;
-    uint64_t tags_seen;             /* mk_discovery_tags_seq() by which streams were judged */
-    struct mk_standings *standings; /* standing.c */
-    struct mk_signal signal;        /* what is known of others changed */
-    struct mk_service status;       /* protocol "status"; served if we listen */
-    void (*tell)(void *arg, struct mk_buf *json); /* NULL: what mk_network_json() says */
-    struct mk_service renewals;                   /* protocol "tickets" (renew.c) */
-    struct mk_list renewed;                       /* peers that renewed within the last second */
+    uint64_t tags_seen;                /* mk_discovery_tags_seq() by which streams were judged */
+    struct mk_standings *standings;    /* standing.c */
+    struct mk_signal signal;           /* what is known of others changed */
+    struct mk_service status;          /* protocol "status"; served if we listen */
+    struct json_t *(*tell)(void *arg); /* the status; NULL: what mk_network_json() says */
+    struct mk_service renewals;        /* protocol "tickets" (renew.c) */
+    struct mk_list renewed;            /* peers that renewed within the last second */
     struct mk_timer renewing;
     /** A peer shows other tickets; NULL: no components here. */
     void (*retake)(void *arg, const struct mk_peer *peer, const struct mk_wire_tickets *tickets);

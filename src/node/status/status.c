@@ -464,8 +464,9 @@ static bool status_runs_own_program(struct mk_node *n)
     return found;
 }
 
-void mk_node_status(struct mk_node *n, struct mk_buf *json)
+static json_t *status_of_node(void *node)
 {
+    struct mk_node *n = node;
     json_t *o = mk_network_json(n->network), *components = json_array(), *replicas = json_array();
     const struct mk_code code = mk_process_code();
     char build[MK_BUILD_ID_TEXT];
@@ -489,12 +490,12 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json)
     json_object_set_new(o, "replicas", replicas);
     mk_code_put_status(o, n);
     json_object_set_new(o, "proposals", mk_proposals_json(n->proposals));
-    mk_json_write(json, o);
+    return o;
 }
 
-static void status_tell(void *arg, struct mk_buf *json)
+void mk_node_status(struct mk_node *n, struct mk_buf *json)
 {
-    mk_node_status(arg, json);
+    mk_json_write(json, status_of_node(n));
 }
 
 static void status_retake(void *arg, const struct mk_peer *peer,
@@ -513,6 +514,6 @@ static void status_retake(void *arg, const struct mk_peer *peer,
 void mk_status_serve(struct mk_node *n)
 {
     n->network->retake = status_retake;
-    n->network->tell = status_tell;
+    n->network->tell = status_of_node;
     n->network->tell_arg = n;
 }

@@ -400,15 +400,61 @@ json_t *mk_network_json(struct mk_network *n)
     return o;
 }
 
+static json_t *status_whole(struct mk_network *n)
+{
+    return n->tell != NULL ? n->tell(n->tell_arg) : mk_network_json(n);
+}
+
 void mk_network_status(struct mk_network *n, struct mk_buf *json)
 {
-    if (n->tell != NULL)
-        n->tell(n->tell_arg, json);
-    else
-        mk_json_write(json, mk_network_json(n));
+    mk_json_write(json, status_whole(n));
 }
 
 /* --- the protocol ------------------------------------------------------------------------ */
+
+/* What a client needs in order to see that a component is retired, and what replaced it. */
+static json_t *status_summary_of(const json_t *component)
+{
+    static const char *const kept[] = {"component", "stable_id", "deployment", "state",
+                                       "why",       "epoch",     "has_log",    "trust",
+                                       "retired",   "ended",     "conflicts"};
+    json_t *o = json_pack("{s:b}", "summary", true);
+
+    for (size_t i = 0; i < MK_COUNT(kept); i++)
+        json_object_set(o, kept[i], json_object_get(component, kept[i]));
+    return o;
+}
+
+static size_t status_size_of(const json_t *value)
+{
+    return json_dumpb(value, NULL, 0, JSON_COMPACT);
+}
+
+/* A node keeps some retired copies for ever, so after many rotations they would fill the message.
+ * They are summarised, oldest first, until the status fits. */
+static void status_write_message(struct mk_buf *out, struct mk_network *n)
+{
+    json_t *status = status_whole(n), *components = json_object_get(status, "components");
+    size_t size;
+
+    mk_json_dump(out, status, JSON_COMPACT);
+    size = out->n;
+    for (size_t i = 0; size > MK_NET_MESSAGE_MAX && i < json_array_size(components); i++) {
+        const json_t *c = json_array_get(components, i);
+
+        if (json_is_true(json_object_get(json_object_get(c, "retired"), "in_effect"))) {
+            json_t *summary = status_summary_of(c);
+
+            size = size + status_size_of(summary) - status_size_of(c);
+            json_array_set_new(components, i, summary);
+        }
+    }
+    if (size != out->n) {
+        mk_buf_clear(out);
+        mk_json_dump(out, status, JSON_COMPACT);
+    }
+    json_decref(status);
+}
 
 static void status_on_message(struct mk_conv *c, struct mk_bytes m)
 {
@@ -427,7 +473,7 @@ static unsigned status_accept(struct mk_service *s, struct mk_conv *c, struct mk
 
     (void)first;
     c->cbs = &conv_cbs;
-    mk_network_status(n, &json);
+    status_write_message(&json, n);
     if (mk_conv_send(c, mk_buf_bytes(&json)) != 0) {
         snprintf(detail, MK_REASON_MAX, "the status is larger than a message");
         close = MK_CLOSE_TOO_LONG;
