@@ -197,6 +197,7 @@ coverage:
 	@tools/run-tests coverage; status=$$?; tools/coverage && exit $$status
 
 # ONLY="NAME..." installs only those programs; the tests that need another say "skipped".
+# The same command continues where it stopped, as `make nightly` does.
 interop:
 	@tools/setup test npm sandbox frameworks images systemd package dist emulation page interop
 	@tools/npm install
@@ -205,7 +206,7 @@ interop:
 	@tools/build $(BUILD) -j $(JOBS) $(PRODUCT)
 	@$(BUILD)/programs/coalition/coalition image kernel >/dev/null || echo "interop: no kernel, so no guest is booted"
 	@$(if $(filter dist,$(or $(ONLY),dist)),tools/dist -j $(JOBS))
-	@tools/run-tests interop
+	@INTEROP_PROGRAMS='$(ONLY)' tools/nightly $(if $(AFRESH),--afresh) interop
 
 # The long stages, in pieces: docs/development/testing.md. A run that stops early (75) says so, and is no error.
 nightly:

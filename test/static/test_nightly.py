@@ -50,6 +50,9 @@ test('swarm_2', play, args: 'swarm_2', suite: 'alone')
 test('swarm_range', play, args: ['swarm', 'SIM_FROM', 'SIM_SEEDS'], suite: 'alone')
 test('live_soak', play, args: ['soak', 'SOAK_MINUTES'], suite: 'alone')
 test('live_ledger', play, args: ['writes', 'LEDGER_WRITES'], suite: 'alone')
+foreach name : ['geth', 'ollama']
+  test(name, play, args: name, suite: 'interop')
+endforeach
 if get_option('ci')
   test('lint', play, args: ['lint', 'SIM_SEEDS'], suite: 'checks')
 endif
@@ -225,6 +228,16 @@ def make(p: Project) -> None:
     p.expect(p.start('make', 'nightly', 'STAGE=plain', 'ONLY=[b] x*', 'AFRESH=1'), 2, ['b'], 'Error 1', '0 passed, 1 failed')
 
 
+def interop(p: Project) -> None:
+    """interop continues with the test that failed, and a run with fewer programs does not count for it"""
+    p.set('geth.skips')
+    p.expect(p.nightly('interop', INTEROP_PROGRAMS='ollama'), 0, ['geth', 'ollama'], '1 passed, 0 failed')
+    p.unset('geth.skips')
+    p.set('ollama.fails', 2)
+    p.expect(p.nightly('interop'), 1, ['geth', 'ollama'], '1 passed, 1 failed')
+    p.expect(p.nightly('interop'), 0, ['ollama'], '2 passed, 0 failed', 'ollama failed once')
+
+
 def mistakes(p: Project) -> None:
     """a wrong stage, number or pattern is said, and is no pass"""
     p.expect(p.nightly('asam'), 2, [], 'repeat', 'no stage asam')
@@ -266,5 +279,5 @@ def strict(p: Project) -> None:
 
 with tempfile.TemporaryDirectory(prefix='coalition-nightly-') as home:
     project = Project(Path(home))
-    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, fuzzers, repeat, make, mistakes, unsanitized, unfinished, strict],
-                       project, between=project.reset) else 0)
+    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, fuzzers, repeat, make, interop, mistakes, unsanitized, unfinished,
+                        strict], project, between=project.reset) else 0)

@@ -124,7 +124,7 @@ def test_pieces(stage: Stage, test: Test, env: dict[str, str]) -> Iterator[Piece
             yield MesonPiece(stage, f'{name} {part}', {'SOAK_MINUTES': f'{minutes:g}'}, 60 * minutes, alone=True,
                              tests=[name])
     elif name != 'swarm_2':
-        yield MesonPiece(stage, name, alone=not test['is_parallel'], tests=[name])
+        yield MesonPiece(stage, name, alone=stage.jobs() == 1 or not test['is_parallel'], tests=[name])
 
 
 def meson_pieces(stage: Stage, env: dict[str, str], only: list[str]) -> list[Piece]:

@@ -111,6 +111,6 @@ NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'pairs', 'l
            'differential', 'team', 'operators', 'soak', 'writes', 'package', 'fuzz', 'repeat')
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
-VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'DIFFERENTIAL_SEEDS', 'EVM_NODE', 'HUNT_SEEDS', 'LEDGER_FAULT_S',
-             'LEDGER_WRITES', 'LIARS_FROM', 'LIARS_SEEDS', 'LIVE_SEED', 'MK_RELEASED', 'MK_VECTORS', 'SIM_FROM', 'SOAK_KILL_S',
+VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'DIFFERENTIAL_SEEDS', 'EVM_NODE', 'HUNT_SEEDS', 'INTEROP_PROGRAMS',
+             'LEDGER_FAULT_S', 'LEDGER_WRITES', 'LIARS_FROM', 'LIARS_SEEDS', 'LIVE_SEED', 'MK_RELEASED', 'MK_VECTORS', 'SIM_FROM', 'SOAK_KILL_S',
              'SOAK_MINUTES', 'SOAK_RATE', 'SWARM_DAYS', 'TEST_LONG', 'YEAR_CAP', 'YEAR_CLIENT', 'YEAR_EVENTS', 'YEAR_LONG', 'YEAR_WHEEL')
