@@ -31,6 +31,9 @@ struct mk_code_hooks {
                   void (*put)(void *arg, struct mk_bytes key, struct mk_bytes value), void *arg);
     /** Is it a vote on the next code? Such a command runs no rule, whoever sends it. */
     bool (*is_approval)(struct mk_bytes command);
+    /** Have so many of the roster approved one next code? It then begins when machine time moves.
+     */
+    bool (*is_approved)(const struct mk_surfaces *s, const struct mk_roster *roster, size_t quorum);
 };
 
 /** Those of the innermost machine; NULL: its code is part of the program. */

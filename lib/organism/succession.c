@@ -17,12 +17,12 @@
 
 /* --- the map ---------------------------------------------------------------------------------- */
 
-static const struct coa_code_entry *succession_get(const struct mk_apply *a, const char *key,
+static const struct coa_code_entry *succession_get(const struct mk_surfaces *s, const char *key,
                                                    enum coa_code_entry_tag tag,
                                                    struct mk_arena *arena)
 {
-    return coa_code_entry_at(mk_surfaces_view(mk_apply_surfaces(a), MK_CODE_SURFACE),
-                             coa_code_key(key, arena), tag, arena);
+    return coa_code_entry_at(mk_surfaces_view(s, MK_CODE_SURFACE), coa_code_key(key, arena), tag,
+                             arena);
 }
 
 static void succession_insert(void *apply, struct mk_bytes key, struct mk_bytes value)
@@ -47,7 +47,7 @@ static struct coa_code_period succession_current(const struct organism_machine *
                                                  const struct mk_apply *a, struct mk_arena *arena)
 {
     const struct coa_code_entry *e =
-        succession_get(a, CODE_KEY_CURRENT, coa_code_entry_Period, arena);
+        succession_get(mk_apply_surfaces(a), CODE_KEY_CURRENT, coa_code_entry_Period, arena);
 
     MK_ASSERT(e != NULL && coa_code_module_eq(&e->u.period.module, organism_module_in_force(m)));
     return e->u.period;
@@ -117,11 +117,11 @@ void organism_succession_start(struct organism_machine *m, struct mk_apply *a)
 
 /* --- approvals -------------------------------------------------------------------------------- */
 
-static struct coa_code_approvals succession_approvals(const struct mk_apply *a,
+static struct coa_code_approvals succession_approvals(const struct mk_surfaces *s,
                                                       struct mk_arena *arena)
 {
     const struct coa_code_entry *e =
-        succession_get(a, CODE_KEY_APPROVALS, coa_code_entry_Pending, arena);
+        succession_get(s, CODE_KEY_APPROVALS, coa_code_entry_Pending, arena);
 
     return e != NULL ? e->u.pending.approvals : (struct coa_code_approvals){0};
 }
@@ -132,7 +132,7 @@ static struct coa_code_approvals succession_update(struct mk_apply *a, const str
                                                    const struct coa_code_module *module,
                                                    struct mk_arena *arena)
 {
-    const struct code_map before = {.approvals = succession_approvals(a, arena)};
+    const struct code_map before = {.approvals = succession_approvals(mk_apply_surfaces(a), arena)};
     const struct mk_peers *roster = &mk_apply_roster(a)->peers;
     struct coa_code_approval *v = mk_arena_take(arena, roster->n * sizeof *v);
     struct coa_code_approvals after = {v, 0};
@@ -203,16 +203,15 @@ int organism_succession_approve(struct organism_machine *m, struct mk_apply *a, 
 }
 
 /* A quorum is more than half, so there is at most one. */
-static const struct coa_code_module *succession_chosen(const struct mk_apply *a,
-                                                       struct coa_code_approvals all)
+static const struct coa_code_module *
+succession_chosen(struct coa_code_approvals all, const struct mk_roster *roster, size_t quorum)
 {
-    const size_t quorum = mk_trust_quorum(mk_apply_trust(a), mk_apply_roster(a));
-
     for (size_t i = 0; i < all.n; i++) {
         size_t votes = 0;
 
         for (size_t k = 0; k < all.n; k++)
-            votes += coa_code_module_eq(&all.v[i].module, &all.v[k].module);
+            votes += mk_roster_has(roster, &all.v[k].member) &&
+                     coa_code_module_eq(&all.v[i].module, &all.v[k].module);
         if (votes >= quorum)
             return &all.v[i].module;
     }
@@ -292,7 +291,8 @@ void organism_succession_step(struct organism_machine *m, struct mk_apply *a)
 
     if (m->halted)
         return;
-    chosen = succession_chosen(a, succession_update(a, NULL, NULL, &arena));
+    chosen = succession_chosen(succession_update(a, NULL, NULL, &arena), mk_apply_roster(a),
+                               mk_trust_quorum(mk_apply_trust(a), mk_apply_roster(a)));
     if (chosen != NULL)
         succession_begin(m, a, chosen, &arena);
     mk_arena_done(&arena);
@@ -362,6 +362,17 @@ static bool succession_is_approval(struct mk_bytes command)
     return mk_read_varint(&(struct mk_reader){command.p, command.n}) == ORGANISM_TAG_APPROVE;
 }
 
+static bool succession_is_approved(const struct mk_surfaces *s, const struct mk_roster *roster,
+                                   size_t quorum)
+{
+    struct mk_arena arena = {0};
+    const bool is_approved =
+        succession_chosen(succession_approvals(s, &arena), roster, quorum) != NULL;
+
+    mk_arena_done(&arena);
+    return is_approved;
+}
+
 static bool succession_name_file(struct mk_named_file *ret, unsigned surface, struct mk_bytes key,
                                  struct mk_bytes value)
 {
@@ -381,9 +392,9 @@ static bool succession_name_file(struct mk_named_file *ret, unsigned surface, st
     return file != NULL;
 }
 
-static const struct mk_code_hooks succession_code_hooks = {succession_save, succession_load,
-                                                           succession_try_next, succession_adopt,
-                                                           succession_is_approval};
+static const struct mk_code_hooks succession_code_hooks = {
+    succession_save,  succession_load,        succession_try_next,
+    succession_adopt, succession_is_approval, succession_is_approved};
 static const struct mk_file_hooks succession_file_hooks = {
     1u << MK_CODE_SURFACE, succession_name_file, .code = &succession_code_hooks};
 

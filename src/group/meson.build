@@ -7,7 +7,7 @@ mosaik_src += files('core/older.c')
 mosaik_src += files('core/admission.c', 'core/code.c', 'core/course.c', 'core/facts.c', 'core/handover.c',
   'core/life.c', 'core/members.c', 'core/notices.c', 'core/order.c', 'core/outbox.c', 'core/removals.c',
   'core/restraints.c', 'core/room.c', 'core/rosters.c', 'core/send.c', 'core/shown.c', 'core/slice.c',
-  'core/time.c', 'core/trusted.c',
+  'core/consent.c', 'core/time.c', 'core/trusted.c',
   'core/wake.c', 'core/wire.c', 'core/written.c')
 mosaik_src += files('files/add.c', 'files/clients.c', 'files/disk.c', 'files/fetch.c', 'files/index.c',
   'files/offline.c', 'files/peers.c', 'files/receive.c', 'files/report.c', 'files/serve.c', 'files/store.c',
@@ -29,7 +29,7 @@ mosaik_src += files('simplex/restart.c', 'simplex/wishes.c')
 mosaik_src += files('replication/apply.c', 'replication/install.c', 'replication/trace.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pacing.c',
   'requests/pending.c', 'requests/proving.c', 'requests/query.c', 'requests/signed.c', 'requests/costs.c',
-  'requests/consent.c', 'requests/lanes.c', 'requests/throttle.c')
+  'requests/lanes.c', 'requests/throttle.c')
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.c', 'roster/ended.c', 'roster/epoch.c',
   'roster/found.c', 'roster/lineage.c', 'roster/replace.c', 'roster/reseat.c', 'roster/reserved.c', 'roster/slots.c',
   'roster/founding.c', 'roster/standby.c', 'roster/switched.c', 'roster/unlisted.c')

@@ -4,9 +4,9 @@
  * skip inputs that are valid.
  *
  * Only the log can replace a module, and only that module can apply the log up to there. So the
- * member runs it again once its owner and a quorum have agreed to a replacement. It takes no
- * commands then. But timers and queries run, so the nodes of such a quorum must be ready to replace
- * the module at once. */
+ * member runs it again once its owner and a quorum have agreed to a replacement. Commands and
+ * timers wait then. But queries run, so the nodes of such a quorum must be ready to replace the
+ * module at once. */
 #include "host/code/withdrawn.h"
 #include "host/upgrade/member_parts.h"
 

@@ -1,7 +1,9 @@
-/* Commands wait while a module that owners have stopped is being replaced, in the simulator. */
+/* Commands and timers wait while a module that owners have stopped is being replaced, in the
+ * simulator. */
 #include "code_cluster.h"
 #include "group/core/order.h"
-#include "group/requests/consent.h"
+#include "group/core/consent.h"
+#include "state/writes.h"
 
 static void withdraw(unsigned members)
 {
@@ -125,6 +127,61 @@ static void members_do_not_vote_for_a_liars_commands(void **state)
     replace_before(send_note(liar), all);
 }
 
+static void set_timer(const char *script)
+{
+    struct mk_buf command = {0};
+
+    mk_buf_put_u8(&command, BED_DO);
+    mk_encode(&command, &bed_do_type, &(struct bed_do){mk_str_of(script)});
+    expect_done(send_command(0, mk_buf_bytes(&command)));
+    mk_buf_done(&command);
+}
+
+static size_t count_fired(unsigned member)
+{
+    return mk_map_count(mk_state_surfaces(state_of(member)), 1 + BED_VALUES);
+}
+
+/* The stop is longer than a signed command lives. Members that have not withdrawn approve first. */
+static void timers_wait_for_the_replacement(void **state)
+{
+    (void)state;
+    for (unsigned seed = 0; seed < 6; seed++) {
+        const unsigned all = found_with_b(seed), first = leader();
+        const unsigned pair = 1u << first | 1u << (first + 1) % 4;
+        const unsigned stopped = seed < 2 ? all : seed < 4 ? pair : all & ~pair;
+        struct sent *early[4] = {0};
+        unsigned last = 0;
+
+        world_run(c->w, 6 * QUIET_MS); /* the committee enters protocol 7 */
+        set_timer("t1,60000");
+        FOR_EACH(i, stopped)
+        mk_life_stop(cluster_group(c, i), "its owner has withdrawn consent");
+        world_run(c->w, 2 * MK_WRITE_AHEAD_MS);
+        FOR_EACH(i, all & ~stopped)
+        early[i] = send_approval(i, 'B');
+        FOR_EACH(i, stopped)
+        {
+            reopen(1u << i, "AB");
+            run_until(is_open, &i);
+            withdraw(1u << i);
+            last = i;
+        }
+        world_run(c->w, 4 * QUIET_MS);
+        FOR_EACH(i, all & ~stopped)
+        expect_done(early[i]);
+        if (stopped == all)
+            approve(0x3, 'B');
+        world_run(c->w, QUIET_MS);
+        FOR_EACH(i, all)
+        assert_int_equal(count_fired(i), 0);
+        approve(1u << last, 'B');
+        await(all, "AB", 0);
+        assert_int_equal(count_fired(last), 1);
+        finish();
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -132,6 +189,7 @@ int main(void)
         CODE_TEST(a_member_that_is_left_alone_logs_no_command),
         CODE_TEST(one_withdrawal_holds_no_command),
         CODE_TEST(members_do_not_vote_for_a_liars_commands),
+        CODE_TEST(timers_wait_for_the_replacement),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -22,6 +22,7 @@
  * would end. The member then continues it at nine tenths of real time, until the clock catches up.
  */
 #include "group/core/clocks.h"
+#include "group/core/consent.h"
 #include "group/core/distance.h"
 #include "group/core/order.h"
 #include "group/core/wake.h"
@@ -231,7 +232,8 @@ static uint64_t time_due_ns(struct mk_group *g)
 
 static bool time_may_propose(struct mk_group *g)
 {
-    return mk_state_founding(g->st) != NULL && mk_order_is(g, MK_ORDER_READY);
+    return mk_state_founding(g->st) != NULL && mk_order_is(g, MK_ORDER_READY) &&
+           !mk_consent_holds_time(g);
 }
 
 void mk_time_turn(struct mk_group *g)

@@ -191,7 +191,7 @@ MK_STRUCT_DECLARE(mk_switched, MK_SWITCHED_TABLE)
  * SignWait: the sender came with an empty disk and signs nothing yet, or (false) does now.
  * SeatIsFree: as far as the sender knows, the receiver may take its reserved seat.
  * InForce: which WebAssembly module is (admin/code_in_force.h).
- * Consent: the first revision for which the sender takes commands (requests/consent.h). */
+ * Consent: the first revision for which the sender takes commands (core/consent.h). */
 #define MK_MEMBER_MESSAGE_TABLE(F, S)                     \
     F(S, Hello, 0, mk_member_hello, hello)                \
     F(S, Founding, 1, mk_founding, founding)              \

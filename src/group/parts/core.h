@@ -110,6 +110,11 @@ struct mk_time_part {
     unsigned readers;
 };
 
+/** What this member's owner lets commands reach. */
+struct mk_consent_part {
+    uint32_t from; /* the first such revision */
+};
+
 /** What became of the last changes of the roster. */
 struct mk_course_part {
     struct mk_coursing *steps; /* NULL: nothing happened */

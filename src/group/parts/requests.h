@@ -20,11 +20,6 @@ struct mk_pending_part {
     bool awaits_consent; /* some do, and later ones must not overtake them */
 };
 
-/** What this member's owner lets commands reach. */
-struct mk_consent_part {
-    uint32_t from; /* the first such revision */
-};
-
 /** Clients' commands that wait for their turn. */
 struct mk_throttle_part {
     struct mk_throttle *active; /* NULL until an author's rule is to run */

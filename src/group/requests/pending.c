@@ -19,7 +19,7 @@
 #include "group/core/order.h"
 #include "group/core/restraints.h"
 #include "group/core/wake.h"
-#include "group/requests/consent.h"
+#include "group/core/consent.h"
 #include "group/requests/exec.h"
 #include "group/requests/proving.h"
 #include "group/signed.h"

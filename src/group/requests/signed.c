@@ -4,6 +4,7 @@
  * of machine time, which stands still while a group rests. So the member that was given the Write
  * holds it, and asks for both. It verifies no signature: all members do when they apply it. */
 #include "group/core/clocks.h"
+#include "group/core/consent.h"
 #include "group/core/order.h"
 #include "group/requests/barriers.h"
 #include "group/requests/pending.h"
@@ -51,6 +52,15 @@ int mk_signed_ready(struct mk_group *g, const struct mk_pending *p, struct mk_fa
     return admitted != 0 ? admitted : rv;
 }
 
+/* An approval must not wait for machine time, which may be waiting for it (core/consent.h). */
+static uint64_t signed_start_ms(struct mk_group *g, struct mk_bytes command)
+{
+    const uint64_t machine_ms = mk_state_time_ms(g->st);
+
+    return machine_ms != 0 && mk_consent_is_approval(g, command) ? machine_ms
+                                                                 : mk_time_reading_ms(g);
+}
+
 /* A retry keeps its end: with a later one it could be applied again once its session is forgotten.
  */
 int mk_signed_submit(struct mk_group *g, struct mk_waiter *w, uint64_t session, uint64_t number,
@@ -62,7 +72,7 @@ int mk_signed_submit(struct mk_group *g, struct mk_waiter *w, uint64_t session, 
     if (command.n > MK_COMMAND_MAX)
         return MK_ELIMIT;
     if (c->end_ms == 0 || c->session != session || c->number != number)
-        c->end_ms = mk_time_reading_ms(g) + MK_WRITE_LIFE_MS;
+        c->end_ms = signed_start_ms(g, command) + MK_WRITE_LIFE_MS;
     *c = (struct mk_write_command){session, number, c->end_ms, command};
     mk_write_sign(&write, g->key, &g->deployment);
     return mk_pending_add_signed(g, &write, &w, 1);

@@ -8,7 +8,7 @@
 #include "group/core/clocks.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
-#include "group/requests/consent.h"
+#include "group/core/consent.h"
 #include "group/simplex/driver_int.h"
 #include "state/statements.h"
 #include "state/write_check.h"

@@ -10,7 +10,7 @@
 #include "group/core/admission.h"
 #include "group/recovery/mend.h"
 #include "group/requests/ask.h"
-#include "group/requests/consent.h"
+#include "group/core/consent.h"
 #include "group/requests/pacing.h"
 #include "group/requests/pending.h"
 #include "group/requests/query.h"

@@ -25,7 +25,7 @@
 #include "group/core/written.h"
 #include "group/readers/serve.h"
 #include "group/recovery/mend.h"
-#include "group/requests/consent.h"
+#include "group/core/consent.h"
 #include "group/requests/exec.h"
 #include "group/requests/pending.h"
 #include "group/roster/carry.h"

@@ -5,7 +5,7 @@
  * under one session and a rising number. A command whose outcome is not known (the
  * leader went, a time-out) is sent again under the same number, so it is committed
  * at most once and never overtaken. */
-#include "group/requests/consent.h"
+#include "group/core/consent.h"
 #include "node/client/addresses.h"
 #include "node/code.h"
 #include "group/core/core.h"

@@ -6,7 +6,7 @@
 #include "group/transport/replica.h"
 #include "group/core/restraints.h"
 #include "group/parts/parts.h"
-#include "group/requests/consent.h"
+#include "group/core/consent.h"
 #include "node/node.h"
 #include "state/revision.h"
 #include "state/runs.h"

@@ -1,10 +1,11 @@
-/* consent.h - keeps commands away from a module that owners have stopped (spec/code.md).
+/* consent.h - keeps commands and timers away from a module that owners have stopped (spec/code.md).
  *
  * Their members must run it again to approve its replacement. They then count as down for all other
- * commands, which wait unless the rest are a quorum. So a false claim gains nothing: a member could
- * as well go down, or order the commands with that quorum. Nothing here is replicated. */
-#ifndef GROUP_REQUESTS_CONSENT_H
-#define GROUP_REQUESTS_CONSENT_H
+ * commands and for machine time, which wait unless the rest are a quorum. So a false claim gains
+ * nothing: a member could as well go down, or order the commands with that quorum. Nothing here is
+ * replicated. */
+#ifndef GROUP_CORE_CONSENT_H
+#define GROUP_CORE_CONSENT_H
 
 #include "group/parts/parts.h"
 
@@ -19,6 +20,8 @@ void mk_consent_received(struct mk_member *m, uint32_t revision);
 bool mk_consent_is_lacking(const struct mk_group *g, const struct mk_roster *roster);
 /** Must commands wait, instead of being submitted? */
 bool mk_consent_holds_commands(struct mk_group *g);
+/** Must this member propose no reading, since machine time would fire the module's timers? */
+bool mk_consent_holds_time(const struct mk_group *g);
 
 bool mk_consent_is_approval(const struct mk_group *g, struct mk_bytes command);
 /** Is this pc(Logged) a command other than an approval or a barrier? */

@@ -1,5 +1,5 @@
 /* consent.c - see consent.h. */
-#include "group/requests/consent.h"
+#include "group/core/consent.h"
 
 #include "base/protocol.h"
 #include "group/core/core.h"
@@ -60,7 +60,7 @@ void mk_consent_received(struct mk_member *m, uint32_t revision)
 /* Of this member and the linked ones. */
 struct consent_tally {
     size_t consenting;
-    bool has_withdrawal;
+    bool has_withdrawal, has_older;
 };
 
 static struct consent_tally consent_count(const struct mk_group *g, const struct mk_roster *roster)
@@ -74,6 +74,7 @@ static struct consent_tally consent_count(const struct mk_group *g, const struct
 
         if (!is_self && !m->up)
             continue;
+        t.has_older |= !is_self && !consent_is_exchanged(m);
         if (revision < (is_self ? g->consent.from : m->consents_from))
             t.has_withdrawal = true;
         else
@@ -108,6 +109,17 @@ bool mk_consent_holds_commands(struct mk_group *g)
         return false;
     return mk_consent_is_lacking(g, mk_group_roster(g)) ||
            (!mk_order_is(g, MK_ORDER_LEADERLESS) && mk_order_is_hub(g) && consent_holds_leader(g));
+}
+
+/* An older member could not approve while time stands still, and nobody can before it is known. */
+bool mk_consent_holds_time(const struct mk_group *g)
+{
+    const struct mk_roster *roster = mk_state_roster(g->st);
+
+    return mk_consent_is_lacking(g, roster) && mk_state_time_ms(g->st) != 0 &&
+           !consent_count(g, roster).has_older &&
+           !consent_hooks(g)->is_approved(mk_state_surfaces(g->st), roster,
+                                          mk_trust_quorum(mk_state_trust(g->st), roster));
 }
 
 /* --- which commands --------------------------------------------------------------------------- */
