@@ -3,6 +3,7 @@
 #include "code_cluster.h"
 #include "group/core/order.h"
 #include "group/core/consent.h"
+#include "group/signed.h"
 #include "state/writes.h"
 
 static void withdraw(unsigned members)
@@ -175,6 +176,7 @@ static void timers_wait_for_the_replacement(void **state)
         world_run(c->w, QUIET_MS);
         FOR_EACH(i, all)
         assert_int_equal(count_fired(i), 0);
+        assert_string_equal(mk_signed_why_held(cluster_group(c, last)), MK_CONSENT_BUSY);
         approve(1u << last, 'B');
         await(all, "AB", 0);
         assert_int_equal(count_fired(last), 1);

@@ -74,7 +74,7 @@ static struct consent_tally consent_count(const struct mk_group *g, const struct
 
         if (!is_self && !m->up)
             continue;
-        t.has_older |= !is_self && !consent_is_exchanged(m);
+        t.has_older |= !is_self && !consent_is_exchanged(m) && mk_roster_has(roster, &m->peer);
         if (revision < (is_self ? g->consent.from : m->consents_from))
             t.has_withdrawal = true;
         else

@@ -1,9 +1,9 @@
 /* consent.h - keeps commands and timers away from a module that owners have stopped (spec/code.md).
  *
  * Their members must run it again to approve its replacement. They then count as down for all other
- * commands and for machine time, which wait unless the rest are a quorum. So a false claim gains
- * nothing: a member could as well go down, or order the commands with that quorum. Nothing here is
- * replicated. */
+ * commands and for machine time, which wait unless the rest are a quorum. So a false withdrawal
+ * gains nothing: a member could as well go down, or order the commands with that quorum. Nothing
+ * here is replicated. */
 #ifndef GROUP_CORE_CONSENT_H
 #define GROUP_CORE_CONSENT_H
 

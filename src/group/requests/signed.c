@@ -16,6 +16,8 @@
 
 const char *mk_signed_why_held(const struct mk_group *g)
 {
+    if (mk_order_is(g, MK_ORDER_AVAILABLE) && mk_consent_holds_time(g))
+        return MK_CONSENT_BUSY;
     if (mk_order_is(g, MK_ORDER_AVAILABLE))
         return "the committee's time is behind; waiting for members' clocks";
     return mk_order_is(g, MK_ORDER_LEADERLESS)
