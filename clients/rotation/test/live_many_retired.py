@@ -48,6 +48,8 @@ def examined(h):
     assert checked('committee', NODE, *WAIT).count('every member votes') == len(NAMES) + 1
     first = json.loads(run('status', '0.toml', '--json', *WAIT).out)['spanned']
     assert len(first) == len(NAMES) + 1 and all(c.get('retired') for c in first), first
+    assert not any('leader' in c['why'] for c in first), first
+    assert 'details do not fit' in checked('status', NODE, '--verbose', *WAIT)
 
 
 main([rotated, examined], 1, Wide)

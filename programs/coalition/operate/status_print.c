@@ -220,6 +220,11 @@ static void status_print_component(const json_t *c, const json_t *all)
     const json_t *s;
     size_t i;
 
+    if (flag_at(c, "summary")) {
+        print_named("  %-16s retired; its details do not fit in the status\n",
+                    status_name_among(c, all, name));
+        return;
+    }
     print_named("  %-16s %-10s term %lld, commit %lld, applied %lld, epoch %lld%s%s\n",
                 status_name_among(c, all, name), shown_at(c, "state"), number_of(c, "term"),
                 number_of(c, "commit"), number_of(c, "applied"), number_of(c, "epoch"),

@@ -486,6 +486,10 @@ static void health_judge(struct mk_health *h, const struct health_member *member
                                           : health_number(best->component, "commit");
     h->retired =
         json_is_true(json_object_get(json_object_get(best->component, "retired"), "in_effect"));
+    for (unsigned i = 0; i < h->n && h->retired; i++) {
+        if (json_is_true(json_object_get(members[i].component, "summary")))
+            return; /* it lacks what the checks below read */
+    }
     h->edited = health_edited(best->component, r);
     if (h->edited)
         health_say(h, "the members have another first roster than the file: restore `committee`, "
