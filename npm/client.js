@@ -64,7 +64,7 @@ export class Client {
     checkOptions(options, ['handshake', 'expect', 'key', 'tickets', 'wasm']);
     const {expect, tickets, timeoutMs} = options;
     if (expect !== undefined && (typeof expect !== 'string' || expect === '')) {
-      throw new CoalitionError('invalid', '`expect` must be the client fingerprint, which `coalition handshake` shows');
+      throw new CoalitionError('invalid', '`expect` must be the client fingerprint, which the handshake states as `client_fingerprint`');
     }
     const [handshake, module, key] = await Promise.all([
       loadHandshake(platform, options.handshake), loadModule(platform, options.wasm), options.key ?? platform.key?.()]);

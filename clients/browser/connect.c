@@ -115,6 +115,13 @@ static int connect_check_pin(const struct coa_coalition_file *f, struct mk_str e
         return mk_fault(reterr, MK_EINVALID, "expect: a fingerprint has 64 hex digits");
     if (coa_file_has_pin(f, &expected))
         return 0;
+    for (size_t i = 0; f->organisms != NULL && i < f->config.organisms.n; i++) {
+        if (f->organisms[i].unreadable.p != NULL)
+            return mk_fault(reterr, MK_EIDENTITY,
+                            "`expect` cannot be checked, since this client cannot read the file of "
+                            "%s; use the handshake of the organism that you call",
+                            f->config.organisms.v[i].role.p);
+    }
     return mk_fault(reterr, MK_EIDENTITY,
                     "`expect` is neither this handshake's client fingerprint nor its trust "
                     "fingerprint; ask the operator for the handshake and its pin");

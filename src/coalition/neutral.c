@@ -107,11 +107,6 @@ static struct mk_id neutral_check(struct mk_bytes text, struct mk_bytes content)
     return check;
 }
 
-struct mk_id coa_neutral_digest(const struct coa_organism_file *f)
-{
-    return neutral_check(f->text, mk_str_bytes(mk_str_trim(neutral_find(mk_bytes_str(f->text)))));
-}
-
 /* --- writing ---------------------------------------------------------------------------------- */
 
 json_t *coa_neutral_grown(const struct coa_surface *s)
@@ -213,6 +208,24 @@ void coa_neutral_drop_descriptions(struct mk_buf *io_text)
         neutral_put_line(io_text, form);
     }
     json_decref(form);
+}
+
+/* A form that is not JSON counts as none, since no reader uses it. */
+struct mk_id coa_neutral_digest(const struct coa_organism_file *f)
+{
+    const struct mk_str line = neutral_find(mk_bytes_str(f->text));
+    json_t *form = line.n > 0 ? json_loadb(line.p, line.n, JSON_REJECT_DUPLICATES, NULL) : NULL;
+    struct mk_buf bare = {0};
+    struct mk_id digest;
+
+    if (form != NULL) {
+        neutral_drop_descriptions(form);
+        neutral_put_line(&bare, form);
+    }
+    digest = neutral_check(f->text, mk_buf_bytes(&bare));
+    mk_buf_done(&bare);
+    json_decref(form);
+    return digest;
 }
 
 /* --- reading; unknown keys are ignored, so that later releases can add some ------------------- */

@@ -20,8 +20,8 @@ int coa_neutral_take(struct coa_organism_file *f, bool foreign, struct mk_fault 
 /** Sets f->published to the layouts of a service, which is borrowed, but not to its code. */
 void coa_neutral_lend(struct coa_organism_file *f, const struct coa_service *s);
 
-/** A hash of all in the file's text that says which calls it has: [content] and the neutral form.
- * It is the same in every build, whether or not that has the service. */
+/** A hash of all in the file's text that says which calls it has: [content] and the neutral form,
+ * without descriptions. It is the same in every build, whether or not that has the service. */
 struct mk_id coa_neutral_digest(const struct coa_organism_file *f);
 
 /** The surface's layout with its additions, as it is published; given. NULL: it has none. */

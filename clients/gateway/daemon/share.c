@@ -238,7 +238,7 @@ static const char *share_conflict(const struct door_share *s, const json_t *hell
     if (!mk_id_eq(&wanted->catalog.fingerprint, &s->door->catalog.fingerprint))
         return "it runs for another coalition";
     if (expect != NULL && coa_file_expect(&s->door->catalog.file, mk_str_of(expect), "", NULL) != 0)
-        return "it trusts other keys than the expected ones";
+        return "it trusts other keys or calls than the expected ones";
     if (share_differs(s, hello, "attest") || share_differs(s, hello, "through"))
         return "it runs with another --attest or --through";
     return json_is_true(json_object_get(hello, "proxy")) ? "it does not use this proxy" : NULL;
