@@ -154,11 +154,11 @@ static void timers_wait_for_the_replacement(void **state)
         struct sent *early[4] = {0};
         unsigned last = 0;
 
-        world_run(c->w, 6 * QUIET_MS); /* the committee enters protocol 7 */
+        world_run(c->w, UINT64_C(6) * QUIET_MS); /* the committee enters protocol 7 */
         set_timer("t1,60000");
         FOR_EACH(i, stopped)
         mk_life_stop(cluster_group(c, i), "its owner has withdrawn consent");
-        world_run(c->w, 2 * MK_WRITE_AHEAD_MS);
+        world_run(c->w, UINT64_C(2) * MK_WRITE_AHEAD_MS);
         FOR_EACH(i, all & ~stopped)
         early[i] = send_approval(i, 'B');
         FOR_EACH(i, stopped)
@@ -168,7 +168,7 @@ static void timers_wait_for_the_replacement(void **state)
             withdraw(1u << i);
             last = i;
         }
-        world_run(c->w, 4 * QUIET_MS);
+        world_run(c->w, UINT64_C(4) * QUIET_MS);
         FOR_EACH(i, all & ~stopped)
         expect_done(early[i]);
         if (stopped == all)
