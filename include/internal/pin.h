@@ -40,11 +40,15 @@ struct mk_id coa_trust_fingerprint(struct mk_str name, const struct mk_id *coali
 
 /** The coalition's id, or that of an organism which stands alone. */
 struct mk_id coa_file_fingerprint(const struct coa_coalition_file *f);
-/** What `coalition trust export` prints for a file of coa_file_open(). False: the file states no
- * keys, or two different sets of keys for one component. */
-bool coa_file_trust_fingerprint(const struct coa_coalition_file *f, struct mk_id *ret);
-/** What a handshake states as `client_fingerprint`, if f was read from it. False: as above. */
-bool coa_file_client_fingerprint(const struct coa_coalition_file *f, struct mk_id *ret);
+
+struct coa_pins {
+    struct mk_id trust;  /* what `coalition trust export` prints */
+    struct mk_id client; /* a handshake's `client_fingerprint`, if the file was read from it */
+};
+
+/** For a file of coa_file_open(). False: the file states no keys, or two different sets of keys
+ * for one component. */
+bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret);
 /** Is that the file's trust fingerprint or its client fingerprint? */
 bool coa_file_has_pin(const struct coa_coalition_file *f, const struct mk_id *pin);
 /** Is `expect` one of the file's three fingerprints? path is for the message. MK_EINVALID: it is

@@ -78,26 +78,20 @@ static int handshake_load_draft(struct coa_loader *l, const char *path, struct m
     return 0;
 }
 
-/* Publishing adds the calls to the files, so the pins are computed from what a client will read. */
-static void handshake_add_pins(struct handshake *h, const char *path)
+static void handshake_add_pins(struct handshake *h)
 {
-    struct handshake_draft draft = {COA_SERVICE_LOADER(handshake_load_draft, h->services), h, path};
-    struct coa_coalition_file published;
-    struct mk_fault ignored;
-    struct mk_id pin;
+    struct coa_pins pins;
 
-    if (coa_file_open(&published, path, &draft.base.loader, &ignored) != 0)
+    if (h->opened == NULL || !coa_file_pins(h->opened, &pins))
         return;
-    if (coa_file_trust_fingerprint(&published, &pin))
-        json_object_set_new(h->facts, "trust_fingerprint", json_id(&pin));
-    if (coa_file_client_fingerprint(&published, &pin))
-        json_object_set_new(h->facts, "client_fingerprint", json_id(&pin));
-    coa_coalition_file_done(&published);
+    json_object_set_new(h->facts, "trust_fingerprint", json_id(&pins.trust));
+    json_object_set_new(h->facts, "client_fingerprint", json_id(&pins.client));
 }
 
 static int handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w,
                             const char *path, struct coa_loader *loader, struct mk_fault *reterr)
 {
+    struct handshake_draft draft = {COA_SERVICE_LOADER(handshake_load_draft, h->services), h, path};
     struct mk_arena arena = {0};
     struct mk_str *copies;
     struct coa_coalition_file opened;
@@ -117,8 +111,9 @@ static int handshake_finish(struct coa_handshake *ret, struct handshake *h, stru
     for (size_t i = 0; i < w.n; i++)
         copies[i] = mk_arena_str(&arena, w.v[i]);
     *ret = (struct coa_handshake){.warnings = {copies, w.n}, .arena = arena};
-    h->opened = coa_file_open(&opened, path, loader, &ignored) == 0 ? &opened : NULL;
-    handshake_add_pins(h, path);
+    /* Publishing adds the calls to the files, so the pins must come from what a client reads. */
+    h->opened = coa_file_open(&opened, path, &draft.base.loader, &ignored) == 0 ? &opened : NULL;
+    handshake_add_pins(h);
     handshake_render(ret, h);
     h->opened = NULL;
     coa_coalition_file_done(&opened);

@@ -109,7 +109,27 @@ static struct coa_trust_anchors pin_anchors(const struct coa_component *all, siz
     return (struct coa_trust_anchors){v, keyed};
 }
 
-bool coa_file_trust_fingerprint(const struct coa_coalition_file *f, struct mk_id *ret)
+static struct mk_id pin_client_fingerprint(const struct mk_id *trust,
+                                           const struct coa_component *all, size_t n)
+{
+    struct mk_buf preimage = {0};
+    struct mk_id fingerprint;
+
+    mk_buf_put_str(&preimage, PIN_CLIENT_DOMAIN);
+    mk_encode(&preimage, &mk_id_type, trust);
+    for (size_t i = 0; i < n; i++) {
+        struct mk_opt_id digest = {0};
+
+        if (all[i].organism != NULL)
+            digest = (struct mk_opt_id){true, coa_neutral_digest(all[i].organism)};
+        mk_encode(&preimage, &mk_opt_id_type, &digest);
+    }
+    fingerprint = mk_hash(mk_buf_bytes(&preimage));
+    mk_buf_done(&preimage);
+    return fingerprint;
+}
+
+bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret)
 {
     struct coa_trust_anchors anchors;
     struct coa_coalition_ids ids;
@@ -120,46 +140,19 @@ bool coa_file_trust_fingerprint(const struct coa_coalition_file *f, struct mk_id
     coa_coalition_derive(&f->config, &ids, NULL);
     n = coa_file_components(f, &ids, &all, &a);
     anchors = pin_anchors(all, n, &a);
-    if (anchors.n > 0)
-        *ret = coa_trust_fingerprint(f->config.instance_name, &ids.coalition_id, anchors);
+    if (anchors.n > 0) {
+        ret->trust = coa_trust_fingerprint(f->config.instance_name, &ids.coalition_id, anchors);
+        ret->client = pin_client_fingerprint(&ret->trust, all, n);
+    }
     mk_arena_done(&a);
     return anchors.n > 0;
 }
 
-bool coa_file_client_fingerprint(const struct coa_coalition_file *f, struct mk_id *ret)
-{
-    struct coa_coalition_ids ids;
-    struct mk_buf preimage = {0};
-    struct coa_component *all;
-    struct mk_arena a = {0};
-    struct mk_id trust;
-    size_t n;
-
-    if (!coa_file_trust_fingerprint(f, &trust))
-        return false;
-    coa_coalition_derive(&f->config, &ids, NULL);
-    n = coa_file_components(f, &ids, &all, &a);
-    mk_buf_put_str(&preimage, PIN_CLIENT_DOMAIN);
-    mk_encode(&preimage, &mk_id_type, &trust);
-    for (size_t i = 0; i < n; i++) {
-        struct mk_opt_id digest = {0};
-
-        if (all[i].organism != NULL)
-            digest = (struct mk_opt_id){true, coa_neutral_digest(all[i].organism)};
-        mk_encode(&preimage, &mk_opt_id_type, &digest);
-    }
-    *ret = mk_hash(mk_buf_bytes(&preimage));
-    mk_buf_done(&preimage);
-    mk_arena_done(&a);
-    return true;
-}
-
 bool coa_file_has_pin(const struct coa_coalition_file *f, const struct mk_id *pin)
 {
-    struct mk_id own;
+    struct coa_pins own;
 
-    return (coa_file_trust_fingerprint(f, &own) && mk_id_eq(pin, &own)) ||
-           (coa_file_client_fingerprint(f, &own) && mk_id_eq(pin, &own));
+    return coa_file_pins(f, &own) && (mk_id_eq(pin, &own.trust) || mk_id_eq(pin, &own.client));
 }
 
 int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
