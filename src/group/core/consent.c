@@ -83,14 +83,15 @@ static struct consent_tally consent_count(const struct mk_group *g, const struct
     return t;
 }
 
+static bool consent_falls_short(const struct mk_group *g, const struct mk_roster *roster,
+                                struct consent_tally t)
+{
+    return t.has_withdrawal && t.consenting < mk_trust_quorum(mk_state_trust(g->st), roster);
+}
+
 bool mk_consent_is_lacking(const struct mk_group *g, const struct mk_roster *roster)
 {
-    struct consent_tally t;
-
-    if (consent_hooks(g) == NULL)
-        return false;
-    t = consent_count(g, roster);
-    return t.has_withdrawal && t.consenting < mk_trust_quorum(mk_state_trust(g->st), roster);
+    return consent_hooks(g) != NULL && consent_falls_short(g, roster, consent_count(g, roster));
 }
 
 /* Raft's leader stays in office for a moment after the others have stopped. What it logged then
@@ -115,9 +116,12 @@ bool mk_consent_holds_commands(struct mk_group *g)
 bool mk_consent_holds_time(const struct mk_group *g)
 {
     const struct mk_roster *roster = mk_state_roster(g->st);
+    struct consent_tally t;
 
-    return mk_consent_is_lacking(g, roster) && mk_state_time_ms(g->st) != 0 &&
-           !consent_count(g, roster).has_older &&
+    if (consent_hooks(g) == NULL)
+        return false;
+    t = consent_count(g, roster);
+    return consent_falls_short(g, roster, t) && mk_state_time_ms(g->st) != 0 && !t.has_older &&
            !consent_hooks(g)->is_approved(mk_state_surfaces(g->st), roster,
                                           mk_trust_quorum(mk_state_trust(g->st), roster));
 }
