@@ -135,10 +135,12 @@ static void committees_look(struct rotation *r, struct rotation_view *v, struct 
         const struct mk_status_answer *a = mk_survey_member(survey, 0, i);
 
         v->n_answered += a->status == 0;
-        if (a->status != 0)
+        if (a->status != 0) {
             v->silent = a->address;
-        else
+            v->silent_why = a->fault.text;
+        } else {
             v->n_recent += committees_is_recent(a);
+        }
         if ((int)i == v->health.best)
             v->best = mk_survey_route(survey, 0, i);
         if (v->health.members[i].component >= 0)

@@ -156,6 +156,7 @@ struct rotation_view {
     const struct mk_survey *survey;
     struct mk_health health;
     struct mk_str best, silent; /* addresses: who knows most; one that did not answer. Or empty */
+    const char *silent_why;     /* why that one gave no status */
     bool marked;                /* it has a retirement marker */
     uint64_t readers, clients;  /* connected, at all members together */
     uint64_t clocks_ms[MK_ROSTER_MAX]; /* the wall clocks of those that answered, ascending */

@@ -91,10 +91,14 @@ static int steps_runs(struct rotation *r, const struct rotation_view *v, void *u
                       r->proposal != NULL ? "agreed" : r->o->folder);
         return 0;
     }
+    if (v->n_answered == 0 && v->silent.n > 0)
+        return mk_fault(r->fault, MK_ETIMEDOUT,
+                        "the new %s is not ready: member %.16s gives no status (%.200s)",
+                        v->of->label.p, v->silent.p, v->silent_why);
     return mk_fault(r->fault, MK_ETIMEDOUT,
                     "the new %s is not ready (%.200s); is %s in `releases` of each member's node?",
-                    v->of->label.p, v->best.n > 0 ? v->health.why : "no member runs it",
-                    r->o->folder);
+                    v->of->label.p,
+                    v->best.n > 0 ? v->health.why : "no member that answers runs it", r->o->folder);
 }
 
 static int steps_is_unused(struct rotation *r, const struct rotation_view *v, void *unused)

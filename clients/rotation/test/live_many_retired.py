@@ -1,10 +1,10 @@
-"""A node keeps more retired copies than its status has room for."""
+"""A node has more components than its status has room for."""
 import json
 from pathlib import Path
 
 from changing_bed import own_status
 from live_bed import checked, run
-from rotation_bed import WAIT, Harbour, main, member, rotation
+from rotation_bed import WAIT, Harbour, fails, main, member, rotation
 
 NODE = 'hosts/0'
 NAMES = [f'log-{i}' for i in range(8)]
@@ -14,11 +14,11 @@ SURFACES = ''.join(f'[[surface]]\nkind = "stream"\nname = "lines-{i}"\nlayout = 
 class Wide(Harbour):
     """Surfaces make a status large sooner than rotations would."""
 
-    def generation(self, n):
+    def generation(self, n, names=NAMES):
         acl = ', '.join(['{ require = "readers" }'] * n)
-        for name in NAMES:
+        for name in names:
             Path(f'{name}.{n}.toml').write_text(f'{self.head}kind = "organism"\nname = "{name}"\nacl = [{acl}]\n{self.committee}{SURFACES}')
-        members = ''.join(member(name, f'{name}.{n}.toml') for name in NAMES)
+        members = ''.join(member(name, f'{name}.{n}.toml') for name in names)
         Path(f'{n}.toml').write_text(f'{self.head}instance_name = "harbour"\n{members}[chronicle]\ninstance = "{n}"\n{self.committee}')
         return f'{n}.toml'
 
@@ -52,4 +52,10 @@ def examined(h):
     assert 'details do not fit' in checked('status', NODE, '--verbose', *WAIT)
 
 
-main([rotated, examined], 1, Wide)
+def overflowed(h):
+    """if running components overflow the status, a rotation gives that as its reason"""
+    new = h.generation(7, [f'log-{i}' for i in range(48)])
+    fails(3, 'its status exceeds 1 MiB', *rotation('6.toml', new, '--empty'))
+
+
+main([rotated, examined, overflowed], 1, Wide)

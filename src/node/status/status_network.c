@@ -475,7 +475,7 @@ static unsigned status_accept(struct mk_service *s, struct mk_conv *c, struct mk
     c->cbs = &conv_cbs;
     status_write_message(&json, n);
     if (mk_conv_send(c, mk_buf_bytes(&json)) != 0) {
-        snprintf(detail, MK_REASON_MAX, "the status is larger than a message");
+        snprintf(detail, MK_REASON_MAX, "its status exceeds 1 MiB; run fewer components there");
         close = MK_CLOSE_TOO_LONG;
     }
     mk_buf_done(&json);
