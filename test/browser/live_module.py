@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from hosts_bed import ask, misbehave, must
-from package_bed import BRIEFLY, OPTIONS, RULES, Project, Visitor, play_in_project, verified
+from package_bed import BRIEFLY, HERE, OPTIONS, RULES, Project, Visitor, play_in_project, verified
 from tap import PATIENCE, until
 
 
@@ -37,6 +37,16 @@ def refused(p: Project) -> None:
     assert me('get', 'log', 'x')['code'] == 'invalid'
     assert me('get', 'votes', 'x') == {'key': 'x', 'verified': True}
     me('close')
+
+
+def unreadable_member(p: Project) -> None:
+    """the pin of a coalition that has a signer is refused with the reason, and never ignored"""
+    signer = HERE.parents[1] / 'organisms/signer/example.toml'
+    must('compose', 'coalition', 'both', 'poll=poll.toml', f'keys={signer}', '--key', 'operator.key', *RULES, '-o', 'both.toml')
+    must('handshake', 'both.toml', '-o', 'both', *RULES)
+    pin = json.loads(Path('both/handshake.json').read_text(encoding='utf-8'))['client_fingerprint']
+    answer = p.node()('connect', OPTIONS | {'handshake': 'both', 'expect': pin})
+    assert answer.get('code') == 'identity' and 'cannot read the file of keys' in answer['message'], answer
 
 
 def large(p: Project) -> None:
@@ -190,4 +200,4 @@ def lone_refusal(p: Project) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(play_in_project(small, refused, minority, dripped, skipped, large, replaced, rotated, emptied, lone_refusal))
+    sys.exit(play_in_project(small, refused, unreadable_member, minority, dripped, skipped, large, replaced, rotated, emptied, lone_refusal))
