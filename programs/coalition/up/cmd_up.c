@@ -21,6 +21,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#define START_MS 20000u
 #define START_MS_A_PART 2000u /* all nodes start at once, and share this machine's processors */
 #define SLICE_MS 200u
 #define ASK_AGAIN_MS 10u
@@ -68,7 +69,7 @@ static struct atlas_card up_card_of(struct up *u, const struct coa_atlas_member 
 
 static unsigned up_patience_ms(const struct up *u)
 {
-    return PUBLISH_MS + START_MS_A_PART * (u->n_parts - 1);
+    return START_MS + START_MS_A_PART * (u->n_parts - 1);
 }
 
 /** Waits in slices, so that meanwhile members are tended and Ctrl-C is heard. 0: ready, or told to
@@ -115,7 +116,7 @@ static int up_publish_cards(struct up *u, struct agent *a)
         rv = complain(STATUS_TIMEOUT, "atlas: %s", fault.text);
     for (size_t i = 0; rv == 0 && i < m.n && !stopping; i++) {
         struct atlas_card c = up_card_of(u, &m.v[i]);
-        int err = atlas_publish_wait(bond, &c, PUBLISH_MS, &fault);
+        int err = atlas_publish_wait(bond, &c, up_patience_ms(u), &fault);
 
         up_tend(u);
         if (err != 0)

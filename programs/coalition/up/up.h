@@ -26,7 +26,6 @@
 #define MEMBERS_DEFAULT 3u
 #define MEMBERS_TRUST 4u /* the fewest that one liar cannot fork */
 #define WITH_MAX 64u
-#define PUBLISH_MS 20000u
 #define TICKET_LIFE_S (MK_TICKET_DAYS_MAX * 86400u)
 #define PROBE_MS 5000u
 
