@@ -16,11 +16,12 @@ program_tests = {
   'stream': [coalition_exe],
   'ticks': [ticks_exe],
   'up': [coalition_exe],
+  'up_cards': [coalition_exe],
   'urls': [coalition_exe],
 }
 foreach name, programs : program_tests
   test('program_' + name, python, args: [apart, files('test_' + name + '.py')] + programs,
-       protocol: 'tap', suite: name in ['handshake', 'newcomer', 'operator'] ? ['program', 'heavy'] : 'program',
+       protocol: 'tap', suite: name in ['handshake', 'newcomer', 'operator', 'up_cards'] ? ['program', 'heavy'] : 'program',
        timeout: 300)
 endforeach
 test('host_names', executable('test_host_names', 'test_host_names.c', include_directories: [inc, '../../programs/coalition'],
