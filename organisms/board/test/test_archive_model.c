@@ -236,7 +236,7 @@ static void play(uint8_t seed)
     const unsigned begins = 20u * (seed % 4);
     const struct board_archive *x;
 
-    print_message("seed %u\n", seed);
+    print_message("# seed %u\n", seed);
     for (unsigned step = 0; step < STEPS; step++) {
         if (step == begins)
             bed_begin_archive(&r.archiving);
