@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`coalition up` allows more time for a card when it starts more committees.
+"""What `coalition up` does while the Atlas is slow to take a card.
 
   test_up_cards.py PROGRAM
 
@@ -11,7 +11,7 @@ import subprocess
 
 import frame
 from frame import facts, run, until, write
-from program import Up
+from program import PATIENCE, Up
 
 CARDS = 3000  # so many that the Atlas is paused while `up` still publishes
 EXTRAS = 8
@@ -61,4 +61,19 @@ def slow_card(folder):
         up.stop()
 
 
-frame.main(slow_card)
+def interrupted_card(folder):
+    """while a card waits, `up` restarts a member that ends, and stops on Ctrl-C without an error"""
+    up = Up(folder, coalition_file(folder))
+    try:
+        up.wait(lambda: all(member in up.members for member in ATLAS), 'the Atlas to start')
+        pause_atlas_between_cards(up)
+        up.kill(ATLAS[:1])
+        up.stopped.clear()  # they stay paused until `up` ends them
+        up.process.send_signal(signal.SIGINT)
+        assert up.process.wait(PATIENCE) == 0, up.said()
+        assert 'card of' not in up.said(), up.said()
+    finally:
+        up.stop()
+
+
+frame.main(slow_card, interrupted_card)

@@ -14,6 +14,7 @@
 #include "target.h"
 
 #include <internal/code.h>
+#include <mosaik/embed.h>
 
 #include <errno.h>
 #include <signal.h>
@@ -33,6 +34,13 @@ static void up_on_signal(int signo)
 {
     (void)signo;
     stopping = 1;
+}
+
+/** Called while a write blocks, which may take as long as the start of all committees. */
+static bool up_on_wait(void *arg)
+{
+    up_tend(arg);
+    return stopping;
 }
 
 static int up_check_start(const struct up *u, struct mk_fault *reterr)
@@ -119,7 +127,7 @@ static int up_publish_cards(struct up *u, struct agent *a)
         int err = atlas_publish_wait(bond, &c, up_patience_ms(u), &fault);
 
         up_tend(u);
-        if (err != 0)
+        if (err != 0 && !stopping)
             rv = complain(status_of(err), "card of %.*s: %s", (int)m.v[i].role.n, m.v[i].role.p,
                           fault.text);
         if (i == 0)
@@ -311,6 +319,7 @@ static int up_run(struct up *u)
     if (rv == 0)
         rv = agent_open(&a, up_below(u, "local.toml"), &r);
     if (rv == 0) {
+        mk_network_on_wait(a.net, up_on_wait, u);
         rv = up_publish_cards(u, &a);
         if (rv == 0)
             rv = up_wait_ready(u, &a);
