@@ -83,8 +83,8 @@ static int files_expect(const struct coa_coalition_file *f, const char *path, co
 
     if (rv == 0 && coa_file_expect(f, mk_str_of(MK_HEX(&expected)), path, NULL) != 0)
         rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
-                      "%s is the file of another %s, or has other keys or calls", path,
-                      f->alone != NULL ? "organism" : "coalition");
+                      "%s is the file of another %s, or has other keys or calls; " COA_PIN_ADVICE,
+                      path, f->alone != NULL ? "organism" : "coalition");
     return rv;
 }
 

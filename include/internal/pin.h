@@ -12,6 +12,10 @@
 struct coa_coalition_file;
 
 #define COA_TRUST_DOMAIN "coalition.trust.v1"
+/* Ends the refusal of a file whose fingerprint is not the expected one. */
+#define COA_PIN_ADVICE                                                                         \
+    "check that you expect the client fingerprint that the operator gave you; if you do, ask " \
+    "the operator for the handshake again"
 
 #define COA_TRUST_FOUNDING_TABLE(F, S) \
     F(S, mk_id, content_hash)          \

@@ -298,8 +298,11 @@ class Signed(Retries, unittest.IsolatedAsyncioTestCase):
         self.assertEqual(self.call('total', name='pinned'), 0)  # it has signed `forget`
         Path('rehosted.json').write_text(text.replace(next(iter(self.up.members.values()))['peer'], coalition.peer_of(coalition.new_key())))
         for forged in 'renamed.json', 'rehosted.json':
-            self.assertRaisesRegex(MosaikError, 'other keys or calls', agent.bind_file, forged, 'birds', expect=pin)
-            self.assertEqual(program.run('mcp', forged, '--expect', pin)[0], 1)
+            self.assertRaisesRegex(MosaikError, 'other keys or calls; check that', agent.bind_file, forged, 'birds', expect=pin)
+            status, _, refusal = program.run('mcp', forged, '--expect', pin)
+            self.assertEqual(status, 1)
+            self.assertIn('check that you expect the client fingerprint', refusal)
+            self.assertIn('Do not pin that value', refusal)  # it would accept the forged file
         self.assertEqual(program.run('mcp', 'site', '--expect', pin)[0], 0)
         Path('moved.json').write_text(text.replace('127.0.0.1', 'localhost'), newline='\r\n')
         agent.bind_file('moved.json', 'birds', expect=pin)

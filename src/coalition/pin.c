@@ -165,9 +165,10 @@ int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, co
         return mk_fault(reterr, MK_EINVALID, "the expected fingerprint is not 64 hex digits");
     if (mk_id_eq(&expected, &own) || coa_file_has_pin(f, &expected))
         return 0;
+    /* Released programs look for the value here. A user who pinned it would accept a forgery. */
     return mk_fault(reterr, MK_EIDENTITY,
-                    "%s has the fingerprint %s, not the expected one. Its client and trust "
-                    "fingerprints do not match either; ask the operator for the right handshake",
+                    "%s has the fingerprint %s, not the expected one. Do not pin that value, "
+                    "because it covers no keys or calls; " COA_PIN_ADVICE,
                     path, MK_HEX(&own));
 }
 

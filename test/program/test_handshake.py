@@ -14,7 +14,7 @@ import re
 import subprocess
 
 import frame
-from frame import ROOT, facts, refused, run, write
+from frame import ROOT, facts, on_terminal, refused, run, write
 
 COMPLETE = os.path.join(ROOT, 'test', 'program', 'complete.toml')
 FEED = os.path.join(ROOT, 'test', 'files', 'good', 'feed.toml')
@@ -127,6 +127,15 @@ def taken_away(folder):
     assert out.endswith(f'not stated: {place}\n') and 'is optional' in lines[0], (out, lines)
     got, _, lines = run('handshake', path, '-o', folder, '--strict')
     assert got == 1 and lines[0].endswith(f'not stated, first {place}'), lines
+
+
+def shows_pin(folder):
+    """a terminal gets the client fingerprint, and a pipe only the files"""
+    files = facts('handshake', COMPLETE, '-o', folder)['files']
+    with open(files[1], encoding='utf-8') as f:
+        pin = json.load(f)['client_fingerprint']
+    assert f'client fingerprint: {pin}' in on_terminal('handshake', COMPLETE, '-o', folder)
+    assert run('handshake', COMPLETE, '-o', folder)[1].splitlines() == files
 
 
 def not_shipped(folder):
@@ -267,5 +276,5 @@ def every_service(folder):
         assert all(c['machine']['signature'] for c in got.get('modules', [got]) if c.get('shipped', True)), path
 
 
-frame.main(composite, every_service, complete, roll_call, taken_away, not_shipped, strangers_text, same_bytes, members,
-           members_keys)
+frame.main(composite, every_service, complete, roll_call, taken_away, shows_pin, not_shipped, strangers_text, same_bytes,
+           members, members_keys)

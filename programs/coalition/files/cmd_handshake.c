@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define HANDSHAKE_TIMEOUT_MS 5000u
 
@@ -112,6 +113,19 @@ static void handshake_print_text(const json_t *files, const json_t *missing)
     }
 }
 
+static void handshake_print_pin(const struct coa_handshake *h)
+{
+    json_t *facts = json_loadb(h->json.p, h->json.n, 0, NULL);
+    const char *pin = json_string_value(json_object_get(facts, "client_fingerprint"));
+
+    if (pin != NULL)
+        printf("client fingerprint: %s\n"
+               "Give it to your users by another route than the files. Their clients take it as "
+               "`expect`.\n",
+               pin);
+    json_decref(facts);
+}
+
 static int handshake_make(const struct handshake_input *in, struct coa_handshake *ret,
                           json_t *unconfirmed)
 {
@@ -144,6 +158,8 @@ static int handshake_report(const struct handshake_input *in, const struct coa_h
     else
         handshake_print_text(files, missing);
     json_decref(missing);
+    if (!in->words.json && isatty(STDOUT_FILENO)) /* scripts read the output as a list of files */
+        handshake_print_pin(h);
     if (!in->words.json && !in->strict && h->n_missing > 0)
         complain(STATUS_DONE,
                  "What is not stated is optional: it describes the service to clients, "
