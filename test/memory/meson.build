@@ -2,8 +2,11 @@
 if sanitizer == 'none' and host_machine.system() == 'linux'
   memory_env = rust_env + ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONPATH=' + root / 'python', 'MALLOC_PERTURB_=0']
   fragments_exe = executable('test_fragments', 'test_fragments.c', dependencies: [product_dep, cmocka_dep])
-  foreach name : ['rule_is_stopped', 'larger_values_are_refused', 'small_gaps_are_reused', 'large_gap_is_counted',
-                  'buffers_leave_no_gaps']
+  fragments_cases = ['rule_is_stopped', 'larger_values_are_refused', 'small_gaps_are_reused', 'buffers_leave_no_gaps']
+  if not get_option('b_coverage') # this case fills nearly all of its limit, which leaves no room for gcov's counters
+    fragments_cases += 'large_gap_is_counted'
+  endif
+  foreach name : fragments_cases
     # Not in the suite `unit`, which also runs with valgrind's allocator.
     test('fragments_' + name, fragments_exe, args: name, protocol: 'tap', suite: 'program', timeout: 300,
          env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'MALLOC_PERTURB_=0', 'COALITION_PORTABLE=0'])
