@@ -296,6 +296,45 @@ static void test_a_stranger_gets_nothing(void **state)
     ASK(SECOND, "has not signed", .certificate = certificate, .ticket = ticket_by(1, ANN));
 }
 
+static void note_stored(struct mk_note *note, int status)
+{
+    (void)note;
+    assert_int_equal(status, 0);
+}
+
+/* A signer that took a damaged record for none would let the first holder pass her tickets twice.
+ */
+static void test_a_damaged_record_passes_no_tickets(void **state)
+{
+    struct mk_note notes[SIGNERS];
+    char name[MK_NOTE_NAME_MAX];
+
+    (void)state;
+    pass(ANN, NONE, SECOND);
+    snprintf(name, sizeof name, "holder-%s", MK_HEX(&t.peers[ANN]));
+    for (unsigned i = 0; i < SIGNERS; i++) {
+        notes[i] = (struct mk_note){.cb = note_stored};
+        mk_notes_put(t.parties[i].signer->ledger.notes, &notes[i], name, MK_BYTES("junk", 4));
+    }
+    world_run(t.w, GOSSIP_MS);
+    cut_power();
+    ASK(BOB, "cannot read its record", .offer = offer(ANN, NONE, BOB));
+}
+
+static void test_only_an_issuers_ticket_is_reissued(void **state)
+{
+    const struct mk_transfer_request r = {.root = ROOT,
+                                          .certificate = pass(ANN, NONE, SECOND),
+                                          .ticket = MK_BYTES("junk", 4),
+                                          .timeout_ms = ASK_MS};
+    struct mk_transfer_call *call = NULL;
+    struct mk_fault fault = {{0}};
+
+    (void)state;
+    expect(mk_transfer_ask(t.parties[SECOND].network, &call, &r, &fault), &fault,
+           "not an issuer's ticket");
+}
+
 static void test_an_offer_continues_the_previous_transfer(void **state)
 {
     const struct mk_bytes offered = offer(SECOND, pass(ANN, NONE, SECOND), THIRD);
@@ -499,6 +538,8 @@ int main(void)
         cmocka_unit_test_prestate_setup_teardown(test_a_ticket_has_one_holder_at_a_time, set_up,
                                                  tear_down, &majority),
         CASE(test_a_stranger_gets_nothing),
+        CASE(test_a_damaged_record_passes_no_tickets),
+        CASE(test_only_an_issuers_ticket_is_reissued),
         CASE(test_an_offer_continues_the_previous_transfer),
         CASE(test_a_revoked_key_neither_offers_nor_applies),
         CASE(test_only_a_signer_renews_the_list_and_only_to_the_present),

@@ -337,7 +337,7 @@ static void test_a_leaving_host_forwards_no_command(void **state)
 static void open_with_older_member(struct closed *t, uint64_t seed, enum mk_trust_rule trust)
 {
     closed_open(t, (struct cluster_options){.seed = seed,
-                                            .spares = 1,
+                                            .spares = 2,
                                             .trust = trust,
                                             .old = 0x04,
                                             .old_protocol = MK_PROTOCOL_UNLISTED - 1});
@@ -365,28 +365,57 @@ static void test_an_older_member_is_named(void **state)
     cluster_free(t.c);
 }
 
-/* As a leader of release 0.3.0 would, which checks nothing before it logs a change. */
-static void test_an_older_leader_cannot_seat_for_the_operator(void **state)
+/* Adds member 3 as a leader of release 0.3.0 would, which checks nothing before it logs a change.
+ */
+static void seat_for_the_operator(struct closed *t)
 {
     struct mk_peer_signature signature;
     struct mk_logged e = {mk_logged_Propose, .u.propose.signatures = {&signature, 1}};
+    struct cluster *c = t->c;
     struct mk_buf m = {0};
+
+    e.u.propose.roster =
+        (struct mk_roster){c->deployment, 2, mk_roster_id(&c->roster), {c->peers, 4}};
+    mk_proposal_message(&m, &e.u.propose.roster);
+    signature.peer = t->operator_.peer;
+    mk_sign(&t->operator_, mk_buf_bytes(&m), &signature.signature);
+    mk_buf_done(&m);
+    c->proposed = 0x0f;
+    c->proposed_epoch = 2;
+    mk_level_propose(leader_of(c), &e);
+    world_run(c->w, 20000);
+    assert_true(cluster_in_roster(c, 3));
+}
+
+static void test_an_older_leader_cannot_seat_for_the_operator(void **state)
+{
     struct closed t;
 
     (void)state;
     open_with_older_member(&t, 9, MK_TRUST_ALL);
-    e.u.propose.roster =
-        (struct mk_roster){t.c->deployment, 2, mk_roster_id(&t.c->roster), {t.c->peers, 4}};
-    mk_proposal_message(&m, &e.u.propose.roster);
-    signature.peer = t.operator_.peer;
-    mk_sign(&t.operator_, mk_buf_bytes(&m), &signature.signature);
-    mk_buf_done(&m);
-    t.c->proposed = 0x0f;
-    t.c->proposed_epoch = 2;
-    mk_level_propose(leader_of(t.c), &e);
-    world_run(t.c->w, 20000);
-    assert_true(cluster_in_roster(t.c, 3));
+    seat_for_the_operator(&t);
     assert_string_equal(cluster_value(t.c, 3, "a"), "");
+    cluster_free(t.c);
+}
+
+/* Replacing it by another unlisted peer needs the protocol that would admit it first. */
+static void test_the_operators_peer_is_not_admitted_by_its_replacement(void **state)
+{
+    struct closed t;
+
+    (void)state;
+    open_with_older_member(&t, 11, MK_TRUST_ALL);
+    seat_for_the_operator(&t);
+    t.c->old = 0;
+    reboot(t.c, 0x04);
+    world_run(t.c->w, 10000);
+    assert_int_equal(propose(&t, 0x17, 0x07), 0);
+    world_run(t.c->w, 20000);
+    assert_int_equal(mk_group_level(leader_of(t.c)), MK_PROTOCOL_UNLISTED - 1);
+    assert_string_equal(cluster_value(t.c, 3, "a"), "");
+    change_to(t.c, 0x07);
+    change_to(t.c, 0x17);
+    all_have(t.c, "2");
     cluster_free(t.c);
 }
 
@@ -420,6 +449,7 @@ int main(void)
         cmocka_unit_test(test_a_leaving_host_forwards_no_command),
         RAFT_ONLY(test_an_older_member_is_named),
         cmocka_unit_test(test_an_older_leader_cannot_seat_for_the_operator),
+        RAFT_ONLY(test_the_operators_peer_is_not_admitted_by_its_replacement),
         cmocka_unit_test(test_owners_seat_a_peer_without_a_leader),
     };
 

@@ -255,6 +255,20 @@ static void test_every_changed_byte(void **state)
     }
 }
 
+/* Only the committee's members hold the list, so any other gate must not fall back on tickets. */
+static void test_a_list_of_writers_that_is_not_held_admits_nobody(void **state)
+{
+    struct scene *s = *state;
+    struct mk_claims c = claims_for(s);
+
+    clause(s, own_issuer());
+    issue(s, &c, (struct forge){0});
+    admitted(s, MK_SCOPE_WRITE, (NOW_S + HOUR) * 1000);
+    clause(s, (struct mk_acl_clause){mk_acl_clause_Listed,
+                                     .u.listed.peers = {&s->bearer_key.peer, 1}});
+    refused(s, 1, "Listed", "only the committee's members have the list");
+}
+
 static void test_recognise_issuer(void **state)
 {
     struct scene *s = *state;
@@ -400,6 +414,7 @@ int main(void)
         SCENE(test_refused_foreign_class),
         SCENE(test_refused_sizes),
         SCENE(test_every_changed_byte),
+        SCENE(test_a_list_of_writers_that_is_not_held_admits_nobody),
         SCENE(test_recognise_issuer),
         SCENE(test_recognise_any_issuer),
         SCENE(test_revocation),
