@@ -77,5 +77,6 @@ test('released_upgrade_simplex', python, args: [apart, files('test_upgrade_simpl
 test('released_changelog', python, args: files('test_changelog.py'), protocol: 'tap', suite: 'program')
 test('released_upgrade_erasure', python, args: [apart, files('test_upgrade_erasure.py'), coalition_exe],
      protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)
-test('released_upgrade_modules', python, args: [apart, files('test_upgrade_modules.py'), coalition_exe],
+# Not in a network of its own, because the release downloads the source of its CPython on the first run.
+test('released_upgrade_modules', python, args: [files('test_upgrade_modules.py'), coalition_exe], env: harness_env,
      protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)
