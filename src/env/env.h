@@ -200,6 +200,8 @@ struct mk_connect {
     /** s is given when status is 0, else NULL (MK_EUNREACHABLE). Set cbs and owner
      * inside this call. */
     void (*cb)(struct mk_connect *c, struct mk_sock *s, int status);
+    /** Simulated world only: who connects, in place of mk_env_vouch()'s peer. May be NULL. */
+    const struct mk_peer *self;
     struct mk_env *env;
     void *impl;
     bool proxied;  /* it goes through a proxy (proxy.h), ... */

@@ -240,6 +240,7 @@ static void dial_try(struct net_route *r, uint64_t now)
     d->stagger_ns = now + DIAL_STAGGER_MS * MK_MS;
     d->net->stats.dials++;
     r->connect.cb = dial_connect_cb;
+    r->connect.self = &d->net->key->peer;
     r->connecting = (dial_is_websocket(r) ? mk_ws_connect : mk_connect)(d->net->env, &r->connect,
                                                                         r->address) == 0;
     if (r->connecting)

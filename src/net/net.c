@@ -368,7 +368,7 @@ int mk_net_open_beside(struct mk_net *shared, struct mk_net **ret, const struct 
 int mk_net_open_apart(const struct mk_net *net, struct mk_net **ret, const struct mk_key *key)
 {
     const struct mk_net_options options = {
-        .key = net->vouched ? net->key : key, .network = net->network, .vouched = net->vouched};
+        .key = key, .network = net->network, .vouched = net->vouched};
 
     return mk_net_open(net->env, ret, &options);
 }

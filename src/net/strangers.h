@@ -10,7 +10,7 @@ void mk_net_strangers(struct mk_net *net, const struct mk_peer *dialed,
                       void (*cb)(void *arg, const struct mk_peer *stranger, const char *address),
                       void *arg);
 /** Opens a second net on the same network, which shares no links, services or credentials with the
- * first. key is borrowed; the simulator, which vouches for one key a node, ignores it. MK_EIO. */
+ * first. key is borrowed. MK_EIO. */
 int mk_net_open_apart(const struct mk_net *net, struct mk_net **ret, const struct mk_key *key);
 
 #endif

@@ -188,7 +188,7 @@ static void syn_fire(struct sim_event *ev)
     }
     at_ns = w->now_ns + sim_net_delay(w, to, from);
     if (listener_find(to->life, d->port) != NULL)
-        d->conn = sim_conn_new(w, d->life, to->life, d->port, at_ns);
+        d->conn = sim_conn_new(w, d->life, d->c->self, to->life, d->port, at_ns);
     else
         d->status = MK_EUNREACHABLE;
     sim_event_at(w, d->life, &d->answer, at_ns);

@@ -435,8 +435,8 @@ static void accept_fire(struct sim_event *ev)
     sim_conn_unref(c);
 }
 
-struct sim_conn *sim_conn_new(struct world *w, struct sim_life *dialer, struct sim_life *listener,
-                              uint16_t port, uint64_t answer_at_ns)
+struct sim_conn *sim_conn_new(struct world *w, struct sim_life *dialer, const struct mk_peer *self,
+                              struct sim_life *listener, uint16_t port, uint64_t answer_at_ns)
 {
     struct sim_conn *c = mk_alloc(sizeof(*c));
 
@@ -445,6 +445,8 @@ struct sim_conn *sim_conn_new(struct world *w, struct sim_life *dialer, struct s
     mk_list_add_tail(&w->conns, &c->node);
     end_init(c, 0, dialer);
     end_init(c, 1, listener);
+    if (self != NULL)
+        c->ends[0].self = *self;
     c->ends[1].last_at_ns = answer_at_ns; /* nothing overtakes the answer */
     c->accept = (struct sim_event){.kind = SIM_ACCEPT, .fire = accept_fire};
     sim_event_at(w, listener, &c->accept, w->now_ns);

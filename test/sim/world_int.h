@@ -178,9 +178,9 @@ struct sim_link *sim_link_of(struct world *w, const struct sim_node *from,
                              const struct sim_node *to);
 uint64_t sim_net_delay(struct world *w, const struct sim_node *from, const struct sim_node *to);
 /** Makes both ends of a connection; accept() follows at the listener at once, and the
- * dialer has the answer at answer_at_ns. */
-struct sim_conn *sim_conn_new(struct world *w, struct sim_life *dialer, struct sim_life *listener,
-                              uint16_t port, uint64_t answer_at_ns);
+ * dialer has the answer at answer_at_ns. `self` is that of mk_connect. */
+struct sim_conn *sim_conn_new(struct world *w, struct sim_life *dialer, const struct mk_peer *self,
+                              struct sim_life *listener, uint16_t port, uint64_t answer_at_ns);
 /** The sock of end 0 (dialer) or 1 (listener), given. */
 struct mk_sock *sim_conn_sock(struct sim_conn *c, unsigned end);
 /** An end that nobody wanted. */

@@ -1,6 +1,8 @@
 /* How links between peers that keep the rules begin and end, in three worlds. */
 #include "link_bed.h"
 
+#include "net/strangers.h"
+
 /* --- ends of links ------------------------------------------------------------------- */
 
 static bool peer_is_down(void *arg)
@@ -277,6 +279,29 @@ static void test_dialing_each_other(void **state)
     }
 }
 
+static bool peer_saw_two_links(void *arg)
+{
+    return ((struct bed_peer *)arg)->n_up >= 2;
+}
+
+static void test_a_net_apart_dials_with_its_own_key(void **state)
+{
+    struct bed_peer *a, *b;
+    struct mk_dial d, second;
+    struct bed *bed = setup_pair(state, &a, &b, &d);
+    struct mk_net *apart;
+    struct mk_key key;
+
+    mk_key_from_seed(&key, (const uint8_t[32]){'x'});
+    assert_int_equal(mk_net_open_apart(a->net, &apart, &key), 0);
+    mk_net_dial(apart, &second, &b->key.peer, b->address);
+    assert_true(bed_until(bed, peer_saw_two_links, b, 5000));
+    assert_true(mk_peer_eq(&b->last_up, &key.peer));
+    assert_int_equal(b->n_down, 0);
+    mk_net_close(apart);
+    bed_free(bed);
+}
+
 static void test_second_instance_replaces_first(void **state)
 {
     struct bed_peer *a, *b, *again;
@@ -494,6 +519,7 @@ int main(void)
         IN_WORLDS(test_other_network),
         IN_WORLDS(test_back_off),
         IN_WORLDS(test_dialing_each_other),
+        IN_WORLDS(test_a_net_apart_dials_with_its_own_key),
         IN_WORLDS(test_second_instance_replaces_first),
         IN_SIMULATION(test_silence_ends_a_link),
         IN_SIMULATION(test_keepalive_replaces_only_dead_links),
