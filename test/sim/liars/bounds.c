@@ -40,9 +40,28 @@ static bool is_certified(void *arg)
            certificate->head.index >= x->commit;
 }
 
-bool bounds_check_input(struct cluster *c, struct audit *a, unsigned member, uint64_t ms,
-                        struct peaks *io)
+static uint64_t snapshots_installed(struct cluster *c, unsigned members)
 {
+    uint64_t n = 0;
+
+    for (unsigned i = 0; i < c->n; i++)
+        if ((members & 1u << i) != 0)
+            n += cluster_group(c, i)->snap_install.n_done;
+    return n;
+}
+
+/* As docs/explanation/trust.md promises: 5 timeouts with four members, and 9 with seven. */
+static uint64_t promised_ms(const struct mk_group *g)
+{
+    const size_t liars = (mk_state_roster(g->st)->peers.n - 1) / 3;
+
+    return (4 * liars + 1) * mk_sx_timeout_ns(g->simplex) / MK_MS;
+}
+
+bool bounds_check_input(struct cluster *c, struct audit *a, unsigned honest, unsigned member,
+                        uint64_t ms, struct peaks *io)
+{
+    const uint64_t installed = snapshots_installed(c, honest);
     struct mk_group *g = cluster_group(c, member);
     const uint64_t serial = audit_command(a, &c->peers[member], UINT64_MAX);
     const uint64_t view = mk_sx_status(g->simplex).view, began = world_time(c->w);
@@ -62,8 +81,14 @@ bool bounds_check_input(struct cluster *c, struct audit *a, unsigned member, uin
     mk_buf_done(&pc);
     if (!certified)
         return false;
-    bound(&io->views_to_certify, mk_sub_sat(mk_sx_status(g->simplex).view, view),
-          2 * mk_state_roster(g->st)->peers.n, member, "views to have an input certified");
+    /* These lives keep so few entries that a withheld block may be gone when a member asks for it.
+     * Views go on while that member fetches a snapshot. */
+    if (snapshots_installed(c, honest) != installed)
+        bound(&io->ms_to_certify, world_time(c->w) - began, promised_ms(g), member,
+              "ms to have an input certified");
+    else
+        bound(&io->views_to_certify, mk_sub_sat(mk_sx_status(g->simplex).view, view),
+              2 * mk_state_roster(g->st)->peers.n, member, "views to have an input certified");
     io->ms_to_certify = mk_max(io->ms_to_certify, world_time(c->w) - began);
     return true;
 }

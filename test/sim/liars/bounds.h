@@ -12,10 +12,11 @@ struct peaks {
     uint64_t views, block_bytes, entries, disk_bytes; /* that one member keeps */
 };
 
-/** The member submits a command, and must hold its certificate within 2n views. false: it has
- * none after ms. */
-bool bounds_check_input(struct cluster *c, struct audit *a, unsigned member, uint64_t ms,
-                        struct peaks *io);
+/** The member submits a command, and must hold its certificate within 2n views, or within the
+ * promised time if one of the `honest` members (as bits) installs a snapshot meanwhile. false: it
+ * has none after ms. */
+bool bounds_check_input(struct cluster *c, struct audit *a, unsigned honest, unsigned member,
+                        uint64_t ms, struct peaks *io);
 void bounds_check_space(struct cluster *c, unsigned member, struct peaks *io);
 
 #endif

@@ -492,7 +492,8 @@ static void serve_beside_liars(struct life *x)
     liars_write(x->liars);
     world_run(x->c->w, draw(x, 300));
     demand(x,
-           bounds_check_input(x->c, x->audit, draw_member(x, honest(x)), PATIENCE_MS, &tally.peaks),
+           bounds_check_input(x->c, x->audit, honest(x), draw_member(x, honest(x)), PATIENCE_MS,
+                              &tally.peaks),
            "an honest member's input");
     tally.events[EVENT_SERVED]++;
     for (unsigned i = 0; i < x->c->n; i++)

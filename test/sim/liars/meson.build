@@ -18,6 +18,9 @@ test('liars_simplex_honest', swarm_liars, args: ['honest'], env: ['SIM_SIMPLEX=1
      suite: ['sim', 'heavy'], timeout: 900)
 # A liar withheld its block from one member, and then ignored that member's request for it.
 test('liars_simplex_sample', swarm_liars, args: ['four', '--seed', '30'], env: ['SIM_SIMPLEX=1'], suite: 'sim')
+# Two members fetched a snapshot, since the others had already dropped a block that a liar withheld.
+test('liars_simplex_dropped_block', swarm_liars, args: ['seven', '--seed', '750'], env: ['SIM_SIMPLEX=1'],
+     suite: ['sim', 'nightly'], timeout: 300)
 # A member that had confirmed a removal sealed a first Seat of the ended epoch when its pause was over.
 test('liars_late_seal', swarm_liars, args: ['four', '--seed', '5377'], suite: 'sim')
 test('liars_planted', swarm_liars, args: ['four', '--hunt'], protocol: 'tap', suite: ['sim', 'nightly'],

@@ -25,7 +25,7 @@ static const char *const event_names[EVENTS] = {
     [EVENT_REPLACEMENT] = "members replaced",
     [EVENT_UPGRADE] = "upgrades that took the trust or switched",
     [EVENT_REST] = "rests",
-    [EVENT_SERVED] = "inputs certified within 2n views, beside active liars",
+    [EVENT_SERVED] = "inputs certified within the bound, beside active liars",
     [EVENT_TRUCE] = "times that a wiped member needed the liars' votes to rejoin",
     [EVENT_TOO_FEW] = "of these, without progress: the liars had stopped on forged snapshots",
 };
