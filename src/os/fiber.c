@@ -12,15 +12,21 @@
 #include <sys/mman.h>
 
 #ifdef __SANITIZE_ADDRESS__
-#define FIBER_SANITIZED
+#define FIBER_ASAN
+#elif defined __SANITIZE_THREAD__
+#define FIBER_TSAN
 #elif defined __has_feature
 #if __has_feature(address_sanitizer)
-#define FIBER_SANITIZED
+#define FIBER_ASAN
+#elif __has_feature(thread_sanitizer)
+#define FIBER_TSAN
 #endif
 #endif
 
-#ifdef FIBER_SANITIZED
+#ifdef FIBER_ASAN
 #include <sanitizer/asan_interface.h>
+#elif defined FIBER_TSAN
+#include <sanitizer/tsan_interface.h>
 #endif
 
 /* One mapping holds a guard, the stack, and the struct. */
@@ -30,9 +36,10 @@
 
 struct fiber_stack {
     void *saved;        /* its pointer, while the other stack is in use */
-    const void *bottom; /* the rest is for AddressSanitizer */
+    const void *bottom; /* this and the next two are for AddressSanitizer */
     size_t bytes;
     void *fake;
+    void *context; /* ThreadSanitizer's, whose record of calls must follow a fiber to any thread */
 };
 
 struct fiber_call {
@@ -52,7 +59,7 @@ static struct mk_fiber *_Atomic fiber_idle;
 
 static void fiber_arrive(const struct fiber_stack *at, struct fiber_stack *from)
 {
-#ifdef FIBER_SANITIZED
+#ifdef FIBER_ASAN
     __sanitizer_finish_switch_fiber(at->fake, &from->bottom, &from->bytes);
 #else
     (void)at;
@@ -62,8 +69,13 @@ static void fiber_arrive(const struct fiber_stack *at, struct fiber_stack *from)
 
 static void fiber_go(struct fiber_stack *from, struct fiber_stack *to, bool returns)
 {
-#ifdef FIBER_SANITIZED
+#ifdef FIBER_ASAN
     __sanitizer_start_switch_fiber(returns ? &from->fake : NULL, to->bottom, to->bytes);
+#elif defined FIBER_TSAN
+    from->context = __tsan_get_current_fiber();
+    if (to->context == NULL)
+        to->context = __tsan_create_fiber(0);
+    __tsan_switch_to_fiber(to->context, 0);
 #endif
     mk_fiber_switch(&from->saved, to->saved);
     MK_ASSERT(returns);
@@ -106,6 +118,9 @@ static void fiber_free(struct mk_fiber *f)
     if (f == NULL)
         return;
     fiber_go(&f->thread, &f->own, /* returns= */ true);
+#ifdef FIBER_TSAN
+    __tsan_destroy_fiber(f->own.context);
+#endif
     munmap((char *)f - FIBER_STACK_BYTES - FIBER_GUARD_BYTES, FIBER_BYTES);
 }
 
