@@ -37,7 +37,7 @@ bool mk_reader_is_confirmed(const struct mk_reader_memory *m);
  * Nothing may be lent from it. */
 void mk_reader_drop_unconfirmed(struct mk_reader_memory *m, const struct mk_trust *trust);
 /** Forgets all roster changes, and returns to that trust. It does nothing, and returns false, once
- * the reader has seen a head or a conflict. */
+ * the reader has seen a conflict, or a head of a later roster than the first. */
 bool mk_reader_drop_unused(struct mk_reader_memory *m, const struct mk_trust *trust);
 /** May this member be asked for data? */
 bool mk_reader_may_read_from(const struct mk_reader_memory *m, const struct mk_peer *peer);

@@ -177,8 +177,11 @@ void mk_reader_drop_unconfirmed(struct mk_reader_memory *m, const struct mk_trus
 
 bool mk_reader_drop_unused(struct mk_reader_memory *m, const struct mk_trust *trust)
 {
-    if (m->n_newest > 0 || m->conflict)
+    if (m->conflict)
         return false;
+    for (size_t i = 0; i < m->n_newest; i++)
+        if (m->newest[i].head.epoch > m->epochs[0]->roster.epoch)
+            return false;
     reader_drop_changes(m, trust);
     return true;
 }

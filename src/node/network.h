@@ -128,6 +128,7 @@ struct mk_bond {
     uint64_t recalled_ns;         /* when that store was last read */
     struct mk_id origin;          /* selects the reference's part of that store */
     bool recalled;                /* it had a later roster */
+    unsigned dropped_rosters;     /* how often its user has deleted what was recalled */
     bool contradicted;            /* a member has shown an earlier epoch, or another history */
 
     struct mk_estimate time; /* of its committee */
@@ -199,7 +200,7 @@ struct mk_reader_memory *mk_bond_recall(struct mk_env *e, const struct mk_id *de
 /** The user's store of roster changes (rosters.c). Both do nothing on a loop with a directory. */
 void mk_bond_recall_rosters(struct mk_bond *b);
 void mk_bond_store_rosters(struct mk_bond *b);
-/** Returns to the first roster if the stored chain is gone, and the bond has read nothing yet. */
+/** Returns to the first roster if the stored chain is gone, and no later roster has served data. */
 void mk_bond_drop_deleted_rosters(struct mk_bond *b);
 /** Sets the network's roster_warning if another folder's chain goes beyond the bond's. */
 void mk_bond_compare_rosters(struct mk_bond *b);

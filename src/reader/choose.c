@@ -3,7 +3,7 @@
  * A member that failed is left alone for a while that doubles with each failure in a
  * row, so that a committee that refuses us is not asked a thousand times a second; a
  * link that comes up again is not known here and changes nothing about that. A member that lied is
- * never asked again by this client: there are others, and its name was reported. */
+ * not asked again by this client: there are others, and its name was reported. */
 #include "reader/choose.h"
 
 #include "base/assert.h"
@@ -128,6 +128,25 @@ static void chooser_forget_refusals(struct mk_chooser *c)
     mk_chooser_forgive(c);
 }
 
+/* A member that only contradicted a chain that the user has deleted did not lie. This may drop
+ * rosters from the memory, so no caller may hold one. */
+static void chooser_review_liars(struct mk_chooser *c)
+{
+    bool has_liar = false;
+    unsigned dropped;
+
+    for (unsigned i = 0; i < c->n; i++)
+        has_liar |= c->v[i].lied;
+    if (!has_liar || c->report == NULL || c->report->dropped_rosters == NULL)
+        return;
+    dropped = c->report->dropped_rosters(c->report);
+    if (dropped == c->dropped_rosters)
+        return;
+    c->dropped_rosters = dropped;
+    c->settled = false;
+    c->n = 0;
+}
+
 /* What the component's ACL wants of those who serve it. */
 static void chooser_judge_host(const struct mk_chooser *c, const struct mk_peer *peer,
                                struct mk_verdict *ret)
@@ -187,11 +206,13 @@ bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char det
 
 struct mk_link *mk_chooser_pick(struct mk_chooser *c)
 {
-    const struct mk_peers *peers = chooser_newest_peers(c);
+    const struct mk_peers *peers;
     uint64_t now = mk_now(c->env);
     unsigned turn = c->turn; /* a member that fails moves it */
 
+    chooser_review_liars(c);
     chooser_forget_refusals(c);
+    peers = chooser_newest_peers(c);
     for (size_t i = 0; i < peers->n; i++) {
         const struct mk_peer *p = &peers->v[(turn + i) % peers->n];
         struct mk_choice *choice = chooser_choice_of(c, p);

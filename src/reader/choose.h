@@ -34,8 +34,9 @@ struct mk_chooser {
     unsigned turn;
     struct mk_witness_watch evidence;
     struct mk_watch epochs;
-    struct mk_task *task; /* of the client: it looks again when evidence or roster changed */
-    uint64_t renewals;    /* of the component's wallet, when it was looked at last */
+    struct mk_task *task;     /* of the client: it looks again when evidence or roster changed */
+    uint64_t renewals;        /* of the component's wallet, when it was looked at last */
+    unsigned dropped_rosters; /* what the report returned last */
 };
 
 void mk_chooser_init(struct mk_chooser *c, struct mk_env *e, struct mk_net *net,

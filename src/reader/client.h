@@ -46,6 +46,9 @@ struct mk_client_report {
     /** A member says that the state goes to a successor. True: the owner will move there, so calls
      * and followers wait instead of ending. May be NULL. */
     bool (*carried)(struct mk_client_report *r);
+    /** Lets the owner drop stored rosters that its user has deleted, and returns how often it has
+     * done so. Members that contradicted those rosters are then tried again. May be NULL. */
+    unsigned (*dropped_rosters)(struct mk_client_report *r);
 };
 
 /* --- execute and query -------------------------------------------------------------------- */

@@ -9,6 +9,7 @@ import os
 import shutil
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from unittest import TestCase
 
 from door_bed import Door
 from owners_bed import WAIT, play_on_owners
@@ -209,10 +210,33 @@ def founded_anew(o):
     become(o, 'newcomer')
     o.put('k', 'fresh')
     become(o, 'informed')
+    shutil.copytree(o.store, o.folder / 'kept rosters')
     advice = until(lambda: run('put', o.file, 'k', 'lost', *BRIEFLY).err.partition('delete ')[2], 'the advice')
     shutil.rmtree(advice.partition(')')[0])
     o.shows('k', 'fresh')
     assert not (ran := run('get', o.folder / 'trial' / o.file.name, 'k', *WAIT)).err, ran
+
+
+def follow_advice(o, user, refusal=None):
+    store = become(o, user)
+    shutil.copytree(o.folder / 'kept rosters', store)
+    with coalition.Agent() as agent:
+        bond = agent.bind_file(o.file)
+        if refusal:
+            with TestCase().assertRaises(refusal):
+                coalition.lookup(bond, bond.surface('notes'), 'k', timeout=3)
+        shutil.rmtree(store)
+        assert coalition.lookup(bond, bond.surface('notes'), 'k', timeout=PATIENCE) == 'fresh'
+
+
+def deleted_meanwhile(o):
+    """a running program accepts the new committee once the folder is deleted, even if it has refused it before"""
+    follow_advice(o, 'short history', coalition.Stale)
+    become(o, 'newcomer')
+    for i in range(5):  # beyond the head with which the first epoch ended
+        o.put(f'k{i}', 'fresh')
+    follow_advice(o, 'long history', coalition.Unreachable)
+    follow_advice(o, 'not refused')
 
 
 def own_founding(o):
@@ -247,5 +271,5 @@ def own_founding(o):
 
 
 CASES = [grows, absent, copy_alone, commands, other_folder, python, proofs, library_proofs, exported, damaged_store, running_readers,
-         repaired_store, founded_anew, own_founding]
+         repaired_store, founded_anew, deleted_meanwhile, own_founding]
 sys.exit(play_on_owners(CASES, 'a'))

@@ -77,6 +77,14 @@ static bool bond_report_carried(struct mk_client_report *r)
     return mk_carried_expect(mk_container_of(r, struct mk_bond, report));
 }
 
+static unsigned bond_report_dropped_rosters(struct mk_client_report *r)
+{
+    struct mk_bond *b = mk_container_of(r, struct mk_bond, report);
+
+    mk_bond_drop_deleted_rosters(b);
+    return b->dropped_rosters;
+}
+
 static void bond_tell_watches(struct mk_task *t)
 {
     struct mk_bond *b = mk_container_of(t, struct mk_bond, tell);
@@ -584,8 +592,8 @@ int mk_bond_open(struct mk_network *n, struct mk_bond **ret, const struct mk_ref
     b = mk_alloc(sizeof *b);
     b->network = n;
     b->state = MK_BOND_RESOLVING;
-    b->report =
-        (struct mk_client_report){bond_report_said, bond_report_advice, bond_report_carried};
+    b->report = (struct mk_client_report){bond_report_said, bond_report_advice, bond_report_carried,
+                                          bond_report_dropped_rosters};
     b->hosts = mk_reader_hosts_of(r->hosts);
     b->tell.cb = bond_tell_watches;
     mk_bond_probe_init(b);

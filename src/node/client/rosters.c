@@ -234,6 +234,7 @@ void mk_bond_drop_deleted_rosters(struct mk_bond *b)
         mk_reader_drop_unused(b->memory, &b->reference.trust)) {
         b->recalled = b->contradicted = false;
         b->stored_epoch = 0;
+        b->dropped_rosters++;
     }
     mk_arena_done(&a);
 }
