@@ -2,6 +2,7 @@
  * the bounds are strict. They count in the timeout that the committee had before the first lie. */
 #include "lies.h"
 
+#include "../sim/promise.h"
 #include "../sim/readers.h"
 #include "group/core/distance.h"
 #include "group/simplex/driver_int.h"
@@ -156,21 +157,21 @@ static void one_of_four(void **state)
 {
     (void)state;
     for (unsigned liar = 0; liar < 4; liar++)
-        play_all((struct setting){4, 1u << liar, .timeouts = 5});
+        play_all((struct setting){4, 1u << liar, .timeouts = PROMISED_TIMEOUTS(1)});
 }
 
 /* Here a write takes more than one timeout without any liar. */
 static void one_of_four_far_apart(void **state)
 {
     (void)state;
-    play_all((struct setting){4, 0x2, .one_way_ms = 40, .timeouts = 6});
+    play_all((struct setting){4, 0x2, .one_way_ms = 40, .timeouts = PROMISED_TIMEOUTS(1) + 1});
 }
 
 static void one_of_three_or_five(void **state)
 {
     (void)state;
-    play_all((struct setting){3, 0x1, .timeouts = 5});
-    play_all((struct setting){5, 0x4, .timeouts = 5});
+    play_all((struct setting){3, 0x1, .timeouts = PROMISED_TIMEOUTS(1)});
+    play_all((struct setting){5, 0x4, .timeouts = PROMISED_TIMEOUTS(1)});
 }
 
 /* Ordering is faster than execution, so honest writes would wait behind a growing backlog. */
@@ -187,7 +188,7 @@ static void more_writes_than_can_be_verified(void **state)
 static void two_of_seven(void **state)
 {
     (void)state;
-    play_all((struct setting){7, 0xc, .timeouts = 9});
+    play_all((struct setting){7, 0xc, .timeouts = PROMISED_TIMEOUTS(2)});
 }
 
 static struct reader *begin_stalling(unsigned liars)

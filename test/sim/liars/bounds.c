@@ -50,16 +50,8 @@ static uint64_t snapshots_installed(struct cluster *c, unsigned members)
     return n;
 }
 
-/* As docs/explanation/trust.md promises: 5 timeouts with four members, and 9 with seven. */
-static uint64_t promised_ms(const struct mk_group *g)
-{
-    const size_t liars = (mk_state_roster(g->st)->peers.n - 1) / 3;
-
-    return (4 * liars + 1) * mk_sx_timeout_ns(g->simplex) / MK_MS;
-}
-
 bool bounds_check_input(struct cluster *c, struct audit *a, unsigned honest, unsigned member,
-                        uint64_t ms, struct peaks *io)
+                        uint64_t promised_ms, uint64_t ms, struct peaks *io)
 {
     const uint64_t installed = snapshots_installed(c, honest);
     struct mk_group *g = cluster_group(c, member);
@@ -69,6 +61,8 @@ bool bounds_check_input(struct cluster *c, struct audit *a, unsigned honest, uns
                                              ledger_command(&serial)};
     struct mk_logged e = {mk_logged_Write, .u.write.commands = {&command, 1}};
     struct mk_buf pc = {0};
+    const uint64_t views_max = 2 * mk_state_roster(g->st)->peers.n;
+    uint64_t views;
     bool certified;
 
     mk_write_sign(&e.u.write, g->key, &c->deployment);
@@ -81,14 +75,16 @@ bool bounds_check_input(struct cluster *c, struct audit *a, unsigned honest, uns
     mk_buf_done(&pc);
     if (!certified)
         return false;
+    views = mk_sub_sat(mk_sx_status(g->simplex).view, view);
     /* These lives keep so few entries that a withheld block may be gone when a member asks for it.
      * Views go on while that member fetches a snapshot. */
-    if (snapshots_installed(c, honest) != installed)
-        bound(&io->ms_to_certify, world_time(c->w) - began, promised_ms(g), member,
+    if (views > views_max && snapshots_installed(c, honest) != installed) {
+        bound(&io->ms_to_certify, world_time(c->w) - began, promised_ms, member,
               "ms to have an input certified");
-    else
-        bound(&io->views_to_certify, mk_sub_sat(mk_sx_status(g->simplex).view, view),
-              2 * mk_state_roster(g->st)->peers.n, member, "views to have an input certified");
+        io->bound_by_time++;
+    } else {
+        bound(&io->views_to_certify, views, views_max, member, "views to have an input certified");
+    }
     io->ms_to_certify = mk_max(io->ms_to_certify, world_time(c->w) - began);
     return true;
 }

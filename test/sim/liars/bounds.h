@@ -10,13 +10,14 @@
 struct peaks {
     uint64_t views_to_certify, ms_to_certify;
     uint64_t views, block_bytes, entries, disk_bytes; /* that one member keeps */
+    uint64_t bound_by_time; /* inputs that needed more views, but a snapshot too */
 };
 
-/** The member submits a command, and must hold its certificate within 2n views, or within the
- * promised time if one of the `honest` members (as bits) installs a snapshot meanwhile. false: it
+/** The member submits a command, and must hold its certificate within 2n views, or within
+ * promised_ms if one of the `honest` members (as bits) installs a snapshot meanwhile. false: it
  * has none after ms. */
 bool bounds_check_input(struct cluster *c, struct audit *a, unsigned honest, unsigned member,
-                        uint64_t ms, struct peaks *io);
+                        uint64_t promised_ms, uint64_t ms, struct peaks *io);
 void bounds_check_space(struct cluster *c, unsigned member, struct peaks *io);
 
 #endif

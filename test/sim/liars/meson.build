@@ -1,5 +1,6 @@
 swarm_liars = executable('swarm_liars',
-  'audit.c', 'faces.c', 'ledger.c', 'lies.c', 'life.c', 'signatures.c', 'swarm.c', 'usurp.c', 'writers.c',
+  'audit.c', 'faces.c', 'ledger.c', 'lies.c', 'signatures.c', 'swarm.c', 'usurp.c', 'writers.c',
+  'life.c', 'life_forks.c', 'life_honest.c', 'life_removal.c', 'life_simplex.c', 'life_steps.c',
   'arbitrary.c', 'bounds.c', 'tactics.c', '../../fuzz/datum.c', '../../fuzz/random.c',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep],
   link_args: [cheap_signatures, '-Wl,--wrap=mk_simplex_new,--wrap=mk_member_send,--wrap=mk_member_send_all'])

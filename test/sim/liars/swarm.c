@@ -75,6 +75,9 @@ static bool report(void)
                " bytes of disk\n",
                p->views_to_certify, p->ms_to_certify, p->views, p->block_bytes, p->entries,
                p->disk_bytes);
+    if (p->bound_by_time > 0)
+        printf("# %" PRIu64 " inputs took more views while a member fetched a snapshot\n",
+               p->bound_by_time);
     return all;
 }
 
