@@ -139,6 +139,8 @@ MK_ENUM_DECLARE(signer_reply, SIGNER_REPLY_TABLE)
 /** The bytes of one holder's sealed shares of so many keys. */
 #define SIGNER_SEALED_LEN(count) ((size_t)(count)*THRESHOLD_SCALAR_LEN + MK_SEAL_MORE)
 
+/** The point of G2 that a key multiplies to sign that root. From any thread. */
+struct mk_point signer_root_point(const struct mk_id *root);
 /** The commitments of key i among `count`, and the key itself, which is the first of them. */
 struct mk_bytes signer_page_commitments(struct mk_bytes all, size_t count, size_t i);
 struct mk_b48 signer_page_key(struct mk_bytes all, size_t count, size_t i);

@@ -32,10 +32,10 @@ static uint16_t combine_culprits(const struct signer_combining *c, const struct 
 
 static void combine_root(struct signer_combining **v, size_t n, const uint8_t *seed)
 {
-    struct mk_point *keys = mk_alloc(2 * n * sizeof *keys), *signatures = keys + n, hashed;
+    struct mk_point *keys = mk_alloc(2 * n * sizeof *keys), *signatures = keys + n;
+    const struct mk_point hashed = signer_root_point(&v[0]->root);
     size_t good = 0;
 
-    mk_point_of_hash(BLS->signatures, &hashed, MK_ID_BYTES(&v[0]->root), BLS->dst);
     for (size_t i = 0; i < n; i++) {
         struct mk_point partials[THRESHOLD_SLOTS];
         struct signer_combining *c = v[i];

@@ -180,9 +180,9 @@ static void served_sign_root(struct served *s, size_t first)
 {
     const struct threshold_bls *bls = &threshold_bls_ethereum;
     const struct mk_id *root = &s->items[first].root;
-    struct mk_point hashed, partial;
+    const struct mk_point hashed = signer_root_point(root);
+    struct mk_point partial;
 
-    mk_point_of_hash(bls->signatures, &hashed, MK_ID_BYTES(root), bls->dst);
     for (size_t i = first; i < s->n; i++) {
         struct duty_item *item = &s->items[i];
 

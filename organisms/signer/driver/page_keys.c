@@ -17,6 +17,25 @@ enum signer_priority signer_priority_of(const struct signer_duty *d)
                : SIGNER_PRIORITY_SLOT;
 }
 
+/* Validators sign the same root in one slot, and hashing it takes nearly as long as signing it. The
+ * last point is kept for the thread, since those validators may belong to different signers. */
+struct mk_point signer_root_point(const struct mk_id *root)
+{
+    static _Thread_local struct {
+        bool is_set;
+        struct mk_id root;
+        struct mk_point point;
+    } last;
+    const struct threshold_bls *bls = &threshold_bls_ethereum;
+
+    if (!last.is_set || !mk_id_eq(&last.root, root)) {
+        mk_point_of_hash(bls->signatures, &last.point, MK_ID_BYTES(root), bls->dst);
+        last.root = *root;
+        last.is_set = true;
+    }
+    return last.point;
+}
+
 struct mk_bytes signer_page_commitments(struct mk_bytes all, size_t count, size_t i)
 {
     return MK_BYTES(all.p + i * (all.n / count), all.n / count);

@@ -63,10 +63,10 @@ static const struct {
 
 const struct signer_chain *signer_chain_builtin(const struct mk_id *root)
 {
-    struct mk_id known;
+    const char *hex = MK_HEX(root);
 
     for (size_t i = 0; i < sizeof chain_networks / sizeof *chain_networks; i++)
-        if (mk_id_unhex(&known, mk_str_of(chain_networks[i].root)) == 0 && mk_id_eq(&known, root))
+        if (strcmp(chain_networks[i].root, hex) == 0)
             return &chain_networks[i].chain;
     return NULL;
 }
