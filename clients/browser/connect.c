@@ -124,7 +124,7 @@ static int connect_check_pin(const struct coa_coalition_file *f, struct mk_str e
     }
     return mk_fault(reterr, MK_EIDENTITY,
                     "`expect` is neither this handshake's client fingerprint nor its trust "
-                    "fingerprint; ask the operator for the handshake and its pin");
+                    "fingerprint; " COA_PIN_ADVICE);
 }
 
 static int connect_start(struct browser_request *r, const json_t *json)

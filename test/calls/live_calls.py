@@ -204,6 +204,26 @@ def interrupted(bed):
     assert call('Balance', '{"account": "lost"}') in ('0', '1')
 
 
+def catches_interrupt(process):
+    mask = re.search(r'SigCgt:\s*(\w+)', Path(f'/proc/{process.pid}/status').read_text())[1]
+    return int(mask, 16) >> signal.SIGINT - 1 & 1
+
+
+def ctrl_c(bed):
+    """Ctrl-C during a command says that it may have been applied"""
+    stopped = [m for m in bed.up.members if 'bank' in m][:2]
+    for member in stopped:
+        bed.up.signal(member, signal.SIGSTOP)
+    with subprocess.Popen([PROGRAM, 'call', 'site', 'bank', 'Ping', *map(str, WAIT)], stderr=subprocess.PIPE, text=True,
+                          preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL)) as process:
+        until(lambda: catches_interrupt(process), 'the wait for the answer')
+        process.send_signal(signal.SIGINT)
+        said = process.stderr.read()
+    for member in stopped:
+        bed.up.signal(member, signal.SIGCONT)
+    assert process.returncode == -signal.SIGINT and 'may have been applied' in said, (process.returncode, said)
+
+
 def upgraded(bed):
     """a revision that adds a command publishes it, and older mandate entries stay valid"""
     home('fred', ('PayIn', '9/h'))
@@ -216,5 +236,5 @@ def upgraded(bed):
 
 
 with tempfile.TemporaryDirectory(prefix='coalition-calls-') as folder, contextlib.chdir(folder), Bed() as running:
-    failed = play([reads, mistakes, fetched, disabled, python, mandate, pinned, approved, interrupted, upgraded], running)
+    failed = play([reads, mistakes, fetched, disabled, python, mandate, pinned, approved, interrupted, ctrl_c, upgraded], running)
 sys.exit(1 if failed else 0)

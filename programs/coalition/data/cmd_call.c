@@ -10,11 +10,13 @@
 #include <internal/unsent.h>
 #include <mosaik/text.h>
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #define USAGE "FILE [ROLE] [NAME [JSON]]"
+#define MAY_BE_APPLIED "the command may have been applied, so check before you repeat it"
 
 struct calling {
     struct words words;
@@ -210,6 +212,30 @@ static void call_print_answer(struct calling *c, struct mk_bytes answer, bool ce
         printf("%s\n", answer.n == 0 && !c->calls.v->is_query ? "ok" : text);
 }
 
+static void call_on_interrupt(int number)
+{
+    static const char text[] = "\ninterrupted; " MAY_BE_APPLIED "\n";
+
+    (void)!write(STDERR_FILENO, text, sizeof text - 1);
+    (void)raise(number); /* the default action again, so that a shell sees the signal */
+}
+
+static int call_execute(struct calling *c, struct mk_bond *bond, struct mk_bytes bytes,
+                        uint64_t deadline, struct mk_outcome *ret, struct mk_fault *reterr)
+{
+    const struct sigaction warn = {.sa_handler = call_on_interrupt, .sa_flags = (int)SA_RESETHAND};
+    struct sigaction before;
+    int rv;
+
+    sigaction(SIGINT, NULL, &before);
+    if (before.sa_handler == SIG_DFL)
+        sigaction(SIGINT, &warn, NULL);
+    rv = mk_execute_wait(bond, ret, bytes, MK_STEP_CERTIFIED, left_until(deadline), &c->agent.arena,
+                         reterr);
+    sigaction(SIGINT, &before, NULL);
+    return rv;
+}
+
 static int call_exchange(struct calling *c, struct mk_bond *bond, struct mk_bytes bytes,
                          uint64_t deadline, struct mk_outcome *ret, struct mk_fault *reterr)
 {
@@ -217,7 +243,7 @@ static int call_exchange(struct calling *c, struct mk_bond *bond, struct mk_byte
 
     if (c->one.is_query)
         return mk_query_wait(bond, ret, bytes, MK_READ_LINEAR, left_until(deadline), a, reterr);
-    return mk_execute_wait(bond, ret, bytes, MK_STEP_CERTIFIED, left_until(deadline), a, reterr);
+    return call_execute(c, bond, bytes, deadline, ret, reterr);
 }
 
 static bool call_was_unsent(int error, const struct mk_fault *fault)
@@ -247,9 +273,7 @@ static int call_send(struct calling *c)
     if (coa_call_fall_back(&c->one, rv, &fault) && call_encode(c, &bytes) == 0)
         rv = call_exchange(c, bond, bytes, deadline, &outcome, &fault);
     if (!is_query && status_of(rv) == STATUS_TIMEOUT && !call_was_unsent(rv, &fault))
-        return complain(STATUS_TIMEOUT,
-                        "%s; the command may have been applied, so check before you repeat it",
-                        fault.text);
+        return complain(STATUS_TIMEOUT, "%s; " MAY_BE_APPLIED, fault.text);
     /* The members answer like a program that lacks the revision, so they cannot say this. */
     if (rv == MK_EREFUSED && strstr(fault.text, "command: the arguments do not fit") != NULL)
         return complain(status_of(rv),
