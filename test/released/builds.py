@@ -1,4 +1,5 @@
 """The programs of released builds, made from git into build-deps/released once, and a step from one to another."""
+import contextlib
 import fcntl
 import os
 import shutil
@@ -44,32 +45,39 @@ def build(release, tree):
     must('ninja', '-C', 'build', f'-j{os.cpu_count()}', TARGET, cwd=tree)
 
 
-def built(release):
+@contextlib.contextmanager
+def locked_tree(release):
+    """Several tests may need the same release at once."""
     tree = Path(ROOT, 'build-deps/released', commit_of(release))
     tree.parent.mkdir(parents=True, exist_ok=True)
     with tree.with_suffix('.lock').open('w') as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)  # several tests may need it at once
+        fcntl.flock(lock, fcntl.LOCK_EX)
         if not (tree / 'build' / TARGET).exists():
             build(release, tree)
-    return str(tree / 'build' / TARGET)
+        yield tree
+
+
+def built(release):
+    with locked_tree(release) as tree:
+        return str(tree / 'build' / TARGET)
 
 
 def library(release):
     """The library of its Python package, which is in the folder `python` of the same tree."""
-    folder = Path(built(release)).parents[2]
-    if not (folder / LIBRARY).exists():
-        must('ninja', '-C', folder, LIBRARY)
-    return folder / LIBRARY
+    with locked_tree(release) as tree:
+        if not (tree / 'build' / LIBRARY).exists():
+            must('ninja', '-C', tree / 'build', LIBRARY)
+        return tree / 'build' / LIBRARY
 
 
 def wheel(release):
     """Made by the release's own packaging, for this machine."""
     date_of(release)
-    tree = Path(built(release)).parents[3]
-    if not any(tree.glob('dist/*.whl')):
-        library(release)
-        must('tools/package', '--wheel-of', 'build', 'dist', cwd=tree)
-    return next(tree.glob('dist/*.whl'))
+    library(release)
+    with locked_tree(release) as tree:
+        if not any(tree.glob('dist/*.whl')):
+            must('tools/package', '--wheel-of', 'build', 'dist', cwd=tree)
+        return next(tree.glob('dist/*.whl'))
 
 
 def replace(up, member, program):

@@ -111,9 +111,9 @@ def test_pieces(stage: Stage, test: Test, env: dict[str, str]) -> Iterator[Piece
     elif name == 'liars_four_full':
         for a, b in ranges(int(env.get('LIARS_FROM') or 1), int(env.get('LIARS_SEEDS') or LIARS_FULL), LIARS_SEEDS):
             yield MesonPiece(stage, f'{name} {a}-{b}', {'LIARS_FROM': str(a), 'LIARS_SEEDS': str(b)}, tests=[name])
-    elif stage.name in ('team', 'operators'):  # the first runs alone, since it may have to build the release
+    elif stage.name in ('team', 'operators'):
         for seed in range(1, int(env[f'{stage.name.upper()}_SEEDS']) + 1):
-            yield MesonPiece(stage, f'{name} {seed}', {'MK_SEED': str(seed)}, alone=seed == 1, tests=[name])
+            yield MesonPiece(stage, f'{name} {seed}', {'MK_SEED': str(seed)}, tests=[name])
     elif stage.name == 'writes':
         for a, b in ranges(1, int(env['LEDGER_WRITES']), WRITES):
             yield MesonPiece(stage, f'{name} {a}-{b}', {'LEDGER_WRITES': str(b - a + 1)}, alone=True, tests=[name])
