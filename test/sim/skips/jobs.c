@@ -240,7 +240,7 @@ static bool jobs_run(struct jobs_machine *m, struct mk_apply *a, const char *rul
     if (!ran)
         return false;
     s->finished++;
-    mk_apply_append(a, 0, &s->step);
+    mk_apply_append(a, 0, &(uint64_t){s->step + (m->host != NULL && m->host->settings.drifts)});
     outcomes_commit(&mk_apply_surfaces(a)->v[0].commit, s->step);
     for (unsigned i = 1; i <= all.v[job].timers && s->n_timers < TIMERS_MAX; i++) {
         s->timers[s->n_timers++] = job + i;

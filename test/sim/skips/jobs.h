@@ -39,6 +39,7 @@ struct job_host {
     bool restarts;     /* a run that times out can only be ended with the process */
     bool reckless;     /* a liar's: any run ends either way, at once */
     bool fails;        /* every run is abandoned at once */
+    bool drifts;       /* its runs append other values than everybody else's */
     bool upgraded;     /* from its next start on, it has revision 1 */
     bool yields;       /* its runs and queries can be suspended, as a module's */
 };

@@ -8,7 +8,9 @@
 #include "state/runs.h"
 #include "state/statements.h"
 
+#include <internal/code.h>
 #include <inttypes.h>
+#include <string.h>
 
 #define DEFAULT_LIMIT_MS 15000u
 #define HOPELESS 100000u /* a slowness at which no limit is enough */
@@ -438,6 +440,50 @@ static void a_member_signs_a_change_that_it_reached_by_a_snapshot(void **state)
     world_use_simplex(false);
 }
 
+static bool has_failed(void *member)
+{
+    return cluster_group(c, *(unsigned *)member)->life.state == MK_GROUP_FAILED;
+}
+
+/* Only that member completes the job, so it applies its log again after the vote. */
+static void drift_in_rewind(unsigned member)
+{
+    struct mk_group_status s;
+
+    jobs_host(member)->drifts = true;
+    assert_int_equal(await(send_job(leader(), (struct job){JOB_UNEVEN, .fast = member})),
+                     MK_EREFUSED);
+    run_until(has_failed, &member);
+    cluster_status(c, member, &s);
+    assert_non_null(strstr(s.why, MK_PHRASE_OTHER_RESULT " " MK_PHRASE_SIGNED_OTHER));
+    await_agreement(0xfu & ~(1u << member));
+    expect_writes(leader());
+    finish();
+}
+
+static void a_member_whose_results_change_in_a_rewind_stops(void **state)
+{
+    (void)state;
+    (void)found((struct cluster_options){1, 4, .trust = MK_TRUST_MAJORITY}, LIMIT_MS);
+    drift_in_rewind((leader() + 1) % 4);
+}
+
+/* Entries before a change of roster are applied at once. The slow disk has no snapshot of them. */
+static void a_rewind_across_a_change_of_roster_compares_results(void **state)
+{
+    unsigned slow;
+
+    (void)state;
+    world_use_simplex(true);
+    (void)found((struct cluster_options){1, 5, .trust = MK_TRUST_MAJORITY}, LIMIT_MS);
+    slow = (leader() + 1) % 4;
+    world_disk_speed(c->w, slow, 2000000, 2000000);
+    assert_int_equal(cluster_propose(c, 0xf), 0);
+    run_until(is_in_second_epoch, NULL);
+    drift_in_rewind(slow);
+    world_use_simplex(false);
+}
+
 static void remove_after_open_run(struct job j, uint64_t n_skips)
 {
     const unsigned stay =
@@ -481,6 +527,8 @@ int main(void)
         RAFT_ONLY(a_leader_that_drops_ballots_is_replaced),
         cmocka_unit_test(a_roster_changes_among_bad_inputs),
         cmocka_unit_test(a_member_signs_a_change_that_it_reached_by_a_snapshot),
+        cmocka_unit_test(a_member_whose_results_change_in_a_rewind_stops),
+        cmocka_unit_test(a_rewind_across_a_change_of_roster_compares_results),
         RAFT_ONLY(a_removal_decides_a_run_whose_votes_were_never_logged),
     };
 
