@@ -46,7 +46,7 @@ def restore(c, host, source):
 
 def judge(c, *words):
     ran = c.wan.run('desk', PROGRAM, 'check', 'conflict', '--trust', c.file, '--json', *words)
-    return ran.status, json.loads(ran.out or '{}')
+    return ran.status, json.loads(ran.out) if ran.out else {'error': ran.err}
 
 
 def named(c):
@@ -148,7 +148,8 @@ def twice():
         c.stop('copy')
         wan.cut('a b c desk', 'd west', cut=False)
         put(c, 'desk', 'other', '1')
-        assert judge(c, *(word for h in [*c.hosts, 'copy'] for word in ('--store', h)))[0] == 0
+        status, verdict = judge(c, *(word for h in [*c.hosts, 'copy'] for word in ('--store', h)))
+        assert status == 0, verdict
         assert named(c) == []
 
 
