@@ -10,9 +10,13 @@
 #include <mosaik/machine.h>
 #include <mosaik/ticket.h>
 
+/** Which of the file's fingerprints --expect gave. */
+enum agent_pin { AGENT_PIN_NONE, AGENT_PIN_TRUST, AGENT_PIN_CLIENT };
+
 struct agent {
     struct coa_coalition_file file;
     struct coa_coalition_ids ids;
+    enum agent_pin pin;
     bool of_up;                 /* the file is one that `coalition up` wrote */
     const char *shortcut;       /* the file that led to the directory of `up`; NULL: none did */
     const char *society_advice; /* what to do if a society's hosts are silent; else NULL */

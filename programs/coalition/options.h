@@ -93,6 +93,7 @@ const char *option_in_units(const char *name, const char *value, uint64_t unit_m
 struct reach {
     const char *key;    /* a path; NULL: a fresh key */
     const char *attest; /* a path; NULL: no quotes are shown or verified */
+    const char *expect; /* the file's client or trust fingerprint; NULL: the file is trusted */
     const char *tickets[MK_TICKETS_MAX];
     unsigned n_tickets;
     struct mk_str through[THROUGH_MAX]; /* replicas to read through */
@@ -117,6 +118,9 @@ void option_take_str(const struct cli_option *o, const char *value);
     {"ticket", 0, "FILE", "Present this ticket; may be repeated", \
      .text = (r)->tickets, .count = &(r)->n_tickets, .max = MK_TICKETS_MAX}, \
     {"attest", 0, "FILE", "Settings for presenting and verifying TDX quotes", .text = &(r)->attest}
+#define OPTION_EXPECT(r, which) \
+    {"expect", 0, "HEX", "Exit with status 1 unless FILE has this " which " fingerprint", \
+     .text = &(r)->expect}
 #define OPTION_THROUGH(r) \
     {"through", 0, "ADDR", "Read through this replica, <peer hex>@host:port; may be repeated", \
      .take = option_take_str, .to = (r)->through, .count = &(r)->n_through, .max = THROUGH_MAX}

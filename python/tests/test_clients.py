@@ -307,6 +307,26 @@ class Signed(Retries, unittest.IsolatedAsyncioTestCase):
         Path('moved.json').write_text(text.replace('127.0.0.1', 'localhost'), newline='\r\n')
         agent.bind_file('moved.json', 'birds', expect=pin)
 
+    def test_commands_check_the_pin(self):
+        text = Path('site/handshake.json').read_text()
+        client, trust = (json.loads(text)[f'{which}_fingerprint'] for which in ('client', 'trust'))
+        add, get = ('birds', 'add', '{"name": "wren"}'), ('wren', '--map', 'counts')
+        self.assertEqual(run('call', 'site', *add, '--expect', client.upper()), '1\n')
+        Path('renamed.json').write_text(text.replace(r'\"Add\"', r'\"Plus\"').replace(r'\"Forget\"', r'\"Add\"'))
+        Path('rehosted.json').write_text(text.replace(next(iter(self.up.members.values()))['peer'], coalition.peer_of(coalition.new_key())))
+        for words, pin, status, why in (
+                (('call', 'renamed.json', *add), client, 1, 'other keys or calls'),
+                (('call', 'renamed.json', *add), trust, 1, 'covers no calls'),
+                (('call', 'renamed.json', *add), coalition.fingerprint('site'), 1, 'covers no keys'),
+                (('get', 'rehosted.json', *get), client, 1, 'other keys or calls'),
+                (('del', 'rehosted.json', *get), trust, 1, 'other keys or calls'),
+                (('get', 'site', *get), client[:16], 2, '64 hex digits'),
+                (('get', 'site', *get), '', 2, '')):
+            ran = program.run(*words, '--expect', pin)
+            self.assertEqual((ran.status, ran.out), (status, ''), ran.err)
+            self.assertIn(why, ran.err)
+        self.assertEqual([run('get', 'site', *get, '--expect', pin) for pin in (client, trust)], ['1\n'] * 2)
+
     def test_the_pin_refuses_a_committee_that_it_does_not_cover(self):
         operator, host = (coalition.peer_of(coalition.new_key()) for _ in range(2))
         text = (f'schema_version = 1\ninstance_name = "far"\n[[organism]]\nrole = "birds"\nstable_id = "{"ab" * 32}"\n'

@@ -64,12 +64,21 @@ class Pins(unittest.TestCase):
         self.assertEqual(self.pin(covered + module('ticket_issuer')), pin)
         self.agent.bind_file('far.toml', 'chronicle')  # it fails if the agent knows another roster of that issuer
 
-    def test_a_gateway_believes_no_issuer(self):
+    def test_gateways_and_commands_believe_no_issuer(self):
         def clause():
             return f'{{ require = "issuer", root = "{"ab" * 32}", {committee().strip()} }}'
         pin = self.pin(module('chronicle', clause()) + module('ticket_issuer', clause()))
         self.assertIn('two rosters', program.run('mcp', 'far.toml', '--expect', coalition.fingerprint('far.toml'))[2])
         self.assertEqual(program.run('mcp', 'far.toml', '--expect', pin)[0], 0)
+        self.assertIn('two rosters', program.run('get', 'far.toml', '--map', 'none')[2])
+        self.assertNotIn('two rosters', program.run('get', 'far.toml', '--map', 'none', '--expect', pin)[2])
+
+    def test_commands_fetch_no_config(self):
+        pin = self.pin(f'[[organism]]\nrole = "birds"\nstable_id = "{"ab" * 32}"\noperator = "{peer()}"\n{committee()}')
+        for component in [], ['--component', 'birds']:
+            status, _, err = program.run('get', 'far.toml', *component, '--expect', pin)
+            self.assertEqual(status, 1, err)
+            self.assertIn('does not cover birds', err)
 
     def test_a_record_needs_the_pinned_operator(self):
         pin = self.pin(f'operator = "{peer()}"\n{module("chronicle")}operator = "{peer()}"\n')

@@ -16,6 +16,7 @@
 #include <internal/calls.h>
 #include <internal/code_status.h>
 #include <internal/libc.h>
+#include <internal/pin.h>
 #include <mosaik/distance.h>
 #include <mosaik/http_guard.h>
 #include <mosaik/node.h>
@@ -154,6 +155,26 @@ void agent_learn_node(struct agent *a, const char *path)
                                      path);
 }
 
+static int agent_check_pin(struct agent *a, const char *path, const char *expect)
+{
+    const struct mk_id plain = coa_file_fingerprint(&a->file);
+    struct coa_pins own;
+    struct mk_id pin;
+
+    if (mk_id_unhex(&pin, mk_str_trim(mk_str_of(expect))) != 0)
+        return complain(STATUS_USAGE, "--expect: a fingerprint has 64 hex digits");
+    if (mk_id_eq(&pin, &plain))
+        return complain(STATUS_CHECK,
+                        "--expect: that fingerprint covers no keys, so a forged file can have it "
+                        "too; ask the operator for the client fingerprint");
+    if (!coa_file_pins(&a->file, &own) ||
+        (!mk_id_eq(&pin, &own.client) && !mk_id_eq(&pin, &own.trust)))
+        return complain(STATUS_CHECK, "%s has other keys or calls than expected; " COA_PIN_ADVICE,
+                        path);
+    a->pin = mk_id_eq(&pin, &own.client) ? AGENT_PIN_CLIENT : AGENT_PIN_TRUST;
+    return 0;
+}
+
 static int agent_open_as(struct agent *a, const char *path, const struct reach *r)
 {
     struct mk_fault fault = {{0}};
@@ -162,6 +183,8 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
 
     memset(a, 0, sizeof *a);
     rv = load_bindable(&a->file, path);
+    if (rv == 0 && r->expect != NULL)
+        rv = agent_check_pin(a, path, r->expect);
     if (rv != 0)
         return rv;
     a->of_up = agent_is_of_up(path);
@@ -195,7 +218,7 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
     }
     if (rv == 0)
         rv = agent_open_network(a, shown, r->n_tickets, &fault);
-    if (rv == 0)
+    if (rv == 0 && a->pin == AGENT_PIN_NONE) /* a pin does not cover the issuers' keys */
         rv = coa_know_issuers(&a->file, &a->ids, mk_network_issuers(a->net), &fault);
     if (rv == 0) {
         target_hint_later_hosts(a->net);
@@ -268,11 +291,13 @@ size_t agent_components(struct agent *a, struct component **ret)
 
 #define FETCH_ALL_MS 2000u /* members that are down must not use up a command's time */
 
+/* A pin does not cover a fetched config, whose calls one member could have changed. */
 static int agent_fetch(struct agent *a, const char *name, uint32_t timeout_ms,
                        struct mk_fault *fault)
 {
     const struct coa_fetch how = {a->loop, a->net, coa_known_services(), timeout_ms};
-    int rv = timeout_ms > 0 ? coa_file_fetch(&a->file, name, &how, fault) : 0;
+    const bool fetches = timeout_ms > 0 && a->pin == AGENT_PIN_NONE;
+    int rv = fetches ? coa_file_fetch(&a->file, name, &how, fault) : 0;
 
     names_learn(&a->file);
     return rv;
@@ -291,6 +316,19 @@ bool agent_is_named(const struct component *c, const char *name)
            (c->organism != NULL && mk_str_is(c->organism->config.name, name));
 }
 
+static int agent_check_usable(const struct agent *a, const struct component *c)
+{
+    struct mk_fault fault = {{0}};
+    const int rv = coa_member_check_readable(&a->file, &c->reference.stable_id, &fault);
+
+    if (rv == 0 && a->pin != AGENT_PIN_NONE && !c->is_module && c->organism == NULL)
+        return complain(STATUS_CHECK,
+                        "--expect does not cover %.*s, because the file lacks its config; use its "
+                        "own handshake",
+                        (int)c->reference.label.n, c->reference.label.p);
+    return complain_of(rv, &fault);
+}
+
 int agent_find(struct agent *a, const char *name, struct component *ret)
 {
     struct mk_fault fault = {{0}};
@@ -307,8 +345,7 @@ int agent_find(struct agent *a, const char *name, struct component *ret)
         if (agent_is_named(&v[i], name)) {
             *ret = v[i];
             mk_buf_done(&known);
-            return complain_of(
-                coa_member_check_readable(&a->file, &ret->reference.stable_id, &fault), &fault);
+            return agent_check_usable(a, ret);
         }
         mk_buf_printf(&known, "%s%.*s", i > 0 ? ", " : "", (int)v[i].reference.label.n,
                       v[i].reference.label.p);

@@ -42,6 +42,7 @@ static void call_parse(struct calling *c, int argc, char **argv)
         {"query", 0, NULL,
          "NAME is a query, even if a command has that name; an agent directory lends its key",
          .given = &c->only_queries},
+        OPTION_EXPECT(&c->reach, "client"),
         OPTIONS_IDENTITY(&c->reach),
         OPTION_TIMEOUT(&c->reach, "the answer"),
         {0}};
@@ -292,6 +293,9 @@ int cmd_call(int argc, char **argv)
 
     call_parse(&c, argc, argv);
     status = (c.only_queries ? agent_open_to_read : agent_open)(&c.agent, c.words.v[0], &c.reach);
+    if (status == 0 && c.agent.pin == AGENT_PIN_TRUST)
+        status = complain(STATUS_CHECK, "--expect: that is the trust fingerprint, which covers no "
+                                        "calls; ask the operator for the client fingerprint");
     if (status == 0)
         status = call_take_words(&c);
     if (status == 0)

@@ -60,6 +60,9 @@ static int entry_find_map(struct entry_call *c)
             mk_id_hex(&v[i].reference.stable_id, c->stable_id);
         }
     }
+    /* A component that is not covered has no surfaces, which agent_find() explains. */
+    for (size_t i = 0; status == 0 && all.n == 0 && c->agent.pin != AGENT_PIN_NONE && i < n; i++)
+        status = agent_find(&c->agent, MK_HEX(&v[i].reference.stable_id), &named);
     if (status == 0 && all.n == 0)
         status = complain(STATUS_USAGE,
                           "%s declares no map; `coalition collection` has the other shapes",
@@ -611,11 +614,12 @@ static int entry_main(struct entry_call *c, int (*run)(struct entry_call *c))
     return status;
 }
 
-#define ENTRY_OPTIONS(c)                                                         \
-    {"map", 'm', "NAME", "The map, if the file has several", .text = &(c)->map}, \
-        {"component", 'c', "NAME", "The component, if several have such a map",  \
-         .text = &(c)->component},                                               \
-        OPTIONS_IDENTITY(&(c)->reach), OPTION_TIMEOUT(&(c)->reach, "the committee")
+#define ENTRY_OPTIONS(c)                                                              \
+    {"map", 'm', "NAME", "The map, if the file has several", .text = &(c)->map},      \
+        {"component", 'c', "NAME", "The component, if several have such a map",       \
+         .text = &(c)->component},                                                    \
+        OPTION_EXPECT(&(c)->reach, "client or trust"), OPTIONS_IDENTITY(&(c)->reach), \
+        OPTION_TIMEOUT(&(c)->reach, "the committee")
 
 int cmd_put(int argc, char **argv)
 {
