@@ -119,8 +119,8 @@ void option_take_str(const struct cli_option *o, const char *value);
      .text = (r)->tickets, .count = &(r)->n_tickets, .max = MK_TICKETS_MAX}, \
     {"attest", 0, "FILE", "Settings for presenting and verifying TDX quotes", .text = &(r)->attest}
 #define OPTION_EXPECT(r, which) \
-    {"expect", 0, "HEX", "Exit with status 1 unless FILE has this " which " fingerprint", \
-     .text = &(r)->expect}
+    {"expect", 0, "HEX", "Exit with status 2 unless FILE has this " which " fingerprint, " \
+     "which its operator gets from `coalition handshake`", .text = &(r)->expect}
 #define OPTION_THROUGH(r) \
     {"through", 0, "ADDR", "Read through this replica, <peer hex>@host:port; may be repeated", \
      .take = option_take_str, .to = (r)->through, .count = &(r)->n_through, .max = THROUGH_MAX}

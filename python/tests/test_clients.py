@@ -314,17 +314,18 @@ class Signed(Retries, unittest.IsolatedAsyncioTestCase):
         self.assertEqual(run('call', 'site', *add, '--expect', client.upper()), '1\n')
         Path('renamed.json').write_text(text.replace(r'\"Add\"', r'\"Plus\"').replace(r'\"Forget\"', r'\"Add\"'))
         Path('rehosted.json').write_text(text.replace(next(iter(self.up.members.values()))['peer'], coalition.peer_of(coalition.new_key())))
-        for words, pin, status, why in (
-                (('call', 'renamed.json', *add), client, 1, 'other keys or calls'),
-                (('call', 'renamed.json', *add), trust, 1, 'covers no calls'),
-                (('call', 'renamed.json', *add), coalition.fingerprint('site'), 1, 'covers no keys'),
-                (('get', 'rehosted.json', *get), client, 1, 'other keys or calls'),
-                (('del', 'rehosted.json', *get), trust, 1, 'other keys or calls'),
-                (('get', 'site', *get), client[:16], 2, '64 hex digits'),
-                (('get', 'site', *get), '', 2, '')):
+        for words, pin, why in (
+                (('call', 'renamed.json', *add), client, 'does not have the expected fingerprint'),
+                (('call', 'renamed.json', *add), trust, 'covers no calls'),
+                (('call', 'renamed.json', *add), coalition.fingerprint('site'), 'covers no keys'),
+                (('get', 'rehosted.json', *get), client, 'does not have the expected fingerprint'),
+                (('del', 'rehosted.json', *get), trust, 'does not have the expected fingerprint'),
+                (('get', 'site', *get), client[:16], '64 of the characters'),
+                (('get', 'site', *get), '', '--expect')):
             ran = program.run(*words, '--expect', pin)
-            self.assertEqual((ran.status, ran.out), (status, ''), ran.err)
+            self.assertEqual((ran.status, ran.out), (2, ''), ran.err)  # 1 would mean that the key is absent
             self.assertIn(why, ran.err)
+        self.assertIn('verify needs', program.run('verify', 'site', client).err)
         self.assertEqual([run('get', 'site', *get, '--expect', pin) for pin in (client, trust)], ['1\n'] * 2)
 
     def test_the_pin_refuses_a_committee_that_it_does_not_cover(self):

@@ -77,7 +77,7 @@ class Pins(unittest.TestCase):
         pin = self.pin(f'[[organism]]\nrole = "birds"\nstable_id = "{"ab" * 32}"\noperator = "{peer()}"\n{committee()}')
         for component in [], ['--component', 'birds']:
             status, _, err = program.run('get', 'far.toml', *component, '--expect', pin)
-            self.assertEqual(status, 1, err)
+            self.assertEqual(status, 2, err)
             self.assertIn('does not cover birds', err)
 
     def test_a_record_needs_the_pinned_operator(self):

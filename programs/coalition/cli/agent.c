@@ -155,6 +155,7 @@ void agent_learn_node(struct agent *a, const char *path)
                                      path);
 }
 
+/* The status is that of a bad file, so that no script takes a forged one for an absent key. */
 static int agent_check_pin(struct agent *a, const char *path, const char *expect)
 {
     const struct mk_id plain = coa_file_fingerprint(&a->file);
@@ -162,14 +163,15 @@ static int agent_check_pin(struct agent *a, const char *path, const char *expect
     struct mk_id pin;
 
     if (mk_id_unhex(&pin, mk_str_trim(mk_str_of(expect))) != 0)
-        return complain(STATUS_USAGE, "--expect: a fingerprint has 64 hex digits");
+        return complain(STATUS_USAGE,
+                        "--expect: a fingerprint is 64 of the characters 0-9 and a-f");
     if (mk_id_eq(&pin, &plain))
-        return complain(STATUS_CHECK,
+        return complain(STATUS_USAGE,
                         "--expect: that fingerprint covers no keys, so a forged file can have it "
                         "too; ask the operator for the client fingerprint");
     if (!coa_file_pins(&a->file, &own) ||
         (!mk_id_eq(&pin, &own.client) && !mk_id_eq(&pin, &own.trust)))
-        return complain(STATUS_CHECK, "%s has other keys or calls than expected; " COA_PIN_ADVICE,
+        return complain(STATUS_USAGE, "%s does not have the expected fingerprint; " COA_PIN_ADVICE,
                         path);
     a->pin = mk_id_eq(&pin, &own.client) ? AGENT_PIN_CLIENT : AGENT_PIN_TRUST;
     return 0;
@@ -322,7 +324,7 @@ static int agent_check_usable(const struct agent *a, const struct component *c)
     const int rv = coa_member_check_readable(&a->file, &c->reference.stable_id, &fault);
 
     if (rv == 0 && a->pin != AGENT_PIN_NONE && !c->is_module && c->organism == NULL)
-        return complain(STATUS_CHECK,
+        return complain(STATUS_USAGE,
                         "--expect does not cover %.*s, because the file lacks its config; use its "
                         "own handshake",
                         (int)c->reference.label.n, c->reference.label.p);

@@ -294,7 +294,7 @@ int cmd_call(int argc, char **argv)
     call_parse(&c, argc, argv);
     status = (c.only_queries ? agent_open_to_read : agent_open)(&c.agent, c.words.v[0], &c.reach);
     if (status == 0 && c.agent.pin == AGENT_PIN_TRUST)
-        status = complain(STATUS_CHECK, "--expect: that is the trust fingerprint, which covers no "
+        status = complain(STATUS_USAGE, "--expect: that is the trust fingerprint, which covers no "
                                         "calls; ask the operator for the client fingerprint");
     if (status == 0)
         status = call_take_words(&c);

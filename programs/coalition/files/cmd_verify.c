@@ -8,6 +8,8 @@
 #include "target.h"
 #include "verify_keys.h"
 
+#include <internal/pin.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -267,6 +269,9 @@ int cmd_verify(int argc, char **argv)
                                     c.differences));
     else if (status == 0)
         verify_print_text(&c, anchors);
+    if (status == 0 && coa_file_has_pin(&f, &in.published))
+        complain(STATUS_DONE, "that is the file's client or trust fingerprint, which `--expect` "
+                              "takes; verify needs the coalition's fingerprint");
     json_decref(c.differences);
     coa_coalition_file_done(&f);
     return status != 0 ? status : ok ? STATUS_DONE : STATUS_CHECK;
