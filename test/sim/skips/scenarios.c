@@ -440,6 +440,8 @@ static void a_member_signs_a_change_that_it_reached_by_a_snapshot(void **state)
     world_use_simplex(false);
 }
 
+#define SLOW_DISK_MS 2000u
+
 static bool has_failed(void *member)
 {
     return cluster_group(c, *(unsigned *)member)->life.state == MK_GROUP_FAILED;
@@ -458,6 +460,8 @@ static void drift_in_rewind(unsigned member)
     assert_non_null(strstr(s.why, MK_PHRASE_OTHER_RESULT " " MK_PHRASE_SIGNED_OTHER));
     await_agreement(0xfu & ~(1u << member));
     expect_writes(leader());
+    /* A cancelled snapshot is freed when its write ends, which only a real loop waits for. */
+    world_run(c->w, SLOW_DISK_MS);
     finish();
 }
 
@@ -477,7 +481,7 @@ static void a_rewind_across_a_change_of_roster_compares_results(void **state)
     world_use_simplex(true);
     (void)found((struct cluster_options){1, 5, .trust = MK_TRUST_MAJORITY}, LIMIT_MS);
     slow = (leader() + 1) % 4;
-    world_disk_speed(c->w, slow, 2000000, 2000000);
+    world_disk_speed(c->w, slow, SLOW_DISK_MS * 1000, SLOW_DISK_MS * 1000);
     assert_int_equal(cluster_propose(c, 0xf), 0);
     run_until(is_in_second_epoch, NULL);
     drift_in_rewind(slow);
