@@ -70,19 +70,36 @@ static int published_parse(struct published *io, const char *name, struct mk_byt
                     quotation != NULL ? (int)(quotation - e.text) : (int)strlen(e.text), e.text);
 }
 
+/* Mistakes of a download, which the TOML parser would report as syntax errors. NULL: none. */
+static const char *published_bad_download(const char *name, struct mk_bytes bytes,
+                                          struct mk_str text)
+{
+    const char *extension = name != NULL ? strrchr(name, '.') : NULL;
+
+    if (mk_str_starts(text, "\xff\xfe") || mk_str_starts(text, "\xfe\xff") ||
+        (bytes.n >= 2 && (bytes.p[0] == 0) != (bytes.p[1] == 0)))
+        return "it looks like UTF-16; save it as UTF-8";
+    if (mk_str_starts(text, "\x1f\x8b"))
+        return "it is compressed with gzip; decompress it first";
+    if (mk_str_starts(text, "<"))
+        return "this is a page; give the handshake's .json, to which it links, or check the URL if "
+               "it is an error page";
+    if (text.n == 0 && extension != NULL && strcmp(extension, ".json") == 0)
+        return "it is empty; get the handshake again";
+    return NULL;
+}
+
 int coa_published_open(struct published *ret, const char *name, struct mk_bytes *io_bytes,
                        struct coa_loader **io_loader, struct mk_fault *reterr)
 {
-    static const char page[] = "<!DOCTYPE html>";
     const struct mk_str text = mk_str_trim(mk_bytes_str(mk_without_bom(*io_bytes)));
+    const char *problem = published_bad_download(name, *io_bytes, text);
     const struct coa_loader *outer = *io_loader;
     struct mk_bytes first;
 
     *ret = (struct published){COA_SERVICE_LOADER(published_load, coa_feeds)};
-    if (text.n >= strlen(page) && memcmp(text.p, page, strlen(page)) == 0)
-        return mk_fault(reterr, MK_EMALFORMED,
-                        "%s:1:1: this is a page; give the handshake's .json, to which it links",
-                        name);
+    if (problem != NULL)
+        return mk_fault(reterr, MK_EMALFORMED, "%s:1:1: %s", name, problem);
     if (text.n == 0 || text.p[0] != '{' || text.n > COA_SERIALISED_MAX)
         return 0;
     if (published_parse(ret, name, mk_without_bom(*io_bytes), reterr) != 0)

@@ -16,7 +16,7 @@ struct published {
 
 /** If *io_bytes is a handshake, replaces it with its first file and *io_loader (may be NULL) with
  * one of its files; both are lent until coa_published_close(). Other bytes are left alone.
- * MK_EMALFORMED: JSON without files, or a handshake's page. */
+ * MK_EMALFORMED: JSON without files, a web page, UTF-16, gzip, or an empty .json file. */
 int coa_published_open(struct published *ret, const char *name, struct mk_bytes *io_bytes,
                        struct coa_loader **io_loader, struct mk_fault *reterr);
 /** MK_EMALFORMED: a handshake states another id under that key than its files give. */

@@ -10,6 +10,7 @@
   good/rich.toml`, prints the same fingerprint.
 Speaks TAP.
 """
+import gzip
 import json
 import os
 import random
@@ -47,8 +48,8 @@ def bad_corpus():
 HEAD = 'schema_version = 1\ninstance_name = "bad"\n'
 
 
-def refused(folder, content, part):
-    path = os.path.join(folder, 'made.toml')
+def refused(folder, content, part, name='made.toml'):
+    path = os.path.join(folder, name)
     with open(path, 'wb') as f:
         f.write(content if isinstance(content, bytes) else content.encode())
     status, out, lines = run('freeze', path, '--json')
@@ -75,6 +76,18 @@ def made_files():
         refused(d, HEAD + '\n'.join('k%d = 1' % i for i in range(100000)), ':3:1: unknown key')
         refused(d, HEAD + 'a = """\n' + '.' * 1000000 + '[' * 1000000 + '\n"""\n',
                 ':3:1: unknown key')  # dots and brackets in a text are text
+
+
+def bad_downloads():
+    handshake = '{"format": 1}'
+    with tempfile.TemporaryDirectory() as d:
+        for encoding in 'utf-16-le', 'utf-16-be':
+            for text in handshake, '\ufeff' + handshake, '\ufeff' + HEAD:
+                refused(d, text.encode(encoding), 'it looks like UTF-16')
+        refused(d, gzip.compress(handshake.encode()), 'compressed with gzip')
+        for page in '<!DOCTYPE html>', '<!doctype html>', '\r\n<html><title>404</title>', '<?xml version="1.0"?><Error/>':
+            refused(d, page, 'this is a page')
+        refused(d, '', 'it is empty; get the handshake again', 'handshake.json')
 
 
 def cut_files():
@@ -415,7 +428,7 @@ def diff_command():
             assert 'member-content-changed' in [r['kind'] for r in got['rotations']]
 
 
-CASES = [bad_corpus, made_files, cut_files, good_files, serialised, compiled_header, explained,
+CASES = [bad_corpus, made_files, bad_downloads, cut_files, good_files, serialised, compiled_header, explained,
          random_files, verify_command, diff_command]
 
 

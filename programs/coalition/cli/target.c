@@ -294,8 +294,8 @@ int target_need_file(const char *path)
         return 0;
     if (kind == TARGET_UNKNOWN)
         return complain(STATUS_USAGE,
-                        "%s: this directory has no local.toml or coalition.toml; name a file, or "
-                        "wait until `coalition up` is ready",
+                        "%s: this directory has no local.toml, coalition.toml or handshake.json; "
+                        "name a file, or wait until `coalition up` is ready",
                         path);
     if (kind == TARGET_NODE)
         return complain(STATUS_USAGE, "%s",
