@@ -399,14 +399,16 @@ int sim_committee_send_as(struct sim_committee *c, struct mk_bytes *ret_answer,
                           const struct mk_peer *sender, struct mk_bytes command, struct mk_arena *a)
 {
     struct submitted s = {{committee_applied_cb}, c, a};
-    uint64_t until_ms = world_time(c->w) + SIM_PATIENCE_MS;
+    const uint64_t until_ms = world_time(c->w) + SIM_PATIENCE_MS;
 
     /* After a change of the leader it is sent again, and the session sees that it runs once. */
     for (c->sessions++; !s.applied;) {
         struct mk_group *g = sim_committee_host(c, sim_committee_leader(c))->group;
         struct mk_waiter *w = mk_waiter_new(MK_WAITER_SUBMIT, 0, false);
 
-        assert_true(world_time(c->w) < until_ms);
+        /* Each command begins a session, so a long fill must wait for old sessions to expire. */
+        if (world_time(c->w) >= until_ms + (s.status == MK_EFULL ? MK_SESSION_RETRIED_MS : 0))
+            fail_msg("the command was not applied; its last status: %s", mk_strerror(s.status));
         w->submit = &s.submit;
         assert_int_equal(mk_pending_add(g, sender, c->sessions, 1, command, w), 0);
         c->pending++;
