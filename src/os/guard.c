@@ -127,6 +127,15 @@ static uint64_t guard_memory_limit(const struct guard_watch *w, uint32_t factor)
     return factor == 0 ? UINT64_MAX : mk_min(guard_scale(bytes, factor), mk_max(room, bytes));
 }
 
+/* gcc makes a plain read of an atomic pointer that is called directly. */
+static void guard_call_expired(void)
+{
+    void (*expired)(void) = guard.expired;
+
+    if (expired != NULL)
+        expired();
+}
+
 /* Returns when the call has ended. */
 static void guard_end_call(const struct guard_watch *w, uint64_t state, uint64_t memory_limit,
                            bool returns)
@@ -141,8 +150,8 @@ static void guard_end_call(const struct guard_watch *w, uint64_t state, uint64_t
                                   : ns > GUARD_GRACE_MS * GUARD_NS_PER_MS || guard_growth(w) > most;
 
         pthread_mutex_lock(&guard.lock);
-        if (guard.state == state && guard.expired != NULL)
-            guard.expired();
+        if (guard.state == state)
+            guard_call_expired();
         if (guard.state == state && hopeless)
             guard_restart((struct mk_guard_outcome){guard.cause});
         if (guard.state == state && ns >= signal_ns) {
@@ -260,8 +269,8 @@ static void *guard_watch(void *arg)
 
         w.idle_ticks = running || call != w.call ? 0 : w.idle_ticks + 1;
         w.settle_ticks -= w.settle_ticks > 0;
-        if (running && GUARD_GET(returns) && guard.expired != NULL)
-            guard.expired();
+        if (running && GUARD_GET(returns))
+            guard_call_expired();
         if (running && call == w.call) {
             guard_check_call(&w, state);
         } else if (running) {
