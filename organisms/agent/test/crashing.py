@@ -43,8 +43,8 @@ def update(self, entry, real=Ledger.update, /, **fields):
         after('ledger', entry.kind, fields.get('state', next(iter(fields))))
 
 
-async def call(self, tool, arguments, real=Door.call, **options):
-    answer = await real(self, tool, arguments, **options)
+async def call(self, tool, arguments, *more, real=Door.call, **options):
+    answer = await real(self, tool, arguments, *more, **options)
     if 'error' not in answer[0] and (tool in ACTS or 'do' in arguments):
         after('tool', tool, arguments.get('do', ''), arguments.get('share_bps', ''))
     return answer
