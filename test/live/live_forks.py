@@ -149,8 +149,9 @@ def twice():
         wan.cut('a b c desk', 'd west', cut=False)
         put(c, 'desk', 'other', '1')
         status, verdict = judge(c, *(word for h in [*c.hosts, 'copy'] for word in ('--store', h)))
-        assert status == 0, verdict
-        assert named(c) == []
+        # Both copies have voted in one view. If a connection outlasts the cut, `d` gets both votes, which rightly convicts `a`.
+        assert (status, verdict.get('kind'), verdict.get('signed_both')) in ((0, None, []), (1, 'equivocation', [c.peer['a']])), verdict
+        assert named(c) in ([], ['a'])
 
 
 def slow_clock():
