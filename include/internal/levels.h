@@ -19,12 +19,14 @@
  *      members state their capacities, and timers and sources wait for room; an evicted session
  *      cannot begin again. A group enters this level only for such a change, for an author's
  *      machine, for a large state, for many sessions, or for Simplex.
- *      So all others can still admit a member of release 0.5.0, or go back to it */
+ *      So all others can still admit a member of release 0.5.0, or go back to it
+ *   8  a collection's older commits are no replicated state, so each member can free them. A group
+ *      enters it for the same reasons as level 7, or when a node needs that memory */
 #ifndef INTERNAL_LEVELS_H
 #define INTERNAL_LEVELS_H
 
 #define MK_PROTOCOL_OLDEST 1u
-#define MK_PROTOCOL_NEWEST 7u
+#define MK_PROTOCOL_NEWEST 8u
 #define MK_PROTOCOL_FIRST 1u
 #define MK_PROTOCOL_SNAPSHOT_LEVEL 2u /* a snapshot states its level */
 #define MK_PROTOCOL_CHECK 2u
@@ -60,5 +62,7 @@
 #define MK_PROTOCOL_STATEMENTS 7u
 #define MK_PROTOCOL_EVICTIONS 7u
 #define MK_PROTOCOL_CONSENT 7u
+#define MK_PROTOCOL_TRIMMING 8u
+#define MK_PROTOCOL_COMEBACK 8u /* a member that has left asks whether the state fits again */
 
 #endif

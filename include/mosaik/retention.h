@@ -4,8 +4,9 @@
  * A surface declares it (machine.h: retain_commits, retain_bytes); a node may promise more, never
  * less (its file's `retention`). A commit is dropped once it is both outside the newest `commits`
  * and older than `ms` of machine time. It is also dropped when `bytes` is exceeded, which the
- * member reports. A stream's reader that asks for dropped commits learns where the retained ones
- * begin (mk_feed_cbs.gap); a map's gets a snapshot. */
+ * member reports, and a collection's also when the node needs the memory for data. A stream's
+ * reader that asks for dropped commits learns where the retained ones begin (mk_feed_cbs.gap); a
+ * map's gets a snapshot. */
 #ifndef MOSAIK_RETENTION_H
 #define MOSAIK_RETENTION_H
 

@@ -31,7 +31,8 @@ extern const struct mk_protocols mk_protocols;
 /** The highest level that every group of such members enters by itself. */
 static inline uint16_t mk_protocols_automatic(struct mk_protocols p)
 {
-    return p.newest == MK_PROTOCOL_RAISE ? MK_PROTOCOL_RAISE - 1 : p.newest;
+    return p.newest >= MK_PROTOCOL_RAISE && p.newest <= MK_PROTOCOL_NEWEST ? MK_PROTOCOL_RAISE - 1
+                                                                           : p.newest;
 }
 
 static inline bool mk_protocols_meet(struct mk_protocols a, struct mk_protocols b)

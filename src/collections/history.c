@@ -15,6 +15,8 @@
 
 #include <mosaik/retention.h>
 
+#define HISTORY_RING_MIN 16u
+
 struct mk_history *mk_history_new(const struct mk_id *before, uint32_t commits_max,
                                   uint32_t bytes_max)
 {
@@ -47,17 +49,18 @@ static struct mk_past *history_slot(const struct mk_history *h, size_t i)
     return &h->ring[(h->start + i) & (h->cap - 1)];
 }
 
-static void history_bury(struct mk_history *h, uint8_t *payload)
+static void history_bury(struct mk_history *h, const struct mk_past *p)
 {
     if (h->frozen == 0) {
-        mk_free(payload);
+        mk_free(p->payload);
         return;
     }
     if (h->n_grave == h->cap_grave) {
         h->cap_grave = h->cap_grave == 0 ? 64 : 2 * h->cap_grave;
         h->grave = mk_realloc(h->grave, h->cap_grave * sizeof *h->grave);
     }
-    h->grave[h->n_grave++] = payload;
+    h->grave[h->n_grave++] = p->payload;
+    h->grave_bytes += p->erased ? 0 : p->n_payload;
 }
 
 static void history_drop_oldest(struct mk_history *h)
@@ -72,7 +75,7 @@ static void history_drop_oldest(struct mk_history *h)
     h->before = p->hash;
     h->bytes -= p->n_payload;
     h->erased_bytes -= p->erased ? p->n_payload : 0;
-    history_bury(h, p->payload);
+    history_bury(h, p);
     p->payload = NULL;
     h->start = (h->start + 1) & (h->cap - 1);
     h->n--;
@@ -96,9 +99,8 @@ void mk_history_free(struct mk_history *h)
     mk_free(h);
 }
 
-static void history_grow(struct mk_history *h)
+static void history_resize(struct mk_history *h, size_t cap)
 {
-    size_t cap = h->cap == 0 ? 16 : h->cap * 2;
     struct mk_past *ring = mk_alloc(cap * sizeof *ring);
 
     for (size_t i = 0; i < h->n; i++)
@@ -109,11 +111,21 @@ static void history_grow(struct mk_history *h)
     h->start = 0;
 }
 
+void mk_history_shrink(struct mk_history *h)
+{
+    size_t cap = h->cap;
+
+    while (cap > HISTORY_RING_MIN && h->n <= cap / 4)
+        cap /= 2;
+    if (cap != h->cap)
+        history_resize(h, cap);
+}
+
 /* The declared window moves on as if nothing more were kept. */
 static void history_slide_window(struct mk_history *h, size_t payload)
 {
-    while (h->n_window > 0 &&
-           (h->n_window >= h->commits_max || h->window_bytes + payload > h->bytes_max)) {
+    while (h->n_window > 0 && (h->hidden || h->n_window >= h->commits_max ||
+                               h->window_bytes + payload > h->bytes_max)) {
         h->window_bytes -= history_slot(h, h->n - h->n_window)->n_payload;
         h->n_window--;
     }
@@ -121,14 +133,26 @@ static void history_slide_window(struct mk_history *h, size_t payload)
     h->window_bytes += payload;
 }
 
+static void history_fit_window(struct mk_history *h)
+{
+    while (h->n_window > 1 &&
+           (h->hidden || h->n_window > h->commits_max || h->window_bytes > h->bytes_max)) {
+        h->window_bytes -= history_slot(h, h->n - h->n_window)->n_payload;
+        h->n_window--;
+    }
+}
+
 void mk_history_narrow(struct mk_history *h, size_t commits_max, size_t bytes_max)
 {
     h->commits_max = mk_min(h->commits_max, commits_max);
     h->bytes_max = mk_min(h->bytes_max, bytes_max);
-    while (h->n_window > 1 && (h->n_window > h->commits_max || h->window_bytes > h->bytes_max)) {
-        h->window_bytes -= history_slot(h, h->n - h->n_window)->n_payload;
-        h->n_window--;
-    }
+    history_fit_window(h);
+}
+
+void mk_history_hide(struct mk_history *h)
+{
+    h->hidden = true;
+    history_fit_window(h);
 }
 
 void mk_history_age(struct mk_history *h, uint64_t was_ms, uint64_t to_ms)
@@ -167,7 +191,7 @@ static void history_add(struct mk_history *h, struct mk_past p)
         history_drop_oldest(h);
     history_slide_window(h, p.n_payload);
     if (h->n == h->cap)
-        history_grow(h);
+        history_resize(h, mk_max(2 * h->cap, HISTORY_RING_MIN));
     p.at_ms = history_clock_ms(h);
     *history_slot(h, h->n) = p;
     h->n++;
@@ -202,7 +226,7 @@ void mk_history_erase(struct mk_history *h, size_t i)
     if (p->erased || p->marker)
         return;
     payload_hash = mk_hash(MK_BYTES(p->payload, p->n_payload));
-    history_bury(h, p->payload);
+    history_bury(h, p);
     p->payload = mk_memdup(&payload_hash, sizeof payload_hash);
     p->erased = true;
     h->erased_bytes += p->n_payload;
@@ -212,7 +236,7 @@ void mk_history_outline(struct mk_history *h)
 {
     h->outline = true;
     for (size_t i = 0; i < h->n; i++) {
-        history_bury(h, history_slot(h, i)->payload);
+        history_bury(h, history_slot(h, i));
         history_slot(h, i)->payload = NULL;
     }
 }
@@ -250,5 +274,5 @@ void mk_history_thaw(struct mk_history_copy *c)
         mk_free(h->grave[--h->n_grave]);
     mk_free(h->grave);
     h->grave = NULL;
-    h->cap_grave = 0;
+    h->cap_grave = h->grave_bytes = 0;
 }

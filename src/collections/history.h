@@ -30,6 +30,7 @@ struct mk_history {
     /* What machines see: the declared window, the same at every member. */
     size_t commits_max, bytes_max;
     size_t n_window, window_bytes;
+    bool hidden; /* the window is only the newest commit, whatever is declared (trim.h) */
     /* What is kept: never less; see mosaik/retention.h. */
     size_t keep_commits, keep_bytes;
     uint64_t keep_ms;
@@ -39,7 +40,7 @@ struct mk_history {
     bool outline;          /* it keeps no payloads */
     unsigned frozen;       /* copies that are not thawed yet */
     uint8_t **grave;       /* payloads that were dropped since, and that they may hold */
-    size_t n_grave, cap_grave;
+    size_t n_grave, cap_grave, grave_bytes;
 };
 
 /** What a history was at one moment: a snapshot reads it while the history goes on. */
@@ -66,6 +67,10 @@ void mk_history_erase(struct mk_history *h, size_t i);
 void mk_history_outline(struct mk_history *h);
 /** Drops the oldest n. */
 void mk_history_drop(struct mk_history *h, size_t n);
+/** Frees the ring's unused places if they are many. */
+void mk_history_shrink(struct mk_history *h);
+/** Reduces the window to the newest commit. As many are kept as before. */
+void mk_history_hide(struct mk_history *h);
 /** Lowers the declared window. Call mk_history_keep() afterwards. */
 void mk_history_narrow(struct mk_history *h, size_t commits_max, size_t bytes_max);
 /** More is to be kept than declared: the greater of each counts. */

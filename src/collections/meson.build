@@ -1,4 +1,4 @@
-mosaik_src += files('cells.c', 'certificate.c', 'history.c', 'label.c', 'order.c', 'reader.c', 'retention.c', 'seal.c', 'shape.c', 'snapshot.c', 'surface.c', 'tolerance.c', 'trie.c', 'trie_fold.c', 'trie_hash.c', 'trust.c', 'versions.c', 'view.c')
+mosaik_src += files('cells.c', 'certificate.c', 'history.c', 'label.c', 'order.c', 'reader.c', 'retention.c', 'seal.c', 'shape.c', 'snapshot.c', 'surface.c', 'tolerance.c', 'trie.c', 'trim.c', 'trie_fold.c', 'trie_hash.c', 'trust.c', 'versions.c', 'view.c')
 mosaik_src += files('authored.c', 'authored_erasers.c', 'lease_clock.c', 'leases.c', 'request.c', 'stage.c', 'transact.c')
 mosaik_src += files('dossier.c', 'judge.c', 'signatures.c')
 mosaik_src += files('erasures.c', 'outline.c', 'surface_erase.c')

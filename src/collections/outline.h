@@ -26,7 +26,8 @@ uint64_t mk_surfaces_views_memory(const struct mk_surfaces *s);
 /* snapshot.c */
 /** Reduces what was filled, and all that follows, to an outline. The same bytes are accepted. */
 void mk_surfaces_fill_outline(struct mk_surfaces_filler *f);
-/** About the memory that the pieces so far need with their data. */
+/** About the memory that the pieces so far need with their data. For an outline, that leaves out
+ * the commits that loading can trim. */
 uint64_t mk_surfaces_fill_memory(const struct mk_surfaces_filler *f);
 
 #endif

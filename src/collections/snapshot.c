@@ -223,6 +223,7 @@ struct mk_surfaces_filler {
     bool outline;
     struct mk_hasher versions; /* of this surface's keys so far */
     uint64_t memory;
+    uint64_t trimmable; /* the part of it for commits that need not be kept */
 };
 
 struct mk_surfaces_filler *mk_surfaces_fill(struct mk_surfaces *s)
@@ -402,6 +403,8 @@ static const char *snapshot_fill_commit(struct mk_surfaces_filler *f, struct mk_
     payload_hash = mk_hash(payload);
     f->hash = mk_commit_hash(&f->hash, s->index - f->left + 1, &digest, &payload_hash);
     mk_history_push(s->history, &f->hash, payload, f->retired);
+    if (s->history->hidden && f->left > 1)
+        f->trimmable += payload.n + mk_surface_commit_overhead();
     return --f->left == 0 ? snapshot_surface_ends(f, s) : NULL;
 }
 
@@ -490,7 +493,7 @@ void mk_surfaces_fill_outline(struct mk_surfaces_filler *f)
 
 uint64_t mk_surfaces_fill_memory(const struct mk_surfaces_filler *f)
 {
-    return f->memory;
+    return f->outline ? mk_sub_sat(f->memory, f->trimmable) : f->memory;
 }
 
 int mk_surfaces_fill_put(struct mk_surfaces_filler *f, struct mk_bytes piece,

@@ -47,6 +47,7 @@ struct mk_surfaces {
     struct mk_surface *v;
     bool versioned; /* the versions of keys are replicated state, and in snapshots */
     bool lean;      /* see mk_surfaces_make_lean() */
+    bool trims;     /* see mk_surfaces_allow_trimming() */
     bool carried;   /* their commit chains began in an earlier deployment */
     /* How many of the last ones belong to a revision that is not in force. They are empty, and are
      * in no snapshot and no hash, since members of an earlier build do not have them. */
@@ -132,7 +133,8 @@ void mk_surface_erase_past(struct mk_surface *s, uint64_t index);
 /** Adds which commits of the declared window are erased; nothing if none is. */
 void mk_surface_hash_erased(const struct mk_surface *s, struct mk_hasher *io);
 /** After a restore. No hash covers the commits before the window, so those up to the last one that
- * came as erased, although the state does not say so, are dropped. */
+ * came as erased, although the state does not say so, are dropped. A collection's that came whole,
+ * although the state says that they are erased, lose their payloads. */
 void mk_surface_drop_unaccounted(struct mk_surface *s);
 /** erased_at and all lists of erasures, and back into restored surfaces. false: malformed. */
 void mk_surfaces_snapshot_erasures(const struct mk_surfaces *s, struct mk_buf *out);

@@ -94,6 +94,8 @@ void mk_surface_drop_unaccounted(struct mk_surface *s)
                      mk_erasures_has(e, oldest + n - 1)))
         n--;
     mk_history_drop(s->history, n);
+    for (uint64_t i = oldest; s->history->hidden && i <= e->highest && i < s->index; i++)
+        mk_surface_erase_payload(s, i);
 }
 
 void mk_surfaces_snapshot_erasures(const struct mk_surfaces *s, struct mk_buf *out)

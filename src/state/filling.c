@@ -2,6 +2,7 @@
  * anything is replaced (image.h). */
 #include "base/protocol.h"
 #include "collections/outline.h"
+#include "collections/trim.h"
 #include "state/image_int.h"
 #include "state/revision.h"
 
@@ -72,6 +73,20 @@ const struct mk_surfaces *mk_filling_surfaces(const struct mk_filling *f)
     return &f->surfaces;
 }
 
+bool mk_filling_trim(struct mk_filling *f, uint64_t bytes)
+{
+    const uint64_t held = mk_surfaces_history_memory(&f->surfaces);
+    struct mk_buf sizes = {0};
+    uint64_t share;
+
+    mk_surfaces_list_histories(&f->surfaces, &sizes);
+    share = mk_trim_share(&sizes, mk_sub_sat(held, bytes));
+    mk_buf_done(&sizes);
+    for (unsigned i = 0; i < f->surfaces.n; i++)
+        mk_surface_trim(&f->surfaces.v[i], share, UINT64_MAX);
+    return mk_surfaces_history_memory(&f->surfaces) < held;
+}
+
 void mk_filling_free(struct mk_filling *f)
 {
     if (f == NULL)
@@ -127,6 +142,13 @@ static uint64_t filling_peek_level(const struct mk_filling *f, struct mk_reader 
     *in = (struct mk_reader){f->first.p, f->first.n, false};
     (void)mk_read_bytes(in, IMAGE_HEAD);
     return !in->failed && mk_image_is_leveled(f->first.p) ? mk_read_u64le(in) : MK_PROTOCOL_FIRST;
+}
+
+static uint64_t filling_level(const struct mk_filling *f)
+{
+    struct mk_reader in;
+
+    return filling_peek_level(f, &in) & ~IMAGE_FLAGS;
 }
 
 static bool filling_may_be_sealed(const struct mk_filling *f)
@@ -192,6 +214,8 @@ static int filling_put_first(struct mk_filling *f, struct mk_bytes *piece, struc
         f->surfaces.carried = f->have_first && filling_is_carried(f);
         if (f->have_first && filling_is_lean(f))
             mk_surfaces_make_lean(&f->surfaces, &f->beside->retain, &f->beside->time_ms);
+        if (f->have_first && filling_level(f) >= MK_PROTOCOL_TRIMMING)
+            mk_surfaces_allow_trimming(&f->surfaces);
     }
     return f->have_first ? filling_check_revisions(f, reterr) : 0;
 }

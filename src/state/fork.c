@@ -1,5 +1,6 @@
 /* fork.c - see fork.h. */
 #include "state/fork.h"
+#include "collections/trim.h"
 #include "state/state_int.h"
 
 /* The index of the last commit that is not a retirement marker. */
@@ -54,6 +55,8 @@ static void fork_surfaces(struct mk_state *s, uint64_t emptied)
 
     mk_surfaces_init(&s->surfaces, ops->surfaces, ops->n_surfaces, &s->stable_id, &s->deployment);
     mk_surfaces_retain(&s->surfaces, &s->retain, &s->time_ms);
+    if (old.trims)
+        mk_surfaces_allow_trimming(&s->surfaces);
     s->surfaces.versioned = old.versioned;
     s->surfaces.dormant = old.dormant;
     s->surfaces.erased_at = old.erased_at;

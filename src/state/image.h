@@ -36,6 +36,8 @@ bool mk_filling_is_outline(const struct mk_filling *f);
 uint64_t mk_filling_memory(const struct mk_filling *f);
 /** All pieces were put: its surfaces, lent until f is taken or freed. */
 const struct mk_surfaces *mk_filling_surfaces(const struct mk_filling *f);
+/** Frees about so many bytes of retained commits (collections/trim.h). False: there were none. */
+bool mk_filling_trim(struct mk_filling *f, uint64_t bytes);
 /** Have all pieces been put, and no more? */
 bool mk_filling_is_whole(const struct mk_filling *f);
 /** It is whole: the hash that the state would have. false: it is of the default trust. */

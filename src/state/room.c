@@ -76,7 +76,15 @@ bool mk_state_is_full(const struct mk_state *s, char out[MK_RULE_MAX])
 
 bool mk_apply_lacks_room(const struct mk_apply *a, char ret_rule[MK_RULE_MAX])
 {
-    return room_is_used_up(a->s, room_of(a->s, 0), ret_rule);
+    const bool lacks = room_is_used_up(a->s, room_of(a->s, 0), ret_rule);
+
+    a->s->room_refusals += lacks;
+    return lacks;
+}
+
+uint64_t mk_state_room_refusals(const struct mk_state *s)
+{
+    return s->room_refusals;
 }
 
 bool mk_apply_has_capacities(const struct mk_apply *a)
@@ -93,5 +101,6 @@ struct mk_room mk_apply_room(const struct mk_apply *a, uint64_t machine_bytes)
 void mk_apply_room_refusal(const struct mk_apply *a, const struct mk_room *room,
                            char ret_rule[MK_RULE_MAX])
 {
+    a->s->room_refusals++;
     room_refusal(a->s, room, ret_rule);
 }

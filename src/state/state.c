@@ -15,6 +15,7 @@
 #include "base/planted.h"
 #include "base/protocol.h"
 #include "collections/certificate.h"
+#include "collections/trim.h"
 #include "state/readings.h"
 #include "state/revision.h"
 #include "state/capacity.h"
@@ -346,6 +347,8 @@ static void state_apply_level(struct mk_state *s, uint16_t protocol, struct mk_a
         return;
     s->level = protocol;
     mk_statements_note_upgrade(s);
+    if (protocol == MK_PROTOCOL_TRIMMING)
+        mk_surfaces_allow_trimming(&s->surfaces);
     if (protocol <= s->newest)
         return;
     mk_fault(&s->beyond, MK_ENOTSUP,

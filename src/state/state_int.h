@@ -81,6 +81,7 @@ struct mk_state {
     struct mk_buf room_votes;        /* headroom.c */
     struct mk_buf capacities;        /* capacity.c */
     uint64_t machine_bytes;          /* room.c; not replicated */
+    uint64_t room_refusals;          /* not replicated */
     /* rosters.c */
     uint64_t seats[MK_ROSTER_MAX]; /* Raft ids, in roster order; 0: none yet */
     bool changing;                 /* the change to roster is not certified yet: */

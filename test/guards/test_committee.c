@@ -40,7 +40,7 @@ static void start_as(struct cluster_options o, bool on_simplex)
     o.seed = 1;
     o.n = 4;
     o.spares = 2;
-    world_use_simplex(on_simplex);
+    world_use_raft(!on_simplex);
     c = cluster_new(&o);
     if (!o.unfounded) {
         assert_true(cluster_until_ready(c, 10000));

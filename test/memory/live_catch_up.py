@@ -17,7 +17,7 @@ KEY_BYTES, BATCH_BYTES = 16, 100_000
 def documented_entries(kind: str, value_bytes: int) -> int:
     """How many fit, according to the manual."""
     entry = KEY_BYTES + value_bytes + 200 + (32 + KEY_BYTES) * (kind == 'ordered')
-    return ((MEMORY - 60 * MB) * 2 // 3 - 20 * MB) // entry
+    return ((MEMORY - 60 * MB) * 2 // 3 - 22 * MB) // entry
 
 
 class Notes:

@@ -16,6 +16,15 @@ if sanitizer == 'none' and host_machine.system() == 'linux'
     test('live_catch_up_' + name, python, args: [apart, files('live_catch_up.py'), coalition_exe, name], env: memory_env,
          depends: mosaik_ffi, protocol: 'tap', suite: ['live', name == 'raft' ? 'heavy' : 'nightly'], timeout: 900)
   endforeach
+  foreach words : ['budget:simplex', 'budget:raft', 'ulimit:simplex', 'ulimit:raft', 'cgroup:simplex']
+    test('live_rewrite_' + words.underscorify(), python, args: [apart, files('live_rewrite.py'), coalition_exe, words],
+         env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 900,
+         suite: ['live', words in ['budget:raft', 'ulimit:simplex'] ? 'heavy' : 'nightly'])
+  endforeach
+  foreach words : ['ulimit:raft', 'ulimit:simplex', 'cgroup:simplex']
+    test('live_burst_' + words.underscorify(), python, args: [apart, files('live_burst.py'), coalition_exe, words],
+         env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 900, suite: ['live', words == 'ulimit:raft' ? 'heavy' : 'nightly'])
+  endforeach
   foreach language : ['c', 'python', 'rust']
     foreach setting : ['native:ulimit:simplex', 'native:cgroup:raft', 'module:ulimit:raft', 'module:cgroup:simplex']
       words = language + ':' + setting

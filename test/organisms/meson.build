@@ -38,7 +38,7 @@ foreach name, sources : organisms_tests
                    link_args: name in organisms_blocking ? blocking_calls : [])
   test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300, priority: name in organisms_longest ? 1 : 0)
   if name == 'one_member'
-    test('on_simplex_' + name, exe, protocol: 'tap', env: organisms_env + 'SIM_SIMPLEX=1', suite: ['sim', 'heavy'], timeout: 300)
+    test('on_raft_' + name, exe, protocol: 'tap', env: organisms_env + 'SIM_RAFT=1', suite: ['sim', 'heavy'], timeout: 300)
   endif
   if name == 'issuer'
     test('year_issuer', exe, protocol: 'tap', env: organisms_env + 'YEAR_LONG=1', suite: 'alone', timeout: 1800,

@@ -11,7 +11,8 @@ cheap_signatures = ['-Wl,--wrap=mk_s2n',
                     '-Wl,--wrap=crypto_sign_detached,--wrap=crypto_sign_verify_detached,--wrap=mk_roster_change_message']
 # The same for plain_links.c.
 plain_links = ['-Wl,--wrap=mk_tls_open,--wrap=mk_tls_close,--wrap=mk_chan_tls,--wrap=mk_chan_tls_name']
-scenario_extra = {'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
+scenario_extra = {'comeback': ['many_maps.c'], 'retention': ['many_maps.c'],
+                  'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
                   'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c'],
                   'ended': ['epochs_bed.c'], 'files': ['files_bed.c'], 'admission': ['issuer_bed.c', 'outsider.c'],
                   'queries': ['issuer_bed.c', 'outsider.c'], 'busy': ['issuer_bed.c', 'outsider.c'],
@@ -21,9 +22,9 @@ heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow
 scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_dep, cmocka_dep])
 scenarios = {}
-foreach name : ['admission', 'bulk', 'busy', 'byzantine', 'certified', 'clients', 'clocks', 'code_transfer', 'collections', 'conditions', 'damage', 'disks', 'distance', 'drivers',
+foreach name : ['admission', 'bulk', 'busy', 'byzantine', 'certified', 'clients', 'clocks', 'code_transfer', 'collections', 'comeback', 'conditions', 'damage', 'disks', 'distance', 'drivers',
                 'ended', 'erasure', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
-                'raise', 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retirement', 'revocation', 'headroom', 'install', 'rosters', 'seals', 'shapes', 'slow',
+                'raise', 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retention', 'retirement', 'revocation', 'headroom', 'install', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'unlisted', 'versions', 'writes']
   scenarios += {'scenario_' + name:
     executable('scenario_' + name, 'scenario_' + name + '.c', scenario_extra.get(name, []),
@@ -34,6 +35,8 @@ foreach name : ['admission', 'bulk', 'busy', 'byzantine', 'certified', 'clients'
     timeout: 900, priority: name == 'many' ? 2 : 0,
     suite: name in heavy_scenarios ? ['sim', 'heavy'] : 'sim')
 endforeach
+test('scenario_retention_200', scenarios['scenario_retention'], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'RETENTION_SEEDS=200'],
+     suite: ['sim', 'nightly'], timeout: 3600)
 foreach name : ['scenario_proposals', 'scenario_proposals_consent']
   test(name,
     executable(name, name + '.c', 'proposals_bed.c',
@@ -103,17 +106,17 @@ epochs = executable('scenario_epochs', 'scenario_epochs.c', 'epochs_bed.c', 'lia
   include_directories: inc, dependencies: [mosaik_dep, sim_dep], link_args: cheap_signatures)
 test('scenario_epochs', epochs, protocol: 'tap', suite: 'sim', timeout: 900)
 # A leader of an ended epoch contradicts a member that has the later log.
-test('scenario_epochs_162', epochs, protocol: 'tap', env: ['EPOCHS_FROM=162', 'EPOCHS_SEEDS=1'], suite: 'sim', timeout: 900)
+test('scenario_epochs_162', epochs, protocol: 'tap', env: ['SIM_RAFT=1', 'EPOCHS_FROM=162', 'EPOCHS_SEEDS=1'], suite: 'sim', timeout: 900)
 foreach first : ['1', '501', '1001', '1501']
   test('scenario_epochs_from_' + first, epochs, protocol: 'tap', env: ['EPOCHS_FROM=' + first, 'EPOCHS_SEEDS=500'],
        suite: ['sim', 'nightly'], timeout: 3600)
 endforeach
-# These run again, with Simplex for their committees that are founded with a trust. CI allows no skipped case.
+# These run again with Raft for their committees that have a trust, as beside a host of 0.5.0.
 scenarios += {'scenario_epochs': epochs, 'scenario_results': scenario_results}
 foreach name : ['admission', 'busy', 'certified', 'clients', 'clocks', 'ended', 'epochs', 'erasure',
                 'headroom', 'install', 'leaders', 'queries', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
-  test('on_simplex_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_SIMPLEX=1'],
-       suite: name == 'rosters' ? 'sim' : ['sim', 'heavy'], timeout: 900)
+  test('on_raft_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_RAFT=1'],
+       suite: ['sim', 'heavy'], timeout: 900)
 endforeach
 # Its crowd.c stands in for src/net. Fewer peers where each step costs ten times as much.
 crowd_peers = get_option('b_sanitize') == 'none' ? [] : ['CROWD_PEERS=1000']
@@ -131,26 +134,26 @@ endforeach
 test('swarm_range', swarm, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)
 # The seeds that `make test` plays under the sanitizers, too; 8 has attested members.
 test('swarm_sample', swarm, protocol: 'tap', env: ['SIM_FROM=4', 'SIM_SEEDS=10'], suite: 'sim', timeout: 900)
-test('swarm_trust', swarm, args: ['--trust'], protocol: 'tap', env: ['SIM_SEEDS=24'],
+test('on_raft_swarm', swarm, args: ['--trust'], protocol: 'tap', env: ['SIM_RAFT=1', 'SIM_SEEDS=24'],
      suite: ['sim', 'heavy'], timeout: 3600)
 # tools/nightly runs the second of each pair, once for each range of seeds.
-foreach name, args : {'liveness_default': ['--liveness'], 'liveness_trust': ['--liveness', '--trust']}
-  test(name, swarm, args: args, protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=20'], suite: 'sim', timeout: 900)
-  test(name + '_range', swarm, args: args, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)
+foreach name, args : {'liveness_default': ['--liveness'], 'on_raft_liveness': ['--liveness', '--trust']}
+  test(name, swarm, args: args, protocol: 'tap', env: ['SIM_RAFT=1', 'SIM_FROM=1', 'SIM_SEEDS=20'], suite: 'sim', timeout: 900)
+  test(name + '_range', swarm, args: args, protocol: 'tap', env: ['SIM_RAFT=1'], suite: ['sim', 'alone'], timeout: 3600)
 endforeach
 # Simplex signs so much that its swarms replace Ed25519.
 swarm_cheap = executable('swarm_cheap', 'liars/signatures.c', objects: swarm.extract_all_objects(recursive: false),
   include_directories: inc, dependencies: [organisms_dep, sim_dep], link_args: cheap_signatures)
-foreach name, args : {'on_simplex_swarm': ['--trust'], 'swarm_switch': ['--switch']}
-  test(name, swarm_cheap, args: args, protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SIM_FROM=16', 'SIM_SEEDS=18'],
+foreach name, args : {'swarm_trust': ['--trust'], 'swarm_switch': ['--switch']}
+  test(name, swarm_cheap, args: args, protocol: 'tap', env: ['SIM_FROM=16', 'SIM_SEEDS=18'],
        suite: ['sim', 'heavy'], timeout: 900)
 endforeach
-test('on_simplex_liveness', swarm_cheap, args: ['--liveness', '--trust'], protocol: 'tap', env: ['SIM_SIMPLEX=1', 'SIM_FROM=1', 'SIM_SEEDS=20'],
+test('liveness_trust', swarm_cheap, args: ['--liveness', '--trust'], protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=20'],
      suite: 'sim', timeout: 900)
-test('on_simplex_liveness_range', swarm_cheap, args: ['--liveness', '--trust'], protocol: 'tap', env: ['SIM_SIMPLEX=1'],
+test('liveness_trust_range', swarm_cheap, args: ['--liveness', '--trust'], protocol: 'tap',
      suite: ['sim', 'alone'], timeout: 3600)
 test('swarm_usage', find_program('sh'), args: ['-c', '"$0" --help && { "$0" --bogus; test $? = 2; }', swarm], suite: 'sim')
-test('swarm_once', swarm, args: ['--once'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900, priority: 1)
+test('swarm_once', swarm, args: ['--once'], protocol: 'tap', env: ['SIM_RAFT=1'], suite: ['sim', 'heavy'], timeout: 900, priority: 1)
 test('swarm_days', find_program('sh'), args: ['-c', 'exec "$0" --seed 1 --days "${SWARM_DAYS:-100}"', swarm],
      suite: ['sim', 'alone'], timeout: 3600)
 test('swarm_planted', swarm, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 900, priority: 1)

@@ -10,15 +10,21 @@
 
 #include <cmocka.h>
 
-static inline void raft_only_skip(void **state)
+static inline int raft_only_begin(void **state)
 {
     (void)state;
-    skip();
+    world_use_raft(true);
+    return 0;
 }
 
-/** In place of cmocka_unit_test(): SIM_SIMPLEX skips the case. */
-/* clang-format off */
-#define RAFT_ONLY(f) {#f, world_uses_simplex() ? raft_only_skip : (f)}
-/* clang-format on */
+static inline int raft_only_end(void **state)
+{
+    (void)state;
+    world_use_raft(false);
+    return 0;
+}
+
+/** In place of cmocka_unit_test(): the case always runs on Raft. */
+#define RAFT_ONLY(f) cmocka_unit_test_setup_teardown(f, raft_only_begin, raft_only_end)
 
 #endif

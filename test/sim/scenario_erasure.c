@@ -1,6 +1,7 @@
 /* An erased text leaves every member's disk by itself, whatever crashes meanwhile, and reaches no
  * new member or reader. */
 #include "collections/surface.h"
+#include "group/core/core.h"
 #include "group/simplex/driver_int.h"
 #include "group/upkeep/purge.h"
 #include "group/transport/replica.h"
@@ -251,8 +252,10 @@ static void skip_a_block_with_secret(struct cluster *c)
     assert_true(disk_has_secret(c, leader) && disk_has_secret(c, voter));
     assert_false(surfaces_have_secret(mk_group_surfaces(x->g)));
     world_crash(c->w, leader);
-    for (unsigned i = 1; i < c->n; i++) /* with its links go its queues, which hold a second post */
+    for (unsigned i = 1; i < c->n; i++)
         world_break(c->w, leader, (leader + i) % c->n);
+    /* A break may go unnoticed, and the leader's queue there holds a second post. */
+    mk_member_drop(mk_member_of_peer(x->g, &c->peers[leader]), MK_CLOSE_SHUTDOWN, "");
     world_heal(c->w);
     assert_int_equal(post_secret(c, voter), 0);
     assert_true(x->current->tip.view > before.view);

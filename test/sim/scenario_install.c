@@ -106,7 +106,7 @@ static void test_a_snapshot_that_cannot_fit_is_declined(void **state)
     for (unsigned majority = 0; majority < 2; majority++) {
         struct cluster *c = left_behind(majority, 20);
 
-        world_headroom(c->w, 0, (struct mk_headroom){MIB, MIB, 9000 * MIB, 8000 * MIB});
+        world_headroom(c->w, 0, (struct mk_headroom){MIB, MIB / 2, 9000 * MIB, 8000 * MIB});
         world_restart(c->w, 0);
         world_run(c->w, 25000);
         assert_true(cluster_warns(c, 0, "cannot catch up"));

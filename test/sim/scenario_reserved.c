@@ -121,7 +121,7 @@ static void test_any_member_may_come_late(void **state)
         accept_release(c, FOUR & ~(1u << late));
         works(c, "1");
         assert_int_equal(level_of(c), k >= 4 && world_uses_simplex()
-                                          ? MK_PROTOCOL_STATEMENTS
+                                          ? MK_PROTOCOL_NEWEST
                                           : mk_protocols_automatic(mk_protocols));
         assert_true(cluster_write_many(c, 50));
         c->o.unfounded = true;

@@ -313,7 +313,7 @@ static const char *again(uint64_t seed)
     static char text[160];
 
     snprintf(text, sizeof text, "%stest/sim/swarm --seed %llu%s%s%s%s",
-             world_uses_simplex() ? "SIM_SIMPLEX=1 " : "", (unsigned long long)seed,
+             world_uses_simplex() ? "" : "SIM_RAFT=1 ", (unsigned long long)seed,
              liveness ? " --liveness" : "",
              switches ? " --switch"
              : trust  ? " --trust"

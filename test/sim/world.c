@@ -514,7 +514,12 @@ void world_free(struct world *w)
     mk_free(w);
 }
 
-static bool uses_simplex;
+static bool uses_simplex, uses_raft;
+
+void world_use_raft(bool yes)
+{
+    uses_raft = yes;
+}
 
 void world_use_simplex(bool yes)
 {
@@ -523,9 +528,9 @@ void world_use_simplex(bool yes)
 
 bool world_uses_simplex(void)
 {
-    const char *setting = getenv("SIM_SIMPLEX");
+    const char *setting = getenv("SIM_RAFT");
 
-    return uses_simplex || (setting != NULL && strcmp(setting, "1") == 0);
+    return uses_simplex || (!uses_raft && (setting == NULL || strcmp(setting, "1") != 0));
 }
 
 uint16_t world_protocol(bool has_trust)

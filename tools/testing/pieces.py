@@ -108,7 +108,7 @@ def test_pieces(stage: Stage, test: Test, env: dict[str, str]) -> Iterator[Piece
     elif stage.name in ('liveness', 'pairs'):
         for a, b in ranges(int(env.get('SIM_FROM') or 1), int(env['SIM_SEEDS']), SWARM_SEEDS):
             yield MesonPiece(stage, f'{name} {a}-{b}', {'SIM_FROM': str(a), 'SIM_SEEDS': str(b)}, tests=[name])
-    elif name == 'liars_four_full':
+    elif name == 'liars_raft_four_full':
         for a, b in ranges(int(env.get('LIARS_FROM') or 1), int(env.get('LIARS_SEEDS') or LIARS_FULL), LIARS_SEEDS):
             yield MesonPiece(stage, f'{name} {a}-{b}', {'LIARS_FROM': str(a), 'LIARS_SEEDS': str(b)}, tests=[name])
     elif stage.name in ('team', 'operators'):

@@ -20,13 +20,20 @@ SANITIZER_ENV = {
     'TSAN_OPTIONS': 'halt_on_error=1:second_deadlock_stack=1:ignore_noninstrumented_modules=1:die_after_fork=0',
 }
 
+# The scenarios that also run with majority trust on Raft, as committees do until their last host of 0.5.0 is upgraded.
+ON_RAFT = ('admission', 'busy', 'certified', 'clients', 'code', 'ended', 'epochs', 'erasure', 'headroom', 'install', 'leaders', 'one_member',
+           'queries', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'scenario_skips', 'scenario_yielding', 'seals', 'trips',
+           'unlisted', 'writes')
+
 # The slow tests that CI runs, because they guard against lost data, wrong or forged results, and escapes from the sandbox.
 CRITICAL = (
     'model',
     'store', 'store_crash', 'store_damage', 'store_snapshots', 'store_crash_encrypted', 'store_purge_encrypted',
     'live_kills', 'live_disks', 'live_ledger',
-    'swarm_trust', 'liars_four', 'liars_three',
-    'on_simplex_swarm', 'swarm_switch', 'liars_simplex_four', 'liars_simplex_three', 'live_dishonest',
+    'on_raft_swarm', 'liars_raft_four', 'liars_raft_three',
+    'swarm_trust', 'swarm_switch', 'liars_simplex_four', 'liars_simplex_three', 'live_dishonest',
+    *(f'on_raft_{name}' for name in ON_RAFT),
+    'live_large_run_c_native_ulimit_simplex', 'live_burst_ulimit_raft',
     'live_wasm_sandbox', 'live_wasm_bursts',
     'python_threads', 'python_pauses',
     'live_package',
@@ -88,10 +95,10 @@ STAGES = {stage.name: stage for stage in (
     Stage('tsan', 'build-tsan', suites=('unit', 'live'), builds_all=True),
     Stage('valgrind', suites=('unit',), builds_all=True),
     Stage('swarm', 'build-release', tests=('swarm_1', 'swarm_2', 'swarm_days'), defaults={'SWARM_SEEDS': '10000'}),
-    Stage('liveness', tests=('liveness_default_range', 'liveness_trust_range', 'on_simplex_liveness_range'), defaults={'SIM_SEEDS': '5000'}),
+    Stage('liveness', tests=('liveness_default_range', 'liveness_trust_range', 'on_raft_liveness_range'), defaults={'SIM_SEEDS': '5000'}),
     Stage('pairs', tests=('pairs_range',), defaults={'SIM_SEEDS': '1000'}),
-    Stage('liars', tests=('liars_four_full', 'liars_seven_full', 'liars_three_full', 'liars_honest_full', 'liars_switch_full',
-                          'liars_simplex_four_full', 'liars_simplex_seven_full', 'liars_simplex_three_full')),
+    Stage('liars', tests=(*(f'liars_raft_{mode}_full' for mode in ('four', 'seven', 'three', 'honest', 'switch')),
+                          *(f'liars_simplex_{mode}_full' for mode in ('four', 'seven', 'three')))),
     Stage('histories', tests=('porcupine_raft', 'porcupine_leases', 'porcupine_simplex')),
     Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
     Stage('caps', tests=('caps_odd', 'caps_even')),

@@ -58,7 +58,7 @@ static uint16_t level_automatic(const struct mk_group *g)
         return (uint16_t)mk_min(known.newest, mk_state_common_level(g->st));
     /* A vote shows that another member may need to state its capacity. */
     if (mk_state_skips_observed(g->st) || g->capacity.shares || mk_headroom_has_votes(g->st) ||
-        mk_state_may_evict_sessions(g->st))
+        mk_state_may_evict_sessions(g->st) || g->retention.wants_level)
         return known.newest;
     return mk_protocols_automatic(known);
 }

@@ -12,7 +12,7 @@ struct mk_hub {
     struct mk_net *net;
     struct mk_list groups, readers, doors;
     struct mk_table by_deployment; /* struct mk_group, hub.by_deployment */
-    struct mk_service group, roster, rosters, exec, surface, snapshot, removal;
+    struct mk_service group, roster, rosters, exec, surface, snapshot, removal, room;
     /* candidacy.c */
     unsigned n_candidates;
     unsigned n_awake;           /* groups that do not rest */

@@ -7,12 +7,26 @@
 #include <stdio.h>
 
 #define LOG_BYTES_MIN (4u << 20)
-#define LOG_SHARE 8u            /* the log takes an eighth of what is left */
-#define DISK_MARGIN (64u << 20) /* for the log; an eighth of a smaller disk */
+#define LOG_SHARE 8u             /* the log takes an eighth of what is left */
+#define DISK_MARGIN (64u << 20)  /* for the log; an eighth of a smaller disk */
+#define COMMANDS_RESERVE_PART 6u /* of the memory; a full node has a quarter left */
+#define COMMANDS_COPIES 16u
+#define COMMANDS_SMALL_BYTES 1024u
+#define COMMANDS_SMALL_ROOM (512u << 10)
+#define MARGIN_PERCENT 3u
 #define PAUSE_NS MK_S
 #define PAUSE_NS_PER_BYTE 100u /* so that attempts write at most 10 MB/s on average */
 #define DOUBLINGS_MAX 4u
 #define NEXT_OFFER_NS (60 * MK_S) /* without one, the member no longer needs that snapshot */
+
+uint64_t mk_headroom_excess(const struct mk_headroom *m)
+{
+    const uint64_t percent = mk_add_sat(m->memory_used, m->memory_free) / 100;
+
+    return m->memory_used > percent * MK_RECOVERED_PERCENT
+               ? m->memory_used - percent * (MK_RECOVERED_PERCENT - MARGIN_PERCENT)
+               : 0;
+}
 
 uint64_t mk_headroom_snapshot_bytes(const struct mk_group *g)
 {
@@ -34,6 +48,26 @@ uint64_t mk_headroom_log_max(const struct mk_group *g)
     return mk_max(LOG_BYTES_MIN, mk_min(m->memory_free, m->disk_free) / LOG_SHARE);
 }
 
+static bool room_awaits_snapshot(const struct mk_group *g)
+{
+    return g->snap_take.running != NULL || g->snap_check.image != NULL || g->snap_take.again ||
+           g->snap_take.log_bytes >= mk_headroom_log_max(g);
+}
+
+/* A command is refused only after it is logged. By then it was copied for the disk and every link,
+ * and it stays in memory until the next snapshot is written. So writers must not outrun that. Small
+ * commands still pass, and a large one whenever the log is short, so that data can be deleted. */
+bool mk_headroom_takes_command(const struct mk_group *g, size_t pending, size_t n)
+{
+    const struct mk_headroom *m = &g->headroom.measured;
+    const uint64_t reserve = mk_add_sat(m->memory_used, m->memory_free) / COMMANDS_RESERVE_PART;
+    const uint64_t room = mk_sub_sat(m->memory_free, reserve) / COMMANDS_COPIES;
+
+    return g->headroom.due_ns == 0 ||
+           pending + n <= room + (n <= COMMANDS_SMALL_BYTES ? COMMANDS_SMALL_ROOM : 0) ||
+           (pending == 0 && !room_awaits_snapshot(g));
+}
+
 bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
 {
     const struct mk_headroom *m = &g->headroom.measured;
@@ -53,8 +87,9 @@ bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
         snprintf(out, MK_REASON_MAX,
                  "member %.16s is short of memory (%" PRIu64 " MiB used, %" PRIu64 " left)%s",
                  MK_HEX(self), m->memory_used >> 20, m->memory_free >> 20,
-                 g->headroom.has_left ? " and has stopped following the others: give it more"
-                                      : ": give it more, or delete data");
+                 g->headroom.has_left
+                     ? " and has stopped following the others: give it more, or delete data"
+                     : ": give it more, or delete data");
     else if (g->headroom.lacks_disk)
         snprintf(out, MK_REASON_MAX,
                  "member %.16s is short of disk space (%" PRIu64 " MiB free, %" PRIu64
@@ -63,8 +98,9 @@ bool mk_headroom_explain(const struct mk_group *g, char out[MK_REASON_MAX])
     else if (g->headroom.over_budget)
         snprintf(out, MK_REASON_MAX, "member %.16s is over its budget of %" PRIu64 " MiB%s",
                  MK_HEX(self), g->headroom.budget >> 20,
-                 g->headroom.has_left ? " and has stopped following the others: raise the budget"
-                                      : ": raise it, or delete data");
+                 g->headroom.has_left
+                     ? " and has stopped following the others: raise the budget, or delete data"
+                     : ": raise it, or delete data");
     return g->headroom.lacks_memory || g->headroom.lacks_disk || g->headroom.over_budget;
 }
 

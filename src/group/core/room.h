@@ -10,6 +10,13 @@ enum mk_disk_room {
     MK_DISK_BLOCKED /* the log cannot be written */
 };
 
+/* Of the memory that the process can have. A member that was short has recovered below this. */
+#define MK_RECOVERED_PERCENT 70U
+
+/** The memory to free in order to get safely below MK_RECOVERED_PERCENT; 0 if it is below. */
+uint64_t mk_headroom_excess(const struct mk_headroom *m);
+/** Has it the memory for a client's command of n bytes, beside `pending` bytes of others? */
+bool mk_headroom_takes_command(const struct mk_group *g, size_t pending, size_t n);
 /** The most bytes of entries that should wait for a snapshot. */
 uint64_t mk_headroom_log_max(const struct mk_group *g);
 /** The free disk space below which this member counts as short of it. */

@@ -36,6 +36,8 @@ MK_ENUM_DEFINE(mk_member_message, "MemberMessage", MK_MEMBER_MESSAGE_TABLE)
 MK_STRUCT_DEFINE(mk_roster_known, "RosterKnown", MK_ROSTER_KNOWN_TABLE)
 MK_ENUM_DEFINE(mk_roster_message, "RosterMessage", MK_ROSTER_MESSAGE_TABLE)
 
+MK_STRUCT_DEFINE(mk_room_question, "RoomQuestion", MK_ROOM_QUESTION_TABLE)
+
 MK_STRUCT_DEFINE(mk_beat_hello, "BeatHello", MK_BEAT_HELLO_TABLE)
 MK_STRUCT_DEFINE(mk_beat, "Beat", MK_BEAT_TABLE)
 MK_STRUCT_DEFINE(mk_beat_interest, "BeatInterest", MK_BEAT_INTEREST_TABLE)

@@ -5,6 +5,7 @@
  *              each is answered with a mk_snap_chunk
  *   "roster"   a peer that knows a newer roster -> one that knows an older one: the changes between
  *   "removal"  member -> member, where a minority may lie: the deployment's 32 bytes, then ballot.h
+ *   "room"     a member that has left for lack of room -> another: one question, one bool
  *   "beat"     process <-> process: signs of life for the quiet groups that they share
  *   "operate"  operator -> member: one request, one outcome
  *
@@ -257,6 +258,15 @@ MK_STRUCT_DECLARE(mk_roster_known, MK_ROSTER_KNOWN_TABLE)
     F(S, Known, 0, mk_roster_known, known) \
     F(S, Change, 1, mk_roster_change, change)
 MK_ENUM_DECLARE(mk_roster_message, MK_ROSTER_MESSAGE_TABLE)
+
+/* ---- "room": can the asker catch up without passing that size? (comeback.h) -------------------
+ */
+
+#define MK_ROOM_QUESTION_TABLE(F, S) \
+    F(S, mk_id, deployment)          \
+    F(S, mk_u64, applied)            \
+    F(S, mk_u64, holds)
+MK_STRUCT_DECLARE(mk_room_question, MK_ROOM_QUESTION_TABLE)
 
 /* ---- "beat": between processes that share groups ----------------------------------------------
  */

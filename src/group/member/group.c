@@ -33,6 +33,7 @@
 #include "group/transport/hub.h"
 #include "group/transport/transport.h"
 #include "group/upkeep/capacity.h"
+#include "group/upkeep/comeback.h"
 #include "group/upkeep/headroom.h"
 #include "group/upkeep/purge.h"
 #include "group/upkeep/warning.h"
@@ -458,6 +459,7 @@ static void group_close_parts(struct mk_group *g)
     mk_course_close(g);
     mk_overdue_close(g);
     mk_capacity_close(g);
+    mk_comeback_close(g);
     for (unsigned i = 0; i < g->members.n; i++)
         mk_free(g->members.v[i]);
     mk_admission_close(g);

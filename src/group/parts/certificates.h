@@ -12,7 +12,7 @@ struct mk_waiting;
 #define MK_PLACE_TEXT 104u
 
 /** Signatures and certificates.
- * Also used by requests, files, replication, transport, raft, member, simplex. */
+ * Also used by requests, files, upkeep, replication, transport, raft, member, simplex. */
 struct mk_heads_part {
     struct mk_surface_heads *surfaces;
     struct mk_timer sign_timer;

@@ -101,6 +101,7 @@ struct mk_member {
     enum mk_seat_answer seat_told, seat_heard; /* reserved.c: on this conversation */
 
     struct mk_member_results results; /* results.c */
+    struct mk_member_room room;       /* comeback.c */
     struct mk_disk_report report;     /* reports.c: its last one */
     uint64_t report_ns;
     uint8_t stance; /* stances.c: enum mk_stance_kind; ASKS: it has not replied */
@@ -239,6 +240,8 @@ struct mk_group {
     struct mk_full_disk_part full_disk;
     struct mk_headroom_part headroom;
     struct mk_capacity_part capacity;
+    struct mk_retention_part retention;
+    struct mk_comeback_part comeback;
     struct mk_purge_part purge;
     struct mk_mend_part mend;
     struct mk_rollback_part rollback;

@@ -14,7 +14,7 @@ typedef void mk_fetched_fn(struct mk_group *g, uint64_t index, const struct mk_s
                            const struct mk_sealed_copy *sealed);
 
 /** The state at the last Check, until it is sealed and written.
- * Also used by certificates, upkeep. */
+ * Also used by core, certificates, upkeep. */
 struct mk_snap_check_part {
     struct mk_image *image;        /* NULL: none */
     struct mk_sealed_copy *sealed; /* NULL: not yet */

@@ -14,7 +14,7 @@ struct mk_hub_door {
 };
 
 /** How conversations find this group.
- * Also used by core, replication, roster, raft. */
+ * Also used by core, replication, roster, upkeep, raft. */
 struct mk_hub_part {
     struct mk_hub *joined; /* NULL: none */
     struct mk_list node;

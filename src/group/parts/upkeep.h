@@ -25,6 +25,7 @@ struct mk_headroom_part {
     uint64_t applied_bytes; /* since the last one */
     uint64_t most_bytes;    /* of the surfaces, since deletes last caused a snapshot */
     uint64_t size;          /* of the state, at the last measurement */
+    uint64_t history;       /* the memory of its retained commits, likewise */
     uint64_t budget;        /* that the owner allows the state; 0: none */
     bool lacks_memory, lacks_disk, over_budget;
     bool outgrows_budget; /* the state has grown although it is over the budget */
@@ -39,6 +40,28 @@ struct mk_capacity_part {
     struct mk_capacity planned; /* what it should have stated, if `shares` */
     bool shares;                /* it counts in mk_env_growing() */
     bool is_owed;
+};
+
+/** Freeing retained commits.
+ * Also used by admin. */
+struct mk_retention_part {
+    uint64_t refusals; /* mk_state_room_refusals(), when it last looked */
+    bool wants_level;  /* the node needs their memory, which takes MK_PROTOCOL_TRIMMING */
+};
+
+/** Coming back after leaving for lack of room. */
+struct mk_comeback_part {
+    uint64_t ask_ns;   /* of the next round of questions; 0: it asks none */
+    uint64_t until_ns; /* it waits so long for the smaller state; 0: it is not coming back */
+    uint64_t size;     /* of its own state, when it came back */
+    uint64_t pause_ns; /* no snapshot for another member before */
+};
+
+/** What this member and one other have said about room. */
+struct mk_member_room {
+    struct mk_conv *question; /* ours, while it is not answered */
+    bool is_ready;            /* it has a snapshot that fits here */
+    uint64_t fits_since;      /* the index from which the state has fitted there; 0: it does not */
 };
 
 /** Removing erased data from the disk. */

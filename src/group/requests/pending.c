@@ -18,6 +18,7 @@
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
+#include "group/core/room.h"
 #include "group/core/wake.h"
 #include "group/core/consent.h"
 #include "group/requests/exec.h"
@@ -436,14 +437,18 @@ static bool pending_answered_at_once(struct mk_group *g, const struct mk_execute
 }
 
 /* Each member may have one overdue write taken into a full queue, or the approval for which the
- * other commands wait. */
-static size_t pending_room(const struct mk_group *g, const struct mk_waiter *w,
-                           struct mk_bytes command)
+ * other commands wait. A lack of memory does not hold up the member's own, such as its votes. */
+static bool pending_has_room(const struct mk_group *g, const struct mk_waiter *w,
+                             struct mk_bytes command, size_t bytes)
 {
     const bool is_urgent = (w != NULL && w->kind == MK_WAITER_MEMBER && w->id == OVERDUE_ID) ||
                            (g->pending.awaits_consent && mk_consent_is_approval(g, command));
 
-    return MK_PROPOSED_MAX + (is_urgent ? (size_t)g->members.n * WRITE_MAX : 0);
+    if (is_urgent)
+        return g->pending.bytes + bytes <= MK_PROPOSED_MAX + (size_t)g->members.n * WRITE_MAX;
+    return g->pending.bytes + bytes <= MK_PROPOSED_MAX &&
+           (w == NULL || w->kind == MK_WAITER_SUBMIT ||
+            mk_headroom_takes_command(g, g->pending.bytes, bytes));
 }
 
 int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t session,
@@ -455,8 +460,7 @@ int mk_pending_add(struct mk_group *g, const struct mk_peer *sender, uint64_t se
 
     if (command.n > MK_COMMAND_MAX)
         return MK_ELIMIT;
-    if (fresh && g->pending.bytes + command.n > pending_room(g, w, command) &&
-        !MK_PLANTED(UNBOUNDED_QUEUE))
+    if (fresh && !pending_has_room(g, w, command, command.n) && !MK_PLANTED(UNBOUNDED_QUEUE))
         return MK_EFULL;
     if (fresh && w->kind != MK_WAITER_SUBMIT && pending_answered_at_once(g, &x, w))
         return 0;
@@ -504,7 +508,7 @@ int mk_pending_add_signed(struct mk_group *g, const struct mk_signed_write *writ
     mk_write_name(write, &name.session, &name.number);
     p = mk_pending_find(g, &name.sender, name.session, name.number, /* is_signed= */ true);
     fresh = p == NULL;
-    if (fresh && g->pending.bytes + bytes > pending_room(g, n > 0 ? waiters[0] : NULL, only))
+    if (fresh && !pending_has_room(g, n > 0 ? waiters[0] : NULL, only, bytes))
         return MK_EFULL;
     if (fresh)
         p = pending_new_signed(g, &name, write, bytes);

@@ -14,6 +14,7 @@
 #include "group/roster/roster.h"
 #include "group/snapshots/snapshots.h"
 #include "group/transport/transport.h"
+#include "group/upkeep/comeback.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -198,6 +199,21 @@ static unsigned hub_accept_roster(struct mk_service *s, struct mk_conv *c, struc
     return close;
 }
 
+static unsigned hub_accept_room(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                char detail[MK_REASON_MAX])
+{
+    struct mk_hub *h = mk_container_of(s, struct mk_hub, room);
+    struct mk_room_question question;
+    struct mk_fault f = {{0}};
+    struct mk_group *g;
+
+    if (mk_decode(&question, &mk_room_question_type, first, NULL, &f) != 0)
+        return hub_malformed(&f, detail);
+    g = mk_hub_find(h, &question.deployment);
+    return g == NULL ? hub_no_such(h, &question.deployment, NULL, detail)
+                     : mk_comeback_accept(g, c, &question, detail);
+}
+
 /* Anybody may have the roster changes after an epoch: a client needs them to find the members that
  * judge its tickets (node/client/succession.c). */
 static unsigned hub_accept_rosters(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
@@ -294,7 +310,9 @@ static struct mk_hub *hub_new(struct mk_env *env, struct mk_net *net)
     h->surface = (struct mk_service){.proto = "surface", .accept = hub_accept_surface};
     h->snapshot = (struct mk_service){.proto = "snapshot", .accept = hub_accept_snapshot};
     h->removal = (struct mk_service){.proto = "removal", .accept = hub_accept_removal};
+    h->room = (struct mk_service){.proto = "room", .accept = hub_accept_room};
     MK_ASSERT(mk_net_serve(net, &h->group) == 0);
+    MK_ASSERT(mk_net_serve(net, &h->room) == 0);
     MK_ASSERT(mk_net_serve(net, &h->removal) == 0);
     MK_ASSERT(mk_net_serve(net, &h->snapshot) == 0);
     MK_ASSERT(mk_net_serve(net, &h->roster) == 0);
@@ -356,6 +374,7 @@ static void hub_end(struct mk_hub *h)
     if (!mk_list_empty(&h->groups) || !mk_list_empty(&h->readers) || !mk_list_empty(&h->doors))
         return;
     mk_net_unserve(&h->group);
+    mk_net_unserve(&h->room);
     mk_net_unserve(&h->removal);
     mk_net_unserve(&h->snapshot);
     mk_net_unserve(&h->roster);

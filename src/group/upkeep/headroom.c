@@ -2,11 +2,14 @@
 #include "group/upkeep/headroom.h"
 
 #include "base/protocol.h"
+#include "collections/trim.h"
 #include "group/core/order.h"
 #include "group/core/room.h"
 #include "group/core/wake.h"
 #include "group/snapshots/snapshots.h"
 #include "group/upkeep/capacity.h"
+#include "group/upkeep/comeback.h"
+#include "group/upkeep/retention.h"
 #include "state/headroom.h"
 #include "state/retirement.h"
 #include "state/room.h"
@@ -23,7 +26,6 @@
 #define RESTATE_PAUSE_NS (5 * MK_MS) /* a fast writer must not use up a share meanwhile */
 
 /* As MK_SHORT_PERCENT. */
-#define RECOVERED_PERCENT 70u
 #define LEAVE_PERCENT 90u
 
 static bool headroom_memory_is_over(const struct mk_headroom *r, unsigned percent)
@@ -71,10 +73,15 @@ static void headroom_measure(struct mk_group *g, uint64_t size)
         mk_max(size, r->size) - mk_min(size, r->size) > r->measured.memory_free / LARGE_CHANGE_PART)
         mk_env_return_memory(g->env);
     r->measured = mk_env_headroom(g->env);
+    if (mk_retention_make_room(g, size)) {
+        mk_env_return_memory(g->env);
+        r->measured = mk_env_headroom(g->env);
+    }
+    r->history = mk_surfaces_history_memory(mk_state_surfaces(g->st));
     r->due_ns = mk_now(g->env) + MEASURE_NS;
     r->applied_bytes = 0;
-    r->lacks_memory =
-        headroom_memory_is_over(&r->measured, lacked_memory ? RECOVERED_PERCENT : MK_SHORT_PERCENT);
+    r->lacks_memory = headroom_memory_is_over(&r->measured, lacked_memory ? MK_RECOVERED_PERCENT
+                                                                          : MK_SHORT_PERCENT);
     r->lacks_disk = headroom_disk_is_short(g);
     r->over_budget = r->budget != 0 && size > r->budget;
     r->outgrows_budget = was_over && mk_now(g->env) >= r->vote_ns + BUDGET_GRACE_NS &&
@@ -202,6 +209,8 @@ static bool headroom_must_leave(const struct mk_group *g)
 {
     struct headroom_count others;
 
+    if (mk_comeback_is_under_way(g))
+        return false;
     if (g->headroom.has_left)
         return g->headroom.lacks_memory || g->headroom.over_budget;
     if ((!headroom_memory_is_over(&g->headroom.measured, LEAVE_PERCENT) &&
@@ -212,14 +221,25 @@ static bool headroom_must_leave(const struct mk_group *g)
     return others.with_room >= others.quorum;
 }
 
+/* A rule can add much to the data, or to the retained commits, with a short entry. */
+static bool headroom_is_outdated(const struct mk_group *g, uint64_t size)
+{
+    const struct mk_headroom_part *r = &g->headroom;
+
+    return mk_now(g->env) >= r->due_ns || r->applied_bytes >= MEASURE_BYTES ||
+           mk_max(size, r->size) - mk_min(size, r->size) >= MEASURE_BYTES ||
+           mk_surfaces_history_memory(mk_state_surfaces(g->st)) >= r->history + MEASURE_BYTES;
+}
+
 void mk_headroom_turn(struct mk_group *g)
 {
-    const uint64_t size = mk_state_room(g->st).size, before = g->headroom.size;
+    const uint64_t size = mk_state_room(g->st).size;
 
-    if (mk_now(g->env) >= g->headroom.due_ns || g->headroom.applied_bytes >= MEASURE_BYTES ||
-        mk_max(size, before) - mk_min(size, before) >= MEASURE_BYTES)
+    mk_retention_fit_budget(g, size);
+    if (headroom_is_outdated(g, size))
         headroom_measure(g, size);
     mk_capacity_plan(g);
+    mk_comeback_turn(g, size);
     if (headroom_must_leave(g) != g->headroom.has_left) {
         g->headroom.has_left = !g->headroom.has_left;
         mk_group_changed(g);
@@ -230,7 +250,10 @@ void mk_headroom_turn(struct mk_group *g)
 
 uint64_t mk_headroom_deadline(const struct mk_group *g)
 {
+    const struct mk_headroom_part *r = &g->headroom;
+    const bool watches = r->lacks_memory || r->lacks_disk || mk_retention_has_news(g);
+
     if (headroom_owes_vote(g))
-        return g->headroom.vote_ns;
-    return g->headroom.lacks_memory || g->headroom.lacks_disk ? g->headroom.due_ns : UINT64_MAX;
+        return r->vote_ns;
+    return mk_min(watches ? r->due_ns : UINT64_MAX, mk_comeback_deadline(g));
 }

@@ -4,7 +4,8 @@
  * It states how large a state it can hold (capacity.h). Other things use memory and disk too, so
  * one that is short votes to stop growth (state/headroom.h), and keeps a short log. The others
  * agree once too few of them have room. If they can go on without it, they do. It then leaves them
- * shortly before its memory is used up, as a member with a full disk does. */
+ * shortly before its memory is used up, as a member with a full disk does, until the state fits
+ * again (comeback.h). Retained commits are freed before any of this (retention.h). */
 #ifndef GROUP_HEADROOM_H
 #define GROUP_HEADROOM_H
 

@@ -17,6 +17,12 @@ const struct mk_surface_spec ledger_surfaces[LEDGER_SURFACES] = {
     {.kind = MK_SURFACE_STREAM, .name = "notes", .value = &ledger_note_type},
 };
 
+/* Where a map may be trimmed, a machine must see its newest commit and no other. */
+static uint64_t ledger_seen(const struct mk_surface *s)
+{
+    return s->history->n_window + (s->history->hidden ? mk_sub_sat(s->index, 1) : 0);
+}
+
 static int ledger_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     struct ledger_note note = {*mk_apply_sender(a), 0, mk_apply_time_ms(a)};
@@ -28,7 +34,7 @@ static int ledger_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byte
         return 0;
     memcpy(&note.serial, command.p, command.n);
     mk_encode(&key, &mk_u64_type, &(uint64_t){note.serial % KEYS});
-    note.seen = a->s->surfaces.v[ledger_surface_of(note.serial)].history->n_window;
+    note.seen = ledger_seen(&a->s->surfaces.v[ledger_surface_of(note.serial)]);
     mk_encode(&value, &ledger_note_type, &note);
     if (ledger_surface_of(note.serial) == LEDGER_MAP)
         rv = mk_map_insert(a, LEDGER_MAP, mk_buf_bytes(&key), mk_buf_bytes(&value), NULL);

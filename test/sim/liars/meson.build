@@ -5,24 +5,24 @@ swarm_liars = executable('swarm_liars',
   include_directories: inc, dependencies: [mosaik_dep, sim_dep],
   link_args: [cheap_signatures, '-Wl,--wrap=mk_simplex_new,--wrap=mk_member_send,--wrap=mk_member_send_all'])
 foreach mode : ['four', 'seven', 'three', 'honest', 'switch']
-  test('liars_' + mode, swarm_liars, args: [mode], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
-  test('liars_' + mode + '_full', swarm_liars, args: [mode, '--full'], protocol: 'tap',
+  test('liars_raft_' + mode, swarm_liars, args: [mode], env: ['SIM_RAFT=1'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
+  test('liars_raft_' + mode + '_full', swarm_liars, args: [mode, '--full'], env: ['SIM_RAFT=1'], protocol: 'tap',
        suite: ['sim', 'alone'], timeout: 14400)
 endforeach
 foreach mode : ['four', 'seven', 'three']
-  test('liars_simplex_' + mode, swarm_liars, args: [mode], env: ['SIM_SIMPLEX=1'], protocol: 'tap',
+  test('liars_simplex_' + mode, swarm_liars, args: [mode], protocol: 'tap',
        suite: ['sim', 'heavy'], timeout: 900)
-  test('liars_simplex_' + mode + '_full', swarm_liars, args: [mode, '--full'], env: ['SIM_SIMPLEX=1'],
+  test('liars_simplex_' + mode + '_full', swarm_liars, args: [mode, '--full'],
        protocol: 'tap', suite: ['sim', 'alone'], timeout: 14400)
 endforeach
-test('liars_simplex_honest', swarm_liars, args: ['honest'], env: ['SIM_SIMPLEX=1'], protocol: 'tap',
+test('liars_simplex_honest', swarm_liars, args: ['honest'], protocol: 'tap',
      suite: ['sim', 'heavy'], timeout: 900)
 # A liar withheld its block from one member, and then ignored that member's request for it.
-test('liars_simplex_sample', swarm_liars, args: ['four', '--seed', '30'], env: ['SIM_SIMPLEX=1'], suite: 'sim')
+test('liars_simplex_sample', swarm_liars, args: ['four', '--seed', '30'], suite: 'sim')
 # Two members fetched a snapshot, since the others had already dropped a block that a liar withheld.
-test('liars_simplex_dropped_block', swarm_liars, args: ['seven', '--seed', '750'], env: ['SIM_SIMPLEX=1'],
+test('liars_simplex_dropped_block', swarm_liars, args: ['seven', '--seed', '750'],
      suite: ['sim', 'nightly'], timeout: 300)
 # A member that had confirmed a removal sealed a first Seat of the ended epoch when its pause was over.
-test('liars_late_seal', swarm_liars, args: ['four', '--seed', '5377'], suite: 'sim')
-test('liars_planted', swarm_liars, args: ['four', '--hunt'], protocol: 'tap', suite: ['sim', 'nightly'],
+test('liars_late_seal', swarm_liars, args: ['four', '--seed', '5377'], env: ['SIM_RAFT=1'], suite: 'sim')
+test('liars_planted', swarm_liars, args: ['four', '--hunt'], env: ['SIM_RAFT=1'], protocol: 'tap', suite: ['sim', 'nightly'],
      timeout: 900)

@@ -39,7 +39,7 @@ static uint64_t run(uint64_t seed)
     static char again[160];
 
     snprintf(again, sizeof again, "%stest/sim/liars/swarm_liars %s --seed %" PRIu64 "%s%s",
-             world_uses_simplex() ? "SIM_SIMPLEX=1 " : "", mode->name, seed,
+             world_uses_simplex() ? "" : "SIM_RAFT=1 ", mode->name, seed,
              bug != NULL ? " --bug " : "", bug != NULL ? bug->name : "");
     cluster_again = again;
     return life_run(mode, seed, print);
@@ -135,7 +135,7 @@ static const char usage[] =
     "       swarm_liars MODE --seed N [--print] [--bug NAME]\n"
     "       swarm_liars MODE --hunt [--bug NAME]   rules switched off, until each is caught\n"
     "MODE is four, seven, three, honest or switch. --ed25519 uses real signatures.\n"
-    "With SIM_SIMPLEX=1 they run on Simplex, without --hunt.\n";
+    "They run on Simplex. With SIM_RAFT=1 they run on Raft, which switch and --hunt need.\n";
 
 int main(int argc, char **argv)
 {

@@ -22,7 +22,7 @@ static uint64_t run(uint64_t seed)
 
     (void)snprintf(again, sizeof again, "%s%stest/sim/skips/swarm_skips --seed %" PRIu64 "%s%s%s",
                    preempt_is_used() ? "SIM_PREEMPT=1 " : "",
-                   world_uses_simplex() ? "SIM_SIMPLEX=1 " : "", seed,
+                   world_uses_simplex() ? "" : "SIM_RAFT=1 ", seed,
                    options.switches ? " --switch"
                    : options.liar   ? " --liar"
                                     : "",
