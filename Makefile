@@ -43,7 +43,7 @@ INSTALLED = $(PRODUCT) programs/coalition/libcoalition_program.a test/program/li
 # A demonstration finds the program on PATH, as it would an installed one.
 PLAY = env -u COALITION PATH="$(abspath $(BUILD))/programs/coalition:$$PATH"
 
-.PHONY: all client-wasm npm setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test test-slow coverage interop nightly soak year day counts bench screenshot check format docs clean help
+.PHONY: all client-wasm npm setup build install package dist wheel demo demo-society demo-oracle demo-lattice demo-superchain demo-market demo-signer demo-distance demo-life demo-tdx practice-market test test-tools test-slow coverage interop nightly soak year day counts bench screenshot check format docs clean help
 
 all: build
 
@@ -181,12 +181,14 @@ counts:
 	@cp build/counts.txt test/sim/counts.txt
 	@cat test/sim/counts.txt
 
-# It installs every tool that these tests need, so none of them is skipped.
-test-slow:
+# Every tool that the slow tests need, so that none of them is skipped.
+test-tools:
 	@tools/setup test frameworks npm format page lint types coverage sandbox go interop spin rust docs
 	@tools/npm install
 	@tools/outside install wasmtime wasmtime-lines zig python-wasm frameworks rust-wasm
 	@tools/client-wasm build-deps/client
+
+test-slow: test-tools
 	@tools/run-tests $(SUBJECT:%=--subject=%) heavy rust
 
 # Counts of earlier runs are dropped. The report is printed even if a test fails.
@@ -216,7 +218,7 @@ nightly:
 	@$(if $(filter operators,$(or $(STAGE),$(STAGES),operators)),tools/outside install wasmtime wasmtime-lines zig && \
 	    tools/npm install web $(if $(YEAR_CLIENT),,&& tools/client-wasm build-deps/client) || true)
 	@tools/nightly $(if $(MINUTES),--minutes '$(MINUTES)') $(if $(ONLY),--only '$(ONLY)') $(if $(AFRESH),--afresh) \
-	    $(or $(STAGE),$(STAGES)) || [ $$? -eq 75 ]
+	    $(if $(SHARD),--shard '$(SHARD)') $(or $(STAGE),$(STAGES)) || [ $$? -eq 75 ]
 
 # Forty minutes (SOAK_MINUTES=...) of five members, and ten million writes: docs/development/testing.md.
 soak:

@@ -21,6 +21,8 @@ test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_li
 test('test_static', python, args: [files('test_static.py')], protocol: 'tap', suite: 'static', timeout: 300)
 test('test_terms', python, args: [files('test_terms.py')], protocol: 'tap', suite: 'static',
      env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
+test('test_schedule', python, args: [files('test_schedule.py'), meson.project_build_root()], protocol: 'tap', suite: 'static',
+     env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'])
 test('test_coverage', python, args: [files('test_coverage.py')], protocol: 'tap', suite: 'static', timeout: 300)
 foreach name : ['test_deps', 'test_setup']
   test(name, python, args: files(name + '.py'), protocol: 'tap', suite: ['static', 'heavy'],

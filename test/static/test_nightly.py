@@ -201,6 +201,13 @@ def cuts(p: Project) -> None:
              ['swarm 1 100', 'swarm 101 130', 'soak 40', 'soak 40', 'writes 1000000', 'writes 1'], '6 passed, 0 failed')
 
 
+def shards(p: Project) -> None:
+    """machines share a stage's pieces, and a shard that does not exist is refused"""
+    p.expect(p.nightly('plain --shard 1/2'), 0, ['a', 'c'], '2 passed, 0 failed')
+    p.expect(p.start('make', 'nightly', 'STAGE=plain', 'SHARD=2/2'), 0, ['b'], '1 passed, 0 failed')
+    p.expect(p.nightly('plain --shard 3/2'), 2, [], "invalid shard value: '3/2'")
+
+
 def fuzzers(p: Project) -> None:
     """the fuzz targets share an hour, or the budget"""
     def shares(seconds: int) -> list[str]:
@@ -279,5 +286,5 @@ def strict(p: Project) -> None:
 
 with tempfile.TemporaryDirectory(prefix='coalition-nightly-') as home:
     project = Project(Path(home))
-    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, fuzzers, repeat, make, interop, mistakes, unsanitized, unfinished,
-                        strict], project, between=project.reset) else 0)
+    sys.exit(1 if play([budget, ctrl_c, failure, afresh, too_long, cuts, shards, fuzzers, repeat, make, interop, mistakes, unsanitized,
+                        unfinished, strict], project, between=project.reset) else 0)

@@ -43,6 +43,7 @@ class Night:
     jobs: int = CORES  # pieces at a time
     fuzz_seconds: float = HOUR  # for all targets together
     recorded: bool = True
+    shard: tuple[int, int] = 1, 1  # this machine's number, and how many share each stage
 
     def record(self, stage: Stage) -> Record:
         return Record(path_of(stage, stage.environment(nightly=True)) if self.recorded else None)
@@ -69,6 +70,7 @@ class Night:
         try:
             record = self.record(stage)
             if (pieces := self.cut(stage, env)) is not None:
+                pieces = pieces[self.shard[0] - 1::self.shard[1]]
                 schedule = Schedule(pieces, record, env, self.jobs)
                 due = schedule.due()
                 say(f'{stage.name}: {len(due)} of {len(pieces)} pieces to run')
