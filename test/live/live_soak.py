@@ -11,6 +11,8 @@ that one member, the eldest, is spared from before the half on (when it leads it
 another one does, so leaders go on being killed), and it and the clients' process are measured.
 Memory rises for some twenty minutes of a life, until what is retained and what the allocator keeps
 have their sizes; a long run judges its last quarter, a short one its last half, with more room.
+The log is in memory too, and the allocator keeps its peak. Snapshots come eight minutes apart or
+sooner, so the longest log can come late. Memory may then rise by what those entries take.
 
 With KV_TRUST in the environment, the members have trust = "majority", and each write is certified.
 
@@ -23,6 +25,7 @@ import signal
 import sys
 import threading
 import time
+from collections import Counter
 
 from ledger_bed import Clients
 from tap import Missing, free_ports, note, until
@@ -38,9 +41,7 @@ SAMPLE_S = 5 if MINUTES >= 5 else 1
 LONG = MINUTES >= 40  # shorter runs may still grow
 SPARED = 3 / 8  # of the time: then what it retains has filled up again by the half
 MIB = 1 << 20
-if 'KV_TRUST' in os.environ:
-    # A burst is one entry, so time alone would cut the log: too rarely and unevenly to tell its growth from a leak.
-    os.environ.setdefault('LEDGER_SNAPSHOT_ENTRIES', '4096')
+ENTRY_BYTES = 2048 if 'KV_TRUST' in os.environ else 256  # of memory; with the trust, an entry has a burst of signed writes
 
 
 class Soak:
@@ -49,6 +50,7 @@ class Soak:
         self.committee = Committee(node, program, folder, MEMBERS, free_ports(MEMBERS))
         self.folder, self.program, self.sampled = folder, clients, []
         self.clients, self.kills, self.sanitized = None, 0, False
+        self.longest_log = Counter()  # entries since a snapshot, for each of the eldest's processes
 
     def close(self):
         if self.clients is not None and self.clients.process.poll() is None:
@@ -58,13 +60,19 @@ class Soak:
     def sample(self):
         eldest, clients = self.committee.members[ELDEST].pid, self.clients.process.pid
         self.sampled.append((time.monotonic(), memory_of(eldest), descriptors_of(eldest),
-                             memory_of(clients), descriptors_of(clients)))
+                             memory_of(clients), descriptors_of(clients), self.longest_log[eldest]))
+
+    def watch_log(self):
+        if said := self.committee.status(ELDEST):
+            pid = self.committee.members[ELDEST].pid
+            self.longest_log[pid] = max(self.longest_log[pid], said['last'] - said['snapshot'])
 
     def wait_until(self, moment, measured):
         """Measures on the way."""
         while (left := moment - time.monotonic()) > 0:
             self.clients.acked()
             threading.Event().wait(min(left, SAMPLE_S))
+            self.watch_log()
             if measured:
                 self.sample()
 
@@ -136,13 +144,15 @@ def growth(points):
 def flat_memory(soak):
     """resident memory is flat at the end"""
     judged = soak.sampled[len(soak.sampled) // 2:] if LONG else soak.sampled
-    for name, column in (('the eldest', 1), ('the clients', 3)):
+    longer = judged[-1][5] - judged[0][5]
+    note(f'the longest log had {judged[0][5]} entries, and then {judged[-1][5]}')
+    for name, column, log in (('the eldest', 1, longer * ENTRY_BYTES), ('the clients', 3, 0)):
         grown, mean = growth([(s[0], s[column]) for s in judged])
         way = [f'{s[column] / MIB:.1f}' for s in soak.sampled[::len(soak.sampled) // 10 or 1]]
         note(f'{name}: {mean / MIB:.1f} MiB resident, {grown / MIB:+.2f} MiB; ' + ' '.join(way))
         if soak.sanitized:
             continue
-        allowed = mean / 100 + MIB / 4 if LONG else mean / 5 + 4 * MIB
+        allowed = mean / 100 + MIB / 4 + log if LONG else mean / 5 + 4 * MIB
         assert grown <= allowed, f'{name}: {grown} bytes more, {allowed:.0f} are allowed'
     if soak.sanitized:
         raise Missing('a sanitizer keeps what is freed; the plain build judges this')

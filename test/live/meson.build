@@ -3,8 +3,8 @@ history_clients = executable('history_clients', 'history_clients.c', '../../benc
   include_directories: [inc, include_directories('..', '../../bench', '../..')],
   dependencies: [mosaik_dep])
 # Accounts in which one lost write among millions shows (ledger.h).
-ledger_node = executable('ledger_node', '../../bench/kv_node.c', '../../bench/kv.c', 'ledger.c', 'ledger_snapshots.c',
-  c_args: ['-DKV_MACHINE=ledger_machine_new'], link_args: '-Wl,--wrap=mk_group_open',
+ledger_node = executable('ledger_node', '../../bench/kv_node.c', '../../bench/kv.c', 'ledger.c',
+  c_args: ['-DKV_MACHINE=ledger_machine_new'],
   include_directories: [inc, include_directories('../../bench')], dependencies: [mosaik_dep])
 ledger_clients = executable('ledger_clients', 'ledger_clients.c', 'ledger.c', '../../bench/kv.c',
   include_directories: [inc, include_directories('../../bench', '../..')],
