@@ -132,6 +132,7 @@ class Sharing:
         """Saves an artifact in HOME/inbox, once its hash is verified."""
         return pathlib.Path((await self._share('fetch', once, artifact=artifact))['path'])
 
-    async def detach(self, artifact: str) -> None:
-        """Removes this agent's copy of an artifact, which frees its quota. It raises an error if the agent has none."""
-        await self._call('detach', artifact=artifact)
+    async def detach(self, artifact: str, *, missing_ok: bool = False) -> None:
+        """Removes this agent's copy of an artifact, which frees its quota. The copies of other members stay.
+        It raises an error if the agent has none, unless missing_ok."""
+        await self._call('detach', artifact=artifact, missing_ok=missing_ok)

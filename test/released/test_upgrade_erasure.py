@@ -63,7 +63,7 @@ def upgrade():
         own = attach(NEW, 'alice')
         assert (ran := erase('alice', '--containing')).returncode == 1 and ran.stderr.count('newer than 0.5.0') == 2, ran
         assert 'error' in do(NEW, 'alice', 'fetch', own) and 'path' in do(NEW, 'alice', 'fetch', theirs)
-        assert (ran := run(NEW, 'artifact', 'rm', theirs, '--home', 'alice', *WAIT)).returncode == 1 and '0.5.0' in ran.stderr, ran
+        assert (ran := run(NEW, 'artifact', 'rm', theirs, '--home', 'alice', *WAIT)).returncode == 1 and 'agent erase' in ran.stderr, ran
     with host(NEW):
         sent = do(old, 'bob', 'say', SECRET)
         until(lambda: erase('alice', '--attachment', theirs).returncode == 0, 'the revision')

@@ -47,8 +47,8 @@ def fetch(team, name, artifact):
     return pathlib.Path(do(team, name, 'fetch', artifact)['path'])
 
 
-def remove(team, name, artifact, status=0):
-    return team.does('artifact', 'rm', artifact, '--home', name, '--yes', '--timeout', PATIENCE, status=status)
+def remove(team, name, artifact, *options, status=0):
+    return team.does('artifact', 'rm', artifact, '--home', name, '--yes', *options, '--timeout', PATIENCE, status=status)
 
 
 def attached(team):
@@ -66,10 +66,10 @@ def society(team):
 
 
 def removing(team):
-    """only its owner and an admin's command remove a file, and removing nothing fails"""
-    async def detach(artifact):
+    """an agent removes only its own copy, even as an admin's, and removing nothing fails unless it is allowed"""
+    async def detach(artifact, **options):
         async with aio.Agent(team.folder / 'ann/coalition.toml', home=team.folder / 'ann', timeout=PATIENCE) as admin:
-            await admin.detach(artifact)
+            await admin.detach(artifact, **options)
 
     file = attach(team, 'bob', b'A report')
     assert 'another member' in remove(team, 'eve', file, status=1)
@@ -85,11 +85,20 @@ def removing(team):
     attach(team, 'eve', b'A report')
     assert "another member's copy remains" in erase(team, 'eve', '--attachment', file, status=1)
     assert attached(team) == {file} and kept.exists()
+    attach(team, 'ann', b'A report')
     remove(team, 'ann', file)
+    assert 'agent erase HOME --attachment' in remove(team, 'ann', file, status=1)
+    assert 'can still be fetched' in remove(team, 'ann', file, '--missing-ok')
+    asyncio.run(detach(file, missing_ok=True))
+    assert attached(team) == {file} and kept.exists()
+    erase(team, 'ann', '--attachment', file)
     assert attached(team) == set()
     until(lambda: not kept.exists(), "the reader's copy to go")
     for name in 'ann', 'bob':
         assert 'nothing was removed' in remove(team, name, file, status=1)
+        remove(team, name, file, '--missing-ok')
+    asyncio.run(detach(file, missing_ok=True))
+    assert 'artifact' in remove(team, 'ann', 'no id', '--missing-ok', status=2)
     assert 'no such attachment' in erase(team, 'ann', '--attachment', file, status=1)
 
 

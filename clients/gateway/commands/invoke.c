@@ -440,6 +440,10 @@ static int invoke_call(const struct invocation *v)
         door_interruption_prepare(&interruption, t, call);
     json_object_set_new(hello, "kind", json_string("command"));
     json_object_set_new(call, "unattended", json_boolean(!isatty(STDIN_FILENO)));
+    /* A gateway of 0.6.0 may still run. It erases other members' copies, but never for a program.
+     */
+    if (strcmp(v->name, "detach") == 0)
+        json_object_set_new(call, "raw", json_true());
     json_object_set_new(call, "progress", json_boolean(isatty(STDERR_FILENO)));
     status = invoke_ask(v, &l.link, hello, call, &interruption);
     answer = json_object_get(l.link.reply, "answer");
@@ -496,6 +500,9 @@ int door_invoke_artifact(struct coa_tool *t, const struct door_options *o, const
 
     v.arguments = path != NULL ? json_pack("{s:s}", "path", door_path_absolute(&t->arena, path))
                                : json_pack("{s:s}", "artifact", coa_tool_word(t, "ID", 0));
+    if (strcmp(tool, "detach") == 0)
+        json_object_update_new(v.arguments, json_pack("{s:b,s:b}", "explain", true, "missing_ok",
+                                                      coa_tool_has(t, "--missing-ok")));
     status = v.arguments != NULL ? invoke_call(&v) : coa_tool_misuse(t, "it is not UTF-8");
     json_decref(v.arguments);
     return status;

@@ -460,8 +460,11 @@ static const char *const new_help[] = {
     "--private: Let only the agent itself read its streams, as `agent join` does",
     NULL};
 #define USAGE_ARTIFACT " --home HOME [--file COALITION] " USAGE_REACH
-static const char *const artifact_help[] = {
-    HELP_HOME, "--file: The coalition file, if HOME has no coalition.toml", HELP_REACH, NULL};
+#define HELP_ARTIFACT \
+    HELP_HOME, "--file: The coalition file, if HOME has no coalition.toml", HELP_REACH
+static const char *const artifact_help[] = {HELP_ARTIFACT, NULL};
+static const char *const artifact_rm_help[] = {
+    "--missing-ok: Succeed also if the agent has no copy", HELP_ARTIFACT, NULL};
 static const char *const card_help[] = {HELP_HOME, HELP_URL, NULL};
 static const char *const answer_help[] = {"--file: The coalition whose committees you trust",
                                           HELP_WITH, NULL};
@@ -561,11 +564,11 @@ static const struct coa_command commands[] = {
     {"artifact get", "ID" USAGE_ARTIFACT,
      "Download and verify an artifact into HOME/inbox; print its path.", "path, bytes, untrusted",
      service_get, artifact_help, true},
-    {"artifact rm", "ID" USAGE_ARTIFACT,
+    {"artifact rm", "ID [--missing-ok]" USAGE_ARTIFACT,
      "Remove the agent's copy of an artifact.\n"
-     "If it has none, an admin's agent removes those of the other members. It fails if it removes "
-     "nothing.",
-     NULL, service_rm, artifact_help, true},
+     "It fails if the agent has none. The copies of other members stay; an admin can remove them "
+     "with `agent erase --attachment`.",
+     NULL, service_rm, artifact_rm_help, true},
     {"check answer", "RESULT --file COALITION [--with FILE...]",
      "Check offline that a saved MCP result was certified.", "certified, signers, members, names",
      service_check_answer, answer_help, true},

@@ -7,6 +7,7 @@
  *
  * Only programs call these, and all may be repeated:
  *
+ *   detach {artifact, missing_ok?, explain?} -> {note?}; the note needs `explain`
  *   artifact_copies {after?, artifact?} -> {copies, next?}; each copy is
  *                                          {artifact, owner, by, name, bytes, whole}
  *   artifact_bytes {artifact, offset}   -> {bytes, next?, name?}; without its key {private: true}

@@ -1,5 +1,6 @@
 /* remove_artifact.c - the tools `detach` and `artifact_erase` (artifact.h).
  *
+ * `detach` sends only Drop, which removes no copy of another member, whoever sends it.
  * Drop succeeds whether or not it removes anything, so the certified maps decide what a call
  * answers. It is still sent for a copy that is not there, which a host may be about to adopt. */
 #include "gateway/calls/lookups.h"
@@ -21,7 +22,7 @@ DOOR_CALL_STATE(removal_state, NULL)
 
 /* What a Drop has done. */
 struct removal {
-    bool removed, others_remain, of_others;
+    bool removed, others_remain;
 };
 
 static struct door_surface *removal_target(const struct door_call *c)
@@ -79,7 +80,8 @@ static bool removal_await_drop(struct door_call *c, struct removal *ret)
     if (!door_workspace_shows(c, removal_target(c), &version))
         return false;
     *ret = (struct removal){true};
-    if (s->had_own && c->raw && c->tool == &door_detach) /* a program reads no note */
+    if (s->had_own && c->raw && c->tool == &door_detach &&
+        !json_is_true(json_object_get(c->arguments, "explain"))) /* a program reads no note */
         return true;
     if (!removal_count(c, &after))
         return false;
@@ -115,54 +117,24 @@ static bool removal_was_refused(const struct door_call *c, const char *rule)
 
 /* --- detach ----------------------------------------------------------------------------------- */
 
-static void removal_fail_absent(struct door_call *c)
-{
-    door_fail(c, "not_found",
-              "artifact: nothing was removed, since the workspace does not have it");
-    door_advise(c, "Check the id. It may have been removed already.");
-}
+#define REMOVAL_ADVICE "An admin can remove that with `coalition agent erase HOME --attachment ID`."
 
-static void removal_fail_others(struct door_call *c, const char *next)
-{
-    door_fail(c, "refused", "artifact: nothing was removed, since another member attached it");
-    door_advise(c, next);
-}
-
-/* Only the command removes the copies of others. A program that tidies up after itself must not,
- * just because its agent is an admin's. */
 static void removal_end_drop(struct door_call *c, struct removal r)
 {
-    if (r.removed)
-        c->result = json_pack(
-            "{s:s*}", "note",
-            r.others_remain
-                ? "Another member has attached the same file, so it can still be fetched. "
-                  "An admin can remove that with `coalition agent erase HOME --attachment ID`."
-            : r.of_others ? "Your agent had no copy of its own, so it removed those of the other "
-                            "members, as an admin's."
-                          : NULL);
-    else if (!r.others_remain)
-        removal_fail_absent(c);
-    else if (c->raw)
-        removal_fail_others(c,
-                            "That member or an admin can remove it with `coalition artifact rm`.");
-    else
-        removal_send(c, REMOVAL_ERASES);
-}
-
-static void removal_end_erasure(struct door_call *c)
-{
-    struct workspace_artifact_erased record = {0};
-
-    if (door_workspace_lacks_command(c))
-        removal_fail_others(
-            c, "Ask that member to remove it. An admin can, once all hosts are newer than 0.5.0.");
-    else if (removal_was_refused(c, "owner"))
-        removal_fail_others(c, "Ask that member or an admin to remove it.");
-    else if (removal_was_refused(c, "nothing"))
-        removal_fail_absent(c);
-    else if (removal_await_erasure(c, &record))
-        removal_end_drop(c, (struct removal){true, record.remaining > 0, record.by_admin});
+    if (r.removed || json_is_true(json_object_get(c->arguments, "missing_ok"))) {
+        c->result = json_pack("{s:s*}", "note",
+                              r.others_remain ? "Another member has attached the same file, so it "
+                                                "can still be fetched. " REMOVAL_ADVICE
+                                              : NULL);
+    } else if (r.others_remain) {
+        door_fail(c, "refused",
+                  "artifact: nothing was removed, since only another member has a copy");
+        door_advise(c, REMOVAL_ADVICE);
+    } else {
+        door_fail(c, "not_found",
+                  "artifact: nothing was removed, since the workspace does not have it");
+        door_advise(c, "Check the id. It may have been removed already.");
+    }
 }
 
 /* It undoes an upload, so whoever may attach may do it, as often as they like. */
@@ -171,9 +143,7 @@ static void removal_detach(struct door_call *c)
     struct removal_state *s = removal_state(c);
     struct removal r;
 
-    if (s->stage == REMOVAL_ERASES) {
-        removal_end_erasure(c);
-    } else if (s->stage == REMOVAL_DROPS) {
+    if (s->stage == REMOVAL_DROPS) {
         if (removal_await_drop(c, &r))
             removal_end_drop(c, r);
     } else if (!door_offers(c->door, "attach")) {
