@@ -303,7 +303,7 @@ static void commands_warn_of_no_tag(const struct run *r)
 
 static int commands_import(struct coa_tool *t)
 {
-    const bool dry_run = coa_tool_has(t, "--dry-run");
+    const bool dry_run = coa_tool_has(t, "--dry-run"), strict = coa_tool_has(t, "--strict");
     struct import_snapshot board = {0};
     struct run r = {t, .backlog = backlog_new(), .groups = json_array()};
     json_t *permit = json_object();
@@ -311,20 +311,25 @@ static int commands_import(struct coa_tool *t)
     int status = import_session_open(&r.session, t);
 
     r.backlog.progress = commands_show_loading;
-    r.plan =
-        (struct import_plan){&r.backlog,
-                             &board,
-                             &r.known,
-                             coa_tool_word(t, "--source", 0),
-                             .progress = commands_show_planning,
-                             .update = coa_tool_has(t, "--update"),
-                             .repository = door_project_tag(t->loop, commands_place(t), &t->arena)};
+    r.plan = (struct import_plan){
+        &r.backlog,
+        &board,
+        &r.known,
+        coa_tool_word(t, "--source", 0),
+        .progress = commands_show_planning,
+        .update = coa_tool_has(t, "--update"),
+        .ignore_unknown_assignees = coa_tool_has(t, "--ignore-unknown-assignees"),
+        .repository = door_project_tag(t->loop, commands_place(t), &t->arena)};
     if (status == 0)
         status = commands_load(t, &r.backlog);
+    if (status == 0 && strict)
+        status = import_refuse_damage(t, &r.backlog);
     if (status == 0)
         status = commands_read_board(&r, &board);
     if (status == 0)
         status = coa_tool_fail(t, import_plan_make(&r.plan, &fault), &fault);
+    if (status == 0 && strict) /* only the plan finds records that are too large */
+        status = import_refuse_damage(t, &r.backlog);
     if (status == 0)
         commands_warn_of_no_tag(&r);
     if (status == 0 && !dry_run && r.plan.items.n > 0)
@@ -353,6 +358,9 @@ static const char *const import_help[] = {
     "--dry-run: Show what would be imported, and change nothing",
     "--update: Also apply what has changed in the source since the last import",
     "--yes: Import without asking for confirmation",
+    "--strict: Import nothing if the file is cut off or a record is damaged",
+    "--ignore-unknown-assignees: Import tasks that are assigned to non-members as ready, instead "
+    "of postponing them",
     "--done: Also treat tasks with this status as done",
     "--source: Identify the backlog by this name instead of by its content",
     HELP_REACH,
@@ -363,15 +371,15 @@ static const char *const export_help[] = {
 
 static const struct coa_command commands[] = {
     {"agent import",
-     "HOME PATH [--update] [--dry-run] [--yes] [--done STATUS...] [--source NAME] [--ignore-lost] "
-     "[--file COALITION] [--timeout S]",
+     "HOME PATH [--update] [--dry-run] [--yes] [--strict] [--ignore-unknown-assignees] "
+     "[--done STATUS...] [--source NAME] [--ignore-lost] [--file COALITION] [--timeout S]",
      "Import tasks from beads, Backlog.md, Task Master or GitHub.\n"
      "PATH is a project's folder, a file, or - for standard input. The format is detected.\n"
      "It asks once on the terminal, unless you pass --yes or the mandate has a rate for `import`.\n"
      "Running it again adds only what the board lacks. With --update it also applies the source's "
      "changes, except to fields that were changed on the board too.",
      "format, source, dry_run, tasks, notes, links, present, unmapped, postponed, export_only, "
-     "skipped, damaged; with --update also updated, changes, left, close_commands",
+     "skipped, damaged, cut_off; with --update also updated, changes, left, close_commands",
      commands_import, import_help, true},
     {"agent export", "HOME [-o FILE] [--offline] [--ignore-lost] [--file COALITION] [--timeout S]",
      "Export all tasks with their history, archived ones too, as beads JSON Lines.\n"

@@ -243,6 +243,8 @@ static bool plan_has_outside_assignee(const struct mapping *m)
     const json_t *value = json_object_get(m->node->record, "assignee");
     const struct mk_str name = plan_assignee(m);
 
+    if (m->plan->ignore_unknown_assignees)
+        return false;
     if (mk_str_trim(name).n > 0)
         return !plan_find_member(m, name).some;
     return json_array_size(value) + json_object_size(value) > 0 || json_number_value(value) != 0;

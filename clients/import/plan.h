@@ -57,6 +57,7 @@ struct import_plan {
     const char *source;                            /* NULL: recognize it */
     void (*progress)(const struct import_plan *p); /* after each record; may be NULL */
     bool update;                                   /* `known` must then be for an update */
+    bool ignore_unknown_assignees;                 /* they do not postpone a task */
     const char *repository; /* the tag of new tasks that name none; may be NULL */
 
     struct import_node *nodes, *first; /* oldest first; and as a list in the order of posting */
@@ -75,7 +76,7 @@ struct import_plan {
     struct mk_arena arena;
 };
 
-/** Fills a plan whose first seven members are set; they are borrowed.
+/** Fills a plan whose first eight members are set; they are borrowed.
  * MK_EFULL: the open tasks are more than the board
  * takes. MK_EINVALID: an update cannot tell which source it is. Call import_plan_done() anyway. */
 int import_plan_make(struct import_plan *p, struct mk_fault *reterr);

@@ -4,6 +4,8 @@
 #include <mosaik/display.h>
 
 #define LINES_SHOWN 50u /* of one list; --json has all */
+#define IMPORT_CUT_OFF \
+    "the file looks cut off, since it ends within a record, so tasks may be missing"
 
 const char *import_counted(struct coa_tool *t, size_t n, const char *noun)
 {
@@ -84,6 +86,7 @@ static void report_json(struct coa_tool *t, const struct import_plan *p, bool dr
                   p->postponed, "export_only", p->export_only, "skipped", p->backlog->skipped);
 
     json_object_set(report, "damaged", p->backlog->damaged);
+    json_object_set_new(report, "cut_off", json_boolean(p->backlog->is_cut_off));
     if (p->update)
         json_object_update_new(
             report, json_pack("{s:I,s:O,s:O,s:O}", "updated", (json_int_t)p->updated, "changes",
@@ -99,6 +102,9 @@ void import_report(struct coa_tool *t, const struct import_plan *p, bool dry_run
         coa_tool_note(t, "warning: the source has %s; correct the source, and import it %s",
                       import_counted(t, damaged, "damaged record"),
                       dry_run ? "then" : "again with --update");
+    if (p->backlog->is_cut_off)
+        coa_tool_note(t, "warning: " IMPORT_CUT_OFF
+                         ". Keep the original; --strict refuses such a file");
     if (t->json) {
         report_json(t, p, dry_run);
         return;
@@ -129,6 +135,23 @@ void import_report_damage(struct coa_tool *t, const struct backlog *b, size_t fi
 {
     for (size_t i = first; i < mk_min(json_array_size(b->damaged), LINES_SHOWN); i++)
         coa_tool_note(t, "%s", report_damage(t, json_array_get(b->damaged, i)));
+}
+
+int import_refuse_damage(struct coa_tool *t, const struct backlog *b)
+{
+    const size_t damaged = json_array_size(b->damaged);
+
+    if (damaged == 0)
+        return 0;
+    for (size_t i = 0; i < mk_min(damaged, LINES_SHOWN); i++)
+        coa_tool_note(t, "%s", report_field(t, json_array_get(b->damaged, i), "why"));
+    if (b->is_cut_off)
+        return coa_tool_error(t, MK_EINVALID,
+                              "nothing was imported: " IMPORT_CUT_OFF "; export it again");
+    return coa_tool_error(t, MK_EINVALID,
+                          "nothing was imported: the source has %s; correct it, or leave out "
+                          "--strict",
+                          import_counted(t, damaged, "damaged record"));
 }
 
 void import_report_failed_load(struct coa_tool *t, const struct backlog *b)

@@ -12,5 +12,7 @@ void import_report(struct coa_tool *t, const struct import_plan *p, bool dry_run
 void import_report_failed_load(struct coa_tool *t, const struct backlog *b);
 /** Lists the damaged records from that one on, on standard error. */
 void import_report_damage(struct coa_tool *t, const struct backlog *b, size_t first);
+/** For --strict: if the backlog has damaged records, it names them and returns an exit status. */
+int import_refuse_damage(struct coa_tool *t, const struct backlog *b);
 
 #endif

@@ -50,6 +50,7 @@ struct backlog {
     json_t *damage;      /* by id of a repaired record, its enum backlog_damage */
     json_t *unread;      /* see backlog_unread() */
     size_t n_skipped;    /* of `damaged` */
+    bool is_cut_off;     /* the file ends within a line of JSON, which was skipped */
     json_t *last_status; /* in the settings of Backlog.md, or NULL */
     unsigned has;        /* the BACKLOG_FIELD_... that some issue has */
     uint64_t json_bytes, json_values; /* that were read */

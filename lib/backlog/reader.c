@@ -52,6 +52,14 @@ static void reader_explain(char out[MK_FAULT_MAX], const struct backlog_reader *
         snprintf(out, MK_FAULT_MAX, "invalid JSON: %s", e->text);
 }
 
+/* A line that ends within a character or an escape gives other errors than a premature end. */
+static bool reader_is_unfinished(struct mk_str line, const json_error_t *e)
+{
+    line = mk_str_trim(line);
+    return mk_str_starts(line, "{") &&
+           (json_error_code(e) == json_error_premature_end_of_input || line.p[line.n - 1] != '}');
+}
+
 /* Skips the record that does not parse: a line is removed from *io_rest, and a record within a
  * larger value is emptied in `text`, which is r->text. Fails if the record's bounds are unclear. */
 static void reader_recover(struct backlog_reader *r, uint8_t *text, struct mk_str *io_rest,
@@ -78,6 +86,7 @@ static void reader_recover(struct backlog_reader *r, uint8_t *text, struct mk_st
         backlog_fail_at(r, line, "too many lines are not JSON; check that this is the right file");
     if (r->error != 0)
         return;
+    r->backlog->is_cut_off = is_line && mk_str_trim(after).n == 0 && reader_is_unfinished(first, e);
     backlog_flaw_at(r, BACKLOG_UNUSABLE, line, what);
     backlog_end_record(r, "");
     if (is_line) {
@@ -119,6 +128,7 @@ static void reader_json(struct backlog_reader *r, uint8_t *text)
                            (r->lines_before > 0 && !mk_str_starts(r->text, "{\n"));
     struct mk_str rest = mk_str_trim(r->text);
 
+    r->backlog->is_cut_off = false; /* only the last part counts */
     reader_count_values(r);
     while (r->error == 0 && rest.n > 0) {
         json_error_t e;

@@ -216,6 +216,41 @@ def a_dependency_blocks_or_its_unknown_type_is_named(team: Team) -> None:
     assert waits(exported(team, report)['u-1'])
 
 
+def strict_imports_nothing_from_a_damaged_source(team: Team) -> None:
+    def refusal(path: Path) -> str:
+        return str(team.does('agent', 'import', 'alice', path, '--strict', status=2))
+
+    before = exported(team).keys()
+    for form in FORMATS:
+        sound = {n: record(form, n) for n in (7001, 7002)}
+        assert '1 damaged record' in refusal(written(team, form, {**sound, 7002: damaged(sound[7002], ['title'], [[]])})), form
+    assert 'too large' in refusal(saved(team, [issue('x-1'), issue('x-2', *['x-1'] * 1000)]))
+    path = saved(team, [issue('x-1'), issue('x-2')])
+    first, last = path.read_bytes().splitlines()[0], '{"id": "x-2", "owner": {}, "title": "€\\u20ac", "n": true}'.encode()
+    for length in range(1, len(last), 3):
+        path.write_bytes(first + b'\n' + last[:length] + b'\n' * (length % 2))
+        assert 'looks cut off' in refusal(path), last[:length]
+    assert exported(team).keys() == before
+    assert 'looks cut off' in team.does('agent', 'import', 'alice', path) and imported(team, path)['cut_off']
+    for text in first + b'\n{"id": }\n', b'{"id": "x\n' + first:
+        path.write_bytes(text)
+        report = imported(team, path)
+        assert report['damaged'] and not report['cut_off'], report
+    assert imported(team, [issue('x-1'), issue('x-2')], '--strict')['tasks'] == 1
+
+
+def unknown_assignees_can_be_ignored(team: Team) -> None:
+    def found(prefix: str) -> list[Any]:
+        return [t.get('assignee') or t.get('withheld') for t in (do(team, 'tasks', '--task', f'{prefix}{n}') for n in records)]
+
+    for form, prefix in FORMATS.items():
+        records = {9101: record(form, 9101, who='dana'), 9102: record(form, 9102)}
+        path = written(team, form, records)
+        for options, withheld in (['--ignore-unknown-assignees'], None), ([], 'postponed'), (['--ignore-unknown-assignees'], None):
+            imported(team, path, '--update', '--source', f'assigned {form}', *options)
+            assert found(prefix) == [withheld, 'alice'], (form, options)
+
+
 def main() -> int:
     with running_team() as team:
         team.join('alice')
@@ -225,7 +260,8 @@ def main() -> int:
                          an_archived_namesake_does_not_replace_a_skipped_record, a_promoted_draft_leaves_one_open_task,
                          a_new_blocker_that_is_skipped_still_withholds, a_refusal_is_named_and_the_rest_arrives,
                          a_promoted_draft_with_work_stays_the_only_one_offered, a_title_alone_cancels_nothing,
-                         a_dependency_blocks_or_its_unknown_type_is_named,
+                         a_dependency_blocks_or_its_unknown_type_is_named, strict_imports_nothing_from_a_damaged_source,
+                         unknown_assignees_can_be_ignored,
                          an_update_leaves_a_question_and_a_kept_task, each_field_is_damaged_in_turn], team))
 
 
