@@ -19,7 +19,7 @@ endif
 # The Python package, against real members.
 if python_loads_library
   python_rows = ['rows_cells', 'rows_maps', 'rows_sequences', 'rows_sync', 'rows_auth']
-  python_heavy = ['groups', 'served', 'streams', 'watch', 'threads', 'pauses', 'clients'] + python_rows
+  python_heavy = ['groups', 'served', 'streams', 'watch', 'threads', 'pauses', 'copies', 'clients'] + python_rows
   foreach name : ['types', 'layout', 'growth', 'organism', 'organism_ordered', 'crypto', 'examples', 'memory', 'move', 'trials', 'transactions', 'signed', 'mosaik', 'agent', 'command', 'ranges', 'trust_pins'] + python_heavy
     test('python_' + name, python, args: [apart, files('tests/run.py'), 'test_' + name],
          depends: [mosaik_ffi, coalition_exe, clock_shift],

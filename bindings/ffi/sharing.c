@@ -74,17 +74,31 @@ int mkf_share_adopt(struct mk_share *s, char *err)
     return mk_share_adopt(s, mkf_fault(err));
 }
 
-bool mkf_collection_ready(struct mk_collection *c, struct mk_share *s)
+void mkf_share_set_hold(struct mk_share *s, uint32_t ms)
 {
-    if (s != NULL)
-        mk_share_catch_up(s);
+    mk_share_set_hold(s, ms);
+}
+
+static bool sharing_is_ready(void *c)
+{
     return mk_collection_current(c) && !mk_collection_lags(c);
 }
 
+bool mkf_collection_ready(struct mk_collection *c, struct mk_share *s, bool catch_up)
+{
+    if (catch_up)
+        mk_share_catch_up(s);
+    return s != NULL ? mk_share_test(s, sharing_is_ready, c) : sharing_is_ready(c);
+}
+
+/* If reads began holds, a program that only reads would stay behind for ever. */
 int mkf_collection_wait_current(struct mk_collection *c, struct mk_share *s, uint32_t timeout_ms,
                                 char *err)
 {
-    if (s != NULL)
-        mk_share_catch_up(s);
-    return mk_collection_wait_current(c, timeout_ms, mkf_fault(err));
+    const bool was_on_hold = mk_share_is_on_hold(s);
+    const int rv = mk_collection_wait_current(c, timeout_ms, mkf_fault(err));
+
+    if (!was_on_hold)
+        mk_share_end_hold(s);
+    return rv;
 }

@@ -24,8 +24,18 @@ void mk_share_yield(struct mk_share *s, uint32_t ms);
 bool mk_share_in_callback(const struct mk_share *s);
 /** Does no thread hold the lock or wait for the loop? It needs no lock, and never blocks. */
 bool mk_share_is_idle(struct mk_share *s);
-/** Handles what has arrived, unless a thread runs the loop or has just done so. */
+/** Handles what has arrived, unless a thread runs the loop or has just done so, or it is on hold.
+ */
 void mk_share_catch_up(struct mk_share *s);
+
+/** From now on, each call that runs the loop then puts it on hold for that long: only another call
+ * runs it. 0, the default, ends that. */
+void mk_share_set_hold(struct mk_share *s, uint32_t ms);
+bool mk_share_is_on_hold(const struct mk_share *s);
+/** Ends the hold that the last call has begun. */
+void mk_share_end_hold(struct mk_share *s);
+/** Calls cond, to which a hold does not look like a pause of the process. It must not wait. */
+bool mk_share_test(struct mk_share *s, bool (*cond)(void *arg), void *arg);
 
 /** Ends the present mk_share_serve(), which starts no further turn. Returns a term for the next. */
 uint64_t mk_share_next_term(struct mk_share *s);

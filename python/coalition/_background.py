@@ -12,6 +12,7 @@ from ._guard import Guard
 from ._library import direct
 
 _EXIT_PATIENCE = 5.0  # seconds; a filter may be running on the thread
+_HOLD_MS = 10_000  # less than a copy stays current without a new certificate
 
 
 def _serve(guard: Guard, term: int) -> None:
@@ -24,6 +25,9 @@ class Background:
 
     duties: leases and whatever else others rely on. copies: open collections. manual: reasons for which the
     program expects the loop to run only in its calls: members, poll(), and conditions with filters.
+
+    A program that has run the loop itself expects its copies to stand still between its calls. It may also never
+    call again, so the loop is only put on hold for a while after each call. A duty cannot wait that long.
     """
 
     _running: dict[Background, threading.Thread] = {}
@@ -34,6 +38,7 @@ class Background:
         self._agent = weakref.ref(agent)
         self._kept: Optional[object] = None  # a duty keeps the agent, also if the program drops it
         self._inherited_duties = 0
+        self.holds = False
         guard.on_adoption = self._restart_in_child
         weakref.finalize(agent, self.stop).atexit = False  # before the surfaces that its copies use are freed
 
@@ -42,10 +47,16 @@ class Background:
             self._counts[what] += more
             has_duty = self._counts['duties'] > self._inherited_duties
             self._kept = self._agent() if has_duty else None
+            direct.share_set_hold(self._guard.share, _HOLD_MS if self.holds and not has_duty else 0)
             if has_duty or (self._counts['copies'] > 0 and self._counts['manual'] == 0):
                 self._start()
             else:
                 self.stop()
+
+    def hold_after_calls(self) -> None:
+        if not self.holds:
+            self.holds = True
+            self.count('copies', 0)
 
     def _start(self) -> None:
         if self in self._running or Background._ending or self._guard.inherited:

@@ -30,7 +30,7 @@ def poll(bond: Bond, look: Callable[[], Optional[T]], timeout: float, otherwise:
         left = end - time.monotonic()
         if left <= 0:
             raise fail(_TIMED_OUT, f'{otherwise} after {timeout:g} s')
-        bond.agent.run(min(pause, left))
+        bond.agent._run(min(pause, left))
         pause = min(2 * pause, _LONGEST_PAUSE)
     return found
 

@@ -214,6 +214,7 @@ class Agent:
 
     The loop runs in calls that wait, and in run(). A background thread runs it between them while a
     Lease is held, and while a collection is open unless the agent has members, poll() or filters.
+    Once run() has been called, only a Lease moves the copies in the ten seconds after each call that waits.
     Use it with `with`.
     """
 
@@ -223,6 +224,8 @@ class Agent:
                  tickets: Sequence[bytes] = (), tags: Sequence[str] = (),
                  components: bool = False, proxy: Optional[str] = None) -> None:
         self._parts: list[Any] = []  # what hangs on it, closed in reverse order
+        self._copies: set[Any] = set()  # the collections that have had a copy
+        self._is_resuming = False  # run() found one of them not current, and no read has followed
         for name, given in (('key', key), ('listen', listen), ('dir', dir)):
             if components and given is None:
                 raise ValueError(f'Agent(): {name}: components=True needs it: a member keeps its key, '
@@ -335,7 +338,17 @@ class Agent:
 
     @checked
     def run(self, seconds: float) -> None:
-        """Lets the network happen for so long. MosaikError: it is a member whose disk failed."""
+        """Lets the network happen for so long. Open collections then stand still until the next call that waits,
+        or for ten seconds. MosaikError: it is a member whose disk failed."""
+        self._guard.call([cast(Guarded, self.handle)], self._take_control)
+        self._run(seconds)
+
+    def _take_control(self) -> None:
+        self._background.hold_after_calls()
+        # After a pause this makes each copy ask its member again, so that the answers can arrive during the run.
+        self._is_resuming = not all([direct.collection_ready(copy._handle, None, False) for copy in list(self._copies)])
+
+    def _run(self, seconds: float) -> None:
         for ms in slices(seconds):
             library.agent_run(self.handle, ms)
             check(library.agent_check, self.handle)
@@ -348,6 +361,7 @@ class Agent:
     def _note_polling(self) -> None:
         if not self._polled:
             self._polled = True
+            self._background.hold_after_calls()
             self._background.count('manual', +1)
 
     def poll(self) -> Optional[float]:

@@ -65,7 +65,7 @@ class Almanac:
         end = time.monotonic() + timeout
         with self.ticks() as feed:
             while feed.cursor is None and time.monotonic() < end:  # or a tick could pass unseen
-                self.bond.agent.run(_SERVED_S)
+                self.bond.agent._run(_SERVED_S)
             while True:
                 try:
                     latest = self.latest()

@@ -8,15 +8,22 @@ Stale if no member confirms the copy in time. Another agent waits for the versio
     written = jobs.insert('k', 'v')
     jobs['k']                       # 'v'
     theirs.wait(written.version)    # that copy has it too
+
+Each read sees one version. For several reads at one version, take a snapshot:
+
+    seen = accounts.snapshot()
+    seen['ann'] + seen['bob']
 """
 from __future__ import annotations
 
 import functools
 import math
+import os
 import time
+from contextlib import suppress
 from ctypes import byref, c_bool, c_uint64, create_string_buffer
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any, Iterable, Iterator, Mapping, Optional, Tuple, Union, cast
+from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Mapping, Optional, Tuple, TypeVar, Union, cast
 
 from ._builder import THEN, Builder
 from ._checked import F, checked, whole
@@ -24,6 +31,7 @@ from ._hashable import hashable
 from ._library import ERR_ROOM, OUT, Bytes, Guarded, MosaikError, NotFound, Refused, Stale, check, direct, handle, library
 from .agent import _OPENERS, Agent, Bond, Part, Surface, milliseconds, opening, slices, wait_in_slices
 from .codec import option, sequence, sized, varint
+from .snapshots import MapSnapshot, QueueSnapshot, SetSnapshot, ValueSnapshot, VecSnapshot
 from .values import decode
 
 if TYPE_CHECKING:
@@ -32,6 +40,7 @@ if TYPE_CHECKING:
 __all__ = ['Written', 'Collection', 'Map', 'Vec', 'Set', 'Cell', 'Once', 'PriorityQueue',
            'lookup']
 
+T = TypeVar('T')
 _NOT_READY = object()
 # A program that polls `online` for its first copy may read meanwhile. It has just been told that there is none, so
 # for this long an empty result misleads nobody.
@@ -64,11 +73,14 @@ def _reading(method: F) -> F:
     @functools.wraps(method)
     def call(self: Collection, *args: Any, **named: Any) -> Any:
         guard = self.agent._guard
+        if self.agent._is_resuming:
+            self._resume_all()
         result = guard.call([cast(Guarded, self.handle)], read, (self, args, named))
         if result is not _NOT_READY:
             return result
         with guard.lock:
             self._await_ready()
+            self._resume_all()
             self._keep_current()
             return guard.call([cast(Guarded, self.handle)], functools.partial(method, self, *args, **named))
     return cast(F, call)
@@ -79,10 +91,11 @@ class Collection(Part):
     A write's lease: what it sets ends with that Lease, or with the lease of that id.
 
     Set allow_stale to read the last verified copy, however old, while no member serves it.
+    COALITION_ALLOW_STALE=1 in the environment makes that the default.
     """
 
     kind = ''
-    allow_stale = False
+    allow_stale = os.environ.get('COALITION_ALLOW_STALE') == '1'
 
     @checked
     @opening
@@ -103,18 +116,23 @@ class Collection(Part):
         with self.agent._guard.lock:
             if not self._is_kept and self._handle:
                 self._is_kept = True
+                self.agent._copies.add(self)
                 self.agent._background.count('copies', +1)
 
     def _free(self, value: int) -> None:
         if self in self.bond._on:
             self.bond._on.remove(self)
+        self.agent._copies.discard(self)
         library.collection_close(value)
         self.agent._background.count('copies', -self._is_kept)
 
-    @property
-    def _share(self) -> Optional[int]:
-        """With it, a read first handles what has arrived. A program that polls does that itself."""
-        return None if self.agent._polled else self.agent._guard.share
+    def _is_current(self, functions: Any = library) -> bool:
+        """It first handles what has arrived, unless the program does that itself."""
+        return bool(functions.collection_ready(self.handle, self.agent._guard.share, not self.agent._polled))
+
+    def _has_resumed(self) -> bool:
+        """Waits only for the answer that a copy needs after a pause of the loop."""
+        return bool(library.collection_wait_current(self.handle, self.agent._guard.share, 0, create_string_buffer(ERR_ROOM)) == 0)
 
     @property
     def online(self) -> bool:
@@ -123,7 +141,9 @@ class Collection(Part):
             return bool(library.collection_online(self.handle))
         # Programs for earlier releases expect a new collection to be offline until the loop has run.
         is_new = not self._is_kept and self._said_absent == -math.inf and not library.collection_online(self.handle)
-        if not is_new and library.collection_wait_current(self.handle, self._share, 0, create_string_buffer(ERR_ROOM)) == 0:
+        if not is_new and (self.agent._is_resuming or not self._is_current()):
+            self._resume_all()
+        if not is_new and (self._is_current() or self._has_resumed()):
             self._keep_current()
             return True
         if not self._is_kept:
@@ -133,7 +153,9 @@ class Collection(Part):
     @property
     def version(self) -> int:
         """Of this copy, current or not."""
-        library.collection_ready(self.handle, self._share)
+        if self.agent._is_resuming:
+            self._resume_all()
+        self._is_current()
         return int(library.collection_version(self.handle))
 
     @checked
@@ -161,7 +183,7 @@ class Collection(Part):
     def _is_ready(self) -> bool:
         if not self._is_kept and time.monotonic() < self._said_absent + _TOLD_S and not direct.collection_online(self.handle):
             return True
-        if direct.collection_ready(self.handle, self._share):
+        if self._is_current(direct):
             if not self._is_kept:
                 self._keep_current()
             return True
@@ -176,12 +198,26 @@ class Collection(Part):
         for ms in slices(0 if self._in_callback() else self.timeout):
             began = time.monotonic()
             try:
-                return check(library.collection_wait_current, self.handle, None, ms)
+                return check(library.collection_wait_current, self.handle, self.agent._guard.share, ms)
             except Stale as e:
                 stale = Stale(e.code, str(e).replace(f' {ms} ms', f' {milliseconds(self.timeout)} ms', 1))
                 if time.monotonic() - began < ms / 1000:  # it has ended
                     break
         raise stale
+
+    def _resume_all(self) -> None:
+        """After a pause, a later read of another copy would run the loop again, and so move this one."""
+        if self.agent._background.holds and not self._in_callback():
+            self.agent._is_resuming = False
+            for copy in list(self.agent._copies):
+                with suppress(ValueError):  # another thread has closed it
+                    if not copy.allow_stale and not copy._is_current():
+                        copy._has_resumed()
+
+    @_reading
+    def _with_version(self, read: Callable[[], T]) -> Tuple[int, T]:
+        """`read` must neither wait nor let the copy change."""
+        return int(direct.collection_version(self.handle)), read()
 
     @_reading
     def __len__(self) -> int:
@@ -213,6 +249,9 @@ class Collection(Part):
 
     @_reading
     def _get(self, key: bytes) -> Optional[bytes]:
+        return self._find(key)
+
+    def _find(self, key: bytes) -> Optional[bytes]:
         out = Bytes()
         if direct.collection_get(self.handle, key, len(key), byref(out)) != 0:
             return None
@@ -227,11 +266,18 @@ class Collection(Part):
     @_reading
     def _entries(self) -> Iterator[Tuple[bytes, bytes]]:
         """A point in time: taken whole, before the network happens again."""
+        return iter(self._list())
+
+    def _list(self) -> list[Tuple[bytes, bytes]]:
         cursor, key, value = create_string_buffer(32), Bytes(), Bytes()
         found = []
         while direct.collection_next(self.handle, cursor, byref(key), byref(value)):
             found.append((key.take(), value.take()))
-        return iter(found)
+        return found
+
+    def _value_snapshot(self) -> ValueSnapshot:
+        version, data = self._with_version(lambda: self._find(b''))
+        return ValueSnapshot(version, () if data is None else (self._value(data),))
 
     def _value(self, data: bytes) -> Any:
         return decode(self.agent, self.surface.value, data)
@@ -287,6 +333,15 @@ class Map(Collection):
 
     __iter__ = keys
 
+    def snapshot(self, keys: Optional[Iterable[Any]] = None) -> MapSnapshot:
+        """The entries of one version, which never change. It copies all of them, or only those with these keys."""
+        if isinstance(keys, (str, bytes)):
+            raise TypeError('snapshot(): keys: expected a list of keys, not one key')
+        wanted = None if keys is None else [self.surface.encode_key(key) for key in keys]
+        version, found = self._with_version(lambda: self._list() if wanted is None else [(key, self._find(key)) for key in wanted])
+        return MapSnapshot(version, self.surface, {key: (hashable(decode(self.agent, self.surface.key, key)), self._value(value))
+                                                   for key, value in found if value is not None})
+
     @checked
     def insert(self, key: Any, value: Any, *, lease: Union[Lease, int, None] = None) -> Written:
         return self.extend({key: value}, lease=lease)
@@ -316,6 +371,11 @@ class Set(Collection):
     def __iter__(self) -> Iterator[Any]:
         return (hashable(self._value(value)) for _, value in self._entries())
 
+    def snapshot(self) -> SetSnapshot:
+        """A copy of the elements of one version, which never changes."""
+        version, found = self._with_version(self._list)
+        return SetSnapshot(version, self.surface, {value: hashable(self._value(value)) for _, value in found})
+
     @checked
     def issubset(self, other: Set) -> bool:
         return all(element in other for element in self)
@@ -337,6 +397,10 @@ class Cell(Collection):
         data = self._get(b'')
         return default if data is None else self._value(data)
 
+    def snapshot(self) -> ValueSnapshot:
+        """The value together with its version."""
+        return self._value_snapshot()
+
     @checked
     def write(self, value: Any, *, lease: Union[Lease, int, None] = None) -> Written:
         return self._write(5, self._put(value), lease)
@@ -354,6 +418,10 @@ class Once(Collection):
     def get(self, default: Any = None) -> Any:
         data = self._get(b'')
         return default if data is None else self._value(data)
+
+    def snapshot(self) -> ValueSnapshot:
+        """The value together with its version."""
+        return self._value_snapshot()
 
     def write(self, value: Any) -> Written:
         """changed is False where another value was first."""
@@ -385,11 +453,19 @@ class Vec(Collection):
 
     @_reading
     def __iter__(self) -> Iterator[Any]:
+        return map(self._value, self._elements())
+
+    def snapshot(self) -> VecSnapshot:
+        """A copy of the elements of one version, which never changes."""
+        version, found = self._with_version(self._elements)
+        return VecSnapshot(version, tuple(map(self._value, found)))
+
+    def _elements(self) -> list[bytes]:
         found, out, at = [], Bytes(), 0
         while direct.vec_at(self.handle, at, byref(out)) == 0:
             found.append(out.take())
             at += 1
-        return (self._value(data) for data in found)
+        return found
 
     def push_back(self, *items: Any) -> Written:
         return self._write(6, sequence([self._put(i) for i in items]))
@@ -469,7 +545,15 @@ class PriorityQueue(Collection):
 
     @_reading
     def __iter__(self) -> Iterator[Tuple[int, Any, Any]]:
-        return iter([self._at(i) for i in range(self._count())])
+        return iter(self._ranked())
+
+    def _ranked(self) -> list[Tuple[int, Any, Any]]:
+        return [self._at(i) for i in range(self._count())]
+
+    def snapshot(self) -> QueueSnapshot:
+        """A copy of the entries of one version, which never changes."""
+        version, found = self._with_version(self._ranked)
+        return QueueSnapshot(version, self.surface, found)
 
     @checked
     def insert(self, priority: int, key: Any, value: Any, *,

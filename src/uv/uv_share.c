@@ -7,6 +7,8 @@
  * So a program with one thread runs the loop itself, and a call costs it no thread switch. For the
  * same reason the background thread gives way to any call, and returns only after a quiet moment.
  *
+ * A program may ask for a hold: then the loop stands still for longer after each of its calls.
+ *
  * Only the runner turns the loop. Another thread's turn could consume the event that was to wake
  * the runner. */
 #include "uv/uv_env.h"
@@ -30,6 +32,8 @@ struct mk_share {
     uint64_t poll_until_ns; /* 0: the runner is not polling, or was woken */
     struct mk_list sleepers;
     uint64_t attended_ns; /* when a call last ran the loop */
+    uint64_t hold_ns;     /* for how long it then stands still; 0: only for the quiet moment */
+    bool may_hold;        /* that call was not a mere read */
     uint64_t term;
     bool testing; /* the runner tests conditions, which may call the program back */
 };
@@ -232,8 +236,10 @@ static bool share_end_waits(struct mk_share *s)
     const uint64_t now = share_now(s);
     bool is_over;
 
-    if (s->runner->term == 0)
+    if (s->runner->term == 0) {
         s->attended_ns = now;
+        s->may_hold = true;
+    }
     s->testing = true;
     mk_list_each_of (struct share_wait, w, &s->sleepers, node) {
         if (share_wait_is_over(w, now))
@@ -279,7 +285,8 @@ void mk_uv_share_wait(struct mk_share *s, bool (*cond)(void *arg), void *arg, ui
 
 static bool share_is_attended(const struct mk_share *s)
 {
-    return s->runner != NULL || share_now(s) < s->attended_ns + SHARE_QUIET_MS * MK_MS;
+    return s->runner != NULL || share_now(s) < s->attended_ns + SHARE_QUIET_MS * MK_MS ||
+           mk_share_is_on_hold(s);
 }
 
 void mk_share_catch_up(struct mk_share *s)
@@ -292,6 +299,39 @@ void mk_share_catch_up(struct mk_share *s)
     do
         mk_uv_share_wait(s, NULL, NULL, 0);
     while (++turns < SHARE_CATCH_UP_TURNS && poll(&events, 1, 0) > 0);
+    mk_share_end_hold(s);
+}
+
+/* --- holds ------------------------------------------------------------------------------------ */
+
+void mk_share_set_hold(struct mk_share *s, uint32_t ms)
+{
+    if (s->hold_ns == 0) /* the background thread may have run since the last call */
+        s->may_hold = false;
+    s->hold_ns = ms * MK_MS;
+}
+
+bool mk_share_is_on_hold(const struct mk_share *s)
+{
+    return s->runner == NULL && s->may_hold && share_now(s) < s->attended_ns + s->hold_ns;
+}
+
+void mk_share_end_hold(struct mk_share *s)
+{
+    s->may_hold = false;
+}
+
+/* The next turn must still notice the pause, so it is hidden only from cond. */
+bool mk_share_test(struct mk_share *s, bool (*cond)(void *arg), void *arg)
+{
+    const uint64_t due_ns = s->env->base.due_ns;
+    bool holds;
+
+    if (mk_share_is_on_hold(s))
+        s->env->base.due_ns = 0;
+    holds = cond(arg);
+    s->env->base.due_ns = due_ns;
+    return holds;
 }
 
 /* --- the background thread -------------------------------------------------------------------- */
@@ -343,6 +383,7 @@ void mk_share_forked(struct mk_share *s)
     pthread_mutex_lock(&s->lock);
     s->runner = NULL;
     s->poll_until_ns = 0;
+    s->may_hold = false;
     s->term++;
 }
 
