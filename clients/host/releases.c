@@ -223,6 +223,13 @@ void releases_carry_cards(struct releases *r, struct mk_node *node)
     }
 }
 
+static struct mk_freeing releases_freeing(uint64_t grace_ms)
+{
+    if (grace_ms == 0)
+        return (struct mk_freeing){.keep_ms = MK_FREED_LOG_MS};
+    return (struct mk_freeing){.grace_ms = grace_ms == ROTATION_NO_GRACE_MS ? 0 : grace_ms};
+}
+
 /* Returns whether nothing is left to do. The operator needs the old members until it has signed
  * the successor's Deployment. A release of 0.5.0 states no grace, and frees nothing. */
 static bool releases_free_predecessor(struct releases *r, const struct release *x,
@@ -239,7 +246,7 @@ static bool releases_free_predecessor(struct releases *r, const struct release *
     if (!done && rotation_release_grace(r->io->files, &grace_ms, folder) == 0 &&
         rotation_release_predecessor(r->io->files, &from, &x->manifest, folder, &c->deployment,
                                      NULL) == 0)
-        done = !from.some || mk_node_free_carried(node, &from.v, grace_ms);
+        done = !from.some || mk_node_free_carried(node, &from.v, releases_freeing(grace_ms));
     mk_arena_done(&arena);
     return done;
 }

@@ -186,6 +186,14 @@ void rotation_describe_carry(struct rotation *r, const struct rotation_move *m)
 {
     rotation_note(r, "the new %s keeps the state; writes pause briefly at the step `retire`",
                   m->change.after->ref.role.p);
+    if (rotation_grace_ms(r) == 0)
+        rotation_note(r, "the hosts delete its old log after a day, or at the next rotation; "
+                         "make a backup to keep it");
+    else if (r->o->keeps_no_log)
+        rotation_note(r, "the hosts delete its old log at once; make a backup first to keep it");
+    else
+        rotation_note(r, "the hosts delete its old log after %s; make a backup to keep it",
+                      rotation_duration(&r->arena, rotation_grace_ms(r)));
 }
 
 /* --- what members say ------------------------------------------------------------------------- */

@@ -663,13 +663,14 @@ static int explain_all(struct explaining *x, const struct mk_proposal_header *h,
         rv = explain_moves(x, h);
     if (r->after.path != NULL)
         explain_new_files(x);
-    mk_buf_printf(x->out,
-                  "The window is %s. After it, your node signs the retirement of the old "
-                  "deployments%s.\nThe grace for their readers is %s.%s\n",
-                  rotation_duration(&r->arena, t->window_ms),
-                  r->starts ? ", but only if their successors run or are ready to" : "",
-                  rotation_duration(&r->arena, t->grace_ms),
-                  x->founds ? "" : " Your node keeps its own program and settings.");
+    mk_buf_printf(
+        x->out,
+        "The window is %s. After it, your node signs the retirement of the old "
+        "deployments%s.\nThe grace for their readers is %s.%s\n",
+        rotation_duration(&r->arena, t->window_ms),
+        r->starts ? ", but only if their successors run or are ready to" : "",
+        rotation_duration(&r->arena, t->grace_ms == ROTATION_NO_GRACE_MS ? 0 : t->grace_ms),
+        x->founds ? "" : " Your node keeps its own program and settings.");
     return rv;
 }
 

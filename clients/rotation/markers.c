@@ -19,10 +19,13 @@ uint64_t rotation_grace_ms(const struct rotation *r)
 {
     bool is_needed = !r->o->grace_is_default;
 
-    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++)
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        if (m->carries && r->o->keeps_no_log)
+            return ROTATION_NO_GRACE_MS;
         is_needed |= m->ends && !(m->carries &&
                                   mk_bytes_eq(m->change.before->component.organism->config.content,
                                               m->change.after->component.organism->config.content));
+    }
     return is_needed ? r->o->grace_ms : 0;
 }
 

@@ -14,6 +14,10 @@
 #define ROTATION_MANIFEST "release.json"
 #define ROTATION_COALITION "coalition.toml"
 
+/** Stands for `--grace 0` in the terms and the release of a rotation that keeps data. There, 0 is
+ * the default, which keeps the old log on disk. Release 0.6.0 reads both as no grace. */
+#define ROTATION_NO_GRACE_MS 1u
+
 struct mk_env;
 
 #define ROTATION_STAGE_TABLE(F, S)                                             \

@@ -88,6 +88,7 @@ struct rotation_options {
     struct coa_loader *loader; /* of all files, for a dry run; NULL: the disk */
     bool detach;           /* with `propose`: the nodes take the steps from `deploy` to `retire` */
     bool grace_is_default; /* it becomes 0 if the successors have all that the old copies have */
+    bool keeps_no_log;     /* the operator has asked for a grace of 0 */
 };
 
 /** From rotation_run(): the members have the proposal, but too few owners have agreed yet. It was

@@ -12,7 +12,9 @@
 #define MK_FREED_ABSENT_MS (UINT64_C(7) * 24 * 3600 * 1000)
 /** Replaces a grace of 0 if the member has met a peer of release 0.5.0 or earlier. */
 #define MK_FREED_OLDER_MS (UINT64_C(24) * 3600 * 1000)
-/** How long it waits for its last readers, and for the certificates of its marker. */
+/** How long the log of a closed copy stays on disk, unless the rotation states a grace. */
+#define MK_FREED_LOG_MS (UINT64_C(24) * 3600 * 1000)
+/** How long a copy waits for its last readers, and for the certificates of its marker. */
 #define MK_FREED_READERS_MS 60000u
 /** How long one that was not carried stays after its marker's time, for the rotation's last steps.
  */
@@ -21,11 +23,16 @@
 /** Stores the certified markers of retired deployments, and gets those of earlier ones from fellow
  * members. Call it regularly. */
 void mk_node_keep_history(struct mk_node *n);
-/** Closes the member of that deployment and deletes its log and snapshots, if a successor here has
- * made them needless for grace_ms. Call it regularly, but not from the loop. Returns whether the
- * copy is gone. */
-bool mk_node_free_carried(struct mk_node *n, const struct mk_id *deployment, uint64_t grace_ms);
-/** The same for one that was not carried, and whose maps are small enough to be kept with its
+/** Both count from when a successor here has made the copy needless. */
+struct mk_freeing {
+    uint64_t grace_ms; /* until the member is closed */
+    uint64_t keep_ms;  /* until its log goes, unless an erasure or a later rotation comes first */
+};
+/** Closes the member of that deployment, and deletes its log, snapshots and files, when each is
+ * due. Call it regularly, but not from the loop. Returns whether all of them are gone. */
+bool mk_node_free_carried(struct mk_node *n, const struct mk_id *deployment,
+                          struct mk_freeing when);
+/** Both at once for one that was not carried, and whose maps are small enough to be kept with its
  * marker. The caller knows that it has no other data, and that the successor needs no more of it.
  */
 bool mk_node_free_retired(struct mk_node *n, const struct mk_id *deployment);
@@ -34,7 +41,8 @@ bool mk_node_free_retired(struct mk_node *n, const struct mk_id *deployment);
 bool mk_node_free_abandoned(struct mk_node *n, const struct mk_id *deployment);
 /** The deployment that its stored marker names. False: there is none. */
 bool mk_node_successor_of(struct mk_node *n, struct mk_id *ret, const struct mk_id *deployment);
-/** Has that happened, in this run or an earlier one? mk_node_add() then gives MK_ERETIRED. */
+/** Was its member closed for good, in this run or an earlier one? mk_node_add() then gives
+ * MK_ERETIRED. */
 bool mk_node_has_freed(struct mk_node *n, const struct mk_id *deployment);
 
 #endif

@@ -834,11 +834,11 @@ static void test_the_old_files_are_freed_only_once_the_successor_has_them(void *
     world_disk_fail(b->w, 0, MK_FILE_FOLDER "/", MK_ENOSPACE, 1000);
     files_carry(b);
     world_run(b->w, 3000);
-    assert_true(mk_node_free_carried(b->members[1].node, &old, 0));
-    assert_false(mk_node_free_carried(node, &old, 0));
+    assert_true(mk_node_free_carried(b->members[1].node, &old, (struct mk_freeing){0}));
+    assert_false(mk_node_free_carried(node, &old, (struct mk_freeing){0}));
     world_disk_fail(b->w, 0, MK_FILE_FOLDER "/", MK_ENOSPACE, 0);
     files_await_holders(b, ALL, &f);
-    assert_true(mk_node_free_carried(node, &old, 0));
+    assert_true(mk_node_free_carried(node, &old, (struct mk_freeing){0}));
     assert_int_equal(mk_filestore_load(node->env, &content, &old, &f.id), MK_ENOTFOUND);
     mk_buf_done(&content);
     files_await_holders(b, ALL, &f);

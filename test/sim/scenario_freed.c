@@ -11,6 +11,7 @@
 #include <internal/evidence.h>
 #include <internal/freed.h>
 #include <mosaik/excerpt.h>
+#include <mosaik/replay.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,7 +24,7 @@ static bool frees(struct bed *b, unsigned member, unsigned deployment, uint64_t 
 {
     const struct mk_id id = bed_reference(b, deployment).deployment;
 
-    return mk_node_free_carried(b->members[member].node, &id, grace_ms);
+    return mk_node_free_carried(b->members[member].node, &id, (struct mk_freeing){grace_ms});
 }
 
 static void test_a_copy_is_freed_only_after_all_have_moved_and_the_grace(void **state)
@@ -194,6 +195,122 @@ static void test_a_copy_with_evidence_of_a_conflict_stays(void **state)
     mk_conflicts_submit(old, real, &other);
     assert_false(frees(b, 0, 0, 0));
     assert_true(frees(b, 1, 0, 0));
+    bed_free(b);
+}
+
+/* --- logs that are kept ----------------------------------------------------------------------- */
+
+static bool deletes(struct bed *b, unsigned member, unsigned deployment)
+{
+    const struct mk_id id = bed_reference(b, deployment).deployment;
+
+    return mk_node_free_carried(b->members[member].node, &id,
+                                (struct mk_freeing){.keep_ms = MK_FREED_LOG_MS});
+}
+
+static int replays(struct bed *b, unsigned member, unsigned deployment)
+{
+    const struct mk_reference r = bed_reference(b, deployment);
+    const struct mk_replay_options o = {r.stable_id, r.deployment, &r.roster, toy_new(), r.trust};
+    struct mk_replay *replay = NULL;
+    int rv;
+
+    world_run(b->w, 500);
+    rv = mk_replay_open(world_node(b->w, member), &replay, &o, NULL);
+    assert_true(rv != 0 || mk_replay_marker(replay).n > 0);
+    mk_replay_close(replay);
+    return rv;
+}
+
+static int fail_on_entry(void *arg, const struct mk_store_entry *e)
+{
+    (void)arg;
+    (void)e;
+    return MK_EINVALID;
+}
+
+static void test_a_kept_log_takes_no_memory_and_lasts_a_day_through_crashes(void **state)
+{
+    (void)state;
+    for (unsigned seed = 0; seed < 4; seed++) {
+        struct bed *b = bed_new(seed, 3, seed % 2);
+        const struct mk_id id = bed_reference(b, 0).deployment;
+
+        bed_carry_all(b, 0, THREE);
+        for (unsigned i = 0; i < 3; i++) {
+            world_run(b->w, 2000);
+            assert_false(deletes(b, i, 0));
+            assert_null(bed_group(b, i, 0));
+            world_run(b->w, (uint64_t)(seed / 2) * i);
+            world_crash(b->w, i);
+            world_restart(b->w, i);
+            world_run(b->w, 3000);
+            assert_false(deletes(b, i, 0));
+            assert_null(bed_group(b, i, 0));
+            assert_int_equal(replays(b, i, 0), 0);
+        }
+        bed_reboot(b, 0);
+        world_run(b->w, 3000);
+        assert_int_equal(
+            mk_store_each_entry(mk_store_find(b->members[0].node->store, &id), fail_on_entry, NULL),
+            0);
+        pass_time(b, MK_FREED_LOG_MS - 60000);
+        assert_false(deletes(b, 0, 0));
+        pass_time(b, 60000);
+        assert_true(deletes(b, 0, 0));
+        assert_int_equal(replays(b, 0, 0), MK_ENOTFOUND);
+        bed_reboot(b, 0);
+        world_run(b->w, 3000);
+        assert_null(bed_group(b, 0, 0));
+        bed_check_new_client(b, BED_CLIENT + 1, 0, NULL);
+        bed_free(b);
+    }
+}
+
+static void test_a_kept_log_goes_once_the_next_rotation_is_done_or_needs_its_room(void **state)
+{
+    struct bed *b = carried();
+
+    (void)state;
+    assert_false(deletes(b, 0, 0) || deletes(b, 1, 0));
+    world_disk_fail(b->w, 1, "snap/", MK_ENOSPACE, 1000);
+    for (unsigned i = 0; i < 3; i++)
+        bed_release(b, i);
+    world_run(b->w, 3000);
+    assert_false(deletes(b, 0, 0));
+    assert_true(deletes(b, 1, 0));
+    world_disk_fail(b->w, 1, "snap/", MK_ENOSPACE, 0);
+    world_run(b->w, 10000);
+    bed_carry(b, 1);
+    bed_await_client(b, 2);
+    bed_check(b, 2);
+    world_run(b->w, 2000);
+    assert_true(deletes(b, 0, 0) && deletes(b, 2, 0));
+    assert_false(deletes(b, 0, 1));
+    assert_int_equal(replays(b, 0, 1), 0);
+    bed_free(b);
+}
+
+static void note_erasure(struct mk_group *g)
+{
+    g->st->surfaces.erased_at = g->st->index;
+}
+
+static void test_a_kept_log_outlasts_an_outage_but_no_erasure(void **state)
+{
+    struct bed *b = carried();
+
+    (void)state;
+    note_erasure(bed_group(b, 2, 0)); /* which that member has not purged yet */
+    assert_true(deletes(b, 2, 0));
+    assert_false(deletes(b, 0, 0));
+    world_kill(b->w, 1);
+    world_kill(b->w, 2);
+    world_run(b->w, 10000);
+    pass_time(b, MK_FREED_LOG_MS);
+    assert_false(deletes(b, 0, 0));
+    note_erasure(bed_group(b, 0, 1));
+    assert_true(deletes(b, 0, 0));
     bed_free(b);
 }
 
@@ -507,6 +624,9 @@ int main(void)
         cmocka_unit_test(test_a_copy_stays_while_its_successor_has_no_leader),
         cmocka_unit_test(test_a_copy_stays_while_its_successor_may_skip_an_input),
         cmocka_unit_test(test_a_copy_with_evidence_of_a_conflict_stays),
+        cmocka_unit_test(test_a_kept_log_takes_no_memory_and_lasts_a_day_through_crashes),
+        cmocka_unit_test(test_a_kept_log_goes_once_the_next_rotation_is_done_or_needs_its_room),
+        cmocka_unit_test(test_a_kept_log_outlasts_an_outage_but_no_erasure),
         cmocka_unit_test(test_a_reader_delays_it_for_a_minute_and_then_still_gets_the_marker),
         cmocka_unit_test(test_only_a_command_that_was_not_applied_is_called_retired),
         cmocka_unit_test(test_a_client_that_follows_gets_its_lost_answer),

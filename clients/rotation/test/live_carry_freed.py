@@ -8,17 +8,17 @@ from pathlib import Path
 
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, key
-from started_bed import init, main, rotate, start, start_all
+from started_bed import address, init, main, rotate, start, start_all
 from tap import until
 
 OWNERS = 'north', 'south', 'east'
 OPERATOR = '--key', 'operator.key'
 
 
-def admission(name: str, grace: str) -> tuple[str, ...]:
+def admission(name: str, grace: str = '') -> tuple[str, ...]:
     until(lambda: all('Complete' in p.read_text(encoding='utf-8') for p in Path('north/releases').glob('*/release.json')),
           'North to finish the last rotation')
-    return 'north', '--component', 'berths', '--admit', key(name), *OPERATOR, '-o', name, '--grace', grace
+    return 'north', '--component', 'berths', '--admit', key(name), *OPERATOR, '-o', name, *(('--grace', grace) if grace else ())
 
 
 def copies(name: str) -> int:
@@ -99,7 +99,7 @@ def early_backup() -> None:
 
 
 def all_disks_lost() -> None:
-    """backups without the old copies restore the committee"""
+    """backups without running old copies restore the committee"""
     for name in OWNERS:
         checked('backup', name, '-o', f'{name}.backup')
     for name in OWNERS:
@@ -111,7 +111,56 @@ def all_disks_lost() -> None:
         until(partial(copies, name), name + ' to answer')
     checked('committee', 'newest', '--recover', '--accept-loss', *(f'--key={name}/node.key' for name in OWNERS), *WAIT)
     first_handshake_works()
+    until(lambda: all(copies(name) == 1 for name in OWNERS), 'the blank old copies to go')
+
+
+def kept_logs(name: str) -> list[str]:
+    return list(ask('status', '--node', name)['nodes'][0].get('kept_logs', []))
+
+
+def renew_handshake() -> None:
+    shutil.rmtree('newest')
+    checked('handshake', 'north', '-o', 'newest')
+
+
+def forked_value(name: str, key: str) -> str:
+    """In the newest retired log."""
+    fork = tempfile.mktemp(dir='.', prefix='fork-')
+    file = ask('fork', name, '--retired', '--at', address(), '-o', fork)['components'][0]['file']
+    start(fork)
+    value = checked('get', f'{fork}/{file}', key, *WAIT).strip()
+    checked('host', 'stop', fork)
+    return str(value)
+
+
+def last_log_is_kept() -> None:
+    """by default the last retired log stays on disk, for forks, replays and backups, until the next rotation"""
+    earlier: list[str] = []
+    for name in 'ann', 'bob':
+        checked('put', 'site', '9', f'before {name}', '--key', 'may.key', *WAIT)
+        words = admission(name)
+        assert 'delete its old log after a day' in checked('rotate', *words, '--dry-run')
+        rotate(OWNERS, *words)
+        until(lambda e=earlier: all(copies(n) == 1 and len(kept_logs(n)) == 1 and kept_logs(n) != e for n in OWNERS), 'one kept log')
+        earlier = kept_logs('north')
+    checked('put', 'site', '9', 'afterwards', '--key', 'bob.key', *WAIT)
+    checked('host', 'stop', 'east')
+    start('east', '--wait')
+    checked('doctor', 'east', *WAIT)
+    checked('backup', 'east', '-o', 'kept.backup')
+    assert copies('east') == 1 and kept_logs('east') == earlier and earlier[0] in checked('replay', 'east', '--json')
+    assert forked_value('east', '9') == forked_value('kept.backup', '9') == 'before bob'
+    assert 'another deployment' not in ''.join(log.read_text(encoding='utf-8') for log in Path('east').glob('*.log'))
+    renew_handshake()
+
+
+def kept_log_is_restored() -> None:
+    """it comes back with the log of the backup, and `--grace 0` leaves none"""
+    assert [len(kept_logs(name)) for name in OWNERS] == [1, 0, 0] and forked_value('north', '9') == 'before bob'
+    rotate(OWNERS, *admission('eve', '0'))
     await_freed(*OWNERS)
+    assert not kept_logs('north') and run('fork', 'north', '--retired', '--at', address(), '-o', 'none').status == 1
+    renew_handshake()
 
 
 def grace() -> None:
@@ -126,15 +175,15 @@ def grace() -> None:
 def older_folder() -> None:
     """a folder as release 0.5.0 wrote it states no grace, and frees nothing"""
     checked('host', 'stop', 'north')
-    path = next(p for p in Path('north/releases').glob('*/grace') if int(p.read_text(encoding='utf-8')) > 0)
+    path = next(p for p in Path('north/releases').glob('*/grace') if int(p.read_text(encoding='utf-8')) > 1)
     manifest = json.loads(path.with_name('release.json').read_text(encoding='utf-8'))
     manifest['files'] = [file for file in manifest['files'] if file['name'] != 'grace']
     path.with_name('release.json').write_text(json.dumps(manifest), encoding='utf-8')
     path.write_text('0\n', encoding='utf-8')
     start('north', '--wait')
     rotate(OWNERS, *admission('september', '0'))
-    until(lambda: len(ask('status', '--node', 'north')['nodes'][0]['freed']) >= 4, "August's copy to go")
+    until(lambda: len(ask('status', '--node', 'north')['nodes'][0]['freed']) >= 7, "August's copy to go")
     assert copies('north') == 2
 
 
-main([founding, freed, restarted, early_backup, all_disks_lost, grace, older_folder])
+main([founding, freed, restarted, early_backup, last_log_is_kept, all_disks_lost, kept_log_is_restored, grace, older_folder])

@@ -77,6 +77,7 @@ static void rotate_check_input(struct rotate_input *in)
     in->o.is_draft = drafts;
     in->o.propose |= drafts;
     in->o.grace_is_default = !in->has_grace;
+    in->o.keeps_no_log = in->has_grace && in->o.grace_ms == 0;
     if (in->o.detach && !in->o.propose)
         wrong_usage("--detach needs --propose");
     if (in->o.detach && (in->o.until != ROTATION_RECORD || in->deliver != NULL))
@@ -147,7 +148,7 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
          .given = &in->has_window, .take = rotate_take_duration, .to = &in->window_ms},
         {"grace", 0, "DURATION",
          "How long a retired deployment answers lookups, or stays on the nodes if its data was "
-         "kept (default: 24h, or 0 if only ACLs change)",
+         "kept (default: 24h; if only ACLs change, only its log stays)",
          .given = &in->has_grace, .take = rotate_take_duration, .to = &o->grace_ms},
         {"notes", 0, "TEXT", "Add this to the announcement", .text = &o->notes},
         {"retire", 0, "MEMBER", "Also retire this departing member; may be repeated",

@@ -247,9 +247,10 @@ static void carry_end_copy(struct mk_carrying *x)
     struct mk_carry_progress *p = &x->p;
     struct mk_fault why;
 
+    p->lacks_disk = p->copy->status == MK_ENOSPACE;
     if (p->copy->status != 0) {
         mk_fault(&why, 0, "a copy of the old state cannot be stored (%.160s)%s", p->copy->why.text,
-                 p->copy->status == MK_ENOSPACE ? ": free some disk space" : "");
+                 p->lacks_disk ? ": free some disk space" : "");
         carry_fail(x, &why);
         return;
     }

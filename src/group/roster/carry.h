@@ -24,6 +24,7 @@ struct mk_carry_status {
     struct mk_id from;
     bool before_marker; /* the old deployment still works here */
     bool ready;         /* and this member could take its state over */
+    bool lacks_disk;    /* its last attempt to store that state found the disk full */
     char why[256];      /* what it waits for */
 };
 /** false: g has a log, or continues nothing. */

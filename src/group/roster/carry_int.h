@@ -16,6 +16,7 @@ struct mk_carry_progress {
     struct mk_snap_copy *copy; /* NULL: none was begun */
     bool trial;                /* it is only a trial */
     bool has_room;             /* a trial has succeeded */
+    bool lacks_disk;           /* the last copy has failed for want of space */
     uint64_t other_bytes;      /* of that trial, besides those of the surfaces */
     uint64_t retry_ns;         /* after a failure */
     struct mk_fault failure;   /* the last; empty after a success */

@@ -151,7 +151,7 @@ bool mk_group_carry_status(const struct mk_group *g, struct mk_carry_status *ret
 
     if (!mk_carry_waits(g))
         return false;
-    *ret = (struct mk_carry_status){.from = x->from};
+    *ret = (struct mk_carry_status){.from = x->from, .lacks_disk = x->p.lacks_disk};
     ret->before_marker = x->old != NULL && !mk_state_retired(x->old->st) && !x->p.certified;
     if (x->old == NULL)
         snprintf(ret->why, sizeof ret->why,

@@ -173,6 +173,7 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
     rv = mk_store_open(e, &n->store, &(struct mk_store_options){0}, reterr);
     if (rv != 0)
         goto err_node;
+    mk_store_forget_freed(n->store);
     if (mk_store_aside(e, &n->aside) == 0)
         mk_node_log(n, NULL, "damaged", true, "a damaged log was put away: %.*s", (int)n->aside.n,
                     (const char *)n->aside.p);
@@ -272,7 +273,7 @@ struct mk_host *mk_node_host_of(struct mk_node *n, const struct mk_id *deploymen
     return NULL;
 }
 
-/** A deployment whose state is in the store and that no component runs, or NULL. */
+/** A deployment whose state is in the store, and that neither runs nor was freed; or NULL. */
 static const struct mk_id *node_unused_state(struct mk_node *n)
 {
     const struct mk_id *id;
@@ -280,7 +281,7 @@ static const struct mk_id *node_unused_state(struct mk_node *n)
 
     do
         id = mk_store_next_used(n->store, &cursor);
-    while (id != NULL && mk_node_host_of(n, id) != NULL);
+    while (id != NULL && (mk_node_host_of(n, id) != NULL || mk_node_has_freed(n, id)));
     return id;
 }
 

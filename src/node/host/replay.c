@@ -325,7 +325,7 @@ static int replay_run(struct mk_replay *r, struct mk_env *e, const struct mk_rep
 
     if (rv != 0)
         return rv;
-    if (mk_store_has_freed(r->store, &o->deployment))
+    if (mk_store_has_deleted(r->store, &o->deployment))
         return mk_fault(r->reterr, MK_ENOTFOUND, MK_PHRASE_FREED);
     r->group = mk_store_find(r->store, &o->deployment);
     if (r->group != NULL)
