@@ -338,9 +338,12 @@ class Map(Collection):
         if isinstance(keys, (str, bytes)):
             raise TypeError('snapshot(): keys: expected a list of keys, not one key')
         wanted = None if keys is None else [self.surface.encode_key(key) for key in keys]
-        version, found = self._with_version(lambda: self._list() if wanted is None else [(key, self._find(key)) for key in wanted])
+        version, found = self._with_version(self._list if wanted is None else functools.partial(self._find_all, wanted))
         return MapSnapshot(version, self.surface, {key: (hashable(decode(self.agent, self.surface.key, key)), self._value(value))
-                                                   for key, value in found if value is not None})
+                                                   for key, value in found})
+
+    def _find_all(self, keys: list[bytes]) -> list[Tuple[bytes, bytes]]:
+        return [(key, value) for key in keys if (value := self._find(key)) is not None]
 
     @checked
     def insert(self, key: Any, value: Any, *, lease: Union[Lease, int, None] = None) -> Written:
