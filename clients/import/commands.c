@@ -359,8 +359,7 @@ static const char *const import_help[] = {
     "--update: Also apply what has changed in the source since the last import",
     "--yes: Import without asking for confirmation",
     "--strict: Import nothing if the file is cut off or a record is damaged",
-    "--ignore-unknown-assignees: Import tasks that are assigned to non-members as ready, instead "
-    "of postponing them",
+    "--ignore-unknown-assignees: Import tasks that are assigned to non-members as ready",
     "--done: Also treat tasks with this status as done",
     "--source: Identify the backlog by this name instead of by its content",
     HELP_REACH,

@@ -338,7 +338,7 @@ class Map(Collection):
         if isinstance(keys, (str, bytes)):
             raise TypeError('snapshot(): keys: expected a list of keys, not one key')
         wanted = None if keys is None else [self.surface.encode_key(key) for key in keys]
-        version, found = self._with_version(self._list if wanted is None else functools.partial(self._find_all, wanted))
+        version, found = self._with_version(lambda: self._list() if wanted is None else self._find_all(wanted))
         return MapSnapshot(version, self.surface, {key: (hashable(decode(self.agent, self.surface.key, key)), self._value(value))
                                                    for key, value in found})
 
