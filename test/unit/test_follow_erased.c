@@ -1,6 +1,9 @@
 /* test_follow_erased.c - what followers are served of a surface with erased commits. */
 #include "reader_bed.h"
 
+#include "collections/history.h"
+#include "collections/trim.h"
+
 struct seen {
     struct bed_reader *r;
     struct mk_buf text; /* the items, "-" for an erased one, and "[from-to]" for a gap */
@@ -180,6 +183,24 @@ static void a_maps_erased_changes_are_never_sent(void **state)
     bed_free(b);
 }
 
+/* No seal covers a map's older commits, so their sender could have kept the erased ones. */
+static void a_loaded_history_is_erased_again(void **state)
+{
+    struct bed *b = bed_new(2);
+    struct mk_surface *map = surface_of(b, 0, BED_MAP);
+
+    (void)state;
+    bed_put(b, "k", "secret");
+    bed_put(b, "k", "a");
+    bed_put(b, "k", "b");
+    mk_surfaces_allow_trimming(&b->members[0].surfaces);
+    map->erasures.highest = 1;
+    mk_surface_drop_unaccounted(map);
+    assert_true(mk_history_at(map->history, 0)->erased);
+    assert_false(mk_history_at(map->history, 1)->erased);
+    bed_free(b);
+}
+
 /* Under majority trust a snapshot is believed by this hash. */
 static void the_state_hash_covers_what_is_erased(void **state)
 {
@@ -231,6 +252,7 @@ int main(void)
         cmocka_unit_test(what_cannot_be_shown_as_erased_is_a_gap),
         cmocka_unit_test(a_member_cannot_pass_an_item_off_as_erased),
         cmocka_unit_test(a_maps_erased_changes_are_never_sent),
+        cmocka_unit_test(a_loaded_history_is_erased_again),
         cmocka_unit_test(the_state_hash_covers_what_is_erased),
         cmocka_unit_test(a_full_list_never_changes_a_signed_head),
     };
