@@ -440,6 +440,23 @@ int mk_dir_lock(struct mk_env *e)
     return e->ops->dir_lock(e);
 }
 
+bool mk_place_is_known(const struct mk_env *e)
+{
+    return e->ops->place != NULL;
+}
+
+int mk_place_look(struct mk_env *e, struct mk_file_stamp *ret, const char *path,
+                  struct mk_file *held)
+{
+    return e->ops->place->look(e, ret, path, held);
+}
+
+int mk_place_leave(struct mk_env *e, const char *name, struct mk_bytes content,
+                   struct mk_place_sign sign)
+{
+    return e->ops->place->leave(e, name, content, sign);
+}
+
 struct mk_headroom mk_env_headroom(struct mk_env *e)
 {
     return e->ops->room(e);

@@ -8,6 +8,7 @@
 
 #include "env/ahead.h"
 #include "env/env.h"
+#include "env/place.h"
 
 #include <stdatomic.h>
 
@@ -83,6 +84,7 @@ struct mk_env_ops {
     int (*dir_list)(struct mk_env *e, const char *path, void (*cb)(void *arg, const char *name),
                     void *arg);
     int (*dir_lock)(struct mk_env *e);
+    const struct mk_place_ops *place; /* may be NULL */
     struct mk_headroom (*room)(struct mk_env *e);
     void (*return_memory)(struct mk_env *e); /* may be NULL */
     void (*write_sync)(struct mk_file *f, struct mk_write_sync *w);

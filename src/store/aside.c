@@ -101,6 +101,10 @@ int mk_store_set_aside(struct mk_env *e, const char *why, struct mk_fault *reter
 
     if (rv == 0)
         rv = mk_mkdir(e, FOLDER);
+    if (rv == 0) /* either may have been deleted */
+        rv = mk_mkdir(e, "log");
+    if (rv == 0)
+        rv = mk_mkdir(e, "snap");
     if (rv == 0)
         rv = mk_file_store(e, FOLDER "/why", MK_BYTES(why, n < WHY_MAX ? n : WHY_MAX));
     if (rv == 0)
@@ -111,6 +115,8 @@ int mk_store_set_aside(struct mk_env *e, const char *why, struct mk_fault *reter
         rv = aside_move_log(e, /* key= */ false);
     if (rv == 0)
         rv = aside_move_log(e, /* key= */ true);
+    if (rv == 0)
+        rv = mk_lost_remove_note(e);
     return rv == 0 ? 0 : mk_fault(reterr, rv, FOLDER ": %s", mk_strerror(rv));
 }
 

@@ -89,6 +89,19 @@ static bool frame_header_is_valid(const uint8_t *p, size_t n, const uint8_t key[
     return memcmp(sum.b, p + 24, 16) == 0;
 }
 
+bool mk_frames_are_of(uint64_t *ret_last, struct mk_bytes frames, const uint8_t key[MK_FRAME_KEY],
+                      uint64_t segment)
+{
+    for (uint64_t at = 0; at < frames.n;
+         at += MK_FRAME_HEADER + frame_get_le(frames.p + at + 4, 4)) {
+        if (!frame_header_is_valid(frames.p + at, frames.n - at, key) ||
+            frame_get_le(frames.p + at + 8, 8) != segment)
+            return false;
+        *ret_last = at;
+    }
+    return true;
+}
+
 /* A run (or index) of that frame begins at p, and is what its check says. */
 static bool frame_run_is_valid(const uint8_t *p, size_t n, const uint8_t key[MK_FRAME_KEY],
                                uint32_t magic, uint64_t segment, uint64_t seq)

@@ -78,6 +78,10 @@ char mk_frame_format(struct mk_bytes file);
 /** True and *ret when a whole frame begins at off. */
 bool mk_frame_at(struct mk_frame *ret, struct mk_bytes file, uint64_t off,
                  const uint8_t key[MK_FRAME_KEY]);
+/** Do the bytes consist of frames of that segment, going by their headers as they are on disk?
+ * *ret_last: where the last one begins. */
+bool mk_frames_are_of(uint64_t *ret_last, struct mk_bytes frames, const uint8_t key[MK_FRAME_KEY],
+                      uint64_t segment);
 /** The runs of what looks like a frame, sealed or not, unproven (what is about to be written). */
 bool mk_frame_peek(struct mk_bytes *ret, struct mk_bytes b);
 /** The next record of runs, in order; *left begins as the runs, *now as nothing. False: none is

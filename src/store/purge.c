@@ -172,6 +172,7 @@ static int purge_replace(struct mk_store *s)
     if (rv != 0)
         return rv;
     slot->size = slot->end;
+    slot->stamp = (struct mk_file_stamp){0};
     rv = mk_dir_sync(s->env, "log");
     if (rv != 0)
         mk_store_die(s, rv);

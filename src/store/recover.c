@@ -33,7 +33,8 @@
 /* A slot as found. */
 struct found {
     uint32_t file;
-    struct mk_buf content;
+    struct mk_buf content; /* in a lean store, only while it is `held` */
+    uint64_t size;
     uint64_t segment; /* of its first frame, which may be damaged; 0: none is known */
     uint64_t seq;
     bool listed;
@@ -51,6 +52,7 @@ struct recovery {
     struct found *a;
     size_t n;
     struct found *tail;
+    struct found *held; /* in a lean store, the one whose content is in memory */
     struct loss *losses;
     size_t n_losses;
     uint32_t unread; /* a file that could not be read; 0: none */
@@ -131,11 +133,30 @@ static int recover_read_file(struct mk_store *s, struct found *f)
         rv = mk_file_read(file, mk_buf_grow(&f->content, size), size, 0, &got);
     f->content.n = got;
     mk_file_close(file);
-    if (rv != 0)
-        return rv;
-    mk_frames_decrypt(f->content.p, f->content.n, s->env);
-    recover_read_first(s, f);
-    return 0;
+    if (rv == 0)
+        mk_frames_decrypt(f->content.p, f->content.n, s->env);
+    return rv;
+}
+
+static void recover_release(struct recovery *r)
+{
+    if (r->held != NULL)
+        mk_buf_done(&r->held->content);
+    r->held = NULL;
+}
+
+/* Lent until the next call. It is empty if the file cannot be read again, which is noted. */
+static struct mk_bytes recover_content(struct recovery *r, struct found *f)
+{
+    if (r->s->state.lean && r->held != f) {
+        recover_release(r);
+        r->held = f;
+        if (recover_read_file(r->s, f) != 0 || f->content.n != f->size) {
+            r->unread = f->file;
+            f->content.n = 0;
+        }
+    }
+    return mk_buf_bytes(&f->content);
 }
 
 static int recover_read_all(struct recovery *r)
@@ -143,9 +164,16 @@ static int recover_read_all(struct recovery *r)
     int rv = mk_dir_list(r->s->env, "log", recover_list_cb, r);
 
     for (size_t i = 0; i < r->n && rv == 0; i++) {
-        rv = recover_read_file(r->s, &r->a[i]);
-        if (rv != 0)
-            r->unread = r->a[i].file;
+        struct found *f = &r->a[i];
+
+        rv = recover_read_file(r->s, f);
+        f->size = f->content.n;
+        if (rv == 0)
+            recover_read_first(r->s, f);
+        else
+            r->unread = f->file;
+        if (r->s->state.lean)
+            mk_buf_done(&f->content);
     }
     for (size_t i = 0; i < r->n; i++)
         if (r->a[i].segment != 0 && (r->tail == NULL || r->a[i].segment > r->tail->segment))
@@ -164,16 +192,14 @@ static int recover_list_segment(struct recovery *r, uint64_t segment, uint64_t e
             continue;
         f->listed = true;
         f->end = end;
-        return end <= f->content.n
-                   ? 0
-                   : recover_damage(r, f->file, f->content.n, "the file is too short");
+        return end <= f->size ? 0 : recover_damage(r, f->file, f->size, "the file is too short");
     }
     for (size_t i = 0; i < r->n; i++) {
         struct mk_frame frame;
         uint64_t off;
 
         if (r->a[i].segment == 0 &&
-            mk_frame_scan(&frame, &off, mk_buf_bytes(&r->a[i].content), 0, r->s->key, segment, 0) &&
+            mk_frame_scan(&frame, &off, recover_content(r, &r->a[i]), 0, r->s->key, segment, 0) &&
             frame.segment == segment)
             return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones after it");
     }
@@ -209,12 +235,13 @@ static int recover_read_run(struct recovery *r, const struct mk_run *run)
 
 static int recover_read_checkpoint(struct recovery *r)
 {
+    const struct mk_bytes tail = recover_content(r, r->tail);
     struct mk_salvage left;
     bool slots = false;
     int rv = 0;
 
-    if (!mk_frame_salvage(&left, mk_buf_bytes(&r->tail->content), 0, r->s->key, r->tail->segment,
-                          r->tail->seq))
+    r->held = NULL; /* the runs point into it, and other slots may be read meanwhile */
+    if (!mk_frame_salvage(&left, tail, 0, r->s->key, r->tail->segment, r->tail->seq))
         return recover_damage(r, r->tail->file, 0, "a damaged checkpoint");
     for (unsigned i = 0; i < left.n_runs && rv == 0; i++) {
         slots = slots || (left.runs[i].good && left.runs[i].group == 0);
@@ -222,6 +249,9 @@ static int recover_read_checkpoint(struct recovery *r)
             rv = recover_read_run(r, &left.runs[i]);
     }
     mk_free(left.runs);
+    recover_release(r);
+    if (r->s->state.lean)
+        mk_buf_done(&r->tail->content);
     if (r->tail->segment == 1) /* begin.c made it: of nothing */
         slots = true;
     return rv == 0 && !slots ? recover_damage(r, r->tail->file, 0, "a damaged checkpoint") : rv;
@@ -315,8 +345,8 @@ static bool recover_was_durable(struct recovery *r, const struct found *f, uint6
 
 static int recover_replay_slot(struct recovery *r, struct found *f)
 {
-    struct mk_slot *slot = mk_slot_add(r->s, f->file, f->content.n);
-    struct mk_bytes file = mk_buf_bytes(&f->content);
+    struct mk_slot *slot = mk_slot_add(r->s, f->file, f->size);
+    struct mk_bytes file = recover_content(r, f);
     uint64_t seq = f->seq, off = 0, size = 0;
     struct mk_frame frame;
     int rv = 0;
@@ -360,7 +390,7 @@ static int recover_look_for_damage(struct recovery *r)
     uint64_t off;
 
     for (size_t i = 0; i < r->n; i++)
-        if (r->a[i].segment == 0 && mk_frame_scan(&frame, &off, mk_buf_bytes(&r->a[i].content), 0,
+        if (r->a[i].segment == 0 && mk_frame_scan(&frame, &off, recover_content(r, &r->a[i]), 0,
                                                   r->s->key, r->tail->segment + 1, r->s->frame))
             return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones after it");
     return 0;
@@ -450,7 +480,7 @@ static int recover_keep_or_remove_spares(struct recovery *r)
             continue;
         mk_slot_path(path, f->file);
         if (f->segment != 0)
-            mk_slot_add(r->s, f->file, f->content.n)->segment = f->segment;
+            mk_slot_add(r->s, f->file, f->size)->segment = f->segment;
         else
             rv = mk_unlink(r->s->env, path);
         if (f->file >= r->s->next_file)
@@ -511,35 +541,42 @@ static int recover_no_tail(struct recovery *r)
     uint64_t off;
 
     for (size_t i = 0; i < r->n; i++) {
-        char format = mk_frame_format(mk_buf_bytes(&r->a[i].content));
+        char format = mk_frame_format(recover_content(r, &r->a[i]));
 
         if (format >= '0' && format <= '9' && format != MK_FRAME_FORMAT)
             return recover_other_format(r, r->a[i].file, format);
     }
     for (size_t i = 0; i < r->n; i++)
-        if (mk_frame_scan(&frame, &off, mk_buf_bytes(&r->a[i].content), 0, r->s->key, 0, 0))
+        if (mk_frame_scan(&frame, &off, recover_content(r, &r->a[i]), 0, r->s->key, 0, 0))
             return recover_damage(r, r->a[i].file, 0, "a damaged frame with valid ones after it");
     return mk_fault(r->reterr, MK_ECORRUPT, "log: no valid segment");
+}
+
+static int recover_unread(struct recovery *r, int status)
+{
+    char path[32];
+
+    mk_slot_path(path, r->unread);
+    return mk_fault(r->reterr, status, "%s: it cannot be read (%s)", path, mk_strerror(status));
 }
 
 static int recover_run(struct recovery *r)
 {
     struct mk_top top = {0};
-    char path[32];
     int rv = mk_top_read(r->s, &top, r->reterr); /* first: a writer may go on meanwhile */
 
     if (rv != 0)
         return rv;
     rv = recover_read_all(r);
-    if (r->unread != 0) {
-        mk_slot_path(path, r->unread);
-        return mk_fault(r->reterr, rv, "%s: it cannot be read (%s)", path, mk_strerror(rv));
-    }
+    if (r->unread != 0)
+        return recover_unread(r, rv);
     if (rv != 0)
         return mk_fault(r->reterr, rv, "log: %s", mk_strerror(rv));
     if (r->tail == NULL)
         return recover_no_tail(r);
     rv = recover_replay(r);
+    if (r->unread != 0)
+        return recover_unread(r, MK_EIO);
     if (rv == 0)
         rv = mk_top_check(r->s, &top, r->reterr);
     if (rv != 0 || r->s->read_only)

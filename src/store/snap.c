@@ -234,6 +234,8 @@ static struct mk_snap_writer *snap_writer_new(struct mk_store_group *g, struct m
 {
     struct mk_snap_writer *w = mk_alloc(sizeof *w);
 
+    if (index == g->snap_index && g->snap_watch == MK_SNAP_WATCHED)
+        g->snap_watch = MK_SNAP_REWRITING;
     w->name = (struct mk_snap_name){g->store->env, g->id, index};
     w->ext = ext;
     w->block = mk_env_headroom(g->store->env).memory_free < SCARCE ? MK_SNAP_CHUNK : BLOCK;

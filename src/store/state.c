@@ -218,8 +218,14 @@ static void state_kept_drop_before(struct mk_store_group *g, uint64_t first)
     memmove(g->kept, g->kept + k, g->n_kept * sizeof g->kept[0]);
 }
 
-static void state_kept_add(struct mk_store_group *g, const struct mk_record *r)
+static void state_kept_add(struct mk_store_group *g, const struct mk_record *r, bool lean)
 {
+    struct mk_kept k = {.term = r->term, .type = r->type};
+
+    if (!lean) {
+        k.p = mk_memdup(r->bytes.p, r->bytes.n);
+        k.n = (uint32_t)r->bytes.n;
+    }
     if (g->n_kept == 0)
         g->kept_first = r->index;
     MK_ASSERT(r->index >= g->kept_first && r->index - g->kept_first <= g->n_kept);
@@ -228,8 +234,7 @@ static void state_kept_add(struct mk_store_group *g, const struct mk_record *r)
         g->cap_kept = g->cap_kept == 0 ? 64 : 2 * g->cap_kept;
         g->kept = mk_realloc(g->kept, g->cap_kept * sizeof g->kept[0]);
     }
-    g->kept[g->n_kept++] =
-        (struct mk_kept){r->term, mk_memdup(r->bytes.p, r->bytes.n), (uint32_t)r->bytes.n, r->type};
+    g->kept[g->n_kept++] = k;
 }
 
 static void state_entry_apply(struct mk_stored *s, struct mk_store_group *g,
@@ -245,7 +250,7 @@ static void state_entry_apply(struct mk_stored *s, struct mk_store_group *g,
     }
     g->last = r->index;
     if (keep)
-        state_kept_add(g, r);
+        state_kept_add(g, r, s->lean);
 }
 
 /* Entries outside first..last are gone. */
@@ -271,6 +276,8 @@ static void state_extent_apply(struct mk_store_group *g, uint64_t first, uint64_
 static void state_snapshot_apply(struct mk_store_group *g, const struct mk_record *r)
 {
     g->snap_index = r->index;
+    g->snap_stamp = (struct mk_file_stamp){0};
+    g->snap_watch = MK_SNAP_WATCHED;
     mk_buf_clear(&g->snap);
     mk_buf_put(&g->snap, r->bytes.p, r->bytes.n);
     if (r->type == MK_REC_SNAPSHOT_KNOWN)

@@ -5,6 +5,7 @@
 #ifndef STORE_STATE_H
 #define STORE_STATE_H
 
+#include "env/place.h"
 #include "store/record.h"
 #include "store/store.h"
 
@@ -33,6 +34,8 @@ struct mk_store_group {
     uint64_t dropped; /* entries below it are gone because somebody said so */
     uint64_t snap_index;
     struct mk_buf snap;
+    struct mk_file_stamp snap_stamp; /* zero: not looked at yet */
+    enum { MK_SNAP_WATCHED, MK_SNAP_REWRITING, MK_SNAP_REPORTED } snap_watch;
     struct mk_fact *facts; /* sorted by key */
     size_t n_facts, cap_facts;
     struct mk_kept *kept; /* of kept_first .. kept_first + n_kept - 1 */
@@ -58,6 +61,7 @@ struct mk_stored {
     size_t n_numbers, cap_numbers;
     uint64_t *floor; /* recovery: entries of number i below floor[i] need not be kept */
     size_t n_floor;
+    bool lean; /* recovery: entries are kept without their bytes */
 };
 
 void mk_stored_done(struct mk_stored *s);

@@ -2,6 +2,8 @@
 #include "base/assert.h"
 #include "store/store_int.h"
 
+#include <mosaik/key.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -18,6 +20,7 @@ static void store_free(struct mk_store *s)
     if (s->prep_file != NULL)
         mk_file_close(s->prep_file);
     mk_free(s->zeros);
+    mk_buf_wipe(&s->presence.key_file);
     mk_purge_done(s);
     mk_append_done(s);
     mk_slots_done(s);
@@ -70,10 +73,14 @@ int mk_store_open(struct mk_env *e, struct mk_store **ret, const struct mk_store
                                   "of this one; stop that, or use another directory"
                             : rv == MK_ENOTSUP ? "no directory was named to keep its log in"
                                                : "the directory cannot be locked");
+        rv = mk_lost_open(e, reterr);
+        if (rv != 0)
+            return rv;
     }
     s = mk_alloc(sizeof *s);
     s->env = e;
     s->read_only = o->read_only;
+    s->state.lean = o->lean;
     s->segment_bytes = o->segment_bytes == 0 ? SEGMENT_BYTES : o->segment_bytes;
     s->next_file = 1;
     mk_append_init(s);
@@ -118,6 +125,7 @@ void mk_store_close(struct mk_store *s, void (*cb)(void *arg), void *arg)
     mk_timer_stop(&s->seal_timer);
     mk_timer_stop(&s->retry_timer);
     mk_timer_stop(&s->defer_timer);
+    mk_timer_stop(&s->presence.timer);
     mk_room_close(s);
     mk_scrub_close(s);
     mk_purge_stop(s);

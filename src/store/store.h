@@ -47,6 +47,9 @@ struct mk_store_group; /* a group's part; lives as long as the store */
 struct mk_store_options {
     uint32_t segment_bytes; /* of a slot at most; default 4 MiB; the first are smaller */
     bool read_only;         /* nothing is written, the lock is not taken; appends: MK_EINVALID */
+    /* Entries are verified, but recovered without their bytes, and only one slot is in memory at a
+     * time. Files are read twice, so nobody else may be writing them. */
+    bool lean;
 };
 
 /** Takes the directory's lock, recovers, makes what it recovered durable (blocks).

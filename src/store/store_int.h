@@ -9,6 +9,7 @@
  *   append.c   from calls to records, batches, waits
  *   store.c    opening, closing, what was recovered
  *   scrub.c    reading what nobody reads
+ *   presence.c are the files still there?  lost.c    the next opening if they were not
  *   purge.c    removing dead entries from the files
  *   snap.c     writing snapshot files      snap_read.c  reading and removing them
  *
@@ -45,6 +46,7 @@ struct mk_slot {
     bool listed;  /* by the newest checkpoint: it holds live entries */
     struct mk_extent *extents;
     size_t n_extents, cap_extents;
+    struct mk_file_stamp stamp; /* while it is live; zero: not looked at yet */
 };
 
 /** The newest segment, as noted; 0: none is. */
@@ -52,6 +54,7 @@ struct mk_top {
     uint64_t segment;
     uint32_t file;
 };
+#define MK_TOP_PATH "log/top"
 #define MK_TOP_BYTES 1024u
 #define MK_STORE_RECENT 9u
 
@@ -82,6 +85,23 @@ struct mk_purge {
     struct mk_file *file;
     struct mk_write_sync write;
     bool writing;
+};
+
+/** Where a frame begins. */
+struct mk_frame_mark {
+    uint64_t segment, offset;
+};
+
+struct mk_presence {
+    const struct mk_presence_cbs *cbs; /* NULL: nobody watches */
+    void *arg;
+    struct mk_timer timer;
+    struct mk_frame_mark from; /* the last that was read back */
+    struct mk_file_stamp key;
+    struct mk_buf key_file; /* its bytes on disk, by which a copy of this log is known */
+    size_t group;           /* the next whose snapshot is looked at */
+    bool is_suspected, is_lost;
+    char why[96];
 };
 
 struct mk_store {
@@ -139,6 +159,7 @@ struct mk_store {
     bool rotate_now; /* the current slot is damaged */
     struct mk_scrub *scrub;
     struct mk_purge purge;
+    struct mk_presence presence;
 
     void (*close_cb)(void *arg);
     void *close_arg;
@@ -186,6 +207,8 @@ int mk_top_read(struct mk_store *s, struct mk_top *ret, struct mk_fault *reterr)
 int mk_top_check(struct mk_store *s, const struct mk_top *top, struct mk_fault *reterr);
 /** Notes the segment that this opening goes on with, which is durable; blocks. */
 int mk_top_open(struct mk_store *s);
+/** Replaces the file, while no write to it is in flight; blocks. */
+int mk_top_make_again(struct mk_store *s);
 /** The log says from now on that there is a note. */
 void mk_top_opened(struct mk_store *s);
 /** Notes the current segment; cb when that is durable, or has failed. */
@@ -229,6 +252,12 @@ void mk_purge_init(struct mk_store *s);
 void mk_purge_spares(struct mk_store *s);
 void mk_purge_stop(struct mk_store *s); /* no wait is called any more */
 void mk_purge_done(struct mk_store *s);
+
+/* lost.c */
+void mk_lost_leave_note(struct mk_store *s, const char *why, bool refill);
+/** Acts on a note, before the log is opened for writing. MK_ECORRUPT: it must not be. */
+int mk_lost_open(struct mk_env *e, struct mk_fault *reterr);
+int mk_lost_remove_note(struct mk_env *e);
 
 /* scrub.c */
 void mk_scrub_open(struct mk_store *s);

@@ -29,7 +29,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define PATH "log/top"
+#define PATH MK_TOP_PATH
 #define TOP_MAGIC "MKTOP001"
 #define SECTOR 512u
 #define RECORD 40u
@@ -158,6 +158,20 @@ int mk_top_open(struct mk_store *s)
     top_current(s, s->top); /* also where it stands there: see recover_write_again() */
     rv = mk_file_write(s->top_file, s->top, SECTOR, top_place(s));
     return rv != 0 ? rv : mk_file_sync(s->top_file);
+}
+
+int mk_top_make_again(struct mk_store *s)
+{
+    struct mk_file *file;
+    int rv = top_make(s);
+
+    if (rv == 0)
+        rv = mk_file_open(s->env, &file, PATH, MK_OPEN_WRITE);
+    if (rv == 0) {
+        mk_file_close(s->top_file);
+        s->top_file = file;
+    }
+    return rv;
 }
 
 void mk_top_write(struct mk_store *s, void (*cb)(struct mk_write_sync *w, int status))

@@ -41,6 +41,11 @@ static struct mk_uv_file *disk_file_of(struct mk_file *f)
     return mk_container_of(f, struct mk_uv_file, base);
 }
 
+int mk_uv_file_fd(struct mk_file *f)
+{
+    return disk_file_of(f)->fd;
+}
+
 static int disk_sync_fd(int fd, bool data_only)
 {
     const int rv = data_only ? mk_os_sync_data(fd) : mk_os_sync(fd);
@@ -64,6 +69,7 @@ static int disk_parent_sync(int dirfd)
 int mk_uv_disk_open_dir(struct mk_uv_env *e, const char *dir, struct mk_fault *reterr)
 {
     bool made = mkdir(dir, 0700) == 0;
+    struct stat parent;
     int rv;
 
     if (!made && errno != EEXIST)
@@ -73,6 +79,7 @@ int mk_uv_disk_open_dir(struct mk_uv_env *e, const char *dir, struct mk_fault *r
         return mk_fault(reterr, mk_uv_errno(errno), "cannot open %s: %s", dir, strerror(errno));
     if (realpath(dir, e->dir) == NULL)
         snprintf(e->dir, sizeof e->dir, "%s", dir);
+    e->parent_inode = fstatat(e->dirfd, "..", &parent, 0) == 0 ? parent.st_ino : 0;
     rv = made ? disk_parent_sync(e->dirfd) : 0;
     if (rv == 0)
         return 0;

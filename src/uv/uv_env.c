@@ -472,6 +472,7 @@ static const struct mk_env_ops mk_uv_ops = {
     .dir_sync = mk_uv_disk_dir_sync,
     .dir_list = mk_uv_disk_dir_list,
     .dir_lock = mk_uv_disk_dir_lock,
+    .place = &mk_uv_place_ops,
     .room = mk_uv_headroom,
     .return_memory = mk_uv_return_memory,
     .write_sync = mk_uv_disk_write_sync,

@@ -128,7 +128,8 @@ struct mk_uv_env {
     void *signal_arg;
     bool signals_on;
     int dirfd;                /* -1: no disk */
-    char dir[PATH_MAX];       /* its path when it was opened; only for git's ignore lists */
+    char dir[PATH_MAX];       /* its path when it was opened */
+    uint64_t parent_inode;    /* at that time; 0: not known */
     int lockfd;               /* on NFS: the file that stands for the directory's lock; else -1 */
     int spares[MK_UV_SPARES]; /* of uv_reserve.c; under done_lock */
     unsigned n_spares;
@@ -258,6 +259,8 @@ int mk_uv_disk_dir_sync(struct mk_env *e, const char *path);
 int mk_uv_disk_dir_list(struct mk_env *e, const char *path, void (*cb)(void *arg, const char *name),
                         void *arg);
 int mk_uv_disk_dir_lock(struct mk_env *e);
+int mk_uv_file_fd(struct mk_file *f);
+extern const struct mk_place_ops mk_uv_place_ops;
 struct mk_headroom mk_uv_headroom(struct mk_env *e);
 void mk_uv_return_memory(struct mk_env *e);
 extern const struct mk_files_ops mk_uv_files;

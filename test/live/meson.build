@@ -82,6 +82,10 @@ foreach name, programs : live_tests
          priority: name in long_live ? 2 : 1)
   endforeach
 endforeach
+foreach mode : ['raft', 'simplex', 'alone']
+  test('live_deleted_' + mode, python, args: [apart, files('live_deleted.py'), coalition_exe, mode], protocol: 'tap',
+       suite: 'live', timeout: 600)
+endforeach
 foreach name, variables : {'raft': [], 'leases': ['KV_LEASES=1'], 'simplex': ['KV_TRUST=1']}
   test('porcupine_' + name, python,
        args: [apart, files('live_porcupine.py'), coalition_exe, kv_node, kv_dishonest, history_clients, wire, fault_disk],

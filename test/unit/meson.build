@@ -19,6 +19,7 @@ unit_tests = {
   'encryption': [],
   'store_crash': ['store_bed.c'],
   'store_damage': ['store_bed.c'],
+  'store_presence': [],
   'store_purge': ['store_bed.c'],
   'store_snapshots': ['store_bed.c'],
   'simplex': ['simplex_world.c'],

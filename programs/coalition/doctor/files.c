@@ -4,6 +4,8 @@
 #include "host/later_hosts.h"
 #include "operate/restore.h"
 
+#include <internal/lost_files.h>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -137,6 +139,33 @@ static void files_check_diverged(struct doctor *d, const char *dir)
             "this node has set aside a log from before a change of its roster");
 }
 
+/* The node removes this note at its next start. */
+static void files_check_lost(struct doctor *d, const char *dir)
+{
+    struct mk_bytes note;
+    struct mk_str text, why;
+
+    if (load_kept(&d->arena, backup_join(&d->arena, dir, MK_LOST_NOTE), &note, NULL) != 0)
+        return;
+    text = mk_bytes_str(note);
+    why = mk_str_cut(&text, '\n');
+    doctor_note(d, DOCTOR_FILES, DOCTOR_PROBLEM,
+                mk_str_starts(text, "refill") ? "start the node, and the other members refill it"
+                                              : "put the files back, or restore a backup",
+                "%.*s, so it has stopped", (int)why.n, why.p);
+}
+
+static void files_check_set_aside(struct doctor *d, const char *dir)
+{
+    const char *folder = backup_join(&d->arena, dir, "damaged");
+
+    if (path_exists(backup_join(&d->arena, folder, "why")))
+        doctor_note(d, DOCTOR_FILES, DOCTOR_WARNING,
+                    target_fill("once the other members have refilled it, remove @", folder),
+                    "this node has started afresh, because its log was damaged, deleted, moved or "
+                    "replaced");
+}
+
 static const char *files_address_of(struct doctor *d, const struct mk_peer *peer)
 {
     return mk_arena_printf(&d->arena, "%s@%s", MK_HEX(peer),
@@ -179,6 +208,8 @@ static void files_check_node(struct doctor *d, const char *config)
     dir = mk_files_beside(&d->arena, config, d->node.dir);
     files_check_space(d, path_exists(dir) ? dir : target_directory(config));
     files_check_diverged(d, dir);
+    files_check_lost(d, dir);
+    files_check_set_aside(d, dir);
     d->running = supervisor_data_in_use(dir);
     doctor_check_code_files(d);
     if (d->running)

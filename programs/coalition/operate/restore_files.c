@@ -6,6 +6,7 @@
 #include "gateway/directory/queue_files.h"
 #include "project.h"
 
+#include <internal/lost_files.h>
 #include <mosaik/files.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/rollback.h>
@@ -254,6 +255,8 @@ int restore_mark(struct restore *r, const char *dir)
 
     if (status != 0)
         return status;
+    /* That note would keep the node from starting on the backup's log. */
+    mk_files_remove(mk_files_env(), backup_join(&r->arena, dir, MK_LOST_NOTE), 0);
     rv = store_loop_open(&loop, dir, &r->store, &fault);
     for (size_t i = 0; rv == 0 && i < r->logs.n; i++) {
         const struct mk_id *deployment = &r->logs.v[i].roster.deployment;

@@ -46,7 +46,8 @@ int mk_stored_logs_check(struct mk_env *e, struct mk_stored_logs *ret, struct mk
     struct mk_buf logs = {0};
     const struct mk_id *id;
     size_t cursor = 0;
-    int rv = mk_store_open(e, &store, &(struct mk_store_options){.read_only = true}, reterr);
+    const struct mk_store_options options = {.read_only = true, .lean = true};
+    int rv = mk_store_open(e, &store, &options, reterr);
 
     while (rv == 0 && (id = mk_store_next(store, &cursor)) != NULL)
         rv = stored_check_group(mk_store_find(store, id), &logs, a, reterr);
@@ -70,7 +71,7 @@ int mk_stored_logs_keep(struct mk_env *e, const struct mk_id *deployments, size_
     uint64_t lsn = 0;
     size_t cursor = 0;
     bool closed = false;
-    int rv = mk_store_open(e, &store, &(struct mk_store_options){0}, reterr);
+    int rv = mk_store_open(e, &store, &(struct mk_store_options){.lean = true}, reterr);
 
     if (rv != 0)
         return rv;

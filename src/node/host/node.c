@@ -11,6 +11,7 @@
 #include "node/host/carry.h"
 #include "node/host/freed.h"
 #include "node/host/history.h"
+#include "node/host/lost.h"
 #include "node/status.h"
 
 #include "collections/certificate.h"
@@ -93,6 +94,7 @@ static bool node_awaits_code(const struct mk_node *n)
 
 void mk_node_component_failed(struct mk_node *n, const char *why)
 {
+    const char *lost = mk_node_settle_files(n); /* the failure may be the first sign of that */
     void (*failed)(void *arg, const char *why) = n->failed;
 
     if (failed == NULL)
@@ -104,7 +106,7 @@ void mk_node_component_failed(struct mk_node *n, const char *why)
     if (mk_store_status(n->store) == 0 && node_awaits_code(n))
         return;
     n->failed = NULL;
-    failed(n->failed_arg, why);
+    failed(n->failed_arg, lost != NULL ? lost : why);
 }
 
 bool mk_node_can_store(const struct mk_node *n)
@@ -201,6 +203,7 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
     mk_history_open(n);
     mk_relaying_open(n);
     mk_signature_pool_open(n);
+    mk_node_watch_files(n);
     *ret = n;
     return 0;
 
