@@ -5,6 +5,7 @@
  * is cured by an error path that nobody exercises. One line says so. */
 #include <mosaik/bytes.h>
 
+#include "base/alloc.h"
 #include "base/assert.h"
 
 #include <stdio.h>
@@ -13,8 +14,17 @@
 
 static void alloc_failed(size_t n) __attribute__((noreturn));
 
+static int alloc_failure_status;
+
+void mk_alloc_exit_on_failure(int status)
+{
+    alloc_failure_status = status;
+}
+
 static void alloc_failed(size_t n)
 {
+    if (alloc_failure_status != 0)
+        _Exit(alloc_failure_status);
     fprintf(stderr, "coalition: out of memory (%zu bytes requested)\n", n);
     abort();
 }

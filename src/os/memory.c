@@ -2,6 +2,8 @@
  *
  * Four things can end it: the machine's memory, its control group's limit, and the limits on its
  * data and its address space. Only Linux is measured. */
+#include "os/memory.h"
+
 #include "os/heap.h"
 
 #include <internal/os.h>
@@ -113,6 +115,16 @@ static uint64_t memory_left_in_machine(void)
     return memory_field(text, "MemAvailable:", 1024) + memory_field(text, "SwapFree:", 1024);
 }
 
+uint64_t mk_os_memory_shared(void)
+{
+    return mk_min(memory_left_in_machine(), memory_left_in_groups());
+}
+
+bool mk_os_memory_is_limited(void)
+{
+    return mk_min(memory_left_under(RLIMIT_DATA, 0), memory_left_under(RLIMIT_AS, 0)) != UINT64_MAX;
+}
+
 /* Unused parts of the heap all count against this process's own limits, but against the shared ones
  * only while they are resident.
  *
@@ -141,7 +153,7 @@ struct mk_os_memory mk_os_memory(bool exact)
     resident = memory_field(text, "RssAnon:", 1024);
     own = mk_min(memory_left_under(RLIMIT_DATA, memory_field(text, "VmData:", 1024)),
                  memory_left_under(RLIMIT_AS, memory_field(text, "VmSize:", 1024)));
-    shared = mk_min(memory_left_in_machine(), memory_left_in_groups());
+    shared = mk_os_memory_shared();
     return exact ? memory_with_heap(resident, own, shared)
                  : (struct mk_os_memory){resident, mk_min(own, shared), mk_min(own, shared)};
 }

@@ -25,6 +25,8 @@ if sanitizer == 'none' and host_machine.system() == 'linux'
     test('live_burst_' + words.underscorify(), python, args: [apart, files('live_burst.py'), coalition_exe, words],
          env: memory_env, depends: mosaik_ffi, protocol: 'tap', timeout: 900, suite: ['live', words == 'ulimit:raft' ? 'heavy' : 'nightly'])
   endforeach
+  test('live_backup_room', python, args: [apart, files('live_backup_room.py'), coalition_exe], env: memory_env,
+       depends: mosaik_ffi, protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
   foreach language : ['c', 'python', 'rust']
     foreach setting : ['native:ulimit:simplex', 'native:cgroup:raft', 'module:ulimit:raft', 'module:cgroup:simplex']
       words = language + ':' + setting

@@ -105,10 +105,12 @@ int backup_check_logs(const char *folder, const struct store_key *key, struct mk
 
 /** Loads each log in a folder into the machine that a node file names for it. If a rule does not
  * finish or a module cannot run, it warns and adds the component's name as a key to io_unloaded.
- * MK_ECORRUPT: one does not load; MK_EINVALID: the node file, or one that it names, is unreadable.
- */
+ * MK_ECORRUPT: one does not load; MK_EINVALID: the node file, or one that it names, is unreadable;
+ * MK_ENOMEM: this host has no memory to spare for it, and a warning has said so. */
 int backup_load_logs(json_t *io_unloaded, const char *node_file, const char *folder,
                      const struct store_key *key, struct mk_fault *reterr);
+/** Adds the name of each of a manifest's logs, from that index on, to its BACKUP_NOT_LOADED. */
+void backup_note_not_loaded(json_t *io_manifest, size_t first);
 /** Fails if a society's host or agent could not read its membership from this folder. */
 int backup_check_membership(const char *folder);
 

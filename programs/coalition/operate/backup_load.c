@@ -1,6 +1,7 @@
 /* backup_load.c - loads a copy of a node's data as a start of that node would (backup.h).
  *
- * Checksums show that the bytes are those that were written, not that a machine takes them. */
+ * Checksums show that the bytes are those that were written, not that a machine takes them. But a
+ * loaded copy is as large as the node, which may be running beside it. */
 #include "backup.h"
 #include "chronicle/history.h"
 #include "node/node_guard.h"
@@ -8,6 +9,7 @@
 #include "host/releases.h"
 #include "society/records.h"
 
+#include <internal/spare_memory.h>
 #include <internal/stored_files.h>
 #include <mosaik/replay.h>
 
@@ -90,15 +92,17 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
         rv = chronicle_history_check(o->machine, l->loop, &why);
     if (rv == 0 && replay != NULL)
         backup_check_files(replay, o->label);
-    if (rv != 0)
+    if (rv == MK_ENOMEM)
+        backup_warn_unloaded(l, o->label, why.text);
+    else if (rv != 0)
         l->status = mk_fault(l->reterr, MK_ECORRUPT, "%.*s does not load: %s", (int)o->label.n,
                              o->label.p, why.text);
     mk_replay_close(replay);
     return 0;
 }
 
-int backup_load_logs(json_t *io_unloaded, const char *node_file, const char *folder,
-                     const struct store_key *key, struct mk_fault *reterr)
+static int backup_load_here(json_t *io_unloaded, const char *node_file, const char *folder,
+                            const struct store_key *key, struct mk_fault *reterr)
 {
     struct coa_node_file file = {0};
     struct loading l = {.limits = &file.rules, .unloaded = io_unloaded, .reterr = reterr};
@@ -123,6 +127,59 @@ int backup_load_logs(json_t *io_unloaded, const char *node_file, const char *fol
     coa_node_file_done(&file);
     mk_arena_done(&arena);
     return l.status != 0 || rv == 0 ? l.status : mk_fault(reterr, MK_EINVALID, "%s", why.text);
+}
+
+struct load_request {
+    const char *node_file, *folder;
+    const struct store_key *key;
+};
+
+static void backup_load_in_child(void *arg, struct mk_buf *result)
+{
+    const struct load_request *q = arg;
+    struct mk_fault fault = {{0}};
+    json_t *unloaded = json_object();
+    const int rv = backup_load_here(unloaded, q->node_file, q->folder, q->key, &fault);
+
+    mk_json_write(
+        result, json_pack("{s:i,s:s,s:o}", "status", rv, "why", fault.text, "unloaded", unloaded));
+}
+
+int backup_load_logs(json_t *io_unloaded, const char *node_file, const char *folder,
+                     const struct store_key *key, struct mk_fault *reterr)
+{
+    struct load_request request = {node_file, folder, key};
+    struct mk_fault why = {{0}};
+    struct mk_buf text = {0};
+    int rv = mk_call_in_spare_memory(&text, backup_load_in_child, &request, &why);
+    json_t *result = rv == 0 ? json_loads(mk_buf_text(&text), 0, NULL) : NULL;
+
+    if (rv == MK_ENOMEM)
+        complain(STATUS_DONE,
+                 "warning: the copy is complete and its checksums match, but it was not loaded: "
+                 "%s. To load it, run `coalition restore BACKUP --check` on a machine with as much "
+                 "free memory as the node uses",
+                 why.text);
+    else if (result == NULL)
+        rv = mk_fault(reterr, MK_ECORRUPT, "it does not load: %s",
+                      rv != 0 ? why.text : "its process has exited");
+    else if (number_of(result, "status") != 0)
+        rv = mk_fault(reterr, (int)number_of(result, "status"), "%s", text_at(result, "why"));
+    json_object_update(io_unloaded, json_object_get(result, "unloaded"));
+    json_decref(result);
+    mk_buf_done(&text);
+    return rv;
+}
+
+void backup_note_not_loaded(json_t *io_manifest, size_t first)
+{
+    const json_t *logs = json_object_get(io_manifest, "logs");
+
+    if (!json_is_object(json_object_get(io_manifest, BACKUP_NOT_LOADED)))
+        json_object_set_new(io_manifest, BACKUP_NOT_LOADED, json_object());
+    for (size_t i = first; i < json_array_size(logs); i++)
+        json_object_set_new(json_object_get(io_manifest, BACKUP_NOT_LOADED),
+                            backup_name_of(json_array_get(logs, i)), json_true());
 }
 
 int backup_check_membership(const char *folder)

@@ -2,11 +2,13 @@
  *
  * A running node appends to its log, reuses segments and replaces snapshots, so one pass over the
  * files can give a copy that never existed. Therefore the copy is opened as a store, and the files
- * that changed are copied again until it is whole. Then each log is loaded into its state machine.
- */
+ * that changed are copied again until it is whole. Then each log is loaded into its state machine,
+ * if there is room. */
 #include "backup_writer.h"
 
 #include "organism/note.h"
+
+#include <internal/lost_files.h>
 
 #include <fnmatch.h>
 #include <string.h>
@@ -21,6 +23,7 @@ static bool backup_leaves_out(const char *name)
                                            "diverged/*",
                                            "listening/*",
                                            "lock",
+                                           MK_LOST_NOTE,
                                            "found-once",
                                            "*.tmp",
                                            "*.part",
@@ -85,16 +88,21 @@ static int backup_late_files(struct backup *b, struct backup_store *s)
     return status != 0 ? status : backup_data_part(b, s, "files/");
 }
 
-static int backup_load(struct backup *b, struct backup_store *s)
+/* first: the index of this store's first log in the manifest. */
+static int backup_load(struct backup *b, struct backup_store *s, size_t first)
 {
     json_t *unloaded = json_object_get(b->manifest, BACKUP_NOT_LOADED);
     struct mk_fault fault = {{0}};
 
     for (unsigned pass = 0; pass < LOADS_MAX; pass++) {
-        int status = backup_late_files(b, s);
+        const int status = backup_late_files(b, s);
+        int rv = 0;
 
-        if (status != 0 ||
-            backup_load_logs(unloaded, s->node->path, s->copy, &s->node->store, &fault) == 0)
+        if (status == 0 && !b->no_load)
+            rv = backup_load_logs(unloaded, s->node->path, s->copy, &s->node->store, &fault);
+        if (b->no_load || rv == MK_ENOMEM)
+            backup_note_not_loaded(b->manifest, first);
+        if (rv == 0 || rv == MK_ENOMEM)
             return status;
     }
     return complain(STATUS_CHECK, "%s: %s; back up another member", s->dir, fault.text);
@@ -124,6 +132,8 @@ static int backup_logs(struct backup *b, struct backup_store *s)
 /* The logs come last, so that an archive or a driver's note is never ahead of them. */
 int backup_add_store(struct backup *b, struct backup_store *s)
 {
+    json_t *logs = json_object_get(b->manifest, "logs");
+    const size_t first = json_array_size(logs);
     int status;
 
     if (backup_inside(b, s->dir, backup_join(&b->arena, b->folder, BACKUP_MANIFEST)) != NULL)
@@ -132,15 +142,14 @@ int backup_add_store(struct backup *b, struct backup_store *s)
     status = backup_data_part(b, s, "");
     if (status == 0)
         status = backup_logs(b, s);
+    for (size_t i = 0; status == 0 && i < s->logs.n; i++)
+        json_array_append_new(logs, backup_describe(s->node, &s->logs.v[i]));
     if (status == 0 && s->node->path != NULL)
-        status = backup_load(b, s);
+        status = backup_load(b, s, first);
     else if (status == 0)
         status = backup_late_files(b, s);
     if (s->node->path == NULL ||
         json_object_size(json_object_get(b->manifest, BACKUP_NOT_LOADED)) > 0)
         json_object_set_new(b->manifest, "loaded", json_false());
-    for (size_t i = 0; status == 0 && i < s->logs.n; i++)
-        json_array_append_new(json_object_get(b->manifest, "logs"),
-                              backup_describe(s->node, &s->logs.v[i]));
     return status;
 }

@@ -7,7 +7,7 @@
 struct backup {
     const char *source; /* the folder that is copied to BACKUP/files */
     const char *folder;
-    bool with_key;
+    bool with_key, no_load;
     struct mk_env *loop; /* in the backup's folder, if it is encrypted */
     json_t *manifest;
     json_t *handled; /* as keys, the absolute paths that were copied or left out already */

@@ -16,6 +16,9 @@ static void backup_parse(struct backup *b, struct words *words, int argc, char *
         {"with-key", 0, NULL,
          "Include the keys; whoever reads the backup can then act as their owner",
          .given = &b->with_key},
+        {"no-load", 0, NULL,
+         "Verify only the copy's checksums; loading it takes as much memory as the node uses",
+         .given = &b->no_load},
         {0},
     };
     const struct syntax syntax = {

@@ -23,6 +23,8 @@ static void restore_parse(struct restore *r, int argc, char **argv)
     const struct cli_option options[] = {
         {"check", 0, NULL, "Only verify the backup, and print what it contains",
          .given = &r->check},
+        {"no-load", 0, NULL, "With --check: verify only checksums, which needs little memory",
+         .given = &r->no_load},
         {"accept-loss", 0, NULL,
          "Also restore each log that no other member has; all writes since the backup are lost",
          .given = &r->accept_loss},
@@ -42,6 +44,8 @@ static void restore_parse(struct restore *r, int argc, char **argv)
 
     r->reach.timeout_ms = TIMEOUT_MS_DEFAULT;
     parse_command(&r->words, &syntax, argc, argv);
+    if (r->no_load && !r->check)
+        wrong_usage("--no-load goes with --check; a restore never loads the backup");
     r->folder = r->words.n > 1 && r->words.v[1][0] != '\0' ? r->words.v[1] : ".";
 }
 
@@ -175,6 +179,15 @@ static int restore_check_society(struct restore *r, int status)
         r->words.v[0], r->folder);
 }
 
+/* The backup still counts as verified if `backup` has loaded these very bytes. */
+static int restore_leave_unloaded(struct restore *r)
+{
+    if (json_object_get(r->manifest, BACKUP_NOT_LOADED) == NULL &&
+        !json_is_true(json_object_get(r->manifest, "loaded")))
+        backup_note_not_loaded(r->manifest, 0);
+    return STATUS_DONE;
+}
+
 /** --check. The node's files may be encrypted, or name others that are only on its own machine.
  * Then it is enough that `backup` has loaded these very bytes, which the first release did not. */
 static int restore_check(struct restore *r)
@@ -189,6 +202,8 @@ static int restore_check(struct restore *r)
     if (rv == 0 && !was_loaded)
         json_object_set(r->manifest, BACKUP_NOT_LOADED, unloaded);
     json_decref(unloaded);
+    if (rv == MK_ENOMEM)
+        return restore_leave_unloaded(r);
     if (rv == MK_ECORRUPT)
         return complain(STATUS_CHECK, "%s: %s; use another backup", r->words.v[0], fault.text);
     if (rv != 0 && !was_loaded)
@@ -419,7 +434,9 @@ static int restore_or_check(struct restore *r)
         return status;
     if (backup_is_of_directory(r->manifest))
         return restore_directory(r);
-    return r->check ? restore_check(r) : restore_run(r);
+    if (!r->check)
+        return restore_run(r);
+    return r->no_load ? restore_leave_unloaded(r) : restore_check(r);
 }
 
 static void restore_done(struct restore *r)

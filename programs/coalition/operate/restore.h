@@ -7,7 +7,7 @@
 struct restore {
     struct words words; /* BACKUP, FOLDER */
     struct reach reach;
-    bool check, accept_loss;
+    bool check, no_load, accept_loss;
     const char *key_path, *folder;
 
     struct store_key store;
