@@ -57,6 +57,8 @@ class Client:
             raise exception_of(answer['error'])
         if 'as_of' in answer:  # most methods return only the items
             warnings.warn(f'the hosts do not answer, so this is the copy of {answer["as_of"]}', stacklevel=4)
+        if tool == 'read' and 'lost' in answer:
+            warnings.warn(f'the first {answer["lost"]} items of {arguments["surface"]} are no longer retained', stacklevel=4)
         return dict(answer)
 
     async def overview(self) -> dict[str, Any]:

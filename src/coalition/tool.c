@@ -197,6 +197,9 @@ int coa_tool_tail(struct coa_tool *t, struct mk_bond *bond, const struct coa_too
         do
             rv = mk_feed_next_wait(feed, &item, &index, wait_ms, &arena, &fault);
         while (rv == MK_ETIMEDOUT && tail->count == UINT64_MAX);
+        if (rv == 0 && mk_feed_lost(feed) > 0)
+            coa_tool_note(t, "lost: %llu items before %llu", (unsigned long long)mk_feed_lost(feed),
+                          (unsigned long long)index);
         if (rv == 0)
             rv = mk_decode(value, tail->stream->value, item, &arena, &fault);
         if (rv == 0)

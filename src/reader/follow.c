@@ -131,23 +131,34 @@ static void follow_retired(struct mk_follow *f, struct mk_bytes marker)
                       "waiting for the Deployment that replaces it", /* lied= */ false);
 }
 
+/* Until the chain has a verified position, another member may still begin earlier. */
+static void follow_tell_gap(struct mk_follow *f)
+{
+    const uint64_t to = f->gap_to;
+
+    if (f->state == FOLLOW_FAILED || to == 0 || f->paused || !f->chain.have)
+        return;
+    f->gap_to = 0;
+    if (f->cbs->gap != NULL)
+        f->cbs->gap(f, f->gap_from, to);
+}
+
 /* Tells the owner what is verified, as long as it is not closed, failed or paused. */
 void mk_follow_deliver(struct mk_follow *f)
 {
     struct mk_chain_commit c;
 
+    if (f->tells_start && f->due_certified) { /* before the owner takes its first position */
+        follow_tell_gap(f);
+        if (f->state == FOLLOW_FAILED)
+            return;
+    }
     if (f->due_certified && !f->paused) {
         f->due_certified = false;
         if (f->cbs->certified != NULL)
             f->cbs->certified(f, &f->certificate);
     }
-    if (f->state != FOLLOW_FAILED && f->gap_to != 0 && !f->paused) {
-        uint64_t to = f->gap_to;
-
-        f->gap_to = 0;
-        if (f->cbs->gap != NULL)
-            f->cbs->gap(f, f->gap_from, to);
-    }
+    follow_tell_gap(f);
     if (f->state != FOLLOW_FAILED && f->due_snapshot && !f->paused) {
         f->due_snapshot = false;
         if (f->cbs->snapshot != NULL && !follow_snapshot_is_outdated(f))

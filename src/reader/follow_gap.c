@@ -42,6 +42,11 @@ void mk_follow_ask_all(struct mk_follow *f)
     f->asks_all = true;
 }
 
+void mk_follow_tell_start(struct mk_follow *f)
+{
+    f->tells_start = f->o.from == mk_from_Oldest;
+}
+
 bool mk_follow_avoids_gap(struct mk_follow *f, const struct mk_welcome *w)
 {
     const bool snapshot = mk_surface_keyed(f->o.kind) && !w->follows;

@@ -88,7 +88,7 @@ struct mk_follow {
     uint64_t renewed_ns;      /* when it last reached a new certificate */
     bool must_ask;            /* again, because this process has paused */
     struct follow_gap gap;
-    bool asks_all; /* see gap.h */
+    bool asks_all, tells_start; /* see gap.h */
     struct follow_erased erased;
     struct mk_from_after remembered; /* the head to check; index 0: none */
     bool probing;                    /* the member in use was asked for that */

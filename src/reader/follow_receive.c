@@ -42,7 +42,10 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
         return;
     }
     if (c->have && w->next > c->index + 1) {
-        f->gap_from = c->index + 1;
+        f->gap_from = f->gap_to != 0 ? mk_min(f->gap_from, c->index + 1) : c->index + 1;
+        f->gap_to = w->next - 1;
+    } else if (!c->have && f->tells_start) {
+        f->gap_from = 1;
         f->gap_to = w->next - 1;
     }
     mk_chain_begin(c, w->next - 1, &w->before);

@@ -348,9 +348,14 @@ static bool surfaces_find_item(struct door_call *c, struct door_found *io, const
 
     if (!door_need_part(c, s, io->ref.index))
         return false;
-    if (!mk_archive_item(s->archive, io->ref.index, &io->payload, NULL))
-        return door_fail(c, "not_found", "%s: %s is kept since #%" PRIu64, name, s->name,
-                         mk_archive_status(s->archive)->first);
+    if (!mk_archive_item(s->archive, io->ref.index, &io->payload, NULL)) {
+        const uint64_t first = mk_archive_status(s->archive)->first;
+
+        door_fail(c, "not_found", "%s: %s is kept since #%" PRIu64, name, s->name, first);
+        if (first > io->ref.index + 1)
+            web_set_number(json_object_get(c->result, "error"), "lost", first - io->ref.index - 1);
+        return false;
+    }
     io->pointer = mk_archive_pointer(s->archive, io->ref.index);
     return true;
 }

@@ -76,10 +76,10 @@ static const char *rest_message(const json_t *error)
 
 json_t *door_rest_error(const json_t *error)
 {
-    return json_pack("{s:s,s:s,s:O*,s:O*,s:O*}", "code", web_get_text(error, "code"), "message",
-                     rest_message(error), "final", json_object_get(error, "final"), "approval",
-                     json_object_get(error, "approval"), "idempotency_key",
-                     json_object_get(error, "once"));
+    return json_pack("{s:s,s:s,s:O*,s:O*,s:O*,s:O*}", "code", web_get_text(error, "code"),
+                     "message", rest_message(error), "final", json_object_get(error, "final"),
+                     "approval", json_object_get(error, "approval"), "idempotency_key",
+                     json_object_get(error, "once"), "lost", json_object_get(error, "lost"));
 }
 
 static unsigned rest_status(const struct door_rest *x, const json_t *error)

@@ -12,19 +12,30 @@
 
 #define REST_CHECK_BYTES 8u /* of the commit's hash in a stream's `next` */
 
-/* next may be NULL. */
+/* What an answer says beside its proof. */
+struct rest_paging {
+    const char *next; /* may be NULL */
+    bool more;
+    uint64_t lost; /* a stream's items that are gone before this page */
+};
+
 static void rest_read_answer(struct door_call *c, struct door_rest *x,
-                             const struct mk_answer_proof *p, const char *next, bool more)
+                             const struct mk_answer_proof *p, struct rest_paging paging)
 {
     struct mk_buf *out = &x->body;
 
     mk_buf_clear(out);
     mk_buf_put_u8(out, '{');
     door_exact_page(out, x->surface, p, x->route.kind == DOOR_ROUTE_ENTRY);
-    if (next != NULL)
-        mk_buf_printf(out, ",\"next\":\"%s\"", next);
+    if (paging.next != NULL)
+        mk_buf_printf(out, ",\"next\":\"%s\"", paging.next);
     if (x->route.kind == DOOR_ROUTE_ITEMS)
-        mk_buf_printf(out, ",\"more\":%s", more ? "true" : "false");
+        mk_buf_printf(out, ",\"more\":%s", paging.more ? "true" : "false");
+    if (paging.lost > 0)
+        door_reply_field(&x->reply, "Lost-Items",
+                         mk_arena_printf(&x->reply.arena, "%" PRIu64, paging.lost));
+    if (paging.lost > 0 && !x->route.proof) /* released verifiers refuse any further key */
+        mk_buf_printf(out, ",\"lost\":\"%" PRIu64 "\"", paging.lost);
     if (x->route.proof) {
         mk_buf_put_str(out, ",\"proof\":\"");
         mk_base64url_put(out, mk_encode_in(&c->arena, &mk_answer_proof_type, p));
@@ -47,7 +58,7 @@ static void rest_read_entry(struct door_call *c, struct door_rest *x)
     if (door_entry_count(&page.proof) == 0 || !door_entry_at(&page.proof, 0).value.some)
         door_fail(c, "not_found", "the map has no such entry");
     else
-        rest_read_answer(c, x, &page.proof, NULL, false);
+        rest_read_answer(c, x, &page.proof, (struct rest_paging){0});
 }
 
 static bool rest_read_copy(struct door_call *c, struct door_range *ret, struct door_rest *x)
@@ -90,7 +101,7 @@ static void rest_read_entries(struct door_call *c, struct door_rest *x)
 
         next = mk_arena_hex(&c->arena, last.b, last.n);
     }
-    rest_read_answer(c, x, &page.proof, next, page.more);
+    rest_read_answer(c, x, &page.proof, (struct rest_paging){next, page.more});
 }
 
 /* Indexes begin again when a deployment begins empty, so a cursor also names its commit. */
@@ -104,7 +115,8 @@ static const char *rest_read_cursor(struct door_call *c, const struct mk_archive
                            mk_arena_hex(&c->arena, commit.b, REST_CHECK_BYTES));
 }
 
-static bool rest_read_first_index(struct door_call *c, uint64_t *ret, struct door_rest *x)
+static bool rest_read_first_index(struct door_call *c, uint64_t *ret, uint64_t *ret_lost,
+                                  struct door_rest *x)
 {
     const struct mk_archive_status *held;
     struct mk_str check = x->route.after;
@@ -117,9 +129,17 @@ static bool rest_read_first_index(struct door_call *c, uint64_t *ret, struct doo
     held = mk_archive_status(x->surface->archive);
     if (check.n > 0 && after > held->last && door_before(c, c->timeout_ms / 2))
         return false; /* the copy may only be behind */
-    if ((after > 0 && after + 1 < held->first) ||
-        (check.n > 0 &&
-         !mk_str_is(x->route.after, rest_read_cursor(c, x->surface->archive, after))))
+    *ret_lost = mk_sub_sat(held->first, after + 1);
+    if (after > 0 && *ret_lost > 0) {
+        door_fail(c, "stale",
+                  "after: that item and the next %" PRIu64
+                  " are gone; leave it out to read from the oldest",
+                  *ret_lost);
+        json_object_set_new(json_object_get(c->result, "error"), "lost",
+                            json_sprintf("%" PRIu64, *ret_lost));
+        return false;
+    }
+    if (check.n > 0 && !mk_str_is(x->route.after, rest_read_cursor(c, x->surface->archive, after)))
         return door_fail(c, "stale",
                          "after: that item is gone; leave it out to read from the oldest");
     *ret = mk_max(after + 1, held->first);
@@ -132,9 +152,9 @@ static void rest_read_items(struct door_call *c, struct door_rest *x)
     struct mk_answer_proof proof;
     struct mk_bytes payload;
     struct mk_archive *a;
-    uint64_t first = 0, end, bytes = 0;
+    uint64_t first = 0, lost = 0, end, bytes = 0;
 
-    if (!rest_read_first_index(c, &first, x))
+    if (!rest_read_first_index(c, &first, &lost, x))
         return;
     a = x->surface->archive;
     while (mk_archive_is_erased(a, first))
@@ -147,8 +167,9 @@ static void rest_read_items(struct door_call *c, struct door_rest *x)
         mk_archive_prove_items(a, &proof, first, end - 1, &c->arena);
     else
         mk_archive_prove_entries(a, door_present(x->surface), &proof, NULL, 0, &c->arena);
-    rest_read_answer(c, x, &proof, rest_read_cursor(c, a, end - 1),
-                     end <= mk_archive_status(a)->last);
+    rest_read_answer(c, x, &proof,
+                     (struct rest_paging){rest_read_cursor(c, a, end - 1),
+                                          end <= mk_archive_status(a)->last, lost});
 }
 
 static void rest_read_step(struct door_call *c)

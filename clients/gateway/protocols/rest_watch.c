@@ -38,6 +38,7 @@ struct watcher {
     struct mk_buf commit; /* a map's next commit, until all its changes are sent */
     struct mk_feed_cursor after_commit;
     struct mk_buf data; /* the members of the next event */
+    uint64_t lost;      /* a stream's items that are gone before the next one */
     uint64_t skipped_commits, skipped_bytes;
     uint64_t served_ms, retry_ms; /* ages of the call */
     bool synced;
@@ -226,6 +227,9 @@ static void watcher_on_commit(struct mk_feed *f, uint64_t index, struct mk_bytes
             watcher_forget(w);
         watcher_move(w, &w->after_commit);
         door_exact_item(&w->data, w->rest->surface, index, payload);
+        if (w->lost > 0)
+            mk_buf_printf(&w->data, ",\"lost\":\"%" PRIu64 "\"", w->lost);
+        w->lost = 0;
         watcher_send(w, "item");
     }
     w->served_ms = w->call->elapsed_ms;
@@ -239,12 +243,13 @@ static void watcher_on_gap(struct mk_feed *f, uint64_t first, uint64_t last)
 {
     struct watcher *w = mk_feed_owner(f);
 
-    (void)first;
     if (mk_feed_standing(f, &w->at.deployment).reached == last)
         return;
     watcher_forget(w);
     if (watcher_is_of_map(w))
         watcher_close_feed(w);
+    else
+        w->lost += last - first + 1;
 }
 
 static void watcher_on_end(struct mk_feed *f, int status, const struct mk_fault *fault)
@@ -262,6 +267,8 @@ static void watcher_run_feed(struct watcher *w)
     const struct mk_feed_options o = {watcher_is_placed(w) ? MK_FEED_AFTER : MK_FEED_OLDEST,
                                       {s->id, w->at.deployment, w->at.index, w->at.commit}};
 
+    if (w->feed == NULL && !watcher_is_placed(w))
+        w->lost = 0; /* the new feed reports all that is gone */
     if (w->feed == NULL && watcher_is_of_map(w))
         mk_feed_open_changes(s->component->bond, &w->feed, &s->spec, &o.after, &cbs, w);
     else if (w->feed == NULL)

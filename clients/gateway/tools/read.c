@@ -208,13 +208,14 @@ static void read_stream(struct door_call *c, struct door_surface *s, const struc
 {
     const struct mk_archive_status *held = mk_archive_status(s->archive);
     uint64_t limit = web_get_number(c->arguments, "limit"), first, last = held->last;
+    const bool from_start = after != NULL && after->index == 0;
     struct mk_answer_proof proof;
     struct door_found found;
 
     if (!door_need_part(c, s, after != NULL ? after->index : mk_sub_sat(last + 1, limit)))
         return;
     first = held->first;
-    if (after != NULL && after->index > 0) { /* index 0 stands before the oldest item */
+    if (after != NULL && !from_start) {
         if (!door_find(c, &found, "after", json_object_get(c->arguments, "after")))
             return;
         first = after->index + 1;
@@ -233,6 +234,8 @@ static void read_stream(struct door_call *c, struct door_surface *s, const struc
     mk_archive_prove_items(s->archive, &proof, first, last, &c->arena);
     first += read_answer(c, s, &proof, door_items(s, &proof, c->raw));
     json_object_set_new(c->result, "more", json_boolean(first <= held->last));
+    if (from_start && held->first > 1 && web_has(c->result, "items"))
+        web_set_number(c->result, "lost", held->first - 1);
 }
 
 /* A ref that is no key as it stands means the hash of its commit, under which `label` files an

@@ -195,7 +195,7 @@ struct direct {
     struct mk_id surface;
     uint64_t n;
     uint64_t seen; /* items when the wait for the next one began */
-    bool stop;
+    bool stop, told_of_loss;
     char why[256];       /* why it is not subscribed */
     struct mk_peer from; /* whom it asks */
 };
@@ -250,6 +250,8 @@ static void stream_consumer_item(struct mk_consumer *c, uint64_t seq, struct mk_
 
     if (d->in->count > 0 && d->n >= d->in->count)
         return;
+    if (d->in->oldest && d->n == 0 && !d->told_of_loss && seq > 1)
+        fprintf(stderr, "lost: items 1 to %" PRIu64 "\n", seq - 1);
     d->n++;
     if (d->in->words.json) {
         print_json(
@@ -263,8 +265,11 @@ static void stream_consumer_item(struct mk_consumer *c, uint64_t seq, struct mk_
 
 static void stream_consumer_lost(struct mk_consumer *c, uint64_t first, uint64_t last)
 {
-    (void)c;
-    fprintf(stderr, "lost: items %" PRIu64 " to %" PRIu64 "\n", first, last);
+    struct direct *d = mk_consumer_owner(c);
+
+    fprintf(stderr, "lost: items %" PRIu64 " to %" PRIu64 "\n",
+            d->in->oldest && d->n == 0 && !d->told_of_loss ? 1 : first, last);
+    d->told_of_loss = true;
 }
 
 static void stream_consumer_restarted(struct mk_consumer *c)

@@ -306,6 +306,8 @@ static void feed_part_rebind(struct mk_bond_part *p)
     if (!f->has_reached && !f->began)
         f->reached.deployment = f->bond->component.deployment;
     f->began = true;
+    if (rv == 0)
+        mk_follow_tell_start(f->follow);
     if (rv == 0 && f->asks_all)
         mk_follow_ask_all(f->follow);
     if (rv != 0)
