@@ -28,7 +28,7 @@ export interface ConnectOptions extends Timeout {
 }
 
 /** `arguments` and `answer` are layouts. Each `about` is the author's text: never insert it as HTML. */
-export interface Call { kind: 'command' | 'query'; name: string; about?: string; arguments?: string; answer?: string }
+export interface Call { kind: 'command' | 'query'; name: string; about?: string; arguments?: string; answer?: string; defaults?: Record<string, unknown> }
 /** `key` and `value` are layouts. */
 export interface Surface { kind: string; name: string; about?: string; key?: string; value: string }
 export interface Organism { role: string; about?: string; calls: Call[]; surfaces: Surface[] }

@@ -25,20 +25,25 @@ function scalar(name, input) {
   return input && name !== 'str' ? 'string | Uint8Array' : 'string';
 }
 
-/** @param {Type} type @param {boolean} input whether the program gives it @returns {string} */
-function write(type, input) {
+/**
+ * @param {Type} type @param {boolean} input whether the program gives it
+ * @param {Call['defaults']} defaults the author's, by path @param {string} path with a dot at its end @returns {string}
+ */
+function write(type, input, defaults = {}, path = '') {
+  const member = (/** @type {string} */ name, /** @type {Type} */ inner) => write(inner, input, defaults, `${path}${name}.`);
+  const isStated = (/** @type {string} */ name) => Object.hasOwn(defaults, path + name) && quote(defaults[path + name]) !== '{}';
   switch (type.kind) {
     case 'scalar':
       return scalar(type.name, input);
     case 'option':
-      return `${write(type.inner, input)} | null`;
+      return `${write(type.inner, input, defaults, path)} | null`;
     case 'list':
-      return `Array<${write(type.inner, input)}>`;
+      return `Array<${write(type.inner, input, defaults, path)}>`;
     case 'struct':
-      return `{${[...type.members].map(([name, member]) =>
-        `${quote(name)}${input && (hasDefault(member) || type.added.has(name)) ? '?' : ''}: ${write(member, input)}`).join('; ')}}`;
+      return `{${[...type.members].map(([name, inner]) =>
+        `${quote(name)}${input && (hasDefault(inner) || type.added.has(name) || isStated(name)) ? '?' : ''}: ${member(name, inner)}`).join('; ')}}`;
     case 'enum':
-      return [...type.members].map(([name, member]) => member === UNIT ? quote(name) : `{${quote(name)}: ${write(member, input)}}`).join(' | ');
+      return [...type.members].map(([name, inner]) => inner === UNIT ? quote(name) : `{${quote(name)}: ${member(name, inner)}}`).join(' | ');
   }
 }
 
@@ -47,7 +52,7 @@ function callLines(call, _index, all) {
   const similar = all.filter(({name}) => name.replaceAll('_', '').toLowerCase() === call.name.replaceAll('_', '').toLowerCase());
   if (similar.find(({name}) => name === call.name) !== call) return [];
   const snake = call.name.replace(/([a-z\d])([A-Z])/g, '$1_$2').toLowerCase();
-  const args = call.arguments ? write(parseLayout(call.arguments), true) : 'Record<string, never> | undefined';
+  const args = call.arguments ? write(parseLayout(call.arguments), true, call.defaults) : 'Record<string, never> | undefined';
   return [...new Set(similar.length > 1 ? [call.name] : [call.name, snake])].map((name) =>
     `      ${comment(call.about)}${quote(name)}: {arguments: ${args}; answer: ${write(parseLayout(call.answer), false)}};`);
 }

@@ -113,7 +113,7 @@ static int connect_check_pin(const struct coa_coalition_file *f, struct mk_str e
 
     if (mk_unhex(expected.b, sizeof expected.b, expect.p, expect.n) != 0)
         return mk_fault(reterr, MK_EINVALID, "expect: a fingerprint has 64 hex digits");
-    if (coa_file_has_pin(f, &expected))
+    if (coa_file_take_pin(f, &expected))
         return 0;
     for (size_t i = 0; f->organisms != NULL && i < f->config.organisms.n; i++) {
         if (f->organisms[i].unreadable.p != NULL)
@@ -171,9 +171,10 @@ static json_t *describe_component(const struct browser_component *k, struct mk_a
         const struct coa_call *c = &k->calls.v[i];
 
         json_array_append_new(
-            calls, json_pack("{s:s,s:s,s:s*,s:o*,s:o*}", "kind", c->is_query ? "query" : "command",
-                             "name", c->name, "about", c->about, "arguments",
-                             describe_layout(c->arguments), "answer", describe_layout(c->answer)));
+            calls, json_pack("{s:s,s:s,s:s*,s:o*,s:o*,s:o*}", "kind",
+                             c->is_query ? "query" : "command", "name", c->name, "about", c->about,
+                             "arguments", describe_layout(c->arguments), "answer",
+                             describe_layout(c->answer), "defaults", coa_defaults_of(c)));
     }
     for (size_t i = 0; i < k->n_surfaces; i++) {
         const struct mk_surface_spec *s = &k->surfaces[i];

@@ -25,6 +25,8 @@ struct coa_call {
     uint16_t withheld; /* arguments added in this revision or later cannot be given; 0: all can */
     bool first_answer; /* it does not ask for the fields that the answer has gained */
     const char *about; /* one line (about.h); NULL: none */
+    const char *defaults;   /* JSON, as below; NULL: none */
+    bool defaults_unpinned; /* the client's pin does not cover them, so none is sent */
 };
 struct coa_calls {
     const struct coa_call *v;
@@ -41,7 +43,8 @@ struct coa_calls coa_module_calls(const struct coa_service *const *services, uns
 /** From a list of coa_calls_json(), which may be a stranger's. Lent from a. */
 struct coa_calls coa_calls_parse(const json_t *list, struct mk_arena *a);
 /** A list of {kind, name, arguments?, answer?, tag?, outer_tag?, evidenced?, grown_arguments?,
- * grown_answer?, about?}; given. Only the grown ones have what revisions added. */
+ * grown_answer?, about?, defaults?, defaults_unpinned?}; given. Only the grown ones have what
+ * revisions added. */
 json_t *coa_calls_json(struct coa_calls calls);
 
 /** Are two names equal, apart from case, '-' and '_'? */
@@ -55,6 +58,24 @@ struct mk_id coa_call_pin(const struct coa_call *c, const struct mk_id *stable_i
 bool coa_call_take_pin(struct coa_call *io, const struct mk_id *stable_id, const struct mk_id *pin);
 /** "Add {name:str,amount:u64} -> u64"; lent from a. */
 const char *coa_call_signature(const struct coa_call *c, struct mk_arena *a);
+
+/* --- the defaults of a call's fields (call_defaults.c) -----------------------------------------
+ */
+/* They are a JSON object. Each key is a path: the names of the fields and variants that lead to a
+ * field, joined by dots. Its value is what a client sends if that field is omitted. */
+
+/** Given. NULL: the call has none, or they are not an object. */
+json_t *coa_defaults_of(const struct coa_call *c);
+/** The value {} says that the author has a default which clients cannot know. */
+bool coa_default_is_unknown(const json_t *value);
+/** The type of the field at a path; NULL: there is none. */
+const struct mk_type *coa_defaults_type_at(const struct coa_call *c, const char *path);
+/** Is there such a field, and does the value fit it? MK_EMALFORMED, MK_ELIMIT. */
+int coa_defaults_check(const struct coa_call *c, const char *path, const json_t *value,
+                       struct mk_fault *reterr);
+/** coa_read_json() of the call's arguments, with its defaults. */
+int coa_call_read_arguments(const struct coa_call *c, void *ret, struct mk_str text,
+                            struct mk_arena *a, struct mk_fault *reterr);
 
 /* --- making a call (call_values.c) ------------------------------------------------------------ */
 

@@ -2,7 +2,8 @@
  *
  * A coalition's own fingerprint covers no keys, so anybody can run a committee with the same one.
  * The trust fingerprint adds the keys. The client fingerprint also adds the published calls, since
- * false ones would make a client sign another command than it means.
+ * false ones would make a client sign another command than it means. The full fingerprint
+ * adds the calls' defaults, which came later.
  * Nothing here does I/O. */
 #ifndef INTERNAL_PIN_H
 #define INTERNAL_PIN_H
@@ -48,15 +49,19 @@ struct mk_id coa_file_fingerprint(const struct coa_coalition_file *f);
 struct coa_pins {
     struct mk_id trust;  /* what `coalition trust export` prints */
     struct mk_id client; /* a handshake's `client_fingerprint`, if the file was read from it */
+    struct mk_id full;   /* its `full_fingerprint`; the same as `client` if no call has defaults */
 };
 
 /** For a file of coa_file_open(). False: the file states no keys, or two different sets of keys
  * for one component. */
 bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret);
-/** Is that the file's trust fingerprint or its client fingerprint? */
+/** Is that the file's trust, client or full fingerprint? */
 bool coa_file_has_pin(const struct coa_coalition_file *f, const struct mk_id *pin);
-/** Is `expect` one of the file's three fingerprints? path is for the message. MK_EINVALID: it is
- * not 64 hex digits. MK_EIDENTITY: it is none of them. */
+/** The same, for a client that relies on it. After a client fingerprint, which covers the calls but
+ * not their defaults, the file's calls refuse to send a default. */
+bool coa_file_take_pin(const struct coa_coalition_file *f, const struct mk_id *pin);
+/** Is `expect` the file's own fingerprint, or one that coa_file_take_pin() takes? path is for the
+ * message. MK_EINVALID: it is not 64 hex digits. MK_EIDENTITY: it is none of them. */
 int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
                     struct mk_fault *reterr);
 /** After coa_file_expect(): is `expect` one that covers keys? Keys that it does not cover must not

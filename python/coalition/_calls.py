@@ -10,7 +10,7 @@ from ._checked import named
 from ._datum import BYTES, varint
 from ._growth import FULL_ANSWER_TAG, KNOWN_TO_FLAT, can_grow, convert, has_added_fields, skipping_later_fields
 from ._library import Refused
-from .layout import type_of
+from .layout import _Defaults, _flat, _outermost, type_of
 
 Call = dict[str, Any]
 
@@ -38,11 +38,19 @@ def arguments_of(call: Call, whole: Any, fields: dict[str, Any], own: str = 'tim
     return fields if whole is None else whole
 
 
+def _put_arguments(call: Call, arguments: Any) -> bytes:
+    layout = _layout(call, 'arguments')
+    kind = type_of(layout)  # it checks the layout
+    if 'defaults' not in call:
+        return kind.encode(arguments)
+    return _outermost(layout, _flat(layout, _Defaults(call['defaults'], 'defaults_unpinned' in call))).put(arguments)
+
+
 def encode(call: Call, arguments: Any, full_answer: bool = False) -> bytes:
     data = varint(call['tag'] + (FULL_ANSWER_TAG if full_answer else 0)) if 'tag' in call else b''
-    if layout := _layout(call, 'arguments'):
+    if _layout(call, 'arguments'):
         try:
-            data += type_of(layout).encode(arguments)
+            data += _put_arguments(call, arguments)
         except (TypeError, ValueError) as e:
             raise named(e, call['name']) from None
     elif arguments != {}:
@@ -91,11 +99,11 @@ def prepare(call: Call, arguments: Any) -> Callable[[Callable[[bytes], bytes]], 
     return make
 
 
-def _plain(value: Any) -> Any:
+def _plain(value: Any, keeps_none: bool) -> Any:
     if isinstance(value, dict):  # a mandate may withhold a field that was added later
-        return {key: _plain(part) for key, part in value.items() if part is not None}
+        return {key: _plain(part, keeps_none) for key, part in value.items() if part is not None or keeps_none}
     if isinstance(value, list):
-        return [_plain(part) for part in value]
+        return [_plain(part, keeps_none) for part in value]
     return value.hex() if isinstance(value, bytes) else value
 
 
@@ -105,5 +113,6 @@ def as_json(call: Call, arguments: Any) -> str:
     if layout := _layout(call, 'arguments'):
         kind = type_of(layout)
         assert kind.decode
-        arguments = _plain(kind.decode(kind.encode(arguments)))
+        # The gateway would put a default in the place of an omitted None.
+        arguments = _plain(kind.decode(_put_arguments(call, arguments)), keeps_none='defaults' in call)
     return json.dumps(arguments, ensure_ascii=False, allow_nan=False, separators=(',', ':'))

@@ -14,7 +14,7 @@ import functools
 import re
 import struct
 from collections import deque
-from typing import Any, Callable, NamedTuple
+from typing import Any, Callable, Mapping, NamedTuple
 
 from ._checked import checked
 from ._datum import BOOL, BYTES, Type, _a, _bool, _fixed, _Reader, _whole, sequence, varint
@@ -30,6 +30,28 @@ class _Codec(NamedTuple):
     put: Callable[[Any], bytes]
     read: Callable[[_Reader], Any]
     optional: bool = False
+    of_json: Callable[[Any], Any] = lambda value: value
+
+
+class _Defaults(NamedTuple):
+    """What stands for an omitted field: JSON by its path (docs/reference/calls.md#defaults)."""
+    values: Mapping[str, Any]
+    unpinned: bool = False
+    path: str = ''
+
+    def at(self, name: str) -> _Defaults:
+        return self._replace(path=f'{self.path}.{name}' if self.path else name)
+
+    def value(self, codec: _Codec) -> Any:
+        if self.values[self.path] == {}:
+            raise ValueError(f"{self.path} must be stated, since only the author's code knows its default")
+        if self.unpinned:
+            raise ValueError(f'{self.path} has a default, which the client fingerprint does not cover; state that field, '
+                             'or expect the full fingerprint that the operator gives you')
+        try:
+            return codec.of_json(self.values[self.path])
+        except (TypeError, ValueError, LookupError, AttributeError):
+            raise ValueError(f'the published default of {self.path} does not fit its type') from None
 
 
 def _put_at(place: str, part: _Codec, value: Any) -> bytes:
@@ -58,7 +80,7 @@ def _integer(name: str) -> _Codec:
             return int.from_bytes(reader.take(1), 'little', signed=signed)
         raw = reader.varint(bits)
         return raw >> 1 ^ -(raw & 1) if signed else raw
-    return _Codec(put, read)
+    return _Codec(put, read, of_json=lambda value: int(value) if isinstance(value, str) else value)
 
 
 def _real(name: str, form: str) -> _Codec:
@@ -98,14 +120,18 @@ def _option(inner: _Codec) -> _Codec:
         if not _bool(reader):
             return None
         return [inner.read(reader)] if inner.optional else inner.read(reader)
-    return _Codec(put, read, optional=True)
+
+    def of_json(value: Any) -> Any:
+        return None if value is None else [inner.of_json(value)] if inner.optional else inner.of_json(value)
+    return _Codec(put, read, optional=True, of_json=of_json)
 
 
 def _list(item: _Codec) -> _Codec:
     def put(value: Any) -> bytes:
         _length(len(_a('a list', value, list, tuple)), 'items')
         return sequence([_put_at(f'item {i}', item, v) for i, v in enumerate(value)])
-    return _Codec(put, lambda r: [item.read(r) for _ in range(_length(r.varint(), 'items'))])
+    return _Codec(put, lambda r: [item.read(r) for _ in range(_length(r.varint(), 'items'))],
+                  of_json=lambda value: list(map(item.of_json, value)))
 
 
 def _name(tokens: deque[str]) -> str:
@@ -124,13 +150,14 @@ def _fields_of(record: Any) -> dict[str, Any]:
     return {name: getattr(record, name) for name in names}
 
 
-def _struct(tokens: deque[str]) -> _Codec:
+def _struct(tokens: deque[str], defaults: _Defaults) -> _Codec:
     fields: dict[str, _Codec] = {}
     while tokens.popleft() != '}':
         name = _name(tokens)
         if name in fields:
             raise ValueError(f'the field "{name}" appears twice, which a dict cannot hold')
-        fields[name] = _parse(tokens)
+        fields[name] = _parse(tokens, defaults.at(name))
+    defaulted = [name for name in fields if defaults.at(name).path in defaults.values]
 
     def put(value: Any) -> bytes:
         if not isinstance(value, dict) and _is_record(value):  # its class may be of a later revision
@@ -138,14 +165,17 @@ def _struct(tokens: deque[str]) -> _Codec:
         for key in _a('a dict', value, dict):
             if key not in fields:
                 raise ValueError(f'unknown field {key!r}; expected one of {", ".join(fields)}')
+        if defaulted:
+            value = {**value, **{key: defaults.at(key).value(fields[key]) for key in defaulted if key not in value}}
         for key, field in fields.items():
             if key not in value and not field.optional:
                 raise ValueError(f'the field {key!r} is missing')
         return b''.join(_put_at(key, field, value.get(key)) for key, field in fields.items())
-    return _Codec(put, lambda r: {key: field.read(r) for key, field in fields.items()})
+    return _Codec(put, lambda r: {key: field.read(r) for key, field in fields.items()},
+                  of_json=lambda value: {key: fields[key].of_json(part) for key, part in value.items()})
 
 
-def _enum(tokens: deque[str]) -> _Codec:
+def _enum(tokens: deque[str], defaults: _Defaults) -> _Codec:
     tags: dict[str, int] = {}
     payloads: dict[str, _Codec] = {}
     once_bare = set()  # variants whose fields were all added later
@@ -155,7 +185,7 @@ def _enum(tokens: deque[str]) -> _Codec:
         if tokens[0] == '{':
             if '@' in tokens[1]:
                 once_bare.add(variant)
-            payloads[variant] = _struct(tokens)
+            payloads[variant] = _struct(tokens, defaults.at(variant))
     names = {tag: name for name, tag in tags.items()}
 
     def put(value: Any) -> bytes:
@@ -178,7 +208,10 @@ def _enum(tokens: deque[str]) -> _Codec:
         if name is None:
             raise ValueError('an unknown variant')
         return {name: payloads[name].read(reader)} if name in payloads else name
-    return _Codec(put, read)
+
+    def of_json(value: Any) -> Any:
+        return value if isinstance(value, str) else {name: payloads[name].of_json(part) for name, part in value.items()}
+    return _Codec(put, read, of_json=of_json)
 
 
 _PLAIN = {
@@ -187,22 +220,27 @@ _PLAIN = {
     'f64': _real('f64', '<d'),
     'bool': _Codec(BOOL.encode, _bool),
     'str': _Codec(_put_str, lambda r: r.take(r.varint()).decode()),
-    'bytes': _Codec(BYTES.encode, lambda r: r.take(r.varint())),
+    'bytes': _Codec(BYTES.encode, lambda r: r.take(r.varint()), of_json=bytes.fromhex),
     'id': _array(32),
     'peer': _array(32),
 }
 
 
-def _parse(tokens: deque[str]) -> _Codec:
+def _parse(tokens: deque[str], defaults: _Defaults) -> _Codec:
     if tokens[0] in ('{', '('):
-        return _struct(tokens) if tokens[0] == '{' else _enum(tokens)
+        return (_struct if tokens[0] == '{' else _enum)(tokens, defaults)
     token = tokens.popleft()
     if token in ('?', '*'):
-        return (_option if token == '?' else _list)(_parse(tokens))
+        return (_option if token == '?' else _list)(_parse(tokens, defaults))
     if token[0] == '[':
         return _array(int(token[1:-len(']u8')]))
     is_name = bool(tokens) and tokens[0] in ('{', '(')
-    return _parse(tokens) if is_name else _PLAIN[token]
+    return _parse(tokens, defaults) if is_name else _PLAIN[token]
+
+
+def _flat(layout: str, defaults: _Defaults = _Defaults({})) -> _Codec:
+    """The codec of a well-formed layout, with every field in its place."""
+    return _parse(deque(re.findall(r'\[\d+\]u8|[\w@]+|[^:=]', layout)), defaults)
 
 
 def _outermost(layout: str, flat: _Codec) -> _Codec:
@@ -221,7 +259,7 @@ def _type_of(layout: str) -> Type:
         check(library.layout_check, text(layout))
     except Malformed as e:
         raise ValueError(f'the layout "{layout[:80]}": {e}') from None
-    whole = _outermost(layout, _parse(deque(re.findall(r'\[\d+\]u8|[\w@]+|[^:=]', layout))))
+    whole = _outermost(layout, _flat(layout))
     return Type(layout, whole.put, _whole(whole.read))
 
 

@@ -177,7 +177,7 @@ class Mistakes(unittest.TestCase):
         def real(self, a: float) -> None:
             ...
 
-        def default(self, a: int = 1) -> None:
+        def default(self, a: int = 'one') -> None:
             ...
 
         def many(self, *a: int) -> None:
@@ -193,7 +193,7 @@ class Mistakes(unittest.TestCase):
             global COUNT
             COUNT = 1
         for method, message in [(no_hint, 'a: it needs a type hint'), (no_return, '-> None'), (no_self, 'must be self'),
-                                (real, 'a: float'), (default, 'this default'), (many, r'\*args'), (waits, 'async'),
+                                (real, 'a: float'), (default, 'default does not fit'), (many, r'\*args'), (waits, 'async'),
                                 (remembers, 'global variable SEEN'), (counts, 'global variable COUNT')]:
             with self.assertRaisesRegex(TypeError, r'^Sample\.rule: .*' + message):
                 define(rule=command(method))

@@ -53,8 +53,7 @@ const char *coa_about_line(struct mk_str text, struct mk_arena *a)
     return line.n > 0 ? mk_arena_keep(a, &line).p : NULL;
 }
 
-const char *coa_about_part(const struct coa_service *s, const char *kind, struct mk_str name,
-                           struct mk_arena *a)
+struct mk_str coa_about_text(const struct coa_service *s, const char *kind, struct mk_str name)
 {
     struct mk_str rest = about_all(s);
 
@@ -63,7 +62,13 @@ const char *coa_about_part(const struct coa_service *s, const char *kind, struct
         struct mk_str part = mk_str_cut(&rest, COA_ABOUT_MARK);
 
         if (mk_str_is(mk_str_cut(&part, '\t'), kind) && mk_str_eq(mk_str_cut(&part, '\t'), name))
-            return coa_about_line(part, a);
+            return part;
     }
-    return NULL;
+    return (struct mk_str){0};
+}
+
+const char *coa_about_part(const struct coa_service *s, const char *kind, struct mk_str name,
+                           struct mk_arena *a)
+{
+    return coa_about_line(coa_about_text(s, kind, name), a);
 }

@@ -30,7 +30,7 @@ static int call_put_arguments(const struct coa_call *c, struct mk_buf *out, stru
         return rv;
     }
     value = mk_arena_take(a, c->arguments->size);
-    rv = coa_read_json(value, c->arguments, "arguments", text, a, reterr);
+    rv = coa_call_read_arguments(c, value, text, a, reterr);
     if (rv == 0 && c->withheld > 0)
         withheld = mk_value_after(c->arguments, value, c->withheld - 1);
     if (withheld != NULL)

@@ -136,8 +136,11 @@ struct coa_calls coa_service_calls(const struct coa_service *s, struct mk_arena 
                        s->query_answers);
     for (size_t i = 0; i < list.n / sizeof(struct coa_call); i++) {
         struct coa_call *c = (struct coa_call *)(void *)list.p + i;
+        const struct mk_str defaults = coa_about_text(
+            s, c->is_query ? "query defaults" : "command defaults", mk_str_of(c->name));
 
         c->about = coa_about_part(s, calls_kind(c), mk_str_of(c->name), a);
+        c->defaults = defaults.n > 0 ? mk_arena_str(a, defaults).p : NULL;
     }
     return calls_keep(&list, a);
 }
@@ -187,15 +190,17 @@ json_t *coa_calls_json(struct coa_calls calls)
         const struct coa_call *c = &calls.v[i];
 
         json_array_append_new(
-            list,
-            json_pack("{s:s,s:s,s:s*,s:s*,s:o*,s:o*,s:o*,s:s*,s:s*,s:s*}", "kind", calls_kind(c),
-                      "name", c->name, "arguments", calls_layout(c->arguments, c->name, 0, &arena),
-                      "answer", calls_layout(c->answer, "Answer", 0, &arena), "tag",
-                      c->tag >= 0 ? json_integer(c->tag) : NULL, "outer_tag",
-                      c->outer_tag >= 0 ? json_integer(c->outer_tag) : NULL, "evidenced",
-                      c->evidenced ? json_true() : NULL, "grown_arguments",
-                      calls_grown_layout(c->arguments, c->name, &arena), "grown_answer",
-                      calls_grown_layout(c->answer, "Answer", &arena), "about", c->about));
+            list, json_pack("{s:s,s:s,s:s*,s:s*,s:o*,s:o*,s:o*,s:s*,s:s*,s:s*,s:o*,s:o*}", "kind",
+                            calls_kind(c), "name", c->name, "arguments",
+                            calls_layout(c->arguments, c->name, 0, &arena), "answer",
+                            calls_layout(c->answer, "Answer", 0, &arena), "tag",
+                            c->tag >= 0 ? json_integer(c->tag) : NULL, "outer_tag",
+                            c->outer_tag >= 0 ? json_integer(c->outer_tag) : NULL, "evidenced",
+                            c->evidenced ? json_true() : NULL, "grown_arguments",
+                            calls_grown_layout(c->arguments, c->name, &arena), "grown_answer",
+                            calls_grown_layout(c->answer, "Answer", &arena), "about", c->about,
+                            "defaults", coa_defaults_of(c), "defaults_unpinned",
+                            c->defaults != NULL && c->defaults_unpinned ? json_true() : NULL));
     }
     mk_arena_done(&arena);
     return list;
@@ -227,6 +232,16 @@ static bool calls_parse_tag(int64_t *ret, const json_t *tag)
     return tag == NULL || (*ret >= 0 && *ret <= UINT32_MAX);
 }
 
+static const char *calls_parse_defaults(const json_t *defaults, struct mk_arena *a)
+{
+    struct mk_buf text = {0};
+
+    if (json_object_size(defaults) == 0)
+        return NULL;
+    mk_json_dump(&text, defaults, JSON_COMPACT);
+    return mk_arena_keep(a, &text).p;
+}
+
 static bool calls_parse_one(struct coa_call *ret, const json_t *o, struct mk_arena *a)
 {
     const char *kind = json_string_value(json_object_get(o, "kind"));
@@ -242,6 +257,7 @@ static bool calls_parse_one(struct coa_call *ret, const json_t *o, struct mk_are
                              .answer = calls_parse_type(o, "answer", "grown_answer", a)};
     ret->about =
         coa_about_line((struct mk_str){json_string_value(about), json_string_length(about)}, a);
+    ret->defaults = calls_parse_defaults(json_object_get(o, "defaults"), a);
     return strcmp(kind, calls_kind(ret)) == 0 && (arguments == NULL || ret->arguments != NULL) &&
            calls_parse_tag(&ret->tag, json_object_get(o, "tag")) &&
            calls_parse_tag(&ret->outer_tag, json_object_get(o, "outer_tag"));

@@ -423,6 +423,35 @@ bool coa_form_needs(const char *needs, const struct mk_field *f, const void *oth
     return form_listed(needs, f->name) || !form_has_default(f->type, otherwise);
 }
 
+/* Returns what form_leave() takes. */
+static size_t form_enter(struct reader *r, const char *name)
+{
+    const size_t before = r->omitted != NULL ? r->omitted->path.n : 0;
+
+    if (r->omitted != NULL)
+        mk_buf_printf(&r->omitted->path, "%s%s", before > 0 ? "." : "", name);
+    return before;
+}
+
+static void form_leave(struct reader *r, size_t before)
+{
+    if (r->omitted != NULL)
+        r->omitted->path.n = before;
+}
+
+static int form_fill(struct reader *r, const struct mk_field *f, struct coa_tree **ret_child)
+{
+    struct mk_str json = {0};
+    int rv = r->omitted->fill(r->omitted, &json, f, r->reterr);
+
+    if (rv != 0 || json.n == 0)
+        return rv;
+    *ret_child = mk_arena_take(r->arena, sizeof **ret_child);
+    rv = coa_json_parse(*ret_child, "a default", mk_str_bytes(json), r->arena, r->reterr);
+    (*ret_child)->key = mk_str_of(f->name);
+    return rv;
+}
+
 static int form_struct(struct reader *r, const struct mk_type *t, struct coa_tree *n,
                        const char *what, const char *needs, const uint8_t *otherwise, uint8_t *ret)
 {
@@ -436,8 +465,11 @@ static int form_struct(struct reader *r, const struct mk_type *t, struct coa_tre
         enum form_unit unit = FORM_PLAIN;
         struct coa_tree *child = NULL;
         struct coa_tree none = {.kind = TOML_TABLE, .key_at = n->at, .at = n->at, .doc = n->doc};
+        const size_t outer = form_enter(r, f->name);
 
         rv = form_key(r, t, n, f, &child, &unit);
+        if (rv == 0 && child == NULL && r->omitted != NULL)
+            rv = form_fill(r, f, &child);
         if (rv != 0)
             return rv;
         if (child != NULL)
@@ -451,6 +483,7 @@ static int form_struct(struct reader *r, const struct mk_type *t, struct coa_tre
                      : coa_reader_fail(r, n->at, "%s has no %s; it must be stated", what, f->name);
         else if (d != NULL)
             memcpy(ret + f->offset, d, f->type->size);
+        form_leave(r, outer);
     }
     if (rv == 0 && t == &mk_measurements_type)
         coa_warn_unpinned(r, n->at, (const void *)ret, 1);
@@ -465,6 +498,8 @@ static int form_payload(struct reader *r, const struct mk_field *variant, struct
     const struct mk_type *t = mk_variant_payload(variant);
     uint32_t tag = variant->tag;
     const uint8_t *d = NULL;
+    size_t outer;
+    int rv;
 
     memcpy(ret, &tag, sizeof tag);
     if (t == NULL)
@@ -474,15 +509,20 @@ static int form_payload(struct reader *r, const struct mk_field *variant, struct
                                      coa_reader_name(n));
     if (otherwise != NULL && memcmp(otherwise, &tag, sizeof tag) == 0)
         d = otherwise + variant->offset;
+    outer = form_enter(r, variant->name);
     if (t->n_fields == 1 &&
         !(n->kind == TOML_TABLE && (n->n == 0 || form_field(t, n->children[0].key) != NULL))) {
         size_t stem;
 
-        return form_value(r, t->fields[0].type, coa_form_unit_of(t->fields[0].name, &stem), n,
-                          d != NULL ? d + t->fields[0].offset : NULL,
-                          ret + variant->offset + t->fields[0].offset);
+        (void)form_enter(r, t->fields[0].name);
+        rv = form_value(r, t->fields[0].type, coa_form_unit_of(t->fields[0].name, &stem), n,
+                        d != NULL ? d + t->fields[0].offset : NULL,
+                        ret + variant->offset + t->fields[0].offset);
+    } else {
+        rv = form_struct(r, t, n, coa_reader_name(n), NULL, d, ret + variant->offset);
     }
-    return form_struct(r, t, n, coa_reader_name(n), NULL, d, ret + variant->offset);
+    form_leave(r, outer);
+    return rv;
 }
 
 /* Does the variant's payload know all keys of the table? */
@@ -671,7 +711,14 @@ int coa_read_section(void *ret, const struct coa_form *f, const char *file, stru
 int coa_read_json(void *ret, const struct mk_type *t, const char *what, struct mk_str text,
                   struct mk_arena *a, struct mk_fault *reterr)
 {
-    struct reader r = {.file = what, .arena = a, .reterr = reterr, .allows_zero = true};
+    return coa_read_json_filled(ret, t, what, text, NULL, a, reterr);
+}
+
+int coa_read_json_filled(void *ret, const struct mk_type *t, const char *what, struct mk_str text,
+                         struct coa_omitted *omitted, struct mk_arena *a, struct mk_fault *reterr)
+{
+    struct reader r = {
+        .file = what, .arena = a, .reterr = reterr, .allows_zero = true, .omitted = omitted};
     void *value = mk_arena_take(a, t->size);
     struct coa_tree root = {0};
     int rv = coa_json_parse(&root, what, MK_BYTES(text.p, text.n), a, reterr);

@@ -86,6 +86,8 @@ static void handshake_add_pins(struct handshake *h)
         return;
     json_object_set_new(h->facts, "trust_fingerprint", json_id(&pins.trust));
     json_object_set_new(h->facts, "client_fingerprint", json_id(&pins.client));
+    if (!mk_id_eq(&pins.full, &pins.client))
+        json_object_set_new(h->facts, "full_fingerprint", json_id(&pins.full));
 }
 
 static int handshake_finish(struct coa_handshake *ret, struct handshake *h, struct coa_warnings w,

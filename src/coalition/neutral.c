@@ -3,7 +3,10 @@
  * It is one comment line, because released readers refuse unknown keys, and because it then stays
  * with the file wherever that is copied. `check` ties it to the [content] that it was made from, so
  * that an edit is noticed. It proves nothing: the content is verified by the deployment id, and
- * surfaces by their ids. */
+ * surfaces by their ids.
+ *
+ * The defaults of calls are in a line of their own just above it. Released clients hash the whole
+ * form into the client fingerprint, so a further key there would change the pins that exist. */
 #include "coalition/neutral.h"
 
 #include "codec/rules.h"
@@ -17,6 +20,7 @@
 #include <string.h>
 
 #define MARK "# neutral-form: "
+#define MARK_DEFAULTS "# neutral-defaults: "
 #define NEUTRAL_MAX (1u << 20)    /* bytes of the line */
 #define NEUTRAL_LAYOUT_MAX 65536u /* as in [[surface]] */
 
@@ -56,6 +60,26 @@ static struct mk_str neutral_find(struct mk_str text)
             found = line;
     }
     return found;
+}
+
+/* The line before `line`, which is a result of neutral_find(), after its mark; p NULL: it has
+ * another beginning. */
+static struct mk_str neutral_find_defaults(struct mk_str text, struct mk_str line)
+{
+    struct mk_str before = {text.p, line.p != NULL ? (size_t)(line.p - text.p) - strlen(MARK) : 0};
+    struct mk_str last = {0};
+
+    while (before.n > 0)
+        last = mk_str_cut(&before, '\n');
+    return last.n > 0 && mk_str_skip(&last, MARK_DEFAULTS) ? last : (struct mk_str){0};
+}
+
+static const char *neutral_call_key(const json_t *call, struct mk_arena *a)
+{
+    const char *kind = json_string_value(json_object_get(call, "kind"));
+    const char *name = json_string_value(json_object_get(call, "name"));
+
+    return mk_arena_printf(a, "%s %s", kind != NULL ? kind : "", name != NULL ? name : "");
 }
 
 /* Published files hold a hash of this text, so it must never change. */
@@ -156,6 +180,30 @@ static void neutral_put_line(struct mk_buf *out, const json_t *form)
     mk_buf_put_u8(out, '\n');
 }
 
+/* Takes them out of the form, and appends their line if there are any. */
+static void neutral_move_defaults(struct mk_buf *out, json_t *io_form)
+{
+    const json_t *calls = json_object_get(io_form, "calls");
+    struct mk_arena arena = {0};
+    json_t *all = json_object();
+
+    for (size_t i = 0; i < json_array_size(calls); i++) {
+        json_t *call = json_array_get(calls, i);
+
+        if (json_object_get(call, "defaults") != NULL)
+            json_object_set(all, neutral_call_key(call, &arena), json_object_get(call, "defaults"));
+        json_object_del(call, "defaults");
+        json_object_del(call, "defaults_unpinned");
+    }
+    if (json_object_size(all) > 0) {
+        mk_buf_put_str(out, MARK_DEFAULTS);
+        mk_json_dump(out, all, JSON_COMPACT | JSON_ENSURE_ASCII);
+        mk_buf_put_u8(out, '\n');
+    }
+    json_decref(all);
+    mk_arena_done(&arena);
+}
+
 /* The length without a neutral form at the end. An earlier one might be inside a string, so it
  * stays; readers take the last. */
 static size_t neutral_kept_length(struct mk_str text)
@@ -167,9 +215,20 @@ static size_t neutral_kept_length(struct mk_str text)
     return (size_t)(neutral_find(text).p - text.p) - strlen(MARK);
 }
 
+/* The same, also without that form's defaults. */
+static size_t neutral_own_length(struct mk_str text)
+{
+    const struct mk_str defaults = neutral_find_defaults(text, neutral_find(text));
+    const size_t kept = neutral_kept_length(text);
+
+    return kept < text.n && defaults.p != NULL
+               ? (size_t)(defaults.p - text.p) - strlen(MARK_DEFAULTS)
+               : kept;
+}
+
 void coa_neutral_put(struct mk_buf *io_text, const struct coa_organism_file *f, size_t most)
 {
-    const size_t kept = neutral_kept_length(mk_buf_str(io_text));
+    const size_t kept = neutral_own_length(mk_buf_str(io_text));
     const size_t room = kept < most ? mk_min(most - kept, NEUTRAL_MAX) : 0;
     struct mk_buf line = {0};
     size_t start;
@@ -180,8 +239,9 @@ void coa_neutral_put(struct mk_buf *io_text, const struct coa_organism_file *f, 
         return;
     if (kept > 0 && io_text->p[kept - 1] != '\n')
         mk_buf_put_u8(&line, '\n');
-    start = line.n;
     form = neutral_form(f, mk_buf_bytes(io_text));
+    neutral_move_defaults(&line, form);
+    start = line.n;
     neutral_put_line(&line, form);
     if (line.n > room) { /* clients can do without descriptions, but not without layouts */
         line.n = start;
@@ -226,6 +286,21 @@ struct mk_id coa_neutral_digest(const struct coa_organism_file *f)
     mk_buf_done(&bare);
     json_decref(form);
     return digest;
+}
+
+struct mk_str coa_neutral_defaults(const struct coa_organism_file *f)
+{
+    return neutral_find_defaults(mk_bytes_str(f->text), neutral_find(mk_bytes_str(f->text)));
+}
+
+void coa_neutral_unpin_defaults(const struct coa_organism_file *f)
+{
+    const struct coa_calls calls = f->published != NULL
+                                       ? ((const struct neutral *)f->published)->calls
+                                       : (struct coa_calls){0};
+
+    for (size_t i = 0; i < calls.n; i++) /* they are in the file's own arena */
+        ((struct coa_call *)calls.v)[i].defaults_unpinned = true;
 }
 
 /* --- reading; unknown keys are ignored, so that later releases can add some ------------------- */
@@ -274,6 +349,24 @@ static void neutral_read_surfaces(struct coa_service *io, const json_t *list, bo
     io->about = mk_arena_keep(a, &about).p;
 }
 
+/* Only the line counts, since the full fingerprint covers nothing else. False: it is damaged. */
+static bool neutral_read_defaults(const json_t *io_calls, struct mk_str line, struct mk_arena *a)
+{
+    json_t *all = line.n > 0 && line.n <= NEUTRAL_MAX
+                      ? json_loadb(line.p, line.n, JSON_REJECT_DUPLICATES | JSON_ALLOW_NUL, NULL)
+                      : NULL;
+    const bool is_whole = line.p == NULL || json_is_object(all);
+
+    for (size_t i = 0; i < json_array_size(io_calls); i++) {
+        json_t *call = json_array_get(io_calls, i);
+
+        json_object_del(call, "defaults");
+        json_object_set(call, "defaults", json_object_get(all, neutral_call_key(call, a)));
+    }
+    json_decref(all);
+    return is_whole;
+}
+
 static int neutral_read(struct coa_organism_file *f, const json_t *form, bool foreign,
                         struct mk_fault *reterr)
 {
@@ -282,7 +375,8 @@ static int neutral_read(struct coa_organism_file *f, const json_t *form, bool fo
     struct neutral *n = mk_arena_take(&f->arena, sizeof *n);
     struct mk_id check;
 
-    if (form == NULL || mk_unhex(content, hex.n / 2, hex.p, hex.n) != 0)
+    if (form == NULL || mk_unhex(content, hex.n / 2, hex.p, hex.n) != 0 ||
+        !neutral_read_defaults(json_object_get(form, "calls"), coa_neutral_defaults(f), &f->arena))
         return mk_fault(reterr, MK_EMALFORMED, "is damaged");
     check = neutral_check(f->text, MK_BYTES(content, hex.n / 2));
     if (!mk_str_is(neutral_text(form, "check"), MK_HEX(&check)))

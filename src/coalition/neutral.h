@@ -24,6 +24,11 @@ void coa_neutral_lend(struct coa_organism_file *f, const struct coa_service *s);
  * without descriptions. It is the same in every build, whether or not that has the service. */
 struct mk_id coa_neutral_digest(const struct coa_organism_file *f);
 
+/** The JSON of the line with the calls' defaults, lent from f; p NULL: it has none. */
+struct mk_str coa_neutral_defaults(const struct coa_organism_file *f);
+/** From now on the file's published calls refuse to send a default. */
+void coa_neutral_unpin_defaults(const struct coa_organism_file *f);
+
 /** The surface's layout with its additions, as it is published; given. NULL: it has none. */
 json_t *coa_neutral_grown(const struct coa_surface *s);
 

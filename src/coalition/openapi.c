@@ -214,12 +214,15 @@ static void openapi_add_call(struct openapi *o, const struct coa_call *c)
                             json_pack("{s:o,s:o}", "answer", openapi_answer(o, s.stem, c->answer),
                                       "certified", openapi_plain("boolean")));
     operation = openapi_add(o, s, c->is_query ? &openapi_query : &openapi_command, result);
+    o->schemas.defaults = coa_defaults_of(c);
     if (c->arguments != NULL)
         json_object_set_new(operation, "requestBody",
                             json_pack("{s:b,s:{s:{s:o}}}", "required", true, "content",
                                       "application/json", "schema",
                                       coa_openapi_type(&o->schemas, s.stem, "Arguments",
                                                        c->arguments, OPENAPI_INPUT)));
+    json_decref(o->schemas.defaults);
+    o->schemas.defaults = NULL;
 }
 
 static void openapi_add_map(struct openapi *o, const struct coa_interface_surface *map)
@@ -255,9 +258,10 @@ static void openapi_add_stream(struct openapi *o, const struct coa_interface_sur
         coa_openapi_type(&o->schemas, s.stem, "Value", stream->spec.value, OPENAPI_OUTPUT);
     json_t *text = openapi_plain("string");
     json_t *item =
-        openapi_record(o, s.stem, "Item", 2, json_pack("{s:O,s:o}", "index", text, "value", value));
-    json_t *page = json_pack("{s:o,s:O,s:o,s:O}", "items", openapi_array(item), "next", text,
-                             "more", openapi_plain("boolean"), "proof", text);
+        openapi_record(o, s.stem, "Item", 2,
+                       json_pack("{s:O,s:o,s:O}", "index", text, "value", value, "lost", text));
+    json_t *page = json_pack("{s:o,s:O,s:o,s:O,s:O}", "items", openapi_array(item), "next", text,
+                             "more", openapi_plain("boolean"), "proof", text, "lost", text);
 
     openapi_add(o, s, &openapi_items, openapi_record(o, s.stem, "Page", 3, page));
     openapi_add(o, s, &openapi_tail, text);

@@ -3,6 +3,7 @@
 
 #include "codec/scalar.h"
 
+#include <internal/calls.h>
 #include <mosaik/text.h>
 
 #include <ctype.h>
@@ -131,6 +132,33 @@ static void schema_allow_null(json_t *io)
 
 /* NOLINTBEGIN(misc-no-recursion): the parser of layouts has bounded the depth */
 
+/* ret_default may be NULL. *ret_default is lent from s, and NULL if the member has none. */
+static json_t *schema_member(struct openapi_schemas *s, json_t **ret_default, const char *stem,
+                             const struct mk_field *f, enum openapi_direction direction)
+{
+    const char *outer = s->path;
+    json_t *schema;
+
+    s->path = outer != NULL ? mk_arena_printf(&s->arena, "%s.%s", outer, f->name) : f->name;
+    if (ret_default != NULL)
+        *ret_default = json_object_get(s->defaults, s->path);
+    schema = coa_openapi_type(s, stem, f->name, f->type, direction);
+    s->path = outer;
+    return schema;
+}
+
+/* OpenAPI 3.0 ignores what stands beside a reference. A wide integer must be a string. */
+static void schema_state_default(json_t *io, json_t *value)
+{
+    if (json_object_get(io, "$ref") != NULL || json_is_object(value) || json_is_array(value))
+        return;
+    if (json_is_integer(value) && json_object_get(io, "pattern") != NULL)
+        json_object_set_new(io, "default",
+                            json_sprintf("%lld", (long long)json_integer_value(value)));
+    else
+        json_object_set(io, "default", value);
+}
+
 static json_t *schema_struct(struct openapi_schemas *s, const char *stem, const struct mk_type *t,
                              enum openapi_direction direction)
 {
@@ -139,14 +167,18 @@ static json_t *schema_struct(struct openapi_schemas *s, const char *stem, const 
     for (size_t i = 0; i < t->n_fields; i++) {
         const struct mk_field *f = &t->fields[i];
         const enum mk_kind kind = f->type->kind;
+        const bool has_zero =
+            kind == MK_KIND_OPTION ||
+            (direction == OPENAPI_INPUT && (kind == MK_KIND_SEQ || kind == MK_KIND_BOOL));
+        json_t *otherwise;
 
         if (json_object_get(properties, f->name) != NULL)
             continue;
-        json_object_set_new(properties, f->name,
-                            coa_openapi_type(s, stem, f->name, f->type, direction));
-        if (kind != MK_KIND_OPTION &&
-            (direction == OPENAPI_OUTPUT || (kind != MK_KIND_SEQ && kind != MK_KIND_BOOL)))
+        json_object_set_new(properties, f->name, schema_member(s, &otherwise, stem, f, direction));
+        if (otherwise != NULL ? coa_default_is_unknown(otherwise) : !has_zero)
             schema_require(object, f->name);
+        else if (otherwise != NULL)
+            schema_state_default(json_object_get(properties, f->name), otherwise);
     }
     if (direction == OPENAPI_INPUT) /* a revision may add fields to what clients read */
         json_object_set_new(object, "additionalProperties", json_false());
@@ -165,10 +197,9 @@ static json_t *schema_enum(struct openapi_schemas *s, const char *stem, const st
             json_array_append_new(names, json_string(f->name));
         else
             json_array_append_new(
-                forms, coa_openapi_object(
-                           json_pack("{s:o}", f->name,
-                                     coa_openapi_type(s, stem, f->name, f->type, direction)),
-                           1));
+                forms,
+                coa_openapi_object(
+                    json_pack("{s:o}", f->name, schema_member(s, NULL, stem, f, direction)), 1));
     }
     if (json_array_size(names) > 0)
         json_array_append_new(forms, json_pack("{s:s,s:O}", "type", "string", "enum", names));

@@ -7,8 +7,10 @@
 #include <mosaik/datum.h>
 
 struct openapi_schemas {
-    json_t *named; /* becomes components.schemas */
-    json_t *uses;  /* of each identifier, in lower case */
+    json_t *named;    /* becomes components.schemas */
+    json_t *uses;     /* of each identifier, in lower case */
+    json_t *defaults; /* of the call whose arguments are being written (calls.h); else NULL */
+    const char *path; /* of the present member, as in those; NULL at the top */
     struct mk_arena arena;
 };
 

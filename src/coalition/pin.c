@@ -7,6 +7,7 @@
 
 #define PIN_ANCHORS_MAX 4096u
 #define PIN_CLIENT_DOMAIN "coalition.client.v1"
+#define PIN_FULL_DOMAIN "coalition.full.v1"
 
 MK_STRUCT_DEFINE(coa_trust_founding, "TrustFounding", COA_TRUST_FOUNDING_TABLE)
 MK_OPTION_DEFINE(coa_trust_opt_founding, coa_trust_founding)
@@ -129,6 +130,28 @@ static struct mk_id pin_client_fingerprint(const struct mk_id *trust,
     return fingerprint;
 }
 
+static struct mk_id pin_full_fingerprint(const struct mk_id *client,
+                                         const struct coa_component *all, size_t n)
+{
+    struct mk_id fingerprint = *client;
+    struct mk_buf preimage = {0};
+    bool has_defaults = false;
+
+    mk_buf_put_str(&preimage, PIN_FULL_DOMAIN);
+    mk_encode(&preimage, &mk_id_type, client);
+    for (size_t i = 0; i < n; i++) {
+        const struct mk_bytes line = mk_str_bytes(mk_str_trim(
+            all[i].organism != NULL ? coa_neutral_defaults(all[i].organism) : (struct mk_str){0}));
+
+        mk_encode(&preimage, &mk_blob_type, &line);
+        has_defaults |= line.n > 0;
+    }
+    if (has_defaults)
+        fingerprint = mk_hash(mk_buf_bytes(&preimage));
+    mk_buf_done(&preimage);
+    return fingerprint;
+}
+
 bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret)
 {
     struct coa_trust_anchors anchors;
@@ -143,6 +166,7 @@ bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret)
     if (anchors.n > 0) {
         ret->trust = coa_trust_fingerprint(f->config.instance_name, &ids.coalition_id, anchors);
         ret->client = pin_client_fingerprint(&ret->trust, all, n);
+        ret->full = pin_full_fingerprint(&ret->client, all, n);
     }
     mk_arena_done(&a);
     return anchors.n > 0;
@@ -152,7 +176,26 @@ bool coa_file_has_pin(const struct coa_coalition_file *f, const struct mk_id *pi
 {
     struct coa_pins own;
 
-    return coa_file_pins(f, &own) && (mk_id_eq(pin, &own.trust) || mk_id_eq(pin, &own.client));
+    return coa_file_pins(f, &own) &&
+           (mk_id_eq(pin, &own.trust) || mk_id_eq(pin, &own.client) || mk_id_eq(pin, &own.full));
+}
+
+bool coa_file_take_pin(const struct coa_coalition_file *f, const struct mk_id *pin)
+{
+    struct coa_coalition_ids ids;
+    struct coa_component *all;
+    struct mk_arena a = {0};
+    struct coa_pins own;
+
+    if (!coa_file_pins(f, &own) || !mk_id_eq(pin, &own.client) || mk_id_eq(pin, &own.full))
+        return coa_file_has_pin(f, pin);
+    coa_coalition_derive(&f->config, &ids, NULL);
+    for (size_t n = coa_file_components(f, &ids, &all, &a); n > 0; n--) {
+        if (all[n - 1].organism != NULL)
+            coa_neutral_unpin_defaults(all[n - 1].organism);
+    }
+    mk_arena_done(&a);
+    return true;
 }
 
 int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
@@ -163,7 +206,7 @@ int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, co
 
     if (mk_id_unhex(&expected, expect) != 0)
         return mk_fault(reterr, MK_EINVALID, "the expected fingerprint is not 64 hex digits");
-    if (mk_id_eq(&expected, &own) || coa_file_has_pin(f, &expected))
+    if (mk_id_eq(&expected, &own) || coa_file_take_pin(f, &expected))
         return 0;
     /* Released programs look for the value here. A user who pinned it would accept a forgery. */
     return mk_fault(reterr, MK_EIDENTITY,

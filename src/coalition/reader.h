@@ -23,6 +23,7 @@ struct reader {
     bool allows_zero;             /* ids: in data, unlike in a configuration, all zero is a value */
     const struct coa_tree *table; /* whose key is being read */
     uint64_t list_bytes;          /* of memory, in all lists so far */
+    struct coa_omitted *omitted;  /* may be NULL */
 };
 
 /** A stable id in a content that must stand in [[span.organism]], too. */

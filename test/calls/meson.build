@@ -16,3 +16,10 @@ if python_loads_library
        depends: mosaik_ffi, env: python_env + ['PYTHONPATH=' + root / 'python'],
        protocol: 'tap', suite: ['program', 'heavy'], timeout: 1200)
 endif
+if python_loads_library
+  foreach name, words : {'live_defaults': [], 'module_defaults': ['module'],
+                         'package_defaults': ['javascript', meson.project_build_root() / 'client']}
+    test(name, python, args: [apart, files('live_defaults.py'), coalition_exe, words], depends: mosaik_ffi,
+         env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
+  endforeach
+endif

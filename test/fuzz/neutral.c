@@ -8,9 +8,9 @@
 #include <internal/calls.h>
 #include <mosaik/text.h>
 
-#define HEAD                                                                        \
-    "schema_version = 1\nkind = 'organism'\nname = 'a'\ncontent.type = 'foreign'\n" \
-    "# neutral-form: {\"content\":\"\",\"check\":"                                  \
+#define KEYS "schema_version = 1\nkind = 'organism'\nname = 'a'\ncontent.type = 'foreign'\n"
+#define FORM                                       \
+    "# neutral-form: {\"content\":\"\",\"check\":" \
     "\"14dc18d7f82ecf11386c1530563451230e5face3d8b2fe81e7d5250016d48dbd\","
 
 static void neutral_try(const struct coa_call *c, struct mk_str arguments, struct mk_bytes answer)
@@ -46,7 +46,7 @@ bool fuzz_neutral(const uint8_t *p, size_t n)
     struct mk_buf text = {0};
     struct mk_fault fault;
 
-    mk_buf_put_str(&text, HEAD);
+    mk_buf_put_str(&text, KEYS FORM);
     mk_buf_put(&text, form.p, form.n);
     if (coa_organism_file_parse(&f, "f", mk_buf_bytes(&text), &fault) == 0)
         calls = coa_organism_calls(&f, &f.arena);
@@ -92,4 +92,40 @@ void fuzz_make_neutral(struct fuzz_random *r, struct mk_buf *out)
     mk_buf_done(&layout);
     mk_buf_done(&value);
     mk_arena_done(&arena);
+}
+
+/* The input is the line of defaults for one fixed call, and then that call's arguments. */
+bool fuzz_neutral_defaults(const uint8_t *p, size_t n)
+{
+    struct mk_str arguments = mk_bytes_str(MK_BYTES(p, n));
+    const struct mk_str defaults = mk_str_cut(&arguments, '\n');
+    struct coa_calls calls = {0};
+    struct coa_organism_file f;
+    struct mk_buf text = {0};
+    struct mk_fault fault;
+    bool has_defaults;
+
+    mk_buf_put_str(&text, KEYS "# neutral-defaults: ");
+    mk_buf_put(&text, defaults.p, defaults.n);
+    mk_buf_put_str(&text, "\n" FORM "\"calls\":[{\"kind\":\"command\",\"name\":\"T\",\"arguments\":"
+                          "\"T{a:?u8,b:*{c:bool,d:*{e:str}},f:(A=0,B=1{g:?u64})}\"}]}\n");
+    if (coa_organism_file_parse(&f, "f", mk_buf_bytes(&text), &fault) == 0)
+        calls = coa_organism_calls(&f, &f.arena);
+    has_defaults = calls.n > 0 && calls.v[0].defaults != NULL;
+    if (has_defaults)
+        neutral_try(calls.v, arguments, (struct mk_bytes){0});
+    coa_organism_file_done(&f);
+    mk_buf_done(&text);
+    return has_defaults;
+}
+
+void fuzz_make_neutral_defaults(struct fuzz_random *r, struct mk_buf *out)
+{
+    static const char *const defaults[] = {"\"a\":7", "\"a\":{}", "\"b\":[{},{\"d\":[{}]}]",
+                                           "\"b.c\":true", "\"f.B.g\":\"18446744073709551615\""};
+    static const char *const arguments[] = {"{}", "{\"b\":[{\"d\":[{},{}]}]}", "{\"f\":\"A\"}"};
+
+    mk_buf_printf(out, "{\"command T\":{\"f\":\"B\",\"b.d.e\":\"x\",%s}}\n%s",
+                  defaults[fuzz_below(r, MK_COUNT(defaults))],
+                  arguments[fuzz_below(r, MK_COUNT(arguments))]);
 }

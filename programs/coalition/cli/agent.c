@@ -169,11 +169,10 @@ static int agent_check_pin(struct agent *a, const char *path, const char *expect
         return complain(STATUS_USAGE,
                         "--expect: that fingerprint covers no keys, so a forged file can have it "
                         "too; ask the operator for the client fingerprint");
-    if (!coa_file_pins(&a->file, &own) ||
-        (!mk_id_eq(&pin, &own.client) && !mk_id_eq(&pin, &own.trust)))
+    if (!coa_file_pins(&a->file, &own) || !coa_file_take_pin(&a->file, &pin))
         return complain(STATUS_USAGE, "%s does not have the expected fingerprint; " COA_PIN_ADVICE,
                         path);
-    a->pin = mk_id_eq(&pin, &own.client) ? AGENT_PIN_CLIENT : AGENT_PIN_TRUST;
+    a->pin = mk_id_eq(&pin, &own.trust) ? AGENT_PIN_TRUST : AGENT_PIN_CLIENT;
     return 0;
 }
 

@@ -6,6 +6,7 @@
 #include "toml_out.h"
 
 #include <internal/code_key.h>
+#include <internal/about.h>
 #include <internal/calls.h>
 #include <internal/unsent.h>
 #include <mosaik/text.h>
@@ -144,27 +145,31 @@ static int call_select(struct calling *c)
 }
 
 /* Scripts expect one line for each call, so only a terminal gets this on standard output. */
-static void call_print_about(const struct coa_call *k)
+static void call_print_about(const struct coa_call *k, const char *text)
 {
     if (isatty(STDOUT_FILENO)) {
-        printf("           %s\n", k->about);
+        printf("           %s\n", text);
         return;
     }
     fflush(stdout);
-    fprintf(stderr, "           %s: %s\n", k->name, k->about);
+    fprintf(stderr, "           %s: %s\n", k->name, text);
 }
 
 static void call_list(struct calling *c)
 {
+    struct mk_arena *a = &c->agent.arena;
+
     if (c->words.json) {
         print_json(json_pack("{s:o}", "calls", coa_calls_json(c->calls)));
         return;
     }
     for (const struct coa_call *k = c->calls.v; k < c->calls.v + c->calls.n; k++) {
-        printf("%-8s %s\n", k->is_query ? "query" : "command",
-               coa_call_signature(k, &c->agent.arena));
+        printf("%-8s %s\n", k->is_query ? "query" : "command", coa_call_signature(k, a));
         if (k->about != NULL)
-            call_print_about(k);
+            call_print_about(k, k->about);
+        if (k->defaults != NULL)
+            call_print_about(
+                k, coa_about_line(mk_str_of(mk_arena_printf(a, "defaults: %s", k->defaults)), a));
     }
 }
 

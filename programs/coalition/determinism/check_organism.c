@@ -220,8 +220,10 @@ static int organism_check_file(struct organism_check *x, const struct coa_organi
         (load_kept(&c->script.arena, x->samples, &text, &fault) != 0 ||
          organism_script_read(&c->script, x->samples, mk_bytes_str(text), &fault) != 0))
         status = complain(STATUS_USAGE, "%s", fault.text);
-    if (status == STATUS_DONE)
+    if (status == STATUS_DONE) {
         against_warn_if_too_long(f);
+        status = defaults_check(f->service);
+    }
     if (status == STATUS_DONE && x->against != NULL)
         status = against_check(f, x->against);
     if (status == STATUS_DONE && !code_is_type(f->service->type)) /* a module has its own Python */
@@ -242,8 +244,9 @@ int check_organism(int argc, char **argv)
     const struct cli_option options[] = {
         {"commands", 0, "FILE", "Also run the samples in this file", .text = &x.samples},
         {"against", 0, "DIR",
-         "Also compare the layouts with a published handshake, or with the data of a node or of "
-         "`up`",
+         "Also compare the layouts with a published handshake or organism file, or with the data "
+         "of "
+         "a node, a backup or `up`",
          .text = &x.against},
         {"count", 0, "N", "Generate this many inputs (default: 1000)", .number = &c->count,
          .max = COUNT_MAX},

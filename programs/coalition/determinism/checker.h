@@ -80,4 +80,8 @@ int pythons_find(struct checker_pythons *p);
 int pythons_compare(struct checker_pythons *p, struct checker *c);
 void pythons_done(struct checker_pythons *p);
 
+/* defaults.c */
+/** Verifies the defaults of the service's calls, and warns of what older clients send. A status. */
+int defaults_check(const struct coa_service *s);
+
 #endif

@@ -1,4 +1,4 @@
-coalition_src += files('against.c', 'check_organism.c', 'compare.c', 'extremes.c', 'launch.c', 'meter.c',
+coalition_src += files('against.c', 'check_organism.c', 'compare.c', 'defaults.c', 'extremes.c', 'launch.c', 'meter.c',
                        'pythons.c', 'replica.c', 'shrink.c', 'trials.c')
 # The program carries this library inside itself, so that it is there wherever an author's program runs.
 false_clock = []

@@ -123,6 +123,10 @@ static void handshake_print_pin(const struct coa_handshake *h)
                "Give it to your users by another route than the files. Their clients take it as "
                "`expect`.\n",
                pin);
+    if (json_object_get(facts, "full_fingerprint") != NULL)
+        printf("full fingerprint: %s\n"
+               "It also covers the calls' defaults, so give this one to users who omit fields.\n",
+               text_at(facts, "full_fingerprint"));
     json_decref(facts);
 }
 

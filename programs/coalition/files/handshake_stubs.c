@@ -18,8 +18,10 @@
 
 struct stubs {
     struct mk_buf types, classes, runtime;
-    json_t *names; /* how often each was wanted */
-    json_t *dicts; /* their names, by their definitions */
+    json_t *names;    /* how often each was wanted */
+    json_t *dicts;    /* their names, by their definitions */
+    json_t *defaults; /* of the call whose arguments are being written (calls.h); else NULL */
+    const char *path; /* of the present member, as in those; NULL at the top */
     struct mk_arena arena;
 };
 
@@ -125,16 +127,33 @@ static const char *stubs_dict(struct stubs *s, const char *hint, const char *fie
     return name;
 }
 
+/* The type of a field or a variant. ret_optional may be NULL. */
+static const char *stubs_member(struct stubs *s, bool *ret_optional, const struct mk_field *f)
+{
+    const char *outer = s->path, *type;
+    const json_t *otherwise;
+
+    s->path = outer != NULL ? mk_arena_printf(&s->arena, "%s.%s", outer, f->name) : f->name;
+    otherwise = json_object_get(s->defaults, s->path);
+    if (ret_optional != NULL)
+        *ret_optional = f->type->kind == MK_KIND_OPTION ||
+                        (otherwise != NULL && !coa_default_is_unknown(otherwise));
+    type = stubs_type(s, f->type, f->name);
+    s->path = outer;
+    return type;
+}
+
 static const char *stubs_struct(struct stubs *s, const struct mk_type *t, const char *hint)
 {
     struct mk_buf fields = {0};
 
     for (size_t i = 0; i < t->n_fields; i++) {
         const struct mk_field *f = &t->fields[i];
+        bool optional;
+        const char *type = stubs_member(s, &optional, f);
 
-        mk_buf_printf(
-            &fields, f->type->kind == MK_KIND_OPTION ? "%s%s: _x.NotRequired[%s]" : "%s%s: %s",
-            i > 0 ? ", " : "", stubs_literal(s, f->name), stubs_type(s, f->type, f->name));
+        mk_buf_printf(&fields, optional ? "%s%s: _x.NotRequired[%s]" : "%s%s: %s",
+                      i > 0 ? ", " : "", stubs_literal(s, f->name), type);
     }
     return stubs_dict(s, t->name != NULL && t->name[0] != '\0' ? t->name : hint,
                       mk_arena_keep(&s->arena, &fields).p);
@@ -154,7 +173,7 @@ static const char *stubs_enum(struct stubs *s, const struct mk_type *t)
         else
             mk_buf_put_str(&out, stubs_dict(s, mk_arena_printf(&s->arena, "%s variant", f->name),
                                             mk_arena_printf(&s->arena, "%s: %s", name,
-                                                            stubs_type(s, f->type, f->name))));
+                                                            stubs_member(s, NULL, f))));
     }
     return mk_arena_keep(&s->arena, &out).p;
 }
@@ -231,10 +250,11 @@ static const char *stubs_keywords(struct stubs *s, const struct mk_type *t)
 
     for (size_t i = 0; fits && i < t->n_fields; i++) {
         const struct mk_field *f = &t->fields[i];
+        bool optional;
+        const char *type = stubs_member(s, &optional, f);
 
         fits = stubs_is_parameter(f->name);
-        mk_buf_printf(&out, "%s: %s%s, ", f->name, stubs_type(s, f->type, f->name),
-                      f->type->kind == MK_KIND_OPTION ? " = ..." : "");
+        mk_buf_printf(&out, "%s: %s%s, ", f->name, type, optional ? " = ..." : "");
     }
     text = mk_arena_keep(&s->arena, &out).p;
     return fits ? text : NULL;
@@ -260,8 +280,10 @@ static void stubs_add_call(struct stubs *s, struct stubs_method *m, const struct
 {
     const char *option = m->is_async ? "once: str | None = ..." : "timeout: float = ...";
     const char *answer = c->answer != NULL ? stubs_type(s, c->answer, "answer") : "bytes | None";
-    const char *keywords = c->arguments != NULL ? stubs_keywords(s, c->arguments) : "";
+    const char *keywords;
 
+    s->defaults = coa_defaults_of(c);
+    keywords = c->arguments != NULL ? stubs_keywords(s, c->arguments) : "";
     if (keywords != NULL)
         stubs_overload(s, m, name, mk_arena_printf(&s->arena, "/, *, %s%s", keywords, option),
                        answer, c->about);
@@ -270,6 +292,8 @@ static void stubs_add_call(struct stubs *s, struct stubs_method *m, const struct
                        mk_arena_printf(&s->arena, "_arguments: %s, /, *, %s",
                                        stubs_type(s, c->arguments, c->name), option),
                        answer, c->about);
+    json_decref(s->defaults);
+    s->defaults = NULL;
 }
 
 static void stubs_put_calls(struct stubs *s, struct coa_calls calls, bool is_async)

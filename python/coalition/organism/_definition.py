@@ -15,7 +15,8 @@ from typing import (Annotated, Any, Callable, ClassVar, Final, NamedTuple, Optio
 
 from .._growth import has_added_fields
 from ..layout import _Codec, _outermost, _put_at, type_of
-from ._hints import Fields, Shape, additions, hints_of, outermost, shape_of, since_of
+from ._defaults import constant
+from ._hints import Fields, Shape, additions, defaults_of, hints_of, outermost, shape_of, since_of
 from ._kinds import COMMAND, GAP, QUERY, SOURCE
 from ._state import Context, Map, OrderedMap, Stream
 
@@ -138,15 +139,25 @@ class Rule:
         if self.mark.kind == GAP and (self.answer or [shape.layout for shape in self.shapes.values()] != ['u64', 'u64']):
             raise TypeError(f'{path}: write it as def {name}(self, first: u64, last: u64) -> None')
 
-    @staticmethod
-    def _parameter(parameter: inspect.Parameter, hints: dict[str, Any], path: str) -> Shape:
+    def _parameter(self, parameter: inspect.Parameter, hints: dict[str, Any], path: str) -> Shape:
         if parameter.kind not in (parameter.POSITIONAL_ONLY, parameter.POSITIONAL_OR_KEYWORD):
             raise TypeError(f'{path}: a rule takes no *args, **kwargs or keyword-only parameters')
         if parameter.name not in hints:
             raise TypeError(f'{path}: it needs a type hint')
+        shape = shape_of(hints[parameter.name], path)
         if parameter.default not in (parameter.empty, None):
-            raise TypeError(f'{path}: callers would not get this default; use Optional[...] = None')
-        return shape_of(hints[parameter.name], path)
+            if self.mark.kind not in (COMMAND, QUERY):
+                raise TypeError(f'{path}: an observer always gets this parameter, so it can have no default')
+            try:
+                shape.codec.put(parameter.default)
+            except (TypeError, ValueError) as e:
+                raise TypeError(f'{path}: its default does not fit its type: {e}') from None
+        return shape
+
+    def defaults(self) -> dict[str, Any]:
+        """What clients send for the parameters and fields that they omit."""
+        parameters = self.signature.parameters.values()
+        return defaults_of(self.shapes, {p.name: constant(p.default) for p in parameters if p.default is not p.empty})
 
     def stub(self, send: Callable[[bytes], bytes]) -> Callable[..., Any]:
         """A function like the bound method, which sends its arguments instead of running it."""
@@ -244,11 +255,14 @@ class Definition:
         self.gaps = self._match_gaps(self.rules.pop(GAP))
 
     def descriptions(self) -> str:
-        """`about` with the descriptions of the parts, as mkf_organism_new() takes them."""
+        """`about` with the descriptions of the parts and the calls' defaults, as mkf_organism_new() takes them."""
         parts = [('surface', surface.name, surface.about) for surface in self.surfaces]
+        defaults = ''
         for kind, word in (COMMAND, 'command'), (QUERY, 'query'):
             parts += [(word, rule.variant, rule.method.__doc__) for rule in self.rules[kind]]
-        return self.about + ''.join(f'\x1e{word}\t{name}\t{_summary(doc)}' for word, name, doc in parts if doc)
+            defaults += ''.join(f'\x1e{word} defaults\t{rule.variant}\t{json.dumps(found, separators=(",", ":"))}'
+                                for rule in self.rules[kind] if (found := rule.defaults()))
+        return self.about + ''.join(f'\x1e{word}\t{name}\t{_summary(doc)}' for word, name, doc in parts if doc) + defaults
 
     def _match_gaps(self, rules: list[Rule]) -> dict[int, Rule]:
         """The @observe_gap methods by the number of their source."""

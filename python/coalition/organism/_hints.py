@@ -11,6 +11,7 @@ from typing import (Annotated, Any, Callable, Mapping, NamedTuple, Optional, Seq
 
 from .._datum import _Reader, varint
 from ..layout import _PLAIN, _array, _Codec, _list, _option, _outermost, _put_at, type_of
+from ._defaults import factories_of, published
 
 _SCALARS = {bool: 'bool', str: 'str', bytes: 'bytes', int: 'i64'}
 _NARROWED = {int: r'[ui](8|16|32|64|128)', str: r'id|peer|\[\d+\]u8'}
@@ -63,6 +64,7 @@ class Shape(NamedTuple):
     nested: str
     codec: _Codec
     fields: Optional[dict[str, _Codec]] = None  # of a struct
+    defaults: Callable[[], dict[str, Any]] = dict  # of the fields inside it, by their paths
 
     def decode(self, data: bytes) -> Any:
         reader = _Reader(data)
@@ -90,6 +92,16 @@ class Fields:
         for read in self._reads:
             values.append(read(reader))
         return values
+
+
+def defaults_of(shapes: Mapping[str, Shape], factories: Mapping[str, Callable[[], Any]]) -> dict[str, Any]:
+    """The defaults of a struct's fields, an enum's variants or a rule's parameters, and of all inside them."""
+    found: dict[str, Any] = {}
+    for name, shape in shapes.items():
+        if name in factories:
+            found.update(published(name, factories[name], shape.nested, shape.codec))
+        found.update({f'{name}.{path}': value for path, value in shape.defaults().items()})
+    return found
 
 
 def hints_of(owner: Any) -> dict[str, Any]:
@@ -158,8 +170,9 @@ class _Place:
         if mutable and self.stored:
             raise self.error('a change to a stored list would be lost; use tuple[T, ...]')
         item = self.shape(hint)
-        put, read, _ = _list(item.codec)
-        return Shape('*' + item.layout, '*' + item.nested, _Codec(put, read if mutable else lambda r: tuple(read(r))))
+        put, read = _list(item.codec)[:2]
+        return Shape('*' + item.layout, '*' + item.nested, _Codec(put, read if mutable else lambda r: tuple(read(r))),
+                     defaults=item.defaults)
 
     def record(self, cls: Any) -> Shape:
         if cls in self.within:
@@ -181,7 +194,7 @@ class _Place:
             return fields.put([getattr(value, name) for name in names])
         return Shape(cls.__name__ + fields.layout, fields.layout,
                      _Codec(put, lambda r: cls(**dict(zip(names, fields.read(r))))),
-                     {name: shape.codec for name, shape in shapes.items()})
+                     {name: shape.codec for name, shape in shapes.items()}, lambda: defaults_of(shapes, factories_of(cls)))
 
     def field_names(self, cls: Any) -> Sequence[str]:
         if issubclass(cls, tuple):
@@ -210,7 +223,9 @@ class _Place:
         if type(None) in hints:
             rest = [hint for hint in hints if hint is not type(None)]
             inner = self.shape(rest[0], name) if len(rest) == 1 else self.union(rest, name)
-            return inner if inner.codec.optional else Shape('?' + inner.layout, '?' + inner.nested, _option(inner.codec))
+            if inner.codec.optional:
+                return inner
+            return Shape('?' + inner.layout, '?' + inner.nested, _option(inner.codec), defaults=inner.defaults)
         since = list(map(_added_in, hints))
         hints = [get_args(hint)[0] if revision else hint for hint, revision in zip(hints, since)]
         if not all(map(_is_record, hints)):
@@ -224,7 +239,8 @@ class _Place:
         nested = '(%s)' % ','.join(f'{_marked(names[tag], since[tag])}={tag}{shape.nested}' for tag, shape in variants.items())
         first_names = (name for name, revision in zip(names, since) if not revision)
         return Shape((name or 'Or'.join(first_names)) + nested, nested,
-                     _Codec(put, lambda r: _lookup(variants, r.varint(), _unknown_variant).codec.read(r)))
+                     _Codec(put, lambda r: _lookup(variants, r.varint(), _unknown_variant).codec.read(r)),
+                     defaults=lambda: defaults_of(dict(zip(names, variants.values())), {}))
 
 
 def additions(shapes: dict[str, Shape], hints: dict[str, Any], prefix: str) -> dict[str, int]:
