@@ -226,7 +226,8 @@ def lost_start_of_agents():
     """so does an agent, and its answer still verifies"""
     with Door('site') as door:
         answer = door.call('read', {'surface': 'cards:events', 'after': 'cards:events' + coalition.aio.OLDEST, 'limit': 1})
-    assert answer['result']['structuredContent'].get('lost') == LOST, answer
+    assert answer['result']['_meta']['coalition/lost'] == LOST, answer
+    assert set(answer['result']['structuredContent']) == {'items', 'next', 'more'}  # released verifiers take no other key
     Path('answer.json').write_text(json.dumps(answer), encoding='utf-8')
     must('trust', 'check', 'answer.json', 'cards.trust', ask('trust', 'export', 'site', '-o', 'cards.trust')['fingerprint'])
 

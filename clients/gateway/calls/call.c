@@ -337,7 +337,7 @@ static void call_end(struct door_call *c)
         if (c->news > 0)
             call_put_news(c);
         r->done(r, &(struct door_answer){c->result, c->proof, json_string_value(c->question),
-                                         c->legend});
+                                         c->legend, c->lost});
     }
     if (!c->sending)
         door_call_free(c);

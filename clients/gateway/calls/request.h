@@ -13,6 +13,7 @@ struct door_answer {
     json_t *proof;        /* base64url of pc(AnswerProof); or NULL */
     const char *question; /* with the error `consent`: if a person agrees, call again `confirmed` */
     json_t *legend;       /* of the page that `proof` proves (catalog.h); or NULL */
+    uint64_t lost;        /* a stream's items that are gone before that page */
 };
 
 /** Memory of the caller, in place until done() or door_cancel(). */

@@ -131,12 +131,12 @@ static json_t *answer_remake(struct answer *a, json_t *first_shown, bool first_r
 static bool answer_is_page(const struct answer *a, json_t *page)
 {
     struct door_ref ref;
-    json_t *next, *items, *lost = NULL;
+    json_t *next, *items;
     int more;
 
-    return json_unpack(page, "{s:o,s:o,s:b,s?o!}", "items", &items, "next", &next, "more", &more,
-                       "lost", &lost) == 0 &&
-           json_is_array(items) && (lost == NULL || json_is_number(lost)) &&
+    return json_unpack(page, "{s:o,s:o,s:b!}", "items", &items, "next", &next, "more", &more) ==
+               0 &&
+           json_is_array(items) &&
            (json_is_null(next) ||
             (door_ref_parse(&ref, web_str(next)) && mk_str_is(ref.surface, a->surface->name)));
 }

@@ -234,8 +234,9 @@ static void read_stream(struct door_call *c, struct door_surface *s, const struc
     mk_archive_prove_items(s->archive, &proof, first, last, &c->arena);
     first += read_answer(c, s, &proof, door_items(s, &proof, c->raw));
     json_object_set_new(c->result, "more", json_boolean(first <= held->last));
-    if (from_start && held->first > 1 && web_has(c->result, "items"))
-        web_set_number(c->result, "lost", held->first - 1);
+    c->lost = from_start && web_has(c->result, "items") ? mk_sub_sat(held->first, 1) : 0;
+    if (c->raw && c->lost > 0) /* released verifiers refuse a further key in any other page */
+        web_set_number(c->result, "lost", c->lost);
 }
 
 /* A ref that is no key as it stands means the hash of its commit, under which `label` files an
