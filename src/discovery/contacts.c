@@ -19,8 +19,10 @@
  * One contact and one dial per peer, however many reasons there are. Its addresses are the hints'
  * and those of its newest entry, or else the recalled ones. Only a wanted peer is worth a relay or
  * a call back. */
+#include "discovery/confine.h"
 #include "discovery/discovery_int.h"
 #include "discovery/recall.h"
+#include "net/relay.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -130,12 +132,32 @@ static void contact_dial_at(struct mk_discovery *d, struct mk_contact *c, struct
     mk_dial_set_addresses(&c->dial, addresses);
 }
 
+/* Keeps only the wss:// addresses, if there are any. */
+static void contact_prefer_secure(struct mk_buf *all)
+{
+    struct mk_buf secure = {0};
+
+    for (size_t at = 0, n; at < all->n; at += n) {
+        const char *address = (const char *)all->p + at;
+
+        n = strlen(address) + 1;
+        if (strncmp(address, "wss://", strlen("wss://")) == 0)
+            mk_buf_put(&secure, address, n);
+    }
+    if (secure.n == 0)
+        return;
+    mk_buf_done(all);
+    *all = secure;
+}
+
 /* Starts the dial, or tells it the present addresses. A relay needs none. */
 static void contact_dial(struct mk_discovery *d, struct mk_contact *c)
 {
     struct mk_buf all = {0};
 
     mk_discovery_locate(d, &c->peer, &all);
+    if (d->prefer_secure)
+        contact_prefer_secure(&all);
     if (!c->dialing)
         c->since_ns = mk_now(d->env);
     if (all.n > 0 || c->wants > 0)
@@ -165,7 +187,7 @@ void mk_contacts_link_up(struct mk_discovery *d, const struct mk_peer *peer)
 {
     struct mk_contact *c = mk_contacts_find(d, peer);
 
-    if (c != NULL)
+    if (c != NULL && c->linked_ns == 0)
         c->linked_ns = mk_now(d->env);
     mk_discovery_poke(d);
 }
@@ -175,7 +197,7 @@ void mk_contacts_link_down(struct mk_discovery *d, const struct mk_peer *peer, u
 {
     struct mk_contact *c = mk_contacts_find(d, peer);
 
-    if (c != NULL) {
+    if (c != NULL && mk_net_link(d->net, peer) == NULL) {
         c->linked_ns = 0;
         c->since_ns = mk_now(d->env);
         c->last_close = close;
@@ -369,7 +391,7 @@ static uint64_t contact_neighbours(struct mk_discovery *d)
 
     mk_list_each_of (const struct mk_contact, c, &d->contacts, node)
         n += c->is_neighbour || (!c->is_called && mk_gossip_find(d, &c->peer) != NULL);
-    if (n >= enough)
+    if (n >= enough || d->confined)
         return UINT64_MAX;
     if (now >= d->pick_ns)
         d->pick_ns = now + (contact_pick(d) ? CONTACT_PICK_NS : CONTACT_IDLE_NS);
@@ -396,6 +418,19 @@ void mk_contacts_close(struct mk_discovery *d)
 }
 
 /* --- the interface --------------------------------------------------------------------- */
+
+void mk_discovery_confine(struct mk_discovery *d, bool prefer_secure)
+{
+    d->confined = true;
+    d->prefer_secure = prefer_secure;
+    mk_discovery_hide(d, true);
+    mk_net_hide(d->net, true);
+}
+
+bool mk_discovery_is_confined(const struct mk_discovery *d)
+{
+    return d->confined;
+}
 
 void mk_discovery_hint(struct mk_discovery *d, const struct mk_peer *peer, const char *address)
 {

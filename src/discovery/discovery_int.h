@@ -141,6 +141,7 @@ struct mk_declined {
 struct mk_gossip_pause {
     struct mk_peer peer;
     uint64_t until_ns;
+    const struct mk_link *only; /* on this link, which is only compared; NULL: on any */
 };
 
 /** A peer that we dial, and why. */
@@ -179,7 +180,8 @@ struct mk_discovery {
     const struct mk_key *key;
     struct mk_peer self;
     bool observe_only, closing;
-    bool hidden; /* it calls nobody back */
+    bool hidden;                  /* it calls nobody back */
+    bool confined, prefer_secure; /* see confine.h */
     uint32_t life_ms;
     struct mk_issuer_book *issuers;
 
@@ -195,7 +197,8 @@ struct mk_discovery {
     uint64_t version, expires_ms;
     bool stale_self;    /* to be signed anew */
     uint64_t renew_ns;  /* at the latest then */
-    uint64_t echoed_ns; /* when a newer one of ours was last seen elsewhere */
+    uint64_t echoed_ns; /* when we last answered a newer one of ours, or will */
+    uint64_t echo_pause_ns;
 
     struct mk_catalog table;
     struct mk_interest *interests; /* sorted */
@@ -265,6 +268,7 @@ void mk_gossip_close(struct mk_discovery *d);
 void mk_gossip_link_up(struct mk_discovery *d, struct mk_link *l);
 /** Ends, answers, passes on. Returns when to be called again (ns), UINT64_MAX: no need. */
 uint64_t mk_gossip_advance(struct mk_discovery *d);
+/** Of several, that on the link which mk_net_link() gives. */
 struct mk_gossip *mk_gossip_find(struct mk_discovery *d, const struct mk_peer *peer);
 struct mk_gossip *mk_gossip_by_id(struct mk_discovery *d, uint32_t id);
 /** Queues a message; false when there is no room. */

@@ -20,19 +20,34 @@
  * themselves and those of long standing stay. */
 #include "discovery/discovery_int.h"
 #include "discovery/prefix.h"
+#include "net/siblings.h"
 
 #include <stdio.h>
 #include <string.h>
 
 static const struct mk_conv_cbs gossip_cbs;
 
-struct mk_gossip *mk_gossip_find(struct mk_discovery *d, const struct mk_peer *peer)
+static struct mk_gossip *gossip_on(struct mk_discovery *d, const struct mk_link *l)
 {
     mk_list_each_of (struct mk_gossip, g, &d->gossips, node) {
-        if (mk_peer_eq(&g->source.peer, peer))
+        if (g->conv->link == l)
             return g;
     }
     return NULL;
+}
+
+struct mk_gossip *mk_gossip_find(struct mk_discovery *d, const struct mk_peer *peer)
+{
+    const struct mk_link *l = mk_net_link(d->net, peer);
+    struct mk_gossip *any = NULL;
+
+    mk_list_each_of (struct mk_gossip, g, &d->gossips, node) {
+        if (g->conv->link == l)
+            return g;
+        if (any == NULL && mk_peer_eq(&g->source.peer, peer))
+            any = g;
+    }
+    return any;
 }
 
 struct mk_gossip *mk_gossip_by_id(struct mk_discovery *d, uint32_t id)
@@ -82,24 +97,32 @@ void mk_gossip_put(struct mk_discovery *d, struct mk_buf *batch, const struct mk
 
 /* --- pauses -------------------------------------------------------------------------- */
 
-static void gossip_pause(struct mk_discovery *d, const struct mk_peer *peer, uint64_t until_ns)
+/* An expulsion is of the peer. Any other end says nothing about its other links. */
+static void gossip_pause(const struct mk_gossip *g, bool expelled)
 {
+    struct mk_discovery *d = g->d;
+
     if (d->n_pauses == GOSSIP_PAUSES_MAX)
         memmove(d->pauses, d->pauses + 1, --d->n_pauses * sizeof *d->pauses);
     if (d->n_pauses == d->cap_pauses) {
         d->cap_pauses = d->cap_pauses == 0 ? 8 : 2 * d->cap_pauses;
         d->pauses = mk_realloc(d->pauses, d->cap_pauses * sizeof *d->pauses);
     }
-    d->pauses[d->n_pauses++] = (struct mk_gossip_pause){*peer, until_ns};
+    d->pauses[d->n_pauses++] = (struct mk_gossip_pause){
+        g->source.peer, mk_now(d->env) + (expelled ? GOSSIP_EXPELLED_NS : GOSSIP_RETRY_NS),
+        expelled ? NULL : g->conv->link};
 }
 
 /* Later ones count; those that are over go. */
-static bool gossip_paused(struct mk_discovery *d, const struct mk_peer *peer)
+static bool gossip_paused(struct mk_discovery *d, const struct mk_link *l)
 {
     uint64_t now = mk_now(d->env);
 
     for (size_t i = 0; i < d->n_pauses; i++) {
-        if (mk_peer_eq(&d->pauses[i].peer, peer) && now < d->pauses[i].until_ns)
+        const struct mk_gossip_pause *p = &d->pauses[i];
+
+        if (mk_peer_eq(&p->peer, mk_link_peer(l)) && (p->only == NULL || p->only == l) &&
+            now < p->until_ns)
             return true;
     }
     return false;
@@ -115,8 +138,9 @@ static struct mk_gossip *gossip_new(struct mk_discovery *d, struct mk_conv *conv
     g->d = d;
     g->conv = conv;
     g->id = ++d->last_id;
-    g->source = (struct mk_source){
-        .peer = *peer, .group = mk_address_group(mk_str_of(mk_link_remote(conv->link)))};
+    g->source = (struct mk_source){.peer = *peer,
+                                   .group = mk_address_group(mk_str_of(mk_link_remote(conv->link))),
+                                   .conv = g->id};
     g->since_ns = mk_now(d->env);
     g->sent_seq = d->table.seq;
     g->tokens = (int64_t)MK_DISCOVERY_BURST * 1000;
@@ -205,8 +229,7 @@ static void gossip_start(struct mk_discovery *d, struct mk_link *l)
     struct mk_conv *conv;
     struct mk_gossip *g;
 
-    if (mk_peer_cmp(&d->self, peer) > 0 || mk_gossip_find(d, peer) != NULL ||
-        gossip_paused(d, peer))
+    if (mk_peer_cmp(&d->self, peer) > 0 || gossip_on(d, l) != NULL || gossip_paused(d, l))
         return;
     if (mk_contacts_find(d, peer) == NULL)
         gossip_make_place(d);
@@ -224,22 +247,17 @@ static unsigned gossip_accept(struct mk_service *s, struct mk_conv *c, struct mk
 {
     struct mk_discovery *d = mk_container_of(s, struct mk_discovery, service);
     const struct mk_peer *peer = mk_link_peer(c->link);
-    struct mk_gossip *old = mk_gossip_find(d, peer);
     unsigned close = gossip_hello(d, first, detail);
 
     if (close != 0)
         return close;
-    if (gossip_paused(d, peer)) {
+    if (gossip_paused(d, c->link)) {
         snprintf(detail, MK_REASON_MAX, "expelled for a minute for sending invalid records");
         return MK_CLOSE_REFUSED;
     }
-    if (old != NULL && old->conv->link == c->link) {
+    if (gossip_on(d, c->link) != NULL) {
         snprintf(detail, MK_REASON_MAX, "a second discovery conversation on a link");
         return MK_CLOSE_REFUSED;
-    }
-    if (old != NULL) { /* of a link that is going away */
-        mk_conv_close(old->conv, MK_CLOSE_DUPLICATE, "");
-        gossip_free(old);
     }
     if (mk_contacts_find(d, peer) == NULL)
         gossip_make_place(d);
@@ -254,8 +272,7 @@ static void gossip_closed(struct mk_conv *c, unsigned close, const char *detail)
     struct mk_discovery *d = g->d;
 
     mk_sync_lost(d, g->id, close, detail);
-    gossip_pause(d, &g->source.peer,
-                 mk_now(d->env) + (close == MK_CLOSE_BUSY ? GOSSIP_EXPELLED_NS : GOSSIP_RETRY_NS));
+    gossip_pause(g, close == MK_CLOSE_BUSY);
     gossip_free(g);
 }
 
@@ -344,11 +361,25 @@ static void gossip_records(struct mk_gossip *g, struct mk_reader *r)
     }
 }
 
+/* A peer's rate is shared by its links. */
+static void gossip_charge_siblings(const struct mk_gossip *g, int64_t spent)
+{
+    struct mk_discovery *d = g->d;
+
+    for (struct mk_link *l = NULL; (l = mk_net_next_link_to(d->net, &g->source.peer, l)) != NULL;) {
+        struct mk_gossip *sibling = l != g->conv->link ? gossip_on(d, l) : NULL;
+
+        if (sibling != NULL)
+            sibling->tokens -= spent;
+    }
+}
+
 static void gossip_message(struct mk_conv *c, struct mk_bytes m)
 {
     struct mk_gossip *g = c->owner;
     struct mk_reader r = {.p = m.p, .n = m.n};
     uint8_t type = mk_read_u8(&r);
+    const int64_t had = g->tokens;
 
     mk_discovery_poke(g->d);
     g->d->stats.messages_in++;
@@ -371,6 +402,7 @@ static void gossip_message(struct mk_conv *c, struct mk_bytes m)
         mk_spread_asked(g, &r);
     else
         mk_gossip_doom(g, MK_CLOSE_MALFORMED, true, "a malformed or unexpected message");
+    gossip_charge_siblings(g, had - g->tokens);
 }
 
 /* --- the one place where things happen ---------------------------------------------------- */
@@ -378,8 +410,7 @@ static void gossip_message(struct mk_conv *c, struct mk_bytes m)
 static void gossip_end(struct mk_gossip *g)
 {
     g->d->stats.expelled += g->expel && g->doomed != MK_CLOSE_BUSY;
-    gossip_pause(g->d, &g->source.peer,
-                 mk_now(g->d->env) + (g->expel ? GOSSIP_EXPELLED_NS : GOSSIP_RETRY_NS));
+    gossip_pause(g, g->expel);
     mk_conv_close(g->conv, g->doomed, g->why);
     mk_sync_lost(g->d, g->id, g->doomed, g->why);
     gossip_free(g);

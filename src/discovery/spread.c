@@ -302,7 +302,7 @@ static bool spread_announce(struct mk_gossip *g)
         seq = r->seq;
         if (mk_peer_eq(&r->source.peer, &g->d->self))
             mk_gossip_put(g->d, &batch, r);
-        else if (!mk_peer_eq(&r->source.peer, &g->source.peer) || r->rival.n > 0)
+        else if (r->source.conv != g->id || r->rival.n > 0)
             mk_buf_put(&names, r->hash.b, 8);
     }
     if (n == &t->recent)

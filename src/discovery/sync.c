@@ -56,13 +56,14 @@ void mk_sync_advance(struct mk_discovery *d)
 
     mk_list_init(&ready);
     mk_list_each_of (struct mk_discovery_sync, s, &d->syncs, node) {
-        struct mk_gossip *g = mk_gossip_find(d, &s->peer);
+        struct mk_gossip *g =
+            s->conv != 0 ? mk_gossip_by_id(d, s->conv) : mk_gossip_find(d, &s->peer);
 
         if (g == NULL)
             continue;
         if (s->conv == 0)
             sync_begin(s, g);
-        if (s->conv != g->id || g->rounds < s->rounds)
+        if (g->rounds < s->rounds)
             continue;
         mk_list_del(&s->node);
         mk_list_add_tail(&ready, &s->node);

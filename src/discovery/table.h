@@ -21,6 +21,7 @@
 struct mk_source {
     struct mk_peer peer;
     uint32_t group; /* mk_address_group(); 0: ourselves */
+    uint32_t conv;  /* the id of its conversation, of which a peer may have several; 0: none */
 };
 
 struct mk_record {

@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define ECHO_PAUSE_NS (1 * MK_S)
+
 const char *mk_rumour_name(enum mk_rumour r)
 {
     static const char *const names[MK_RUMOURS] = {
@@ -42,12 +44,27 @@ bool mk_discovery_needs(const struct mk_discovery *d, const struct mk_record_hea
                                          sizeof *d->interests, take_cmp_key) != NULL;
 }
 
+/* Two processes with one key would outbid each other for ever, so each answer waits longer, until
+ * only the usual renewals remain. When the other departs, ours must replace that at once. */
+static void take_answer_echo(struct mk_discovery *d, bool departed)
+{
+    const uint64_t now = mk_now(d->env), life_ns = d->life_ms * MK_MS;
+
+    if (departed || now > d->echoed_ns + life_ns)
+        d->echo_pause_ns = 0;
+    if (d->echoed_ns > now && !departed)
+        return;
+    d->echoed_ns = now + d->echo_pause_ns;
+    d->echo_pause_ns = mk_min(mk_max(2 * d->echo_pause_ns, ECHO_PAUSE_NS), life_ns / 2);
+    d->renew_ns = mk_min(d->renew_ns, d->echoed_ns);
+    mk_discovery_poke(d);
+}
+
 /* An entry of ours came from elsewhere: is it newer than what we say? */
 static int take_echo(struct mk_discovery *d, const struct mk_record_head *head,
                      struct mk_bytes bytes)
 {
     const struct mk_record *own = mk_catalog_find(&d->table, &head->key);
-    uint64_t now = mk_now(d->env);
     int rv;
 
     if (d->observe_only || head->version < d->version ||
@@ -56,12 +73,8 @@ static int take_echo(struct mk_discovery *d, const struct mk_record_head *head,
     rv = mk_record_verify(head, bytes);
     if (rv != 0)
         return take_refused(d, MK_RUMOUR_FORGED, rv);
-    if (d->echoed_ns != 0 && now - d->echoed_ns < MK_S)
-        return MK_EEXISTS; /* two that run with one key would chase each other */
-    d->echoed_ns = now;
     d->version = head->version;
-    d->stale_self = true;
-    mk_discovery_poke(d);
+    take_answer_echo(d, head->departed);
     return MK_EEXISTS;
 }
 

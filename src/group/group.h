@@ -271,9 +271,9 @@ uint64_t mk_group_expires_ms(const struct mk_group *g);
 void mk_group_rejudge(struct mk_group *g);
 
 struct mk_wire_tickets;
-/** Peer shows these tickets from now on (copied): what it holds here is judged by them at the end
- * of this turn. */
-void mk_group_retake(struct mk_group *g, const struct mk_peer *peer,
+/** The process on that link shows these tickets from now on (copied): what it holds here is judged
+ * by them at the end of this turn. */
+void mk_group_retake(struct mk_group *g, const struct mk_link *from,
                      const struct mk_wire_tickets *tickets);
 
 /** The i-th member's place, as mk_group_member() counts: "voter", "learner", "leaving" (it votes

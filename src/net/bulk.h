@@ -6,7 +6,7 @@
 #include "net/net.h"
 
 #define MK_NET_WINDOW_MAX (16u << 20)      /* to which a conversation's window grows */
-#define MK_NET_GROWTH_LINK_MAX (64u << 20) /* by which those of one link grow together, ... */
+#define MK_NET_GROWTH_LINK_MAX (64u << 20) /* by which those of one peer grow together, ... */
 #define MK_NET_GROWTH_MAX (256u << 20)     /* ... and all of an env, which a node has one of */
 
 /** The other side is admitted: from now on its credit may grow from MK_NET_WINDOW up to `most`

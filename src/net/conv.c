@@ -479,7 +479,7 @@ static void conv_recv_piece(struct conv *c, const struct mk_frame *f)
 static void conv_recv_open(struct mk_link *l, const struct mk_frame *f)
 {
     struct conv *c;
-    bool busy = l->n_convs_theirs >=
+    bool busy = mk_siblings_usage(l).convs_theirs >=
                 (mk_dial_wanted(l->net, &l->peer) ? MK_NET_CONVS_WANTED_MAX : MK_NET_CONVS_MAX);
 
     if ((f->conv ^ l->next_theirs) & 1 || f->conv < l->next_theirs || f->conv > UINT32_MAX - 2) {
@@ -515,6 +515,9 @@ static void conv_recv_close(struct conv *c, const struct mk_frame *f)
 {
     char text[MK_REASON_MAX];
 
+    if (c->ours && (f->number == MK_CLOSE_NO_PROTOCOL || f->number == MK_CLOSE_NOT_FOUND ||
+                    f->number == MK_CLOSE_OTHER_DEPLOYMENT))
+        mk_net_table_demote(c->pub.link);
     mk_frame_text(f, text);
     conv_end(c, f->number, text[0] != 0 ? text : mk_close_text(f->number));
 }

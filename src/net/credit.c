@@ -49,14 +49,17 @@ static void credit_adapt(struct conv *c)
     struct mk_link *l = c->pub.link;
     uint32_t size = c->window.size, target = c->window.target + NET_CREDIT_STEP, by;
 
+    if (target == size)
+        return;
     if (target < size) {
         by = (uint32_t)mk_min(size - mk_max(target, NET_CREDIT_FIRST), c->owed);
         c->owed -= by;
         credit_resize(c, size - by);
         return;
     }
-    by = (uint32_t)mk_min(target - size, mk_min(MK_NET_GROWTH_LINK_MAX - l->growth,
-                                                MK_NET_GROWTH_MAX - *mk_env_credit(l->net->env)));
+    by = (uint32_t)mk_min(target - size,
+                          mk_min(mk_sub_sat(MK_NET_GROWTH_LINK_MAX, mk_siblings_usage(l).growth),
+                                 MK_NET_GROWTH_MAX - *mk_env_credit(l->net->env)));
     c->owed += by;
     credit_resize(c, size + by);
 }

@@ -12,7 +12,8 @@
  *
  * A link whose ping is overdue is doubted (liveness.c): it stays up while a replacement is
  * dialed. A dead connection is thus replaced, and a slow peer answers first and keeps its link.
- * While a link is relayed, the addresses are still tried, with a back-off that begins anew. */
+ * While a link is relayed, the addresses are still tried, with a back-off that begins anew. They
+ * are also tried while only a process that does not listen is linked: another may have its key. */
 #include "net/dial.h"
 #include "net/redial.h"
 #include "net/strangers.h"
@@ -121,7 +122,8 @@ uint64_t mk_dial_jittered(const struct net_dialer *d, unsigned ms)
 void mk_dial_plan(struct net_dialer *d)
 {
     const struct mk_link *l = dial_good_link(d);
-    bool direct = d->winner == NULL && (l == NULL || l->path.kind == MK_PATH_RELAYED);
+    bool direct =
+        d->winner == NULL && (l == NULL || l->path.kind == MK_PATH_RELAYED || !l->listens);
 
     mk_list_each_of (struct net_route, r, &d->addresses, node) {
         if (!direct && r != d->winner)
@@ -254,6 +256,10 @@ uint64_t mk_dial_tick(struct mk_net *net, uint64_t now)
     uint64_t at = UINT64_MAX;
 
     mk_list_each_of (struct net_dialer, d, &net->dialers, node) {
+        if (now < d->yield_until_ns) {
+            at = mk_min(at, d->yield_until_ns);
+            continue;
+        }
         mk_list_each_of (struct net_route, r, &d->addresses, node) {
             if (r->due_ns > now)
                 at = mk_min(at, r->due_ns);
@@ -351,9 +357,12 @@ void mk_dial_link_up(struct mk_net *net, struct mk_link *l)
 /* A link that was up is gone. */
 static void dial_again(struct net_dialer *d, const struct mk_link *l)
 {
+    const struct mk_link *left = mk_net_table_find(d->net, &l->peer);
+
+    mk_dial_yield(d, l);
     if (mk_now(d->net->env) - l->since_ns >= DIAL_SETTLED_MS * MK_MS)
         dial_end_backoff(d);
-    if (d->winner != NULL || mk_net_table_find(d->net, &l->peer) != NULL) {
+    if (d->winner != NULL || (left != NULL && left->listens)) {
         mk_dial_plan(d);
         return;
     }
@@ -371,6 +380,7 @@ void mk_dial_link_down(struct mk_net *net, struct mk_link *l)
         l->route->met_stranger =
             l->close == MK_CLOSE_WRONG_PEER && !mk_peer_eq(&l->peer, &l->expected);
         l->route->stranger = l->peer;
+        mk_dial_yield(l->route->dialer, l);
         dial_failed(l->route, l->close, l->detail);
         return;
     }
@@ -401,7 +411,6 @@ void mk_net_dial(struct mk_net *net, struct mk_dial *pub, const struct mk_peer *
                  const char *address)
 {
     struct net_dialer *d = mk_alloc(sizeof *d);
-    struct mk_link *l = mk_net_table_find(net, peer);
 
     MK_ASSERT(!net->closing);
     *pub = (struct mk_dial){.peer = *peer, .impl = d};
@@ -412,10 +421,10 @@ void mk_net_dial(struct mk_net *net, struct mk_dial *pub, const struct mk_peer *
     mk_list_init(&d->addresses);
     mk_list_init(&d->relays);
     mk_list_add_tail(&net->dialers, &d->node);
-    if (l != NULL && l->stranger)
-        net->n_strangers--;
-    if (l != NULL)
+    mk_net_each_link_to (l, net, peer) {
+        net->n_strangers -= l->stranger ? 1 : 0;
         l->stranger = false;
+    }
     if (address != NULL)
         mk_dial_add_address(pub, address);
 }
@@ -517,7 +526,6 @@ bool mk_dial_waits(const struct mk_dial *pub, char ret[MK_REASON_MAX])
 void mk_net_undial(struct mk_dial *pub)
 {
     struct net_dialer *d = pub->impl;
-    struct mk_link *l;
 
     if (d == NULL)
         return;
@@ -528,8 +536,7 @@ void mk_net_undial(struct mk_dial *pub)
         dial_drop_address(r);
     mk_list_each_of (struct net_route, r, &d->relays, node)
         mk_route_stop(r);
-    l = mk_net_table_find(d->net, &pub->peer);
-    if (l != NULL)
+    mk_net_each_link_to (l, d->net, &pub->peer)
         mk_link_check_use(l);
     mk_free(d);
     pub->impl = NULL;

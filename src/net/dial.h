@@ -1,4 +1,4 @@
-/* dial.h - what dial.c and dial_relays.c share. */
+/* dial.h - what dial.c, dial_relays.c and dial_yield.c share. */
 #ifndef NET_DIAL_H
 #define NET_DIAL_H
 
@@ -32,6 +32,8 @@ struct net_dialer {
     struct mk_list addresses, relays; /* of struct net_route */
     struct net_route *winner;         /* the peer has shown its key there; the others rest */
     uint64_t stagger_ns;              /* until then no address joins one that is under way */
+    uint64_t yield_until_ns;          /* until then nothing is tried (dial_yield.c) */
+    uint32_t yield_ms;
 
     bool uses_relays;
     uint64_t ask_ns;        /* when to ask them; UINT64_MAX: not planned */
@@ -53,6 +55,10 @@ uint64_t mk_dial_jittered(const struct net_dialer *d, unsigned ms);
 bool mk_dial_direct_is_busy(const struct net_dialer *d);
 /** Starts and stops routes, according to the link that there is. */
 void mk_dial_plan(struct net_dialer *d);
+
+/* dial_yield.c */
+/** l has ended. If that was because of another process with our key, d waits. */
+void mk_dial_yield(struct net_dialer *d, const struct mk_link *l);
 
 /* dial_relays.c */
 /** Plans to ask relays, or stops doing so. */

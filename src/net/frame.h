@@ -5,7 +5,8 @@
  *   | type | body len | conv       | body                   |   little endian
  *   +------+----------+------------+------------------------+
  *
- *   HELLO   u32 magic, u16 oldest and u16 newest protocol, network id (32), instance (16)
+ *   HELLO   u32 magic, u16 oldest and u16 newest protocol, network id (32), instance (16):
+ *           random for each process, but one that does not listen sets the first 8 bytes to 0
  *   READY   -                      the lesser peer id says: this is the link
  *   OPEN    u8 n, protocol (n), first message or its beginning
  *   DATA    a message or a piece of one

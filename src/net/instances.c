@@ -1,12 +1,12 @@
 /* instances.c - telling a restart of a peer from a second process with its key.
  *
- * Each process draws an instance id and says it in its hello. A new one takes over the link, as a
- * restart requires (table.c). But a process that has ended never returns: if the one before comes
- * back, both run, and they would take the link from each other for ever. From then on the later one
- * is refused whenever another has the link.
+ * Each process draws an instance id and says it in its hello. A member's new one takes over the
+ * link, as a restart requires (table.c). But a process that has ended never returns: if the one
+ * before comes back, both run, and they would take the link from each other for ever. From then on
+ * the later one is refused whenever another has the link.
  *
  * Only monitored links count, which are those between members. So strangers cannot grow the list,
- * and clients that share a key are left alone. */
+ * and clients that share a key each keep a link (siblings.h). */
 #include "net/net_int.h"
 
 #include <string.h>
@@ -29,6 +29,11 @@ static struct instances *instances_find(const struct mk_link *l)
 static bool instances_match(const struct mk_link *l, const uint8_t *instance)
 {
     return memcmp(l->instance, instance, sizeof l->instance) == 0;
+}
+
+bool mk_instances_is_member(const struct mk_link *l)
+{
+    return instances_find(l) != NULL;
 }
 
 void mk_instances_note(const struct mk_link *l)

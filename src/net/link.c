@@ -142,7 +142,11 @@ static void link_recv_goaway(struct mk_link *l, const struct mk_frame *f)
     char text[MK_REASON_MAX];
 
     mk_frame_text(f, text);
-    mk_link_fail(l, f->number, /* tell= */ false, "%s", text);
+    l->displaced = f->number == MK_CLOSE_DUPLICATE && mk_dial_is_displaced(l);
+    mk_link_fail(l, f->number, /* tell= */ false, "%s",
+                 l->displaced ? "another tab or program with this key took its place; this node "
+                                "lets only one connect"
+                              : text);
 }
 
 static void link_recv(struct mk_link *l, const struct mk_frame *f)

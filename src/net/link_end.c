@@ -107,7 +107,7 @@ void mk_link_finish(struct mk_link *l)
         mk_dial_link_down(net, l);
     if (was_up) {
         mk_net_notify_down(l);
-        mk_net_table_settle(net, &l->peer, /* lives= */ false);
+        mk_net_table_settle(l, /* lives= */ false);
     } else if (l->close == MK_CLOSE_OTHER_VERSION || l->close == MK_CLOSE_OTHER_NETWORK ||
                (l->close == MK_CLOSE_REFUSED && l->dialed)) {
         mk_net_notify_refused(l);
@@ -132,13 +132,21 @@ void mk_link_free(struct mk_link *l)
     mk_free(l);
 }
 
-void mk_link_tell_older(struct mk_link *l)
+static struct mk_link *link_untold(const struct mk_link *l)
 {
     mk_list_each_of (struct mk_link, old, &l->net->ending, node) {
-        if (old->was_up && mk_peer_eq(&old->peer, &l->peer)) {
-            mk_later_cancel(&old->task);
-            mk_link_finish(old);
-            return; /* there is at most one: each mk_link_up() does this */
-        }
+        if (old->was_up && mk_peer_eq(&old->peer, &l->peer))
+            return old;
+    }
+    return NULL;
+}
+
+void mk_link_tell_older(struct mk_link *l)
+{
+    struct mk_link *old;
+
+    while (l->state == LINK_WAITING && (old = link_untold(l)) != NULL) {
+        mk_later_cancel(&old->task);
+        mk_link_finish(old);
     }
 }

@@ -16,12 +16,24 @@
 
 /* --- hello --------------------------------------------------------------------------- */
 
+static const uint8_t link_no_listener[MK_FRAME_INSTANCE / 2];
+
+static void link_put_hello(struct mk_buf *out, const struct mk_net *net)
+{
+    uint8_t instance[MK_FRAME_INSTANCE];
+
+    memcpy(instance, net->instance, sizeof instance);
+    if (mk_list_empty(net->shared != NULL ? &net->shared->listeners : &net->listeners))
+        memcpy(instance, link_no_listener, sizeof link_no_listener);
+    mk_frame_put_hello(out, net->protocols, &net->network, instance);
+}
+
 static void link_say_hello(struct mk_link *l)
 {
     if (l->greeted)
         return;
     l->greeted = true;
-    mk_frame_put_hello(&l->ctl, l->net->protocols, &l->net->network, l->net->instance);
+    link_put_hello(&l->ctl, l->net);
     mk_link_later(l);
 }
 
@@ -33,7 +45,7 @@ int mk_link_step(struct mk_link *l)
     int rv;
 
     if (!l->dialed && !l->greeted && mk_list_empty(&l->net->besides))
-        mk_frame_put_hello(&hello, l->net->protocols, &l->net->network, l->net->instance);
+        link_put_hello(&hello, l->net);
     l->chan->early = mk_buf_bytes(&hello);
     rv = l->chan->ops->step(l->chan);
     l->chan->early = MK_BYTES(NULL, 0);
@@ -126,6 +138,7 @@ void mk_link_recv_hello(struct mk_link *l, const struct mk_frame *f)
         mk_link_guess_rtt(l);
     link_allow_next_step(l);
     memcpy(l->instance, f->instance, sizeof l->instance);
+    l->listens = memcmp(l->instance, link_no_listener, sizeof link_no_listener) != 0;
     l->protocols = f->protocols;
     if (named != NULL && named != net)
         link_move(l, named);
@@ -183,13 +196,16 @@ void mk_link_up(struct mk_link *l)
     struct mk_net *net = l->net;
 
     MK_ASSERT(l->state == LINK_WAITING);
+    mk_siblings_probe(l);
     mk_link_tell_older(l);
     if (l->state >= LINK_UP)
         return; /* a watcher closed or raised it */
-    if (mk_net_table_find(net, &l->peer) != NULL) {
+    if (mk_net_table_rival(l) != NULL) {
         mk_net_table_judge(l); /* telling the older one's end let a third one take its place */
         return;
     }
+    if (!mk_siblings_admit(l))
+        return;
     net->n_waiting -= l->dialed ? 0 : 1;
     l->state = LINK_UP;
     l->was_up = true;
@@ -224,8 +240,7 @@ void mk_link_recv_ready(struct mk_link *l)
         mk_link_fail(l, MK_CLOSE_BAD_FRAME, /* tell= */ true, "an unexpected ready frame");
         return;
     }
-    old = mk_net_table_find(l->net, &l->peer);
-    if (old != NULL)
+    while ((old = mk_net_table_rival(l)) != NULL)
         mk_link_fail(old, MK_CLOSE_DUPLICATE, /* tell= */ true, "the peer chose a newer link");
     mk_link_up(l);
 }
@@ -233,7 +248,7 @@ void mk_link_recv_ready(struct mk_link *l)
 /* The older link did not show that it lives. */
 void mk_link_win(struct mk_link *l)
 {
-    struct mk_link *old = mk_net_table_find(l->net, &l->peer);
+    struct mk_link *old = mk_net_table_rival(l);
 
     if (old != NULL)
         mk_link_fail(old, MK_CLOSE_LOST, /* tell= */ true, "it did not answer, a newer link did");

@@ -109,7 +109,7 @@ void mk_link_recv_pong(struct mk_link *l, const struct mk_frame *f)
     l->ping_out = false;
     mk_dial_doubt(l, false);
     liveness_measured(&l->rtt, liveness_sample_us(mk_now(l->net->env) - l->ping_ns), l->bytes);
-    mk_net_table_settle(l->net, &l->peer, /* lives= */ true);
+    mk_net_table_settle(l, /* lives= */ true);
 }
 
 static bool liveness_unanswered_for(const struct mk_link *l, uint64_t ns)
@@ -122,7 +122,9 @@ static bool liveness_unanswered_for(const struct mk_link *l, uint64_t ns)
 /* From one ping to the next, on a link that somebody here depends on; 0: nobody does. */
 static uint64_t liveness_period_ns(const struct mk_link *l)
 {
-    uint32_t ms = l->monitored ? MK_NET_MONITOR_MS : l->n_convs_ours > 0 ? MK_NET_USED_MS : 0;
+    uint32_t ms = l->monitored || l->probed ? MK_NET_MONITOR_MS
+                  : l->n_convs_ours > 0     ? MK_NET_USED_MS
+                                            : 0;
     uint32_t asked = l->net->keepalive_ms;
 
     return (asked < MK_NET_IDLE_MS && (ms == 0 || asked < ms) ? asked : ms) * MK_MS;
@@ -139,6 +141,8 @@ uint64_t mk_link_check_alive(struct mk_link *l, uint64_t now)
                      3 * MK_NET_IDLE_MS / 1000);
         return UINT64_MAX;
     }
+    if (mk_siblings_end_if_dead(l))
+        return UINT64_MAX;
     /* Ticks fall on whole seconds, so that many links share a wake-up. */
     if (period == 0) {
         if (now >= idle)
@@ -167,6 +171,7 @@ void mk_link_monitor(struct mk_link *l)
 {
     l->monitored = true;
     mk_instances_note(l);
+    mk_siblings_end(l);
     mk_link_check_soon(l);
 }
 
@@ -181,7 +186,7 @@ void mk_link_heard(struct mk_link *l)
     const bool was_silent = mk_link_is_silent(l);
 
     l->heard_ns = mk_now(l->net->env);
-    l->told_silent = false;
+    l->told_silent = l->probed = false;
     if (was_silent)
         mk_conv_tell_liveness(l);
 }

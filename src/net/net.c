@@ -325,6 +325,7 @@ int mk_net_open(struct mk_env *e, struct mk_net **ret, const struct mk_net_optio
     net->vouched = o->vouched;
     net->handshake_ms = o->handshake_ms != 0 ? o->handshake_ms : MK_NET_HANDSHAKE_MS;
     net->keepalive_ms = MK_NET_IDLE_MS;
+    net->yield_max_ms = NET_DIAL_MAX_MS;
     net->timer.cb = net_timer_cb;
     net->timer_at = UINT64_MAX;
     net->plain = mk_alloc(NET_PLAIN_MAX);

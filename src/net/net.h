@@ -6,9 +6,9 @@
  *   conv "exec" -----'      (or vouched, in the sim)      '---- conv "exec"
  *
  * A net is one peer's presence: its key, its listeners, its links. A link is
- * one mutually authenticated connection to one peer; at most one per peer is kept. Of two (both
- * sides dialed at once), the peer with the lesser id says which: the one that was up first, unless
- * it does not answer a ping any more. A conversation is a two-way sequence of messages on a link,
+ * one mutually authenticated connection to a process of a peer (siblings.h). Of two to one process
+ * (both dialed at once), the peer with the lesser id says which stays: the one that was up first,
+ * if it still answers a ping. A conversation is a two-way sequence of messages on a link,
  * opened by either side under a protocol's name with a first message, with credit of its own in
  * each direction: a slow reader stops its own conversation and no other.
  *
@@ -36,7 +36,7 @@ struct mk_conv;
 #define MK_NET_MESSAGE_MAX (1u << 20) /* bytes of one message of a conversation */
 #define MK_NET_PROTO_MAX 32u          /* bytes of a protocol's name */
 #define MK_NET_WINDOW (1u << 20)      /* credit a conversation starts with, in bytes */
-#define MK_NET_CONVS_MAX 4096u        /* conversations that a peer opens on one link, ... */
+#define MK_NET_CONVS_MAX 4096u        /* conversations that a peer opens on its links, ... */
 #define MK_NET_CONVS_WANTED_MAX \
     65536u /* ... and one that we keep links to: it may share groups with us */
 #define MK_NET_HANDSHAKES_MAX 64u         /* unauthenticated inbound connections at once */

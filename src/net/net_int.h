@@ -23,6 +23,7 @@
 #include "net/net.h"
 #include <internal/origins.h>
 #include "net/relay.h"
+#include "net/siblings.h"
 
 /* A conversation has this much more credit than MK_NET_WINDOW, so that credit can
  * be given back in steps of it without ever stopping a message of the greatest size. */
@@ -111,6 +112,7 @@ struct mk_net {
     struct mk_link *peers[NET_PEER_BUCKETS]; /* links that are UP */
     uint32_t handshake_ms;
     uint32_t keepalive_ms; /* MK_NET_IDLE_MS, unless the owner asked for less */
+    uint32_t yield_max_ms; /* see mk_net_yield_up_to() */
     struct mk_protocols protocols;
     unsigned n_lobby;
     unsigned n_handshakes; /* inbound, not authenticated */
@@ -153,6 +155,8 @@ struct mk_link {
     bool was_up, won, tell, sock_ended, sock_full;
     bool greeted;            /* our hello is on its way */
     bool stranger;           /* inbound, nothing accepted or opened by us yet */
+    bool listens;            /* the process at the other end does, as its hello says */
+    bool displaced;          /* the peer closed it for another process with our key */
     struct net_route *route; /* whose attempt this is, until it is up or fails */
     struct mk_peer peer, expected;
     uint8_t instance[MK_FRAME_INSTANCE];
@@ -165,6 +169,7 @@ struct mk_link {
 
     bool ping_out, pong_due, progress_due, monitored, told_silent;
     bool doubted; /* a ping is overdue, so a replacement may be dialed */
+    bool probed;  /* a sibling came, and nothing was heard here since */
     uint64_t ping_ns, pong_token;
     uint64_t transfer_ns; /* when a message last advanced without being whole, either way */
     uint64_t progress_ns; /* when we last told the other side so */
@@ -304,19 +309,43 @@ void mk_link_fail(struct mk_link *l, unsigned close, bool tell, const char *fmt,
     __attribute__((format(printf, 4, 5)));
 /** Ends one that has failed: tells, frees it now or after it has lingered. */
 void mk_link_finish(struct mk_link *l);
-/** First reports the unreported end of an older link to the same peer, so that watchers see down
+/** First reports the unreported ends of older links to the same peer, so that watchers see down
  * and up in the order in which they happened. */
 void mk_link_tell_older(struct mk_link *l);
 void mk_link_free(struct mk_link *l);
 
 /* table.c */
+/** The body may end the link, but no other. */
+#define mk_net_each_link_to(l, net, peer)                                          \
+    for (struct mk_link * (l) = mk_net_next_link_to(net, peer, NULL); (l) != NULL; \
+         (l) = mk_net_next_link_to(net, peer, l))
+/** See mk_net_link() in siblings.h. */
 struct mk_link *mk_net_table_find(struct mk_net *net, const struct mk_peer *peer);
+/** A link that is up, beside which l cannot stay; NULL: none. */
+struct mk_link *mk_net_table_rival(const struct mk_link *l);
+/** Its process lacks what it was asked for, so its siblings are asked first from now on. */
+void mk_net_table_demote(struct mk_link *l);
 void mk_net_table_add(struct mk_link *l);
 void mk_net_table_remove(struct mk_link *l);
 /** The lesser id judges: up, a contender, or a duplicate. */
 void mk_net_table_judge(struct mk_link *l);
 /** The link is gone or lives: what becomes of its contenders? */
-void mk_net_table_settle(struct mk_net *net, const struct mk_peer *peer, bool lives);
+void mk_net_table_settle(const struct mk_link *old, bool lives);
+
+/* siblings.c */
+/** l is about to come up: checks that the other processes with its key still run. */
+void mk_siblings_probe(const struct mk_link *l);
+/** Ends l if it has failed that check. */
+bool mk_siblings_end_if_dead(struct mk_link *l);
+/** Fails l if its key has too many links. */
+bool mk_siblings_admit(struct mk_link *l);
+/** Ends all links of l's key but l. */
+void mk_siblings_end(const struct mk_link *l);
+struct net_usage {
+    size_t convs_theirs, growth;
+};
+/** Of l and its siblings together. */
+struct net_usage mk_siblings_usage(const struct mk_link *l);
 
 /* net.c */
 void mk_net_wake_at(struct mk_net *net, uint64_t at_ns);
@@ -375,7 +404,13 @@ bool mk_dial_wanted(struct mk_net *net, const struct mk_peer *peer);
 uint64_t mk_dial_tick(struct mk_net *net, uint64_t now);
 void mk_dial_stop_all(struct mk_net *net);
 
+/* dial_yield.c */
+/** The peer calls l a duplicate: is that because of another process, and not a link of ours? */
+bool mk_dial_is_displaced(const struct mk_link *l);
+
 /* instances.c */
+/** Has a link to l's peer ever been monitored? */
+bool mk_instances_is_member(const struct mk_link *l);
 void mk_instances_note(const struct mk_link *l);
 /** Fails a link whose hello is in, if it comes from a known second process. */
 void mk_instances_refuse_copy(struct mk_link *l);

@@ -301,7 +301,8 @@ static unsigned relay_admit(struct circuit *c, struct mk_link *from, char why[MK
         return MK_CLOSE_NOT_READY;
     v = relay_judge(c, why);
     if (v == MK_RELAY_REFUSED) {
-        from->relay_refused_until_ns = now + RELAY_REFUSED_NS;
+        mk_net_each_link_to (l, r->net, &from->peer)
+            l->relay_refused_until_ns = now + RELAY_REFUSED_NS;
         return MK_CLOSE_REFUSED;
     }
     if (v == MK_RELAY_MEMBER)
@@ -347,7 +348,8 @@ static unsigned relay_accept(struct mk_service *s, struct mk_conv *conv, struct 
         return MK_CLOSE_MALFORMED;
     memcpy(target.b, first.p, sizeof target.b);
     to = relay_link_to(r, &target);
-    if (to == NULL || to == conv->link || conv->link->path.kind == MK_PATH_RELAYED)
+    if (to == NULL || mk_peer_eq(&target, &conv->link->peer) ||
+        conv->link->path.kind == MK_PATH_RELAYED)
         return MK_CLOSE_UNREACHABLE;
     c = relay_circuit_new(r, &conv->link->peer, &target,
                           MK_BYTES(first.p + sizeof target.b, first.n - sizeof target.b));

@@ -55,7 +55,7 @@ struct mk_network {
     struct mk_list renewed;            /* peers that renewed within the last second */
     struct mk_timer renewing;
     /** A peer shows other tickets; NULL: no components here. */
-    void (*retake)(void *arg, const struct mk_peer *peer, const struct mk_wire_tickets *tickets);
+    void (*retake)(void *arg, const struct mk_link *from, const struct mk_wire_tickets *tickets);
     void *tell_arg;                 /* of both */
     bool (*interrupted)(void *arg); /* mk_network_on_wait() */
     void *interrupted_arg;
@@ -221,6 +221,7 @@ void mk_network_keep_tickets(struct mk_network *n, const struct mk_bytes *ticket
                              size_t n_tickets);
 int mk_network_renewals_serve(struct mk_network *n);
 void mk_network_renewals_end(struct mk_network *n);
+void mk_network_renewals_link_down(struct mk_network *n, const struct mk_peer *peer);
 /** Keeps new revocation lists and judges by them; reads those of an earlier run (revocations.c). */
 void mk_network_lists_changed(struct mk_network *n);
 void mk_network_lists_recall(struct mk_network *n);

@@ -132,10 +132,11 @@ void mk_consumer_judge_again(struct mk_consumer *c)
     mk_timer_start(c->streams->env, &c->expiry, mk_now(c->streams->env));
 }
 
-void mk_consumer_retake(struct mk_consumer *c, const struct mk_peer *peer,
+void mk_consumer_retake(struct mk_consumer *c, const struct mk_link *from,
                         const struct mk_stream_tickets *tickets)
 {
-    if (!mk_peer_eq(&c->options.producer, peer) || (!c->subscribed && !c->ending))
+    if (!mk_peer_eq(&c->options.producer, mk_link_peer(from)) || (!c->subscribed && !c->ending) ||
+        (c->conv != NULL && c->conv->link != from))
         return;
     mk_shown_retake(&c->shown, tickets);
     mk_consumer_judge_again(c);

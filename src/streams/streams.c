@@ -44,13 +44,13 @@ void mk_streams_rejudge(struct mk_streams *s)
         mk_consumer_judge_again(c);
 }
 
-void mk_streams_retake(struct mk_streams *s, const struct mk_peer *peer,
+void mk_streams_retake(struct mk_streams *s, const struct mk_link *from,
                        const struct mk_stream_tickets *tickets)
 {
     mk_list_each_of (struct mk_producer, p, &s->producers, node)
-        mk_producer_retake(p, peer, tickets);
+        mk_producer_retake(p, from, tickets);
     mk_list_each_of (struct mk_consumer, c, &s->consumers, node)
-        mk_consumer_retake(c, peer, tickets);
+        mk_consumer_retake(c, from, tickets);
 }
 
 void mk_streams_renewed(struct mk_streams *s, const struct mk_bytes *tickets, size_t n_tickets)

@@ -32,9 +32,9 @@ void mk_streams_done(struct mk_streams *s);
  * judged again, now. */
 void mk_streams_rejudge(struct mk_streams *s);
 
-/** Peer shows these from now on (copied): what it is subscribed to here, and what we are at it, is
- * judged by them. */
-void mk_streams_retake(struct mk_streams *s, const struct mk_peer *peer,
+/** The process on that link shows these from now on (copied): what it is subscribed to here, and
+ * what we are at it, is judged by them. */
+void mk_streams_retake(struct mk_streams *s, const struct mk_link *from,
                        const struct mk_stream_tickets *tickets);
 /** We show others: the consumers that wait because they were refused ask at once. */
 void mk_streams_renewed(struct mk_streams *s, const struct mk_bytes *tickets, size_t n_tickets);
@@ -58,9 +58,9 @@ struct mk_producer *mk_streams_find(struct mk_streams *s, const struct mk_id *su
 /** Admits a subscriber, or returns the close code. */
 unsigned mk_producer_subscribe(struct mk_producer *p, struct mk_conv *c,
                                const struct mk_subscribe *hello, char detail[MK_REASON_MAX]);
-void mk_producer_retake(struct mk_producer *p, const struct mk_peer *peer,
+void mk_producer_retake(struct mk_producer *p, const struct mk_link *from,
                         const struct mk_stream_tickets *tickets);
-void mk_consumer_retake(struct mk_consumer *c, const struct mk_peer *peer,
+void mk_consumer_retake(struct mk_consumer *c, const struct mk_link *from,
                         const struct mk_stream_tickets *tickets);
 void mk_consumer_renewed(struct mk_consumer *c);
 void mk_consumer_link_up(struct mk_consumer *c, struct mk_link *l);

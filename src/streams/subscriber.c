@@ -269,7 +269,7 @@ unsigned mk_producer_subscribe(struct mk_producer *p, struct mk_conv *c,
     return 0;
 }
 
-void mk_producer_retake(struct mk_producer *p, const struct mk_peer *peer,
+void mk_producer_retake(struct mk_producer *p, const struct mk_link *from,
                         const struct mk_stream_tickets *tickets)
 {
     bool any = false;
@@ -277,7 +277,7 @@ void mk_producer_retake(struct mk_producer *p, const struct mk_peer *peer,
     if (!mk_judge_reads(&p->judge, MK_SCOPE_READ))
         return; /* nobody is judged by tickets here */
     mk_list_each_of (struct mk_subscriber, s, &p->subscribers, node) {
-        if (!mk_peer_eq(&s->stats.peer, peer))
+        if (s->conv == NULL || s->conv->link != from)
             continue;
         mk_shown_retake(&s->shown, tickets);
         any = true;

@@ -129,10 +129,10 @@ void mk_witness_exchange_ask(struct attested *a, struct mk_link *l)
 bool mk_witness_link_quote(struct mk_witness *w, struct mk_link_quote *ret,
                            const struct mk_peer *peer)
 {
-    const struct attested *a = mk_attested_find(w, peer);
     struct mk_link *l = mk_net_link(w->net, peer);
+    const struct attested *a = l != NULL ? mk_attested_find(w, l) : NULL;
 
-    if (a == NULL || l == NULL || a->evidence.state != MK_EVIDENCE_GOOD)
+    if (a == NULL || a->evidence.state != MK_EVIDENCE_GOOD)
         return false;
     ret->quote = mk_buf_bytes(&a->quote);
     memcpy(ret->nonce, a->nonce.b, sizeof ret->nonce);
@@ -218,7 +218,7 @@ static bool exchange_may_ask(struct attested *a)
 static unsigned exchange_take_ask(struct mk_witness *w, struct mk_conv *c,
                                   const struct mk_quote_ask *ask, char detail[MK_REASON_MAX])
 {
-    struct attested *a = mk_attested_get(w, mk_link_peer(c->link));
+    struct attested *a = mk_attested_get(w, c->link);
 
     if (ask->back && w->verifies && !a->asked)
         mk_witness_exchange_ask(a, c->link);

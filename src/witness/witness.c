@@ -1,11 +1,12 @@
 /* witness.c - opening and closing, the table of peers, the one timer.
  *
- * A peer has an entry from the first word about quotes to the end of its link: evidence is
+ * A link has an entry from the first word about quotes to its end: evidence is
  * of a link and never outlives it. The timer looks after what nobody else ends: quotes that
  * do not come, judgements of ours that do not come, evidence that expires, collateral that is
  * to be loaded. */
 #include "witness/witness_int.h"
 
+#include "net/siblings.h"
 #include <mosaik/pins.h>
 
 #include <stdio.h>
@@ -18,24 +19,26 @@ static struct attested **witness_bucket(struct mk_witness *w, const struct mk_pe
     return &w->buckets[peer->b[0] % PEER_BUCKETS];
 }
 
-struct attested *mk_attested_find(struct mk_witness *w, const struct mk_peer *peer)
+struct attested *mk_attested_find(struct mk_witness *w, const struct mk_link *l)
 {
-    struct attested *a = *witness_bucket(w, peer);
+    struct attested *a = *witness_bucket(w, mk_link_peer(l));
 
-    while (a != NULL && !mk_peer_eq(&a->peer, peer))
+    while (a != NULL && a->link != l)
         a = a->next;
     return a;
 }
 
-struct attested *mk_attested_get(struct mk_witness *w, const struct mk_peer *peer)
+struct attested *mk_attested_get(struct mk_witness *w, const struct mk_link *l)
 {
-    struct attested *a = mk_attested_find(w, peer);
+    const struct mk_peer *peer = mk_link_peer(l);
+    struct attested *a = mk_attested_find(w, l);
 
     if (a != NULL)
         return a;
     a = mk_alloc(sizeof *a);
     a->w = w;
     a->peer = *peer;
+    a->link = l;
     mk_list_init(&a->judging);
     mk_list_init(&a->order.node);
     mk_list_add_tail(&w->peers, &a->node);
@@ -77,32 +80,65 @@ void mk_witness_bad(struct attested *a, const char *fmt, ...)
     a->again_ns = mk_now(a->w->env) + MK_QUOTE_AGAIN_MS * MK_MS;
 }
 
-static const struct mk_evidence *witness_evidence(struct mk_attestation *face,
-                                                  const struct mk_peer *peer)
+static const struct mk_evidence *witness_evidence_on(struct mk_witness *w, struct mk_link *l)
 {
-    struct mk_witness *w = mk_container_of(face, struct mk_witness, face);
-    struct mk_link *l = mk_net_link(w->net, peer);
-    struct attested *a;
+    struct attested *a = mk_attested_get(w, l);
 
-    if (l == NULL)
-        return NULL;
-    a = mk_attested_get(w, peer);
     if (!a->asked || (a->evidence.state == MK_EVIDENCE_BAD && a->quote.n == 0 && a->ask == NULL &&
                       mk_now(w->env) >= a->again_ns))
         mk_witness_exchange_ask(a, l);
     return &a->evidence;
 }
 
+static const struct mk_evidence *witness_weaker(const struct mk_evidence *a,
+                                                const struct mk_evidence *b)
+{
+    static const struct mk_evidence mixed = {
+        .state = MK_EVIDENCE_BAD, .reason = "guests with different measurements use its key"};
+
+    if (a->state == MK_EVIDENCE_BAD || b->state == MK_EVIDENCE_BAD)
+        return a->state == MK_EVIDENCE_BAD ? a : b;
+    if (a->state == MK_EVIDENCE_PENDING || b->state == MK_EVIDENCE_PENDING)
+        return a->state == MK_EVIDENCE_PENDING ? a : b;
+    if (memcmp(&a->measured, &b->measured, sizeof a->measured) != 0)
+        return &mixed;
+    return b->level < a->level ? b : a;
+}
+
+/* Clauses judge a key, so one process's quote must not admit another that has the same key. */
+static const struct mk_evidence *witness_evidence(struct mk_attestation *face,
+                                                  const struct mk_peer *peer)
+{
+    struct mk_witness *w = mk_container_of(face, struct mk_witness, face);
+    const struct mk_evidence *weakest = NULL;
+
+    for (struct mk_link *l = NULL; (l = mk_net_next_link_to(w->net, peer, l)) != NULL;) {
+        const struct mk_evidence *e = witness_evidence_on(w, l);
+
+        weakest = weakest != NULL ? witness_weaker(weakest, e) : e;
+    }
+    return weakest;
+}
+
 static void witness_link_down(struct mk_net_watch *x, const struct mk_peer *peer, unsigned close,
                               const char *detail)
 {
     struct mk_witness *w = mk_container_of(x, struct mk_witness, links);
-    struct attested *a = mk_attested_find(w, peer);
+    struct attested *left = NULL;
 
     (void)close;
     (void)detail;
-    if (a != NULL)
-        witness_attested_free(a);
+    for (struct attested *a = *witness_bucket(w, peer), *next; a != NULL; a = next) {
+        next = a->next;
+        if (!mk_peer_eq(&a->peer, peer))
+            continue;
+        if (mk_net_has_link(w->net, peer, a->link))
+            left = a;
+        else
+            witness_attested_free(a);
+    }
+    if (left != NULL)
+        mk_witness_tell(left);
 }
 
 /* --- the timer --------------------------------------------------------------------------- */

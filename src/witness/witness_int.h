@@ -17,6 +17,7 @@ struct attested {
     struct mk_list node;   /* w->peers, by age */
     struct attested *next; /* in its bucket */
     struct mk_peer peer;
+    const struct mk_link *link; /* only compared */
 
     /* what they show us */
     struct mk_evidence evidence;
@@ -127,8 +128,8 @@ struct judged_doc {
 };
 
 /* witness.c */
-struct attested *mk_attested_find(struct mk_witness *w, const struct mk_peer *peer);
-struct attested *mk_attested_get(struct mk_witness *w, const struct mk_peer *peer);
+struct attested *mk_attested_find(struct mk_witness *w, const struct mk_link *l);
+struct attested *mk_attested_get(struct mk_witness *w, const struct mk_link *l);
 /** Notifies the watchers of this evidence. */
 void mk_witness_tell(struct attested *a);
 /** Sets the timer to what is due first. */

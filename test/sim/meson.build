@@ -64,6 +64,10 @@ test('scenario_addresses',
   executable('scenario_addresses', 'scenario_addresses.c', 'liars/signatures.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+test('scenario_shared_key',
+  executable('scenario_shared_key', 'scenario_shared_key.c', 'liars/signatures.c', include_directories: inc,
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 carry_lib = static_library('sim_carry', 'carry_bed.c', 'carry_steps.c', include_directories: inc,
                            dependencies: [headers_dep, cmocka_dep])
 foreach name : ['scenario_carry', 'scenario_carry_liars', 'scenario_carry_readers', 'scenario_freed', 'scenario_simplex_recovery']

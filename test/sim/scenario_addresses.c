@@ -1,6 +1,7 @@
 /* scenario_addresses.c - hosts move and are replaced, while all keep their first files. */
 #include "toy.h"
 
+#include "discovery/confine.h"
 #include "group/group_int.h"
 #include "group/roster/carry_int.h"
 #include "node/node.h"
@@ -28,6 +29,7 @@ static struct {
     struct mk_node *nodes[HOSTS];
     struct mk_reference files[2]; /* of each deployment */
     unsigned newest;              /* of those */
+    bool successors_move;
     struct mk_network *client;
     struct mk_bond *bond;
 } t;
@@ -312,6 +314,7 @@ static void replace_all(void)
         world_crash(t.w, i);
         world_lose_disk(t.w, i);
         new_key(i);
+        t.ports[i] += t.successors_move;
         world_restart(t.w, i);
         world_run(t.w, 8000);
         p.roster.peers = present_file().roster.peers;
@@ -460,6 +463,51 @@ static void test_a_silent_squatter_delays_nobody(void **state)
     assert_int_equal(squatter.shown, 0);
 }
 
+/* --- a web page ------------------------------------------------------------------------------- */
+
+static void page_start(void)
+{
+    client_start();
+    mk_discovery_confine(t.client->discovery, /* prefer_secure= */ false);
+}
+
+static void test_a_page_follows_hosts_that_move_or_are_replaced(void **state)
+{
+    (void)state;
+    page_start();
+    for (unsigned i = 0; i < HOSTS; i++)
+        move(i);
+    assert_true(client_writes(3000));
+    t.successors_move = true;
+    replace_all();
+    assert_true(client_writes(3000));
+}
+
+/* The stranger announces an address, claims to run the deployment, and asks to be called back. */
+static void test_a_page_never_links_to_a_stranger(void **state)
+{
+    const struct mk_network_options o = {
+        .listen = "n20:7000", .vouched = true, .key = &t.operator_};
+    struct mk_network *stranger;
+
+    (void)state;
+    mk_env_vouch(world_node(t.w, 20), &o.key->peer);
+    assert_int_equal(mk_network_open(world_node(t.w, 20), &stranger, &o, NULL), 0);
+    for (unsigned i = 0; i < HOSTS; i++)
+        assert_int_equal(mk_network_hint(stranger, t.files[0].addresses[i], NULL), 0);
+    mk_network_offer(stranger, NULL, 0, &t.files[0].deployment, 1);
+    page_start();
+    mk_discovery_want(stranger->discovery, mk_network_peer(t.client), NULL);
+    for (unsigned tenth = 0; tenth < 600; tenth++) {
+        for (unsigned i = 0; tenth == 200 && i < HOSTS; i++)
+            world_kill(t.w, i);
+        world_run(t.w, 100);
+        assert_null(mk_net_link(t.client->net, &o.key->peer));
+    }
+    assert_true(mk_discovery_count(t.client->discovery, &t.files[0].deployment) > HOSTS);
+    mk_network_close(stranger);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -474,6 +522,8 @@ int main(void)
         CASE(test_the_first_file_leads_to_hosts_that_joined_a_successor),
         CASE(test_a_squatter_is_not_believed_and_sees_no_ticket_or_command),
         CASE(test_a_silent_squatter_delays_nobody),
+        CASE(test_a_page_follows_hosts_that_move_or_are_replaced),
+        CASE(test_a_page_never_links_to_a_stranger),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -89,6 +89,7 @@ unit_tests = {
   'link_chaos': ['net_bed.c'],
   'proxy': [],
   'relay': ['net_bed.c'],
+  'siblings': ['net_bed.c'],
   'quiet': raft_world,
   'contacts': [],
   'peers': ['stream_bed.c'],

@@ -1,6 +1,8 @@
 /* net_bed.c - see net_bed.h. */
 #include "net_bed.h"
 
+#include "net/siblings.h"
+
 #define LIVE_PATIENCE_MS 60000u /* reached by a failure only, on a slow machine too */
 
 /* --- the worlds ---------------------------------------------------------------------- */
@@ -167,7 +169,7 @@ static void watch_up(struct mk_net_watch *w, struct mk_link *l)
 
     p->n_up++;
     p->last_up = *mk_link_peer(l);
-    assert_ptr_equal(mk_net_link(p->net, mk_link_peer(l)), l);
+    assert_true(mk_net_has_link(p->net, mk_link_peer(l), l));
 }
 
 static void watch_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,

@@ -302,7 +302,7 @@ static void test_a_net_apart_dials_with_its_own_key(void **state)
     bed_free(bed);
 }
 
-static void test_second_instance_replaces_first(void **state)
+static void test_a_members_second_instance_replaces_first(void **state)
 {
     struct bed_peer *a, *b, *again;
     struct mk_dial d, d2;
@@ -313,6 +313,7 @@ static void test_second_instance_replaces_first(void **state)
     bed_run(bed, 50);
     mk_net_dial(b->net, &d, &a->key.peer, a->address);
     assert_true(bed_until(bed, peer_is_up, a, 5000));
+    mk_link_monitor(mk_net_link(a->net, &b->key.peer));
     mk_net_dial(again->net, &d2, &a->key.peer, a->address);
     assert_true(bed_until(bed, peer_is_up, again, 5000));
     assert_true(bed_until(bed, peer_is_down, b, 5000));
@@ -395,6 +396,12 @@ static uint8_t lesser_key(void)
     return order < 0 ? 1 : 2;
 }
 
+static void monitor(struct mk_net_watch *w, struct mk_link *l)
+{
+    (void)w;
+    mk_link_monitor(l);
+}
+
 /* Swarm seed 573. Two peers dial each other; while the judge asks whether the first link lives, a
  * second process with the other's key comes: the first link ends for that one, and the telling of
  * its end lets the one that waited take the place. At each moment of the race. */
@@ -406,9 +413,11 @@ static void test_a_third_link_while_the_first_ends(void **state)
         struct bed_peer *a = bed_open_as(bed, 0, judge, MK_UNIVERSE);
         struct bed_peer *b = bed_open_as(bed, 1, 3 - judge, MK_UNIVERSE);
         struct bed_peer *again = bed_open_as(bed, 2, 3 - judge, MK_UNIVERSE);
+        struct mk_net_watch members = {.up = monitor};
         struct mk_dial da, db, dc;
 
         world_link(bed->w, WORLD_ALL, WORLD_ALL, (struct world_link){40000, 40000, 0, 0});
+        mk_net_watch(a->net, &members);
         mk_net_dial(a->net, &da, &b->key.peer, b->address);
         mk_net_dial(b->net, &db, &a->key.peer, a->address);
         world_run(bed->w, after * 5);
@@ -520,7 +529,7 @@ int main(void)
         IN_WORLDS(test_back_off),
         IN_WORLDS(test_dialing_each_other),
         IN_WORLDS(test_a_net_apart_dials_with_its_own_key),
-        IN_WORLDS(test_second_instance_replaces_first),
+        IN_WORLDS(test_a_members_second_instance_replaces_first),
         IN_SIMULATION(test_silence_ends_a_link),
         IN_SIMULATION(test_keepalive_replaces_only_dead_links),
         IN_SIMULATION(test_a_third_link_while_the_first_ends),

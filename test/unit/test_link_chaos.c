@@ -1,7 +1,8 @@
 /* Four peers that all want links to all, in a network that breaks, goes silent and
- * heals, while processes end and return: at every moment each peer has at most one link
- * to each other and hears of ups and downs in turn; once healed, every pair agrees on
- * one link, and it carries messages. */
+ * heals, while processes end and return: at every moment a member has at most one link
+ * to each other and hears of ups and downs in turn. Other peers may keep that of an
+ * ended process for a while. Once healed, every pair agrees on one link, and it carries
+ * messages. */
 #include "net_bed.h"
 
 #include <stdlib.h>
@@ -9,12 +10,14 @@
 struct chaos_peer {
     struct mk_net_watch watch;
     struct mk_dial dials[BED_PEERS];
-    bool up[BED_PEERS];
+    bool is_member;
+    unsigned up[BED_PEERS];
     struct mk_peer ids[BED_PEERS];
 };
 
 struct chaos {
     struct bed *bed;
+    bool of_members;
     struct chaos_peer peers[BED_PEERS];
 };
 
@@ -32,8 +35,11 @@ static void chaos_up(struct mk_net_watch *w, struct mk_link *l)
     struct chaos_peer *c = mk_container_of(w, struct chaos_peer, watch);
     unsigned i = index_of(c, mk_link_peer(l));
 
-    assert_false(c->up[i]);
-    c->up[i] = true;
+    c->up[i]++;
+    if (!c->is_member)
+        return;
+    assert_int_equal(c->up[i], 1);
+    mk_link_monitor(l);
 }
 
 static void chaos_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
@@ -44,8 +50,8 @@ static void chaos_down(struct mk_net_watch *w, const struct mk_peer *peer, unsig
 
     (void)close;
     (void)detail;
-    assert_true(c->up[i]);
-    c->up[i] = false;
+    assert_true(c->up[i] > 0);
+    c->up[i]--;
 }
 
 static void chaos_boot(struct chaos *c, unsigned i)
@@ -57,6 +63,7 @@ static void chaos_boot(struct chaos *c, unsigned i)
     memset(p->convs, 0, sizeof p->convs);
     p->n_convs = p->n_up = p->n_down = 0;
     memset(cp, 0, sizeof *cp);
+    cp->is_member = c->of_members;
     cp->watch.up = chaos_up;
     cp->watch.down = chaos_down;
     mk_net_watch(p->net, &cp->watch);
@@ -130,7 +137,7 @@ static bool all_linked(void *arg)
     return true;
 }
 
-static void check_books(struct chaos *c)
+static void check_books(struct chaos *c, bool one_each)
 {
     for (unsigned i = 0; i < BED_PEERS; i++) {
         struct mk_net *net = c->bed->peers[i].net;
@@ -138,12 +145,12 @@ static void check_books(struct chaos *c)
         unsigned n = 0, n_up = 0;
 
         for (struct mk_link *l = NULL; (l = mk_net_next_link(net, l)) != NULL; n++)
-            assert_ptr_equal(mk_net_link(net, mk_link_peer(l)), l);
+            assert_true(!one_each || mk_net_link(net, mk_link_peer(l)) == l);
         mk_net_stats(net, &s);
         assert_int_equal(s.links, n);
         assert_in_range(s.handshakes, 0, MK_NET_HANDSHAKES_MAX);
         for (unsigned j = 0; j < BED_PEERS; j++)
-            n_up += c->peers[i].up[j] ? 1 : 0;
+            n_up += c->peers[i].up[j];
         assert_true(n_up >= n); /* one more while a down is on its way */
     }
 }
@@ -169,21 +176,21 @@ static void check_echoes(struct chaos *c)
         }
 }
 
-static void chaos_run(enum bed_kind kind, uint64_t seed)
+static void chaos_run(enum bed_kind kind, uint64_t seed, bool of_members)
 {
-    struct chaos c = {.bed = bed_new_seed(kind, seed)};
+    struct chaos c = {bed_new_seed(kind, seed), of_members};
 
     for (unsigned i = 0; i < BED_PEERS; i++)
         chaos_boot(&c, i);
     for (unsigned i = 0; i < 40; i++) {
         world_run(c.bed->w, world_chaos(c.bed->w, i % 4 == 0 ? 20000 : 400));
-        check_books(&c);
+        check_books(&c, of_members);
         chaos_event(&c);
     }
     world_heal(c.bed->w);
     world_run(c.bed->w, 60000); /* silence that began before is noticed, duplicates settle */
     assert_true(bed_until(c.bed, all_linked, &c, 20000));
-    check_books(&c);
+    check_books(&c, /* one_each= */ true);
     check_echoes(&c);
     bed_free(c.bed);
 }
@@ -191,15 +198,17 @@ static void chaos_run(enum bed_kind kind, uint64_t seed)
 static void test_seeds_vouched(void **state)
 {
     (void)state;
-    for (uint64_t seed = 1; seed <= 200; seed += unit_stride())
-        chaos_run(BED_VOUCHED, seed);
+    for (uint64_t seed = 1; seed <= 200; seed += unit_stride()) {
+        chaos_run(BED_VOUCHED, seed, /* of_members= */ true);
+        chaos_run(BED_VOUCHED, seed, /* of_members= */ false);
+    }
 }
 
 static void test_seeds_tls(void **state)
 {
     (void)state;
     for (uint64_t seed = 1; seed <= 10; seed++)
-        chaos_run(BED_SIM_TLS, seed);
+        chaos_run(BED_SIM_TLS, seed, seed % 2 == 0);
 }
 
 int main(void)

@@ -4,6 +4,7 @@
 
 #include "node/network.h"
 #include <mosaik/issuers.h>
+#include <mosaik/wallet.h>
 #include <stdio.h>
 
 #define ITEM 100u
@@ -262,6 +263,37 @@ static void test_a_ticket_ends(void **state)
     }
 }
 
+/** Peers 1 and 2 have one key. Each gives up or renews only its own tickets, also in one second. */
+static void test_a_renewal_is_of_one_process(void **state)
+{
+    struct bed *b = bed_new(60);
+    const uint64_t now = mk_wall_ms(world_node(b->w, 0)) / 1000;
+    struct ticketed x;
+    struct bed_taker *first = ticketed_new(&x, b, /* of_producer= */ false, now + 20), *second;
+    struct mk_bytes ticket = mk_buf_bytes(&x.ticket);
+    struct mk_buf later = {0};
+
+    (void)state;
+    b->peers[2].key = b->peers[1].key;
+    bed_up(b, 2, &ticket, 1);
+    second = bed_take(b, 2, 0, from_oldest);
+    bed_until_subscribed(second);
+    office_issue(&x.office, &later, &b->peers[1].key.peer, now, now + 1000);
+    ticket = mk_buf_bytes(&later);
+    assert_int_equal(mk_network_renew(b->peers[1].net, &ticket, 1, NULL), 0);
+    assert_int_equal(mk_network_renew(b->peers[1].net, &ticket, 1, NULL), 0);
+    world_run(b->w, 100);
+    assert_int_equal(mk_network_renew(b->peers[2].net, NULL, 0, NULL), 0);
+    world_run(b->w, 3000);
+    assert_false(second->subscribed);
+    world_run(b->w, 30000);
+    assert_true(first->subscribed);
+    assert_int_equal(first->n_subscribed, 1);
+    mk_buf_done(&later);
+    mk_buf_done(&x.ticket);
+    bed_free(b);
+}
+
 /** A ticket that is revoked while its subscription lasts: each side ends it when the list
  * comes. */
 static void test_a_ticket_is_revoked(void **state)
@@ -338,6 +370,7 @@ int main(void)
         cmocka_unit_test(test_consumer_refuses_by_clause),
         cmocka_unit_test(test_rules),
         cmocka_unit_test(test_a_ticket_ends),
+        cmocka_unit_test(test_a_renewal_is_of_one_process),
         cmocka_unit_test(test_a_ticket_is_revoked),
         cmocka_unit_test(test_the_networks_own_issuers),
     };

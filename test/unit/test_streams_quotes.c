@@ -172,6 +172,38 @@ static void test_a_producer_of_another_build_is_refused(void **state)
     refused(54, 2, 1, true);
 }
 
+/* Peer 2 has the key of peer 1. measures: of its quote; 0: it has none. */
+static void beside_a_guest(uint8_t measures)
+{
+    struct scene *s = scene_new(55, 1, 1);
+    struct bed_taker *guest = open_both(s), *other;
+    const struct mk_measurements m = measured(measures);
+    struct mk_witness_options witness = s->witness[1];
+
+    bed_until_subscribed(guest);
+    assert_int_equal(mk_emulator_new(&witness.emulator, (uint8_t[32]){"an authority"}, &m, NULL),
+                     0);
+    s->b->peers[2].key = s->b->peers[1].key;
+    s->b->peers[2].witness = measures != 0 ? &witness : NULL;
+    other = bed_take(s->b, 2, 0, (struct mk_consumer_options){0});
+    world_run(s->b->w, 10000);
+    bed_send(s->b, 0, 10, ITEM);
+    world_run(s->b->w, 1000);
+    assert_int_equal(other->n_items, measures == 1 ? 10 : 0);
+    bed_down(s->b, 2);
+    world_run(s->b->w, 40000);
+    assert_true(guest->subscribed);
+    mk_emulator_free(witness.emulator);
+    scene_free(s);
+}
+
+static void test_a_quote_admits_no_other_process_with_that_key(void **state)
+{
+    (void)state;
+    for (uint8_t measures = 0; measures < 3; measures++)
+        beside_a_guest(measures);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -180,6 +212,7 @@ int main(void)
         cmocka_unit_test(test_a_subscriber_without_a_quote_is_refused),
         cmocka_unit_test(test_a_subscriber_of_another_build_is_refused),
         cmocka_unit_test(test_a_producer_of_another_build_is_refused),
+        cmocka_unit_test(test_a_quote_admits_no_other_process_with_that_key),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,6 +4,7 @@
  * disk. So the state's quotas bound the disk, and nobody can spoil another's upload. While this
  * member can get the file from another, the client only waits. */
 #include "group/files/parts.h"
+#include "net/siblings.h"
 #include "group/files/wire.h"
 
 #include <stdio.h>
@@ -111,8 +112,13 @@ unsigned mk_file_receive_accept(struct mk_filestore *s, struct mk_conv *c,
     if (!mk_file_expects(f, &b->peer))
         return receive_unexpected(detail);
     mk_list_each_of (struct receive_upload, old, &s->uploads, client.node) {
-        if (mk_file_id_eq(&old->id, &put->file) && mk_peer_eq(&old->client.bearer.peer, &b->peer))
-            receive_end(old, MK_CLOSE_DUPLICATE, "this key has begun the same upload again");
+        if (!mk_file_id_eq(&old->id, &put->file) || !mk_peer_eq(&old->client.bearer.peer, &b->peer))
+            continue;
+        if (mk_link_is_sibling(old->client.conv->link, c->link)) {
+            snprintf(detail, MK_REASON_MAX, "another process with this key uploads the same file");
+            return MK_CLOSE_BUSY;
+        }
+        receive_end(old, MK_CLOSE_DUPLICATE, "this key has begun the same upload again");
     }
     if (!mk_file_clients_admit(&s->uploads, &b->peer, receive_drop))
         return MK_CLOSE_BUSY;

@@ -139,16 +139,14 @@ static void serve_keep_bearer(struct mk_serve_reader *r, const struct mk_peer *p
     r->bearer = (struct mk_bearer){*peer, v, tickets->n, r->bearer.surface};
 }
 
-void mk_serve_retake(struct mk_serve *s, const struct mk_peer *peer,
+void mk_serve_retake(struct mk_serve *s, const struct mk_link *from,
                      const struct mk_wire_tickets *tickets)
 {
-    struct mk_peer who = *peer;
-
     mk_list_each_of (struct mk_serve_reader, r, &s->readers, node) {
-        if (mk_peer_eq(&r->bearer.peer, &who))
-            serve_keep_bearer(r, &who, tickets);
+        if (r->conv != NULL && r->conv->link == from)
+            serve_keep_bearer(r, mk_link_peer(from), tickets);
     }
-    mk_serve_rejudge(s, &who);
+    mk_serve_rejudge(s, mk_link_peer(from));
 }
 
 static bool serve_can_read(enum mk_surface_kind kind, enum mk_from_tag from)

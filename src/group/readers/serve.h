@@ -56,7 +56,7 @@ void mk_serve_close(struct mk_serve *s);
  * turn. */
 void mk_serve_rejudge(struct mk_serve *s, const struct mk_peer *peer);
 /** It shows these from now on (copied), and is judged by them. */
-void mk_serve_retake(struct mk_serve *s, const struct mk_peer *peer,
+void mk_serve_retake(struct mk_serve *s, const struct mk_link *from,
                      const struct mk_wire_tickets *tickets);
 /** Decides on a conversation under "surface" whose first message named our deployment: 0 and c is
  * kept, or a close code with detail. As mk_service.accept; hello is lent for the call. */

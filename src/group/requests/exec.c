@@ -170,14 +170,14 @@ void mk_exec_rejudge(struct mk_group *g, const struct mk_peer *peer)
     }
 }
 
-void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
+void mk_exec_retake(struct mk_group *g, const struct mk_link *from,
                     const struct mk_wire_tickets *tickets)
 {
     mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
-        if (x->conv != NULL && mk_peer_eq(mk_link_peer(x->conv->link), peer))
+        if (x->conv != NULL && x->conv->link == from)
             exec_keep_tickets(x, tickets);
     }
-    mk_exec_rejudge(g, peer);
+    mk_exec_rejudge(g, mk_link_peer(from));
 }
 
 void mk_exec_turn(struct mk_group *g)

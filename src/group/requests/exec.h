@@ -62,7 +62,7 @@ void mk_exec_close(struct mk_group *g);
 void mk_exec_dismiss(struct mk_group *g, const char *detail);
 /** What is known of a peer changed: its conversations are judged again in the next turn. */
 void mk_exec_rejudge(struct mk_group *g, const struct mk_peer *peer);
-void mk_exec_retake(struct mk_group *g, const struct mk_peer *peer,
+void mk_exec_retake(struct mk_group *g, const struct mk_link *from,
                     const struct mk_wire_tickets *tickets);
 void mk_exec_turn(struct mk_group *g); /* expiries, and memory of those that ended */
 uint64_t mk_exec_deadline(const struct mk_group *g);

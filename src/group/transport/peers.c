@@ -474,12 +474,12 @@ void mk_peers_close(struct mk_group *g)
     }
 }
 
-void mk_group_retake(struct mk_group *g, const struct mk_peer *peer,
+void mk_group_retake(struct mk_group *g, const struct mk_link *from,
                      const struct mk_wire_tickets *tickets)
 {
-    mk_peers_retake(g, peer, tickets);
-    mk_exec_retake(g, peer, tickets);
-    mk_serve_retake(g->serve, peer, tickets);
+    mk_peers_retake(g, mk_link_peer(from), tickets);
+    mk_exec_retake(g, from, tickets);
+    mk_serve_retake(g->serve, from, tickets);
     mk_group_wake(g);
 }
 

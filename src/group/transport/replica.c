@@ -398,8 +398,8 @@ void mk_replica_rejudge(struct mk_replica *r)
     mk_serve_rejudge(r->serve, NULL);
 }
 
-void mk_replica_retake(struct mk_replica *r, const struct mk_peer *peer,
+void mk_replica_retake(struct mk_replica *r, const struct mk_link *from,
                        const struct mk_wire_tickets *tickets)
 {
-    mk_serve_retake(r->serve, peer, tickets);
+    mk_serve_retake(r->serve, from, tickets);
 }

@@ -51,7 +51,7 @@ const struct mk_surfaces *mk_replica_surfaces(const struct mk_replica *r);
 /** Revocations came: all readers are judged again. */
 void mk_replica_rejudge(struct mk_replica *r);
 /** A reader shows other tickets. */
-void mk_replica_retake(struct mk_replica *r, const struct mk_peer *peer,
+void mk_replica_retake(struct mk_replica *r, const struct mk_link *from,
                        const struct mk_wire_tickets *tickets);
 
 #endif

@@ -36,10 +36,12 @@ static void network_links_up(struct mk_net_watch *w, struct mk_link *l)
 static void network_links_down(struct mk_net_watch *w, const struct mk_peer *peer, unsigned close,
                                const char *detail)
 {
-    (void)peer;
+    struct mk_network *n = mk_container_of(w, struct mk_network, links);
+
     (void)close;
     (void)detail;
-    network_advance_bonds(mk_container_of(w, struct mk_network, links));
+    mk_network_renewals_link_down(n, peer);
+    network_advance_bonds(n);
 }
 
 static void network_records_changed(struct mk_discovery_watch *w)

@@ -8,10 +8,11 @@
  * next without a gap, and ends when what is shown no longer suffices. A peer that does not know the
  * protocol ends it when the ticket that it knows has expired, and admits the next conversation.
  *
- * The tickets apply only to the peer on whose link they came, and are judged as usual. Judging
- * costs signatures, so for one peer it is done at once and then once a second at most: what comes
- * in between replaces what waits. */
+ * The tickets apply only to the link on which they came, since another process with that key may
+ * hold others. Judging costs signatures, so for one peer it is done at once and then once a second
+ * at most: what comes in between replaces what waits from the same link. */
 #include "group/core/wire.h"
+#include "net/siblings.h"
 #include "node/network.h"
 #include "tickets/copy.h"
 #include <mosaik/issuance.h>
@@ -20,7 +21,7 @@
 
 #include <stdio.h>
 
-#define WAITS_MAX (MK_TICKETS_MAX * (MK_TICKET_MAX + 8u)) /* bytes that wait for one peer */
+#define WAITS_MAX (MK_TICKETS_MAX * (MK_TICKET_MAX + 8u)) /* bytes that wait for one link */
 
 /* --- told by others ------------------------------------------------------------------------ */
 
@@ -34,16 +35,22 @@ static const struct mk_conv_cbs conv_cbs = {.message = renewal_on_message};
 
 #define EVERY_NS (1000 * MK_MS)
 
-/** A peer that sent new tickets within the last second; at most one per link. */
+struct renewal_waiting {
+    struct mk_list node;
+    const struct mk_link *from; /* it may have ended */
+    struct mk_buf tickets;
+};
+
+/** A peer whose new tickets were judged within the last second. */
 struct renewal {
     struct mk_list node; /* of network->renewed, by time */
     struct mk_peer peer;
     uint64_t judged_ns;
-    struct mk_buf waits; /* to be judged a second after the ones before; empty: nothing */
+    struct mk_list waits; /* of struct renewal_waiting; one is judged each second */
 };
 
 /** Judges by them what the peer holds here. */
-static int renewal_retake(struct mk_network *n, const struct mk_peer *peer, struct mk_bytes bytes,
+static int renewal_retake(struct mk_network *n, const struct mk_link *from, struct mk_bytes bytes,
                           struct mk_fault *fault)
 {
     struct mk_arena arena = {0};
@@ -54,17 +61,48 @@ static int renewal_retake(struct mk_network *n, const struct mk_peer *peer, stru
         struct mk_stream_tickets shown = {tickets.v, tickets.n};
 
         if (n->retake != NULL)
-            n->retake(n->tell_arg, peer, &tickets);
-        mk_streams_retake(&n->streams, peer, &shown);
+            n->retake(n->tell_arg, from, &tickets);
+        mk_streams_retake(&n->streams, from, &shown);
     }
     mk_arena_done(&arena);
     return rv;
 }
 
+static void renewal_drop(struct renewal_waiting *w)
+{
+    mk_list_del(&w->node);
+    mk_buf_done(&w->tickets);
+    mk_free(w);
+}
+
+static void renewal_drop_ended(struct mk_network *n, struct renewal *r)
+{
+    mk_list_each_of (struct renewal_waiting, w, &r->waits, node) {
+        if (!mk_net_has_link(n->net, &r->peer, w->from))
+            renewal_drop(w);
+    }
+}
+
+static void renewal_queue(struct renewal *r, const struct mk_link *from, struct mk_bytes tickets)
+{
+    struct renewal_waiting *w = NULL;
+
+    mk_list_each_of (struct renewal_waiting, earlier, &r->waits, node)
+        w = earlier->from == from ? earlier : w;
+    if (w == NULL) {
+        w = mk_alloc(sizeof *w);
+        w->from = from;
+        mk_list_add_tail(&r->waits, &w->node);
+    }
+    mk_buf_clear(&w->tickets);
+    mk_buf_put(&w->tickets, tickets.p, tickets.n);
+}
+
 static void renewal_free(struct renewal *r)
 {
     mk_list_del(&r->node);
-    mk_buf_done(&r->waits);
+    mk_list_each_of (struct renewal_waiting, w, &r->waits, node)
+        renewal_drop(w);
     mk_free(r);
 }
 
@@ -84,15 +122,18 @@ static void renewal_timer_cb(struct mk_timer *t)
 
     while (!mk_list_empty(&n->renewed)) {
         struct renewal *r = mk_container_of(n->renewed.next, struct renewal, node);
+        struct renewal_waiting *w;
 
         if (r->judged_ns + EVERY_NS > now)
             break;
-        if (r->waits.n == 0) {
+        if (mk_list_empty(&r->waits)) {
             renewal_free(r);
             continue;
         }
-        renewal_retake(n, &r->peer, mk_buf_bytes(&r->waits), NULL);
-        mk_buf_done(&r->waits);
+        w = mk_container_of(r->waits.next, struct renewal_waiting, node);
+        if (mk_net_has_link(n->net, &r->peer, w->from))
+            renewal_retake(n, w->from, mk_buf_bytes(&w->tickets), NULL);
+        renewal_drop(w);
         r->judged_ns = now;
         mk_list_del(&r->node);
         mk_list_add_tail(&n->renewed, &r->node);
@@ -109,6 +150,14 @@ static struct renewal *renewal_of(struct mk_network *n, const struct mk_peer *pe
     return NULL;
 }
 
+void mk_network_renewals_link_down(struct mk_network *n, const struct mk_peer *peer)
+{
+    struct renewal *r = renewal_of(n, peer);
+
+    if (r != NULL)
+        renewal_drop_ended(n, r);
+}
+
 static unsigned renewal_tickets_accept(struct mk_service *s, struct mk_conv *c,
                                        struct mk_bytes first, char detail[MK_REASON_MAX])
 {
@@ -118,14 +167,14 @@ static unsigned renewal_tickets_accept(struct mk_service *s, struct mk_conv *c,
     struct mk_fault fault = {{0}};
 
     if (r != NULL && first.n <= WAITS_MAX) {
-        mk_buf_clear(&r->waits);
-        mk_buf_put(&r->waits, first.p, first.n);
-    } else if (r != NULL || renewal_retake(n, peer, first, &fault) != 0) {
+        renewal_queue(r, c->link, first);
+    } else if (r != NULL || renewal_retake(n, c->link, first, &fault) != 0) {
         snprintf(detail, MK_REASON_MAX, "%.200s", r != NULL ? "too long" : fault.text);
         return MK_CLOSE_MALFORMED;
     } else {
         r = mk_alloc(sizeof *r);
         r->peer = *peer;
+        mk_list_init(&r->waits);
         r->judged_ns = mk_now(n->env);
         mk_list_add_tail(&n->renewed, &r->node);
         renewal_arm(n);

@@ -12,6 +12,7 @@
  * While later hosts have yet to confirm the chain (collections/hosts.h), each scout collects its
  * peer's changes apart. A false chain would never be confirmed, but would keep the true one out. */
 #include "collections/hosts.h"
+#include "discovery/confine.h"
 #include "group/core/wire.h"
 #include "node/client/carried.h"
 #include "node/client/ended.h"
@@ -194,7 +195,7 @@ static void succession_scout_begin(struct scout *s, enum scout_set set)
     if (set == SCOUT_LINKED) {
         for (struct mk_link *l = NULL; (l = mk_net_next_link(n->net, l)) != NULL;)
             succession_scout_consider(&c, mk_link_peer(l), NULL, 0);
-    } else {
+    } else if (c.linked || !mk_discovery_is_confined(n->discovery)) {
         mk_discovery_find(n->discovery, &s->bond->component.deployment, succession_scout_consider,
                           &c);
     }

@@ -498,16 +498,16 @@ void mk_node_status(struct mk_node *n, struct mk_buf *json)
     mk_json_write(json, status_of_node(n));
 }
 
-static void status_retake(void *arg, const struct mk_peer *peer,
+static void status_retake(void *arg, const struct mk_link *from,
                           const struct mk_wire_tickets *tickets)
 {
     struct mk_node *n = arg;
 
     mk_list_each_of (struct mk_host, h, &n->hosts, node)
-        mk_group_retake(h->group, peer, tickets);
+        mk_group_retake(h->group, from, tickets);
     mk_list_each_of (struct mk_mirror, m, &n->mirrors, node) {
         if (m->replica != NULL)
-            mk_replica_retake(m->replica, peer, tickets);
+            mk_replica_retake(m->replica, from, tickets);
     }
 }
 
