@@ -71,7 +71,7 @@ class Commands:
             self._named.popitem(last=False)
         first = self._named.setdefault(once, command)
         if dict(first.request, once=once) != dict(command.request, once=once):
-            raise ValueError('once: this idempotency key was used with other arguments')
+            raise ValueError('once: this idempotency key was used with other arguments; that call may have acted, and another key would act again')
         return first
 
     async def call(self, role: str, name: str, arguments: Any, fields: dict[str, Any], once: Optional[str]) -> Any:

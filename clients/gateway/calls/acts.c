@@ -155,8 +155,8 @@ static bool acts_judge(struct door_call *c, struct door_verdict *ret)
 
 static bool acts_repeat(struct door_call *c, json_t *record)
 {
-    if (!door_once_is_same(record, c->arguments))
-        return door_fail(c, "argument", "once: this idempotency key was used with other arguments");
+    if (!door_once_is_same(record, c))
+        return door_once_refuse(c);
     if (web_has(record, "outcome")) {
         c->repeated = json_incref(record);
         door_once_repeat(c);
@@ -236,6 +236,7 @@ static bool acts_open_record(struct door_call *c, const struct door_found *about
                           "tool", c->tool->name, "once", json_object_get(c->arguments, "once"),
                           "arguments", door_once_digest(c->arguments, NULL), "microusd",
                           (json_int_t)c->microusd, "trace", c->request->trace);
+    json_object_set_new(c->record, "normal", door_once_normal_digest(c));
     if (c->tool->scope != NULL)
         json_object_set_new(c->record, "as", json_string(acts_kind(c)));
     if (verdict.counts_as != NULL)

@@ -44,7 +44,11 @@ const char *door_once_key(char out[MK_ID_HEX], const char *tool, const json_t *w
 /** What a record keeps of its arguments; given. `kept` names one that counts even if it is empty.
  */
 json_t *door_once_digest(json_t *arguments, const char *kept);
-bool door_once_is_same(const json_t *record, json_t *arguments);
+/** The digest of the call's arguments in their normal form; given. NULL: they have none. */
+json_t *door_once_normal_digest(struct door_call *c);
+bool door_once_is_same(const json_t *record, struct door_call *c);
+/** Fails a call whose `once` was used for other arguments. Returns false. */
+bool door_once_refuse(struct door_call *c);
 /** {repeated, first_at_ms, first_ago_s} for a repeat of that record; given. */
 json_t *door_once_mark_repeated(const struct door *d, const json_t *record);
 /** Ends a call with the outcome of c->repeated, and with what has become of that since. */

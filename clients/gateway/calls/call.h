@@ -32,6 +32,9 @@ struct door_tool {
     bool (*refresh)(struct door_call *c, json_t *io_answer);
     /* Of a tool that acts: do these arguments ask for no action? May be NULL. */
     bool (*only_reads)(const json_t *arguments);
+    /* Where c->arguments can be written in several ways: them in a form that is the same for all
+     * those; given, or NULL. May be NULL. */
+    json_t *(*normal_form)(struct door_call *c);
     bool acquires; /* it gets a claim or a reservation for the calling worker */
 };
 

@@ -67,11 +67,36 @@ static bool once_matches(const json_t *record, json_t *arguments, const char *ke
     return same;
 }
 
-/* Earlier releases counted these two lists also when they were empty. */
-bool door_once_is_same(const json_t *record, json_t *arguments)
+json_t *door_once_normal_digest(struct door_call *c)
 {
-    return once_matches(record, arguments, NULL) || once_matches(record, arguments, "cites") ||
-           once_matches(record, arguments, "params");
+    json_t *normal = c->tool->normal_form != NULL ? c->tool->normal_form(c) : NULL;
+    json_t *digest = normal != NULL ? door_once_digest(normal, NULL) : NULL;
+
+    json_decref(normal);
+    return digest;
+}
+
+/* Earlier releases counted these two lists also when they were empty, and kept no normal form. */
+bool door_once_is_same(const json_t *record, struct door_call *c)
+{
+    json_t *normal;
+    bool same;
+
+    if (once_matches(record, c->arguments, NULL) || once_matches(record, c->arguments, "cites") ||
+        once_matches(record, c->arguments, "params"))
+        return true;
+    normal = door_once_normal_digest(c);
+    same = json_equal(normal, json_object_get(record, "normal"));
+    json_decref(normal);
+    return same;
+}
+
+bool door_once_refuse(struct door_call *c)
+{
+    door_fail(c, "argument", "once: this idempotency key was used with other arguments");
+    door_advise(c, "The first call may have acted, and another `once` would act again. For its "
+                   "outcome, repeat it with its own arguments.");
+    return false;
 }
 
 static json_t *once_record(const struct door_call *c)
@@ -119,12 +144,12 @@ static bool once_are_equal(json_t *x, json_t *y)
 }
 
 /* Has this call been made in its present scope? One that is under way may have no record yet. */
-static bool once_was_made(const struct door_call *c)
+static bool once_was_made(struct door_call *c)
 {
     const json_t *record = once_record(c);
 
     if (record != NULL && web_get_number(record, "at") + DOOR_DAY_MS > mk_wall_ms(c->door->loop))
-        return door_once_is_same(record, c->arguments);
+        return door_once_is_same(record, c);
     mk_list_each_of (const struct door_call, other, &c->door->calls, node) {
         if (other != c && other->tool == c->tool && other->result == NULL &&
             once_are_equal(other->arguments, c->arguments))
@@ -190,6 +215,39 @@ static void once_scope_by_worker(struct door_call *c)
     json_decref(unscoped);
 }
 
+static void once_scope_by_caller(struct door_call *c)
+{
+    const struct door_request *r = c->request;
+
+    if (once_is_everybodys(c))
+        return;
+    if (r->caller != NULL)
+        once_narrow(c, mk_id_of_text(mk_str_of(r->caller)));
+    once_scope_by_worker(c);
+    if (c->rules->shares_once_keys &&
+        once_record(c) == NULL) /* a record made by later rules still counts */
+        json_object_del(c->arguments, "caller");
+}
+
+/* Gives the call that spelling of its key, if there is a record under it. */
+static bool once_try_spelling(struct door_call *c, const char *spelling)
+{
+    json_t *own = c->arguments;
+    bool found;
+
+    if (spelling == NULL)
+        return false;
+    c->arguments = json_copy(own);
+    json_object_set_new(c->arguments, "once", json_string(spelling));
+    once_scope_by_caller(c);
+    found = web_get_number(once_record(c), "at") + DOOR_DAY_MS > mk_wall_ms(c->door->loop) &&
+            once_record(c) != NULL;
+    json_decref(found ? own : c->arguments);
+    if (!found)
+        c->arguments = own;
+    return found;
+}
+
 void door_once_scope(struct door_call *c)
 {
     const struct door_request *r = c->request;
@@ -200,14 +258,8 @@ void door_once_scope(struct door_call *c)
         json_object_set_new(c->arguments, "once",
                             n > 0 && n <= WORD_MAX ? json_string(r->word)
                                                    : door_word_new(c->door->loop));
-    if (once_is_everybodys(c))
-        return;
-    if (r->caller != NULL)
-        once_narrow(c, mk_id_of_text(mk_str_of(r->caller)));
-    once_scope_by_worker(c);
-    if (c->rules->shares_once_keys &&
-        once_record(c) == NULL) /* a record made by later rules still counts */
-        json_object_del(c->arguments, "caller");
+    if (!once_try_spelling(c, r->spellings[0]) && !once_try_spelling(c, r->spellings[1]))
+        once_scope_by_caller(c);
 }
 
 json_t *door_once_mark_repeated(const struct door *d, const json_t *record)

@@ -32,6 +32,8 @@ struct door_request {
     uint64_t downloaded;      /* for waiting(): bytes so far of the copies that are being fetched */
     const char *caller;       /* whose `once` it is; NULL: the HOME's owner's */
     const char *word;         /* the `once` of an act that has none; NULL or "": a new one */
+    /* Spellings of its `once` under which an earlier release may have recorded it; or NULL. */
+    const char *spellings[2];
     const uint32_t *timeout_ms;     /* NULL: the door's */
     bool from_shell;                /* `agent do`, which ends with its call */
     const int *pid;                 /* of the process that makes a raw call; NULL: this one */

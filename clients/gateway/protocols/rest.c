@@ -65,7 +65,8 @@ static bool rest_quotes_reason(const json_t *error)
 static const char *rest_message(const json_t *error)
 {
     if (rest_is_reused_key(error))
-        return "this Idempotency-Key was used for another request; use a new one";
+        return "this Idempotency-Key was used for another request, which may have acted; a new key "
+               "would act again, so first repeat that request for its outcome";
     if (web_is(error, "code", "unknown"))
         return web_has(error, "final")
                    ? "the command may have been applied, and is not sent again; read the state to "
@@ -144,21 +145,51 @@ static void rest_answered(struct door_request *r, const struct door_answer *a)
     rest_free(x);
 }
 
-/* NULL without a key. */
-static json_t *rest_once(struct mk_str key)
+/* NULL without a key. Lent from a. */
+static const char *rest_once(struct mk_str key, struct mk_arena *a)
 {
     struct mk_id hash;
 
+    if (key.p == NULL)
+        return NULL;
     if (key.n <= REST_ONCE_MAX)
-        return json_stringn(key.p, key.n);
+        return mk_arena_str(a, key).p;
     hash = mk_hash(mk_str_bytes(key));
-    return json_id(&hash);
+    return mk_arena_printf(a, "%s", MK_HEX(&hash));
+}
+
+static bool rest_needs_no_escapes(struct mk_str text)
+{
+    return text.n > 0 && memchr(text.p, '"', text.n) == NULL &&
+           memchr(text.p, '\\', text.n) == NULL;
+}
+
+/* The header's draft standard puts the key in quotes, and most clients do not. */
+static struct mk_str rest_unquote(struct mk_str key)
+{
+    if (key.n < 2 || key.p[0] != '"' || key.p[key.n - 1] != '"' ||
+        !rest_needs_no_escapes((struct mk_str){key.p + 1, key.n - 2}))
+        return key;
+    return (struct mk_str){key.p + 1, key.n - 2};
+}
+
+/* Release 0.6.0 took the two spellings for two keys, so the one that was sent goes first. */
+static void rest_set_spellings(struct door_rest *x, struct mk_str sent, struct mk_str key)
+{
+    struct mk_arena *a = &x->reply.arena;
+
+    if (!rest_needs_no_escapes(key))
+        return;
+    x->request.spellings[0] = rest_once(sent, a);
+    x->request.spellings[1] =
+        rest_once(mk_str_of(mk_arena_printf(a, "\"%.*s\"", (int)key.n, key.p)), a);
 }
 
 static bool rest_call(struct door_rest *x, struct door *d, const struct door_component *k,
                       const struct mk_http_message *m)
 {
-    const struct mk_str key = mk_http_value(m, "Idempotency-Key"), name = x->route.name;
+    const struct mk_str sent = mk_http_value(m, "Idempotency-Key"), key = rest_unquote(sent);
+    const struct mk_str name = x->route.name;
     const struct coa_call *call =
         coa_call_find(door_calls_of(&d->catalog, k, &x->reply.arena), name.p, false);
     json_t *arguments;
@@ -171,9 +202,10 @@ static bool rest_call(struct door_rest *x, struct door *d, const struct door_com
         return rest_refuse(x, 400, "argument", "the body must be JSON in UTF-8");
     if (key.p != NULL && (key.n == 0 || key.n > REST_KEY_MAX || !mk_utf8_valid(key.p, key.n)))
         return rest_refuse(x, 400, "argument", "Idempotency-Key: expected 1 to 255 bytes of text");
-    arguments =
-        json_pack("{s:s,s:s,s:o,s:o*,s:{s:b}}", "role", k->name, "name", call->name, "arguments",
-                  door_body(m->body), "once", rest_once(key), "extra", DOOR_CALL_EXACT, true);
+    rest_set_spellings(x, sent, key);
+    arguments = json_pack("{s:s,s:s,s:o,s:s*,s:{s:b}}", "role", k->name, "name", call->name,
+                          "arguments", door_body(m->body), "once", rest_once(key, &x->reply.arena),
+                          "extra", DOOR_CALL_EXACT, true);
     door_call(d, &x->request, "call", arguments);
     json_decref(arguments);
     return true;

@@ -137,14 +137,23 @@ def an_idempotency_key_acts_once() -> None:
     assert answers == 8 * [g.ask('calls/add', ROBIN, once)] and answers[0][1]['answer'] == '1', answers
     assert g.open('calls/add', ROBIN, once).headers['Idempotent-Replayed'] == 'true'
     assert g.ask('calls/add', b'{"name": "crow"}', once) == g.ask('calls/forget', ROBIN, once) == (422, 'argument')
-    assert g.call('total', name='robin') == '1'
+    assert 'may have acted' in g.error['message'] and g.call('total', name='robin') == '1'
+
+
+def a_retry_may_be_spelt_differently() -> None:
+    bodies = (b'{"seat": {"row": "z", "number": "7"}, "price": "5", "tag": "ab"}', b'{"tag":"ab","price":5,\n"seat":{"number":7,"row":"\\u007a"}}')
+    for name in 'order-1', 'q' * 64, 'r' * 255:
+        keys = [{'Idempotency-Key': spelling} for spelling in (f'"{name}"', name)]
+        replies = [g.open('calls/book', body, spelling) for spelling in keys for body in bodies]
+        assert [(r.status, r.headers['Idempotent-Replayed']) for r in replies] == [(200, None)] + 3 * [(200, 'true')], name
+        assert g.ask('calls/book', bodies[0].replace(b'"5"', b'"6"'), keys[1]) == (422, 'argument')
 
 
 def an_outage_is_reported_and_a_retry_acts_once() -> None:
     requests = [('calls/add', json.dumps({'name': name}).encode(), {'Idempotency-Key': name}) for name in ('late', 'lost')]
     supervisor = json.loads(start('birds.toml', *OWN, '--dir', 'north', '--json'))['pid']
     pid = int(Path(f'/proc/{supervisor}/task/{supervisor}/children').read_text(encoding='utf-8'))
-    g.__exit__()  # the two would have one key
+    g.__exit__()  # the two would have one directory
     with Gateway('site', '--timeout', '2') as hasty, ThreadPoolExecutor() as pool:
         watch = Watch(hasty, 'maps/counts/watch?prefix=late')
         watch.until()
@@ -294,6 +303,7 @@ def it_stops_with_open_watches() -> None:
 with running:
     main([one_command_starts_it, every_key_is_addressable_and_values_are_exact, pages_leave_nothing_out, a_saved_answer_is_verified_offline,
           errors_have_statuses, the_token_origin_and_host_are_checked, a_mandate_binds_the_routes, an_idempotency_key_acts_once,
+          a_retry_may_be_spelt_differently,
           a_watch_resumes_at_every_event, the_first_entries_resume_after_changes_and_a_restart, one_change_among_20000_keys_costs_under_5_kb,
           a_slow_reader_is_paced_and_lost_history_is_a_reset, an_outage_is_reported_and_a_retry_acts_once, watches_continue_across_rotations,
           the_openapi_document_is_the_handshakes, an_id_from_another_history_is_a_reset, other_collections_are_served_under_majority_trust,

@@ -383,6 +383,23 @@ static void call_prepare(struct door_call *c, const json_t *given)
         json_object_set_new(c->arguments, "arguments", web_json_string(&compact));
 }
 
+/* Arguments are equal if they encode to the same command, however their JSON is written. */
+static json_t *call_normal_form(struct door_call *c)
+{
+    json_t *entry = call_entry(c), *normal;
+    const struct coa_call *call = entry != NULL ? call_resolve(c, entry).call : NULL;
+    struct mk_fault fault;
+    struct mk_bytes bytes;
+
+    json_decref(entry);
+    if (call == NULL || coa_call_encode(call, &bytes, web_get_str(c->arguments, "arguments"),
+                                        &c->arena, &fault) != 0)
+        return NULL;
+    normal = json_copy(c->arguments);
+    json_object_set_new(normal, "arguments", web_json_hex(bytes));
+    return normal;
+}
+
 static const char *call_scope(const json_t *arguments, struct mk_arena *a)
 {
     return mk_arena_printf(a, "%s %s", web_get_text(arguments, "role"),
@@ -418,4 +435,5 @@ const struct door_tool door_organism_call = {"call",
                                              .scope = call_scope,
                                              .in_scope = call_is_allowed,
                                              .prepare = call_prepare,
-                                             .only_reads = call_needs_no_record};
+                                             .only_reads = call_needs_no_record,
+                                             .normal_form = call_normal_form};

@@ -365,10 +365,10 @@ bool door_queue_repeats(struct door_call *c)
             !web_is(act, "once", web_get_text(c->arguments, "once")) ||
             !mk_str_eq(web_get_str(act, "caller"), web_get_str(c->arguments, "caller")))
             continue;
-        if (door_once_is_same(act, c->arguments))
+        if (door_once_is_same(act, c))
             c->result = door_once_mark_repeated(c->door, act);
         else
-            door_fail(c, "argument", "once: this idempotency key was used with other arguments");
+            door_once_refuse(c);
         if (!web_has(c->result, "error"))
             json_object_update_new(c->result, intake_answer(entry));
         return true;
