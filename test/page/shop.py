@@ -2,7 +2,7 @@
 from dataclasses import dataclass
 from typing import Optional, Union
 
-from coalition.organism import Map, Organism, Peer, Refusal, Stream, command, i8, query, u32, u64
+from coalition.organism import Map, OrderedMap, Organism, Peer, Refusal, Stream, command, i8, query, u32, u64
 
 
 @dataclass(frozen=True)
@@ -19,12 +19,14 @@ class Shop(Organism):
     """Keeps <b>stock</b> & orders."""
     stock: Map[str, u64]
     deliveries: Stream[str]
+    lots: OrderedMap[u64, str]
 
     @command
     def deliver(self, item: str, amount: u64) -> u64:
         """Adds to the stock of an <img src=x> item."""
         self.stock[item] = self.stock.get(item, 0) + amount
         self.deliveries.append(item)
+        self.lots[amount] = item
         return self.stock[item]
 
     @command

@@ -47,13 +47,14 @@ def audit(browser, name):
 
 
 def live(browser, shop):
-    """a command by keyboard changes the map and the stream; integers stay exact, and all text stays text"""
+    """a command by keyboard changes the maps and the stream; integers stay exact, and all text stays text"""
     browser('open', url_of(shop, 'explorer'))
     browser('sees', STOCK, 'Verified')
     send(browser, 'Deliver', MARKUP, LARGEST)
     browser('sees', form('Deliver'), f'Verified answer{LARGEST}')
     browser('sees', STOCK, re.escape(MARKUP) + LARGEST)
     browser('sees', DELIVERIES, 'Verified.*' + re.escape(MARKUP))
+    browser('sees', 'article[aria-label=lots]', f'ordered map.*Verified.*{LARGEST}' + re.escape(MARKUP))
     send(browser, 'Drop', MARKUP)
     until(lambda: browser('count', f'{STOCK} tbody tr') == 0, 'the removal')
     browser('sees', form('Drop'), 'Done')

@@ -4,6 +4,7 @@ import {problemView} from './problem.js';
 import {Table} from './table.js';
 
 const DRAW_MS = 100;
+const WATCHED_KINDS = ['map', 'ordered', 'stream'];
 
 export class SurfaceCard {
   #table;
@@ -22,9 +23,9 @@ export class SurfaceCard {
   constructor(target, {name, kind, about}) {
     this.#table = new Table(name, kind === 'stream');
     this.element = h('article', {class: 'card', 'aria-label': name},
-      h('div', {class: 'line'}, h('h3', {}, name), hint(kind.replace('_', ' ')), this.#mark), quote(about),
+      h('div', {class: 'line'}, h('h3', {}, name), hint(kind === 'ordered' ? 'ordered map' : kind), this.#mark), quote(about),
       this.#notice, this.#empty, ...this.#table.elements, this.#gap);
-    if (kind !== 'stream' && !kind.endsWith('map')) {
+    if (!WATCHED_KINDS.includes(kind)) {
       this.#setState('neutral', 'Not shown', hint('This page shows only maps and streams. Use the command coalition collection.'));
       return;
     }
