@@ -17,6 +17,7 @@ import {Watch} from './watch.js';
  * @property {(url: URL) => Promise<Uint8Array<ArrayBuffer>>} read
  * @property {(url: string) => WebSocket} dial
  * @property {(url: string) => Promise<Problem | undefined>} [diagnose] why a WebSocket did not open
+ * @property {() => boolean} [isHttps] a host is then dialed only at its wss:// addresses, if it has any
  * @property {() => Promise<Uint8Array>} [key]
  * @property {(trusted: string) => Promise<Store>} [store]
  */
@@ -73,7 +74,8 @@ export class Client {
     if (store) instance.onStore = store.save;
     await instance.start(module);
     try {
-      const request = {op: 'connect', handshake, expect, key: keyDigits(key), tickets: tickets?.map(hex), stored: store?.pairs};
+      const request = {op: 'connect', handshake, expect, key: keyDigits(key), tickets: tickets?.map(hex), stored: store?.pairs,
+        https: platform.isHttps?.()};
       const {peer} = await client.#ask(request, {});
       const {name, organisms} = await client.#ask({op: 'describe'}, {});
       return Object.assign(client, {peer, name, organisms});

@@ -29,6 +29,7 @@ const page = {
   read: download,
   dial: (url) => new WebSocket(url),
   diagnose,
+  isHttps: () => location.protocol === 'https:',
   key: visitorKey,
   store: openStore,
 };

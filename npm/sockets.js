@@ -3,12 +3,13 @@
 /** @import {Platform, Problem} from './client.js' */
 
 const MESSAGE_MAX = 32768; // a node accepts frames of up to 64 KiB
+const FORGET_MS = 60000; // an address that is still in use is dialed again sooner
 
 export class Sockets {
-  /** @type {Map<number, WebSocket>} */
+  /** @type {Map<number, {socket: WebSocket, url: string}>} */
   #sockets = new Map();
-  /** @type {Map<string, Problem | undefined>} by URL, until it is next opened */
-  #problems = new Map();
+  /** @type {Map<string, {usedAt: number, problem?: Problem}>} by URL; a problem lasts until it is next opened */
+  #addresses = new Map();
   #platform;
   #tell;
 
@@ -24,6 +25,7 @@ export class Sockets {
   /** @param {number} id @param {string} url */
   open(id, url) {
     let socket, opened = false;
+    this.#use(url);
     try {
       socket = this.#platform.dial(url);
     } catch {
@@ -31,18 +33,19 @@ export class Sockets {
       setTimeout(() => this.#tell('closed', id));
       return;
     }
-    this.#sockets.set(id, socket);
+    this.#sockets.set(id, {socket, url});
     socket.binaryType = 'arraybuffer';
     socket.onerror = () => {}; // `close` follows, and Node would throw without a handler
     socket.onopen = () => {
       opened = true;
-      this.#problems.delete(url);
+      this.#addresses.set(url, {usedAt: Date.now()});
       this.#tell('opened', id);
     };
     socket.onmessage = ({data}) => {
       if (typeof data !== 'string') this.#tell('received', id, new Uint8Array(data));
     };
     socket.onclose = () => {
+      this.#use(url);
       this.#sockets.delete(id);
       if (!opened) this.#diagnose(url);
       this.#tell('closed', id);
@@ -51,7 +54,7 @@ export class Sockets {
 
   /** @param {number} id @param {Uint8Array} bytes */
   send(id, bytes) {
-    const socket = this.#sockets.get(id);
+    const socket = this.#sockets.get(id)?.socket;
     for (let at = 0; socket && socket.readyState === socket.OPEN && at < bytes.length; at += MESSAGE_MAX) {
       socket.send(bytes.slice(at, at + MESSAGE_MAX));
     }
@@ -59,8 +62,10 @@ export class Sockets {
 
   /** @param {number} id */
   close(id) {
-    const socket = this.#sockets.get(id);
-    if (!socket) return;
+    const entry = this.#sockets.get(id);
+    if (!entry) return;
+    const {socket, url} = entry;
+    this.#use(url);
     this.#sockets.delete(id);
     socket.onopen = socket.onmessage = socket.onclose = null;
     socket.close();
@@ -72,18 +77,39 @@ export class Sockets {
 
   /** Adds a known cause to a failure to reach the members. @param {Problem} failure @returns {Problem} */
   explain(failure) {
-    const cause = [...this.#problems.values()].find(Boolean);
-    if (!cause || !['timedout', 'unreachable', 'stale'].includes(failure.code)) return failure;
-    const linked = [...this.#sockets.values()].some((socket) => socket.readyState === socket.OPEN);
-    return linked ? {code: failure.code, message: `${failure.message}. Also, ${cause.message}`} : cause;
+    if (!['timedout', 'unreachable', 'stale'].includes(failure.code)) return failure;
+    this.#forgetUnused();
+    const problems = [...this.#addresses.values()].map(({problem}) => problem);
+    const cause = problems.find((problem) => problem?.code === 'origin') ?? problems.find(Boolean);
+    if (!cause) return failure;
+    // A host without a wss:// address does not explain why those that have one fail.
+    const isWholeCause = cause.code === 'origin' ? ![...this.#sockets.values()].some(({socket}) => socket.readyState === socket.OPEN)
+      : problems.every((problem) => problem?.code === cause.code);
+    return isWholeCause ? cause : {code: failure.code, message: `${failure.message}. Also, ${cause.message}`};
+  }
+
+  /** @param {string} url */
+  #use(url) {
+    const address = this.#addresses.get(url) ?? {usedAt: 0};
+    address.usedAt = Date.now();
+    this.#addresses.set(url, address);
+    this.#forgetUnused();
+    return address;
+  }
+
+  #forgetUnused() {
+    const held = new Set([...this.#sockets.values()].map(({url}) => url));
+    for (const [url, {usedAt}] of this.#addresses) {
+      if (!held.has(url) && Date.now() - usedAt > FORGET_MS) this.#addresses.delete(url);
+    }
   }
 
   /** @param {string} url */
   async #diagnose(url) {
-    if (!this.#problems.has(url)) this.#problems.set(url, undefined);
+    const address = this.#use(url);
     const problem = await this.#platform.diagnose?.(url);
-    if (!this.#problems.has(url)) return;
-    if (problem && !this.#problems.get(url)) console.warn(`coalition: ${problem.message}`);
-    this.#problems.set(url, problem);
+    if (this.#addresses.get(url) !== address) return; // it has opened meanwhile
+    if (problem && !address.problem) console.warn(`coalition: ${problem.message}`);
+    address.problem = problem;
   }
 }

@@ -1,6 +1,9 @@
 /* client.c - parses requests, and keeps them until they end. */
 #include "browser/request.h"
 
+#include "net/siblings.h"
+#include "node/network.h"
+
 #include <string.h>
 
 #define CLIENT_REQUEST_MAX COA_SERIALISED_MAX /* bytes; one holds a handshake */
@@ -149,6 +152,8 @@ static void client_start(const struct browser_request *head, const json_t *json)
     int rv;
 
     *r = *head;
+    if (r->op->advance != NULL)
+        mk_net_stop_yielding(r->client->network->net);
     rv = r->op->start(r, json);
     if (rv != 0)
         browser_fail(r, rv, &r->fault);

@@ -1,11 +1,16 @@
 /* connect.c - reads a handshake, and describes what it has. */
 #include "browser/request.h"
 
+#include "discovery/confine.h"
+#include "net/siblings.h"
+#include "node/network.h"
+
 #include <coalition/service.h>
 #include <internal/about.h>
 #include <internal/pin.h>
 
 #define CONNECT_NAME "handshake" /* stands for a path in messages */
+#define CONNECT_YIELD_MS 30000u  /* a new request ends the wait, so it may be long */
 
 struct connect_loader {
     struct coa_loader loader;
@@ -66,6 +71,10 @@ static int connect_open_network(struct browser_request *r, const json_t *json)
         return mk_fault(&r->fault, MK_EINVALID, "key: expected 32 secret bytes");
     mk_key_from_seed(&key, seed);
     rv = mk_network_open(&c->world.env, &c->network, &o, &r->fault);
+    if (rv == 0) {
+        mk_discovery_confine(c->network->discovery, json_is_true(json_object_get(json, "https")));
+        mk_net_yield_up_to(c->network->net, CONNECT_YIELD_MS);
+    }
     mk_key_done(&key);
     mk_wipe(seed, sizeof seed);
     return rv;
@@ -148,7 +157,7 @@ static int connect_start(struct browser_request *r, const json_t *json)
 }
 
 const struct browser_op browser_connect_op = {
-    "connect", BROWSER_FIELDS("handshake", "expect", "key", "tickets", "stored"),
+    "connect", BROWSER_FIELDS("handshake", "expect", "key", "tickets", "stored", "https"),
     sizeof(struct browser_request), connect_start};
 
 /* NULL for NULL. */

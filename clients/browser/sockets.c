@@ -83,9 +83,9 @@ static void socket_answer_request(struct browser_socket *s)
         c->cb(c, &s->sock, 0);
         return;
     }
+    snprintf(c->why, sizeof c->why, "the node%s is down, or the handshake is old",
+             mk_address_is_url(mk_str_of(s->remote)) ? " or its proxy" : "");
     socket_close(&s->sock);
-    snprintf(c->why, sizeof c->why,
-             "the node is down, its `origins` lack this page, or the handshake is old");
     c->cb(c, NULL, MK_EUNREACHABLE);
 }
 

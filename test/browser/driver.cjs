@@ -14,6 +14,8 @@ const {chromium} = require('playwright-core');
 const visitors = [];
 /** @type {Record<string, import('playwright-core').BrowserContext>} */
 const profiles = {};
+/** @type {Record<number, string[]>} the WebSockets that each tab has opened */
+const dialed = {};
 /** @type {unknown[]} */
 const errors = [];
 /** @type {import('playwright-core').Browser | undefined} */
@@ -31,10 +33,16 @@ const steps = {
     page.setDefaultTimeout(1000 * Number(process.env.PATIENCE ?? 60));
     page.on('pageerror', (error) => errors.push(error.stack));
     page.on('console', (message) => message.type() === 'error' && message.args().length > 0 && errors.push(message.text()));
+    /** @type {string[]} */
+    const urls = [];
+    page.on('websocket', (socket) => urls.push(socket.url()));
     await page.goto(url);
     await page.waitForFunction('"step" in window');
+    dialed[visitors.length] = urls;
     return visitors.push((json) => page.evaluate(`step(${JSON.stringify(json)})`)) - 1;
   },
+
+  dialed: (tab) => dialed[tab],
 
   // Each is a visitor's number and one of its steps.
   together: (...all) => Promise.all(all.map(async ([id, ...step]) => JSON.parse(await visitors[id](JSON.stringify(step))))),

@@ -56,7 +56,7 @@ def mistakes(p: Project) -> None:
 
 
 def two_visitors(p: Project) -> None:
-    """in Chromium two visitors vote with their own keys and see each other's votes; two tabs share a key"""
+    """in Chromium two visitors vote with their own keys and see each other's votes; two tabs share a key, and each keeps its connections"""
     ann, again, bob = tabs = p.tab('ann'), p.tab('ann'), p.tab('bob')
     peers = [answer['peer'] for answer in p.drive('together', *([tab.number, 'connect', OPTIONS] for tab in tabs))]
     assert peers[0] == peers[1] != peers[2]
@@ -68,9 +68,27 @@ def two_visitors(p: Project) -> None:
     for tab in tabs:
         for peer in peers:
             tab.sees(0, **verified('tea', key=peer))
+    for turn in range(10):
+        assert tabs[turn % 2]('call', 'note', {'key': 'turn', 'text': str(turn)}) == verified(str(turn))
+    for tab in tabs:
+        assert sorted(tab.dialed()) == sorted(f'ws://127.0.0.1:{port}/' for port in p.hosts.port.values())
+        assert not [event for event in tab('seen', 0) if event['type'] == 'stale']
         tab('close')
     assert ann.connect()('get', 'ballots', ann.peer) == verified('tea', key=peers[0])
     ann('close')
+
+
+def too_many_tabs(p: Project) -> None:
+    """the seventeenth client with one key is told why it must wait, and gets in when another closes"""
+    *others, last = [p.node().connect(key='17' * 32) for _ in range(17)]
+    for other in others:
+        other.sees(other('watch', 'votes'), type='current')
+    until(lambda: '16 tabs or programs' in last('get', 'votes', 'tea', BRIEFLY).get('message', ''), 'the reason')
+    assert not [event for other in others for event in other('seen', 0) if event['type'] == 'stale']
+    others.pop()('close')
+    assert last('get', 'votes', 'tea')['verified']
+    for client in *others, last:
+        client('close')
 
 
 def other_origin(p: Project) -> None:
@@ -100,6 +118,11 @@ def remembered(p: Project) -> None:
         assert page.connect(handshake=handshake, expect=pin)('get', 'votes', 'tea').get('verified')
         assert page('call', 'note', {'key': 'visit', 'text': ''}) == verified('')
         page('close')
+
+
+def causes(_: Project) -> None:
+    """a missing wss:// address is given as the cause only while it explains every host"""
+    output('node', HERE / 'causes.mjs')
 
 
 def held_events(_: Project) -> None:
@@ -201,5 +224,5 @@ def pages(p: Project) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(play_in_project(in_node, mistakes, two_visitors, other_origin, held_events, altered, omitted, replayed, host_stops, retried, pages,
-                             remembered))
+    sys.exit(play_in_project(in_node, mistakes, two_visitors, too_many_tabs, other_origin, causes, held_events, altered, omitted, replayed,
+                             host_stops, retried, pages, remembered))

@@ -4,7 +4,7 @@ import sys
 from pathlib import Path
 
 from hosts_bed import must
-from package_bed import RULES, Project, output, play_in_project, verified
+from package_bed import BRIEFLY, RULES, Project, output, play_in_project, verified
 from program import Up
 from stock import node_modules
 from tap import Missing, free_port, until
@@ -17,7 +17,7 @@ def typed(_: Project) -> None:
 
 
 def secure(p: Project) -> None:
-    """an https page uses the wss:// addresses that the hosts add to `advertise`"""
+    """an https page uses only the wss:// addresses that the hosts add to `advertise`, and blames an outage on its cause"""
     output('openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=test', '-keyout', 'web.key', '-out', 'web.pem')
     origin = f'https://127.0.0.1:{p.drive("proxy", free_port(), p.port)}'
     urls = []
@@ -33,12 +33,17 @@ def secure(p: Project) -> None:
         must('handshake', 'a', '-o', 'site', *RULES)
         return all(url in Path('site/handshake.json').read_text(encoding='utf-8') for url in urls)
     until(published, 'a handshake with the addresses')
-    # A browser would allow ws:// to loopback.
-    policy = '<meta http-equiv="Content-Security-Policy" content="connect-src https: wss:">'
-    Path('secure.html').write_text(Path('index.html').read_text(encoding='utf-8').replace('<title>', policy + '<title>'), encoding='utf-8')
-    page = p.tab('ann', f'{origin}/secure.html').connect()
+    page = p.tab('ann', origin).connect()
     assert page('call', 'vote', {'option': 'tea'}) == verified('1n')
-    page('close')
+    unlisted = p.tab('ann', f'https://127.0.0.1:{p.drive("proxy", free_port(), p.port)}').connect()
+    until(lambda: unlisted('get', 'votes', 'tea', BRIEFLY)['code'] == 'origin', 'the refusal of the origin')
+    for host in p.hosts.port:
+        p.hosts.kill(host)
+    until(lambda: 'the node or its proxy is down' in page('get', 'votes', 'tea', BRIEFLY)['message'], 'the cause')
+    assert page('get', 'votes', 'tea', BRIEFLY)['code'] in ('timedout', 'unreachable')
+    for tab in page, unlisted:
+        assert set(tab.dialed()) == set(urls)
+        tab('close')
 
 
 def vite(p: Project) -> None:

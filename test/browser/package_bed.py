@@ -50,6 +50,9 @@ class Visitor:
         self.peer = answer['peer']
         return self
 
+    def dialed(self) -> list[str]:
+        return list(self.project.drive('dialed', self.number))
+
     def sees(self, watch: int, **fields: object) -> None:
         try:
             until(lambda: any(fields.items() <= event.items() for event in self('seen', watch)), f'the event {fields}')
@@ -90,6 +93,12 @@ class Project(contextlib.ExitStack):
         h.start(*h.port)
         must('committee', 'poll.toml', '--wait', '--timeout', PATIENCE, *RULES)
         must('handshake', 'poll.toml', '-o', 'site', *RULES)
+
+    def allow(self, origin: str) -> None:
+        for host in self.hosts.port:
+            must('host', 'origins', host, origin)
+            self.hosts.kill(host)
+            self.hosts.start(host)
 
     def serve(self, port: int, *command: object) -> None:
         def listens() -> bool:
