@@ -33,18 +33,16 @@ class Site(http.server.SimpleHTTPRequestHandler):
 
 
 def all_report(tabs: list[str], what: str, times: int) -> None:
-    until(lambda: all(reports[tab][what] >= times for tab in tabs), f'{times} of {what} in {dict(reports)}')
+    for tab in tabs:
+        until(lambda: reports[tab][what] >= times, f'{tab} to report {what}')
 
 
-def open_tabs(p: Project, origin: str, name: str, *command: str) -> list[str]:
-    tabs = [f'{name}{i}' for i in range(TABS)]
+def launch(p: Project, name: str, *command: str) -> None:
     home = Path(name).resolve()
     home.mkdir()
     null = subprocess.DEVNULL
-    process = p.enter_context(subprocess.Popen([*command, *(f'{origin}/tabs.html?{tab}' for tab in tabs)], stdin=null, stdout=null, stderr=null,
-                                               env=os.environ | {'HOME': str(home)}, start_new_session=True))
+    process = p.enter_context(subprocess.Popen(command, stdin=null, stdout=null, stderr=null, env=os.environ | {'HOME': str(home)}, start_new_session=True))
     p.callback(os.killpg, process.pid, signal.SIGKILL)
-    return tabs
 
 
 def idle(p: Project) -> None:
@@ -59,9 +57,10 @@ def idle(p: Project) -> None:
     p.callback(server.shutdown)
     origin = f'http://127.0.0.1:{server.server_port}'
     p.allow(origin)
-    tabs = open_tabs(p, origin, 'chromium', chromium, '--headless', '--no-sandbox', '--disable-gpu', '--no-proxy-server',
-                     '--remote-debugging-port=0', '--user-data-dir=chromium')
-    tabs += open_tabs(p, origin, 'firefox', firefox, '--headless', '--no-remote', '--profile', 'firefox')
+    tabs = [f'{name}{i}' for name in ('chromium', 'firefox') for i in range(TABS)]
+    launch(p, 'chromium', chromium, '--headless', '--no-sandbox', '--disable-gpu', '--no-proxy-server', '--disable-popup-blocking',
+           '--remote-debugging-port=0', '--user-data-dir=chromium', f'{origin}/tabs.html?{tabs[0]}#{",".join(tabs[1:TABS])}')
+    launch(p, 'firefox', firefox, '--headless', '--no-remote', '--profile', 'firefox', *(f'{origin}/tabs.html?{tab}' for tab in tabs[TABS:]))
     all_report(tabs, 'current', 1)
     all_report(tabs, 'connection', HOSTS)
     assert len({what for tab in tabs for what in reports[tab] if what.startswith('peer-')}) == 2, reports

@@ -11,6 +11,8 @@ window.WebSocket = class extends WebSocket {
     report('connection');
   }
 };
+// Headless Chromium starts with only one tab, so that opens the others, which its fragment names.
+for (const other of location.hash.slice(1).split(',').filter(Boolean)) open(`?${other}`, '_blank', 'noopener');
 const client = await connect({handshake: 'site', timeoutMs: 120000});
 report(`peer-${client.peer}`);
 for await (const {type} of client.watch('poll', 'notes')) report(type);
