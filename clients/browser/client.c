@@ -9,6 +9,7 @@
 #define CLIENT_REQUEST_MAX COA_SERIALISED_MAX /* bytes; one holds a handshake */
 #define CLIENT_TIMEOUT_MS 10000u
 #define CLIENT_TICK_NS (500 * MK_MS)
+#define CLIENT_ASLEEP_NS (5 * MK_S)
 #define CLIENT_RETRIES_MAX 1024u /* failed calls that are kept; the oldest go first */
 
 static struct browser_request *client_find(struct browser_client *c, uint64_t id)
@@ -202,6 +203,11 @@ int32_t browser_client_turn(struct browser_client *c)
     uint64_t due;
 
     browser_world_enter(&c->world);
+    if (c->tick.armed && c->world.now_ns > c->turned_ns + CLIENT_ASLEEP_NS) {
+        c->woke_ns = c->world.now_ns;
+        c->slept_ns = c->woke_ns - c->turned_ns;
+    }
+    c->turned_ns = c->world.now_ns;
     browser_world_run(&c->world);
     due = client_advance(c);
     client_sweep(c);

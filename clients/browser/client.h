@@ -19,6 +19,8 @@ struct browser_client {
     struct browser_world world;
     struct mk_list requests;
     struct mk_timer tick;       /* makes turns while requests wait */
+    uint64_t turned_ns;         /* when the last one was */
+    uint64_t woke_ns, slept_ns; /* the end and length of the last long gap between two of them */
     struct mk_network *network; /* NULL: not connected, and the rest is empty */
     struct coa_coalition_file file;
     struct browser_component *components;

@@ -16,6 +16,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define REQUEST_WAKING_NS (3 * MK_S)
+
 int browser_find_component(struct browser_request *r, const json_t *json)
 {
     struct browser_client *c = r->client;
@@ -199,10 +201,15 @@ bool browser_is_hopeless(struct browser_request *r)
 
 int browser_explain_wait(struct browser_request *r)
 {
-    const int rv = mk_bond_check_ready(r->component->bond, r->timeout_ms, &r->fault);
+    const struct browser_client *c = r->client;
+    const bool just_woke = c->slept_ns > 0 && browser_now(r) < c->woke_ns + REQUEST_WAKING_NS;
+    struct mk_fault why = {"members are linked, but the committee has not answered in time; it "
+                           "may lack a majority: see `coalition status`"};
+    const int rv = mk_bond_check_ready(r->component->bond, r->timeout_ms, &why);
+    const int status = rv != 0 ? rv : MK_ETIMEDOUT;
 
-    return rv != 0 ? rv
-                   : mk_fault(&r->fault, MK_ETIMEDOUT,
-                              "members are linked, but the committee has not answered in time; it "
-                              "may lack a majority: see `coalition status`");
+    if (!just_woke || (rv != 0 && rv != MK_EUNREACHABLE))
+        return mk_fault(&r->fault, status, "%s", why.text);
+    return mk_fault(&r->fault, status, "this page or program was suspended for %u s; %s",
+                    (unsigned)(c->slept_ns / MK_S), rv == 0 ? "it is catching up" : why.text);
 }

@@ -125,6 +125,20 @@ def causes(_: Project) -> None:
     output('node', HERE / 'causes.mjs')
 
 
+def after_sleep(_: Project) -> None:
+    """after a sleep, a watch says that this is why it is stale, and becomes current again"""
+    script = f'''const client = await (await import('coalition-client')).connect({json.dumps(OPTIONS)});
+                 const now = performance.now.bind(performance);
+                 let turn = 0;
+                 for await (const event of client.watch('poll', 'notes', {{key: 'none'}})) {{
+                   console.log(event.message ?? event.type);
+                   performance.now = () => now() + 70000;
+                   if (++turn === 3) client.close();
+                 }}'''
+    before, message, after = output('node', '--input-type=module', '-e', script).splitlines()
+    assert before == after == 'current' and re.search(r'was suspended for 7\d s', message) and 'majority' not in message, message
+
+
 def held_events(_: Project) -> None:
     """a watch shows nothing of a map before `current`, and holds a bounded number of events"""
     output('node', HERE / 'watch_limits.mjs')
@@ -224,5 +238,5 @@ def pages(p: Project) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(play_in_project(in_node, mistakes, two_visitors, too_many_tabs, other_origin, causes, held_events, altered, omitted, replayed,
-                             host_stops, retried, pages, remembered))
+    sys.exit(play_in_project(in_node, mistakes, two_visitors, too_many_tabs, other_origin, causes, after_sleep, held_events, altered,
+                             omitted, replayed, host_stops, retried, pages, remembered))
