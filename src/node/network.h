@@ -146,6 +146,7 @@ struct mk_bond {
     struct mk_signal signal;
     struct mk_task tell;              /* watchers, at the end of the turn */
     char said[MK_BOND_SAID_MAX][320]; /* newest first */
+    bool said_link_ended; /* the newest tells no more than that, so later dials know better */
 };
 
 /** What our entry offers: this (copied), and the surfaces of the producers that are open. */

@@ -38,6 +38,9 @@
 
 void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close, const char *text)
 {
+    b->said_link_ended = close == MK_CLOSE_LOST || close == MK_CLOSE_IDLE ||
+                         close == MK_CLOSE_SHUTDOWN || close == MK_CLOSE_DUPLICATE ||
+                         close == MK_CLOSE_KEY_IN_USE;
     memmove(b->said[1], b->said[0], sizeof b->said[0] * (MK_BOND_SAID_MAX - 1));
     snprintf(b->said[0], sizeof b->said[0], "%.16s: %.*s", MK_HEX(peer),
              (int)(sizeof b->said[0] - 16 - sizeof ": "),

@@ -61,7 +61,7 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
         snprintf(out, cap, "%s", mk_bond_ended_text(b));
         return;
     }
-    if (b->said[0][0] != '\0') {
+    if (b->said[0][0] != '\0' && (!b->said_link_ended || mk_bond_linked(b) > 0)) {
         struct mk_fault both;
 
         mk_fault(&both, 0, "%s%s", mk_bond_advice(b).text, b->said[0]);
