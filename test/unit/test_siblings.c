@@ -20,6 +20,7 @@ static struct {
     struct mk_key key;
     uint8_t key_byte;
     struct process v[PROCESSES];
+    struct mk_dial dials[2]; /* of the bed's peers */
 } t;
 
 static void process_up(struct mk_net_watch *w, struct mk_link *l)
@@ -104,17 +105,15 @@ static int end(void **state)
 static void test_each_process_keeps_its_link(void **state)
 {
     struct bed_peer *listener = bed_open_as(t.bed, 1, t.key_byte, MK_UNIVERSE);
-    struct mk_dial d;
 
     (void)state;
-    mk_net_dial(listener->net, &d, &t.node->key.peer, t.node->address);
+    mk_net_dial(listener->net, &t.dials[0], &t.node->key.peer, t.node->address);
     for (unsigned i = 0; i < 3; i++)
         start(i);
     bed_run(t.bed, 600000);
     assert_int_equal(links(), 4);
     assert_int_equal(t.node->n_up, 4);
     assert_int_equal(t.node->n_down, 0);
-    mk_net_undial(&d);
 }
 
 static void test_one_too_many_waits_for_a_place(void **state)
@@ -201,32 +200,27 @@ static void test_the_process_that_listens_is_dialed_and_asked(void **state)
 {
     const struct bed_peer *listener = bed_open_as(t.bed, 1, t.key_byte, MK_UNIVERSE);
     const struct process *script = start(0);
-    struct mk_dial d;
 
     (void)state;
-    mk_net_dial(t.node->net, &d, &t.key.peer, listener->address);
+    mk_net_dial(t.node->net, &t.dials[0], &t.key.peer, listener->address);
     bed_run(t.bed, 1000);
     assert_true(echoes());
     assert_int_equal(script->n_down, 0);
-    mk_net_undial(&d);
 }
 
 static void test_a_retry_reaches_the_listener_that_serves(void **state)
 {
     struct bed_peer *idle = bed_open_as(t.bed, 1, t.key_byte, MK_UNIVERSE);
     struct bed_peer *server = bed_open_as(t.bed, 2, t.key_byte, MK_UNIVERSE);
-    struct mk_dial first, second;
 
     (void)state;
     mk_net_unserve(&idle->echo);
-    mk_net_dial(idle->net, &first, &t.node->key.peer, t.node->address);
+    mk_net_dial(idle->net, &t.dials[0], &t.node->key.peer, t.node->address);
     bed_run(t.bed, 100);
-    mk_net_dial(server->net, &second, &t.node->key.peer, t.node->address);
+    mk_net_dial(server->net, &t.dials[1], &t.node->key.peer, t.node->address);
     bed_run(t.bed, 100);
     assert_false(echoes());
     assert_true(echoes());
-    mk_net_undial(&first);
-    mk_net_undial(&second);
 }
 
 /* --- one link only ---------------------------------------------------------------------------- */
