@@ -178,7 +178,7 @@ static void rest_set_spellings(struct door_rest *x, struct mk_str sent, struct m
 {
     struct mk_arena *a = &x->reply.arena;
 
-    if (!rest_needs_no_escapes(key))
+    if (key.p == NULL || !rest_needs_no_escapes(key))
         return;
     x->request.spellings[0] = rest_once(sent, a);
     x->request.spellings[1] =
