@@ -183,7 +183,7 @@ counts:
 
 # Every tool that the slow tests need, so that none of them is skipped.
 test-tools:
-	@tools/setup test frameworks npm format page lint types coverage sandbox go interop spin rust docs
+	@tools/setup test frameworks npm format page firefox lint types coverage sandbox go interop spin rust docs
 	@tools/npm install
 	@tools/outside install wasmtime wasmtime-lines zig python-wasm frameworks rust-wasm
 	@tools/client-wasm build-deps/client
