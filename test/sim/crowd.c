@@ -2,6 +2,8 @@
  * linker takes them in the place of src/net. */
 #include "crowd.h"
 #include "net/path.h"
+#include "net/relay.h"
+#include "net/siblings.h"
 
 #include "base/assert.h"
 
@@ -227,6 +229,19 @@ struct mk_link *mk_net_next_link(struct mk_net *net, const struct mk_link *after
     struct mk_list *n = after != NULL ? after->node.next : net->links.next;
 
     return n != &net->links ? mk_container_of(n, struct mk_link, node) : NULL;
+}
+
+/* Each key has one process here. */
+struct mk_link *mk_net_next_link_to(struct mk_net *net, const struct mk_peer *peer,
+                                    const struct mk_link *after)
+{
+    return after == NULL ? link_find(net, peer) : NULL;
+}
+
+void mk_net_hide(struct mk_net *net, bool hidden)
+{
+    (void)net; /* nobody is confined here */
+    (void)hidden;
 }
 
 const struct mk_peer *mk_link_peer(const struct mk_link *l)
