@@ -44,7 +44,7 @@ struct door_call {
     const struct door_tool *tool;
     struct door_request *request; /* NULL: a duty, or nobody waits any more */
     json_t *arguments, *result, *proof, *legend;
-    uint64_t lost; /* as in struct door_answer */
+    uint64_t lost;             /* as in struct door_answer */
     struct door_state *states; /* of door_call_state() */
     struct mk_arena arena;     /* emptied after each step */
     char worker[DOOR_WORKER_BYTES];
