@@ -13,10 +13,11 @@ from rows.clients import CERTIFIED, KEYS, MANY, WATCHED_KEYS, WATCHERS, Load, fi
 from rows.idle import at_rest
 from servers import Committee
 
-VERSION = os.environ.get('BENCH_RELEASE', '0.5.0')
-COMMITS = {'0.4.0': '12b695db', '0.5.0': '40b40474'}
+VERSION = os.environ.get('BENCH_RELEASE', '0.6.0')
+COMMITS = {'0.4.0': '12b695db', '0.5.0': '40b40474', '0.6.0': '95eec5b0'}
+LAST_ON_RAFT = '0.5.0'  # with majority trust
 NEEDED = '>= 0.95'  # what is closer to 1 is noise
-NEEDED_WITH_TRUST = '>= 0.8'  # Simplex takes one more round than the Raft of 0.5.0
+NEEDED_AGAINST_RAFT = '>= 0.8'  # Simplex takes one more round
 IDLE_GROUPS = 1000
 WARM_S = 0.3
 READER_TRIES = 6
@@ -94,13 +95,14 @@ def rows_fastest_release(b: Bench) -> None:
 
 
 def rows_release_trust(b: Bench) -> None:
-    compare(b, TRUST, NEEDED_WITH_TRUST)
+    for version in dict.fromkeys((VERSION, LAST_ON_RAFT)):
+        compare(b, TRUST, NEEDED_AGAINST_RAFT if version in ('0.4.0', LAST_ON_RAFT) else NEEDED, version)
 
 
 def rows_release_idle(b: Bench) -> None:
-    """It measures once."""
+    """Idle groups must cost no more on Simplex than they did on Raft. It measures once."""
     (cpu, pss, _), (old_cpu, old_pss, _) = (at_rest(side, Committee(side, IDLE_GROUPS, TRUST.members, **TRUST.env))
-                                            for side in (b, dataclasses.replace(b, build=released_build())))
+                                            for side in (b, dataclasses.replace(b, build=released_build(LAST_ON_RAFT))))
     name = f'{IDLE_GROUPS:,} idle groups with trust, four nodes'
-    b.row(f'{name}: percent of a core against {VERSION}', [(sum(cpu), sum(old_cpu))], '<= 1')
-    b.row(f'{name}: PSS against {VERSION} (MiB)', [(sum(pss), sum(old_pss))], '')
+    b.row(f'{name}: percent of a core against {LAST_ON_RAFT}', [(sum(cpu), sum(old_cpu))], '<= 1')
+    b.row(f'{name}: PSS against {LAST_ON_RAFT} (MiB)', [(sum(pss), sum(old_pss))], '')

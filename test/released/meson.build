@@ -1,4 +1,4 @@
-releases = ['ecab3b9', '22289b03', 'f1e0b37b', '12b695db', '40b40474']
+releases = ['ecab3b9', '22289b03', 'f1e0b37b', '12b695db', '40b40474', '95eec5b0']
 # Data and programs of released builds (README.md), against an installation of this one.
 test('released', python,
      args: [apart, files('test_released.py'), coalition_exe, meson.project_build_root(),
@@ -9,7 +9,7 @@ test('released', python,
 test('released_checks', python,
      args: [files('test_checks.py'), coalition_exe, meson.project_build_root(), get_option('b_sanitize')],
      depends: installed_targets, protocol: 'tap', suite: ['program', 'checks'],
-     is_parallel: false, priority: 4, timeout: 600)
+     is_parallel: false, priority: 4, timeout: 900)
 # They build each release from git, which takes minutes.
 foreach name : ['upgrade', 'upgrade_archive', 'upgrade_chronicle', 'upgrade_handshake', 'upgrade_import', 'upgrade_members',
                 'upgrade_reports', 'upgrade_roster', 'upgrade_tasks', 'upgrade_trust']
@@ -26,7 +26,7 @@ if python_loads_library
          protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
   endforeach
 endif
-foreach commit : ['12b695db', '40b40474']
+foreach commit : ['12b695db', '40b40474', '95eec5b0']
   foreach name : python_loads_library ? ['upgrade_hosts', 'upgrade_python'] : ['upgrade_hosts']
     test('released_' + name + '_' + commit, python, args: [apart, files('test_' + name + '.py'), coalition_exe, commit],
          env: name == 'upgrade_python' ? python_env + ['PYTHONPATH=' + root / 'python'] : [], depends: mosaik_ffi,
@@ -34,7 +34,8 @@ foreach commit : ['12b695db', '40b40474']
   endforeach
 endforeach
 # 0.2.0 has fixed timeouts and no relays, so the newest release does not cover it.
-foreach name, commit : {'far': '22289b03', 'far_f1e0b37b': 'f1e0b37b', 'far_12b695db': '12b695db', 'far_40b40474': '40b40474'}
+foreach name, commit : {'far': '22289b03', 'far_f1e0b37b': 'f1e0b37b', 'far_12b695db': '12b695db', 'far_40b40474': '40b40474',
+                        'far_95eec5b0': '95eec5b0'}
   test('released_upgrade_' + name, python, args: [apart, files('test_upgrade_far.py'), coalition_exe, wire, commit],
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 endforeach

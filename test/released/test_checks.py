@@ -3,7 +3,8 @@
 
   test_checks.py PROGRAM BUILD SANITIZERS
 
-The checks make network namespaces of their own. Speaks TAP.
+The checks make network namespaces of their own. One that leaves out a part for lack of a tool counts as skipped, which fails in CI.
+Speaks TAP.
 """
 import os
 import re
@@ -14,7 +15,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / 'harness'))  # PYTHONPATH is the checks' own
-from tap import note, play, skip_all
+from tap import Missing, note, play, skip_all
 
 RELEASED = Path(os.environ.get('MK_RELEASED') or ROOT / 'test/released')
 PROGRAM, BUILD, SANITIZERS = os.path.abspath(sys.argv[1]), *sys.argv[2:4]
@@ -28,6 +29,8 @@ def case_of(check):
         for line in lines:
             note(line)
         assert done.returncode == 0 and re.fullmatch(r'([1-9]\d*) of \1 hold', lines[-1])
+        if skipped := [line for line in lines if re.match(r'[\w-]+: skipped', line)]:
+            raise Missing('; '.join(skipped))
 
     case.__doc__ = f'{check.name}: its data opens, and its programs work'
     return case

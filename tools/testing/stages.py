@@ -6,7 +6,7 @@ from .results import Test
 
 CORES = len(os.sched_getaffinity(0))
 TESTS_PER_CORE = 3  # tests of real processes wait most of the time
-RELEASES = 'ecab3b9', '22289b03', 'f1e0b37b', '12b695db', '40b40474'
+RELEASES = 'ecab3b9', '22289b03', 'f1e0b37b', '12b695db', '40b40474', '95eec5b0'
 
 # What `make test` samples and what `make nightly` plays, unless the environment says otherwise.
 SAMPLE = {'SIM_SEEDS': '24', 'SWEEP_STRIDE': '7', 'FUZZ_ROUNDS': '50'}
