@@ -33,6 +33,11 @@ foreach commit : ['12b695db', '40b40474', '95eec5b0']
          protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
   endforeach
 endforeach
+if python_loads_library
+  test('released_upgrade_four_95eec5b0', python, args: [apart, files('test_upgrade_four.py'), coalition_exe, '95eec5b0'],
+       env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
+       protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+endif
 # 0.2.0 has fixed timeouts and no relays, so the newest release does not cover it.
 foreach name, commit : {'far': '22289b03', 'far_f1e0b37b': 'f1e0b37b', 'far_12b695db': '12b695db', 'far_40b40474': '40b40474',
                         'far_95eec5b0': '95eec5b0'}
@@ -57,7 +62,7 @@ endif
 if get_option('b_sanitize') == 'none'
   foreach commit : releases
     test('released_differential_' + commit, python, args: [apart, files('test_differential.py'), coalition_exe, clock_shift, commit],
-         protocol: 'tap', suite: 'alone', timeout: 3600)
+         depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 3600)
   endforeach
   test('released_differential_finds', python, args: [apart, files('test_differential_finds.py'), coalition_exe, clock_shift],
        protocol: 'tap', suite: 'alone', timeout: 3600)
