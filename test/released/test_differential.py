@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Plays seeded sequences of a release's own commands and MCP calls against it and this build. Speaks TAP.
+"""Plays seeded sequences of a release's own commands, MCP calls and Python expressions against it and this build. Speaks TAP.
 
 A difference fails unless differential/corrected.py lists it, even if it does not repeat: a race looks like that.
 """
@@ -9,8 +9,9 @@ import shlex
 import sys
 from pathlib import Path
 
-from builds import built, date_of
-from differential.runner import STEPS, play_all, repeats
+from builds import date_of
+from differential.generator import FIRST_RELEASE
+from differential.runner import STEPS, built_for_sequences, play_all, repeats, world_of
 from tap import Missing, note, play, skip_all
 
 
@@ -26,6 +27,7 @@ def parse():
     parser.add_argument('older', help="a release's commit, or the path of any program")
     parser.add_argument('--seeds', type=seeds_of, default=os.environ.get('DIFFERENTIAL_SEEDS') or '1-100',
                         help='such as 7,20-29 (default: $DIFFERENTIAL_SEEDS, or 1-100)')
+    parser.add_argument('--setup', action='append', choices=[world.__name__ for world in FIRST_RELEASE], help='only those of the seeds that have this setup')
     parser.add_argument('--steps', type=int, default=STEPS, help='of each sequence')
     return parser.parse_args()
 
@@ -34,7 +36,7 @@ def older_program(name):
     if os.sep in name:
         return os.path.abspath(name)
     date_of(Path(name))
-    return built(Path(name))
+    return built_for_sequences(Path(name))
 
 
 def case_of(seed, old, options):
@@ -64,7 +66,8 @@ def main():
         old = older_program(options.older)
     except Missing as why:
         skip_all([main], why)
-    sys.exit(1 if play([case_of(seed, old, options) for seed in options.seeds]) else 0)
+    seeds = [seed for seed in options.seeds if not options.setup or world_of(seed, old).__name__ in options.setup]
+    sys.exit(1 if play([case_of(seed, old, options) for seed in seeds]) else 0)
 
 
 main()

@@ -9,7 +9,7 @@ from .worlds import AGENTS, Collections
 
 class Command(NamedTuple):
     since: tuple
-    weight: float
+    weight: float | Callable  # of the model
     name: str
     words: Callable
     prints_data: bool = False  # its piped text is compared too
@@ -31,10 +31,14 @@ SOCIETY = [
     Command((0, 3), 0.1, 'society remove', lambda m: ('<society>', m.pick('guest', 'nobody'))),
     Command((0, 3), 0.2, 'artifact get', lambda m: (m.one_of('artifact', 'blake3:' + '0' * 64), '--home', home(m), *WAIT)),
     Command((0, 3), 0.1, 'artifact rm', lambda m: (m.one_of('artifact', 'blake3:' + '0' * 64), '--home', home(m), *WAIT)),
+    Command((0, 5), lambda m: 1.5 * bool(m.shown('artifact')), 'artifact rm', lambda m: (m.one_of('artifact', None), '--home', home(m), *WAIT)),
+    Command((0, 5), lambda m: 0.4 if m.shown('artifact') else 1, 'artifact put', lambda m: (f'<shared file of {m.caller.agent}>', '--home', home(m), *WAIT)),
     Command((0, 4), 0.2, 'agent check-commit', lambda m: (home(m), *WAIT)),
     Command((0, 5), 0.1, 'society role', lambda m: ('<society>', m.pick('guest', 'nobody'), m.pick('reader', 'member'), *WAIT)),
     Command((0, 5), 0.1, 'agent queue', lambda m: (home(m), *WAIT)),
     Command((0, 5), 0.3, 'agent erase', lambda m: (home(m), m.task(), *m.pick((), ('--text', '--yes'), ('--all', '--yes')), *WAIT)),
+    Command((0, 6), lambda m: 0.4 * bool(m.shown('artifact')), 'agent erase', lambda m: (home(m), '--attachment', m.one_of('artifact', None), *m.pick((), ('--yes',), ('--yes',)), *WAIT)),
+    Command((0, 6), 0.1, 'society quorum', lambda m: ('<society>', m.pick('two-thirds', 'majority', 'all'))),
 ]
 
 
@@ -125,4 +129,4 @@ def step_of(m, command):
 def choices(m, commands):
     for command in commands:
         if command.since <= m.version:
-            yield command.name, command.weight, lambda command=command: step_of(m, command)
+            yield command.name, command.weight(m) if callable(command.weight) else command.weight, lambda command=command: step_of(m, command)

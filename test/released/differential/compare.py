@@ -82,6 +82,7 @@ class Difference(NamedTuple):
 
 
 ABSENT = '<absent>'
+UNKNOWN = '<null>'  # a measurement that is missing at this moment, and so has no type
 
 
 class Table(dict):
@@ -112,5 +113,7 @@ def differences(old, new, path=''):
     elif path.endswith('minutes_left') and isinstance(old, int) and isinstance(new, int):
         if abs(old - new) > MINUTES_APART:
             yield Difference(path, old, new)
+    elif UNKNOWN in (old, new) and ABSENT not in (old, new):
+        return
     elif old != new or type(old) is not type(new):
         yield Difference(path, old, new)

@@ -6,14 +6,18 @@ brings the old result back. The sequence is then played again with that setting,
 
 test_changelog.py checks that CHANGELOG.md lists each entry.
 """
+import itertools
 import re
 from collections.abc import Callable
 from typing import NamedTuple
 
+from .clients import PROGRAM
 from .compare import ABSENT
+from .operators import FILE, HOSTS
 from .steps import OUTSIDE, WORKTREES
 from .worlds import Board
 
+HOLD_SECONDS = 10  # for which a Python program's copies stand still
 TASK_ACTIONS = 'post_task', 'update_task', 'finish_task', 'review_task'  # these are news to other workers
 
 
@@ -42,7 +46,7 @@ class History:
     def __init__(self, sequence):
         *self.earlier, last = sequence.turns
         self.world, self.step, self.old, self.new = sequence.world, last.step, last.old, last.new
-        self.caller = last.step.caller
+        self.caller, self.seconds = last.step.caller, last.seconds
         self.before = self.earlier[-1].old['effects'] if self.earlier else {}
 
     def calls(self, agent, *tools, or_failed=False):
@@ -60,6 +64,8 @@ class History:
 
     def has_attached(self, artifact, home):
         """Whether the agent with that directory has a copy of the file."""
+        if 'copies' in self.old['effects']:
+            return f'{artifact} of <{home.removeprefix("<home of ")}' in self.before.get('copies', {})
         has = False
         for turn in self.earlier:
             step = turn.step
@@ -68,6 +74,15 @@ class History:
             elif step.name == 'attach' and home == f'<home of {step.caller.agent}>' and not turn.old['answer'].get('repeated'):
                 has |= turn.old['answer'].get('artifact') == artifact
         return has
+
+    def since_last(self, is_wanted):
+        """The earlier turns after the last wanted one, newest first."""
+        return list(itertools.takewhile(lambda turn: not is_wanted(turn.step), reversed(self.earlier)))
+
+    def rotations(self):
+        """The words of those that were completed."""
+        return [turn.step.words for turn in self.earlier if turn.step.name.startswith('change') and turn.step.words[0] == 'rotate' and
+                turn.old['answer']['owners'] and turn.old['answer']['status'] == 0]
 
     def task_ended(self, agent):
         """Whether the agent has just lost a task that it held, in any way."""
@@ -252,6 +267,86 @@ def attachments_are_erased(h, _):
         h.step.words[1] in (turn.step.arguments.get('task'), turn.old['answer'].get('task')) for turn in h.earlier)
 
 
+# --- 0.6.0 changed what 0.5.0 had done right, and 0.7.0 takes back the part that lost data
+
+def others_keep_their_copies(h, _):
+    kept = h.new['effects'].get('copies', {}).keys() - h.old['effects'].get('copies', {}).keys()
+    return h.step.name == 'artifact rm' and bool(kept) and not any(name.endswith(f' of <{h.caller.agent}>') for name in kept)
+
+
+def is_blocking(step):
+    return step.kind == 'event' or step.caller.agent == PROGRAM and step.name != 'read'
+
+
+def may_read_new_write(h):
+    """The other program has written since this one last waited."""
+    return h.step.kind == 'python' and h.step.name == 'read' and any(turn.step.name == 'write meanwhile' for turn in h.since_last(is_blocking))
+
+
+def has_called(h, *functions):
+    return any(turn.step.name in functions for turn in h.since_last(lambda step: step.kind == 'event'))
+
+
+def hold_may_have_ended(h):
+    since = h.earlier[-len(h.since_last(is_blocking)) - 1:]
+    return h.seconds + sum(turn.seconds for turn in since) >= HOLD_SECONDS
+
+
+def copy_follows(h, _):
+    return may_read_new_write(h) and (not has_called(h, 'run', 'poll') or hold_may_have_ended(h))
+
+
+def copy_stands_still(h, _):
+    return may_read_new_write(h) and has_called(h, 'run') and (not has_called(h, 'poll') or hold_may_have_ended(h))
+
+
+def logs_in(h, result):
+    """How many of a host's logs the step has reached."""
+    answer = result.get('answer')
+    if h.step.name == 'fork' and '--retired' in h.step.words and h.step.words[0] in HOSTS:
+        return 2 if answer['status'] == 0 else 1
+    if h.step.name in ('replay', 'backup') and answer:
+        return len(answer[0]['replays' if h.step.name == 'replay' else 'logs'])
+    return None
+
+
+def last_log_is_missing(h, result, other):
+    """Only the other program still has the log from before the last rotation, for which the operator gave no --grace."""
+    return bool(h.rotations()) and '--grace' not in h.rotations()[-1] and logs_in(h, result) == 1 < (logs_in(h, other) or 0)
+
+
+def concerns_retired_log(h, d):
+    answer = d.path.removeprefix('answer.').removeprefix('answer.').removeprefix('0.')
+    if h.step.name == 'fork':
+        return answer == 'left_out' or '--retired' in h.step.words and h.old['answer']['status'] != h.new['answer']['status']
+    return h.step.name in ('replay', 'backup', 'restore', 'lose disk') and bool(re.fullmatch(r'replays|chain|logs\.\w+', answer))
+
+
+def retired_log_is_kept(h, d):
+    return any('--grace' not in words for words in h.rotations()) and concerns_retired_log(h, d) and not last_log_is_missing(h, h.new, h.old)
+
+
+def retired_copy_is_freed(h, d):
+    is_unlisted = h.step.name == 'status' and d.new == ABSENT and bool(re.search(r'\.components\.\w+$', d.path) and d.old['retired'])
+    return bool(h.rotations()) and (is_unlisted or concerns_retired_log(h, d) and not last_log_is_missing(h, h.new, h.old))
+
+
+def first_file_follows(h, _):
+    """The old committee is gone, so the command examines its successor."""
+    return bool(h.rotations()) and h.step.name in ('status', 'committee', 'doctor') and h.step.words[0] == FILE and h.new['status'] == 0
+
+
+def old_backup_is_forked(h, d):
+    if h.step.name != 'fork' or len(h.step.words) > 1 or d != ('answer.status', 1, 0):
+        return False
+    since = h.since_last(lambda step: step.name == 'backup' and h.step.words[0] in step.words)
+    return h.step.words[0] not in HOSTS and any(turn.step.words in h.rotations() for turn in since)
+
+
+def proof_crosses_rotation(h, _):
+    return h.step.name == 'check proof' and bool(h.rotations()) and (h.old['status'], h.new['status']) == (1, 0)
+
+
 # --- results of 0.1.0 and 0.2.0
 
 def usage_is_checked_first(h, d):
@@ -341,6 +436,24 @@ CORRECTIONS = [
                'fail if they remove nothing', changes_state=False),
     Correction('erased attachment', ((0, 5),), attachments_are_erased, "Erasing all of a task left its attachments, and did not say so.",
                "also erases the task's attachments"),
+    Correction('following copy', ((0, 5),), copy_follows,
+               'A Python program that never ran its loop, or had not for long, read old values without noticing.',
+               'The copy can change between two reads', changes_state=False),
+    Correction('freed copy', ((0, 5),), retired_copy_is_freed, 'Each rotation left a copy of all data in memory and on disk for ever.',
+               'delete the retired copy', changes_state=False),
+    Correction('first file', ((0, 5),), first_file_follows, 'With an old file, these commands examined a committee that had retired.',
+               'delete the retired copy', changes_state=False),
+    Correction('old backup', ((0, 5),), old_backup_is_forked,
+               'It refused to fork a backup because its committee had a majority, although that committee had retired.',
+               'delete the retired copy', changes_state=False),
+    Correction('later proof', ((0, 5),), proof_crosses_rotation, 'An addition: the first file verifies a proof from after a rotation.',
+               'Proofs verify across rotations that keep the data', changes_state=False),
+    Correction("others' copies", ((0, 6),), others_keep_their_copies, "An admin's repeated removal erased the other members' files.",
+               "never removes another member's copy"),
+    Correction('still copy', ((0, 6),), copy_stands_still, 'After run(), two reads could show a state that never existed.',
+               'its copies stand still', changes_state=False),
+    Correction('kept log', ((0, 6),), retired_log_is_kept, 'A change of writers deleted the earlier log at once.',
+               'keep its log on disk', changes_state=False),
 ]
 
 

@@ -1,4 +1,5 @@
 """One program in a folder of its own: its processes, its clock, and the directories that it is called from."""
+import hashlib
 import itertools
 import json
 import os
@@ -23,25 +24,41 @@ def version_of(program):
     return tuple(map(int, re.search(r'(\d+)\.(\d+)', text).groups()))
 
 
-class Client:
-    """An MCP client on standard input."""
+class Piped:
+    """A process that answers with lines of JSON."""
 
     def __init__(self, command, **options):
         self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0, **options)
-        self.ids, self.unread = itertools.count(1), b''
-        self.request('initialize', protocolVersion='2025-11-25', capabilities={}, clientInfo={'name': 'differential', 'version': '1'})
+        self.unread = b''
+
+    def send(self, line):
+        self.process.stdin.write(f'{line}\n'.encode())
 
     def receive(self):
         while b'\n' not in self.unread:
-            assert select.select([self.process.stdout], [], [], 2 * PATIENCE)[0], 'the gateway does not answer'
+            assert select.select([self.process.stdout], [], [], 2 * PATIENCE)[0], f'{self.process.args} does not answer'
             part = self.process.stdout.read(1 << 16)
-            assert part, f'`coalition mcp` ended with {self.process.wait()}'
+            assert part, f'{self.process.args} ended with {self.process.wait()}'
             self.unread += part
         line, self.unread = self.unread.split(b'\n', 1)
         return json.loads(line)
 
+    def close(self):
+        self.process.stdin.close()
+        self.process.wait(PATIENCE)
+        self.process.stdout.close()
+
+
+class Client(Piped):
+    """An MCP client on standard input."""
+
+    def __init__(self, command, **options):
+        super().__init__(command, **options)
+        self.ids = itertools.count(1)
+        self.request('initialize', protocolVersion='2025-11-25', capabilities={}, clientInfo={'name': 'differential', 'version': '1'})
+
     def request(self, method, **params):
-        self.process.stdin.write(json.dumps({'jsonrpc': '2.0', 'id': next(self.ids), 'method': method, 'params': params}).encode() + b'\n')
+        self.send(json.dumps({'jsonrpc': '2.0', 'id': next(self.ids), 'method': method, 'params': params}))
         while 'method' in (message := self.receive()):
             pass
         return message
@@ -53,18 +70,14 @@ class Client:
             return message['error']['code'], {}
         return message['result'].get('isError', False), message['result']['structuredContent']
 
-    def close(self):
-        self.process.stdin.close()
-        self.process.wait(PATIENCE)
-        self.process.stdout.close()
-
 
 class Installation:
     """A subclass says what is set up and started, and which effects are looked at."""
+    STEPS_SHARE = 1  # less where steps are expensive
 
-    def __init__(self, program, root, clock_library, setting=None):
-        """`setting` is the `compatibility` of its agents' mandates."""
-        self.program, self.root, self.setting = program, Path(root).resolve(), setting
+    def __init__(self, program, root, clock_library, setting, version):
+        """`setting` is the `compatibility` of its agents' mandates, and `version` that of the older program."""
+        self.program, self.root, self.setting, self.version = program, Path(root).resolve(), setting, version
         self.root.mkdir()
         self.names, self.processes, self.clients = Names(self.root), {}, {}
         self.shift, self.seen = {'awake': 0, 'asleep': 0}, None
@@ -85,11 +98,20 @@ class Installation:
         assert ran.returncode == 0, ran
         return ran.stdout
 
+    def new_key(self, file):
+        """The same on both sides. Returns its peer id."""
+        (self.root / file).touch(0o600)
+        (self.root / file).write_text(f'mosaik-ed25519-key-v1 {hashlib.sha256(file.encode()).hexdigest()}\n')
+        return json.loads(self.run('key', 'show', file, '--json'))['peer']
+
+    def launch(self, name, *words, program=None):
+        with (self.root / f'{name}.log').open('w') as log:
+            self.processes[name] = subprocess.Popen([program or self.program, *map(str, words)], cwd=self.root, env=self.env,
+                                                    stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        return self.processes[name]
+
     def spawn(self, name, ready, *words):
-        path = self.root / f'{name}.log'
-        with path.open('w') as log:
-            process = subprocess.Popen([self.program, *map(str, words)], cwd=self.root, env=self.env, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        self.processes[name] = process
+        process, path = self.launch(name, *words), self.root / f'{name}.log'
         until(lambda: ready in path.read_text() or process.poll() is not None, name, 4 * PATIENCE)
         assert process.poll() is None, path.read_text()
 
@@ -181,12 +203,15 @@ class Installation:
         """Names the ids in an answer that later steps need, and orders what has no order."""
         return answer
 
+    def comparable(self, step, answer):
+        return self.names.normalize(self.learn(step, answer), not step.arguments.get('exact'))
+
     def play(self, step):
         if step.kind == 'event':
             getattr(self, step.name)(*step.words)
             return {}
-        status, answer = self.tool(step) if step.kind == 'tool' else self.command(step)
-        return {'status': status, 'answer': self.names.normalize(self.learn(step, answer), not step.arguments.get('exact'))}
+        status, answer = getattr(self, step.kind)(step)
+        return {'status': status, 'answer': self.comparable(step, answer)}
 
     def stir(self):
         """Lets background work that is due begin."""

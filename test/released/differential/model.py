@@ -14,6 +14,7 @@ class Model:
         self.rng, self.version, self.schemas = rng, version, schemas
         self.turns, self.numbers, self.caller = [], itertools.count(1), None
         self.emphasis = defaultdict(lambda: self.pick(0.2, 1, 1, 4))
+        self.habits = {}
         groups = rng.sample([(OUTSIDE,), (OUTSIDE,), CLONES, (NEW_CLONE,), WORKTREES], rng.choice((1, 1, 2, 3)))
         self.places = [place for group in groups for place in group]
         self.transports = rng.choice((['do'], ['mcp'], ['do', 'mcp'])) if version >= (0, 3) else ['mcp']
@@ -24,6 +25,11 @@ class Model:
 
     def pick(self, *values):
         return self.rng.choice(values)
+
+    def habit(self, name, *values):
+        """Mostly the same one throughout a sequence."""
+        usual = self.habits.setdefault(name, self.pick(*values))
+        return usual if self.rng.random() > ASTRAY else self.pick(*values)
 
     def some(self, values, most=2):
         return self.rng.sample(values, min(len(values), self.rng.randint(1, most)))
@@ -44,7 +50,7 @@ class Model:
         return self.caller
 
     def has_just_got_news(self):
-        return bool(self.turns) and self.turns[-1].step.name == 'wait' and bool(self.turns[-1].old['answer'].get('items'))
+        return bool(self.turns) and self.turns[-1].step.name == 'wait' and bool((self.turns[-1].old['answer'] or {}).get('items'))
 
     def steps(self, *names):
         return [turn.step for turn in self.turns if turn.step.name in names]

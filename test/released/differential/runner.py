@@ -8,9 +8,11 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from dataclasses import dataclass, field
 from pathlib import Path
 
+from builds import built, library
 from tap import until
 
 from . import generator, tools
+from .clients import Clients
 from .compare import differences
 from .corrected import correction_of
 from .installation import version_of
@@ -63,7 +65,7 @@ class Pair:
         self.sequence, self.new_program, self.seconds = sequence, new, 0
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix='coalition-diff-')))
         self.pool = stack.enter_context(ThreadPoolExecutor(2))
-        self.sides = [stack.enter_context(contextlib.closing(sequence.world(program, folder / name, clock_library, setting)))
+        self.sides = [stack.enter_context(contextlib.closing(sequence.world(program, folder / name, clock_library, setting, sequence.version)))
                       for name, program, setting in (('old', old, None), ('new', old if sequence.upgrades else new, sequence.setting))]
         self.both(lambda side: side.set_up())
 
@@ -89,7 +91,7 @@ class Pair:
             with contextlib.suppress(AssertionError):
                 until(lambda: not self.look(results), 'the same effects', LAG_SECONDS)
             found = self.look(results)
-        sequence.turns.append(Turn(step, *results))
+        sequence.turns.append(Turn(step, *results, time.monotonic() - began))
         self.seconds += 0 if step.name == 'work' else time.monotonic() - began
         if self.seconds > REAL_SECONDS_MAX:
             sequence.remark = '; cut short, because on so slow a machine timers run out between steps'
@@ -102,6 +104,7 @@ class Pair:
 
 def generated(pair, rng, steps):
     sequence, first = pair.sequence, pair.sides[0]
+    steps = round(steps * first.STEPS_SHARE)
     model = Model(rng, sequence.version, first.schemas() if isinstance(first, WithAgents) else {})
     model.turns = sequence.turns
     if sequence.world is Society:
@@ -113,6 +116,17 @@ def generated(pair, rng, steps):
         yield UPGRADE
     while len(sequence.turns) < steps:
         yield generator.next_step(model, sequence.world)
+
+
+def built_for_sequences(release):
+    """Its program, and beside it the library if a sequence can need that."""
+    if version_of(program := built(release)) >= generator.FIRST_RELEASE[Clients]:
+        library(release)
+    return program
+
+
+def world_of(seed, old):
+    return generator.choose_world(random.Random(seed), version_of(old))
 
 
 def play(seed, old, new, clock_library, steps=STEPS, setting=None):

@@ -28,6 +28,7 @@ class Caller:
 @dataclass(frozen=True)
 class Step:
     """A `tool` has a caller and arguments, a `command` has words, and an `event` is a method of the installation.
+    So is a `procedure`, which has a result. The word of a `python` step is an expression.
 
     A value such as '<task 2>' stands for the second task id that the program has shown."""
     kind: str
@@ -37,6 +38,8 @@ class Step:
     words: tuple = ()
 
     def __str__(self):
+        if self.kind == 'python':
+            return f'{self.caller.agent}: {" ".join(self.words) or self.name}'
         parts = self.caller and f'{self.caller}:', self.name, shlex.join(map(str, self.words))
         return ' '.join(filter(None, (*parts, self.kind == 'tool' and json.dumps(self.arguments, ensure_ascii=False))))
 
@@ -47,3 +50,4 @@ class Turn:
     step: Step
     old: dict
     new: dict
+    seconds: float  # of real time

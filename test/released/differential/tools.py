@@ -78,7 +78,7 @@ TOOLS = {
     'hold': Tool(lambda m: 4 if m.own_tasks() else 1.5, {
         'names': (1, lambda m: m.some(FILES) if m.rng.random() > 0.05 else ['**']), 'minutes': (0.7, constant(0, *MINUTES)),
         **WORKTREE}),
-    'attach': Tool(lambda m: 0.4, {'path': (1, constant('report.txt', 'patch.diff', 'missing.txt'))}),
+    'attach': Tool(lambda m: 0.4, {'path': (1, lambda m: m.pick('report.txt', 'patch.diff', 'missing.txt', *2 * ['shared.txt'] * (m.version >= (0, 5))))}),
     'fetch': Tool(lambda m: 0.5 * bool(m.shown('artifact')), {'artifact': (1, lambda m: m.one_of('artifact', None))}),
     'tasks': Tool(lambda m: 1.2, {
         'state': (0.5, constant(*STATES)), 'tag': (0.15, constant(*TAGS)), 'task': (0.3, any_task), 'query': (0.1, constant('text', 'second')),
@@ -90,6 +90,7 @@ TOOLS = {
     'update_task': Tool(lambda m: 1 * bool(m.tasks()), {
         'task': (1, any_task), 'note': (0.5, text), 'text': (0.3, text), 'if_version': (0.2, constant(1, 2)), **TASK_FIELDS,
         'postpone': (0.25, constant('yes', 'no', '2099-01-01')), 'check': (0.12, items), 'uncheck': (0.06, items), 'hand_to': (0.1, member),
+        'add_tags': (0.12, tags), 'remove_tags': (0.1, tags), 'question': (0.12, text), 'answer': (0.12, text), 'keep': (0.1, constant(True, True, False)),
         'attachments': (0.2, attachments), **WORKTREE}),
     'take_task': Tool(lambda m: 5 if m.tasks(state='ready') else 1, {
         'task': (0.5, lambda m: m.task(state=m.pick('ready', 'ready', 'held'))), 'tags': (0.1, tags), 'minutes': (0.45, constant(*MINUTES)),

@@ -1,4 +1,4 @@
-"""The four things that a release can serve: how each is set up, and which effects are compared."""
+"""Societies, boards, collections and an Atlas: how each is set up, and which effects are compared."""
 import json
 from collections import Counter
 
@@ -9,6 +9,7 @@ from .installation import WAIT, Installation
 from .steps import Caller
 
 AGENTS = 'ann', 'bob'
+ADMIN = 'ann'  # from 0.5.0 on
 OBSERVER = Caller('observer', 'mcp')  # its calls extend nobody's claim, and read nobody's news
 TICK_MS = 2000  # a board takes a step of over 2.5 s for an outage, during which claims do not run out
 
@@ -95,7 +96,12 @@ class Society(WithAgents):
             (self.root / name / 'outbox').mkdir(exist_ok=True)
             for file in 'report.txt', 'patch.diff':
                 (self.root / name / 'outbox' / file).write_text(f'{file} of {name}\n')
+            (self.root / name / 'outbox/shared.txt').write_text('Everybody has this file.\n')
+            self.names.add(str(self.root / name / 'outbox/shared.txt'), f'shared file of {name}')
             self.start_gateway(name)
+        if self.version >= (0, 5):
+            self.run('society', 'admin', 'team', ADMIN, '--yes', *WAIT)
+            until(lambda: self.observe('read', surface='board:admins', key=self.names.resolve(f'<{ADMIN}>')), 'the board to know the admin')
         self.names.add(str(self.root / 'team'), 'society')
         for name in AGENTS:
             self.names.add(str(self.root / name), f'home of {name}')
@@ -157,7 +163,13 @@ class Society(WithAgents):
         return {'tasks': Table({row['task']: {key: row.get(key) for key in ('state', 'by', 'worker')} |
                                 {key: row[key] for key in row.keys() & {'withheld'}} for row in tasks}),
                 'holds': Table({row['key']: self.names.normalize(row['value']['holder']) for row in holds if row['value']['until_ms'] > self.wall_ms()}),
-                'notes': Table({row['key']: row['value'] for row in notes})}
+                'notes': Table({row['key']: row['value'] for row in notes}),
+                **({'copies': Table(self.copies())} if self.version >= (0, 5) else {})}
+
+    def copies(self):
+        """Who has attached which file."""
+        rows = [row['untrusted'] for row in self.observe('read', surface='workspace:artifacts', limit=50)]
+        return {self.names.normalize('blake3:{artifact} of {owner}'.format(**row['key'])): row['value']['bytes'] for row in rows}
 
 
 class Served(Installation):
