@@ -333,6 +333,7 @@ class Map(Collection):
 
     __iter__ = keys
 
+    @checked
     def snapshot(self, keys: Optional[Iterable[Any]] = None) -> MapSnapshot:
         """The entries of one version, which never change. It copies all of them, or only those with these keys."""
         if isinstance(keys, (str, bytes)):
