@@ -442,7 +442,7 @@ CORRECTIONS = [
     Correction('freed copy', ((0, 5),), retired_copy_is_freed, 'Each rotation left a copy of all data in memory and on disk for ever.',
                'delete the retired copy', changes_state=False),
     Correction('first file', ((0, 5),), first_file_follows, 'With an old file, these commands examined a committee that had retired.',
-               'delete the retired copy', changes_state=False),
+               'examine the successor', changes_state=False),
     Correction('old backup', ((0, 5),), old_backup_is_forked,
                'It refused to fork a backup because its committee had a majority, although that committee had retired.',
                'delete the retired copy', changes_state=False),
