@@ -98,9 +98,9 @@ def upgrade(name, proposer, other):
     says(proposer, wanted, 'is in force')
 
 
-def rotate(folder, how, *hosts):
+def rotate(folder, how, *hosts, options=()):
     peer = must('key', 'new', f'{folder}.key')
-    with subprocess.Popen([PROGRAM, 'rotate', hosts[0], '--admit', peer, how, '--window', '0', *OPERATOR, '-o', folder, *map(str, WAIT)],
+    with subprocess.Popen([PROGRAM, 'rotate', hosts[0], '--admit', peer, how, '--window', '0', *options, *OPERATOR, '-o', folder, *map(str, WAIT)],
                           stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as rotating:
         for host in hosts:
             wanted = until(lambda host=host: [p['hash'] for p in proposals(host) if 'rotation' in p['summary']], 'the proposal')[0]
@@ -147,7 +147,7 @@ def carried_and_forked():
     upgrade('second', 'north', 'south')
     propose('north', 'third')
     must('backup', 'north', '-o', 'monday', '--with-key')
-    rotate('june', '--keep-state', 'north', 'south')
+    rotate('june', '--keep-state', 'north', 'south', options=('--grace', '0'))
     until(lambda: all(len({p.parent for p in Path(host).glob('state/files/*/*')}) == 1 and ask('status', '--node', host)['nodes'][0]['freed']
                       for host in ('north', 'south')), 'the old copies and their files to go')
     kill('north')
