@@ -291,6 +291,7 @@ static void append_rotate(struct mk_store *s)
     slot->segment = ++s->segment;
     slot->end = 0;
     slot->n_extents = 0;
+    slot->stamp = (struct mk_file_stamp){0};
     s->rotating = true;
     s->rotate_now = s->room.needs_slot = false;
     append_note_gathered(s, slot);

@@ -74,15 +74,37 @@ static bool presence_was_overwritten(struct mk_store *s, const struct mk_slot *s
     return is_gone;
 }
 
+/* Another date or inode is only a reason to look. If it counted as a loss, one `touch` on each host
+ * would stop a committee. */
+static int presence_read_slot_again(struct mk_store *s, struct mk_slot *slot, const char *path)
+{
+    struct mk_buf bytes = {0};
+    struct mk_file *file;
+    uint64_t last = 0;
+    size_t n = 0;
+    int rv = mk_file_open(s->env, &file, path, MK_OPEN_READ);
+
+    if (rv != 0)
+        return rv;
+    rv = mk_file_read(file, mk_buf_grow(&bytes, slot->end), slot->end, 0, &n);
+    mk_file_close(file);
+    if (rv == 0 &&
+        (n < bytes.n || !mk_frames_are_of(&last, mk_buf_bytes(&bytes), s->key, slot->segment)))
+        rv = MK_EEXISTS;
+    mk_buf_done(&bytes);
+    return rv != 0 ? rv : mk_place_look(s->env, &slot->stamp, path, NULL);
+}
+
 static int presence_look_at_slot(struct mk_store *s, struct mk_slot *slot, const char *path)
 {
     int rv;
 
     if (slot->use == MK_SLOT_LIVE) {
         rv = presence_look_at_closed(s, &slot->stamp, path);
+        if (rv == MK_EEXISTS)
+            rv = presence_read_slot_again(s, slot, path);
         return rv == 0 && slot->stamp.size < slot->end ? MK_EEXISTS : rv;
     }
-    slot->stamp = (struct mk_file_stamp){0};
     if (slot->use == MK_SLOT_SPARE)
         return 0;
     rv = mk_place_look(s->env, NULL, path, s->file);

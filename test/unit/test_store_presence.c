@@ -12,6 +12,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
+#include <utime.h>
 
 #define PATIENCE_MS 60000u
 #define ENTRY_BYTES 600000u /* two do not fit into the first slot */
@@ -290,6 +291,26 @@ static void test_its_own_changes_are_no_loss(void **state)
     }
 }
 
+/* Under load, a slot is freed, written and closed again between two looks. */
+static void test_a_slot_that_was_used_again_is_no_loss(void **state)
+{
+    (void)state;
+    for (uint64_t i = 1; i <= 240; i++) {
+        append(ENTRY_BYTES);
+        if (i % 20 == 0) {
+            assert_null(mk_presence_settle(scene.store));
+            assert_int_equal(mk_store_drop_log(scene.group), 0);
+        }
+    }
+}
+
+static void test_a_slot_with_another_date_is_no_loss(void **state)
+{
+    (void)state;
+    assert_int_equal(utime(at("state/log/000001.seg"), &(struct utimbuf){1, 1}), 0);
+    assert_null(mk_presence_settle(scene.store));
+}
+
 static void test_a_lean_store_holds_no_entry(void **state)
 {
     (void)state;
@@ -317,6 +338,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_the_only_copy_is_kept, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_what_is_in_memory_is_written_again, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_its_own_changes_are_no_loss, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_slot_that_was_used_again_is_no_loss, set_up,
+                                        tear_down),
+        cmocka_unit_test_setup_teardown(test_a_slot_with_another_date_is_no_loss, set_up,
+                                        tear_down),
         cmocka_unit_test_setup_teardown(test_a_lean_store_holds_no_entry, set_up, tear_down),
     };
 
