@@ -68,6 +68,8 @@ const char *coa_call_signature(const struct coa_call *c, struct mk_arena *a);
 json_t *coa_defaults_of(const struct coa_call *c);
 /** The value {} says that the author has a default which clients cannot know. */
 bool coa_default_is_unknown(const json_t *value);
+/** Is it the false or the empty list that a field of this type gets without any default? */
+bool coa_default_is_zero(const json_t *value, const struct mk_type *t);
 /** The type of the field at a path; NULL: there is none. */
 const struct mk_type *coa_defaults_type_at(const struct coa_call *c, const char *path);
 /** Is there such a field, and does the value fit it? MK_EMALFORMED, MK_ELIMIT. */

@@ -45,7 +45,8 @@ class _Defaults(NamedTuple):
     def value(self, codec: _Codec) -> Any:
         if self.values[self.path] == {}:
             raise ValueError(f"{self.path} must be stated, since only the author's code knows its default")
-        if self.unpinned:
+        is_zero = not codec.optional and (self.values[self.path] is False or self.values[self.path] == [])
+        if self.unpinned and not is_zero:  # other clients send those without any default
             raise ValueError(f'{self.path} has a default, which the client fingerprint does not cover; state that field, '
                              'or expect the full fingerprint that the operator gives you')
         try:

@@ -38,6 +38,12 @@ bool coa_default_is_unknown(const json_t *value)
     return json_is_object(value) && json_object_size(value) == 0;
 }
 
+bool coa_default_is_zero(const json_t *value, const struct mk_type *t)
+{
+    return (t->kind == MK_KIND_BOOL && json_is_false(value)) ||
+           (t->kind == MK_KIND_SEQ && json_is_array(value) && json_array_size(value) == 0);
+}
+
 static const struct mk_field *defaults_member(const struct mk_type *t, struct mk_str name)
 {
     for (size_t i = 0; (t->kind == MK_KIND_STRUCT || t->kind == MK_KIND_ENUM) && i < t->n_fields;
@@ -94,7 +100,8 @@ static int defaults_fill(struct coa_omitted *o, struct mk_str *ret_json, const s
     const char *path = mk_buf_text(&o->path);
     const json_t *value = json_object_get(x->all, path);
 
-    if (value == NULL || (x->call->withheld > 0 && f->since >= x->call->withheld))
+    if (value == NULL || coa_default_is_zero(value, f->type) ||
+        (x->call->withheld > 0 && f->since >= x->call->withheld))
         return 0;
     if (coa_default_is_unknown(value))
         return mk_fault(reterr, MK_EMALFORMED,

@@ -73,6 +73,10 @@ class Cards(Organism, revision=1):
     def page(self, size: u32 = 20, newest: bool = True) -> str:
         return f'{size} {newest}'
 
+    @query
+    def search(self, words: tuple[str, ...] = (), exact: bool = False) -> str:
+        return f'{words} {exact}'
+
     @command
     def once(self, request: Request) -> None:
         pass

@@ -36,7 +36,8 @@ ANN = {'card': {'holder': 'ann'}}
 ORDER = {'order': {'cards': [{}, {'daily': None, 'online': False}], 'spare': {'daily': 1}, 'payment': {'Wire': {'iban': 'x'}}}}
 ORDERED = ("Order(cards=(Limits(daily=500, online=True), Limits(daily=None, online=False)), "
            "spare=Limits(daily=1, online=True), payment=Wire(iban='x', urgent=True))")
-CALLS = [('issue', ANN, 'as written'), ('order', ORDER, ORDERED), ('page', {}, '20 True'), ('page', {'newest': False}, '20 False')]
+CALLS = [('issue', ANN, 'as written'), ('order', ORDER, ORDERED), ('page', {}, '20 True'), ('page', {'newest': False}, '20 False'),
+         ('search', {}, '() False')]
 RETAINED, RECORDED = 65536, 66000
 LOST = RECORDED - RETAINED
 running = contextlib.ExitStack()
@@ -152,6 +153,9 @@ def pins():
     assert 'full fingerprint' in call('page', {}, '--expect', client, site=forged).err
     with coalition.Agent() as agent:
         assert 'full fingerprint' in refusal(lambda: agent.bind_file(forged, expect=client).call('page'))
+    with coalition.Agent() as agent:
+        assert agent.bind_file('site', expect=client).call('search', timeout=PATIENCE) == '() False'
+    assert call('search', {}, '--expect', client).out.strip() == '"() False"'
     with coalition.Agent() as agent:
         assert agent.bind_file('site', expect=full).call('page', timeout=PATIENCE) == '20 True'
     with Gateway(forged, '--expect', client, '--dir', 'pinned', *WAIT) as gateway:

@@ -23,8 +23,9 @@ static int defaults_check_call(const struct coa_call *c, struct mk_buf *zeroed)
                      "warning: %s: the default of %s is not a short constant of its type, so "
                      "clients must give that field",
                      c->name, path);
-        if (t != NULL && (t->kind == MK_KIND_BOOL || t->kind == MK_KIND_OPTION ||
-                          t->kind == MK_KIND_SEQ || t->kind == MK_KIND_STRUCT))
+        if (t != NULL && !coa_default_is_zero(value, t) &&
+            (t->kind == MK_KIND_BOOL || t->kind == MK_KIND_OPTION || t->kind == MK_KIND_SEQ ||
+             t->kind == MK_KIND_STRUCT))
             mk_buf_printf(zeroed, "%s%s.%s", zeroed->n > 0 ? ", " : "", c->name, path);
     }
     json_decref(all);

@@ -76,14 +76,14 @@ def constant(value: Any) -> Callable[[], Any]:
 
 
 def published(name: str, factory: Callable[[], Any], layout: str, codec: _Codec) -> dict[str, Any]:
-    """{name: JSON}; or nothing if the default is the None, False or empty list that every client sends anyway."""
+    """{name: JSON}; or nothing if the default is the None that every client sends anyway."""
     try:
         data = codec.put(factory()) if _is_constant(factory) else None
         if data is None or data != codec.put(factory()):
             return {name: UNKNOWN}
     except Exception:  # released organisms may have such a default, as in `count: int = None`
         return {name: UNKNOWN}
-    if data == b'\0' and (layout == 'bool' or layout[0] in '?*'):
+    if data == b'\0' and layout[0] == '?':
         return {}
     value = _exact(_flat(layout).read(_Reader(data)))
     return {name: value if len(json.dumps(value)) <= _BYTES_MAX else UNKNOWN}
