@@ -340,8 +340,8 @@ class Map(Collection):
             raise TypeError('snapshot(): keys: expected a list of keys, not one key')
         wanted = None if keys is None else [self.surface.encode_key(key) for key in keys]
         version, found = self._with_version(lambda: self._list() if wanted is None else self._find_all(wanted))
-        return MapSnapshot(version, self.surface, {key: (hashable(decode(self.agent, self.surface.key, key)), self._value(value))
-                                                   for key, value in found})
+        entries = {key: (hashable(decode(self.agent, self.surface.key, key)), self._value(value)) for key, value in found}
+        return MapSnapshot(version, self.surface, entries, None if wanted is None else frozenset(wanted))
 
     def _find_all(self, keys: list[bytes]) -> list[Tuple[bytes, bytes]]:
         return [(key, value) for key in keys if (value := self._find(key)) is not None]

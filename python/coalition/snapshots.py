@@ -42,12 +42,16 @@ class _Values(ValuesView[Any]):
 class MapSnapshot(_Snapshot, Mapping[Any, Any]):
     """A read-only mapping."""
 
-    def __init__(self, version: int, surface: Surface, entries: dict[bytes, Tuple[Any, Any]]) -> None:
+    def __init__(self, version: int, surface: Surface, entries: dict[bytes, Tuple[Any, Any]],
+                 wanted: Optional[AbstractSet[bytes]] = None) -> None:
         super().__init__(version)
-        self._surface, self._entries = surface, entries
+        self._surface, self._entries, self._wanted = surface, entries, wanted
 
     def __getitem__(self, key: Any) -> Any:
-        entry = self._entries.get(self._surface.encode_key(key))
+        encoded = self._surface.encode_key(key)
+        if self._wanted is not None and encoded not in self._wanted:  # a KeyError would say that the map lacks it
+            raise ValueError(f'{key!r} is not among the keys that were given to snapshot()')
+        entry = self._entries.get(encoded)
         if entry is None:
             raise KeyError(key)
         return entry[1]

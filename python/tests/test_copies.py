@@ -113,6 +113,7 @@ class Copies(OnCommittee):
         self.assertEqual([s.version for s in snapshots.values()], [c.version for c in self.ours.values()])
         some, text = self.ours['notes'].snapshot(['same', 'absent']), before['notes']['same']
         self.assertRaises(TypeError, self.ours['notes'].snapshot, 'same')
+        self.assertRaises(ValueError, some.get, 'other')
         self.change()
         until(self.is_new, 'the changes')
         self.agent.close()
