@@ -76,7 +76,7 @@ def moved(hosts):
     os.rename('c/state/log', 'elsewhere')
     stops(hosts, 'was deleted or moved')
     ran = subprocess.run([PROGRAM, 'node', 'c'], capture_output=True, text=True, timeout=PATIENCE, check=False)
-    assert ran.returncode != 0 and 'Put the files back' in ran.stderr, ran
+    assert ran.returncode != 0 and 'Put the files back' in ran.stderr and '--set-aside' not in ran.stderr, ran
     os.rename('elsewhere', 'c/state/log')
     hosts.start('c')
     assert must('get', FILE, 'k', '--timeout', int(PATIENCE)).strip() == 'first'

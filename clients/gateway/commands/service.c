@@ -409,7 +409,8 @@ static const char *const mcp_help[] = {
     HELP_HOME "; without an agent, the gateway is read-only",
     HELP_WITH,
     HELP_REACH,
-    "--expect: Exit with status 1 unless the coalition has this client, trust or plain fingerprint",
+    "--expect: Exit with status 1 unless the coalition has this full, client, trust or plain "
+    "fingerprint",
     HELP_WORKER,
     "--directory: Take the git worktree from this directory (default: the current one)",
     "--brief: Leave out of answers what a model does not need for its work",
@@ -424,7 +425,8 @@ static const char *const mcp_help[] = {
 static const char *const gateway_help[] = {
     "--dir: Keeps the key, token and idempotency keys (default: coalition-gateway)",
     "--key: Copy this key into a new DIR, and sign with it (default: a new key)",
-    "--expect: Exit with status 1 unless the coalition has this client, trust or plain fingerprint",
+    "--expect: Exit with status 1 unless the coalition has this full, client, trust or plain "
+    "fingerprint",
     "--listen: The loopback address (default: 127.0.0.1:7790)",
     "--token: The file with the bearer token; created if it is missing (default: DIR/token)",
     HELP_URL ", through a proxy",
@@ -436,7 +438,8 @@ static const char *const run_help[] = {
     "--file: The coalition file (default: HOME/coalition.toml)",
     HELP_WITH,
     HELP_REACH,
-    "--expect: Exit with status 1 unless the coalition has this client, trust or plain fingerprint",
+    "--expect: Exit with status 1 unless the coalition has this full, client, trust or plain "
+    "fingerprint",
     "--background: Return once the gateway runs; it logs to HOME/door.log",
     "--linger: Exit after this long without a client, unless work is pending",
     NULL};

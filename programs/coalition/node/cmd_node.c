@@ -16,6 +16,7 @@
 
 #include <internal/guard.h>
 #include <internal/local_network.h>
+#include <internal/lost_files.h>
 #include <internal/os.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/reach.h>
@@ -362,6 +363,12 @@ static int node_reopen(struct node_process *r, struct mk_fault *fault)
     return rv == 0 ? node_open_all(r, fault) : rv;
 }
 
+/* A start that others can refill removes the note. */
+static bool node_has_lost_only_copy(struct node_process *r)
+{
+    return target_has(mk_files_beside(&r->arena, r->config, r->file.dir), MK_LOST_NOTE);
+}
+
 static int node_run(struct node_process *r)
 {
     struct mk_fault fault = {{0}};
@@ -394,11 +401,12 @@ static int node_run(struct node_process *r)
         return complain(STATUS_CHECK, "%s", r->failed.text);
     if (rv == 0)
         return STATUS_DONE;
-    if (rv == MK_ECORRUPT && !r->set_aside)
+    if (rv == MK_ECORRUPT && !r->set_aside && !node_has_lost_only_copy(r))
         return complain(status_of(rv),
                         "%s\nif the other members are a healthy majority, start this one once with "
-                        "--set-aside, which moves its log to %s/damaged; they will refill it",
-                        fault.text, mk_files_beside(&r->arena, r->config, r->file.dir));
+                        "`coalition node %s --set-aside`, which moves its log to %s/damaged; they "
+                        "will refill it",
+                        fault.text, r->config, mk_files_beside(&r->arena, r->config, r->file.dir));
     return fault.text[0] != '\0' ? complain_of(rv, &fault) : (int)status_of(rv);
 }
 

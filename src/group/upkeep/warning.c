@@ -221,7 +221,7 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
     }
     if (g->warning.told == WARNING_ROOM && kind == WARNING_NONE) {
         g->warning.told = WARNING_NONE;
-        snprintf(ret, MK_REASON_MAX, "the member has enough memory and disk space again");
+        snprintf(ret, MK_REASON_MAX, "the member has room for the data again");
         return "room";
     }
     if (kind == WARNING_NONE ||

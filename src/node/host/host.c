@@ -595,7 +595,8 @@ static void host_log_unfounded(struct mk_host *h, const struct mk_component_opti
     if (s.state == MK_GROUP_BLANK && !o->found && !o->join)
         mk_node_log(h->of, h, "state", /* warning= */ false,
                     "no state on this disk: it waits for the other members to give it one; if the "
-                    "committee is new, start every member once with --found");
+                    "committee is new, start every member once with --found, and if no member has "
+                    "the data, use `coalition restore`");
 }
 
 struct mk_host *mk_host_new(struct mk_node *n, const struct mk_component_options *o)
