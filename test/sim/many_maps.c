@@ -2,6 +2,7 @@
 #include "many_maps.h"
 
 #include "collections/outline.h"
+#include "collections/trim.h"
 #include "group/upkeep/headroom.h"
 #include "state/room.h"
 
@@ -135,16 +136,29 @@ bool many_maps_run(struct many_maps *b, bool (*holds)(struct many_maps *b), uint
     return world_run_until(b->c->w, many_maps_step, &(struct many_maps_wait){b, holds}, ms);
 }
 
-static void many_maps_ignore(void *process, uint64_t index)
+static uint64_t peak_history;
+
+static void many_maps_applied(void *process, uint64_t index)
 {
-    (void)process;
+    const struct mk_group *g = ((const struct process *)process)->group;
+
     (void)index;
+    if (g != NULL)
+        peak_history = mk_max(peak_history, mk_surfaces_history_memory(mk_group_surfaces(g)));
+}
+
+uint64_t many_maps_take_peak_history(void)
+{
+    const uint64_t peak = peak_history;
+
+    peak_history = 0;
+    return peak;
 }
 
 void many_maps_start(struct many_maps *ret, struct cluster_options o)
 {
     o.machine = many_maps_machine;
-    o.applied = many_maps_ignore; /* the checkers know only the usual machine */
+    o.applied = many_maps_applied; /* the checkers know only the usual machine */
     *ret = (struct many_maps){cluster_new(&o)};
     assert_true(cluster_until_ready(ret->c, 10000));
 }

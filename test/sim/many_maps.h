@@ -31,4 +31,7 @@ void many_maps_delete(struct many_maps *b, unsigned map, unsigned first, unsigne
 void many_maps_set_budget(struct many_maps *b, unsigned member, uint64_t bytes);
 const struct mk_surfaces *many_maps_of(struct many_maps *b, unsigned member);
 
+/** The most memory that any member's retained commits took after an entry, since the last call. */
+uint64_t many_maps_take_peak_history(void);
+
 #endif

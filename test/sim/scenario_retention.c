@@ -55,6 +55,25 @@ static void test_a_budget_bounds_the_commits_of_its_member_alone(void **state)
     many_maps_end(&b);
 }
 
+/* The commands are short, so it gets them all at once. */
+static void test_a_member_trims_while_it_catches_up(void **state)
+{
+    struct many_maps b;
+
+    (void)state;
+    many_maps_start(&b, (struct cluster_options){.seed = 7, .n = 3});
+    for (unsigned i = 0; i < 3; i++)
+        many_maps_set_budget(&b, i, 8 * MIB);
+    rewrite(&b, 4, 7);
+    world_isolate(b.c->w, (unsigned)(cluster_leader(b.c) + 1) % 3);
+    rewrite(&b, 4, 6);
+    (void)many_maps_take_peak_history();
+    world_heal(b.c->w);
+    assert_true(cluster_until_equal(b.c, 60000));
+    assert_in_range(many_maps_take_peak_history(), 18 * MIB, 27 * MIB);
+    many_maps_end(&b);
+}
+
 static void test_one_map_keeps_its_retention_under_any_budget(void **state)
 {
     struct many_maps b;
@@ -200,6 +219,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_budget_bounds_the_commits_of_its_member_alone),
+        cmocka_unit_test(test_a_member_trims_while_it_catches_up),
         cmocka_unit_test(test_one_map_keeps_its_retention_under_any_budget),
         cmocka_unit_test(test_a_host_of_the_right_size_keeps_all),
         cmocka_unit_test(test_nothing_is_trimmed_beside_an_older_member),

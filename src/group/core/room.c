@@ -1,6 +1,7 @@
 /* room.c - what follows from a member's free memory and disk space, which upkeep/ measures. */
 #include "group/core/room.h"
 
+#include "collections/trim.h"
 #include "group/core/wake.h"
 
 #include <inttypes.h>
@@ -13,6 +14,7 @@
 #define COMMANDS_COPIES 16u
 #define COMMANDS_SMALL_BYTES 1024u
 #define COMMANDS_SMALL_ROOM (512u << 10)
+#define HISTORY_STEP_BYTES (4u << 20)
 #define MARGIN_PERCENT 3u
 #define PAUSE_NS MK_S
 #define PAUSE_NS_PER_BYTE 100u /* so that attempts write at most 10 MB/s on average */
@@ -37,6 +39,13 @@ uint64_t mk_headroom_snapshot_bytes(const struct mk_group *g)
 uint64_t mk_headroom_disk_needed(const struct mk_group *g)
 {
     return mk_headroom_snapshot_bytes(g) + mk_min(DISK_MARGIN, g->headroom.measured.disk_size / 8);
+}
+
+/* Short entries can leave large commits, so a backlog could fill the memory within one slice. */
+bool mk_headroom_history_has_grown(const struct mk_group *g)
+{
+    return mk_surfaces_history_memory(mk_state_surfaces(g->st)) >=
+           g->headroom.history + HISTORY_STEP_BYTES;
 }
 
 uint64_t mk_headroom_log_max(const struct mk_group *g)

@@ -17,6 +17,8 @@ enum mk_disk_room {
 uint64_t mk_headroom_excess(const struct mk_headroom *m);
 /** Has it the memory for a client's command of n bytes, beside `pending` bytes of others? */
 bool mk_headroom_takes_command(const struct mk_group *g, size_t pending, size_t n);
+/** Have the retained commits grown so much that they should be trimmed before the next entry? */
+bool mk_headroom_history_has_grown(const struct mk_group *g);
 /** The most bytes of entries that should wait for a snapshot. */
 uint64_t mk_headroom_log_max(const struct mk_group *g);
 /** The free disk space below which this member counts as short of it. */

@@ -24,6 +24,7 @@
 #include "group/core/handover.h"
 #include "group/core/hub_int.h"
 #include "group/core/order.h"
+#include "group/core/room.h"
 #include "group/core/slice.h"
 #include "group/core/wake.h"
 #include "group/replication/replication.h"
@@ -165,7 +166,7 @@ static bool apply_must_yield(struct mk_group *g, uint64_t applied, struct mk_gro
 {
     const bool may_be_slow = g->options.skips || mk_state_tolerates_liars(g->st);
 
-    return applied == APPLY_SLICE ||
+    return applied == APPLY_SLICE || mk_headroom_history_has_grown(g) ||
            ((may_be_slow || applied % APPLY_CLOCK_EVERY == 0) && mk_slice_is_over(slice));
 }
 
