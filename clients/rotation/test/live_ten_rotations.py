@@ -1,4 +1,4 @@
-"""Ten writers are admitted by `rotate --admit` with its defaults, and a host needs what it needed before."""
+"""Ten writers are admitted by `rotate --admit`, and a host needs what it needed before, apart from the last retired log."""
 import itertools
 import os
 from pathlib import Path
@@ -42,16 +42,30 @@ def filled() -> None:
     before.extend(measure())
 
 
-def rotated() -> None:
-    """after ten rotations, memory and disk have grown by less than a tenth"""
-    for i in range(10):
-        rotate(OWNERS, 'north', *BERTHS, '--admit', key(f'writer-{i}'), *OPERATOR, '-o', f'writer-{i}')
-        await_complete(*OWNERS)
+def admit(i: int, *options: str) -> None:
+    rotate(OWNERS, 'north', *BERTHS, '--admit', key(f'writer-{i}'), *options, *OPERATOR, '-o', f'writer-{i}')
+    await_complete(*OWNERS)
+
+
+def assert_holds(copies: int) -> None:
     until(lambda: all(len(own_status(name)['components']) == 2 for name in OWNERS), 'the old copies to go')
-    until(lambda: len(list(Path('north').glob('state/snap/*/*'))) <= 2, 'their snapshots to go')
+    until(lambda: len(list(Path('north').glob('state/snap/*/*'))) <= 2 * copies, 'their snapshots to go')
     for (memory, disk), (old_memory, old_disk) in zip(measure(), before):
         assert memory < 1.1 * old_memory and disk < 1.1 * old_disk
-        assert disk < 80  # one snapshot of 44 MiB, and a short log
+        assert disk < 80 * copies  # each has one snapshot of 44 MiB, and a short log
+
+
+def rotated() -> None:
+    """after nine rotations, memory has grown by less than a tenth, and the disk holds only the last retired log"""
+    for i in range(9):
+        admit(i)
+    assert_holds(copies=2)
+
+
+def without_grace() -> None:
+    """a tenth one with --grace 0 leaves no retired log"""
+    admit(9, '--grace', '0')
+    assert_holds(copies=1)
 
 
 def proofs() -> None:
@@ -64,4 +78,4 @@ def proofs() -> None:
     assert Path('new.proof').stat().st_size < Path('old.proof').stat().st_size + 10 * 2000
 
 
-main([filled, rotated, proofs])
+main([filled, rotated, without_grace, proofs])
