@@ -178,7 +178,7 @@ static void mix(uint64_t seed)
     maps = seed % 4 < 2 ? MANY_MAPS : 2 + (unsigned)world_workload(b.c->w, MANY_MAPS - 1);
     for (unsigned i = 0; i < b.c->n; i++)
         b.memory[i] = (20 + world_workload(b.c->w, 4)) * MIB;
-    for (unsigned step = 0; step < 80; step++) {
+    for (unsigned step = 0; step < 200; step++) {
         const unsigned *shape = shapes[world_workload(b.c->w, MK_COUNT(shapes))];
         const unsigned map = (unsigned)world_workload(b.c->w, maps);
         const unsigned first = (unsigned)world_workload(b.c->w, 2) * shape[0];
