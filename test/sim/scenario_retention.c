@@ -178,17 +178,19 @@ static void mix(uint64_t seed)
     maps = seed % 4 < 2 ? MANY_MAPS : 2 + (unsigned)world_workload(b.c->w, MANY_MAPS - 1);
     for (unsigned i = 0; i < b.c->n; i++)
         b.memory[i] = (20 + world_workload(b.c->w, 4)) * MIB;
-    for (unsigned step = 0; step < 200; step++) {
+    for (unsigned step = 0; step < 80; step++) {
         const unsigned *shape = shapes[world_workload(b.c->w, MK_COUNT(shapes))];
         const unsigned map = (unsigned)world_workload(b.c->w, maps);
         const unsigned first = (unsigned)world_workload(b.c->w, 2) * shape[0];
-        int rv = 0;
+        const uint64_t writes = world_workload(b.c->w, 8); /* all but the first add no data */
 
-        if (world_workload(b.c->w, 4) == 0)
+        if (writes < 2)
             many_maps_delete(&b, map, 0, KEYS);
-        else
-            rv = many_maps_put(&b, map, first, shape[0], shape[1]);
-        assert_true(rv == 0 || rv == MK_EREFUSED);
+        for (uint64_t i = 0; writes >= 2 && i < writes; i++) {
+            const int rv = many_maps_put(&b, map, first, shape[0], shape[1]);
+
+            assert_true(rv == 0 || rv == MK_EREFUSED);
+        }
     }
     for (unsigned map = 0; map < maps; map++)
         many_maps_delete(&b, map, 0, KEYS);
