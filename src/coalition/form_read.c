@@ -8,6 +8,7 @@
 #include "codec/rules.h"
 #include "codec/scalar.h"
 #include "coalition/form_number.h"
+#include "coalition/omitted.h"
 #include "coalition/unpinned.h"
 
 #include <internal/libc.h>

@@ -2,6 +2,7 @@
 #include "uv/uv_env.h"
 
 #include <mosaik/files.h>
+#include <mosaik/key.h>
 
 #include <errno.h>
 #include <stdio.h>

@@ -6,6 +6,7 @@
 #include "gateway/directory/queue_files.h"
 #include "project.h"
 
+#include <internal/folders.h>
 #include <internal/lost_files.h>
 #include <mosaik/files.h>
 #include <mosaik/gitignore.h>
