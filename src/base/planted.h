@@ -65,6 +65,9 @@ enum mk_planted {
     MK_PLANTED_SIMPLEX_UNCHECKED_GAP,  /* a block may pass over views that were not skipped */
     MK_PLANTED_SIMPLEX_EARLY_REJOIN,   /* a member that lost its disk votes at once */
     MK_PLANTED_SIMPLEX_OTHER_EPOCH,    /* a vote does not name its instance */
+
+    MK_PLANTED_UNPACED_ORDER,   /* blocks are ordered however far the certificates lag */
+    MK_PLANTED_CUT_UNDER_FETCH, /* the log is cut although a member is catching up on it */
 };
 
 #ifdef MK_PLANTED_BUGS

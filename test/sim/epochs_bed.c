@@ -79,9 +79,9 @@ static void epochs_note_signatures(struct epochs *t, unsigned member, const stru
     t->signatures[member] = g->heads.n_signed;
     for (unsigned s = 0; s < mk_state_n_signed(g->st); s++) {
         const struct mk_kept_signature *kept = g->heads.surfaces[s].kept;
-        const size_t own = (size_t)g->members.self * MK_SIGNATURES_KEPT;
+        const size_t own = (size_t)g->members.self * g->heads.surfaces[s].room;
 
-        for (size_t k = own; kept != NULL && k < own + MK_SIGNATURES_KEPT; k++)
+        for (size_t k = own; kept != NULL && k < own + g->heads.surfaces[s].room; k++)
             if (kept[k].have)
                 epochs_note(t, member, s, &kept[k].head);
     }

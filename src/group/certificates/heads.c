@@ -10,7 +10,7 @@
  * entries that were in the log already only the newest head is signed. The replay has then given
  * the recorded results, so signing it twice is harmless.
  *
- * Of each member the newest few signatures per surface are kept: bounded, whatever it sends. Only
+ * Of each member the newest signatures per surface are kept (kept.c), whatever it sends. Only
  * heads that we computed ourselves become certificates here.
  *
  * A signature over another commit or state at an index that we know is verified at
@@ -19,9 +19,11 @@
 #include "group/certificates/heads.h"
 
 #include "base/planted.h"
+#include "collections/history.h"
 #include "collections/signatures.h"
 #include "group/certificates/certificates.h"
 #include "group/certificates/conflicts.h"
+#include "group/certificates/kept.h"
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
 #include "group/core/clocks.h"
@@ -33,57 +35,15 @@
 #include "state/runs.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #define SIGN_LATE_NS (2 * MK_MS) /* a leader that is otherwise idle puts signing off so long */
-
-/* The rings are allocated on first use, since most committees never sign the receipts. */
-static struct mk_kept_signature *heads_kept_of(struct mk_group *g, unsigned surface,
-                                               unsigned member, unsigned i)
-{
-    struct mk_surface_heads *s = &g->heads.surfaces[surface];
-
-    if (s->kept == NULL)
-        s->kept = mk_alloc((size_t)g->members.n * MK_SIGNATURES_KEPT * sizeof *s->kept);
-    return &s->kept[member * MK_SIGNATURES_KEPT + i];
-}
+#define LATELY_MARKS 8u          /* a surface without a head in so many is at rest */
+#define RECEIPTS_KEPT_MAX (UINT64_C(8) * MK_WIRE_BATCH_MAX)
 
 /* Its signature counts for heads of the present epoch. */
 static bool heads_counts(const struct mk_group *g, unsigned member)
 {
     return g->members.v[member]->used && g->members.v[member]->in_roster;
-}
-
-/* Is a newer than b? */
-static bool head_newer(const struct mk_head *a, const struct mk_head *b)
-{
-    if (a->epoch != b->epoch)
-        return a->epoch > b->epoch;
-    return a->index != b->index ? a->index > b->index : a->time_ms > b->time_ms;
-}
-
-static struct mk_kept_signature *heads_kept_find(struct mk_group *g, unsigned surface,
-                                                 unsigned member, const struct mk_head *h)
-{
-    for (unsigned i = 0; i < MK_SIGNATURES_KEPT; i++) {
-        struct mk_kept_signature *k = heads_kept_of(g, surface, member, i);
-
-        if (k->have && mk_head_eq(&k->head, h))
-            return k;
-    }
-    return NULL;
-}
-
-static void heads_keep(struct mk_group *g, unsigned surface, unsigned member,
-                       const struct mk_head *h, const struct mk_signature *s, bool verified)
-{
-    unsigned *n = &g->heads.surfaces[surface].kept_n[member];
-
-    if (heads_kept_find(g, surface, member, h) != NULL)
-        return;
-    *heads_kept_of(g, surface, member, *n % MK_SIGNATURES_KEPT) =
-        (struct mk_kept_signature){true, verified, *h, *s};
-    ++*n;
 }
 
 /* --- conflicts ---------------------------------------------------------------------------- */
@@ -95,7 +55,7 @@ static void heads_put_signers(struct mk_group *g, unsigned surface, const struct
     size_t n = 0;
 
     for (unsigned m = 0; m < g->members.n; m++) {
-        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+        struct mk_kept_signature *k = mk_kept_find(g, surface, m, h);
 
         if (k == NULL || !heads_counts(g, m))
             continue;
@@ -145,8 +105,8 @@ static void heads_check_conflict(struct mk_group *g, unsigned surface, unsigned 
     const struct mk_surface *s = mk_state_surface(g->st, surface);
     struct mk_commit c;
 
-    for (unsigned i = 0; i < MK_SIGNATURES_KEPT && i < known->n_own; i++) {
-        const struct mk_head *o = &known->own[i];
+    for (uint64_t i = known->first_own; i < known->n_own; i++) {
+        const struct mk_head *o = &mk_kept_own(known, i)->head;
 
         if (o->index == k->head.index && o->epoch == k->head.epoch &&
             (!mk_id_eq(&o->commit, &k->head.commit) || !mk_id_eq(&o->state, &k->head.state))) {
@@ -171,12 +131,12 @@ static unsigned heads_verify_some(struct mk_group *g, unsigned surface, const st
     unsigned good = 0, majority = (unsigned)mk_group_quorum(g);
 
     for (unsigned m = 0; m < g->members.n; m++) {
-        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+        struct mk_kept_signature *k = mk_kept_find(g, surface, m, h);
 
         good += k != NULL && k->verified && heads_counts(g, m);
     }
     for (unsigned m = 0; m < g->members.n && good < majority; m++) {
-        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+        struct mk_kept_signature *k = mk_kept_find(g, surface, m, h);
 
         if (k == NULL || k->verified || !heads_counts(g, m))
             continue;
@@ -192,7 +152,7 @@ static unsigned heads_count(struct mk_group *g, unsigned surface, const struct m
     unsigned n = 0;
 
     for (unsigned m = 0; m < g->members.n; m++)
-        n += heads_counts(g, m) && heads_kept_find(g, surface, m, h) != NULL;
+        n += heads_counts(g, m) && mk_kept_find(g, surface, m, h) != NULL;
     return n;
 }
 
@@ -202,7 +162,7 @@ static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_
     size_t n = 0;
 
     for (unsigned m = 0; m < g->members.n; m++) {
-        struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+        struct mk_kept_signature *k = mk_kept_find(g, surface, m, h);
 
         if (k != NULL && k->verified && heads_counts(g, m))
             mk_signatures_insert(known->signatures, &n, &g->members.v[m]->peer, &k->signature);
@@ -218,25 +178,86 @@ static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_
     mk_group_changed(g);
 }
 
-void mk_heads_assemble(struct mk_group *g, unsigned surface)
+/* Certifies the newest head up to that index that has a quorum. false: none is newer than the
+ * certificate. */
+static bool heads_assemble_to(struct mk_group *g, unsigned surface, uint64_t index)
 {
     struct mk_surface_heads *known = &g->heads.surfaces[surface];
     unsigned majority = (unsigned)mk_group_quorum(g);
-    unsigned kept = known->n_own < MK_SIGNATURES_KEPT ? known->n_own : MK_SIGNATURES_KEPT;
+
+    for (uint64_t i = known->n_own; i > known->first_own; i--) {
+        const struct mk_head h = mk_kept_own(known, i - 1)->head;
+
+        if (known->has_certificate && !mk_head_is_newer(&h, &known->certificate.head)) {
+            known->settled_n = mk_max(known->settled_n, i);
+            break;
+        }
+        if (h.index <= index && heads_count(g, surface, &h) >= majority &&
+            heads_verify_some(g, surface, &h) >= majority) {
+            known->settled_n = mk_max(known->settled_n, i);
+            heads_certify(g, surface, &h);
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The proof of a receipt has a link for each later one, and is one message. */
+static bool heads_needs_step(const struct mk_group *g, unsigned surface)
+{
+    const struct mk_surface_heads *known = &g->heads.surfaces[surface];
+
+    return surface == mk_state_surfaces(g->st)->n && known->interest > 0 &&
+           known->has_certificate &&
+           mk_state_surface(g->st, surface)->index >
+               known->certificate.head.index + MK_WIRE_BATCH_MAX;
+}
+
+void mk_heads_assemble(struct mk_group *g, unsigned surface)
+{
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
 
     if (mk_state_draft(g->st) != NULL)
         return; /* nobody could verify it: the chain does not reach this epoch yet */
-    for (unsigned i = 1; i <= kept; i++) { /* the newest first */
-        struct mk_head h = known->own[(known->n_own - i) % MK_SIGNATURES_KEPT];
+    known->has_news = false;
+    while (heads_needs_step(g, surface) &&
+           heads_assemble_to(g, surface, known->certificate.head.index + MK_WIRE_BATCH_MAX))
+        continue;
+    (void)heads_assemble_to(g, surface, UINT64_MAX);
+}
 
-        if (known->has_certificate && !head_newer(&h, &known->certificate.head))
-            return;
-        if (heads_count(g, surface, &h) >= majority &&
-            heads_verify_some(g, surface, &h) >= majority) {
-            heads_certify(g, surface, &h);
-            return;
-        }
+static struct mk_lag heads_lag_of(const struct mk_group *g, const struct mk_surface_heads *known)
+{
+    if (known->settled_n == known->n_own)
+        return (struct mk_lag){0};
+    return (struct mk_lag){
+        known->n_own - known->settled_n,
+        mk_sub_sat(g->seals.sealed_bytes,
+                   mk_kept_own(known, mk_max(known->settled_n, known->first_own))->bytes)};
+}
+
+/* The rings of a surface at rest lose nothing, and its last head may never get a quorum. */
+struct mk_lag mk_heads_lag(const struct mk_group *g)
+{
+    struct mk_lag most = {0};
+
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
+        const struct mk_surface_heads *known = &g->heads.surfaces[i];
+        const struct mk_lag lag = heads_lag_of(g, known);
+
+        if (lag.marks > 0 &&
+            mk_kept_own(known, known->n_own - 1)->mark + LATELY_MARKS > g->heads.n_marks)
+            most = (struct mk_lag){mk_max(most.marks, lag.marks), mk_max(most.bytes, lag.bytes)};
     }
+    return most;
+}
+
+static bool heads_would_slow_ordering(struct mk_group *g, const struct mk_surface_heads *known)
+{
+    const struct mk_lag lag = heads_lag_of(g, known);
+
+    return (lag.marks >= MK_LAG_UNVERIFIED_MARKS || lag.bytes >= MK_LAG_UNVERIFIED_BYTES) &&
+           mk_order_is(g, MK_ORDER_LEADERLESS);
 }
 
 bool mk_heads_newest(struct mk_group *g, unsigned surface, struct mk_certificate *ret,
@@ -245,15 +266,15 @@ bool mk_heads_newest(struct mk_group *g, unsigned surface, struct mk_certificate
     const struct mk_surface_heads *known = &g->heads.surfaces[surface];
     size_t quorum = mk_group_quorum(g);
 
-    for (unsigned i = 1; i <= MK_SIGNATURES_KEPT && i <= known->n_own; i++) {
-        const struct mk_head *h = &known->own[(known->n_own - i) % MK_SIGNATURES_KEPT];
+    for (uint64_t i = known->n_own; i > known->first_own; i--) {
+        const struct mk_head *h = &mk_kept_own(known, i - 1)->head;
         struct mk_peer_signature v[MK_ROSTER_MAX];
         size_t n = 0;
 
         if (known->has_certificate && h->index <= known->certificate.head.index)
             break;
         for (unsigned m = 0; m < g->members.n; m++) {
-            const struct mk_kept_signature *k = heads_kept_find(g, surface, m, h);
+            const struct mk_kept_signature *k = mk_kept_find(g, surface, m, h);
 
             if (k != NULL && heads_counts(g, m))
                 mk_signatures_insert(v, &n, &g->members.v[m]->peer, &k->signature);
@@ -315,19 +336,19 @@ static size_t heads_sign_surface(struct mk_group *g, unsigned surface, struct mk
     struct mk_surface_heads *known = &g->heads.surfaces[surface];
     size_t n = 0;
 
-    if (known->n_own - known->signed_n > MK_SIGNATURES_KEPT)
-        known->signed_n = known->n_own - MK_SIGNATURES_KEPT;
+    known->signed_n = mk_max(known->signed_n, known->first_own);
     for (; known->signed_n < known->n_own; known->signed_n++) {
-        const struct mk_head *h = &known->own[known->signed_n % MK_SIGNATURES_KEPT];
+        const struct mk_head h = mk_kept_own(known, known->signed_n)->head;
         struct mk_signature s;
 
         MK_ASSERT_RULE(!g->seals.paused);
-        mk_head_sign(g->key, h, &s);
+        mk_head_sign(g->key, &h, &s);
         g->heads.n_signed++;
-        heads_keep(g, surface, g->members.self, h, &s, true);
-        heads_add_signature(v, &n, h, &s);
-        if (MK_PLANTED(SIGNED_TWICE) && g->members.self == 0 && h->index % 16 == 0 && n == 1) {
-            struct mk_head other = *h;
+        mk_kept_add(g, surface, g->members.self, &(struct mk_kept_signature){true, true, h, s});
+        known->has_news = true;
+        heads_add_signature(v, &n, &h, &s);
+        if (MK_PLANTED(SIGNED_TWICE) && g->members.self == 0 && h.index % 16 == 0 && n == 1) {
+            struct mk_head other = h;
 
             other.commit.b[0] ^= 1;
             mk_head_sign(g->key, &other, &s);
@@ -348,7 +369,7 @@ static bool heads_is_replaying(struct mk_group *g)
 static void heads_sign_due(struct mk_timer *t)
 {
     struct mk_group *g = mk_container_of(t, struct mk_group, heads.sign_timer);
-    struct mk_head_signature v[MK_SIGNATURES_KEPT + 1];
+    struct mk_head_signature v[MK_KEPT_MAX + 1];
 
     if (!mk_group_may(g, MK_SIGN_HEAD))
         return;
@@ -363,7 +384,8 @@ static void heads_sign_due(struct mk_timer *t)
         size_t n = heads_sign_surface(g, i, v);
 
         heads_send_signatures(g, NULL, v, n);
-        if (n > 0 && g->heads.surfaces[i].interest > 0)
+        if (n > 0 && (g->heads.surfaces[i].interest > 0 ||
+                      heads_would_slow_ordering(g, &g->heads.surfaces[i])))
             mk_heads_assemble(g, i);
     }
 }
@@ -427,6 +449,8 @@ void mk_heads_turn(struct mk_group *g)
     if (g->heads.marked == 0)
         heads_try_end_wait(g);
     for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
+        if (g->heads.surfaces[i].has_news && heads_would_slow_ordering(g, &g->heads.surfaces[i]))
+            mk_heads_assemble(g, i);
         if (!g->heads.surfaces[i].ask)
             continue;
         g->heads.surfaces[i].ask = false;
@@ -444,13 +468,16 @@ static void heads_add_own(struct mk_group *g, unsigned surface, const struct mk_
     struct mk_surface_heads *known = &g->heads.surfaces[surface];
 
     if (old)
-        known->signed_n = known->n_own;
-    known->own[known->n_own++ % MK_SIGNATURES_KEPT] = *h;
-    for (unsigned m = 0; m < g->members.n; m++)
-        for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
-            if (heads_kept_of(g, surface, m, k)->have &&
-                heads_kept_of(g, surface, m, k)->head.index == h->index)
-                heads_check_conflict(g, surface, m, heads_kept_of(g, surface, m, k));
+        known->signed_n = known->settled_n = known->n_own;
+    mk_kept_add_own(g, surface, &(struct mk_own_head){*h, g->heads.n_marks, g->seals.sealed_bytes});
+    known->has_news = true;
+    for (unsigned m = 0; m < g->members.n; m++) {
+        struct mk_kept_signature *ring = mk_kept_ring(g, surface, m);
+
+        for (struct mk_kept_signature *k = ring; k < ring + known->room; k++)
+            if (k->have && k->head.index == h->index)
+                heads_check_conflict(g, surface, m, k);
+    }
 }
 
 void mk_heads_release(struct mk_group *g, unsigned surface, const struct mk_head *h, uint64_t index)
@@ -458,6 +485,8 @@ void mk_heads_release(struct mk_group *g, unsigned surface, const struct mk_head
     MK_ASSERT_RULE(index <= g->results.durable && !mk_state_in_doubt(g->st));
     MK_ASSERT_RULE(!mk_state_tolerates_liars(g->st) ||
                    (index <= g->seals.durable && !g->rejoin.sign_wait));
+    g->heads.n_marks += index != g->heads.mark_index;
+    g->heads.mark_index = index;
     heads_add_own(g, surface, h, index <= g->heads.caught_up);
     mk_timer_start(g->env, &g->heads.sign_timer, mk_now(g->env));
 }
@@ -501,9 +530,25 @@ static bool heads_may_sign_late(struct mk_group *g, uint64_t surfaces)
     return mk_order_is_hub(g);
 }
 
+/* A writer that waits here needs every receipt from its own up to the next certificate. */
+static void heads_keep_receipts(struct mk_group *g)
+{
+    const unsigned receipts = mk_state_surfaces(g->st)->n;
+    const struct mk_surface_heads *known = &g->heads.surfaces[receipts];
+    const struct mk_surface *s = mk_state_surface(g->st, receipts);
+    const uint64_t open = mk_sub_sat(s->index, known->certificate.head.index);
+
+    mk_history_keep(s->history,
+                    known->interest > 0 ? mk_min(open + MK_WIRE_BATCH_MAX / 4, RECEIPTS_KEPT_MAX)
+                                        : 0,
+                    0, 0, NULL);
+}
+
 void mk_heads_marked(struct mk_group *g, uint64_t surfaces)
 {
     MK_ASSERT(g->heads.marked == 0);
+    if (mk_state_tolerates_liars(g->st))
+        heads_keep_receipts(g);
     g->heads.marked = surfaces;
     g->heads.sign_timer.cb = heads_sign_due;
     if (!g->heads.sign_timer.armed)
@@ -525,10 +570,9 @@ void mk_heads_greet(struct mk_group *g, struct mk_member *m)
         struct mk_kept_signature *k;
         size_t n = 0;
 
-        if (known->signed_n == 0)
+        if (known->signed_n <= known->first_own)
             continue;
-        k = heads_kept_find(g, i, g->members.self,
-                            &known->own[(known->signed_n - 1) % MK_SIGNATURES_KEPT]);
+        k = mk_kept_find(g, i, g->members.self, &mk_kept_own(known, known->signed_n - 1)->head);
         if (k == NULL)
             continue;
         heads_add_signature(v, &n, &k->head, &k->signature);
@@ -568,11 +612,11 @@ void mk_heads_epoch(struct mk_group *g)
     for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
         struct mk_surface_heads *known = &g->heads.surfaces[i];
 
-        known->n_own = known->signed_n = 0;
+        known->first_own = known->n_own = known->signed_n = known->settled_n = 0;
         for (unsigned m = 0; m < g->members.n; m++)
-            for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
-                if (heads_kept_of(g, i, m, k)->head.epoch < g->reseat.roster.epoch)
-                    heads_kept_of(g, i, m, k)->have = false;
+            for (unsigned k = 0; k < known->room; k++)
+                if (mk_kept_ring(g, i, m)[k].head.epoch < g->reseat.roster.epoch)
+                    mk_kept_ring(g, i, m)[k].have = false;
     }
 }
 
@@ -581,13 +625,6 @@ void mk_heads_ask_all(struct mk_group *g)
     for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
         g->heads.surfaces[i].ask = g->heads.surfaces[i].ask || g->heads.surfaces[i].interest > 0;
     mk_group_wake(g);
-}
-
-void mk_heads_slot_free(struct mk_group *g, unsigned member)
-{
-    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++)
-        for (unsigned k = 0; k < MK_SIGNATURES_KEPT; k++)
-            heads_kept_of(g, i, member, k)->have = false;
 }
 
 /* --- receiving ------------------------------------------------------------------------------- */
@@ -618,12 +655,16 @@ void mk_heads_received(struct mk_group *g, struct mk_member *m,
 
         if (surface < 0)
             continue;
-        heads_keep(g, (unsigned)surface, m->i, &s->head, &s->signature, false);
-        k = heads_kept_find(g, (unsigned)surface, m->i, &s->head);
+        mk_kept_add(g, (unsigned)surface, m->i,
+                    &(struct mk_kept_signature){true, false, s->head, s->signature});
+        k = mk_kept_find(g, (unsigned)surface, m->i, &s->head);
         if (k != NULL && !k->verified && s->head.epoch == g->reseat.roster.epoch)
             heads_check_conflict(g, (unsigned)surface, m->i, k);
+        g->heads.surfaces[surface].has_news = true;
         if (g->heads.surfaces[surface].interest > 0) {
             g->heads.surfaces[surface].ask = true;
+            mk_group_wake(g);
+        } else if (heads_would_slow_ordering(g, &g->heads.surfaces[surface])) {
             mk_group_wake(g);
         }
     }
@@ -631,44 +672,16 @@ void mk_heads_received(struct mk_group *g, struct mk_member *m,
 
 /* --- open, close ----------------------------------------------------------------------------- */
 
-/* With room for the receipts, since a running committee may take the trust. */
-static unsigned heads_n_kept(const struct mk_group *g)
-{
-    return mk_state_surfaces(g->st)->n + 1;
-}
-
 void mk_heads_open(struct mk_group *g)
 {
-    unsigned n = heads_n_kept(g);
-
-    g->heads.surfaces = mk_alloc(n * sizeof *g->heads.surfaces);
-    for (unsigned i = 0; i < n; i++)
-        g->heads.surfaces[i].kept_n = mk_alloc(g->members.n * sizeof *g->heads.surfaces[i].kept_n);
-}
-
-void mk_heads_members(struct mk_group *g, unsigned before)
-{
-    size_t old = (size_t)before * MK_SIGNATURES_KEPT, n = (size_t)g->members.n * MK_SIGNATURES_KEPT;
-
-    for (unsigned i = 0; g->heads.surfaces != NULL && i < heads_n_kept(g); i++) {
-        struct mk_surface_heads *s = &g->heads.surfaces[i];
-
-        s->kept_n = mk_realloc(s->kept_n, g->members.n * sizeof *s->kept_n);
-        memset(s->kept_n + before, 0, (g->members.n - before) * sizeof *s->kept_n);
-        if (s->kept == NULL)
-            continue;
-        s->kept = mk_realloc(s->kept, n * sizeof *s->kept);
-        memset(s->kept + old, 0, (n - old) * sizeof *s->kept);
-    }
+    g->heads.surfaces = mk_alloc((mk_state_surfaces(g->st)->n + 1) * sizeof *g->heads.surfaces);
+    mk_kept_open(g);
 }
 
 void mk_heads_close(struct mk_group *g)
 {
     mk_timer_stop(&g->heads.sign_timer);
-    for (unsigned i = 0; g->heads.surfaces != NULL && i < heads_n_kept(g); i++) {
-        mk_free(g->heads.surfaces[i].kept);
-        mk_free(g->heads.surfaces[i].kept_n);
-    }
+    mk_kept_close(g);
     mk_free(g->heads.surfaces);
     mk_arena_done(&g->heads.conflict_mem);
 }

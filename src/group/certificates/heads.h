@@ -11,13 +11,32 @@ struct mk_kept_signature {
     struct mk_signature signature;
 };
 
-/** What is known of one surface's heads. */
+#define MK_KEPT_MAX 64u /* places to which a ring grows from MK_SIGNATURES_KEPT */
+
+/** How far the log is ahead of what a quorum has signed. */
+struct mk_lag {
+    uint64_t marks, bytes;
+};
+/* On Simplex, signatures are verified beyond that lag even if nobody waits for a certificate. */
+#define MK_LAG_UNVERIFIED_MARKS 12u
+#define MK_LAG_UNVERIFIED_BYTES (1u << 20)
+
+struct mk_own_head {
+    struct mk_head head;
+    uint64_t mark, bytes; /* `n_marks` and the sealed bytes when it could be signed */
+};
+
+/** What is known of one surface's heads. kept.c manages the rings. */
 struct mk_surface_heads {
-    struct mk_head own[MK_SIGNATURES_KEPT]; /* ring, computed at marks */
-    unsigned n_own;                         /* ever */
-    unsigned signed_n;                      /* own heads signed, as n_own counts */
-    struct mk_kept_signature *kept;         /* NULL, or [member][MK_SIGNATURES_KEPT] by kept_n */
-    unsigned *kept_n;
+    unsigned room;           /* of each ring */
+    struct mk_own_head *own; /* NULL, or the ring of those computed at marks */
+    /* Own heads are numbered from 0. */
+    uint64_t first_own, n_own;
+    uint64_t signed_n;
+    uint64_t settled_n;             /* those below it need no certificate any more */
+    struct mk_kept_signature *kept; /* NULL, or [member][room] by kept_n */
+    uint64_t *kept_n;
+    bool has_news; /* a head or a signature, since the last try to assemble */
     bool has_certificate;
     struct mk_certificate certificate;
     struct mk_peer_signature signatures[MK_ROSTER_MAX];
@@ -47,6 +66,8 @@ void mk_heads_assemble(struct mk_group *g, unsigned surface);
 /** Somebody waits for certificates of a surface (+1), or does not any more (-1). */
 void mk_heads_interest(struct mk_group *g, unsigned surface, int more);
 void mk_heads_turn(struct mk_group *g);
+/** The greatest lag among the surfaces that have changed lately. */
+struct mk_lag mk_heads_lag(const struct mk_group *g);
 void mk_heads_replaced(struct mk_group *g); /* a snapshot was installed */
 void mk_heads_epoch(struct mk_group *g);    /* a new epoch began: the heads of the old one go */
 /** The state was taken back from that index. */

@@ -67,8 +67,8 @@ static bool stall_has_signed(const struct mk_group *g, const struct mk_member *m
 {
     const struct mk_kept_signature *kept = g->heads.surfaces[surface].kept;
 
-    for (unsigned i = 0; kept != NULL && i < MK_SIGNATURES_KEPT; i++) {
-        const struct mk_kept_signature *k = &kept[m->i * MK_SIGNATURES_KEPT + i];
+    for (unsigned i = 0; kept != NULL && i < g->heads.surfaces[surface].room; i++) {
+        const struct mk_kept_signature *k = &kept[m->i * g->heads.surfaces[surface].room + i];
 
         if (k->have && k->head.epoch == g->reseat.roster.epoch && k->head.index >= commit)
             return true;

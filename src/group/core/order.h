@@ -54,6 +54,7 @@ struct mk_order_snapshot {
     struct mk_buf position;   /* the ordering's own state at that index; the member frees it */
     uint64_t branch;
     unsigned trailing;                 /* entries that stay below one of our own */
+    uint64_t spare_bytes;              /* more may stay, for a member that is catching up */
     uint64_t lsn;                      /* of the record that makes it the stored one */
     uint64_t from;                     /* the seat of the member that it is fetched from */
     struct mk_member *giver;           /* that member, if known: a liar can name any seat */
@@ -140,11 +141,13 @@ struct mk_order_event {
         MK_ORDER_MEMBER_WIPED,   /* it is about to be known by another disk */
         MK_ORDER_MEMBER_READS,   /* it needs the committed index at once */
         MK_ORDER_MEMBER_PATH,    /* its link has carried `n` bytes in a round trip */
+        MK_ORDER_MEMBER_SENT,    /* a message of `n` bytes has come from it */
         MK_ORDER_SEATS,          /* rosters, seats or what members have applied have changed */
         MK_ORDER_EPOCH,          /* the verified `change` ends the newest known epoch */
         MK_ORDER_EPOCH_MISSING,  /* g->ended.missing was computed anew */
         MK_ORDER_RESUMED,        /* a restored member takes part again */
         MK_ORDER_APPLYING,       /* entry `n` is applied next */
+        MK_ORDER_APPLIED,        /* the state's last entry is an input, and gave `applied` */
         MK_ORDER_SKIPPED,        /* the state has passed entry `n`, which is no input */
         MK_ORDER_WAITER_CAME,    /* somebody here waits for a certificate */
         MK_ORDER_WAITER_WENT,
@@ -158,6 +161,7 @@ struct mk_order_event {
     struct mk_member *member;
     uint64_t n;
     const struct mk_roster_change *change;
+    const struct mk_applied *applied;
 };
 
 /** The points in a member's life (member/group.c) and turn (member/turn.c) at which it works. */

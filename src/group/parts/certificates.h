@@ -19,6 +19,7 @@ struct mk_heads_part {
     uint64_t marked;    /* surfaces whose heads of the last mark are not computed yet, as bits */
     uint64_t caught_up; /* entries up to it were in the log at the start, or in a snapshot */
     uint64_t highest_signed;
+    uint64_t n_marks, mark_index; /* whose heads could be signed, and the last of them */
     bool conflicted;
     struct mk_certificate conflict[2];
     struct mk_peers guilty;

@@ -44,6 +44,8 @@ struct mk_member {
     struct mk_outbox out;
     struct mk_buf late; /* u32le length and bytes of messages that go with the next one, or then: */
     uint64_t late_ns;   /* 0: there are none */
+    size_t unread;      /* bytes of its messages for which it has not had credit again, */
+    uint64_t unread_ns; /* because the ordering has put that off until then */
     bool up;            /* hello seen, admitted: messages flow */
     bool told_up;       /* by mk_group_link_news() */
     bool slow;          /* its messages pile up: to be dropped */

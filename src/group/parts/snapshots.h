@@ -35,6 +35,7 @@ struct mk_snap_take_part {
     bool again;                  /* the last one is not to be trusted */
     bool behind;                 /* our entries hold the log's oldest slot */
     bool vacates;                /* the next one keeps no entry below it */
+    bool is_pressed;             /* the last one was begun because of `behind` */
     uint64_t memory_free;        /* when the state was last frozen */
     uint64_t n_taken;
 };

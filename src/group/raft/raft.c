@@ -152,6 +152,9 @@ static void raft_notify(struct mk_group *g, const struct mk_order_event *e)
     case MK_ORDER_LOG_DISCARDED:
         mk_removal_store_again(g);
         break;
+    case MK_ORDER_MEMBER_SENT:
+    case MK_ORDER_APPLIED:
+        break;
     }
 }
 

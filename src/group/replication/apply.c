@@ -112,6 +112,7 @@ static void apply_conclude(struct mk_group *g, uint64_t index, const struct mk_o
     if (mk_state_tolerates_liars(g->st))
         mk_seals_applied(g, a, e->bytes.n);
     mk_stall_applied(g, e->bytes, a->marked);
+    MK_ORDER_NOTIFY(g, MK_ORDER_APPLIED, .applied = a);
     if (a->heads != 0 && !mk_state_must_rewind(g->st))
         mk_heads_marked(g, a->heads);
     if (a->kind == mk_logged_Execute && a->outcome.n > 0) {

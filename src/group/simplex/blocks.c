@@ -59,7 +59,7 @@ void mk_sx_block_expand(struct mk_sx *x, struct mk_bytes payload)
         unmarked = unmarked >= BLOCKS_MARK_EVERY ? 0 : unmarked;
         mk_buf_put(&entry, input.p, input.n);
         blocks_log(x, MK_SX_INPUT, &entry);
-        mk_sx_queues_remove(x, &x->log.v[x->log.n - 1].input);
+        mk_sx_queues_logged(x, input);
         mk_sx_duties_note_input(x, input);
         if (in == x->current)
             mk_sx_epoch_follow(x, input);

@@ -32,6 +32,7 @@ static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg
         break;
     case mk_sx_message_Stored:
         p->stored = msg->u.stored;
+        mk_sx_snapshot_note_needs(m);
         break;
     case mk_sx_message_NoWaiters:
         p->no_waiters = msg->u.no_waiters;
@@ -125,6 +126,7 @@ static void driver_part(struct mk_sx *x, struct mk_member *m)
     const struct mk_sx_misses misses = x->peers[m->i].misses;
 
     mk_sx_instances_link(m, false);
+    mk_sx_queue_abandon(x, m->i);
     driver_forget(&x->peers[m->i]);
     if (mk_sx_holds_term(m)) /* or it could keep the role by reconnecting to each member in turn */
         x->peers[m->i].misses = misses;
@@ -147,7 +149,11 @@ static void driver_notify(struct mk_group *g, const struct mk_order_event *e)
 {
     struct mk_sx *x = g->simplex;
 
-    if (e->kind == MK_ORDER_MEMBER_UP || e->kind == MK_ORDER_MEMBER_FOUNDED) {
+    if (e->kind == MK_ORDER_MEMBER_SENT) {
+        mk_sx_shares_received(e->member, e->n);
+    } else if (e->kind == MK_ORDER_APPLIED) {
+        mk_sx_shares_applied(x, e->applied);
+    } else if (e->kind == MK_ORDER_MEMBER_UP || e->kind == MK_ORDER_MEMBER_FOUNDED) {
         driver_greet(x, e->member);
     } else if (e->kind == MK_ORDER_MEMBER_DOWN) {
         driver_part(x, e->member);
@@ -194,6 +200,7 @@ static void driver_commit(struct mk_sx *x)
     mk_sx_tell_sync_time(x);
     mk_sx_tell_demand(x);
     mk_sx_queues_relay(x);
+    mk_sx_pace_turn(x);
     mk_sx_instances_turn(x);
     x->was_waiting = mk_sx_queues_wait(x);
     mk_sx_journal_flush(x);
@@ -224,6 +231,8 @@ static void driver_plan_next_turn(struct mk_sx *x)
 {
     struct mk_group *g = x->g;
 
+    mk_sx_pace_turn(x);
+    mk_sx_shares_turn(x);
     if (x->was_available && mk_state_is_paused(g->st))
         mk_sx_wake_at(x, mk_now(g->env) + MK_SX_POLL_NS);
     if (x->was_waiting != mk_sx_queues_wait(x))

@@ -18,6 +18,7 @@
 /* A queue that has reached either limit takes no more. */
 #define MK_SX_QUEUE_BYTES ((size_t)4 << 20)
 #define MK_SX_QUEUE_INPUTS 4096u
+_Static_assert(MK_MEMBERS_MAX <= 32, "a set of slots is a uint32_t");
 #define MK_SX_POLL_NS (100 * MK_MS) /* for a condition whose end causes no event */
 
 struct mk_sx_turns {
@@ -44,10 +45,12 @@ struct mk_sx_instance {
 struct mk_sx_entry {
     enum mk_sx_stored type;
     struct mk_blob *blob;
-    uint64_t epoch, view; /* of the last header up to here; zeros if that is not kept */
-    uint64_t bytes;       /* a running sum of the entries' sizes */
-    struct mk_id input;   /* the hash of an input without its frame byte */
-    struct mk_id log;     /* the hash of the log up to here; only after the snapshot */
+    uint64_t epoch, view;  /* of the last header up to here; zeros if that is not kept */
+    uint64_t bytes, marks; /* running sums of the entries' sizes, and of their marks */
+    /* Slots as bits: whose queues held it, and who proposed it. Zeros where that is not known. */
+    uint32_t senders, leader;
+    struct mk_id input; /* the hash of an input without its frame byte */
+    struct mk_id log;   /* the hash of the log up to here; only after the snapshot */
 };
 
 struct mk_sx_queue {
@@ -65,6 +68,18 @@ struct mk_sx_misses {
 struct mk_sx_duty {
     uint64_t step, within_ms, since_ns;
     uint64_t holders; /* of the role, who have left this step undone */
+};
+
+struct mk_sx_account {
+    uint64_t paid_ns, over_ns; /* when it will be paid off, and be within its limit again */
+    uint64_t bytes;            /* charged since it was last paid off */
+};
+
+/** See shares.c. It outlasts the member's conversations. */
+struct mk_sx_share {
+    struct mk_peer peer;
+    struct mk_sx_account relayed, led, link;
+    uint64_t next_ns; /* before which its inputs enter no block */
 };
 
 /** What is kept for a member's slot while its conversation lasts. */
@@ -91,10 +106,12 @@ struct mk_sx {
     struct mk_sx_instance *current;  /* NULL while the log is empty */
     struct mk_sx_instance *previous; /* for members that have missed its end; or NULL */
     struct mk_sx_peer peers[MK_MEMBERS_MAX];
-    struct mk_buf payload;                     /* of a proposal; lent to the core */
-    struct mk_arena loaded;                    /* old payloads; lent to the core */
-    uint64_t deadline;                         /* of the next turn */
-    uint64_t opened_at;                        /* the last index then */
+    struct mk_sx_share shares[MK_MEMBERS_MAX];
+    uint32_t returning;     /* slots that have needed a snapshot and are still behind, as bits */
+    struct mk_buf payload;  /* of a proposal; lent to the core */
+    struct mk_arena loaded; /* old payloads; lent to the core */
+    uint64_t deadline;      /* of the next turn */
+    uint64_t opened_at;     /* the last index then */
     bool was_available, was_waiting, has_sent; /* in the last turn of the core */
     struct {
         struct mk_sx_entry *v;
@@ -122,6 +139,12 @@ struct mk_sx {
         uint64_t certified_ns;  /* of the last block; 0: not yet */
         size_t expected;        /* its inputs, and those that waited behind it */
     } batching;
+    struct {
+        uint64_t gap_ns, voted_ns; /* between two votes for blocks with inputs; the last one */
+        bool is_full;              /* commands are held back */
+        uint64_t full_ns;          /* since when; 0: the lag is smaller */
+        uint64_t renewed_ns;       /* when it last asked for the time because of that */
+    } pace;
     struct {
         uint64_t round, again_ns;
         bool is_asking, is_wanted;
@@ -304,8 +327,10 @@ bool mk_sx_queue_has_own(const struct mk_sx *x, struct mk_bytes input);
 bool mk_sx_queue_has_reading(const struct mk_sx *x); /* of its own clock, and not applied yet */
 void mk_sx_queue_received(struct mk_member *m, const struct mk_sx_input *in);
 void mk_sx_queue_clear(struct mk_sx_queue *q);
-/** The input of that hash is in the log. */
-void mk_sx_queues_remove(struct mk_sx *x, const struct mk_id *hash);
+/** That slot's conversation has ended. */
+void mk_sx_queue_abandon(struct mk_sx *x, unsigned slot);
+/** The last entry of the log has that input. */
+void mk_sx_queues_logged(struct mk_sx *x, struct mk_bytes input);
 void mk_sx_queues_relay(struct mk_sx *x);
 bool mk_sx_queues_wait(const struct mk_sx *x); /* something could be proposed */
 /** Do they hold nothing but commands, and less than both limits? */
@@ -314,6 +339,29 @@ bool mk_sx_queues_have_few_commands(const struct mk_sx *x, size_t commands, size
 void mk_sx_queues_draw(struct mk_sx *x, const struct mk_bytes *pending, size_t n_pending);
 /** false: too much is not applied or not sealed yet to vote for that valid payload. */
 bool mk_sx_queues_accept(const struct mk_sx *x, struct mk_bytes payload);
+
+/* --- pace.c ----------------------------------------------------------------------------------- */
+
+void mk_sx_pace_turn(struct mk_sx *x);
+/** May this member vote for a block with inputs now? Then it is taken to have done so. */
+bool mk_sx_pace_vote(struct mk_sx *x);
+void mk_sx_pace_note_held(struct mk_sx *x); /* an input of the kind that it holds back is logged */
+
+/* --- shares.c --------------------------------------------------------------------------------- */
+
+/** The last entry of the log is an input that the queues of those slots held. */
+void mk_sx_shares_logged(struct mk_sx *x, uint32_t senders);
+void mk_sx_shares_applied(struct mk_sx *x, const struct mk_applied *a); /* the state's last entry */
+/** Inputs of that slot count as waste. */
+void mk_sx_shares_charge(struct mk_sx *x, unsigned slot, size_t bytes);
+void mk_sx_shares_received(struct mk_member *m, size_t bytes); /* any message */
+bool mk_sx_shares_hold(const struct mk_sx *x, unsigned slot);  /* its inputs wait for now */
+/** May a block that has so much from that slot's queue take more? */
+bool mk_sx_shares_allow_more(const struct mk_sx *x, unsigned slot, size_t inputs, size_t bytes);
+bool mk_sx_shares_bar_leader(const struct mk_member *m);
+void mk_sx_shares_turn(struct mk_sx *x);
+/** Is that slot over one of its shares? `why` then continues a sentence that names the member. */
+bool mk_sx_floods(const struct mk_sx *x, unsigned slot, char why[MK_REASON_MAX]);
 
 /* --- batching.c ------------------------------------------------------------------------------- */
 
@@ -343,6 +391,8 @@ bool mk_sx_can_sign(const struct mk_member *m);
 /** The stored snapshot, lent until the next one. false: there is none, or it is malformed. */
 bool mk_sx_snapshot_stored(const struct mk_sx *x, struct mk_sx_snapshot *ret);
 struct mk_order_snapshot mk_sx_snapshot_file(const struct mk_sx_snapshot *s);
+/** Notes whether m is catching up, so that the entries which it needs are kept. */
+void mk_sx_snapshot_note_needs(struct mk_member *m);
 
 /* --- transfer.c ------------------------------------------------------------------------------- */
 

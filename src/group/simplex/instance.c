@@ -86,7 +86,8 @@ static bool instance_accept(void *arg, struct mk_bytes payload)
 {
     const struct mk_sx_instance *in = arg;
 
-    return in->end == 0 && mk_sx_payload_is_valid(payload) && mk_sx_queues_accept(in->x, payload);
+    return in->end == 0 && mk_sx_payload_is_valid(payload) && mk_sx_queues_accept(in->x, payload) &&
+           mk_sx_pace_vote(in->x);
 }
 
 static void instance_commit(void *arg, const struct mk_simplex_ref *ref,
@@ -154,7 +155,13 @@ void mk_sx_instances_receive(struct mk_member *m, const struct mk_simplex_messag
     struct mk_sx_instance *in = x->previous != NULL && mk_id_eq(&msg->instance, &x->previous->id)
                                     ? x->previous
                                     : x->current;
+    struct mk_simplex_message without_block;
 
+    if (msg->body.tag == mk_simplex_body_Proposal && mk_sx_shares_bar_leader(m)) {
+        without_block = *msg;
+        without_block.body.tag = mk_simplex_body_None;
+        msg = &without_block;
+    }
     if (msg->body.tag == mk_simplex_body_Fetch && !mk_sx_has_room(m)) /* the answer may be large */
         x->peers[m->i].needs_repair = true;
     else if (instance_runs(in) &&
@@ -240,6 +247,8 @@ static uint64_t instance_find_blocked(const struct mk_sx_instance *in, bool *ret
     for (unsigned i = 0; i < in->roster.peers.n; i++) {
         const struct mk_member *m = instance_member(in, i);
 
+        if (m != NULL && mk_sx_shares_bar_leader(m))
+            blocked |= UINT64_C(1) << i;
         if (m == NULL || m->querying_ns == 0)
             continue;
         *ret_may_change = true;
@@ -250,7 +259,7 @@ static uint64_t instance_find_blocked(const struct mk_sx_instance *in, bool *ret
 
 static void instance_turn(struct mk_sx *x, struct mk_sx_instance *in)
 {
-    struct mk_simplex_turn t = {mk_now(x->g->env), mk_sx_timeout_ns(x)};
+    struct mk_simplex_turn t = {mk_now(x->g->env), mk_sx_timeout_ns(x) + x->pace.gap_ns};
     bool polls;
 
     if (!instance_runs(in) || x->g->life.state == MK_GROUP_FAILED)

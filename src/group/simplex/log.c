@@ -26,12 +26,15 @@ bool mk_sx_log_append(struct mk_sx *x, enum mk_sx_stored type, struct mk_bytes b
     if (type == MK_SX_INPUT && bytes.n > 0)
         e.input = mk_hash(MK_BYTES(bytes.p + 1, bytes.n - 1));
     else if (type == MK_SX_HEADER && mk_decode(&h, &mk_sx_header_type, bytes, NULL, NULL) == 0)
-        e = (struct mk_sx_entry){.epoch = h.epoch, .view = h.block.view, .bytes = e.bytes};
+        e = (struct mk_sx_entry){
+            .epoch = h.epoch, .view = h.block.view, .bytes = e.bytes, .marks = e.marks};
     else
         return false;
     e.type = type;
     e.blob = mk_blob_new(bytes.p, bytes.n);
     e.bytes += bytes.n;
+    e.marks += type == MK_SX_INPUT && (bytes.p[0] & MK_ENTRY_MARK) != 0;
+    e.senders = e.leader = 0;
     if (index > x->log.snapshot) {
         const struct mk_id before = mk_sx_log_hash(x, index - 1);
         const struct mk_id hash = type == MK_SX_INPUT ? mk_hash(bytes) : MK_ZERO_ID;

@@ -27,6 +27,7 @@ struct queues_input {
     struct mk_id hash;
     uint64_t number; /* of an own one */
     bool is_taken;   /* by the proposal that is being made, or by an ancestor */
+    bool was_drawn;  /* for a proposal of this member */
     struct mk_bytes bytes;
     uint8_t p[];
 };
@@ -75,9 +76,27 @@ void mk_sx_queue_clear(struct mk_sx_queue *q)
     mk_table_done(&q->by_hash);
 }
 
-void mk_sx_queues_remove(struct mk_sx *x, const struct mk_id *hash)
+/* Or a liar could have its waste logged in nobody's name, by reconnecting at the right moment. */
+void mk_sx_queue_abandon(struct mk_sx *x, unsigned slot)
 {
+    mk_list_each_of (struct queues_input, in, &x->peers[slot].queue.inputs, node) {
+        if (in->was_drawn)
+            mk_sx_shares_charge(x, slot, in->bytes.n);
+    }
+    mk_sx_queue_clear(&x->peers[slot].queue);
+}
+
+/* Ballots and other small inputs must pass during an overload, since they may end it. */
+static bool queues_can_wait(struct mk_bytes input)
+{
+    return mk_sx_input_is_command(input) || input.n > MK_SX_TAIL_MAX / 2;
+}
+
+void mk_sx_queues_logged(struct mk_sx *x, struct mk_bytes input)
+{
+    const struct mk_id *hash = &x->log.v[x->log.n - 1].input;
     const uint64_t key = queues_key(x, hash);
+    uint32_t senders = 0;
 
     for (unsigned i = 0; i < x->g->members.n; i++) {
         struct queues_input *in = queues_find(&x->peers[i].queue, key, hash);
@@ -87,7 +106,11 @@ void mk_sx_queues_remove(struct mk_sx *x, const struct mk_id *hash)
         if (i == x->g->members.self && queues_is_reading(in->bytes))
             x->queues.reading_at = mk_sx_last(x);
         queues_drop(&x->peers[i].queue, in);
+        senders |= 1u << i;
     }
+    mk_sx_shares_logged(x, senders);
+    if (queues_can_wait(input))
+        mk_sx_pace_note_held(x);
 }
 
 /* --- adding ----------------------------------------------------------------------------------- */
@@ -235,7 +258,7 @@ static bool queues_is_overloaded(const struct mk_sx *x)
 {
     const struct mk_sx_entry *next = mk_sx_log_at(x, mk_state_index(x->g->st) + 1);
 
-    return mk_seals_stalled(x->g) ||
+    return x->pace.is_full || mk_seals_stalled(x->g) ||
            (next != NULL && x->log.v[x->log.n - 1].bytes - next->bytes > QUEUES_BACKLOG_BYTES);
 }
 
@@ -245,12 +268,6 @@ static size_t queues_share(const struct mk_sx *x)
 {
     return x->g->order.committed > mk_state_index(x->g->st) + QUEUES_LAG_ENTRIES ? QUEUES_LAG_SHARE
                                                                                  : MK_SX_WEIGHT_MAX;
-}
-
-/* Ballots and other small inputs must pass during an overload, since they may end it. */
-static bool queues_can_wait(struct mk_bytes input)
-{
-    return mk_sx_input_is_command(input) || input.n > MK_SX_TAIL_MAX / 2;
 }
 
 /* Why inputs are kept out of blocks for now. */
@@ -288,6 +305,8 @@ bool mk_sx_queues_wait(const struct mk_sx *x)
     const struct queues_hold hold = queues_own_hold(x);
 
     for (unsigned i = 0; i < x->g->members.n; i++) {
+        if (mk_sx_shares_hold(x, i))
+            continue;
         mk_list_each_of (struct queues_input, in, &x->peers[i].queue.inputs, node) {
             if (!queues_is_held(x, hold, in->bytes))
                 return true;
@@ -326,7 +345,7 @@ struct queues_draft {
     struct mk_buf ranks[MK_SX_ENDING + 1];
     struct mk_list *next[MK_MEMBERS_MAX];
     size_t room; /* bytes */
-    size_t drawn[MK_MEMBERS_MAX];
+    size_t drawn[MK_MEMBERS_MAX], drawn_bytes[MK_MEMBERS_MAX];
     unsigned weight;
 };
 
@@ -344,13 +363,16 @@ static bool queues_fits(const struct queues_draft *d, struct mk_bytes input)
 static bool queues_draw_one(struct mk_sx *x, struct queues_draft *d, unsigned slot)
 {
     for (; d->next[slot] != &x->peers[slot].queue.inputs; d->next[slot] = d->next[slot]->next) {
-        const struct queues_input *in = mk_container_of(d->next[slot], struct queues_input, node);
+        struct queues_input *in = mk_container_of(d->next[slot], struct queues_input, node);
 
         if (in->is_taken)
             continue;
-        if (d->drawn[slot] == queues_share(x) || !queues_fits(d, in->bytes))
+        if (d->drawn[slot] == queues_share(x) || !queues_fits(d, in->bytes) ||
+            !mk_sx_shares_allow_more(x, slot, d->drawn[slot], d->drawn_bytes[slot]))
             return false;
         d->drawn[slot]++;
+        d->drawn_bytes[slot] += in->bytes.n;
+        in->was_drawn = true;
         mk_sx_payload_put(&d->ranks[mk_sx_input_rank(in->bytes)], in->bytes);
         d->room -= sizeof(uint32_t) + in->bytes.n;
         d->weight += mk_sx_input_weight(in->bytes);
@@ -369,7 +391,7 @@ void mk_sx_queues_draw(struct mk_sx *x, const struct mk_bytes *pending, size_t n
     for (unsigned i = 0; i < n; i++) {
         d.next[i] = x->peers[i].queue.inputs.next;
         mk_list_each_of (struct queues_input, in, &x->peers[i].queue.inputs, node)
-            in->is_taken = queues_is_held(x, hold, in->bytes);
+            in->is_taken = mk_sx_shares_hold(x, i) || queues_is_held(x, hold, in->bytes);
     }
     for (size_t i = 0; i < n_pending; i++)
         for (struct mk_bytes rest = pending[i], input; mk_sx_payload_next(&rest, &input);)

@@ -1,5 +1,8 @@
 /* snapshots.c - the driver's part in a snapshot: naming its block, and cutting the log. */
+#include "base/planted.h"
 #include "group/simplex/driver_int.h"
+
+#define SNAPSHOTS_ENTRY_BYTES 256u /* of memory that a kept entry takes beside its content */
 
 bool mk_sx_snapshot_stored(const struct mk_sx *x, struct mk_sx_snapshot *ret)
 {
@@ -21,6 +24,38 @@ static bool snapshots_can_cut(const struct mk_sx *x, struct mk_simplex_ref *ret,
            mk_sx_anchor_get(x, ret, index - 1);
 }
 
+/* It stays so until it has passed the newest snapshot, since it may be fetching an older one. */
+void mk_sx_snapshot_note_needs(struct mk_member *m)
+{
+    struct mk_sx *x = m->g->simplex;
+
+    if (x->peers[m->i].stored + 1 < x->log.first)
+        x->returning |= 1u << m->i;
+    else if (x->peers[m->i].stored >= x->log.snapshot)
+        x->returning &= ~(1u << m->i);
+}
+
+/* Any two members can have the log cut, and so much faster than a snapshot crosses a slow link.
+ * The returning member would then need another one, for ever. */
+static unsigned snapshots_trailing(const struct mk_sx *x, const struct mk_order_snapshot *s)
+{
+    uint64_t had = s->index, bytes = 0, n = 0;
+    const struct mk_sx_entry *e;
+
+    for (unsigned i = 0; i < x->g->members.n && !MK_PLANTED(CUT_UNDER_FETCH); i++) {
+        const struct mk_member *m = x->g->members.v[i];
+
+        if ((x->returning >> i & 1) != 0 && (m->up || m->giving != NULL))
+            had = mk_min(had, x->peers[i].stored);
+    }
+    for (; s->index - n > had && (e = mk_sx_log_at(x, s->index - n)) != NULL; n++) {
+        bytes += e->blob->n + SNAPSHOTS_ENTRY_BYTES;
+        if (bytes > s->spare_bytes)
+            break;
+    }
+    return (unsigned)mk_max(s->trailing, n);
+}
+
 static int snapshots_store(struct mk_sx *x, struct mk_order_snapshot *s)
 {
     struct mk_sx_snapshot stored = {s->index, s->info.size, s->info.hash};
@@ -30,6 +65,7 @@ static int snapshots_store(struct mk_sx *x, struct mk_order_snapshot *s)
 
     if (!snapshots_can_cut(x, &stored.block, s->index))
         return MK_ESTALE;
+    s->trailing = snapshots_trailing(x, s);
     mk_sx_block_collect(x, &tail, s->index + 1);
     stored.tail = mk_buf_bytes(&tail);
     stored.log = mk_sx_log_hash(x, s->index - 2);

@@ -27,6 +27,7 @@ void mk_sx_transfer_asked(struct mk_member *m)
 {
     struct mk_sx_message msg = {mk_sx_message_Snapshot};
 
+    mk_sx_snapshot_note_needs(m);
     if (!mk_sx_snapshot_stored(m->g->simplex, &msg.u.snapshot))
         return;
     if (msg.u.snapshot.block.view == 0 &&

@@ -112,6 +112,26 @@ static void take_referenced(struct mk_store_wait *w, int status)
     take_end(s);
 }
 
+static bool take_keeps_short_log(const struct mk_group *g)
+{
+    return mk_state_machine(g->st)->ops->share != NULL || mk_state_surfaces(g->st)->lean;
+}
+
+static uint64_t take_log_max(const struct mk_group *g)
+{
+    if (take_keeps_short_log(g))
+        return SLOW_LOG_BYTES + g->snap_take.bytes / 8;
+    return mk_now(g->env) - g->snap_take.log_began_ns >= SLOW_LOG_NS ? SLOW_LOG_BYTES : LOG_BYTES;
+}
+
+/* An erasure, or a store that needs the room, comes before a member that is catching up. */
+static uint64_t take_spare_bytes(const struct mk_group *g, const struct mk_snapping *s)
+{
+    if (s->cut.trailing == 0 || g->snap_take.is_pressed)
+        return 0;
+    return mk_min(take_log_max(g), mk_headroom_log_max(g));
+}
+
 /* The entries are the only way back from wrong code, so they stay until a quorum has the results
  * that the snapshot holds. Seals show that already. */
 void mk_snap_release(struct mk_group *g)
@@ -122,6 +142,7 @@ void mk_snap_release(struct mk_group *g)
     if (s == NULL || !s->held || (s->sealed.point.index == 0 && s->n_entries > g->results.n_agreed))
         return;
     s->held = false;
+    s->cut.spare_bytes = take_spare_bytes(g, s);
     rv = g->ordering->snapshot(g, MK_SNAPSHOT_WRITTEN, &s->cut);
     if (rv != 0) {
         if (rv != MK_ESTALE)
@@ -218,18 +239,6 @@ static void take_drained(void *arg)
 }
 
 /* --- when --------------------------------------------------------------------------------- */
-
-static bool take_keeps_short_log(const struct mk_group *g)
-{
-    return mk_state_machine(g->st)->ops->share != NULL || mk_state_surfaces(g->st)->lean;
-}
-
-static uint64_t take_log_max(const struct mk_group *g)
-{
-    if (take_keeps_short_log(g))
-        return SLOW_LOG_BYTES + g->snap_take.bytes / 8;
-    return mk_now(g->env) - g->snap_take.log_began_ns >= SLOW_LOG_NS ? SLOW_LOG_BYTES : LOG_BYTES;
-}
 
 bool mk_snap_is_busy(const struct mk_group *g)
 {
@@ -388,6 +397,7 @@ unsigned mk_snap_begin(struct mk_group *g)
 
     g->snap_take.index = mk_state_index(g->st);
     g->snap_take.memory_free = mk_env_headroom(g->env).memory_free;
+    g->snap_take.is_pressed = g->snap_take.behind;
     g->snap_take.again = g->snap_take.vacates = g->snap_take.behind = false;
     g->snap_take.log_bytes = g->snap_take.apply_ns = 0;
     return trailing;

@@ -201,6 +201,16 @@ static void peers_greet_again(struct mk_member *m, const struct mk_trust_hello *
     peers_member_up(m);
 }
 
+static void peers_give_credit(struct mk_member *m)
+{
+    const size_t n = m->unread;
+
+    if (n == 0 || m->conv == NULL || mk_now(m->g->env) < m->unread_ns)
+        return;
+    m->unread = 0;
+    mk_conv_consumed(m->conv, n);
+}
+
 static void peers_on_message(struct mk_conv *c, struct mk_bytes bytes)
 {
     struct mk_member *m = c->owner;
@@ -219,8 +229,13 @@ static void peers_on_message(struct mk_conv *c, struct mk_bytes bytes)
     else
         mk_member_dispatch(m, &msg);
     mk_arena_done(&arena);
-    if (m->conv == c)
-        mk_conv_consumed(c, n);
+    if (m->conv != c)
+        return;
+    MK_ORDER_NOTIFY(m->g, MK_ORDER_MEMBER_SENT, m, n);
+    m->unread += n;
+    peers_give_credit(m);
+    if (m->unread == n)
+        mk_group_wake(m->g); /* for its deadline */
 }
 
 static void peers_on_writable(struct mk_conv *c)
@@ -333,6 +348,7 @@ unsigned mk_peers_accept(struct mk_group *g, struct mk_conv *c, const struct mk_
         return close;
     mk_member_drop(m, MK_CLOSE_DUPLICATE, "greeted anew");
     m->conv = m->out.conv = c;
+    m->unread = 0;
     c->cbs = &peers_conv_cbs;
     c->owner = m;
     m->up = true; /* so that the hello goes out first */
@@ -398,9 +414,12 @@ static void peers_member_turn(struct mk_group *g, struct mk_member *m)
 
 void mk_peers_turn(struct mk_group *g)
 {
-    for (unsigned i = 0; i < g->members.n; i++)
-        if (i != g->members.self)
-            peers_member_turn(g, g->members.v[i]);
+    for (unsigned i = 0; i < g->members.n; i++) {
+        if (i == g->members.self)
+            continue;
+        peers_give_credit(g->members.v[i]);
+        peers_member_turn(g, g->members.v[i]);
+    }
 }
 
 void mk_peers_retake(struct mk_group *g, const struct mk_peer *peer,
@@ -452,6 +471,8 @@ uint64_t mk_peers_deadline(const struct mk_group *g)
         at = t < at ? t : at;
         if (m->late_ns != 0 && m->late_ns < at)
             at = m->late_ns;
+        if (m->unread > 0 && m->conv != NULL)
+            at = mk_min(at, m->unread_ns);
     }
     return at;
 }
