@@ -93,6 +93,11 @@ test('scenario_simplex_liars',
   executable('scenario_simplex_liars', 'scenario_simplex_liars.c', 'liars/signatures.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+test('scenario_pace',
+  executable('scenario_pace', 'scenario_pace.c', 'liars/signatures.c', include_directories: inc, link_with: readers_lib,
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep],
+             link_args: cheap_signatures + ['-Wl,--wrap=mk_member_send,--wrap=mk_member_send_late,--wrap=mk_member_send_all']),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 scenarios += {'scenario_leaders':
   executable('scenario_leaders', 'scenario_leaders.c', include_directories: inc, link_with: readers_lib,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_pending_take')}

@@ -109,8 +109,10 @@ static unsigned kept_n_surfaces(const struct mk_group *g)
 void mk_kept_open(struct mk_group *g)
 {
     for (unsigned i = 0; i < kept_n_surfaces(g); i++) {
-        g->heads.surfaces[i].room = MK_SIGNATURES_KEPT;
-        g->heads.surfaces[i].kept_n = mk_alloc(g->members.n * sizeof(uint64_t));
+        struct mk_surface_heads *s = &g->heads.surfaces[i];
+
+        s->room = MK_SIGNATURES_KEPT;
+        s->kept_n = mk_alloc(g->members.n * sizeof *s->kept_n);
     }
 }
 

@@ -37,7 +37,7 @@ struct mk_activity {
 };
 
 /** Comparing results with the other members.
- * Also used by core, snapshots, admin, upkeep, member. */
+ * Also used by core, snapshots, admin, upkeep, member, simplex. */
 struct mk_results_part {
     struct mk_buf points, tips;
     struct mk_activity now;

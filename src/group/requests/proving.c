@@ -445,7 +445,9 @@ void mk_proving_start(struct mk_group *g, struct mk_waiter *w, const struct mk_o
     proving_round_end(&r);
 }
 
-/* Only while the paths explain it: after that, silence sends the client to the next member. */
+/* Only while the paths explain it: after that, silence sends the client to the next member. That
+ * would log a signed command again and wait as long, if the cause is a slow disk. So its client is
+ * left to its own limit, which grows with each member that it has tried. */
 void mk_proving_say(struct mk_group *g)
 {
     uint64_t now = mk_now(g->env);
@@ -455,7 +457,7 @@ void mk_proving_say(struct mk_group *g)
     g->proving.say_ns = now + MK_SAY_NS;
     mk_list_each_of (struct mk_waiter, w, &g->proving.waiters, node) {
         proving_send_step_one(w);
-        if (mk_exec_in_time(g, w->since_ns))
+        if (w->is_signed || mk_exec_in_time(g, w->since_ns))
             mk_exec_say(w->client, w->id, 0, "committed; waiting for signatures", true);
     }
 }

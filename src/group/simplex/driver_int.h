@@ -143,7 +143,6 @@ struct mk_sx {
         uint64_t gap_ns, voted_ns; /* between two votes for blocks with inputs; the last one */
         bool is_full;              /* commands are held back */
         uint64_t full_ns;          /* since when; 0: the lag is smaller */
-        uint64_t renewed_ns;       /* when it last asked for the time because of that */
     } pace;
     struct {
         uint64_t round, again_ns;

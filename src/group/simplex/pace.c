@@ -19,8 +19,8 @@
 #define PACE_FREE 16u /* more than honest members have under way, however far apart */
 #define PACE_FULL 32u
 #define PACE_GAP_FIRST_NS (8 * MK_MS)
-#define PACE_GAP_DOUBLINGS 7u     /* one with every second step */
-#define PACE_PROBE_NS (10 * MK_S) /* of holding commands, after which one block of them passes */
+#define PACE_GAP_DOUBLINGS 7u    /* one with every second step */
+#define PACE_PROBE_NS (4 * MK_S) /* of holding commands, after which one block of them passes */
 
 _Static_assert(PACE_FULL <= MK_KEPT_MAX / 2, "the blocks that are under way fit the rings as well");
 _Static_assert(MK_LAG_UNVERIFIED_MARKS < PACE_FREE &&
@@ -63,17 +63,24 @@ static uint64_t pace_gap_ns(uint64_t lag)
 /* A head that too few members could sign is renewed once machine time has moved. */
 static void pace_hold_commands(struct mk_sx *x, uint64_t now)
 {
+    const bool was_full = x->pace.is_full;
+
     if (x->pace.full_ns == 0)
         x->pace.full_ns = now;
     x->pace.is_full = now < x->pace.full_ns + PACE_PROBE_NS;
-    if (!x->pace.is_full)
-        return;
-    if (now >= x->pace.full_ns + PACE_PROBE_NS / 2 && x->pace.renewed_ns < x->pace.full_ns) {
-        x->pace.renewed_ns = now;
+    if (x->pace.is_full)
+        mk_sx_wake_at(x, x->pace.full_ns + PACE_PROBE_NS);
+    else if (was_full)
         mk_time_want(x->g);
-    }
-    mk_sx_wake_at(x, x->pace.full_ns + (x->pace.renewed_ns < x->pace.full_ns ? PACE_PROBE_NS / 2
-                                                                             : PACE_PROBE_NS));
+}
+
+/* Such a member has dropped the others' seals and signatures of what it is working on. */
+static bool pace_is_slowest(const struct mk_sx *x, uint64_t backlog)
+{
+    const struct mk_group *g = x->g;
+    const uint64_t may_record = mk_min(g->seals.sealed.point.index, g->results.agreed);
+
+    return backlog > PACE_FREE || pace_between(x, g->results.durable, may_record) > PACE_FREE;
 }
 
 void mk_sx_pace_turn(struct mk_sx *x)
@@ -85,8 +92,7 @@ void mk_sx_pace_turn(struct mk_sx *x)
     if (MK_PLANTED(UNPACED_ORDER))
         return;
     x->pace.gap_ns = pace_gap_ns(mk_max(lag, backlog));
-    /* A member that is behind has dropped the seals and reports that would cover its entries. */
-    if (lag >= PACE_FULL && backlog <= PACE_FREE) {
+    if (lag >= PACE_FULL && !pace_is_slowest(x, backlog)) {
         pace_hold_commands(x, mk_now(x->g->env));
     } else {
         x->pace.is_full = false;
