@@ -157,7 +157,7 @@ static void asks_for_snapshots(void)
 
         relay(&e);
     }
-    if (world_time(bed.c->w) % 10 == 0)
+    if (world_time(bed.c->w) % 40 == 0)
         relay(&(struct mk_logged){mk_logged_Check, .u.check = {++bed.number << 32}});
 }
 
@@ -170,6 +170,22 @@ static void floods_its_links(void)
     for (unsigned i = 0; i < g->members.n; i++)
         if (i != g->members.self && mk_sx_has_room(g->members.v[i]))
             (void)mk_member_send(g->members.v[i], &msg);
+}
+
+static void fetches_for_ever(void)
+{
+    const struct mk_sx *x = driver(LIAR);
+    struct mk_member *m = mk_members_find(x->g, &bed.c->peers[0]);
+    struct mk_sx_message fetch = {mk_sx_message_Core, .u.core = {x->current->id}};
+    const struct mk_snap_want want = {driver(0)->log.snapshot, 0};
+
+    fetch.u.core.body.tag = mk_simplex_body_Fetch;
+    fetch.u.core.body.u.fetch.block = x->current->tip;
+    if (world_time(bed.c->w) % 10 == 0 && want.index == 0)
+        (void)mk_sx_send(m, &fetch);
+    else if (world_time(bed.c->w) % 10 == 0)
+        (void)mk_member_send(
+            m, &(struct mk_member_message){mk_member_message_SnapWant, .u.snap_want = want});
 }
 
 /* --- the committee ---------------------------------------------------------------------------- */
@@ -306,12 +322,13 @@ static void batches_do_not_displace_a_receipt(void **state)
     end();
 }
 
+/* Up to 4 MiB are under way, and each input crosses that line twice. */
 static void a_signer_on_a_thin_line_sets_the_pace(void **state)
 {
     (void)state;
     begin(300, 10);
     bed.withheld = KIND(Signatures);
-    assert_in_range(write_for(relays_refused_commands, 30000), 1, 6000);
+    assert_in_range(write_for(relays_refused_commands, 20000), 1, 8000);
     end();
 }
 
@@ -423,6 +440,31 @@ static void a_flooded_link_is_read_slowly(void **state)
     end();
 }
 
+static void endless_fetches_are_served_slowly(void **state)
+{
+    (void)state;
+    for (unsigned has_snapshot = 0; has_snapshot < 2; has_snapshot++) {
+        const struct mk_sx_account *fetched;
+        uint64_t before;
+        struct call x;
+
+        begin(300, 0);
+        relay_read(MK_BYTES(bulk, sizeof bulk), 1, true);
+        assert_int_equal(reader_execute(bed.r, &x, "bulk 1", MK_WANT_CERTIFIED), 0);
+        if (has_snapshot)
+            mk_group_snapshot(driver(0)->g);
+        world_run(bed.c->w, 5000);
+        assert_int_equal(driver(0)->log.snapshot != 0, has_snapshot);
+        lie_for(fetches_for_ever, 8000);
+        assert_int_equal(named_by(0), 1u << LIAR);
+        fetched = &driver(0)->shares[mk_members_find(driver(0)->g, &bed.c->peers[LIAR])->i].fetched;
+        before = fetched->bytes;
+        lie_for(fetches_for_ever, 5000);
+        assert_in_range(fetched->bytes - before, 1, 6 * MIB);
+        end();
+    }
+}
+
 /* Reads change nothing, and yet are no waste. */
 static void honest_load_exceeds_no_share(void **state)
 {
@@ -452,7 +494,7 @@ static bool returns_within(uint64_t ms)
     char command[32];
 
     world_kill(bed.c->w, SLOW);
-    for (unsigned i = 0; i < 16; i++) {
+    for (unsigned i = 0; i < 8; i++) {
         (void)snprintf(command, sizeof command, "bulk %u", i);
         assert_int_equal(reader_execute(bed.r, &x, command, MK_WANT_CERTIFIED), 0);
     }
@@ -463,7 +505,7 @@ static bool returns_within(uint64_t ms)
     world_run(bed.c->w, 8000);
     for (unsigned i = 0; i < 4; i++)
         if (i != SLOW)
-            driver(i)->g->options.trailing = 64;
+            driver(i)->g->options.trailing = 16;
     world_restart(bed.c->w, SLOW);
     while (world_time(bed.c->w) < until) {
         const uint64_t had = mk_state_index(driver(0)->g->st);
@@ -478,12 +520,12 @@ static bool returns_within(uint64_t ms)
 static void snapshots_do_not_outrun_a_returning_member(void **state)
 {
     (void)state;
-    begin(300, 4);
-    assert_true(returns_within(70000));
+    begin(300, 2);
+    assert_true(returns_within(60000));
     end();
-    begin(300, 4);
+    begin(300, 2);
     assert_true(mk_plant(MK_PLANTED_CUT_UNDER_FETCH));
-    assert_false(returns_within(70000));
+    assert_false(returns_within(60000));
     end();
 }
 
@@ -501,6 +543,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(waste_sent_to_one_leader_frames_nobody),
         cmocka_unit_test(a_leader_of_waste_loses_its_turns),
         cmocka_unit_test(a_flooded_link_is_read_slowly),
+        cmocka_unit_test(endless_fetches_are_served_slowly),
         cmocka_unit_test(honest_load_exceeds_no_share),
         cmocka_unit_test(snapshots_do_not_outrun_a_returning_member),
     };

@@ -142,6 +142,7 @@ struct mk_order_event {
         MK_ORDER_MEMBER_READS,   /* it needs the committed index at once */
         MK_ORDER_MEMBER_PATH,    /* its link has carried `n` bytes in a round trip */
         MK_ORDER_MEMBER_SENT,    /* a message of `n` bytes has come from it */
+        MK_ORDER_MEMBER_SERVED,  /* it was sent `n` bytes of a snapshot */
         MK_ORDER_SEATS,          /* rosters, seats or what members have applied have changed */
         MK_ORDER_EPOCH,          /* the verified `change` ends the newest known epoch */
         MK_ORDER_EPOCH_MISSING,  /* g->ended.missing was computed anew */

@@ -46,12 +46,13 @@ struct mk_member {
     uint64_t late_ns;   /* 0: there are none */
     size_t unread;      /* bytes of its messages for which it has not had credit again, */
     uint64_t unread_ns; /* because the ordering has put that off until then */
-    bool up;            /* hello seen, admitted: messages flow */
-    bool told_up;       /* by mk_group_link_news() */
-    bool slow;          /* its messages pile up: to be dropped */
-    bool lied;          /* it signed another history: to be dropped */
-    bool founded;       /* it says */
-    uint16_t newest;    /* protocol that it knows, as its link says */
+    uint64_t unserved_ns; /* before which it is sent no further old block or chunk */
+    bool up;              /* hello seen, admitted: messages flow */
+    bool told_up;         /* by mk_group_link_news() */
+    bool slow;            /* its messages pile up: to be dropped */
+    bool lied;            /* it signed another history: to be dropped */
+    bool founded;         /* it says */
+    uint16_t newest;      /* protocol that it knows, as its link says */
     uint16_t revisions[MK_MACHINE_LAYERS_MAX]; /* that it knows, of the outermost machine first */
     struct mk_id lacked_code; /* hash of the code that it says is in force, if we lack that */
     unsigned estranged; /* the close code, when it was refused, or refused us, for its version or

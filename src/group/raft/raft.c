@@ -153,6 +153,7 @@ static void raft_notify(struct mk_group *g, const struct mk_order_event *e)
         mk_removal_store_again(g);
         break;
     case MK_ORDER_MEMBER_SENT:
+    case MK_ORDER_MEMBER_SERVED:
     case MK_ORDER_APPLIED:
         break;
     }

@@ -151,6 +151,8 @@ static void driver_notify(struct mk_group *g, const struct mk_order_event *e)
 
     if (e->kind == MK_ORDER_MEMBER_SENT) {
         mk_sx_shares_received(e->member, e->n);
+    } else if (e->kind == MK_ORDER_MEMBER_SERVED) {
+        mk_sx_shares_served(e->member, e->n);
     } else if (e->kind == MK_ORDER_APPLIED) {
         mk_sx_shares_applied(x, e->applied);
     } else if (e->kind == MK_ORDER_MEMBER_UP || e->kind == MK_ORDER_MEMBER_FOUNDED) {

@@ -78,7 +78,7 @@ struct mk_sx_account {
 /** See shares.c. It outlasts the member's conversations. */
 struct mk_sx_share {
     struct mk_peer peer;
-    struct mk_sx_account relayed, led, link;
+    struct mk_sx_account relayed, led, link, fetched;
     uint64_t next_ns; /* before which its inputs enter no block */
 };
 
@@ -358,6 +358,7 @@ bool mk_sx_shares_hold(const struct mk_sx *x, unsigned slot);  /* its inputs wai
 /** May a block that has so much from that slot's queue take more? */
 bool mk_sx_shares_allow_more(const struct mk_sx *x, unsigned slot, size_t inputs, size_t bytes);
 bool mk_sx_shares_bar_leader(const struct mk_member *m);
+void mk_sx_shares_served(struct mk_member *m, size_t bytes); /* that it has asked for */
 void mk_sx_shares_turn(struct mk_sx *x);
 /** Is that slot over one of its shares? `why` then continues a sentence that names the member. */
 bool mk_sx_floods(const struct mk_sx *x, unsigned slot, char why[MK_REASON_MAX]);

@@ -162,7 +162,8 @@ void mk_sx_instances_receive(struct mk_member *m, const struct mk_simplex_messag
         without_block.body.tag = mk_simplex_body_None;
         msg = &without_block;
     }
-    if (msg->body.tag == mk_simplex_body_Fetch && !mk_sx_has_room(m)) /* the answer may be large */
+    if (msg->body.tag == mk_simplex_body_Fetch && /* the answer may be large */
+        (!mk_sx_has_room(m) || mk_now(m->g->env) < m->unserved_ns))
         x->peers[m->i].needs_repair = true;
     else if (instance_runs(in) &&
              mk_simplex_receive(in->core, instance_number(in, m), msg) == MK_EMALFORMED)

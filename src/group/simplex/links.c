@@ -33,6 +33,8 @@ bool mk_sx_send(struct mk_member *m, const struct mk_sx_message *msg)
     if (!m->up || m->out.held.n - m->out.at > LINKS_HELD_MAX)
         return false;
     mk_encode(&pc, &mk_sx_message_type, msg);
+    if (msg->tag == mk_sx_message_Core && msg->u.core.body.tag == mk_simplex_body_Chain)
+        mk_sx_shares_served(m, pc.n);
     mk_member_send(
         m, &(struct mk_member_message){mk_member_message_Simplex, .u.simplex = mk_buf_bytes(&pc)});
     mk_buf_done(&pc);

@@ -1,13 +1,14 @@
 /* shares.c - each member's share of the log and of its link (spec/simplex.md, "Shares").
  *
  * Leaders draw from all queues in turn, which is fair while the log is contended. But an idle
- * committee would store all that one member sends. So three accounts are kept for each member.
+ * committee would store all that one member sends. So four accounts are kept for each member.
  * Each is charged for bytes that served nobody, and is paid off at a fixed rate.
  *
  *   account   charged for                       while it is over its limit
  *   relayed   waste that the member has sent    its inputs enter blocks at a low rate
  *   led       waste in its blocks               its turns are skipped
  *   link      what the log does not explain     its link is read at that fixed rate
+ *   fetched   old blocks and snapshots          it is served at that fixed rate
  *
  * Clients can make an honest member relay waste, so the first only slows it. A liar can send waste
  * to one honest leader alone, so the second allows more than the first lets all members send. */
@@ -40,6 +41,14 @@ static struct shares_terms shares_led(const struct mk_sx *x)
 
     return (struct shares_terms){n * (shares_relayed.limit + 2 * MK_SX_QUEUE_BYTES),
                                  n * (SHARES_LIMITED_PER_S + shares_relayed.per_s)};
+}
+
+/* A member on a slow link may begin a snapshot several times, and fetch a long log twice. */
+static struct shares_terms shares_fetched(const struct mk_sx *x)
+{
+    const uint64_t log_bytes = x->log.n > 0 ? x->log.v[x->log.n - 1].bytes - x->log.v[0].bytes : 0;
+
+    return (struct shares_terms){(64u << 20) + 8 * (x->g->snap_take.bytes + log_bytes), 1u << 20};
 }
 
 /* --- accounts --------------------------------------------------------------------------------- */
@@ -227,6 +236,16 @@ void mk_sx_shares_received(struct mk_member *m, size_t bytes)
     m->unread_ns = mk_min(m->unread_ns, now + shares_ns(shares_link, shares_link.limit));
 }
 
+void mk_sx_shares_served(struct mk_member *m, size_t bytes)
+{
+    struct mk_sx *x = m->g->simplex;
+    struct mk_sx_account *a = &shares_of(x, m->i)->fetched;
+
+    shares_charge(x, a, shares_fetched(x), bytes);
+    if (shares_is_over(x, a))
+        m->unserved_ns = mk_now(m->g->env) + shares_ns(shares_fetched(x), bytes);
+}
+
 void mk_sx_shares_turn(struct mk_sx *x)
 {
     for (unsigned i = 0; i < x->g->members.n; i++)
@@ -248,6 +267,9 @@ bool mk_sx_floods(const struct mk_sx *x, unsigned slot, char why[MK_REASON_MAX])
         {&s->link, "sent",
          "messages that the log does not explain, so its link is slowed: if this lasts, replace "
          "it"},
+        {&s->fetched, "fetched",
+         "blocks and snapshots, which is far more than there are, so it is served slowly: ask its "
+         "owner whether it keeps restarting, or replace it"},
         {&s->relayed, "relayed",
          "inputs that had no effect, so its inputs are slowed: ask its owner to check its clients, "
          "or replace it"},

@@ -170,6 +170,8 @@ static void give_note_sent(struct mk_giving *x)
     x->pause_ns = 0;
     if (x->sent_ns != 0 && now < g->apply.moved_ns + BUSY_NS)
         x->pause_ns = took < PAUSE_MAX_NS ? took : PAUSE_MAX_NS;
+    MK_ORDER_NOTIFY(g, MK_ORDER_MEMBER_SERVED, x->m, x->chunk.n);
+    x->pause_ns = mk_max(x->pause_ns, mk_sub_sat(x->m->unserved_ns, now));
     x->sent_ns = now;
     if (x->pause_ns > 0)
         mk_timer_start(g->env, &x->pause, now + x->pause_ns);
@@ -277,6 +279,8 @@ static int give_open(struct mk_group *g, struct mk_member *m, uint64_t index,
     x->opened_ns = mk_now(g->env);
     x->work = (struct mk_work){.run = give_read_run, .done = give_read_done};
     x->pause.cb = give_pause_over;
+    if (m->unserved_ns > x->opened_ns) /* or it could ask for another snapshot to end its pause */
+        mk_timer_start(g->env, &x->pause, m->unserved_ns);
     m->giving = x;
     return 0;
 }
