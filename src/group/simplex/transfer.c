@@ -200,18 +200,19 @@ void mk_sx_transfer_turn(struct mk_sx *x)
         transfer_finish(x);
     if (x->g->snap_fetch.running == NULL)
         mk_sx_transfer_end(x);
-    if (x->transfer.fetched.n > 0 && now < transfer_deadline_ns(x)) {
-        mk_sx_wake_at(x, transfer_deadline_ns(x));
-        return;
-    }
     if (x->g->snap_install.running != NULL || x->g->life.state == MK_GROUP_FAILED ||
         !transfer_may_be_needed(x))
         return;
+    /* Also during a fetch, or the next giver's offer would be out of date when its turn comes. */
     if (now >= x->transfer.ask_ns) {
         x->transfer.ask_ns = now + mk_sx_timeout_ns(x);
         mk_sx_send_all(x, &(struct mk_sx_message){mk_sx_message_AskSnapshot});
     }
     mk_sx_wake_at(x, x->transfer.ask_ns);
+    if (x->transfer.fetched.n > 0 && now < transfer_deadline_ns(x)) {
+        mk_sx_wake_at(x, transfer_deadline_ns(x));
+        return;
+    }
     if (x->transfer.fetched.n > 0 && transfer_has_other_offer(x)) {
         x->transfer.n_slow++;
         mk_sx_transfer_end(x); /* the chunks stay if the next giver has the same snapshot */
