@@ -59,6 +59,7 @@ enum mk_planted {
     MK_PLANTED_EARLY_ANSWER,       /* an expensive run is answered before its result is agreed */
     MK_PLANTED_IGNORED_ANSWER,     /* a member that may have answered does not prevent a skip */
     MK_PLANTED_UNSETTLED_CHANGE,   /* a roster change may follow an undecided run */
+    MK_PLANTED_EARLY_REFUSAL,      /* a write is called refused while it may still be applied */
 
     MK_PLANTED_SIMPLEX_EARLY_VOTE,     /* a vote is sent before it is durable */
     MK_PLANTED_SIMPLEX_FORGOTTEN_SKIP, /* a restart forgets a vote to skip */

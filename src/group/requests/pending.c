@@ -258,6 +258,22 @@ void mk_pending_answer(struct mk_group *g, const struct mk_peer *sender, uint64_
         mk_pending_conclude(g, p, outcome);
 }
 
+/* Any member can log a Write before its writer's admission, or before machine time is near its end.
+ * The log turns that copy away, which says nothing about the one that is held here. */
+static bool pending_was_logged_early(struct mk_group *g, const struct mk_pending *p,
+                                     const struct mk_applied *a)
+{
+    struct mk_fault why;
+    bool is_turned_away = false;
+
+    for (unsigned i = 0; i < a->n_commands; i++)
+        is_turned_away |= a->commands[i].receipt == 0;
+    return is_turned_away && mk_signed_ready(g, p, &why) == MK_SIGNED_HOLD &&
+           !MK_PLANTED(EARLY_REFUSAL);
+}
+
+static void pending_route(struct mk_group *g, struct mk_pending *p);
+
 void mk_pending_written(struct mk_group *g, const struct mk_applied *a)
 {
     struct mk_pending *p =
@@ -265,6 +281,10 @@ void mk_pending_written(struct mk_group *g, const struct mk_applied *a)
 
     if (p == NULL)
         return;
+    if (pending_was_logged_early(g, p, a)) {
+        pending_route(g, p);
+        return;
+    }
     mk_throttle_release(g, p, /* is_applied= */ true);
     if (mk_group_withholds(g))
         pending_hold_answer(g, p, a->commands, a->n_commands);

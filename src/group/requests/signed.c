@@ -41,12 +41,22 @@ static int signed_time_ready(struct mk_group *g, uint64_t end_ms, struct mk_faul
     return MK_SIGNED_HOLD;
 }
 
+/* Its client or driver, even if another member has passed it on first. NULL: neither waits here. */
+static const struct mk_waiter *signed_writer(const struct mk_pending *p)
+{
+    mk_list_each_of (const struct mk_waiter, w, &p->waiters, node) {
+        if (w->kind != MK_WAITER_MEMBER)
+            return w;
+    }
+    return NULL;
+}
+
 int mk_signed_ready(struct mk_group *g, const struct mk_pending *p, struct mk_fault *reterr)
 {
-    const struct mk_waiter *w = mk_container_of(p->waiters.next, struct mk_waiter, node);
+    const struct mk_waiter *w = signed_writer(p);
     int rv, admitted = 0;
 
-    if (p->end_ms == 0 || w->kind == MK_WAITER_MEMBER || mk_state_retired(g->st))
+    if (p->end_ms == 0 || w == NULL || mk_state_retired(g->st))
         return 0;
     rv = signed_time_ready(g, p->end_ms, reterr);
     if (rv >= 0 && w->kind == MK_WAITER_CLIENT)
