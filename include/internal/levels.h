@@ -20,8 +20,9 @@
  *      cannot begin again. A group enters this level only for such a change, for an author's
  *      machine, for a large state, for many sessions, or for Simplex.
  *      So all others can still admit a member of release 0.5.0, or go back to it
- *   8  a collection's older commits are no replicated state, so each member can free them. A group
- *      enters it for the same reasons as level 7, or when a node needs that memory */
+ *   8  a collection's older commits are no replicated state, so each member can free them; a writer
+ *      can cancel a signed command. A group enters it for the same reasons as level 7, or when a
+ *      node needs that memory */
 #ifndef INTERNAL_LEVELS_H
 #define INTERNAL_LEVELS_H
 
@@ -64,5 +65,7 @@
 #define MK_PROTOCOL_CONSENT 7u
 #define MK_PROTOCOL_TRIMMING 8u
 #define MK_PROTOCOL_COMEBACK 8u /* a member that has left asks whether the state fits again */
+#define MK_PROTOCOL_CANCEL 8u   /* and a member refuses a writer before that signs anything */
+#define MK_PROTOCOL_ABSENT 8u   /* a member tells a refused writer who is absent */
 
 #endif

@@ -217,8 +217,9 @@ enum mk_step {
 struct mk_exec {
     /** Called exactly once. 0: outcome, lent; MK_EREFUSED: fault names the rule or the clause;
      * MK_ESTALE: the sender's knowledge is out of date, and fault names the rule; MK_ETIMEDOUT,
-     * MK_ECANCELED: the outcome is unknown. MK_EUNREACHABLE, MK_ENOMAJORITY: not executed as far as
-     * is known; fault says which member said what. */
+     * MK_ECANCELED, MK_EUNKNOWN: the outcome is unknown, perhaps before the time is up.
+     * MK_EUNREACHABLE, MK_ENOMAJORITY: not executed as far as is known; fault says which member
+     * said what. */
     void (*cb)(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                const struct mk_fault *fault);
     void *impl;

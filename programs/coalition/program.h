@@ -26,7 +26,7 @@ enum status {
     STATUS_DONE = 0,
     STATUS_CHECK = 1,   /* a check failed, or the thing is not there */
     STATUS_USAGE = 2,   /* wrong usage or a bad file */
-    STATUS_TIMEOUT = 3, /* not reachable in time */
+    STATUS_TIMEOUT = 3, /* not reachable in time, or the outcome is unknown */
 };
 
 struct command {

@@ -2,13 +2,15 @@
  *
  * No certified outcome is reported before the proofs add up; a member whose proofs do not is
  * dropped by name, and the call goes to another. A refusal cannot be proven, unless commands are
- * signed (signing.c). */
+ * signed (signing.c). refusals.c decides when an unproven one ends a call. */
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "state/carry.h"
 #include "state/writes.h"
 
 #include "base/planted.h"
+
+#include <internal/code.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -38,6 +40,15 @@ static void answers_call_again(struct mk_client_call *k, int status, struct mk_s
     snprintf(k->said, sizeof k->said, "%.*s", (int)said.n, said.p);
     if (said.n == 0)
         snprintf(k->said, sizeof k->said, "%s", mk_strerror(status));
+    mk_client_wake(k->client);
+}
+
+void mk_client_ask_for_receipt(struct mk_client_call *k)
+{
+    k->certified = true;
+    k->id = ++k->client->ids;
+    k->with_member = false;
+    k->again_ns = 0;
     mk_client_wake(k->client);
 }
 
@@ -77,6 +88,9 @@ static void answers_call_answer(struct mk_client_call *k, const struct mk_outcom
         return;
     }
     mk_fault(&fault, status, "%.*s", (int)o->rule.n, o->rule.p);
+    if (k->absent.n > 0 && strstr(fault.text, MK_PHRASE_LACKS_ROOM) != NULL)
+        mk_fault(&fault, status, "%.*s%.*s", (int)o->rule.n, o->rule.p, (int)k->absent.n,
+                 (const char *)k->absent.p);
     if (o->rule.n == 0)
         mk_fault(&fault, status, "%s", mk_strerror(status));
     if (mk_refusal_carries(o->rule))
@@ -109,18 +123,23 @@ void mk_client_conclude(struct mk_client_call *k, const struct mk_outcome *o)
     }
 }
 
-/* The outcome of a signed command. Only a receipt is reason to sign it again with a later end. */
+/* The outcome of a signed command. Only a receipt is reason to sign it again with a later end, or
+ * to report a refusal: the member could still log the command. */
 static void answers_on_applied(struct mk_client_call *k, const struct mk_outcome *o, bool proven)
 {
-    if (o->status != (uint32_t)-MK_ETIMEDOUT || !mk_str_is(o->rule, MK_WRITE_ENDED)) {
+    k->may_be_held &= !proven;
+    if (k->cancels) {
+        mk_refusals_on_receipt(k, o);
+    } else if (o->status == (uint32_t)-MK_ETIMEDOUT && mk_str_is(o->rule, MK_WRITE_ENDED)) {
+        k->end_ms = proven ? 0 : k->end_ms;
+        mk_client_ask_for_receipt(k);
+        answers_call_again(k, MK_ETIMEDOUT, o->rule);
+    } else if (o->status != 0 && !proven && !MK_PLANTED(EARLY_REFUSAL)) {
+        mk_client_ask_for_receipt(k);
+    } else {
         if (!k->barrier)
             mk_writer_time_confirm(k->client);
         answers_call_answer(k, o);
-    } else {
-        k->end_ms = proven ? 0 : k->end_ms;
-        k->certified = true;
-        k->id = ++k->client->ids;
-        answers_call_again(k, MK_ETIMEDOUT, o->rule);
     }
 }
 
@@ -131,12 +150,10 @@ static void answers_on_turned_away(struct mk_client_call *k, const struct mk_out
     int status = -(int)o->status;
 
     if (status == MK_EUNKNOWN)
-        c->time.known_ns = 0;
+        mk_writer_time_forget(c);
     if (!answers_is_again(status) && !answers_is_carried(k, o) &&
-        mk_signing_turned_away(k, status)) {
-        mk_client_session_give(c, k->session, /* known= */ false);
-        k->session = NULL;
-        answers_call_answer(k, o);
+        mk_signing_turned_away(k, status) && !(status == MK_EREFUSED && mk_refusals_asks_on(k))) {
+        mk_refusals_confirm(k, status, o->rule);
         return;
     }
     answers_call_again(k, status, o->rule);
@@ -254,12 +271,28 @@ static void answers_on_time(struct mk_client_call *k, const struct mk_exec_answe
     if (!k->asks_time || a->step != MK_EXEC_STEP_TIME)
         return;
     /* A client that cannot follow sends its command, and so gets the usual refusal. */
-    if (answers_is_carried(k, &a->outcome))
+    if (answers_is_carried(k, &a->outcome)) {
         answers_call_again(k, MK_ERETIRED, a->outcome.rule);
-    else if (a->outcome.status == 0 || a->outcome.status == (uint32_t)-MK_ERETIRED)
+    } else if (a->outcome.status == 0 || a->outcome.status == (uint32_t)-MK_ERETIRED) {
+        mk_refusals_note_taken(k->client);
         mk_writer_time_answered(k, mk_str_is(a->outcome.rule, MK_TIME_PROVEN));
-    else
+    } else if (a->outcome.status == (uint32_t)-MK_EREFUSED) {
+        mk_chooser_served(&k->client->chooser, &k->client->peer);
+        answers_on_turned_away(k, &a->outcome);
+    } else {
         answers_call_again(k, MK_ETIMEDOUT, a->outcome.rule);
+    }
+}
+
+/* Ids, not text: a member must not be able to add its own words to a proven refusal. */
+static void answers_on_absent(struct mk_client_call *k, struct mk_bytes ids)
+{
+    const struct mk_peer *peers = (const void *)ids.p;
+    const size_t n = mk_min(ids.n / sizeof *peers, MK_ROSTER_MAX);
+
+    mk_buf_clear(&k->absent);
+    for (size_t i = 0; i < n; i++)
+        mk_buf_printf(&k->absent, "; member %.16s is absent", MK_HEX(&peers[i]));
 }
 
 static void answers_on_begun(struct mk_client *c, struct mk_client_call *k,
@@ -282,6 +315,7 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
 
     c->heard_ns = mk_now(c->env);
     if (a->step == MK_EXEC_STEP_LEADER) {
+        mk_refusals_note_taken(c);
         answers_on_leader(c, a->outcome.answer);
         return;
     }
@@ -307,6 +341,11 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
         answers_on_time(k, a);
         return;
     }
+    if (a->step == MK_EXEC_STEP_ABSENT) {
+        answers_on_absent(k, a->outcome.answer);
+        return;
+    }
+    mk_refusals_note_answer(k, a);
     mk_chooser_served(&c->chooser, &c->peer);
     if (a->step != 0 && !answers_is_again(-(int)a->outcome.status)) {
         c->answered_ns = c->heard_ns;

@@ -226,15 +226,19 @@ struct mk_link *mk_chooser_pick(struct mk_chooser *c)
     return NULL;
 }
 
+bool mk_chooser_can_ask(struct mk_chooser *c, const struct mk_peer *peer)
+{
+    const struct mk_choice *choice = chooser_choice_of(c, peer);
+
+    return !choice->lied && choice->retry_ns <= mk_now(c->env) && mk_net_link(c->net, peer) != NULL;
+}
+
 bool mk_chooser_has_other(struct mk_chooser *c, const struct mk_peer *peer)
 {
     const struct mk_peers *peers = chooser_newest_peers(c);
 
     for (size_t i = 0; i < peers->n; i++) {
-        const struct mk_choice *choice = chooser_choice_of(c, &peers->v[i]);
-
-        if (!mk_peer_eq(&choice->peer, peer) && !choice->lied &&
-            choice->retry_ns <= mk_now(c->env) && mk_net_link(c->net, &choice->peer) != NULL)
+        if (!mk_peer_eq(&peers->v[i], peer) && mk_chooser_can_ask(c, &peers->v[i]))
             return true;
     }
     return false;

@@ -56,6 +56,8 @@ bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char det
 struct mk_link *mk_chooser_pick(struct mk_chooser *c);
 /** Is there a member besides `peer` that could be tried now? */
 bool mk_chooser_has_other(struct mk_chooser *c, const struct mk_peer *peer);
+/** Is that member linked, and not being left alone? */
+bool mk_chooser_can_ask(struct mk_chooser *c, const struct mk_peer *peer);
 /** The same, and `peer` may lie. Its reasons for a delay then do not count. */
 bool mk_chooser_distrusts(struct mk_chooser *c, const struct mk_peer *peer);
 /** How often a wait has doubled once so many members were too slow. It does so only after as many

@@ -37,6 +37,7 @@
 #define OVERDUE_SIGNED_TRIPS 10u
 #define OVERDUE_SIGNED_DOUBLINGS 6u
 #define OWN_RETRY_MS 30000u /* after the member in this process has failed a client */
+#define UNKNOWN_OUTCOME "; unknown whether it was committed"
 
 void mk_client_enter(struct mk_client *c)
 {
@@ -82,13 +83,18 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
     struct mk_fault unknown;
     bool known = status == 0 || (status == MK_EREFUSED && !client_is_clause(fault)) ||
                  status == MK_ESTALE || status == MK_ERETIRED;
+    const bool is_of_members = status == MK_EREFUSED && (!known || k->session == NULL);
 
     /* The successor's ACL refuses a writer before its session could tell what became of it. */
-    if (k->inherited && status == MK_EREFUSED && (!known || k->session == NULL)) {
+    if (k->inherited && is_of_members) {
         status =
             mk_fault(&unknown, MK_EUNKNOWN,
                      "%.300s; unknown whether the previous deployment committed it", fault->text);
         fault = &unknown;
+    } else if (k->may_be_held && is_of_members) {
+        status = mk_fault(&unknown, MK_ETIMEDOUT, "%.360s" UNKNOWN_OUTCOME, fault->text);
+        fault = &unknown;
+        known = false;
     }
     if (k->attempt != NULL && mk_attempt_end(k, status, known, fault) != status) {
         status = mk_fault(&unknown, MK_EUNKNOWN,
@@ -106,6 +112,8 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
     mk_client_session_give(c, k->session, known);
     mk_buf_done(&k->request);
     mk_buf_done(&k->turned);
+    mk_buf_done(&k->refusal);
+    mk_buf_done(&k->absent);
     mk_free(k);
     user->impl = NULL;
     user->cb(user, status, outcome, fault);
@@ -121,7 +129,7 @@ static void client_call_end_unanswered(struct mk_client_call *k, int status,
 
     mk_fault(&fault, status, "%.360s%s", why->text,
              k->query   ? ""
-             : has_left ? "; unknown whether it was committed"
+             : has_left ? UNKNOWN_OUTCOME
                         : MK_PHRASE_UNSENT);
     mk_client_call_end(k, status, NULL, &fault);
 }
@@ -142,7 +150,8 @@ static void client_call_expire(struct mk_client_call *k)
         mk_client_call_end(k, status, NULL, &why);
         return;
     }
-    if (k->last == MK_ENOMAJORITY && !k->with_member) {
+    /* That status says "not executed", which a faulty member must not be able to claim. */
+    if (k->last == MK_ENOMAJORITY && !k->with_member && !k->is_signed) {
         status = mk_fault(&fault, MK_ENOMAJORITY, "%s", k->said);
     } else {
         mk_peer_hex(&k->client->peer, hex);
@@ -160,6 +169,7 @@ static void client_call_expire(struct mk_client_call *k)
 
 static void client_leave_member(struct mk_client *c)
 {
+    mk_refusals_note_leave(c);
     c->conv = NULL;
     c->blocked = c->moving = false;
     mk_proof_pieces_done(&c->pieces);
@@ -168,6 +178,7 @@ static void client_leave_member(struct mk_client *c)
         k->with_member = false;
         k->again_ns = 0;
         k->put_off = 0;
+        mk_buf_clear(&k->absent);
     }
     mk_client_wake(c);
 }
@@ -276,6 +287,7 @@ static void client_closed_cb(struct mk_conv *conv, unsigned close, const char *d
     if (c->begun != NULL)
         mk_begun_lost(c->begun);
     c->begun = NULL;
+    mk_refusals_note_close(c, close);
     client_lose_member(c, close, detail, /* lied= */ false);
 }
 
@@ -375,7 +387,9 @@ static void client_refuse_calls(struct mk_client *c)
 
         mk_client_session_give(c, k->session, /* known= */ false);
         k->session = NULL;
-        if (k->sent && status != MK_EREFUSED)
+        if (status == MK_EREFUSED)
+            mk_refusals_shut_out(k, &fault);
+        else if (k->sent)
             client_call_end_unanswered(k, MK_ETIMEDOUT, &fault);
         else
             mk_client_call_end(k, status, NULL, &fault);
@@ -678,7 +692,7 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
     mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
         mk_begun_release(k);
         k->inherited = (k->inherited || k->exposed) && !k->query && !k->barrier && !k->retired;
-        k->exposed = k->retired = k->asks_time = false;
+        k->exposed = k->retired = k->asks_time = k->may_be_held = k->cancels = false;
         k->tries = k->overdue = 0;
         k->said[0] = '\0';
         mk_buf_clear(&k->turned);
@@ -686,7 +700,7 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
     mk_buf_clear(&c->receipts);
     mk_buf_clear(&c->proven);
     if (c->time.is_fast) /* it went by the certificates of the old memory */
-        c->time.known_ns = 0;
+        mk_writer_time_forget(c);
     c->stuck = 0;
     c->memory = memory;
     mk_chooser_done(&c->chooser);

@@ -78,7 +78,8 @@ struct mk_call {
      *   0              outcome, lent; proven when certified was asked for and there are commits.
      *                  Where a minority may lie it always is, and so is a refusal by the machine.
      *   MK_EREFUSED    fault has the machine's rule, or the clause that refused us.
-     *   MK_ETIMEDOUT   not known; fault says what the member that has it waits for.
+     *   MK_ETIMEDOUT   not known; fault says what the member that has it waits for, or why others
+     *                  refuse it (refusals.c).
      *   MK_EUNKNOWN    not known: the group has forgotten the session, or the proof.
      *   MK_EUNREACHABLE, MK_ENOMAJORITY  not executed as far as is known; fault says which member
      *                  said what.

@@ -60,6 +60,7 @@ struct mk_client {
     uint64_t heard_ns;
     uint64_t answered_ns;  /* a call, or when they began to wait */
     uint64_t oldest_ns;    /* since when the oldest call is that, at this member */
+    uint64_t takes_ns;     /* when this member last showed that it takes our commands; or 0 */
     unsigned stuck;        /* members in a row that were left because they answered none */
     uint64_t moved_ns;     /* when it last went to the leader on a member's advice */
     uint64_t own_retry_ns; /* the member in this process is not asked before */
@@ -124,6 +125,7 @@ struct mk_client_call {
     bool inherited;   /* an earlier deployment may have applied it */
     int last;         /* status of the last "ask again" */
     char said[MK_CALL_SAID_MAX];
+    struct mk_buf absent; /* the text of a MK_EXEC_STEP_ABSENT of the member in use */
     struct mk_begun begun;
     /* attempt.c */
     struct mk_retry *attempt; /* NULL: it cannot be retried */
@@ -135,6 +137,10 @@ struct mk_client_call {
     uint64_t alone_ns;    /* since when it finds no further member to ask for the time */
     struct mk_buf turned; /* the members that turned it away, */
     int turned_status;    /* all with this */
+    /* refusals.c */
+    bool may_be_held;      /* by a member that has not refused it */
+    bool cancels;          /* its cancellation is sent in its place */
+    struct mk_buf refusal; /* why */
 };
 
 /** Lists a call that has no request yet. Fails as mk_client_execute(). */
@@ -172,6 +178,23 @@ int mk_signing_check_heads(const struct mk_client *c, const struct mk_outcome *o
 /** The member in use turned the call away. Have so many done that, alike, that one is honest? */
 bool mk_signing_turned_away(struct mk_client_call *k, int status);
 
+/** The member in use has shown that it takes this client's commands. */
+void mk_refusals_note_taken(struct mk_client *c);
+/** That member answers k, before anything else is made of it. */
+void mk_refusals_note_answer(struct mk_client_call *k, const struct mk_exec_answer *a);
+/** It has ended the conversation, with that code. */
+void mk_refusals_note_close(struct mk_client *c, unsigned close);
+/** The client leaves it, for any reason. */
+void mk_refusals_note_leave(struct mk_client *c);
+/** Could the members that have not refused k still admit it, and can one of them be asked? */
+bool mk_refusals_asks_on(struct mk_client_call *k);
+/** So many members have turned k away that one is honest. Ends k, or begins to cancel it. */
+void mk_refusals_confirm(struct mk_client_call *k, int status, struct mk_str why);
+/** The proven outcome of k's cancellation. Ends k. */
+void mk_refusals_on_receipt(struct mk_client_call *k, const struct mk_outcome *o);
+/** The members refuse the conversation. Ends k. */
+void mk_refusals_shut_out(struct mk_client_call *k, const struct mk_fault *why);
+
 /** Must a member be asked for the time before this call is signed? */
 bool mk_writer_time_is_needed(const struct mk_client_call *k);
 /** The member in use has answered k's Time request. is_proven: it says that its proof was recent.
@@ -179,6 +202,8 @@ bool mk_writer_time_is_needed(const struct mk_client_call *k);
 void mk_writer_time_answered(struct mk_client_call *k, bool is_proven);
 /** A command was applied before its end. */
 void mk_writer_time_confirm(struct mk_client *c);
+/** The next command is signed only after a member has answered a Time request. */
+void mk_writer_time_forget(struct mk_client *c);
 uint64_t mk_writer_time_ms(const struct mk_client *c);
 
 /** step is the answer of a MK_EXEC_STEP_BEGUN. */
@@ -202,6 +227,8 @@ int mk_client_greet(struct mk_client *c, struct mk_link *link, struct mk_conv **
 bool mk_client_asks_again(const struct mk_outcome *o);
 /** Step 1 of a call that is not signed. */
 void mk_client_conclude(struct mk_client_call *k, const struct mk_outcome *o);
+/** Sends a signed call again at once, for a certified answer. Earlier answers are ignored. */
+void mk_client_ask_for_receipt(struct mk_client_call *k);
 void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a);
 /** Frees k, and calls its user. */
 void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_outcome *outcome,

@@ -6,7 +6,19 @@
 #include "reader/busy.h"
 #include "reader/client_int.h"
 #include "reader/proof.h"
+#include "state/cancellations.h"
 #include "state/writes.h"
+
+static bool signing_is_barrier(const struct mk_client_call *k)
+{
+    return k->barrier || k->cancels;
+}
+
+static struct mk_bytes signing_bytes(const struct mk_client_call *k)
+{
+    return k->cancels ? MK_BYTES(MK_CANCEL_COMMAND, sizeof MK_CANCEL_COMMAND - 1)
+                      : mk_client_call_command(k);
+}
 
 static int signing_ask_time(struct mk_client_call *k)
 {
@@ -39,7 +51,7 @@ static struct mk_write_command signing_command(struct mk_client_call *k)
     if (k->end_ms == 0 && !k->barrier)
         k->end_ms = mk_writer_time_ms(k->client) + MK_WRITE_LIFE_MS;
     return (struct mk_write_command){k->session->id, k->session->number, k->end_ms,
-                                     mk_client_call_command(k)};
+                                     signing_bytes(k)};
 }
 
 /* first, and those after it that can go under its signature. A member cannot divide a Write, so
@@ -57,7 +69,7 @@ static size_t signing_gather(struct mk_client_call *first, struct mk_client_call
         bytes += k->command_len;
         if (n == MK_WRITE_COMMANDS_MAX || bytes > MK_COMMAND_MAX || k->query ||
             mk_writer_time_is_needed(k) || k->barrier != first->barrier ||
-            k->certified != first->certified)
+            k->cancels != first->cancels || k->certified != first->certified)
             break;
         ret[n++] = k;
         if (mk_str_is(mk_str_of(k->said), MK_PHRASE_BUSY))
@@ -75,7 +87,7 @@ int mk_signing_send(struct mk_client_call *first)
     size_t n = signing_gather(first, calls);
     struct mk_exec_request r = {
         mk_exec_request_Write,
-        .u.write = {{ids, n}, first->certified, {{commands, n}, first->barrier}}};
+        .u.write = {{ids, n}, first->certified, {{commands, n}, signing_is_barrier(first)}}};
     struct mk_buf pc = {0};
     int rv;
 
@@ -121,11 +133,11 @@ int mk_signing_check(struct mk_client_call *k, const struct mk_outcome *o, struc
     const struct mk_client *c = k->client;
     const struct mk_id *proven = (const void *)c->receipts.p;
     struct mk_receipt r = {.sender = *mk_net_self(c->net),
-                           .barrier = k->barrier,
+                           .barrier = signing_is_barrier(k),
                            .session = k->session->id,
                            .number = k->session->number,
                            .end_ms = k->end_ms,
-                           .command = mk_hash(mk_client_call_command(k))};
+                           .command = mk_hash(signing_bytes(k))};
     struct mk_buf pc = {0};
     struct mk_id hash;
 
@@ -158,14 +170,11 @@ bool mk_signing_turned_away(struct mk_client_call *k, int status)
     const struct mk_roster *roster = mk_reader_roster(c->memory, mk_reader_epoch(c->memory));
     /* The committee may be at an epoch that is not known here yet. */
     const struct mk_trust trust = {.rule = c->component.trust.rule};
-    size_t n;
 
     if (status != k->turned_status)
         mk_buf_clear(&k->turned);
     k->turned_status = status;
-    n = k->turned.n / sizeof c->peer;
-    if (mk_peer_among(&c->peer, (const void *)k->turned.p, n))
-        return false;
-    mk_buf_put(&k->turned, c->peer.b, sizeof c->peer.b);
-    return n + 1 >= mk_trust_to_forge(&trust, roster);
+    if (!mk_peer_among(&c->peer, (const void *)k->turned.p, k->turned.n / sizeof c->peer))
+        mk_buf_put(&k->turned, c->peer.b, sizeof c->peer.b);
+    return k->turned.n / sizeof c->peer >= mk_trust_to_forge(&trust, roster);
 }

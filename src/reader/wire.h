@@ -92,7 +92,8 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
  * links are their receipts, or its certificate covers their commits to another surface. */
 #define MK_EXEC_STEP_PROOF 6u
 /* Answers Time. With the rule below, a step 6 with a recent head came first. Members up to 0.5.0
- * give no rule, and send that head only if it is ahead of the writer. MK_ETIMEDOUT: ask again. */
+ * give no rule, and send that head only if it is ahead of the writer. MK_ETIMEDOUT: ask again.
+ * MK_EREFUSED, from protocol 8 on: this member would turn the writer's commands away. */
 #define MK_EXEC_STEP_TIME 7u
 #define MK_TIME_PROVEN "proven"
 /* From protocol 5 on, in the place of an unsigned command's step 2, and without proofs: those of
@@ -105,6 +106,9 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
 /* From protocol 6 on, just before a query of an author's runs. The answer is the query's deadline
  * in ms as a varint, and a byte that is 1 if such a query has been quick here (reader/begun.c). */
 #define MK_EXEC_STEP_BEGUN 10u
+/* From protocol 8 on, before a refusal for lack of room. The answer has the peer ids of the members
+ * to which this one has no link. */
+#define MK_EXEC_STEP_ABSENT 11u
 /* Flags in a query's `read`, for the member that has begun it. That gives the outcome if it has
  * kept it. Otherwise it runs the query again, or with both flags refuses it. */
 #define MK_READ_AGAIN 0x80u

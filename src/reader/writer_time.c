@@ -112,6 +112,11 @@ void mk_writer_time_answered(struct mk_client_call *k, bool is_proven)
     }
 }
 
+void mk_writer_time_forget(struct mk_client *c)
+{
+    c->time.known_ns = 0;
+}
+
 /* So a steady writer asks only once, unless its ends come from a certificate, which ages. */
 void mk_writer_time_confirm(struct mk_client *c)
 {

@@ -276,6 +276,21 @@ bool mk_sessions_make_room(struct mk_sessions *s, const struct mk_peer *peer, ui
     return true;
 }
 
+bool mk_sessions_limit_peer(struct mk_sessions *s, const struct mk_peer *peer, size_t most,
+                            uint64_t now_ms)
+{
+    const struct mk_session_peer *p;
+
+    while ((p = sessions_find_owner(s, peer)) != NULL && p->n >= most) {
+        struct mk_session *x = mk_container_of(p->order.next, struct mk_session, of_peer);
+
+        if (x->end_ms > now_ms)
+            return false;
+        session_free(s, x);
+    }
+    return true;
+}
+
 static struct mk_session *sessions_last_used(const struct mk_sessions *s)
 {
     return mk_container_of(s->order.prev, struct mk_session, order);

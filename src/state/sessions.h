@@ -113,6 +113,10 @@ void mk_session_bind(struct mk_session *x, uint64_t end_ms, const struct mk_id *
  * false: there is no room. */
 bool mk_sessions_make_room(struct mk_sessions *s, const struct mk_peer *peer, uint64_t session,
                            uint64_t now_ms, size_t parts);
+/** Forgets the peer's least recently used while their ends have passed, until it has fewer than
+ * `most`. It leaves no tombstone, so the peer must be no writer. false: it still has so many. */
+bool mk_sessions_limit_peer(struct mk_sessions *s, const struct mk_peer *peer, size_t most,
+                            uint64_t now_ms);
 /** Forgets the least recently used above the limits, never the one just kept, by the rules of that
  * protocol level. */
 void mk_sessions_trim(struct mk_sessions *s, unsigned level);

@@ -7,6 +7,7 @@
 
 #include "base/planted.h"
 #include "collections/history.h"
+#include "state/cancellations.h"
 #include "state/state_int.h"
 #include "state/write_check.h"
 
@@ -182,6 +183,25 @@ static bool writes_barrier(struct mk_state *s, struct mk_bytes surface)
     return true;
 }
 
+/* Machine time may have stopped for good after a retirement, and nothing changes any more. */
+static bool writes_is_early(const struct mk_state *s, const struct mk_write_command *c)
+{
+    return c->end_ms > s->time_ms + MK_WRITE_AHEAD_MS && !mk_state_retired(s);
+}
+
+static bool writes_cancel(struct mk_state *s, const struct mk_peer *sender,
+                          const struct mk_write_command *c)
+{
+    struct mk_fault why = {{0}};
+    int rv;
+
+    if (writes_is_early(s, c))
+        return writes_turn_away(s, MK_EREFUSED, MK_WRITE_AHEAD);
+    rv = mk_cancellation_apply(s, sender, c, &why);
+    mk_outcome_plain(&s->outcome, rv, why.text);
+    return true;
+}
+
 static bool writes_repeat(struct mk_state *s, struct mk_session *x,
                           const struct mk_write_command *c, const struct mk_id *command)
 {
@@ -217,6 +237,8 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
         return writes_turn_away(s, MK_EREFUSED, "the log holds no admission of this writer");
     if (c->end_ms <= s->time_ms && !MK_PLANTED(ENDLESS_WRITE))
         return writes_ended(s, c);
+    if (mk_cancellation_covers(s, &x.sender, c))
+        return writes_turn_away(s, MK_EREFUSED, "its writer has cancelled this command");
     if (!mk_sessions_make_room(&s->sessions, &x.sender, x.session, s->time_ms, member ? parts : 0))
         return writes_turn_away(s, MK_EFULL, MK_SESSIONS_FULL);
     mk_state_run(s, &x, io);
@@ -230,17 +252,15 @@ static bool writes_command(struct mk_state *s, const struct mk_write_command *c,
                            const struct mk_id *command, struct mk_applied *io)
 {
     struct mk_session *x = mk_sessions_find(&s->sessions, &io->sender, c->session);
-    /* Machine time may have stopped for good, and nothing changes any more. */
-    bool retired = mk_state_retired(s);
 
-    if (c->end_ms > s->time_ms + MK_WRITE_AHEAD_MS && !retired)
+    if (writes_is_early(s, c))
         return writes_turn_away(s, MK_EREFUSED, MK_WRITE_AHEAD);
     if (x != NULL && c->number < x->number)
         return writes_turn_away(s, MK_EUNKNOWN, "this session's answer is not kept any more");
     io->repeated = x != NULL && c->number == x->number;
     if (io->repeated)
         return writes_repeat(s, x, c, command);
-    if (!retired)
+    if (!mk_state_retired(s))
         return writes_run(s, c, command, io);
     mk_state_run(s, &(struct mk_execute){io->sender, c->session, c->number, c->command}, io);
     return true;
@@ -270,9 +290,10 @@ void mk_apply_write(struct mk_state *s, const struct mk_signed_write *w, struct 
                                    .number = c->number};
         mk_buf_clear(&s->outcome);
         s->writes.n_batched += i > 0 && bad == NULL;
-        answered = bad != NULL  ? writes_turn_away(s, MK_EREFUSED, bad)
-                   : w->barrier ? writes_barrier(s, c->command)
-                                : writes_command(s, c, &commands[i], &v[i]);
+        answered = bad != NULL                         ? writes_turn_away(s, MK_EREFUSED, bad)
+                   : !w->barrier                       ? writes_command(s, c, &commands[i], &v[i])
+                   : mk_cancellation_is(s, c->command) ? writes_cancel(s, &w->sender, c)
+                                                       : writes_barrier(s, c->command);
         v[i].refused = !answered;
         v[i].receipt = answered ? writes_leave_receipt(s, w, c, &commands[i]) : 0;
         v[i].outcome = mk_arena_bytes(kept, mk_buf_bytes(&s->outcome));

@@ -77,6 +77,8 @@ struct cluster *issuer_committee(struct issuer *o, uint64_t seed)
         .seed = seed,
         .n = o->trust != MK_TRUST_ALL ? 4 : 3,
         .trust = o->trust,
+        .old = o->old,
+        .old_protocol = o->old != 0 ? 7 : 0,
         .acl = &o->acl,
         .own_issuer = o->root,
         .issuers = mk_issuer_book_issuers(o->book),

@@ -159,6 +159,7 @@ enum status status_of(int err)
     case MK_ENOMAJORITY:
     case MK_ENOTLEADER:
     case MK_ECANCELED:
+    case MK_EUNKNOWN:
         return STATUS_TIMEOUT;
     case MK_EINVALID:
     case MK_EMALFORMED:
@@ -176,7 +177,6 @@ enum status status_of(int err)
     case MK_EIO:
     case MK_ENOSPACE:
     case MK_ECORRUPT:
-    case MK_EUNKNOWN:
     case MK_ENOTSUP:
     case MK_ERETIRED:
     case MK_EPROTOCOL:

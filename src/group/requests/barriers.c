@@ -5,7 +5,9 @@
  * is refused asks again, here or at another member. */
 #include "group/requests/barriers.h"
 
+#include "group/core/order.h"
 #include "group/requests/exec.h"
+#include "state/cancellations.h"
 
 static bool barriers_is_surface(const struct mk_surfaces *surfaces, struct mk_bytes id)
 {
@@ -19,7 +21,10 @@ static bool barriers_is_surface(const struct mk_surfaces *surfaces, struct mk_by
 bool mk_barriers_are_valid(const struct mk_group *g, const struct mk_signed_write *w)
 {
     for (size_t i = 0; i < w->commands.n; i++) {
-        if (!barriers_is_surface(mk_state_surfaces(g->st), w->commands.v[i].command))
+        const struct mk_bytes command = w->commands.v[i].command;
+
+        if (!barriers_is_surface(mk_state_surfaces(g->st), command) &&
+            !mk_cancellation_is(g->st, command))
             return false;
     }
     return w->commands.n > 0;
@@ -36,7 +41,9 @@ int mk_barriers_admit(struct mk_exec_conv *x, uint64_t *io_all_ns, const struct 
     const uint64_t all = mk_max(*io_all_ns, now) + cost / MK_BARRIERS_OF_ALL_READERS;
 
     if (!mk_barriers_are_valid(g, w))
-        return mk_fault(reterr, MK_EREFUSED, "this component has no such surface");
+        return mk_order_is(g, MK_ORDER_CAUGHT_UP)
+                   ? mk_fault(reterr, MK_EREFUSED, "this component has no such surface")
+                   : mk_fault(reterr, MK_ENOTLEADER, "this member is behind");
     if (x->may_write)
         return 0;
     if (mk_max(own, all) > now + MK_S)

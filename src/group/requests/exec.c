@@ -27,6 +27,8 @@
 #include "tickets/copy.h"
 #include "tickets/gate.h"
 
+#include <internal/code.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -180,6 +182,15 @@ void mk_exec_retake(struct mk_group *g, const struct mk_link *from,
     mk_exec_rejudge(g, mk_link_peer(from));
 }
 
+/* Its commands may still be committed, so it must not take the close for their refusal. */
+static void exec_expire(struct mk_exec_conv *x, const char *detail)
+{
+    if (!mk_list_empty(&x->waiters))
+        mk_exec_say(x, mk_container_of(x->waiters.next, struct mk_waiter, owner)->id, 0, detail,
+                    /* in_time= */ false);
+    exec_drop(x, MK_CLOSE_EXPIRED, detail);
+}
+
 void mk_exec_turn(struct mk_group *g)
 {
     char detail[MK_REASON_MAX] = "";
@@ -197,7 +208,7 @@ void mk_exec_turn(struct mk_group *g)
     g->exec.expires_ms = UINT64_MAX;
     mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
         if (x->conv != NULL && x->expires_ms <= now && exec_judge(x, detail) != 0)
-            exec_drop(x, MK_CLOSE_EXPIRED, detail);
+            exec_expire(x, detail);
         else if (x->expires_ms < g->exec.expires_ms)
             g->exec.expires_ms = x->expires_ms;
     }
@@ -278,7 +289,7 @@ void mk_exec_waiter_done(struct mk_waiter *w)
     mk_waiter_free(w);
 }
 
-static int exec_refusal(struct mk_exec_conv *x, struct mk_fault *reterr)
+int mk_exec_refusal(struct mk_exec_conv *x, struct mk_fault *reterr)
 {
     if (mk_admission_is_premature(x->g, &x->denied, mk_link_peer(x->conv->link)))
         return mk_fault(reterr, MK_ENOTLEADER, "this member's list of writers may be out of date");
@@ -290,7 +301,7 @@ static int exec_refusal(struct mk_exec_conv *x, struct mk_fault *reterr)
 static void exec_deny(struct mk_exec_conv *x, uint64_t id)
 {
     struct mk_fault why;
-    const int rv = exec_refusal(x, &why);
+    const int rv = mk_exec_refusal(x, &why);
 
     exec_plain_error(x, id, rv, why.text);
 }
@@ -359,7 +370,7 @@ static int exec_write_check(struct mk_exec_conv *x, const struct mk_exec_write *
     struct mk_group *g = x->g;
 
     if (!(w->write.barrier ? x->may_read : x->may_write))
-        return exec_refusal(x, reterr);
+        return mk_exec_refusal(x, reterr);
     if (x->n_waiting + w->ids.n > MK_EXECUTING_MAX)
         return mk_fault(reterr, MK_EFULL, "too many commands of this client in flight");
     if (mk_state_tolerates_liars(g->st))
@@ -522,6 +533,30 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader)
     mk_buf_done(&b);
 }
 
+/* Links are no part of the state, so its refusal for lack of room cannot name who is absent. */
+static void exec_name_absent(const struct mk_waiter *w, struct mk_bytes outcome)
+{
+    struct mk_exec_conv *x = w->client;
+    const struct mk_group *g = x->g;
+    struct mk_buf peers = {0}, pc = {0};
+
+    if (outcome.p[0] == 0 /* its status */ || x->conv == NULL ||
+        !mk_link_speaks(x->conv->link, MK_PROTOCOL_ABSENT) ||
+        memmem(outcome.p, outcome.n, MK_PHRASE_LACKS_ROOM, strlen(MK_PHRASE_LACKS_ROOM)) == NULL)
+        return;
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *m = g->members.v[i];
+
+        if (i != g->members.self && m->in_roster && !m->up)
+            mk_buf_put(&peers, m->peer.b, sizeof m->peer.b);
+    }
+    mk_outcome_put(&pc, 0, "", MK_BYTES(NULL, 0), 0, mk_buf_bytes(&peers));
+    if (peers.n > 0)
+        mk_exec_plain(x, w->id, MK_EXEC_STEP_ABSENT, mk_buf_bytes(&pc));
+    mk_buf_done(&peers);
+    mk_buf_done(&pc);
+}
+
 void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes outcome)
 {
     bool turned_away = w->is_signed && w->receipt == 0;
@@ -529,6 +564,7 @@ void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
     struct mk_arena arena = {0};
     struct mk_outcome o;
 
+    exec_name_absent(w, outcome);
     if (proves) {
         MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
         proves = w->is_signed || (o.status == 0 && o.commits.n > 0);

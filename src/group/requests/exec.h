@@ -35,6 +35,8 @@ struct mk_exec_conv {
 void mk_exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
                          struct mk_bytes outcome, struct mk_bytes proofs);
 void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text);
+/** Counts and explains what the client may not do. MK_EREFUSED; MK_ENOTLEADER: ask again. */
+int mk_exec_refusal(struct mk_exec_conv *x, struct mk_fault *reterr);
 /** The chain of rosters comes before the first answer that needs it. */
 void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id);
 /** Answers a query with MK_READ_AGAIN (lanes.c). false: it is to be run. */

@@ -508,7 +508,7 @@ static struct mk_pending *pending_new_signed(struct mk_group *g, const struct mk
     p = pending_new(g, name, entry);
     p->is_signed = true;
     p->is_barrier = write->barrier;
-    for (size_t i = 0; i < write->commands.n && !write->barrier; i++)
+    for (size_t i = 0; i < write->commands.n; i++)
         p->end_ms = mk_max(p->end_ms, write->commands.v[i].end_ms);
     return p;
 }

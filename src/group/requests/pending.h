@@ -44,7 +44,7 @@ struct mk_pending {
     uint64_t since_ns;
     bool is_signed; /* a Write, under its name (mk_write_name()) */
     bool is_barrier;
-    uint64_t end_ms;             /* the latest of its commands; 0: it is a barrier */
+    uint64_t end_ms;             /* the latest of its commands; 0: it is a read's barrier */
     struct mk_held_answer *held; /* NULL: none */
     struct mk_throttled throttled;
 };

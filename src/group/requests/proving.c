@@ -356,6 +356,13 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
         mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, 0, "");
         return;
     }
+    /* A command that is never signed needs no cancellation (reader/refusals.c). */
+    if (!x->may_write && mk_link_speaks(x->conv->link, MK_PROTOCOL_CANCEL)) {
+        const int rv = mk_exec_refusal(x, &why);
+
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, rv, why.text);
+        return;
+    }
     mk_admit_ready(g, x, &why); /* a write follows, so its admission can be on its way meanwhile */
     mk_heads_assemble(g, proving_receipts(g));
     heads = &g->heads.surfaces[proving_receipts(g)];

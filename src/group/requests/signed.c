@@ -59,7 +59,7 @@ int mk_signed_ready(struct mk_group *g, const struct mk_pending *p, struct mk_fa
     if (p->end_ms == 0 || w == NULL || mk_state_retired(g->st))
         return 0;
     rv = signed_time_ready(g, p->end_ms, reterr);
-    if (rv >= 0 && w->kind == MK_WAITER_CLIENT)
+    if (rv >= 0 && w->kind == MK_WAITER_CLIENT && !p->is_barrier)
         admitted = mk_admit_ready(g, w->client, reterr);
     return admitted != 0 ? admitted : rv;
 }
