@@ -42,6 +42,6 @@ mosaik_src += files('skips/bypass.c', 'skips/doubts.c', 'skips/rewind.c', 'skips
 mosaik_src += files('snapshots/snap_carry.c', 'snapshots/snap_check.c', 'snapshots/snap_fetch.c', 'snapshots/snap_install.c',
   'snapshots/snap_give.c', 'snapshots/snap_judge.c', 'snapshots/snap_load.c', 'snapshots/snap_memory.c', 'snapshots/snap_take.c')
 mosaik_src += files('transport/dispatch.c', 'transport/hub.c', 'transport/peers.c', 'transport/replica.c')
-mosaik_src += files('upkeep/capacity.c', 'upkeep/comeback.c', 'upkeep/retention.c')
+mosaik_src += files('upkeep/absence.c', 'upkeep/capacity.c', 'upkeep/comeback.c', 'upkeep/retention.c')
 mosaik_src += files('upkeep/full_disk.c', 'upkeep/headroom.c', 'upkeep/purge.c', 'upkeep/undecided.c',
   'upkeep/warning.c')

@@ -5,6 +5,7 @@
 #include "env/shared.h"
 #include "group/member/member.h"
 #include "group/upkeep/headroom.h"
+#include "readers.h"
 #include "state/headroom.h"
 #include "state/room.h"
 #include "toy.h"
@@ -12,6 +13,7 @@
 #include <internal/apply.h>
 
 #define MIB (UINT64_C(1) << 20)
+#define LONG_ABSENCE_MS 11000U
 
 static const struct mk_headroom plenty = {100 * MIB, 900 * MIB, 9000 * MIB, 8000 * MIB};
 static const struct mk_headroom little_memory = {800 * MIB, 200 * MIB, 9000 * MIB, 8000 * MIB};
@@ -101,6 +103,7 @@ static void one_cannot_stop_the_others(enum mk_trust_rule trust, uint64_t seed)
     assert_true(cluster_warns(c, small, "short of memory"));
 
     world_kill(c->w, other); /* now the committee depends on it */
+    world_run(c->w, LONG_ABSENCE_MS);
     expect_refusal(c, "short of memory");
     world_restart(c->w, other);
     assert_int_equal(grow_after_a_while(c), 0);
@@ -175,6 +178,7 @@ static void limit_is_that_of_a_quorum(enum mk_trust_rule trust)
     assert_int_equal(limit_after_a_while(c), 50);
     assert_true(cluster_write_many(c, 40)); /* so that snapshots have the statements */
     world_kill(c->w, 2);                    /* now the committee depends on the smallest */
+    world_run(c->w, LONG_ABSENCE_MS);
     assert_int_equal(limit_after_a_while(c), 1);
     world_restart(c->w, 2);
     assert_int_equal(limit_after_a_while(c), 50);
@@ -189,6 +193,94 @@ static void test_one_member_neither_lowers_nor_raises_the_limit(void **state)
     limit_is_that_of_a_quorum(MK_TRUST_ALL);
     if (world_uses_simplex()) /* otherwise its members lack protocol 7 */
         limit_is_that_of_a_quorum(MK_TRUST_MAJORITY);
+}
+
+/* Member 0 lacks room, so growth depends on all the others. */
+static struct cluster *start_with_a_short_member(enum mk_trust_rule trust, bool by_budget)
+{
+    struct cluster *c = start(trust == MK_TRUST_ALL ? 3 : 4, trust, 50);
+
+    if (by_budget) {
+        for (unsigned i = 0; i < c->n; i++)
+            set_budget(c, i, 500);
+        mk_headroom_set_budget(cluster_group(c, 0), 1);
+    } else {
+        world_headroom(c->w, 0, little_disk);
+    }
+    assert_int_equal(grow_after_a_while(c), 0);
+    return c;
+}
+
+static void grow_for(struct reader *r, uint64_t ms)
+{
+    struct call x;
+
+    for (const uint64_t end = world_time(r->c->w) + ms; world_time(r->c->w) < end;) {
+        assert_int_equal(reader_execute(r, &x, "grow", MK_WANT_CERTIFIED), 0);
+        world_run(r->c->w, 100);
+    }
+}
+
+static void only_a_long_absence_stops_growth(enum mk_trust_rule trust, bool by_budget)
+{
+    struct cluster *c = start_with_a_short_member(trust, by_budget);
+    struct reader *r = reader_new(c, READER_NODE);
+    char absent[64];
+    struct call x;
+
+    for (unsigned i = 1; i < c->n; i++) {
+        world_kill(c->w, i);
+        grow_for(r, 4000);
+        world_restart(c->w, i);
+        grow_for(r, 3000);
+    }
+    world_kill(c->w, 2);
+    world_run(c->w, LONG_ABSENCE_MS + 2000);
+    (void)snprintf(absent, sizeof absent, "; member %.16s is absent", MK_HEX(&c->peers[2]));
+    assert_int_equal(reader_execute(r, &x, "grow", MK_WANT_CERTIFIED), MK_EREFUSED);
+    assert_non_null(strstr(x.text, by_budget ? "has a budget" : "short of disk space"));
+    assert_non_null(strstr(x.text, absent));
+
+    world_kill(c->w, 1); /* it does not take the absence for a new one */
+    world_restart(c->w, 1);
+    world_run(c->w, 4000);
+    assert_int_equal(reader_execute(r, &x, "grow", MK_WANT_COMMITTED), MK_EREFUSED);
+    assert_non_null(strstr(x.text, absent));
+
+    world_restart(c->w, 2);
+    world_run(c->w, 6000);
+    grow_for(r, 500);
+    reader_free(r);
+    cluster_free(c);
+}
+
+static void test_a_restart_beside_a_short_member_refuses_no_write(void **state)
+{
+    (void)state;
+    only_a_long_absence_stops_growth(MK_TRUST_ALL, /* by_budget= */ false);
+    only_a_long_absence_stops_growth(MK_TRUST_ALL, /* by_budget= */ true);
+    if (!world_uses_simplex()) /* the members of such a committee then have protocol 6 */
+        return;
+    only_a_long_absence_stops_growth(MK_TRUST_MAJORITY, /* by_budget= */ false);
+    only_a_long_absence_stops_growth(MK_TRUST_MAJORITY, /* by_budget= */ true);
+}
+
+static void test_fast_growth_does_not_wait_for_an_absent_member(void **state)
+{
+    struct cluster *c = start_with_a_short_member(MK_TRUST_ALL, /* by_budget= */ false);
+    const uint64_t began = world_time(c->w);
+    const struct mk_group *g = cluster_group(c, 1);
+    char command[16];
+
+    (void)state;
+    world_kill(c->w, 2);
+    for (unsigned i = 0; i < 64 && !mk_headroom_stops_growth(g->st); i++) {
+        (void)snprintf(command, sizeof command, "bulk %u", i);
+        assert_int_equal(cluster_command(c, 1, command, 20000), 0);
+    }
+    assert_in_range(mk_state_room(g->st).size, 8 * MIB, 10 * MIB);
+    assert_true(world_time(c->w) < began + LONG_ABSENCE_MS / 2);
+    cluster_free(c);
 }
 
 static void test_groups_divide_the_free_memory_and_stay_quiet(void **state)
@@ -271,6 +363,8 @@ int main(void)
         cmocka_unit_test(test_growth_stops_only_without_a_quorum_that_has_room),
         cmocka_unit_test(test_a_member_leaves_before_its_memory_is_used_up),
         cmocka_unit_test(test_one_member_neither_lowers_nor_raises_the_limit),
+        cmocka_unit_test(test_a_restart_beside_a_short_member_refuses_no_write),
+        cmocka_unit_test(test_fast_growth_does_not_wait_for_an_absent_member),
         cmocka_unit_test(test_groups_divide_the_free_memory_and_stay_quiet),
         cmocka_unit_test(test_a_member_leaves_if_the_others_exceed_its_budget),
         cmocka_unit_test(test_a_lean_state_reaches_a_new_disk),

@@ -57,11 +57,18 @@ struct mk_comeback_part {
     uint64_t pause_ns; /* no snapshot for another member before */
 };
 
+/** All zero while that member is linked. */
+struct mk_member_absence {
+    bool is_brief;
+    uint64_t until_ns, until_size; /* it is brief until that time, or that size of the state */
+};
+
 /** What this member and one other have said about room. */
 struct mk_member_room {
     struct mk_conv *question; /* ours, while it is not answered */
     bool is_ready;            /* it has a snapshot that fits here */
     uint64_t fits_since;      /* the index from which the state has fitted there; 0: it does not */
+    struct mk_member_absence absence;
 };
 
 /** Removing erased data from the disk. */

@@ -4,6 +4,7 @@
 #include "base/protocol.h"
 #include "env/shared.h"
 #include "group/core/room.h"
+#include "group/upkeep/absence.h"
 #include "state/retirement.h"
 #include "state/skips.h"
 
@@ -44,7 +45,7 @@ static bool capacity_is_needed(const struct mk_group *g)
 }
 
 /* An absent member's large figure must not take the others past one that they depend on. */
-static uint64_t capacity_of_linked(const struct mk_group *g)
+static uint64_t capacity_of_linked(const struct mk_group *g, bool with_brief)
 {
     uint64_t v[MK_ROSTER_MAX] = {UINT64_MAX};
     size_t n = 1;
@@ -53,10 +54,20 @@ static uint64_t capacity_of_linked(const struct mk_group *g)
         const struct mk_member *m = g->members.v[i];
         struct mk_capacity c;
 
-        if (i != g->members.self && m->in_roster && m->up)
+        if (i != g->members.self && mk_absence_counts(m, with_brief))
             v[n++] = mk_capacity_of(g->st, &c, &m->peer) ? c.holds : UINT64_MAX;
     }
     return n < mk_state_roster(g->st)->peers.n ? mk_capacity_of_quorum(g->st, v, n) : UINT64_MAX;
+}
+
+/* A brief absence lowers nothing, but neither does it raise what a long one has lowered. */
+static uint64_t capacity_accepted(const struct mk_group *g, const struct mk_capacity *stated)
+{
+    const uint64_t most = capacity_of_linked(g, /* with_brief= */ true);
+
+    if (stated == NULL || stated->accepts == stated->holds)
+        return most;
+    return mk_min(most, mk_max(capacity_of_linked(g, /* with_brief= */ false), stated->accepts));
 }
 
 /* Does one leave less than two thirds of the other's room? */
@@ -91,7 +102,8 @@ void mk_capacity_plan(struct mk_group *g)
     const bool has_stated = mk_capacity_of(g->st, &stated, mk_net_self(g->net));
 
     g->capacity.planned = capacity_measure(g);
-    g->capacity.planned.accepts = mk_min(g->capacity.planned.holds, capacity_of_linked(g));
+    g->capacity.planned.accepts =
+        mk_min(g->capacity.planned.holds, capacity_accepted(g, has_stated ? &stated : NULL));
     capacity_share(g, !mk_state_retired(g->st) && (has_stated || capacity_is_needed(g)));
     if (!g->capacity.shares || mk_state_level(g->st) < MK_PROTOCOL_CAPACITY)
         g->capacity.is_owed = false;

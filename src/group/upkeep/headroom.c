@@ -7,6 +7,7 @@
 #include "group/core/room.h"
 #include "group/core/wake.h"
 #include "group/snapshots/snapshots.h"
+#include "group/upkeep/absence.h"
 #include "group/upkeep/capacity.h"
 #include "group/upkeep/comeback.h"
 #include "group/upkeep/retention.h"
@@ -129,7 +130,7 @@ struct headroom_count {
     size_t with_room, without, quorum;
 };
 
-static struct headroom_count headroom_count_others(const struct mk_group *g)
+static struct headroom_count headroom_count_others(const struct mk_group *g, bool with_brief)
 {
     struct headroom_count n = {.quorum =
                                    mk_trust_quorum(mk_state_trust(g->st), mk_state_roster(g->st))};
@@ -137,7 +138,7 @@ static struct headroom_count headroom_count_others(const struct mk_group *g)
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];
 
-        if (i == g->members.self || !m->in_roster || !m->up)
+        if (i == g->members.self || !mk_absence_counts(m, with_brief))
             continue;
         if (headroom_is_short(mk_headroom_vote_of(g->st, &m->peer)))
             n.without++;
@@ -147,6 +148,12 @@ static struct headroom_count headroom_count_others(const struct mk_group *g)
     return n;
 }
 
+static enum mk_headroom_vote headroom_own_vote(const struct mk_group *g)
+{
+    return mk_headroom_vote_of(g->st, mk_net_self(g->net));
+}
+
+/* After its own restart every absence seems brief, which is no reason to take a vote back. */
 static enum mk_headroom_vote headroom_wanted_vote(const struct mk_group *g)
 {
     struct headroom_count others;
@@ -157,14 +164,9 @@ static enum mk_headroom_vote headroom_wanted_vote(const struct mk_group *g)
         return MK_HEADROOM_SHORT_OF_DISK;
     if (!mk_headroom_has_votes(g->st))
         return MK_HEADROOM_ENOUGH;
-    others = headroom_count_others(g);
+    others = headroom_count_others(g, headroom_own_vote(g) != MK_HEADROOM_AGREES);
     return others.without > 0 && others.with_room + 1 < others.quorum ? MK_HEADROOM_AGREES
                                                                       : MK_HEADROOM_ENOUGH;
-}
-
-static enum mk_headroom_vote headroom_own_vote(const struct mk_group *g)
-{
-    return mk_headroom_vote_of(g->st, mk_net_self(g->net));
 }
 
 static bool headroom_owes_vote(const struct mk_group *g)
@@ -217,7 +219,7 @@ static bool headroom_must_leave(const struct mk_group *g)
          !g->headroom.outgrows_budget) ||
         headroom_own_vote(g) != MK_HEADROOM_SHORT_OF_MEMORY || mk_headroom_stops_growth(g->st))
         return false;
-    others = headroom_count_others(g);
+    others = headroom_count_others(g, /* with_brief= */ false);
     return others.with_room >= others.quorum;
 }
 
@@ -238,6 +240,7 @@ void mk_headroom_turn(struct mk_group *g)
     mk_retention_fit_budget(g, size);
     if (headroom_is_outdated(g, size))
         headroom_measure(g, size);
+    mk_absence_turn(g, size);
     mk_capacity_plan(g);
     mk_comeback_turn(g, size);
     if (headroom_must_leave(g) != g->headroom.has_left) {
@@ -252,8 +255,11 @@ uint64_t mk_headroom_deadline(const struct mk_group *g)
 {
     const struct mk_headroom_part *r = &g->headroom;
     const bool watches = r->lacks_memory || r->lacks_disk || mk_retention_has_news(g);
+    uint64_t at = mk_comeback_deadline(g);
 
     if (headroom_owes_vote(g))
         return r->vote_ns;
-    return mk_min(watches ? r->due_ns : UINT64_MAX, mk_comeback_deadline(g));
+    if (mk_headroom_has_votes(g->st) || g->capacity.shares)
+        at = mk_min(at, mk_absence_deadline(g));
+    return mk_min(watches ? r->due_ns : UINT64_MAX, at);
 }
