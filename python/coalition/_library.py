@@ -17,8 +17,8 @@ from ctypes import (POINTER, byref, c_bool, c_char_p, c_int, c_size_t, c_uint, c
 from typing import TYPE_CHECKING, Any, Callable, Iterator, Optional, Sequence, cast
 
 from ._errors import (BadSignature as BadSignature, Closed as Closed, Malformed as Malformed, MosaikError as MosaikError,
-                      NotFound as NotFound, Refused as Refused, Stale as Stale, TimedOut as TimedOut,
-                      Unreachable as Unreachable)
+                      NotFound as NotFound, OutcomeUnknown as OutcomeUnknown, Refused as Refused, Stale as Stale,
+                      TimedOut as TimedOut, Unreachable as Unreachable)
 from ._os import LIBRARY
 
 if TYPE_CHECKING:
@@ -312,7 +312,7 @@ _SIGNATURES = {
 
 
 _BY_CODE = {-3: Malformed, -5: NotFound, -7: TimedOut, -8: Closed, -10: Closed, -11: Refused,
-            -13: Unreachable, -14: BadSignature, -15: Stale, -20: Unreachable, -23: Closed}
+            -13: Unreachable, -14: BadSignature, -15: Stale, -20: Unreachable, -21: OutcomeUnknown, -23: Closed}
 
 
 def _library_folders(here: str) -> Iterator[str]:

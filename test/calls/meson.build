@@ -23,3 +23,7 @@ if python_loads_library
          env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
   endforeach
 endif
+if python_loads_library # it waits for tickets to expire
+  test('live_unknown', python, args: [apart, files('live_unknown.py'), coalition_exe, meson.project_build_root() / 'client'],
+       depends: mosaik_ffi, env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'nightly'], timeout: 900)
+endif

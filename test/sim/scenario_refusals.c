@@ -397,7 +397,8 @@ static void test_a_refused_command_is_cancelled(void **state)
 
 static bool end_refused_instead_of_unknown(int status)
 {
-    assert_true(status == MK_EREFUSED || (status == MK_ETIMEDOUT && says(UNKNOWN)));
+    assert_true(status == MK_EREFUSED ||
+                ((status == MK_ETIMEDOUT || status == MK_EUNKNOWN) && says(UNKNOWN)));
     assert_int_equal(count(), 1);
     end();
     return status == MK_EREFUSED;
@@ -508,6 +509,20 @@ static void test_a_ticket_that_expires_refuses_no_command_in_flight(void **state
     ticket_expires_in_flight(MK_TRUST_MAJORITY, /* gates_readers= */ true);
 }
 
+/* The first member has not said a word, so only the next one can tell. */
+static void test_a_member_does_not_refuse_what_it_has_applied(void **state)
+{
+    (void)state;
+    begin(MK_TRUST_ALL, /* gates_readers= */ false);
+    new_writer(20);
+    run_until(19900);
+    world_cut(bed.c->w, LIAR, OUTSIDER_NODE);
+    assert_int_equal(append(), MK_EUNKNOWN);
+    assert_true(says("expired") && says(UNKNOWN));
+    assert_int_equal(count(), 1);
+    end();
+}
+
 static void test_a_ticket_that_has_expired_is_refused_as_such(void **state)
 {
     (void)state;
@@ -545,6 +560,7 @@ int main(void)
         cmocka_unit_test_setup(test_cancellations_that_have_ended_make_room, unplant),
         cmocka_unit_test_setup(test_a_refusal_says_that_it_could_not_be_cancelled, unplant),
         cmocka_unit_test_setup(test_a_ticket_that_expires_refuses_no_command_in_flight, unplant),
+        cmocka_unit_test_setup(test_a_member_does_not_refuse_what_it_has_applied, unplant),
         cmocka_unit_test_setup(test_a_ticket_that_has_expired_is_refused_as_such, unplant),
     };
 

@@ -336,6 +336,23 @@ static void exec_refuse_unsigned(struct mk_exec_conv *x, uint64_t id)
                      MK_WRITE_UNSIGNED);
 }
 
+/* The writer may have been admitted when it first sent the command. A successor tells it itself. */
+static void exec_deny_command(struct mk_exec_conv *x, const struct mk_exec_command *c)
+{
+    const struct mk_peer *sender = mk_link_peer(x->conv->link);
+    struct mk_bytes first;
+    struct mk_fault why, unknown;
+    int rv = mk_exec_refusal(x, &why);
+
+    if (rv == MK_EREFUSED && !mk_carry_has_successor(x->g) &&
+        (mk_state_look(x->g->st, sender, c->session, c->number, &first) == MK_SESSION_REPEATED ||
+         mk_pending_find(x->g, sender, c->session, c->number, /* is_signed= */ false) != NULL)) {
+        rv = mk_fault(&unknown, MK_EUNKNOWN, "%.110s; unknown whether it was committed", why.text);
+        why = unknown;
+    }
+    exec_plain_error(x, c->id, rv, why.text);
+}
+
 static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command *c)
 {
     const struct mk_peer *sender = mk_link_peer(x->conv->link);
@@ -344,7 +361,7 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
     int rv;
 
     if (!x->may_write) {
-        exec_deny(x, c->id);
+        exec_deny_command(x, c);
         return;
     }
     if (mk_state_tolerates_liars(x->g->st) &&
