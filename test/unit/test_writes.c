@@ -1,7 +1,10 @@
 /* Write and Admit entries, as the state of a committee of four applies them (spec/trust.md). */
 #include "base/planted.h"
 #include "state/admissions.h"
+#include "state/cancellations.h"
 #include "state/writes.h"
+
+#include <internal/levels.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -345,6 +348,48 @@ static void test_no_command_runs_twice(void **state)
     assert_true(ran > MK_COUNT(made) / 4);
 }
 
+static int cancel(const struct mk_key *key, uint64_t session, uint64_t end_ms)
+{
+    const struct mk_write_command c = {session, 1, end_ms,
+                                       MK_BYTES(MK_CANCEL_COMMAND, strlen(MK_CANCEL_COMMAND))};
+    struct mk_logged e = {mk_logged_Write, .u.write = {{&c, 1}, /* barrier= */ true}};
+
+    mk_write_sign(&e.u.write, key, &bed.roster.deployment);
+    apply(&e);
+    return status_of(&bed.a.commands[0]);
+}
+
+static void test_a_cancellation_succeeds_only_if_the_command_never_runs(void **state)
+{
+    const struct mk_key *w = &bed.writers[0];
+    const uint64_t end_ms = T0 + MK_WRITE_AHEAD_MS;
+
+    (void)state;
+    assert_int_equal(cancel(w, 1, end_ms), MK_EREFUSED);
+    for (uint16_t level = mk_state_level(bed.s) + 1; level <= MK_PROTOCOL_CANCEL; level++)
+        apply(&(struct mk_logged){mk_logged_Level, .u.level = {level}});
+    assert_int_equal(cancel(w, 1, end_ms + 1), MK_EREFUSED);
+    assert_int_equal(cancel(w, 1, end_ms), 0);
+    assert_int_equal(cancel(&bed.writers[1], 2, end_ms), 0);
+    through_snapshot();
+    admit_anybody();
+    assert_int_equal(write_one(w, 1, end_ms, 'a'), MK_EREFUSED);
+    assert_int_equal(write_one(w, 2, end_ms, 'b'), 0);
+    assert_int_equal(cancel(w, 2, end_ms), MK_EUNKNOWN);
+
+    for (uint64_t session = 3; session <= MK_CANCELLATIONS_MAX; session++)
+        assert_int_equal(cancel(&bed.writers[1], session, end_ms), 0);
+    assert_int_equal(cancel(w, 3, end_ms), MK_EUNKNOWN);
+    assert_int_equal(write_one(w, 1, end_ms, 'a'), MK_EREFUSED);
+    assert_int_equal(write_one(w, 4, end_ms, 'c'), 0);
+
+    advance(T0 + 20 * MINUTE);
+    assert_int_equal(cancel(w, 3, end_ms), 0);
+    advance(T0 + 200 * MINUTE);
+    assert_int_equal(cancel(w, 2, end_ms), MK_EUNKNOWN);
+    assert_int_equal(bed.runs['a'], 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -355,6 +400,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_a_flood_forgets_no_session_before_its_end, bed_open,
                                         bed_close),
         cmocka_unit_test_setup_teardown(test_no_command_runs_twice, bed_open, bed_close),
+        cmocka_unit_test_setup_teardown(test_a_cancellation_succeeds_only_if_the_command_never_runs,
+                                        bed_open, bed_close),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
