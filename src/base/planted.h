@@ -86,6 +86,8 @@ extern bool mk_planted_asserts;
 #define MK_ASSERT_RULE(cond) \
     ((cond) || MK_PLANTED_RUNS_FREE ? (void)0 : mk_assert_failed(#cond, __FILE__, __LINE__))
 
+#define MK_IMPLIES(a, b) (!(a) || (b))
+
 void mk_plant_asserts(void);
 /** Plants it in this process. false: this build has none of them. */
 bool mk_plant(enum mk_planted bug);

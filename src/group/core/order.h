@@ -234,6 +234,8 @@ struct mk_order_ops {
     void (*describe)(const struct mk_group *g, struct mk_group_status *io);
     /** A warning about this member's disk, or else about the committee's progress; false: none. */
     bool (*warn)(const struct mk_group *g, bool of_disk, char ret[MK_REASON_MAX]);
+    /** Asserts what must hold inside the open driver after a turn (member/invariants.c). */
+    void (*check_invariants)(const struct mk_group *g);
 };
 
 /* --- short forms ------------------------------------------------------------------------------ */

@@ -3,11 +3,13 @@
  * After a certified switch, a member that has stored Raft's last state continues from it, and keeps
  * its clients. Any other drops its log, and fetches a snapshot. Either step is one frame of the
  * store, so a crash leaves the log of one ordering or the other. */
+#include "base/planted.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/distance.h"
+#include "group/core/restraints.h"
 #include "group/core/written.h"
 #include "group/member/member.h"
 #include "group/raft/raft.h"
@@ -79,10 +81,14 @@ void mk_handoff_founded(struct mk_group *g)
 
 /* --- the switch ------------------------------------------------------------------------------- */
 
+/* Drops Raft's log. A quorum has signed the change, each after it had stored the last state. */
 static int handoff_store(struct mk_group *g, struct mk_order_snapshot *first, bool may_vote)
 {
-    const int rv = mk_raft_erase(g);
+    int rv;
 
+    MK_ASSERT(g->simplex == NULL && g->switched.proof != NULL);
+    MK_ASSERT(first != NULL ? mk_switch_phase(g) == MK_SWITCH_READY : !g->order.is_open);
+    rv = mk_raft_erase(g);
     (void)handoff_choose(g, /* is_simplex= */ true);
     mk_written_note_simplex(g->disk);
     return rv != 0 ? rv : mk_sx_take_over(g, first, may_vote);
@@ -129,10 +135,13 @@ static void handoff_start_empty(struct mk_group *g)
     const struct mk_switched *s;
     int rv;
 
+    /* A member that has the snapshot may be the only honest one that does. */
+    MK_ASSERT(mk_switch_phase(g) == MK_SWITCH_MISSED ||
+              (mk_switch_phase(g) == MK_SWITCH_CERTIFIED && g->life.state == MK_GROUP_FAILED));
     mk_testimony_crosses(g, MK_CROSSING_ORDER, &(struct mk_sealed){mk_switched_end(g)});
     mk_group_reopen(g, "the others have switched to Simplex without it: it fetches the state");
     s = g->switched.proof;
-    if (s == NULL)
+    if (s == NULL || g->simplex != NULL)
         return; /* the disk has failed */
     rv = keeps_copy ? mk_diverged_keep_copy(g) : 0;
     if (rv != 0) {
@@ -160,16 +169,6 @@ static void handoff_start_empty(struct mk_group *g)
         mk_life_give_up(g, rv, "the others have switched to Simplex without it: restart this node");
 }
 
-static bool handoff_is_at_end(const struct mk_group *g)
-{
-    const struct mk_roster_change *draft = mk_state_draft(g->st);
-    const struct mk_log_point end = mk_switched_end(g);
-    struct mk_log_point own;
-
-    return draft != NULL && mk_change_end(draft, &own) && mk_log_point_eq(&own, &end) &&
-           mk_state_index(g->st) == end.index;
-}
-
 /* A member that nobody talks to any more, such as a removed one, keeps its data. */
 static bool handoff_can_fetch(const struct mk_group *g)
 {
@@ -180,26 +179,32 @@ static bool handoff_can_fetch(const struct mk_group *g)
     return false;
 }
 
+static bool handoff_is_due(const struct mk_group *g)
+{
+    const enum mk_switch_phase phase = mk_switch_phase(g);
+
+    return phase >= MK_SWITCH_MISSED && phase != MK_SWITCH_DONE && g->order.is_open;
+}
+
 bool mk_handoff_turn(struct mk_group *g)
 {
     uint64_t applied;
 
-    if (g->switched.proof == NULL || g->simplex != NULL || !g->order.is_open ||
-        g->life.state == MK_GROUP_FAILED || g->snap_take.running != NULL ||
+    if (!handoff_is_due(g) || g->life.state == MK_GROUP_FAILED || g->snap_take.running != NULL ||
         g->snap_install.running != NULL)
         return false;
-    if (handoff_is_at_end(g)) {
-        if (mk_order_index(g, MK_ORDER_SNAPSHOT) == mk_state_index(g->st))
-            handoff_continue(g);
+    if (mk_switch_phase(g) == MK_SWITCH_READY)
+        handoff_continue(g);
+    if (g->life.state == MK_GROUP_FAILED || mk_switch_phase(g) != MK_SWITCH_MISSED)
         return g->life.state == MK_GROUP_FAILED;
-    }
     if (g->restored.listens) /* it applies nothing yet, though its log may reach the end */
         return false;
     applied = mk_min(mk_state_index(g->st), mk_switched_end(g).index);
     if (g->handoff.until_ns == 0 || applied > g->handoff.applied ||
         (applied < mk_switched_end(g).index && mk_apply_deadline(g) != UINT64_MAX))
         g->handoff = (struct mk_handoff_part){
-            applied, mk_now(g->env) + mk_members_patience_ns(g, HANDOFF_PATIENCE_MS, 4)};
+            applied, mk_now(g->env) + mk_members_patience_ns(g, HANDOFF_PATIENCE_MS, 4),
+            g->handoff.phase};
     if (!handoff_can_fetch(g) ||
         (mk_now(g->env) < g->handoff.until_ns && mk_order_index(g, MK_ORDER_LAST) > 0))
         return false;
@@ -209,10 +214,10 @@ bool mk_handoff_turn(struct mk_group *g)
 
 bool mk_handoff_revives(struct mk_group *g)
 {
-    if (g->life.state != MK_GROUP_FAILED || g->switched.proof == NULL || g->simplex != NULL ||
-        !g->order.is_open || mk_life_has_given_up(g) || g->recorded.stops)
+    if (g->life.state != MK_GROUP_FAILED || !handoff_is_due(g) || mk_life_has_given_up(g) ||
+        g->recorded.stops)
         return false;
-    if (handoff_is_at_end(g) && mk_order_index(g, MK_ORDER_SNAPSHOT) == mk_state_index(g->st))
+    if (mk_switch_phase(g) == MK_SWITCH_READY)
         mk_group_reopen(g, NULL);
     else
         handoff_start_empty(g);
@@ -220,6 +225,16 @@ bool mk_handoff_revives(struct mk_group *g)
         mk_life_give_up(g, MK_ECONFLICT,
                         "it cannot follow the switch to Simplex: start it with an empty directory");
     return true;
+}
+
+void mk_handoff_check_phase(struct mk_group *g)
+{
+    const enum mk_switch_phase phase = mk_switch_phase(g);
+
+    if (g->snap_install.running != NULL || !mk_group_may(g, MK_INSPECT))
+        return;
+    MK_ASSERT_RULE(mk_switch_may_pass((enum mk_switch_phase)g->handoff.phase, phase));
+    g->handoff.phase = phase;
 }
 
 uint64_t mk_handoff_deadline(const struct mk_group *g)

@@ -26,6 +26,8 @@ void mk_handoff_founded(struct mk_group *g);
 bool mk_handoff_turn(struct mk_group *g);
 /** The same for a member that has failed, perhaps by a lie of its Raft leader. */
 bool mk_handoff_revives(struct mk_group *g);
+/** Asserts that the phase of the switch can follow the one at the last call. */
+void mk_handoff_check_phase(struct mk_group *g);
 uint64_t mk_handoff_deadline(const struct mk_group *g);
 
 /* --- status.c --------------------------------------------------------------------------------- */
@@ -39,6 +41,6 @@ void mk_events_pass_on(struct mk_group *g, const struct mk_group_event *e);
 /* --- invariants.c ----------------------------------------------------------------------------- */
 
 /** Aborts if the parts contradict each other. Only between turns. */
-void mk_group_check_invariants(const struct mk_group *g);
+void mk_group_check_invariants(struct mk_group *g);
 
 #endif

@@ -18,6 +18,7 @@ struct mk_turn_part {
 /** Waiting for the state at which Raft has ended. */
 struct mk_handoff_part {
     uint64_t applied, until_ns;
+    unsigned phase; /* enum mk_switch_phase, at the last check of the invariants */
 };
 
 #endif

@@ -268,4 +268,5 @@ const struct mk_order_ops mk_raft_ordering = {
     .stored_by = mk_raft_stored_by,
     .describe = mk_raft_describe,
     .warn = mk_raft_warn,
+    .check_invariants = mk_raft_check_invariants,
 };

@@ -200,6 +200,10 @@ void mk_inputs_take(struct mk_member *m, const struct mk_logged *e);
 void mk_inputs_received(struct mk_member *m, const struct mk_member_message *msg);
 bool mk_inputs_is_lost(struct mk_group *g, struct mk_order_input *in);
 
+/* --- invariants.c ----------------------------------------------------------------------------- */
+
+void mk_raft_check_invariants(const struct mk_group *g);
+
 /* --- recover.c -------------------------------------------------------------------------------- */
 
 int mk_raft_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr);

@@ -24,6 +24,7 @@
 #include "group/core/wake.h"
 #include "group/readers/serve.h"
 #include "group/roster/carry_int.h"
+#include "group/roster/founding.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
 #include "group/snapshots/snap_carry.h"
@@ -508,7 +509,8 @@ static void carry_founded_turn(struct mk_carrying *x)
 void mk_carry_turn(struct mk_group *g)
 {
     carry_old_turn(g);
-    if (mk_carry_waits(g) && g->found.undecided) /* a reserved seat begins an empty log */
+    /* A reserved seat begins an empty log. */
+    if (mk_carry_waits(g) && mk_found_phase(g) == MK_FOUND_UNDECIDED)
         mk_found_decline_reserved(g);
     if (mk_carry_waits(g) && g->found.named)
         carry_blank_turn(g->carry);

@@ -138,6 +138,11 @@ static void epoch_assemble(struct mk_group *g, const struct mk_roster_change *dr
     (void)mk_order_submit(g, &(struct mk_logged){mk_logged_Changed, .u.changed = c}, NULL);
 }
 
+static bool epoch_has_last_state(const struct mk_group *g)
+{
+    return mk_switch_phase(g) == MK_SWITCH_STORED || mk_switch_phase(g) == MK_SWITCH_READY;
+}
+
 void mk_epoch_turn(struct mk_group *g)
 {
     const struct mk_roster_change *draft = mk_state_draft(g->st);
@@ -145,7 +150,7 @@ void mk_epoch_turn(struct mk_group *g)
     if (draft == NULL || mk_group_is(g, MK_RESTRAINT_EPOCH_ENDED))
         return;
     /* The switch lets members drop their logs, so a quorum must have stored its state. */
-    if (mk_order_has_ended(g) && mk_order_index(g, MK_ORDER_SNAPSHOT) < mk_state_index(g->st))
+    if (mk_order_has_ended(g) && !epoch_has_last_state(g))
         return;
     if (g->epoch.vouched != draft->roster.epoch && epoch_is_concerned(g, mk_net_self(g->net)) &&
         mk_group_may(g, MK_SIGN_CHANGE) && mk_results_may_sign_change(g) &&

@@ -34,6 +34,43 @@
 #include <stdio.h>
 #include <string.h>
 
+enum mk_found_phase mk_found_phase(const struct mk_group *g)
+{
+    if (g->found.known)
+        return MK_FOUND_KNOWN;
+    if (!g->found.named)
+        return MK_FOUND_UNNAMED;
+    if (g->found.undecided)
+        return MK_FOUND_UNDECIDED;
+    return mk_id_is_zero(&g->found.offer) ? MK_FOUND_BLANK : MK_FOUND_OFFERED;
+}
+
+static bool found_is_blank(const struct mk_group *g)
+{
+    return mk_found_phase(g) == MK_FOUND_BLANK || mk_found_phase(g) == MK_FOUND_OFFERED;
+}
+
+/* has_reserved_id: this disk takes its reserved seat with that step. */
+static bool found_may_pass(enum mk_found_phase from, enum mk_found_phase to, bool has_reserved_id)
+{
+    switch (from) {
+    case MK_FOUND_UNDECIDED:
+        return has_reserved_id ? to == MK_FOUND_KNOWN : to == MK_FOUND_UNNAMED;
+    case MK_FOUND_BLANK:
+    case MK_FOUND_OFFERED:
+        return !has_reserved_id && to != MK_FOUND_UNDECIDED && to != MK_FOUND_BLANK;
+    case MK_FOUND_UNNAMED: /* only the store moves it on */
+    case MK_FOUND_KNOWN:   /* a Founding goes only with its log (mend.c, diverged.c) */
+        break;
+    }
+    return false;
+}
+
+static void found_assert_step(const struct mk_group *g, enum mk_found_phase to)
+{
+    MK_ASSERT(found_may_pass(mk_found_phase(g), to, g->found.undecided && g->found.raft_id != 0));
+}
+
 static bool found_read_raft_id(struct mk_group *g)
 {
     struct mk_bytes v;
@@ -88,6 +125,17 @@ static int found_keep_founding(struct mk_group *g, struct mk_bytes pc)
 
     return mk_decode(&g->found.founding, &mk_founding_type, MK_BYTES(copy, pc.n), &g->found.mem,
                      NULL);
+}
+
+/* The caller stores it in this turn. pc is copied. */
+static void found_adopt(struct mk_group *g, struct mk_bytes pc)
+{
+    const int rv = found_keep_founding(g, pc);
+
+    MK_ASSERT(rv == 0);
+    found_assert_step(g, MK_FOUND_KNOWN);
+    g->found.known = true;
+    g->found.undecided = false;
 }
 
 void mk_found_open(struct mk_group *g)
@@ -173,8 +221,8 @@ static void found_store_founding(struct mk_group *g, const struct mk_founding *f
     uint64_t lsn = 0;
 
     mk_encode(&pc, &mk_founding_type, f);
-    MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
-    g->found.known = g->found.is_new = true;
+    found_adopt(g, mk_buf_bytes(&pc));
+    g->found.is_new = true;
     MK_GROUP_REPORT(g, MK_EVENT_FOUNDED);
     (void)g->ordering->begin(g, NULL); /* the wait below reports a failed disk */
     mk_trusted_store(g);
@@ -198,23 +246,24 @@ void mk_found_take_reserved(struct mk_group *g, size_t position, bool is_simplex
     struct mk_founding f = g->plan;
     uint64_t ids[MK_ROSTER_MAX];
 
-    MK_ASSERT(g->found.undecided && !g->found.known && position < f.roster.peers.n);
+    MK_ASSERT(position < f.roster.peers.n);
     for (size_t i = 0; i < f.roster.peers.n; i++)
         ids[i] =
             is_simplex ? mk_seat_tagged(mk_reserved_id(i), MK_SEAT_SIMPLEX) : mk_reserved_id(i);
     f.raft_ids = (struct mk_raft_ids){ids, f.roster.peers.n};
-    g->found.undecided = g->found.named = false;
     for (unsigned i = 0; i < g->members.n; i++)
         if (!g->members.v[i]->up) /* it would get no second hello, and keep our id 0 */
             mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member only starts");
     g->found.raft_id = ids[position];
     found_put_raft_id(g);
     found_store_founding(g, &f);
+    g->found.named = false;
 }
 
 /* New conversations name the new id, and bring the Founding again if there is one. */
 static void found_draw_again(struct mk_group *g)
 {
+    found_assert_step(g, MK_FOUND_UNNAMED);
     mk_found_forget(g);
     for (unsigned i = 0; i < g->members.n; i++)
         mk_member_drop(g->members.v[i], MK_CLOSE_NOT_READY, "this member starts with an empty log");
@@ -223,7 +272,7 @@ static void found_draw_again(struct mk_group *g)
 
 void mk_found_decline_reserved(struct mk_group *g)
 {
-    MK_ASSERT(g->found.undecided && !g->found.known);
+    MK_ASSERT(mk_found_phase(g) == MK_FOUND_UNDECIDED);
     found_draw_again(g);
 }
 
@@ -245,7 +294,7 @@ static bool found_distinct(const uint64_t *v, size_t n)
 /* The first peer of the roster, started with --found, linked to all, all blank. */
 static bool found_is_possible(const struct mk_group *g)
 {
-    if (!g->options.found || !g->found.named || g->found.known || g->members.self != 0 ||
+    if (!g->options.found || !found_is_blank(g) || g->members.self != 0 ||
         g->life.state != MK_GROUP_BLANK)
         return false;
     if (g->reseat.ahead.epoch > g->reseat.roster.epoch) /* it was founded long ago */
@@ -275,8 +324,7 @@ static bool found_falls_back(struct mk_group *g, const struct mk_founding *f)
 /* An earlier release may have drawn the id. A damaged member's is named in a recovery. */
 static bool found_id_is_outdated(const struct mk_group *g)
 {
-    return g->life.state == MK_GROUP_BLANK && !g->found.known && g->found.named &&
-           !g->found.undecided && !g->mend.refilling &&
+    return g->life.state == MK_GROUP_BLANK && found_is_blank(g) && !g->mend.refilling &&
            g->found.raft_id != mk_seat_tagged(g->found.raft_id, MK_SEAT_SIMPLEX) &&
            mk_founding_inherits(g) == MK_INHERITS_SIMPLEX;
 }
@@ -323,7 +371,7 @@ static bool found_offer_is_backed(struct mk_group *g)
     size_t n = 0;
     bool blanks_count;
 
-    if (g->found.known || mk_id_is_zero(&g->found.offer) || !found_is_seated(g, f))
+    if (mk_found_phase(g) != MK_FOUND_OFFERED || !found_is_seated(g, f))
         return false;
     blanks_count = !found_falls_back(g, f);
     for (size_t i = 0; i < f->roster.peers.n; i++) {
@@ -394,8 +442,7 @@ void mk_found_join(struct mk_group *g, const struct mk_founding *f)
     uint64_t lsn = 0;
 
     mk_encode(&pc, &mk_founding_type, f);
-    MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
-    g->found.known = true;
+    found_adopt(g, mk_buf_bytes(&pc));
     MK_GROUP_REPORT(g, MK_EVENT_FOUNDED);
     mk_life_move(g,
                  g->members.v[g->members.self]->in_roster ? MK_GROUP_LOST_DISK : MK_GROUP_OUTSIDE);
@@ -412,13 +459,9 @@ void mk_found_join(struct mk_group *g, const struct mk_founding *f)
 void mk_found_inherit(struct mk_group *g, const struct mk_founding *f, uint64_t raft_id)
 {
     struct mk_buf pc = {0};
-    int rv;
 
-    MK_ASSERT(g->found.named && !g->found.known);
     mk_encode(&pc, &mk_founding_type, f);
-    rv = found_keep_founding(g, mk_buf_bytes(&pc));
-    MK_ASSERT(rv == 0);
-    g->found.known = true;
+    found_adopt(g, mk_buf_bytes(&pc));
     g->found.raft_id = raft_id;
     (void)found_put_raft_id(g);
     MK_GROUP_REPORT(g, MK_EVENT_FOUNDED);
@@ -444,6 +487,7 @@ static void found_keep_offer(struct mk_group *g, struct mk_member *m, const stru
 {
     struct mk_buf pc = {0};
 
+    found_assert_step(g, MK_FOUND_OFFERED);
     mk_encode(&pc, &mk_founding_type, f);
     mk_arena_done(&g->found.mem);
     MK_ASSERT(found_keep_founding(g, mk_buf_bytes(&pc)) == 0);
@@ -454,9 +498,9 @@ static void found_keep_offer(struct mk_group *g, struct mk_member *m, const stru
 
 void mk_found_received(struct mk_group *g, struct mk_member *m, const struct mk_founding *f)
 {
-    if (g->found.known)
+    if (mk_found_phase(g) == MK_FOUND_KNOWN)
         mk_founding_compare(m, f);
-    if (g->found.known || g->found.undecided || g->life.state == MK_GROUP_DAMAGED)
+    if (!found_is_blank(g) || g->life.state == MK_GROUP_DAMAGED)
         return;
     m->founded = true;
     if (mk_carry_waits(g)) /* only a certificate shows that it has the old state */

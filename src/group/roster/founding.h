@@ -5,6 +5,18 @@
 
 #include "group/parts/parts.h"
 
+/** How far a member is with its Founding (found.c). It only moves down this list, except that it
+ * starts over with a new disk id. */
+enum mk_found_phase {
+    MK_FOUND_UNNAMED,   /* its disk id is not durable yet, or its data is damaged */
+    MK_FOUND_UNDECIDED, /* it may still take its reserved seat */
+    MK_FOUND_BLANK,     /* it names a random id */
+    MK_FOUND_OFFERED,   /* it was shown a Founding with that id, and waits for a quorum */
+    MK_FOUND_KNOWN,     /* it has stored a Founding, or is storing one */
+};
+
+enum mk_found_phase mk_found_phase(const struct mk_group *g);
+
 enum mk_inherited { MK_INHERITS_NOTHING, MK_INHERITS_RAFT, MK_INHERITS_SIMPLEX };
 
 /** Has the committee the trust from its first epoch, and does this build know Simplex? */

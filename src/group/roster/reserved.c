@@ -182,8 +182,8 @@ static bool reserved_agrees(const struct mk_member *m)
 {
     const struct mk_group *g = m->g;
 
-    return reserved_is_first_epoch(g) &&
-           (g->found.undecided || (!g->rejoin.sign_wait && reserved_is_unused(m)));
+    return reserved_is_first_epoch(g) && (mk_found_phase(g) == MK_FOUND_UNDECIDED ||
+                                          (!g->rejoin.sign_wait && reserved_is_unused(m)));
 }
 
 static void reserved_answer(struct mk_member *m)
@@ -284,13 +284,15 @@ void mk_reserved_turn(struct mk_group *g)
     for (unsigned i = 0; i < g->members.n; i++)
         if (i != g->members.self)
             reserved_answer(g->members.v[i]);
-    if (g->found.undecided)
+    if (mk_found_phase(g) == MK_FOUND_UNDECIDED)
         reserved_decide(g);
 }
 
 uint64_t mk_reserved_deadline(const struct mk_group *g)
 {
-    return g->found.undecided && g->reserved.begin_ns != 0 ? g->reserved.begin_ns : UINT64_MAX;
+    return mk_found_phase(g) == MK_FOUND_UNDECIDED && g->reserved.begin_ns != 0
+               ? g->reserved.begin_ns
+               : UINT64_MAX;
 }
 
 void mk_reserved_explain(const struct mk_group *g, char *out, size_t n)

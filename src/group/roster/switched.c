@@ -7,6 +7,7 @@
 #include "collections/certificate.h"
 #include "group/certificates/seals.h"
 #include "group/core/core.h"
+#include "group/core/order.h"
 #include "group/core/wake.h"
 #include "group/core/written.h"
 #include "group/roster/roster.h"
@@ -29,6 +30,53 @@ struct mk_log_point mk_switched_end(const struct mk_group *g)
     if (g->switched.proof != NULL)
         (void)mk_change_end(&g->switched.proof->change, &end);
     return end;
+}
+
+static bool switched_is_at_end(const struct mk_group *g)
+{
+    const struct mk_roster_change *draft = mk_state_draft(g->st);
+    const struct mk_log_point end = mk_switched_end(g);
+    struct mk_log_point own;
+
+    return draft != NULL && mk_change_end(draft, &own) && mk_log_point_eq(&own, &end) &&
+           mk_state_index(g->st) == end.index;
+}
+
+static bool switched_has_snapshot(const struct mk_group *g)
+{
+    return mk_order_index(g, MK_ORDER_SNAPSHOT) == mk_state_index(g->st);
+}
+
+enum mk_switch_phase mk_switch_phase(const struct mk_group *g)
+{
+    if (g->switched.proof == NULL) {
+        if (!g->order.is_open || !mk_order_has_ended(g))
+            return MK_SWITCH_NONE;
+        return switched_has_snapshot(g) ? MK_SWITCH_STORED : MK_SWITCH_ENDED;
+    }
+    if (g->simplex != NULL)
+        return MK_SWITCH_DONE;
+    if (!g->order.is_open || !switched_is_at_end(g))
+        return MK_SWITCH_MISSED;
+    return switched_has_snapshot(g) ? MK_SWITCH_READY : MK_SWITCH_CERTIFIED;
+}
+
+bool mk_switch_may_pass(enum mk_switch_phase from, enum mk_switch_phase to)
+{
+    switch (from) {
+    case MK_SWITCH_NONE:
+    case MK_SWITCH_ENDED:
+        return true;
+    case MK_SWITCH_STORED: /* the change may name another end, if too many members have lied */
+        return to >= MK_SWITCH_STORED && to != MK_SWITCH_CERTIFIED;
+    case MK_SWITCH_MISSED:
+    case MK_SWITCH_CERTIFIED: /* a skipped run makes it apply its log again */
+        return to >= MK_SWITCH_MISSED;
+    case MK_SWITCH_READY:
+    case MK_SWITCH_DONE:
+        return to >= from;
+    }
+    return false;
 }
 
 static bool switched_is_seated_in(const struct mk_group *g, const struct mk_id *roster)
@@ -62,6 +110,7 @@ static void switched_keep(struct mk_group *g, const struct mk_switched *s)
 {
     struct mk_switched *copy = mk_arena_take(&g->switched.mem, sizeof *copy);
 
+    MK_ASSERT(g->switched.proof == NULL); /* a committee switches once */
     mk_datum_copy(copy, &mk_switched_type, s, &g->switched.mem);
     g->switched.proof = copy;
 }

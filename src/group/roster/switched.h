@@ -5,6 +5,21 @@
 
 #include "group/parts/parts.h"
 
+/** A member's step in the switch. It follows from its state, its snapshot and the stored change. */
+enum mk_switch_phase {
+    MK_SWITCH_NONE,      /* it has neither applied the entry nor seen the change */
+    MK_SWITCH_ENDED,     /* it has applied the entry, which a lying leader can still replace */
+    MK_SWITCH_STORED,    /* it has the sealed snapshot of that entry, and may sign the change */
+    MK_SWITCH_MISSED,    /* it has the certified change, but not Raft's last state */
+    MK_SWITCH_CERTIFIED, /* it has the change and that state, but no snapshot yet */
+    MK_SWITCH_READY,     /* it has the snapshot too, and may replace its log by it */
+    MK_SWITCH_DONE,      /* Simplex orders its log */
+};
+
+enum mk_switch_phase mk_switch_phase(const struct mk_group *g);
+/** Can one follow the other, with any steps between them, until the member is opened again? */
+bool mk_switch_may_pass(enum mk_switch_phase from, enum mk_switch_phase to);
+
 /** Keeps a copy of the verified change, if that is the switch. */
 void mk_switched_learn(struct mk_group *g, const struct mk_roster *before,
                        const struct mk_roster_change *c);

@@ -318,4 +318,5 @@ const struct mk_order_ops mk_simplex_ordering = {
     .stored_by = mk_sx_stored_by,
     .describe = mk_sx_describe,
     .warn = mk_sx_warn,
+    .check_invariants = mk_sx_check_invariants,
 };

@@ -267,6 +267,7 @@ bool mk_sx_journal_block(const struct mk_sx_instance *in, struct mk_simplex_bloc
 void mk_sx_journal_flush(struct mk_sx *x);
 /** The same, and writes all that the store has once more. */
 void mk_sx_journal_rewrite(struct mk_sx *x);
+void mk_sx_journal_check(const struct mk_sx *x); /* asserts that its records are in order */
 void mk_sx_journal_close(struct mk_sx *x);
 
 /* --- epochs.c --------------------------------------------------------------------------------- */
@@ -453,6 +454,10 @@ void mk_sx_restart_note_backup(struct mk_sx *x);         /* its log was restored
 bool mk_sx_restart_allows_votes(const struct mk_sx *x);  /* in the current instance */
 uint64_t mk_sx_restart_hold_from(const struct mk_sx *x); /* see struct mk_simplex_turn */
 void mk_sx_restart_turn(struct mk_sx *x);
+
+/* --- invariants.c ----------------------------------------------------------------------------- */
+
+void mk_sx_check_invariants(const struct mk_group *g);
 
 /* --- wishes.c --------------------------------------------------------------------------------- */
 

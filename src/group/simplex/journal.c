@@ -5,6 +5,7 @@
  * New entries replace the records, and those that are still needed are appended again. One turn's
  * writes are one frame, so a crash never loses a vote between the two steps. Skipped blocks thus
  * leave the store like any replaced entry, and a purge removes their bytes. */
+#include "base/planted.h"
 #include "group/certificates/certificates.h"
 #include "group/core/core.h"
 #include "group/core/wake.h"
@@ -101,6 +102,16 @@ bool mk_sx_journal_block(const struct mk_sx_instance *in, struct mk_simplex_bloc
         }
     }
     return false;
+}
+
+void mk_sx_journal_check(const struct mk_sx *x)
+{
+    uint64_t sequence = 0;
+
+    mk_list_each_of (struct journal_record, kept, &x->journal.records, node) {
+        MK_ASSERT_RULE(sequence < kept->sequence && kept->sequence <= x->journal.sequence);
+        sequence = kept->sequence;
+    }
 }
 
 /* --- writing ---------------------------------------------------------------------------------- */

@@ -4,8 +4,11 @@
  *   begins a generation at its last block --> the others check that and begin it too --> once all
  *   have, their votes finalize that block anew --> a new disk fetches the log, and is admitted
  *
- * The generation is part of the instance's id, so a lost vote can neither count nor conflict in it.
- * Blocks keep their hashes. A later member therefore needs only the id to verify the whole log. */
+ *   IDLE --verified--> PENDING --all agree--> BEGUN --all have begun--> VOTED
+ *
+ * test/model/recovery.pml has these steps. The generation is part of the instance's id, so a lost
+ * vote can neither count nor conflict in it. Blocks keep their hashes. A later member therefore
+ * needs only the id to verify the whole log. */
 #include "group/core/core.h"
 #include "group/core/wake.h"
 #include "group/recovery/loss.h"
@@ -35,16 +38,53 @@ static struct mk_sx_generations restart_after(const struct mk_sx_generations *al
 
 /* --- the record ------------------------------------------------------------------------------- */
 
-static bool restart_is_pending(const struct mk_sx_restart *r)
-{
-    return !mk_id_is_zero(&r->recovery) && !r->has_begun;
-}
+/* A backup can be restored in any phase, so `is_restored` is not one of them. */
+enum restart_phase {
+    RESTART_IDLE,    /* it takes part in no recovery, though it may follow a generation */
+    RESTART_PENDING, /* it has verified one, and reports the end of its log */
+    RESTART_BEGUN,   /* it has left the old instance */
+    RESTART_VOTED,   /* it has signed a vote to finalize the base in the new one */
+};
 
-static bool restart_has_voted(const struct mk_sx_restart *r)
+/* Every record has one, since a liar may report any. */
+static enum restart_phase restart_phase(const struct mk_sx_restart *r)
 {
     static const struct mk_signature none;
 
-    return memcmp(&r->vote, &none, sizeof none) != 0;
+    if (!r->has_begun)
+        return mk_id_is_zero(&r->recovery) ? RESTART_IDLE : RESTART_PENDING;
+    return memcmp(&r->vote, &none, sizeof none) == 0 ? RESTART_BEGUN : RESTART_VOTED;
+}
+
+static bool restart_is_pending(const struct mk_sx_restart *r)
+{
+    return restart_phase(r) == RESTART_PENDING;
+}
+
+static bool restart_has_begun(const struct mk_sx_restart *r)
+{
+    return restart_phase(r) >= RESTART_BEGUN;
+}
+
+static bool restart_may_pass(const struct mk_sx_restart *from, const struct mk_sx_restart *to)
+{
+    const enum restart_phase before = restart_phase(from);
+    const bool keeps_recovery = mk_id_eq(&from->recovery, &to->recovery);
+    const bool keeps_generations = restart_are_same(&from->generations, &to->generations);
+
+    switch (restart_phase(to)) {
+    case RESTART_IDLE: /* it leaves a generation only for another one */
+        return before < RESTART_BEGUN || !keeps_generations;
+    case RESTART_PENDING: /* one set of disks begins only one generation */
+        return before < RESTART_BEGUN || (keeps_generations && !mk_id_eq(&from->disks, &to->disks));
+    case RESTART_BEGUN:
+        if (before == RESTART_PENDING)
+            return keeps_recovery && mk_id_eq(&to->generations.last.recovery, &to->recovery);
+        return before == RESTART_BEGUN && keeps_recovery && keeps_generations;
+    case RESTART_VOTED:
+        return before >= RESTART_BEGUN && keeps_recovery && keeps_generations;
+    }
+    return false;
 }
 
 /* Zeros if that member has sent none. */
@@ -58,7 +98,8 @@ static const struct mk_sx_report *restart_report_of(const struct mk_sx *x, const
 
 static bool restart_has_begun_ours(const struct mk_sx *x, const struct mk_sx_report *r)
 {
-    return r->record.has_begun && mk_id_eq(&r->record.recovery, &x->restart.record.recovery);
+    return restart_has_begun(&r->record) &&
+           mk_id_eq(&r->record.recovery, &x->restart.record.recovery);
 }
 
 /* Is one of so many voters honest? */
@@ -67,14 +108,12 @@ static bool restart_includes_honest(const struct mk_sx *x, size_t voters)
     return voters > mk_max(x->current->roster.peers.n - mk_sx_quorum(x->current), 1);
 }
 
-static void restart_forget(struct mk_sx_restart *r)
+/* Nothing else changes the record. The store keeps its order, so the record is durable before any
+ * vote under a new id is. */
+static void restart_store(struct mk_sx *x, const struct mk_sx_restart *next)
 {
-    *r = (struct mk_sx_restart){r->generations, .is_restored = r->is_restored};
-}
-
-/* The store keeps its order, so the record is durable before any vote under a new id is. */
-static void restart_store(struct mk_sx *x)
-{
+    MK_ASSERT(restart_may_pass(&x->restart.record, next));
+    x->restart.record = *next;
     x->restart.lsn = mk_fact_put(x->g, FACT_RESTART, &mk_sx_restart_type, &x->restart.record);
     if (x->previous != NULL)
         mk_sx_instance_name(x->previous);
@@ -110,7 +149,7 @@ static bool restart_is_needless(const struct mk_sx *x)
 /* Anybody can repeat the signatures, so one set of disks begins only one generation. */
 int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr)
 {
-    struct mk_sx_restart *own = &g->simplex->restart.record;
+    const struct mk_sx_restart *own = &g->simplex->restart.record;
     const struct mk_id id = mk_fact_hash(&mk_recovery_type, r);
     const struct mk_id disks =
         mk_fact_hash(&mk_recovery_type, &(struct mk_recovery){.raft_ids = r->raft_ids});
@@ -123,11 +162,10 @@ int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fau
     rv = mk_peer_eq(&r->survivor, mk_net_self(g->net)) ? mk_loss_check_survivor(g, reterr)
                                                        : mk_loss_check_links(g, reterr);
     if (rv != 0 || restart_is_needless(g->simplex) || mk_id_eq(&id, &own->recovery) ||
-        (own->has_begun && mk_id_eq(&disks, &own->disks)))
+        (restart_has_begun(own) && mk_id_eq(&disks, &own->disks)))
         return rv;
-    *own = (struct mk_sx_restart){own->generations, id, disks, r->survivor,
-                                  .is_restored = own->is_restored};
-    restart_store(g->simplex);
+    restart_store(g->simplex, &(struct mk_sx_restart){own->generations, id, disks, r->survivor,
+                                                      .is_restored = own->is_restored});
     return 0;
 }
 
@@ -141,10 +179,12 @@ bool mk_sx_restart_relies_on(const struct mk_sx *x, const struct mk_member *m)
 /* A backup lacks the member's later votes, and a liar could pair those with new ones. */
 void mk_sx_restart_note_backup(struct mk_sx *x)
 {
-    if ((x->g->order.is_open && !x->seat.is_admitted) || x->restart.record.is_restored)
+    struct mk_sx_restart next = x->restart.record;
+
+    if ((x->g->order.is_open && !x->seat.is_admitted) || next.is_restored)
         return;
-    x->restart.record.is_restored = true;
-    restart_store(x);
+    next.is_restored = true;
+    restart_store(x, &next);
     x->g->restored.lsn = x->restart.lsn; /* the backup's mark stays until this is durable */
 }
 
@@ -153,7 +193,7 @@ static bool restart_awaits_others(const struct mk_sx *x)
 {
     const struct mk_sx_restart *own = &x->restart.record;
 
-    return own->has_begun && !restart_has_voted(own) && mk_sx_status(x).finalized.view == 0 &&
+    return restart_phase(own) == RESTART_BEGUN && mk_sx_status(x).finalized.view == 0 &&
            x->current->roster.epoch == own->generations.last.epoch &&
            x->current->tip.view <= own->generations.last.base.view;
 }
@@ -226,7 +266,7 @@ static bool restart_agrees(const struct mk_sx_report *r, const struct mk_sx_gene
 {
     const struct mk_sx_generations theirs = restart_after(&r->record.generations, &next->last);
 
-    if (r->record.has_begun)
+    if (restart_has_begun(&r->record))
         return restart_are_same(&r->record.generations, next);
     return mk_id_eq(&r->record.recovery, &next->last.recovery) && restart_are_same(&theirs, next) &&
            r->epoch == next->last.epoch &&
@@ -242,7 +282,7 @@ static bool restart_may_begin(const struct mk_sx *x, const struct mk_sx_generati
     const struct mk_peers *all = &mk_rosters_newest(x->g)->peers;
     const struct mk_sx_instance *in = x->current;
     const bool is_chosen = mk_peer_eq(survivor, mk_net_self(x->g->net)) ||
-                           restart_report_of(x, survivor)->record.has_begun;
+                           restart_has_begun(&restart_report_of(x, survivor)->record);
     struct mk_sx_report own = x->peers[x->g->members.self].report;
     size_t agreed = 0, begun = 0, left = 0;
 
@@ -255,7 +295,7 @@ static bool restart_may_begin(const struct mk_sx *x, const struct mk_sx_generati
         const bool agrees = restart_agrees(r, next), votes = mk_roster_has(&in->roster, p);
 
         agreed += agrees;
-        begun += votes && agrees && r->record.has_begun;
+        begun += votes && agrees && restart_has_begun(&r->record);
         left += votes && (r->has_log || mk_peer_eq(p, survivor));
     }
     return (is_chosen && agreed == all->n && left < mk_sx_quorum(in)) ||
@@ -265,16 +305,17 @@ static bool restart_may_begin(const struct mk_sx *x, const struct mk_sx_generati
 /* From now on, it commits nothing in the old instance. */
 static bool restart_begin(struct mk_sx *x, struct mk_sx_generations next)
 {
-    struct mk_sx_restart *own = &x->restart.record;
+    struct mk_sx_restart begun = x->restart.record;
 
     if (!restart_may_begin(x, &next))
         return false;
+    /* The log stays, so it must not go beyond the base. */
     MK_ASSERT(next.last.epoch == x->current->roster.epoch &&
               x->current->tip.view <= next.last.base.view);
-    own->generations = next;
-    own->has_begun = true;
-    own->is_restored = false;
-    restart_store(x);
+    begun.generations = next;
+    begun.has_begun = true;
+    begun.is_restored = false;
+    restart_store(x, &begun);
     mk_loss_forget_heads(x->g);
     return true;
 }
@@ -290,7 +331,7 @@ static bool restart_try_to_begin(struct mk_sx *x)
     for (unsigned i = 0; i < x->g->members.n; i++) {
         const struct mk_sx_restart *r = &x->peers[i].report.record;
 
-        if (r->has_begun && restart_begin(x, r->generations))
+        if (restart_has_begun(r) && restart_begin(x, r->generations))
             return true;
     }
     return false;
@@ -301,21 +342,21 @@ static bool restart_try_to_begin(struct mk_sx *x)
 static void restart_try_to_vote(struct mk_sx *x)
 {
     const struct mk_peers *all = &mk_rosters_newest(x->g)->peers;
-    struct mk_sx_restart *own = &x->restart.record;
+    struct mk_sx_restart next = x->restart.record;
     size_t begun = 0, voted = 0;
 
     for (const struct mk_peer *p = all->v; p < all->v + all->n; p++) {
         const struct mk_sx_restart *r = &restart_report_of(x, p)->record;
 
-        if (!r->has_begun || !restart_are_same(&r->generations, &own->generations))
+        if (!restart_has_begun(r) || !restart_are_same(&r->generations, &next.generations))
             continue;
         begun++;
-        voted += restart_has_voted(r) && mk_roster_has(&x->current->roster, p);
+        voted += restart_phase(r) == RESTART_VOTED && mk_roster_has(&x->current->roster, p);
     }
     if (begun < all->n && !restart_includes_honest(x, voted))
         return;
-    own->vote = mk_simplex_vote_for_base(x->current->core, &own->generations.last.base).signature;
-    restart_store(x);
+    next.vote = mk_simplex_vote_for_base(x->current->core, &next.generations.last.base).signature;
+    restart_store(x, &next);
 }
 
 static void restart_certify_base(struct mk_sx *x)
@@ -330,7 +371,8 @@ static void restart_certify_base(struct mk_sx *x)
     for (size_t i = 0; i < in->roster.peers.n && c.signatures.n < mk_sx_quorum(in); i++) {
         const struct mk_sx_restart *r = &restart_report_of(x, &in->peers[i])->record;
 
-        if (!r->has_begun || mk_verify(&in->peers[i], MK_ID_BYTES(&digest), &r->vote) != 0)
+        if (restart_phase(r) != RESTART_VOTED ||
+            mk_verify(&in->peers[i], MK_ID_BYTES(&digest), &r->vote) != 0)
             continue;
         c.signers |= (uint16_t)(1u << i);
         v[c.signatures.n++] = r->vote;
@@ -397,7 +439,7 @@ static bool restart_may_follow(const struct mk_sx *x, const struct mk_member *m)
     if (restart_is_pending(own) && !x->seat.is_admitted &&
         restart_is_pending(&restart_report_of(x, &own->survivor)->record))
         return mk_sx_restart_relies_on(x, m) && !restart_is_disputed(x, &theirs->generations);
-    if ((x->seat.is_admitted || own->has_begun) && in != NULL &&
+    if ((x->seat.is_admitted || restart_has_begun(own)) && in != NULL &&
         mk_roster_has(&in->roster, mk_net_self(x->g->net)) &&
         in->roster.epoch >= theirs->generations.last.epoch)
         return false;
@@ -405,29 +447,42 @@ static bool restart_may_follow(const struct mk_sx *x, const struct mk_member *m)
            restart_has_quorum(x, mk_rosters_newest(x->g), &theirs->generations);
 }
 
+static void restart_follow(struct mk_sx *x, const struct mk_sx_generations *all)
+{
+    struct mk_sx_restart next = x->restart.record;
+
+    if (restart_has_begun(&next))
+        next = (struct mk_sx_restart){.is_restored = next.is_restored};
+    next.generations = *all;
+    restart_store(x, &next);
+}
+
+/* While a quorum has logs, no recovery can begin, so the old instance must continue. */
+static void restart_resume(struct mk_sx *x)
+{
+    struct mk_sx_restart next = x->restart.record;
+
+    if (restart_is_pending(&next))
+        next = (struct mk_sx_restart){next.generations};
+    next.is_restored = false;
+    restart_store(x, &next);
+}
+
 void mk_sx_restart_turn(struct mk_sx *x)
 {
-    struct mk_sx_restart *own = &x->restart.record;
+    const struct mk_sx_restart *own = &x->restart.record;
 
-    /* While a quorum has logs, no recovery can begin, so the old instance must continue. */
-    if ((restart_is_pending(own) || own->is_restored) && restart_is_needless(x)) {
-        own->is_restored = false;
-        if (restart_is_pending(own))
-            restart_forget(own);
-        restart_store(x);
-    }
+    if ((restart_is_pending(own) || own->is_restored) && restart_is_needless(x))
+        restart_resume(x);
     if (!restart_report(x) ||
         (x->current != NULL && restart_is_pending(own) && restart_try_to_begin(x)))
         return;
-    if (x->current != NULL && own->has_begun)
+    if (x->current != NULL && restart_has_begun(own))
         restart_finish(x);
     for (unsigned i = 0; i < x->g->members.n; i++) {
-        if (!restart_may_follow(x, x->g->members.v[i]))
-            continue;
-        if (own->has_begun)
-            restart_forget(own);
-        own->generations = x->peers[i].report.record.generations;
-        restart_store(x);
-        return;
+        if (restart_may_follow(x, x->g->members.v[i])) {
+            restart_follow(x, &x->peers[i].report.record.generations);
+            return;
+        }
     }
 }

@@ -37,6 +37,7 @@ static void start_with_genesis(struct mk_sx *x)
 
 int mk_sx_take_over(struct mk_group *g, struct mk_order_snapshot *first, bool may_vote)
 {
+    struct mk_store_state disk;
     struct mk_buf pc = {0};
     int rv = may_vote ? mk_sx_seat_admit(g->simplex) : 0;
 
@@ -45,6 +46,8 @@ int mk_sx_take_over(struct mk_group *g, struct mk_order_snapshot *first, bool ma
         mk_sx_restart_note_backup(g->simplex);
     if (rv != 0 || first == NULL)
         return rv;
+    mk_store_state(g->disk, &disk);
+    MK_ASSERT(disk.last_index == 0); /* the snapshot replaces no log */
     mk_trusted_store(g);
     mk_encode(&pc, &mk_sx_snapshot_type,
               &(struct mk_sx_snapshot){first->index, first->info.size, first->info.hash});
