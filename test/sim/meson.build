@@ -81,7 +81,7 @@ test('scenario_simplex',
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures + ['-Wl,--wrap=mk_loop_turn']),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 switch_lib = static_library('sim_switch', 'switch_bed.c', include_directories: inc, dependencies: [headers_dep, cmocka_dep])
-foreach name : ['scenario_switch', 'scenario_switch_groups', 'scenario_switch_liars', 'scenario_switch_restored']
+foreach name : ['scenario_invariants', 'scenario_switch', 'scenario_switch_groups', 'scenario_switch_liars', 'scenario_switch_restored']
   scenarios += {name:
     executable(name, name + '.c', 'liars/signatures.c', include_directories: inc, link_with: switch_lib,
                dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: cheap_signatures)}
