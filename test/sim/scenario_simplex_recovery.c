@@ -57,7 +57,7 @@ static void wipe(unsigned first, unsigned end)
 }
 
 /* As the command does: the first n members are the roster, and `asked` has them as bits. */
-static void recover(unsigned n, unsigned asked)
+static void recover_now(unsigned n, unsigned asked)
 {
     uint64_t disks[MK_ROSTER_MAX];
     struct mk_peer_signature by[MK_ROSTER_MAX];
@@ -65,7 +65,6 @@ static void recover(unsigned n, unsigned asked)
     struct mk_buf message = {0};
     struct mk_fault why;
 
-    world_run(c->w, 6000);
     for (unsigned i = 0; i < n; i++)
         disks[i] = mk_group_disk(cluster_group(c, i), &(bool){false});
     mk_recovery_message(&message, &r);
@@ -79,6 +78,12 @@ static void recover(unsigned n, unsigned asked)
             mk_group_recover_by(cluster_group(c, i), &r, &(struct mk_peer_signatures){by, n},
                                 &why) != 0)
             fail_msg("member %u: %s", i, why.text);
+}
+
+static void recover(unsigned n, unsigned asked)
+{
+    world_run(c->w, 6000);
+    recover_now(n, asked);
 }
 
 static bool all_vote(void *arg)
@@ -328,6 +333,49 @@ static void test_a_late_finalization_splits_no_survivors(void **state)
     cluster_free(c);
 }
 
+/* On its new links, member 1 gets no report for a while, since the others wait for their disks.
+ * That does not show that they lack the recovery. */
+static void test_new_links_release_no_late_finalization(void **state)
+{
+    (void)state;
+    found((struct cluster_options){1, 4});
+    wipe(2, 4);
+    recover(4, 0xe);
+    recover(4, 0x1);
+    world_isolate(c->w, 1);
+    world_run(c->w, 300);
+    assert_true(driver_of(0)->restart.record.has_begun);
+    for (unsigned i = 2; i < 4; i++)
+        driver_of(i)->restart.lsn = UINT64_MAX;
+    reboot(1);
+    world_heal(c->w);
+    world_run(c->w, 6000);
+    certify_next(1, mk_simplex_kind_Finalize, 1);
+    for (unsigned i = 2; i < 4; i++)
+        driver_of(i)->restart.lsn = 1;
+    serves(4);
+    cluster_free(c);
+}
+
+/* Member 1 has the recovery first, so it still commits. The others hear of that too late. */
+static void test_no_generation_begins_at_an_outdated_report(void **state)
+{
+    (void)state;
+    found((struct cluster_options){1, 4});
+    wipe(2, 4);
+    recover(4, 0x2);
+    world_run(c->w, 100);
+    world_isolate(c->w, 1);
+    certify_next(1, mk_simplex_kind_Finalize, 1);
+    assert_true(driver_of(1)->current->tip.view > driver_of(0)->current->tip.view);
+    recover_now(4, 0xd);
+    world_run(c->w, 300);
+    world_heal(c->w);
+    recover(4, ~0u);
+    serves(4);
+    cluster_free(c);
+}
+
 /* The survivor sends that report to the members in `to`, as bits. */
 static void report(unsigned to, struct mk_sx_report r)
 {
@@ -445,6 +493,8 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_signatures_do_not_restart_a_committee_that_works),
         cmocka_unit_test(test_reads_do_not_wait_for_a_lost_view),
         cmocka_unit_test(test_a_late_finalization_splits_no_survivors),
+        cmocka_unit_test(test_new_links_release_no_late_finalization),
+        cmocka_unit_test(test_no_generation_begins_at_an_outdated_report),
         cmocka_unit_test(test_nobody_votes_while_a_member_can_commit_in_the_old_instance),
         cmocka_unit_test(test_a_survivor_cannot_keep_one_new_disk_out),
         cmocka_unit_test(test_a_needless_recovery_ends),

@@ -53,7 +53,7 @@ static void driver_dispatch(struct mk_member *m, const struct mk_sx_message *msg
         mk_sx_change_received(m, &msg->u.prepare);
         break;
     case mk_sx_message_Report:
-        p->report = msg->u.report;
+        mk_sx_restart_received(m, &msg->u.report);
         break;
     case mk_sx_message_Wish:
         p->wish = msg->u.wish;

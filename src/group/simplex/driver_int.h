@@ -89,6 +89,7 @@ struct mk_sx_peer {
     struct mk_sx_misses misses;
     uint64_t stored, told_stored; /* its last durable entry, and what it knows of ours */
     struct mk_sx_report report;
+    bool has_reported;
     struct mk_sx_wish wish;
     bool lacks_report, lacks_wish;    /* the present ones of this member */
     uint64_t relayed;                 /* the number of the last own input that it was sent */
@@ -453,6 +454,7 @@ bool mk_sx_restart_relies_on(const struct mk_sx *x, const struct mk_member *m);
 void mk_sx_restart_note_backup(struct mk_sx *x);         /* its log was restored from one */
 bool mk_sx_restart_allows_votes(const struct mk_sx *x);  /* in the current instance */
 uint64_t mk_sx_restart_hold_from(const struct mk_sx *x); /* see struct mk_simplex_turn */
+void mk_sx_restart_received(struct mk_member *m, const struct mk_sx_report *r);
 void mk_sx_restart_turn(struct mk_sx *x);
 
 /* --- invariants.c ----------------------------------------------------------------------------- */

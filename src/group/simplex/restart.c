@@ -203,6 +203,16 @@ bool mk_sx_restart_allows_votes(const struct mk_sx *x)
     return !x->restart.record.is_restored && !restart_awaits_others(x);
 }
 
+/* On a new link, its report may still be on its way. Release 0.6.0 sends none without a recovery.
+ */
+static bool restart_is_unaware(const struct mk_sx *x, const struct mk_member *m)
+{
+    const struct mk_sx_peer *p = &x->peers[m->i];
+
+    return m->up && (p->has_reported || m->newest < MK_PROTOCOL_REPORTS) &&
+           !mk_id_eq(&p->report.record.recovery, &x->restart.record.recovery);
+}
+
 /* The survivor may have begun at its last reported block. A member that passed it could not follow.
  * The survivor cannot have begun while an honest member lacks the recovery. */
 uint64_t mk_sx_restart_hold_from(const struct mk_sx *x)
@@ -217,8 +227,7 @@ uint64_t mk_sx_restart_hold_from(const struct mk_sx *x)
     for (size_t i = 0; i < in->roster.peers.n; i++) {
         const struct mk_member *m = mk_members_find(x->g, &in->peers[i]);
 
-        unaware +=
-            m != NULL && m->up && !mk_id_eq(&x->peers[m->i].report.record.recovery, &own->recovery);
+        unaware += m != NULL && restart_is_unaware(x, m);
     }
     its = restart_report_of(x, &own->survivor);
     if (restart_includes_honest(x, unaware) || its->epoch > in->roster.epoch)
@@ -227,6 +236,30 @@ uint64_t mk_sx_restart_hold_from(const struct mk_sx *x)
 }
 
 /* --- reports ---------------------------------------------------------------------------------- */
+
+void mk_sx_restart_received(struct mk_member *m, const struct mk_sx_report *r)
+{
+    struct mk_sx *x = m->g->simplex;
+
+    x->peers[m->i].report = *r;
+    x->peers[m->i].has_reported = true;
+    x->restart.has_reported |= restart_is_pending(&r->record); /* it waits for the answer */
+}
+
+/* A survivor could begin at a block that this member has reported and then passed. So it names one
+ * only once so many are known to have the recovery that mk_sx_restart_hold_from() holds it. */
+static bool restart_can_name_tip(const struct mk_sx *x)
+{
+    const struct mk_sx_restart *own = &x->restart.record;
+    const struct mk_peer *self = mk_net_self(x->g->net);
+    const struct mk_peers *peers = &x->current->roster.peers;
+    size_t unknown = 0;
+
+    for (const struct mk_peer *p = peers->v; p < peers->v + peers->n; p++)
+        unknown += !mk_peer_eq(p, self) && mk_roster_has(mk_rosters_newest(x->g), p) &&
+                   !mk_id_eq(&restart_report_of(x, p)->record.recovery, &own->recovery);
+    return mk_peer_eq(&own->survivor, self) || !restart_includes_honest(x, unknown);
+}
 
 /* false: it must wait for the disk. */
 static bool restart_report(struct mk_sx *x)
@@ -243,9 +276,11 @@ static bool restart_report(struct mk_sx *x)
         mk_sx_wake_at(x, mk_now(g->env) + MK_SX_POLL_NS);
         return false;
     }
-    if (is_pending && x->current != NULL)
-        now = (struct mk_sx_report){now.record, x->seat.is_admitted, x->current->roster.epoch,
-                                    x->current->tip};
+    now.has_log = is_pending && x->current != NULL && x->seat.is_admitted;
+    if (is_pending && x->current != NULL && restart_can_name_tip(x)) {
+        now.epoch = x->current->roster.epoch;
+        now.tip = x->current->tip;
+    }
     is_new = x->restart.lsn != 0 || told->has_log != now.has_log || told->epoch != now.epoch ||
              told->tip.view != now.tip.view;
     x->restart.lsn = 0;
