@@ -36,6 +36,8 @@ WRITES = 'authentic at_most_once sessions_end admitted timely answered fresh'
 FOUNDING = 'one_founding one_disk'
 SKIP = 'result_stays skips_agree good_runs'
 SIMPLEX = 'one_chain honest_clear block_kept fresh_reads'
+RECOVERY = 'one_history true_base one_generation only_if_needed'
+SWITCH = 'one_start state_kept one_voter goes_on'
 
 
 def each(clauses: str, broken: str) -> dict[str, str]:
@@ -150,6 +152,24 @@ BOUNDS = [
     Bound('reconfigure', THREE + 'runs=2', 'one_change goes_on'),
     Bound('reconfigure', FIVE + 'liars=1 runs=1', 'one_change goes_on'),
 
+    Bound('recovery', FOUR + 'liars=1 lying_survivor blocks=1 recoveries=1 crashes=1', RECOVERY, reaches='believed',
+          without=each('no_later_block no_leaving no_durable_report no_all_begun no_honest_voter', 'one_history')
+          | each('no_equal_log', 'true_base') | each('no_few_left no_honest_beginner', 'only_if_needed')),
+    Bound('recovery', FOUR + 'liars=1 blocks=2 recoveries=1 crashes=1', RECOVERY, reaches='caught_up'),
+    Bound('recovery', FOUR + 'liars=1 blocks=0 recoveries=2', RECOVERY, without=each('no_one_per_disks', 'one_generation')),
+    Bound('recovery', FOUR + 'blocks=1 recoveries=1 crashes=1', 'finishes',
+          without=each('no_hold no_answer no_held_report', 'finishes')),
+    Bound('recovery', FOUR + 'liars=2 lying_survivor blocks=1 recoveries=1', fails='one_history'),
+
+    Bound('switch', FOUR + 'liars=1', SWITCH, reaches='crossed',
+          without=each('no_seal no_vouching', 'one_start') | each('no_snapshot no_certificate no_one_write', 'state_kept')
+          | each('no_spreading no_dropping', 'goes_on')),
+    Bound('switch', FOUR + 'liars=1 wipes=1', 'one_start state_kept one_voter', reaches='reseated',
+          without=each('no_silence', 'one_start') | each('no_sealed_seat', 'one_voter')),
+    Bound('switch', FOUR + 'liars=1 wipes=2', fails='state_kept'),
+    Bound('switch', FOUR + 'liars=1 restores=1', fails='one_voter'),
+    Bound('switch', THREE + 'liars=1', fails='one_start'),
+
     Bound('founding', FOUR + 'young=4', FOUNDING + ' completes', nightly=True),
     Bound('founding', FOUR + 'wipes=2', FOUNDING, nightly=True),
     Bound('log', FOUR + DEEPER + 'liars=1 wipes=1', LOG, nightly=True),
@@ -158,6 +178,9 @@ BOUNDS = [
     Bound('log', FOUR + FORK + 'liars=2', EVIDENCE, nightly=True),
     Bound('log', FIVE + BINARY + 'liars=2 wipes=1', LOG, nightly=True),
     Bound('log', SEVEN + BINARY + 'liars=2', LOG, nightly=True),
+    Bound('recovery', FOUR + 'liars=1 lying_survivor blocks=2 recoveries=1 crashes=1', RECOVERY, nightly=True),
+    Bound('recovery', FOUR + 'liars=1 blocks=1 recoveries=2', RECOVERY, nightly=True),
+    Bound('recovery', FOUR + 'blocks=2 recoveries=1 crashes=1', 'finishes', nightly=True),
     Bound('removal', FOUR + 'liars=1 rounds=2 orders=3', REMOVAL, nightly=True),
     Bound('removal', FOUR + 'liars=1 rounds=1 orders=4 wipes=2', REMOVAL, nightly=True),
     Bound('removal', FOUR + 'liars=1 rounds=2 orders=2 wipes=1', REMOVAL, nightly=True),
@@ -167,5 +190,7 @@ BOUNDS = [
     Bound('simplex', SEVEN + 'liars=2 views=4', SIMPLEX + ' view_ends', nightly=True),
     Bound('skip', FOUR + 'liars=1 attempts=2 wipes=1', SKIP, nightly=True),
     Bound('skip', FOUR + 'liars=1 attempts=3', SKIP + ' goes_on', nightly=True),
+    Bound('switch', FOUR + 'liars=1 wipes=1', SWITCH, nightly=True),
+    Bound('switch', FIVE + 'liars=1', SWITCH, nightly=True),
     Bound('writes', FOUR + 'liars=1 life=1 horizon=2 commands=3 reads=1', WRITES, nightly=True),
 ]

@@ -80,18 +80,17 @@ def cases_of(bound: Bound) -> Iterator[Callable[[Verifiers], None]]:
 
 def every_clause_is_needed(_: Verifiers) -> None:
     """each rule has a clause, and each clause breaks a property that holds with it at the same bound"""
-    trust: set[int] = set()
-    simplex: set[int] = set()
+    lists = {'simplex': 'simplex', 'reconfigure': 'simplex', 'recovery': 'recovery', 'switch': 'switch'}
+    numbers: dict[str, set[int]] = {}
     for model in {bound.model for bound in BOUNDS}:
-        rules = simplex if model in ('simplex', 'reconfigure') else trust
+        rules = numbers.setdefault(lists.get(model, 'trust'), set())
         shown = {clause for bound in BOUNDS if bound.model == model and not bound.nightly
                  for clause, name in bound.without.items() if name in bound.holds.split()}
         for clause, comment in declared(model).items():
             if clause.startswith('no_'):
                 assert clause in shown, f'no run leaves out {clause} of {model}.pml'
                 rules.add(int(comment.partition(':')[0]))
-    assert trust == set(range(1, 13)), trust
-    assert simplex == set(range(1, 10)), simplex
+    assert numbers == {'trust': set(range(1, 13)), 'simplex': set(range(1, 10)), 'recovery': {1, 2, 3, 4}, 'switch': {4, 5}}, numbers
 
 
 def show(verifiers: Verifiers, model: str, settings: str) -> None:
