@@ -374,6 +374,92 @@ static void a_forced_removal_completes_it(void **state)
     switch_finish(c, 0x1f, 2);
 }
 
+static void a_leader_that_never_begins_it_is_replaced(void **state)
+{
+    struct cluster *c = switch_on_raft((struct cluster_options){.seed = 22});
+    unsigned liar;
+
+    (void)state;
+    c->old = 0;
+    switch_reboot(c, 1);
+    world_run(c->w, 1000);
+    UNTIL(c, switch_leader(c) != NULL);
+    liar = (unsigned)cluster_leader(c);
+    switch_leader(c)->options.switch_ms = UINT32_MAX / 2;
+    switch_leader(c)->switching.due_ns = 0;
+    UNTIL(c, switch_is_done(c, ~0u));
+    for (unsigned i = 0; i < c->n; i++)
+        assert_true(i == liar || !cluster_warns(c, i, "kept a write"));
+    switch_finish(c, 0xf, 2);
+}
+
+/* Too few sign while that member leads, as if it kept the entry from one and did not sign itself.
+ */
+static void a_leader_that_never_finishes_it_is_replaced(void **state)
+{
+    struct cluster *c = switch_on_raft((struct cluster_options){.seed = 26});
+    const unsigned liar = switch_upgrade(c), kept_out = (liar + 1) % 4;
+
+    (void)state;
+    cluster_group(c, liar)->epoch.vouched = cluster_group(c, kept_out)->epoch.vouched = 2;
+    UNTIL(c, mk_switch_phase(cluster_group(c, kept_out)) == MK_SWITCH_STORED);
+    UNTIL(c, cluster_leader(c) >= 0 && cluster_leader(c) != (int)liar);
+    cluster_group(c, kept_out)->epoch.vouched = 0;
+    mk_group_wake(cluster_group(c, kept_out));
+    switch_finish(c, 0xf, 2);
+}
+
+/* It names a new disk, and then takes no entry. */
+static void a_member_that_never_votes_does_not_prevent_it(void **state)
+{
+    struct cluster *c = switch_on_raft((struct cluster_options){.seed = 23});
+    struct mk_group *liar;
+
+    (void)state;
+    c->old = 0;
+    world_crash(c->w, 0);
+    cluster_lose_disk(c, 0);
+    UNTIL(c, cluster_group(c, 0)->order.is_open);
+    liar = cluster_group(c, 0);
+    liar->restored = (struct mk_restored_part){.listens = true, .until_ns = UINT64_MAX};
+    UNTIL(c, switch_is_done(c, 0xe));
+    switch_reboot(c, 1);
+    switch_finish(c, 0xf, 2);
+}
+
+static void a_member_that_keeps_reconnecting_does_not_prevent_it(void **state)
+{
+    struct cluster *c = switch_on_raft((struct cluster_options){.seed = 24});
+
+    (void)state;
+    c->old = 0;
+    for (unsigned k = 0; !switch_is_done(c, 0xe); k++) {
+        assert_true(k < 40);
+        world_kill(c->w, 0);
+        world_run(c->w, 200);
+        world_restart(c->w, 0);
+        world_run(c->w, 1500);
+    }
+    switch_finish(c, 0xf, 2);
+}
+
+/* Below that level, it may be an older host. */
+static void an_absent_member_prevents_it_only_below_its_level(void **state)
+{
+    struct cluster *c = switch_on_raft((struct cluster_options){.seed = 25});
+
+    (void)state;
+    world_crash(c->w, 0);
+    world_run(c->w, LATER_MS);
+    assert_false(switch_is_done(c, 0xe));
+    mk_level_propose(switch_leader(c),
+                     &(struct mk_logged){mk_logged_Level, .u.level = {OLDER + 1}});
+    UNTIL(c, switch_is_done(c, 0xe));
+    c->old = 0;
+    world_restart(c->w, 0);
+    switch_finish(c, 0xf, 2);
+}
+
 int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
@@ -389,6 +475,11 @@ int main(int argc, char **argv)
         cmocka_unit_test(former_founders_cannot_forge_it),
         cmocka_unit_test(an_unserved_offer_does_not_delay_it),
         cmocka_unit_test(former_founders_cannot_order_a_removal),
+        cmocka_unit_test(a_leader_that_never_begins_it_is_replaced),
+        cmocka_unit_test(a_leader_that_never_finishes_it_is_replaced),
+        cmocka_unit_test(a_member_that_never_votes_does_not_prevent_it),
+        cmocka_unit_test(a_member_that_keeps_reconnecting_does_not_prevent_it),
+        cmocka_unit_test(an_absent_member_prevents_it_only_below_its_level),
     };
 
     if (argc > 1)

@@ -13,9 +13,14 @@ struct mk_prepare_part {
     struct mk_prepared *change; /* NULL: none */
 };
 
-/** The leader's wait before it switches to Simplex. */
+/** The wait for the switch to Simplex. */
 struct mk_switching_part {
-    uint64_t due_ns; /* 0: the committee cannot switch now */
+    uint64_t due_ns;   /* 0: the committee cannot switch now */
+    uint64_t seen_ns;  /* the last turn, if the state and the members' protocols allowed it then */
+    uint64_t open_ns;  /* for how long they have, in all */
+    uint64_t leader;   /* the last one's Raft id */
+    uint64_t led_ns;   /* its part of open_ns */
+    uint64_t again_ns; /* of the next look, and of the next complaint */
 };
 
 /** The leader's steps towards the configuration that the seats ask for. */

@@ -14,6 +14,7 @@
 #include "group/core/distance.h"
 #include "group/core/wake.h"
 #include "group/raft/leader_checks.h"
+#include "group/raft/prepare.h"
 #include "group/raft/raft_int.h"
 #include "net/bulk.h"
 #include "state/sessions.h"
@@ -74,9 +75,11 @@ static void censorship_bar(struct mk_group *g, struct mk_member *m)
     c->barred = m->peer;
     c->until_ns = mk_now(g->env) + BAR_NS;
     c->leaderless_ns = 0;
-    mk_warning_doubt(g, m,
-                     "kept a write out of the log as leader, so a majority stopped following it; "
-                     "it is still a member: ask its owner to check it, or remove it");
+    if (!mk_switching_is_late(g)) /* for that, another member may be to blame */
+        mk_warning_doubt(
+            g, m,
+            "kept a write out of the log as leader, so a majority stopped following it; "
+            "it is still a member: ask its owner to check it, or remove it");
     /* A broken link to the leader starts an election at once, also in a group at rest. */
     mk_drive_link(g, m, false);
     mk_drive_link(g, m, true);
@@ -231,12 +234,20 @@ static bool censorship_needs_entry(const struct mk_group *g, struct mk_bytes log
     return needs;
 }
 
-static void censorship_complain(struct mk_group *g, const struct mk_member *leader)
+void mk_censorship_complain(struct mk_group *g)
 {
-    const struct mk_member_message msg = {mk_member_message_Complaint, .u.complaint = leader->peer};
+    const struct mk_member *leader = censorship_leader(g);
 
-    censorship_send_all(g, &msg);
+    if (leader == NULL)
+        return;
+    censorship_send_all(
+        g, &(struct mk_member_message){mk_member_message_Complaint, .u.complaint = leader->peer});
     mk_censorship_complaint_received(g->members.v[g->members.self], &leader->peer);
+}
+
+unsigned mk_censorship_doublings(const struct mk_group *g)
+{
+    return mk_now(g->env) < g->censorship.until_ns ? g->censorship.doublings : 0;
 }
 
 static void censorship_check(struct mk_group *g, struct mk_member *m)
@@ -245,7 +256,6 @@ static void censorship_check(struct mk_group *g, struct mk_member *m)
     const struct mk_member_message msg = {mk_member_message_Overdue,
                                           .u.overdue = mk_buf_bytes(&t->logged)};
     struct mk_member *leader = censorship_leader(g);
-    unsigned doublings = mk_now(g->env) < g->censorship.until_ns ? g->censorship.doublings : 0;
 
     if (leader == NULL || t->term != mk_consensus_term(g->drive.raft) ||
         !censorship_needs_entry(g, msg.u.overdue)) {
@@ -253,8 +263,8 @@ static void censorship_check(struct mk_group *g, struct mk_member *m)
         return;
     }
     if (mk_state_index(g->st) >= t->last && !censorship_is_excused(leader, t->checked_ns)) {
-        if (t->sends++ >= MISSES << doublings)
-            censorship_complain(g, leader);
+        if (t->sends++ >= MISSES << mk_censorship_doublings(g))
+            mk_censorship_complain(g);
         if (m->i == g->members.self) /* the others may have been tracking an earlier one of ours */
             censorship_send_all(g, &msg);
         else

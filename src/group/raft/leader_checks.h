@@ -2,7 +2,7 @@
  *
  * reports.c     members tell each other of their disks, on request
  * slow_disk.c   a leader with a slow disk hands over
- * censorship.c  followers replace a leader that drops a write */
+ * censorship.c  followers replace a leader that drops a write, or does not switch to Simplex */
 #ifndef GROUP_LEADER_CHECKS_H
 #define GROUP_LEADER_CHECKS_H
 
@@ -24,6 +24,10 @@ bool mk_slow_disk_warning(const struct mk_group *g, char out[MK_REASON_MAX]);
 void mk_censorship_overdue(struct mk_group *g, const struct mk_blob *entry);
 void mk_censorship_overdue_received(struct mk_member *m, struct mk_bytes logged);
 void mk_censorship_complaint_received(struct mk_member *m, const struct mk_peer *leader);
+/** Asks the others to replace the present leader. It counts for three seconds or more. */
+void mk_censorship_complain(struct mk_group *g);
+/** How often the patience with a leader has doubled. */
+unsigned mk_censorship_doublings(const struct mk_group *g);
 void mk_censorship_applied(struct mk_group *g, const struct mk_blob *entry);
 /** Was it replaced as leader, so that it gets no vote and is not followed for now? */
 bool mk_censorship_bars(const struct mk_member *m);

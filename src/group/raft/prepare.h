@@ -24,6 +24,7 @@ void mk_voters_seat(struct mk_member *m);
 void mk_switching_turn(struct mk_group *g);
 uint64_t mk_switching_deadline(const struct mk_group *g);
 bool mk_switching_is_possible(const struct mk_group *g); /* with the next epoch */
+bool mk_switching_is_late(const struct mk_group *g);     /* under the present leader */
 
 /** As the leader: mk_prepare_begin(), unless a new peer is absent or too old. */
 int mk_prepare_offer(struct mk_group *g, const struct mk_proposal *p, struct mk_fault *reterr);
