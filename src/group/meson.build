@@ -32,7 +32,7 @@ mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c'
   'requests/lanes.c', 'requests/throttle.c')
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.c', 'roster/ended.c', 'roster/epoch.c',
   'roster/found.c', 'roster/lineage.c', 'roster/replace.c', 'roster/reseat.c', 'roster/reserved.c', 'roster/slots.c',
-  'roster/founding.c', 'roster/standby.c', 'roster/switched.c', 'roster/unlisted.c')
+  'roster/choice.c', 'roster/founding.c', 'roster/standby.c', 'roster/switched.c', 'roster/unlisted.c')
 mosaik_src += files('simplex/blocks.c', 'simplex/change.c', 'simplex/driver.c', 'simplex/epochs.c', 'simplex/formats.c',
   'simplex/evidence.c', 'simplex/instance.c', 'simplex/journal.c', 'simplex/links.c', 'simplex/log.c', 'simplex/payload.c',
   'simplex/batching.c', 'simplex/duties.c', 'simplex/pace.c', 'simplex/role.c', 'simplex/shares.c',

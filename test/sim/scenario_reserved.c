@@ -10,6 +10,7 @@
 #include "group/raft/prepare.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
+#include "net/net_int.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -303,6 +304,72 @@ static void test_a_liar_misleads_nobody(void **state)
     finish(c);
 }
 
+/* Member 3 poses as an older host to those members, until that time has passed or one is seated. */
+static void deceive(struct cluster *c, unsigned members, uint64_t ms)
+{
+    for (const uint64_t end = world_time(c->w) + ms; world_time(c->w) < end && world_step(c->w);) {
+        for (unsigned i = 0; i < 3; i++) {
+            const struct mk_group *g = cluster_group(c, i);
+            struct mk_link *l = g != NULL ? mk_net_link(g->outer, &c->peers[3]) : NULL;
+
+            if (l != NULL && (members >> i & 1) != 0)
+                l->protocols.newest = MK_PROTOCOL_STATEMENTS - 1;
+            if (g != NULL && g->found.known)
+                return;
+        }
+    }
+}
+
+static void assert_one_founding(struct cluster *c, bool is_simplex)
+{
+    world_crash(c->w, 3);
+    for (unsigned i = 0; i < 3; i++) {
+        for (unsigned k = 0; !cluster_group(c, i)->order.is_open; k++)
+            assert_true(k < 100000 && world_step(c->w));
+        assert_int_equal(cluster_group(c, i)->simplex != NULL, is_simplex);
+    }
+    assert_int_equal(cluster_set(c, "a", "1", PATIENCE_MS), 0);
+    cluster_free(c);
+}
+
+static void test_a_liar_that_names_two_protocols_splits_nothing(void **state)
+{
+    (void)state;
+    for (unsigned deceived = 1; deceived < 8 && world_uses_simplex(); deceived++) {
+        struct cluster *c =
+            release_new((struct cluster_options){.seed = deceived, .trust = MK_TRUST_MAJORITY});
+
+        c->deceived = true;
+        accept_release(c, FOUR);
+        deceive(c, deceived, PATIENCE_MS);
+        assert_one_founding(c, /* is_simplex= */ (deceived & (deceived - 1)) == 0);
+    }
+}
+
+/* The liar makes the quorum, and tells the truth after the restart of the member that it deceived.
+ */
+static void test_members_that_disagree_wait_for_a_third(void **state)
+{
+    struct cluster *c = release_new((struct cluster_options){.trust = MK_TRUST_MAJORITY});
+    struct mk_group_status s;
+
+    (void)state;
+    if (!world_uses_simplex()) {
+        cluster_free(c);
+        return;
+    }
+    c->deceived = true;
+    accept_release(c, 0x0b);
+    deceive(c, 0x1, 10000);
+    cluster_status(c, 1, &s);
+    assert_non_null(strstr(s.why, "disagree"));
+    accept_release(c, 0x01);
+    stays_blank(c, 1, "disagree");
+    accept_release(c, 0x04);
+    deceive(c, 0x4, PATIENCE_MS);
+    assert_one_founding(c, /* is_simplex= */ false);
+}
+
 /* Members accept in any order, some with new disks, and crash at any moment of the founding. */
 static void play(uint64_t seed)
 {
@@ -363,7 +430,7 @@ static void test_the_first_write_meets_the_newest_revision(void **state)
     }
 }
 
-int main(void)
+int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_any_member_may_come_late),
@@ -377,8 +444,12 @@ int main(void)
         cmocka_unit_test(test_the_first_write_meets_the_newest_revision),
         RAFT_ONLY(test_older_members),
         cmocka_unit_test(test_a_liar_misleads_nobody),
+        cmocka_unit_test(test_a_liar_that_names_two_protocols_splits_nothing),
+        cmocka_unit_test(test_members_that_disagree_wait_for_a_third),
         cmocka_unit_test(test_crashes_at_any_step),
     };
 
+    if (argc > 1)
+        cmocka_set_test_filter(argv[1]);
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -102,6 +102,7 @@ struct mk_member {
     uint64_t ask_seat_ns; /* when it may be asked for that again */
     struct mk_signature seat_signature;
     enum mk_seat_answer seat_told, seat_heard; /* reserved.c: on this conversation */
+    struct mk_older_hosts older_hosts;
 
     struct mk_member_results results; /* results.c */
     struct mk_member_room room;       /* comeback.c */
@@ -175,6 +176,7 @@ struct mk_group {
     struct mk_admission_part admission;
     struct mk_found_part found;
     struct mk_reserved_part reserved;
+    struct mk_choice_part choice;
     struct mk_reseat_part reseat;
     struct mk_lineage_part lineage;
     struct mk_ended_part ended;

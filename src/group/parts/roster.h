@@ -23,6 +23,17 @@ struct mk_reserved_part {
     uint64_t begin_ns; /* when it stops waiting for the rest; 0: no quorum is there */
 };
 
+/** Choosing the ordering of that founding. */
+struct mk_choice_part {
+    uint64_t lsn; /* of its report of older hosts; 0: none is being stored */
+};
+
+/** A member's report of older hosts, on its present conversation (choice.c). */
+struct mk_older_hosts {
+    uint32_t bits; /* by position in the first roster */
+    bool is_heard, is_told;
+};
+
 /** Whether a peer may take its reserved seat. */
 enum mk_seat_answer { MK_SEAT_UNANSWERED, MK_SEAT_AGREED, MK_SEAT_REFUSED };
 

@@ -9,7 +9,7 @@
  *   the log is older than the release, so no earlier disk can have run this deployment
  *   enough members to make a quorum agree, and none agrees that has met the holder of that seat
  *
- *   undecided --(a quorum agrees)-----------------> stores that Founding
+ *   undecided --(a quorum agrees)-----------------> chooses the ordering, stores that Founding
  *   undecided --(too many refuse for a quorum)----> draws a random id: an ordinary blank member
  *
  * An undecided member names Raft id 0. An ordinary founder of any release needs an id of everybody,
@@ -20,6 +20,7 @@
 #include "group/core/distance.h"
 #include "group/core/wake.h"
 #include "group/core/written.h"
+#include "group/roster/choice.h"
 #include "group/roster/founding.h"
 #include "state/carry.h"
 #include "state/ordering.h"
@@ -162,6 +163,7 @@ bool mk_reserved_is_vacant(const struct mk_member *m)
 
 void mk_reserved_greet(struct mk_member *m)
 {
+    mk_choice_greet(m);
     m->seat_told = MK_SEAT_UNANSWERED;
     m->seat_heard = m->newest >= MK_PROTOCOL_RESERVED ? MK_SEAT_UNANSWERED : MK_SEAT_REFUSED;
 }
@@ -232,51 +234,32 @@ static size_t reserved_quorum(const struct mk_group *g)
     return mk_trust_quorum(mk_seals_trust(g), &g->plan.roster);
 }
 
-/* All must choose alike, so what one liar can claim counts last. An absent host is not taken for
- * an older one, since it does not hold the level back either. */
-static bool reserved_chooses_simplex(const struct mk_group *g)
-{
-    const struct mk_peers *peers = &g->plan.roster.peers;
-    const enum mk_inherited inherited = mk_founding_inherits(g);
-    size_t on_raft = 0, on_simplex = 0, older = 0, linked = 1;
-
-    for (size_t i = 0; i < peers->n; i++) {
-        const struct mk_member *m = mk_members_find(g, &peers->v[i]);
-        const struct mk_link *l = mk_net_link(g->outer, &peers->v[i]);
-
-        linked += l != NULL;
-        older += l != NULL && mk_link_protocols(l).newest < MK_PROTOCOL_STATEMENTS;
-        if (m == NULL || !m->up || !m->founded || !mk_reserved_is_id(m->raft_id, i))
-            continue;
-        on_raft += m->raft_id == mk_reserved_id(i);
-        on_simplex += m->raft_id != mk_reserved_id(i);
-    }
-    if (!mk_founding_can_use_simplex(g))
-        return false;
-    if (mk_max(on_raft, on_simplex) > peers->n - reserved_quorum(g))
-        return on_simplex > on_raft;
-    if (inherited != MK_INHERITS_NOTHING)
-        return inherited == MK_INHERITS_SIMPLEX;
-    return on_simplex > on_raft || (older == 0 && (on_raft == 0 || linked == peers->n));
-}
-
 /* The first to store the Founding needs the permission to found, and gives the rest a moment. */
 static void reserved_decide(struct mk_group *g)
 {
     const struct reserved_tally t = reserved_count(g);
     const size_t n = g->plan.roster.peers.n, quorum = reserved_quorum(g);
     const bool may_begin = t.agreed >= quorum && g->options.found && t.older == NULL;
+    const struct mk_peer *disputed;
+    enum mk_choice choice;
+    bool is_due;
 
     if (!may_begin)
         g->reserved.begin_ns = 0;
     else if (g->reserved.begin_ns == 0)
         g->reserved.begin_ns = mk_now(g->env) + mk_members_patience_ns(g, RESERVED_GRACE_MS, 10);
-    if (!reserved_is_first_epoch(g) || t.refused > n - quorum)
+    if (!reserved_is_first_epoch(g) || t.refused > n - quorum) {
         mk_found_decline_reserved(g);
-    else if ((t.agreed >= quorum && t.founded) ||
-             (may_begin && (t.agreed + t.refused == n || mk_now(g->env) >= g->reserved.begin_ns)))
+        return;
+    }
+    is_due = (t.agreed >= quorum && t.founded) ||
+             (may_begin && (t.agreed + t.refused == n || mk_now(g->env) >= g->reserved.begin_ns));
+    if (is_due || g->choice.lsn != 0 || (t.agreed >= quorum && mk_choice_has_reports(g)))
+        mk_choice_report(g);
+    choice = is_due ? mk_choice_of(g, &disputed) : MK_CHOICE_OPEN;
+    if (choice != MK_CHOICE_OPEN)
         mk_found_take_reserved(g, reserved_position(g, mk_net_self(g->net)),
-                               reserved_chooses_simplex(g));
+                               choice == MK_CHOICE_SIMPLEX);
 }
 
 void mk_reserved_turn(struct mk_group *g)
@@ -290,16 +273,24 @@ void mk_reserved_turn(struct mk_group *g)
 
 uint64_t mk_reserved_deadline(const struct mk_group *g)
 {
-    return mk_found_phase(g) == MK_FOUND_UNDECIDED && g->reserved.begin_ns != 0
-               ? g->reserved.begin_ns
-               : UINT64_MAX;
+    const uint64_t begin_ns = g->reserved.begin_ns;
+
+    if (mk_found_phase(g) != MK_FOUND_UNDECIDED)
+        return UINT64_MAX;
+    return mk_min(mk_choice_deadline(g), begin_ns > mk_now(g->env) ? begin_ns : UINT64_MAX);
 }
 
 void mk_reserved_explain(const struct mk_group *g, char *out, size_t n)
 {
     const struct reserved_tally t = reserved_count(g);
+    const struct mk_peer *disputed;
 
-    if (t.agreed >= reserved_quorum(g) && t.older != NULL)
+    if (mk_choice_of(g, &disputed) == MK_CHOICE_OPEN && disputed != NULL)
+        snprintf(out, n,
+                 "waits for another member to run the release, since those that do disagree on "
+                 "whether %.16s runs 0.5.0 or earlier",
+                 MK_HEX(disputed));
+    else if (t.agreed >= reserved_quorum(g) && t.older != NULL)
         snprintf(out, n,
                  "waits for %.16s, whose older program could not join later: its owner must accept "
                  "the release, upgrade, or stop the node",

@@ -15,6 +15,7 @@
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
 #include "group/roster/carry.h"
+#include "group/roster/choice.h"
 #include "group/roster/reserved.h"
 #include "group/roster/roster.h"
 #include "group/roster/switched.h"
@@ -73,6 +74,9 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         break;
     case mk_member_message_Founding:
         mk_found_received(g, m, &msg->u.founding);
+        break;
+    case mk_member_message_OlderHosts:
+        mk_choice_received(m, msg->u.older_hosts);
         break;
     case mk_member_message_SeatIsFree:
         mk_reserved_received(m, msg->u.seat_is_free);
