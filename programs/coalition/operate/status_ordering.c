@@ -129,6 +129,37 @@ static void ordering_find_awaited(struct ordering_review *r, json_t *awaited)
     mk_buf_done(&next);
 }
 
+static void ordering_find_blocker(struct ordering_review *r, json_t *blocker, size_t may_lie)
+{
+    const char *peer = text_at(blocker, "peer"), *must = text_at(blocker, "must");
+    const json_t *by = json_object_get(blocker, "reported_by");
+    const bool is_certain = json_array_size(by) > may_lie;
+    json_t *witness = json_pack("{s:O}", "peer", json_array_get(by, 0));
+    const char *what, *next;
+
+    (void)ordering_label(r, blocker);
+    if (is_certain) {
+        what = mk_arena_printf(&r->arena,
+                               "keeps the committee on Raft: %zu members report that it must %s, "
+                               "although it answers as an upgraded host",
+                               json_array_size(by), must);
+        next = mk_arena_printf(
+            &r->arena,
+            "%s; if it blocks that too, they run `coalition committee FILE --force --remove %.16s`",
+            ordering_advise_replacement(r, "ask its owner to check its links and room, or", peer),
+            peer);
+    } else {
+        what = mk_arena_printf(
+            &r->arena, "must %s before the switch to Simplex, by the word of %s%s alone", must,
+            ordering_label(r, witness), json_array_size(by) > 1 ? " and few others" : "");
+        next = "ask their owners to check the link between them; if it works, one of them lies: "
+               "move the lead to a third host with `coalition committee FILE --transfer PEER`, and "
+               "replace the one that this host then names";
+    }
+    ordering_add_fault(r, "blocks_switch", peer, what, next);
+    json_decref(witness);
+}
+
 json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust, const char *path)
 {
     struct ordering_review r = {json_array()};
@@ -144,6 +175,9 @@ json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust,
         ordering_find_conflicts(&r, h, trust);
         ordering_find_misses(&r, json_object_get(o, "turns"));
         ordering_find_awaited(&r, json_object_get(o, "switch_awaits"));
+        for (size_t i = 0; i < json_array_size(json_object_get(o, "switch_blockers")); i++)
+            ordering_find_blocker(&r, json_array_get(json_object_get(o, "switch_blockers"), i),
+                                  mk_max((h->n - 1) / 3, 1));
     }
     json_object_set_new(o, "faults", r.faults);
     mk_arena_done(&r.arena);

@@ -4,11 +4,26 @@
 #include "group/certificates/conflicts.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
+#include "state/headroom.h"
 #include "state/retirement.h"
 
 #include <internal/levels.h>
 
 #define ORDERING_MISSES_MIN 4u /* fewer may be one slow moment */
+
+static const char *ordering_demand(const struct mk_member *m)
+{
+    const enum mk_headroom_vote room = mk_headroom_vote_of(m->g->st, &m->peer);
+
+    if (!mk_member_is_live(m))
+        return "return";
+    if (m->newest < MK_PROTOCOL_STATEMENTS)
+        return "upgrade";
+    return mk_headroom_stops_growth(m->g->st) && room != MK_HEADROOM_ENOUGH &&
+                   room != MK_HEADROOM_AGREES
+               ? "make room"
+               : NULL;
+}
 
 static void ordering_observe(struct mk_ordering_member *io, const struct mk_member *m,
                              bool awaits_switch)
@@ -22,8 +37,8 @@ static void ordering_observe(struct mk_ordering_member *io, const struct mk_memb
     io->is_linked = mk_member_is_live(m);
     io->is_failing =
         io->is_linked && t.recent_missed >= ORDERING_MISSES_MIN && 2 * t.recent_missed >= t.recent;
-    io->is_awaited = awaits_switch && m->i != m->g->members.self &&
-                     (!io->is_linked || m->newest < MK_PROTOCOL_STATEMENTS);
+    io->must = awaits_switch && m->i != m->g->members.self ? ordering_demand(m) : NULL;
+    io->is_awaited = io->must != NULL;
 }
 
 void mk_ordering_of(struct mk_group *g, struct mk_ordering *ret)
@@ -78,8 +93,8 @@ void mk_ordering_put_status(json_t *io, const struct mk_ordering *o)
         if (o->is_simplex)
             json_array_append_new(rows, ordering_turns_json(m));
         else if (m->is_awaited)
-            json_array_append_new(rows, json_pack("{s:o, s:s}", "peer", json_id(&m->peer), "must",
-                                                  m->is_linked ? "upgrade" : "return"));
+            json_array_append_new(
+                rows, json_pack("{s:o, s:s}", "peer", json_id(&m->peer), "must", m->must));
     }
     json_object_set_new(io, o->is_simplex ? "turns" : "switch_awaits", rows);
 }

@@ -13,6 +13,7 @@ struct mk_ordering_member {
     uint64_t turns, missed, recent, recent_missed;             /* as in struct mk_order_turns */
     uint64_t leads_view, is_failing, has_conflict, is_awaited; /* 0 or 1, as metrics need them */
     bool is_linked;
+    const char *must; /* what the switch to Simplex awaits of it; NULL: nothing */
 };
 
 struct mk_ordering {

@@ -1,6 +1,8 @@
 /* reports.c - see internal/reports.h. */
 #include <internal/reports.h>
 
+#include "node/status/blockers.h"
+
 #include <string.h>
 
 static bool reports_has_text(const json_t *o, const char *key, const char *text)
@@ -140,6 +142,7 @@ static json_t *reports_raft(const struct mk_reports *r, const struct mk_health *
                                   json_pack("{s:o, s:s}", "peer", json_id(&h->members[i].peer),
                                             "must", r->v[i] != NULL ? "upgrade" : "return"));
     json_object_set_new(o, "switch_awaits", awaited);
+    json_object_set_new(o, "switch_blockers", mk_reports_blockers(r, h));
     return o;
 }
 
