@@ -85,7 +85,7 @@ static int open_member(struct process *p, struct mk_fault *f)
 {
     const struct cluster *c = p->c;
 
-    if (c->o.release && (c->old >> p->i & 1) == 0)
+    if (c->o.release && ((c->old >> p->i & 1) == 0 || c->o.old_protocol >= MK_PROTOCOL_RESERVED))
         mk_reserved_date_store(p->env, p->store);
     if ((c->unaccepted >> p->i & 1) != 0)
         return 0;

@@ -370,6 +370,33 @@ static void test_members_that_disagree_wait_for_a_third(void **state)
     assert_one_founding(c, /* is_simplex= */ false);
 }
 
+/* Hosts of 0.5.0 and 0.6.0 send no reports. In half of the runs, one upgraded member comes late. */
+static void test_released_hosts_found_with_the_others(void **state)
+{
+    static const unsigned older[] = {0x1, 0x4, 0x5};
+
+    (void)state;
+    for (unsigned k = 0; k < 4 * MK_COUNT(older) && world_uses_simplex(); k++) {
+        const bool knows_simplex = k % 2 != 0;
+        const unsigned late = k / 2 % 2 * 0x8;
+        struct cluster *c = release_new(
+            (struct cluster_options){.seed = k,
+                                     .trust = MK_TRUST_MAJORITY,
+                                     .old = older[k / 4],
+                                     .old_protocol = MK_PROTOCOL_STATEMENTS - !knows_simplex});
+
+        accept_release(c, FOUR & ~late);
+        works(c, "1");
+        accept_release(c, late);
+        assert_true(world_run_until(c->w, all_vote, c, PATIENCE_MS));
+        for (unsigned i = 0; i < 4; i++) {
+            assert_true(holds_reserved(c, i));
+            assert_int_equal(cluster_group(c, i)->simplex != NULL, knows_simplex);
+        }
+        finish(c);
+    }
+}
+
 /* Members accept in any order, some with new disks, and crash at any moment of the founding. */
 static void play(uint64_t seed)
 {
@@ -446,6 +473,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_a_liar_misleads_nobody),
         cmocka_unit_test(test_a_liar_that_names_two_protocols_splits_nothing),
         cmocka_unit_test(test_members_that_disagree_wait_for_a_third),
+        cmocka_unit_test(test_released_hosts_found_with_the_others),
         cmocka_unit_test(test_crashes_at_any_step),
     };
 
