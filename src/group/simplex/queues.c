@@ -388,6 +388,9 @@ void mk_sx_queues_draw(struct mk_sx *x, const struct mk_bytes *pending, size_t n
     const unsigned n = x->g->members.n;
     struct queues_draft d = {.room = hold.is_busy ? MK_SX_TAIL_MAX : MK_SIMPLEX_PAYLOAD_MAX};
 
+    /* Its queues still have all that the missing blocks have logged. */
+    if (mk_sx_status(x).finalized.view > mk_sx_status(x).committed.view)
+        return;
     for (unsigned i = 0; i < n; i++) {
         d.next[i] = x->peers[i].queue.inputs.next;
         mk_list_each_of (struct queues_input, in, &x->peers[i].queue.inputs, node)
