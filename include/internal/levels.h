@@ -66,6 +66,7 @@
 #define MK_PROTOCOL_CHOICE 8u  /* members with reserved seats report which hosts are older */
 #define MK_PROTOCOL_REPORTS 8u /* a member answers a report of a recovery with its own */
 #define MK_PROTOCOL_TRIMMING 8u
+#define MK_PROTOCOL_PROBES 8u   /* a forwarded question for the status may ask for probes */
 #define MK_PROTOCOL_COMEBACK 8u /* a member that has left asks whether the state fits again */
 #define MK_PROTOCOL_CANCEL 8u   /* and a member refuses a writer before that signs anything */
 #define MK_PROTOCOL_ABSENT 8u   /* a member tells a refused writer who is absent */

@@ -36,8 +36,9 @@ int examined_find(struct examined *e, const char *name, struct examined_committe
 
 /** Is it a file or a handshake, which no release keeps up to date? */
 bool examined_may_be_old(const struct examined *e);
-/** Asks the members of all committees at once; given. NULL if no file has opened. */
-struct mk_survey *examined_survey(const struct examined *e, uint32_t timeout_ms);
+/** Asks the members of all committees at once, with `probes` as in health_probe(); given. NULL if
+ * no file has opened. */
+struct mk_survey *examined_survey(const struct examined *e, uint32_t timeout_ms, bool probes);
 /** health_read() of the i-th committee. */
 void examined_health(struct health *ret, const struct examined *e, const struct mk_survey *s,
                      size_t i);

@@ -24,8 +24,11 @@ struct health {
     const struct health_member *best; /* the leader, else the one that knows most; NULL: none */
     struct mk_reports reports;        /* the members' components again */
     struct mk_health verdict;
+    bool is_undecided; /* the probes had no outcome in time */
 };
 
+/** Has the survey ask for probes. Their wait ends with timeout_ms only if --timeout was given. */
+void health_probe(struct mk_survey *s, uint32_t timeout_ms);
 /** As mk_survey_health(). ret is given: health_done(). */
 void health_read(struct health *ret, const struct mk_survey *s, size_t committee,
                  const struct mk_reference *r, bool any_deployment);

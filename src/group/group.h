@@ -176,6 +176,41 @@ struct mk_group_link {
 /** The next member that came or went since the last report; false if there is none. */
 bool mk_group_link_news(struct mk_group *g, struct mk_group_link *ret);
 
+/* --- health ---------------------------------------------------------------------------------- */
+
+enum mk_conduct {
+    MK_CONDUCT_FINE,
+    MK_CONDUCT_SLOW,      /* its votes or signatures arrive late, or it is catching up */
+    MK_CONDUCT_SILENT,    /* it has no link, or sends neither votes nor signatures */
+    MK_CONDUCT_UNSIGNING, /* it keeps up with the log, but its signatures are missing or invalid */
+    MK_CONDUCT_FLOODING,
+};
+const char *mk_conduct_name(enum mk_conduct c);
+
+struct mk_member_health {
+    struct mk_peer peer;
+    enum mk_conduct conduct;
+    uint64_t late_ms;          /* its usual delay, or how long a signature has been missing */
+    uint64_t sync_ms;          /* of its disk, as it reports */
+    bool is_invalid;           /* of one that does not sign: it has sent an invalid signature */
+    bool is_awaited;           /* its verdict follows within seconds of the last probe */
+    char flood[MK_REASON_MAX]; /* how it floods, whatever its conduct; empty: it does not */
+};
+
+struct mk_group_health {
+    bool is_stalled; /* certified writes or fresh reads do not complete */
+    uint64_t waited_ms;
+    bool is_probing;                                /* a probe is under way */
+    struct mk_member_health members[MK_ROSTER_MAX]; /* the roster; only Simplex judges them */
+    size_t n;
+};
+/** What this member alone has observed (spec/trust.md, "Stalls"). An idle one has nothing to
+ * observe, so call mk_group_probe() first. It may ask for a clock reading. */
+void mk_group_health(struct mk_group *g, struct mk_group_health *ret);
+/** Where a minority may lie, begins a fresh certified read of all surfaces, which changes no data.
+ * It does nothing within a second of the last one, or without a quorum. */
+void mk_group_probe(struct mk_group *g);
+
 /* --- the course of one write --------------------------------------------------------------- */
 
 #define MK_TRACED_MAX 4u /* senders at once */

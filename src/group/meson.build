@@ -2,7 +2,7 @@ mosaik_src += files('admin/access.c', 'admin/stating.c', 'admin/code_in_force.c'
 mosaik_src += files('certificates/completed.c', 'certificates/conflicts.c', 'certificates/heads.c',
   'certificates/overdue.c', 'certificates/recorded.c', 'certificates/rejoin.c', 'certificates/results.c',
   'certificates/seals.c', 'certificates/sightings.c', 'certificates/stall.c', 'certificates/testimony.c',
-  'certificates/kept.c', 'certificates/withheld.c')
+  'certificates/kept.c', 'certificates/signers.c', 'certificates/withheld.c')
 mosaik_src += files('core/older.c')
 mosaik_src += files('core/admission.c', 'core/code.c', 'core/course.c', 'core/facts.c', 'core/handover.c',
   'core/life.c', 'core/members.c', 'core/notices.c', 'core/order.c', 'core/outbox.c', 'core/removals.c',
@@ -35,7 +35,7 @@ mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.
   'roster/choice.c', 'roster/founding.c', 'roster/standby.c', 'roster/switched.c', 'roster/unlisted.c')
 mosaik_src += files('simplex/blocks.c', 'simplex/change.c', 'simplex/driver.c', 'simplex/epochs.c', 'simplex/formats.c',
   'simplex/evidence.c', 'simplex/instance.c', 'simplex/journal.c', 'simplex/links.c', 'simplex/log.c', 'simplex/payload.c',
-  'simplex/batching.c', 'simplex/duties.c', 'simplex/pace.c', 'simplex/role.c', 'simplex/shares.c',
+  'simplex/batching.c', 'simplex/conduct.c', 'simplex/duties.c', 'simplex/pace.c', 'simplex/role.c', 'simplex/shares.c',
   'simplex/queues.c', 'simplex/reads.c', 'simplex/seat.c', 'simplex/snapshots.c', 'simplex/start.c', 'simplex/status.c',
   'simplex/submit.c', 'simplex/transfer.c')
 mosaik_src += files('skips/bypass.c', 'skips/doubts.c', 'skips/rewind.c', 'skips/stances.c')
@@ -44,4 +44,4 @@ mosaik_src += files('snapshots/snap_carry.c', 'snapshots/snap_check.c', 'snapsho
 mosaik_src += files('transport/dispatch.c', 'transport/hub.c', 'transport/peers.c', 'transport/replica.c')
 mosaik_src += files('upkeep/absence.c', 'upkeep/capacity.c', 'upkeep/comeback.c', 'upkeep/retention.c')
 mosaik_src += files('upkeep/full_disk.c', 'upkeep/headroom.c', 'upkeep/purge.c', 'upkeep/undecided.c',
-  'upkeep/warning.c')
+  'upkeep/probe.c', 'upkeep/warning.c')

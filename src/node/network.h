@@ -56,8 +56,9 @@ struct mk_network {
     struct mk_timer renewing;
     /** A peer shows other tickets; NULL: no components here. */
     void (*retake)(void *arg, const struct mk_link *from, const struct mk_wire_tickets *tickets);
-    void *tell_arg;                 /* of both */
-    bool (*interrupted)(void *arg); /* mk_network_on_wait() */
+    void (*probe)(void *arg, struct mk_bytes stable_ids); /* NULL: it runs no component */
+    void *tell_arg;                                       /* of all three */
+    bool (*interrupted)(void *arg);                       /* mk_network_on_wait() */
     void *interrupted_arg;
 };
 
@@ -184,7 +185,8 @@ void mk_bond_probe_end(struct mk_bond *b);
 const char *mk_bond_state_name(enum mk_bond_state s);
 /** The name of what refuses a subscription, for MK_BY_...; NULL for a clause's index. */
 const char *mk_refused_by(int clause);
-/** Serves the protocol "status": opening a conversation is the question, one message the answer. */
+/** Serves the protocol "status": opening a conversation is the question, one message the answer.
+ * The opening may list the stable ids of components that should begin a probe. */
 int mk_network_status_serve(struct mk_network *n);
 struct mk_status_answer;
 /** Opens a conversation with each of the peers, whose opening is the question and whose first

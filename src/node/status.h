@@ -6,7 +6,9 @@
 
 #include <internal/json.h>
 
-#define MK_STATUS_OF "status-of" /* the protocol; it opens with the 32 bytes of a peer id */
+/* The protocol. It opens with the 32 bytes of a peer id, and then the opening of "status". */
+#define MK_STATUS_OF "status-of"
+#define MK_STATUS_PROBES_MAX 1024u /* stable ids in that opening */
 
 /** What a network handle says of itself. Given. */
 json_t *mk_network_json(struct mk_network *n);

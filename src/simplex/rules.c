@@ -107,6 +107,7 @@ int mk_simplex_rules_proposal(struct mk_simplex *s, unsigned peer, const struct 
     if (!v->proposed) {
         v->proposed = true;
         v->proposal = mk_simplex_chain_hold(s, b)->ref;
+        s->timer.silent[peer] = 0;
     }
     return 0;
 }
@@ -145,8 +146,10 @@ static void rules_finalize(struct mk_simplex *s, struct mk_simplex_view *v)
  * finalize it, since the notarization would have moved it to the next one. */
 static void rules_skip(struct mk_simplex *s, struct mk_simplex_view *v)
 {
-    if (mk_simplex_timer_has_ended(s) && !mk_simplex_has_voted(v, mk_simplex_kind_Skip))
+    if (mk_simplex_timer_has_ended(s) && !mk_simplex_has_voted(v, mk_simplex_kind_Skip)) {
+        mk_simplex_timer_note_skip(s);
         mk_simplex_vote_cast(s, v, mk_simplex_kind_Skip);
+    }
 }
 
 void mk_simplex_rules_apply(struct mk_simplex *s)

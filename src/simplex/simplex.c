@@ -173,6 +173,7 @@ void mk_simplex_status(const struct mk_simplex *s, struct mk_simplex_status *ret
         .idle = !s->timer.runs && !mk_simplex_chain_lacks_block(s),
         .forked = s->forked,
         .convicted = (uint16_t)s->convicted,
+        .absent = (uint16_t)s->timer.absent,
         .views = s->n_views,
         .block_bytes = s->chain.proposed.bytes + s->chain.path.bytes,
     };

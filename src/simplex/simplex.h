@@ -155,6 +155,7 @@ struct mk_simplex_status {
     bool idle;          /* no timer runs */
     bool forked;        /* too many members have lied; the instance does nothing any more */
     uint16_t convicted; /* members with conflicting votes, as bits */
+    uint16_t absent;    /* members whose last skipped turn did not get its time here, as bits */
     uint64_t missed[MK_SIMPLEX_MEMBERS_MAX]; /* each one's views seen skipped since the start */
     size_t views, block_bytes;               /* in memory */
 };

@@ -77,7 +77,8 @@ struct mk_simplex {
     struct {
         bool runs;
         uint64_t started, repaired;
-        unsigned silent[MK_SIMPLEX_MEMBERS_MAX]; /* views entered since each one's last vote */
+        unsigned silent[MK_SIMPLEX_MEMBERS_MAX]; /* views since each one's last vote or block */
+        uint64_t absent;                         /* as in struct mk_simplex_status */
     } timer;
     struct {
         uint64_t due; /* peers that get a message in this turn */
@@ -130,6 +131,7 @@ void mk_simplex_timer_enter(struct mk_simplex *s);
 /** Starts or stops the timer, and begins a repair when it ends. Returns the next deadline. */
 uint64_t mk_simplex_timer_turn(struct mk_simplex *s);
 bool mk_simplex_timer_has_ended(const struct mk_simplex *s);
+void mk_simplex_timer_note_skip(struct mk_simplex *s); /* this member votes to skip the view */
 /** Should a leader without a payload propose an empty block? */
 bool mk_simplex_timer_needs_block(const struct mk_simplex *s);
 

@@ -38,8 +38,11 @@ static bool timer_is_unsettled(const struct mk_simplex *s)
 }
 
 /* An absent leader is skipped at once, or each of its turns would cost a timeout. It is absent if
- * it has no link, is blocked, or has not voted for a whole round of leaders. A mistake, as before
- * the links are up after a restart, costs only this member's vote to finalize one view. */
+ * it has no link, is blocked, or has neither voted nor proposed for a whole round of leaders. A
+ * block counts since it needs no sync: a slow disk makes its member's votes too late, but not its
+ * turns. What arrives after the window does not count, or each turn would cost that delay. A
+ * mistake, as before the links are up after a restart, costs only this member's vote to finalize
+ * one view. */
 static bool timer_leader_is_absent(const struct mk_simplex *s)
 {
     unsigned leader = mk_simplex_leader(s, s->view);
@@ -61,6 +64,15 @@ bool mk_simplex_timer_has_ended(const struct mk_simplex *s)
 {
     return s->timer.runs && (s->turn.now >= s->timer.started + timer_length(s) ||
                              (timer_is_awaited(s) && timer_leader_is_absent(s)));
+}
+
+void mk_simplex_timer_note_skip(struct mk_simplex *s)
+{
+    const uint64_t leader = MK_SIMPLEX_BIT(mk_simplex_leader(s, s->view));
+
+    s->timer.absent &= ~leader;
+    if (timer_leader_is_absent(s))
+        s->timer.absent |= leader;
 }
 
 /* Only a finalization lets the group become idle. That of a notarized view is usually on its way,

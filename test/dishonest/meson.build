@@ -21,7 +21,12 @@ test('scenario_dishonest',
              link_whole: dishonest_lib, link_with: readers_lib, dependencies: [mosaik_dep, sim_dep, cmocka_dep],
              link_args: dishonest_wraps + cheap_signatures),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
-foreach name : ['live_dishonest', 'live_dishonest_sizes', 'live_reports', 'live_stays_on_raft']
+test('scenario_health',
+  executable('scenario_health', 'scenario_health.c', '../sim/liars/signatures.c', include_directories: inc,
+             link_with: readers_lib, dependencies: [mosaik_dep, sim_dep, cmocka_dep],
+             link_args: ['-Wl,--wrap=mk_member_send,--wrap=mk_member_send_late,--wrap=mk_member_send_all'] + cheap_signatures),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 300)
+foreach name : ['live_health', 'live_dishonest', 'live_dishonest_sizes', 'live_reports', 'live_stays_on_raft']
   test(name, python, args: [apart, files(name + '.py'), coalition_exe, dishonest_exe], protocol: 'tap',
        env: ['PYTHONPATH=' + root / 'test/page' + ':' + root / 'test/released'],
        suite: ['live', 'heavy'], timeout: 600, priority: 1)

@@ -251,7 +251,7 @@ bool examined_may_be_old(const struct examined *e)
     return e->node.generations.config == NULL && e->node.generations.n == 0;
 }
 
-struct mk_survey *examined_survey(const struct examined *e, uint32_t timeout_ms)
+struct mk_survey *examined_survey(const struct examined *e, uint32_t timeout_ms, bool probes)
 {
     struct mk_survey *s = e->n_agents > 0 ? mk_survey_new(e->agents->net) : NULL;
 
@@ -259,6 +259,8 @@ struct mk_survey *examined_survey(const struct examined *e, uint32_t timeout_ms)
         mk_survey_follow(s, MK_FOLLOW_IF_GONE);
     for (size_t i = 0; i < e->n; i++)
         mk_survey_add(s, &e->v[i].component.reference);
+    if (s != NULL && probes)
+        health_probe(s, timeout_ms);
     if (s != NULL)
         mk_survey_ask(s, timeout_ms);
     return s;

@@ -1,7 +1,9 @@
 /* health.c - see health.h. */
 #include "health.h"
 #include "host_names.h"
+#include "options.h"
 
+#include <internal/probes.h>
 #include <string.h>
 
 void health_put_name(json_t *o)
@@ -28,10 +30,16 @@ json_t *health_node(const struct mk_status_answer *a)
     return o;
 }
 
+void health_probe(struct mk_survey *s, uint32_t timeout_ms)
+{
+    mk_survey_probe(s, timeout_was_given() ? timeout_ms : MK_PROBE_WAIT_MS);
+}
+
 void health_read(struct health *ret, const struct mk_survey *s, size_t committee,
                  const struct mk_reference *r, bool any_deployment)
 {
     mk_survey_health(s, &ret->verdict, committee, r, any_deployment);
+    ret->is_undecided = mk_survey_is_undecided(s, committee);
     ret->reports.n = ret->n = ret->verdict.n;
     for (unsigned i = 0; i < ret->n; i++) {
         const struct mk_status_answer *a = mk_survey_member(s, committee, i);
@@ -73,7 +81,11 @@ const char *health_own_problem(const json_t *component)
                          strcmp(text_at(component, "disk"), "blocked") == 0 ||
                          strstr(why, MK_PHRASE_NO_MAJORITY) != NULL;
 
-    return stopped && !health_has_ended(component) ? why : NULL;
+    if (health_has_ended(component))
+        return NULL;
+    if (!stopped && json_object_get(component, "stall") != NULL)
+        return text_at(component, "writes_blocked");
+    return stopped ? why : NULL;
 }
 
 void health_done(struct health *h)

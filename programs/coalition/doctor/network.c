@@ -336,7 +336,7 @@ static void network_survey(struct doctor *d, struct doctor_round *r)
 
     /* A file that does not open has been reported. */
     (void)examined_open(&e, d->path, &(struct reach){.loop = d->loop}, d->timeout_ms);
-    survey = examined_survey(&e, d->timeout_ms);
+    survey = examined_survey(&e, d->timeout_ms, /* probes= */ true);
     for (size_t i = 0; i < e.n; i++) {
         struct health h;
 

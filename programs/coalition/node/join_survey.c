@@ -72,7 +72,7 @@ static bool survey_can_run(const struct join_committee *c)
 static int survey_ask(struct join_survey *s, uint32_t timeout_ms)
 {
     const uint64_t deadline = deadline_in(timeout_ms);
-    struct mk_survey *asked = examined_survey(&s->examined, 0);
+    struct mk_survey *asked = examined_survey(&s->examined, 0, /* probes= */ false);
     bool all = false;
     int status = 0;
 

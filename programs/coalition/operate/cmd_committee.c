@@ -182,6 +182,8 @@ static int committee_run(struct committee_input *in, struct agent *a, struct com
     v.survey = mk_survey_new(a->net);
     mk_survey_follow(v.survey, in->follows ? MK_FOLLOW_IF_GONE : MK_FOLLOW_NEVER);
     mk_survey_add(v.survey, &c.reference);
+    if (!in->transfer && !in->check && !in->recover && !committee_changes_roster(in))
+        health_probe(v.survey, left_until(deadline));
     status = committee_reach(in, a, &c, &v, deadline);
     if (mk_survey_moved(v.survey, 0, &c.reference))
         mk_reference_copy(&c.reference, (struct mk_reference[]){c.reference}, &a->arena);

@@ -230,6 +230,14 @@ static json_t *status_reason_of(const struct health *h, const struct seen *s)
                         more != NULL ? more : "");
 }
 
+static bool status_reports_stall(const struct health *h)
+{
+    for (unsigned i = 0; i < h->n; i++)
+        if (json_is_object(json_object_get(h->members[i].component, "stall")))
+            return true;
+    return false;
+}
+
 static json_t *status_spanned_one(const struct component *c, const struct health *h,
                                   const json_t *nodes)
 {
@@ -246,6 +254,8 @@ static json_t *status_spanned_one(const struct component *c, const struct health
     json_object_set_new(
         o, "available",
         json_boolean(h->verdict.majority && !h->verdict.edited && !h->verdict.writes_blocked));
+    json_object_set_new(o, "stalled",
+                        json_boolean(h->verdict.writes_blocked && status_reports_stall(h)));
     json_object_set_new(o, "answered", json_integer(s.answered));
     json_object_set_new(o, "leader", s.leader != NULL ? json_string(s.leader) : json_null());
     json_object_set_new(o, "commit", s.answered > 0 ? json_integer(s.commit) : json_null());
@@ -310,7 +320,7 @@ static void status_put_advice(json_t *o, const struct examined *e, const struct 
 static json_t *status_spanned_of(const struct status_input *in, const struct examined *e,
                                  uint32_t timeout_ms, json_t *nodes)
 {
-    struct mk_survey *survey = examined_survey(e, timeout_ms);
+    struct mk_survey *survey = examined_survey(e, timeout_ms, /* probes= */ true);
     json_t *list = json_array();
 
     for (size_t i = 0; i < e->n; i++) {
@@ -348,7 +358,7 @@ static void status_print_spanned(const json_t *s, const json_t *all, bool verbos
                number_of(s, "lag"));
     if (number_of(s, "lag_ms") > 0)
         printf(", a commit of %.1f s ago is not certified", (double)number_of(s, "lag_ms") / 1000);
-    else if (number_of(s, "answered") > 0)
+    else if (number_of(s, "answered") > 0 && !flag_at(s, "stalled"))
         printf(", nothing waits for a certificate");
     print_named("%s%s\n", text_at(s, "why")[0] != '\0' ? "; " : "", text_at(s, "why"));
     if (json_object_get(s, "advice") != NULL)

@@ -168,8 +168,11 @@ static void committee_print_view(const struct committee_input *in, const struct 
     if (h->n <= 2)
         printf("  a committee of %u cannot spare a member: it stops while one is away\n", h->n);
     else if (committee_has_no_reserve(ordering, "conflict") ||
-             committee_has_no_reserve(ordering, "missed_turns"))
+             committee_has_no_reserve(ordering, "missed_turns") ||
+             committee_has_no_reserve(ordering, "not_signing"))
         printf("  it has a faulty member, so writes may stop while any other is away\n");
+    else if (committee_has_no_reserve(ordering, "silent"))
+        printf("  it has a silent member, so writes may stop while any other is away\n");
     else if (h->verdict.why[0] == '\0' && !committee_is_retired(v))
         printf("  it can spare any one member\n");
     if (in->trace)

@@ -89,6 +89,69 @@ static void ordering_find_misses(struct ordering_review *r, json_t *turns)
     }
 }
 
+static const char *ordering_duration(struct ordering_review *r, long long ms)
+{
+    return ms < 10000 ? mk_arena_printf(&r->arena, "%lld ms", ms)
+                      : mk_arena_printf(&r->arena, "%lld s", ms / 1000);
+}
+
+static void ordering_judge(struct ordering_review *r, const json_t *row)
+{
+    const char *peer = text_at(row, "peer"), *verdict = text_at(row, "verdict");
+    const char *late = ordering_duration(r, number_of(row, "late_ms"));
+
+    if (strcmp(verdict, "not_signing") == 0)
+        ordering_add_fault(
+            r, verdict, peer,
+            flag_at(row, "invalid")
+                ? "does not sign: it sends invalid signatures"
+                : mk_arena_printf(&r->arena,
+                                  "does not sign: it keeps up with the log, but a signature has "
+                                  "been missing for %s",
+                                  late),
+            ordering_advise_replacement(
+                r, "ask its owner to run `coalition doctor NODE` and restart it; if this lasts,",
+                peer));
+    else if (strcmp(verdict, "silent") == 0 && flag_at(row, "linked"))
+        ordering_add_fault(
+            r, verdict, peer,
+            mk_arena_printf(&r->arena,
+                            "is silent: it is linked, but has not voted or signed for %s", late),
+            "ask its owner to run `coalition doctor NODE`; its disk may hang, or it may be "
+            "fetching a snapshot");
+    else if (strcmp(verdict, "slow") == 0)
+        ordering_add_fault(
+            r, verdict, peer,
+            mk_arena_printf(&r->arena,
+                            "is slow: its votes or signatures arrive %s late, and it reports %s "
+                            "for a disk sync",
+                            late, ordering_duration(r, number_of(row, "sync_ms"))),
+            "ask its owner to check its disk, load and links; writes wait for it only while "
+            "another "
+            "member does not sign");
+    if (flag_at(row, "floods"))
+        ordering_add_fault(
+            r, "floods", peer, "floods the others: it sends more than its share of the log",
+            ordering_advise_replacement(
+                r, "ask its owner to check its clients and its program; if this lasts,", peer));
+}
+
+/* The verdict already names a member that says it has no vote, and one that is not linked. */
+static void ordering_find_conduct(struct ordering_review *r, const struct health *h, json_t *rows)
+{
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        json_t *row = json_array_get(rows, i);
+
+        (void)ordering_label(r, row);
+        if (h->members[i].component == NULL || h->verdict.members[i].votes ||
+            flag_at(row, "floods"))
+            ordering_judge(r, row);
+    }
+    if (h->is_undecided && h->verdict.majority && !h->verdict.writes_blocked)
+        ordering_add_fault(r, "undecided", NULL, "has not completed a fresh read within --timeout",
+                           "repeat this command without --timeout");
+}
+
 /* A member that has been replaced needs no more advice. */
 static void ordering_find_conflicts(struct ordering_review *r, const struct health *h,
                                     const struct mk_trust *trust)
@@ -173,6 +236,7 @@ json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust,
         r.membership = &state;
     if (!health_is_retired(h)) {
         ordering_find_conflicts(&r, h, trust);
+        ordering_find_conduct(&r, h, json_object_get(o, "conduct"));
         ordering_find_misses(&r, json_object_get(o, "turns"));
         ordering_find_awaited(&r, json_object_get(o, "switch_awaits"));
         for (size_t i = 0; i < json_array_size(json_object_get(o, "switch_blockers")); i++)
@@ -231,7 +295,7 @@ void status_print_ordering(const char *indent, const json_t *o, bool verbose)
     for (size_t i = 0; i < json_array_size(faults); i++) {
         const json_t *f = json_array_get(faults, i);
 
-        if (shows_all || json_is_string(json_object_get(f, "peer")))
+        if (shows_all || strcmp(text_at(f, "kind"), "raft") != 0)
             printf("%swarning: %s\n%s  %s\n", indent, text_at(f, "what"), indent,
                    text_at(f, "next"));
     }

@@ -1,4 +1,5 @@
 /* How long the oldest commit of a surface has waited for its certificate, for alarms.
+ * The receipts count as a surface, since every signed write and fresh read needs theirs.
  *
  *   commits applied here --> noted when, by our own monotonic clock
  *   somebody asks --> what can be assembled is --> all covered: nothing waits
@@ -38,10 +39,8 @@ void mk_overdue_close(struct mk_group *g)
 
 void mk_overdue_forget(struct mk_group *g)
 {
-    const struct mk_surfaces *s = mk_state_surfaces(g->st);
-
-    for (unsigned i = 0; i < s->n; i++)
-        g->overdue.surfaces[i] = (struct mk_waiting){.seen = s->v[i].index};
+    for (unsigned i = 0; i <= mk_state_surfaces(g->st)->n; i++)
+        g->overdue.surfaces[i] = (struct mk_waiting){.seen = mk_state_surface(g->st, i)->index};
     g->overdue.unmarked_ns = g->overdue.mark_epoch = 0;
 }
 
@@ -69,20 +68,20 @@ static void overdue_want(struct mk_waiting *w, uint64_t now)
 
 void mk_overdue_applied(struct mk_group *g)
 {
-    const struct mk_surfaces *s = mk_state_surfaces(g->st);
     uint64_t now = mk_now(g->env);
 
-    for (unsigned i = 0; i < s->n; i++) {
+    for (unsigned i = 0; i < mk_state_n_signed(g->st); i++) {
+        const uint64_t index = mk_state_surface(g->st, i)->index;
         const struct mk_surface_heads *known = &g->heads.surfaces[i];
         struct mk_waiting *w = &g->overdue.surfaces[i];
 
-        if (s->v[i].index <= w->seen)
+        if (index <= w->seen)
             continue;
         if (known->has_certificate)
             overdue_covered_to(w, known->certificate.head.index, now);
         w->newest = w->seen + 1;
         w->newest_ns = now;
-        w->seen = s->v[i].index;
+        w->seen = index;
         if (w->oldest == 0) {
             w->oldest = w->newest;
             w->oldest_ns = now;

@@ -15,6 +15,7 @@
 
 #include "base/planted.h"
 #include "group/certificates/certificates.h"
+#include "group/certificates/signers.h"
 #include "group/core/code.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
@@ -322,6 +323,7 @@ void mk_results_applied(struct mk_group *g, const struct mk_order_entry *e,
         const struct mk_id log = results_log_id(g, e);
         struct results_point *p = results_add_point(g, &log);
 
+        mk_signers_expect_result(g, &(struct mk_result_report){p->at.index, log, p->result});
         for (unsigned i = 0; i < g->members.n; i++)
             results_take_early(g->members.v[i], p);
     }

@@ -19,6 +19,7 @@
 #include "collections/signatures.h"
 #include "group/certificates/conflicts.h"
 #include "group/certificates/results.h"
+#include "group/certificates/signers.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/restraints.h"
@@ -360,6 +361,7 @@ void mk_seals_applied(struct mk_group *g, const struct mk_applied *a, size_t byt
         mk_group_fail(g, MK_ECONFLICT, "the stored log does not give what this member has sealed");
         return;
     }
+    mk_signers_expect_seal(g, &point);
     p = seals_open_point(g, &point);
     p->roster = before != NULL ? *before : *mk_state_roster(g->st);
     p->first_seat = a->first_seat;

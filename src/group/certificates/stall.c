@@ -2,7 +2,8 @@
  *
  * A certificate takes three steps, and each has its own clock, so the first that is late names the
  * cause: the leader marks an entry (marks.c), a quorum seals it (seals.c), and a quorum signs the
- * heads (overdue.c). An idle committee has no step open, so time alone never makes it stalled. */
+ * heads (overdue.c). Whatever else delays a request or a probe counts last (upkeep/probe.c). An
+ * idle committee has no step open, so time alone never makes it stalled. */
 #include "group/certificates/stall.h"
 
 #include "group/certificates/certificates.h"
@@ -16,6 +17,7 @@
 #include <inttypes.h>
 
 #define STALL_TRIPS 20u
+#define STALL_TIMEOUTS 10u    /* of a view; liars can delay a write by nine */
 #define STALL_LOOK_AHEAD 512u /* entries; an honest leader marks at least every 256th */
 
 static bool stall_has_mark(struct mk_bytes entry)
@@ -76,12 +78,29 @@ static bool stall_has_signed(const struct mk_group *g, const struct mk_member *m
     return false;
 }
 
+/* A slow member is not named, even if the others wait for it. */
+static void stall_find_by_conduct(struct mk_group *g, struct mk_stall *io)
+{
+    const struct mk_peers *peers = &g->reseat.roster.peers;
+
+    for (const struct mk_peer *p = peers->v; p < peers->v + peers->n; p++) {
+        const enum mk_conduct c = mk_stall_judge(g, p).conduct;
+
+        if (c == MK_CONDUCT_SILENT || c == MK_CONDUCT_UNSIGNING)
+            io->unsigning[io->n_unsigning++] = *p;
+    }
+}
+
 /* Those who have not signed that commit of the surface; for commit 0, those who have not sealed. */
 static void stall_find_unsigning(struct mk_group *g, struct mk_stall *io, unsigned surface,
                                  uint64_t commit)
 {
     const struct mk_peers *peers = &g->reseat.roster.peers;
 
+    if (mk_order_is(g, MK_ORDER_LEADERLESS)) {
+        stall_find_by_conduct(g, io);
+        return;
+    }
     for (const struct mk_peer *p = peers->v; p < peers->v + peers->n; p++) {
         const struct mk_member *m = mk_members_find(g, p);
 
@@ -91,13 +110,33 @@ static void stall_find_unsigning(struct mk_group *g, struct mk_stall *io, unsign
         io->unsigning[io->n_unsigning++] = *p;
     }
     /* A leader can withhold entries from the others, so it is the first to suspect. */
-    io->by_leader = !mk_order_is(g, MK_ORDER_LEADERLESS) &&
-                    mk_peer_among(&io->leader, io->unsigning, io->n_unsigning);
+    io->by_leader = mk_peer_among(&io->leader, io->unsigning, io->n_unsigning);
 }
 
-static bool stall_find(struct mk_group *g, struct mk_stall *io)
+struct mk_member_health mk_stall_judge(struct mk_group *g, const struct mk_peer *peer)
 {
-    const uint64_t limit_ms = mk_members_patience_ns(g, MK_STALL_MS, STALL_TRIPS) / MK_MS;
+    struct mk_member *m = mk_members_find(g, peer);
+    struct mk_member_health h = {*peer};
+
+    if (m == NULL)
+        h.conduct = MK_CONDUCT_SILENT;
+    else if (g->order.is_open && mk_order_is(g, MK_ORDER_LEADERLESS))
+        g->ordering->judge(m, &h);
+    return h;
+}
+
+uint64_t mk_stall_limit_ms(const struct mk_group *g)
+{
+    const uint64_t ms = mk_members_patience_ns(g, MK_STALL_MS, STALL_TRIPS) / MK_MS;
+    struct mk_group_status status = {0};
+
+    if (mk_order_is(g, MK_ORDER_LEADERLESS))
+        g->ordering->describe(g, &status);
+    return mk_max(ms, mk_min(STALL_TIMEOUTS * status.timeout_ms, MK_PENDING_LIFE_MS));
+}
+
+static bool stall_find_step(struct mk_group *g, struct mk_stall *io, uint64_t limit_ms)
+{
     const uint64_t unmarked_ns = g->overdue.unmarked_ns;
 
     io->waited_ms = mk_seals_waited_ns(g) / MK_MS;
@@ -109,7 +148,7 @@ static bool stall_find(struct mk_group *g, struct mk_stall *io)
         return false;
     io->waited_ms = unmarked_ns != 0 ? mk_sub_sat(mk_now(g->env), unmarked_ns) / MK_MS : 0;
     io->by_leader = io->waited_ms > limit_ms && !mk_order_is(g, MK_ORDER_LEADERLESS);
-    for (unsigned i = 0; !io->by_leader && i < mk_state_surfaces(g->st)->n; i++) {
+    for (unsigned i = 0; !io->by_leader && i < mk_state_n_signed(g->st); i++) {
         uint64_t commit;
 
         io->waited_ms = mk_overdue_awaited_ms(g, &commit, i);
@@ -119,6 +158,18 @@ static bool stall_find(struct mk_group *g, struct mk_stall *io)
         }
     }
     return io->by_leader;
+}
+
+static bool stall_find(struct mk_group *g, struct mk_stall *io)
+{
+    const uint64_t limit_ms = mk_stall_limit_ms(g), waits_ns = g->probe.waits_ns;
+
+    if (stall_find_step(g, io, limit_ms))
+        return true;
+    io->waited_ms = waits_ns != 0 ? mk_sub_sat(mk_now(g->env), waits_ns) / MK_MS : 0;
+    if (io->waited_ms > limit_ms && mk_order_is(g, MK_ORDER_LEADERLESS))
+        stall_find_by_conduct(g, io);
+    return io->waited_ms > limit_ms;
 }
 
 static bool stall_takes_part(const struct mk_group *g)
@@ -132,9 +183,13 @@ bool mk_group_stall(struct mk_group *g, struct mk_stall *ret)
     const struct mk_peer *leader = stall_takes_part(g) ? stall_leader(g) : NULL;
     struct mk_stall s = {0};
 
-    if (leader == NULL || mk_state_retired(g->st) || g->seals.paused)
+    /* Simplex needs a quorum, but no leading member. */
+    if ((leader == NULL && !(stall_takes_part(g) && mk_order_is(g, MK_ORDER_LEADERLESS) &&
+                             mk_order_is(g, MK_ORDER_AVAILABLE))) ||
+        mk_state_retired(g->st) || g->seals.paused)
         return false;
-    s.leader = *leader;
+    if (leader != NULL)
+        s.leader = *leader;
     if (!stall_find(g, &s))
         return false;
     *ret = s;

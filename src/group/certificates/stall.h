@@ -16,7 +16,11 @@ struct mk_stall {
     size_t n_unsigning;
 };
 
-/** False if nothing waits too long, or there is no leader. It may ask for a clock reading. */
+/** The longest wait that is no stall. */
+uint64_t mk_stall_limit_ms(const struct mk_group *g);
+/** What this member has seen of a peer of the roster. */
+struct mk_member_health mk_stall_judge(struct mk_group *g, const struct mk_peer *peer);
+/** False if nothing waits too long, or nobody orders. It may ask for a clock reading. */
 bool mk_group_stall(struct mk_group *g, struct mk_stall *ret);
 /** Appends a clause that names the cause. */
 void mk_stall_put_cause(struct mk_buf *out, const struct mk_stall *s);

@@ -8,6 +8,7 @@
 #include "group/certificates/heads.h"
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
+#include "group/certificates/signers.h"
 
 #define WITHHELD_MAX 4096u
 
@@ -64,8 +65,10 @@ void mk_withheld_turn(struct mk_group *g)
     if (withheld_is_covered(g, mk_state_index(g->st)))
         mk_heads_settle(g);
     v = withheld_all(g, &n);
-    for (; i < n && withheld_is_covered(g, v[i].index); i++)
+    for (; i < n && withheld_is_covered(g, v[i].index); i++) {
+        mk_signers_expect_head(g, v[i].surface, &v[i].head, v[i].index);
         mk_heads_release(g, v[i].surface, &v[i].head, v[i].index);
+    }
     if (i == n && n > MK_SURFACES_MAX) /* a replay's room is not needed again */
         mk_withheld_clear(g);
     else if (i > 0)

@@ -124,6 +124,12 @@ struct mk_order_turns {
     unsigned recent, recent_missed; /* of its last ones, since it was last away */
 };
 
+/** Has it missed half of its recent turns? Fewer than four may be one slow moment. */
+static inline bool mk_order_turns_are_failing(struct mk_order_turns t)
+{
+    return t.recent_missed >= 4 && 2 * t.recent_missed >= t.recent;
+}
+
 struct mk_order_standing {
     const char *place; /* as mk_group_place() */
     struct mk_order_turns turns;
@@ -228,6 +234,8 @@ struct mk_order_ops {
     /** As mk_host_expect(). Only for an ordering that is LEADERLESS. */
     void (*expect)(struct mk_group *g, unsigned duty, uint64_t step, uint64_t within_ms);
     struct mk_order_standing (*standing)(const struct mk_member *m);
+    /** Fills in all but the peer. Only for an ordering that is LEADERLESS. */
+    void (*judge)(struct mk_member *m, struct mk_member_health *io);
     /** As the hub: the last entry that m is known to have stored. Otherwise 0. */
     uint64_t (*stored_by)(const struct mk_member *m);
     /** Fills in the ordering's part of the operator's status. */

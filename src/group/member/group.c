@@ -5,6 +5,7 @@
 #include "group/certificates/heads.h"
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
+#include "group/certificates/signers.h"
 #include "group/core/admission.h"
 #include "group/core/clocks.h"
 #include "group/core/core.h"
@@ -458,6 +459,7 @@ static void group_close_parts(struct mk_group *g)
     mk_trace_close(g);
     mk_course_close(g);
     mk_overdue_close(g);
+    mk_signers_close(g);
     mk_capacity_close(g);
     mk_comeback_close(g);
     for (unsigned i = 0; i < g->members.n; i++)

@@ -2,6 +2,7 @@
 #include "group/certificates/heads.h"
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
+#include "group/certificates/stall.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/room.h"
@@ -316,6 +317,36 @@ void mk_group_status(const struct mk_group *g, struct mk_group_status *ret)
     ret->readers = mk_serve_readers(g->serve);
     ret->clients = g->exec.n_clients;
     mk_group_why(g, ret->why);
+}
+
+const char *mk_conduct_name(enum mk_conduct c)
+{
+    switch (c) {
+    case MK_CONDUCT_FINE:
+        return "fine";
+    case MK_CONDUCT_SLOW:
+        return "slow";
+    case MK_CONDUCT_SILENT:
+        return "silent";
+    case MK_CONDUCT_UNSIGNING:
+        return "not_signing";
+    case MK_CONDUCT_FLOODING:
+        return "floods";
+    }
+    return "unknown";
+}
+
+void mk_group_health(struct mk_group *g, struct mk_group_health *ret)
+{
+    const struct mk_peers *peers = &g->reseat.roster.peers;
+    struct mk_stall stall = {0};
+
+    ret->is_stalled = mk_group_stall(g, &stall);
+    ret->waited_ms = stall.waited_ms;
+    ret->is_probing = g->probe.phase != MK_PROBE_IDLE;
+    ret->n = peers->n;
+    for (size_t i = 0; i < peers->n; i++)
+        ret->members[i] = mk_stall_judge(g, &peers->v[i]);
 }
 
 void mk_group_serve_stats(const struct mk_group *g, struct mk_serve_stats *ret)

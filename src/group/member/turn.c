@@ -41,6 +41,7 @@
 #include "group/transport/transport.h"
 #include "group/upkeep/full_disk.h"
 #include "group/upkeep/headroom.h"
+#include "group/upkeep/probe.h"
 #include "group/upkeep/purge.h"
 
 #define TURN_UPKEEP_NS (20 * MK_MS)
@@ -73,6 +74,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
         at = mk_min(at, mk_revise_time_deadline(g));
     }
     at = mk_min(at, mk_purge_deadline(g));
+    at = mk_min(at, mk_probe_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
     at = mk_min(at, mk_snap_check_deadline(g));
     at = mk_min(at, mk_rejoin_deadline(g));
@@ -159,6 +161,7 @@ static void turn_run_founded(struct mk_group *g)
         mk_epoch_turn(g);
     }
     mk_heads_turn(g);
+    mk_probe_turn(g);
     g->ordering->run(g, MK_ORDER_TURN_SIGNED);
 }
 

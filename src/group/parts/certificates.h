@@ -5,6 +5,7 @@
 #include "group/parts/limits.h"
 #include "state/state.h"
 
+struct mk_ledger;
 struct mk_open_point;
 struct mk_surface_heads;
 struct mk_waiting;
@@ -91,7 +92,7 @@ struct mk_completed_part {
 };
 
 /** Seals, where a minority may lie.
- * Also used by core, snapshots, skips, raft, member, simplex, recovery. */
+ * Also used by core, snapshots, skips, upkeep, raft, member, simplex, recovery. */
 struct mk_seals_part {
     struct mk_open_point **v; /* by index */
     unsigned n, room;
@@ -121,11 +122,17 @@ struct mk_rejoin_part {
     struct mk_store_wait wait;
 };
 
-/** What drivers wait for to be sealed. It outlasts a removal. */
+/** What drivers wait for to be sealed. It outlasts a removal.
+ * Also used by upkeep. */
 struct mk_sightings_part {
     uint64_t histories; /* how often the applied state was replaced by another */
     uint64_t awaited;   /* the lowest index that a driver waits for, if is_awaited */
     bool is_awaited;
+};
+
+/** Who has signed what this member has. */
+struct mk_signers_part {
+    struct mk_ledger *ledgers; /* NULL until the first use */
 };
 
 /** Commits that wait for a certificate. */

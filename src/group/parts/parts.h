@@ -235,6 +235,7 @@ struct mk_group {
     struct mk_trusted_part trusted;
     struct mk_snap_check_part snap_check;
     struct mk_overdue_part overdue;
+    struct mk_signers_part signers;
     struct mk_revise_part revise;
     struct mk_code_in_force_part code_in_force;
     struct mk_time_part time;
@@ -250,6 +251,7 @@ struct mk_group {
     struct mk_purge_part purge;
     struct mk_mend_part mend;
     struct mk_rollback_part rollback;
+    struct mk_probe_part probe;
     struct mk_warning_part warning;
     struct mk_trace_part trace;
     struct mk_course_part course;

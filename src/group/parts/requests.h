@@ -8,7 +8,7 @@ struct mk_query;
 struct mk_throttle;
 
 /** Commands that are not answered yet.
- * Also used by replication, raft, simplex, member. */
+ * Also used by replication, raft, simplex, member, upkeep. */
 struct mk_pending_part {
     struct mk_table table;
     struct mk_list all; /* by arrival */

@@ -83,6 +83,20 @@ struct mk_purge_part {
     struct mk_store_wait wait;
 };
 
+/** Whether this member's own requests complete.
+ * Also used by certificates, member, simplex. */
+struct mk_probe_part {
+    enum { MK_PROBE_IDLE, MK_PROBE_DUE, MK_PROBE_ORDERING, MK_PROBE_CERTIFYING } phase;
+    struct mk_submit submit;
+    uint64_t number;                       /* of its barrier */
+    uint64_t began_ns, ended_ns;           /* the last probe that has done so */
+    uint64_t submitted_ns;                 /* its last barrier */
+    uint64_t epoch, histories;             /* in which that was applied */
+    uint64_t commits[MK_SURFACES_MAX + 1]; /* that must be certified */
+    uint64_t serves_ns;                    /* since when it has had a quorum; 0: it has none */
+    uint64_t waits_ns; /* since when the probe, a write or a read has waited; 0: none has */
+};
+
 /** What the operator is warned of. */
 struct mk_warning_part {
     uint64_t busy_ns;          /* when rules last kept the process busy for a second or more */

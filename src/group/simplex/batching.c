@@ -5,13 +5,15 @@
  * the next block waits until the last one is certified. Its writers usually write again at once,
  * and are then awaited for as long as that took.
  *
- * All members wait alike, so none starts its timer or skips an absent leader meanwhile. */
+ * All members that keep up wait alike, so none starts its timer or skips an absent leader
+ * meanwhile. */
 #include "group/core/core.h"
 #include "group/simplex/driver_int.h"
 
 #define BATCHING_HOLD_NS (40 * MK_MS) /* from the beginning of a view */
 #define BATCHING_FAR_MS 4u      /* of a round trip, which includes the queues of busy members */
 #define BATCHING_LOAD_INPUTS 8u /* in the last block and the next; fewer do not wait */
+#define BATCHING_LAG_VIEWS 2u
 /* With so many commands or bytes, a larger block saves little. */
 #define BATCHING_ENOUGH_COMMANDS 256u
 #define BATCHING_ENOUGH_BYTES (128u << 10)
@@ -31,6 +33,15 @@ void mk_sx_batching_note_block(struct mk_sx *x)
     x->batching.certified_ns = 0;
 }
 
+/* The certificates of a member with a slow disk come long after those of the others. */
+static bool batching_lags(const struct mk_sx *x)
+{
+    const struct mk_sx_entry *durable = mk_sx_log_at(x, x->journal.durable);
+
+    return durable != NULL && durable->epoch == x->current->roster.epoch &&
+           durable->view + BATCHING_LAG_VIEWS < x->current->tip.view;
+}
+
 /* After a skipped view, the inputs have waited already. */
 static bool batching_may_wait(const struct mk_sx *x)
 {
@@ -38,7 +49,7 @@ static bool batching_may_wait(const struct mk_sx *x)
     const struct mk_link *l = mk_members_majority_link(x->g);
 
     return parent != NULL && parent->says.block.view + 1 == x->batching.view && l != NULL &&
-           mk_link_least_rtt_ms(l) < BATCHING_FAR_MS &&
+           mk_link_least_rtt_ms(l) < BATCHING_FAR_MS && !batching_lags(x) &&
            mk_sx_queues_have_few_commands(x, BATCHING_ENOUGH_COMMANDS, BATCHING_ENOUGH_BYTES);
 }
 

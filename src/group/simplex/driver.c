@@ -217,6 +217,7 @@ static void driver_after_applying(struct mk_sx *x)
     mk_sx_reads_turn(x);
     mk_sx_role_turn(x);
     mk_sx_tell_progress(x);
+    mk_sx_conduct_turn(x);
     if (!mk_group_is(g, MK_RESTRAINT_REWINDING)) /* the role also moves during a long rule */
         mk_sx_seat_turn(x);
     if (mk_group_may(g, MK_SUBMIT)) {
@@ -315,6 +316,7 @@ const struct mk_order_ops mk_simplex_ordering = {
     .transfer = mk_sx_role_transfer,
     .expect = mk_sx_expect,
     .standing = mk_sx_standing,
+    .judge = mk_sx_judge,
     .stored_by = mk_sx_stored_by,
     .describe = mk_sx_describe,
     .warn = mk_sx_warn,

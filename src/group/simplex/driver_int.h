@@ -8,6 +8,7 @@
 #define GROUP_SIMPLEX_DRIVER_INT_H
 
 #include "collections/seal.h"
+#include "group/certificates/signers.h"
 #include "group/simplex/driver.h"
 #include "group/simplex/formats.h"
 #include "simplex/simplex.h"
@@ -64,6 +65,14 @@ struct mk_sx_misses {
     uint64_t n, first_ns, last_ns;
 };
 
+/** How a member keeps up (conduct.c). */
+struct mk_sx_pace {
+    uint64_t voted, voted_ns;    /* the view of its last vote, and when that came */
+    uint64_t awaited, ended_ns;  /* a view without its vote, and when that was finalized; 0: none */
+    struct mk_lateness lateness; /* of its votes */
+    uint64_t stored, linked_at;  /* its last claim; this member's last entry when it linked */
+};
+
 /** See mk_host_expect(). */
 struct mk_sx_duty {
     uint64_t step, within_ms, since_ns;
@@ -87,6 +96,7 @@ struct mk_sx_peer {
     struct mk_sx_queue queue;
     struct mk_sx_role role, told_role;
     struct mk_sx_misses misses;
+    struct mk_sx_pace pace;
     uint64_t stored, told_stored; /* its last durable entry, and what it knows of ours */
     struct mk_sx_report report;
     bool has_reported;
@@ -429,6 +439,13 @@ void mk_sx_duties_pass_on(struct mk_sx *x); /* to a new holder of the role */
 bool mk_sx_duties_are_overdue(struct mk_sx *x);
 /** The changes of the role since the oldest known work became due, divided by the roster's size. */
 uint64_t mk_sx_duties_rounds(const struct mk_sx *x);
+
+/* --- conduct.c -------------------------------------------------------------------------------- */
+
+void mk_sx_conduct_note_votes(struct mk_member *m, const struct mk_simplex_votes *votes);
+void mk_sx_conduct_note_block(struct mk_sx *x, uint64_t view); /* it is finalized */
+void mk_sx_conduct_turn(struct mk_sx *x);
+void mk_sx_judge(struct mk_member *m, struct mk_member_health *io);
 
 /* --- reads.c ---------------------------------------------------------------------------------- */
 

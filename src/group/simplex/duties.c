@@ -46,6 +46,7 @@ void mk_sx_count_turns(struct mk_sx *x, uint64_t parent, uint64_t view)
     const uint64_t n = x->current->roster.peers.n, now = mk_now(x->g->env);
 
     MK_ASSERT(parent < view);
+    mk_sx_conduct_note_block(x, view);
     for (uint64_t v = parent + 1; v <= mk_min(view, parent + n); v++) {
         const struct mk_member *m = mk_members_find(x->g, &x->current->peers[(v - 1) % n]);
         const uint64_t missed = (view - v + n - 1) / n;

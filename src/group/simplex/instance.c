@@ -162,6 +162,8 @@ void mk_sx_instances_receive(struct mk_member *m, const struct mk_simplex_messag
         without_block.body.tag = mk_simplex_body_None;
         msg = &without_block;
     }
+    if (in != NULL && in == x->current && mk_id_eq(&msg->instance, &in->id))
+        mk_sx_conduct_note_votes(m, &msg->votes);
     if (msg->body.tag == mk_simplex_body_Fetch && /* the answer may be large */
         (!mk_sx_has_room(m) || mk_now(m->g->env) < m->unserved_ns))
         x->peers[m->i].needs_repair = true;

@@ -7,6 +7,7 @@
 #include "group/certificates/heads.h"
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
+#include "group/certificates/signers.h"
 #include "group/core/admission.h"
 #include "group/recovery/mend.h"
 #include "group/requests/ask.h"
@@ -54,6 +55,7 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
     case mk_member_message_TrustHello:
         break; /* peers.c takes these */
     case mk_member_message_Seals:
+        mk_signers_seals_received(m, &msg->u.seals);
         mk_seals_received(g, m, &msg->u.seals);
         break;
     case mk_member_message_Sealed:
@@ -91,9 +93,11 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         mk_conflicts_received(m, &msg->u.testimony);
         break;
     case mk_member_message_Signatures:
+        mk_signers_heads_received(m, &msg->u.signatures);
         mk_heads_received(g, m, &msg->u.signatures);
         break;
     case mk_member_message_Result:
+        mk_signers_result_received(m, &msg->u.result);
         mk_results_received(m, &msg->u.result);
         break;
     case mk_member_message_Stance:

@@ -4,6 +4,7 @@
  * Alive means that the loop turns: any answer proves that. Ready means that the node can do its
  * work now; if not, the answer is 503 and says what it waits for, a line per component. A node that
  * is not ready should get no traffic; one that is not alive should be started again. */
+#include "group/certificates/stall.h"
 #include "group/files/files.h"
 #include "group/core/order.h"
 #include "group/roster/standby.h"
@@ -164,6 +165,7 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
         mk_buf_printf(out, "store: %s\n", mk_strerror(dead));
     mk_list_each_of (const struct mk_host, h, &n->hosts, node) {
         struct mk_group_status st;
+        struct mk_stall stall;
         bool runs;
 
         if (mk_host_marker(h).n > 0 || mk_host_has_ended(h))
@@ -181,6 +183,12 @@ bool mk_node_ready(struct mk_node *n, struct mk_buf *why)
             mk_host_put_name(h, out);
             mk_buf_printf(out, ": %s%s%s\n", mk_group_state_name(st.state),
                           st.why[0] != '\0' ? ": " : "", st.why);
+        } else if (mk_group_stall(h->group, &stall)) {
+            mk_host_put_name(h, out);
+            mk_buf_put_str(out, ": ");
+            mk_stall_put_cause(out, &stall);
+            mk_buf_put_u8(out, '\n');
+            ready = false;
         } else if (st.state == MK_GROUP_FOLLOWING && !mk_order_is(h->group, MK_ORDER_WAS_CURRENT)) {
             mk_host_put_name(h, out);
             mk_buf_printf(out, ": catching up with the %s\n",

@@ -102,7 +102,7 @@ static unsigned forward_accept(struct mk_service *s, struct mk_conv *c, struct m
     struct mk_peer peer;
     struct forward *f;
 
-    if (first.n != sizeof peer.b) {
+    if (first.n < sizeof peer.b) {
         snprintf(detail, MK_REASON_MAX, "expected a peer id");
         return MK_CLOSE_MALFORMED;
     }
@@ -116,7 +116,9 @@ static unsigned forward_accept(struct mk_service *s, struct mk_conv *c, struct m
     f = mk_alloc(sizeof *f);
     *f = (struct forward){.node = n, .asker = c};
     if (forward_count(n) == FORWARDS_MAX ||
-        mk_conv_open(link, &f->member, "status", MK_BYTES(NULL, 0), &forward_cbs, f) != 0) {
+        mk_conv_open(link, &f->member, "status",
+                     MK_BYTES(first.p + sizeof peer.b, first.n - sizeof peer.b), &forward_cbs,
+                     f) != 0) {
         mk_free(f);
         snprintf(detail, MK_REASON_MAX, "too many questions are open; ask again");
         return MK_CLOSE_BUSY;

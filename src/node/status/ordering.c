@@ -9,8 +9,6 @@
 
 #include <internal/levels.h>
 
-#define ORDERING_MISSES_MIN 4u /* fewer may be one slow moment */
-
 static const char *ordering_demand(const struct mk_member *m)
 {
     const enum mk_headroom_vote room = mk_headroom_vote_of(m->g->st, &m->peer);
@@ -35,18 +33,36 @@ static void ordering_observe(struct mk_ordering_member *io, const struct mk_memb
     io->recent = t.recent;
     io->recent_missed = t.recent_missed;
     io->is_linked = mk_member_is_live(m);
+    io->is_slow = io->health.conduct == MK_CONDUCT_SLOW;
+    io->is_silent = io->health.conduct == MK_CONDUCT_SILENT;
+    io->is_unsigning = io->health.conduct == MK_CONDUCT_UNSIGNING;
+    io->floods = io->health.flood[0] != '\0';
     io->is_failing =
-        io->is_linked && t.recent_missed >= ORDERING_MISSES_MIN && 2 * t.recent_missed >= t.recent;
+        io->is_linked && !io->is_slow && !io->is_silent && mk_order_turns_are_failing(t);
     io->must = awaits_switch && m->i != m->g->members.self ? ordering_demand(m) : NULL;
     io->is_awaited = io->must != NULL;
+}
+
+/* Members refuse to vote while certificates lag, so an honest leader may then lose its turns. */
+static void ordering_excuse_misses(struct mk_ordering *io, bool is_stalled)
+{
+    bool is_held_up = is_stalled;
+
+    for (size_t i = 0; i < io->n; i++)
+        is_held_up |= io->members[i].is_unsigning || io->members[i].floods;
+    for (struct mk_ordering_member *m = io->members; is_held_up && m < io->members + io->n; m++)
+        m->is_failing &= m->is_unsigning | m->floods;
 }
 
 void mk_ordering_of(struct mk_group *g, struct mk_ordering *ret)
 {
     const struct mk_roster *roster = mk_group_roster(g);
+    struct mk_group_health health;
     const struct mk_conflict *c;
 
-    *ret = (struct mk_ordering){mk_order_is(g, MK_ORDER_LEADERLESS), .n = roster->peers.n};
+    mk_group_health(g, &health);
+    *ret = (struct mk_ordering){mk_order_is(g, MK_ORDER_LEADERLESS), .n = roster->peers.n,
+                                .probe = health.is_probing ? "reading" : NULL};
     if (g->order.is_open) {
         ret->view = mk_order_index(g, MK_ORDER_VIEW);
         ret->awaits_switch =
@@ -57,12 +73,16 @@ void mk_ordering_of(struct mk_group *g, struct mk_ordering *ret)
         struct mk_ordering_member *m = &ret->members[i];
 
         m->peer = roster->peers.v[i];
+        m->health = health.members[i];
+        if (m->health.is_awaited && ret->probe == NULL)
+            ret->probe = "signatures";
         m->leads_view = ret->view != 0 && (ret->view - 1) % ret->n == i;
         if (slot != NULL)
             ordering_observe(m, slot, ret->awaits_switch);
         for (unsigned k = 0; (c = mk_group_conflict_at(g, k, NULL)) != NULL; k++)
             m->has_conflict |= mk_conflict_blame(c, &m->peer) == MK_BLAME_GUILTY;
     }
+    ordering_excuse_misses(ret, health.is_stalled);
 }
 
 static json_t *ordering_turns_json(const struct mk_ordering_member *m)
@@ -77,15 +97,39 @@ static json_t *ordering_turns_json(const struct mk_ordering_member *m)
     return o;
 }
 
+static json_t *ordering_conduct_json(const struct mk_ordering *o)
+{
+    json_t *rows = json_array();
+
+    for (size_t i = 0; i < o->n; i++) {
+        const struct mk_member_health *h = &o->members[i].health;
+        json_t *row = json_pack("{s:o, s:s, s:b}", "peer", json_id(&h->peer), "verdict",
+                                mk_conduct_name(h->conduct), "linked", o->members[i].is_linked);
+
+        mk_json_u64(row, "late_ms", h->late_ms);
+        mk_json_u64(row, "sync_ms", h->sync_ms);
+        if (h->is_invalid)
+            json_object_set_new(row, "invalid", json_true());
+        if (h->flood[0] != '\0')
+            json_object_set_new(row, "floods", mk_json_string(h->flood));
+        json_array_append_new(rows, row);
+    }
+    return rows;
+}
+
 void mk_ordering_put_status(json_t *io, const struct mk_ordering *o)
 {
     json_t *rows;
 
     json_object_set_new(io, "ordering", json_string(o->is_simplex ? "simplex" : "raft"));
+    if (o->probe != NULL)
+        json_object_set_new(io, "probe", json_string(o->probe));
     if (!o->is_simplex && !o->awaits_switch)
         return;
-    if (o->is_simplex)
+    if (o->is_simplex) {
         mk_json_u64(io, "view", o->view);
+        json_object_set_new(io, "conduct", ordering_conduct_json(o));
+    }
     rows = json_array();
     for (const struct mk_ordering_member *m = o->members; m < o->members + o->n; m++) {
         if (m->leads_view)

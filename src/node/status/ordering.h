@@ -3,29 +3,33 @@
 #ifndef NODE_STATUS_ORDERING_H
 #define NODE_STATUS_ORDERING_H
 
+#include "group/group.h"
+
 #include <internal/json.h>
 #include <mosaik/trust.h>
-
-struct mk_group;
 
 struct mk_ordering_member {
     struct mk_peer peer;
     uint64_t turns, missed, recent, recent_missed;             /* as in struct mk_order_turns */
     uint64_t leads_view, is_failing, has_conflict, is_awaited; /* 0 or 1, as metrics need them */
+    uint64_t is_slow, is_silent, is_unsigning, floods;         /* likewise */
     bool is_linked;
     const char *must; /* what the switch to Simplex awaits of it; NULL: nothing */
+    struct mk_member_health health;
 };
 
 struct mk_ordering {
     bool is_simplex;
     bool awaits_switch; /* it has the trust, and is still on Raft */
+    const char *probe;  /* what one waits for: "reading" or "signatures"; NULL: none does */
     uint64_t view;      /* 0: there is none */
     struct mk_ordering_member members[MK_ROSTER_MAX];
     size_t n;
 };
 
 void mk_ordering_of(struct mk_group *g, struct mk_ordering *ret);
-/** Adds `ordering`, and those of `view`, `view_leader`, `turns` and `switch_awaits` that apply. */
+/** Adds `ordering`, and those of `view`, `view_leader`, `turns`, `conduct`, `probe` and
+ * `switch_awaits` that apply. */
 void mk_ordering_put_status(json_t *io, const struct mk_ordering *o);
 
 #endif

@@ -1,6 +1,7 @@
 /* reports.c - see internal/reports.h. */
 #include <internal/reports.h>
 
+#include "group/group.h"
 #include "node/status/blockers.h"
 
 #include <string.h>
@@ -92,22 +93,72 @@ uint64_t mk_reports_median(const struct mk_reports *r, const char *key)
 
 /* --- the ordering ----------------------------------------------------------------------------- */
 
-static json_t *reports_turns_of(const struct mk_reports *r, const struct mk_peer *peer)
+/* What each member says of that peer, in its list under that key. */
+static struct mk_reports reports_rows_of(const struct mk_reports *r, const char *key,
+                                         const struct mk_peer *peer)
 {
-    static const char *const keys[] = {"total", "missed", "recent", "recent_missed"};
     struct mk_reports rows = {.n = r->n};
-    json_t *o = json_pack("{s:o}", "peer", json_id(peer));
 
     for (size_t i = 0; i < r->n; i++) {
-        const json_t *all = json_object_get(r->v[i], "turns");
+        const json_t *all = json_object_get(r->v[i], key);
 
         for (size_t k = 0; k < json_array_size(all); k++)
             if (reports_has_text(json_array_get(all, k), "peer", MK_HEX(peer)))
                 rows.v[i] = json_array_get(all, k);
     }
+    return rows;
+}
+
+static json_t *reports_turns_of(const struct mk_reports *r, const struct mk_peer *peer)
+{
+    static const char *const keys[] = {"total", "missed", "recent", "recent_missed"};
+    const struct mk_reports rows = reports_rows_of(r, "turns", peer);
+    json_t *o = json_pack("{s:o}", "peer", json_id(peer));
+
     for (size_t k = 0; k < MK_COUNT(keys); k++)
         mk_json_u64(o, keys[k], mk_reports_median(&rows, keys[k]));
     json_object_set_new(o, "failing", json_boolean(mk_reports_median(&rows, "failing") != 0));
+    return o;
+}
+
+/* The gravest that half of the roster reaches. */
+static enum mk_conduct reports_verdict(const struct mk_reports *rows)
+{
+    static const enum mk_conduct order[] = {MK_CONDUCT_UNSIGNING, MK_CONDUCT_SILENT,
+                                            MK_CONDUCT_SLOW};
+    size_t reach = 0;
+
+    for (size_t k = 0; k < MK_COUNT(order); k++) {
+        for (size_t i = 0; i < rows->n; i++)
+            reach += reports_has_text(rows->v[i], "verdict", mk_conduct_name(order[k]));
+        if (2 * reach >= rows->n)
+            return order[k];
+    }
+    return MK_CONDUCT_FINE;
+}
+
+/* It takes no text from the reports. A member's word counts only for its own disk. */
+static json_t *reports_conduct_of(const struct mk_reports *r, const struct mk_peer *peer,
+                                  size_t place)
+{
+    struct mk_reports rows = reports_rows_of(r, "conduct", peer);
+    const uint64_t own_sync_ms = reports_number(rows.v[place], "sync_ms");
+    enum mk_conduct verdict;
+    size_t floods = 0;
+    json_t *o;
+
+    rows.v[place] = NULL;
+    verdict = reports_verdict(&rows);
+    for (size_t i = 0; i < rows.n; i++)
+        floods += json_object_get(rows.v[i], "floods") != NULL;
+    if (2 * floods >= rows.n && verdict != MK_CONDUCT_UNSIGNING)
+        verdict = MK_CONDUCT_FLOODING;
+    o = json_pack("{s:o, s:s, s:b, s:b, s:b}", "peer", json_id(peer), "verdict",
+                  mk_conduct_name(verdict), "linked", mk_reports_median(&rows, "linked") != 0,
+                  "invalid", mk_reports_median(&rows, "invalid") != 0, "floods",
+                  2 * floods >= rows.n);
+    mk_json_u64(o, "late_ms", mk_reports_median(&rows, "late_ms"));
+    mk_json_u64(o, "sync_ms", mk_max(own_sync_ms, mk_reports_median(&rows, "sync_ms")));
     return o;
 }
 
@@ -115,16 +166,20 @@ static json_t *reports_simplex(const struct mk_reports *r, const struct mk_healt
 {
     const json_t *roster = json_object_get(r->v[h->best], "roster");
     const uint64_t view = mk_reports_median(r, "view");
-    json_t *o = json_pack("{s:s}", "ordering", "simplex"), *turns;
+    json_t *o = json_pack("{s:s}", "ordering", "simplex"), *turns, *conduct;
 
     if (view == 0 || r->n == 0)
         return o;
     mk_json_u64(o, "view", view);
     json_object_set(o, "view_leader", json_array_get(roster, (view - 1) % r->n));
     turns = json_array();
-    for (size_t i = 0; i < r->n; i++)
+    conduct = json_array();
+    for (size_t i = 0; i < r->n; i++) {
         json_array_append_new(turns, reports_turns_of(r, &h->members[i].peer));
+        json_array_append_new(conduct, reports_conduct_of(r, &h->members[i].peer, i));
+    }
     json_object_set_new(o, "turns", turns);
+    json_object_set_new(o, "conduct", conduct);
     return o;
 }
 

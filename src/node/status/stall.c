@@ -29,7 +29,9 @@ static void stall_put_advice(struct mk_buf *out, const struct mk_stall *s, struc
                              const struct mk_tolerance *t, bool leader_is_member)
 {
     if (!s->by_leader && s->n_unsigning == 0) {
-        mk_buf_put_str(out, "repeat this command in ten seconds to see the cause");
+        mk_buf_put_str(out,
+                       "repeat this command in ten seconds to see the cause; if none is named, "
+                       "check the members' disks, load and links");
     } else if (!s->by_leader) {
         mk_buf_put_str(out, "their owners run `coalition doctor NODE`, or restart those nodes; if "
                             "they refuse, `coalition fork` continues without them");

@@ -511,8 +511,21 @@ static void status_retake(void *arg, const struct mk_link *from,
     }
 }
 
+static void status_probe(void *arg, struct mk_bytes ids)
+{
+    const size_t size = sizeof(struct mk_id);
+    struct mk_node *n = arg;
+
+    mk_list_each_of (struct mk_host, h, &n->hosts, node) {
+        for (size_t at = 0; at + size <= mk_min(ids.n, MK_STATUS_PROBES_MAX * size); at += size)
+            if (mk_bytes_eq(MK_BYTES(ids.p + at, size), MK_ID_BYTES(&h->stable_id)))
+                mk_group_probe(h->group);
+    }
+}
+
 void mk_status_serve(struct mk_node *n)
 {
+    n->network->probe = status_probe;
     n->network->retake = status_retake;
     n->network->tell = status_of_node;
     n->network->tell_arg = n;

@@ -471,7 +471,8 @@ static unsigned status_accept(struct mk_service *s, struct mk_conv *c, struct mk
     struct mk_buf json = {0};
     unsigned close = 0;
 
-    (void)first;
+    if (n->probe != NULL)
+        n->probe(n->tell_arg, first);
     c->cbs = &conv_cbs;
     status_write_message(&json, n);
     if (mk_conv_send(c, mk_buf_bytes(&json)) != 0) {

@@ -13,16 +13,21 @@
 #include "node/status.h"
 #include "node/status/pursuit.h"
 #include "node/status/question.h"
+#include "node/status/recheck.h"
 #include <mosaik/survey.h>
 
 #include <internal/following.h>
 #include <internal/json.h>
+#include <internal/levels.h>
+#include <internal/probes.h>
 #include <stdio.h>
 #include <string.h>
 
 #define SURVEY_NODES_MAX 4096u /* rosters that name further peers are not followed */
 #define SURVEY_DIAL_MS 1000u   /* a dial's head start, at least */
 #define SURVEY_TURN_MS 100u    /* how often that deadline is looked at */
+#define SURVEY_RECHECK_MS 500u /* for the outcome of probes, at least */
+#define SURVEY_RECHECK_TURN_MS 5u
 
 struct survey_node {
     struct mk_question question;
@@ -34,6 +39,7 @@ struct survey_node {
     bool tried[MK_ROSTER_MAX];       /* who was asked in its stead, by place in the roster */
     struct mk_question forwarded;
     struct mk_status_answer forwarded_answer;
+    struct mk_recheck recheck;
     char host_port[MK_HOST_PORT_MAX];
     char address[MK_ID_HEX + MK_HOST_PORT_MAX];
     char route[MK_ID_HEX + MK_HOST_PORT_MAX];
@@ -46,7 +52,7 @@ struct survey_committee {
     struct survey_node *members[MK_ROSTER_MAX];
     size_t n_members;
     struct mk_pursuit pursuit;
-    bool has_moved, has_ended;
+    bool has_moved, has_ended, is_undecided;
 };
 
 struct mk_survey {
@@ -56,6 +62,9 @@ struct mk_survey {
     struct survey_committee *committees;
     size_t n_committees;
     enum mk_following following;
+    bool probes;
+    uint32_t probe_wait_ms;
+    struct mk_buf probed; /* stable ids */
 };
 
 static void survey_reset(struct survey_node *node)
@@ -115,20 +124,15 @@ static void survey_ask_hosts(struct mk_survey *s, struct survey_committee *c)
         c->members[i] = survey_node(s, &hosts->v[i], NULL);
 }
 
-/* What a member says of this committee's component; NULL: nothing. */
-static const json_t *survey_component(const struct survey_committee *c, struct survey_node *node)
+static const json_t *survey_component_in(const struct survey_committee *c, const json_t *status)
 {
     const char *key = c->bond != NULL ? "deployment" : "stable_id";
     const json_t *component;
     char hex[MK_ID_HEX];
     size_t i;
 
-    if (node->question.done && !node->parsed && node->answer.status == 0) {
-        node->status = json_loadb((const char *)node->answer.json.p, node->answer.json.n, 0, NULL);
-        node->parsed = true;
-    }
     mk_id_hex(c->bond != NULL ? &c->bond->component.deployment : &c->stable_id, hex);
-    json_array_foreach(json_object_get(node->status, "components"), i, component)
+    json_array_foreach(json_object_get(status, "components"), i, component)
     {
         const char *id = json_string_value(json_object_get(component, key));
 
@@ -136,6 +140,16 @@ static const json_t *survey_component(const struct survey_committee *c, struct s
             return component;
     }
     return NULL;
+}
+
+/* What a member says of this committee's component; NULL: nothing. */
+static const json_t *survey_component(const struct survey_committee *c, struct survey_node *node)
+{
+    if (node->question.done && !node->parsed && node->answer.status == 0) {
+        node->status = json_loadb((const char *)node->answer.json.p, node->answer.json.n, 0, NULL);
+        node->parsed = true;
+    }
+    return survey_component_in(c, node->status);
 }
 
 /* Where a minority may lie, a roster counts once so many name it that one of them is honest. */
@@ -207,13 +221,25 @@ static bool survey_is_forwarding(const struct survey_node *node)
     return node->forwarded.answer != NULL;
 }
 
+static bool survey_poll_helper(struct mk_survey *s, struct survey_node *node)
+{
+    const struct mk_link *link = mk_net_link(s->network->net, &node->forwarded.peer);
+    struct mk_buf first = {0};
+    bool done;
+
+    mk_buf_put(&first, node->question.peer.b, sizeof node->question.peer.b);
+    if (link != NULL && mk_link_speaks(link, MK_PROTOCOL_PROBES))
+        mk_buf_put(&first, s->probed.p, s->probed.n);
+    done = mk_question_poll(&node->forwarded, MK_STATUS_OF, mk_buf_bytes(&first));
+    mk_buf_done(&first);
+    return done;
+}
+
 /* Asks one helper after the other, in the order in which they answer for themselves. Returns
  * whether there is an answer. */
 static bool survey_forward(struct mk_survey *s, const struct survey_committee *c,
                            struct survey_node *node)
 {
-    const struct mk_peer *peer = &node->question.peer;
-
     for (size_t i = 0; i < c->n_members && !survey_is_forwarding(node); i++) {
         if (node->tried[i] || !survey_can_forward(s, c, c->members[i], node))
             continue;
@@ -223,8 +249,7 @@ static bool survey_forward(struct mk_survey *s, const struct survey_committee *c
                                                .answer = &node->forwarded_answer,
                                                .peer = node->through->question.peer};
     }
-    if (!survey_is_forwarding(node) ||
-        !mk_question_poll(&node->forwarded, MK_STATUS_OF, MK_BYTES(peer->b, sizeof peer->b)))
+    if (!survey_is_forwarding(node) || !survey_poll_helper(s, node))
         return false;
     if (node->forwarded_answer.status == 0) {
         mk_buf_put(&node->answer.json, node->forwarded_answer.json.p,
@@ -258,7 +283,7 @@ static bool survey_poll_node(struct mk_survey *s, const struct survey_committee 
         node->question.asked = node->question.done = true;
         return true;
     }
-    done = mk_question_poll(&node->question, "status", MK_BYTES(NULL, 0));
+    done = mk_question_poll(&node->question, "status", mk_buf_bytes(&s->probed));
     if (!node->question.asked)
         return done || survey_forward(s, c, node);
     survey_stop_forwarding(node);
@@ -362,11 +387,71 @@ static void survey_address(struct mk_survey *s, struct survey_node *node)
             snprintf(node->route, sizeof node->route, "%s@%s", MK_HEX(peer), mk_link_remote(link));
 }
 
+static const json_t *survey_latest(const struct survey_committee *c, struct survey_node *node)
+{
+    return node->recheck.status != NULL ? survey_component_in(c, node->recheck.status)
+                                        : survey_component(c, node);
+}
+
+/* Returns whether no committee's outcome is open. */
+static bool survey_recheck(void *arg)
+{
+    struct mk_survey *s = arg;
+    bool done = true;
+
+    for (struct survey_committee *c = s->committees; c < s->committees + s->n_committees; c++) {
+        struct mk_reports r = {.n = c->has_ended ? 0 : c->n_members};
+
+        for (size_t i = 0; i < r.n; i++) {
+            struct survey_node *node = c->members[i];
+            const struct survey_node *to = node->through != NULL ? node->through : node;
+
+            if (mk_recheck_is_open(survey_latest(c, node)))
+                mk_recheck_poll(&node->recheck, s->network, &to->question.peer,
+                                &node->question.peer);
+            r.v[i] = survey_latest(c, node);
+        }
+        c->is_undecided = mk_recheck_is_needed(&r, /* or_names= */ false);
+        done &= !mk_recheck_is_needed(&r, /* or_names= */ true);
+    }
+    return done;
+}
+
+/* If all is well at once, the first answers stay: they show the members before the probes. */
+static void survey_await_probes(struct mk_survey *s, uint64_t began_ns)
+{
+    struct mk_env *env = s->network->env;
+    const uint64_t soon_ns = mk_clock(env) + SURVEY_RECHECK_MS * MK_MS;
+    const uint64_t deadline = mk_max(soon_ns, began_ns + s->probe_wait_ms * MK_MS);
+    bool has_news;
+
+    while (!survey_recheck(s) && mk_clock(env) < deadline)
+        mk_loop_run_until(env, survey_recheck, s, SURVEY_RECHECK_TURN_MS);
+    has_news = mk_clock(env) >= began_ns + SURVEY_RECHECK_MS * MK_MS;
+    for (struct survey_committee *c = s->committees; c < s->committees + s->n_committees; c++)
+        for (size_t i = 0; i < c->n_members; i++)
+            has_news |= mk_recheck_has_news(survey_component(c, c->members[i]),
+                                            survey_latest(c, c->members[i]));
+    for (size_t i = 0; i < s->n_nodes; i++) {
+        struct survey_node *node = s->nodes[i];
+
+        if (has_news && node->recheck.status != NULL) {
+            mk_buf_clear(&node->answer.json);
+            mk_buf_put(&node->answer.json, node->recheck.text.p, node->recheck.text.n);
+        }
+        mk_recheck_done(&node->recheck);
+    }
+}
+
 void mk_survey_ask(struct mk_survey *s, uint32_t timeout_ms)
 {
     struct mk_env *env = s->network->env;
-    uint64_t deadline = mk_clock(env) + timeout_ms * MK_MS, left_ms = timeout_ms;
+    const uint64_t began_ns = mk_clock(env);
+    uint64_t deadline = began_ns + timeout_ms * MK_MS, left_ms = timeout_ms;
 
+    mk_buf_clear(&s->probed);
+    for (size_t i = 0; s->probes && i < mk_min(s->n_committees, MK_STATUS_PROBES_MAX); i++)
+        mk_buf_put(&s->probed, &s->committees[i].stable_id, sizeof(struct mk_id));
     for (size_t i = 0; i < s->n_nodes; i++)
         survey_reset(s->nodes[i]);
     for (size_t i = 0; i < s->n_committees; i++) {
@@ -383,6 +468,8 @@ void mk_survey_ask(struct mk_survey *s, uint32_t timeout_ms)
         mk_question_finish(&s->nodes[i]->question, timeout_ms);
         survey_address(s, s->nodes[i]);
     }
+    if (s->probes)
+        survey_await_probes(s, began_ns);
 }
 
 const struct mk_status_answer *mk_survey_member(const struct mk_survey *s, size_t committee,
@@ -470,9 +557,23 @@ void mk_survey_free(struct mk_survey *s)
         survey_reset(s->nodes[i]);
         mk_free(s->nodes[i]);
     }
+    mk_buf_done(&s->probed);
     mk_free(s->committees);
     mk_free(s->nodes);
     mk_free(s);
+}
+
+/* --- internal/probes.h ------------------------------------------------------------------------ */
+
+void mk_survey_probe(struct mk_survey *s, uint32_t wait_ms)
+{
+    s->probes = true;
+    s->probe_wait_ms = wait_ms;
+}
+
+bool mk_survey_is_undecided(const struct mk_survey *s, size_t committee)
+{
+    return committee < s->n_committees && s->committees[committee].is_undecided;
 }
 
 /* --- internal/following.h --------------------------------------------------------------------- */

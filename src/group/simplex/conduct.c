@@ -1,0 +1,148 @@
+/* conduct.c - judges each other member by its votes and signatures, for the status.
+ *
+ * A member that is behind may never sign what it has missed, and looks like one that refuses. So
+ * only one that claims to have an entry is blamed for not signing it. A liar can avoid that by
+ * claiming less, and is then named as slow. */
+#include "group/certificates/signers.h"
+#include "group/certificates/stall.h"
+#include "group/core/core.h"
+#include "group/simplex/driver_int.h"
+
+#define CONDUCT_PATIENCE_NS (MK_STALL_MS * MK_MS / 2) /* so that a stall has its names at once */
+#define CONDUCT_SYNCS 4u                              /* from a block to its heads */
+#define CONDUCT_SYNC_MAX_NS (4 * MK_S)                /* that a member is believed */
+#define CONDUCT_CLAIM_NS (500 * MK_MS) /* until a member has said that it has stored an entry */
+#define CONDUCT_TRIP_MAX_MS 1000u
+
+/* A vote may never come, since nobody votes in a view that it knows to be finalized. */
+void mk_sx_conduct_note_votes(struct mk_member *m, const struct mk_simplex_votes *votes)
+{
+    struct mk_sx_pace *p = &m->g->simplex->peers[m->i].pace;
+    const uint64_t now = mk_now(m->g->env);
+
+    for (size_t i = 0; i < votes->n; i++) {
+        const uint64_t view = votes->v[i].says.block.view;
+
+        if (view == p->awaited && view != 0)
+            mk_lateness_add(&p->lateness, now - p->ended_ns, now);
+        if (view >= p->awaited)
+            p->awaited = 0;
+        p->voted = view;
+        p->voted_ns = now;
+    }
+}
+
+void mk_sx_conduct_note_block(struct mk_sx *x, uint64_t view)
+{
+    const uint64_t now = mk_now(x->g->env);
+
+    for (unsigned i = 0; i < x->g->members.n; i++) {
+        struct mk_sx_pace *p = &x->peers[i].pace;
+
+        if (p->voted >= view && p->voted <= view + x->current->roster.peers.n) {
+            mk_lateness_add(&p->lateness, 0, now);
+            p->awaited = 0;
+        } else if (p->awaited == 0 || p->awaited > view) { /* views restart with each epoch */
+            p->awaited = view;
+            p->ended_ns = now;
+        }
+    }
+}
+
+static bool conduct_lagged_behind(struct mk_debt d, uint64_t stored, uint64_t now)
+{
+    return stored < d.index && now > d.since_ns + MK_SIGNERS_BEHIND_NS;
+}
+
+/* Its claim has grown. If it was far behind, it may have come there by a snapshot. */
+static void conduct_note_progress(struct mk_member *m, const struct mk_sx_pace *p)
+{
+    const struct mk_signer s = mk_signers_of(m);
+    const uint64_t now = mk_now(m->g->env);
+
+    if (p->stored < p->linked_at || conduct_lagged_behind(s.owed, p->stored, now) ||
+        conduct_lagged_behind(s.due, p->stored, now))
+        mk_signers_excuse(m);
+}
+
+void mk_sx_conduct_turn(struct mk_sx *x)
+{
+    mk_signers_turn(x->g);
+    for (unsigned i = 0; i < x->g->members.n; i++) {
+        struct mk_sx_peer *p = &x->peers[i];
+
+        if (!x->g->members.v[i]->up)
+            continue;
+        if (p->pace.linked_at == 0)
+            p->pace.linked_at = mk_sx_last(x);
+        if (p->stored > p->pace.stored)
+            conduct_note_progress(x->g->members.v[i], &p->pace);
+        p->pace.stored = mk_max(p->pace.stored, p->stored);
+    }
+}
+
+static uint64_t conduct_age_ns(struct mk_debt d, uint64_t now)
+{
+    return d.since_ns != 0 ? mk_sub_sat(now, d.since_ns) : 0;
+}
+
+/* The others have not waited for its turns, because it seemed absent. */
+static bool conduct_is_passed_over(const struct mk_member *m)
+{
+    const struct mk_sx *x = m->g->simplex;
+
+    for (size_t i = 0; i < x->current->roster.peers.n; i++)
+        if (mk_peer_eq(&x->current->peers[i], &m->peer))
+            return (mk_sx_status(x).absent >> i & 1) != 0 &&
+                   mk_order_turns_are_failing(mk_sx_turns_of(x, i));
+    return false;
+}
+
+/* Distance alone makes no member slow. */
+static bool conduct_is_late(const struct mk_member *m, uint64_t late_ns)
+{
+    const uint64_t trip_ms = mk_min(mk_link_least_rtt_ms(m->conv->link), CONDUCT_TRIP_MAX_MS);
+
+    return late_ns > mk_sx_timeout_ns(m->g->simplex) / 2 + trip_ms * MK_MS ||
+           (late_ns >= MK_MS && conduct_is_passed_over(m));
+}
+
+static enum mk_conduct conduct_of_linked(struct mk_member *m, struct mk_member_health *io)
+{
+    const struct mk_sx_peer *p = &m->g->simplex->peers[m->i];
+    const struct mk_signer s = mk_signers_of(m);
+    const uint64_t now = mk_now(m->g->env);
+    const uint64_t patience_ns =
+        mk_max(CONDUCT_PATIENCE_NS, CONDUCT_SYNCS * mk_sx_timeout_ns(m->g->simplex)) +
+        CONDUCT_SYNCS * mk_min(p->sync_ns, CONDUCT_SYNC_MAX_NS);
+    const uint64_t late_ns = mk_max(s.late_ns, mk_lateness_ns(&p->pace.lateness, now));
+    const bool is_overdue = conduct_age_ns(s.due, now) > patience_ns;
+
+    io->is_invalid = mk_signers_is_invalid(m);
+    if (io->is_invalid)
+        return MK_CONDUCT_UNSIGNING;
+    if (mk_signers_are_ahead(m->g))
+        return MK_CONDUCT_FINE;
+    io->late_ms = conduct_age_ns(s.owed, now) / MK_MS;
+    if (is_overdue && p->pace.stored >= s.due.index && mk_sx_can_sign(m))
+        return MK_CONDUCT_UNSIGNING;
+    if (is_overdue && mk_max(s.heard_ns, p->pace.voted_ns) < s.due.since_ns)
+        return MK_CONDUCT_SILENT;
+    if (is_overdue ||
+        (conduct_age_ns(s.owed, now) > patience_ns && now < s.excused_ns + patience_ns))
+        return MK_CONDUCT_SLOW;
+    io->is_awaited = s.due.since_ns != 0 && s.due.since_ns <= m->g->probe.ended_ns &&
+                     (p->pace.stored >= s.due.index || now < s.due.since_ns + CONDUCT_CLAIM_NS);
+    io->late_ms = late_ns / MK_MS;
+    return conduct_is_late(m, late_ns) ? MK_CONDUCT_SLOW : MK_CONDUCT_FINE;
+}
+
+void mk_sx_judge(struct mk_member *m, struct mk_member_health *io)
+{
+    const struct mk_sx *x = m->g->simplex;
+
+    io->sync_ms = x->peers[m->i].sync_ns / MK_MS;
+    if (m->i == m->g->members.self || x->current == NULL)
+        return;
+    io->conduct = mk_member_is_live(m) ? conduct_of_linked(m, io) : MK_CONDUCT_SILENT;
+}

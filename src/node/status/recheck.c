@@ -1,0 +1,97 @@
+/* recheck.c - see recheck.h. As many members must wait as a verdict takes, so a single one can
+ * neither end the wait nor prolong it. */
+#include "node/status/recheck.h"
+
+#include "node/status.h"
+#include "node/status/stall.h"
+
+#include <string.h>
+
+#define RECHECK_FIRST_PAUSE_NS (5 * MK_MS)
+#define RECHECK_PAUSE_MAX_NS (250 * MK_MS)
+
+static void recheck_end_question(struct mk_recheck *r)
+{
+    if (r->question.conv != NULL)
+        mk_conv_close(r->question.conv, MK_CLOSE_NONE, NULL);
+    mk_buf_done(&r->answer.json);
+    r->question = (struct mk_question){0};
+    r->answer = (struct mk_status_answer){.status = 0};
+}
+
+static void recheck_take_answer(struct mk_recheck *r)
+{
+    json_t *status = json_loadb((const char *)r->answer.json.p, r->answer.json.n, 0, NULL);
+
+    if (status == NULL)
+        return;
+    json_decref(r->status);
+    r->status = status;
+    mk_buf_clear(&r->text);
+    mk_buf_put(&r->text, r->answer.json.p, r->answer.json.n);
+}
+
+void mk_recheck_poll(struct mk_recheck *r, struct mk_network *n, const struct mk_peer *to,
+                     const struct mk_peer *about)
+{
+    const bool is_direct = mk_peer_eq(to, about);
+
+    if (mk_clock(n->env) < r->due_ns)
+        return;
+    if (r->question.answer == NULL)
+        r->question = (struct mk_question){.network = n, .answer = &r->answer, .peer = *to};
+    if (!mk_question_poll(&r->question, is_direct ? "status" : MK_STATUS_OF,
+                          MK_BYTES(about->b, is_direct ? 0 : sizeof about->b)))
+        return;
+    if (r->answer.status == 0)
+        recheck_take_answer(r);
+    recheck_end_question(r);
+    r->pause_ns = mk_min(mk_max(2 * r->pause_ns, RECHECK_FIRST_PAUSE_NS), RECHECK_PAUSE_MAX_NS);
+    r->due_ns = mk_clock(n->env) + r->pause_ns;
+}
+
+void mk_recheck_done(struct mk_recheck *r)
+{
+    recheck_end_question(r);
+    json_decref(r->status);
+    mk_buf_done(&r->text);
+    *r = (struct mk_recheck){0};
+}
+
+static bool recheck_is_blocked(const json_t *component)
+{
+    return json_object_get(component, "writes_blocked") != NULL;
+}
+
+bool mk_recheck_is_open(const json_t *component)
+{
+    return json_is_string(json_object_get(component, "probe")) && !recheck_is_blocked(component);
+}
+
+bool mk_recheck_is_needed(const struct mk_reports *r, bool or_names)
+{
+    const size_t witnesses = mk_stall_witnesses(r->n);
+    size_t blocked = 0, reading = 0, open = 0;
+
+    for (size_t i = 0; i < r->n; i++) {
+        blocked += recheck_is_blocked(r->v[i]);
+        if (!mk_recheck_is_open(r->v[i]))
+            continue;
+        open++;
+        reading += strcmp(json_string_value(json_object_get(r->v[i], "probe")), "reading") == 0;
+    }
+    return blocked < witnesses &&
+           (blocked + reading >= witnesses || (or_names && open >= witnesses));
+}
+
+bool mk_recheck_has_news(const json_t *first, const json_t *later)
+{
+    const json_t *before = json_object_get(first, "conduct");
+    const json_t *after = json_object_get(later, "conduct");
+    bool news = recheck_is_blocked(first) != recheck_is_blocked(later);
+
+    for (size_t i = 0; i < json_array_size(after); i++)
+        news |= !json_equal(json_object_get(json_array_get(before, i), "verdict"),
+                            json_object_get(json_array_get(after, i), "verdict"));
+    return news;
+}
