@@ -83,6 +83,24 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A linked member misses its turns to lead. If `coalition status FILE` confirms it, ask its owner, or replace it with `host join` and `host agree`.
+      - alert: MemberDoesNotSign
+        expr: coalition_component_member_not_signing == 1 unless ignoring (member, owner) coalition_component_retired == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: A member's signatures are missing or invalid, so no other can be spared. If `coalition doctor NODE` confirms it, ask its owner, or replace it.
+      - alert: MemberFloods
+        expr: coalition_component_member_floods == 1 unless ignoring (member, owner) coalition_component_retired == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: A member exceeds its share of the log or of a link. If `coalition doctor NODE` confirms it, ask its owner, or replace it.
+      - alert: MemberSlow
+        expr: coalition_component_member_slow == 1 unless ignoring (member, owner) coalition_component_retired == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: A member's votes or signatures arrive late. Ask its owner to check its disk, load and links.
       - alert: StillOnRaft
         expr: coalition_component_member_awaited == 1
         for: 1h

@@ -2,8 +2,10 @@
 #include "lies.h"
 
 #include "../sim/readers.h"
+#include "base/planted.h"
 #include "group/certificates/stall.h"
 #include "group/core/core.h"
+#include "group/core/wake.h"
 #include "group/simplex/driver_int.h"
 #include "reader/client_int.h"
 
@@ -209,7 +211,8 @@ static struct mk_member_health seen_by(unsigned observer, unsigned i)
     return h.members[at];
 }
 
-/* A letter for each member: fine, late, quiet, unsigning. Members 0 and 1 must both see that. */
+/* A letter for each member: fine, late, quiet, unsigning, flooding. Members 0 and 1 must both see
+ * that. */
 static void expect(bool is_stalled, const char *conduct)
 {
     for (unsigned observer = 0; observer < 2; observer++) {
@@ -389,6 +392,80 @@ static void a_slow_member_is_told_from_one_that_does_not_sign(void **state)
     end();
 }
 
+/* The liar relays inputs that the state refuses. */
+static void flood_for(uint64_t ms)
+{
+    const unsigned every_ms = 20;
+    static const uint8_t zeros[250 << 10];
+
+    for (uint64_t at = 0; at < ms; at += every_ms) {
+        struct mk_write_command c = {world_time(bed.c->w), 1, 0, MK_BYTES(zeros, sizeof zeros)};
+        struct mk_buf pc = {0};
+
+        mk_encode(&pc, &mk_logged_type, &(struct mk_logged){mk_logged_Write, .u.write = {{&c, 1}}});
+        (void)mk_sx_queue_own(member(LIAR)->simplex, mk_buf_bytes(&pc));
+        mk_group_wake(member(LIAR));
+        mk_buf_done(&pc);
+        world_run(bed.c->w, every_ms);
+    }
+}
+
+static void one_that_floods_is_named(void **state)
+{
+    (void)state;
+    begin(1);
+    flood_for(3000);
+    expect(false, "...f");
+    end();
+}
+
+/* Without pacing, the fast members order more than the slow one can ever sign in time. */
+static void a_stall_beside_a_slow_member_names_only_the_liar(void **state)
+{
+    const uint64_t ms = MK_STALL_MS + 2000;
+    struct mk_stall stall;
+
+    (void)state;
+    begin(4);
+    set_sync_ms(SLOW, 100);
+    misbehave(1u << LIAR, NO_HEADS);
+    assert_true(mk_plant(MK_PLANTED_UNPACED_ORDER));
+    for (uint64_t at = 0; at < ms; at++) {
+        if (at == 1000)
+            probe_all();
+        if (at == 0 || bed.calls[0].n > 0)
+            reader_start(bed.r[0], &bed.calls[0], "set k v", MK_WANT_COMMITTED, 20000);
+        if (at == 0 || bed.calls[1].n > 0)
+            reader_start(bed.r[1], &bed.calls[1], "set k w", MK_WANT_COMMITTED, 20000);
+        world_run(bed.c->w, 1);
+    }
+    (void)mk_plant(MK_PLANTED_NONE);
+    expect(true, "..lu");
+    assert_true(mk_group_stall(member(0), &stall) && stall.n_unsigning == 1);
+    world_run(bed.c->w, 3000);
+    expect(false, "..lu");
+    end();
+}
+
+/* Its blocks come after the timeout of the three others. */
+static void a_far_member_that_loses_its_turns_is_slow(void **state)
+{
+    struct mk_order_turns t;
+
+    (void)state;
+    begin(1);
+    for (unsigned i = 0; i < N; i++) {
+        world_link(bed.c->w, i, SLOW, (struct world_link){200000, 201000});
+        world_link(bed.c->w, SLOW, i, (struct world_link){200000, 201000});
+    }
+    world_run(bed.c->w, 30000);
+    (void)write_for(5000, 2);
+    t = mk_sx_standing(mk_members_find(member(0), &bed.c->peers[SLOW])).turns;
+    assert_true(mk_order_turns_are_failing(t));
+    expect(false, "..l.");
+    end();
+}
+
 static void silence_is_no_refusal(void **state)
 {
     (void)state;
@@ -475,6 +552,9 @@ int main(void)
         cmocka_unit_test(uncertified_receipts_are_a_stall),
         cmocka_unit_test(one_that_does_not_sign_is_named),
         cmocka_unit_test(a_slow_member_is_told_from_one_that_does_not_sign),
+        cmocka_unit_test(one_that_floods_is_named),
+        cmocka_unit_test(a_stall_beside_a_slow_member_names_only_the_liar),
+        cmocka_unit_test(a_far_member_that_loses_its_turns_is_slow),
         cmocka_unit_test(silence_is_no_refusal),
         cmocka_unit_test(a_member_that_returns_is_not_blamed),
         cmocka_unit_test(a_slow_disk_keeps_its_turns_and_delays_nobody),

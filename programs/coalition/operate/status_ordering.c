@@ -131,7 +131,8 @@ static void ordering_judge(struct ordering_review *r, const json_t *row)
             "member does not sign");
     if (flag_at(row, "floods"))
         ordering_add_fault(
-            r, "floods", peer, "floods the others: it sends more than its share of the log",
+            r, "floods", peer,
+            "floods the others with inputs or messages that have no effect, so they slow it down",
             ordering_advise_replacement(
                 r, "ask its owner to check its clients and its program; if this lasts,", peer));
 }

@@ -5,8 +5,9 @@
 
 #include "group/parts/parts.h"
 
-#define MK_SIGNERS_BEHIND_NS (2 * MK_S) /* a member that lags so far may skip what it has missed \
-                                         */
+#define MK_SIGNERS_BEHIND_NS                                            \
+    (2 * MK_S) /* a member that lags so far may skip what it has missed \
+                */
 #define MK_LATENESS_SAMPLES 8u
 
 /** The last delays of one kind of message. */

@@ -17,7 +17,7 @@
 /* A vote may never come, since nobody votes in a view that it knows to be finalized. */
 void mk_sx_conduct_note_votes(struct mk_member *m, const struct mk_simplex_votes *votes)
 {
-    struct mk_sx_pace *p = &m->g->simplex->peers[m->i].pace;
+    struct mk_sx_conduct *p = &m->g->simplex->peers[m->i].conduct;
     const uint64_t now = mk_now(m->g->env);
 
     for (size_t i = 0; i < votes->n; i++) {
@@ -37,7 +37,7 @@ void mk_sx_conduct_note_block(struct mk_sx *x, uint64_t view)
     const uint64_t now = mk_now(x->g->env);
 
     for (unsigned i = 0; i < x->g->members.n; i++) {
-        struct mk_sx_pace *p = &x->peers[i].pace;
+        struct mk_sx_conduct *p = &x->peers[i].conduct;
 
         if (p->voted >= view && p->voted <= view + x->current->roster.peers.n) {
             mk_lateness_add(&p->lateness, 0, now);
@@ -55,7 +55,7 @@ static bool conduct_lagged_behind(struct mk_debt d, uint64_t stored, uint64_t no
 }
 
 /* Its claim has grown. If it was far behind, it may have come there by a snapshot. */
-static void conduct_note_progress(struct mk_member *m, const struct mk_sx_pace *p)
+static void conduct_note_progress(struct mk_member *m, const struct mk_sx_conduct *p)
 {
     const struct mk_signer s = mk_signers_of(m);
     const uint64_t now = mk_now(m->g->env);
@@ -73,11 +73,11 @@ void mk_sx_conduct_turn(struct mk_sx *x)
 
         if (!x->g->members.v[i]->up)
             continue;
-        if (p->pace.linked_at == 0)
-            p->pace.linked_at = mk_sx_last(x);
-        if (p->stored > p->pace.stored)
-            conduct_note_progress(x->g->members.v[i], &p->pace);
-        p->pace.stored = mk_max(p->pace.stored, p->stored);
+        if (p->conduct.linked_at == 0)
+            p->conduct.linked_at = mk_sx_last(x);
+        if (p->stored > p->conduct.stored)
+            conduct_note_progress(x->g->members.v[i], &p->conduct);
+        p->conduct.stored = mk_max(p->conduct.stored, p->stored);
     }
 }
 
@@ -86,25 +86,26 @@ static uint64_t conduct_age_ns(struct mk_debt d, uint64_t now)
     return d.since_ns != 0 ? mk_sub_sat(now, d.since_ns) : 0;
 }
 
-/* The others have not waited for its turns, because it seemed absent. */
-static bool conduct_is_passed_over(const struct mk_member *m)
+/* Does its delay explain that it misses its turns? Any does, if the others took it for absent. */
+static bool conduct_loses_turns(const struct mk_member *m, uint64_t late_ns)
 {
     const struct mk_sx *x = m->g->simplex;
 
     for (size_t i = 0; i < x->current->roster.peers.n; i++)
         if (mk_peer_eq(&x->current->peers[i], &m->peer))
-            return (mk_sx_status(x).absent >> i & 1) != 0 &&
-                   mk_order_turns_are_failing(mk_sx_turns_of(x, i));
+            return mk_order_turns_are_failing(mk_sx_turns_of(x, i)) &&
+                   late_ns >=
+                       ((mk_sx_status(x).absent >> i & 1) != 0 ? MK_MS : mk_sx_timeout_ns(x) / 4);
     return false;
 }
 
-/* Distance alone makes no member slow. */
+/* Distance alone makes no member slow, while it keeps its turns. */
 static bool conduct_is_late(const struct mk_member *m, uint64_t late_ns)
 {
     const uint64_t trip_ms = mk_min(mk_link_least_rtt_ms(m->conv->link), CONDUCT_TRIP_MAX_MS);
 
     return late_ns > mk_sx_timeout_ns(m->g->simplex) / 2 + trip_ms * MK_MS ||
-           (late_ns >= MK_MS && conduct_is_passed_over(m));
+           conduct_loses_turns(m, late_ns);
 }
 
 static enum mk_conduct conduct_of_linked(struct mk_member *m, struct mk_member_health *io)
@@ -115,7 +116,7 @@ static enum mk_conduct conduct_of_linked(struct mk_member *m, struct mk_member_h
     const uint64_t patience_ns =
         mk_max(CONDUCT_PATIENCE_NS, CONDUCT_SYNCS * mk_sx_timeout_ns(m->g->simplex)) +
         CONDUCT_SYNCS * mk_min(p->sync_ns, CONDUCT_SYNC_MAX_NS);
-    const uint64_t late_ns = mk_max(s.late_ns, mk_lateness_ns(&p->pace.lateness, now));
+    const uint64_t late_ns = mk_max(s.late_ns, mk_lateness_ns(&p->conduct.lateness, now));
     const bool is_overdue = conduct_age_ns(s.due, now) > patience_ns;
 
     io->is_invalid = mk_signers_is_invalid(m);
@@ -124,15 +125,15 @@ static enum mk_conduct conduct_of_linked(struct mk_member *m, struct mk_member_h
     if (mk_signers_are_ahead(m->g))
         return MK_CONDUCT_FINE;
     io->late_ms = conduct_age_ns(s.owed, now) / MK_MS;
-    if (is_overdue && p->pace.stored >= s.due.index && mk_sx_can_sign(m))
+    if (is_overdue && p->conduct.stored >= s.due.index && mk_sx_can_sign(m))
         return MK_CONDUCT_UNSIGNING;
-    if (is_overdue && mk_max(s.heard_ns, p->pace.voted_ns) < s.due.since_ns)
+    if (is_overdue && mk_max(s.heard_ns, p->conduct.voted_ns) < s.due.since_ns)
         return MK_CONDUCT_SILENT;
     if (is_overdue ||
         (conduct_age_ns(s.owed, now) > patience_ns && now < s.excused_ns + patience_ns))
         return MK_CONDUCT_SLOW;
     io->is_awaited = s.due.since_ns != 0 && s.due.since_ns <= m->g->probe.ended_ns &&
-                     (p->pace.stored >= s.due.index || now < s.due.since_ns + CONDUCT_CLAIM_NS);
+                     (p->conduct.stored >= s.due.index || now < s.due.since_ns + CONDUCT_CLAIM_NS);
     io->late_ms = late_ns / MK_MS;
     return conduct_is_late(m, late_ns) ? MK_CONDUCT_SLOW : MK_CONDUCT_FINE;
 }
@@ -145,4 +146,7 @@ void mk_sx_judge(struct mk_member *m, struct mk_member_health *io)
     if (m->i == m->g->members.self || x->current == NULL)
         return;
     io->conduct = mk_member_is_live(m) ? conduct_of_linked(m, io) : MK_CONDUCT_SILENT;
+    /* Its link may be slowed for that, which makes it look slow or silent. */
+    if (mk_sx_floods(x, m->i, io->flood) && io->conduct != MK_CONDUCT_UNSIGNING)
+        io->conduct = MK_CONDUCT_FLOODING;
 }

@@ -66,7 +66,7 @@ struct mk_sx_misses {
 };
 
 /** How a member keeps up (conduct.c). */
-struct mk_sx_pace {
+struct mk_sx_conduct {
     uint64_t voted, voted_ns;    /* the view of its last vote, and when that came */
     uint64_t awaited, ended_ns;  /* a view without its vote, and when that was finalized; 0: none */
     struct mk_lateness lateness; /* of its votes */
@@ -96,7 +96,7 @@ struct mk_sx_peer {
     struct mk_sx_queue queue;
     struct mk_sx_role role, told_role;
     struct mk_sx_misses misses;
-    struct mk_sx_pace pace;
+    struct mk_sx_conduct conduct;
     uint64_t stored, told_stored; /* its last durable entry, and what it knows of ours */
     struct mk_sx_report report;
     bool has_reported;

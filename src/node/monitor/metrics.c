@@ -441,7 +441,7 @@ static const struct metric member_metrics[] = {
     {"component_member_not_signing", GAUGE, FACT(is_unsigning),
      "1 when a member keeps up with the log, but its signatures are missing or invalid."},
     {"component_member_floods", GAUGE, FACT(floods),
-     "1 when a member exceeds its share of the log."},
+     "1 when a member exceeds its share of the log or of a link."},
     {"component_member_conflict", GAUGE, FACT(has_conflict),
      "1 when evidence shows that a member signed conflicting statements."},
     {"component_member_awaited", GAUGE, FACT(is_awaited),

@@ -111,18 +111,22 @@ static void overview_put_tolerance(json_t *o, const struct mk_host *h)
 /* mk_page_coalition() names these members. */
 static void overview_put_ordering(json_t *o, const struct mk_host *h)
 {
-    uint64_t failing = 0, conflicting = 0;
+    uint64_t failing = 0, conflicting = 0, faulty = 0, slow = 0;
     struct mk_ordering x;
 
     mk_ordering_of(h->group, &x);
     for (size_t i = 0; i < x.n; i++) {
         failing += x.members[i].is_failing;
+        faulty += x.members[i].is_unsigning | x.members[i].floods;
+        slow += x.members[i].is_slow;
         conflicting += x.members[i].has_conflict;
     }
     json_object_set_new(o, "ordering", json_string(x.is_simplex ? "simplex" : "raft"));
     json_object_set_new(o, "awaits_switch", json_boolean(x.awaits_switch));
     mk_json_u64(o, "view", x.view);
     mk_json_u64(o, "members_failing", failing);
+    mk_json_u64(o, "members_faulty", faulty);
+    mk_json_u64(o, "members_slow", slow);
     mk_json_u64(o, "members_conflicting", conflicting);
 }
 

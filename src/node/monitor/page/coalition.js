@@ -45,9 +45,13 @@ export function coalition({outline}) {
   ];
 }
 
+const VERDICTS = {not_signing: 'does not sign', floods: 'floods the others', silent: 'is silent', slow: 'is slow'};
+
 function conduct(c, {peer, failing, must}) {
+  const seen = c.conduct?.find((row) => row.peer === peer && row.linked);
   if (c.conflicting.includes(peer)) return badge('critical', 'signed conflicting statements');
   if (must) return badge('warning', `must ${must}`);
+  if (seen && seen.verdict in VERDICTS) return badge('warning', VERDICTS[seen.verdict]);
   return failing ? badge('warning', 'misses its turns') : NONE;
 }
 
