@@ -5,10 +5,10 @@
 
 #include <mosaik/survey.h>
 
-#define MK_PROBE_WAIT_MS 32000u /* by then each member has finished it, or reports a stall */
+#define MK_PROBE_WAIT_MS 42000u /* for the first answers, and until each member reports a stall */
 
-/** From now on, mk_survey_ask() asks for probes. It waits for their outcome until wait_ms after its
- * start, whatever its own timeout, and for at least half a second. */
+/** From now on, mk_survey_ask() ends by asking for probes. It waits for their outcome until wait_ms
+ * after its start, whatever its own timeout, and for at least half a second. */
 void mk_survey_probe(struct mk_survey *s, uint32_t wait_ms);
 /** Did that time end before the outcome was known? */
 bool mk_survey_is_undecided(const struct mk_survey *s, size_t committee);

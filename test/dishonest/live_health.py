@@ -46,6 +46,7 @@ def healthy(h: Hosts) -> None:
         assert done.status == 0 and not re.search('warning:|does not sign|is slow', done.out), done
     note(f'the three commands took {time.monotonic() - began:.2f} s')
     until(lambda: must('status', FILE) and h.own(honest(h)[0])['applied'] > before['applied'], 'a probe')
+    until(lambda: ask('status', FILE)['spanned'][0]['lag'] == 0, 'an idle committee without lag')
     assert h.own(honest(h)[0])['commits'] == before['commits']
 
 

@@ -61,8 +61,9 @@ void mk_ordering_of(struct mk_group *g, struct mk_ordering *ret)
     const struct mk_conflict *c;
 
     mk_group_health(g, &health);
-    *ret = (struct mk_ordering){mk_order_is(g, MK_ORDER_LEADERLESS), .n = roster->peers.n,
-                                .probe = health.is_probing ? "reading" : NULL};
+    *ret = (struct mk_ordering){mk_order_is(g, MK_ORDER_LEADERLESS), .n = roster->peers.n};
+    if (mk_state_tolerates_liars(g->st) && !mk_state_retired(g->st))
+        ret->probe = health.is_probing ? "reading" : "none";
     if (g->order.is_open) {
         ret->view = mk_order_index(g, MK_ORDER_VIEW);
         ret->awaits_switch =
@@ -74,7 +75,7 @@ void mk_ordering_of(struct mk_group *g, struct mk_ordering *ret)
 
         m->peer = roster->peers.v[i];
         m->health = health.members[i];
-        if (m->health.is_awaited && ret->probe == NULL)
+        if (m->health.is_awaited && ret->probe != NULL && !health.is_probing)
             ret->probe = "signatures";
         m->leads_view = ret->view != 0 && (ret->view - 1) % ret->n == i;
         if (slot != NULL)

@@ -21,7 +21,7 @@ struct mk_ordering_member {
 struct mk_ordering {
     bool is_simplex;
     bool awaits_switch; /* it has the trust, and is still on Raft */
-    const char *probe;  /* what one waits for: "reading" or "signatures"; NULL: none does */
+    const char *probe;  /* "none", "reading" or "signatures"; NULL: the committee has no probes */
     uint64_t view;      /* 0: there is none */
     struct mk_ordering_member members[MK_ROSTER_MAX];
     size_t n;

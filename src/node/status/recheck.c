@@ -5,6 +5,7 @@
 #include "node/status.h"
 #include "node/status/stall.h"
 
+#include <internal/levels.h>
 #include <string.h>
 
 #define RECHECK_FIRST_PAUSE_NS (5 * MK_MS)
@@ -31,17 +32,34 @@ static void recheck_take_answer(struct mk_recheck *r)
     mk_buf_put(&r->text, r->answer.json.p, r->answer.json.n);
 }
 
-void mk_recheck_poll(struct mk_recheck *r, struct mk_network *n, const struct mk_peer *to,
-                     const struct mk_peer *about)
+static bool recheck_ask(struct mk_recheck *r, const struct mk_peer *about,
+                        struct mk_bytes stable_ids)
 {
-    const bool is_direct = mk_peer_eq(to, about);
+    const struct mk_link *link = mk_net_link(r->question.network->net, &r->question.peer);
+    const bool is_direct = mk_peer_eq(&r->question.peer, about);
+    struct mk_buf first = {0};
+    bool done;
 
+    if (link == NULL || r->question.asked)
+        return r->question.done;
+    if (!is_direct)
+        mk_buf_put(&first, about->b, sizeof about->b);
+    if (r->status == NULL && (is_direct || mk_link_speaks(link, MK_PROTOCOL_PROBES)))
+        mk_buf_put(&first, stable_ids.p, stable_ids.n);
+    done =
+        mk_question_poll(&r->question, is_direct ? "status" : MK_STATUS_OF, mk_buf_bytes(&first));
+    mk_buf_done(&first);
+    return done;
+}
+
+void mk_recheck_poll(struct mk_recheck *r, struct mk_network *n, const struct mk_peer *to,
+                     const struct mk_peer *about, struct mk_bytes stable_ids)
+{
     if (mk_clock(n->env) < r->due_ns)
         return;
     if (r->question.answer == NULL)
         r->question = (struct mk_question){.network = n, .answer = &r->answer, .peer = *to};
-    if (!mk_question_poll(&r->question, is_direct ? "status" : MK_STATUS_OF,
-                          MK_BYTES(about->b, is_direct ? 0 : sizeof about->b)))
+    if (!recheck_ask(r, about, stable_ids))
         return;
     if (r->answer.status == 0)
         recheck_take_answer(r);
@@ -63,25 +81,30 @@ static bool recheck_is_blocked(const json_t *component)
     return json_object_get(component, "writes_blocked") != NULL;
 }
 
-bool mk_recheck_is_open(const json_t *component)
+/* A member that cannot probe has no such key. */
+bool mk_recheck_count(struct mk_recheck_tally *io, const struct mk_recheck *r,
+                      const json_t *component)
 {
-    return json_is_string(json_object_get(component, "probe")) && !recheck_is_blocked(component);
+    const char *probe = json_string_value(json_object_get(component, "probe"));
+
+    io->blocked += recheck_is_blocked(component);
+    if (probe == NULL || recheck_is_blocked(component))
+        return false;
+    if (r->status == NULL || strcmp(probe, "reading") == 0)
+        io->reading++;
+    else if (strcmp(probe, "signatures") == 0)
+        io->awaiting++;
+    else
+        return false;
+    return true;
 }
 
-bool mk_recheck_is_needed(const struct mk_reports *r, bool or_names)
+bool mk_recheck_is_needed(const struct mk_recheck_tally *t, bool or_names)
 {
-    const size_t witnesses = mk_stall_witnesses(r->n);
-    size_t blocked = 0, reading = 0, open = 0;
+    const size_t witnesses = mk_stall_witnesses(t->members);
 
-    for (size_t i = 0; i < r->n; i++) {
-        blocked += recheck_is_blocked(r->v[i]);
-        if (!mk_recheck_is_open(r->v[i]))
-            continue;
-        open++;
-        reading += strcmp(json_string_value(json_object_get(r->v[i], "probe")), "reading") == 0;
-    }
-    return blocked < witnesses &&
-           (blocked + reading >= witnesses || (or_names && open >= witnesses));
+    return t->blocked < witnesses && (t->blocked + t->reading >= witnesses ||
+                                      (or_names && t->reading + t->awaiting >= witnesses));
 }
 
 bool mk_recheck_has_news(const json_t *first, const json_t *later)

@@ -1,10 +1,10 @@
-/* recheck.h - asks the members of a survey again until their probes have an outcome. */
+/* recheck.h - has the members of a survey begin probes, and asks until those have an outcome. */
 #ifndef NODE_RECHECK_H
 #define NODE_RECHECK_H
 
 #include "node/status/question.h"
 
-#include <internal/reports.h>
+#include <internal/json.h>
 
 /** Zeroed at first. */
 struct mk_recheck {
@@ -16,15 +16,21 @@ struct mk_recheck {
 };
 
 /** Asks `to` whenever the last answer is old enough: for its own status, or else for that of
- * `about`. Call it between turns of the loop. */
+ * `about`. The first question asks for probes of those stable ids. Call it between turns of the
+ * loop. */
 void mk_recheck_poll(struct mk_recheck *r, struct mk_network *n, const struct mk_peer *to,
-                     const struct mk_peer *about);
+                     const struct mk_peer *about, struct mk_bytes stable_ids);
 void mk_recheck_done(struct mk_recheck *r); /* leaves it zeroed */
 
+/** The members of one committee, by what they last reported. */
+struct mk_recheck_tally {
+    size_t members, blocked, reading, awaiting;
+};
+/** Counts a member's last report, which may be NULL. true: it must be asked again. */
+bool mk_recheck_count(struct mk_recheck_tally *io, const struct mk_recheck *r,
+                      const json_t *component);
 /** Could later reports still show a stall? With `or_names`, also a member that does not sign. */
-bool mk_recheck_is_needed(const struct mk_reports *r, bool or_names);
-/** Does the member of that report still wait for something? */
-bool mk_recheck_is_open(const json_t *component);
+bool mk_recheck_is_needed(const struct mk_recheck_tally *t, bool or_names);
 /** Does its later report have another verdict, on a stall or on any member? */
 bool mk_recheck_has_news(const json_t *first, const json_t *later);
 

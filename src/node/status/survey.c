@@ -18,7 +18,6 @@
 
 #include <internal/following.h>
 #include <internal/json.h>
-#include <internal/levels.h>
 #include <internal/probes.h>
 #include <stdio.h>
 #include <string.h>
@@ -221,25 +220,13 @@ static bool survey_is_forwarding(const struct survey_node *node)
     return node->forwarded.answer != NULL;
 }
 
-static bool survey_poll_helper(struct mk_survey *s, struct survey_node *node)
-{
-    const struct mk_link *link = mk_net_link(s->network->net, &node->forwarded.peer);
-    struct mk_buf first = {0};
-    bool done;
-
-    mk_buf_put(&first, node->question.peer.b, sizeof node->question.peer.b);
-    if (link != NULL && mk_link_speaks(link, MK_PROTOCOL_PROBES))
-        mk_buf_put(&first, s->probed.p, s->probed.n);
-    done = mk_question_poll(&node->forwarded, MK_STATUS_OF, mk_buf_bytes(&first));
-    mk_buf_done(&first);
-    return done;
-}
-
 /* Asks one helper after the other, in the order in which they answer for themselves. Returns
  * whether there is an answer. */
 static bool survey_forward(struct mk_survey *s, const struct survey_committee *c,
                            struct survey_node *node)
 {
+    const struct mk_peer *peer = &node->question.peer;
+
     for (size_t i = 0; i < c->n_members && !survey_is_forwarding(node); i++) {
         if (node->tried[i] || !survey_can_forward(s, c, c->members[i], node))
             continue;
@@ -249,7 +236,8 @@ static bool survey_forward(struct mk_survey *s, const struct survey_committee *c
                                                .answer = &node->forwarded_answer,
                                                .peer = node->through->question.peer};
     }
-    if (!survey_is_forwarding(node) || !survey_poll_helper(s, node))
+    if (!survey_is_forwarding(node) ||
+        !mk_question_poll(&node->forwarded, MK_STATUS_OF, MK_BYTES(peer->b, sizeof peer->b)))
         return false;
     if (node->forwarded_answer.status == 0) {
         mk_buf_put(&node->answer.json, node->forwarded_answer.json.p,
@@ -283,7 +271,7 @@ static bool survey_poll_node(struct mk_survey *s, const struct survey_committee 
         node->question.asked = node->question.done = true;
         return true;
     }
-    done = mk_question_poll(&node->question, "status", mk_buf_bytes(&s->probed));
+    done = mk_question_poll(&node->question, "status", MK_BYTES(NULL, 0));
     if (!node->question.asked)
         return done || survey_forward(s, c, node);
     survey_stop_forwarding(node);
@@ -400,34 +388,35 @@ static bool survey_recheck(void *arg)
     bool done = true;
 
     for (struct survey_committee *c = s->committees; c < s->committees + s->n_committees; c++) {
-        struct mk_reports r = {.n = c->has_ended ? 0 : c->n_members};
+        struct mk_recheck_tally t = {.members = c->n_members};
 
-        for (size_t i = 0; i < r.n; i++) {
+        for (size_t i = 0; i < c->n_members && !c->has_ended; i++) {
             struct survey_node *node = c->members[i];
             const struct survey_node *to = node->through != NULL ? node->through : node;
 
-            if (mk_recheck_is_open(survey_latest(c, node)))
+            if (mk_recheck_count(&t, &node->recheck, survey_latest(c, node)))
                 mk_recheck_poll(&node->recheck, s->network, &to->question.peer,
-                                &node->question.peer);
-            r.v[i] = survey_latest(c, node);
+                                &node->question.peer, mk_buf_bytes(&s->probed));
         }
-        c->is_undecided = mk_recheck_is_needed(&r, /* or_names= */ false);
-        done &= !mk_recheck_is_needed(&r, /* or_names= */ true);
+        c->is_undecided = mk_recheck_is_needed(&t, /* or_names= */ false);
+        done &= !mk_recheck_is_needed(&t, /* or_names= */ true);
     }
     return done;
 }
 
-/* If all is well at once, the first answers stay: they show the members before the probes. */
+/* Unless a verdict changes, the first answers stay: no probe was under way in those. */
 static void survey_await_probes(struct mk_survey *s, uint64_t began_ns)
 {
     struct mk_env *env = s->network->env;
-    const uint64_t soon_ns = mk_clock(env) + SURVEY_RECHECK_MS * MK_MS;
-    const uint64_t deadline = mk_max(soon_ns, began_ns + s->probe_wait_ms * MK_MS);
-    bool has_news;
+    const uint64_t deadline =
+        mk_max(mk_clock(env) + SURVEY_RECHECK_MS * MK_MS, began_ns + s->probe_wait_ms * MK_MS);
+    bool has_news = false;
 
+    mk_buf_clear(&s->probed);
+    for (size_t i = 0; i < mk_min(s->n_committees, MK_STATUS_PROBES_MAX); i++)
+        mk_buf_put(&s->probed, &s->committees[i].stable_id, sizeof(struct mk_id));
     while (!survey_recheck(s) && mk_clock(env) < deadline)
         mk_loop_run_until(env, survey_recheck, s, SURVEY_RECHECK_TURN_MS);
-    has_news = mk_clock(env) >= began_ns + SURVEY_RECHECK_MS * MK_MS;
     for (struct survey_committee *c = s->committees; c < s->committees + s->n_committees; c++)
         for (size_t i = 0; i < c->n_members; i++)
             has_news |= mk_recheck_has_news(survey_component(c, c->members[i]),
@@ -449,9 +438,6 @@ void mk_survey_ask(struct mk_survey *s, uint32_t timeout_ms)
     const uint64_t began_ns = mk_clock(env);
     uint64_t deadline = began_ns + timeout_ms * MK_MS, left_ms = timeout_ms;
 
-    mk_buf_clear(&s->probed);
-    for (size_t i = 0; s->probes && i < mk_min(s->n_committees, MK_STATUS_PROBES_MAX); i++)
-        mk_buf_put(&s->probed, &s->committees[i].stable_id, sizeof(struct mk_id));
     for (size_t i = 0; i < s->n_nodes; i++)
         survey_reset(s->nodes[i]);
     for (size_t i = 0; i < s->n_committees; i++) {
