@@ -20,7 +20,7 @@
 #define SLOW 2u
 #define LIAR 3u
 #define WRITERS_MAX 16u
-#define NAMED_MS 6000u /* until a missing signature counts */
+#define NAMED_MS UINT64_C(6000) /* until a missing signature counts */
 
 enum fault {
     NONE,
