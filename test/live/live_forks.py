@@ -131,7 +131,9 @@ def restored():
         wan.cut('d', 'a c desk', cut=False)
         put(c, 'desk', 'other', '1')
         assert c.run('desk', 'get', 'balance', '--proof', 'second').out.strip() != '100'
-        assert judge(c, 'first', 'second', *(word for h in c.hosts for word in ('--store', h)))[0] == 0
+        status, verdict = judge(c, 'first', 'second', *(word for h in c.hosts for word in ('--store', h)))
+        # `a` has forgotten its votes, so it may cast others in the views that were open in its image.
+        assert status == 0 or (verdict['between'].startswith('a vote') and verdict['signed_both'] == [c.peer['a']]), verdict
 
 
 def twice():
