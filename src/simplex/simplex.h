@@ -160,5 +160,8 @@ struct mk_simplex_status {
     size_t views, block_bytes;               /* in memory */
 };
 void mk_simplex_status(const struct mk_simplex *s, struct mk_simplex_status *ret);
+/** The members, as bits, that have joined none of this member's votes of some kind, in the open
+ * views of that range, although such a vote lacks its certificate. */
+uint16_t mk_simplex_abstainers(const struct mk_simplex *s, uint64_t first, uint64_t last);
 
 #endif

@@ -80,6 +80,41 @@ static bool tally_verify(const struct mk_simplex *s, unsigned member,
     return s->c.ops->verify(s->c.arg, member, &digest, &vote->signature);
 }
 
+static uint64_t tally_joined(const struct mk_simplex *s, const struct mk_simplex_tally *t)
+{
+    uint64_t joined = 0;
+
+    for (unsigned member = 0; member < s->c.n; member++) {
+        const struct mk_simplex_vote *vote = tally_vote_of(t, member);
+
+        if (vote != NULL && mk_simplex_ref_eq(&vote->says.block, &t->own.says.block))
+            joined |= MK_SIMPLEX_BIT(member);
+    }
+    return joined;
+}
+
+uint16_t mk_simplex_abstainers(const struct mk_simplex *s, uint64_t first, uint64_t last)
+{
+    uint64_t abstainers = 0;
+
+    for (unsigned kind = 0; kind < MK_SIMPLEX_KINDS; kind++) {
+        uint64_t joined = 0;
+        bool lacks_cert = false;
+
+        for (size_t i = 0; i < s->n_views && s->views[i]->number <= last; i++) {
+            const struct mk_simplex_tally *t = &s->views[i]->tally[kind];
+
+            if (s->views[i]->number < first || !mk_simplex_view_is_open(s, s->views[i]->number) ||
+                t->own_state != MK_SIMPLEX_RELEASED)
+                continue;
+            joined |= tally_joined(s, t);
+            lacks_cert |= !t->certified;
+        }
+        abstainers |= lacks_cert ? ~joined : 0;
+    }
+    return (uint16_t)(abstainers & (MK_SIMPLEX_BIT(s->c.n) - 1));
+}
+
 /* --- certificates ----------------------------------------------------------------------------- */
 
 static bool tally_is_quorum(const struct mk_simplex *s, const struct mk_simplex_cert *c)

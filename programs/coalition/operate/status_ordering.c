@@ -115,10 +115,11 @@ static void ordering_judge(struct ordering_review *r, const json_t *row)
     else if (strcmp(verdict, "silent") == 0 && flag_at(row, "linked"))
         ordering_add_fault(
             r, verdict, peer,
-            mk_arena_printf(&r->arena,
-                            "is silent: it is linked, but has not voted or signed for %s", late),
-            "ask its owner to run `coalition doctor NODE`; its disk may hang, or it may be "
-            "fetching a snapshot");
+            mk_arena_printf(
+                &r->arena,
+                "is silent: it is linked, but a vote or signature has been missing for %s", late),
+            "ask its owner to run `coalition doctor NODE`; its disk may hang, it may be "
+            "fetching a snapshot, or another member may keep from it what it needs");
     else if (strcmp(verdict, "slow") == 0)
         ordering_add_fault(
             r, verdict, peer,

@@ -16,7 +16,8 @@
 
 #include <string.h>
 
-#define SIGNERS_OWN_MAX 4096u /* above it the older half goes */
+#define SIGNERS_OWN_MAX 4096u          /* above it the older half goes */
+#define SIGNERS_ABSENCE_NS (30 * MK_S) /* after which a member owes nothing */
 #define SIGNERS_SAMPLES_LAST_NS (600 * MK_S)
 
 enum { SIGNERS_SEALS, SIGNERS_RESULTS, SIGNERS_HEADS };
@@ -41,6 +42,8 @@ struct signers_account {
     struct mk_debt owed, due;
     uint64_t highest; /* position that it has sent */
     uint64_t heard_ns, excused_ns;
+    uint64_t linked_ns; /* when it last had a link */
+    struct mk_peer peer;
     struct mk_lateness lateness;
     /* Of those that came before our own: the first, which a member that lags reaches in the end,
      * and the last. */
@@ -97,8 +100,11 @@ static struct mk_ledger *signers_ledger(struct mk_group *g, unsigned kind)
 
 static struct signers_account *signers_account(struct mk_ledger *l, const struct mk_member *m)
 {
-    if (l->accounts[m->i] == NULL)
+    if (l->accounts[m->i] == NULL) {
         l->accounts[m->i] = mk_alloc(sizeof(struct signers_account));
+        l->accounts[m->i]->peer = m->peer;
+        l->accounts[m->i]->linked_ns = mk_now(m->g->env);
+    }
     return l->accounts[m->i];
 }
 
@@ -329,6 +335,8 @@ struct mk_signer mk_signers_of(const struct mk_member *m)
             continue;
         s.owed = signers_older(s.owed, a->owed);
         s.due = signers_older(s.due, a->due);
+        if (kind < SIGNERS_HEADS)
+            s.due_alone = s.due;
         s.late_ns = mk_max(s.late_ns, mk_lateness_ns(&a->lateness, mk_now(m->g->env)));
         s.heard_ns = mk_max(s.heard_ns, a->heard_ns);
         s.excused_ns = mk_max(s.excused_ns, a->excused_ns);
@@ -356,6 +364,33 @@ bool mk_signers_is_invalid(struct mk_member *m)
             return true;
     }
     return false;
+}
+
+static bool signers_has_stated(const struct mk_member *m, uint64_t index, uint64_t for_ns)
+{
+    for (unsigned kind = 0; kind < SIGNERS_HEADS; kind++) {
+        const struct signers_account *a = m->g->signers.ledgers[kind].accounts[m->i];
+
+        if (a == NULL || a->highest < index ||
+            (a->excused_ns != 0 && mk_now(m->g->env) < a->excused_ns + for_ns))
+            return false;
+    }
+    return true;
+}
+
+/* A liar may have sent its own to this member alone. So q honest ones must be among the senders. */
+bool mk_signers_had_quorum(const struct mk_member *m, uint64_t index, uint64_t for_ns)
+{
+    const struct mk_group *g = m->g;
+
+    for (unsigned i = 0; i < g->members.n; i++) {
+        const struct mk_member *other = g->members.v[i];
+
+        if (other != m && i != g->members.self && other->in_roster &&
+            !(mk_member_is_live(other) && signers_has_stated(other, index, for_ns)))
+            return false;
+    }
+    return true;
 }
 
 void mk_signers_excuse(struct mk_member *m)
@@ -400,7 +435,13 @@ void mk_signers_turn(struct mk_group *g)
             (l->histories != g->sightings.histories || mk_state_draft(g->st) != NULL))
             signers_clear_debts(l);
         for (unsigned i = 0; i < g->members.n; i++) {
-            if (l->accounts[i] == NULL || g->members.v[i]->up)
+            struct signers_account *a = l->accounts[i];
+
+            if (a != NULL && g->members.v[i]->up)
+                a->linked_ns = mk_now(g->env);
+            /* Or a liar could clear its name by reconnecting. */
+            if (a == NULL || (mk_peer_eq(&a->peer, &g->members.v[i]->peer) &&
+                              mk_now(g->env) < a->linked_ns + SIGNERS_ABSENCE_NS))
                 continue;
             mk_free(l->accounts[i]);
             l->accounts[i] = NULL;

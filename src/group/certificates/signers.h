@@ -28,14 +28,18 @@ struct mk_debt {
 
 struct mk_signer {
     struct mk_debt owed;
-    struct mk_debt due; /* the same, since it was last excused */
-    uint64_t late_ns;   /* its usual delay */
-    uint64_t heard_ns;  /* when it last sent a new statement */
+    struct mk_debt due;       /* the same, since it was last excused */
+    struct mk_debt due_alone; /* of those, the seals and results, which need no other member */
+    uint64_t late_ns;         /* its usual delay */
+    uint64_t heard_ns;        /* when it last sent a new statement */
     uint64_t excused_ns;
 };
 struct mk_signer mk_signers_of(const struct mk_member *m);
 /** Is one of its last signatures invalid? Each is verified once. */
 bool mk_signers_is_invalid(struct mk_member *m);
+/** Has it had a quorum's seals and results of that entry for so long, whoever lies? Only then can
+ * it be blamed for a missing head. */
+bool mk_signers_had_quorum(const struct mk_member *m, uint64_t index, uint64_t for_ns);
 /** It has been behind, so it need not have signed what it owes now. */
 void mk_signers_excuse(struct mk_member *m);
 /** Have more members than may lie long been ahead of this one? It then cannot judge anybody. */
@@ -51,7 +55,7 @@ void mk_signers_seals_received(struct mk_member *m, const struct mk_log_seals *s
 void mk_signers_result_received(struct mk_member *m, const struct mk_result_report *r);
 void mk_signers_heads_received(struct mk_member *m, const struct mk_head_signatures *signatures);
 
-/** Forgets what absent members owe, and what is owed in a history or epoch that has ended. */
+/** Forgets what long absent members owe, and what is owed in a history or epoch that has ended. */
 void mk_signers_turn(struct mk_group *g);
 void mk_signers_close(struct mk_group *g);
 

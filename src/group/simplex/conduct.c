@@ -65,8 +65,42 @@ static void conduct_note_progress(struct mk_member *m, const struct mk_sx_conduc
         mk_signers_excuse(m);
 }
 
+static void conduct_note_views(struct mk_sx *x)
+{
+    const struct mk_simplex_status s = mk_sx_status(x);
+    const bool was_idle = x->conduct.view == 0;
+
+    if (was_idle || s.finalized.view != x->conduct.finalized)
+        x->conduct.finalized_ns = mk_now(x->g->env);
+    if (was_idle || s.view != x->conduct.view)
+        x->conduct.view_ns = mk_now(x->g->env);
+    x->conduct.finalized = s.finalized.view;
+    x->conduct.view = s.idle ? 0 : s.view;
+}
+
+/* Without blocks nobody owes a statement, so only the votes show who holds the committee up. */
+static bool conduct_abstains(const struct mk_member *m, uint64_t patience_ns)
+{
+    const struct mk_sx *x = m->g->simplex;
+    const uint64_t now = mk_now(m->g->env), view = x->conduct.view;
+    unsigned abstainers;
+
+    if (view == 0 || x->current->core == NULL || now <= x->conduct.finalized_ns + patience_ns)
+        return false;
+    if (now > x->conduct.view_ns + patience_ns)
+        abstainers = mk_simplex_abstainers(x->current->core, view, view);
+    else /* the views still move, so the last round of leaders counts */
+        abstainers = mk_simplex_abstainers(x->current->core,
+                                           mk_sub_sat(view, x->current->roster.peers.n), view - 1);
+    for (size_t i = 0; i < x->current->roster.peers.n; i++)
+        if (mk_peer_eq(&x->current->peers[i], &m->peer))
+            return (abstainers >> i & 1) != 0;
+    return false;
+}
+
 void mk_sx_conduct_turn(struct mk_sx *x)
 {
+    conduct_note_views(x);
     mk_signers_turn(x->g);
     for (unsigned i = 0; i < x->g->members.n; i++) {
         struct mk_sx_peer *p = &x->peers[i];
@@ -126,7 +160,14 @@ static enum mk_conduct conduct_of_linked(struct mk_member *m, struct mk_member_h
         return MK_CONDUCT_FINE;
     io->late_ms = conduct_age_ns(s.owed, now) / MK_MS;
     if (is_overdue && p->conduct.stored >= s.due.index && mk_sx_can_sign(m))
-        return MK_CONDUCT_UNSIGNING;
+        return conduct_age_ns(s.due_alone, now) > patience_ns ||
+                       mk_signers_had_quorum(m, s.due.index, patience_ns)
+                   ? MK_CONDUCT_UNSIGNING
+                   : MK_CONDUCT_SILENT;
+    if (conduct_abstains(m, patience_ns)) {
+        io->late_ms = (now - m->g->simplex->conduct.finalized_ns) / MK_MS;
+        return MK_CONDUCT_SILENT;
+    }
     if (is_overdue && mk_max(s.heard_ns, p->conduct.voted_ns) < s.due.since_ns)
         return MK_CONDUCT_SILENT;
     if (is_overdue ||

@@ -156,6 +156,10 @@ struct mk_sx {
         uint64_t full_ns;          /* since when; 0: the lag is smaller */
     } pace;
     struct {
+        uint64_t finalized, view;
+        uint64_t finalized_ns, view_ns; /* since when those have stood, while the timer ran */
+    } conduct;
+    struct {
         uint64_t round, again_ns;
         bool is_asking, is_wanted;
         uint64_t goal;       /* the index from the first round since a quorum returned; 0: none */
