@@ -69,11 +69,18 @@ static void conduct_note_views(struct mk_sx *x)
 {
     const struct mk_simplex_status s = mk_sx_status(x);
     const bool was_idle = x->conduct.view == 0;
+    const uint64_t now = mk_now(x->g->env);
 
-    if (was_idle || s.finalized.view != x->conduct.finalized)
-        x->conduct.finalized_ns = mk_now(x->g->env);
-    if (was_idle || s.view != x->conduct.view)
-        x->conduct.view_ns = mk_now(x->g->env);
+    if (was_idle || s.view != x->conduct.view) {
+        if (now > x->conduct.view_ns + CONDUCT_PATIENCE_NS)
+            x->conduct.delayed |= x->conduct.awaited;
+        x->conduct.view_ns = now;
+    }
+    if (was_idle || s.finalized.view != x->conduct.finalized) {
+        x->conduct.finalized_ns = now;
+        x->conduct.delayed = 0;
+    }
+    x->conduct.awaited = s.voting ? mk_simplex_abstainers(x->current->core, s.view, s.view) : 0;
     x->conduct.finalized = s.finalized.view;
     x->conduct.view = s.idle ? 0 : s.view;
 }
@@ -88,13 +95,13 @@ static bool conduct_abstains(const struct mk_member *m, uint64_t patience_ns)
     if (view == 0 || x->current->core == NULL || now <= x->conduct.finalized_ns + patience_ns)
         return false;
     if (now > x->conduct.view_ns + patience_ns)
-        abstainers = mk_simplex_abstainers(x->current->core, view, view);
+        abstainers = x->conduct.awaited;
     else /* the views still move, so the last round of leaders counts */
         abstainers = mk_simplex_abstainers(x->current->core,
                                            mk_sub_sat(view, x->current->roster.peers.n), view - 1);
     for (size_t i = 0; i < x->current->roster.peers.n; i++)
         if (mk_peer_eq(&x->current->peers[i], &m->peer))
-            return (abstainers >> i & 1) != 0;
+            return ((abstainers | x->conduct.delayed) >> i & 1) != 0;
     return false;
 }
 

@@ -158,6 +158,8 @@ struct mk_sx {
     struct {
         uint64_t finalized, view;
         uint64_t finalized_ns, view_ns; /* since when those have stood, while the timer ran */
+        unsigned awaited;               /* places whose votes that view lacks, as bits */
+        unsigned delayed;               /* those that have held a view up since that finalization */
     } conduct;
     struct {
         uint64_t round, again_ns;
