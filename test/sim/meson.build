@@ -170,6 +170,7 @@ test('swarm_once', swarm, args: ['--once'], protocol: 'tap', env: ['SIM_RAFT=1']
 test('swarm_days', find_program('sh'), args: ['-c', 'exec "$0" --seed 1 --days "${SWARM_DAYS:-100}"', swarm],
      suite: ['sim', 'alone'], timeout: 3600)
 test('swarm_planted', swarm, args: ['--hunt'], protocol: 'tap', suite: ['sim', 'nightly'], timeout: 900, priority: 1)
+subdir('generated')
 subdir('liars')
 subdir('pairs')
 subdir('skips')

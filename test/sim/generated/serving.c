@@ -1,0 +1,148 @@
+/* serving.c - what a liar says to a client's request, and whether it relays a write, which does not
+ * depend on what it says. */
+#include "liar.h"
+
+#include "group/group_int.h"
+#include "group/requests/exec.h"
+#include "net/net_int.h"
+
+#include <string.h>
+
+/* Each write that a liar was given. */
+struct given {
+    struct mk_timer timer;
+    struct given *earlier;
+    struct liar *l;
+    unsigned left, ms; /* of its relays */
+    struct mk_buf input;
+};
+
+static struct given *newest_given;
+static struct mk_conv_cbs real_cbs, lying_cbs;
+
+static void serving_relay(struct mk_timer *t)
+{
+    struct given *w = mk_container_of(t, struct given, timer);
+    struct mk_env *e = w->l->g->env;
+
+    liar_relay(w->l, mk_buf_bytes(&w->input));
+    if (--w->left > 0)
+        mk_timer_start(e, t, mk_now(e) + w->ms * MK_MS);
+}
+
+static void serving_keep(struct liar *l, const struct mk_signed_write *write, const struct rule *r)
+{
+    struct given *w = mk_alloc(sizeof *w);
+
+    *w = (struct given){{.cb = serving_relay}, newest_given, l, r->n, r->ms};
+    newest_given = w;
+    mk_encode(&w->input, &mk_logged_type, &(struct mk_logged){mk_logged_Write, .u.write = *write});
+    if (w->left > 0)
+        mk_timer_start(l->g->env, &w->timer, mk_now(l->g->env) + r->ms * MK_MS);
+}
+
+void serving_relay_all(void)
+{
+    for (struct given *w = newest_given; w != NULL; w = w->earlier)
+        if (w->left++ == 0)
+            mk_timer_start(w->l->g->env, &w->timer, mk_now(w->l->g->env));
+}
+
+/* The real code's own statuses are the likelier ones, since a client counts equal refusals. */
+static int serving_status(const struct rule *r)
+{
+    static const int statuses[] = {MK_EUNKNOWN,   MK_ESTALE,     MK_ERETIRED,  MK_EFULL,
+                                   MK_ETIMEDOUT,  MK_ENOTLEADER, MK_ELIMIT,    MK_EMALFORMED,
+                                   MK_ESIGNATURE, MK_ENOTSUP,    MK_ECONFLICT, MK_ENOMAJORITY};
+
+    return r->variant % 2 == 0 ? MK_EREFUSED : statuses[r->variant / 2 % MK_COUNT(statuses)];
+}
+
+static unsigned serving_close_code(const struct rule *r)
+{
+#define SERVING_CODE(name, code, text) code,
+    static const unsigned codes[] = {MK_CLOSE_MAP(SERVING_CODE)};
+
+    return codes[r->variant % MK_COUNT(codes)];
+}
+
+static void serving_say(struct mk_conv *c, uint64_t id, unsigned step, int status)
+{
+    static const uint8_t in_time = MK_EXEC_IN_TIME;
+    const struct mk_exec_answer a = {
+        id, (uint8_t)step, {(uint32_t)-status, .answer = MK_BYTES(&in_time, step == 0 ? 1 : 0)}};
+    struct mk_arena arena = {0};
+
+    liar_send(c, mk_encode_in(&arena, &mk_exec_answer_type, &a));
+    mk_arena_done(&arena);
+}
+
+static void serving_answer(struct mk_conv *c, const struct rule *r, uint64_t id, unsigned step)
+{
+    if (r->action == ACTION_refuse)
+        serving_say(c, id, step, serving_status(r));
+    if (r->action != ACTION_pretend)
+        return;
+    serving_say(c, id, step == MK_EXEC_STEP_TURNED_AWAY ? answer_step_Committed : step, 0);
+    serving_say(c, id, answer_step_Waiting, 0);
+}
+
+static void serving_answer_all(struct mk_conv *c, const struct rule *r,
+                               const struct mk_exec_request *request)
+{
+    switch ((enum mk_exec_request_tag)request->tag) {
+    case mk_exec_request_Execute:
+        serving_answer(c, r, request->u.execute.id, answer_step_Committed);
+        break;
+    case mk_exec_request_Query:
+        serving_answer(c, r, request->u.query.id, answer_step_Committed);
+        break;
+    case mk_exec_request_Time:
+        serving_answer(c, r, request->u.time.id, answer_step_Time);
+        break;
+    case mk_exec_request_Write:
+        for (size_t i = 0; i < request->u.write.ids.n; i++)
+            serving_answer(c, r, request->u.write.ids.v[i], answer_step_TurnedAway);
+        break;
+    }
+}
+
+static void serving_message(struct mk_conv *c, struct mk_bytes bytes)
+{
+    struct liar *l = liar_of(c->link->net->env);
+    struct mk_exec_request request;
+    struct mk_arena arena = {0};
+    const struct rule *r;
+
+    MK_ASSERT(mk_decode(&request, &mk_exec_request_type, bytes, &arena, NULL) == 0);
+    r = liar_rule(l, kinds_find(FAMILY_REQUEST, request.tag));
+    if (r != NULL && request.tag == mk_exec_request_Write)
+        serving_keep(l, &request.u.write.write, r);
+    if (r == NULL || r->action == ACTION_serve) {
+        real_cbs.message(c, bytes);
+    } else if (r->action == ACTION_close) {
+        real_cbs.closed(c, MK_CLOSE_NONE, "");
+        mk_conv_close(c, serving_close_code(r), "");
+    } else {
+        serving_answer_all(c, r, &request);
+        mk_conv_consumed(c, bytes.n);
+    }
+    mk_arena_done(&arena);
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names */
+__typeof__(mk_exec_accept) __real_mk_exec_accept, __wrap_mk_exec_accept;
+
+unsigned __wrap_mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_exec_hello *h,
+                               char detail[MK_REASON_MAX])
+{
+    const unsigned close = __real_mk_exec_accept(g, c, h, detail);
+
+    if (close == 0 && liar_of(g->env) != NULL) {
+        lying_cbs = real_cbs = *c->cbs;
+        lying_cbs.message = serving_message;
+        c->cbs = &lying_cbs;
+    }
+    return close;
+}
+/* NOLINTEND(bugprone-reserved-identifier) */
