@@ -14,6 +14,7 @@
 #define USERS_STRANGER (USERS - 1)
 #define USERS_TIMEOUT_MS 280000u /* beyond any bound */
 #define USERS_STRANGER_TIMEOUT_MS 3000u
+#define USERS_QUERY_MS 5000u
 #define USERS_PAUSE_MS 600u /* at most, between two calls */
 #define USERS_LINK_MS 20u   /* between two looks at a new user's links */
 #define USERS_COMMANDS_MAX 4096u
@@ -109,6 +110,16 @@ static uint64_t user_waited_ms(const struct user *u)
     return mk_sub_sat(world_time(run.c->w), mk_max(u->began_ms, run.whole_ms));
 }
 
+/* A client gives each member twice the time of the one before. So after an outage a liar can keep
+ * it for about as long again. A query has a longer first wait (spec/committees.md, "Timeouts"). */
+static uint64_t user_bound_ms(const struct user *u)
+{
+    const uint64_t waits = (1u << __builtin_popcount(run.plan->liars)) - 1;
+    const uint64_t outage_ms = mk_sub_sat(mk_min(run.whole_ms, world_time(run.c->w)), u->began_ms);
+
+    return run.bound_ms + waits * (outage_ms + (u->doing == DOING_QUERY ? USERS_QUERY_MS : 0));
+}
+
 static void user_pause(struct user *u, uint64_t most_ms)
 {
     mk_timer_start(u->env, &u->timer, mk_now(u->env) + prng_below(&u->random, most_ms) * MK_MS);
@@ -116,7 +127,7 @@ static void user_pause(struct user *u, uint64_t most_ms)
 
 static void user_end(struct user *u)
 {
-    const unsigned percent = (unsigned)(100 * user_waited_ms(u) / run.bound_ms);
+    const unsigned percent = (unsigned)(100 * user_waited_ms(u) / user_bound_ms(u));
 
     run_note("user %u: the %s of %llu ends after %llu ms", u->i, doing_names[u->doing],
              (unsigned long long)u->serial,
@@ -335,11 +346,12 @@ bool users_are_idle(void)
 void users_check_waits(void)
 {
     for (const struct user *u = users.v; u < users.v + USERS; u++) {
-        if (u->doing == DOING_NOTHING || user_is_stranger(u) || user_waited_ms(u) <= run.bound_ms)
+        if (u->doing == DOING_NOTHING || user_is_stranger(u) ||
+            user_waited_ms(u) <= user_bound_ms(u))
             continue;
         verdict_note();
         run_fail(FAILURE_late, "the %s of user %u has taken over %llu ms", doing_names[u->doing],
-                 u->i, (unsigned long long)run.bound_ms);
+                 u->i, (unsigned long long)user_bound_ms(u));
     }
 }
 
