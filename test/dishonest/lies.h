@@ -29,7 +29,9 @@
     F(omits)       /* leaves entries and commits out, and says that keys are absent */    \
     F(drips)       /* sends a follower its commits at a tenth of their pace */            \
     F(skips)       /* says that it retains nothing of a stream */                         \
-    F(replays)     /* repeats an earlier commit, lookup or page */
+    F(replays)     /* repeats an earlier commit, lookup or page */                        \
+    F(hides)       /* votes and seals, but sends no signature of a head */                \
+    F(reads)       /* always has a fresh read of its own under way */
 
 #define LIE_ENUM(name) LIE_##name,
 #define LIE_NAME(name) #name,

@@ -4,6 +4,7 @@
 #include "group/core/core.h"
 #include "group/simplex/driver_int.h"
 #include "state/statements.h"
+#include "state/writes.h"
 
 #include <string.h>
 
@@ -12,6 +13,7 @@
 #define DELAY_NS (2 * MK_S)
 #define FLOOD_WRITES 64u /* in each tick */
 #define FLOOD_BLOCKS 8u
+#define READS_QUEUED 2u
 
 struct held {
     struct mk_list node;
@@ -128,7 +130,7 @@ static void ordering_send(void *arg, unsigned peer, const struct mk_simplex_mess
 
 /* --- other messages --------------------------------------------------------------------------- */
 
-/* The lie that suppresses this message; 0: none does. */
+/* The lies that suppress this message. */
 static unsigned ordering_suppressor(const struct mk_member_message *m)
 {
     if (m->tag == mk_member_message_Simplex)
@@ -136,8 +138,10 @@ static unsigned ordering_suppressor(const struct mk_member_message *m)
                : m->u.simplex.p[0] == mk_sx_message_Role     ? LIE(leads)
                : m->u.simplex.p[0] == mk_sx_message_SyncTime ? LIE(slow_disk)
                                                              : 0;
-    if (m->tag == mk_member_message_Signatures || m->tag == mk_member_message_Result ||
-        m->tag == mk_member_message_Seals || m->tag == mk_member_message_Vouch)
+    if (m->tag == mk_member_message_Signatures)
+        return LIE(abstains) | LIE(hides);
+    if (m->tag == mk_member_message_Result || m->tag == mk_member_message_Seals ||
+        m->tag == mk_member_message_Vouch)
         return LIE(abstains);
     return m->tag == mk_member_message_Judged ? LIE(censors) : 0;
 }
@@ -236,6 +240,22 @@ static void ordering_flood(const struct liar *l, unsigned writes)
     ordering_send_later_blocks(l);
 }
 
+/* Views then follow each other as fast as any quorum votes. */
+static void ordering_read(struct mk_sx *x)
+{
+    static uint64_t session;
+    struct mk_group *g = x->g;
+    const struct mk_write_command c = {++session, 1, mk_state_time_ms(g->st) + MK_WRITE_LIFE_MS,
+                                       MK_ID_BYTES(&mk_state_surfaces(g->st)->v[0].id)};
+    struct mk_logged e = {mk_logged_Write, .u.write = {{&c, 1}, .barrier = true}};
+    struct mk_buf pc = {0};
+
+    mk_write_sign(&e.u.write, g->key, &g->deployment);
+    mk_encode(&pc, &mk_logged_type, &e);
+    (void)mk_sx_queue_own(x, mk_buf_bytes(&pc));
+    mk_buf_done(&pc);
+}
+
 static void ordering_tick(struct liar *l)
 {
     struct mk_group *g = l->in->x->g;
@@ -299,6 +319,7 @@ REPLACE(void, mk_simplex_retire, struct mk_simplex *core)
 REPLACE(uint64_t, mk_simplex_turn, struct mk_simplex *core, const struct mk_simplex_turn *t)
 {
     struct liar *l = ordering_find(core);
+    struct mk_sx *x = l->in->x;
     uint64_t next_ns = __real_mk_simplex_turn(core, t);
 
     mk_list_each_of (struct held, h, &l->held, node) {
@@ -309,8 +330,10 @@ REPLACE(uint64_t, mk_simplex_turn, struct mk_simplex *core, const struct mk_simp
         honest.send(l->in, h->peer, &h->message);
         ordering_release(h);
     }
-    if (lies_of(l->in->x->g->env) == 0)
+    if (lies_of(x->g->env) == 0)
         return next_ns;
+    if (x->peers[x->g->members.self].queue.n < READS_QUEUED && lies_tell(x->g->env, LIE(reads)))
+        ordering_read(x);
     if (t->now >= l->tick_ns + TICK_NS)
         ordering_tick(l);
     return mk_min(next_ns, l->tick_ns + TICK_NS);

@@ -91,6 +91,8 @@ foreach name, variables : {'raft': [], 'leases': ['KV_LEASES=1'], 'simplex': ['K
        args: [apart, files('live_porcupine.py'), coalition_exe, kv_node, kv_dishonest, history_clients, wire, fault_disk],
        env: variables, protocol: 'tap', suite: ['live', 'alone'], timeout: 900)
 endforeach
+test('live_slow_host', python, args: [apart, files('../dishonest/live_slow_host.py'), coalition_exe, dishonest_exe, fault_disk],
+     protocol: 'tap', suite: ['live', 'heavy'], timeout: 600)
 if python_loads_library
   test('live_poll_module', python,
        args: [apart, files('live_poll_module.py'), coalition_exe, meson.project_build_root(),
