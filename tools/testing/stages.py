@@ -99,6 +99,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('pairs', tests=('pairs_range',), defaults={'SIM_SEEDS': '1000'}),
     Stage('liars', tests=(*(f'liars_raft_{mode}_full' for mode in ('four', 'seven', 'three', 'honest', 'switch')),
                           *(f'liars_simplex_{mode}_full' for mode in ('four', 'seven', 'three')))),
+    Stage('generated', tests=('generated_full_four_1', 'generated_full_four_2', 'generated_full_seven')),
     Stage('histories', tests=('porcupine_raft', 'porcupine_leases', 'porcupine_simplex')),
     Stage('year', tests=('year_odd', 'year_even', 'year_issuer')),
     Stage('caps', tests=('caps_odd', 'caps_even')),
@@ -114,8 +115,8 @@ STAGES = {stage.name: stage for stage in (
     Stage('fuzz', 'build-fuzz'),
     Stage('repeat', defaults={'REPEAT_RUNS': '20'}, sampled=True, builds_all=True),
 )}
-NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'pairs', 'liars', 'histories', 'year', 'caps', 'released',
-           'differential', 'team', 'operators', 'soak', 'writes', 'package', 'fuzz', 'repeat')
+NIGHTLY = ('plain', 'asan', 'tsan', 'valgrind', 'swarm', 'liveness', 'pairs', 'liars', 'generated', 'histories', 'year', 'caps',
+           'released', 'differential', 'team', 'operators', 'soak', 'writes', 'package', 'fuzz', 'repeat')
 
 # The variables that change what a pass means. A rehearsal with small values must not count as the real run.
 VARIABLES = (*{**SAMPLE, **FULL}, 'CASES', 'CROWD_PEERS', 'DIFFERENTIAL_SEEDS', 'EVM_NODE', 'HUNT_SEEDS', 'INTEROP_PROGRAMS',

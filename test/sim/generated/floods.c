@@ -1,7 +1,7 @@
 /* floods.c - what a liar sends unprompted.
  *
- * Its floods take at most a quarter of the thinnest line. No protocol helps a host whose line is
- * full, and the lines are scaled down with the state. */
+ * Its floods, with the views and the growth of the state that they cause, take at most a quarter of
+ * the thinnest line. No protocol helps a host whose line is full, and the lines are scaled down. */
 #include "liar.h"
 
 #include "../liars/arbitrary.h"
@@ -12,7 +12,9 @@
 #include "state/statements.h"
 #include "state/writes.h"
 
-#define FLOODS_KB_PER_S 1000u /* on any line; it bounds a seed's cost */
+#define FLOODS_KB_PER_S 1000u     /* on any line; it bounds a seed's cost */
+#define FLOODS_VIEW_BYTES 2000u   /* of votes, seals and signatures on each link */
+#define FLOODS_COMMAND_BYTES 200u /* that its session and receipt add to the state */
 #define FLOODS_BURST_NS (250 * MK_MS)
 #define FLOODS_PADDING_MAX (32u << 10)
 
@@ -95,6 +97,16 @@ static size_t floods_send_message(const struct flood *f, const struct alterer *a
     return bytes.n;
 }
 
+static bool floods_log(const struct flood *f)
+{
+    return f->r->kind->family == FAMILY_INPUT || f->r->kind->family == FAMILY_OWN;
+}
+
+static void floods_charge(struct liar *l, size_t bytes)
+{
+    l->flood_ns = mk_max(l->flood_ns, mk_now(l->g->env)) + bytes * MK_MS / floods_kb_per_s();
+}
+
 /* Returns how many of the rule's messages that was. */
 static size_t floods_send_one(const struct flood *f)
 {
@@ -102,17 +114,17 @@ static size_t floods_send_one(const struct flood *f)
     const struct alterer a = liar_alterer(f->l, f->r, &arena);
     size_t bytes, weight = 1;
 
-    if (f->r->kind->family == FAMILY_INPUT || f->r->kind->family == FAMILY_OWN) {
+    if (floods_log(f)) {
         const struct mk_logged e = floods_input(f, &a);
         const struct mk_bytes input = mk_encode_in(&arena, &mk_logged_type, &e);
 
         liar_relay(f->l, input);
-        bytes = 2 * input.n; /* it travels again in a block */
-        weight = e.tag == mk_logged_Write ? e.u.write.commands.n : 1;
+        weight = e.tag == mk_logged_Write ? e.u.write.commands.n : 0;
+        bytes = 2 * input.n + weight * FLOODS_COMMAND_BYTES; /* it travels again in a block */
     } else {
         bytes = floods_send_message(f, &a);
     }
-    f->l->flood_ns = mk_max(f->l->flood_ns, mk_now(a.g->env)) + bytes * MK_MS / floods_kb_per_s();
+    floods_charge(f->l, bytes);
     run.outcome->was_used[f->r - run.plan->rules] = true;
     mk_arena_done(&arena);
     return mk_max(weight, 1);
@@ -123,12 +135,15 @@ static void floods_tick(struct mk_timer *t)
     struct flood *f = mk_container_of(t, struct flood, timer);
     struct mk_group *g = f->l->g;
     const uint64_t now = mk_now(g->env);
+    size_t n = 0;
 
     if (g->life.state == MK_GROUP_FAILED)
         return;
-    for (size_t n = 0; n < f->r->n && liar_follows(f->l, f->r) &&
-                       f->l->flood_ns < now + FLOODS_BURST_NS && !mk_state_is_partial(g->st);)
+    while (n < f->r->n && liar_follows(f->l, f->r) && f->l->flood_ns < now + FLOODS_BURST_NS &&
+           !mk_state_is_partial(g->st))
         n += floods_send_one(f);
+    if (n > 0 && floods_log(f))
+        floods_charge(f->l, FLOODS_VIEW_BYTES);
     mk_timer_start(g->env, t, now + mk_max(f->r->ms, 1) * MK_MS);
 }
 

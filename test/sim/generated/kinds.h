@@ -18,7 +18,8 @@
     F(S, Time, MK_EXEC_STEP_TIME)              \
     F(S, Shared, MK_EXEC_STEP_SHARED)          \
     F(S, Piece, MK_EXEC_STEP_PIECE)            \
-    F(S, Begun, MK_EXEC_STEP_BEGUN)
+    F(S, Begun, MK_EXEC_STEP_BEGUN)            \
+    F(S, Absent, MK_EXEC_STEP_ABSENT)
 MK_CHOICE_DECLARE(answer_step, ANSWER_STEP_TABLE)
 
 /* The valid requests that a member may make itself. */

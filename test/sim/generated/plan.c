@@ -39,16 +39,19 @@ static unsigned plan_spread(struct prng *r, unsigned least, unsigned most)
     return low + (unsigned)prng_below(r, mk_min(low, most - low) + 1);
 }
 
+/* Most draws are from the ends of a range, since hosts that differ much find more. */
 static struct host plan_draw_host(struct prng *r)
 {
     struct host h = plan_plain_host;
 
-    h.sync_us = prng_one_in(r, 4) ? plan_spread(r, 50000, 200000) : plan_spread(r, 100, 50000);
-    if (prng_one_in(r, 3))
+    h.sync_us = prng_one_in(r, 2)   ? plan_spread(r, 100, 1000)
+                : prng_one_in(r, 2) ? plan_spread(r, 1000, 100000)
+                                    : plan_spread(r, 100000, 200000);
+    if (prng_one_in(r, 4))
         h.entry_us = plan_spread(r, 20, 1000);
-    if (prng_one_in(r, 3))
+    if (prng_one_in(r, 4))
         h.kb_per_s = plan_spread(r, 500, 12500);
-    h.distance_us = prng_one_in(r, 4) ? plan_spread(r, 5000, 75000) : plan_spread(r, 250, 5000);
+    h.distance_us = prng_one_in(r, 3) ? plan_spread(r, 1000, 75000) : plan_spread(r, 250, 1000);
     return h;
 }
 
@@ -86,7 +89,7 @@ static void plan_draw_amounts(struct rule *io, struct prng *r)
 {
     io->variant = (unsigned)prng_below(r, 1u << 16);
     if (io->action == ACTION_flood) {
-        io->ms = plan_spread(r, 10, 320);
+        io->ms = prng_one_in(r, 2) ? plan_spread(r, 4, 8) : plan_spread(r, 8, 320);
         io->n = PICK(r, 1, 1, 4, 16, 64);
         io->n = (unsigned)mk_min(io->n, io->ms * PLAN_FLOOD_PER_S / 1000);
     } else if (io->kind->family == FAMILY_REQUEST) {
@@ -135,7 +138,7 @@ static void plan_draw_kind(struct plan *p, const struct kind *kind, unsigned odd
             plan_add(p, &r, kind, plan_draw_action(kind, &r), /* is_late= */ true);
     }
     if (kind->family != FAMILY_REQUEST &&
-        prng_one_in(&r, kind->family == FAMILY_OWN ? 4 : flood_odds))
+        prng_one_in(&r, kind->family == FAMILY_OWN ? 3 : flood_odds))
         plan_add(p, &r, kind, ACTION_flood, /* is_late= */ false);
 }
 

@@ -21,6 +21,7 @@
 #define RUN_TICK_MS 50u
 #define RUN_WORK_MS 3000u
 #define RUN_SETUP_MS 60000u
+#define RUN_CATCH_UP_MAX_MS 240000u
 #define RUN_STALL_MS 20000u /* after so long, the members must know of it */
 #define RUN_BALLAST_KB 32u  /* of one command */
 #define RUN_LAG_TICKS_MAX 128u
@@ -135,13 +136,19 @@ static uint64_t run_bound_ms(void)
     return 2 * PROMISED_TIMEOUTS((run.plan->n - 1) / 3) * run_timeout_ms();
 }
 
-/* Each giver that is slow, or lies, loses its turn after a time that doubles from 5 s. */
-static uint64_t run_catch_up_ms(void)
+/* A giver that is slow, or lies, loses its turn after a time that doubles from 5 s. The state grows
+ * with any client's writes, so its present size counts. */
+static uint64_t run_catch_up_ms(unsigned host)
 {
-    const struct plan *p = run.plan;
-    const uint64_t fetch_ms = 1000 * (uint64_t)p->state_kb / p->hosts[p->returning].kb_per_s;
+    const uint64_t kb_per_s = run.plan->hosts[host].kb_per_s;
+    uint64_t bytes = 0;
 
-    return (20000u << (p->n - 1) / 3) + 4 * fetch_ms + 2 * run.bound_ms;
+    for (unsigned i = 0; i < run.c->n; i++)
+        if (run_honest(i) != NULL)
+            bytes = mk_max(bytes, run_honest(i)->snap_take.bytes);
+    return mk_min((20000u << (run.c->n - 1) / 3) + 2 * run.bound_ms +
+                      (kb_per_s != 0 ? 4 * bytes / kb_per_s : 0),
+                  RUN_CATCH_UP_MAX_MS);
 }
 
 /* --- waiting ---------------------------------------------------------------------------------- */
@@ -177,7 +184,7 @@ static uint64_t run_highest_index(void)
 }
 
 /* It has caught up once it has what the others had two timeouts ago. */
-static void run_until_caught_up(unsigned host, uint64_t within_ms)
+static void run_until_caught_up(unsigned host)
 {
     const uint64_t lag = mk_min(2 * run_timeout_ms() / RUN_TICK_MS, RUN_LAG_TICKS_MAX);
     const uint64_t first = run_highest_index();
@@ -189,9 +196,9 @@ static void run_until_caught_up(unsigned host, uint64_t within_ms)
     for (uint64_t tick = 0;
          mk_state_index(run_honest(host)->st) < (tick < lag ? first : highest[tick % lag]);
          tick++) {
-        if (tick * RUN_TICK_MS > within_ms)
+        if (tick * RUN_TICK_MS > run_catch_up_ms(host))
             run_fail(FAILURE_behind, "member %u is behind after %llu ms, and has fetched %llu KB",
-                     host, (unsigned long long)within_ms,
+                     host, (unsigned long long)run_catch_up_ms(host),
                      (unsigned long long)(run_honest(host)->snap_fetch.bytes >> 10));
         highest[tick % lag] = run_highest_index();
         run_tick();
@@ -280,7 +287,7 @@ static void run_without(unsigned host)
     if (run.outcome->has_stalled)
         verdict_check_stall();
     world_restart(run.c->w, host);
-    run_until_caught_up(host, RUN_SETUP_MS);
+    run_until_caught_up(host);
     run_until_idle();
 }
 
@@ -308,7 +315,7 @@ void run_play(const struct plan *p, struct outcome *ret, bool is_verbose)
     if (p->returning != PLAN_NOBODY) {
         run.whole_ms = UINT64_MAX;
         users_work(RUN_WORK_MS);
-        run_until_caught_up(p->returning, run_catch_up_ms());
+        run_until_caught_up(p->returning);
     }
     users_work(p->returning != PLAN_NOBODY ? RUN_WORK_MS / 3 : RUN_WORK_MS);
     run_until_idle();

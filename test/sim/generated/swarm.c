@@ -4,6 +4,7 @@
  *   swarm_generated HOSTS FIRST COUNT   plays those seeds, and shrinks each that fails
  *   swarm_generated --plan 'WORDS'      plays a plan that it has printed
  *   swarm_generated --scenarios FILE    plays the named plans of that file
+ *   swarm_generated --hunt              finds a seed that fails only with each of `bugs`
  *
  *   --plant BUG   with one of `bugs` below       --no-shrink   prints failing plans as they are
  *   --verbose     prints calls and positions     --stop        ends at the first failure */
@@ -16,6 +17,7 @@
 #include <sys/resource.h>
 
 #define SWARM_PROGRESS_SEEDS 100u
+#define SWARM_HUNT_SEEDS 2000u
 
 #define FAILURE_NAME(name) #name,
 static const char *const failure_names[] = {FAILURES(FAILURE_NAME)};
@@ -23,8 +25,13 @@ static const char *const failure_names[] = {FAILURES(FAILURE_NAME)};
 static const struct bug {
     const char *name;
     enum mk_planted planted;
+    enum failure symptom;
+    unsigned seed; /* of four hosts, that caught it last */
 } bugs[] = {
     {"none", MK_PLANTED_NONE},
+    {"unpaced-order", MK_PLANTED_UNPACED_ORDER, FAILURE_late, 253},
+    {"early-refusal", MK_PLANTED_EARLY_REFUSAL, FAILURE_error, 330},
+    {"cut-under-fetch", MK_PLANTED_CUT_UNDER_FETCH, FAILURE_behind, 22},
 };
 
 static struct {
@@ -128,6 +135,28 @@ static void swarm_play_seeds(unsigned n, unsigned first, unsigned count)
     swarm_report(failed == 0, name);
 }
 
+static bool swarm_catches(const struct bug *bug, unsigned seed)
+{
+    struct plan p;
+
+    plan_draw(&p, 4, seed);
+    return trial_play(&p, bug->planted, TRIAL_ERRORS).failure == bug->symptom &&
+           trial_play(&p, MK_PLANTED_NONE, TRIAL_ERRORS).failure == FAILURE_none;
+}
+
+/* Which seed catches a bug shifts when the members' messages change. */
+static void swarm_hunt(const struct bug *bug)
+{
+    unsigned seed = bug->seed;
+    bool is_caught = swarm_catches(bug, seed);
+
+    for (unsigned next = 1; !is_caught && next <= SWARM_HUNT_SEEDS; next++)
+        is_caught = swarm_catches(bug, seed = next);
+    if (is_caught && seed != bug->seed)
+        printf("# seed %u catches it now: put that into swarm.c\n", seed);
+    swarm_report(is_caught, bug->name);
+}
+
 /* --- plans ------------------------------------------------------------------------------------ */
 
 static void swarm_play_plan(const char *name, const char *words)
@@ -206,13 +235,16 @@ int main(int argc, char **argv)
     } else if (argc == 3 && strcmp(argv[1], "--scenarios") == 0) {
         swarm_check_signers();
         swarm_play_scenarios(argv[2]);
+    } else if (argc == 2 && strcmp(argv[1], "--hunt") == 0) {
+        for (size_t i = 1; i < MK_COUNT(bugs); i++)
+            swarm_hunt(&bugs[i]);
     } else if (argc == 4 && swarm_number(argv[1]) >= 4 &&
                swarm_number(argv[1]) <= CLUSTER_MEMBERS_MAX) {
         swarm_play_seeds(swarm_number(argv[1]), swarm_number(argv[2]), swarm_number(argv[3]));
     } else {
-        (void)fprintf(stderr,
-                      "usage: swarm_generated HOSTS FIRST COUNT | --plan WORDS | "
-                      "--scenarios FILE [--plant BUG] [--verbose] [--no-shrink] [--stop]\n");
+        (void)fprintf(
+            stderr, "usage: swarm_generated HOSTS FIRST COUNT | --plan WORDS | "
+                    "--scenarios FILE | --hunt [--plant BUG] [--verbose] [--no-shrink] [--stop]\n");
         return 2;
     }
     printf("1..%u\n", totals.tests);

@@ -30,6 +30,10 @@ void verdict_note(void)
             (unsigned long long)s.last, (unsigned long long)s.applied,
             (unsigned long long)g->seals.sealed.point.index, (unsigned long long)s.snapshot,
             (unsigned long long)(mk_sx_timeout_ns(g->simplex) / MK_MS), why);
+        if (g->snap_fetch.running != NULL)
+            run_note("member %u fetches from slot %u, after %u slow givers and %llu KB in all", i,
+                     g->simplex->transfer.giver, g->simplex->transfer.n_slow,
+                     (unsigned long long)(g->snap_fetch.bytes >> 10));
     }
 }
 
