@@ -505,15 +505,17 @@ static void lookups_free(struct mk_lookups *l)
 }
 
 /* A liar can claim a transfer for ever. So the first members that are asked get time only for the
- * bytes that have come. */
-static uint64_t lookups_excused_ns(struct mk_lookups *l)
+ * bytes that have come, and later ones also as much as the get has waited before them. */
+static uint64_t lookups_excused_ns(struct mk_lookups *l, const struct get *oldest)
 {
     const uint64_t claimed_ns = mk_max(l->heard_ns, mk_link_transfer_ns(l->conv->link));
     const uint64_t earned_ms = mk_conv_arriving(l->conv).bytes / MK_SLOW_LINE_BYTES_PER_MS;
+    const uint64_t began_ns = oldest->deadline_ns - oldest->timeout_ms * MK_MS;
+    const uint64_t waited_ns =
+        lookups_doublings(l, l->silences) < DOUBLINGS ? 0 : mk_sub_sat(l->heard_ns, began_ns);
 
-    return lookups_doublings(l, l->silences) < DOUBLINGS &&
-                   mk_chooser_distrusts(&l->chooser, &l->peer)
-               ? mk_min(claimed_ns, l->heard_ns + earned_ms * MK_MS)
+    return mk_chooser_distrusts(&l->chooser, &l->peer)
+               ? mk_min(claimed_ns, l->heard_ns + earned_ms * MK_MS + waited_ns)
                : claimed_ns;
 }
 
@@ -525,7 +527,7 @@ static uint64_t lookups_silent_ns(struct mk_lookups *l)
                                   << lookups_doublings(l, l->silences)
                             : LOOKUP_SILENT_MS << DOUBLINGS;
 
-    return lookups_excused_ns(l) +
+    return lookups_excused_ns(l, oldest) +
            mk_chooser_patience_ns(&l->chooser, &l->peer, (uint32_t)ms, LOOKUP_TRIPS);
 }
 
