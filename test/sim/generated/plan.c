@@ -6,7 +6,6 @@
 
 #include "base/assert.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #define PLAN_FLOOD_PER_S 400u /* of one rule; it bounds a seed's cost */
@@ -224,12 +223,13 @@ static bool plan_parse_numbers(void *ret, const struct plan_number *numbers, cha
     for (char *pair; (pair = strsep(rest, ",")) != NULL;) {
         const char *name = strsep(&pair, "=");
         const struct plan_number *x = numbers;
+        uint64_t value;
 
         while (x->name != NULL && strcmp(x->name, name) != 0)
             x++;
-        if (x->name == NULL || pair == NULL || pair[strspn(pair, "0123456789")] != '\0')
+        if (x->name == NULL || pair == NULL || mk_str_u64(&value, mk_str_of(pair), UINT32_MAX) != 0)
             return false;
-        *(unsigned *)((char *)ret + x->offset) = (unsigned)strtoul(pair, NULL, 10);
+        *(unsigned *)((char *)ret + x->offset) = (unsigned)value;
     }
     return true;
 }

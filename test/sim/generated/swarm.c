@@ -222,9 +222,12 @@ static int swarm_take_options(char **argv)
     return n;
 }
 
+/* 0: it is none. */
 static unsigned swarm_number(const char *word)
 {
-    return (unsigned)strtoul(word, NULL, 10);
+    uint64_t value;
+
+    return mk_str_u64(&value, mk_str_of(word), INT32_MAX) == 0 ? (unsigned)value : 0;
 }
 
 int main(int argc, char **argv)
@@ -239,7 +242,8 @@ int main(int argc, char **argv)
         for (size_t i = 1; i < MK_COUNT(bugs); i++)
             swarm_hunt(&bugs[i]);
     } else if (argc == 4 && swarm_number(argv[1]) >= 4 &&
-               swarm_number(argv[1]) <= CLUSTER_MEMBERS_MAX) {
+               swarm_number(argv[1]) <= CLUSTER_MEMBERS_MAX && swarm_number(argv[2]) > 0 &&
+               swarm_number(argv[3]) > 0) {
         swarm_play_seeds(swarm_number(argv[1]), swarm_number(argv[2]), swarm_number(argv[3]));
     } else {
         (void)fprintf(
