@@ -7,13 +7,13 @@ import contextlib
 import os
 import sys
 
-from dishonest_bed import found, honest, serve_beside
+from dishonest_bed import found, honest, serve_beside, write_and_read
 from hosts_bed import Hosts, temporary_hosts
-from tap import Missing, play, skip_all
+from tap import Missing, note, play, skip_all
 from wire_bed import FaultDisk, isolate
 
 SYNC_US = 200000
-ROUNDS = 4
+WRITES = 12
 disks: dict[str, FaultDisk] = {}
 
 
@@ -28,8 +28,9 @@ def founded(h: Hosts) -> None:
 
 def outruns(h: Hosts) -> None:
     """the liar votes, keeps reads under way, hides its signatures and serves no client; no write fails"""
-    for _ in range(ROUNDS):
-        serve_beside(h, 'hides reads mute')
+    serve_beside(h, 'hides reads mute')
+    write, read = map(max, zip(*(write_and_read() for _ in range(WRITES))))
+    note(f'the slowest of {WRITES} more writes took {write:.2f} s, and of the reads {read:.2f} s')
 
 
 def main() -> int:

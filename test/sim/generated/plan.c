@@ -68,7 +68,7 @@ static void plan_draw_hosts(struct plan *p)
 {
     struct prng r = plan_prng(p, "hosts");
 
-    while ((unsigned)__builtin_popcount(p->liars) < (p->n - 1) / 3)
+    while (plan_liars(p) < (p->n - 1) / 3)
         p->liars |= 1u << plan_draw_honest(p, &r);
     for (unsigned i = 0; i < p->n; i++)
         p->hosts[i] =

@@ -67,6 +67,11 @@ void plan_print(struct mk_buf *out, const struct plan *p);
 /** false: that is not what plan_print() writes. */
 bool plan_parse(struct plan *ret, const char *words);
 
+static inline unsigned plan_liars(const struct plan *p)
+{
+    return (unsigned)__builtin_popcount(p->liars);
+}
+
 static inline bool plan_is_liar(const struct plan *p, unsigned i)
 {
     return (p->liars >> i & 1) != 0;

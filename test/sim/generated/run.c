@@ -133,7 +133,7 @@ static uint64_t run_timeout_ms(void)
  * barrier and a look-up. */
 static uint64_t run_bound_ms(void)
 {
-    return 2 * PROMISED_TIMEOUTS((run.plan->n - 1) / 3) * run_timeout_ms();
+    return run_timeout_ms() * 2 * PROMISED_TIMEOUTS(plan_liars(run.plan));
 }
 
 /* A giver that is slow, or lies, loses its turn after a time that doubles from 5 s. The state grows
@@ -146,7 +146,7 @@ static uint64_t run_catch_up_ms(unsigned host)
     for (unsigned i = 0; i < run.c->n; i++)
         if (run_honest(i) != NULL)
             bytes = mk_max(bytes, run_honest(i)->snap_take.bytes);
-    return mk_min((20000u << (run.c->n - 1) / 3) + 2 * run.bound_ms +
+    return mk_min((UINT64_C(20000) << plan_liars(run.plan)) + 2 * run.bound_ms +
                       (kb_per_s != 0 ? 4 * bytes / kb_per_s : 0),
                   RUN_CATCH_UP_MAX_MS);
 }
@@ -255,7 +255,7 @@ static void run_leave_behind(unsigned host)
     for (unsigned i = 0; i < run.c->n; i++)
         if (i != host)
             mk_snap_vacate(cluster_group(run.c, i));
-    mk_group_snapshot(cluster_group(run.c, (host + 1) % run.c->n));
+    mk_group_snapshot(cluster_group(run.c, host == 0 ? 1 : 0));
     if (!world_run_until(run.c->w, run_logs_are_cut, &index, RUN_SETUP_MS))
         run_fail(FAILURE_setup, "the logs are not cut");
     world_restart(run.c->w, host);

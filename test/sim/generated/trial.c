@@ -52,11 +52,8 @@ struct trial {
 /* true: the smaller plan has taken the place of the present one. */
 static bool trial_try(const struct trial *t, const struct plan *smaller)
 {
-    struct outcome o;
+    const struct outcome o = trial_play(smaller, t->bug, TRIAL_SILENT);
 
-    if (memcmp(smaller, t->plan, sizeof *smaller) == 0)
-        return false;
-    o = trial_play(smaller, t->bug, TRIAL_SILENT);
     if (o.failure != t->outcome->failure)
         return false;
     *t->plan = *smaller;
@@ -97,7 +94,8 @@ static void trial_set(const struct trial *t, unsigned *number, unsigned value)
     *number = value;
     p = *t->plan;
     *number = before;
-    (void)trial_try(t, &p);
+    if (value != before)
+        (void)trial_try(t, &p);
 }
 
 static void trial_simplify(const struct trial *t)

@@ -114,7 +114,7 @@ static uint64_t user_waited_ms(const struct user *u)
  * it for about as long again. A query has a longer first wait (spec/committees.md, "Timeouts"). */
 static uint64_t user_bound_ms(const struct user *u)
 {
-    const uint64_t waits = (1u << __builtin_popcount(run.plan->liars)) - 1;
+    const uint64_t waits = (1u << plan_liars(run.plan)) - 1;
     const uint64_t outage_ms = mk_sub_sat(mk_min(run.whole_ms, world_time(run.c->w)), u->began_ms);
 
     return run.bound_ms + waits * (outage_ms + (u->doing == DOING_QUERY ? USERS_QUERY_MS : 0));
