@@ -19,10 +19,11 @@
 #include <unistd.h>
 
 #define RUN_TICK_MS 50u
+#define RUN_VERDICT_MS 2000u
 #define RUN_WORK_MS 3000u
 #define RUN_SETUP_MS 60000u
 #define RUN_CATCH_UP_MAX_MS 240000u
-#define RUN_STALL_MS 20000u /* after so long, the members must know of it */
+#define RUN_STALL_MS 30000u /* after so long, the members must know of it */
 #define RUN_BALLAST_KB 32u  /* of one command */
 #define RUN_LAG_TICKS_MAX 128u
 
@@ -162,15 +163,22 @@ static void run_tick(void)
         if (g != NULL && g->life.state == MK_GROUP_FAILED)
             run_fail(FAILURE_stopped, "member %u has stopped: %s", i, g->life.failure);
     }
-    if (run.is_verbose && run.lies_ms != 0 && (world_time(run.c->w) - run.lies_ms) % 2000 == 0)
+    if (run.lies_ms != 0 && (world_time(run.c->w) - run.lies_ms) % RUN_VERDICT_MS == 0) {
         verdict_note();
+        verdict_check_accusations();
+    }
     users_check_waits();
+}
+
+static void run_until_idle_or(uint64_t until_ms)
+{
+    while (!users_are_idle() && world_time(run.c->w) < until_ms)
+        run_tick();
 }
 
 static void run_until_idle(void)
 {
-    while (!users_are_idle())
-        run_tick();
+    run_until_idle_or(UINT64_MAX);
 }
 
 static uint64_t run_highest_index(void)
@@ -281,8 +289,9 @@ static void run_without(unsigned host)
     world_kill(run.c->w, host);
     run.whole_ms = UINT64_MAX;
     users_write(0);
-    while (!users_are_idle() && world_time(run.c->w) < until_ms)
-        run_tick();
+    run_until_idle_or(until_ms - RUN_STALL_MS);
+    verdict_probe();
+    run_until_idle_or(until_ms);
     run.outcome->has_stalled = run.outcome->calls == calls;
     if (run.outcome->has_stalled)
         verdict_check_stall();

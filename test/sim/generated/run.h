@@ -16,7 +16,9 @@
     F(fork)    /* of honest members' logs */                               \
     F(stopped) /* an honest member has */                                  \
     F(behind)  /* the returning host does not catch up */                  \
-    F(verdict) /* the members miss a stall, or blame only honest hosts for it */
+    F(accusal) /* an honest member accuses another */                      \
+    F(missed)  /* it does not report a stall */                            \
+    F(blame)   /* it names only honest hosts for one */
 #define FAILURE_ENUM(name) FAILURE_##name,
 enum failure { FAILURES(FAILURE_ENUM) };
 
