@@ -63,14 +63,15 @@ def late(h: Hosts) -> None:
 
 
 def unsigned(h: Hosts) -> None:
-    """one host that does not sign is a warning, and its own report blames nobody"""
+    """one host that does not sign is a warning, leaves none to spare, and its own report blames nobody"""
     liar, victim = next(iter(h.program)), honest(h)[0]
     slander = [{'peer': h.peer[victim], 'verdict': 'not_signing', 'invalid': True, 'floods': 'it does', 'linked': True}]
     Path(f'{liar}.misbehaviour.json').write_text(json.dumps({'conduct': slander, 'probe': 'reading'}), encoding='utf-8')
     misbehave(liar, 'abstains')
     until(lambda: faults() == [('not_signing', liar)], 'the warning')
-    for done in checks(victim):
-        assert done.status == 0 and re.search(rf'{liar} \(\w+\) does not sign.*--replaces {liar}', words(done)), done
+    for command, done in zip(COMMANDS, checks(victim)):
+        assert done.status == int(command == 'committee'), done
+        assert re.search(rf'{liar} \(\w+\) does not sign.*--replaces {liar}', words(done)), done
         assert 'can spare' not in done.out and f'--replaces {victim}' not in words(done), done
     assert re.findall(r'(?m)^coalition_component_member_not_signing{.*owner="(\w+)"} 1$', page(h, '/metrics')[1]) == [liar]
 

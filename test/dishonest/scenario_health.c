@@ -516,6 +516,19 @@ static void a_member_that_returns_is_not_blamed(void **state)
     end();
 }
 
+static void a_restart_is_no_slowness(void **state)
+{
+    (void)state;
+    begin(1);
+    (void)write_for(100, 2);
+    world_kill(bed.c->w, SLOW);
+    (void)write_for(3000, 2);
+    world_restart(bed.c->w, SLOW);
+    world_run(bed.c->w, 1000);
+    expect(false, "....");
+    end();
+}
+
 /* Its votes are never durable in time, but it needs no disk to propose. */
 static void a_slow_disk_keeps_its_turns_and_delays_nobody(void **state)
 {
@@ -557,6 +570,7 @@ int main(void)
         cmocka_unit_test(a_far_member_that_loses_its_turns_is_slow),
         cmocka_unit_test(silence_is_no_refusal),
         cmocka_unit_test(a_member_that_returns_is_not_blamed),
+        cmocka_unit_test(a_restart_is_no_slowness),
         cmocka_unit_test(a_slow_disk_keeps_its_turns_and_delays_nobody),
     };
 

@@ -158,7 +158,8 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
     case PROBE_OPEN:
         why = mk_arena_printf(&d->arena, "the port is open, but the expected node is silent (%s)",
                               why);
-        next = "check whether the node is suspended, or another program or society has its port";
+        next = "check whether the node is suspended, or another program or society has its port; "
+               "if the other members are linked to it, it ignores clients";
         break;
     case PROBE_REFUSED:
         why = "nothing listens on that port";

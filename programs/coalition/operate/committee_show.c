@@ -122,6 +122,13 @@ static bool committee_has_no_reserve(const json_t *ordering, const char *kind)
     return number_of(ordering, "view") > 0 && n > 0 && n >= t.members - t.quorum;
 }
 
+/* Stopping any other member would stop the writes. */
+static bool committee_relies_on_all(const json_t *ordering)
+{
+    return committee_has_no_reserve(ordering, "conflict") ||
+           committee_has_no_reserve(ordering, "not_signing");
+}
+
 static void committee_print_view(const struct committee_input *in, const struct committee_view *v,
                                  json_t *ordering, const char *lines)
 {
@@ -138,9 +145,9 @@ static void committee_print_view(const struct committee_input *in, const struct 
 
         for (i = 0; i < json_array_size(json_object_get(c, "members")); i++)
             health_put_name(json_array_get(json_object_get(c, "members"), i));
-        json_object_set_new(o, "healthy",
-                            json_boolean(h->verdict.why[0] == '\0' &&
-                                         !committee_has_no_reserve(ordering, "conflict")));
+        json_object_set_new(
+            o, "healthy",
+            json_boolean(h->verdict.why[0] == '\0' && !committee_relies_on_all(ordering)));
         json_object_set_new(o, "retired", json_boolean(committee_is_retired(v)));
         if (v->recovery != NULL)
             json_object_set(o, "recovery", v->recovery);
@@ -167,9 +174,9 @@ static void committee_print_view(const struct committee_input *in, const struct 
     json_array_foreach(json_object_get(c, "members"), i, m) committee_print_member(h, m);
     if (h->n <= 2)
         printf("  a committee of %u cannot spare a member: it stops while one is away\n", h->n);
-    else if (committee_has_no_reserve(ordering, "conflict") ||
+    else if (committee_relies_on_all(ordering) ||
              committee_has_no_reserve(ordering, "missed_turns") ||
-             committee_has_no_reserve(ordering, "not_signing"))
+             committee_has_no_reserve(ordering, "floods"))
         printf("  it has a faulty member, so writes may stop while any other is away\n");
     else if (committee_has_no_reserve(ordering, "silent"))
         printf("  it has a silent member, so writes may stop while any other is away\n");
@@ -217,7 +224,7 @@ int committee_report(const struct committee_input *in, struct agent *a, const st
     json_object_set(ordering, "trust", json_object_get(v->component, "trust"));
     committee_print_view(in, v, ordering,
                          owners_missing_lines(&lines, v->component, &c->reference));
-    relies_on_all = committee_has_no_reserve(ordering, "conflict");
+    relies_on_all = committee_relies_on_all(ordering);
     json_decref(ordering);
     mk_buf_done(&lines);
     if (committee_is_retired(v) && !acted && in->has_successor)

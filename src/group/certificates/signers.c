@@ -43,6 +43,7 @@ struct signers_account {
     uint64_t highest; /* position that it has sent */
     uint64_t heard_ns, excused_ns;
     uint64_t linked_ns; /* when it last had a link */
+    uint64_t back_ns;   /* when it last came back; UINT64_MAX: it has not yet */
     struct mk_peer peer;
     struct mk_lateness lateness;
     /* Of those that came before our own: the first, which a member that lags reaches in the end,
@@ -145,7 +146,8 @@ static bool signers_match(const struct mk_ledger *l, struct signers_account *a,
     a->validity = SIGNERS_UNVERIFIED;
     if (a->owed.since_ns == 0 || v[next - 1].debt.index < a->owed.index)
         return true;
-    mk_lateness_add(&a->lateness, mk_sub_sat(s->arrived_ns, a->owed.since_ns), s->arrived_ns);
+    if (a->owed.since_ns >= a->back_ns) /* an absence is no delay */
+        mk_lateness_add(&a->lateness, mk_sub_sat(s->arrived_ns, a->owed.since_ns), s->arrived_ns);
     a->owed = next < n ? v[next].debt : (struct mk_debt){0};
     if (a->due.index <= v[next - 1].debt.index)
         a->due = a->owed.since_ns > a->excused_ns ? a->owed : (struct mk_debt){0};
@@ -272,9 +274,11 @@ static struct mk_bytes signers_result_bytes(const struct mk_result_report *r)
     return MK_BYTES(r, offsetof(struct mk_result_report, kind));
 }
 
+/* The seal of a state waits for a quorum's results, which a liar can keep from one member. */
 void mk_signers_expect_seal(struct mk_group *g, const struct mk_log_point *p)
 {
-    signers_expect(g, SIGNERS_SEALS, p->index, MK_BYTES(p, sizeof *p), p->index);
+    if (mk_id_is_zero(&p->state))
+        signers_expect(g, SIGNERS_SEALS, p->index, MK_BYTES(p, sizeof *p), p->index);
 }
 
 void mk_signers_expect_result(struct mk_group *g, const struct mk_result_report *r)
@@ -426,6 +430,15 @@ bool mk_signers_are_ahead(const struct mk_group *g)
     return false;
 }
 
+static void signers_note_link(struct signers_account *a, const struct mk_member *m)
+{
+    const uint64_t now = mk_now(m->g->env);
+
+    a->back_ns = mk_member_is_live(m) ? mk_min(a->back_ns, now) : UINT64_MAX;
+    if (m->up)
+        a->linked_ns = now;
+}
+
 void mk_signers_turn(struct mk_group *g)
 {
     for (unsigned kind = 0; kind < signers_n_ledgers(g); kind++) {
@@ -437,8 +450,8 @@ void mk_signers_turn(struct mk_group *g)
         for (unsigned i = 0; i < g->members.n; i++) {
             struct signers_account *a = l->accounts[i];
 
-            if (a != NULL && g->members.v[i]->up)
-                a->linked_ns = mk_now(g->env);
+            if (a != NULL)
+                signers_note_link(a, g->members.v[i]);
             /* Or a liar could clear its name by reconnecting. */
             if (a == NULL || (mk_peer_eq(&a->peer, &g->members.v[i]->peer) &&
                               mk_now(g->env) < a->linked_ns + SIGNERS_ABSENCE_NS))

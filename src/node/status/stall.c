@@ -162,6 +162,49 @@ static void stall_find_cause(struct mk_stall *io, const json_t *const *component
     }
 }
 
+/* A member may have a verdict on another before it reports the stall itself. */
+static bool stall_accuses(const json_t *component, const struct mk_peer *peer)
+{
+    const json_t *rows = json_object_get(component, "conduct");
+
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const char *id = json_string_value(json_object_get(json_array_get(rows, i), "peer"));
+        const char *verdict =
+            json_string_value(json_object_get(json_array_get(rows, i), "verdict"));
+
+        if (id != NULL && verdict != NULL && strcmp(id, MK_HEX(peer)) == 0)
+            return strcmp(verdict, mk_conduct_name(MK_CONDUCT_UNSIGNING)) == 0 ||
+                   strcmp(verdict, mk_conduct_name(MK_CONDUCT_SILENT)) == 0;
+    }
+    return false;
+}
+
+/* A liar can starve one honest member, which the others then name. Only that member knows the
+ * cause, so its word is passed on, as no more than that. */
+static void stall_find_accused(struct mk_stall *io, struct mk_buf *out_disputes,
+                               const json_t *const *components, size_t n,
+                               const struct mk_peer *peers)
+{
+    for (size_t at = 0; at < n && !io->by_leader; at++) {
+        size_t accusers = 0, last = 0;
+
+        for (size_t i = 0; i < n; i++) {
+            if (i != at && stall_accuses(components[i], &peers[at])) {
+                accusers++;
+                last = i;
+            }
+        }
+        if (accusers == 0 || mk_peer_among(&peers[at], io->unsigning, io->n_unsigning))
+            continue;
+        if (accusers >= mk_stall_witnesses(n) && io->n_unsigning < MK_ROSTER_MAX)
+            io->unsigning[io->n_unsigning++] = peers[at];
+        else
+            mk_buf_printf(out_disputes,
+                          "; %.16s says that %.16s does not sign, and either of them may lie",
+                          MK_HEX(&peers[last]), MK_HEX(&peers[at]));
+    }
+}
+
 static enum mk_trust_rule stall_rule_of(const json_t *component)
 {
     const json_t *trust = json_object_get(component, "trust");
@@ -180,6 +223,7 @@ bool mk_stall_verdict(struct mk_buf *out, const json_t *const *components, size_
     struct mk_stall s = {.waited_ms = UINT64_MAX};
     size_t reports = 0, waiting = 0, rules[MK_TRUST_TWO_THIRDS + 1] = {0};
     enum mk_trust_rule rule = MK_TRUST_ALL;
+    struct mk_buf disputes = {0};
     struct mk_tolerance t;
 
     for (size_t i = 0; i < n; i++) {
@@ -197,7 +241,10 @@ bool mk_stall_verdict(struct mk_buf *out, const json_t *const *components, size_
         return false;
     t = mk_tolerance_of(rule, n);
     stall_find_cause(&s, components, n);
+    stall_find_accused(&s, &disputes, components, n, peers);
     mk_stall_put_cause(out, &s);
+    mk_buf_put(out, disputes.p, disputes.n);
+    mk_buf_done(&disputes);
     mk_buf_put_str(out, "; ");
     stall_put_advice(out, &s, stall_typed_name(label), &t, mk_peer_among(&s.leader, peers, n));
     return true;

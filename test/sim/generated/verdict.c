@@ -84,29 +84,45 @@ void verdict_probe(void)
 
 /* A member without a quorum's links says that instead. A liar that helps now and then can let a
  * probe through and miss each client's turn, so only a member that certified nothing must fail. */
-static void verdict_check_stall_at(unsigned i, struct mk_group *g)
+static bool verdict_fails_at(unsigned i, struct mk_group *g)
 {
     const struct mk_group_health h = verdict_of(g);
     char why[MK_REASON_MAX];
     const bool fails =
         h.is_stalled || mk_group_writes_blocked(g, why) || !mk_sx_is_available(g->simplex);
-    bool names_liar = false;
 
     if (!fails && verdict_receipts(g) == probed_receipts[i])
         run_fail(FAILURE_missed, "member %u reports no stall", i);
-    for (unsigned k = 0; k < h.n; k++) {
-        const bool is_named = h.members[k].conduct != MK_CONDUCT_FINE;
+    return fails;
+}
 
-        names_liar = names_liar || (is_named && plan_is_liar(run.plan, k));
+/* As `doctor` would, without the liars' help: for a stall it passes on any member's accusation, but
+ * it calls a host slow only if half of the roster does. */
+static bool verdict_names(unsigned host)
+{
+    unsigned complaints = 0;
+
+    for (unsigned i = 0; i < run.c->n; i++) {
+        const enum mk_conduct c = run_honest(i) != NULL
+                                      ? verdict_of(run_honest(i)).members[host].conduct
+                                      : MK_CONDUCT_FINE;
+
+        if (c == MK_CONDUCT_SILENT || c == MK_CONDUCT_UNSIGNING)
+            return true;
+        complaints += c != MK_CONDUCT_FINE;
     }
-    if (fails && !names_liar)
-        run_fail(FAILURE_blame, "member %u names only honest hosts for a stall", i);
+    return 2 * complaints >= run.c->n;
 }
 
 void verdict_check_stall(void)
 {
+    bool fails = false, names_liar = false;
+
     verdict_check_accusations();
-    for (unsigned i = 0; i < run.c->n; i++)
-        if (run_honest(i) != NULL)
-            verdict_check_stall_at(i, run_honest(i));
+    for (unsigned i = 0; i < run.c->n; i++) {
+        fails |= run_honest(i) != NULL && verdict_fails_at(i, run_honest(i));
+        names_liar |= plan_is_liar(run.plan, i) && verdict_names(i);
+    }
+    if (fails && !names_liar)
+        run_fail(FAILURE_blame, "the members name only honest hosts for a stall");
 }
