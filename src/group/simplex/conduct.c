@@ -90,18 +90,19 @@ static bool conduct_abstains(const struct mk_member *m, uint64_t patience_ns)
 {
     const struct mk_sx *x = m->g->simplex;
     const uint64_t now = mk_now(m->g->env), view = x->conduct.view;
+    const struct mk_simplex *core = x->current->core;
+    const size_t n = x->current->roster.peers.n;
     unsigned abstainers;
 
-    if (view == 0 || x->current->core == NULL || now <= x->conduct.finalized_ns + patience_ns)
+    if (view == 0 || core == NULL || now <= x->conduct.finalized_ns + patience_ns)
         return false;
-    if (now > x->conduct.view_ns + patience_ns)
-        abstainers = x->conduct.awaited;
-    else /* the views still move, so the last round of leaders counts */
-        abstainers = mk_simplex_abstainers(x->current->core,
-                                           mk_sub_sat(view, x->current->roster.peers.n), view - 1);
-    for (size_t i = 0; i < x->current->roster.peers.n; i++)
+    /* A liar may withhold a kind of vote that is rarely due, or stop after a first one. */
+    abstainers = x->conduct.delayed | mk_simplex_abstainers(core, 0, view - 1) |
+                 mk_simplex_abstainers(core, mk_sub_sat(view, n), view - 1) |
+                 (now > x->conduct.view_ns + patience_ns ? x->conduct.awaited : 0);
+    for (size_t i = 0; i < n; i++)
         if (mk_peer_eq(&x->current->peers[i], &m->peer))
-            return ((abstainers | x->conduct.delayed) >> i & 1) != 0;
+            return (abstainers >> i & 1) != 0;
     return false;
 }
 

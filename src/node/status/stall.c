@@ -162,7 +162,8 @@ static void stall_find_cause(struct mk_stall *io, const json_t *const *component
     }
 }
 
-/* A member may have a verdict on another before it reports the stall itself. */
+/* A member may have a verdict on another before it reports the stall itself. A liar can pass for
+ * slow, so a signature that is missing for as long as a stall takes counts too. */
 static bool stall_accuses(const json_t *component, const struct mk_peer *peer)
 {
     const json_t *rows = json_object_get(component, "conduct");
@@ -174,7 +175,8 @@ static bool stall_accuses(const json_t *component, const struct mk_peer *peer)
 
         if (id != NULL && verdict != NULL && strcmp(id, MK_HEX(peer)) == 0)
             return strcmp(verdict, mk_conduct_name(MK_CONDUCT_UNSIGNING)) == 0 ||
-                   strcmp(verdict, mk_conduct_name(MK_CONDUCT_SILENT)) == 0;
+                   strcmp(verdict, mk_conduct_name(MK_CONDUCT_SILENT)) == 0 ||
+                   stall_number(json_array_get(rows, i), "late_ms") > MK_STALL_MS;
     }
     return false;
 }

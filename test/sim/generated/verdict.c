@@ -1,6 +1,7 @@
 /* verdict.c - see verdict.h. */
 #include "verdict.h"
 
+#include "group/certificates/stall.h"
 #include "group/group_int.h"
 #include "group/simplex/driver_int.h"
 #include "group/upkeep/warning.h"
@@ -96,22 +97,19 @@ static bool verdict_fails_at(unsigned i, struct mk_group *g)
     return fails;
 }
 
-/* As `doctor` would, without the liars' help: for a stall it passes on any member's accusation, but
- * it calls a host slow only if half of the roster does. */
+/* As `doctor` would, which passes on any member's accusation during a stall. */
 static bool verdict_names(unsigned host)
 {
-    unsigned complaints = 0;
-
     for (unsigned i = 0; i < run.c->n; i++) {
-        const enum mk_conduct c = run_honest(i) != NULL
-                                      ? verdict_of(run_honest(i)).members[host].conduct
-                                      : MK_CONDUCT_FINE;
+        const struct mk_member_health h = run_honest(i) != NULL
+                                              ? verdict_of(run_honest(i)).members[host]
+                                              : (struct mk_member_health){0};
 
-        if (c == MK_CONDUCT_SILENT || c == MK_CONDUCT_UNSIGNING)
+        if (h.conduct == MK_CONDUCT_SILENT || h.conduct == MK_CONDUCT_UNSIGNING ||
+            h.late_ms > MK_STALL_MS)
             return true;
-        complaints += c != MK_CONDUCT_FINE;
     }
-    return 2 * complaints >= run.c->n;
+    return false;
 }
 
 void verdict_check_stall(void)
