@@ -77,6 +77,9 @@ struct mk_simplex {
     struct {
         bool runs;
         uint64_t started, repaired;
+        uint64_t links, finalized; /* members, and the view, in the last turn */
+        uint64_t returns,
+            returned; /* members that have linked since that view; when the last did */
         unsigned silent[MK_SIMPLEX_MEMBERS_MAX]; /* views since each one's last vote or block */
         uint64_t absent;                         /* as in struct mk_simplex_status */
     } timer;

@@ -6,13 +6,33 @@
 
 #define TIMER_DOUBLINGS_MAX 6u /* beyond that, the owner's timeout must follow the network */
 
-/* The timeout doubles with each view since the last finalization. */
+/* The timeout doubles with each view since the last finalization. A member's absence may have been
+ * the cause, so after its return the timeout grows anew, with the time since then. */
 static uint64_t timer_length(const struct mk_simplex *s)
 {
-    uint64_t views = s->view - s->finalized.view - 1;
+    const uint64_t views = s->view - s->finalized.view - 1, started = s->timer.started;
+    const uint64_t returned = s->timer.returned;
+    const uint64_t apart = started > returned ? started - returned : returned - started;
+    uint64_t doubled;
 
     MK_ASSERT(s->turn.timeout > 0 && s->turn.timeout < UINT64_MAX >> (TIMER_DOUBLINGS_MAX + 1));
-    return s->turn.timeout << (views < TIMER_DOUBLINGS_MAX ? views : TIMER_DOUBLINGS_MAX);
+    doubled = s->turn.timeout << (views < TIMER_DOUBLINGS_MAX ? views : TIMER_DOUBLINGS_MAX);
+    return returned != 0 && apart < doubled - s->turn.timeout ? s->turn.timeout + apart : doubled;
+}
+
+/* Each member counts once for each finalization, or a liar could keep the timeout short. */
+static void timer_note_returns(struct mk_simplex *s)
+{
+    const uint64_t members = s->links & (MK_SIMPLEX_BIT(s->c.n) - 1);
+    const uint64_t returns = members & ~s->timer.links;
+
+    if (s->timer.finalized != s->finalized.view)
+        s->timer.returns = 0;
+    if ((returns & ~s->timer.returns) != 0)
+        s->timer.returned = s->turn.now;
+    s->timer.returns |= returns;
+    s->timer.links = members;
+    s->timer.finalized = s->finalized.view;
 }
 
 static bool timer_follows_skip(const struct mk_simplex *s)
@@ -89,10 +109,12 @@ bool mk_simplex_timer_needs_block(const struct mk_simplex *s)
 
 uint64_t mk_simplex_timer_turn(struct mk_simplex *s)
 {
-    uint64_t now = s->turn.now, length = timer_length(s);
+    uint64_t now = s->turn.now, length;
 
+    timer_note_returns(s);
     if (!s->timer.runs)
         s->timer.started = s->timer.repaired = now;
+    length = timer_length(s);
     s->timer.runs = !s->retired && (timer_is_awaited(s) || timer_is_unsettled(s));
     if (!s->timer.runs)
         return UINT64_MAX;
@@ -102,5 +124,5 @@ uint64_t mk_simplex_timer_turn(struct mk_simplex *s)
     }
     if (mk_simplex_leader(s, s->view) == s->c.self && now < s->timer.started + length / 2)
         return s->timer.started + length / 2;
-    return s->timer.repaired + length;
+    return now < s->timer.started + length ? s->timer.started + length : s->timer.repaired + length;
 }

@@ -104,7 +104,7 @@ static struct signers_account *signers_account(struct mk_ledger *l, const struct
     if (l->accounts[m->i] == NULL) {
         l->accounts[m->i] = mk_alloc(sizeof(struct signers_account));
         l->accounts[m->i]->peer = m->peer;
-        l->accounts[m->i]->linked_ns = mk_now(m->g->env);
+        l->accounts[m->i]->linked_ns = l->accounts[m->i]->back_ns = mk_now(m->g->env);
     }
     return l->accounts[m->i];
 }
@@ -376,7 +376,7 @@ static bool signers_has_stated(const struct mk_member *m, uint64_t index, uint64
         const struct signers_account *a = m->g->signers.ledgers[kind].accounts[m->i];
 
         if (a == NULL || a->highest < index ||
-            (a->excused_ns != 0 && mk_now(m->g->env) < a->excused_ns + for_ns))
+            mk_sub_sat(mk_now(m->g->env), mk_max(a->excused_ns, a->back_ns)) < for_ns)
             return false;
     }
     return true;
