@@ -26,6 +26,7 @@
 
 #define AGREE_ARRIVAL_MS 10000u /* for a named proposal; a newcomer repeats its offer sooner */
 #define AGREE_GLANCE_MS 3000u   /* for any */
+#define AGREE_CROSSING_MS 300u  /* for decisions that other owners make at the same moment */
 #define AGREE_OUTCOME_MS 30000u
 #define AGREE_DIGITS_MIN 8u
 
@@ -313,6 +314,22 @@ static struct upgrade_missed_options agree_options(const struct agreeing *a)
                                            a->refuse, a->list,     a->words.json};
 }
 
+/* Or owners who agree at once would each be told to wait for the others, and nobody would wait for
+ * the change. The decision is stored, so a failure here changes nothing. */
+static void agree_await_crossing(struct agreeing *a, struct mk_proposal_view *io)
+{
+    const uint64_t deadline = deadline_in(AGREE_CROSSING_MS);
+    const struct mk_id hash = io->hash;
+    struct mk_proposal_view later;
+
+    while (io->missing > 0 && left_until(deadline) > 1) {
+        host_owner_pause(&a->owner);
+        if (mk_proposals_show(&a->owner.client, &later, &hash, &a->arena, NULL) != 0)
+            return;
+        *io = later;
+    }
+}
+
 static int agree_store(struct agreeing *a, struct mk_proposal_view *io)
 {
     const struct proposal_text *kind = proposal_text_of(io->record.header.kind);
@@ -332,6 +349,8 @@ static int agree_store(struct agreeing *a, struct mk_proposal_view *io)
     status = a->refuse ? 0 : upgrade_missed_follow_up(&a->owner, &lacks_code, io, &o);
     if (status != 0 || lacks_code)
         return status;
+    if (!a->refuse)
+        agree_await_crossing(a, io);
     if (a->refuse)
         agree_say(a, too_late ? "You withdraw, and your node signs nothing more for it. A quorum "
                                 "had agreed, so what it has signed may still take effect."
