@@ -97,9 +97,12 @@ static bool verdict_fails_at(unsigned i, struct mk_group *g)
     return fails;
 }
 
-/* As `doctor` would, which passes on any member's accusation during a stall. */
+/* As `doctor` would. During a stall it passes on any member's accusation, but it calls a host slow
+ * only if half of the roster does. */
 static bool verdict_names(unsigned host)
 {
+    unsigned complaints = 0;
+
     for (unsigned i = 0; i < run.c->n; i++) {
         const struct mk_member_health h = run_honest(i) != NULL
                                               ? verdict_of(run_honest(i)).members[host]
@@ -108,8 +111,9 @@ static bool verdict_names(unsigned host)
         if (h.conduct == MK_CONDUCT_SILENT || h.conduct == MK_CONDUCT_UNSIGNING ||
             h.late_ms > MK_STALL_MS)
             return true;
+        complaints += h.conduct != MK_CONDUCT_FINE;
     }
-    return false;
+    return 2 * complaints >= run.c->n;
 }
 
 void verdict_check_stall(void)
