@@ -35,6 +35,7 @@ jobs:
           - nightly STAGE=liveness
           - nightly STAGE=pairs
           - nightly STAGE=liars
+          - nightly STAGE=generated
           - nightly STAGE=histories
           - nightly STAGE=year
           - nightly STAGE=caps
