@@ -68,7 +68,8 @@ static void machine_clear(struct market_machine *m, struct span *s, struct mk_ap
         const struct market_tender *t = coa_table_at(&m->tenders, i);
 
         if (t->opened) {
-            bids[c->bids.n++] = (struct market_bid){t->peer, t->entries};
+            bids[c->bids.n++] =
+                (struct market_bid){t->peer, market_tiers_lower(m, a, &lot->posted, t->entries)};
             merits[c->matched.n++] = market_merit(t->fresh_bps);
         } else {
             unopened[c->unopened.n++] = t->peer;
@@ -177,8 +178,11 @@ static int machine_key(struct mk_machine *machine, struct span *s, struct mk_app
 {
     struct market_machine *m = market_machine_of(machine);
 
-    (void)a;
     (void)ret_key;
+    if (m->content.tiers.some) {
+        market_tiers_observe(m, a, d);
+        return MK_ENOTFOUND;
+    }
     for (size_t i = 0; d->value != NULL && i < m->lots.n; i++)
         machine_score(m, s, coa_table_at(&m->lots, i), d->value);
     return MK_ENOTFOUND;
@@ -194,6 +198,7 @@ static void machine_advanced(struct mk_machine *machine, struct span *s, struct 
     m->progress.time_ms = mk_apply_time_ms(a);
     while ((b = coa_table_oldest(&m->bench)) != NULL && b->until <= span_now(s))
         coa_table_remove(&m->bench, b);
+    market_tiers_expire(m, a);
 }
 
 static uint64_t machine_waits_for(const struct mk_machine *machine)
@@ -205,6 +210,7 @@ static uint64_t machine_waits_for(const struct mk_machine *machine)
         mk_add_sat(m->progress.time_ms,
                    m->debts.n > 0 && step < MARKET_IDLE_STEP_MS ? step : MARKET_IDLE_STEP_MS);
 
+    due = mk_min(due, market_tiers_due(m));
     return b != NULL && m->cadence_ms == 0 && b->until > m->progress.time_ms && b->until < due
                ? b->until
                : due;
@@ -257,6 +263,8 @@ static void machine_caps(const struct mk_machine *machine, const struct mk_surfa
     mk_caps_put(io, society_rolling_cap("benched_keys", m->bench.n, SOCIETY_KEYS_MAX));
     mk_caps_put(
         io, society_rolling_cap("cards", mk_map_count(s, MARKET_SETTLEMENTS), SOCIETY_KEYS_MAX));
+    if (m->content.tiers.some)
+        mk_caps_put(io, society_rolling_cap("scores", m->scores.n, SOCIETY_KEYS_MAX));
 }
 
 static int machine_restore(struct mk_machine *machine, struct mk_bytes snapshot,
@@ -298,7 +306,7 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
                                               .baseline = 1,
                                               .revised = market_list_all,
                                               .caps = machine_caps};
-    static const struct span_rules rules = {
+    struct span_rules rules = {
         .cited[SPAN_RANKS] = {{&reputation_surfaces[REPUTATION_RANKS], "seq"}},
         .key = machine_key,
         .seal = machine_seal,
@@ -321,6 +329,11 @@ int market_machine_open(struct mk_machine **ret, const struct coa_start *s, stru
     society_machine_table(&m->base, &m->bench, &market_benched_type, sizeof(struct mk_peer));
     society_machine_table(&m->base, &m->over, &mk_id_type, sizeof(struct mk_id));
     society_machine_map(&m->base, &m->cards, MARKET_SETTLEMENTS);
+    if (c->tiers.some) { /* such a market is no pool, so it has no use for the ranks */
+        rules.cited[SPAN_RANKS][0] =
+            (struct mk_evidence_surface){&reputation_surfaces[REPUTATION_SCORES]};
+        society_machine_table(&m->base, &m->scores, &market_score_type, sizeof(struct mk_peer));
+    }
     society_machine_since(&m->base, 1, NULL, NULL);
     society_machine_table(&m->base, &m->past, &market_past_type, sizeof(struct mk_id));
     m->holdings = (struct coa_table){&market_holding_type, COA_KEY_SIZE(market_holding, lot)};

@@ -37,16 +37,27 @@ extern "C" {
 MK_CHOICE_DECLARE(market_clearing, MARKET_CLEARING_TABLE)
 MK_SEQ_DECLARE(market_peers, mk_peer) /* sorted, up to MARKET_BIDS_MAX */
 
-#define MARKET_TABLE(F, S)                                                \
-    F(S, span_frame, frame) /* a pool's member `ranks` is a reputation */ \
-    F(S, market_clearing, clearing)                                       \
-    F(S, mk_bool, sealed)                                                 \
-    F(S, coa_ms, opening)                                                 \
-    F(S, coa_ms, settling)                                                \
-    F(S, mk_u64, valid_ms) /* of a card */                                \
-    F(S, coa_ms, bench)                                                   \
-    F(S, coa_microusd, bound)  /* of a pair of givers to a fund */        \
-    F(S, market_peers, payees) /* whose payers get a card; empty: anybody's */
+#define MARKET_TIERS_MAX 16u
+MK_OPTION_DECLARE(market_opt_price, coa_microusd)
+/** What a seller may get whose score reaches this floor, and not that of the next tier. */
+#define MARKET_TIER_TABLE(F, S) \
+    F(S, mk_u16, floor_bps)     \
+    F(S, market_opt_price, max_price) /* for a unit; none: any */
+MK_STRUCT_DECLARE(market_tier, MARKET_TIER_TABLE)
+MK_SEQ_DECLARE(market_tiers, market_tier) /* floors and prices ascend */
+MK_OPTION_DECLARE(market_opt_tiers, market_tiers)
+
+#define MARKET_TABLE(F, S)                                                        \
+    F(S, span_frame, frame) /* its member `ranks` is a reputation */              \
+    F(S, market_clearing, clearing)                                               \
+    F(S, mk_bool, sealed)                                                         \
+    F(S, coa_ms, opening)                                                         \
+    F(S, coa_ms, settling)                                                        \
+    F(S, mk_u64, valid_ms) /* of a card */                                        \
+    F(S, coa_ms, bench)                                                           \
+    F(S, coa_microusd, bound)     /* of a pair of givers to a fund */             \
+    F(S, market_peers, payees)    /* whose payers get a card; empty: anybody's */ \
+    F(S, market_opt_tiers, tiers) /* by the scores of the member `ranks`; added later */
 MK_STRUCT_DECLARE(market, MARKET_TABLE)
 
 /* --- surfaces --------------------------------------------------------------------------------- */

@@ -113,6 +113,7 @@ static int rules_post(struct market_machine *m, struct span *s, struct mk_apply 
     if (rule != NULL)
         return mk_refuse(a, "%s", rule);
     if (rules_check_closes(m, a, &x) != 0 || rules_check_bench(m, s, a) != 0 ||
+        (!p->reverse && market_tiers_admit(m, a, p->reserve) != 0) ||
         rules_check_room(m, s, a) != 0)
         return MK_EREFUSED;
     span_open_admitted(s, MK_ID_BYTES(id), p->closes);
@@ -197,6 +198,8 @@ static int rules_tender(struct market_machine *m, const struct span *s, struct m
     if (mk_peer_eq(&tender.peer, &lot->posted.poster))
         return mk_refuse(a, "poster: the poster may not bid on its own lot");
     if (rules_check_bench(m, s, a) != 0)
+        return MK_EREFUSED;
+    if (lot->posted.reverse && market_tiers_admit(m, a, lot->posted.reserve) != 0)
         return MK_EREFUSED;
     if (others.end - others.first >= MARKET_BIDS_MAX &&
         coa_table_find(&m->tenders, &tender) == NULL)

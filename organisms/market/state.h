@@ -2,6 +2,7 @@
  *
  *   rules.c    the commands
  *   listings.c the map `lots`
+ *   tiers.c    who may sell at which price
  *   machine.c  what time and ranks do to a lot. Each lot is a case of the frame, and the case is
  *              due when the lot's phase ends. */
 #ifndef ORGANISMS_MARKET_STATE_H
@@ -10,6 +11,8 @@
 #include "market/market.h"
 #include "span/map.h"
 #include "span/observer.h"
+
+#include <mosaik/standing.h>
 
 enum market_phase {
     MARKET_BIDDING,
@@ -55,6 +58,12 @@ MK_STRUCT_DECLARE(market_benched, MARKET_BENCHED_TABLE)
     F(S, mk_id, lot)
 MK_STRUCT_DECLARE(market_holding, MARKET_HOLDING_TABLE)
 
+/** A key's card at the reputation. */
+#define MARKET_SCORE_TABLE(F, S) \
+    F(S, mk_peer, peer)          \
+    F(S, mk_score, card)
+MK_STRUCT_DECLARE(market_score, MARKET_SCORE_TABLE)
+
 /** A lot that is over and still listed. */
 #define MARKET_PAST_TABLE(F, S) \
     F(S, mk_id, lot)            \
@@ -79,6 +88,7 @@ struct market_machine {
     struct coa_table over; /* the ids of past lots */
     struct society_map cards;
     struct coa_table past;
+    struct coa_table scores; /* in the state only of a market with tiers */
     /* These follow from the tables above. */
     struct coa_table holdings;
     size_t past_awards;
@@ -119,6 +129,21 @@ void market_list_outcome(const struct market_machine *m, struct mk_apply *a,
 void market_list_past(struct market_machine *m, struct mk_apply *a, const struct mk_id *lot);
 /** Lists the lots that are under way, as mk_machine_ops.revised. */
 void market_list_all(struct mk_machine *machine, struct mk_apply *a);
+
+/* tiers.c; without tiers in the content, these admit everybody and change nothing. */
+/** MK_EMALFORMED with the rule. */
+int market_tiers_check(const struct market *c, struct mk_fault *reterr);
+/** Takes a commit of the reputation's map `scores`. */
+void market_tiers_observe(struct market_machine *m, struct mk_apply *a, const struct span_datum *d);
+/** The machine time at which the next score expires; UINT64_MAX: never. */
+uint64_t market_tiers_due(const struct market_machine *m);
+void market_tiers_expire(struct market_machine *m, const struct mk_apply *a);
+/** Refuses the command unless its sender may sell in a lot with this reserve. */
+int market_tiers_admit(const struct market_machine *m, struct mk_apply *a, uint64_t reserve);
+/** A buyer's bid with no price above the poster's tier; lent for this command. */
+struct market_entries market_tiers_lower(const struct market_machine *m, struct mk_apply *a,
+                                         const struct market_posted *lot,
+                                         struct market_entries bid);
 
 /* commands.c, records.c */
 extern const struct coa_command market_commands[];

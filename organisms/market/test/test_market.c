@@ -239,6 +239,187 @@ static void test_time_moves_while_a_card_can_be_earned(void **state)
     assert_in_range(mk_state_waits_for(b->replicas[0]) - b->now_ms, 1, 60000);
 }
 
+/* --- price tiers ------------------------------------------------------------------------------ */
+
+#define TIERS                                                                                 \
+    "tiers = [{floor = 0.4, max_price = '0.000020'}, {floor = 0.6, max_price = '0.000100'}, " \
+    "{floor = 0.9}]\n"
+
+static struct bed_member scorer;
+
+static const char *with_scorer(const char *lines)
+{
+    static char content[1024];
+    char id[MK_ID_HEX], key[MK_ID_HEX];
+
+    scorer = bed_member(1, (struct mk_evidence_surface){&reputation_surfaces[REPUTATION_SCORES]});
+    snprintf(content, sizeof content,
+             "%s\nmembers = [{stable_id = '%s', operator = '%s', role = 'ranks'}]", lines,
+             mk_id_hex(&scorer.stable_id, id), mk_peer_hex(&scorer.operator_.peer, key));
+    return content;
+}
+
+static void start_tiers(const char *lines)
+{
+    bed_start(b, &market_service, with_scorer(lines));
+    bed_done(b, bed_enrol(b, &b->node, &scorer, SPAN_RANKS));
+}
+
+static int score_by(struct bed_member *reputation, const struct mk_key *key, uint16_t score_bps)
+{
+    const struct mk_exhibit card =
+        bed_insert(b, reputation, &key->peer, &(struct mk_score){score_bps, b->now_ms + HOUR_MS});
+
+    return bed_observe(b, &card, 1);
+}
+
+static uint64_t price(void)
+{
+    const struct market_cleared *c = &last(market_step_Cleared)->u.cleared;
+
+    assert_int_equal(c->awards.n, 1);
+    return c->awards.v[0].pays;
+}
+
+static void test_a_tier_limits_the_work_that_a_seller_may_take(void **state)
+{
+    (void)state;
+    start_tiers(TIERS "sealed = false");
+    bed_done(b, score_by(&scorer, &ann, 6000));
+    bed_done(b, score_by(&scorer, &bob, 5999));
+    bed_done(b, post(&seller, true, 100)); /* a buyer needs no score */
+    bed_refused(b, bid(&bob, 1), "tier: with a score of 5999 this key may sell for up to 20 ");
+    bed_done(b, bid(&ann, 70));
+    bed_pass(b, BIDDING_MS);
+    assert_int_equal(price(), 100);
+    bed_done(b, post(&seller, true, 20));
+    bed_done(b, bid(&bob, 1));
+    bed_done(b, score_by(&scorer, &bob, 3999));
+    bed_refused(b, bid(&bob, 1), "tier: a seller needs a score of 4000, and this key has 3999");
+    bed_done(b, post(&seller, true, MARKET_AMOUNT_MAX));
+    bed_refused(b, bid(&ann, 1), "tier:");
+    bed_done(b, score_by(&scorer, &ann, 9000));
+    bed_done(b, bid(&ann, 1));
+}
+
+static void test_an_envelope_within_a_tier_can_be_opened(void **state)
+{
+    (void)state;
+    start_tiers(TIERS);
+    bed_done(b, score_by(&scorer, &ann, 6000));
+    bed_done(b, post(&seller, true, 100));
+    bed_refused(b, envelope(&bob, 50), "tier:");
+    bed_done(b, envelope(&ann, 50));
+    bed_done(b, score_by(&scorer, &ann, 0));
+    bed_pass(b, BIDDING_MS);
+    bed_done(b, bid(&ann, 50));
+    bed_pass(b, OPENING_MS);
+    assert_int_equal(price(), 100);
+}
+
+static void test_a_tier_limits_what_a_poster_gets(void **state)
+{
+    static const struct {
+        uint16_t score_bps; /* when the lot is cleared */
+        uint64_t price;
+    } rows[] = {{4000, 20}, {6000, 100}, {9000, 500}, {0, 10}};
+
+    (void)state;
+    start_tiers(TIERS "sealed = false\nclearing = 'first'");
+    bed_refused(b, post(&seller, false, 0), "tier: a seller needs");
+    for (size_t i = 0; i < MK_COUNT(rows); i++) {
+        struct market_record r = {.clearing = market_clearing_First, .bound = 1};
+
+        bed_done(b, score_by(&scorer, &seller, 4000));
+        bed_refused(b, post(&seller, false, 21), "tier:");
+        bed_done(b, post(&seller, false, 10));
+        r.lot = lot;
+        r.posted = last(market_step_Posted)->u.posted;
+        bed_done(b, bid(&ann, 500));
+        bed_done(b, score_by(&scorer, &seller, rows[i].score_bps));
+        bed_pass(b, BIDDING_MS);
+        assert_int_equal(price(), rows[i].price);
+        r.cleared = last(market_step_Cleared)->u.cleared;
+        assert_int_equal(market_verify(&r, NULL), 0);
+    }
+}
+
+static void test_a_tier_limits_each_unit_of_a_package(void **state)
+{
+    (void)state;
+    start_tiers(
+        "tiers = [{floor = 0, max_price = '0.000020'}]\nsealed = false\nclearing = 'packages'");
+    bed_done(b, send(&seller, Post, post, 1, false, 3, 0, b->now_ms + BIDDING_MS));
+    memcpy(&lot, b->answer.p, sizeof lot);
+    bed_done(b, send(&ann, Bid, bid, lot, {&(struct market_entry){3, 900}, 1}));
+    bed_done(b, send(&bob, Bid, bid, lot, {&(struct market_entry){3, 800}, 1}));
+    bed_pass(b, BIDDING_MS);
+    assert_int_equal(price(), 60);
+}
+
+static void test_a_score_ends_with_its_card(void **state)
+{
+    (void)state;
+    start_tiers(TIERS);
+    bed_done(b, score_by(&scorer, &seller, 9000));
+    bed_advance(b, 1000);
+    assert_int_equal(mk_state_waits_for(b->replicas[0]), BED_START_MS + HOUR_MS);
+    bed_advance(b, HOUR_MS - 1);
+    bed_done(b, post(&seller, false, 1000));
+    bed_pass(b, 1);
+    bed_refused(b, post(&seller, false, 0), "tier: a seller needs");
+    assert_int_equal(bed_cap(b, "scores").used, 0);
+}
+
+static void test_only_the_pinned_reputation_moves_a_tier(void **state)
+{
+    struct bed_member other, forger;
+
+    (void)state;
+    start_tiers(TIERS "enrol = 'curated'");
+    other = bed_join(b, 2, &reputation_surfaces[REPUTATION_SCORES], SPAN_RANKS);
+    bed_done(b, score_by(&other, &seller, 9000));
+    forger = scorer;
+    forger.key = b->node;
+    score_by(&forger, &seller, 9000);
+    bed_refused(b, post(&seller, false, 0), "tier: a seller needs");
+    bed_done(b, score_by(&scorer, &seller, 9000));
+    bed_done(b, post(&seller, false, 0));
+}
+
+static void test_wrong_tiers_are_explained(void **state)
+{
+    static const char *const rows[][2] = {
+        {"tiers = []", "without a tier"},
+        {"tiers = [{floor = 0.6, max_price = '1.00'}, {floor = 0.4, max_price = '2.00'}]",
+         "sort the tiers"},
+        {"tiers = [{floor = 0.4, max_price = '1.00'}, {floor = 0.4, max_price = '2.00'}]",
+         "overlaps"},
+        {"tiers = [{floor = 0.4, max_price = '2.00'}, {floor = 0.6, max_price = '2.00'}]",
+         "must be above"},
+        {"tiers = [{floor = 0.4}, {floor = 0.6}]", "only the last"},
+        {"tiers = [{floor_bps = 10001}]", "10000"},
+        {"tiers = [{floor = 0.4, max_price = 1099511627777}]", "2^40"},
+        {"tiers = [{floor = 0.4, price = 1}]", "price"},
+        {TIERS "clearing = 'pool'", "no sellers"},
+        {TIERS, "exactly one member"}};
+    struct mk_arena arena = {0};
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(rows); i++) {
+        const char *text = i + 1 < MK_COUNT(rows) ? with_scorer(rows[i][0]) : rows[i][0];
+        struct mk_fault fault = {{0}};
+        struct market content;
+
+        assert_int_equal(
+            coa_read(&content, &market_service.content, "content", mk_str_of(text), &arena, &fault),
+            MK_EMALFORMED);
+        if (strstr(fault.text, rows[i][1]) == NULL)
+            fail_msg("wanted \"%s\", got \"%s\"", rows[i][1], fault.text);
+    }
+    mk_arena_done(&arena);
+}
+
 /* --- revision 1 ------------------------------------------------------------------------------- */
 
 static const struct market_listing *listing(void)
@@ -402,6 +583,16 @@ int main(void)
                                         teardown),
         cmocka_unit_test_setup_teardown(test_time_moves_while_a_card_can_be_earned, setup,
                                         teardown),
+        cmocka_unit_test_setup_teardown(test_a_tier_limits_the_work_that_a_seller_may_take, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_an_envelope_within_a_tier_can_be_opened, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(test_a_tier_limits_what_a_poster_gets, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_tier_limits_each_unit_of_a_package, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_score_ends_with_its_card, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_only_the_pinned_reputation_moves_a_tier, setup,
+                                        teardown),
+        cmocka_unit_test(test_wrong_tiers_are_explained),
         cmocka_unit_test_setup_teardown(test_one_key_leaves_room_and_its_lots_can_be_withdrawn,
                                         setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_full_market_takes_its_operators_lot, setup,
