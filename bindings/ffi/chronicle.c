@@ -16,17 +16,11 @@ int mkf_chronicle_open(struct mkf_agent *a, struct mkf_chronicle **ret, const ch
 {
     struct mkf_chronicle *c = mk_alloc(sizeof *c);
     struct mk_arena *arena = &c->file.arena;
-    const struct mk_opt_peer *own = &c->file.modules[COA_CHRONICLE].operator;
     int rv = mkf_file_open(&c->file, path, expect, err);
 
     c->agent = a;
-    /* The record is checked with the coalition's operator, whom the module's own hides from a pin.
-     */
-    if (rv == 0 && n > 0 && coa_file_pins_keys(&c->file, expect) && own->some &&
-        !mk_peer_eq(&own->v, &c->file.operator.v))
-        rv = mk_fault(mkf_fault(err), MK_EIDENTITY,
-                      "the expected fingerprint does not cover the operator who signs this record; "
-                      "use a handshake that states the Chronicle's committee, without a record");
+    if (rv == 0 && n > 0 && coa_file_pins_keys(&c->file, expect))
+        rv = coa_pin_check_chronicle_record(&c->file, mkf_fault(err));
     if (rv == 0)
         rv = chronicle_trust_open(&c->trust, &c->file, MK_BYTES(mk_arena_copy(arena, record, n), n),
                                   arena, mkf_fault(err));

@@ -214,6 +214,9 @@ MKF void mkf_bond_trace_end(struct mkf_agent *a, struct mk_bond *b, uint32_t tim
                             struct mkf_bytes *ret);
 /** The fingerprint of a coalition file, or the organism id of an organism file. */
 MKF int mkf_file_id(const char *path, char hex[MK_ID_HEX], char *err);
+/** Checks a pin as mkf_bind_file() does. On success err has a warning for the user if that pin
+ * covers no keys, and is empty otherwise. */
+MKF int mkf_file_expect(const char *path, const char *expect, char *err);
 /** Is it the layout of one type? MK_EMALFORMED. */
 MKF int mkf_layout_check(const char *layout, char *err);
 
@@ -558,6 +561,8 @@ MKF int mkf_signer_request(struct mkf_agent *a, struct signer_client *const *sig
 struct mkf_file;
 
 MKF int mkf_file_new(struct mkf_file **ret, const char *path, char *err);
+/** The same with a pin, as for mkf_bind_file(). */
+MKF int mkf_file_new_pinned(struct mkf_file **ret, const char *path, const char *expect, char *err);
 MKF void mkf_file_free(struct mkf_file *f);
 /** ret: {fingerprint:id,components:*{label:str,stable_id:id,module_fp:?id,deployment:?id,
  * content_hash:?id,lattice:?id,service:str,clauses:*bytes,surfaces:*{kind:str,name:str,

@@ -95,6 +95,23 @@ int mkf_file_open(struct coa_coalition_file *ret, const char *path, const char *
     return rv == 0 && expect != NULL ? files_expect(ret, path, expect, err) : rv;
 }
 
+int mkf_file_expect(const char *path, const char *expect, char *err)
+{
+    struct coa_coalition_file f;
+    struct mk_id expected;
+    int rv = mkf_file_open(&f, path, expect, err);
+
+    if (rv == 0)
+        rv = mkf_parse_id(&expected, "the expected fingerprint", expect, err);
+    if (rv == 0) {
+        const char *warning = coa_file_pin_warning(&f, MK_HEX(&expected));
+
+        mk_fault(mkf_fault(err), 0, "%s", warning != NULL ? warning : "");
+    }
+    coa_coalition_file_done(&f);
+    return rv;
+}
+
 #define FILES_FETCH_MS 5000u
 
 /** A member that is down leaves f as it is: its bond says so later. */

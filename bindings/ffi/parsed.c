@@ -11,8 +11,13 @@ struct mkf_file {
 
 int mkf_file_new(struct mkf_file **ret, const char *path, char *err)
 {
+    return mkf_file_new_pinned(ret, path, NULL, err);
+}
+
+int mkf_file_new_pinned(struct mkf_file **ret, const char *path, const char *expect, char *err)
+{
     struct mkf_file *f = mk_alloc(sizeof *f);
-    int rv = mkf_file_open(&f->file, path, NULL, err);
+    int rv = mkf_file_open(&f->file, path, expect, err);
 
     if (rv == 0)
         *ret = f;

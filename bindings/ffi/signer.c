@@ -5,21 +5,6 @@
 
 #include <coalition/bind.h>
 
-/* A signer is bound by its own file, but the trust fingerprint covers the coalition's entry. */
-static bool signer_is_covered(const struct coa_component *c, struct mk_arena *a)
-{
-    const struct coa_notes *own = &c->organism->notes;
-    const struct mk_reference *r = &c->reference;
-
-    for (size_t i = 0; i < own->committee.n; i++) {
-        if (!mk_roster_has(&r->roster, &own->committee.v[i].peer))
-            return false;
-    }
-    return own->committee.n == r->roster.peers.n &&
-           mk_bytes_eq(mk_encode_in(a, &mk_trust_type, &own->trust),
-                       mk_encode_in(a, &mk_trust_type, &r->trust));
-}
-
 int mkf_signer_open(struct mkf_agent *a, struct signer_client **ret, const char *path,
                     const char *component, const char *expect, struct mkf_bytes *ret_key, char *err)
 {
@@ -29,12 +14,8 @@ int mkf_signer_open(struct mkf_agent *a, struct signer_client **ret, const char 
 
     if (rv == 0)
         rv = coa_file_component(&c, &file, component, &file.arena, mkf_fault(err));
-    if (rv == 0 && c.organism != NULL && coa_file_pins_keys(&file, expect) &&
-        !signer_is_covered(&c, &file.arena))
-        rv = mk_fault(
-            mkf_fault(err), MK_EIDENTITY,
-            "the expected fingerprint does not cover the committee in the signer's config; "
-            "ask the operator for the right handshake");
+    if (rv == 0 && c.organism != NULL && coa_file_pins_keys(&file, expect))
+        rv = coa_pin_check_config(&c, mkf_fault(err));
     if (rv == 0)
         rv = signer_client_open(ret, a->loop, a->net, c.organism, mkf_fault(err));
     if (rv == 0)

@@ -122,13 +122,14 @@ static int connect_check_pin(const struct coa_coalition_file *f, struct mk_str e
 
     if (mk_unhex(expected.b, sizeof expected.b, expect.p, expect.n) != 0)
         return mk_fault(reterr, MK_EINVALID, "expect: a fingerprint has 64 hex digits");
-    if (coa_file_take_pin(f, &expected))
+    if (coa_file_take_pin(f, &expected) >= COA_PIN_TRUST)
         return 0;
     for (size_t i = 0; f->organisms != NULL && i < f->config.organisms.n; i++) {
-        if (f->organisms[i].unreadable.p != NULL)
+        if (f->organisms[i].unreadable.p != NULL && f->organisms[i].organism == NULL)
             return mk_fault(reterr, MK_EIDENTITY,
                             "`expect` cannot be checked, since this client cannot read the file of "
-                            "%s; use the handshake of the organism that you call",
+                            "%s; ask the operator to publish the handshake again, or use that of "
+                            "the organism that you call",
                             f->config.organisms.v[i].role.p);
     }
     return mk_fault(reterr, MK_EIDENTITY,

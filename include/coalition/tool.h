@@ -34,7 +34,9 @@ struct coa_tool;
  *
  * Words come before options. Every command takes --help, and --json if it has `keys`. Unless it is
  * `offline` it takes --key, --ticket, --attest, --through and --timeout; its usage names one of
- * them only to demand or repeat it, and names [--max-age S] and [--trace] where they apply. */
+ * them only to demand or repeat it, and names [--max-age S] and [--trace] where they apply.
+ * If its first word is COALITION, ORGANISM or FILE, it also takes --expect, which coa_tool_bond()
+ * and coa_tool_coalition() check; an offline command names [--expect HEX] for that. */
 struct coa_command {
     const char *name;               /* one word or more: "enrol", "signer request" */
     const char *usage;              /* "ORGANISM --body B [--floor L]" */

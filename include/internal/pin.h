@@ -11,12 +11,19 @@
 #include <mosaik/network.h>
 
 struct coa_coalition_file;
+struct coa_component;
 
 #define COA_TRUST_DOMAIN "coalition.trust.v1"
 /* Ends the refusal of a file whose fingerprint is not the expected one. */
 #define COA_PIN_ADVICE                                                                         \
     "check that you expect the client fingerprint that the operator gave you; if you do, ask " \
     "the operator for the handshake again"
+
+/* It does not show the file's own client fingerprint, since a forger would have chosen that. */
+#define COA_PIN_WARNING                                                                        \
+    "the expected fingerprint covers no keys, so a file with other hosts or operators has it " \
+    "too; ask the operator for the client fingerprint, which `coalition handshake` prints, "   \
+    "and expect that"
 
 #define COA_TRUST_FOUNDING_TABLE(F, S) \
     F(S, mk_id, content_hash)          \
@@ -57,15 +64,33 @@ struct coa_pins {
 bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret);
 /** Is that the file's trust, client or full fingerprint? */
 bool coa_file_has_pin(const struct coa_coalition_file *f, const struct mk_id *pin);
-/** The same, for a client that relies on it. After a client fingerprint, which covers the calls but
+
+/** Which of a file's fingerprints a client expects. Each covers all that the one before does. */
+enum coa_pin {
+    COA_PIN_NONE,
+    COA_PIN_PLAIN, /* coa_file_fingerprint(), which covers no keys */
+    COA_PIN_TRUST,
+    COA_PIN_CLIENT /* or full */
+};
+/** Every client checks its pin with this. After a client fingerprint, which covers the calls but
  * not their defaults, the file's calls refuse to send a default. */
-bool coa_file_take_pin(const struct coa_coalition_file *f, const struct mk_id *pin);
-/** Is `expect` the file's own fingerprint, or one that coa_file_take_pin() takes? path is for the
- * message. MK_EINVALID: it is not 64 hex digits. MK_EIDENTITY: it is none of them. */
+enum coa_pin coa_file_take_pin(const struct coa_coalition_file *f, const struct mk_id *pin);
+/** The same for a text. path is for the message. MK_EINVALID: it is not 64 hex digits.
+ * MK_EIDENTITY: it is none of the file's fingerprints. */
 int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
                     struct mk_fault *reterr);
 /** After coa_file_expect(): is `expect` one that covers keys? Keys that it does not cover must not
  * be believed then. NULL: nothing is expected. */
 bool coa_file_pins_keys(const struct coa_coalition_file *f, const char *expect);
+/** COA_PIN_WARNING if `expect` is the file's plain fingerprint, else NULL. expect may be NULL. */
+const char *coa_file_pin_warning(const struct coa_coalition_file *f, const char *expect);
+
+/* A pin covers the keys of each component's reference. A client that takes keys from elsewhere in
+ * the file calls one of these first. MK_EIDENTITY: those keys could be forged. */
+
+/** The committee, operator and trust rule that the component's own file states. */
+int coa_pin_check_config(const struct coa_component *c, struct mk_fault *reterr);
+/** The coalition's operator, as the signer of a Chronicle's Deployment. */
+int coa_pin_check_chronicle_record(const struct coa_coalition_file *f, struct mk_fault *reterr);
 
 #endif

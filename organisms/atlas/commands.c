@@ -750,7 +750,7 @@ const struct coa_command atlas_commands[] = {
      "Transfer a member's card to another operator.\n"
      "Only the new operator can transfer it back.",
      "operator, version", command_set_operator, set_operator_help},
-    {"atlas verify", "FILE DIRECTORY [--max-age S]",
+    {"atlas verify", "FILE DIRECTORY [--max-age S] [--expect HEX]",
      "Check a downloaded /atlas.json offline.\nDIRECTORY may be - for standard input.",
      "cards, version, time_ms", command_verify, verify_help, .offline = true},
     {0},

@@ -585,7 +585,7 @@ const struct coa_command chronicle_commands[] = {
      "verdict, size, root, digest, segments, anchors, findings, warnings", command_verify, help},
     {"chronicle prove", "FILE SEQ" COMMAND_SOURCE, "Print the .tlog-proof of an entry.",
      "seq, proof", command_prove, help},
-    {"chronicle check", "FILE PROOF [--deployment FILE]",
+    {"chronicle check", "FILE PROOF [--deployment FILE] [--expect HEX]",
      "Check a proof offline and print its entry.", COMMAND_ENTRY_KEYS, command_check, help, true},
     {"chronicle archive", "FILE DIR" COMMAND_SOURCE, "Verify the log and copy it into a directory.",
      "entries", command_archive, help},

@@ -419,7 +419,7 @@ static const char *const options[] = {
 #define TERMS "[--at-least PRICE] [--at-most PRICE] [--for DURATION] [--nonce N]"
 
 const struct coa_command intents_commands[] = {
-    {"intents sign", "COALITION [ROLE] --account ACCOUNT --leg LEG... " TERMS,
+    {"intents sign", "COALITION [ROLE] --account ACCOUNT --leg LEG... " TERMS " [--expect HEX]",
      "Sign an intent with legs, and print it as an order.\nSend that anonymously with `coalition "
      "lattice send FILE ORDER --raw`.",
      "intent, order", commands_sign, options, true},

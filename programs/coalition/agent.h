@@ -7,16 +7,14 @@
 #include "program.h"
 
 #include <coalition/bind.h>
+#include <internal/pin.h>
 #include <mosaik/machine.h>
 #include <mosaik/ticket.h>
-
-/** Which of the file's fingerprints --expect gave. */
-enum agent_pin { AGENT_PIN_NONE, AGENT_PIN_TRUST, AGENT_PIN_CLIENT };
 
 struct agent {
     struct coa_coalition_file file;
     struct coa_coalition_ids ids;
-    enum agent_pin pin;
+    enum coa_pin pin;           /* that --expect gave */
     bool of_up;                 /* the file is one that `coalition up` wrote */
     const char *shortcut;       /* the file that led to the directory of `up`; NULL: none did */
     const char *society_advice; /* what to do if a society's hosts are silent; else NULL */
@@ -39,6 +37,9 @@ struct agent {
 int agent_open(struct agent *a, const char *path, const struct reach *r);
 /** The same for a command that only reads, to which an agent directory lends its key. */
 int agent_open_to_read(struct agent *a, const char *path, const struct reach *r);
+/** Checks a pin before a command reads its other inputs or acts on them. It leaves a file that it
+ * cannot read to agent_open(), which checks the pin again. */
+int agent_check_pin_early(const char *path, const char *expect);
 /** Runs the loop for that long, so that members are not asked all the time. */
 void agent_pause(struct agent *a, uint32_t ms);
 /** If path is a node's directory, the advice about silent members says how to start that node. */

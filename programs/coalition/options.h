@@ -34,6 +34,7 @@ struct cli_option {
     /** Makes the value optional: it follows "=", or is the next word if this accepts that. */
     bool (*is_value)(const char *word);
     bool takes_list; /* with count: the words that follow are further values, as from `*.host` */
+    bool yields;     /* it came later, so an abbreviation means it only if it fits no other */
 };
 
 /** The positional arguments, and --json. Valid until the program ends. */
@@ -91,9 +92,10 @@ const char *option_in_units(const char *name, const char *value, uint64_t unit_m
 #define THROUGH_MAX 8u
 
 struct reach {
-    const char *key;    /* a path; NULL: a fresh key */
-    const char *attest; /* a path; NULL: no quotes are shown or verified */
-    const char *expect; /* the file's client or trust fingerprint; NULL: the file is trusted */
+    const char *key;        /* a path; NULL: a fresh key */
+    const char *attest;     /* a path; NULL: no quotes are shown or verified */
+    const char *expect;     /* a fingerprint of the file; NULL: the file is trusted */
+    bool refuses_plain_pin; /* instead of warning that it covers no keys */
     const char *tickets[MK_TICKETS_MAX];
     unsigned n_tickets;
     struct mk_str through[THROUGH_MAX]; /* replicas to read through */
@@ -110,6 +112,10 @@ void option_take_str(const struct cli_option *o, const char *value);
     "Connect with this key (default: a temporary key; to read through an agent directory, the " \
     "agent's)"
 
+#define HELP_EXPECT                                                                            \
+    "Exit with status 2 unless the handshake has this client fingerprint, which its operator " \
+    "gets from `coalition handshake`"
+
 /* clang-format off */
 #define OPTIONS_IDENTITY(r) \
     {"key", 'k', "FILE", HELP_FRESH_KEY, .text = &(r)->key}, \
@@ -118,7 +124,9 @@ void option_take_str(const struct cli_option *o, const char *value);
     {"ticket", 0, "FILE", "Present this ticket; may be repeated", \
      .text = (r)->tickets, .count = &(r)->n_tickets, .max = MK_TICKETS_MAX}, \
     {"attest", 0, "FILE", "Settings for presenting and verifying TDX quotes", .text = &(r)->attest}
-#define OPTION_EXPECT(r, which) \
+#define OPTION_EXPECT(r) \
+    {"expect", 0, "HEX", HELP_EXPECT, .text = &(r)->expect, .yields = true}
+#define OPTION_EXPECT_KEYS(r, which) \
     {"expect", 0, "HEX", "Exit with status 2 unless FILE has this " which " fingerprint, " \
      "which its operator gets from `coalition handshake`", .text = &(r)->expect}
 #define OPTION_THROUGH(r) \

@@ -16,6 +16,7 @@ struct service_call {
     struct usage common; /* what the line has for the connection options that `usage` omits */
     struct reach reach;
     bool json;
+    bool pin_is_implied; /* it takes --expect although its own usage does not name that */
 };
 
 /** Parses and runs one; argv[0] is its family's word. A status. */

@@ -163,6 +163,7 @@ _SIGNATURES = {
     'file_handshake': (c_int, [_S, POINTER(Bytes), _S]),
     'file_health': (c_int, [_A, _S, _S, c_uint32, POINTER(Bytes), _S]),
     'file_id': (c_int, [_S, _S, _S]),
+    'file_expect': (c_int, [_S, _S, _S]),
     'bound_surfaces': (None, [_A, POINTER(Bytes)]),
     'bound_calls': (None, [_A, POINTER(Bytes)]),
     'bound_grown': (None, [_A, POINTER(Bytes)]),

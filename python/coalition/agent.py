@@ -55,11 +55,20 @@ def hash_of(data: bytes) -> str:
 
 @checked
 def fingerprint(path: Path) -> str:
-    """The fingerprint of a coalition file, or the organism id of an organism file: compare it with
-    the one you compiled in."""
+    """The fingerprint of a coalition file, or the organism id of an organism file. It covers no keys,
+    so give `expect` the client fingerprint instead."""
     out = ctypes.create_string_buffer(ID_ROOM)
     check(library.file_id, text(os.fspath(path)), out)
     return out.value.decode()
+
+
+def warn_of_pin(path: Optional[Path], expect: Optional[str]) -> None:
+    """Warns the caller of a @checked function if its pin covers no keys. Whoever opens the file reports a wrong one."""
+    if path is None or expect is None:
+        return
+    said = ctypes.create_string_buffer(ERR_ROOM)
+    if library.file_expect(text(os.fspath(path)), text(expect), said) == 0 and said.value:
+        warnings.warn(said.value.decode(), RuntimeWarning, stacklevel=4)
 
 
 def new_key() -> bytes:
@@ -391,9 +400,10 @@ class Agent:
 
         component: a module ("atlas"), or an organism by its role; None: the file's only one.
         expect: the client fingerprint that the handshake must have. It may also be the trust fingerprint,
-        which covers no calls, or the plain fingerprint, which covers no keys either.
+        which covers no calls, or the plain fingerprint, which covers no keys either and gives a RuntimeWarning.
         Without it, the file is believed.
         """
+        warn_of_pin(path, expect)
         with self._guard.lock:  # the agent keeps only the last binding's description
             return self._describe(Bond(self, handle(library.bind_file, self.handle, OUT, text(os.fspath(path)),
                                                     text(component), text(expect))))

@@ -21,6 +21,7 @@
 
 #define MARK "# neutral-form: "
 #define MARK_DEFAULTS "# neutral-defaults: "
+#define MARK_CONTENT "# neutral-content: "
 #define NEUTRAL_MAX (1u << 20)    /* bytes of the line */
 #define NEUTRAL_LAYOUT_MAX 65536u /* as in [[surface]] */
 
@@ -49,17 +50,22 @@ void coa_neutral_lend(struct coa_organism_file *f, const struct coa_service *s)
 }
 
 /* The last such line, after its mark; p NULL: there is none. */
-static struct mk_str neutral_find(struct mk_str text)
+static struct mk_str neutral_find_mark(struct mk_str text, const char *mark)
 {
     struct mk_str found = {0};
 
     while (text.n > 0) {
         struct mk_str line = mk_str_cut(&text, '\n');
 
-        if (mk_str_skip(&line, MARK))
+        if (mk_str_skip(&line, mark))
             found = line;
     }
     return found;
+}
+
+static struct mk_str neutral_find(struct mk_str text)
+{
+    return neutral_find_mark(text, MARK);
 }
 
 /* The line before `line`, which is a result of neutral_find(), after its mark; p NULL: it has
@@ -256,6 +262,19 @@ void coa_neutral_put(struct mk_buf *io_text, const struct coa_organism_file *f, 
     mk_buf_done(&line);
 }
 
+void coa_neutral_put_content(struct mk_buf *io_text, const struct coa_organism_file *f, size_t most)
+{
+    const struct mk_str old = neutral_find_mark(mk_buf_str(io_text), MARK_CONTENT);
+    struct mk_arena arena = {0};
+    const char *hex = mk_arena_hex(&arena, f->config.content.p, f->config.content.n);
+
+    if (f->content != NULL && f->service->derive != NULL && !mk_str_is(mk_str_trim(old), hex) &&
+        io_text->n + sizeof MARK_CONTENT + strlen(hex) < most)
+        mk_buf_printf(io_text, "%s" MARK_CONTENT "%s\n",
+                      io_text->p[io_text->n - 1] != '\n' ? "\n" : "", hex);
+    mk_arena_done(&arena);
+}
+
 void coa_neutral_drop_descriptions(struct mk_buf *io_text)
 {
     const size_t kept = neutral_kept_length(mk_buf_str(io_text));
@@ -407,4 +426,18 @@ int coa_neutral_take(struct coa_organism_file *f, bool foreign, struct mk_fault 
     rv = neutral_read(f, form, foreign, reterr);
     json_decref(form);
     return rv;
+}
+
+int coa_neutral_take_content(struct coa_organism_file *f)
+{
+    const struct mk_str hex = mk_str_trim(neutral_find_mark(mk_bytes_str(f->text), MARK_CONTENT));
+    uint8_t *content = mk_arena_take(&f->arena, hex.n / 2 + 1);
+
+    if (hex.n == 0 || mk_unhex(content, hex.n / 2, hex.p, hex.n) != 0)
+        return MK_ENOTFOUND;
+    f->config.content = MK_BYTES(content, hex.n / 2);
+    f->service = NULL;
+    f->content = NULL;
+    f->content_type = (struct mk_str){0};
+    return 0;
 }

@@ -152,6 +152,25 @@ static struct mk_id pin_full_fingerprint(const struct mk_id *client,
     return fingerprint;
 }
 
+/* A member that this build cannot bind still counts, if its file could be read for this purpose. */
+static size_t pin_components(const struct coa_coalition_file *f,
+                             const struct coa_coalition_ids *ids, struct coa_component **ret,
+                             struct mk_arena *a)
+{
+    struct coa_coalition_file all = *f;
+    struct coa_notes *notes;
+
+    if (f->organisms == NULL || f->config.organisms.n == 0)
+        return coa_file_components(f, ids, ret, a);
+    notes = mk_arena_copy(a, f->organisms, f->config.organisms.n * sizeof *notes);
+    for (size_t i = 0; i < f->config.organisms.n; i++) {
+        if (notes[i].organism != NULL)
+            notes[i].unreadable = (struct mk_str){0};
+    }
+    all.organisms = notes;
+    return coa_file_components(mk_arena_copy(a, &all, sizeof all), ids, ret, a);
+}
+
 bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret)
 {
     struct coa_trust_anchors anchors;
@@ -161,7 +180,7 @@ bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret)
     size_t n;
 
     coa_coalition_derive(&f->config, &ids, NULL);
-    n = coa_file_components(f, &ids, &all, &a);
+    n = pin_components(f, &ids, &all, &a);
     anchors = pin_anchors(all, n, &a);
     if (anchors.n > 0) {
         ret->trust = coa_trust_fingerprint(f->config.instance_name, &ids.coalition_id, anchors);
@@ -180,22 +199,35 @@ bool coa_file_has_pin(const struct coa_coalition_file *f, const struct mk_id *pi
            (mk_id_eq(pin, &own.trust) || mk_id_eq(pin, &own.client) || mk_id_eq(pin, &own.full));
 }
 
-bool coa_file_take_pin(const struct coa_coalition_file *f, const struct mk_id *pin)
+static void pin_refuse_defaults(const struct coa_coalition_file *f)
 {
     struct coa_coalition_ids ids;
     struct coa_component *all;
     struct mk_arena a = {0};
-    struct coa_pins own;
 
-    if (!coa_file_pins(f, &own) || !mk_id_eq(pin, &own.client) || mk_id_eq(pin, &own.full))
-        return coa_file_has_pin(f, pin);
     coa_coalition_derive(&f->config, &ids, NULL);
     for (size_t n = coa_file_components(f, &ids, &all, &a); n > 0; n--) {
         if (all[n - 1].organism != NULL)
             coa_neutral_unpin_defaults(all[n - 1].organism);
     }
     mk_arena_done(&a);
-    return true;
+}
+
+enum coa_pin coa_file_take_pin(const struct coa_coalition_file *f, const struct mk_id *pin)
+{
+    const struct mk_id plain = coa_file_fingerprint(f);
+    struct coa_pins own;
+
+    if (mk_id_eq(pin, &plain))
+        return COA_PIN_PLAIN;
+    if (!coa_file_pins(f, &own))
+        return COA_PIN_NONE;
+    if (mk_id_eq(pin, &own.full))
+        return COA_PIN_CLIENT;
+    if (!mk_id_eq(pin, &own.client))
+        return mk_id_eq(pin, &own.trust) ? COA_PIN_TRUST : COA_PIN_NONE;
+    pin_refuse_defaults(f);
+    return COA_PIN_CLIENT;
 }
 
 int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, const char *path,
@@ -206,7 +238,7 @@ int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, co
 
     if (mk_id_unhex(&expected, expect) != 0)
         return mk_fault(reterr, MK_EINVALID, "the expected fingerprint is not 64 hex digits");
-    if (mk_id_eq(&expected, &own) || coa_file_take_pin(f, &expected))
+    if (coa_file_take_pin(f, &expected) != COA_PIN_NONE)
         return 0;
     /* Released programs look for the value here. A user who pinned it would accept a forgery. */
     return mk_fault(reterr, MK_EIDENTITY,
@@ -223,4 +255,42 @@ bool coa_file_pins_keys(const struct coa_coalition_file *f, const char *expect)
         return false;
     own = coa_file_fingerprint(f);
     return mk_id_unhex(&expected, mk_str_of(expect)) != 0 || !mk_id_eq(&expected, &own);
+}
+
+const char *coa_file_pin_warning(const struct coa_coalition_file *f, const char *expect)
+{
+    return expect != NULL && !coa_file_pins_keys(f, expect) ? COA_PIN_WARNING : NULL;
+}
+
+int coa_pin_check_config(const struct coa_component *c, struct mk_fault *reterr)
+{
+    const struct coa_notes *own = &c->organism->notes;
+    const struct mk_reference *r = &c->reference;
+    struct mk_arena a = {0};
+    bool same = own->committee.n == r->roster.peers.n &&
+                (!own->operator.some || mk_peer_eq(&own->operator.v, &r->operator_.v)) &&
+                mk_bytes_eq(mk_encode_in(&a, &mk_trust_type, &own->trust),
+                            mk_encode_in(&a, &mk_trust_type, &r->trust));
+
+    mk_arena_done(&a);
+    for (size_t i = 0; same && i < own->committee.n; i++)
+        same = mk_roster_has(&r->roster, &own->committee.v[i].peer);
+    if (same)
+        return 0;
+    return mk_fault(reterr, MK_EIDENTITY,
+                    "the expected fingerprint does not cover the committee in the config of "
+                    "%.*s; ask the operator for the right handshake",
+                    (int)r->label.n, r->label.p);
+}
+
+/* The module's own operator takes the place of the coalition's in a pin. */
+int coa_pin_check_chronicle_record(const struct coa_coalition_file *f, struct mk_fault *reterr)
+{
+    const struct mk_opt_peer *own = &f->modules[COA_CHRONICLE].operator;
+
+    if (!own->some || mk_peer_eq(&own->v, &f->operator.v))
+        return 0;
+    return mk_fault(reterr, MK_EIDENTITY,
+                    "the expected fingerprint does not cover the operator who signs this record; "
+                    "use a handshake that states the Chronicle's committee, without a record");
 }

@@ -3,6 +3,7 @@
  * An operator's paths mean nothing elsewhere, and may lead out of the folder. So each is replaced
  * in the text by a name that follows from the member's place: "lattice-2-unseal.toml". */
 #include "coalition/published.h"
+#include "coalition/neutral.h"
 
 #include "coalition/feeds.h"
 #include "coalition/toml.h"
@@ -225,8 +226,10 @@ static void published_add_neutral(struct gathering *g)
 {
     struct coa_organism_file f;
 
-    if (coa_organism_file_read(&f, g->path, mk_buf_bytes(&g->text), g->loader, g->fault) == 0)
+    if (coa_organism_file_read(&f, g->path, mk_buf_bytes(&g->text), g->loader, g->fault) == 0) {
         coa_neutral_put(&g->text, &f, COA_FILE_MAX);
+        coa_neutral_put_content(&g->text, &f, COA_FILE_MAX);
+    }
     coa_organism_file_done(&f);
 }
 

@@ -245,6 +245,8 @@ static int organism_take_native(struct reader *r, const struct organism_input *i
                                " \"%s\", and its neutral form %s; compose an edited "
                                "file again, or ask its operator for it",
                                in->content.type.p, why.text);
+    if (neutral == MK_ENOTFOUND && !known && r->for_pins && coa_neutral_take_content(f) == 0)
+        return 0;
     return neutral == 0 ? 0 : rv;
 }
 
@@ -500,10 +502,10 @@ int coa_organism_file_parse(struct coa_organism_file *ret, const char *name, str
     return coa_organism_file_read(ret, name, bytes, NULL, reterr);
 }
 
-int coa_organism_file_read(struct coa_organism_file *ret, const char *name, struct mk_bytes bytes,
-                           struct coa_loader *loader, struct mk_fault *reterr)
+static int organism_read(struct coa_organism_file *ret, struct reader r, struct mk_bytes bytes)
 {
-    struct reader r = {.file = name, .reterr = reterr, .own = COA_OWN_FORBIDDEN, .loader = loader};
+    struct mk_fault *reterr = r.reterr;
+    const char *name = r.file;
     struct published handshake;
     struct coa_tree root;
     struct organism_input *in;
@@ -541,6 +543,28 @@ int coa_organism_file_read(struct coa_organism_file *ret, const char *name, stru
     if (rv != 0)
         coa_organism_file_done(ret);
     return rv;
+}
+
+int coa_organism_file_read(struct coa_organism_file *ret, const char *name, struct mk_bytes bytes,
+                           struct coa_loader *loader, struct mk_fault *reterr)
+{
+    const struct reader r = {
+        .file = name, .reterr = reterr, .own = COA_OWN_FORBIDDEN, .loader = loader};
+
+    return organism_read(ret, r, bytes);
+}
+
+int coa_organism_file_read_for_pins(struct coa_organism_file *ret, const char *name,
+                                    struct mk_bytes bytes, struct coa_loader *loader,
+                                    struct mk_fault *reterr)
+{
+    const struct reader r = {.file = name,
+                             .reterr = reterr,
+                             .own = COA_OWN_FORBIDDEN,
+                             .loader = loader,
+                             .for_pins = true};
+
+    return organism_read(ret, r, bytes);
 }
 
 void coa_organism_file_done(struct coa_organism_file *f)

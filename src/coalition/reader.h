@@ -21,6 +21,7 @@ struct reader {
     struct mk_buf foreign;        /* struct coa_foreign_issuer */
     struct mk_buf *spanned;       /* struct reader_spanned; NULL: nobody asks */
     bool allows_zero;             /* ids: in data, unlike in a configuration, all zero is a value */
+    bool for_pins;                /* see coa_organism_file_read_for_pins() */
     const struct coa_tree *table; /* whose key is being read */
     uint64_t list_bytes;          /* of memory, in all lists so far */
     struct coa_omitted *omitted;  /* may be NULL */

@@ -1,5 +1,6 @@
 /* referenced.c - see referenced.h. A path in a file is relative to that file's folder. */
 #include "coalition/referenced.h"
+#include "coalition/neutral.h"
 #include "coalition/unpinned.h"
 
 #include <coalition/service.h>
@@ -84,6 +85,23 @@ static bool referenced_is_out_of_reach(struct reader *r, struct mk_str path)
     return rv == MK_ENOTFOUND || unknown;
 }
 
+/** The file of a disabled member, if it states what the coalition's pins cover of it; else NULL. */
+static const struct coa_organism_file *referenced_for_pins(struct reader *r, struct mk_str path)
+{
+    const char *full = mk_files_beside(r->arena, r->file, path);
+    struct coa_organism_file *f = mk_alloc(sizeof *f);
+    struct mk_buf bytes = {0};
+    struct mk_fault why = {{0}};
+
+    if (r->loader->load(r->loader, full, &bytes, &why) != 0 ||
+        coa_organism_file_read_for_pins(f, full, mk_buf_bytes(&bytes), r->loader, &why) != 0) {
+        mk_free(f);
+        f = NULL;
+    }
+    mk_buf_done(&bytes);
+    return f;
+}
+
 int coa_referenced_organism(struct reader *r, struct toml_place at,
                             const struct coa_organism_ref *ref, struct coa_notes *io)
 {
@@ -98,8 +116,10 @@ int coa_referenced_organism(struct reader *r, struct toml_place at,
     rv = referenced_try(r, at, path, &f, &why);
     if (rv != 0)
         return rv;
-    if (f == NULL)
+    if (f == NULL) {
+        io->organism = referenced_for_pins(r, path);
         return referenced_disable(r, at, ref->role, &why, io);
+    }
     coa_organism_file_ids(f, &ids);
     rv = referenced_check(r, at, path, &ids, &ref->stable_id, &ref->content_hash);
     if (rv != 0)

@@ -11,7 +11,8 @@
 int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str path,
                         const struct coa_organism_file **ret);
 /** Loads io->config into io->organism, and checks it against the reference's stable id and pin.
- * If it cannot be parsed, this warns and sets io->unreadable instead. Neither is set for an
+ * If it cannot be parsed, this warns and sets io->unreadable instead; io->organism is then set only
+ * for coa_file_pins(), if the file has what that needs. Neither is set for an
  * optional file that does not exist, or whose type of content a loader without services cannot
  * read. */
 int coa_referenced_organism(struct reader *r, struct toml_place at,

@@ -40,13 +40,22 @@ def refused(p: Project) -> None:
 
 
 def unreadable_member(p: Project) -> None:
-    """the pin of a coalition that has a signer is refused with the reason, and never ignored"""
+    """the pin of a coalition that has a signer covers that signer's hosts and content, and is never ignored"""
     signer = HERE.parents[1] / 'organisms/signer/example.toml'
-    must('compose', 'coalition', 'both', 'poll=poll.toml', f'keys={signer}', '--key', 'operator.key', *RULES, '-o', 'both.toml')
+    hosts = [ask('key', 'new', f'signer-{i}.key')['peer'] for i in range(4)]
+    must('compose', 'organism', 'keys', signer, '--key', 'operator.key', '-o', 'keys.toml',
+         '--hosts', *(f'{host}@127.0.0.1:{port}' for host, port in zip(hosts, p.hosts.port.values())))
+    must('compose', 'coalition', 'both', 'poll=poll.toml', 'keys=keys.toml', '--key', 'operator.key', *RULES, '-o', 'both.toml')
     must('handshake', 'both.toml', '-o', 'both', *RULES)
-    pin = json.loads(Path('both/handshake.json').read_text(encoding='utf-8'))['client_fingerprint']
-    answer = p.node()('connect', OPTIONS | {'handshake': 'both', 'expect': pin})
-    assert answer.get('code') == 'identity' and 'cannot read the file of keys' in answer['message'], answer
+    text = Path('both/handshake.json').read_text(encoding='utf-8')
+    me, pinned = p.node(), OPTIONS | {'expect': json.loads(text)['client_fingerprint']}
+    assert 'code' not in (answer := me('connect', pinned | {'handshake': 'both'}) or {}), answer
+    assert me('get', 'votes', 'x') == {'key': 'x', 'verified': True}
+    me('close')
+    for old, new, why in ((hosts[0], hosts[3], 'is neither'), ('neutral-content: ', 'neutral-content: 00', 'is neither'),
+                          ('neutral-content: ', '', 'cannot read the file of keys')):
+        answer = me('connect', pinned | {'handshake': {'text': text.replace(old, new)}})
+        assert answer.get('code') == 'identity' and why in answer['message'], answer
 
 
 def large(p: Project) -> None:

@@ -24,6 +24,10 @@ foreach name, programs : program_tests
        protocol: 'tap', suite: name in ['handshake', 'newcomer', 'operator', 'up_cards'] ? ['program', 'heavy'] : 'program',
        timeout: 300)
 endforeach
+if python_loads_library
+  test('program_expect', python, args: [apart, files('test_expect.py'), coalition_exe], env: python_env, depends: mosaik_ffi,
+       protocol: 'tap', suite: 'program', timeout: 300)
+endif
 test('host_names', executable('test_host_names', 'test_host_names.c', include_directories: [inc, '../../programs/coalition'],
                               dependencies: [program_dep, jansson_dep, cmocka_dep]),
      protocol: 'tap', env: 'CMOCKA_MESSAGE_OUTPUT=TAP', suite: 'unit')

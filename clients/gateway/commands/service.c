@@ -391,6 +391,9 @@ static int service_check_card(struct coa_tool *t)
 }
 
 #define HELP_HOME "--home: The agent directory"
+#define HELP_EXPECT_ANY                                                                          \
+    ("--expect: Exit with status 1 unless the handshake has this client fingerprint. A full or " \
+     "trust fingerprint works too, and a plain one with a warning")
 #define HELP_WITH \
     "--with: Also read this organism file or agent directory; NAME=FILE gives it a name"
 #define USAGE_REACH "[--ticket FILE...] [--attest FILE] [--through REPLICA...] [--timeout S]"
@@ -409,8 +412,7 @@ static const char *const mcp_help[] = {
     HELP_HOME "; without an agent, the gateway is read-only",
     HELP_WITH,
     HELP_REACH,
-    "--expect: Exit with status 1 unless the coalition has this full, client, trust or plain "
-    "fingerprint",
+    HELP_EXPECT_ANY,
     HELP_WORKER,
     "--directory: Take the git worktree from this directory (default: the current one)",
     "--brief: Leave out of answers what a model does not need for its work",
@@ -425,8 +427,7 @@ static const char *const mcp_help[] = {
 static const char *const gateway_help[] = {
     "--dir: Keeps the key, token and idempotency keys (default: coalition-gateway)",
     "--key: Copy this key into a new DIR, and sign with it (default: a new key)",
-    "--expect: Exit with status 1 unless the coalition has this full, client, trust or plain "
-    "fingerprint",
+    HELP_EXPECT_ANY,
     "--listen: The loopback address (default: 127.0.0.1:7790)",
     "--token: The file with the bearer token; created if it is missing (default: DIR/token)",
     HELP_URL ", through a proxy",
@@ -438,8 +439,7 @@ static const char *const run_help[] = {
     "--file: The coalition file (default: HOME/coalition.toml)",
     HELP_WITH,
     HELP_REACH,
-    "--expect: Exit with status 1 unless the coalition has this full, client, trust or plain "
-    "fingerprint",
+    HELP_EXPECT_ANY,
     "--background: Return once the gateway runs; it logs to HOME/door.log",
     "--linger: Exit after this long without a client, unless work is pending",
     NULL};
@@ -447,6 +447,7 @@ static const char *const page_help[] = {
     "--write: Let the page post, edit, review and approve as the owner (default: read-only)",
     "--port: The port on 127.0.0.1 (default: any free one)",
     "--file: The coalition file (default: HOME/coalition.toml)",
+    HELP_EXPECT_ANY,
     HELP_WITH,
     HELP_REACH,
     NULL};
@@ -475,6 +476,7 @@ static const char *const check_card_help[] = {"--file: The coalition that must l
                                               NULL};
 static const char *const trial_help[] = {
     "--file: The coalition with the organism that resolves the agent's questions",
+    HELP_EXPECT_ANY,
     HELP_WITH,
     HELP_REACH,
     "--least: The number of questions in a trial (default: 60)",
@@ -512,7 +514,8 @@ static const struct coa_command commands[] = {
      "Keep an agent's gateway running, even without clients.\n"
      "Others can then always read the agent's streams.",
      NULL, service_run, run_help, true},
-    {"agent page", "HOME [--write] [--port N] [--file COALITION] [--with FILE...] " USAGE_REACH,
+    {"agent page",
+     "HOME [--write] [--port N] [--file COALITION] [--with FILE...] [--expect HEX] " USAGE_REACH,
      "Show tasks, file reservations and messages in a local browser.", "url", service_page,
      page_help, true},
     {"agent approvals", "HOME [--all] [--file COALITION]",
@@ -579,7 +582,7 @@ static const struct coa_command commands[] = {
      "coalition, stable_id, peer", service_check_card, check_card_help},
     {"check trial",
      "REF --file COALITION [--with FILE...] [--least N] [--margin N] [--strength N] "
-     "[--key FILE] " USAGE_REACH,
+     "[--key FILE] [--expect HEX] " USAGE_REACH,
      "Recompute the score of an agent's reported experiment.",
      "candidate, questions, own_bps, candidate_bps, better_bps, strength, verdict, spent",
      service_check_trial, trial_help, true},

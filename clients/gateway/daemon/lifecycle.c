@@ -210,6 +210,8 @@ int door_open(struct door **ret, const struct door_options *given, struct mk_fau
         door_digest_coalition(d);
     if (rv == 0 && o->expect != NULL)
         rv = coa_file_expect(&d->catalog.file, mk_str_of(o->expect), o->file, reterr);
+    if (rv == 0)
+        d->pin_warning = coa_file_pin_warning(&d->catalog.file, o->expect);
     for (const char *const *path = o->with; rv == 0 && path != NULL && *path != NULL; path++)
         rv = door_catalog_add(&d->catalog, NULL, *path, reterr);
     for (const char *const *text = o->through; rv == 0 && text != NULL && *text != NULL; text++)
@@ -253,6 +255,8 @@ void door_warn(const struct door *d, struct coa_tool *t)
         for (size_t k = 0; k < all[i].n; k++)
             coa_tool_note(t, "warning: %s", all[i].v[k].p);
     }
+    if (d->pin_warning != NULL)
+        coa_tool_note(t, "warning: %s", d->pin_warning);
 }
 
 void door_close(struct door *d)

@@ -22,6 +22,7 @@
 #include "gateway/daemon/share.h"
 #include "gateway/daemon/upkeep.h"
 
+#include <internal/pin.h>
 #include <mosaik/files.h>
 #include <mosaik/version.h>
 
@@ -125,6 +126,7 @@ static int sessions_connect(struct door_session *s, const json_t *hello, struct 
 
 static void sessions_hello(struct door_session *s, json_t *hello)
 {
+    const char *expect = door_setup_unpack(json_object_get(hello, "expect"), &s->tool.arena);
     const char *note = NULL;
     struct mk_fault fault;
     int rv = door_share_admit(s->share, &note, hello, &fault);
@@ -142,9 +144,10 @@ static void sessions_hello(struct door_session *s, json_t *hello)
     s->timeout_ms = (uint32_t)web_get_number(hello, "timeout_ms");
     s->client.brief = json_is_true(json_object_get(hello, "brief"));
     s->client.questions = web_get_number(hello, "questions");
-    door_channel_send(
-        &s->channel, "welcome",
-        json_pack("{s:b,s:s*}", "secrets", s->share->door->broker != NULL, "note", note));
+    door_channel_send(&s->channel, "welcome",
+                      json_pack("{s:b,s:s*,s:s*}", "secrets", s->share->door->broker != NULL,
+                                "note", note, "warning",
+                                coa_file_pin_warning(&s->share->door->catalog.file, expect)));
 }
 
 /* --- MCP -------------------------------------------------------------------------------------- */

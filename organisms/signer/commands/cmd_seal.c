@@ -86,7 +86,9 @@ int signer_cmd_seal(struct coa_tool *t)
     struct signer_session *s;
     struct mk_buf text = {0};
     struct mk_bytes secret;
-    int status = signer_session_read(t, &s, coa_tool_word(t, "--signer", 0));
+    const char *signer = coa_tool_word(t, "--signer", 0);
+    int status = coa_tool_has(t, "--expect") ? signer_session_open(t, &s, signer)
+                                             : signer_session_read(t, &s, signer);
 
     broker_forbid_core_files();
     if (status == 0)

@@ -352,7 +352,7 @@ const struct coa_command signer_commands[] = {
      "SHARE " COMMAND_LOCK " (--new-password-file FILE | --new-key-file FILE)",
      "Encrypt a stopped member's share file with another secret.", NULL, signer_cmd_share_passwd,
      command_share_options, true},
-    {"seal", "FILE --signer SIGNER --to MEASUREMENTS... -o OUT",
+    {"seal", "FILE --signer SIGNER --to MEASUREMENTS... -o OUT [--expect HEX]",
      "Encrypt a credential so that only certain TDX images can open it.\n"
      "It needs no network. FILE - is standard input. OUT opens only under its own name, in any "
      "directory.",

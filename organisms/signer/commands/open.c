@@ -4,6 +4,7 @@
 #include "disk.h"
 
 #include <coalition/bind.h>
+#include <internal/pin.h>
 
 /* Keeps what a session needs of a file. */
 static int open_session(struct coa_tool *t, struct signer_session **ret, const char *path,
@@ -68,11 +69,33 @@ static int open_only_signer(struct coa_tool *t, struct signer_session **ret, con
     return open_session(t, ret, path, found);
 }
 
+/* A session takes its keys from the signer's own file, and not from the coalition's entry. */
+static int open_check_pin(struct coa_tool *t, const struct coa_coalition_file *f)
+{
+    struct coa_coalition_ids ids;
+    struct coa_component *all;
+    struct mk_fault fault;
+
+    if (!coa_file_pins_keys(f, coa_tool_word(t, "--expect", 0)))
+        return 0;
+    coa_coalition_derive(&f->config, &ids, NULL);
+    for (size_t n = coa_file_components(f, &ids, &all, &t->arena); n > 0; n--) {
+        const struct coa_component *c = &all[n - 1];
+
+        if (c->organism != NULL && c->organism->service == &signer_service &&
+            coa_pin_check_config(c, &fault) != 0)
+            return coa_tool_fail(t, MK_EINVALID, &fault);
+    }
+    return 0;
+}
+
 /* The first file of a command also gives it its network. */
 static int open_first(struct coa_tool *t, struct signer_session **ret, const char *path)
 {
     int status = coa_tool_coalition(t, path);
 
+    if (status == 0)
+        status = open_check_pin(t, t->coalition);
     return status != 0 ? status : open_only_signer(t, ret, path, t->coalition);
 }
 

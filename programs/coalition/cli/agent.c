@@ -156,24 +156,39 @@ void agent_learn_node(struct agent *a, const char *path)
 }
 
 /* The status is that of a bad file, so that no script takes a forged one for an absent key. */
-static int agent_check_pin(struct agent *a, const char *path, const char *expect)
+static int agent_check_pin(struct agent *a, const char *path, const struct reach *r)
 {
-    const struct mk_id plain = coa_file_fingerprint(&a->file);
-    struct coa_pins own;
+    static bool warned;
     struct mk_id pin;
 
-    if (mk_id_unhex(&pin, mk_str_trim(mk_str_of(expect))) != 0)
+    if (mk_id_unhex(&pin, mk_str_trim(mk_str_of(r->expect))) != 0)
         return complain(STATUS_USAGE,
                         "--expect: a fingerprint is 64 of the characters 0-9 and a-f");
-    if (mk_id_eq(&pin, &plain))
+    a->pin = coa_file_take_pin(&a->file, &pin);
+    if (a->pin == COA_PIN_NONE)
+        return complain(STATUS_USAGE, "%s does not have the expected fingerprint; " COA_PIN_ADVICE,
+                        path);
+    if (a->pin != COA_PIN_PLAIN)
+        return 0;
+    if (r->refuses_plain_pin)
         return complain(STATUS_USAGE,
                         "--expect: that fingerprint covers no keys, so a forged file can have it "
                         "too; ask the operator for the client fingerprint");
-    if (!coa_file_pins(&a->file, &own) || !coa_file_take_pin(&a->file, &pin))
-        return complain(STATUS_USAGE, "%s does not have the expected fingerprint; " COA_PIN_ADVICE,
-                        path);
-    a->pin = mk_id_eq(&pin, &own.trust) ? AGENT_PIN_TRUST : AGENT_PIN_CLIENT;
+    if (!warned)
+        complain(STATUS_DONE, "warning: " COA_PIN_WARNING);
+    warned = true;
     return 0;
+}
+
+int agent_check_pin_early(const char *path, const char *expect)
+{
+    struct agent a = {0};
+    int status = 0;
+
+    if (coa_file_open(&a.file, target_file(path), disk_loader(), &(struct mk_fault){{0}}) == 0)
+        status = agent_check_pin(&a, path, &(struct reach){.expect = expect});
+    coa_coalition_file_done(&a.file);
+    return status;
 }
 
 static int agent_open_as(struct agent *a, const char *path, const struct reach *r)
@@ -185,7 +200,7 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
     memset(a, 0, sizeof *a);
     rv = load_bindable(&a->file, path);
     if (rv == 0 && r->expect != NULL)
-        rv = agent_check_pin(a, path, r->expect);
+        rv = agent_check_pin(a, path, r);
     if (rv != 0)
         return rv;
     a->of_up = agent_is_of_up(path);
@@ -219,7 +234,7 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
     }
     if (rv == 0)
         rv = agent_open_network(a, shown, r->n_tickets, &fault);
-    if (rv == 0 && a->pin == AGENT_PIN_NONE) /* a pin does not cover the issuers' keys */
+    if (rv == 0 && a->pin < COA_PIN_TRUST) /* a pin does not cover the issuers' keys */
         rv = coa_know_issuers(&a->file, &a->ids, mk_network_issuers(a->net), &fault);
     if (rv == 0) {
         target_hint_later_hosts(a->net);
@@ -297,7 +312,7 @@ static int agent_fetch(struct agent *a, const char *name, uint32_t timeout_ms,
                        struct mk_fault *fault)
 {
     const struct coa_fetch how = {a->loop, a->net, coa_known_services(), timeout_ms};
-    const bool fetches = timeout_ms > 0 && a->pin == AGENT_PIN_NONE;
+    const bool fetches = timeout_ms > 0 && a->pin < COA_PIN_TRUST;
     int rv = fetches ? coa_file_fetch(&a->file, name, &how, fault) : 0;
 
     names_learn(&a->file);
@@ -322,7 +337,7 @@ static int agent_check_usable(const struct agent *a, const struct component *c)
     struct mk_fault fault = {{0}};
     const int rv = coa_member_check_readable(&a->file, &c->reference.stable_id, &fault);
 
-    if (rv == 0 && a->pin != AGENT_PIN_NONE && !c->is_module && c->organism == NULL)
+    if (rv == 0 && a->pin >= COA_PIN_TRUST && !c->is_module && c->organism == NULL)
         return complain(STATUS_USAGE,
                         "--expect does not cover %.*s, because the file lacks its config; use its "
                         "own handshake",

@@ -28,16 +28,26 @@ const char *option_long_name(const struct cli_option *o)
 static unsigned arguments_match(const struct arguments *a, const struct cli_option **ret,
                                 struct mk_str name)
 {
-    const struct cli_option *output = option_find(a->options, NULL, 'o');
+    const struct cli_option *output = option_find(a->options, NULL, 'o'), *yielding = NULL;
     unsigned n = 0;
 
     for (const struct cli_option *o = a->options; option_exists(o); o++) {
         if (o->name == NULL || strncmp(o->name, name.p, name.n) != 0)
             continue;
-        *ret = o;
-        if (o->name[name.n] == '\0')
+        if (o->name[name.n] == '\0') {
+            *ret = o;
             return 1;
-        n++;
+        }
+        if (o->yields) {
+            yielding = o;
+        } else {
+            *ret = o;
+            n++;
+        }
+    }
+    if (n == 0 && yielding != NULL) {
+        *ret = yielding;
+        return 1;
     }
     /* The alias is tried last, so that `--o` remains an abbreviation of `--only`. */
     if (n > 0 || output == NULL || output->value == NULL || strncmp("output", name.p, name.n) != 0)

@@ -112,7 +112,8 @@ static enum section page_section(struct page *p, const struct cli_option *o, con
     if (c != NULL && c->offline && p->entry->children != NULL && !page_usage_names(p, o->name) &&
         (c->keys == NULL || strcmp(o->name, "json") != 0))
         return SECTION_OTHER;
-    if (option_find(connection, o->name, 0) != NULL || strcmp(*io_help, HELP_FRESH_KEY) == 0)
+    if (option_find(connection, o->name, 0) != NULL || strcmp(*io_help, HELP_FRESH_KEY) == 0 ||
+        strcmp(*io_help, HELP_EXPECT) == 0)
         return SECTION_CONNECTION;
     return SECTION_OWN;
 }

@@ -131,8 +131,9 @@ static void option_add(struct parser *p, struct cli_option o)
         return;
     if (option_find(table, NULL, o.letter) != NULL)
         o.letter = 0;
-    table[n] = (struct cli_option){o.name,  o.letter,          o.value, o.help, .take = option_note,
-                                   .to = p, .hidden = o.hidden};
+    table[n] = (struct cli_option){
+        o.name,  o.letter,           o.value,           o.help, .take = option_note,
+        .to = p, .hidden = o.hidden, .yields = o.yields};
     mk_buf_put(&p->options, &(struct cli_option){0}, sizeof o);
 }
 
@@ -150,6 +151,10 @@ static struct cli_option option_of(const struct parser *p, const struct coa_comm
     }
     if (strcmp(item->name, "--yes") == 0)
         o.help = CONFIRM_HELP;
+    if (strcmp(item->name, "--expect") == 0) {
+        o.help = HELP_EXPECT;
+        o.yields = true;
+    }
     for (const char *const *line = c->options; line != NULL && *line != NULL; line++) {
         if (strncmp(*line, item->name, n) == 0 && strncmp(*line + n, ": ", 2) == 0)
             o.help = *line + n + 2;
@@ -157,13 +162,25 @@ static struct cli_option option_of(const struct parser *p, const struct coa_comm
     return o;
 }
 
+/* A command that is offline, or checks the pin itself, names the option in its usage. */
+static bool parser_implies_pin(const struct coa_command *c, const struct usage *u)
+{
+    return !c->offline && usage_find(u, "--expect") < 0 && target_pinned_word(u) != NULL;
+}
+
 static int parser_usage(struct parser *p, const struct coa_command *c)
 {
     struct mk_fault fault = {{0}};
+    int rv;
 
     p->call.usage = (struct usage){.arena = &p->arena};
-    if (usage_parse(&p->call.usage, c->usage, &fault) == 0 &&
-        (!confirm_applies(c->name) || usage_parse(&p->call.usage, "[--yes]", &fault) == 0))
+    rv = usage_parse(&p->call.usage, c->usage, &fault);
+    if (rv == 0 && confirm_applies(c->name))
+        rv = usage_parse(&p->call.usage, "[--yes]", &fault);
+    p->call.pin_is_implied = rv == 0 && parser_implies_pin(c, &p->call.usage);
+    if (p->call.pin_is_implied)
+        rv = usage_parse(&p->call.usage, "[--expect HEX]", &fault);
+    if (rv == 0)
         return 0;
     return complain(STATUS_CHECK, "the usage text of `%s` is wrong: %s", c->name, fault.text);
 }

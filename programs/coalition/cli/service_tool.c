@@ -96,6 +96,33 @@ static uint32_t tool_left_ms(const struct coa_tool *t)
     return left_until(TOOL_OF(t)->deadline);
 }
 
+/* Every file must have the pin, except one that another argument names, such as a successor's. */
+static const char *tool_pin_of(const struct coa_tool *t, const char *file)
+{
+    const struct usage *u = &TOOL_OF(t)->call->usage;
+    const struct usage_item *pinned = target_pinned_word(u);
+    bool is_another = false;
+
+    for (const struct usage_item *item = u->v; item < u->v + u->n; item++) {
+        if (item->n_given == 0 || strcmp(item->given[0], file) != 0)
+            continue;
+        if (item == pinned)
+            return tool_word(t, "--expect", 0);
+        is_another = true;
+    }
+    return is_another ? NULL : tool_word(t, "--expect", 0);
+}
+
+static int tool_check_record(const struct coa_tool *t, const struct agent *a)
+{
+    struct mk_fault fault = {{0}};
+
+    if (a->pin < COA_PIN_TRUST || tool_word(t, "--deployment", 0) == NULL ||
+        coa_pin_check_chronicle_record(&a->file, &fault) == 0)
+        return 0;
+    return complain(STATUS_USAGE, "%s", fault.text);
+}
+
 /** One agent a file, all on one loop. */
 static int tool_agent(struct coa_tool *t, const char *file, struct agent **ret)
 {
@@ -109,7 +136,10 @@ static int tool_agent(struct coa_tool *t, const char *file, struct agent **ret)
         reach->loop = t->loop;
         h = tool_hold(t);
         reach->key = tool_word(t, "--key", 0);
+        reach->expect = tool_pin_of(t, file);
         status = agent_open(&h->agent, file, reach);
+        if (status == 0)
+            status = tool_check_record(t, &h->agent);
         h->file = status == 0 ? mk_arena_str(&t->arena, mk_str_of(file)).p : NULL;
     }
     if (status == 0) {
@@ -243,8 +273,12 @@ static bool tool_is_url(const struct usage_item *item, const char *given)
 static int tool_start(struct tool *tool)
 {
     const struct usage *u = &tool->call->usage;
+    const struct usage_item *pinned = target_pinned_word(u);
+    const char *expect = tool_word(&tool->base, "--expect", 0);
     int status;
 
+    if (pinned != NULL && pinned->n_given > 1 && expect != NULL)
+        return coa_tool_misuse(&tool->base, "--expect pins one file, so give only one");
     for (const struct usage_item *item = u->v; item < u->v + u->n; item++) {
         for (unsigned i = 0; i < item->n_given; i++) {
             const char *given = item->given[i];
@@ -255,6 +289,9 @@ static int tool_start(struct tool *tool)
         }
     }
     status = target_resolve(tool->call);
+    if (status == 0 && expect != NULL && pinned != NULL && pinned->n_given > 0 &&
+        tool->call->pin_is_implied)
+        status = agent_check_pin_early(pinned->given[0], expect);
     if (status == 0)
         status = confirm_command(tool->call->command->name, u);
     return status != 0 ? status : tool->call->command->run(&tool->base);

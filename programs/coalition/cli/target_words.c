@@ -125,6 +125,17 @@ static bool words_names_coalition(const struct service_call *call, const struct 
                               "advise atlas broker chronicle lattice ledger searcher trust");
 }
 
+const struct usage_item *target_pinned_word(const struct usage *u)
+{
+    const int signer = usage_find(u, "--signer");
+
+    if (signer >= 0)
+        return &u->v[signer];
+    if (u->n == 0 || !words_is_positional(u->v) || usage_find(u, "--home") >= 0)
+        return NULL;
+    return words_among(mk_str_of(u->v[0].name), "COALITION ORGANISM FILE OLD") ? u->v : NULL;
+}
+
 static int words_check_home(const char *path)
 {
     const enum target_kind kind = target_kind_of(path);

@@ -12,4 +12,7 @@ int target_match(struct usage *u, const char **words, unsigned n, struct mk_faul
  * status, after a complaint about a directory of the wrong kind. */
 int target_resolve(struct service_call *call);
 
+/** The argument that names the file to which --expect applies; NULL: the usage has none. */
+const struct usage_item *target_pinned_word(const struct usage *u);
+
 #endif

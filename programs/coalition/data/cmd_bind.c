@@ -30,6 +30,7 @@ static void bind_parse(struct bind_input *in, int argc, char **argv)
 {
     const struct cli_option options[] = {
         OPTIONS_IDENTITY(&in->reach),
+        OPTION_EXPECT(&in->reach),
         {"write", 'w', NULL, "Also request write access", .given = &in->write},
         OPTION_TIMEOUT(&in->reach, "each component"),
         {0},
@@ -43,6 +44,8 @@ static void bind_parse(struct bind_input *in, int argc, char **argv)
     };
 
     parse_command(&in->words, &syntax, argc, argv);
+    if (in->reach.expect != NULL && in->words.n > 1)
+        wrong_usage("--expect pins one file, so give only one");
 }
 
 /* --- one surface ------------------------------------------------------------------------ */

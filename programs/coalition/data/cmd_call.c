@@ -43,7 +43,7 @@ static void call_parse(struct calling *c, int argc, char **argv)
         {"query", 0, NULL,
          "NAME is a query, even if a command has that name; an agent directory lends its key",
          .given = &c->only_queries},
-        OPTION_EXPECT(&c->reach, "client"),
+        OPTION_EXPECT_KEYS(&c->reach, "client"),
         OPTIONS_IDENTITY(&c->reach),
         OPTION_TIMEOUT(&c->reach, "the answer"),
         {0}};
@@ -296,9 +296,10 @@ int cmd_call(int argc, char **argv)
     struct calling c = {.reach.timeout_ms = TIMEOUT_MS_DEFAULT};
     int status;
 
+    c.reach.refuses_plain_pin = true;
     call_parse(&c, argc, argv);
     status = (c.only_queries ? agent_open_to_read : agent_open)(&c.agent, c.words.v[0], &c.reach);
-    if (status == 0 && c.agent.pin == AGENT_PIN_TRUST)
+    if (status == 0 && c.agent.pin == COA_PIN_TRUST)
         status = complain(STATUS_USAGE, "--expect: that is the trust fingerprint, which covers no "
                                         "calls; ask the operator for the client fingerprint");
     if (status == 0)

@@ -252,6 +252,7 @@ int cmd_code(int argc, char **argv)
         OPTION_AGE(&c.reach),
         OPTION_THROUGH(&c.reach),
         OPTIONS_IDENTITY(&c.reach),
+        OPTION_EXPECT(&c.reach),
         OPTION_TIMEOUT(&c.reach, "the committee"),
         {0},
     };

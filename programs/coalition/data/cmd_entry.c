@@ -61,7 +61,7 @@ static int entry_find_map(struct entry_call *c)
         }
     }
     /* A component that is not covered has no surfaces, which agent_find() explains. */
-    for (size_t i = 0; status == 0 && all.n == 0 && c->agent.pin != AGENT_PIN_NONE && i < n; i++)
+    for (size_t i = 0; status == 0 && all.n == 0 && c->agent.pin >= COA_PIN_TRUST && i < n; i++)
         status = agent_find(&c->agent, MK_HEX(&v[i].reference.stable_id), &named);
     if (status == 0 && all.n == 0)
         status = complain(STATUS_USAGE,
@@ -603,6 +603,7 @@ static int entry_main(struct entry_call *c, int (*run)(struct entry_call *c))
     int status;
 
     c->deadline = deadline_in(c->reach.timeout_ms);
+    c->reach.refuses_plain_pin = true;
     status = agent_open(&c->agent, c->words.v[0], &c->reach);
     if (status == 0)
         status = entry_find_map(c);
@@ -614,11 +615,11 @@ static int entry_main(struct entry_call *c, int (*run)(struct entry_call *c))
     return status;
 }
 
-#define ENTRY_OPTIONS(c)                                                              \
-    {"map", 'm', "NAME", "The map, if the file has several", .text = &(c)->map},      \
-        {"component", 'c', "NAME", "The component, if several have such a map",       \
-         .text = &(c)->component},                                                    \
-        OPTION_EXPECT(&(c)->reach, "client or trust"), OPTIONS_IDENTITY(&(c)->reach), \
+#define ENTRY_OPTIONS(c)                                                                   \
+    {"map", 'm', "NAME", "The map, if the file has several", .text = &(c)->map},           \
+        {"component", 'c', "NAME", "The component, if several have such a map",            \
+         .text = &(c)->component},                                                         \
+        OPTION_EXPECT_KEYS(&(c)->reach, "client or trust"), OPTIONS_IDENTITY(&(c)->reach), \
         OPTION_TIMEOUT(&(c)->reach, "the committee")
 
 int cmd_put(int argc, char **argv)

@@ -22,6 +22,7 @@ static void map_parse(struct map_input *in, int argc, char **argv)
         {"count", 'n', "N", "watch: exit after N changes", .number = &in->count, .min = 1,
          .max = UINT32_MAX},
         OPTIONS_IDENTITY(&in->reach),
+        OPTION_EXPECT(&in->reach),
         OPTION_AGE(&in->reach),
         OPTION_THROUGH(&in->reach),
         OPTION_TIMEOUT(&in->reach, "the committee"),

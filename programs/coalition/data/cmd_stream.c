@@ -40,6 +40,7 @@ static void stream_parse(struct stream_input *in, int argc, char **argv)
         {"listen", 0, "HOST:PORT", "publish: where subscribers connect (default: 127.0.0.1:0)",
          .text = &in->listen},
         OPTIONS_IDENTITY(&in->reach),
+        OPTION_EXPECT(&in->reach),
         OPTION_THROUGH(&in->reach),
         OPTION_TIMEOUT(&in->reach, "the next item"),
         {0},
@@ -60,6 +61,8 @@ static void stream_parse(struct stream_input *in, int argc, char **argv)
                     "start at the oldest item");
     if (strcmp(in->words.v[0], "tail") == 0 && in->from == NULL)
         expect_words(&in->words, 3, 4, syntax.usage);
+    else if (in->reach.expect != NULL)
+        wrong_usage("--expect pins a handshake, so it needs `stream tail FILE`");
 }
 
 /* --- a committee's -------------------------------------------------------------------------- */

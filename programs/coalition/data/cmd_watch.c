@@ -70,6 +70,7 @@ static void watch_parse(struct watch *w, int argc, char **argv)
         {"after", 0, "SEQ", "Skip the Chronicle's entries up to this one", .number = &w->after,
          .max = INT64_MAX},
         OPTIONS_IDENTITY(&w->reach),
+        OPTION_EXPECT(&w->reach),
         OPTION_TIMEOUT(&w->reach, "a component before it is reported as unreachable"),
         {0},
     };

@@ -63,6 +63,7 @@ static void lease_parse(struct lease_call *c, int argc, char **argv)
     const struct cli_option options[] = {
         {"once", 0, NULL, "keep-alive: renew once and exit", .given = &c->once},
         OPTIONS_IDENTITY(&c->reach),
+        OPTION_EXPECT(&c->reach),
         OPTION_TIMEOUT(&c->reach, "the committee"),
         {0},
     };
@@ -239,6 +240,7 @@ static void lock_parse(struct lease_call *c, int argc, char **argv)
          .text = &c->value},
         OPTIONS_TYPES(&c->surface),
         OPTIONS_IDENTITY(&c->reach),
+        OPTION_EXPECT(&c->reach),
         OPTION_TIMEOUT(&c->reach, "the committee"),
         {0},
     };

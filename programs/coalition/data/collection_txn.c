@@ -83,6 +83,7 @@ static void txn_parse(struct txn_call *c, int argc, char **argv)
         OPTIONS_TYPES(&c->surface),
         OPTION_LEASE(&c->surface.lease),
         OPTIONS_IDENTITY(&c->reach),
+        OPTION_EXPECT(&c->reach),
         OPTION_TIMEOUT(&c->reach, "the committee"),
         {0},
     };

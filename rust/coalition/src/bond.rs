@@ -43,7 +43,7 @@ impl Bond {
         pin: Option<UniqueId>,
     ) -> Result<Self> {
         let (agent, path) = (network.agent.clone(), file.path.clone());
-        let (name, expect) = (sys::hex(component.stable_id), sys::hex(file.fingerprint()));
+        let (name, expect) = (sys::hex(component.stable_id), sys::hex(file.pin));
         let open = move |on: &Local| {
             let (path, name, expect) = (path.as_ptr(), name.as_ptr(), expect.as_ptr());
             let pin = pin.as_ref().map_or(ptr::null(), ptr::from_ref);

@@ -2,8 +2,10 @@
 
 use std::ffi::CString;
 use std::fmt;
+use std::io::{self, Write};
 use std::path::Path;
-use std::sync::Arc;
+use std::ptr;
+use std::sync::{Arc, Once};
 
 use serde::{Deserialize, Serialize};
 
@@ -175,7 +177,7 @@ unsafe impl Sync for Parsed {}
 
 impl Drop for Parsed {
     fn drop(&mut self) {
-        // SAFETY: it came from mkf_file_new(), and this is its only owner.
+        // SAFETY: it came from mkf_file_new_pinned(), and this is its only owner.
         unsafe { sys::mkf_file_free(self.0) };
     }
 }
@@ -195,22 +197,57 @@ impl Drop for Parsed {
 pub struct File {
     parsed: Arc<Parsed>,
     pub(crate) path: CString,
+    /// What it must still have when a bond reads it again.
+    pub(crate) pin: UniqueId,
     fingerprint: UniqueId,
     components: Arc<[Component]>,
+}
+
+fn warn_of_plain_pin() {
+    static WARNED: Once = Once::new();
+    WARNED.call_once(|| {
+        // Unlike eprintln!, this does not panic where standard error is a closed pipe.
+        let _ = writeln!(
+            io::stderr(),
+            "warning: the expected fingerprint covers no keys, so a file with other hosts or \
+             operators has it too; ask the operator for the client fingerprint, which `coalition \
+             handshake` prints, and expect that, as with `File::open_pinned`"
+        );
+    });
 }
 
 impl File {
     /// Reads and validates it, with the files that it names. It needs no network.
     pub fn open(path: impl AsRef<Path>) -> Result<Self> {
+        Self::read(path.as_ref(), None)
+    }
+
+    /// The same, but it fails with [`ErrorKind::Identity`] unless the handshake has this client
+    /// fingerprint, which covers its keys. Get that from the operator by another route.
+    ///
+    /// A full or trust fingerprint works too. The plain [`fingerprint`](Self::fingerprint) covers
+    /// no keys, and gives a warning on standard error.
+    pub fn open_pinned(path: impl AsRef<Path>, client_fingerprint: UniqueId) -> Result<Self> {
+        let file = Self::read(path.as_ref(), Some(client_fingerprint))?;
+        if file.fingerprint == client_fingerprint {
+            warn_of_plain_pin();
+        }
+        Ok(file)
+    }
+
+    fn read(path: &Path, pin: Option<UniqueId>) -> Result<Self> {
         sys::mkf_skip_cleanup_at_exit(); // before anything can use OpenSSL
-        let path = std::path::absolute(&path).unwrap_or_else(|_| path.as_ref().into());
+        let path = std::path::absolute(path).unwrap_or_else(|_| path.into());
         if let Err(why) = std::fs::File::open(&path) {
             return Err(Error::new(ErrorKind::NotFound, format!("{}: {why}", path.display())));
         }
         let path = sys::text(path.as_os_str().as_encoded_bytes())?;
-        let parsed =
-            // SAFETY: the path is terminated, and outlives the call.
-            Parsed(sys::make(|ret, err| unsafe { sys::mkf_file_new(ret, path.as_ptr(), err) })?);
+        let digits = pin.map(sys::hex);
+        let expect = digits.as_ref().map_or(ptr::null(), |digits| digits.as_ptr());
+        // SAFETY: both texts are terminated, and outlive the call.
+        let parsed = Parsed(sys::make(|ret, err| unsafe {
+            sys::mkf_file_new_pinned(ret, path.as_ptr(), expect, err)
+        })?);
         let mut described = sys::Bytes::NONE;
         // SAFETY: the file is open, and the description is given to us.
         let described = unsafe {
@@ -219,13 +256,16 @@ impl File {
         };
         let (fingerprint, components): (_, Vec<Component>) = decode(&described)?;
         let components = components.iter().map(|c| c.with_surfaces(c.declared.clone())).collect();
-        Ok(Self { parsed: Arc::new(parsed), path, fingerprint, components })
+        let pin = pin.unwrap_or(fingerprint);
+        Ok(Self { parsed: Arc::new(parsed), path, pin, fingerprint, components })
     }
 
     /// The same, but it fails with [`ErrorKind::Identity`] unless the file is of this coalition.
+    /// That covers no keys, so it warns on standard error; prefer [`open_pinned`](Self::open_pinned).
     pub fn open_checked(config: &CoalitionConfig, path: impl AsRef<Path>) -> Result<Self> {
         let (file, expected) = (Self::open(&path)?, config.stable_id());
         if file.fingerprint == expected {
+            warn_of_plain_pin();
             return Ok(file);
         }
         let text = format!(

@@ -160,7 +160,8 @@ impl Network {
         }
     }
 
-    /// Opens it on the file of this coalition, and refuses the file of any other.
+    /// Opens it on the file of this coalition, and refuses the file of any other. That covers no
+    /// keys, so it warns; prefer a file from [`File::open_pinned`].
     pub async fn open(config: &CoalitionConfig<'_>, file: impl AsRef<Path>) -> Result<Self> {
         Self::builder().file(&File::open_checked(config, file)?).open().await
     }

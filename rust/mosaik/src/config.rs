@@ -188,13 +188,10 @@ impl Config {
             .context("it is not UTF-8; save it as that")?;
         let text: Text = toml::from_str(text.trim_start_matches('\u{feff}'))?;
         let beside = |name: PathBuf| path.parent().unwrap_or(Path::new("")).join(name);
-        let file = File::open(beside(text.file))?;
-        let fingerprint = file.fingerprint().to_string();
-        if let Some(expected) =
-            text.expect.filter(|expected| !expected.eq_ignore_ascii_case(&fingerprint))
-        {
-            bail!("expect: the file's fingerprint is {fingerprint}, not {expected}");
-        }
+        let file = match text.expect {
+            Some(pin) => File::open_pinned(beside(text.file), pin.parse().context("expect")?)?,
+            None => File::open(beside(text.file))?,
+        };
         let config = Self {
             state: text.state.map_or_else(|| path.with_extension("state"), beside),
             key: text.key.map(beside),

@@ -1,0 +1,217 @@
+#!/usr/bin/env python3
+"""Every command that reads a handshake as a client takes its client fingerprint.
+
+  test_expect.py PROGRAM
+
+A command's row is the example in its help, unless ROWS has one. No host runs, since a pin is checked before anything is sent.
+Speaks TAP.
+"""
+import json
+import os
+import re
+import shlex
+import shutil
+import signal
+import socket
+import subprocess
+import warnings
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import coalition
+import frame
+import program
+from frame import ROOT, facts
+from tap import PATIENCE
+
+WARNING = 'warning: the expected fingerprint covers no keys'
+REFUSED = 'check that you expect the client fingerprint'
+REFUSE_PLAIN = {'get', 'put', 'del', 'call'}
+GATEWAY = {'mcp', 'gateway', 'agent run', 'agent page', 'check trial'}  # these exit with 1
+
+# The commands that connect, and take no client fingerprint.
+EXEMPT = {
+    'its operator names a file of its own': ['up', 'node', 'deploy', 'rotate', 'upgrade', 'retire', 'bridge sweep', 'bridge retire',
+                                             'searcher promote'],
+    'no fingerprint covers ticket issuers': ['tickets request', 'tickets issue', 'tickets list', 'tickets revoke', 'tickets show'],
+    'it uses the file in an agent directory': ['artifact put', 'artifact get', 'artifact rm'],
+    'it reads no handshake': ['stream publish', 'check card'],
+    "it pins a society's fingerprint, which covers the founder": ['agent join', 'agent follow', 'society host'],
+}
+
+# @ is the handshake.
+ROWS = {
+    'mcp': '@',
+    'gateway': '@ --listen 127.0.0.1:0',
+    'agent run': 'home --file @',
+    'agent page': 'home --file @',
+    'check trial': 'a/b#1 --file @',
+    'seal': 'me.key --signer @ --to image -o sealed',
+    'seal open': 'me.key --signer @',
+    'seal derive': '--signer @ --label node',
+    'signer carry': '@ signer.json --key me.key',
+    'chronicle seal': '@ site.json --key me.key',
+}
+
+
+def pages(*words):
+    page = facts('help', *words)
+    for child in page['commands']:
+        yield from pages(*words, *child['name'].split())
+    if words and (not page['commands'] or words == ('seal',)):
+        yield ' '.join(words), page
+
+
+def options(page):
+    return {row['name'].split()[0] for row in page['options'] + page['connection_options']}
+
+
+class Bed:
+    """A coalition with a signer, and that signer alone. Its hosts' addresses are sockets that never answer."""
+
+    def __init__(self, folder):
+        os.chdir(folder)
+        self.sockets = [socket.create_server(('127.0.0.1', 0), backlog=1024) for _ in range(3)]
+        self.addresses = [f'127.0.0.1:{s.getsockname()[1]}' for s in self.sockets]
+        self.operator, self.stranger, *self.hosts = (coalition.peer_of(coalition.new_key()) for _ in range(5))
+        self.contacts = [f'{host}@{address}' for host, address in zip(self.hosts, self.addresses)]
+        common = '--admit', 'all', '--operator', self.operator, '--hosts', *self.contacts
+        self.must('key', 'new', 'me.key')
+        self.must('account', 'new', 'me.account')
+        self.must('agent', 'new', 'home', '-o', 'home')
+        self.must('compose', 'organism', 'keys', f'{ROOT}/organisms/signer/example.toml', *common, '-o', 'signer.toml')
+        self.must('compose', 'coalition', 'shop', 'keys=signer.toml', '-m', 'atlas', '-m', 'chronicle', *common, '-o', 'site.toml')
+        self.facts = {name: self.publish(name, name) for name in ('signer', 'site')}
+        for what, old in ('hosts', self.hosts[0]), ('operator', self.operator):
+            os.mkdir(what)
+            for name in self.facts:
+                Path(what, f'{name}.toml').write_text(Path(f'{name}.toml').read_text().replace(old, self.stranger))
+                self.publish(f'{what}/{name}', f'{name}-{what}')
+
+    def publish(self, file, name):
+        self.must('handshake', f'{file}.toml', '-o', name)
+        shutil.copy(f'{name}/handshake.json', f'{name}.json')
+        return json.loads(Path(f'{name}.json').read_text())
+
+    @staticmethod
+    def must(*words):
+        ran = program.run(*words)
+        assert ran.status == 0, (words, ran.err)
+
+    def row(self, name, page):
+        if name in ROWS:
+            return [*name.split(), *ROWS[name].split()]
+        line = page['examples'][0]
+        for old, new in ((r'\$(ID|PEER|VALUE|PROOF)\b', self.stranger), (r'\$ADDRESS', '0x' + '11' * 20), (r'\$TX', '00'), (r'\$LEASE', '1'),
+                         (r'\$RPC', f'http://{self.addresses[0]}'), (r'\S+\.key\b', 'me.key'), (r'(--listen) \S+', r'\1 127.0.0.1:0')):
+            line = re.sub(old, new, line)
+        words = shlex.split(line, comments=True)[1:]
+        words[len(name.split())] = '@'
+        return words
+
+
+def line(words, file, pin):
+    words = [file if word == '@' else word for word in words]
+    end = words.index('--') if '--' in words else len(words)
+    return [*words[:end], '--expect', pin, *words[end:]]
+
+
+def first_message(words):
+    """What it says of its pin, or all that it says. Many commands would go on for ever."""
+    said = ''
+    with subprocess.Popen(['timeout', str(PATIENCE), frame.PROGRAM, *words], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+                          stderr=subprocess.PIPE, text=True, start_new_session=True) as process:
+        for said_line in process.stderr:
+            said += said_line
+            if WARNING in said:
+                os.killpg(process.pid, signal.SIGKILL)
+                break
+    return said
+
+
+def test_every_client_command(folder):
+    """swapped hosts or a swapped operator are refused under the client fingerprint, and pass with a warning under the plain one"""
+    bed, exempt = Bed(folder), {name for names in EXEMPT.values() for name in names}
+    clients = {name: page for name, page in pages() if options(page) & {'--ticket', '--expect'} and name not in exempt}
+    assert len(clients) > 100, sorted(clients)
+
+    def check(name):
+        if '--expect' not in options(clients[name]):
+            return f'{name}: it connects, but has no --expect and is not in EXEMPT'
+        file = 'signer' if name.startswith('signer ') else 'site'
+        words, own = bed.row(name, clients[name]), bed.facts[file]
+        for forged in f'{file}-hosts.json', f'{file}-operator.json':
+            ran = program.run(*line(words, forged, own['client_fingerprint']))
+            if (ran.status, ran.out) != (1 if name in GATEWAY else 2, '') or REFUSED not in ran.err:
+                return f'{words}: {ran}'
+        said = first_message(line(words, f'{file}-hosts.json', own.get('coalition_id') or own['organism_id']))
+        if ('ask the operator for the client fingerprint' not in said or (WARNING in said) == (name in REFUSE_PLAIN)):
+            return f'{words}: {said}'
+        return None
+
+    with ThreadPoolExecutor(2) as pool:
+        wrong = [*filter(None, pool.map(check, sorted(clients.keys() - GATEWAY))), *filter(None, map(check, sorted(GATEWAY)))]
+    program.run('agent', 'stop', 'home')
+    assert not wrong, '\n'.join(wrong)
+
+
+def test_the_right_pin_is_silent(folder):
+    """the client fingerprint passes without a warning, and the plain one changes neither output nor status"""
+    own = Bed(folder).facts['site']
+    words = 'atlas', 'list', 'site.json', '--timeout', '100ms'
+    client, plain = (program.run(*words, '--expect', own[key]) for key in ('client_fingerprint', 'coalition_id'))
+    assert (client.status, client.out) == (plain.status, plain.out) == (3, ''), (client, plain)
+    assert 'fingerprint' not in client.err and WARNING in plain.err
+    assert own['client_fingerprint'] not in plain.err  # a forger would have chosen it
+    for words in ('bind', 'site.json', 'signer.json'), ('signer', 'request', 'signer.json', 'site.json', '--text', 'x'):
+        assert 'pins one file' in program.run(*words, '--expect', own['client_fingerprint']).err
+    assert program.run('help', '--check', 'market', 'bid', 'f', '--lot', 'x', '--e', '1:1', '--key', 'k').status == 0
+
+
+def test_a_running_gateway_warns(folder):
+    """each client of a shared gateway gets the warning once"""
+    own = Bed(folder).facts['site']
+    try:
+        for pin, count in ('coalition_id', 1), ('coalition_id', 1), ('client_fingerprint', 0):
+            ran = program.run('mcp', 'site.json', '--home', 'home', '--expect', own[pin])
+            assert (ran.status, ran.err.count(WARNING)) == (0, count), ran
+    finally:
+        program.run('agent', 'stop', 'home')
+
+
+def test_a_signers_own_file_is_covered(folder):
+    """a coalition's entry with the right hosts does not vouch for a signer's file with others"""
+    bed = Bed(folder)
+    own = bed.facts['site']
+    signer, = (f for f in own['files'] if 'neutral-content' in f['text'])
+    entry, = (f for f in own['files'] if '[[organism]]' in f['text'])
+    committee = json.dumps(bed.contacts)
+    entry['text'] = entry['text'].replace('[[organism]]\n', f'[[organism]]\ncommittee = {committee}\n')
+    honest = signer['text']
+    for old in bed.hosts[0], bed.operator:
+        signer['text'] = honest.replace(old, bed.stranger)
+        Path('forged.json').write_text(json.dumps(own))
+        ran = program.run('signer', 'keys', 'forged.json', '--expect', own['client_fingerprint'], '--timeout', '100ms')
+        assert ran.status == 2 and 'does not cover the committee in the config of keys' in ran.err, ran
+
+
+def test_python_warns(folder):
+    """Python refuses a forged handshake under the client fingerprint, and warns of the plain one at the caller's line"""
+    own = Bed(folder).facts['site']
+    with coalition.Agent() as agent, warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter('always', RuntimeWarning)
+        agent.bind_file('site.json', 'keys', expect=own['client_fingerprint'])
+        assert not caught, caught
+        agent.bind_file('site-hosts.json', 'keys', expect=own['coalition_id'])
+        assert [(w.filename, 'covers no keys' in str(w.message)) for w in caught] == [(__file__, True)], caught
+        try:
+            agent.bind_file('site-hosts.json', 'keys', expect=own['client_fingerprint'])
+        except coalition.MosaikError as e:
+            assert REFUSED in str(e)
+        else:
+            raise AssertionError('the forged handshake was bound')
+
+
+if __name__ == '__main__':
+    frame.main(test_every_client_command, test_the_right_pin_is_silent, test_a_running_gateway_warns,
+               test_a_signers_own_file_is_covered, test_python_warns)
