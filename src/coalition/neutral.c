@@ -266,12 +266,18 @@ void coa_neutral_put_content(struct mk_buf *io_text, const struct coa_organism_f
 {
     const struct mk_str old = neutral_find_mark(mk_buf_str(io_text), MARK_CONTENT);
     struct mk_arena arena = {0};
-    const char *hex = mk_arena_hex(&arena, f->config.content.p, f->config.content.n);
+    struct coa_organism_ids ids;
+    const char *line;
 
-    if (f->content != NULL && f->service->derive != NULL && !mk_str_is(mk_str_trim(old), hex) &&
-        io_text->n + sizeof MARK_CONTENT + strlen(hex) < most)
+    if (f->content == NULL || f->service->derive == NULL)
+        return;
+    coa_organism_file_ids(f, &ids);
+    line = mk_arena_printf(&arena, "%s %s", MK_HEX(&ids.organism_id),
+                           mk_arena_hex(&arena, f->config.content.p, f->config.content.n));
+    if (!mk_str_is(mk_str_trim(old), line) &&
+        io_text->n + sizeof MARK_CONTENT + strlen(line) < most)
         mk_buf_printf(io_text, "%s" MARK_CONTENT "%s\n",
-                      io_text->p[io_text->n - 1] != '\n' ? "\n" : "", hex);
+                      io_text->p[io_text->n - 1] != '\n' ? "\n" : "", line);
     mk_arena_done(&arena);
 }
 
@@ -428,9 +434,27 @@ int coa_neutral_take(struct coa_organism_file *f, bool foreign, struct mk_fault 
     return rv;
 }
 
+/* The content's hex digits; n 0: there is no such line, or it is damaged. */
+static struct mk_str neutral_find_content(const struct coa_organism_file *f, struct mk_id *ret_id)
+{
+    struct mk_str line = mk_str_trim(neutral_find_mark(mk_bytes_str(f->text), MARK_CONTENT));
+
+    if (line.n == 0 || mk_id_unhex(ret_id, mk_str_cut(&line, ' ')) != 0)
+        return (struct mk_str){0};
+    return line;
+}
+
+struct mk_id coa_neutral_organism_id(const struct coa_organism_file *f)
+{
+    struct mk_id id = {{0}};
+
+    neutral_find_content(f, &id);
+    return id;
+}
+
 int coa_neutral_take_content(struct coa_organism_file *f)
 {
-    const struct mk_str hex = mk_str_trim(neutral_find_mark(mk_bytes_str(f->text), MARK_CONTENT));
+    const struct mk_str hex = neutral_find_content(f, &(struct mk_id){{0}});
     uint8_t *content = mk_arena_take(&f->arena, hex.n / 2 + 1);
 
     if (hex.n == 0 || mk_unhex(content, hex.n / 2, hex.p, hex.n) != 0)

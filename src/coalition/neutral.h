@@ -18,13 +18,15 @@ struct neutral {
 int coa_neutral_take(struct coa_organism_file *f, bool foreign, struct mk_fault *reterr);
 
 /* A service whose ids depend on its code has no neutral form. In a handshake its file gets a line
- * with just the content's bytes, from which a build without that service computes the pins. */
+ * with its id and content's bytes, from which a build without that service computes the pins. */
 
 /** Appends that line if f needs one, and the text then has fewer than `most` bytes. */
 void coa_neutral_put_content(struct mk_buf *io_text, const struct coa_organism_file *f,
                              size_t most);
 /** Sets the content's bytes from it. MK_ENOTFOUND: there is none, or it is damaged. */
 int coa_neutral_take_content(struct coa_organism_file *f);
+/** The organism id that it states, which only a pin can confirm; zero without one. */
+struct mk_id coa_neutral_organism_id(const struct coa_organism_file *f);
 /** coa_organism_file_read() with that line. Of the result's ids, only the stable id and the content
  * hash are right, so it must not be bound. */
 int coa_organism_file_read_for_pins(struct coa_organism_file *ret, const char *name,

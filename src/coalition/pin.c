@@ -152,23 +152,37 @@ static struct mk_id pin_full_fingerprint(const struct mk_id *client,
     return fingerprint;
 }
 
-/* A member that this build cannot bind still counts, if its file could be read for this purpose. */
+/* The reference that a build with the service has for a member that this one cannot bind. */
+static void pin_complete(struct mk_reference *io, const struct coa_coalition_file *f, size_t i,
+                         struct mk_arena *a)
+{
+    struct coa_notes *notes =
+        mk_arena_copy(a, f->organisms, f->config.organisms.n * sizeof *f->organisms);
+    const struct coa_contacts committee = coa_notes_resolve(&notes[i], NULL).committee;
+    const struct mk_id id = coa_neutral_organism_id(notes[i].organism);
+    struct coa_coalition_file readable = *f;
+
+    notes[i].unreadable = (struct mk_str){0};
+    readable.organisms = notes;
+    coa_organism_binding(&readable, i, io, a);
+    if (io->has_version0)
+        coa_roster_of(&committee, &id, &io->roster, a);
+}
+
 static size_t pin_components(const struct coa_coalition_file *f,
                              const struct coa_coalition_ids *ids, struct coa_component **ret,
                              struct mk_arena *a)
 {
-    struct coa_coalition_file all = *f;
-    struct coa_notes *notes;
+    const size_t n = coa_file_components(f, ids, ret, a);
+    size_t modules = 0;
 
-    if (f->organisms == NULL || f->config.organisms.n == 0)
-        return coa_file_components(f, ids, ret, a);
-    notes = mk_arena_copy(a, f->organisms, f->config.organisms.n * sizeof *notes);
-    for (size_t i = 0; i < f->config.organisms.n; i++) {
-        if (notes[i].organism != NULL)
-            notes[i].unreadable = (struct mk_str){0};
+    while (modules < n && (*ret)[modules].is_module)
+        modules++;
+    for (size_t i = 0; f->organisms != NULL && i < f->config.organisms.n; i++) {
+        if (f->organisms[i].unreadable.p != NULL && f->organisms[i].organism != NULL)
+            pin_complete(&(*ret)[modules + i].reference, f, i, a);
     }
-    all.organisms = notes;
-    return coa_file_components(mk_arena_copy(a, &all, sizeof all), ids, ret, a);
+    return n;
 }
 
 bool coa_file_pins(const struct coa_coalition_file *f, struct coa_pins *ret)

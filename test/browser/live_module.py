@@ -3,6 +3,7 @@ import gzip
 import itertools
 import json
 import os
+import re
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -48,11 +49,12 @@ def unreadable_member(p: Project) -> None:
     must('compose', 'coalition', 'both', 'poll=poll.toml', 'keys=keys.toml', '--key', 'operator.key', *RULES, '-o', 'both.toml')
     must('handshake', 'both.toml', '-o', 'both', *RULES)
     text = Path('both/handshake.json').read_text(encoding='utf-8')
+    stated = re.findall(r'neutral-content: \w+ ', text)[0]
     me, pinned = p.node(), OPTIONS | {'expect': json.loads(text)['client_fingerprint']}
     assert 'code' not in (answer := me('connect', pinned | {'handshake': 'both'}) or {}), answer
     assert me('get', 'votes', 'x') == {'key': 'x', 'verified': True}
     me('close')
-    for old, new, why in ((hosts[0], hosts[3], 'is neither'), ('neutral-content: ', 'neutral-content: 00', 'is neither'),
+    for old, new, why in ((hosts[0], hosts[3], 'is neither'), (stated, stated + '00', 'is neither'),
                           ('neutral-content: ', '', 'cannot read the file of keys')):
         answer = me('connect', pinned | {'handshake': {'text': text.replace(old, new)}})
         assert answer.get('code') == 'identity' and why in answer['message'], answer

@@ -64,8 +64,7 @@ impl SealClient {
             return Ok((turn, client));
         }
         let bond = self.network.bind(Target::InLattice(self.lattice.0, "zipnet")).await?;
-        let (name, expect) =
-            (sys::hex(bond.component().stable_id), sys::hex(bond.file.pin));
+        let (name, expect) = (sys::hex(bond.component().stable_id), sys::hex(bond.file.pin));
         let kept = bond.clone();
         // SAFETY: call() gives an open bond, on its thread, and the handle keeps that bond.
         let open = move |on: &Local, b| unsafe {
