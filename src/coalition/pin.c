@@ -1,5 +1,6 @@
 /* pin.c - see internal/pin.h. */
 #include "coalition/neutral.h"
+#include "coalition/referenced.h"
 
 #include <coalition/bind.h>
 #include <internal/pin.h>

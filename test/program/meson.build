@@ -25,7 +25,8 @@ foreach name, programs : program_tests
        timeout: 300)
 endforeach
 if python_loads_library
-  test('program_expect', python, args: [apart, files('test_expect.py'), coalition_exe], env: python_env, depends: mosaik_ffi,
+  test('program_expect', python, args: [apart, files('test_expect.py'), coalition_exe], depends: mosaik_ffi,
+       env: python_env + ['PYTHONPATH=' + root / 'python'],
        protocol: 'tap', suite: 'program', timeout: 300)
 endif
 test('host_names', executable('test_host_names', 'test_host_names.c', include_directories: [inc, '../../programs/coalition'],
