@@ -4,6 +4,7 @@ from __future__ import annotations
 import ctypes
 import functools
 import json
+import logging
 import math
 import os
 import time
@@ -62,13 +63,19 @@ def fingerprint(path: Path) -> str:
     return out.value.decode()
 
 
+@functools.lru_cache(maxsize=None)
+def _log_once(warning: str) -> None:
+    """Not by warnings.warn(), which would end a program of an earlier release that runs with `-W error`."""
+    logging.getLogger('coalition').warning('warning: %s', warning)
+
+
 def warn_of_pin(path: Optional[Path], expect: Optional[str]) -> None:
-    """Warns the caller of a @checked function if its pin covers no keys. Whoever opens the file reports a wrong one."""
+    """Warns if the pin covers no keys. Whoever opens the file reports a wrong one."""
     if path is None or expect is None:
         return
     said = ctypes.create_string_buffer(ERR_ROOM)
     if library.file_expect(text(os.fspath(path)), text(expect), said) == 0 and said.value:
-        warnings.warn(said.value.decode(), RuntimeWarning, stacklevel=4)
+        _log_once(said.value.decode())
 
 
 def new_key() -> bytes:
@@ -400,7 +407,7 @@ class Agent:
 
         component: a module ("atlas"), or an organism by its role; None: the file's only one.
         expect: the client fingerprint that the handshake must have. It may also be the trust fingerprint,
-        which covers no calls, or the plain fingerprint, which covers no keys either and gives a RuntimeWarning.
+        which covers no calls, or the plain fingerprint, which covers no keys either and logs a warning.
         Without it, the file is believed.
         """
         warn_of_pin(path, expect)

@@ -14,7 +14,7 @@ import shutil
 import signal
 import socket
 import subprocess
-import warnings
+import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -196,20 +196,15 @@ def test_a_signers_own_file_is_covered(folder):
 
 
 def test_python_warns(folder):
-    """Python refuses a forged handshake under the client fingerprint, and warns of the plain one at the caller's line"""
+    """Python refuses a forged handshake under the client fingerprint, and warns once of the plain one, also under -W error"""
     own = Bed(folder).facts['site']
-    with coalition.Agent() as agent, warnings.catch_warnings(record=True) as caught:
-        warnings.simplefilter('always', RuntimeWarning)
-        agent.bind_file('site.json', 'keys', expect=own['client_fingerprint'])
-        assert not caught, caught
-        agent.bind_file('site-hosts.json', 'keys', expect=own['coalition_id'])
-        assert [(w.filename, 'covers no keys' in str(w.message)) for w in caught] == [(__file__, True)], caught
-        try:
-            agent.bind_file('site-hosts.json', 'keys', expect=own['client_fingerprint'])
-        except coalition.MosaikError as e:
-            assert REFUSED in str(e)
-        else:
-            raise AssertionError('the forged handshake was bound')
+    script = ('import sys, coalition\nwith coalition.Agent() as agent:\n'
+              '    for _ in range(2): agent.bind_file(sys.argv[1], "keys", expect=sys.argv[2])')
+    for file, pin, expected in (('site.json', 'client_fingerprint', (0, 0, False)), ('site-hosts.json', 'coalition_id', (0, 1, False)),
+                                ('site-hosts.json', 'client_fingerprint', (1, 0, True))):
+        ran = subprocess.run([sys.executable, '-W', 'error', '-c', script, file, own[pin]], capture_output=True, text=True,
+                             timeout=PATIENCE, check=False)
+        assert (ran.returncode, ran.stderr.count(WARNING), REFUSED in ran.stderr) == expected, ran
 
 
 if __name__ == '__main__':
