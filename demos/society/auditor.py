@@ -28,7 +28,10 @@ class Auditor(contextlib.ExitStack):
         self.society, self.folder = society, society.home / 'proofs'
         self.folder.mkdir()
         self.others = [f'--with={file}' for file in society.agent_files]
-        self.door = self.enter_context(Door(society.file, '--expect', society.frozen['coalition_id'], *self.others))
+        site = society.home / 'site'
+        ask('handshake', society.file, '-o', site)
+        pin = json.loads((site / 'handshake.json').read_text(encoding='utf-8'))['client_fingerprint']
+        self.door = self.enter_context(Door(site, '--expect', pin, *self.others))
 
     def call(self, tool, **arguments):
         result = self.door.call(tool, arguments)['result']
