@@ -57,11 +57,13 @@ static bool is_withheld(const struct mk_member *to, const struct mk_member_messa
     return (bed.withheld >> msg->tag & 1) != 0;
 }
 
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
 bool __real_mk_member_send(struct mk_member *m, const struct mk_member_message *msg);
 bool __wrap_mk_member_send(struct mk_member *m, const struct mk_member_message *msg);
 void __real_mk_member_send_late(struct mk_member *m, const struct mk_member_message *msg);
 void __wrap_mk_member_send_late(struct mk_member *m, const struct mk_member_message *msg);
 void __wrap_mk_member_send_all(struct mk_group *g, const struct mk_member_message *msg);
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 bool __wrap_mk_member_send(struct mk_member *m, const struct mk_member_message *msg)
 {
@@ -474,7 +476,7 @@ static void honest_load_exceeds_no_share(void **state)
     (void)state;
     begin(300, 0);
     for (unsigned i = 0; i < 200; i++) {
-        memset(command + strlen("set k "), 'a' + i % 2, sizeof command - sizeof "set k ");
+        memset(command + strlen("set k "), i % 2 ? 'b' : 'a', sizeof command - sizeof "set k ");
         assert_int_equal(reader_execute(bed.r, &x, command, MK_WANT_CERTIFIED), 0);
     }
     assert_true(driver(0)->g->seals.bytes > 32 * MIB);
