@@ -160,7 +160,7 @@ static int carry_check_trust(struct rotation *r, const struct coa_change *c)
     return mk_fault(r->fault, MK_EINVALID,
                     "%s: to keep the state of %s, give it the old `trust` and `quorum`, without "
                     "`trust_since`",
-                    r->after.path, new->label.p);
+                    rotation_file_to_edit(r), new->label.p);
 }
 
 int rotation_plan_carry(struct rotation *r, struct rotation_move *m)

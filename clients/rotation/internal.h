@@ -413,4 +413,10 @@ void rotation_note(struct rotation *r, const char *fmt, ...) __attribute__((form
 /** Puts "WHAT: " before the fault's text, unless rv is 0. Returns rv. */
 int rotation_blame(struct rotation *r, int rv, const char *what);
 
+/** The file that advice about the new one names. A draft would overwrite an edit of its copy. */
+static inline const char *rotation_file_to_edit(const struct rotation *r)
+{
+    return r->o->drafted_from != NULL ? r->o->drafted_from : r->after.path;
+}
+
 #endif

@@ -145,7 +145,8 @@ static int plan_check_part(struct rotation *r, const struct rotation_side *side,
         lack = "its service makes its own successors; see `coalition services`";
     if (lack == NULL)
         return 0;
-    return mk_fault(r->fault, MK_EINVALID, "%s: %s: %s", side->path, p->ref.role.p, lack);
+    return mk_fault(r->fault, MK_EINVALID, "%s: %s: %s",
+                    side == &r->after ? rotation_file_to_edit(r) : side->path, p->ref.role.p, lack);
 }
 
 static int plan_check_move(struct rotation *r, const struct rotation_move *m)
@@ -234,7 +235,8 @@ static int plan_summarise(struct rotation *r)
     }
     r->summary = mk_arena_keep(&r->arena, &text).p;
     stop = json_string_value(json_object_get(diff, "stop"));
-    rv = stop != NULL ? mk_fault(r->fault, MK_EREFUSED, "%s: %s", r->after.path, stop) : 0;
+    rv = stop != NULL ? mk_fault(r->fault, MK_EREFUSED, "%s: %s", rotation_file_to_edit(r), stop)
+                      : 0;
     json_decref(diff);
     return rv;
 }

@@ -368,5 +368,6 @@ int rotation_check_committee(struct rotation *r, const struct rotation_view *old
     return mk_fault(r->fault, MK_EUNREACHABLE,
                     "the `committee` of the new %s is out of date: %s has left, and does not "
                     "answer; name the present members in %s",
-                    new->label.p, rotation_host_name(known, &peer, &r->arena), r->after.path);
+                    new->label.p, rotation_host_name(known, &peer, &r->arena),
+                    rotation_file_to_edit(r));
 }

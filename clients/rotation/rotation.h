@@ -80,11 +80,12 @@ struct rotation_options {
     int (*deliver)(void *arg, struct mk_fault *reterr);
     void *arg;
 
-    bool propose;          /* the owners are asked first, and their nodes follow by themselves */
-    bool is_draft;         /* `after` was generated, with the present committees */
-    bool lists_only;       /* members are listed or dropped, but none is deployed */
-    bool news_is_optional; /* it goes on if `coalition` refuses the announcement */
-    bool any_old_operator; /* the caller checks who operates the old deployments */
+    bool propose;             /* the owners are asked first, and their nodes follow by themselves */
+    bool is_draft;            /* `after` was generated, with the present committees */
+    const char *drafted_from; /* the user's file of which `after` is an edited copy; or NULL */
+    bool lists_only;          /* members are listed or dropped, but none is deployed */
+    bool news_is_optional;    /* it goes on if `coalition` refuses the announcement */
+    bool any_old_operator;    /* the caller checks who operates the old deployments */
     struct coa_loader *loader; /* of all files, for a dry run; NULL: the disk */
     bool detach;           /* with `propose`: the nodes take the steps from `deploy` to `retire` */
     bool grace_is_default; /* it becomes 0 if the successors have all that the old copies have */

@@ -174,6 +174,7 @@ int draft_open(struct rotate_draft *d, struct rotation_options *io)
     if (status != 0)
         return status;
     io->is_draft |= d->given.n > 0 && io->state == ROTATION_STATE_KEEP;
+    io->drafted_from = d->given.n > 0 ? io->after : NULL;
     io->lists_only = d->add.n + d->remove.n > 0;
     io->news_is_optional = draft_writes_new(d) && !io->lists_only && io->coalition == NULL;
     d->request = draft_request(d);

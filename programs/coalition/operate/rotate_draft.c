@@ -89,7 +89,9 @@ static int draft_put_operator(struct drafting *x, const char *table,
     if (!mk_peer_eq(present, &x->o->keys.v[0].peer))
         return mk_fault(&x->fault, MK_EINVALID, "%s: no --key is that of its `operator`, %s",
                         r->of->label.p, MK_HEX(present));
-    if (r->of->operator_.some && mk_peer_eq(present, &r->of->operator_.v))
+    /* The reference has the operator of the coalition's list, which a member's own file may lack.
+     */
+    if (table[0] != '\0' && r->of->operator_.some && mk_peer_eq(present, &r->of->operator_.v))
         return 0;
     rv = draft_set_in_both(x, table, "operator", value);
     return rv != 0 ? rv : draft_set_in_both(x, "", "operator", value);
