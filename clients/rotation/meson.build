@@ -14,7 +14,7 @@ organisms_heavy += {'carry': files('test/live_carry.py'), 'carry_images': files(
 organisms_heavy += {'started': files('test/live_started.py'), 'scripts': files('test/live_scripts.py')}
 organisms_heavy += {'additions': files('test/live_additions.py'), 'added_twice': files('test/live_added_twice.py')}
 organisms_heavy += {'added_later': files('test/live_added_later.py'), 'no_quorum': files('test/live_no_quorum.py')}
-organisms_heavy += {'carry_readers': files('test/live_carry_readers.py')}
+organisms_heavy += {'carry_readers': files('test/live_carry_readers.py'), 'other_hosts': files('test/live_other_hosts.py')}
 organisms_heavy += {'absent': files('test/live_absent.py'),
                     'cutover': files('test/live_cutover.py'), 'year': files('test/live_year.py')}
 organisms_heavy += {'carry_settings': files('test/live_carry_settings.py')}

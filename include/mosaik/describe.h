@@ -18,9 +18,18 @@ extern "C" {
 void mk_node_describe(struct mk_node *n, const struct mk_id *deployment, struct mk_bytes config);
 
 enum mk_ask_for {
-    MK_ASK_CONFIG,  /* the text of mk_node_describe() */
-    MK_ASK_RETIRED, /* nothing; MK_ENOTFOUND while the member knows no marker */
+    MK_ASK_CONFIG,   /* the text of mk_node_describe() */
+    MK_ASK_RETIRED,  /* nothing; MK_ENOTFOUND while the member knows no marker */
+    MK_ASK_STANDING, /* pc(MemberStanding) */
 };
+
+/** What one member says of its deployment; unverified. */
+#define MK_MEMBER_STANDING_TABLE(F, S) \
+    F(S, mk_peer, peer)                \
+    F(S, mk_bool, retired)             \
+    F(S, mk_u64, epoch)                \
+    F(S, mk_opt_peer, present_operator)
+MK_STRUCT_DECLARE(mk_member_standing, MK_MEMBER_STANDING_TABLE)
 
 /** A question to the members of a bond, one at a time. Zero it and set cb. It may be used again,
  * and then asks the next member. */

@@ -8,11 +8,14 @@
 #include "known_services.h"
 
 #include <coalition/service.h>
+#include <internal/descent.h>
 #include <internal/evidence.h>
 #include <mosaik/describe.h>
 #include <mosaik/evidence.h>
 #include <mosaik/member.h>
 #include <mosaik/reference.h>
+
+#include <string.h>
 
 #define REFERENTS_ROUND_NS (2 * MK_S)
 #define REFERENTS_READ_NS (60 * MK_S) /* for a feed to reach the marker */
@@ -22,6 +25,8 @@ struct referent {
     struct mk_reference reference;
     struct mk_bond *bond;
     struct mk_member_ask ask;
+    struct mk_member_standing standings[MK_ROSTER_MAX]; /* one for each peer, the newest first */
+    size_t n_standings;
     bool suspected;
     struct mk_surface_spec spec; /* of the deployment spec_of; name NULL: none is known */
     struct mk_id spec_of;
@@ -92,6 +97,24 @@ static void referents_on_end(struct mk_evidence_feed *feed, int status, const st
     ((struct referent *)mk_evidence_feed_owner(feed))->feed_until_ns = 0;
 }
 
+static void referents_note_standing(struct referent *m, struct mk_bytes answer)
+{
+    struct mk_member_standing s;
+    size_t at = 0;
+
+    if (mk_decode(&s, &mk_member_standing_type, answer, NULL, NULL) != 0)
+        return;
+    while (at < m->n_standings && !mk_peer_eq(&m->standings[at].peer, &s.peer))
+        at++;
+    at = mk_min(at, MK_ROSTER_MAX - 1);
+    m->n_standings = mk_max(m->n_standings, at + 1);
+    memmove(&m->standings[1], &m->standings[0], at * sizeof s);
+    m->standings[0] = s;
+    m->suspected = s.retired;
+    m->seen.named =
+        mk_bond_named_operator(m->bond, &m->seen.is_appointed, m->standings, m->n_standings);
+}
+
 static void referents_on_answer(struct mk_member_ask *x, int status, struct mk_bytes answer,
                                 const struct mk_fault *fault)
 {
@@ -100,7 +123,8 @@ static void referents_on_answer(struct mk_member_ask *x, int status, struct mk_b
 
     (void)fault;
     if (!m->suspected) {
-        m->suspected = status == 0;
+        if (status == 0)
+            referents_note_standing(m, answer);
     } else if (status == 0 && m->feed == NULL &&
                coa_config_check(&f, m->bond, answer, coa_known_services(), NULL) == 0) {
         referents_take_spec(m, &f);
@@ -114,6 +138,8 @@ static void referents_stop_reading(struct referent *m)
     mk_evidence_feed_close(m->feed);
     m->feed = NULL;
     m->suspected = false;
+    m->n_standings = 0;
+    m->seen.named.some = false;
 }
 
 static void referents_unbind(struct referent *m)
@@ -172,7 +198,7 @@ static void referents_look(struct referent *m, struct mk_host *h)
     if (m->seen.retired || (m->feed != NULL && now_ns >= m->feed_until_ns))
         referents_stop_reading(m);
     else if (!m->suspected)
-        mk_bond_ask(m->bond, &m->ask, MK_ASK_RETIRED);
+        mk_bond_ask(m->bond, &m->ask, MK_ASK_STANDING);
     else if (m->feed == NULL)
         referents_read_marker(m, now_ns);
 }

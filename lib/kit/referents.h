@@ -19,6 +19,8 @@ struct coa_sighting {
     struct mk_opt_id first_content;    /* by the file, or else by a Deployment of version 1 */
     uint64_t version;                  /* of the Deployment; 0: the file's own */
     struct mk_opt_peer signer;         /* of that Deployment, whose versions count by themselves */
+    struct mk_opt_peer named; /* the operator by a quorum of its hosts, under majority trust */
+    bool is_appointed;        /* no known hand-over leads to that key */
     bool retired;
     struct mk_retirement_marker marker;
     struct mk_evidence_pointer pointer; /* to the marker */

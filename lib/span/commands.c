@@ -1,4 +1,4 @@
-/* commands.c - `enrol`, `dismiss` and `accept-gaps`, for every organism on the frame. */
+/* commands.c - `enrol`, `dismiss`, `accept-gaps` and `accept-deployment`, for every observer. */
 #include "span/state.h"
 
 #include <internal/calls.h>
@@ -95,6 +95,12 @@ static int command_read_accept(struct coa_tool *t, const char *word, struct span
     return status;
 }
 
+static int command_read_deployment(struct coa_tool *t, const char *word, struct span_command *ret)
+{
+    ret->tag = span_command_AcceptDeployment;
+    return command_read_record(t, word, &ret->u.accept_deployment.record);
+}
+
 int span_tool_execute(struct coa_tool *t, struct mk_bond *bond, const struct mk_type *type,
                       const void *command, struct mk_outcome *ret)
 {
@@ -168,10 +174,13 @@ static int command_send(struct coa_tool *t, struct mk_bond *bond, const struct s
         result = (struct span_result){command_member_of(&c->u.enrol.record), MK_STR("enrolled")};
     else if (c->tag == span_command_Dismiss)
         result = (struct span_result){c->u.dismiss.member, MK_STR("dismissed")};
-    else if (outcome.answer.n == 1 && outcome.answer.p[0] != 0)
-        result = (struct span_result){c->u.accept_gaps.member, MK_STR("accepted")};
     else
-        result = (struct span_result){c->u.accept_gaps.member, MK_STR("waiting for other peers")};
+        result = (struct span_result){c->tag == span_command_AcceptGaps
+                                          ? c->u.accept_gaps.member
+                                          : command_member_of(&c->u.accept_deployment.record),
+                                      mk_str_of(outcome.answer.n == 1 && outcome.answer.p[0] != 0
+                                                    ? "accepted"
+                                                    : "waiting for other peers")};
     coa_tool_say(t, &span_result_type, &result);
     return 0;
 }
@@ -221,6 +230,11 @@ static int command_accept(struct coa_tool *t)
     return command_run(t, command_read_accept);
 }
 
+static int command_accept_deployment(struct coa_tool *t)
+{
+    return command_run(t, command_read_deployment);
+}
+
 static const char *const accept_options[] = {
     "--missing: How many of the member's commits are missing, as `coalition doctor` shows it",
     NULL};
@@ -247,5 +261,13 @@ const struct coa_command span_commands[] = {
      "member's Deployment or id. The key is that of the organism's operator, or of a peer of its "
      "committee; with trust = \"majority\", half of the peers must each run the command.",
      "member, state", command_accept, accept_options},
+    {"accept-deployment", "COALITION ROLE RECORD --key FILE",
+     "Make an observer follow a source that has moved to other hosts.\n"
+     "An observer follows a source with trust = \"majority\" only to hosts that its committee has "
+     "certified. Use this if the source's owners confirm the move, for example after losing all "
+     "hosts. ROLE names the organism that observes, and RECORD is the source's new Deployment. The "
+     "key is that of the observer's operator; if the observer has majority trust, a quorum of its "
+     "hosts must each run the command with their node's key.",
+     "member, state", command_accept_deployment},
     {0},
 };

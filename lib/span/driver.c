@@ -128,7 +128,8 @@ static bool driver_must_enrol(const struct span_driver *d, const struct span_sou
                               const struct span_waiting *w)
 {
     return w->exhibit.record.some &&
-           w->exhibit.record.v.version > d->span->seats[src->seat].record.version;
+           w->exhibit.record.v.version > d->span->seats[src->seat].record.version &&
+           span_source_may_enrol(src, &w->exhibit.record.v);
 }
 
 /* Since when a commit has waited without the state moving on its surface. */
@@ -495,6 +496,7 @@ static void driver_stop(struct mk_driver *driver)
     mk_later_cancel(&d->task);
     mk_timer_stop(&d->timer);
     society_page_free(d->page);
+    mk_arena_done(&d->pins.arena);
     mk_free(d);
 }
 
@@ -522,9 +524,15 @@ struct mk_driver *span_driver_new(struct mk_machine *of)
 
 int span_service_driver(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
+    struct span_driver *d;
+
     (void)reterr;
     *ret = s->member ? span_driver_new(s->machine) : NULL;
-    if (s->member)
-        mk_container_of(*ret, struct span_driver, driver)->page = society_page_new(s);
+    if (!s->member)
+        return 0;
+    d = mk_container_of(*ret, struct span_driver, driver);
+    d->page = society_page_new(s);
+    if (s->coalition != NULL)
+        span_pins_take(&d->pins, s->coalition);
     return 0;
 }

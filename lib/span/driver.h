@@ -45,8 +45,11 @@ struct span_source {
     struct span_member member; /* who had the seat at the last sync */
     struct mk_bond *bond;
     struct mk_bond_watch watch;
+    struct mk_bond *pinned;   /* to the committee of its pin, while that is in doubt; or NULL */
     uint64_t enrolled;        /* the version of the seat's record when the bond was opened */
     struct mk_peer operator_; /* and its operator then */
+    bool anchored;            /* the bond began at the roster of a member with majority trust */
+    uint64_t refused_version; /* of its operator's record that does not descend; 0: none */
     bool handed_over;         /* the bond follows a later operator than the state */
     uint64_t handed_ns;       /* since when */
     struct mk_id deployment;  /* that the feeds follow */
@@ -77,11 +80,18 @@ struct span_exec {
     bool full_run; /* a Run with as many items as it might have */
 };
 
+struct span_pins {
+    struct mk_reference *v;
+    size_t n;
+    struct mk_arena arena;
+};
+
 struct span_driver {
     struct mk_driver driver;
     const struct span *span;
     struct mk_host *host;
     struct mk_env *loop;
+    struct span_pins pins;
     struct society_page *page; /* NULL: it has none */
     struct span_source *sources[SPAN_DEPLOYMENTS_MAX];
     size_t n_sources, turn; /* turn: the source that is asked first for the next Observe */
@@ -115,6 +125,21 @@ enum span_crossing {
 };
 /** Compares the state with src->deployment, which is the bond's, and sets src->command. */
 enum span_crossing span_source_cross(struct span_source *src);
+
+/* descent_driver.c */
+/** May a record that came with a commit be enrolled at once? */
+bool span_source_may_enrol(const struct span_source *src, const struct mk_deployment *r);
+/** Has the member majority trust, while the bond does not continue its enrolled roster? */
+bool span_source_has_strayed(const struct span_source *src, const struct mk_bond_status *bond);
+/** Sets src->refused_version. True: src->command enrols the operator's newest record. */
+bool span_source_weigh_offer(struct span_source *src);
+
+/* pins.c */
+/** Copies the file's components that have a committee with majority trust. */
+void span_pins_take(struct span_pins *ret, const struct coa_coalition_file *f);
+/** Must the member not be read, since its first Deployment lacks the pinned hosts? Then this sets
+ * src->refused_version. */
+bool span_source_breaks_pin(struct span_source *src, const struct mk_bond_status *bond);
 
 /* backlog.c */
 /** Fills in the exhibit of commit `index`, except its links. False: it cannot be one. */

@@ -110,6 +110,8 @@ static int machine_dispatch(struct span *s, struct mk_apply *a, const struct spa
         return span_apply_accept(s, a, &c->u.accept_gaps);
     case span_command_Carry:
         return span_apply_carry(s, a, &c->u.carry);
+    case span_command_AcceptDeployment:
+        return span_apply_accept_deployment(s, a, &c->u.accept_deployment.record);
     case span_command_Own:
         break;
     }
@@ -130,6 +132,9 @@ static const struct span_command *machine_decode(const struct mk_machine *m, str
     if (m->revision >= SPAN_REVISION_RUNS && command.n > 0 &&
         (command.p[0] == span_command_AcceptGaps || command.p[0] == span_command_Carry))
         last = command.p[0];
+    if (m->revision >= SPAN_REVISION_DESCENT && command.n > 0 &&
+        command.p[0] == span_command_AcceptDeployment)
+        last = span_command_AcceptDeployment;
     return mk_apply_command_until(a, &span_command_type, last, command);
 }
 
@@ -262,6 +267,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
     s->consents = (struct coa_table){&span_consent_type, COA_KEY_SIZE(span_consent, peer)};
     s->lineage = (struct coa_table){&span_lineage_type, COA_KEY_SIZE(span_lineage, deployment)};
     s->losses = (struct coa_table){&span_loss_vote_type, COA_KEY_SIZE(span_loss_vote, peer)};
+    s->approvals = (struct coa_table){&span_approval_type, COA_KEY_SIZE(span_approval, peer)};
     rv = machine_configure(s, frame, reterr);
     if (rv != 0) {
         machine_free(&s->machine);
@@ -280,8 +286,8 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                                      .advanced = machine_advanced,
                                      .waits_for = machine_waits_for,
                                      .free = machine_free,
-                                     .revision = SPAN_REVISION_LOSSES,
-                                     .baseline = SPAN_REVISION_LOSSES,
+                                     .revision = SPAN_REVISION_DESCENT,
+                                     .baseline = SPAN_REVISION_DESCENT,
                                      .revised = machine_revised,
                                      .caps = machine_caps};
     s->machine = (struct mk_machine){.ops = &s->ops, .inner = machine};

@@ -6,7 +6,6 @@
 
 #include <internal/member_cap.h>
 #include <mosaik/handover.h>
-#include <mosaik/roster.h>
 #include <string.h>
 
 /* A larger step could use up all versions, and with them the operator's way to correct a record. */
@@ -178,8 +177,13 @@ struct mk_trust span_seat_trust(const struct span_seat *seat)
     return mk_id_eq(&subject, &seat->member.stable_id) ? trust : (struct mk_trust){0};
 }
 
-static int member_check_record(const struct span *s, struct mk_apply *a, const struct span_enrol *e,
-                               const struct span_seat *seat)
+bool span_seat_has_record(const struct span_seat *seat, const struct mk_deployment *r)
+{
+    return memcmp(&r->signature, &seat->record.signature, sizeof r->signature) == 0;
+}
+
+int span_check_record(const struct span *s, struct mk_apply *a, const struct span_enrol *e,
+                      const struct span_seat *seat)
 {
     const struct mk_deployment *r = &e->record;
     /* Each operator counts versions anew. */
@@ -188,8 +192,7 @@ static int member_check_record(const struct span *s, struct mk_apply *a, const s
                          : 0;
     struct mk_trust stated;
     /* The enrolled record may come again: from a retry, or to take a dismissed member back. */
-    bool same =
-        known > 0 && memcmp(&r->signature, &seat->record.signature, sizeof r->signature) == 0;
+    bool same = known > 0 && span_seat_has_record(seat, r);
 
     if (!same && (r->version <= known || r->version - known > VERSION_STEP_MAX))
         return mk_refuse(a,
@@ -320,9 +323,10 @@ static void member_deploy(struct span *s, struct span_seat *seat, const struct m
     if (seat->n_histories > 0 && h != seat->histories && seat->member.role != SPAN_FABRIC &&
         span_needs_every_commit(s, seat))
         span_missing_add_ends(s, seat);
-    /* From now on chains of rosters begin at this record's roster. */
+    /* From now on chains of rosters begin at this record's roster. One that descends may be older
+     * than the book's newest, and forgetting that would let former members sign again. */
     if (!mk_id_eq(&r->deployment, &seat->record.deployment) ||
-        r->roster.epoch > seat->record.roster.epoch)
+        (r->roster.epoch > seat->record.roster.epoch && !span_requires_descent(s, seat)))
         mk_evidence_book_done(&seat->book);
     if (h == NULL) {
         seat->histories = mk_realloc(seat->histories, (seat->n_histories + 1) * sizeof *h);
@@ -344,7 +348,9 @@ int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol
     int rv = seat != NULL ? member_check_known(s, a, e, seat) : member_check_new(s, a, e);
 
     if (rv == 0)
-        rv = member_check_record(s, a, e, seat);
+        rv = span_check_record(s, a, e, seat);
+    if (rv == 0 && seat != NULL)
+        rv = span_check_descent(s, a, seat, r);
     if (rv == 0)
         rv = member_check_room(s, a, seat, r);
     if (rv != 0)
@@ -360,11 +366,12 @@ int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol
     return 0;
 }
 
-static bool member_has_roster(const struct span_seat *seat, const struct mk_roster *r)
+void span_seat_replace(struct span *s, struct span_seat *seat, const struct mk_deployment *r)
 {
-    const struct mk_id ours = mk_roster_id(&seat->record.roster), theirs = mk_roster_id(r);
-
-    return mk_id_eq(&ours, &theirs);
+    mk_evidence_book_done(&seat->book);
+    seat->activity.heard = span_now(s);
+    member_deploy(s, seat, r);
+    span_seat_trim(s, seat);
 }
 
 int span_apply_handover(struct span *s, struct mk_apply *a, const struct span_handover *h)
@@ -373,17 +380,21 @@ int span_apply_handover(struct span *s, struct mk_apply *a, const struct span_ha
     const struct mk_id subject = member_subject(s, r);
     const struct mk_member_id member = mk_member_id_of(&subject);
     struct span_seat *seat = span_seat_find(s, &member);
+    bool is_verified;
 
     if (seat == NULL || !mk_id_eq(&seat->member.stable_id, &subject) || seat->activity.bars != 0)
         return mk_refuse(a, "member: it is not enrolled, or no longer observed");
     if (!mk_handover_leads(h->chain, &subject, span_seat_operator(seat), &r->operator))
         return mk_refuse(a, "chain: no signed hand-overs lead from the enrolled key to this one");
-    if (member_check_record(s, a, &(struct span_enrol){seat->member.role, *r}, seat) != 0)
+    if (span_check_record(s, a, &(struct span_enrol){seat->member.role, *r}, seat) != 0 ||
+        span_check_descent(s, a, seat, r) != 0)
         return MK_EREFUSED;
-    if (seat->n_histories == 0 ||
-        (!member_has_roster(seat, &r->roster) && !span_is_superseded(s, seat, &r->deployment))) {
-        mk_evidence_book_done(&seat->book); /* it rests on a roster that the former key named */
-        seat->activity.heard = span_now(s);
+    is_verified =
+        span_same_roster(&seat->record.roster, &r->roster) ||
+        (span_requires_descent(s, seat) && span_descent_of(s, seat, r) == SPAN_DESCENT_SAME);
+    if (seat->n_histories == 0 || (!is_verified && !span_is_superseded(s, seat, &r->deployment))) {
+        span_seat_replace(s, seat, r); /* the book rests on a roster that the former key named */
+        return 0;
     }
     member_deploy(s, seat, r);
     span_seat_trim(s, seat);
@@ -398,6 +409,9 @@ int span_apply_dismiss(struct span *s, struct mk_apply *a, const struct mk_membe
         return mk_refuse(a, "member: it is not enrolled; coalition status lists those that are");
     if (member_bars_of_sender(a, seat) == 0)
         return mk_refuse(a, "sender: use the key of this organism's operator or of the member's");
+    if (span_requires_descent(s, seat) && !span_sent_by_operator(a))
+        return mk_refuse(a, "sender: this member has majority trust, so its operator cannot "
+                            "withdraw it alone; ask this organism's operator");
     seat->activity.bars |= member_bars_of_sender(a, seat);
     return 0;
 }

@@ -43,6 +43,11 @@ static void report_member(const struct span_driver *d, const struct span_source 
                   span_seat_state(d->span, seat), lag.commits, lag.ms);
     if (missing > 0)
         mk_buf_printf(json, ",\"missing\":%llu", (unsigned long long)missing);
+    if (src->refused_version > 0) {
+        mk_buf_printf(json, ",\"refused_version\":%llu", (unsigned long long)src->refused_version);
+        trouble = "its operator has signed a Deployment that does not descend from its verified "
+                  "roster, and that is not followed; see `coalition doctor`";
+    }
     if (trouble[0] != '\0') {
         mk_buf_put_str(json, ",\"trouble\":");
         mk_print_json_str(json, mk_str_of(trouble));

@@ -112,6 +112,8 @@ void span_snapshot(const struct mk_machine *m, struct mk_buf *out)
     }
     if (m->revision >= SPAN_REVISION_LOSSES)
         coa_table_save(&s->losses, out);
+    if (m->revision >= SPAN_REVISION_DESCENT)
+        coa_table_save(&s->approvals, out);
     mk_encode(out, &span_saved_type, &saved);
     mk_buf_done(&inner);
     mk_arena_done(&arena);
@@ -131,6 +133,7 @@ void span_clear(struct span *s)
     coa_table_clear(&s->consents);
     coa_table_clear(&s->lineage);
     coa_table_clear(&s->losses);
+    coa_table_clear(&s->approvals);
     s->progress = (struct span_progress){0};
 }
 
@@ -214,6 +217,8 @@ int span_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault
     }
     if (m->revision >= SPAN_REVISION_LOSSES)
         coa_table_load(&span_of(m)->losses, &in);
+    if (m->revision >= SPAN_REVISION_DESCENT)
+        coa_table_load(&span_of(m)->approvals, &in);
     if (in.failed)
         return mk_fault(reterr, MK_EMALFORMED,
                         "snapshot: the observer framework's state is damaged");

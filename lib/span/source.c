@@ -306,7 +306,8 @@ static void source_unbind(struct span_source *src)
     if (src->bond != NULL)
         mk_bond_unwatch(src->bond, &src->watch);
     mk_bond_close(src->bond);
-    src->bond = NULL;
+    mk_bond_close(src->pinned);
+    src->bond = src->pinned = NULL;
     src->failed = false;
     src->handed_over = false;
     src->crossing = false;
@@ -335,11 +336,12 @@ static void source_bind(struct span_source *src)
                              .roster = d->roster,
                              .addresses = d->addresses.v,
                              .n_addresses = d->addresses.n,
-                             .trust = span_seat_trust(seat)};
+                             .trust = span_verified_trust(seat)};
     struct mk_fault fault;
 
     r.operator_.v = src->operator_ = *span_seat_operator(seat);
     src->enrolled = d->version;
+    src->anchored = span_has_owners(seat);
     if (mk_bond_open(mk_host_network(src->driver->host), &src->bond, &r, &fault) == 0)
         mk_bond_watch(src->bond, &src->watch);
     else
@@ -354,7 +356,8 @@ static void source_notice_handover(struct span_source *src)
     if (!src->handed_over)
         src->handed_ns = mk_now(src->driver->loop);
     src->handed_over = span_revision(src->driver->span) >= 2 &&
-                       mk_bond_handed_over(src->bond, &h.record, &h.chain, &arena);
+                       mk_bond_handed_over(src->bond, &h.record, &h.chain, &arena) &&
+                       span_source_may_enrol(src, &h.record);
     mk_arena_done(&arena);
 }
 
@@ -391,7 +394,15 @@ static void source_follow(struct span_source *src)
     struct mk_bond_status bond;
 
     mk_bond_status(src->bond, &bond);
-    if (bond.state == MK_BOND_FAILED || (src->failed && src->queued == 0)) {
+    if (span_source_has_strayed(src, &bond) && bond.state != MK_BOND_FAILED) {
+        source_unbind(src);
+        source_wake(src);
+    } else if (span_source_weigh_offer(src) || span_source_breaks_pin(src, &bond)) {
+        source_close_feeds(src);
+        if (!src->crossing)
+            src->crossing_ns = mk_now(src->driver->loop);
+        src->crossing = true;
+    } else if (bond.state == MK_BOND_FAILED || (src->failed && src->queued == 0)) {
         span_source_pause(src, src->failed ? src->trouble.text : bond.text);
     } else if ((enrolled != src->enrolled && enrolled > bond.version) ||
                !mk_peer_eq(&src->operator_, span_seat_operator(source_seat(src)))) {
@@ -413,6 +424,7 @@ static void source_change_hands(struct span_source *src)
     source_unbind(src);
     src->member = source_seat(src)->member;
     src->paused_ns = 0;
+    src->refused_version = 0;
     src->suspect = false;
     src->trouble.text[0] = '\0';
 }
@@ -487,6 +499,7 @@ void span_source_sync(struct span_source *src)
     if (memcmp(&src->member, &source_seat(src)->member, sizeof src->member) != 0)
         source_change_hands(src);
     if (source_seat(src)->activity.bars != 0) {
+        src->refused_version = 0;
         source_unbind(src);
         return;
     }

@@ -89,7 +89,7 @@ int span_check_span(const void *content, const struct coa_organism_config *confi
 /** span_check(), and that each member is the fabric, the clock, or has a role of the mask `roles`.
  */
 int span_check_roles(const struct span_frame *f, unsigned roles, struct mk_fault *reterr);
-extern const struct coa_command span_commands[]; /* `enrol`, `dismiss` and `accept-gaps` */
+extern const struct coa_command span_commands[]; /* `enrol`, `dismiss` and `accept-...` */
 /** The name of a choice among a service's `values`, from which `enrol --as` takes its roles. */
 #define SPAN_ROLE_NAMES "SourceRole"
 /** Like coa_tool_execute(), for one of the organism's own commands. */
@@ -134,6 +134,9 @@ MK_STRUCT_DECLARE(span_accept, SPAN_ACCEPT_TABLE)
     F(S, mk_roster_changes, chain) /* from the enrolled roster to the one that signed */ \
     F(S, mk_blob, carried)         /* pc(Carried) */
 MK_STRUCT_DECLARE(span_carry, SPAN_CARRY_TABLE)
+/** The observer's owners follow a record that does not descend from the member's roster. */
+#define SPAN_ACCEPT_DEPLOYMENT_TABLE(F, S) F(S, mk_deployment, record)
+MK_STRUCT_DECLARE(span_accept_deployment, SPAN_ACCEPT_DEPLOYMENT_TABLE)
 #define SPAN_COMMAND_TABLE(F, S)                                                                \
     F(S, Observe, 0, span_observe, observe)       /* from the roster; answers pc(SpanCounts) */ \
     F(S, Seal, 1, mk_unit, seal)                  /* from the roster; ends what is due */       \
@@ -143,7 +146,8 @@ MK_STRUCT_DECLARE(span_carry, SPAN_CARRY_TABLE)
     F(S, Skip, 5, span_skip, skip)                /* from the roster */                         \
     F(S, Handover, 6, span_handover, handover)    /* from the roster; revision 2 */             \
     F(S, AcceptGaps, 7, span_accept, accept_gaps) /* from our operator or roster; revision 3 */ \
-    F(S, Carry, 8, span_carry, carry)             /* from the roster; revision 3 */
+    F(S, Carry, 8, span_carry, carry)             /* from the roster; revision 3 */             \
+    F(S, AcceptDeployment, 9, span_accept_deployment, accept_deployment) /* revision 5 */
 MK_ENUM_DECLARE(span_command, SPAN_COMMAND_TABLE)
 /** Appends a command as it travels. evidence: one exhibit a pointer of an Observe; else NULL. */
 void span_command_put(struct mk_buf *out, const struct span_command *c,
@@ -276,9 +280,10 @@ struct span_rules {
     bool (*expects)(const struct mk_machine *m, const struct mk_id *stable_id);
 };
 
-#define SPAN_REVISION_RUNS 3u   /* from which backlogs are observed whole, and gaps reported */
-#define SPAN_REVISION_GROWTH 3u /* from which fields that a source has added are skipped */
-#define SPAN_REVISION_LOSSES 4u /* from which no peer that may lie has data dropped alone */
+#define SPAN_REVISION_RUNS 3u    /* from which backlogs are observed whole, and gaps reported */
+#define SPAN_REVISION_GROWTH 3u  /* from which fields that a source has added are skipped */
+#define SPAN_REVISION_LOSSES 4u  /* from which no peer that may lie has data dropped alone */
+#define SPAN_REVISION_DESCENT 5u /* from which a member's operator does not outrank its owners */
 /** In key(): reports the commit as a gap of its own. */
 void span_report_unreadable(struct span *s, struct mk_apply *a, const struct mk_resolved *c);
 /** The revision of the frame's rules that is in force (machine.h). */

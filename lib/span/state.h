@@ -6,7 +6,7 @@
  *   vacancies.c  how seats come back      gaps.c      who may pass over commits
  *   runs.c     backlogs of any length      missing.c   what was passed over
  *   carry.c    members that keep their state
- *   losses.c   who may have data dropped
+ *   losses.c   who may have data dropped     descent.c   which Deployments are followed
  *   late.c     machines that begin to observe with a revision
  *
  * Whatever has a fixed size is a datum, so the codec writes and checks it in snapshots. */
@@ -145,6 +145,14 @@ MK_STRUCT_DECLARE(span_missing, SPAN_MISSING_TABLE)
     F(S, mk_u64, missing)
 MK_STRUCT_DECLARE(span_consent, SPAN_CONSENT_TABLE)
 
+/** A peer's AcceptDeployment, while it waits for those of others. With the peer zero, the last one
+ * that took effect. */
+#define SPAN_APPROVAL_TABLE(F, S) \
+    F(S, mk_member_id, member)    \
+    F(S, mk_peer, peer)           \
+    F(S, mk_id, record) /* H(pc(Deployment)) */
+MK_STRUCT_DECLARE(span_approval, SPAN_APPROVAL_TABLE)
+
 /** A deployment that a verified certificate of a carry names. */
 #define SPAN_LINEAGE_TABLE(F, S) \
     F(S, mk_member_id, member)   \
@@ -199,6 +207,7 @@ struct span {
     struct coa_table gaps;                                    /* of span_gap; from revision 1 */
     struct coa_table checkpoints, missing, consents, lineage; /* from SPAN_REVISION_RUNS */
     struct coa_table losses;                                  /* from SPAN_REVISION_LOSSES */
+    struct coa_table approvals;                               /* from SPAN_REVISION_DESCENT */
 };
 
 static inline struct span *span_of(const struct mk_machine *m)
@@ -240,9 +249,40 @@ const char *span_seat_state(const struct span *s, const struct span_seat *seat);
 const char *span_role_label(const struct span *s, unsigned role);
 void span_seat_done(struct span_seat *seat);
 void span_seats_clear(struct span *s);
+bool span_seat_has_record(const struct span_seat *seat, const struct mk_deployment *r);
+/** Checks its version, signature and trust. seat may be NULL. 0, or the result of mk_refuse(). */
+int span_check_record(const struct span *s, struct mk_apply *a, const struct span_enrol *e,
+                      const struct span_seat *seat);
+/** Enrols a checked record, and forgets the rosters that were verified before. */
+void span_seat_replace(struct span *s, struct span_seat *seat, const struct mk_deployment *r);
 int span_apply_enrol(struct span *s, struct mk_apply *a, const struct span_enrol *e);
 int span_apply_handover(struct span *s, struct mk_apply *a, const struct span_handover *h);
 int span_apply_dismiss(struct span *s, struct mk_apply *a, const struct mk_member_id *member);
+
+/* descent.c */
+enum span_descent {
+    SPAN_DESCENT_NONE,
+    SPAN_DESCENT_SAME,  /* it says only what the seat has verified */
+    SPAN_DESCENT_HOSTS, /* another deployment, on the verified hosts */
+};
+/** What its record states, or what its chain of rosters has shown since. */
+struct mk_trust span_verified_trust(const struct span_seat *seat);
+/** Is it enrolled, and known to have majority trust? */
+bool span_has_owners(const struct span_seat *seat);
+/** Is that so, and SPAN_REVISION_DESCENT in force? */
+bool span_requires_descent(const struct span *s, const struct span_seat *seat);
+/** known may be NULL. */
+bool span_same_roster(const struct mk_roster *known, const struct mk_roster *r);
+/** For a seat that has owners. */
+enum span_descent span_descent_of(const struct span *s, const struct span_seat *seat,
+                                  const struct mk_deployment *r);
+/** May the sender move the seat to r? 0, or the result of mk_refuse(). */
+int span_check_descent(const struct span *s, struct mk_apply *a, const struct span_seat *seat,
+                       const struct mk_deployment *r);
+/** Has an AcceptDeployment of that member ever taken effect? */
+bool span_was_accepted(const struct span *s, const struct span_seat *seat);
+void span_approvals_forget(struct span *s, const struct mk_member_id *member);
+int span_apply_accept_deployment(struct span *s, struct mk_apply *a, const struct mk_deployment *r);
 
 /* vacancies.c */
 /** May the seat go to a new member? */

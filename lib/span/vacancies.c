@@ -119,6 +119,7 @@ static void vacancy_clear(struct span *s, struct span_seat *seat)
     span_cases_forget(s, seat);
     span_gaps_forget(s, &barred.member);
     span_missing_forget(s, &barred.member);
+    span_approvals_forget(s, &barred.member);
     coa_table_remove_range(&s->checkpoints,
                            coa_table_range(&s->checkpoints, &barred.member, sizeof barred.member));
     coa_table_remove_range(&s->lineage,

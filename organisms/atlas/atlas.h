@@ -112,11 +112,19 @@ MK_STRUCT_DECLARE(atlas_carried_card, ATLAS_CARRIED_CARD_TABLE)
     F(S, mk_signature, signature)
 MK_STRUCT_DECLARE(atlas_set_operator, ATLAS_SET_OPERATOR_TABLE)
 
+/** A peer's vote: a quorum of that member's hosts names `next` as their operator. */
+#define ATLAS_APPOINT_TABLE(F, S) \
+    F(S, mk_id, member)           \
+    F(S, mk_peer, next)           \
+    F(S, mk_u64, number) /* of this appointment among the member's, from 1 */
+MK_STRUCT_DECLARE(atlas_appoint, ATLAS_APPOINT_TABLE)
+
 #define ATLAS_COMMAND_TABLE(F, S)                                      \
     F(S, Publish, 0, atlas_card, publish)                              \
     F(S, SetOperator, 1, atlas_set_operator, set_operator)             \
     F(S, Report, 2, atlas_signed_report, report) /* from revision 1 */ \
-    F(S, Carry, 3, atlas_carried_card, carry)    /* from revision 2 */
+    F(S, Carry, 3, atlas_carried_card, carry)    /* from revision 2 */ \
+    F(S, Appoint, 4, atlas_appoint, appoint)     /* from revision 4 */
 MK_ENUM_DECLARE(atlas_command, ATLAS_COMMAND_TABLE)
 
 /** Fills the signature, by the operator before (or the default one): over "atlas.operator.v1" ||

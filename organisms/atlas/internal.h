@@ -3,6 +3,7 @@
 #define ORGANISMS_ATLAS_INTERNAL_H
 
 #include "atlas/atlas.h"
+#include "table.h"
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
@@ -12,6 +13,7 @@
 #define ATLAS_EARLIER 2u
 #define ATLAS_REVISION_EARLIER 2u
 #define ATLAS_REVISION_FRESH 3u /* from which old votes cannot be used again */
+#define ATLAS_REVISION_APPOINT 4u
 
 /** atlas_surfaces keeps the length that it was released with. */
 extern const struct mk_surface_spec atlas_revised_surfaces[3];
@@ -33,6 +35,32 @@ int atlas_apply_carry(struct mk_apply *ap, const struct atlas_carried_card *by);
 /** Applies the command Report, about a member of the catalogue. */
 int atlas_apply_report(struct mk_apply *ap, uint16_t revision,
                        const struct atlas_signed_report *by);
+
+/* appointed.c */
+#define ATLAS_APPOINTED_TABLE(F, S) \
+    F(S, mk_id, member)             \
+    F(S, mk_peer, key)              \
+    F(S, mk_u64, number)
+MK_STRUCT_DECLARE(atlas_appointed, ATLAS_APPOINTED_TABLE)
+#define ATLAS_BALLOT_TABLE(F, S) \
+    F(S, mk_id, member)          \
+    F(S, mk_peer, peer)          \
+    F(S, mk_peer, next)
+MK_STRUCT_DECLARE(atlas_ballot, ATLAS_BALLOT_TABLE)
+/** Each member's last appointment, and the votes for its next. In snapshots from revision 4. */
+struct atlas_appointments {
+    struct coa_table appointed, ballots;
+};
+struct coa_sighting;
+void atlas_appointments_init(struct atlas_appointments *ret);
+/** Lent from the machine. */
+const struct atlas_appointments *atlas_appointments_of(const struct mk_machine *m);
+/** Applies the command Appoint to the state m of its member. */
+int atlas_apply_appoint(struct mk_apply *ap, struct atlas_appointments *x,
+                        struct atlas_member_state *m, const struct atlas_appoint *c);
+/** Does the state lack this peer's vote for what it has seen? */
+bool atlas_must_appoint(const struct atlas_appointments *x, struct atlas_appoint *ret,
+                        const struct coa_sighting *s, const struct mk_peer *self);
 
 /** The part of a member's driver that reports. Set the first two fields; free `referents`. */
 struct atlas_observer {

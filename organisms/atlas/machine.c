@@ -38,6 +38,7 @@ struct atlas {
     const struct coa_atlas_member **by_id; /* content.members, sorted by stable id */
     struct atlas_member_state *states;     /* in the order of content.members */
     struct mk_opt_peer default_operator;
+    struct atlas_appointments appointments;
 };
 
 /* What a snapshot carries beside the map: members in catalogue order. */
@@ -84,6 +85,11 @@ bool atlas_is_by_operator(const struct mk_machine *machine, const struct atlas_c
 
     return by != NULL && mk_peer_eq(by, &card->operator) &&
            memcmp(card->member_id.b, fits.b, sizeof fits.b) == 0;
+}
+
+const struct atlas_appointments *atlas_appointments_of(const struct mk_machine *machine)
+{
+    return &mk_container_of(machine, struct atlas, machine)->appointments;
 }
 
 /* --- publish -------------------------------------------------------------------------------- */
@@ -175,10 +181,20 @@ static int atlas_set_operator(struct atlas *a, struct mk_apply *ap,
     return 0;
 }
 
+static int atlas_appoint(struct atlas *a, struct mk_apply *ap, const struct atlas_appoint *c)
+{
+    struct atlas_member_state *m = atlas_find(a, &c->member);
+
+    if (m == NULL)
+        return mk_refuse(ap, "member: not in this coalition's catalogue");
+    return atlas_apply_appoint(ap, &a->appointments, m, c);
+}
+
 static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct mk_bytes command)
 {
     static const uint32_t last[] = {atlas_command_SetOperator, atlas_command_Report,
-                                    atlas_command_Carry, atlas_command_Carry};
+                                    atlas_command_Carry, atlas_command_Carry,
+                                    atlas_command_Appoint};
     struct atlas *a = mk_container_of(machine, struct atlas, machine);
     const struct atlas_command *c =
         mk_apply_command_until(ap, &atlas_command_type, last[machine->revision], command);
@@ -190,6 +206,8 @@ static int atlas_apply(struct mk_machine *machine, struct mk_apply *ap, struct m
         return atlas_publish(a, ap, &c->u.publish);
     if (c->tag == atlas_command_SetOperator)
         return atlas_set_operator(a, ap, &c->u.set_operator);
+    if (c->tag == atlas_command_Appoint)
+        return atlas_appoint(a, ap, &c->u.appoint);
     if (c->tag == atlas_command_Carry && !atlas_is_by_operator(machine, &c->u.carry.earlier.card))
         return mk_refuse(ap, "card: not by the operator of a member of this coalition");
     if (c->tag == atlas_command_Carry)
@@ -220,7 +238,17 @@ static void atlas_snapshot(const struct mk_machine *machine, struct mk_buf *out)
     const struct atlas *a = mk_container_of(machine, struct atlas, machine);
     const struct atlas_state s = {a->default_operator, {a->states, a->content.members.n}};
 
+    if (machine->revision >= ATLAS_REVISION_APPOINT) {
+        coa_table_save(&a->appointments.appointed, out);
+        coa_table_save(&a->appointments.ballots, out);
+    }
     mk_encode(out, &atlas_state_type, &s);
+}
+
+static void atlas_clear_appointments(struct atlas *a)
+{
+    coa_table_clear(&a->appointments.appointed);
+    coa_table_clear(&a->appointments.ballots);
 }
 
 static int atlas_restore(struct mk_machine *machine, struct mk_bytes snapshot,
@@ -228,9 +256,18 @@ static int atlas_restore(struct mk_machine *machine, struct mk_bytes snapshot,
 {
     struct atlas *a = mk_container_of(machine, struct atlas, machine);
     struct mk_arena arena = {0};
+    struct mk_reader in = {snapshot.p, snapshot.n};
     struct atlas_state s;
-    int rv = mk_decode(&s, &atlas_state_type, snapshot, &arena, reterr);
+    int rv;
 
+    atlas_clear_appointments(a);
+    if (machine->revision >= ATLAS_REVISION_APPOINT) {
+        coa_table_load(&a->appointments.appointed, &in);
+        coa_table_load(&a->appointments.ballots, &in);
+    }
+    if (in.failed)
+        return mk_fault(reterr, MK_EMALFORMED, "atlas: the snapshot's appointments are damaged");
+    rv = mk_decode(&s, &atlas_state_type, MK_BYTES(in.p, in.n), &arena, reterr);
     if (rv == 0 && s.members.n != a->content.members.n)
         rv = mk_fault(reterr, MK_EMALFORMED,
                       "atlas: the snapshot has %zu members, the catalogue %zu", s.members.n,
@@ -280,15 +317,17 @@ static void atlas_free(struct mk_machine *machine)
 {
     struct atlas *a = mk_container_of(machine, struct atlas, machine);
 
+    atlas_clear_appointments(a);
     mk_arena_done(&a->arena);
     mk_free(a);
 }
 
 static const struct mk_machine_ops atlas_ops = {
     .name = "atlas",
-    .version = 2,  /* 2: a stale version is refused by MK_ESTALE */
-    .revision = 3, /* 1: Report and `observed`; 2: Carry and `earlier`; 3: fresh votes */
-    .baseline = 3,
+    .version = 2, /* 2: a stale version is refused by MK_ESTALE */
+    .revision =
+        4, /* 1: Report and `observed`; 2: Carry and `earlier`; 3: fresh votes; 4: Appoint */
+    .baseline = 4,
     .surfaces = atlas_revised_surfaces,
     .n_surfaces = MK_COUNT(atlas_revised_surfaces),
     .apply = atlas_apply,
@@ -310,6 +349,7 @@ int atlas_machine_new(struct mk_machine **ret, struct mk_bytes content, struct m
     struct mk_bytes own = {mk_arena_copy(&a->arena, content.p, content.n), content.n};
     int rv = mk_decode(&a->content, &coa_atlas_content_type, own, &a->arena, reterr);
 
+    atlas_appointments_init(&a->appointments);
     if (rv != 0) {
         atlas_free(&a->machine);
         return rv;

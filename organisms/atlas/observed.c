@@ -204,6 +204,18 @@ static bool observed_sign(struct atlas_observer *o, struct atlas_signed_report *
     return true;
 }
 
+static void observed_send_appointment(struct atlas_observer *o)
+{
+    struct atlas_command c = {atlas_command_Appoint};
+    const struct coa_sighting *s;
+
+    for (size_t i = 0; !o->busy && (s = coa_referents_at(o->referents, i)) != NULL; i++) {
+        if (atlas_must_appoint(atlas_appointments_of(o->machine), &c.u.appoint, s,
+                               mk_host_peer(o->host)))
+            o->busy = mk_host_execute_value(o->host, &o->exec, &atlas_command_type, &c) == 0;
+    }
+}
+
 static void observed_looked(void *arg)
 {
     struct atlas_observer *o = arg;
@@ -214,6 +226,8 @@ static void observed_looked(void *arg)
 
     if (!mk_host_founded(o->host) || o->machine->revision == 0)
         return;
+    if (o->machine->revision >= ATLAS_REVISION_APPOINT)
+        observed_send_appointment(o);
     for (size_t i = 0; !o->busy && (s = coa_referents_at(o->referents, i)) != NULL; i++) {
         if ((last != NULL && mk_id_eq(&last->member, &s->member)) ||
             !observed_report_of(&by->report, s))

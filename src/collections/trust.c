@@ -1,4 +1,5 @@
 /* See mosaik/trust.h. */
+#include <internal/descent.h>
 #include <mosaik/trust.h>
 
 #include "collections/certificate.h"
@@ -27,6 +28,17 @@ size_t mk_trust_to_fork(const struct mk_trust *t, const struct mk_roster *r)
 {
     /* Two quorums share so many members. Without seals, a leader alone can fork. */
     return mk_trust_tolerates_liars(t, r->epoch) ? 2 * mk_trust_quorum(t, r) - r->peers.n : 1;
+}
+
+bool mk_trust_keeps_hosts(const struct mk_trust *known_trust, const struct mk_roster *known,
+                          const struct mk_trust *next_trust, const struct mk_roster *next)
+{
+    bool same = next->peers.n == known->peers.n;
+
+    for (size_t i = 0; same && i < known->peers.n; i++)
+        same = mk_roster_has(next, &known->peers.v[i]);
+    return same && mk_trust_tolerates_liars(next_trust, next->epoch) &&
+           next_trust->rule >= known_trust->rule;
 }
 
 bool mk_trust_lowers(const struct mk_trust *known, const struct mk_trust *offered)

@@ -102,9 +102,10 @@ struct mk_bond {
     struct mk_network *network;
     struct mk_list node; /* of network->bonds */
     struct mk_reference reference;
-    struct mk_arena arena;    /* of reference */
-    struct mk_peer operator_; /* the reference's, or the key that it has passed to */
-    bool superseded;          /* `version` is a former operator's */
+    struct mk_arena arena;             /* of reference */
+    struct mk_peer operator_;          /* the reference's, or the key that it has passed to */
+    struct mk_signature newest_record; /* of which the watchers were told */
+    bool superseded;                   /* `version` is a former operator's */
 
     enum mk_bond_state state;
     int error;
@@ -211,6 +212,12 @@ void mk_bond_compare_rosters(struct mk_bond *b);
 struct mk_bond_floor mk_bond_recall_floor(struct mk_env *e, const struct mk_id *stable_id);
 void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,
                             const struct mk_bond_floor *floor);
+/** For a reference that names no roster under a trust: does d continue the rosters that the bond
+ * has verified under one? If not, b->why says so. If d names another roster for the same
+ * deployment, *io_first becomes the verified one, lent from a. */
+bool mk_bond_record_descends(struct mk_bond *b, const struct mk_roster **io_first,
+                             const struct mk_deployment *d, const struct mk_trust *trust,
+                             struct mk_arena *a);
 /** The last key that the reference's operator is known to have passed to, or else that one. */
 struct mk_peer mk_bond_recall_operator(struct mk_env *e, const struct mk_reference *r);
 void mk_bond_remember_operator(struct mk_env *e, const struct mk_reference *r,

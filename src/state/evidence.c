@@ -14,6 +14,7 @@
 #include "collections/surface.h"
 #include "state/carry.h"
 
+#include <internal/descent.h>
 #include <internal/evidence.h>
 #include <mosaik/deployment.h>
 #include <string.h>
@@ -58,6 +59,22 @@ static struct mk_reader_memory *evidence_known(const struct mk_evidence_book *b,
     size_t at = evidence_place_of(b, deployment);
 
     return at < b->n && mk_id_eq(&b->v[at].deployment, deployment) ? b->v[at].memory : NULL;
+}
+
+const struct mk_roster *mk_evidence_book_roster(const struct mk_evidence_book *b,
+                                                const struct mk_id *deployment, uint64_t epoch)
+{
+    const struct mk_reader_memory *m = evidence_known(b, deployment);
+
+    return m != NULL ? mk_reader_roster(m, epoch > 0 ? epoch : mk_reader_epoch(m)) : NULL;
+}
+
+struct mk_trust mk_evidence_book_trust(const struct mk_evidence_book *b,
+                                       const struct mk_id *deployment)
+{
+    const struct mk_reader_memory *m = evidence_known(b, deployment);
+
+    return m != NULL ? *mk_reader_trust(m) : (struct mk_trust){0};
 }
 
 static void evidence_put_known(struct mk_evidence_book *b, const struct mk_id *deployment,

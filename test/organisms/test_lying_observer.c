@@ -272,6 +272,45 @@ static void hand_over_twice(void)
     }
 }
 
+static int appoint(unsigned by, uint8_t next, uint64_t number)
+{
+    return say(by, &atlas_command_type,
+               &(struct atlas_command){atlas_command_Appoint,
+                                       .u.appoint = {*atlas_subject(), t.keys[next].peer, number}});
+}
+
+static int publish_card(unsigned operator_)
+{
+    const struct coa_atlas_member *m =
+        ((const struct coa_atlas_content *)t.example.start.content)->members.v;
+    struct atlas_command c = {atlas_command_Publish,
+                              .u.publish = {mk_member_id_of(&m->stable_id), m->stable_id, m->kind,
+                                            m->role, .version = t.s->index}};
+
+    atlas_card_sign(&c.u.publish, &t.roster.deployment, &t.keys[operator_]);
+    return say(CLIENT, &atlas_command_type, &c);
+}
+
+static void test_a_card_follows_the_operator_that_a_quorum_reports(void **state)
+{
+    (void)state;
+    found("atlas", NULL, 0);
+    for (unsigned i = 0; i < 3; i++)
+        assert_int_equal(appoint(i, CLIENT, 1), 0);
+    assert_int_equal(publish_card(CLIENT), 0);
+    assert_int_equal(appoint(CLIENT, LIAR, 2), MK_EREFUSED);
+    assert_int_equal(appoint(LIAR, LIAR, 2), 0);
+    for (unsigned i = 0; i < 4; i++) /* two peers, twice each */
+        assert_int_equal(appoint(1 + i % 2, 1, 2), 0);
+    assert_int_equal(publish_card(LIAR), MK_EREFUSED);
+    assert_int_equal(publish_card(1), MK_EREFUSED);
+    assert_int_equal(appoint(3, 1, 2), 0);
+    assert_int_equal(mk_map_count(mk_state_surfaces(t.s), ATLAS_CARDS), 0);
+    assert_int_equal(publish_card(CLIENT), MK_EREFUSED);
+    assert_int_equal(publish_card(1), 0);
+    assert_int_equal(appoint(LIAR, CLIENT, 1), MK_EREFUSED);
+}
+
 static void test_replayed_reports_restore_no_operator(void **state)
 {
     (void)state;
@@ -497,6 +536,25 @@ static void test_a_member_invents_no_operators(void **state)
     assert_a_member_has_one_key(enrol_voice);
 }
 
+static void test_other_hosts_of_a_source_take_a_quorum(void **state)
+{
+    struct span_command c = {span_command_AcceptDeployment}, other = c;
+
+    (void)state;
+    found_frame();
+    bed_redeploy(&t.source);
+    other.u.accept_deployment.record = bed_enrolment(&t.source, SPAN_JUDGE).u.enrol.record;
+    bed_redeploy(&t.source);
+    c.u.accept_deployment.record = bed_enrolment(&t.source, SPAN_JUDGE).u.enrol.record;
+    assert_int_equal(say_to_frame(CLIENT, c, NULL), MK_EREFUSED);
+    assert_int_equal(say_to_frame(3, other, NULL), 0);
+    for (unsigned i = 0; i < 4; i++) /* two peers, twice each */
+        assert_int_equal(say_to_frame(i % 2, c, NULL), 0);
+    assert_int_equal(frame()->seats[0].record.version, 1);
+    assert_int_equal(say_to_frame(2, c, NULL), 0);
+    assert_int_equal(frame()->seats[0].record.version, 3);
+}
+
 /* --- intents ---------------------------------------------------------------------------------- */
 
 static int say_to_router(unsigned by, const struct intents_command *c)
@@ -581,6 +639,10 @@ int main(void)
         BOTH(test_copying_an_intent_gives_no_right_to_withdraw_it),
         cmocka_unit_test_setup_teardown(test_an_intent_keeps_its_sender_across_revision_2,
                                         at_released, tear_down),
+        cmocka_unit_test_setup_teardown(test_a_card_follows_the_operator_that_a_quorum_reports,
+                                        at_newest, tear_down),
+        cmocka_unit_test_setup_teardown(test_other_hosts_of_a_source_take_a_quorum, at_newest,
+                                        tear_down),
         cmocka_unit_test(test_no_member_withholds_a_built_in_revision),
     };
 

@@ -62,6 +62,22 @@ def handshake() -> None:
     replace('east', OWNERS, *PROGRAM)
 
 
+def cards() -> None:
+    """the Atlas takes the card of the new key, and no longer one of the replaced key"""
+    publish = 'atlas', 'publish', 'north', '--member', 'pledges', *WAIT
+    until(lambda: run(*publish, *HEIR).status == 0, "the new key's card")
+    fails(1, "not this member's operator", *publish, *OPERATOR)
+
+
+def copies() -> None:
+    """`rotate` believes no file about the operator, and its advice names the user's own file"""
+    head, row, rest = Path('harbour.toml').read_text(encoding='utf-8').partition('[[organism]]')
+    Path('listed.toml').write_text(head + row + rest.replace(peer('operator'), peer('heir'), 1), encoding='utf-8')
+    assert 'its state is kept' in checked('rotate', 'listed.toml', compose(3, *HEIR), *KEEP, *HEIR, '-o', 'no', '--dry-run')
+    said = run('rotate', 'north', '3.toml', '--propose', '--empty', *HEIR, '-o', 'stale', '--timeout', '3').err
+    assert 'name the present members in 3.toml' in said, said
+
+
 def mistakes() -> None:
     """an edited file, another organism and the former key are refused"""
     edit('100.toml', 'edited.toml', ('= 100', '= 200'))
@@ -114,4 +130,4 @@ def modules() -> None:
     assert 'This node follows them' in start('east')
 
 
-main([handshake, mistakes, settings, real_change, modules])
+main([handshake, cards, copies, mistakes, settings, real_change, modules])

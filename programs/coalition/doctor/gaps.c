@@ -41,6 +41,21 @@ static bool gaps_is_id(const char *text)
     return text[strspn(text, "0123456789abcdef")] == '\0';
 }
 
+static void gaps_check_refused(struct doctor *d, const char *name, const json_t *member)
+{
+    if (json_object_get(member, "refused_version") == NULL)
+        return;
+    doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
+                mk_arena_printf(&d->arena,
+                                "ask the source's owners; only if they confirm the new hosts, run "
+                                "`coalition accept-deployment @ %s RECORD --key FILE`",
+                                name),
+                "%s does not follow version %lld of its source %s (%.16s): the operator's "
+                "Deployment does not descend from the source's verified roster",
+                name, (long long)number_of(member, "refused_version"), text_at(member, "role"),
+                text_at(member, "member"));
+}
+
 void doctor_check_gaps(struct doctor *d, const json_t *component)
 {
     const json_t *driver = json_object_get(component, "driver"), *member;
@@ -54,6 +69,7 @@ void doctor_check_gaps(struct doctor *d, const json_t *component)
         struct mk_buf gaps = {0};
         bool exact;
 
+        gaps_check_refused(d, name, member);
         if (missing <= 0 || !gaps_is_id(id))
             continue;
         exact = gaps_describe(&gaps, driver, id);

@@ -426,6 +426,11 @@ static int compose_observe(struct composing *c, const struct member *m)
                  MK_HEX(&of.reference.stable_id), operator_);
     if (m->role != NULL || (of.is_module && of.kind == COA_ALMANAC))
         coa_toml_text(&c->members, "role", mk_str_of(m->role != NULL ? m->role : "clock"));
+    if (of.reference.trust.rule != MK_TRUST_ALL)
+        complain(STATUS_DONE,
+                 "warning: the operator of %s can forge this input until the observer first hears "
+                 "it; to pin its hosts, list both organisms in one coalition",
+                 m->path);
     compose_span(c, m, &of);
     return 0;
 }

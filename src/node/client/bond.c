@@ -9,7 +9,8 @@
  * deployment, everything on the bond is opened again on that one, from a fresh
  * snapshot; the old certificates stay on disk. No Deployment lowers the trust, and none
  * replaces a roster that the file names together with a trust; only that committee's certificate
- * of a successor does (carried.c). The operator is the key at the end
+ * of a successor does (carried.c). A roster that was verified under a trust is replaced only by one
+ * with the same hosts (memory.c). The operator is the key at the end
  * of the hand-overs from the one in the file, and is remembered too.
  *
  * Every decision is in mk_bond_advance(), called whenever a link, a Deployment or
@@ -440,7 +441,8 @@ static int bond_newest_record(struct mk_bond *b, struct mk_deployment *ret)
 
 /** The roster and the trust that d gives. False: it is passed over, and b->why says why. */
 static bool bond_takes(struct mk_bond *b, const struct mk_deployment *d,
-                       const struct mk_roster **ret_first, struct mk_trust *ret_trust)
+                       const struct mk_roster **ret_first, struct mk_trust *ret_trust,
+                       struct mk_arena *a)
 {
     *ret_first = b->reference.has_version0 ? &b->reference.roster : NULL;
     *ret_trust = b->reference.trust;
@@ -449,7 +451,9 @@ static bool bond_takes(struct mk_bond *b, const struct mk_deployment *d,
         *ret_first = NULL;
         *ret_trust = mk_trust_join(ret_trust, &(struct mk_trust){b->floor.rule, d->roster.epoch});
     }
-    return mk_deployment_anchor(d, ret_first, ret_trust, &b->why) == 0;
+    return mk_deployment_anchor(d, ret_first, ret_trust, &b->why) == 0 &&
+           (bond_is_anchored(b) || b->floor.rule == MK_TRUST_ALL ||
+            mk_bond_record_descends(b, ret_first, d, ret_trust, a));
 }
 
 static bool bond_pin_holds(struct mk_bond *b, const struct mk_id *content, uint64_t version)
@@ -472,7 +476,7 @@ static bool bond_passes_over(struct mk_bond *b, const struct mk_deployment *d)
     return mk_bond_continues(b, &d->deployment) || mk_carried_defers(b, d->version);
 }
 
-static void bond_resolve(struct mk_bond *b)
+static void bond_resolve(struct mk_bond *b, struct mk_arena *a)
 {
     const struct mk_roster *first;
     struct mk_trust trust;
@@ -495,7 +499,11 @@ static void bond_resolve(struct mk_bond *b)
         bond_fail(b, rv);
         return;
     }
-    if (rv == 0 && bond_takes(b, &d, &first, &trust) &&
+    if (rv == 0 && memcmp(&b->newest_record, &d.signature, sizeof d.signature) != 0) {
+        b->newest_record = d.signature; /* a watcher may act on one that the bond passes over */
+        mk_later(b->network->env, &b->tell);
+    }
+    if (rv == 0 && bond_takes(b, &d, &first, &trust, a) &&
         (!b->bound || b->superseded || d.version > b->version ||
          mk_trust_lowers(&trust, &b->component.trust)) &&
         !bond_passes_over(b, &d)) {
@@ -523,9 +531,12 @@ static void bond_resolve(struct mk_bond *b)
 
 void mk_bond_advance(struct mk_bond *b)
 {
+    struct mk_arena arena = {0};
+
     if (b->state == MK_BOND_FAILED)
         return;
-    bond_resolve(b);
+    bond_resolve(b, &arena);
+    mk_arena_done(&arena);
     if (b->state == MK_BOND_FAILED || !b->bound)
         return;
     mk_succession_advance(b);

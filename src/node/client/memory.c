@@ -13,6 +13,9 @@
 #include "node/network.h"
 #include "node/client/carried.h"
 
+#include <internal/descent.h>
+#include <mosaik/roster.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -145,6 +148,48 @@ void mk_bond_remember_floor(struct mk_env *e, const struct mk_id *stable_id,
     mk_buf_put(&b, floor->deployment.b, sizeof floor->deployment.b);
     mk_buf_put_u8(&b, floor->rule);
     memory_store(e, "trusts", stable_id, &b);
+}
+
+static bool memory_lacks_roster(const struct mk_reader_memory *m, const struct mk_roster *r)
+{
+    const struct mk_roster *known = mk_reader_roster(m, r->epoch);
+    const struct mk_id ours = known != NULL ? mk_roster_id(known) : MK_ZERO_ID;
+    const struct mk_id theirs = mk_roster_id(r);
+
+    return !mk_id_eq(&ours, &theirs);
+}
+
+bool mk_bond_record_descends(struct mk_bond *b, const struct mk_roster **io_first,
+                             const struct mk_deployment *d, const struct mk_trust *trust,
+                             struct mk_arena *a)
+{
+    struct mk_reader_memory *recalled = NULL;
+    const struct mk_reader_memory *m = b->memory;
+    const struct mk_roster *newest;
+    bool descends = true;
+
+    if (!b->bound)
+        m = recalled = mk_bond_recall(b->network->env, &b->floor.deployment);
+    if (m == NULL || mk_reader_trust(m)->rule == MK_TRUST_ALL) {
+        mk_reader_memory_free(recalled);
+        return true;
+    }
+    newest = mk_reader_roster(m, mk_reader_epoch(m));
+    if (!mk_id_eq(&d->deployment, &newest->deployment)) {
+        descends = mk_trust_keeps_hosts(mk_reader_trust(m), newest, trust, &d->roster);
+    } else if (memory_lacks_roster(m, *io_first)) {
+        struct mk_roster *copy = mk_arena_take(a, sizeof *copy);
+
+        mk_datum_copy(copy, &mk_roster_type, newest, a);
+        *io_first = copy;
+    }
+    if (!descends)
+        mk_fault(&b->why, MK_EREFUSED,
+                 "version %llu of its Deployment names other hosts than the verified ones; under "
+                 "`trust` only a file that names the new committee does that",
+                 (unsigned long long)d->version);
+    mk_reader_memory_free(recalled);
+    return descends;
 }
 
 struct mk_peer mk_bond_recall_operator(struct mk_env *e, const struct mk_reference *r)

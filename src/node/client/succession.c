@@ -20,6 +20,7 @@
 #include "node/network.h"
 
 #include <internal/bond_hosts.h>
+#include <internal/descent.h>
 
 #include <string.h>
 
@@ -273,6 +274,19 @@ void mk_succession_doubt(struct mk_bond *b)
         return;
     b->succession->doubts = DOUBT_ROUNDS;
     mk_succession_advance(b);
+}
+
+bool mk_bond_seek_hosts(struct mk_bond *b, const struct mk_trust *trust, const struct mk_roster *r)
+{
+    const struct mk_roster *then = b->bound ? mk_reader_roster(b->memory, r->epoch) : NULL;
+
+    if (!b->bound)
+        return false;
+    if (mk_trust_keeps_hosts(&b->component.trust, mk_bond_newest_roster(b), trust, r) ||
+        (then != NULL && mk_trust_keeps_hosts(&b->component.trust, then, trust, r)))
+        return true;
+    mk_succession_doubt(b);
+    return false;
 }
 
 /* --- acting on what was learned --------------------------------------------------------------- */

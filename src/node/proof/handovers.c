@@ -2,6 +2,9 @@
  * Deployment (mosaik/handover.h). */
 #include "node/evidence.h"
 
+#include <internal/descent.h>
+#include <internal/following.h>
+
 struct mk_roster_changes mk_handovers_prepend(struct mk_discovery *d, const struct mk_peer *pinned,
                                               const struct mk_opt_deployment *record,
                                               struct mk_roster_changes chain, size_t most,
@@ -49,5 +52,20 @@ bool mk_bond_handed_over(struct mk_bond *b, struct mk_deployment *ret,
         return false;
     *ret = record.v;
     *ret_chain = chain;
+    return true;
+}
+
+bool mk_bond_offer(struct mk_bond *b, struct mk_bond_offer *ret, struct mk_arena *arena)
+{
+    const struct mk_reference *r = &b->reference;
+    struct mk_discovery *d = b->network->discovery;
+    struct mk_opt_deployment record = {.some = true};
+    struct mk_roster_changes chain = {0};
+
+    if (!r->operator_.some ||
+        mk_discovery_deployment(d, &record.v, &r->stable_id, &b->operator_) != 0)
+        return false;
+    chain = mk_handovers_prepend(d, &r->operator_.v, &record, chain, MK_HANDOVERS_MAX, arena);
+    *ret = (struct mk_bond_offer){record.v, chain, b->probe.elsewhere || mk_bond_ended_for(b).some};
     return true;
 }

@@ -1,4 +1,4 @@
-/* describe.c - the protocol "config", and both questions of mosaik/describe.h.
+/* describe.c - the protocol "config", and the questions of mosaik/describe.h.
  *
  * A retirement is asked for by "status", which members of every release answer. */
 #include <mosaik/describe.h>
@@ -6,7 +6,9 @@
 #include "node/node.h"
 #include "node/status.h"
 
+#include <internal/descent.h>
 #include <mosaik/distance.h>
+#include <mosaik/roster.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -80,36 +82,50 @@ static void describe_fail(struct mk_member_ask *x, int status, const char *why)
     x->cb(x, status, (struct mk_bytes){0}, &fault);
 }
 
-static bool describe_says_retired(struct mk_bytes status, const struct mk_id *deployment)
+MK_STRUCT_DEFINE(mk_member_standing, "MemberStanding", MK_MEMBER_STANDING_TABLE)
+
+static void describe_read_component(struct mk_member_standing *io, const json_t *c)
+{
+    const char *hex = json_string_value(json_object_get(c, "operator"));
+
+    io->retired |= json_is_object(json_object_get(c, "retired"));
+    io->epoch = (uint64_t)json_integer_value(json_object_get(c, "epoch"));
+    io->present_operator.some =
+        hex != NULL && mk_peer_unhex(&io->present_operator.v, mk_str_of(hex)) == 0;
+}
+
+static void describe_read_status(struct mk_member_standing *io, struct mk_bytes status,
+                                 const struct mk_id *deployment)
 {
     json_t *node = json_loadb((const char *)status.p, status.n, 0, NULL);
     json_t *wanted = json_id(deployment);
     const json_t *all = json_object_get(node, "components");
-    bool retired = false;
 
     for (size_t i = 0; i < json_array_size(all); i++) {
-        const json_t *c = json_array_get(all, i);
-
-        retired |= json_equal(json_object_get(c, "deployment"), wanted) &&
-                   json_is_object(json_object_get(c, "retired"));
+        if (json_equal(json_object_get(json_array_get(all, i), "deployment"), wanted))
+            describe_read_component(io, json_array_get(all, i));
     }
     all = json_object_get(node, "freed");
     for (size_t i = 0; i < json_array_size(all); i++)
-        retired |= json_equal(json_array_get(all, i), wanted);
+        io->retired |= json_equal(json_array_get(all, i), wanted);
     json_decref(wanted);
     json_decref(node);
-    return retired;
 }
 
 static void describe_on_answer(struct mk_conv *c, struct mk_bytes m)
 {
     struct mk_member_ask *x = c->owner;
+    struct mk_member_standing standing = {*mk_link_peer(c->link)};
     struct mk_buf copy = {0};
 
-    if (x->what == MK_ASK_RETIRED && !describe_says_retired(m, &x->deployment)) {
+    if (x->what != MK_ASK_CONFIG)
+        describe_read_status(&standing, m, &x->deployment);
+    if (x->what == MK_ASK_RETIRED && !standing.retired) {
         describe_fail(x, MK_ENOTFOUND, "it knows no marker");
         return;
     }
+    if (x->what == MK_ASK_STANDING)
+        mk_encode(&copy, &mk_member_standing_type, &standing);
     if (x->what == MK_ASK_CONFIG)
         mk_buf_put(&copy, m.p, m.n);
     mk_member_ask_cancel(x);
@@ -158,6 +174,32 @@ int mk_bond_ask(struct mk_bond *b, struct mk_member_ask *x, enum mk_ask_for what
     mk_timer_start(e, &x->timer,
                    mk_now(e) + mk_bond_patience_ms(b, DESCRIBE_ASK_MS, DESCRIBE_TRIPS) * MK_MS);
     return 0;
+}
+
+/* Hosts of an ended epoch may still run, and name the operator of their time. */
+struct mk_opt_peer mk_bond_named_operator(struct mk_bond *b, bool *ret_is_appointed,
+                                          const struct mk_member_standing *v, size_t n)
+{
+    const struct mk_roster *r = b->bound ? mk_bond_newest_roster(b) : NULL;
+
+    if (r == NULL || !mk_trust_tolerates_liars(&b->component.trust, r->epoch))
+        return (struct mk_opt_peer){0};
+    for (size_t i = 0; i < n; i++) {
+        size_t alike = 0;
+
+        if (v[i].epoch > r->epoch)
+            mk_succession_doubt(b);
+        for (size_t k = 0; v[i].present_operator.some && k < n; k++)
+            alike += v[k].epoch == r->epoch && mk_roster_has(r, &v[k].peer) &&
+                     v[k].present_operator.some &&
+                     mk_peer_eq(&v[k].present_operator.v, &v[i].present_operator.v);
+        if (alike < mk_trust_quorum(&b->component.trust, r))
+            continue;
+        *ret_is_appointed =
+            b->reference.operator_.some && !mk_peer_eq(&v[i].present_operator.v, &b->operator_);
+        return v[i].present_operator;
+    }
+    return (struct mk_opt_peer){0};
 }
 
 int mk_bond_record(struct mk_bond *b, struct mk_deployment *ret)
