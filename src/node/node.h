@@ -9,6 +9,7 @@
 #include "node/network.h"
 #include "state/table.h"
 #include "store/store.h"
+#include <internal/findings.h>
 #include <mosaik/driver.h>
 #include <mosaik/http.h>
 
@@ -69,6 +70,8 @@ struct mk_host {
     struct mk_task notice;
     struct mk_list quotes;
     unsigned n_quotes;
+    mk_driver_health *health; /* NULL: it reports none */
+    uint64_t health_since_ns;
 
     struct mk_host_lane commands;
     struct mk_host_lane approvals; /* of a module, which the driver's commands may wait for */

@@ -22,6 +22,8 @@ void mk_status_forward_close(struct mk_node *n);
 struct mk_host;
 /** What a host's driver says; null without one. h may be NULL. Given. */
 json_t *mk_driver_json(const struct mk_host *h);
+/** Adds `health` to the object of a component or a replica, if its driver reports it. */
+void mk_findings_put_status(json_t *io, const struct mk_host *h);
 /** Adds `files` to a component's object, if it has a file store (files.c). */
 void mk_files_put_status(json_t *io, const struct mk_host *h);
 

@@ -3,6 +3,7 @@
 #include "examined.h"
 #include "operate/owners.h"
 #include "operate/status_conflict.h"
+#include "operate/status_health.h"
 #include "operate/status_ordering.h"
 #include "operate/status_results.h"
 #include "operate/status_upgrade.h"
@@ -114,6 +115,19 @@ static bool committees_check_results(struct doctor *d, const char *name, json_t 
     return true;
 }
 
+static void committees_check_health(struct doctor *d, const char *name, const json_t *findings)
+{
+    const json_t *f;
+    size_t i;
+
+    json_array_foreach(findings, i, f)
+    {
+        doctor_note(d, DOCTOR_COMMITTEES,
+                    strcmp(text_at(f, "verdict"), "problem") == 0 ? DOCTOR_PROBLEM : DOCTOR_WARNING,
+                    text_at(f, "next"), "%s: %s", name, text_at(f, "what"));
+    }
+}
+
 /* What a node runs, although no file that can be read here describes it. */
 void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r, const json_t *node)
 {
@@ -137,6 +151,7 @@ void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r, const
         doctor_check_skipped(d, text_at(c, "component"), c, &own, 1);
         doctor_check_older_readers(d, text_at(c, "component"), &own, 1);
         committees_check_component(d, c);
+        committees_check_health(d, text_at(c, "component"), json_object_get(c, "health"));
     }
 }
 
@@ -257,6 +272,10 @@ void doctor_check_committee(struct doctor *d, struct doctor_round *r, const stru
                                                                     : DOCTOR_PROBLEM,
                     committees_committee_advice(d, h), "%s: %s", name, v->why);
     if (h->best != NULL && !retired) {
+        json_t *findings = status_health_of(h, &c->component.reference.trust);
+
+        committees_check_health(d, name, findings);
+        json_decref(findings);
         committees_check_ordering(d, r, name, h, &c->component.reference.trust);
         committees_check_tolerance(d, name, h->best->component);
         doctor_check_skipped(d, name, h->best->component, h->members, h->n);

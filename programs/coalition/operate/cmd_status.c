@@ -5,6 +5,7 @@
 #include "owners.h"
 #include "project.h"
 #include "status_conflict.h"
+#include "status_health.h"
 #include "status_ordering.h"
 #include "status_print.h"
 #include "status_proposals.h"
@@ -268,6 +269,7 @@ static json_t *status_spanned_one(const struct component *c, const struct health
     json_object_set_new(o, "why", status_reason_of(h, &s));
     json_object_set_new(o, "conflict", status_conflict_of(h, &c->reference.trust));
     json_object_set_new(o, "results_differ", status_results_of(h));
+    json_object_set_new(o, "health", status_health_of(h, &c->reference.trust));
     if (h->verdict.retired)
         json_object_set_new(o, "retired", json_true());
     else if (s.caps != NULL)
@@ -343,7 +345,7 @@ static json_t *status_spanned_of(const struct status_input *in, const struct exa
     return list;
 }
 
-static void status_print_spanned(const json_t *s, const json_t *all, bool verbose)
+static void status_print_spanned(const struct status_input *in, const json_t *s, const json_t *all)
 {
     char name[STATUS_NAME_MAX];
 
@@ -364,7 +366,8 @@ static void status_print_spanned(const json_t *s, const json_t *all, bool verbos
     if (json_object_get(s, "advice") != NULL)
         printf("  %s\n", text_at(s, "advice"));
     owners_print_trust("  ", s);
-    status_print_ordering("  ", s, verbose);
+    status_print_ordering("  ", s, in->verbose);
+    status_print_health("  ", s, in->file != NULL ? in->file : in->directory);
     status_print_tight_caps(s);
 }
 
@@ -576,11 +579,11 @@ static void status_print_all(const struct status_input *in, const json_t *spanne
 
     (void)present_read(&node, in->file != NULL ? in->file : in->node, NULL);
     for (size_t i = 0; in->node == NULL && i < json_array_size(spanned); i++)
-        status_print_spanned(json_array_get(spanned, i), spanned, in->verbose);
+        status_print_spanned(in, json_array_get(spanned, i), spanned);
     for (size_t i = 0; i < json_array_size(nodes); i++)
         status_print_node(json_array_get(nodes, i), in->verbose, &node);
     for (size_t i = 0; in->node != NULL && i < json_array_size(spanned); i++)
-        status_print_spanned(json_array_get(spanned, i), spanned, in->verbose);
+        status_print_spanned(in, json_array_get(spanned, i), spanned);
     status_print_proposals(status_own_node(in, nodes), node.dir);
     present_done(&node);
 }

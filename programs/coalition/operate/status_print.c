@@ -1,5 +1,6 @@
 /* status_print.c - see status_print.h. */
 #include "status_print.h"
+#include "status_health.h"
 #include "host_names.h"
 #include "owners.h"
 #include "status_driver.h"
@@ -241,6 +242,7 @@ static void status_print_component(const json_t *c, const json_t *all)
     if (!json_is_object(json_object_get(c, "retired")))
         status_print_revisions(c);
     status_print_driver(json_object_get(c, "driver"));
+    status_print_health("    ", c, "FILE");
     if (json_is_object(json_object_get(c, "retired")))
         printf("    retired: it takes no more commands\n");
     if (json_is_string(json_object_get(c, "refuses_growth")))
@@ -317,6 +319,7 @@ static void status_print_replica(const json_t *r, const json_t *all)
     print_named("%s%s\n", status_why_separator(r), shown_at(r, "why"));
     status_print_caps(r);
     status_print_driver(json_object_get(r, "driver"));
+    status_print_health("    ", r, "FILE");
 }
 
 static void status_print_streams(const json_t *node)

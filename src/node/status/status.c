@@ -417,6 +417,7 @@ static json_t *status_component_of(const struct mk_host *h)
     json_object_set_new(o, "course", status_course_of(h));
     json_object_set_new(o, "surfaces", status_surfaces_of(h));
     json_object_set_new(o, "driver", mk_driver_json(h));
+    mk_findings_put_status(o, h);
     return o;
 }
 
@@ -450,6 +451,7 @@ static json_t *status_replica_of(const struct mk_mirror *m)
     json_object_set_new(o, "surfaces", surfaces);
     json_object_set_new(o, "caps", mk_caps_json(m->host));
     json_object_set_new(o, "driver", mk_driver_json(m->host));
+    mk_findings_put_status(o, m->host);
     return o;
 }
 

@@ -1,0 +1,102 @@
+/* status_health.c - see status_health.h. */
+#include "status_health.h"
+#include "json_values.h"
+#include "names.h"
+#include "target.h"
+
+#include <string.h>
+
+#define FINDINGS_MAX 16u /* that are read of one member */
+
+static const json_t *findings_get(const struct health *h, unsigned member, size_t i)
+{
+    return i < FINDINGS_MAX ? json_array_get(json_object_get(h->reports.v[member], "health"), i)
+                            : NULL;
+}
+
+static const json_t *findings_of_kind(const json_t *list, const char *kind)
+{
+    for (size_t i = 0; i < json_array_size(list); i++)
+        if (strcmp(text_at(json_array_get(list, i), "kind"), kind) == 0)
+            return json_array_get(list, i);
+    return NULL;
+}
+
+static size_t findings_count(const json_t *list, const char *key, const char *text)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < json_array_size(list); i++)
+        n += strcmp(text_at(json_array_get(list, i), key), text) == 0;
+    return n;
+}
+
+/* The report whose advice most of the others share. */
+static const json_t *findings_most_common(const json_t *reports)
+{
+    const json_t *best = NULL, *f;
+    size_t i, most = 0;
+
+    json_array_foreach(reports, i, f)
+    {
+        const size_t n = findings_count(reports, "next", text_at(f, "next"));
+
+        best = n > most ? f : best;
+        most = mk_max(n, most);
+    }
+    return best;
+}
+
+static json_t *findings_merge(const struct health *h, const char *kind, size_t needed)
+{
+    json_t *reports = json_array(), *by = json_array(), *merged;
+    const json_t *f;
+    bool confirmed;
+
+    for (unsigned m = 0; m < h->n; m++) {
+        f = findings_of_kind(json_object_get(h->reports.v[m], "health"), kind);
+        if (f != NULL) {
+            json_array_append(reports, (json_t *)f);
+            json_array_append_new(by, json_id(&h->verdict.members[m].peer));
+        }
+    }
+    f = findings_most_common(reports);
+    confirmed = json_array_size(reports) >= needed;
+    merged = json_pack(
+        "{s:s, s:s, s:o, s:s, s:o, s:b}", "kind", kind, "verdict",
+        findings_count(reports, "verdict", "problem") >= needed ? "problem" : "warning", "what",
+        confirmed
+            ? json_string(shown_at(f, "what"))
+            : json_sprintf("only %.16s%s reports: %s", json_string_value(json_array_get(by, 0)),
+                           json_array_size(by) > 1 ? " with a minority" : "", shown_at(f, "what")),
+        "next", confirmed ? shown_at(f, "next") : "that host's owner should read its log",
+        "reported_by", by, "confirmed", confirmed);
+    json_decref(reports);
+    return merged;
+}
+
+json_t *status_health_of(const struct health *h, const struct mk_trust *trust)
+{
+    const bool doubts = trust->rule != MK_TRUST_ALL || mk_reports_say_simplex(&h->reports);
+    const size_t needed = doubts && h->n > 1 ? mk_max(2u, (h->n + 1) / 2) : 1;
+    json_t *all = json_array();
+    const json_t *f;
+
+    for (unsigned m = 0; m < h->n; m++)
+        for (size_t i = 0; (f = findings_get(h, m, i)) != NULL; i++)
+            if (findings_of_kind(all, text_at(f, "kind")) == NULL)
+                json_array_append_new(all, findings_merge(h, text_at(f, "kind"), needed));
+    return all;
+}
+
+void status_print_health(const char *indent, const json_t *o, const char *path)
+{
+    const json_t *f;
+    size_t i;
+
+    json_array_foreach(json_object_get(o, "health"), i, f)
+    {
+        print_named("%s%s: %s; %s\n", indent, shown_at(f, "verdict"), shown_at(f, "what"),
+                    target_fill(shown_at(f, "next"), path));
+    }
+}
