@@ -1,6 +1,6 @@
 # The services, on the public headers alone, and the library that holds them with lib/ and clients/.
 # Every folder with a meson.build is built; it adds to the variables of lib/meson.build.
-organisms_src += files('all.c')
+organisms_src += files('all.c', 'hostings.c')
 organisms_examples = []
 organisms_roots = ['.', '../lib', '../lib/kit', '../clients']
 organisms_inc = include_directories(organisms_roots)

@@ -1,6 +1,7 @@
 /* host_change.c - see host_change.h. */
 #include "host/host_change.h"
 #include "host/later_hosts.h"
+#include "host/service_hooks.h"
 
 #include <internal/gather.h>
 #include <internal/hosted.h>
@@ -106,6 +107,65 @@ bool host_change_seats(const struct mk_proposal_header *h, const struct mk_peer 
     return seats;
 }
 
+/* --- the services' part ----------------------------------------------------------------------- */
+
+/* False: the node's files do not describe that committee. */
+static bool change_of_service(const struct change *c, struct service_change *ret, size_t i)
+{
+    const struct mk_seating s = change_seating(c, i);
+    const struct present_component *own =
+        present_find(proposal_site_present(c->site), &s.committee.deployment);
+
+    if (own != NULL)
+        *ret = (struct service_change){own->name, own->opened, own->organism,
+                                       .joins = service_one_peer(s.joins),
+                                       .leaves = service_one_peer(s.leaves)};
+    return own != NULL;
+}
+
+int change_ask_service(const struct change *c, struct mk_buf *out, size_t i, struct mk_peers roster,
+                       struct mk_fault *reterr)
+{
+    struct service_change x;
+
+    if (!change_of_service(c, &x, i))
+        return 0;
+    x.roster = roster;
+    return service_before_change(out, &x, reterr);
+}
+
+/* A newcomer knows only the first rosters, and so does a member that is catching up. */
+static int change_check_services(const struct change *c, struct mk_fault *reterr)
+{
+    int rv = 0;
+
+    for (size_t i = 0; rv == 0 && i < c->header->committees.n; i++) {
+        const struct mk_seating s = change_seating(c, i);
+        const struct mk_roster *roster;
+
+        if (mk_seating_roster(c->site->node, &roster, &s.committee.deployment) &&
+            mk_roster_has(roster, c->site->self) && roster->epoch >= s.committee.epoch &&
+            !mk_seating_is_done(c->site->node, &s))
+            rv = change_ask_service(c, NULL, i, roster->peers, reterr);
+    }
+    return rv;
+}
+
+/* NULL: every service has done its part. Else the first that has not, and why. */
+static const char *change_awaited_service(struct change *c)
+{
+    for (size_t i = 0; i < c->header->committees.n; i++) {
+        struct mk_fault why = {{0}};
+        struct service_change x;
+
+        if (change_of_service(c, &x, i) &&
+            service_after_change(c->site->node, &c->header->committees.v[i].deployment, &x, &why) !=
+                0)
+            return mk_arena_printf(&c->arena, "%s: %s", x.name, why.text);
+    }
+    return NULL;
+}
+
 /* --- in words --------------------------------------------------------------------------------- */
 
 const char *change_label(const struct change *c, size_t i)
@@ -180,6 +240,8 @@ static int change_summarise(const struct proposal_site *s, struct mk_buf *out,
         rv = change_check_time(&c, reterr);
     if (rv == 0)
         rv = change_check_name(&c, reterr);
+    if (rv == 0)
+        rv = change_check_services(&c, reterr);
     if (rv == 0 && !change_has_newcomer(&c))
         mk_buf_printf(out, "remove the host %s from ", change_leaver(&c));
     else if (rv == 0 && c.body.leaves.some)
@@ -291,7 +353,7 @@ static void change_advance(struct change *c, const struct mk_proposal_view *v)
         struct mk_proposal_view now = *v;
 
         now.record.header = *c->header;
-        proposal_site_finish(s, &now);
+        proposal_site_finish(s, &now, change_awaited_service(c));
     } else if (x.open == 0) {
         mk_proposals_end(s->proposals, &v->hash,
                          MK_PROPOSAL_NOT_DONE
@@ -303,6 +365,8 @@ static void change_advance(struct change *c, const struct mk_proposal_view *v)
         mk_proposals_note(s->proposals, &v->hash,
                           v->missing > 0 ? "waits for the owners to run `coalition host agree`"
                                          : "the owners have agreed; this host is catching up");
+    } else if (change_check_services(c, &why) != 0) { /* since another change came first */
+        mk_proposals_note(s->proposals, &v->hash, why.text);
     } else if (mk_proposal_agreed_by(&v->record, s->self)) {
         change_sign(c, &text, &v->record);
         mk_proposals_note(s->proposals, &v->hash, mk_buf_text(&text));

@@ -39,6 +39,9 @@ int change_read(struct change *ret, const struct proposal_site *s,
 bool change_has_newcomer(const struct change *c);
 /** proposal_site_label() of its i-th committee. */
 const char *change_label(const struct change *c, size_t i);
+/** service_before_change() for its i-th committee, which has that roster. */
+int change_ask_service(const struct change *c, struct mk_buf *out, size_t i, struct mk_peers roster,
+                       struct mk_fault *reterr);
 /** The name of the host that leaves; there must be one. */
 const char *change_leaver(struct change *c);
 /** The contact that has the newcomer's name so far, unless it is the one that is replaced. */

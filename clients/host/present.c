@@ -80,6 +80,8 @@ static bool present_identify(struct present_reading *r, struct present_component
     }
     present_note(r, rv, &why);
     io->name = io->kind != NULL ? io->kind : mk_arena_str(r->arena, f->config.instance_name).p;
+    io->opened = f;
+    io->organism = c.organism;
     io->reference = c.reference;
     io->stable_id = c.reference.stable_id;
     io->deployment = c.reference.deployment;

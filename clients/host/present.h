@@ -17,8 +17,10 @@ struct present_component {
     struct mk_id stable_id, deployment;
     /** Its first roster, trust, operator and addresses. Of a ticket issuer, only the two ids. */
     struct mk_reference reference;
-    bool replica;       /* it is no member */
-    bool has_successor; /* a rotation that is not complete yet replaces it */
+    const struct coa_coalition_file *opened;  /* `file`, parsed */
+    const struct coa_organism_file *organism; /* NULL for a module */
+    bool replica;                             /* it is no member */
+    bool has_successor;                       /* a rotation that is not complete yet replaces it */
 };
 
 struct present {

@@ -105,7 +105,8 @@ const struct mk_id *proposal_site_successor(const struct proposal_site *s, const
     return NULL;
 }
 
-void proposal_site_finish(const struct proposal_site *s, const struct mk_proposal_view *v)
+void proposal_site_finish(const struct proposal_site *s, const struct mk_proposal_view *v,
+                          const char *awaited)
 {
     const struct mk_proposal_committees *all = &v->record.header.committees;
     struct mk_buf note = {0};
@@ -123,6 +124,8 @@ void proposal_site_finish(const struct proposal_site *s, const struct mk_proposa
                       rv == MK_ETIMEDOUT ? PROPOSAL_STALLED : PROPOSAL_UNCERTIFIED "it waits for ",
                       label != NULL ? label : "a committee", why.text);
     }
+    if (note.n == 0 && awaited != NULL)
+        mk_buf_printf(&note, PROPOSAL_UNCERTIFIED "it waits for %s", awaited);
     if (note.n > 0)
         mk_proposals_note(s->proposals, &v->hash, mk_buf_text(&note));
     else

@@ -39,8 +39,10 @@ void proposal_site_put_committees(const struct proposal_site *s, struct mk_buf *
 const struct mk_id *proposal_site_successor(const struct proposal_site *s, const struct mk_id *old,
                                             struct mk_arena *a);
 /** Ends a proposal whose roster changes are all made, once each committee can certify a write.
- * Until then its note begins with PROPOSAL_UNCERTIFIED, or PROPOSAL_STALLED and the remedy. */
-void proposal_site_finish(const struct proposal_site *s, const struct mk_proposal_view *v);
+ * Until then its note begins with PROPOSAL_UNCERTIFIED, or PROPOSAL_STALLED and the remedy.
+ * awaited: what else it waits for, or NULL. */
+void proposal_site_finish(const struct proposal_site *s, const struct mk_proposal_view *v,
+                          const char *awaited);
 #define PROPOSAL_UNCERTIFIED "the change is made, but "
 #define PROPOSAL_STALLED PROPOSAL_UNCERTIFIED "writes are blocked in "
 /** What the node's files said at most a few seconds ago; lent until the loop runs. */

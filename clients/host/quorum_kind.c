@@ -41,7 +41,7 @@ static void quorum_advance(const struct proposal_site *s, const struct mk_propos
     if (open > 0)
         mk_proposals_note(s->proposals, &v->hash, mk_buf_text(&note));
     else if (done > 0)
-        proposal_site_finish(s, v);
+        proposal_site_finish(s, v, NULL);
     else
         mk_proposals_end(s->proposals, &v->hash, MK_PROPOSAL_NOT_DONE "its committees are retired");
     mk_buf_done(&note);

@@ -13,6 +13,7 @@ struct mk_hosted {
     bool leads;
     bool replaying; /* after a restart, the state is not yet as new as it was */
     bool raised;    /* a roster change has raised the quorum of `trust`; files do not state that */
+    struct mk_driver *driver; /* NULL: it has none */
 };
 /** False: the node runs no founded member or standby of that deployment. */
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment);

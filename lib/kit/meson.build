@@ -5,5 +5,5 @@ organisms_tests += {'trouble': files('test/test_trouble.c'), 'toml_out': files('
 organisms_tests += {'fetched_config': files('test/test_fetched_config.c'), 'calls': files('test/test_calls.c')}
 organisms_src += files('endorse.c', 'field_options.c', 'forking.c', 'known_services.c', 'numbers.c', 'place.c', 'prompt.c',
   'retention.c', 'ticks.c')
-organisms_src += files('handshake_folder.c', 'overlay.c')
+organisms_src += files('handshake_folder.c', 'hosting.c', 'overlay.c')
 organisms_tests += {'prompt': files('test/test_prompt.c')}

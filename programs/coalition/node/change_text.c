@@ -3,6 +3,7 @@
 #include "node_address.h"
 #include "operate/owners.h"
 
+#include <mosaik/roster.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -42,17 +43,28 @@ struct mk_tolerance host_change_tolerance(const struct host_change *c,
     return mk_tolerance_of(takes ? MK_TRUST_MAJORITY : now->rule, members);
 }
 
-static bool change_status_lists(const json_t *component, const struct mk_peer *peer)
+struct mk_peers host_change_add_roster(struct mk_buf *io, const json_t *component)
 {
     const json_t *roster = json_object_get(component, "roster");
+    struct mk_peer peer;
 
     for (size_t i = 0; i < json_array_size(roster); i++) {
         const char *hex = json_string_value(json_array_get(roster, i));
 
-        if (hex != NULL && strcmp(hex, MK_HEX(peer)) == 0)
-            return true;
+        if (hex != NULL && mk_peer_unhex(&peer, mk_str_of(hex)) == 0)
+            mk_buf_put(io, &peer, sizeof peer);
     }
-    return false;
+    return (struct mk_peers){(const void *)io->p, io->n / sizeof peer};
+}
+
+static bool change_status_lists(const json_t *component, const struct mk_peer *peer)
+{
+    struct mk_buf peers = {0};
+    const struct mk_peers roster = host_change_add_roster(&peers, component);
+    const bool lists = mk_peer_among(peer, roster.v, roster.n);
+
+    mk_buf_done(&peers);
+    return lists;
 }
 
 bool host_change_effect(const struct proposal_site *s, struct mk_tolerance *ret_now,
@@ -87,6 +99,24 @@ void host_change_put_effects(const struct proposal_site *s, struct mk_buf *out,
             owners_effects_add(&all, label, &now, &next);
     }
     owners_effects_finish(&all, out);
+}
+
+int host_change_put_services(const struct proposal_site *s, struct mk_buf *out,
+                             const struct mk_proposal_header *h, struct mk_fault *reterr)
+{
+    struct change c;
+    int rv = change_read(&c, s, h, reterr);
+
+    for (size_t i = 0; rv == 0 && i < c.header->committees.n; i++) {
+        const json_t *component = proposal_site_component(s, &c.header->committees.v[i].deployment);
+        struct mk_buf peers = {0};
+
+        if (component != NULL)
+            rv = change_ask_service(&c, out, i, host_change_add_roster(&peers, component), reterr);
+        mk_buf_done(&peers);
+    }
+    mk_arena_done(&c.arena);
+    return rv;
 }
 
 static void change_put_description(struct mk_buf *out, struct change *c)
@@ -130,7 +160,7 @@ static int change_describe(const struct proposal_site *s, struct mk_buf *out,
     if (rv == 0)
         change_put_description(out, &c);
     mk_arena_done(&c.arena);
-    return rv;
+    return rv != 0 ? rv : host_change_put_services(s, out, &v->record.header, reterr);
 }
 
 const struct proposal_text host_change_text = {&host_change_kind, change_describe};

@@ -21,5 +21,10 @@ void host_change_put_effects(const struct proposal_site *s, struct mk_buf *out,
 /** Finds a host by its name, or its peer id or the start of that. A status, after a complaint. */
 int host_change_find(struct mk_peer *ret, const char *word, struct coa_contacts names,
                      struct mk_peers members);
+/** Appends what the services of h's committees will do besides. MK_EREFUSED: one cannot follow. */
+int host_change_put_services(const struct proposal_site *s, struct mk_buf *out,
+                             const struct mk_proposal_header *h, struct mk_fault *reterr);
+/** Appends the peers of the roster in a component's status, and returns all of the buffer's. */
+struct mk_peers host_change_add_roster(struct mk_buf *io, const json_t *component);
 
 #endif

@@ -7,6 +7,7 @@
 #include "host_code.h"
 #include "join_survey.h"
 #include "host/later_hosts.h"
+#include "host/service_hooks.h"
 #include "operate/owners.h"
 #include "target.h"
 
@@ -30,6 +31,7 @@ struct joining {
     struct mk_buf text; /* of the node file */
     struct host_consent consent;
     struct mk_buf code_files; /* see struct host_plan */
+    struct mk_buf services;   /* what they will do besides, in lines */
     struct mk_arena arena;
 };
 
@@ -60,6 +62,26 @@ static int join_make_identity(struct joining *j)
     contact = mk_arena_printf(&j->arena, "%s=%s@%s", j->name, MK_HEX(&peer), j->plan.address);
     if (coa_contact_parse(&j->wish.self, mk_str_of(contact), &why) != 0)
         return complain(STATUS_USAGE, "--at %s: %s", j->at, why.text);
+    return 0;
+}
+
+static int join_ask_services(struct joining *j)
+{
+    const struct join_survey *s = &j->survey;
+
+    for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
+        const struct service_change change = {
+            c->name,
+            &s->examined.agents->file,
+            c->component.organism,
+            c->roster,
+            service_one_peer(&j->wish.self.peer),
+            service_one_peer(s->leaves.some ? &s->leaves.v : NULL)};
+        struct mk_fault why = {{0}};
+
+        if (c->chosen && !c->seated && service_before_change(&j->services, &change, &why) != 0)
+            return complain(STATUS_CHECK, "%s", why.text);
+    }
     return 0;
 }
 
@@ -232,6 +254,7 @@ static void join_report(struct joining *j)
     }
     puts(".");
     join_print_effects(j);
+    printf("%s", mk_buf_text(&j->services));
     printf("Start this host:\n  %s\nThen send the owners this command. A quorum of them must run "
            "it within %u days:\n  coalition host agree NODE %s\n",
            host_start_command(j->plan.dir), HOST_CHANGE_DAYS, MK_HEX(&hash));
@@ -305,6 +328,8 @@ static int join_run(struct joining *j)
     int status = join_survey(&j->survey, &j->wish);
 
     if (status == 0)
+        status = join_ask_services(j);
+    if (status == 0)
         status = join_check_acls(&j->survey, &j->wish.self.peer, j->plan.dir);
     if (status == 0)
         status = join_copy_files(j);
@@ -337,6 +362,7 @@ int cmd_host_join(int argc, char **argv)
         status = join_run(&j);
     json_decref(j.names);
     mk_buf_done(&j.text);
+    mk_buf_done(&j.services);
     mk_buf_done(&j.code_files);
     mk_arena_done(&j.arena);
     return status;

@@ -35,21 +35,6 @@ static bool remove_is_chosen(const struct removing *r, const json_t *component)
     return named && !health_has_ended(component);
 }
 
-/* Appends the peers of a component's roster, and returns all of the buffer's. */
-static struct mk_peers remove_add_roster(struct mk_buf *io, const json_t *component)
-{
-    const json_t *roster = json_object_get(component, "roster");
-    struct mk_peer peer;
-
-    for (size_t i = 0; i < json_array_size(roster); i++) {
-        const char *hex = json_string_value(json_array_get(roster, i));
-
-        if (hex != NULL && mk_peer_unhex(&peer, mk_str_of(hex)) == 0)
-            mk_buf_put(io, &peer, sizeof peer);
-    }
-    return (struct mk_peers){(const void *)io->p, io->n / sizeof peer};
-}
-
 static int remove_find_host(struct removing *r)
 {
     const json_t *all = json_object_get(r->owner.site.status, "components");
@@ -59,7 +44,7 @@ static int remove_find_host(struct removing *r)
 
     for (size_t i = 0; i < json_array_size(all); i++) {
         if (remove_is_chosen(r, json_array_get(all, i)))
-            members = remove_add_roster(&peers, json_array_get(all, i));
+            members = host_change_add_roster(&peers, json_array_get(all, i));
     }
     status = host_change_find(&r->leaves, r->words.v[1],
                               proposal_site_present(&r->owner.site)->hosts, members);
@@ -72,7 +57,7 @@ static int remove_add_committee(struct removing *r, const json_t *component)
     const size_t least = owners_trust(component).rule != MK_TRUST_ALL ? MK_TRUST_MEMBERS_MIN : 1;
     struct mk_proposal_committee c = {.epoch = (uint64_t)number_of(component, "epoch")};
     struct mk_buf peers = {0};
-    const struct mk_peers roster = remove_add_roster(&peers, component);
+    const struct mk_peers roster = host_change_add_roster(&peers, component);
     const bool has_host = mk_peer_among(&r->leaves, roster.v, roster.n);
 
     mk_buf_done(&peers);
@@ -122,9 +107,14 @@ static int remove_plan(struct removing *r)
 static int remove_confirm(struct removing *r, const struct mk_proposal_header *h)
 {
     struct mk_buf effects = {0};
+    struct mk_fault why = {{0}};
     int status;
 
     host_change_put_effects(&r->owner.site, &effects, h);
+    if (host_change_put_services(&r->owner.site, &effects, h, &why) != 0) {
+        mk_buf_done(&effects);
+        return complain(STATUS_CHECK, "%s", why.text);
+    }
     fprintf(stderr, "%s", mk_buf_text(&effects));
     mk_buf_done(&effects);
     status = confirm(r->yes, "This proposes and agrees to remove %s from %zu of your committees.",

@@ -9,6 +9,7 @@
  * from one peer the newer one wins, so the request would disconnect the running member. */
 #include "check_states.h"
 #include "committee.h"
+#include "host/service_hooks.h"
 #include "recover.h"
 #include "roster_change.h"
 
@@ -50,6 +51,20 @@ static int committee_find_member(struct mk_peer *ret, const struct committee_vie
                     found);
 }
 
+/* Only a warning, since this command also makes a change in several steps. */
+static void committee_ask_service(const struct component *c, const struct roster_change *x,
+                                  struct mk_peers roster)
+{
+    struct mk_arena a = {0};
+    const struct service_change change = {
+        mk_arena_str(&a, c->reference.label).p, NULL, c->organism, roster, x->add, x->remove};
+    struct mk_fault why = {{0}};
+
+    if (service_before_change(NULL, &change, &why) != 0)
+        complain(STATUS_DONE, "warning: %s", why.text);
+    mk_arena_done(&a);
+}
+
 static int committee_next_roster(const struct committee_input *in, const struct component *c,
                                  const struct committee_view *v, struct mk_roster *ret,
                                  struct mk_peer peers[2 * MK_ROSTER_MAX])
@@ -67,8 +82,10 @@ static int committee_next_roster(const struct committee_input *in, const struct 
     status = roster_change_apply(&change, &ret->peers, peers, &present);
     if (status == 0)
         status = roster_change_check_unlisted(&change, c, v->component, &present);
-    if (status == 0 && !in->cancel)
+    if (status == 0 && !in->cancel) {
         roster_change_warn(&change, v->component, ret);
+        committee_ask_service(c, &change, present.peers);
+    }
     return status;
 }
 

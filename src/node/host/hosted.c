@@ -25,7 +25,8 @@ bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_i
                               *mk_group_trust(h->group),
                               mk_host_leads(h),
                               mk_group_is_replaying(h->group),
-                              mk_group_raised(h->group) != 0};
+                              mk_group_raised(h->group) != 0,
+                              h->driver};
     return true;
 }
 

@@ -1,0 +1,74 @@
+/* service_hooks.c - see service_hooks.h. */
+#include "host/service_hooks.h"
+#include "known_services.h"
+
+#include <internal/gather.h>
+#include <internal/hosted.h>
+#include <mosaik/roster.h>
+
+static const struct coa_hosting *service_hooks_of(const struct service_change *c)
+{
+    return coa_hosting_of(c->organism != NULL
+                              ? c->organism->service
+                              : coa_service_of(coa_known_services(), mk_str_of(c->name)));
+}
+
+struct mk_peers service_one_peer(const struct mk_peer *peer)
+{
+    return (struct mk_peers){peer, peer != NULL};
+}
+
+/* Appends those of `all` that are in `set`, or those that are not; returns all of the buffer's. */
+static struct mk_peers service_select(struct mk_buf *io, struct mk_peers all, struct mk_peers set,
+                                      bool inside)
+{
+    for (size_t i = 0; i < all.n; i++) {
+        if (mk_peer_among(&all.v[i], set.v, set.n) == inside)
+            mk_buf_put(io, &all.v[i], sizeof *all.v);
+    }
+    return (struct mk_peers){(const void *)io->p, io->n / sizeof *all.v};
+}
+
+int service_before_change(struct mk_buf *out, const struct service_change *c,
+                          struct mk_fault *reterr)
+{
+    const struct coa_hosting *hooks = service_hooks_of(c);
+    struct mk_buf joins = {0}, leaves = {0}, next = {0}, text = {0};
+    struct coa_host_change change = {c->file, c->organism};
+    struct mk_fault why = {{0}};
+    int rv = 0;
+
+    if (hooks == NULL || hooks->before == NULL)
+        return 0;
+    change.joins = service_select(&joins, c->joins, c->roster, /* inside= */ false);
+    change.leaves = service_select(&leaves, c->leaves, c->roster, /* inside= */ true);
+    service_select(&next, c->roster, c->leaves, /* inside= */ false);
+    change.next = service_select(&next, c->joins, c->roster, /* inside= */ false);
+    if (change.joins.n + change.leaves.n > 0)
+        rv = hooks->before(&text, &change, &why);
+    if (rv == 0 && out != NULL && text.n > 0)
+        mk_buf_printf(out, "%s: %s\n", c->name, mk_buf_text(&text));
+    mk_buf_done(&joins);
+    mk_buf_done(&leaves);
+    mk_buf_done(&next);
+    mk_buf_done(&text);
+    return rv == 0 ? 0 : mk_fault(reterr, MK_EREFUSED, "%s: %s", c->name, why.text);
+}
+
+int service_after_change(struct mk_node *node, const struct mk_id *deployment,
+                         const struct service_change *c, struct mk_fault *reterr)
+{
+    const struct coa_hosting *hooks = service_hooks_of(c);
+    const struct mk_roster *roster;
+    struct mk_hosted state;
+
+    if (hooks == NULL || hooks->after == NULL || !mk_seating_roster(node, &roster, deployment) ||
+        !mk_roster_has(roster, mk_network_peer(mk_node_network(node))))
+        return 0;
+    if (!mk_hosted_state(node, &state, deployment) || state.replaying)
+        return mk_fault(reterr, MK_ESTALE, "this node is catching up");
+    return hooks->after(
+        &(struct coa_hosted_member){node, *deployment, state.machine, state.driver},
+        &(struct coa_host_change){c->file, c->organism, c->joins, c->leaves, roster->peers},
+        reterr);
+}

@@ -1,0 +1,27 @@
+/* service_hooks.h - asks a component's service about a change of its hosts (hosting.h). */
+#ifndef HOST_SERVICE_HOOKS_H
+#define HOST_SERVICE_HOOKS_H
+
+#include "hosting.h"
+
+/** A component, and the change that is asked of it; all borrowed. */
+struct service_change {
+    const char *name; /* as owners know it; of a module, its kind */
+    const struct coa_coalition_file *file;
+    const struct coa_organism_file *organism; /* NULL for a module */
+    struct mk_peers roster;                   /* the present one */
+    struct mk_peers joins, leaves;
+};
+
+/** One peer, or none for NULL; borrowed. */
+struct mk_peers service_one_peer(const struct mk_peer *peer);
+/** Appends a line "NAME: ..." if more than the roster will change; out may be NULL. MK_EREFUSED:
+ * the service cannot follow the change. A roster that has changed already is not asked about. */
+int service_before_change(struct mk_buf *out, const struct service_change *c,
+                          struct mk_fault *reterr);
+/** Has the service of that node's member done its part? c->roster is not read. Also 0 if the node
+ * is not on the roster. MK_ESTALE: not yet, with what it waits for. */
+int service_after_change(struct mk_node *node, const struct mk_id *deployment,
+                         const struct service_change *c, struct mk_fault *reterr);
+
+#endif
