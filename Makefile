@@ -12,7 +12,7 @@
 #     make demo-oracle      a price holds while one exchange lies and another dies
 #     make demo-signer      a threshold key is born, signs and moves
 #     make demo-distance    four members who need not trust each other, 300 ms apart; as root
-#     make demo-lattice     an order goes from a wallet to its refund, on anvil
+#     make demo-lattice     four owners take an order to its refund on anvil, and replace a host
 #     make demo-superchain  an intent goes through one chain's shuffle into another's block, and its user is paid
 #     make demo-market      a searcher trades behind that order, and rents a machine with its gain
 #     make demo-life        an agent earns, pays its rent, renews itself and retires; needs root

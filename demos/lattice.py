@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`make demo-lattice`: one slot from a wallet to its refund on anvil, in the steps of the specification."""
+"""`make demo-lattice`: four owners take an order from a wallet to its refund on anvil, before and after they replace a host."""
 import argparse
 import contextlib
 import signal
@@ -15,14 +15,14 @@ from evm_bed import ETHER
 from live_bed import ask
 from service_bed import Running
 from tap import until
-from trial import GWEI, SlotLost, Trial, fresh_address, payments, retried
+from trial import GWEI, OwnersTrial, SlotLost, Trial, fresh_address, payments, retried
 
 SNAPSHOT_FREE_SLOTS = 30
 COVERS = 3
 
 
 class Story:
-    """victims: {step: the process that is killed after it}."""
+    """One slot, in the steps of the specification. up is None on hosts. victims: {step: the process that is killed after it}."""
 
     def __init__(self, trial, up, victims):
         self.trial, self.up, self.victims = trial, up, victims
@@ -61,8 +61,10 @@ class Story:
             self.passed(2)
         order = sent.result()
         self.slot = order['slot']
-        if self.slot < SNAPSHOT_FREE_SLOTS:  # a snapshot may hold later commits too
+        if self.up and self.slot < SNAPSHOT_FREE_SLOTS:  # a snapshot may hold later commits too
             self.check_secrecy(bytes.fromhex(raw[2:]))
+        else:
+            tell('3. zipnet has broadcast it, and unseal has opened it.')
         self.passed(3)
         tell(f'4. A searcher bids 0.1 ether for the place behind it in slot {self.slot}.')
         bid = t.bid(order)
@@ -118,14 +120,25 @@ def linger(trial, slot):
             input(f'\nIt goes on running: see {trial.pages}/lattice#{slot}. Enter ends it. ')
 
 
-def demo():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument('--slot', metavar='DURATION', help="of a slot, such as 5s (default: that of `lattice new`)")
-    parser.add_argument('--kill-each', action='store_true', help='play it again for each process, killing it at each step')
-    options = parser.parse_args()
+def play_owners(slot):
+    tell('1. A fresh chain. Four owners and an aggregator start a lattice, and no secret leaves its machine.')
+    with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, OwnersTrial(folder, *slot, verbose=True) as trial:
+        tell(f'That took {len(trial.hosts.commands)} commands. A proposer takes its blocks.')
+        trial.start_proposer()
+        Story(trial, None, {}).play()
+        tell("East's machine is lost. East brings the copy of its seats to a new one, and the others agree.")
+        trial.hosts.lose('east')
+        tell(trial.hosts.replace('east2', 'east').splitlines()[-1])
+        tell('The wallet and the searcher still have the first files.')
+        story = Story(trial, None, {})
+        story.play()
+        linger(trial, story.slot)
+
+
+def play_one_operator(slot, kill_each):
     tell('1. A fresh chain, a lattice with its contract, and a proposer.')
     with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, \
-            Trial(folder, *(['--slot', options.slot] if options.slot else []), verbose=True) as trial:
+            Trial(folder, *slot, verbose=True) as trial:
         trial.show('up', trial.file, '--http', '&')
         with Running(folder, trial.file, '--http') as up:
             trial.start_proposer()
@@ -133,7 +146,7 @@ def demo():
             story = Story(trial, up, {6: member})
             story.play()
             assert trial.metric('tally_earned_wei_total') > ETHER // 10 and trial.metric('offer_bids_total') > 0
-            for victim in [*up.members, 'proposer'] if options.kill_each else []:
+            for victim in [*up.members, 'proposer'] if kill_each else []:
                 Story(trial, up, dict.fromkeys(range(1, 9), victim)).play()
             linger(trial, story.slot)
         tell('9. The logs of all six replay, and every pointer resolves.')
@@ -142,8 +155,21 @@ def demo():
         evidence = report['evidence']
         assert report['ok'] and len({r['component'] for r in report['replays']}) == 6, report
         assert evidence['pointers'] > 0 and evidence['unresolved'] is None, evidence
-        assert options.kill_each or evidence['in_logs'] == evidence['pointers'], evidence
+        assert kill_each or evidence['in_logs'] == evidence['pointers'], evidence
         tell(f'{evidence["in_logs"]} of {evidence["pointers"]} pointers were found in the logs.')
+
+
+def demo():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument('--slot', metavar='DURATION', help="of a slot, such as 5s (default: that of `lattice new`)")
+    parser.add_argument('--one-operator', action='store_true', help='run it with `coalition up`, kill a member, and replay the logs')
+    parser.add_argument('--kill-each', action='store_true', help='the same, again for each process, killing it at each step')
+    options = parser.parse_args()
+    slot = ['--slot', options.slot] if options.slot else []
+    if options.one_operator or options.kill_each:
+        play_one_operator(slot, options.kill_each)
+    else:
+        play_owners(slot)
 
 
 perform(demo)

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from chain_bed import fresh_chain
 from evm_bed import ETHER
+from lattice_hosts import LatticeHosts
 from live_bed import PROGRAM, run
 from tap import Unanswered, free_ports, until
 
@@ -55,15 +56,18 @@ class Trial(contextlib.ExitStack):
         self.searcher, _ = self.chain.account(folder, name + '-searcher')
         self.on_chain = '--rpc', self.chain.url, '--account', self.account
         self.builder, self.port = fresh_address(), free_ports(4)
-        endpoint = () if {'--endpoint', '--listen', '--relay'} & set(options) else ('--endpoint', f'http://127.0.0.1:{self.port}')
-        self.ask('new', name, '--chain', chain_id, *self.on_chain, '--proposer', self.address, '--builder', self.builder,
-                 *endpoint, '--port', self.port + 1, *options, '-o', self.dir)
+        self.create(chain_id, options)
         self.callback(self.stop_proposer)
 
-    def show(self, *words):
+    def create(self, chain_id, options):
+        endpoint = () if {'--endpoint', '--listen', '--relay'} & set(options) else ('--endpoint', f'http://127.0.0.1:{self.port}')
+        self.ask('new', self.name, '--chain', chain_id, *self.on_chain, '--proposer', self.address, '--builder', self.builder,
+                 *endpoint, '--port', self.port + 1, *options, '-o', self.dir)
+
+    def show(self, *words, at=''):
         if self.verbose:
             short = (str(word).replace(self.folder + '/', '') for word in words)
-            print('$ coalition', *(w if len(w) < 43 else w[:14] + '...' for w in short), flush=True)
+            print(at + '$ coalition', *(w if len(w) < 43 else w[:14] + '...' for w in short), flush=True)
 
     def run(self, *words):
         self.show('lattice', *words)
@@ -157,6 +161,20 @@ class Trial(contextlib.ExitStack):
         candidate = self.candidate(order['slot'])
         self.block(candidate)
         return candidate
+
+
+class OwnersTrial(Trial):
+    """The same lattice, running on four owners' hosts. Its clients have the first files."""
+
+    def create(self, chain_id, options):
+        self.hosts = LatticeHosts(self.folder, self.name, self.show)
+        self.enter_context(self.hosts)
+        owners = self.hosts.prepare()
+        with self.chain.deploying():
+            self.hosts.create('--chain', chain_id, *self.on_chain, '--proposer', self.address, '--builder', self.builder, *options, *owners)
+        self.hosts.send('north', self.name, '.')
+        self.hosts.found('--rpc', self.chain.url, '--endpoint', f'http://127.0.0.1:{self.port}')
+        self.pages = f'http://127.0.0.1:{self.hosts.port["north"] + 1}'
 
 
 def payments(refund):

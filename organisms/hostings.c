@@ -3,7 +3,12 @@
 #include "hosting.h"
 
 /* clang-format off: a line each, so that two who add one do not meet */
-#define HOSTINGS(ADD) /* the end */
+#define HOSTINGS(ADD) \
+    ADD(offer) \
+    ADD(tally) \
+    ADD(unseal) \
+    ADD(zipnet) \
+    /* the end */
 /* clang-format on */
 
 #define HOSTING_DECLARE(name) extern const struct coa_hosting name##_hosting;

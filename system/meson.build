@@ -13,7 +13,7 @@ install_subdir('../examples', install_dir: get_option('datadir') / 'coalition',
 foreach top, names : {
   'demos': ['basics.py', 'distance.py', 'lattice.py', 'market/practice.py', 'signer.sh', 'superchain.py'],
   'harness': ['apart.py', 'beacon_bed.py', 'chain_bed.py', 'clocks.py', 'demo_bed.py', 'evm_bed.py', 'frame.py', 'hosts_bed.py', 'live_bed.py',
-              'market_bed.py', 'node_bed.py', 'oracle_bed.py', 'pools_bed.py', 'program.py', 'rail_bed.py', 'service_bed.py', 'stock.py',
+              'lattice_hosts.py', 'market_bed.py', 'node_bed.py', 'oracle_bed.py', 'pools_bed.py', 'program.py', 'rail_bed.py', 'service_bed.py', 'stock.py',
               'tap.py', 'tokens.inc', 'tokens.sol', 'trial.py', 'wan.py', 'wan_bed.py', 'wire_bed.py'],
 }
   foreach name : names

@@ -265,6 +265,22 @@ const char *present_entry_file(struct host_io *io, const char *folder, struct mk
     return NULL;
 }
 
+/** The lattice file beside the node's organisms, if it lists all of them. Else NULL. */
+static const char *present_common_lattice(struct present_reading *r)
+{
+    const struct present *p = r->p;
+    const char *path =
+        p->n > 0 ? mk_files_beside(r->arena, p->v[0].file, MK_STR("lattice.toml")) : NULL;
+    const struct coa_coalition_file *f =
+        path != NULL && io_has(p->generations.io, path) ? present_open(r, path) : NULL;
+
+    for (size_t i = 0; f != NULL && i < p->n; i++) {
+        if (!present_file_has(f, &p->v[i].deployment))
+            return NULL;
+    }
+    return f != NULL ? path : NULL;
+}
+
 /* A host may have started with its own organism's file, and joined a coalition later. */
 static void present_choose_file(struct present_reading *r)
 {
@@ -282,6 +298,8 @@ static void present_choose_file(struct present_reading *r)
     if (p->file != NULL && (p->opened_file == NULL || p->opened_file->alone == NULL))
         return;
     common = present_common_coalition(r);
+    if (common == NULL && p->file == NULL)
+        common = present_common_lattice(r);
     if (common != NULL) {
         p->file = common;
         p->opened_file = present_open(r, common);

@@ -13,6 +13,13 @@ static const struct coa_hosting *service_hooks_of(const struct service_change *c
                               : coa_service_of(coa_known_services(), mk_str_of(c->name)));
 }
 
+bool service_needs_every_host(const struct coa_organism_file *organism)
+{
+    const struct coa_hosting *hooks = coa_hosting_of(organism != NULL ? organism->service : NULL);
+
+    return hooks != NULL && hooks->needs_every_host;
+}
+
 struct mk_peers service_one_peer(const struct mk_peer *peer)
 {
     return (struct mk_peers){peer, peer != NULL};
@@ -52,6 +59,26 @@ int service_before_change(struct mk_buf *out, const struct service_change *c,
     mk_buf_done(&leaves);
     mk_buf_done(&next);
     mk_buf_done(&text);
+    return rv == 0 ? 0 : mk_fault(reterr, MK_EREFUSED, "%s: %s", c->name, why.text);
+}
+
+int service_check_newcomer(struct mk_env *e, const char *settings, const struct service_change *c,
+                           struct mk_fault *reterr)
+{
+    const struct coa_hosting *hooks = service_hooks_of(c);
+    struct coa_host_change change = {c->file, c->organism, c->joins};
+    struct mk_buf leaves = {0}, next = {0};
+    struct mk_fault why = {{0}};
+    int rv;
+
+    if (hooks == NULL || hooks->equipped == NULL)
+        return 0;
+    change.leaves = service_select(&leaves, c->leaves, c->roster, /* inside= */ true);
+    service_select(&next, c->roster, c->leaves, /* inside= */ false);
+    change.next = service_select(&next, c->joins, c->roster, /* inside= */ false);
+    rv = hooks->equipped(e, settings, &change, &why);
+    mk_buf_done(&leaves);
+    mk_buf_done(&next);
     return rv == 0 ? 0 : mk_fault(reterr, MK_EREFUSED, "%s: %s", c->name, why.text);
 }
 

@@ -15,10 +15,15 @@ struct service_change {
 
 /** One peer, or none for NULL; borrowed. */
 struct mk_peers service_one_peer(const struct mk_peer *peer);
+/** As in struct coa_hosting; organism may be NULL. */
+bool service_needs_every_host(const struct coa_organism_file *organism);
 /** Appends a line "NAME: ..." if more than the roster will change; out may be NULL. MK_EREFUSED:
  * the service cannot follow the change. A roster that has changed already is not asked about. */
 int service_before_change(struct mk_buf *out, const struct service_change *c,
                           struct mk_fault *reterr);
+/** On the host that joins, whose settings are in that file. MK_EREFUSED: it lacks a secret. */
+int service_check_newcomer(struct mk_env *e, const char *settings, const struct service_change *c,
+                           struct mk_fault *reterr);
 /** Has the service of that node's member done its part? c->roster is not read. Also 0 if the node
  * is not on the roster. MK_ESTALE: not yet, with what it waits for. */
 int service_after_change(struct mk_node *node, const struct mk_id *deployment,

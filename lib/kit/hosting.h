@@ -36,6 +36,13 @@ struct coa_hosting {
      */
     int (*after)(const struct coa_hosted_member *m, const struct coa_host_change *c,
                  struct mk_fault *reterr);
+    /** In `host join`, before the proposal is written: has the new host the secrets that it must
+     * bring? `settings` is the path of its settings, which need not exist. Errors as `before`. */
+    int (*equipped)(struct mk_env *e, const char *settings, const struct coa_host_change *c,
+                    struct mk_fault *reterr);
+    /** Its job stops while any host is down. `before` says so, and commands promise no spare host.
+     */
+    bool needs_every_host;
 };
 
 /** All of this build (organisms/hostings.c); ends with NULL. */

@@ -11,7 +11,7 @@ static int ceremony_begin(const struct lattice_ceremony *c, struct threshold_cer
 {
     char hex[MK_ID_HEX];
 
-    if (threshold_number(c->committee, &member->peer) == 0)
+    if (member != NULL && threshold_number(c->committee, &member->peer) == 0)
         return mk_fault(reterr, MK_EINVALID, "the peer %s is not in the committee of %s",
                         mk_peer_hex(&member->peer, hex), c->organism);
     if (c->committee.n > THRESHOLD_HOLDERS_MAX || c->threshold > c->committee.n ||
@@ -97,7 +97,7 @@ int lattice_deals_join(const struct lattice_ceremony *c, struct lattice_key *ret
                        const struct lattice_deal *deals, size_t n, struct mk_arena *a,
                        struct mk_fault *reterr)
 {
-    const unsigned seat = threshold_number(c->committee, &member->peer);
+    const unsigned seat = member != NULL ? threshold_number(c->committee, &member->peer) : 0;
     struct threshold_deal by_seat[THRESHOLD_SLOTS] = {0};
     struct threshold_ceremony dealing;
     struct mk_scalar share;
@@ -117,6 +117,8 @@ int lattice_deals_join(const struct lattice_ceremony *c, struct lattice_key *ret
     }
     if (rv != 0)
         return rv;
+    if (member == NULL)
+        return ceremony_key(&dealing, ret_key, by_seat, a, reterr);
     mk_x25519_of_key(kex.b, member);
     cheat = threshold_share_take(&dealing, &share, by_seat, THRESHOLD_ALL(dealing.n), seat, kex.b);
     rv = cheat != 0 ? ceremony_blame(&c->committee.v[cheat - 1], DEALT_WRONGLY, reterr)

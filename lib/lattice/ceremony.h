@@ -35,7 +35,8 @@ int lattice_deal_make(const struct lattice_ceremony *c, struct lattice_deal *ret
                       const struct mk_key *member, const uint8_t seed[32], struct mk_arena *a,
                       struct mk_fault *reterr);
 /** Takes every member's deal, in any order; ret_key is lent from a. MK_EREFUSED: reterr names whose
- * deal is wrong, missing or repeated. MK_EINVALID as above. */
+ * deal is wrong, missing or repeated. MK_EINVALID as above. With member and ret_seat NULL, it
+ * computes only the public key, and cannot tell whether the shares are right. */
 int lattice_deals_join(const struct lattice_ceremony *c, struct lattice_key *ret_key,
                        struct lattice_seat *ret_seat, const struct mk_key *member,
                        const struct lattice_deal *deals, size_t n, struct mk_arena *a,

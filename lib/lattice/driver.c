@@ -1,6 +1,7 @@
 /* driver.c - see driver.h. */
 #include "lattice/driver.h"
 
+#include <internal/findings.h>
 #include <mosaik/files.h>
 
 #include <inttypes.h>
@@ -186,6 +187,8 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
         rv = lattice_seat_read(d->loop, &d->seat, d->seat_path, d->machine->rules->name, reterr);
     if (rv == 0 && d->ops->start != NULL)
         rv = d->ops->start(d, reterr);
+    if (rv == 0 && d->machine->rules->n_stages > 0 && mk_host_bond(h) == NULL)
+        mk_host_report_health(h, lattice_health);
     if (rv == 0)
         lattice_wake(d);
     return rv;
@@ -243,16 +246,6 @@ static void driver_stop(struct mk_driver *driver)
     mk_free(d);
 }
 
-/** An organism is called LATTICE.TYPE. */
-static const char *driver_lattice_name(struct mk_str organism, struct mk_arena *a)
-{
-    size_t n = organism.n;
-
-    while (n > 0 && organism.p[n - 1] != '.')
-        n--;
-    return mk_arena_str(a, (struct mk_str){organism.p, n > 0 ? n - 1 : organism.n}).p;
-}
-
 void *lattice_driver_new(size_t size, const struct lattice_driver_ops *ops,
                          const struct coa_start *s, const struct lattice_clock *clock,
                          struct mk_str seat)
@@ -269,7 +262,7 @@ void *lattice_driver_new(size_t size, const struct lattice_driver_ops *ops,
     d->ops = ops;
     d->machine = lattice_machine_of(s->machine);
     d->clock = *clock;
-    d->lattice = s->organism != NULL ? driver_lattice_name(s->organism->name, &d->arena) : "";
+    d->lattice = s->organism != NULL ? lattice_name_of(s->organism->name, &d->arena) : "";
     d->seat_path = seat.n > 0 ? mk_files_join(&d->arena, s->folder, seat) : NULL;
     d->task.cb = driver_run;
     d->timer.cb = driver_alarm;

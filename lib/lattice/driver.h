@@ -16,6 +16,7 @@
 #include <mosaik/driver.h>
 
 struct lattice_driver;
+struct mk_findings;
 
 /** All but step may be NULL. */
 struct lattice_driver_ops {
@@ -25,6 +26,10 @@ struct lattice_driver_ops {
     /** Closes what the organism opened; the seat is wiped and the struct freed after it. */
     void (*stop)(struct lattice_driver *d);
     void (*metrics)(const struct lattice_driver *d, struct mk_metrics *m);
+    /** For health: returns what the owners should do if slots keep ending with this cause, and
+     * appends why they do. NULL: that is no failure. By default, Late and Overtaken are. */
+    const char *(*failure)(const struct lattice_driver *d, struct mk_buf *why,
+                           enum lattice_cause_tag cause);
 };
 
 /** One command at a time on its way to the log. All zero at first. */
@@ -121,6 +126,7 @@ const struct lattice_item *lattice_input_next(const struct lattice_input *in,
 bool lattice_take_due(struct lattice_driver *d, const struct lattice_item *item);
 
 /** For driver.c. */
+void lattice_health(const struct mk_driver *driver, struct mk_findings *f);
 bool lattice_page(const struct lattice_driver *d, struct mk_str path, struct mk_buf *ret);
 void lattice_inputs_sync(struct lattice_driver *d);
 void lattice_inputs_close(struct lattice_driver *d);

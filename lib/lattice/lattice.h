@@ -152,7 +152,10 @@ int lattice_seat_parse(struct lattice_seat *ret, struct mk_bytes file, const cha
 int lattice_seat_read(struct mk_env *e, struct lattice_seat *ret, const char *path,
                       const char *organism, struct mk_fault *reterr);
 
-/** The settings of zipnet, unseal and offer. */
+/** An organism is called LATTICE.TYPE. Returns LATTICE, lent from a. */
+const char *lattice_name_of(struct mk_str organism, struct mk_arena *a);
+
+/** The settings of unseal and offer. */
 #define LATTICE_SETTINGS_TABLE(F, S) F(S, mk_text, seat) /* its path; empty: none */
 MK_STRUCT_DECLARE(lattice_settings, LATTICE_SETTINGS_TABLE)
 

@@ -50,7 +50,8 @@ struct lattice_rules {
     /** As mk_machine_ops.revision. Revision 0 takes the commands up to the tag `last_unrevised`. */
     uint16_t revision;
     uint32_t last_unrevised;
-    uint16_t baseline; /* as in mk_machine_ops */
+    uint32_t last_of_revision_1; /* likewise, if there is a later one */
+    uint16_t baseline;           /* as in mk_machine_ops */
 };
 
 /** The first field of an organism's machine. */

@@ -64,3 +64,12 @@ int lattice_seat_read(struct mk_env *e, struct lattice_seat *ret, const char *pa
     mk_buf_wipe(&file);
     return rv;
 }
+
+const char *lattice_name_of(struct mk_str organism, struct mk_arena *a)
+{
+    size_t n = organism.n;
+
+    while (n > 0 && organism.p[n - 1] != '.')
+        n--;
+    return mk_arena_str(a, (struct mk_str){organism.p, n > 0 ? n - 1 : organism.n}).p;
+}

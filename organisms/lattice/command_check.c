@@ -172,26 +172,42 @@ static void check_print(struct coa_tool *t, const struct lattice_checked *r)
         coa_tool_print(t, "The organisms fit.");
 }
 
+static void check_all(struct check *c)
+{
+    c->result = (struct lattice_checked){.organisms.v = c->organisms, .problems.v = c->problems};
+    for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++) {
+        const struct coa_organism_ids *ids = &c->files.ids[o];
+
+        if (check_content(c, o) != NULL)
+            c->organisms[c->result.organisms.n++] = (struct lattice_checked_organism){
+                mk_str_of(COA_LATTICE_ORGANISM_NAMES[o]), ids->stable_id, ids->content_hash,
+                ids->organism_id};
+    }
+    if (c->tool->coalition->lattice != NULL)
+        check_lattice_file(c, c->tool->coalition->lattice);
+    check_zipnet_and_unseal(c);
+    if (c->result.organisms.n == COA_LATTICE_ORGANISMS)
+        check_whole_lattice(c);
+}
+
+int lattice_files_check(struct coa_tool *t, const struct lattice_files *f)
+{
+    struct check c = {t, *f};
+
+    check_all(&c);
+    if (c.result.problems.n == 0)
+        return 0;
+    return coa_tool_error(t, MK_EREFUSED, "the organisms do not fit: %s", c.problems[0].p);
+}
+
 int lattice_command_check(struct coa_tool *t)
 {
-    struct check c = {t, .result = {.organisms.v = c.organisms, .problems.v = c.problems}};
+    struct check c = {t};
     int status = lattice_tool_open(t, &c.files);
 
     if (status != 0)
         return status;
-    for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++) {
-        const struct coa_organism_ids *ids = &c.files.ids[o];
-
-        if (check_content(&c, o) != NULL)
-            c.organisms[c.result.organisms.n++] = (struct lattice_checked_organism){
-                mk_str_of(COA_LATTICE_ORGANISM_NAMES[o]), ids->stable_id, ids->content_hash,
-                ids->organism_id};
-    }
-    if (t->coalition->lattice != NULL)
-        check_lattice_file(&c, t->coalition->lattice);
-    check_zipnet_and_unseal(&c);
-    if (c.result.organisms.n == COA_LATTICE_ORGANISMS)
-        check_whole_lattice(&c);
+    check_all(&c);
     if (t->json)
         coa_tool_say(t, &lattice_checked_type, &c.result);
     else

@@ -1,5 +1,6 @@
 /* command_new.c - `coalition lattice new`. */
 #include "lattice/commands.h"
+#include "lattice/owners.h"
 #include "ledger/tool.h"
 #include "relay/wire.h"
 #include "tally/contract.h"
@@ -78,6 +79,12 @@ static int new_count(struct coa_tool *t, unsigned *ret)
         return coa_tool_misuse(t, "--beacon takes no --only, --slot or --genesis");
     if (new_pays(t) && !coa_tool_has(t, "--beacon"))
         return coa_tool_misuse(t, "--listen and --relay need --beacon");
+    if (coa_tool_has(t, "--hosts") && new_pays(t))
+        return coa_tool_misuse(t, "--hosts takes no --listen or --relay: under MEV-Boost, each "
+                                  "owner would hold the key of the account that pays");
+    if (coa_tool_has(t, "--hosts") && (coa_tool_has(t, "--endpoint") || coa_tool_has(t, "--port")))
+        return coa_tool_misuse(t, "--hosts takes no --port or --endpoint; each owner gives its "
+                                  "endpoint to `coalition lattice install`");
     if (relay != NULL &&
         (why = mk_url_refusal(relay_without_key(mk_str_of(relay), &t->arena))) != NULL)
         return coa_tool_misuse(t, "--relay: %s", why);
@@ -188,38 +195,38 @@ static int new_gas_limit(struct coa_tool *t, struct lattice_plan *p)
     return coa_tool_fail(t, rv, &fault);
 }
 
-/** The settings of atelier and relay, once the contract is known. */
-static void new_settings(struct coa_tool *t, struct lattice_plan *p)
+void lattice_chain_settings(struct coa_tool *t, const char *io[COA_LATTICE_ORGANISMS],
+                            const struct atelier_content *atelier)
 {
     const char *beacon = coa_tool_word(t, "--beacon", 0), *relay = coa_tool_word(t, "--relay", 0);
+    const char *listen = coa_tool_word(t, "--listen", 0), *rpc_url = coa_tool_word(t, "--rpc", 0);
     struct mk_buf text = {0};
 
-    p->listen = coa_tool_word(t, "--listen", 0);
-    coa_toml_put(&text, "rpc_url = \"%s\"\n", coa_tool_word(t, "--rpc", 0));
+    coa_toml_put(&text, "rpc_url = \"%s\"\n", rpc_url);
     if (beacon != NULL)
         coa_toml_put(&text, "beacon_url = \"%s\"\n", beacon);
-    if (p->atelier.payer)
+    if (new_pays(t))
         coa_toml_put(&text, "account = \"" LATTICE_PLAN_PAYER "\"\nrelay_url = \"%s%s\"\n",
-                     relay != NULL ? "" : "http://", relay != NULL ? relay : p->listen);
-    p->settings[LATTICE_ATELIER] = mk_arena_keep(&p->arena, &text).p;
-    if (p->listen != NULL)
+                     relay != NULL ? "" : "http://", relay != NULL ? relay : listen);
+    io[LATTICE_ATELIER] = mk_arena_keep(&t->arena, &text).p;
+    if (listen != NULL)
         coa_toml_put(&text, "beacon_url = \"%s\"\n", beacon);
     else if (relay != NULL)
         coa_toml_put(&text, "endpoints = [\"%s\"]\n", relay);
     else
         coa_toml_put(&text, "endpoints = [\"%s\"]\nfee_recipient = \"%s\"\n",
                      coa_tool_word_or(t, "--endpoint", ENDPOINT_DEFAULT),
-                     MK_HEX(&p->atelier.settlement));
-    p->settings[LATTICE_RELAY] = mk_arena_keep(&p->arena, &text).p;
+                     MK_HEX(&atelier->settlement));
+    io[LATTICE_RELAY] = mk_arena_keep(&t->arena, &text).p;
+    coa_toml_put(&text, "rpc_url = \"%s\"\nbuilder = \"%s\"\n", rpc_url, MK_HEX(&atelier->builder));
+    io[LATTICE_TALLY] = mk_arena_keep(&t->arena, &text).p;
 }
 
 static int new_chain(struct coa_tool *t, struct lattice_plan *p)
 {
     struct evm_txmgr sender = {.tool = t};
     struct evm_address *proposer = mk_arena_take(&p->arena, sizeof *proposer);
-    const char *rpc_url = coa_tool_word(t, "--rpc", 0);
     struct ledger_content ledger = {0};
-    struct mk_buf text = {0};
     struct mk_fault fault;
     int status = coa_tool_value(t, "--chain", 0, &mk_u64_type, &p->atelier.chain_id);
 
@@ -236,9 +243,6 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
         status = new_routers(t, p, &ledger);
     if (status == 0 && coa_tool_has(t, "--beacon"))
         status = new_gas_limit(t, p);
-    coa_toml_put(&text, "rpc_url = \"%s\"\nbuilder = \"%s\"\n", rpc_url,
-                 MK_HEX(&p->atelier.builder));
-    p->settings[LATTICE_TALLY] = mk_arena_keep(&p->arena, &text).p;
     /* A plan that breaks a rule should cost no gas. */
     if (status == 0)
         status = coa_tool_fail(t, lattice_plan_link(p, &fault), &fault);
@@ -250,7 +254,8 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
     if (status == 0 && p->atelier.escrow.some)
         status = tally_escrow_deploy(&sender, &p->atelier.escrow.v, &p->tally,
                                      ledger_signers_of(&ledger), ledger.threshold);
-    new_settings(t, p);
+    p->listen = coa_tool_word(t, "--listen", 0);
+    lattice_chain_settings(t, p->settings, &p->atelier);
     return evm_txmgr_end_command(&sender, status);
 }
 
@@ -266,6 +271,12 @@ static void new_report(struct coa_tool *t, struct lattice_plan *p, const char *d
                                COA_LATTICE_ORGANISM_NAMES[o]);
     if (t->json)
         web_print(t, json_pack("{s:s}", "file", file));
+    else if (p->owners != NULL)
+        coa_tool_print(t,
+                       "Wrote %s. The folder has no secrets; send it to every host. Each owner "
+                       "runs\n\n  coalition lattice install %s --dir NODE%s -o SEATS\n\nThen they "
+                       "and the aggregators run\n\n  coalition host start %s --dir NODE",
+                       file, file, whole ? " --rpc URL" : "", file);
     else
         coa_tool_print(t,
                        "Wrote %s. Its secrets are in %s/seats. Run it with\n\n  coalition up %s%s",
@@ -281,6 +292,8 @@ int lattice_command_new(struct coa_tool *t)
 
     if (status == 0)
         status = coa_tool_fail(t, lattice_plan_check_dir(t->loop, dir, &fault), &fault);
+    if (status == 0)
+        status = lattice_plan_take_hosts(t, &plan);
     if (status == 0 && plan.n == COA_LATTICE_ORGANISMS)
         status = new_chain(t, &plan);
     if (status == 0)

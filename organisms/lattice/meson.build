@@ -1,5 +1,5 @@
-organisms_src += files('command_check.c', 'command_deal.c', 'command_new.c', 'command_send.c', 'command_slot.c',
-  'plan.c', 'plan_files.c', 'service.c')
+organisms_src += files('command_check.c', 'command_deal.c', 'command_new.c', 'command_owner.c', 'command_send.c', 'command_slot.c',
+  'owners.c', 'plan.c', 'plan_files.c', 'service.c')
 lattice_beds = files('test/bed.c', 'test/rules.c', '../../lib/span/test/bed.c')
 organisms_tests += {'lattice_sealed': lattice_beds + files('test/test_sealed.c'),
                     'lattice_front_world': files('test/bed.c', 'test/front_world.c')}
@@ -14,3 +14,4 @@ organisms_long += {'lattice_boost': files('test/long_boost.py'),
                    'lattice_superchain': files('test/long_superchain.py')}
 organisms_interop += {'lattice_on_geth': files('test/interop_blocks.py')}
 organisms_heavy += {'lattice_hosts': files('test/live_hosts.py'), 'lattice_spoilers': files('test/live_spoilers.py')}
+organisms_heavy += {'lattice_owners': files('test/live_owners.py')}

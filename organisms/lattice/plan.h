@@ -1,4 +1,5 @@
-/* plan.h - a new lattice of one operator: its keys, seats and six contents that fit.
+/* plan.h - a new lattice: its keys, seats and six contents that fit. All members are one
+ * operator's, unless owners.h replaces them.
  *
  *     lattice_plan_init(&plan, loop, "dev", 2, lattice_preset_L2, 0);      zipnet and unseal alone
  *     plan.zipnet.payload = 4096;                                          any other parameters
@@ -34,6 +35,8 @@ struct coa_form lattice_content_form(enum lattice_organism o);
     F(S, Trials, 2)
 MK_CHOICE_DECLARE(lattice_preset, LATTICE_PRESET_TABLE)
 
+struct lattice_owners;
+
 struct lattice_plan {
     const char *name; /* borrowed */
     unsigned n;       /* it has the first n organisms */
@@ -45,6 +48,8 @@ struct lattice_plan {
     const char *settings[COA_LATTICE_ORGANISMS]; /* TOML besides the seat; borrowed, or NULL */
     const char *listen;       /* where the first member serves the builder API; borrowed, or NULL */
     struct evm_account payer; /* with atelier's `payer` */
+    const struct lattice_owners *owners; /* who replace the members; borrowed, or NULL */
+    bool two_thirds;                     /* their quorum */
 
     struct zipnet_content zipnet;
     struct unseal_content unseal;
@@ -75,11 +80,14 @@ void lattice_plan_boost(struct lattice_plan *p, struct mk_env *e, struct relay_f
  * chain and the contracts from atelier's, `routed` from offer's. MK_EMALFORMED: a name or a content
  * breaks a rule. */
 int lattice_plan_link(struct lattice_plan *p, struct mk_fault *reterr);
+/** Appends the lines of an organism's file that state its committee and trust. */
+void lattice_plan_print_committee(const struct lattice_plan *p, struct mk_buf *out);
 /** Appends an organism's file. */
 void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum lattice_organism o);
 /** MK_EEXISTS if writing there would replace another lattice's files. */
 int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *reterr);
-/** Writes ORGANISM.toml, seats/ and lattice.toml; for fewer than six, coalition.toml instead. */
+/** Writes ORGANISM.toml, seats/ and lattice.toml; for fewer than six, coalition.toml instead. With
+ * owners, their deals and the Deployments take the place of seats/. */
 int lattice_plan_write(struct lattice_plan *p, struct mk_env *e, const char *dir,
                        struct mk_fault *reterr);
 /** Wipes it. */

@@ -1,19 +1,46 @@
 /* plan_files.c - a plan as the files that `coalition up` and `coalition node` run (plan.h). */
 #include "lattice/plan.h"
 #include "disk.h"
+#include "lattice/owners.h"
 #include "toml_out.h"
 
+#include <internal/contacts.h>
+#include <mosaik/deployment.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
+
+static void files_put_members(const struct lattice_plan *p, struct mk_buf *out, const char *key)
+{
+    struct mk_arena arena = {0};
+
+    if (p->owners == NULL) {
+        coa_toml_loopback(out, key, p->peers, LATTICE_PLAN_MEMBERS, p->port);
+        return;
+    }
+    coa_toml_put(out, "%s = [\n", key);
+    for (size_t i = 0; i < p->owners->hosts.n; i++)
+        coa_toml_put(out, "    \"%s\",\n", coa_contact_text(&p->owners->hosts.v[i], &arena));
+    coa_toml_put(out, "]\n");
+    mk_arena_done(&arena);
+}
+
+void lattice_plan_print_committee(const struct lattice_plan *p, struct mk_buf *out)
+{
+    files_put_members(p, out, "committee");
+    if (p->owners != NULL)
+        coa_toml_text(out, "trust", MK_STR("majority"));
+    if (p->two_thirds)
+        coa_toml_text(out, "quorum", MK_STR("two-thirds"));
+}
 
 void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum lattice_organism o)
 {
     const struct coa_form form = lattice_content_form(o);
 
     coa_toml_head(out, "organism", p->configs[o].name, &p->operator_.peer);
-    coa_toml_loopback(out, "committee", p->peers, LATTICE_PLAN_MEMBERS, p->port);
+    lattice_plan_print_committee(p, out);
     coa_toml_content(out, COA_LATTICE_ORGANISM_NAMES[o], &form, p->contents[o]);
 }
 
@@ -24,8 +51,8 @@ static void files_save_keys(struct coa_disk_writer *w, struct lattice_plan *p, c
         coa_disk_save_key(w, &keys[i], mk_arena_printf(&p->arena, "seats/%s-%u.key", role, i + 1));
 }
 
-static void files_save_organism(struct coa_disk_writer *w, struct lattice_plan *p,
-                                enum lattice_organism o)
+static void files_save_seats(struct coa_disk_writer *w, struct lattice_plan *p,
+                             enum lattice_organism o)
 {
     const char *name = COA_LATTICE_ORGANISM_NAMES[o];
 
@@ -45,8 +72,41 @@ static void files_save_organism(struct coa_disk_writer *w, struct lattice_plan *
         coa_disk_save(w, MK_FILES_SECRET,
                       mk_arena_printf(&p->arena, "seats/%s.settings.toml", stem));
     }
+}
+
+/* The organisms that read this one find it only by its Deployment. */
+static void files_save_deployment(struct coa_disk_writer *w, struct lattice_plan *p,
+                                  enum lattice_organism o)
+{
+    const struct coa_contacts hosts = p->owners->hosts;
+    const struct coa_organism_ids *ids = &p->ids[o];
+    struct mk_peer peers[MK_ROSTER_MAX];
+    struct mk_str addresses[MK_ROSTER_MAX];
+    struct mk_deployment d = {.stable_id = ids->stable_id,
+                              .deployment = ids->organism_id,
+                              .content_hash = ids->content_hash,
+                              .version = 1,
+                              .roster = {ids->organism_id, 1, .peers = {peers, hosts.n}},
+                              .addresses = {addresses, hosts.n}};
+
+    for (size_t i = 0; i < hosts.n; i++) {
+        peers[i] = hosts.v[i].peer;
+        addresses[i] = hosts.v[i].address;
+    }
+    mk_deployment_sign(&d, &p->operator_);
+    mk_encode(&w->text, &mk_deployment_type, &d);
+    coa_disk_save(w, 0, mk_arena_printf(&p->arena, "%s.deployment", p->configs[o].name.p));
+}
+
+static void files_save_organism(struct coa_disk_writer *w, struct lattice_plan *p,
+                                enum lattice_organism o)
+{
+    if (p->owners != NULL)
+        files_save_deployment(w, p, o);
+    else
+        files_save_seats(w, p, o);
     lattice_plan_print(p, &w->text, o);
-    coa_disk_save(w, 0, mk_arena_printf(&p->arena, "%s.toml", name));
+    coa_disk_save(w, 0, mk_arena_printf(&p->arena, "%s.toml", COA_LATTICE_ORGANISM_NAMES[o]));
 }
 
 static void files_save_lattice(struct coa_disk_writer *w, struct lattice_plan *p)
@@ -62,7 +122,7 @@ static void files_save_lattice(struct coa_disk_writer *w, struct lattice_plan *p
 static void files_save_coalition(struct coa_disk_writer *w, struct lattice_plan *p)
 {
     coa_toml_head(&w->text, NULL, mk_str_of(p->name), &p->operator_.peer);
-    coa_toml_loopback(&w->text, "peers", p->peers, LATTICE_PLAN_MEMBERS, p->port);
+    files_put_members(p, &w->text, "peers");
     for (unsigned o = 0; o < p->n; o++)
         coa_toml_organism(&w->text, "organism", mk_str_of(COA_LATTICE_ORGANISM_NAMES[o]),
                           &p->ids[o].stable_id, &p->ids[o].content_hash,
@@ -92,7 +152,7 @@ int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *r
     return rv;
 }
 
-static void files_save_all(struct coa_disk_writer *w, struct lattice_plan *p)
+static void files_save_secrets(struct coa_disk_writer *w, struct lattice_plan *p)
 {
     files_save_keys(w, p, "operator", &p->operator_, 1);
     files_save_keys(w, p, "member", p->members, LATTICE_PLAN_MEMBERS);
@@ -101,6 +161,17 @@ static void files_save_all(struct coa_disk_writer *w, struct lattice_plan *p)
     if (p->atelier.payer) {
         mk_buf_put_hex(&w->text, p->payer.key, sizeof p->payer.key);
         coa_disk_save(w, MK_FILES_SECRET, "seats/" LATTICE_PLAN_PAYER);
+    }
+}
+
+static void files_save_all(struct coa_disk_writer *w, struct lattice_plan *p)
+{
+    if (p->owners != NULL) {
+        coa_print_toml(&w->text, &(struct coa_form){&lattice_all_deals_type},
+                       &(struct lattice_all_deals){p->owners->deals});
+        coa_disk_save(w, 0, LATTICE_OWNERS_FILE);
+    } else {
+        files_save_secrets(w, p);
     }
     for (unsigned o = 0; o < p->n; o++)
         files_save_organism(w, p, o);

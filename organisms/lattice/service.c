@@ -4,6 +4,11 @@
 
 static const char *const new_options[] = {
     "-o: The directory to write",
+    "--hosts: The owners' files from `lattice prepare`; their hosts run it, with majority trust",
+    "--aggregator: With --hosts: the contact of a further host, from `host init`; up to four",
+    "--key: With --hosts: the operator's key; it is created if the file does not exist",
+    "--quorum: With --hosts: `two-thirds` requires two thirds of them to sign (default: a "
+    "majority)",
     "--only: zipnet, or zipnet,unseal: these alone, without a chain",
     "--chain: The chain's id",
     "--rpc: A node of the chain",
@@ -27,6 +32,20 @@ static const char *const new_options[] = {
     "--port: The first of the members' three ports on loopback (default: a random one)",
     NULL,
 };
+static const char *const prepare_options[] = {
+    "--hosts: The contacts that `host init` printed, of all owners",
+    "--dir: This host's directory, from `host init`",
+    "-o: The file to write",
+    NULL,
+};
+static const char *const install_options[] = {
+    "--dir: This host's directory, from `host init`",
+    "-o: A directory for a second copy of the seats, which `host join --seats` takes",
+    "--rpc: This owner's node of the chain",
+    "--endpoint: Where relay offers blocks (default: http://127.0.0.1:18550)",
+    "--beacon: This owner's beacon node, if `lattice new` was given one",
+    NULL,
+};
 static const char *const ceremony_options[] = {
     "-o: The file to write",
     "--key: This member's node key",
@@ -46,9 +65,19 @@ static const struct coa_command commands[] = {
      "NAME -o DIR (--chain ID | --only ORGANISMS) [--rpc URL] [--account ACCOUNT | --settlement "
      "ADDRESS] [--proposer ADDRESS] [--builder ADDRESS] [--router FILE...] [--ledger FILE] "
      "[--endpoint URL | --listen ADDR | --relay RELAY] [--beacon URL] [--preset NAME] [--slot "
-     "DURATION] [--genesis SECONDS] [--payload N] [--shuffled-bids] [--port N]",
-     "Create a lattice with one operator: keys, key shares and files.", "file", lattice_command_new,
-     new_options, true},
+     "DURATION] [--genesis SECONDS] [--payload N] [--shuffled-bids] [--port N] [--hosts DEAL...] "
+     "[--aggregator CONTACT...] [--key FILE] [--quorum Q]",
+     "Create a lattice's files, for several owners' hosts or for one operator.\n"
+     "Without --hosts, it also creates the keys and key shares of three members on this machine.",
+     "file", lattice_command_new, new_options, true},
+    {"lattice prepare", "NAME --hosts CONTACT... --dir DIR -o DEAL",
+     "Create this owner's contribution to the keys of a new lattice.\n"
+     "All owners give the same NAME and hosts. The file is not secret.",
+     "file", lattice_command_prepare, prepare_options, true},
+    {"lattice install", "FILE --dir DIR -o SEATS [--rpc URL] [--endpoint URL] [--beacon URL]",
+     "Verify a new lattice's keys, and write this owner's seats and settings.\n"
+     "Keep SEATS secret, and off this machine. A host that replaces this one needs it.",
+     "seats", lattice_command_install, install_options, true},
     {"lattice deal", "FILE ORGANISM --key NODE -o DEAL [--threshold K] [--attempt N]",
      "Create this member's contribution to the key of unseal or offer.\n"
      "Send the file to every other member. It is not secret.",

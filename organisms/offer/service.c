@@ -1,4 +1,5 @@
 /* service.c - offer as a service (coalition/service.h). */
+#include "lattice/moves.h"
 #include "offer/internal.h"
 
 #define BUNDLE_BYTES_MIN 256u
@@ -43,3 +44,22 @@ const struct coa_service offer_service = {
     .signs = (const char *const[]){"offer.", NULL},
     .metrics = offer_metrics,
 };
+
+static int service_before(struct mk_buf *out, const struct coa_host_change *c,
+                          struct mk_fault *reterr)
+{
+    const struct offer_content *content = c->organism->content;
+
+    return lattice_move_before(out, c, content->key.threshold, reterr);
+}
+
+static int service_equipped(struct mk_env *e, const char *settings, const struct coa_host_change *c,
+                            struct mk_fault *reterr)
+{
+    const struct offer_content *content = c->organism->content;
+
+    return lattice_move_check_share(e, settings, c, &content->key, reterr);
+}
+
+const struct coa_hosting offer_hosting = {&offer_service, service_before,
+                                          .equipped = service_equipped};

@@ -1,4 +1,5 @@
 /* service.c - tally as a service (coalition/service.h). */
+#include "lattice/moves.h"
 #include "tally/internal.h"
 
 #include <mosaik/url.h>
@@ -42,3 +43,31 @@ const struct coa_service tally_service = {
     .commands = tally_commands,
     .metrics = tally_metrics,
 };
+
+static int service_before(struct mk_buf *out, const struct coa_host_change *c,
+                          struct mk_fault *reterr)
+{
+    const struct tally_content *content = c->organism->content;
+
+    return lattice_move_before(out, c, content->threshold, reterr);
+}
+
+static int service_equipped(struct mk_env *e, const char *settings, const struct coa_host_change *c,
+                            struct mk_fault *reterr)
+{
+    const struct tally_content *content = c->organism->content;
+    struct evm_address address;
+    struct lattice_seat seat;
+    int rv = lattice_move_read(e, &seat, settings, c, reterr);
+
+    if (rv == 0)
+        rv = lattice_move_check(c, &seat,
+                                mk_evm_address(address.b, seat.secret) == 0 &&
+                                    tally_signer_bit(content->signers, &address) != 0,
+                                content->signers.n, reterr);
+    mk_wipe(&seat, sizeof seat);
+    return rv;
+}
+
+const struct coa_hosting tally_hosting = {&tally_service, service_before,
+                                          .equipped = service_equipped};

@@ -1,4 +1,5 @@
 /* service.c - unseal as a service (coalition/service.h). */
+#include "lattice/moves.h"
 #include "unseal/internal.h"
 
 static int service_check(const void *value, struct mk_fault *reterr)
@@ -28,3 +29,22 @@ const struct coa_service unseal_service = {
     .signs = (const char *const[]){"unseal.", NULL},
     .metrics = unseal_metrics,
 };
+
+static int service_before(struct mk_buf *out, const struct coa_host_change *c,
+                          struct mk_fault *reterr)
+{
+    const struct unseal_content *content = c->organism->content;
+
+    return lattice_move_before(out, c, content->key.threshold, reterr);
+}
+
+static int service_equipped(struct mk_env *e, const char *settings, const struct coa_host_change *c,
+                            struct mk_fault *reterr)
+{
+    const struct unseal_content *content = c->organism->content;
+
+    return lattice_move_check_share(e, settings, c, &content->key, reterr);
+}
+
+const struct coa_hosting unseal_hosting = {&unseal_service, service_before,
+                                           .equipped = service_equipped};

@@ -5,6 +5,7 @@
 #include <internal/libc.h>
 #include <internal/member_cap.h>
 #include <mosaik/collection.h>
+#include <mosaik/roster.h>
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -57,6 +58,16 @@ unsigned zipnet_server_number(const struct zipnet_content *c, const struct mk_pe
             return i + 1;
     }
     return 0;
+}
+
+const struct mk_peer *zipnet_seat_holder(const struct zipnet *m, const struct mk_roster *roster,
+                                         unsigned seat)
+{
+    const struct mk_peer *named = &m->content.servers.v[seat - 1].peer;
+
+    if (mk_roster_has(roster, named))
+        return named;
+    return mk_roster_has(roster, &m->heard[seat]) ? &m->heard[seat] : NULL;
 }
 
 bool zipnet_is_aggregator(const struct zipnet_content *c, const struct mk_peer *peer)
@@ -139,8 +150,10 @@ static void machine_finish(struct zipnet *m, struct mk_apply *a, enum lattice_ca
     const struct zipnet_set *set = coa_table_oldest(&m->set);
     struct zipnet_broadcast b = {m->base.slot, {cause}, frame.round};
 
-    if (set != NULL)
+    if (set != NULL) {
         b.present = set->present;
+        m->missing = sum != NULL ? 0 : THRESHOLD_ALL(m->content.servers.n) & ~set->answered;
+    }
     if (sum != NULL)
         zipnet_read(&frame, &b, sum, mk_apply_arena(a));
     m->present = lattice_bit_count(b.present);
@@ -218,9 +231,28 @@ static int machine_aggregate(struct zipnet *m, struct mk_apply *a, const struct 
     return 0;
 }
 
-static int machine_partial(struct zipnet *m, struct mk_apply *a, const struct zipnet_partial *p)
+/** Nothing shows who has a seat's secret. A member that lacks it spoils the round, as a server can,
+ * and learns nothing. */
+static bool machine_may_answer(const struct zipnet *m, struct mk_apply *a,
+                               const struct zipnet_moved *p)
 {
-    const unsigned server = zipnet_server_number(&m->content, &p->peer);
+    const unsigned named = zipnet_server_number(&m->content, &p->peer);
+
+    if (p->seat == 0 || p->seat > m->content.servers.n)
+        return false;
+    if (m->base.state.machine.revision < ZIPNET_MOVES_SEATS)
+        return named == p->seat;
+    if (!mk_roster_has(mk_apply_roster(a), &p->peer))
+        return false;
+    return named != 0 ? named == p->seat
+                      : !mk_roster_has(mk_apply_roster(a), &m->content.servers.v[p->seat - 1].peer);
+}
+
+/** p has the fields of the signed record. */
+static int machine_answer(struct zipnet *m, struct mk_apply *a, const struct zipnet_moved *p,
+                          const struct mk_type *type, const void *record)
+{
+    const unsigned server = p->seat;
     const struct zipnet_set *set = coa_table_oldest(&m->set);
     struct zipnet_set next;
     uint8_t *sum;
@@ -228,7 +260,7 @@ static int machine_partial(struct zipnet *m, struct mk_apply *a, const struct zi
 
     if (rv != 0)
         return rv;
-    if (server == 0)
+    if (!machine_may_answer(m, a, p))
         return mk_refuse(a, "peer: no server");
     if (set == NULL || set->sum.n != zipnet_sum_len(&m->content))
         return mk_refuse(a, "partial: there is no aggregate");
@@ -237,8 +269,9 @@ static int machine_partial(struct zipnet *m, struct mk_apply *a, const struct zi
     if (threshold_has(set->answered, server))
         return mk_refuse(a, "partial: this server has spoken");
     if (machine_check_sum(m, a, p->sum) != 0 ||
-        lattice_check_signed(&m->base, a, &zipnet_partial_type, p) != 0)
+        lattice_check_signed(&m->base, a, type, record) != 0)
         return MK_EREFUSED;
+    m->heard[server] = p->peer;
     sum = mk_arena_copy(mk_apply_arena(a), set->sum.p, set->sum.n);
     zipnet_xor(sum, p->sum);
     next = *set;
@@ -249,6 +282,15 @@ static int machine_partial(struct zipnet *m, struct mk_apply *a, const struct zi
     else
         coa_table_put(&m->set, &next);
     return 0;
+}
+
+static int machine_partial(struct zipnet *m, struct mk_apply *a, const struct zipnet_partial *p)
+{
+    const struct zipnet_moved same = {p->slot, p->aggregate,
+                                      (uint8_t)zipnet_server_number(&m->content, &p->peer), p->sum,
+                                      p->peer};
+
+    return machine_answer(m, a, &same, &zipnet_partial_type, p);
 }
 
 static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const void *command)
@@ -264,6 +306,8 @@ static int machine_apply(struct lattice_machine *base, struct mk_apply *a, const
         return machine_aggregate(ZIPNET_OF(base), a, &c->u.aggregate);
     case zipnet_command_Partial:
         return machine_partial(ZIPNET_OF(base), a, &c->u.partial);
+    case zipnet_command_Moved:
+        return machine_answer(ZIPNET_OF(base), a, &c->u.moved, &zipnet_moved_type, &c->u.moved);
     case zipnet_command_Turn:
         break;
     }
@@ -319,9 +363,10 @@ int zipnet_machine_new(struct mk_machine **ret, const struct coa_start *s, struc
                                                .n_stages = 2,
                                                .stage = machine_open,
                                                .abandon = machine_abandon,
-                                               .revision = 1,
+                                               .revision = ZIPNET_MOVES_SEATS,
                                                .baseline = 1,
-                                               .last_unrevised = zipnet_command_Leave};
+                                               .last_unrevised = zipnet_command_Leave,
+                                               .last_of_revision_1 = zipnet_command_Leave};
     struct zipnet *m = lattice_machine_new(sizeof *m, &rules, s);
 
     (void)reterr;

@@ -1,4 +1,4 @@
-organisms_src += files('aggregator.c', 'client.c', 'cover.c', 'machine.c', 'round.c', 'server.c',
+organisms_src += files('aggregator.c', 'client.c', 'cover.c', 'hosting.c', 'machine.c', 'round.c', 'server.c',
                        'service.c', 'types.c')
 organisms_headers += ['zipnet/client.h', 'zipnet/round.h', 'zipnet/zipnet.h']
 organisms_tests += {'zipnet': lattice_beds + files('test/test_zipnet.c')}

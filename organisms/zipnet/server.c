@@ -6,7 +6,12 @@
  * slot or an earlier one. A corrupt majority can hand it any log or snapshot, so it checks the set
  * against the round itself and does not rely on the machine having done so. */
 #include "threshold/threshold.h"
+#include "zipnet/client.h"
 #include "zipnet/internal.h"
+
+#include <mosaik/member.h>
+#include <mosaik/roster.h>
+#include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -31,6 +36,11 @@ struct server {
     struct mk_note note;
     uint64_t note_again_ms, logged_slot;
     struct lattice_proposal partial;
+    bool moved; /* the content names another host for its seat */
+    /* With the setting `cover`: */
+    bool covers;
+    struct mk_bond *bond;
+    struct zipnet_client *client;
 };
 #define SERVER_OF(d) mk_container_of(d, struct server, base)
 
@@ -90,10 +100,55 @@ static void server_answer(struct server *s, const struct zipnet_round *round,
     if (!server_commit_to(s, &asked) || !lattice_due(&s->base, &s->partial, round->slot, 0) ||
         zipnet_partial_put(&sum, &frame, &s->keyring, round->clients, set->present) != 0)
         return;
-    lattice_propose_signed(
-        &s->base, &s->partial, &zipnet_partial_type,
-        &(struct zipnet_partial){round->slot, set->aggregate, mk_buf_bytes(&sum)});
+    if (s->moved)
+        lattice_propose_signed(&s->base, &s->partial, &zipnet_moved_type,
+                               &(struct zipnet_moved){round->slot, set->aggregate,
+                                                      (uint8_t)s->base.seat.number,
+                                                      mk_buf_bytes(&sum)});
+    else
+        lattice_propose_signed(
+            &s->base, &s->partial, &zipnet_partial_type,
+            &(struct zipnet_partial){round->slot, set->aggregate, mk_buf_bytes(&sum)});
     mk_buf_done(&sum);
+}
+
+/* Even a refused partial stands in the log, so two hosts must never answer with one seat. */
+static bool server_has_the_seat(const struct server *s)
+{
+    const struct mk_roster *roster = mk_host_roster(s->base.host);
+    const unsigned seat = s->base.seat.number;
+
+    if (seat == 0 || !mk_roster_has(roster, mk_host_peer(s->base.host)))
+        return false;
+    return !s->moved || (s->machine->base.state.machine.revision >= ZIPNET_MOVES_SEATS &&
+                         !mk_roster_has(roster, &s->machine->content.servers.v[seat - 1].peer));
+}
+
+static void server_stop_covering(struct server *s)
+{
+    zipnet_client_close(s->client);
+    mk_bond_close(s->bond);
+    s->client = NULL;
+    s->bond = NULL;
+}
+
+static void server_cover(struct server *s)
+{
+    struct mk_host *h = s->base.host;
+    struct mk_reference own;
+    struct mk_fault fault;
+
+    if (!s->covers || s->client != NULL)
+        return;
+    own = mk_host_reference(h);
+    if (mk_bond_open(mk_host_network(h), &s->bond, &own, &fault) == 0 &&
+        zipnet_client_open(
+            &s->client,
+            &(struct zipnet_client_options){s->base.loop, s->bond, &s->machine->content},
+            &fault) == 0)
+        return;
+    server_complain(s, s->machine->base.slot, fault.text);
+    server_stop_covering(s);
 }
 
 static void server_step(struct lattice_driver *d)
@@ -104,7 +159,8 @@ static void server_step(struct lattice_driver *d)
     struct zipnet_round round;
     struct mk_fault fault;
 
-    if (d->seat.number == 0 || set == NULL || threshold_has(set->answered, d->seat.number))
+    server_cover(s);
+    if (!server_has_the_seat(s) || set == NULL || threshold_has(set->answered, d->seat.number))
         return;
     round = zipnet_round_of(mk_host_surfaces(d->host), &arena);
     if (round.slot < s->first_slot)
@@ -145,7 +201,9 @@ static int server_start(struct lattice_driver *d, struct mk_fault *reterr)
                         "this node is server %u of zipnet, so its settings must name its `seat`",
                         number);
     mk_x25519(dh.b, d->seat.secret, NULL);
-    if (d->seat.number != number || zipnet_key_order(&dh, &c->servers.v[number - 1].dh) != 0)
+    s->moved = number == 0;
+    if ((!s->moved && d->seat.number != number) || d->seat.number > c->servers.n ||
+        zipnet_key_order(&dh, &c->servers.v[d->seat.number - 1].dh) != 0)
         return mk_fault(reterr, MK_EINVALID,
                         "%s: the content's `servers` do not give this seat to this node",
                         d->seat_path);
@@ -156,7 +214,32 @@ static int server_start(struct lattice_driver *d, struct mk_fault *reterr)
 
 static void server_stop(struct lattice_driver *d)
 {
+    server_stop_covering(SERVER_OF(d));
     zipnet_keyring_done(&SERVER_OF(d)->keyring);
+}
+
+static const char *server_failure(const struct lattice_driver *d, struct mk_buf *why,
+                                  enum lattice_cause_tag cause)
+{
+    const struct zipnet *m = SERVER_OF(d)->machine;
+    const unsigned seat = threshold_next(m->missing, 0);
+    const struct mk_peer *holder;
+
+    if (cause == lattice_cause_NoInput) {
+        mk_buf_put_str(why, "no aggregate came");
+        return "check that an aggregator runs, and that the clients reach it";
+    }
+    if (cause != lattice_cause_Late || seat == 0)
+        return NULL;
+    holder = zipnet_seat_holder(m, mk_host_roster(d->host), seat);
+    if (holder != NULL)
+        mk_buf_printf(why, "server %u, the host %.16s, sent no partial", seat, MK_HEX(holder));
+    else
+        mk_buf_printf(why, "the host of server %u has left, and no member answers for it", seat);
+    return holder != NULL ? "a round needs every server; start that host, or replace it with "
+                            "`coalition host join --replaces HOST --seats SEATS`"
+                          : "give that host's seats to a member, or create a new lattice; see "
+                            "organisms/lattice/README.md";
 }
 
 const struct mk_metric zipnet_metrics[] = {
@@ -178,12 +261,13 @@ static void server_metrics(const struct lattice_driver *d, struct mk_metrics *m)
 struct mk_driver *zipnet_server_new(const struct coa_start *start)
 {
     static const struct lattice_driver_ops ops = {server_start, server_step, server_stop,
-                                                  server_metrics};
+                                                  server_metrics, server_failure};
     const struct zipnet_content *c = start->content;
-    const struct lattice_settings *settings = start->settings;
+    const struct zipnet_settings *settings = start->settings;
     struct server *s = lattice_driver_new(sizeof *s, &ops, start, &c->clock, settings->seat);
 
     s->machine = lattice_machine_of(start->machine);
+    s->covers = settings->cover;
     s->note.cb = server_noted;
     s->base.stage_ms[0] = c->open_ms;
     s->base.stage_ms[1] = c->done_ms;

@@ -7,6 +7,8 @@
 #define PLACES_MIN 4u
 #define CLIENTS_MIN 2u
 
+MK_STRUCT_DEFINE(zipnet_settings, "ZipnetSettings", ZIPNET_SETTINGS_TABLE)
+
 /* If two servers' keys give the same secret, their pads cancel. Different encodings can do that,
  * so the keys are compared by what they give. */
 static int service_check_servers(struct zipnet_servers servers, struct mk_fault *reterr)
@@ -69,7 +71,7 @@ const struct coa_service zipnet_service = {
     .about = "Anonymous broadcast: publishes what its clients send, but not who sent what.",
     .content = {&zipnet_content_type, &zipnet_defaults,
                 "clock servers aggregators open_ms fold_ms done_ms", .check = zipnet_content_check},
-    .settings = {&lattice_settings_type},
+    .settings = {&zipnet_settings_type},
     COA_SURFACES(zipnet_surfaces),
     .machine = zipnet_machine_new,
     .driver = service_driver,

@@ -15,6 +15,7 @@ MK_STRUCT_DEFINE(zipnet_join, "Join", ZIPNET_JOIN_TABLE)
 MK_STRUCT_DEFINE(zipnet_aggregate, "Aggregate", ZIPNET_AGGREGATE_TABLE)
 MK_STRUCT_DEFINE(zipnet_partial, "Partial", ZIPNET_PARTIAL_TABLE)
 MK_STRUCT_DEFINE(zipnet_leave, "Leave", ZIPNET_LEAVE_TABLE)
+MK_STRUCT_DEFINE(zipnet_moved, "Moved", ZIPNET_MOVED_TABLE)
 MK_ENUM_DEFINE(zipnet_command, "ZipnetCommand", ZIPNET_COMMAND_TABLE)
 
 const struct mk_surface_spec zipnet_surfaces[ZIPNET_SURFACES] = {

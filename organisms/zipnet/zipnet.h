@@ -102,6 +102,14 @@ MK_STRUCT_DECLARE(zipnet_aggregate, ZIPNET_AGGREGATE_TABLE)
     F(S, mk_blob, sum)             \
     LATTICE_SIGNED(F, S)
 MK_STRUCT_DECLARE(zipnet_partial, ZIPNET_PARTIAL_TABLE)
+/** The partial of a server whose host has left the committee, by the member that has its seat. */
+#define ZIPNET_MOVED_TABLE(F, S) \
+    F(S, mk_u64, slot)           \
+    F(S, mk_id, aggregate)       \
+    F(S, mk_u8, seat)            \
+    F(S, mk_blob, sum)           \
+    LATTICE_SIGNED(F, S)
+MK_STRUCT_DECLARE(zipnet_moved, ZIPNET_MOVED_TABLE)
 /** A client gives up its place before its Join runs out. */
 #define ZIPNET_LEAVE_TABLE(F, S) \
     F(S, mk_b32, dh)             \
@@ -112,7 +120,8 @@ MK_STRUCT_DECLARE(zipnet_leave, ZIPNET_LEAVE_TABLE)
     F(S, Join, 1, zipnet_join, join)                \
     F(S, Aggregate, 2, zipnet_aggregate, aggregate) \
     F(S, Partial, 3, zipnet_partial, partial)       \
-    F(S, Leave, 4, zipnet_leave, leave)
+    F(S, Leave, 4, zipnet_leave, leave)             \
+    F(S, Moved, 5, zipnet_moved, moved)
 MK_ENUM_DECLARE(zipnet_command, ZIPNET_COMMAND_TABLE)
 
 #ifdef __cplusplus

@@ -51,6 +51,19 @@ static void zipnet_open(struct run *r)
     slots_turn(r, 0);
 }
 
+/* The plan's servers are not on this roster, so members answer for them once that is possible. */
+static int zipnet_answer(struct run *r, unsigned i, uint64_t slot, struct mk_id aggregate,
+                         struct mk_bytes sum)
+{
+    struct zipnet_command named = {zipnet_command_Partial, .u.partial = {slot, aggregate, sum}};
+    struct zipnet_command moved = {zipnet_command_Moved,
+                                   .u.moved = {slot, aggregate, (uint8_t)(i + 1), sum}};
+
+    if (run_machine(r)->revision < ZIPNET_MOVES_SEATS)
+        return slots_sign(r, &slots_plan()->members[i], &named);
+    return slots_sign(r, &r->c->keys[i % r->c->members], &moved);
+}
+
 /* The first client has a message. Whoever else has joined stays silent. */
 static void zipnet_round(struct run *r, struct zipnet_keyring *clients,
                          struct zipnet_keyring *servers, const struct mk_b32 *keys)
@@ -80,9 +93,7 @@ static void zipnet_round(struct run *r, struct zipnet_keyring *clients,
     aggregate = lattice_record_id("zipnet", &f.deployment, &zipnet_aggregate_type, &c.u.aggregate);
     for (unsigned i = 0; i < LATTICE_PLAN_MEMBERS && run_is_well(r); i++) {
         zipnet_partial_put(&part, &f, &servers[i], round.clients, MK_BYTES(present, n_present));
-        c = (struct zipnet_command){zipnet_command_Partial,
-                                    .u.partial = {f.slot, aggregate, mk_buf_bytes(&part)}};
-        run_must(r, slots_sign(r, &p->members[i], &c));
+        run_must(r, zipnet_answer(r, i, f.slot, aggregate, mk_buf_bytes(&part)));
         mk_buf_clear(&part);
     }
     mk_buf_done(&part);

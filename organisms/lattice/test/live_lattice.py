@@ -17,7 +17,7 @@ LONG = 'TEST_LONG' in os.environ
 
 def acceptance():
     """an order and a bid become a block, and the contract pays the refund; -9 loses slots and nothing else"""
-    said = watch('lattice.py', f'--slot={slot_seconds(3 if LONG else 5)}s', *['--kill-each'] * LONG)
+    said = watch('lattice.py', '--one-operator', f'--slot={slot_seconds(3 if LONG else 5)}s', *['--kill-each'] * LONG)
     assert 'kill -9' in said and 'pointers were found in the logs' in said, said
 
 

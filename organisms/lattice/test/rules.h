@@ -46,6 +46,7 @@
  * 41  a shuffled bid under another nonce, or in another slot -> it is left out
  * 42  a pool that unseal never made -> `pool: it is not resolved`
  * 43  shuffled bids fill the slot -> direct ones keep their own places
+ * 44  a removed server answers, or a member for a present one -> `peer: no server`
  */
 #ifndef LATTICE_TEST_RULES_H
 #define LATTICE_TEST_RULES_H

@@ -37,6 +37,21 @@ static void play_slot(struct play *p, uint64_t slot)
     mk_entropy(p->r->bed->loop, p->message, PAYLOAD);
 }
 
+/* Only a member may answer, so the servers get the keys that twins have. */
+static void play_seat_members(struct rules *r)
+{
+    struct zipnet_server *servers =
+        mk_arena_copy(&r->bed->arena, r->plan->zipnet.servers.v, SERVERS * sizeof *servers);
+
+    rules_open(r, LATTICE_ZIPNET);
+    for (unsigned i = 0; i < SERVERS; i++) {
+        r->plan->members[i] = r->twins->members[i];
+        servers[i].peer = r->plan->peers[i] = r->twins->members[i].peer;
+    }
+    r->plan->zipnet.servers.v = servers;
+    assert_true(twins_close(r->twins));
+}
+
 static int play_setup(void **state)
 {
     struct play *p = mk_alloc(sizeof *p);
@@ -45,6 +60,7 @@ static int play_setup(void **state)
     p->r = *state;
     *state = p;
     p->r->plan->zipnet.max_clients = CLIENTS + 1;
+    play_seat_members(p->r);
     rules_open(p->r, LATTICE_ZIPNET);
     for (unsigned i = 0; i < CLIENTS; i++) {
         mk_entropy(p->r->bed->loop, p->clients[i].keyring.secret, 32);
@@ -196,6 +212,39 @@ static void cheats_7_and_8_of_a_server(void **state)
     assert_taken(play_partial(p, 1, set));
     assert_true(zipnet_broadcast_has(play_broadcast(p, SLOT), MK_BYTES(p->message, PAYLOAD)));
     assert_int_equal(play_broadcast(p, SLOT)->lost, 0);
+}
+
+static const char *play_moved(struct play *p, const struct mk_key *by, unsigned seat,
+                              struct zipnet_command of)
+{
+    const struct zipnet_partial x = play_unsigned_partial(p, seat + SERVERS - 1, of).u.partial;
+
+    return rules_sign(
+        p->r, by,
+        &(struct zipnet_command){zipnet_command_Moved,
+                                 .u.moved = {x.slot, x.aggregate, (uint8_t)seat, x.sum}});
+}
+
+static void cheat_44_only_a_new_member_answers_for_a_server_that_has_left(void **state)
+{
+    struct play *p = *state;
+    const struct mk_key *newcomer = &p->r->twins->stranger;
+    const struct zipnet_command set = play_aggregate(p, EVERYBODY);
+
+    assert_taken(play_fold(p, set));
+    assert_string_equal(play_moved(p, newcomer, SERVERS, set), "peer: no server");
+    twins_remove(p->r->twins);
+    assert_string_equal(play_partial(p, SERVERS - 1, set), "peer: no server");
+    assert_string_equal(play_moved(p, rules_key(p->r, 0), SERVERS, set), "peer: no server");
+    assert_string_equal(play_moved(p, &p->r->plan->members[0], SERVERS, set), "peer: no server");
+    assert_string_equal(play_moved(p, newcomer, 0, set), "peer: no server");
+    assert_string_equal(play_moved(p, newcomer, 1, set), "peer: no server");
+    assert_string_equal(play_moved(p, newcomer, SERVERS + 1, set), "peer: no server");
+    assert_taken(play_moved(p, newcomer, SERVERS, set));
+    assert_string_equal(play_moved(p, newcomer, SERVERS, set), "partial: this server has spoken");
+    assert_taken(play_partial(p, 0, set));
+    assert_taken(play_partial(p, 1, set));
+    assert_true(zipnet_broadcast_has(play_broadcast(p, SLOT), MK_BYTES(p->message, PAYLOAD)));
 }
 
 static void cheat_10_a_round_of_its_own_gives_noise(void **state)
@@ -384,6 +433,7 @@ int main(void)
         play_test(cheats_12_and_13_of_joining),
         play_test(cheat_14_a_message_without_its_copies_spoils_one_place),
         play_test(cheat_15_one_member_turns_nothing),
+        play_test(cheat_44_only_a_new_member_answers_for_a_server_that_has_left),
         play_test(two_corrupt_servers_do_not_find_the_sender),
     };
 

@@ -3,6 +3,7 @@
 #include "handshake_hosts.h"
 #include "handshake_openapi.h"
 #include "handshake_stubs.h"
+#include "node/host.h"
 #include "target.h"
 
 #include <internal/interfaces.h>
@@ -98,6 +99,22 @@ static int handshake_write(const struct handshake_input *in, const struct coa_ha
     return complain_of(rv, &fault);
 }
 
+/* A lattice's organisms find each other by these, so a host that joins needs them too. */
+static int handshake_write_deployments(const struct handshake_input *in)
+{
+    const char *path = in->words.v[0];
+    struct mk_arena a = {0};
+    enum coa_file_kind kind;
+    int status = 0;
+
+    if (target_kind_of(path) == TARGET_NODE && load_kind(&kind, target_file(path)) == 0 &&
+        kind == COA_FILE_LATTICE)
+        status = host_copy_deployments(mk_files_beside(&a, target_file(path), MK_STR(".")),
+                                       in->dir != NULL ? in->dir : ".", &a);
+    mk_arena_done(&a);
+    return status;
+}
+
 static void handshake_print_text(const json_t *files, const json_t *missing)
 {
     size_t i;
@@ -185,6 +202,8 @@ int cmd_handshake(int argc, char **argv)
     status = handshake_make(&in, &h, unconfirmed);
     if (status == 0)
         status = handshake_write(&in, &h, files);
+    if (status == 0)
+        status = handshake_write_deployments(&in);
     if (status == 0)
         status = handshake_report(&in, &h, files, unconfirmed);
     json_decref(files);

@@ -7,6 +7,7 @@
 #include "agent.h"
 #include "followed.h"
 #include "health.h"
+#include "known_services.h"
 #include "overlay.h"
 #include "present.h"
 #include "target.h"
@@ -201,18 +202,42 @@ static void handshake_survey(struct handshake_census *c)
     handshake_add_others(c);
 }
 
+/* A lattice file has no `peers`, so its organisms' files get them. */
+struct handshake_lattice_loader {
+    struct coa_service_loader base;
+    struct coa_contacts peers;
+};
+
+static int handshake_load_with_peers(struct coa_loader *l, const char *path, struct mk_buf *ret,
+                                     struct mk_fault *reterr)
+{
+    const struct handshake_lattice_loader *own =
+        mk_container_of(l, struct handshake_lattice_loader, base.loader);
+    enum coa_file_kind kind;
+    int rv = disk_loader()->load(disk_loader(), path, ret, reterr);
+
+    if (rv == 0)
+        rv = coa_file_kind(&kind, path, mk_buf_bytes(ret), reterr);
+    return rv == 0 && kind == COA_FILE_ORGANISM ? coa_amend_peers(ret, own->peers, reterr) : rv;
+}
+
 static int handshake_make_present(struct handshake_census *c, struct coa_handshake *ret,
                                   const char *path)
 {
+    struct handshake_lattice_loader lattice = {
+        COA_SERVICE_LOADER(handshake_load_with_peers, coa_known_services()), handshake_peers(c)};
+    const bool is_lattice = c->agent.file.lattice != NULL;
     struct mk_fault fault = {{0}};
     struct mk_buf text = {0};
     int rv = read_file(path, &text, &fault);
 
-    if (rv == 0 && c->peers.n > 0 && c->agent.file.lattice == NULL)
+    if (rv == 0 && c->peers.n > 0 && !is_lattice)
         rv = coa_amend_peers(&text, handshake_peers(c), &fault);
     if (rv == 0)
         rv = coa_handshake_make_present(ret, coa_overlay_add(path, mk_buf_bytes(&text)),
-                                        disk_loader(), (const void *)c->committees.p,
+                                        is_lattice && c->peers.n > 0 ? &lattice.base.loader
+                                                                     : disk_loader(),
+                                        (const void *)c->committees.p,
                                         c->committees.n / sizeof(struct coa_present_hosts), &fault);
     mk_buf_done(&text);
     return rv == 0 ? 0 : complain(STATUS_USAGE, "%s", fault.text);

@@ -1,5 +1,6 @@
 /* change_text.c - see change_text.h. */
 #include "change_text.h"
+#include "host/service_hooks.h"
 #include "node_address.h"
 #include "operate/owners.h"
 
@@ -93,10 +94,13 @@ void host_change_put_effects(const struct proposal_site *s, struct mk_buf *out,
     struct mk_tolerance now, next;
 
     for (size_t i = 0; i < h->committees.n; i++) {
-        const char *label = proposal_site_label(s, &h->committees.v[i].deployment);
+        const struct present_component *own =
+            present_find(proposal_site_present(s), &h->committees.v[i].deployment);
 
-        if (label != NULL && host_change_effect(s, &now, &next, h, i))
-            owners_effects_add(&all, label, &now, &next);
+        if (own == NULL || !host_change_effect(s, &now, &next, h, i))
+            continue;
+        owners_effects_add(&all, own->name, &now, &next);
+        all.spares_none |= service_needs_every_host(own->organism);
     }
     owners_effects_finish(&all, out);
 }

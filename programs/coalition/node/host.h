@@ -13,6 +13,7 @@
 #define HOST_RELEASES "releases"
 #define HOST_KEY "node.key"
 #define HOST_CONFIG "node.toml"
+#define HOST_ADDRESS "address" /* a file with what `host init` was given */
 
 #define HOST_LIST_MAX 16u
 
@@ -123,6 +124,10 @@ void host_check_sources(const struct host_plan *plan);
 
 /** The name of the key in seats/ beside a file that is this peer's, as "member-1"; NULL: none. */
 const char *host_seat(struct mk_arena *arena, const char *file, const struct mk_peer *peer);
+/** Copies a folder's seats and settings into a node's directory, and replaces none. A status. */
+int host_copy_seats(const char *from, const char *dir, struct mk_arena *arena);
+/** Copies the Deployments of one folder into another. A status. */
+int host_copy_deployments(const char *from, const char *to, struct mk_arena *arena);
 /** What this peer does beside the organism's committee: by --role, by its seat's name (may be
  * NULL), or by a list of the content, as zipnet's `aggregators`. NULL: nothing. */
 const char *host_role(const struct host_plan *plan, const struct coa_organism_file *f,

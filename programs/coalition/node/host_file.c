@@ -163,10 +163,19 @@ static int file_check_runnable(const struct draft *d, const char *path, const ch
 }
 
 /** The copies' own names mean nothing to an owner, so their settings are named after the organism.
- */
+ * Other files' settings may have that name too. */
 static const char *file_settings_stem(struct draft *d, const char *path, const char *name)
 {
-    return d->plan->self_contained && strchr(name, '/') == NULL ? name : file_stem(d, path);
+    const char *stem = file_stem(d, path), *dir = d->plan->dir;
+
+    if (strchr(name, '/') != NULL)
+        return stem;
+    if (d->plan->self_contained)
+        return name;
+    return !path_exists(mk_arena_printf(&d->arena, "%s/%s.settings.toml", dir, stem)) &&
+                   path_exists(mk_arena_printf(&d->arena, "%s/%s.settings.toml", dir, name))
+               ? name
+               : stem;
 }
 
 /** own is NULL for a module. */
@@ -406,6 +415,17 @@ static const char *file_engine(const struct draft *d)
     return d->plan->code_files->n > 0 && library != NULL && library[0] == '/' ? library : NULL;
 }
 
+/* No file has the address of a host that is in no committee. */
+static void file_recall_address(struct draft *d)
+{
+    struct mk_bytes text;
+
+    if (d->address == NULL && d->plan->listen == NULL &&
+        load_kept(&d->arena, host_path(&d->arena, d->plan->dir, HOST_ADDRESS), &text, NULL) == 0 &&
+        memchr(text.p, ':', text.n) != NULL)
+        d->address = mk_arena_str(&d->arena, mk_str_trim(mk_bytes_str(text))).p;
+}
+
 static void file_put(struct draft *d, struct mk_buf *text)
 {
     const char *address = d->address != NULL ? d->address : ":" HOST_PEER_PORT;
@@ -465,6 +485,7 @@ int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, str
         status = file_check(&d);
     if (status == 0) {
         file_warn_of_records(&d);
+        file_recall_address(&d);
         file_put(&d, text);
         status = file_put_budgets(&d, text);
     }

@@ -98,6 +98,11 @@ int cmd_host_init(int argc, char **argv)
     if (status == 0 && is_new)
         status = host_mark_new_key(dir);
     if (status == 0)
+        status = save_file(
+            host_path(&arena, dir, HOST_ADDRESS),
+            mk_str_bytes(mk_str_of(mk_arena_printf(&arena, "%s\n", host_address(&arena, w.v[0])))),
+            0644);
+    if (status == 0)
         host_print_contact(&arena, &w, name, &peer);
     mk_arena_done(&arena);
     return status;

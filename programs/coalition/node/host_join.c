@@ -21,7 +21,7 @@ struct joining {
     struct words words;
     struct join_wish wish;
     struct host_plan plan;
-    const char *at, *name;
+    const char *at, *name, *seats;
     bool keep_trust, force;
     struct join_survey survey;
     struct host_change change;
@@ -77,9 +77,13 @@ static int join_ask_services(struct joining *j)
             c->roster,
             service_one_peer(&j->wish.self.peer),
             service_one_peer(s->leaves.some ? &s->leaves.v : NULL)};
+        const char *settings =
+            join_path(j, mk_arena_printf(&j->arena, "%s.settings.toml", c->name));
         struct mk_fault why = {{0}};
 
-        if (c->chosen && !c->seated && service_before_change(&j->services, &change, &why) != 0)
+        if (c->chosen && !c->seated &&
+            (service_before_change(&j->services, &change, &why) != 0 ||
+             service_check_newcomer(s->examined.agents->loop, settings, &change, &why) != 0))
             return complain(STATUS_CHECK, "%s", why.text);
     }
     return 0;
@@ -221,8 +225,10 @@ static void join_print_effects(const struct joining *j)
             &j->change, &now, /* adds= */ true,
             s->leaves.some && mk_peer_among(&s->leaves.v, c->roster.v, c->roster.n));
 
-        if (c->chosen && !c->seated)
-            owners_effects_add(&all, c->name, &now, &next);
+        if (!c->chosen || c->seated)
+            continue;
+        owners_effects_add(&all, c->name, &now, &next);
+        all.spares_none |= service_needs_every_host(c->component.organism);
     }
     owners_effects_finish(&all, &text);
     printf("%s", mk_buf_text(&text));
@@ -285,6 +291,9 @@ static void join_parse(struct joining *j, int argc, char **argv)
         {"replaces", 'r', "HOST",
          "The member that leaves: its name, or its peer id or 8 digits of it",
          .text = &w->replaces},
+        {"seats", 0, "DIR",
+         "Take over the seats of a lattice's host, from the copy that `lattice install` wrote",
+         .text = &j->seats},
         {"component", 'c', "C", "Join only this committee; may be repeated", .text = w->components,
          .count = &w->n_components, .max = HOST_LIST_MAX},
         HOST_OPTION_DIR(&p->dir),
@@ -358,6 +367,8 @@ int cmd_host_join(int argc, char **argv)
     status = target_need_file(j.wish.handshake);
     if (status == 0)
         status = join_make_identity(&j);
+    if (status == 0 && j.seats != NULL)
+        status = host_copy_seats(j.seats, j.plan.dir, &j.arena);
     if (status == 0)
         status = join_run(&j);
     json_decref(j.names);

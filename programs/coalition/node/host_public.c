@@ -68,7 +68,7 @@ static int public_is_deployment(const struct dirent *entry)
     return dot != NULL && strcmp(dot, ".deployment") == 0;
 }
 
-static int public_copy_deployments(const char *from, const char *to, struct mk_arena *arena)
+int host_copy_deployments(const char *from, const char *to, struct mk_arena *arena)
 {
     struct dirent **entries = NULL;
     const int n = scandir(from, &entries, public_is_deployment, alphasort);
@@ -104,6 +104,5 @@ int host_public_write(const struct host_public *p, struct mk_arena *arena)
         if (!path_exists(path)) /* the owner may have edited it, as after `committee --trust` */
             status = save_file(path, mk_str_bytes(mk_str_of(text_at(file, "text"))), 0644);
     }
-    return status != 0 ? status
-                       : public_copy_deployments(target_directory(p->source), folder, arena);
+    return status != 0 ? status : host_copy_deployments(target_directory(p->source), folder, arena);
 }

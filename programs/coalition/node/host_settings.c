@@ -7,6 +7,7 @@
 
 #include <dirent.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 const char *host_seat(struct mk_arena *arena, const char *file, const struct mk_peer *peer)
@@ -29,6 +30,51 @@ const char *host_seat(struct mk_arena *arena, const char *file, const struct mk_
     if (d != NULL)
         closedir(d);
     return found;
+}
+
+static int settings_is_of_seats(const struct dirent *entry)
+{
+    const char *dot = strrchr(entry->d_name, '.'), *last = strstr(entry->d_name, ".settings.toml");
+
+    return (dot != NULL && strcmp(dot, ".seat") == 0) ||
+           (last != NULL && strcmp(last, ".settings.toml") == 0);
+}
+
+/* The owner may have adapted settings that are there already, so only a seat must be the same. */
+static int settings_copy(const char *from, const char *to)
+{
+    struct mk_buf given = {0}, old = {0};
+    struct mk_fault fault;
+    int status = complain_of(read_file(from, &given, &fault), &fault);
+
+    if (status == 0 && read_file(to, &old, NULL) == MK_ENOTFOUND)
+        status = save_file(to, mk_buf_bytes(&given), 0600);
+    else if (status == 0 && strcmp(strrchr(to, '.'), ".seat") == 0 &&
+             !mk_bytes_eq(mk_buf_bytes(&old), mk_buf_bytes(&given)))
+        status = complain(STATUS_CHECK, "%s exists and is another seat; name a new directory", to);
+    mk_buf_wipe(&given);
+    mk_buf_wipe(&old);
+    return status;
+}
+
+int host_copy_seats(const char *from, const char *dir, struct mk_arena *arena)
+{
+    struct dirent **entries = NULL;
+    const int n = scandir(from, &entries, settings_is_of_seats, alphasort);
+    int status = n > 0 ? 0
+                       : complain(STATUS_USAGE,
+                                  "--seats %s: expected the directory that `coalition lattice "
+                                  "install` wrote",
+                                  from);
+
+    for (int i = 0; i < n; i++) {
+        if (status == 0)
+            status = settings_copy(host_path(arena, from, entries[i]->d_name),
+                                   host_path(arena, dir, entries[i]->d_name));
+        free(entries[i]);
+    }
+    free(entries);
+    return status;
 }
 
 static const struct mk_field *settings_field(const struct mk_type *t, const char *name)

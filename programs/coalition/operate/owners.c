@@ -174,7 +174,8 @@ void owners_effects_finish(struct owners_effects *e, struct mk_buf *out)
 
     json_object_foreach(e->names, text, names)
     {
-        mk_buf_printf(out, "Afterwards, in %s:\n%s", json_string_value(names), text);
+        mk_buf_printf(out, "Afterwards, in %s:\n%s", json_string_value(names),
+                      e->spares_none ? strchr(text, '\n') + 1 : text);
     }
     json_decref(e->names);
     e->names = NULL;

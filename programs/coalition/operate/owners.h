@@ -32,7 +32,8 @@ int owners_can_take(const json_t *component, enum mk_trust_rule rule);
 /** Collects what a change does to several committees, so that equal ones are described once. All
  * zero is empty. */
 struct owners_effects {
-    json_t *names; /* by description */
+    json_t *names;    /* by description */
+    bool spares_none; /* a service needs every host, so nothing is said of how many may be down */
 };
 void owners_effects_add(struct owners_effects *e, const char *name, const struct mk_tolerance *now,
                         const struct mk_tolerance *next);

@@ -1,0 +1,98 @@
+#!/usr/bin/env python3
+"""A lattice of four owners: its start, and the replacement of its hosts.
+
+  live_owners.py PROGRAM
+
+Speaks TAP.
+"""
+import re
+import shutil
+import sys
+import tempfile
+from pathlib import Path
+
+from demo_bed import watch
+from lattice_hosts import AGGREGATOR, OWNERS, LatticeHosts
+from tap import play, until
+from trial import slot_seconds
+
+
+def demonstration():
+    """four owners need at most 20 commands, and an order gets its refund before and after a host is lost and replaced"""
+    said = watch('lattice.py', f'--slot={slot_seconds(5)}s')
+    founding = said[:said.index('lattice proposer')]
+    typed = re.findall(r'(?m)^\w*\$ coalition (\w+ \w+)', founding)
+    assert typed.count('host start') == 5 and len(typed) <= 20, typed
+    before, after = said.split('done in every committee')
+    assert all('eth_getBalance of the refund address: 90000000000000000' in part for part in (before, after)), said
+
+
+def refused(answer, text):
+    assert answer[0] in (1, 2) and text in answer[1], answer
+
+
+def check_forgeries(h, options):
+    """North, who writes the files, cannot put other keys or less trust into them."""
+    deal = Path(h.folder, 'north', 'east.deal')
+    honest = deal.read_text()
+    others = re.search(r'(?m)^server = .*', Path(h.folder, 'north', 'north.deal').read_text())[0]
+    deal.write_text(re.sub(r'(?m)^server = .*', others, honest))
+    refused(h.run('north', 'lattice', 'new', h.name, *options, '-o', 'forged'), 'is not signed by that host')
+    deal.write_text(honest)
+    h.create(*options)
+    h.must('north', 'lattice', 'new', h.name, '--only', 'zipnet,unseal', '-o', 'alone')
+    for organism, key, pattern in (('zipnet', 'servers', r'dh = "\w+"'), ('unseal', 'key', r'(?m)^key = .*'), ('unseal', 'trust', 'trust = .*')):
+        path = Path(h.folder, 'south', h.name, f'{organism}.toml')
+        honest, own = path.read_text(), re.search(pattern, Path(h.folder, 'north', 'alone', path.name).read_text())
+        path.write_text(re.sub(pattern, own[0] if own else '', honest, count=1))
+        coalition = path.with_name('coalition.toml')
+        coalition.write_text(re.sub(r'content_hash = .*\n', '', coalition.read_text()))
+        refused(h.run('south', 'lattice', 'install', h.file, '--dir', 'node', '-o', 'seats'), f'`{key}` is not what')
+        assert not list(Path(h.folder, 'south').rglob('*.seat'))
+        h.send('north', h.name, 'south')
+
+
+def check_secrets(h):
+    for owner in OWNERS:
+        secrets = [path.read_text().split()[-1].encode() for path in h.seats(owner).glob('*.seat')]
+        assert len(secrets) == 2
+        for path in (p for other in {*OWNERS, AGGREGATOR} - {owner} for p in Path(h.folder, other).rglob('*.*')):
+            assert path.suffix not in ('.toml', '.deal', '.seat') or not any(s in path.read_bytes() for s in secrets), path
+
+
+def await_order(h):
+    """A client with the first files gets a message through zipnet and unseal."""
+    h.must('wallet', 'lattice', 'send', h.file, 'c0ffee', '--timeout', 120)
+
+
+def seats():
+    """forged files and changes that would stop the rounds are refused, a missing server is reported, and a seat moves twice"""
+    with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, LatticeHosts(folder, 'mix') as h:
+        check_forgeries(h, ('--only', 'zipnet,unseal', '--preset', 'trials', '--slot', f'{slot_seconds(2)}s', *h.prepare()))
+        h.found()
+        check_secrets(h)
+        assert f'"{h.address(AGGREGATOR)}"' in Path(folder, AGGREGATOR, 'node', 'node.toml').read_text()
+        h.send('north', h.name, 'wallet')
+        await_order(h)
+        refused(h.run('north', 'host', 'remove', 'node', 'east'), 'none can be removed')
+
+        h.lose('east')
+        until(lambda: 'sent no partial' in h.findings('north'), 'the report of the missing server')
+        refused(h.run('north', 'doctor', 'node'), 'sent no partial')
+        refused(h.join('empty', 'east'), 'this host has no seat')
+        refused(h.join('wrong', 'east', '--seats', h.seats('west')), 'is not that of a host that leaves')
+        shutil.copytree(h.seats('east'), Path(folder, 'partial'), ignore=shutil.ignore_patterns('*unseal*'))
+        refused(h.join('half', 'east', '--seats', Path(folder, 'partial')), 'mix.unseal: this host has no seat')
+        said = h.replace('east2', 'east')
+        assert 'A round needs all 4 servers' in said and 'may be down' not in said, said
+        await_order(h)
+
+        h.lose('east2')
+        h.replace('east3', 'east')
+        h.lose('west')
+        h.replace('west2', 'west')
+        await_order(h)
+        until(lambda: 'slots have failed' not in h.findings('north'), 'the end of the report')
+
+
+sys.exit(play([demonstration, seats]))
