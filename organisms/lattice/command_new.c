@@ -79,6 +79,9 @@ static int new_count(struct coa_tool *t, unsigned *ret)
         return coa_tool_misuse(t, "--beacon takes no --only, --slot or --genesis");
     if (new_pays(t) && !coa_tool_has(t, "--beacon"))
         return coa_tool_misuse(t, "--listen and --relay need --beacon");
+    if (coa_tool_has(t, "--hosts") && coa_tool_has(t, "--settlement"))
+        return coa_tool_misuse(t, "--hosts needs --account, since the owners verify the "
+                                  "transaction that deploys the contract");
     if (coa_tool_has(t, "--hosts") && new_pays(t))
         return coa_tool_misuse(t, "--hosts takes no --listen or --relay: under MEV-Boost, each "
                                   "owner would hold the key of the account that pays");
@@ -248,6 +251,7 @@ static int new_chain(struct coa_tool *t, struct lattice_plan *p)
         status = coa_tool_fail(t, lattice_plan_link(p, &fault), &fault);
     if (status == 0 && coa_tool_has(t, "--account"))
         status = tally_contract_deploy(&sender, &p->atelier.settlement, &p->tally);
+    p->creation = (struct lattice_opt_hash){coa_tool_has(t, "--account"), sender.receipt.hash};
     evm_txmgr_acknowledge(&sender); /* another run has other signers, so it cannot resume this */
     p->tally.settlement = p->atelier.settlement;
     p->atelier.escrow.some = ledger.signers.n > 0;

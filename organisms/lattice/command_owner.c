@@ -2,13 +2,17 @@
  * after `lattice new --hosts`. */
 #include "lattice/commands.h"
 #include "disk.h"
+#include "evm/block.h"
 #include "lattice/owners.h"
+#include "tally/contract.h"
 #include "toml_out.h"
 #include "web/json.h"
 
 #include <mosaik/text.h>
 
 #include <string.h>
+
+#define OWNER_RPC_MS 10000u
 
 static int owner_key(struct coa_tool *t, const struct mk_key **ret)
 {
@@ -92,12 +96,52 @@ static const char *owner_find_difference(struct owner_install *x, enum lattice_o
     return o == LATTICE_TALLY && tally->threshold < all->threshold ? "threshold" : NULL;
 }
 
+static int owner_ask_chain(struct coa_tool *t, json_t **ret, const char *method,
+                           const struct evm_word *hash, struct mk_fault *reterr)
+{
+    return evm_rpc_wait(t->loop, ret, coa_tool_word(t, "--rpc", 0), method,
+                        json_pack("[o]", evm_json_data(MK_ID_BYTES(hash))), OWNER_RPC_MS, reterr);
+}
+
+/* A contract cannot list its signers, so only its creation shows that it has no others. */
+static int owner_verify_contract(struct coa_tool *t, const struct tally_content *tally,
+                                 const struct evm_word *creation, struct mk_fault *reterr)
+{
+    json_t *tx = NULL, *receipt = NULL;
+    struct mk_buf due = {0}, input = {0};
+    struct evm_address created;
+    int rv = owner_ask_chain(t, &tx, "eth_getTransactionByHash", creation, reterr);
+
+    if (rv == 0)
+        rv = owner_ask_chain(t, &receipt, "eth_getTransactionReceipt", creation, reterr);
+    tally_contract_create(&due, tally);
+    if (rv == 0 && !json_is_object(receipt))
+        rv = mk_fault(reterr, MK_EREFUSED,
+                      "tally: the node of --rpc lacks the transaction that deployed `settlement`; "
+                      "check that it is of this chain, and has caught up");
+    if (rv == 0 && (!evm_json_succeeded(receipt) ||
+                    evm_json_get_exact(&created, sizeof created,
+                                       json_object_get(receipt, "contractAddress")) != 0 ||
+                    !evm_address_eq(&created, &tally->settlement) ||
+                    evm_json_get_data(&input, json_object_get(tx, "input")) != 0 ||
+                    !mk_bytes_eq(mk_buf_bytes(&input), mk_buf_bytes(&due))))
+        rv =
+            mk_fault(reterr, MK_EREFUSED,
+                     "tally: `settlement` is not this release's contract with the owners' signers; "
+                     "do not start this lattice");
+    json_decref(tx);
+    json_decref(receipt);
+    mk_buf_done(&due);
+    mk_buf_done(&input);
+    return rv;
+}
+
 /* Another owner wrote the files, and could have put keys of its own into them. */
 static int owner_verify(struct owner_install *x)
 {
     struct coa_tool *t = x->tool;
     const char *path = mk_files_beside(&t->arena, x->files.file, MK_STR(LATTICE_OWNERS_FILE));
-    struct lattice_all_deals all;
+    struct lattice_all_deals all = {0};
     struct mk_fault fault;
     int rv;
 
@@ -117,6 +161,9 @@ static int owner_verify(struct owner_install *x)
                           "%s: `%s` is not what the owners' deals give; do not start this lattice",
                           COA_LATTICE_ORGANISM_NAMES[o], key);
     }
+    if (rv == 0 && x->files.organisms[LATTICE_TALLY] != NULL)
+        rv = owner_verify_contract(t, x->files.organisms[LATTICE_TALLY]->content, &all.creation.v,
+                                   &fault);
     return rv != 0 ? coa_tool_fail(t, rv, &fault) : lattice_files_check(t, &x->files);
 }
 
@@ -188,7 +235,7 @@ static int owner_open(struct owner_install *x)
         return coa_tool_error(t, MK_EINVALID, "the lattice's name must have no slash");
     x->settings[LATTICE_ZIPNET] = "cover = true\n";
     atelier = x->files.organisms[LATTICE_ATELIER];
-    if (atelier != NULL && !coa_tool_has(t, "--rpc"))
+    if ((atelier != NULL || x->files.organisms[LATTICE_TALLY] != NULL) && !coa_tool_has(t, "--rpc"))
         return coa_tool_misuse(t, "--rpc is missing: this host needs a node of the chain");
     if (atelier != NULL)
         lattice_chain_settings(t, x->settings, atelier->content);

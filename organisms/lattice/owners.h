@@ -22,7 +22,9 @@
     LATTICE_SIGNED(F, S)
 MK_STRUCT_DECLARE(lattice_contribution, LATTICE_CONTRIBUTION_TABLE)
 MK_SEQ_DECLARE(lattice_contributions, lattice_contribution)
-#define LATTICE_ALL_DEALS_TABLE(F, S) F(S, lattice_contributions, deals)
+#define LATTICE_ALL_DEALS_TABLE(F, S)                                \
+    F(S, lattice_opt_hash, creation) /* as in struct lattice_plan */ \
+    F(S, lattice_contributions, deals)
 MK_STRUCT_DECLARE(lattice_all_deals, LATTICE_ALL_DEALS_TABLE)
 
 /** What the contributions add up to. */

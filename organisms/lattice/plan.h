@@ -49,6 +49,7 @@ struct lattice_plan {
     const char *listen;       /* where the first member serves the builder API; borrowed, or NULL */
     struct evm_account payer; /* with atelier's `payer` */
     const struct lattice_owners *owners; /* who replace the members; borrowed, or NULL */
+    struct lattice_opt_hash creation;    /* the transaction that deployed the settlement contract */
     bool two_thirds;                     /* their quorum */
 
     struct zipnet_content zipnet;

@@ -168,7 +168,7 @@ static void files_save_all(struct coa_disk_writer *w, struct lattice_plan *p)
 {
     if (p->owners != NULL) {
         coa_print_toml(&w->text, &(struct coa_form){&lattice_all_deals_type},
-                       &(struct lattice_all_deals){p->owners->deals});
+                       &(struct lattice_all_deals){p->creation, p->owners->deals});
         coa_disk_save(w, 0, LATTICE_OWNERS_FILE);
     } else {
         files_save_secrets(w, p);

@@ -11,6 +11,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from chain_bed import fresh_chain
 from demo_bed import watch
 from lattice_hosts import AGGREGATOR, OWNERS, LatticeHosts
 from tap import play, until
@@ -50,6 +51,29 @@ def check_forgeries(h, options):
         refused(h.run('south', 'lattice', 'install', h.file, '--dir', 'node', '-o', 'seats'), f'`{key}` is not what')
         assert not list(Path(h.folder, 'south').rglob('*.seat'))
         h.send('north', h.name, 'south')
+
+
+def contract():
+    """an owner refuses a contract that has other signers than the owners'"""
+    with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, fresh_chain('--no-mining') as chain, LatticeHosts(folder, 'dev') as h:
+        account, address = chain.account(folder, 'north')
+        options = '--chain', 31337, '--rpc', chain.url, '--account', account, '--proposer', address
+
+        def create():
+            shutil.rmtree(Path(folder, 'north', 'dev'), ignore_errors=True)
+            with chain.deploying():
+                h.create(*options, *h.prepare())
+            return {name: Path(folder, 'south', 'dev', name).read_text() for name in ('deals.toml', 'tally.toml')}
+
+        other, honest = create(), create()
+        install = 'lattice', 'install', h.file, '--dir', 'node', '--rpc', chain.url, '-o', 'seats'
+        for forged in {'tally.toml': 'settlement'}, {'tally.toml': 'settlement', 'deals.toml': 'creation'}:
+            for name, key in forged.items():
+                line = rf'(?m)^{key} = .*'
+                Path(folder, 'south', 'dev', name).write_text(re.sub(line, re.search(line, other[name])[0], honest[name]))
+            refused(h.run('south', *install), "is not this release's contract")
+        h.send('north', 'dev', 'south')
+        h.must('south', *install)
 
 
 def check_secrets(h):
@@ -95,4 +119,4 @@ def seats():
         until(lambda: 'slots have failed' not in h.findings('north'), 'the end of the report')
 
 
-sys.exit(play([demonstration, seats]))
+sys.exit(play([demonstration, contract, seats]))
