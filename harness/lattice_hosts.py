@@ -45,7 +45,7 @@ class LatticeHosts(contextlib.ExitStack):
     def send(self, machine: str, name: str, *to: str) -> None:
         source = self.folder / machine / name
         for other in set(to) - {machine}:
-            (self.folder / other).mkdir(exist_ok=True)
+            (self.folder / other / name).parent.mkdir(parents=True, exist_ok=True)
             if source.is_dir():
                 shutil.copytree(source, self.folder / other / name, dirs_exist_ok=True)
             else:
@@ -104,14 +104,17 @@ class LatticeHosts(contextlib.ExitStack):
         for machine in machines:
             self.nodes.pop(machine).wait(PATIENCE)
 
+    def members(self) -> list[str]:
+        return [machine for machine in self.nodes if not machine.startswith(AGGREGATOR)]
+
     def lose(self, machine: str) -> None:
         self.stop(machine)
         shutil.rmtree(self.folder / machine)
 
     def join(self, machine: str, replaces: str, *options: object) -> tuple[int, str]:
         """The new machine's host takes the name of the one that it replaces."""
-        self.must('north', 'handshake', 'node', '-o', 'site')
-        self.send('north', 'site', machine)
+        self.must(self.members()[0], 'handshake', 'node', '-o', 'site')
+        self.send(self.members()[0], 'site', machine)
         return self.run(machine, 'host', 'join', 'site', '--at', self.address(machine), '--name', replaces, '--replaces', replaces,
                         '--dir', 'node', '--http', self.port[machine] + 1, *options)
 
@@ -120,9 +123,10 @@ class LatticeHosts(contextlib.ExitStack):
         status, said = self.join(machine, owner, '--seats', self.seats(owner))
         assert status == 0, said
         digest = re.findall(r'host agree NODE (\w+)', said)[0]
+        others = self.members()
         self.start(machine, 'node')
         self.await_node(machine)
-        for who in [m for m in self.nodes if m not in (machine, AGGREGATOR)]:
+        for who in others:
             agreed = self.must(who, 'host', 'agree', 'node', digest, '--timeout', 2 * PATIENCE)
         assert 'done in every committee' in agreed, agreed
         return said + agreed

@@ -43,6 +43,8 @@ static int hosting_before(struct mk_buf *out, const struct coa_host_change *c,
     if (c->leaves.n > 0 && c->joins.n > 0)
         mk_buf_put_str(out, " The new host takes over the seat, and rounds pause until it answers. "
                             "Stop the host that leaves first.");
+    else if (c->leaves.n > 0)
+        mk_buf_put_str(out, " If the host that leaves has taken over a seat, rounds will stop.");
     return 0;
 }
 

@@ -39,6 +39,7 @@ struct server {
     bool moved; /* the content names another host for its seat */
     /* With the setting `cover`: */
     bool covers;
+    uint64_t covered_slot; /* in which the client was last opened */
     struct mk_bond *bond;
     struct zipnet_client *client;
 };
@@ -138,8 +139,13 @@ static void server_cover(struct server *s)
     struct mk_reference own;
     struct mk_fault fault;
 
-    if (!s->covers || s->client != NULL)
+    if (s->client != NULL && zipnet_client_status(s->client)->error != 0) {
+        server_complain(s, s->machine->base.slot, zipnet_client_status(s->client)->why.text);
+        server_stop_covering(s);
+    }
+    if (!s->covers || s->client != NULL || s->covered_slot == s->machine->base.slot)
         return;
+    s->covered_slot = s->machine->base.slot;
     own = mk_host_reference(h);
     if (mk_bond_open(mk_host_network(h), &s->bond, &own, &fault) == 0 &&
         zipnet_client_open(
@@ -227,7 +233,8 @@ static const char *server_failure(const struct lattice_driver *d, struct mk_buf 
 
     if (cause == lattice_cause_NoInput) {
         mk_buf_put_str(why, "no aggregate came");
-        return "check that an aggregator runs, and that the clients reach it";
+        return "check that an aggregator runs, and that the clients reach it; if most clients have "
+               "vanished, rounds resume within 64 slots";
     }
     if (cause != lattice_cause_Late || seat == 0)
         return NULL;

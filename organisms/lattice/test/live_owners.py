@@ -3,8 +3,9 @@
 
   live_owners.py PROGRAM
 
-Speaks TAP.
+Speaks TAP. With TEST_LONG=1 all hosts are replaced.
 """
+import os
 import re
 import shutil
 import sys
@@ -16,6 +17,8 @@ from demo_bed import watch
 from lattice_hosts import AGGREGATOR, OWNERS, LatticeHosts
 from tap import play, until
 from trial import slot_seconds
+
+LONG = 'TEST_LONG' in os.environ
 
 
 def demonstration():
@@ -89,6 +92,16 @@ def await_order(h):
     h.must('wallet', 'lattice', 'send', h.file, 'c0ffee', '--timeout', 120)
 
 
+def move_aggregator(h):
+    h.send(AGGREGATOR, 'node/node.key', 'safe')
+    h.lose(AGGREGATOR)
+    until(lambda: 'no aggregate came' in h.findings('north'), 'the report of the missing aggregator')
+    h.send('safe', 'node', 'hub2')
+    h.send('north', h.name, 'hub2')
+    h.must('hub2', 'host', 'init', h.address('hub2'), '--dir', 'node')
+    h.start('hub2', h.file, '--dir', 'node', '--http', h.port['hub2'] + 1)
+
+
 def seats():
     """forged files and changes that would stop the rounds are refused, a missing server is reported, and a seat moves twice"""
     with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, LatticeHosts(folder, 'mix') as h:
@@ -111,12 +124,17 @@ def seats():
         assert 'A round needs all 4 servers' in said and 'may be down' not in said, said
         await_order(h)
 
-        h.lose('east2')
-        h.replace('east3', 'east')
-        h.lose('west')
-        h.replace('west2', 'west')
+        move_aggregator(h)
         await_order(h)
         until(lambda: 'slots have failed' not in h.findings('north'), 'the end of the report')
+
+        # A lost host stays a client for 64 slots, and a round needs half of them. So no more than four are lost.
+        for old, owner in [(o, o) for o in ('west', 'south', 'north')] if LONG else [('east2', 'east')]:
+            h.lose(old)
+            h.replace(f'{owner}3', owner)
+        h.must(h.members()[0], 'handshake', 'node', '-o', 'site')
+        h.send(h.members()[0], 'site', 'stranger')
+        h.must('stranger', 'lattice', 'send', 'site', 'c0ffee', '--timeout', 120)
 
 
 sys.exit(play([demonstration, contract, seats]))
