@@ -198,9 +198,11 @@ static const struct mk_field *machine_variant(const struct lattice_machine *m, c
 
 static uint32_t machine_last_command(const struct lattice_machine *m)
 {
-    if (m->state.machine.revision >= m->rules->revision)
-        return (uint32_t)m->rules->command->n_fields - 1;
-    return lattice_is_revised(m) ? m->rules->last_of_revision_1 : m->rules->last_unrevised;
+    if (m->rules->revision > 0 && !lattice_is_revised(m))
+        return m->rules->last_unrevised;
+    if (m->state.machine.revision == 1 && m->rules->last_of_revision_1 != 0)
+        return m->rules->last_of_revision_1;
+    return (uint32_t)m->rules->command->n_fields - 1;
 }
 
 static int machine_apply(struct mk_machine *machine, struct mk_apply *a, struct mk_bytes command)

@@ -50,7 +50,7 @@ struct lattice_rules {
     /** As mk_machine_ops.revision. Revision 0 takes the commands up to the tag `last_unrevised`. */
     uint16_t revision;
     uint32_t last_unrevised;
-    uint32_t last_of_revision_1; /* likewise, if there is a later one */
+    uint32_t last_of_revision_1; /* likewise; 0: revision 2 adds no command */
     uint16_t baseline;           /* as in mk_machine_ops */
 };
 
