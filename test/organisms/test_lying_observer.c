@@ -14,6 +14,7 @@
 #include "price-oracle/internal.h"
 #include "span/state.h"
 #include "state/state_int.h"
+#include "state/statements.h"
 #include "state/writes.h"
 #include "zipnet/internal.h"
 
@@ -95,7 +96,29 @@ static void make_keys(struct mk_key *ret, size_t n, uint8_t seed)
     qsort(ret, n, sizeof *ret, key_order);
 }
 
-/* No member states which revisions it knows. */
+/* Release 0.6.0 has protocol 7 and lacks these revisions, so they cannot be baselines. */
+static const struct {
+    const char *machine;
+    uint16_t revision;
+} later_revisions[] = {{"zipnet", 2}};
+
+static void state_if_later(const struct mk_machine *m)
+{
+    const struct mk_known_revision next = {mk_hash(mk_str_bytes(mk_str_of(m->ops->name))),
+                                           (uint16_t)(m->revision + 1)};
+    const struct mk_claim knows = {mk_claim_Knows, .u.knows = {mk_state_level(t.s), {&next, 1}}};
+
+    for (size_t k = 0; k < MK_COUNT(later_revisions); k++) {
+        if (strcmp(m->ops->name, later_revisions[k].machine) != 0 ||
+            next.revision != later_revisions[k].revision)
+            continue;
+        assert_true(m->ops->baseline < next.revision);
+        for (unsigned i = 0; i < MEMBERS; i++)
+            apply(mk_statement_sign(t.s, &t.keys[i], knows));
+    }
+}
+
+/* No member states which revisions it knows, except for the later ones. */
 static void found_machine(struct mk_machine *m, uint16_t released)
 {
     static const uint64_t seats[MEMBERS] = {10, 11, 12, 13};
@@ -114,9 +137,11 @@ static void found_machine(struct mk_machine *m, uint16_t released)
                                                   .untrusted_log = true});
     apply((struct mk_logged){mk_logged_Genesis, .u.genesis = {id, t.roster, {seats, MEMBERS}}});
     for (; m != NULL; m = m->inner)
-        while (m->revision < mk_min(m->ops->revision, t.released ? released : UINT16_MAX))
+        while (m->revision < mk_min(m->ops->revision, t.released ? released : UINT16_MAX)) {
+            state_if_later(m);
             apply((struct mk_logged){mk_logged_Revise, .u.revise = {mk_str_of(m->ops->name),
                                                                     (uint16_t)(m->revision + 1)}});
+        }
     for (unsigned i = 0; i < 2; i++)
         shares[i] = mk_admit_sign(&t.keys[i], &id, &t.keys[CLIENT].peer, BED_START_MS);
     apply((struct mk_logged){mk_logged_Admit, .u.admit = {t.keys[CLIENT].peer, {shares, 2}}});
