@@ -287,7 +287,7 @@ int span_machine_new(struct mk_machine **ret, struct mk_machine *machine,
                                      .waits_for = machine_waits_for,
                                      .free = machine_free,
                                      .revision = SPAN_REVISION_DESCENT,
-                                     .baseline = SPAN_REVISION_DESCENT,
+                                     .baseline = SPAN_REVISION_LOSSES,
                                      .revised = machine_revised,
                                      .caps = machine_caps};
     s->machine = (struct mk_machine){.ops = &s->ops, .inner = machine};

@@ -327,7 +327,7 @@ static const struct mk_machine_ops atlas_ops = {
     .version = 2, /* 2: a stale version is refused by MK_ESTALE */
     .revision =
         4, /* 1: Report and `observed`; 2: Carry and `earlier`; 3: fresh votes; 4: Appoint */
-    .baseline = 4,
+    .baseline = 3,
     .surfaces = atlas_revised_surfaces,
     .n_surfaces = MK_COUNT(atlas_revised_surfaces),
     .apply = atlas_apply,

@@ -98,9 +98,9 @@ static void make_keys(struct mk_key *ret, size_t n, uint8_t seed)
 
 /* Release 0.6.0 has protocol 7 and lacks these revisions, so they cannot be baselines. */
 static const struct {
-    const char *machine;
+    const char *machine; /* a part of its name */
     uint16_t revision;
-} later_revisions[] = {{"zipnet", 2}};
+} later_revisions[] = {{"zipnet", 2}, {"atlas", 4}, {"+span", SPAN_REVISION_DESCENT}};
 
 static void state_if_later(const struct mk_machine *m)
 {
@@ -109,7 +109,7 @@ static void state_if_later(const struct mk_machine *m)
     const struct mk_claim knows = {mk_claim_Knows, .u.knows = {mk_state_level(t.s), {&next, 1}}};
 
     for (size_t k = 0; k < MK_COUNT(later_revisions); k++) {
-        if (strcmp(m->ops->name, later_revisions[k].machine) != 0 ||
+        if (strstr(m->ops->name, later_revisions[k].machine) == NULL ||
             next.revision != later_revisions[k].revision)
             continue;
         assert_true(m->ops->baseline < next.revision);
