@@ -8,6 +8,7 @@
     ADD(tally) \
     ADD(unseal) \
     ADD(zipnet) \
+    ADD(signer)       \
     /* the end */
 /* clang-format on */
 

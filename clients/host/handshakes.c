@@ -29,7 +29,7 @@ static bool handshakes_is_public(struct coa_coalition_file *f)
 /* Only files that owners have passed to each other: those of a rotation, and a handshake's. */
 static bool handshakes_was_shared(const struct present_component *c)
 {
-    return c->release != NULL || strstr(c->file, HOST_PUBLIC_FOLDER "/") != NULL;
+    return c->release != NULL || strstr(c->stated, HOST_PUBLIC_FOLDER "/") != NULL;
 }
 
 static bool handshakes_make(struct host_io *io, struct coa_coalition_file *ret, struct mk_buf *out,

@@ -1,6 +1,7 @@
 /* present.c - see present.h. */
 #include "host/present.h"
 #include "host/later_hosts.h"
+#include "host/successors.h"
 
 #include <coalition/report.h>
 #include <internal/libc.h>
@@ -126,14 +127,32 @@ static size_t present_known_since(const struct present *p, const struct mk_id *d
     return 0;
 }
 
+/** The file of the successor that a deployment has started; NULL: there is none. */
+static const char *present_successor(const struct present *p, const struct mk_id *deployment,
+                                     struct mk_arena *a)
+{
+    const struct generations *g = &p->generations;
+    const char *path;
+
+    if (g->config == NULL || deployment == NULL)
+        return NULL;
+    path = mk_files_beside(a, g->config, mk_str_of(successors_file(&g->node, deployment, a)));
+    return io_has(g->io, path) ? path : NULL;
+}
+
 /* A node has only the releases that it takes part in. So a coalition file may name a deployment
  * that is newer than the last release for that member, and only later releases can end it. */
 bool present_has_ended(const struct present *p, const struct mk_id *stable_id,
                        const struct mk_id *deployment)
 {
     struct generations later = p->generations;
+    struct mk_arena a = {0};
+    const bool is_succeeded = present_successor(p, deployment, &a) != NULL;
     size_t since;
 
+    mk_arena_done(&a);
+    if (is_succeeded)
+        return true;
     if (!generations_has_ended(&later, stable_id, deployment))
         return false;
     since = present_known_since(p, deployment);
@@ -145,12 +164,13 @@ bool present_has_ended(const struct present *p, const struct mk_id *stable_id,
 const char *present_member_file(struct present *p, const struct coa_coalition_file *f, size_t i)
 {
     struct generations *g = &p->generations;
-    const char *found = NULL;
+    const char *found;
     struct mk_reference r;
 
     coa_organism_binding(f, i, &r, &g->arena);
     if (!present_has_ended(p, &r.stable_id, &r.deployment))
         return NULL;
+    found = present_successor(p, &r.deployment, &g->arena);
     for (size_t k = 0; k < g->n; k++) {
         const struct rotation_release *m = &g->v[k].manifest;
 
@@ -165,8 +185,18 @@ const char *present_member_file(struct present *p, const struct coa_coalition_fi
 static void present_add(struct present_reading *r, struct present_component c)
 {
     const struct present_component *v = (const void *)r->components.p;
+    const char *successor;
 
-    if (!present_identify(r, &c) || present_has_ended(r->p, &c.stable_id, &c.deployment))
+    c.stated = c.file;
+    if (!present_identify(r, &c))
+        return;
+    successor = present_successor(r->p, &c.deployment, r->arena);
+    if (successor != NULL) {
+        c.predecessor = (struct mk_opt_id){true, c.deployment};
+        c.file = successor;
+    }
+    if ((successor != NULL && !present_identify(r, &c)) ||
+        present_has_ended(r->p, &c.stable_id, &c.deployment))
         return;
     for (size_t i = 0; i < r->components.n / sizeof *v; i++) {
         if (mk_id_eq(&v[i].deployment, &c.deployment))
@@ -290,6 +320,10 @@ static void present_choose_file(struct present_reading *r)
     if (strcmp(mk_file_name(p->generations.config), "node.toml") != 0 || stated == NULL)
         stated = generations_stated_file(&p->generations);
     p->file = generations_follow(&p->generations, stated, NULL);
+    for (size_t i = 0; p->file != NULL && i < p->n; i++) {
+        if (p->v[i].predecessor.some && strcmp(p->v[i].stated, p->file) == 0)
+            p->file = p->v[i].file;
+    }
     p->opened_file = p->file != NULL ? present_open(r, p->file) : NULL;
     if (p->n == 1 && p->opened_file != NULL && present_is_empty(p->opened_file)) {
         p->file = p->v[0].file;

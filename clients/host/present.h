@@ -10,10 +10,12 @@
 #include <internal/contacts.h>
 
 struct present_component {
-    const char *file;    /* as a path from the working directory */
-    const char *kind;    /* a module's kind or "ticket_issuer"; NULL for an organism */
-    const char *name;    /* the kind, or the organism's name */
-    const char *release; /* the folder that brought it; NULL: the node file lists it */
+    const char *file;   /* as a path from the working directory */
+    const char *stated; /* the same, unless `file` is that of its successor (successors.h) */
+    struct mk_opt_id predecessor; /* in that case, the deployment of `stated` */
+    const char *kind;             /* a module's kind or "ticket_issuer"; NULL for an organism */
+    const char *name;             /* the kind, or the organism's name */
+    const char *release;          /* the folder that brought it; NULL: the node file lists it */
     struct mk_id stable_id, deployment;
     /** Its first roster, trust, operator and addresses. Of a ticket issuer, only the two ids. */
     struct mk_reference reference;
@@ -55,11 +57,11 @@ const struct present_component *present_find(const struct present *p,
                                              const struct mk_id *deployment);
 /** Could that file of the node file be read? */
 bool present_has_read(const struct present *p, const char *file);
-/** Has a complete rotation retired that deployment? */
+/** Has a complete rotation retired that deployment, or has it started its successor? */
 bool present_has_ended(const struct present *p, const struct mk_id *stable_id,
                        const struct mk_id *deployment);
-/** If the i-th organism of f was rotated by itself, and that is complete: its present file. Else
- * NULL. */
+/** If the i-th organism of f has started its successor, or was rotated by itself and that is
+ * complete: its present file. Else NULL. */
 const char *present_member_file(struct present *p, const struct coa_coalition_file *f, size_t i);
 
 #endif

@@ -67,6 +67,7 @@ static int running_add_component(void *arg, struct mk_component_options *o, stru
 
     upgrade_members_note(r->upgrades, o, releases_predecessor(r->releases));
     running_warn_of_mismatches(r, o);
+    successors_watch(&r->successors, o);
     o->found |= r->found && !o->join;
     o->join |= r->join;
     rv = r->adding != NULL ? r->adding(r->arg, o, fault) : 0;
@@ -202,6 +203,8 @@ int running_open(struct running *r, struct mk_fault *reterr)
     r->code = node_code_open(
         &(struct node_code_options){r->io, r->loop, r->node, r->config, running_backs_proposer, r});
     rv = running_start_entries(r, reterr);
+    if (rv == 0)
+        rv = successors_use(r->io, r->config, r->file, &r->key->peer, r->use, &r->arena, reterr);
     return rv == 0 && node_code_is_hopeless(r->code, r->file->n_components, reterr) ? MK_ENOTSUP
                                                                                     : rv;
 }
@@ -231,6 +234,8 @@ static void running_take_releases(struct running *r)
     struct mk_fault fault;
     bool changed;
 
+    if (successors_work(&r->successors, r->io, r->node, r->config))
+        r->outline = MK_ZERO_ID;
     releases_scan(r->releases);
     changed = node_outline_refresh(r->io, &r->outline, r->node, r->config, r->page_agree_command,
                                    r->releases);
@@ -273,6 +278,7 @@ void running_begin(struct running *r)
 bool running_is_due(const struct running *r)
 {
     return node_proposals_are_due(r->proposals) || node_code_is_due(r->code) ||
+           successors_are_due(&r->successors, r->node) ||
            mk_node_wants_handshake(r->node, &(struct mk_id){{0}});
 }
 
@@ -297,6 +303,7 @@ void running_close(struct running *r)
 void running_done(struct running *r)
 {
     releases_free(r->releases);
+    successors_done(&r->successors);
     mk_arena_done(&r->arena);
     *r = (struct running){0};
 }

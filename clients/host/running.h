@@ -12,6 +12,7 @@
 #include "host/components.h"
 #include "host/node_proposals.h"
 #include "host/node_tickets.h"
+#include "host/successors.h"
 
 #include <internal/budgets.h>
 
@@ -41,6 +42,7 @@ struct running {
     struct mk_id outline; /* see node_outline_refresh() */
     struct node_proposals *proposals;
     struct node_code *code;
+    struct successors successors;
     size_t n_unread; /* entries of the node file that were left out for a missing module */
     struct mk_issuer_signer *signers[MK_ISSUER_ROOTS_MAX];
     unsigned n_signers;

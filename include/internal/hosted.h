@@ -17,6 +17,10 @@ struct mk_hosted {
 };
 /** False: the node runs no founded member or standby of that deployment. */
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment);
+/** Does the node have a member of that deployment, founded or not? */
+bool mk_hosted_runs(struct mk_node *n, const struct mk_id *deployment);
+/** The node on which a member's driver runs. */
+struct mk_node *mk_host_node(const struct mk_host *h);
 /** Has that member taken part in founding its committee since the node started? */
 bool mk_hosted_began_log(struct mk_node *n, const struct mk_id *deployment);
 /** That member's retirement marker, lent as above. False: it has applied none. */

@@ -24,6 +24,12 @@ struct coa_hosted_member {
     struct mk_driver *driver; /* NULL: it has none */
 };
 
+/** A deployment that a component has started with mk_host_add_successor(); lent from its driver. */
+struct coa_successor {
+    struct mk_id deployment;
+    const char *key, *value; /* its file is the component's with this TOML value: "content.key" */
+};
+
 /** Static. Each hook may be NULL, and none may run the loop. */
 struct coa_hosting {
     const struct coa_service *service;
@@ -43,6 +49,9 @@ struct coa_hosting {
     /** Its job stops while any host is down. `before` says so, and commands promise no spare host.
      */
     bool needs_every_host;
+    /** Has another deployment taken this one's place? The node then names that one in handshakes,
+     * reports and proposals. It is asked in every turn of the loop, so it must be cheap. */
+    bool (*successor)(const struct coa_hosted_member *m, struct coa_successor *ret);
 };
 
 /** All of this build (organisms/hostings.c); ends with NULL. */

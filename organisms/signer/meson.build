@@ -6,7 +6,7 @@ organisms_src += files('commands/census.c', 'commands/cmd_chain.c', 'commands/cm
   'commands/cmd_seal.c', 'commands/cmd_secrets.c', 'commands/cmd_table.c', 'commands/commands.c',
   'commands/layouts.c', 'commands/open.c', 'commands/session.c')
 organisms_src += files('driver/carrier.c', 'driver/dealer.c', 'driver/driver.c', 'driver/duties.c',
-  'driver/exchange.c', 'driver/guards.c', 'driver/hold.c', 'driver/notes.c', 'driver/offer.c',
+  'driver/exchange.c', 'driver/guards.c', 'driver/hold.c', 'driver/hosts.c', 'driver/notes.c', 'driver/offer.c',
   'driver/page_keys.c', 'driver/page_shares.c', 'driver/relay.c', 'driver/report.c', 'driver/stock.c',
   'driver/tasks.c', 'driver/vault.c')
 organisms_src += files('ethereum/chain.c', 'ethereum/eth2.c', 'ethereum/eth2_request.c',

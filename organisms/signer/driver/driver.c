@@ -2,6 +2,7 @@
  * (driver.h). */
 #include "signer/driver/driver.h"
 #include "trouble.h"
+#include "web/text.h"
 
 #include <mosaik/files.h>
 #include <stdio.h>
@@ -218,12 +219,17 @@ static void driver_hand_over(struct signer_driver *d, const struct signer_record
     struct mk_fault fault;
     int rv;
 
-    if (d->handed_over || threshold_number(record->holders, mk_host_peer(d->host)) == 0)
+    if (d->successor.key != NULL)
+        return;
+    signer_key_with(&key, d->key, MK_BYTES(record->commitments.p, mk_point_len(d->key->suite)),
+                    NULL);
+    d->successor = (struct coa_successor){
+        key.deployment, "content.key",
+        mk_arena_printf(&d->arena, "\"%s\"", web_hex(key.content.key, &d->arena))};
+    if (threshold_number(record->holders, mk_host_peer(d->host)) == 0)
         return;
     d->handed_over = true;
     signer_vault_close(d);
-    signer_key_with(&key, d->key, MK_BYTES(record->commitments.p, mk_point_len(d->key->suite)),
-                    NULL);
     next.deployment = key.deployment;
     next.content_hash = key.content_hash;
     next.machine = signer_machine_new(&key);
@@ -336,6 +342,7 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
     rv = signer_offer_start(d, reterr);
     if (mk_host_bond(h) != NULL || d->key->content.key.n == 0)
         return rv;
+    mk_host_report_health(h, signer_report_health);
     if (rv == 0)
         rv = signer_tasks_start(d, reterr);
     if (rv == 0)

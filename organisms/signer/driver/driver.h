@@ -11,13 +11,16 @@
  *   relay.c     a beacon's rounds to Randomness         report.c    status and metrics
  *   notes.c     epochs to the Chronicle                 duties.c    calls for validators' partials
  *   guards.c    its own guards of the table             page_shares.c  its shares of the table
- *   image_holder.c  calls for partials of image keys */
+ *   image_holder.c  calls for partials of image keys
+ *   hosts.c     changes of hosts, and health */
 #ifndef ORGANISMS_SIGNER_DRIVER_H
 #define ORGANISMS_SIGNER_DRIVER_H
 
+#include "hosting.h"
 #include "signer/machine/machine.h"
 #include "threshold/share_file.h"
 
+#include <internal/findings.h>
 #include <mosaik/call.h>
 #include <mosaik/distrust.h>
 #include <mosaik/distance.h>
@@ -194,6 +197,7 @@ struct signer_driver {
     bool sending;
     struct mk_buf adoption; /* the command, where a twin started this driver */
     bool handed_over;
+    struct coa_successor successor; /* of a twin that has made its key; else zero */
 
     /* Signing. */
     struct signer_vault vault;
@@ -366,6 +370,9 @@ void signer_notes_inherit(struct signer_driver *d, const struct signer_driver *t
 int signer_notes_start(struct signer_notes *n, struct mk_fault *reterr);
 void signer_notes_step(struct signer_notes *n);
 void signer_notes_free(struct signer_notes *n);
+
+extern const struct coa_hosting signer_hosting;
+mk_driver_health signer_report_health;
 
 extern const struct mk_metric signer_metrics[];
 void signer_report_status(const struct mk_driver *base, struct mk_buf *json);

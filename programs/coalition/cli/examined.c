@@ -169,6 +169,8 @@ static void examined_add_node(struct opening *o, const char *path)
         const char *file = mk_files_beside(&p->generations.arena, p->generations.config,
                                            p->generations.node.components[i].file);
 
+        for (size_t k = 0; k < p->n; k++)
+            file = strcmp(p->v[k].stated, file) == 0 ? p->v[k].file : file;
         if (examined_lacks(o->e, file))
             examined_add_file(o, file);
     }

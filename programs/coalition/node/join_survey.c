@@ -2,6 +2,7 @@
 #include "join_survey.h"
 #include "change_text.h"
 #include "followed.h"
+#include "hosting.h"
 #include "operate/owners.h"
 
 #include <internal/code_key.h>
@@ -132,8 +133,12 @@ static int survey_check_answers(const struct join_survey *s, const struct join_w
     bool any = false;
 
     for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
-        const bool needed = w->n_components > 0 ? survey_is_named(c, w)
-                                                : survey_can_run(c) && c->component.is_module;
+        const bool has_keys =
+            c->component.organism != NULL && coa_hosting_of(c->component.organism->service) != NULL;
+        const bool needed = w->n_components > 0
+                                ? survey_is_named(c, w)
+                                : survey_can_run(c) &&
+                                      (c->component.is_module || (has_keys && w->replaces != NULL));
 
         any |= c->answered;
         if (needed && !survey_can_run(c))
@@ -145,6 +150,12 @@ static int survey_check_answers(const struct join_survey *s, const struct join_w
             return complain(STATUS_TIMEOUT,
                             "no member of %s answers; check the network, or " SURVEY_ADVICE,
                             c->name);
+        if (needed && has_keys && c->retired && c->component.organism->service->succeeds_itself &&
+            w->n_components == 0)
+            return complain(STATUS_CHECK,
+                            "%s of %s is retired; choose the other committees with --component, "
+                            "or " SURVEY_ADVICE,
+                            c->name, w->handshake);
         if (w->n_components == 0 && survey_can_run(c) && !c->answered && s->n > 1)
             complain(STATUS_DONE, "warning: no member of %s answers, so it is left out", c->name);
     }

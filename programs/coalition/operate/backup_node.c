@@ -4,6 +4,7 @@
 #include "node/host.h"
 #include "present.h"
 #include "host/releases.h"
+#include "host/successors.h"
 #include "target.h"
 #include "known_services.h"
 
@@ -243,12 +244,13 @@ static void backup_note_releases(struct backup_node *n)
 {
     struct mk_fault fault = {{0}};
     struct releases *releases = releases_new(program_io(), n->path, &n->file, &n->peer);
+    const struct component_use use = {backup_note_component, n, .names_code = backup_skip_code};
     int rv;
 
     releases_scan(releases);
-    rv = releases_start(
-        releases, (struct component_use){backup_note_component, n, .names_code = backup_skip_code},
-        &fault);
+    rv = releases_start(releases, use, &fault);
+    if (rv == 0)
+        rv = successors_use(program_io(), n->path, &n->file, &n->peer, use, &n->arena, &fault);
     if (rv != 0)
         complain(STATUS_DONE, "warning: %s", fault.text);
     releases_free(releases);

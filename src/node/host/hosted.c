@@ -30,6 +30,16 @@ bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_i
     return true;
 }
 
+bool mk_hosted_runs(struct mk_node *n, const struct mk_id *deployment)
+{
+    return mk_node_host_of(n, deployment) != NULL;
+}
+
+struct mk_node *mk_host_node(const struct mk_host *h)
+{
+    return h->of;
+}
+
 bool mk_hosted_began_log(struct mk_node *n, const struct mk_id *deployment)
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
