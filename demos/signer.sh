@@ -1,20 +1,21 @@
 #!/bin/sh
-# A key's life on this machine: it is born, signs, is refreshed and moves to another committee.
+# Four owners make a key, sign with it, and replace a lost host. All hosts run on this machine.
 #
 # It shows each command, works in a directory of its own, and ends with 1 at a step that fails.
 set -eu
-root=$(realpath "$(dirname "$0")/..")
 program=$(command -v "${COALITION:-coalition}") || {
     echo "signer.sh: coalition was not found: add its folder to PATH, or put its path in COALITION" >&2
     exit 1
 }
 program=$(realpath "$program")
 folder=$(mktemp -d)
-committees=
+port=$((20000 + $$ % 1000 * 10))
 number=0
 
 finish() {
-    for pid in $committees; do kill "$pid" || true; done
+    for file in ./*.pid; do
+        [ ! -e "$file" ] || kill "$(cat "$file")" || true
+    done
     wait
     rm -rf "$folder"
 }
@@ -41,54 +42,78 @@ coalition() {
     return "$status"
 }
 
-# within_a_minute WHAT COMMAND...
-within_a_minute() {
-    what=$1
+# start OWNER ARGUMENT...
+start() {
+    owner=$1
     shift
+    echo "   \$ coalition host start $* &"
+    "$program" host start "$@" --foreground >"$owner.log" 2>&1 &
+    echo $! >"$owner.pid"
     for _ in $(seq 600); do
-        "$@" && return
+        "$program" host agree "$owner" --list >/dev/null 2>&1 && return
         sleep 0.1
     done
-    fail "waited a minute for $what: $(cat ./*.log)"
+    fail "waited a minute for $owner: $(cat "$owner.log")"
 }
 
-start() {
-    echo "   \$ coalition up $1.toml --dir $1 &"
-    "$program" up "$1.toml" --dir "$1" >"$1.log" 2>&1 &
-    committees="$committees $!"
-    within_a_minute "the committee" grep -qs '^ready' "$1.log"
+stop() {
+    kill "$(cat "$1.pid")"
+    wait "$(cat "$1.pid")" || true
+    rm "$1.pid"
 }
 
 # Whoever signs, the first file's key verifies it.
 sign() {
-    coalition signer request "$1" --text "$2" --timeout 60
-    coalition signer verify old/old.toml --text "$2" --signature "$said"
+    coalition signer request "$1" --text "$2" --key operator.key --timeout 60
+    coalition signer verify vault.toml --text "$2" --signature "$said"
 }
 
-step "Three members generate a key. Any two can sign, and none ever holds it."
-sed 's/signer.example/old/' "$root/organisms/signer/example.toml" >old.toml
-echo 'successor = "new/new.toml"' >old.settings.toml
-start old
-coalition signer create old/old.toml --key old/operator.key --timeout 60
+step "Four owners each make a host, and one of them writes the signer's file."
+for owner in north south east west; do
+    port=$((port + 1))
+    echo "   \$ coalition host init 127.0.0.1:$port --name $owner --dir $owner >$owner.host"
+    "$program" host init "127.0.0.1:$port" --name "$owner" --dir "$owner" >"$owner.host" 2>"$owner.log" ||
+        fail "$(cat "$owner.log")"
+done
+cat >draft.toml <<END
+schema_version = 1
+kind = "organism"
+name = "vault"
+
+[content]
+type = "signer"
+scheme = "frost-schnorr-ed25519"
+threshold = 3
+committee_size = 4
+END
+coalition key new operator.key
+coalition compose organism vault draft.toml --key operator.key --quorum two-thirds \
+    --hosts north.host south.host east.host west.host -o vault.toml
+
+step "Their hosts generate a key. Any three can sign, and none ever holds it."
+for owner in north south east west; do
+    start "$owner" vault.toml --dir "$owner"
+done
+coalition signer create vault.toml --timeout 60
 
 step "They make an ordinary Ed25519 signature."
-sign old born
+sign vault.toml born
 
-step "They refresh their shares. The key stays, and a share stolen earlier no longer fits."
-coalition signer reshare old --key old/operator.key --timeout 60
-sign old refreshed
+step "East's machine is lost. A new one proposes to take its place."
+stop east
+rm -r east
+coalition handshake north -o site
+coalition host join site --at "127.0.0.1:$((port + 1))" --name east --replaces east --dir east
+proposal=${said##* }
+start east east
 
-step "The key moves to a committee of three out of five, with another operator."
-sed -e '/^operator/d; /^committee =/d; s/"old"/"new"/' \
-    -e 's/^threshold.*/threshold = 3/; s/^committee_size.*/committee_size = 5/' old/old.toml >new.toml
-start new
-coalition signer carry old new --key new/operator.key --key old/operator.key --timeout 60
-sign new moved
-
-step "The old committee is asked in vain, and its members erase their shares."
-coalition signer request old --text again --timeout 60 && fail "it signed"
-echo "$said" | grep -q retired || fail "it gave another reason"
-for member in old/old-*; do
-    within_a_minute "$member to erase its share" grep -q 'share is erased' "$member/log"
+step "The other owners agree. The key is reshared, so the lost share no longer fits."
+for owner in north south west; do
+    coalition host agree "$owner" "$proposal" --timeout 60
 done
-printf '\nOne key, two committees. More: organisms/signer/README.md\n'
+echo "$said" | grep -q 'done in every committee' || fail "the change is not done"
+
+step "South is down, so the new host has to sign. The key is the same."
+stop south
+sign site replaced
+printf '\nOne key, four owners. More: organisms/signer/README.md\n'

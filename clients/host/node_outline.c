@@ -2,6 +2,7 @@
 #include "host/node_outline.h"
 #include "host/later_hosts.h"
 #include "host/present.h"
+#include "host/successors.h"
 
 #include <internal/carry.h>
 #include <internal/outline.h>
@@ -174,10 +175,22 @@ bool node_outline_refresh(struct host_io *io, struct mk_id *io_seen, struct mk_n
     return true;
 }
 
-static bool outline_has_ended(void *present, const struct mk_id *stable_id,
+struct outline_asking {
+    const struct present *p;
+    struct mk_node *node;
+};
+
+/* The owners' first files name a predecessor, and serve for as long as the hosts are the same. */
+static bool outline_has_ended(void *arg, const struct mk_id *stable_id,
                               const struct mk_id *deployment)
 {
-    return present_has_ended(present, stable_id, deployment);
+    const struct outline_asking *x = arg;
+
+    for (const struct present_component *c = x->p->v; c < x->p->v + x->p->n; c++) {
+        if (c->predecessor.some && mk_id_eq(&c->predecessor.v, deployment))
+            return successors_has_changed_hosts(x->node, &c->deployment);
+    }
+    return present_has_ended(x->p, stable_id, deployment);
 }
 
 void node_outline_note_ended(struct host_io *io, struct mk_node *node, const char *config)
@@ -185,6 +198,6 @@ void node_outline_note_ended(struct host_io *io, struct mk_node *node, const cha
     struct present p;
 
     (void)present_load(io, &p, config, NULL); /* node_outline_refresh() has reported any error */
-    mk_node_note_ended(node, outline_has_ended, &p);
+    mk_node_note_ended(node, outline_has_ended, &(struct outline_asking){&p, node});
     present_done(&p);
 }

@@ -5,6 +5,7 @@
 
 #include <coalition/report.h>
 #include <internal/libc.h>
+#include <mosaik/text.h>
 
 #include <string.h>
 
@@ -380,6 +381,15 @@ const struct present_component *present_find(const struct present *p,
             return &p->v[i];
     }
     return NULL;
+}
+
+bool present_is_predecessor(const struct present *p, const char *deployment)
+{
+    for (size_t i = 0; i < p->n; i++) {
+        if (p->v[i].predecessor.some && strcmp(MK_HEX(&p->v[i].predecessor.v), deployment) == 0)
+            return true;
+    }
+    return false;
 }
 
 void present_done(struct present *p)

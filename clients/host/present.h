@@ -55,6 +55,8 @@ const char *present_entry_file(struct host_io *io, const char *folder, struct mk
 /** Lent. NULL: the node does not run it. */
 const struct present_component *present_find(const struct present *p,
                                              const struct mk_id *deployment);
+/** Has the deployment, in hex, started a successor that takes its place here? */
+bool present_is_predecessor(const struct present *p, const char *deployment);
 /** Could that file of the node file be read? */
 bool present_has_read(const struct present *p, const char *file);
 /** Has a complete rotation retired that deployment, or has it started its successor? */

@@ -18,7 +18,7 @@ struct successors_watched {
     const struct coa_hosting *hooks;
     struct mk_id deployment;
     struct mk_opt_id next;
-    bool recorded;
+    bool recorded, has_changed_hosts;
     struct mk_fault reported;
 };
 
@@ -60,7 +60,8 @@ int successors_use(struct host_io *io, const char *config, const struct coa_node
             c->predecessor.some ? successors_entry_of(config, file, c, arena) : NULL;
         struct coa_node_component *entry;
 
-        if (stated == NULL || stated->replica || !mk_roster_has(&c->reference.roster, self) ||
+        if (stated == NULL || stated->replica ||
+            (self != NULL && !mk_roster_has(&c->reference.roster, self)) ||
             (use.node != NULL && mk_hosted_runs(use.node, &c->deployment)))
             continue;
         entry = mk_arena_copy(arena, stated, sizeof *stated);
@@ -187,6 +188,13 @@ static void successors_record(struct successors_watched *w, struct host_io *io, 
     present_done(&p);
 }
 
+bool successors_has_changed_hosts(struct mk_node *node, const struct mk_id *successor)
+{
+    const struct mk_roster *roster;
+
+    return mk_seating_roster(node, &roster, successor) && roster->epoch > 1;
+}
+
 /* Have most of its hosts been replaced in the successor? One whose own roster is further on tells
  * the successor which hosts it lacks. */
 static bool successors_is_deserted(const struct successors_watched *w, struct mk_node *node)
@@ -216,6 +224,9 @@ bool successors_work(struct successors *s, struct host_io *io, struct mk_node *n
             successors_record(&v[i], io, config, &next);
             changed |= v[i].recorded;
         }
+        if (v[i].recorded && !v[i].has_changed_hosts &&
+            successors_has_changed_hosts(node, &v[i].next.v))
+            changed = v[i].has_changed_hosts = true;
         if (v[i].recorded && successors_is_deserted(&v[i], node) &&
             mk_node_remove_member(node, &v[i].deployment, &why) != 0)
             io_log_warning(io, "successor", "its predecessor did not close cleanly", why.text);

@@ -13,10 +13,14 @@
  * not exist. */
 const char *successors_file(const struct coa_node_file *node, const struct mk_id *deployment,
                             struct mk_arena *a);
-/** each_component() for the recorded successors of which self is a first member. */
+/** each_component() for the recorded successors of which self is a first member, or all for NULL.
+ */
 int successors_use(struct host_io *io, const char *config, const struct coa_node_file *file,
                    const struct mk_peer *self, struct component_use use, struct mk_arena *arena,
                    struct mk_fault *reterr);
+
+/** Does the node run that successor, with a roster later than its first? */
+bool successors_has_changed_hosts(struct mk_node *node, const struct mk_id *successor);
 
 /** The components of a running node that may get a successor. All zero is valid. */
 struct successors {
@@ -26,7 +30,7 @@ struct successors {
 void successors_watch(struct successors *s, const struct mk_component_options *o);
 bool successors_are_due(const struct successors *s, struct mk_node *node);
 /** Records new successors, and closes predecessors that are of no more use. It may run the loop.
- * True: the node's files have changed. */
+ * True: a successor is new, or has just changed its hosts for the first time. */
 bool successors_work(struct successors *s, struct host_io *io, struct mk_node *node,
                      const char *config);
 void successors_done(struct successors *s);

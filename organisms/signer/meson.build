@@ -23,6 +23,7 @@ organisms_tests += {'signer_revision': files('test/test_revision.c')}
 organisms_headers += ['signer/client.h', 'signer/pool.h', 'signer/signer.h']
 organisms_live += {'beacon': files('test/live_beacon.py'), 'signer': files('test/live_signer.py')}
 organisms_heavy += {'signer_operators': files('test/live_operators.py'), 'validator': files('test/live_validator.py')}
+organisms_heavy += {'signer_hosts': files('test/live_hosts.py')}
 organisms_heavy += {'validator_table': files('test/live_table.py')}
 organisms_vectors += files('test/vectors_keys.c', 'test/vectors_signing.c')
 organisms_bench += {'signer': files('bench/requests.c')}

@@ -66,6 +66,23 @@ struct signer_census signer_session_census(struct signer_session *s)
     return census;
 }
 
+/* A fault's text is too short for two commands with their paths. */
+static int census_refuse_operator(const struct signer_session *s, const struct signer_session *next)
+{
+    const char *retire =
+        mk_arena_printf(&s->tool->arena, "coalition retire %s %s --reason rotation --to %s:%s",
+                        s->path, s->key.name, next->path, next->key.name);
+
+    coa_tool_note(s->tool, "A quorum of the owners each sign with the key of their node:");
+    coa_tool_note(s->tool, "  %s --message --key NODE/node.key > NAME.sig", retire);
+    coa_tool_note(s->tool, "Then anybody commits that, with one --signature for each file:");
+    coa_tool_note(s->tool, "  %s --signature NAME.sig", retire);
+    return coa_tool_error(s->tool, MK_EREFUSED,
+                          "%s: only a quorum of its members retires it; run the two `coalition "
+                          "retire` commands above, then this command again",
+                          s->path);
+}
+
 int signer_session_retire(struct signer_session *s, const struct signer_session *replacement)
 {
     const struct signer_key *next = &replacement->key;
@@ -85,6 +102,8 @@ int signer_session_retire(struct signer_session *s, const struct signer_session 
             return 0;
         if (census.held > 0)
             return coa_tool_error(s->tool, MK_EREFUSED, "%s: " SIGNER_HELD_RULE, s->path);
+        if (census.running > 0 && s->file.notes.trust.rule != MK_TRUST_ALL)
+            return census_refuse_operator(s, replacement);
         if (by.keys == NULL)
             return signer_session_need_operator(s);
         if (census.running > 0)

@@ -29,9 +29,10 @@ static int keys_report(const struct signer_session *s, int status)
     return status;
 }
 
-/* Writes the session's file to `path` with this key and generation. The user's comments stay. */
+/* Writes the session's file to `path` with this key and generation, and with that TOML list as
+ * its committee unless it is NULL. The user's comments stay. */
 static int keys_write_as(const struct signer_session *s, const char *path, struct mk_bytes key,
-                         uint32_t generation)
+                         uint32_t generation, const char *committee)
 {
     struct mk_arena *a = &s->tool->arena;
     struct coa_organism_file file = {0};
@@ -46,6 +47,8 @@ static int keys_write_as(const struct signer_session *s, const char *path, struc
     if (rv == 0 && generation != s->key.content.generation)
         rv = coa_text_set(&text, "content.generation", mk_arena_printf(a, "%" PRIu32, generation),
                           &fault);
+    if (rv == 0 && committee != NULL)
+        rv = coa_text_set(&text, "committee", committee, &fault);
     if (rv == 0)
         rv = signer_file_read(&file, &checked, path, mk_buf_bytes(&text), &fault);
     coa_organism_file_done(&file);
@@ -59,7 +62,7 @@ static int keys_write_as(const struct signer_session *s, const char *path, struc
 
 static int keys_write(const struct signer_session *s)
 {
-    return keys_write_as(s, s->path, s->key.content.key, s->key.content.generation);
+    return keys_write_as(s, s->path, s->key.content.key, s->key.content.generation, NULL);
 }
 
 /* A command that writes needs the very file that the members run. */
@@ -151,18 +154,50 @@ static const char *keys_next_path(const struct signer_session *s)
     return mk_arena_printf(a, "%.*s.%" PRIu32 ".toml", (int)stem, s->path, generation + 1);
 }
 
-static int keys_open_next(const struct signer_session *s, struct signer_session **ret)
+/* The file states the first roster. *ret is NULL unless hosts have been replaced since. */
+static int keys_present_committee(struct signer_session *s, const char **ret)
+{
+    const struct signer_census census = signer_session_census(s);
+    const struct mk_peers first = keys_committee(s);
+    struct mk_buf list = {0};
+    bool is_changed = false;
+
+    for (unsigned i = 0; i < census.running; i++) {
+        struct mk_peer peer;
+        struct mk_str address = census.addresses[i];
+
+        is_changed |= mk_peer_unhex(&peer, mk_str_cut(&address, '@')) == 0 &&
+                      threshold_number(first, &peer) == 0;
+        mk_buf_put_str(&list, i == 0 ? "[" : ", ");
+        mk_print_json_str(&list, census.addresses[i]);
+    }
+    mk_buf_put_str(&list, "]");
+    *ret = is_changed ? mk_arena_printf(&s->tool->arena, "%s", mk_buf_text(&list)) : NULL;
+    mk_buf_done(&list);
+    if (!is_changed || census.running == s->key.content.committee_size)
+        return 0;
+    return coa_tool_error(s->tool, MK_EREFUSED, "%s: a new key needs all %u members, and %u answer",
+                          s->path, s->key.content.committee_size, census.running);
+}
+
+static int keys_open_next(struct signer_session *s, struct signer_session **ret)
 {
     const char *path = keys_next_path(s);
     uint32_t generation = s->key.content.generation + 1;
     int status = 0;
 
     if (!mk_files_exists(s->tool->loop, path, 0)) {
-        status = keys_write_as(s, path, MK_BYTES(NULL, 0), generation);
+        const char *committee;
+
+        status = keys_present_committee(s, &committee);
         if (status == 0)
-            coa_tool_note(
-                s->tool, "wrote %s; add it to each member's node file, and start them with --found",
-                path);
+            status = keys_write_as(s, path, MK_BYTES(NULL, 0), generation, committee);
+        if (status == 0)
+            coa_tool_note(s->tool,
+                          "wrote %s; each owner adds it to the node's files with `coalition host "
+                          "configure FILE... --found --force --dir NODE`, and restarts the node; a "
+                          "host that came later adds --join %s",
+                          path, s->key.name);
     }
     if (status == 0)
         status = signer_session_open(s->tool, ret, path);

@@ -295,7 +295,8 @@ const struct coa_command signer_commands[] = {
     {"signer carry", "OLD NEW --key FILE...",
      "Retire a signer permanently, and move its key to another committee.\n"
      "The old members transfer their shares only if their settings name NEW as `successor`. Give "
-     "the key of NEW's operator first, then that of OLD's.",
+     "the key of NEW's operator first, then that of OLD's. Under majority trust it prints the "
+     "commands by which OLD's owners retire it.",
      COMMAND_KEY_FACTS, signer_cmd_carry},
     {"signer import", "ORGANISM KEYSTORE [--password-file FILE]",
      "Split an existing key into shares for the members.\n"

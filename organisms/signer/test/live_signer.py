@@ -87,8 +87,8 @@ def secp256k1(folder):
 
 
 def demo(folder):
-    """the demonstration: a key is born, signs, is refreshed and moves"""
-    assert 'One key, two committees' in watch('signer.sh')
+    """the demonstration: four owners make a key, sign, and replace a host"""
+    assert 'One key, four owners' in watch('signer.sh')
 
 
 main(rules, ed25519, again, secp256k1, demo)

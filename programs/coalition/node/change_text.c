@@ -1,6 +1,7 @@
 /* change_text.c - see change_text.h. */
 #include "change_text.h"
 #include "host/service_hooks.h"
+#include "hosting.h"
 #include "node_address.h"
 #include "operate/owners.h"
 
@@ -123,6 +124,25 @@ int host_change_put_services(const struct proposal_site *s, struct mk_buf *out,
     return rv;
 }
 
+/* A proposer with an old handshake may not know the committee that holds a key. */
+static void change_put_unnamed(struct mk_buf *out, struct change *c)
+{
+    const struct present *p = proposal_site_present(c->site);
+
+    for (const struct present_component *x = p->v; c->body.leaves.some && x < p->v + p->n; x++) {
+        bool is_named = false;
+
+        for (size_t i = 0; i < c->header->committees.n; i++)
+            is_named |= mk_id_eq(&c->header->committees.v[i].deployment, &x->deployment);
+        if (!is_named && x->organism != NULL && coa_hosting_of(x->organism->service) != NULL &&
+            change_status_lists(proposal_site_component(c->site, &x->deployment),
+                                &c->body.leaves.v))
+            mk_buf_printf(out,
+                          "It does NOT cover %s, where that host keeps its seat and its keys.\n",
+                          x->name);
+    }
+}
+
 static void change_put_description(struct mk_buf *out, struct change *c)
 {
     const struct coa_contact *namesake = change_namesake(c);
@@ -151,6 +171,7 @@ static void change_put_description(struct mk_buf *out, struct change *c)
                             "permanently: no host can\nthen forge alone, and its operator's key no "
                             "longer changes its members.\n");
     host_change_put_effects(c->site, out, c->header);
+    change_put_unnamed(out, c);
 }
 
 static int change_describe(const struct proposal_site *s, struct mk_buf *out,

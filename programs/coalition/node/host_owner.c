@@ -76,6 +76,18 @@ void host_owner_close(struct host_owner *o)
     mk_arena_done(&o->arena);
 }
 
+/* A proposal names the successor that a component has started, and not both. */
+static void owner_end_predecessors(struct host_owner *o)
+{
+    const struct present *p = proposal_site_present(&o->site);
+    const json_t *all = json_object_get(o->site.status, "components");
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        if (present_is_predecessor(p, text_at(json_array_get(all, i), "deployment")))
+            json_object_set_new(json_array_get(all, i), "ended", json_true());
+    }
+}
+
 int host_owner_read_status(struct host_owner *o)
 {
     const struct mk_proposals_client *c = &o->client;
@@ -86,6 +98,7 @@ int host_owner_read_status(struct host_owner *o)
     json_decref(o->site.status);
     o->site.status = rv == 0 ? json_loadb((const char *)text.p, text.n, 0, NULL) : NULL;
     mk_buf_done(&text);
+    owner_end_predecessors(o);
     return host_owner_complain(o, rv, &why);
 }
 

@@ -150,12 +150,6 @@ static int survey_check_answers(const struct join_survey *s, const struct join_w
             return complain(STATUS_TIMEOUT,
                             "no member of %s answers; check the network, or " SURVEY_ADVICE,
                             c->name);
-        if (needed && has_keys && c->retired && c->component.organism->service->succeeds_itself &&
-            w->n_components == 0)
-            return complain(STATUS_CHECK,
-                            "%s of %s is retired; choose the other committees with --component, "
-                            "or " SURVEY_ADVICE,
-                            c->name, w->handshake);
         if (w->n_components == 0 && survey_can_run(c) && !c->answered && s->n > 1)
             complain(STATUS_DONE, "warning: no member of %s answers, so it is left out", c->name);
     }

@@ -7,6 +7,7 @@
 #include "node/node_guard.h"
 #include "organism/code.h"
 #include "host/releases.h"
+#include "host/successors.h"
 #include "society/records.h"
 
 #include <internal/spare_memory.h>
@@ -121,6 +122,7 @@ static int backup_load_here(json_t *io_unloaded, const char *node_file, const ch
         releases = releases_new(program_io(), node_file, &file, NULL);
         releases_scan(releases);
         releases_start(releases, use, &why);
+        successors_use(program_io(), node_file, &file, NULL, use, &arena, &why);
     }
     releases_free(releases);
     mk_loop_free(l.loop);

@@ -424,20 +424,12 @@ static void status_print_roster(const json_t *c)
     }
 }
 
-static bool status_is_succeeded(const json_t *c, const struct present *own)
-{
-    for (const struct present_component *x = own->v; x < own->v + own->n; x++) {
-        if (x->predecessor.some && strcmp(MK_HEX(&x->predecessor.v), text_at(c, "deployment")) == 0)
-            return true;
-    }
-    return false;
-}
-
 static bool status_has_ended(const json_t *c, const struct present *own)
 {
     struct mk_id stable_id, deployment;
 
-    return (json_is_object(json_object_get(c, "retired")) || status_is_succeeded(c, own)) &&
+    return (json_is_object(json_object_get(c, "retired")) ||
+            present_is_predecessor(own, text_at(c, "deployment"))) &&
            mk_id_unhex(&stable_id, mk_str_of(text_at(c, "stable_id"))) == 0 &&
            mk_id_unhex(&deployment, mk_str_of(text_at(c, "deployment"))) == 0 &&
            present_has_ended(own, &stable_id, &deployment);
