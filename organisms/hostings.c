@@ -5,10 +5,10 @@
 /* clang-format off: a line each, so that two who add one do not meet */
 #define HOSTINGS(ADD) \
     ADD(offer) \
+    ADD(signer) \
     ADD(tally) \
     ADD(unseal) \
     ADD(zipnet) \
-    ADD(signer)       \
     /* the end */
 /* clang-format on */
 

@@ -128,6 +128,11 @@ int change_ask_service(const struct change *c, struct mk_buf *out, size_t i, str
 {
     struct service_change x;
 
+    if (present_is_predecessor(proposal_site_present(c->site),
+                               MK_HEX(&c->header->committees.v[i].deployment)))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "it names a committee whose successor has its keys; propose it again with "
+                        "this release, and a new handshake of `coalition handshake NODE`");
     if (!change_of_service(c, &x, i))
         return 0;
     x.roster = roster;

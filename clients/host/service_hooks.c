@@ -87,15 +87,20 @@ int service_after_change(struct mk_node *node, const struct mk_id *deployment,
 {
     const struct coa_hosting *hooks = service_hooks_of(c);
     const struct mk_roster *roster;
+    struct coa_hosted_member member = {node, *deployment, NULL, mk_hosted_driver(node, deployment)};
     struct mk_hosted state;
 
-    if (hooks == NULL || hooks->after == NULL || !mk_seating_roster(node, &roster, deployment) ||
-        !mk_roster_has(roster, mk_network_peer(mk_node_network(node))))
+    if (hooks == NULL || !mk_seating_roster(node, &roster, deployment))
+        return 0;
+    if (!mk_roster_has(roster, mk_network_peer(mk_node_network(node))))
+        return hooks->after_leaving != NULL ? hooks->after_leaving(&member, reterr) : 0;
+    if (hooks->after == NULL)
         return 0;
     if (!mk_hosted_state(node, &state, deployment) || state.replaying)
         return mk_fault(reterr, MK_ESTALE, "this node is catching up");
+    member.machine = state.machine;
     return hooks->after(
-        &(struct coa_hosted_member){node, *deployment, state.machine, state.driver},
+        &member,
         &(struct coa_host_change){c->file, c->organism, c->joins, c->leaves, roster->peers},
         reterr);
 }

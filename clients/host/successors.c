@@ -94,8 +94,9 @@ static bool successors_ask(const struct successors_watched *w, struct coa_succes
     struct mk_hosted state;
 
     return mk_hosted_state(node, &state, &w->deployment) &&
-           w->hooks->successor(
-               &(struct coa_hosted_member){node, w->deployment, state.machine, state.driver}, ret);
+           w->hooks->successor(&(struct coa_hosted_member){node, w->deployment, state.machine,
+                                                           mk_hosted_driver(node, &w->deployment)},
+                               ret);
 }
 
 bool successors_are_due(const struct successors *s, struct mk_node *node)

@@ -13,12 +13,13 @@ struct mk_hosted {
     bool leads;
     bool replaying; /* after a restart, the state is not yet as new as it was */
     bool raised;    /* a roster change has raised the quorum of `trust`; files do not state that */
-    struct mk_driver *driver; /* NULL: it has none */
 };
 /** False: the node runs no founded member or standby of that deployment. */
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment);
 /** Does the node have a member of that deployment, founded or not? */
 bool mk_hosted_runs(struct mk_node *n, const struct mk_id *deployment);
+/** Its driver, also once it has left the roster; lent as above. NULL: there is none. */
+struct mk_driver *mk_hosted_driver(struct mk_node *n, const struct mk_id *deployment);
 /** The node on which a member's driver runs. */
 struct mk_node *mk_host_node(const struct mk_host *h);
 /** Has that member taken part in founding its committee since the node started? */

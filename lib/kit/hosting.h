@@ -20,8 +20,8 @@ struct coa_host_change {
 struct coa_hosted_member {
     struct mk_node *node;
     struct mk_id deployment;
-    struct mk_machine *machine;
-    struct mk_driver *driver; /* NULL: it has none */
+    struct mk_machine *machine; /* NULL once it has left the roster */
+    struct mk_driver *driver;   /* NULL: it has none */
 };
 
 /** A deployment that a component has started with mk_host_add_successor(); lent from its driver. */
@@ -52,6 +52,8 @@ struct coa_hosting {
     /** Has another deployment taken this one's place? The node then names that one in handshakes,
      * reports and proposals. It is asked in every turn of the loop, so it must be cheap. */
     bool (*successor)(const struct coa_hosted_member *m, struct coa_successor *ret);
+    /** In the place of `after`, on a host that has left the roster: may its owner wipe it? */
+    int (*after_leaving)(const struct coa_hosted_member *m, struct mk_fault *reterr);
 };
 
 /** All of this build (organisms/hostings.c); ends with NULL. */

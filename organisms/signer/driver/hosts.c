@@ -8,6 +8,8 @@
 #include <mosaik/text.h>
 
 #define HOSTS_GRACE_MS 5000u /* after a start, for the links and the share file */
+#define HOSTS_LEAVER_RULE \
+    "It has to deal its share, so it must keep running, and the ACL must admit it as a writer"
 
 /* --- a change of hosts ------------------------------------------------------------------------ */
 
@@ -16,12 +18,28 @@ static size_t hosts_distance(size_t a, size_t b)
     return a > b ? a - b : b - a;
 }
 
+/* Such a clause is part of the id, so no proposal can admit them later. */
+static bool hosts_are_unlisted(const struct mk_acl_composition *acl, struct mk_peers peers)
+{
+    for (size_t k = 0; k < acl->clauses.n; k++) {
+        const struct mk_acl_clause *c = &acl->clauses.v[k];
+
+        for (size_t i = 0; c->tag == mk_acl_clause_PeerList && i < peers.n; i++) {
+            if (!mk_peer_among(&peers.v[i], c->u.peer_list.peers.v, c->u.peer_list.peers.n))
+                return true;
+        }
+    }
+    return false;
+}
+
 /* The id covers committee_size, and no ceremony runs on a roster of another size. */
 static int hosts_before(struct mk_buf *out, const struct coa_host_change *c,
                         struct mk_fault *reterr)
 {
     const struct signer_content *content = c->organism->content;
     const size_t size = content->committee_size, now = c->next.n + c->leaves.n - c->joins.n;
+    const bool needs_leavers =
+        c->next.n - c->joins.n < signer_quorum(content->scheme, content->threshold);
 
     if (content->key.n == 0)
         return mk_fault(reterr, MK_EREFUSED,
@@ -35,6 +53,11 @@ static int hosts_before(struct mk_buf *out, const struct coa_host_change *c,
                         "committees with --component, or move the key to a committee of another "
                         "size with `coalition signer carry`",
                         size);
+    if (needs_leavers && hosts_are_unlisted(&c->organism->config.acl, c->leaves))
+        return mk_fault(
+            reterr, MK_EREFUSED,
+            "too few members stay to reshare the key, and the ACL does not let the "
+            "host that leaves deal its share; move the key with `coalition signer carry`");
     if (c->next.n != size)
         mk_buf_printf(out, "The key is reshared only once it has %zu members again.", size);
     else
@@ -42,6 +65,8 @@ static int hosts_before(struct mk_buf *out, const struct coa_host_change *c,
                       "The key stays, and is reshared among the %zu hosts, which must all run.%s%s",
                       size, c->joins.n > 0 ? " The new host gets a share." : "",
                       c->leaves.n > 0 ? " The share of the host that leaves no longer fits." : "");
+    if (needs_leavers)
+        mk_buf_put_str(out, " But that host is needed. " HOSTS_LEAVER_RULE ".");
     return 0;
 }
 
@@ -56,6 +81,9 @@ static int hosts_after(const struct coa_hosted_member *m, const struct coa_host_
 
     if (r == NULL || c->next.n != d->key->content.committee_size)
         return 0;
+    if (signer_needs_leavers(r, c->next))
+        return mk_fault(reterr, MK_ESTALE,
+                        "the new shares need the host that has left. " HOSTS_LEAVER_RULE);
     if (!signer_same_peers(r->holders, c->next))
         return mk_fault(reterr, MK_ESTALE, "the new shares need all %zu members, and %u take part",
                         c->next.n, a->running ? threshold_count(a->joined) : 0);
@@ -66,6 +94,17 @@ static int hosts_after(const struct coa_hosted_member *m, const struct coa_host_
         return mk_fault(reterr, MK_ESTALE, "a signature needs %u holders, and %u are ready",
                         r->threshold, threshold_count(h.awake));
     return 0;
+}
+
+/* It erases its share once all new holders have signed their record (carrier.c). */
+static int hosts_after_leaving(const struct coa_hosted_member *m, struct mk_fault *reterr)
+{
+    const struct signer_vault *v = &SIGNER_DRIVER_OF(m->driver)->vault;
+
+    if (signer_vault_durable(v) && v->shares.file.held.n == 0)
+        return 0;
+    return mk_fault(reterr, MK_ESTALE,
+                    "this host keeps its share until it has seen the new ones; keep it running");
 }
 
 /* Until the signer has adopted the record, only its twin can start it. */
@@ -85,7 +124,8 @@ static bool hosts_successor(const struct coa_hosted_member *m, struct coa_succes
 }
 
 const struct coa_hosting signer_hosting = {&signer_service, hosts_before, hosts_after,
-                                           hosts_successor};
+                                           .successor = hosts_successor,
+                                           .after_leaving = hosts_after_leaving};
 
 /* --- health ----------------------------------------------------------------------------------- */
 
@@ -140,6 +180,13 @@ static void hosts_check_shares(const struct signer_driver *d, struct mk_findings
                         "signer reshare` replaces a lost share",
                         "it cannot sign: %u running members have a share, and it needs %u", able,
                         r->threshold);
+    if (d->booted && d->holder == 0 && d->vault.state != SIGNER_VAULT_OPENING &&
+        signer_holder_number(d->m, mk_host_peer(d->host)) != 0 &&
+        mk_findings_idle_ms(f, d->m->state.refreshed_ms) >= HOSTS_GRACE_MS)
+        mk_findings_add(f, MK_SEVERITY_PROBLEM, "lost-share",
+                        "restore its share file, or run `coalition signer reshare @` with the "
+                        "operator's --key",
+                        "a member has no share, or cannot open it");
     if (h.faulty != 0)
         mk_findings_add(f, MK_SEVERITY_WARNING, "faulty-holder",
                         "replace the member that `coalition signer events @` names",

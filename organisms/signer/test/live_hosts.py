@@ -11,38 +11,39 @@ from hosts_bed import Hosts, ask, must
 from node_bed import fetch
 from program import run
 from remote_api import CHAIN, FORK_INFO, HEAD, vote_data
-from shares import combine, held
+from shares import combine, held, share_file
 from signer_bed import WAIT, served, sign
 from tap import free_ports, until
 
 FIRST = ['a', 'b', 'c', 'd']
-VALIDATOR = f'scheme = "bls-aggregate-g2"\ntype_tag = "eth2-validator.v1"\nchain = "{CHAIN}"\n'
-ED25519 = 'scheme = "frost-schnorr-ed25519"\n'
+VALIDATOR = f'threshold = 3\nscheme = "bls-aggregate-g2"\ntype_tag = "eth2-validator.v1"\nchain = "{CHAIN}"\n'
+ED25519 = 'threshold = 3\nscheme = "frost-schnorr-ed25519"\n'
 OPERATOR = '--key', 'operator.key'
 OTHER_HEAD = '0x' + '77' * 32
 
 
-def compose(name, content, contacts):
-    Path('draft.toml').write_text(f'schema_version = 1\nkind = "organism"\nname = "{name}"\n[content]\ntype = "signer"\n'
-                                  f'threshold = 3\ncommittee_size = 4\n{content}')
+def compose(name, content, contacts, head=''):
+    Path('draft.toml').write_text(f'schema_version = 1\nkind = "organism"\nname = "{name}"\n{head}[content]\ntype = "signer"\n'
+                                  f'committee_size = 4\n{content}')
     must('compose', 'organism', name, 'draft.toml', *OPERATOR, '--quorum', 'two-thirds', '--hosts', *contacts,
          '-o', f'{name}.toml')
 
 
 @contextlib.contextmanager
-def owners(folder, content, coalition):
+def owners(folder, content, coalition, writers=''):
     """The hosts start from keyless.toml. hosts.key is the key that they make, and vault.toml states it."""
     hosts = Hosts()
     with contextlib.chdir(folder):
         try:
-            must('key', 'new', 'operator.key')
+            operator = ask('key', 'new', 'operator.key')['peer']
             hosts.contacts = []
             for host in FIRST:
                 hosts.port[host] = free_ports(2)
                 made = ask('host', 'init', f'127.0.0.1:{hosts.port[host]}', '--name', host, '--dir', host)
                 hosts.peer[host] = made['peer']
                 hosts.contacts.append(made['contact'])
-            compose('vault', content, hosts.contacts)
+            acl = f'acl = [{{ require = "peers", peers = {[operator, *(hosts.peer[host] for host in writers)]} }}]\n'
+            compose('vault', content, hosts.contacts, acl if writers else '')
             file = shutil.copy('vault.toml', 'keyless.toml')
             if coalition:
                 file = 'quay.toml'
@@ -89,7 +90,8 @@ def replace_with_a_kill(hosts, old, new, down, *others):
     for host in (old, *others):
         run('host', 'agree', host, said.split()[-1], '--timeout', 1)
     until(lambda: 'and 3 take part' in proposal_at(others[0], said)['note'], 'three members to begin the resharing')
-    assert not proposal_at(others[0], said)['ended']
+    assert not proposal_at(others[0], said)['ended'] and not proposal_at(old, said)['ended']
+    until(lambda: 'the key is not reshared yet' in run('status', others[0]).out, 'status to say so')
     hosts.kill(others[0], old)
     hosts.start(others[0], down)
     until(lambda: all(proposal_at(host, said)['ended'] for host in (new, *others)), 'the resharing')
@@ -135,6 +137,8 @@ def all_replaced(folder):
             assert refused[0] == 412, refused
             assert vote(url, hosts.key, 5)[:2] == first[:2]  # a BLS signature is unique
             assert vote(url, hosts.key, 6)[0] == 200
+        partial = must('host', 'remove', 'f', 'e', '--component', 'atlas', '--yes')
+        assert 'does NOT cover vault' in must('host', 'agree', 'f', re.search('agree NODE (.*)', partial)[1], '--list')
 
 
 def assert_refused(text, *words):
@@ -176,6 +180,25 @@ def half_replaced(folder):
         hosts.kill('b')
         assert sign('site', b'saved', *OPERATOR)['key'] == hosts.key
 
+        hosts.kill('c')
+        until(lambda: 'it cannot sign: 2 running members have a share' in run('doctor', 'a').out, 'doctor to count the holders')
+        for host in 'bc':
+            share_file(host).unlink()
+        hosts.start('b', 'c')
+        until(lambda: re.search('problem .* a member has no share', run('doctor', 'a').out), 'doctor to miss the shares')
+
+
+def all_needed(folder):
+    """where all four sign, a host is replaced only if the ACL lets it deal its share"""
+    with owners(folder, ED25519.replace('3', '4', 1), coalition=False, writers='d') as hosts:
+        publish('a')
+        assert_refused('does not let the host', 'host', 'join', 'site', '--replaces', 'c', '--at', '127.0.0.1', '--name', 'e', '--dir', 'e')
+        said = hosts.join('e', '--replaces', 'd')
+        assert 'it must keep running' in said, said
+        assert_done(agree(said, *'abd'))
+        hosts.kill('d')
+        assert sign('site', b'dealt', *OPERATOR)['key'] == hosts.key
+
 
 def retire_as_told(*command):
     """Runs the command, then the two that it prints, and then the first again."""
@@ -198,8 +221,8 @@ def rotation(folder):
             hosts.start(*'abce')
 
         publish('a')
-        hosts.kill('d')
-        assert_done(agree(hosts.join('e', '--replaces', 'd'), *'abc'))
+        assert_done(agree(hosts.join('e', '--replaces', 'd'), *'abd'))
+        assert ask('signer', 'share', 'show', share_file('d'), '--key', 'd/node.key')['epochs'] == []
         rotate = 'signer', 'rotate', 'vault.toml', *OPERATOR, '--overlap', '1s'
         assert run(*rotate, '--timeout', 5).status == 3
         restart('vault.toml', 'vault.2.toml', joins=('--join', 'vault'))
@@ -213,4 +236,4 @@ def rotation(folder):
         assert sign('moved.toml', b'moved', *OPERATOR)['key'] == key
 
 
-main(all_replaced, half_replaced, rotation)
+main(all_replaced, half_replaced, all_needed, rotation)

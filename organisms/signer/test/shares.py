@@ -25,16 +25,20 @@ def tagged(tag, *parts):
     return blake3(b''.join(len(part).to_bytes(8, 'little') + part for part in (tag + b'|\1', *parts)))
 
 
+def share_file(node):
+    file, = Path(node).rglob('shares/' + '[0-9a-f]' * 64)
+    return file
+
+
 def held(node):
     """The BLS shares in that node's directory, as (number, value)."""
-    file, = Path(node).rglob('shares/' + '[0-9a-f]' * 64)
-    salt, fresh, sealed = map(bytes.fromhex, file.read_text().split()[2:])
+    salt, fresh, sealed = map(bytes.fromhex, share_file(node).read_text().split()[2:])
     secret = blake3(b'signer.share|\1|' + read_key(Path(node, 'node.key')) + b'\0')
     key = tagged(b'signer-file', tagged(b'signer-master', salt, secret), fresh)
     stream = b''.join(chacha20_block(key, 1 + i) for i in range(len(sealed) // 64 + 1))
     plain = Reader(bytes(a ^ b for a, b in zip(sealed[:-16], stream)))
     plain.take(32 + 1)
-    assert len(plain.text()) == 48, 'the file did not open'
+    assert len(plain.text()) in (0, 48), 'the file did not open'  # the twin writes no key
     shares = []
     for _ in range(plain.varint()):
         plain.varint()

@@ -25,14 +25,20 @@ bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_i
                               *mk_group_trust(h->group),
                               mk_host_leads(h),
                               mk_group_is_replaying(h->group),
-                              mk_group_raised(h->group) != 0,
-                              h->driver};
+                              mk_group_raised(h->group) != 0};
     return true;
 }
 
 bool mk_hosted_runs(struct mk_node *n, const struct mk_id *deployment)
 {
     return mk_node_host_of(n, deployment) != NULL;
+}
+
+struct mk_driver *mk_hosted_driver(struct mk_node *n, const struct mk_id *deployment)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+
+    return h != NULL ? h->driver : NULL;
 }
 
 struct mk_node *mk_host_node(const struct mk_host *h)
