@@ -14,6 +14,14 @@ struct mk_member_standing;
 bool mk_trust_keeps_hosts(const struct mk_trust *known_trust, const struct mk_roster *known,
                           const struct mk_trust *next_trust, const struct mk_roster *next);
 
+/** Does the group work at MK_PROTOCOL_DESCENT? */
+bool mk_apply_knows_descent(const struct mk_apply *a);
+/** mk_evidence_resolve() for a state machine that keeps b. If its committee has majority trust and
+ * knows descent, e's Deployment must continue the member's rosters that b has verified. */
+int mk_apply_resolve(const struct mk_apply *a, struct mk_evidence_book *b,
+                     const struct mk_evidence_anchor *anchor, const struct mk_exhibit *e,
+                     struct mk_resolved *ret, struct mk_fault *reterr);
+
 /** A roster of that deployment which the book has verified, or NULL; lent from it. The epoch 0
  * stands for the newest. */
 const struct mk_roster *mk_evidence_book_roster(const struct mk_evidence_book *b,

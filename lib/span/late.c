@@ -3,10 +3,17 @@
  * Until that revision this must be the bare machine to the log and to members with the earlier
  * program. So it has the machine's name, and the frame is not among its layers: the frame's own
  * revisions would otherwise be logged first, and shut the earlier program out even if the upgrade
- * then failed. The frame stays at LATE_REVISION. */
+ * then failed. The frame begins at LATE_REVISION, and takes LATE_RAISED with its first command at
+ * the protocol level whose builds all know that. */
 #include "span/state.h"
 
-#define LATE_REVISION SPAN_REVISION_RUNS /* replicated: it must never change */
+#include <internal/descent.h>
+
+/* Replicated: they must never change. */
+#define LATE_REVISION SPAN_REVISION_RUNS
+#define LATE_RAISED SPAN_REVISION_DESCENT
+/* It begins such a snapshot; others begin with a count of rows. */
+#define LATE_RAISED_MARK UINT32_MAX
 
 struct late {
     struct mk_machine base;
@@ -26,9 +33,13 @@ static int late_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes 
     struct mk_reader in = {command.p, command.n};
     struct mk_machine *frame = LATE_OF(m)->frame;
 
-    if (late_in_force(m) == frame && mk_read_varint(&in) == SPAN_LATE_TAG)
-        return frame->ops->apply(frame, a, MK_BYTES(in.p, in.n));
-    return m->inner->ops->apply(m->inner, a, command);
+    if (late_in_force(m) != frame || mk_read_varint(&in) != SPAN_LATE_TAG)
+        return m->inner->ops->apply(m->inner, a, command);
+    while (frame->revision < LATE_RAISED && mk_apply_knows_descent(a)) {
+        frame->revision++;
+        frame->ops->revised(frame, a);
+    }
+    return frame->ops->apply(frame, a, MK_BYTES(in.p, in.n));
 }
 
 static int late_query(struct mk_machine *m, const struct mk_surfaces *s, struct mk_bytes query,
@@ -39,11 +50,21 @@ static int late_query(struct mk_machine *m, const struct mk_surfaces *s, struct 
 
 static void late_snapshot(const struct mk_machine *m, struct mk_buf *out)
 {
+    if (late_in_force(m) == LATE_OF(m)->frame && LATE_OF(m)->frame->revision == LATE_RAISED)
+        mk_put_varint(out, LATE_RAISED_MARK);
     late_in_force(m)->ops->snapshot(late_in_force(m), out);
 }
 
 static int late_restore(struct mk_machine *m, struct mk_bytes snapshot, struct mk_fault *reterr)
 {
+    struct mk_reader in = {snapshot.p, snapshot.n};
+    struct mk_machine *frame = LATE_OF(m)->frame;
+
+    frame->revision = LATE_REVISION;
+    if (late_in_force(m) == frame && mk_read_varint(&in) == LATE_RAISED_MARK) {
+        frame->revision = LATE_RAISED;
+        snapshot = MK_BYTES(in.p, in.n);
+    }
     span_clear(span_within(m));
     return late_in_force(m)->ops->restore(late_in_force(m), snapshot, reterr);
 }

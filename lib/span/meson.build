@@ -10,6 +10,7 @@ organisms_tests += {'span_runs': files('test/test_runs.c', 'test/bed.c', 'test/c
 organisms_tests += {'span_carry': files('test/test_carry.c', 'test/bed.c', 'test/count.c')}
 organisms_tests += {'span_descent': files('test/test_descent.c', 'test/bed.c', 'test/count.c')}
 organisms_tests += {'lying_observer': files('../../test/organisms/test_lying_observer.c', 'test/bed.c', 'test/count.c')}
+organisms_tests += {'operator_key': files('../../test/organisms/test_operator_key.c', 'test/bed.c', 'test/count.c')}
 organisms_vectors += files('test/vectors.c', 'test/count.c')
 organisms_bench += {'voices': files('bench/client.c', 'bench/voices.c')}
 organisms_vectors += files('test/observers/forecasters.c', 'test/observers/task_model.c', 'test/observers/vectors.c')

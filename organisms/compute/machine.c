@@ -5,6 +5,7 @@
 #include "compute/state.h"
 #include "almanac/almanac.h"
 
+#include <internal/descent.h>
 #include <mosaik/handover.h>
 
 #include <mosaik/deployment.h>
@@ -352,7 +353,7 @@ static int machine_tick(struct compute *c, struct mk_apply *a, const struct mk_e
     anchor.operator_ = machine_operator(a, almanac);
     if (c->machine.revision >= 2)
         mk_handover_follow(&anchor, e);
-    if (mk_evidence_resolve(&c->book, &anchor, e, &tick, &fault) != 0)
+    if (mk_apply_resolve(a, &c->book, &anchor, e, &tick, &fault) != 0)
         return mk_refuse(a, "tick: %.140s", fault.text);
     mk_apply_cite(a, &tick.pointer, true, NULL);
     compute_advance(c, tick.pointer.clock);

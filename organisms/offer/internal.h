@@ -37,7 +37,7 @@ int offer_routes_take(struct offer *m, struct mk_apply *a, const struct mk_exhib
 /** Commits the present slot's legs, unless that is done or it has no routers. */
 void offer_routes_publish(struct offer *m, struct mk_apply *a);
 /** Verifies a commit of a router or of unseal, and remembers what it shows of that committee. */
-int offer_resolve(struct offer *m, const struct offer_router *router,
+int offer_resolve(struct offer *m, const struct mk_apply *a, const struct offer_router *router,
                   const struct mk_evidence_surface *surface, const struct mk_exhibit *e,
                   struct mk_resolved *ret, struct mk_fault *reterr);
 

@@ -96,7 +96,7 @@ int offer_pool_take(struct offer *m, struct mk_apply *a, const struct mk_exhibit
         return rv;
     if (!offer_pool_is_wanted(m))
         return mk_refuse(a, "pool: slot %" PRIu64 " has its pool, or is closed", m->base.slot);
-    rv = offer_resolve(m, &source, &unseal_evidence, e, &commit, &why);
+    rv = offer_resolve(m, a, &source, &unseal_evidence, e, &commit, &why);
     mk_apply_cite(a, &e->pointer, /* resolved= */ rv == 0, rv == 0 ? "" : why.text);
     if (rv != 0)
         return mk_refuse(a, "pool: it is not resolved: %.120s", why.text);

@@ -4,6 +4,7 @@
  * So the auction never waits for a router. */
 #include "offer/internal.h"
 
+#include <internal/descent.h>
 #include <mosaik/handover.h>
 
 #include <inttypes.h>
@@ -74,7 +75,7 @@ void offer_routes_publish(struct offer *m, struct mk_apply *a)
     coa_table_clear(&m->routes);
 }
 
-int offer_resolve(struct offer *m, const struct offer_router *router,
+int offer_resolve(struct offer *m, const struct mk_apply *a, const struct offer_router *router,
                   const struct mk_evidence_surface *surface, const struct mk_exhibit *e,
                   struct mk_resolved *ret, struct mk_fault *reterr)
 {
@@ -92,12 +93,12 @@ int offer_resolve(struct offer *m, const struct offer_router *router,
     if (m->base.state.machine.revision >= 2)
         mk_handover_follow(&anchor, e);
     if (rv == 0)
-        rv = mk_evidence_resolve(&book, &anchor, e, ret, reterr);
+        rv = mk_apply_resolve(a, &book, &anchor, e, ret, reterr);
     /* Only the router's operator can fill its book, and could as well begin another deployment. */
     if (rv == MK_ELIMIT) {
         mk_evidence_book_done(&book);
         book = (struct mk_evidence_book){0};
-        rv = mk_evidence_resolve(&book, &anchor, e, ret, reterr);
+        rv = mk_apply_resolve(a, &book, &anchor, e, ret, reterr);
     }
     if (rv == 0 || rv == MK_ECONFLICT) {
         mk_evidence_book_snapshot(&book, &snapshot);
@@ -127,7 +128,7 @@ int offer_routes_take(struct offer *m, struct mk_apply *a, const struct mk_exhib
         return rv;
     if (!offer_routes_wanted(m, &e->stable_id))
         return mk_refuse(a, "route: slot %" PRIu64 " takes no more of this router", m->base.slot);
-    rv = offer_resolve(m, router, &lattice_route_evidence, e, &commit, &why);
+    rv = offer_resolve(m, a, router, &lattice_route_evidence, e, &commit, &why);
     mk_apply_cite(a, &e->pointer, /* resolved= */ rv == 0, rv == 0 ? "" : why.text);
     if (rv != 0)
         return mk_refuse(a, "route: it is not resolved: %.120s", why.text);

@@ -22,6 +22,8 @@ uint64_t mk_reader_retractions(const struct mk_reader_memory *m);
 bool mk_reader_has_ended(const struct mk_reader_memory *m, const struct mk_head *head);
 /** Has it accepted a certificate of its newest epoch? */
 bool mk_reader_has_present_head(const struct mk_reader_memory *m);
+/** Has it accepted any certificate? */
+bool mk_reader_has_head(const struct mk_reader_memory *m);
 /** Checks a certificate's signatures, and that it lies within its epoch. Changes nothing.
  * MK_ESIGNATURE; MK_ENOTFOUND: its epoch is not known yet. */
 int mk_reader_check(const struct mk_reader_memory *m, const struct mk_certificate *c,

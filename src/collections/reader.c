@@ -210,6 +210,11 @@ bool mk_reader_has_ended(const struct mk_reader_memory *m, const struct mk_head 
     return m->live && head->epoch < mk_reader_epoch(m);
 }
 
+bool mk_reader_has_head(const struct mk_reader_memory *m)
+{
+    return m->n_newest > 0;
+}
+
 bool mk_reader_has_present_head(const struct mk_reader_memory *m)
 {
     for (size_t i = 0; i < m->n_newest; i++)

@@ -29,11 +29,6 @@ MK_STRUCT_DEFINE(mk_exhibit, "Exhibit", MK_EXHIBIT_TABLE)
 MK_SEQ_DEFINE(mk_exhibits, mk_exhibit, MK_EVIDENCE_MAX, 0)
 MK_STRUCT_DEFINE(mk_evidenced, "Evidenced", MK_EVIDENCED_TABLE)
 
-struct mk_evidence_known {
-    struct mk_id deployment;
-    struct mk_reader_memory *memory;
-};
-
 /* --- the book -------------------------------------------------------------------------------- */
 
 void mk_evidence_book_done(struct mk_evidence_book *b)
@@ -53,7 +48,7 @@ static size_t evidence_place_of(const struct mk_evidence_book *b, const struct m
     return at;
 }
 
-static struct mk_reader_memory *evidence_known(const struct mk_evidence_book *b,
+struct mk_reader_memory *mk_evidence_book_find(const struct mk_evidence_book *b,
                                                const struct mk_id *deployment)
 {
     size_t at = evidence_place_of(b, deployment);
@@ -64,7 +59,7 @@ static struct mk_reader_memory *evidence_known(const struct mk_evidence_book *b,
 const struct mk_roster *mk_evidence_book_roster(const struct mk_evidence_book *b,
                                                 const struct mk_id *deployment, uint64_t epoch)
 {
-    const struct mk_reader_memory *m = evidence_known(b, deployment);
+    const struct mk_reader_memory *m = mk_evidence_book_find(b, deployment);
 
     return m != NULL ? mk_reader_roster(m, epoch > 0 ? epoch : mk_reader_epoch(m)) : NULL;
 }
@@ -72,13 +67,13 @@ const struct mk_roster *mk_evidence_book_roster(const struct mk_evidence_book *b
 struct mk_trust mk_evidence_book_trust(const struct mk_evidence_book *b,
                                        const struct mk_id *deployment)
 {
-    const struct mk_reader_memory *m = evidence_known(b, deployment);
+    const struct mk_reader_memory *m = mk_evidence_book_find(b, deployment);
 
     return m != NULL ? *mk_reader_trust(m) : (struct mk_trust){0};
 }
 
-static void evidence_put_known(struct mk_evidence_book *b, const struct mk_id *deployment,
-                               struct mk_reader_memory *memory)
+void mk_evidence_book_put(struct mk_evidence_book *b, const struct mk_id *deployment,
+                          struct mk_reader_memory *memory)
 {
     size_t at = evidence_place_of(b, deployment);
 
@@ -88,22 +83,36 @@ static void evidence_put_known(struct mk_evidence_book *b, const struct mk_id *d
     b->n++;
 }
 
-bool mk_evidence_book_forget_oldest(struct mk_evidence_book *b)
+bool mk_evidence_has_conflict(const struct mk_reader_memory *m)
 {
     const struct mk_certificate *first, *second;
     struct mk_peers guilty;
+
+    return mk_reader_conflict(m, &first, &second, &guilty);
+}
+
+void mk_evidence_book_remove(struct mk_evidence_book *b, size_t at)
+{
+    MK_ASSERT(at < b->n);
+    mk_reader_memory_free(b->v[at].memory);
+    memmove(&b->v[at], &b->v[at + 1], (--b->n - at) * sizeof *b->v);
+}
+
+bool mk_evidence_book_forget_oldest(struct mk_evidence_book *b, bool keeps_majority)
+{
     size_t at = b->n;
 
     for (size_t i = 0; i < b->n; i++) {
-        if (!mk_reader_conflict(b->v[i].memory, &first, &second, &guilty) &&
+        if (keeps_majority && mk_reader_trust(b->v[i].memory)->rule != MK_TRUST_ALL)
+            continue;
+        if (!mk_evidence_has_conflict(b->v[i].memory) &&
             (at == b->n ||
              mk_reader_newest_ms(b->v[i].memory) < mk_reader_newest_ms(b->v[at].memory)))
             at = i;
     }
     if (at == b->n)
         return false;
-    mk_reader_memory_free(b->v[at].memory);
-    memmove(&b->v[at], &b->v[at + 1], (--b->n - at) * sizeof *b->v);
+    mk_evidence_book_remove(b, at);
     return true;
 }
 
@@ -144,7 +153,7 @@ int mk_evidence_book_restore(struct mk_evidence_book *b, struct mk_bytes snapsho
         if ((i > 0 && mk_id_cmp(&b->v[i - 1].deployment, &deployment) >= 0) ||
             !mk_id_eq(&mk_reader_roster(memory, mk_reader_epoch(memory))->deployment, &deployment))
             rv = MK_EMALFORMED;
-        evidence_put_known(b, &deployment, memory);
+        mk_evidence_book_put(b, &deployment, memory);
     }
     if (rv == 0 && r.n == 0 && !r.failed)
         return 0;
@@ -281,7 +290,7 @@ static int evidence_learn(struct mk_evidence_book *b, const struct mk_roster *fi
                           const struct mk_trust *trust, const struct mk_exhibit *e,
                           struct mk_reader_memory **ret, struct mk_fault *reterr)
 {
-    struct mk_reader_memory *m = evidence_known(b, &first->deployment);
+    struct mk_reader_memory *m = mk_evidence_book_find(b, &first->deployment);
     struct mk_fault why = {{0}};
     int rv = 0;
 
@@ -290,7 +299,7 @@ static int evidence_learn(struct mk_evidence_book *b, const struct mk_roster *fi
                         MK_EVIDENCE_DEPLOYMENTS_MAX);
     if (m == NULL) {
         m = mk_reader_memory_new(first);
-        evidence_put_known(b, &first->deployment, m);
+        mk_evidence_book_put(b, &first->deployment, m);
     }
     if (trust != NULL && !mk_reader_raise_trust(m, trust)) {
         mk_reader_memory_free(m);
@@ -365,21 +374,33 @@ static int evidence_check_pointer(const struct mk_evidence_anchor *anchor,
     return 0;
 }
 
-static int evidence_check_head(struct mk_evidence_book *b, const struct mk_evidence_anchor *anchor,
-                               const struct mk_exhibit *e, const struct mk_roster **ret_first,
-                               struct mk_fault *reterr)
+int mk_evidence_believe(struct mk_evidence_book *b, const struct mk_roster *first,
+                        const struct mk_trust *trust, const struct mk_exhibit *e,
+                        struct mk_fault *reterr)
 {
     struct mk_reader_memory *memory = NULL;
     struct mk_fault why = {{0}};
-    struct mk_trust trust;
-    int rv = evidence_first_roster(anchor, e, ret_first, &trust, reterr);
+    int rv = evidence_learn(b, first, trust, e, &memory, reterr);
 
-    if (rv == 0)
-        rv = evidence_learn(b, *ret_first, anchor->knows_trust ? &trust : NULL, e, &memory, reterr);
     if (rv != 0)
         return rv;
     rv = mk_reader_believes(memory, &e->certificate, &why);
     return rv == 0 ? 0 : mk_fault(reterr, rv == MK_ECONFLICT ? rv : MK_ENOTFOUND, "%s", why.text);
+}
+
+/** a: the command, if its Deployment must descend from what the book has verified; else NULL. */
+static int evidence_check_head(const struct mk_apply *a, struct mk_evidence_book *b,
+                               const struct mk_evidence_anchor *anchor, const struct mk_exhibit *e,
+                               const struct mk_roster **ret_first, struct mk_fault *reterr)
+{
+    struct mk_trust trust;
+    const int rv = evidence_first_roster(anchor, e, ret_first, &trust, reterr);
+
+    if (rv != 0)
+        return rv;
+    if (a != NULL && *ret_first != anchor->first)
+        return mk_evidence_believe_descendant(a, b, anchor, &trust, e, reterr);
+    return mk_evidence_believe(b, *ret_first, anchor->knows_trust ? &trust : NULL, e, reterr);
 }
 
 int mk_evidence_verify_head(struct mk_evidence_book *b, const struct mk_evidence_anchor *anchor,
@@ -387,12 +408,12 @@ int mk_evidence_verify_head(struct mk_evidence_book *b, const struct mk_evidence
 {
     const struct mk_roster *first = NULL;
 
-    return evidence_check_head(b, anchor, e, &first, reterr);
+    return evidence_check_head(NULL, b, anchor, e, &first, reterr);
 }
 
-int mk_evidence_resolve(struct mk_evidence_book *b, const struct mk_evidence_anchor *anchor,
-                        const struct mk_exhibit *e, struct mk_resolved *ret,
-                        struct mk_fault *reterr)
+static int evidence_resolve(const struct mk_apply *a, struct mk_evidence_book *b,
+                            const struct mk_evidence_anchor *anchor, const struct mk_exhibit *e,
+                            struct mk_resolved *ret, struct mk_fault *reterr)
 {
     const struct mk_evidence_surface *surface = NULL;
     const struct mk_roster *first = NULL;
@@ -404,7 +425,7 @@ int mk_evidence_resolve(struct mk_evidence_book *b, const struct mk_evidence_anc
     schema = mk_surface_schema(surface->spec);
     rv = evidence_check_commit(e, &schema, reterr);
     if (rv == 0)
-        rv = evidence_check_head(b, anchor, e, &first, reterr);
+        rv = evidence_check_head(a, b, anchor, e, &first, reterr);
     if (rv != 0)
         return rv;
     *ret = (struct mk_resolved){.pointer = e->pointer,
@@ -415,6 +436,25 @@ int mk_evidence_resolve(struct mk_evidence_book *b, const struct mk_evidence_anc
                                 .spec = surface->spec,
                                 .payload = e->payload};
     return 0;
+}
+
+int mk_evidence_resolve(struct mk_evidence_book *b, const struct mk_evidence_anchor *anchor,
+                        const struct mk_exhibit *e, struct mk_resolved *ret,
+                        struct mk_fault *reterr)
+{
+    return evidence_resolve(NULL, b, anchor, e, ret, reterr);
+}
+
+int mk_apply_resolve(const struct mk_apply *a, struct mk_evidence_book *b,
+                     const struct mk_evidence_anchor *anchor, const struct mk_exhibit *e,
+                     struct mk_resolved *ret, struct mk_fault *reterr)
+{
+    struct mk_evidence_anchor heeding = *anchor;
+
+    if (!mk_evidence_requires_descent(a))
+        return mk_evidence_resolve(b, anchor, e, ret, reterr);
+    heeding.knows_trust = true;
+    return evidence_resolve(a, b, &heeding, e, ret, reterr);
 }
 
 /* --- carried states --------------------------------------------------------------------------- */

@@ -7,6 +7,7 @@
 
 #include "state/evidence.h"
 #include "state/state_int.h"
+#include <internal/descent.h>
 #include <mosaik/cap.h>
 #include <mosaik/handover.h>
 
@@ -89,10 +90,11 @@ static int evidenced_resolve_one(struct evidenced *x, struct mk_apply *a, size_t
     anchor.knows_trust = x->machine.revision >= 1 || mk_state_tolerates_liars(a->s);
     if (x->machine.revision >= 2)
         mk_handover_follow(&anchor, &all->v[i]);
-    rv = mk_evidence_resolve(&x->book, &anchor, &all->v[i], ret, &why);
+    rv = mk_apply_resolve(a, &x->book, &anchor, &all->v[i], ret, &why);
     /* At revision 0, one source that is deployed anew often enough shuts out every later one. */
-    if (rv == MK_ELIMIT && x->machine.revision >= 1 && mk_evidence_book_forget_oldest(&x->book))
-        rv = mk_evidence_resolve(&x->book, &anchor, &all->v[i], ret, &why);
+    if (rv == MK_ELIMIT && x->machine.revision >= 1 &&
+        mk_evidence_book_forget_oldest(&x->book, mk_evidence_requires_descent(a)))
+        rv = mk_apply_resolve(a, &x->book, &anchor, &all->v[i], ret, &why);
     if (rv != 0)
         return evidenced_unresolved(a, i, p, why.text);
     mk_apply_cite(a, p, /* resolved= */ true, "");
