@@ -226,7 +226,7 @@ void releases_carry_cards(struct releases *r, struct mk_node *node)
 static struct mk_freeing releases_freeing(uint64_t grace_ms)
 {
     if (grace_ms == 0)
-        return (struct mk_freeing){.keep_ms = MK_FREED_LOG_MS};
+        return (struct mk_freeing){.keep_ms = MK_FREED_LOG_MS, .keep_bytes = MK_FREED_LOG_BYTES};
     return (struct mk_freeing){.grace_ms = grace_ms == ROTATION_NO_GRACE_MS ? 0 : grace_ms};
 }
 

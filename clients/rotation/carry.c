@@ -9,6 +9,7 @@
 #include <internal/code_key.h>
 #include <internal/levels.h>
 #include <internal/toml.h>
+#include <internal/freed.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 
@@ -187,8 +188,10 @@ void rotation_describe_carry(struct rotation *r, const struct rotation_move *m)
     rotation_note(r, "the new %s keeps the state; writes pause briefly at the step `retire`",
                   m->change.after->ref.role.p);
     if (rotation_grace_ms(r) == 0)
-        rotation_note(r, "the hosts delete its old log after a day, or at the next rotation; "
-                         "make a backup to keep it");
+        rotation_note(r,
+                      "the hosts delete its old log after a day, or at the next rotation, "
+                      "and at once if its snapshot exceeds %u MiB; make a backup to keep it",
+                      (unsigned)(MK_FREED_LOG_BYTES >> 20));
     else if (r->o->keeps_no_log)
         rotation_note(r, "the hosts delete its old log at once; make a backup first to keep it");
     else

@@ -14,6 +14,9 @@
 #define MK_FREED_OLDER_MS (UINT64_C(24) * 3600 * 1000)
 /** How long the log of a closed copy stays on disk, unless the rotation states a grace. */
 #define MK_FREED_LOG_MS (UINT64_C(24) * 3600 * 1000)
+/** The largest snapshot that stays with such a log. Admitting a writer must not double the disk
+ * space and the backups of a large organism. */
+#define MK_FREED_LOG_BYTES (UINT64_C(16) << 20)
 /** How long a copy waits for its last readers, and for the certificates of its marker. */
 #define MK_FREED_READERS_MS 60000u
 /** How long one that was not carried stays after its marker's time, for the rotation's last steps.
@@ -23,10 +26,11 @@
 /** Stores the certified markers of retired deployments, and gets those of earlier ones from fellow
  * members. Call it regularly. */
 void mk_node_keep_history(struct mk_node *n);
-/** Both count from when a successor here has made the copy needless. */
+/** Both times count from when a successor here has made the copy needless. */
 struct mk_freeing {
-    uint64_t grace_ms; /* until the member is closed */
-    uint64_t keep_ms;  /* until its log goes, unless an erasure or a later rotation comes first */
+    uint64_t grace_ms;   /* until the member is closed */
+    uint64_t keep_ms;    /* until its log goes, unless an erasure or a later rotation comes first */
+    uint64_t keep_bytes; /* a log with a larger snapshot goes when the member is closed */
 };
 /** Closes the member of that deployment, and deletes its log, snapshots and files, when each is
  * due. Call it regularly, but not from the loop. Returns whether all of them are gone. */

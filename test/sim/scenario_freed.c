@@ -205,7 +205,7 @@ static bool deletes(struct bed *b, unsigned member, unsigned deployment)
     const struct mk_id id = bed_reference(b, deployment).deployment;
 
     return mk_node_free_carried(b->members[member].node, &id,
-                                (struct mk_freeing){.keep_ms = MK_FREED_LOG_MS});
+                                (struct mk_freeing){0, MK_FREED_LOG_MS, MK_FREED_LOG_BYTES});
 }
 
 static int replays(struct bed *b, unsigned member, unsigned deployment)
@@ -288,6 +288,27 @@ static void test_a_kept_log_goes_once_the_next_rotation_is_done_or_needs_its_roo
     assert_true(deletes(b, 0, 0) && deletes(b, 2, 0));
     assert_false(deletes(b, 0, 1));
     assert_int_equal(replays(b, 0, 1), 0);
+    bed_free(b);
+}
+
+static void test_a_log_with_a_large_snapshot_is_not_kept(void **state)
+{
+    struct bed *b = carried();
+    const struct mk_id id = bed_reference(b, 1).deployment;
+
+    (void)state;
+    bed_carry_all(b, 1, THREE);
+    bed_reboot(b, 1);
+    world_run(b->w, 5000);
+    for (unsigned i = 0; i < 3; i++) {
+        const bool fits = i == 2;
+        const struct mk_freeing when = {0, MK_FREED_LOG_MS,
+                                        bed_group(b, i, 1)->snap_take.bytes - !fits};
+
+        assert_int_equal(mk_node_free_carried(b->members[i].node, &id, when), !fits);
+        assert_int_equal(replays(b, i, 1), fits ? 0 : MK_ENOTFOUND);
+    }
+    bed_check_new_client(b, BED_CLIENT + 1, 0, NULL);
     bed_free(b);
 }
 
@@ -626,6 +647,7 @@ int main(void)
         cmocka_unit_test(test_a_copy_with_evidence_of_a_conflict_stays),
         cmocka_unit_test(test_a_kept_log_takes_no_memory_and_lasts_a_day_through_crashes),
         cmocka_unit_test(test_a_kept_log_goes_once_the_next_rotation_is_done_or_needs_its_room),
+        cmocka_unit_test(test_a_log_with_a_large_snapshot_is_not_kept),
         cmocka_unit_test(test_a_kept_log_outlasts_an_outage_but_no_erasure),
         cmocka_unit_test(test_a_reader_delays_it_for_a_minute_and_then_still_gets_the_marker),
         cmocka_unit_test(test_only_a_command_that_was_not_applied_is_called_retired),

@@ -350,7 +350,7 @@ static void freed_delete(struct mk_host *old, const struct mk_tombstone *t, cons
 
 /* A closed member cannot finish an erasure, so its log is kept only if none is under way. */
 static void freed_end_carried(struct mk_host *old, const struct mk_host *next,
-                              const struct mk_tombstone *t, uint64_t keep_ms,
+                              const struct mk_tombstone *t, struct mk_freeing when,
                               struct mk_arena *arena)
 {
     struct mk_purge_status erasure;
@@ -360,7 +360,8 @@ static void freed_end_carried(struct mk_host *old, const struct mk_host *next,
     MK_ASSERT(freed_is_certified(old, next) && freed_holds_state(next));
     mk_purge_status(old->group, &erasure);
     mk_store_state(old->group->disk, &stored);
-    if (keep_ms == 0 || erasure.pending || stored.last_index == 0) {
+    if (when.keep_ms == 0 || old->group->snap_take.bytes > when.keep_bytes || erasure.pending ||
+        stored.last_index == 0) {
         freed_delete(old, t, MK_PHRASE_FREED, arena);
         return;
     }
@@ -386,7 +387,7 @@ static void freed_try_carried(struct mk_host *old, struct mk_freeing when, struc
     mk_group_status(old->group, &status);
     if ((status.readers == 0 && (t != NULL || !status.has_leader)) ||
         freed_has_lasted(old, FACT_NEEDLESS, MK_FREED_READERS_MS))
-        freed_end_carried(old, next, t, when.keep_ms, arena);
+        freed_end_carried(old, next, t, when, arena);
 }
 
 static void freed_try_log(struct mk_node *n, const struct mk_id *deployment, uint64_t keep_ms,
