@@ -1,6 +1,7 @@
 /* anchor.c - how anchors stand in a file and in the contract. */
 #include "chronicle/anchor.h"
 #include "chronicle/anchors.inc"
+#include "chronicle/threshold_anchors.inc"
 
 #include <inttypes.h>
 #include <string.h>
@@ -58,12 +59,14 @@ int chronicle_contract_parse(struct chronicle_contract *ret, struct mk_str ancho
     return evm_address_parse(&ret->address, rest, reterr) == 0 ? 0 : MK_EINVALID;
 }
 
-void chronicle_contract_create(struct mk_buf *out, const struct evm_abi *writers, size_t n)
+void chronicle_contract_create(struct mk_buf *out, const struct evm_abi *writers, size_t n,
+                               uint32_t threshold)
 {
-    struct evm_abi list = evm_abi_array(writers, n);
+    const struct evm_abi args[] = {evm_abi_array(writers, n), evm_abi_uint(threshold)};
 
-    evm_unhex(out, MK_STR(CHRONICLE_ANCHORS_BYTECODE));
-    evm_abi_encode(out, &list, 1);
+    evm_unhex(out, threshold > 1 ? MK_STR(CHRONICLE_THRESHOLD_ANCHORS_BYTECODE)
+                                 : MK_STR(CHRONICLE_ANCHORS_BYTECODE));
+    evm_abi_encode(out, args, threshold > 1 ? 2 : 1);
 }
 
 void chronicle_contract_append(struct mk_buf *out, const struct chronicle_log *l, uint32_t every,
@@ -90,6 +93,14 @@ json_t *chronicle_contract_count(const struct chronicle_contract *c, const struc
     struct evm_abi log = evm_abi_word(module->b);
 
     return evm_json_call(&c->address, "count(bytes32)", &log, 1);
+}
+
+json_t *chronicle_contract_sent(const struct chronicle_contract *c, const struct mk_id *module,
+                                const struct evm_address *writer)
+{
+    const struct evm_abi args[] = {evm_abi_word(module->b), evm_abi_address(writer)};
+
+    return evm_json_call(&c->address, "sent(bytes32,address)", args, 2);
 }
 
 static int anchor_no_contract(struct mk_fault *reterr)
@@ -140,8 +151,23 @@ static int anchor_call(const struct chronicle_source *rpc, json_t **io, json_t *
     return evm_rpc_wait(rpc->loop, io, rpc->name, "eth_call", params, rpc->timeout_ms, reterr);
 }
 
-int chronicle_contract_read(struct mk_buf *out, const struct chronicle_trust *t,
-                            const struct chronicle_source *rpc, struct mk_fault *reterr)
+/* anchors.sol has no such function. */
+static int anchor_read_threshold(uint64_t *ret, const struct chronicle_contract *c,
+                                 const struct chronicle_source *rpc, struct mk_fault *reterr)
+{
+    json_t *result = NULL;
+    struct mk_fault why = {{0}};
+    int rv = anchor_call(rpc, &result, evm_json_call(&c->address, "threshold()", NULL, 0), &why);
+
+    if (rv == MK_EREFUSED || (rv == 0 && chronicle_contract_counted(ret, result, NULL) != 0))
+        *ret = 1;
+    json_decref(result);
+    return rv == 0 || rv == MK_EREFUSED ? 0 : mk_fault(reterr, rv, "%s", why.text);
+}
+
+int chronicle_contract_read(struct mk_buf *out, uint64_t *ret_threshold,
+                            const struct chronicle_trust *t, const struct chronicle_source *rpc,
+                            struct mk_fault *reterr)
 {
     struct chronicle_contract c;
     json_t *result = NULL;
@@ -165,5 +191,5 @@ int chronicle_contract_read(struct mk_buf *out, const struct chronicle_trust *t,
             rv = anchor_take_page(out, &t->module, result, reterr);
     }
     json_decref(result);
-    return rv;
+    return rv == 0 ? anchor_read_threshold(ret_threshold, &c, rpc, reterr) : rv;
 }

@@ -1,4 +1,4 @@
-/* anchor.h - anchors in a file and in the contract of anchors.sol.
+/* anchor.h - anchors in a file and in the contracts of anchors.sol and threshold_anchors.sol.
  *
  * An anchor is the log's state (a coa_continuation) after a multiple of anchor_every entries. Lists
  * of them are arrays in a mk_buf. */
@@ -26,16 +26,22 @@ struct chronicle_contract {
 int chronicle_contract_parse(struct chronicle_contract *ret, struct mk_str anchor,
                              struct mk_fault *reterr);
 /** Append a transaction's data: the contract with its writers, or n anchors from the index-th on.
- */
-void chronicle_contract_create(struct mk_buf *out, const struct evm_abi *writers, size_t n);
+ * threshold is the number of writers that must send an anchor; 1 gives anchors.sol. */
+void chronicle_contract_create(struct mk_buf *out, const struct evm_abi *writers, size_t n,
+                               uint32_t threshold);
 void chronicle_contract_append(struct mk_buf *out, const struct chronicle_log *l, uint32_t every,
                                uint64_t index, size_t n);
 /** The params (given) of the eth_call that counts a log's anchors, and the meaning of its result.
  */
 json_t *chronicle_contract_count(const struct chronicle_contract *c, const struct mk_id *module);
 int chronicle_contract_counted(uint64_t *ret, const json_t *result, struct mk_fault *reterr);
-/** Appends all anchors of the log, from the node at rpc->name. Blocks. */
-int chronicle_contract_read(struct mk_buf *out, const struct chronicle_trust *t,
-                            const struct chronicle_source *rpc, struct mk_fault *reterr);
+/** The same params for the anchors that a writer has sent. anchors.sol refuses this call. */
+json_t *chronicle_contract_sent(const struct chronicle_contract *c, const struct mk_id *module,
+                                const struct evm_address *writer);
+/** Appends all anchors of the log, from the node at rpc->name, and says how many writers must have
+ * sent each. Blocks. */
+int chronicle_contract_read(struct mk_buf *out, uint64_t *ret_threshold,
+                            const struct chronicle_trust *t, const struct chronicle_source *rpc,
+                            struct mk_fault *reterr);
 
 #endif /* CHRONICLE_ANCHOR_H */

@@ -169,7 +169,7 @@ struct anchoring_evm {
     struct evm_account account;
     uint64_t standby_ns; /* when a follower sends too; 0: nothing is missing */
     bool following;      /* the journal, which may be from before a restart */
-    struct evm_rpc count;
+    struct evm_rpc count, sent;
     struct evm_txmgr sender;
 };
 
@@ -216,6 +216,26 @@ static void anchoring_evm_send(struct anchoring_evm *e)
     mk_buf_done(&data);
 }
 
+/* A contract with a threshold needs every member's anchors. The other kind does not answer, and
+ * takes the leader's. */
+static void anchoring_evm_decide(struct evm_rpc *r, int status, json_t *result,
+                                 const struct mk_fault *fault)
+{
+    struct anchoring_evm *e = mk_container_of(r, struct anchoring_evm, sent);
+    struct chronicle_duty *d = &e->duty;
+    const uint64_t due = d->entries / d->every + anchoring_missing(d, CHRONICLE_ANCHOR_BATCH);
+    uint64_t sent = 0;
+    const bool has_threshold = status == 0 && chronicle_contract_counted(&sent, result, NULL) == 0;
+    const bool is_our_turn = has_threshold ? sent < due : mk_host_leads(d->host);
+
+    if (status != 0 && status != MK_EREFUSED)
+        chronicle_duty_end(d, status, fault);
+    else if (anchoring_due(d) && (is_our_turn || mk_now(mk_host_loop(d->host)) >= e->standby_ns))
+        anchoring_evm_send(e);
+    else
+        chronicle_duty_end(d, 0, NULL);
+}
+
 static void anchoring_evm_counted(struct evm_rpc *r, int status, json_t *result,
                                   const struct mk_fault *fault)
 {
@@ -233,10 +253,11 @@ static void anchoring_evm_counted(struct evm_rpc *r, int status, json_t *result,
     if (status == 0 && anchoring_due(d)) {
         if (e->standby_ns == 0)
             e->standby_ns = now + ANCHORING_STANDBY_NS;
-        if (mk_host_leads(d->host) || now >= e->standby_ns) {
-            anchoring_evm_send(e);
-            return;
-        }
+        evm_rpc_start(
+            mk_host_loop(d->host), &e->sent, e->url, "eth_call",
+            chronicle_contract_sent(&e->contract, &d->machine->log.module, &e->account.address),
+            ANCHORING_CALL_MS);
+        return;
     }
     chronicle_duty_end(d, status, &why);
 }
@@ -269,6 +290,7 @@ static void anchoring_evm_cancel(struct chronicle_duty *d)
     struct anchoring_evm *e = mk_container_of(d, struct anchoring_evm, duty);
 
     evm_rpc_cancel(&e->count);
+    evm_rpc_cancel(&e->sent);
     evm_txmgr_close(&e->sender);
     mk_wipe(&e->account, sizeof e->account);
 }
@@ -287,6 +309,8 @@ struct chronicle_duty *chronicle_evm_anchoring_new(uint32_t every,
     e->account_path = account;
     e->count.done = anchoring_evm_counted;
     e->count.retries = true;
+    e->sent.done = anchoring_evm_decide;
+    e->sent.retries = true;
     e->sender = (struct evm_txmgr){anchoring_evm_sent, anchoring_evm_note};
     return &e->duty;
 }

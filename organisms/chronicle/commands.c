@@ -286,8 +286,12 @@ static int command_contract_data(struct coa_tool *t, struct mk_buf *out, struct 
     struct evm_abi writers[1 + MK_ROSTER_MAX] = {evm_abi_address(&writer)};
     struct mk_fault fault;
     const char *text;
+    uint32_t threshold = 1;
     unsigned n = 1;
+    const int status = coa_tool_value(t, "--threshold", 0, &mk_u32_type, &threshold);
 
+    if (status != 0)
+        return status;
     for (; (text = coa_tool_word(t, "--writer", n - 1)) != NULL; n++) {
         if (n > MK_ROSTER_MAX)
             return coa_tool_misuse(t, "--writer: at most %u", MK_ROSTER_MAX);
@@ -295,7 +299,10 @@ static int command_contract_data(struct coa_tool *t, struct mk_buf *out, struct 
             return coa_tool_misuse(t, "--writer: %s", fault.text);
         writers[n] = evm_abi_address(&writer);
     }
-    chronicle_contract_create(out, writers, n);
+    if (threshold == 0 || threshold > n)
+        return coa_tool_misuse(
+            t, "--threshold: expected 1 to %u, the number of writers with --account", n);
+    chronicle_contract_create(out, writers, n, threshold);
     return 0;
 }
 
@@ -556,8 +563,11 @@ static const char *const help[] = {
     "--anchors: An anchor file",
     "--proof: A proof that `chronicle prove` gave earlier",
     "--rpc: A node of the anchor contract's chain",
-    "--account: The account file that pays for the contract and owns it",
-    "--writer: An address that may anchor besides the owner",
+    "--account: The account file that pays for the contract, and is a writer. Without a threshold "
+    "it also owns the contract",
+    "--writer: Another address that may anchor",
+    "--threshold: How many writers must send the same anchor, or agree to other writers (default: "
+    "1)",
     NULL,
 };
 
@@ -595,7 +605,7 @@ const struct coa_command chronicle_commands[] = {
      "Seal the log before a republication.\nIt prints the `continues` line for the coalition file "
      "NEXT.",
      "module, size, root, digest", command_seal, help},
-    {"chronicle contract", "--rpc URL --account FILE [--writer ADDRESS...]",
+    {"chronicle contract", "--rpc URL --account FILE [--writer ADDRESS...] [--threshold N]",
      "Deploy the anchor contract and print the `anchor` line.", "anchor", command_contract, help,
      true},
     {0},

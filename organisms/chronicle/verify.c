@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <mosaik/files.h>
 #include <mosaik/roster.h>
+#include <mosaik/trust.h>
 #include <stdio.h>
 
 MK_STRUCT_DEFINE(chronicle_finding, "ChronicleFinding", CHRONICLE_FINDING_TABLE)
@@ -21,6 +22,7 @@ struct verify_witness {
     const char *name;
     struct chronicle_copy copy;
     struct mk_buf anchors;
+    uint64_t threshold; /* of a contract: the writers that must have sent each anchor */
     struct chronicle_proven proven;
     bool walked;
 };
@@ -79,7 +81,8 @@ static int verify_read(struct verify *v, struct verify_witness *w,
         return chronicle_copy_load(&w->copy, NULL, &given->source, v->arena, reterr);
     case CHRONICLE_RPC:
         w->name = mk_arena_str(v->arena, v->trust->content.anchor).p; /* a URL may hold a secret */
-        return chronicle_contract_read(&w->anchors, v->trust, &given->source, reterr);
+        return chronicle_contract_read(&w->anchors, &w->threshold, v->trust, &given->source,
+                                       reterr);
     case CHRONICLE_ANCHORS:
     case CHRONICLE_PROOF:
         break;
@@ -212,6 +215,24 @@ static void verify_anchors(struct verify *v, struct chronicle_copy *c,
     }
 }
 
+/* An anchor that differs convicts all the same, since nothing tells a false one from a rewrite. */
+static void verify_threshold(struct verify *v, const struct verify_witness *w)
+{
+    const struct mk_proof_chain changes = v->subject.head.manifest.changes;
+    const struct mk_roster *r = &v->trust->first;
+    struct mk_trust trust = v->trust->committee.trust;
+
+    for (size_t i = 0; i < changes.n && mk_trust_check_change(&trust, &changes.v[i], r, NULL) == 0;
+         i++)
+        r = &changes.v[i].roster;
+    if (w->threshold < mk_trust_to_forge(&trust, r))
+        verify_warn(v,
+                    "majority trust does not cover %s, since %" PRIu64
+                    " of its writers can write a false "
+                    "anchor; use a contract with --threshold %zu",
+                    w->name, w->threshold, mk_trust_to_forge(&trust, r));
+}
+
 static void verify_anchor_cover(struct verify *v)
 {
     const struct coa_chronicle_content *content = &v->trust->content;
@@ -305,6 +326,8 @@ static void verify_all(struct verify *v)
             verify_archive(v, w);
         else if (w->kind == CHRONICLE_PROOF)
             verify_proof(v, w);
+        else if (w->kind == CHRONICLE_RPC)
+            verify_threshold(v, w);
         else if (w->walked)
             mk_buf_put(&v->subject.findings, w->copy.findings.p, w->copy.findings.n);
         else if (w->kind == CHRONICLE_EARLIER)
