@@ -144,6 +144,9 @@ struct coa_service {
     /** Set if the machine takes its content from any one member, unverified: what to use instead.
      * A file that asks for majority trust then gets a warning that ends with this text. */
     const char *unverified;
+    /** Returns a static warning if majority trust does not cover a part of this content, else NULL.
+     */
+    const char *(*uncovered)(const void *content);
 };
 
 /** The fields `specs` and `n_specs`, of an array. */

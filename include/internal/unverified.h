@@ -2,9 +2,12 @@
 #ifndef INTERNAL_UNVERIFIED_H
 #define INTERNAL_UNVERIFIED_H
 
-/** A format for a coa_service's `type` and `unverified`. */
-#define COA_UNVERIFIED_WARNING                                                                     \
-    "majority trust does not cover the content of a %s, since any one member can publish what it " \
-    "likes; %s"
+#include <stdbool.h>
+
+struct coa_organism_file;
+struct mk_fault;
+
+/** Whether f's service has such a warning, whatever trust f states. f may be NULL. */
+bool coa_unverified_warning(struct mk_fault *ret, const struct coa_organism_file *f);
 
 #endif

@@ -38,6 +38,14 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
     return rv;
 }
 
+static const char *service_uncovered(const void *content)
+{
+    return ((const struct atelier_content *)content)->payer
+               ? "majority trust does not cover atelier's `payer`, since every member holds that "
+                 "account's key and can spend from it; keep no money in it"
+               : NULL;
+}
+
 static const char *const bid_options[] = {
     "--pay: The offer, in wei",
     "--account: The account file that pays the offer",
@@ -73,4 +81,5 @@ const struct coa_service atelier_service = {
     .signs = (const char *const[]){"atelier.", NULL},
     .commands = commands,
     .metrics = atelier_metrics,
+    .uncovered = service_uncovered,
 };

@@ -1,6 +1,7 @@
 /* command_check.c - `coalition lattice check`: the rules that span several organisms' files. */
 #include "lattice/commands.h"
 
+#include <internal/unverified.h>
 #include <mosaik/roster.h>
 
 #include <mosaik/text.h>
@@ -172,6 +173,19 @@ static void check_print(struct coa_tool *t, const struct lattice_checked *r)
         coa_tool_print(t, "The organisms fit.");
 }
 
+/* A lattice's file does not pass on the warnings of its organisms' files. */
+static void check_trust(const struct check *c)
+{
+    struct mk_fault warning;
+
+    for (unsigned o = 0; o < COA_LATTICE_ORGANISMS; o++) {
+        const struct coa_organism_file *f = c->files.organisms[o];
+
+        if (f != NULL && f->notes.trust.rule != MK_TRUST_ALL && coa_unverified_warning(&warning, f))
+            coa_tool_note(c->tool, "warning: %s", warning.text);
+    }
+}
+
 static void check_all(struct check *c)
 {
     c->result = (struct lattice_checked){.organisms.v = c->organisms, .problems.v = c->problems};
@@ -185,6 +199,7 @@ static void check_all(struct check *c)
     }
     if (c->tool->coalition->lattice != NULL)
         check_lattice_file(c, c->tool->coalition->lattice);
+    check_trust(c);
     check_zipnet_and_unseal(c);
     if (c->result.organisms.n == COA_LATTICE_ORGANISMS)
         check_whole_lattice(c);

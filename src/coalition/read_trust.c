@@ -58,9 +58,28 @@ int coa_reader_check_trust(struct reader *r, struct toml_place at, struct mk_str
                            path.p);
 }
 
+bool coa_unverified_warning(struct mk_fault *ret, const struct coa_organism_file *f)
+{
+    const struct coa_service *s = f != NULL ? f->service : NULL;
+    const char *part = s != NULL && s->uncovered != NULL ? s->uncovered(f->content) : NULL;
+
+    if (part != NULL)
+        mk_fault(ret, 0, "%s", part);
+    else if (s != NULL && s->unverified != NULL)
+        mk_fault(ret, 0,
+                 "majority trust does not cover the content of a %s, since any one member can "
+                 "publish what it likes; %s",
+                 s->type, s->unverified);
+    else
+        return false;
+    return true;
+}
+
 void coa_reader_warn_unverified(struct reader *r, struct toml_place at,
                                 const struct coa_organism_file *f)
 {
-    if (f->notes.trust.rule != MK_TRUST_ALL && f->service != NULL && f->service->unverified != NULL)
-        coa_reader_warn(r, at, COA_UNVERIFIED_WARNING, f->service->type, f->service->unverified);
+    struct mk_fault warning;
+
+    if (f->notes.trust.rule != MK_TRUST_ALL && coa_unverified_warning(&warning, f))
+        coa_reader_warn(r, at, "%s", warning.text);
 }

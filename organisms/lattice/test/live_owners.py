@@ -79,6 +79,25 @@ def contract():
         h.must('south', *install)
 
 
+def payer():
+    """`lattice check` and `compose` warn that majority trust does not cover atelier's `payer`"""
+    with tempfile.TemporaryDirectory(prefix='coalition-lattice-') as folder, fresh_chain() as chain, LatticeHosts(folder, 'dev') as h:
+        address = chain.senders[0]
+        h.must('north', 'lattice', 'new', 'dev', '--chain', 31337, '--rpc', chain.url, '--settlement', address, '--proposer', address, '-o', '.')
+        h.prepare()
+        h.must('north', 'key', 'new', 'copy.key')
+        path = Path(folder, 'north', 'atelier.toml')
+        plain = path.read_text()
+        paying = re.sub(r'(?m)^payer = .*\n', '', plain).replace('type = "atelier"', 'type = "atelier"\npayer = true')
+        for text, warns in (paying, False), ('trust = "majority"\n' + plain, False), ('trust = "majority"\n' + paying, True):
+            path.write_text(text)
+            said = h.run('north', 'lattice', 'check', 'lattice.toml')[1]
+            assert 'stable_id' in said and ("does not cover atelier's `payer`" in said) == warns, said
+        path.write_text(paying)
+        said = h.must('north', 'compose', 'organism', 'copy', 'atelier.toml', '--key', 'copy.key', '--hosts', *(f'{o}.host' for o in OWNERS), '-o', 'copy.toml')
+        assert "does not cover atelier's `payer`" in said, said
+
+
 def check_secrets(h):
     for owner in OWNERS:
         secrets = [path.read_text().split()[-1].encode() for path in h.seats(owner).glob('*.seat')]
@@ -137,4 +156,4 @@ def seats():
         h.must('stranger', 'lattice', 'send', 'site', 'c0ffee', '--timeout', 120)
 
 
-sys.exit(play([demonstration, contract, seats]))
+sys.exit(play([demonstration, contract, payer, seats]))

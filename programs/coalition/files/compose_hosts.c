@@ -143,12 +143,11 @@ void compose_hosts_explain(const struct compose_hosts *h, const struct coa_coali
     const struct mk_trust trust =
         written->alone != NULL ? written->alone->notes.trust : compose_hosts_trust(h);
     const struct mk_tolerance t = mk_tolerance_of(trust.rule, h->n);
-    const struct coa_service *service = written->alone != NULL ? written->alone->service : NULL;
+    struct mk_fault warning;
     struct mk_buf text = {0};
 
-    if (trust.rule != MK_TRUST_ALL && service != NULL && service->unverified != NULL)
-        complain(STATUS_DONE, "warning: " COA_UNVERIFIED_WARNING, service->type,
-                 service->unverified);
+    if (trust.rule != MK_TRUST_ALL && coa_unverified_warning(&warning, written->alone))
+        complain(STATUS_DONE, "warning: %s", warning.text);
     if (h->n == 0)
         return;
     mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &t, NULL);

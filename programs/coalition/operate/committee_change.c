@@ -383,10 +383,10 @@ static int committee_print_message(const struct committee_input *in, const struc
 /* A file that states the trust has had this warning when it was read. */
 static void committee_warn_unverified(const struct coa_organism_file *f)
 {
-    if (f != NULL && f->notes.trust.rule == MK_TRUST_ALL && f->service != NULL &&
-        f->service->unverified != NULL)
-        complain(STATUS_DONE, "warning: " COA_UNVERIFIED_WARNING, f->service->type,
-                 f->service->unverified);
+    struct mk_fault warning;
+
+    if (f != NULL && f->notes.trust.rule == MK_TRUST_ALL && coa_unverified_warning(&warning, f))
+        complain(STATUS_DONE, "warning: %s", warning.text);
 }
 
 static int committee_act(struct committee_input *in, struct agent *a, const struct component *c,
