@@ -133,7 +133,14 @@ class Demo:
         if not self.integrator:
             return
         self.step("run the integrator's quickstart, compiled against the public headers")
-        p = subprocess.run([self.integrator, self.local], capture_output=True, text=True, timeout=60)
+        site = os.path.join(self.folder, "integrator-site")
+        ask("handshake", self.dir, "-o", site)
+        with open(os.path.join(site, "ethereum.superchain.json"), encoding="utf-8") as file:
+            pin = json.load(file)["client_fingerprint"]
+        for wrong, why in (self.frozen["coalition_id"], "covers no keys, so"), ("0" * 64, "not the expected one"), ("", "64 hex"):
+            p = subprocess.run([self.integrator, site, wrong], capture_output=True, text=True, timeout=60)
+            self.expect(p.returncode == 1 and why in p.stderr, f"the integrator did not refuse the pin {wrong!r}: {p.stderr.strip()}")
+        p = subprocess.run([self.integrator, site, pin], capture_output=True, text=True, timeout=60)
         for line in p.stdout.splitlines():
             self.say(line)
         self.expect(p.returncode == 0, f"the integrator ended with {p.returncode}: {p.stderr.strip()}")

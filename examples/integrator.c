@@ -1,8 +1,11 @@
-/* integrator.c - an agent that binds a coalition through one file: it checks the fingerprint
- * it was compiled with, and uses the five modules, the ticket issuer and a price feed. Nothing that
+/* integrator.c - an agent that binds a coalition through its handshake: it checks the
+ * client fingerprint, and uses the five modules, the ticket issuer and a price feed. Nothing that
  * it prints is believed because a server said so: all of it is covered by certificates.
  *
- *     integrator local.toml       or the folder that `coalition handshake` wrote */
+ *     integrator site CLIENT_FINGERPRINT
+ *
+ * `coalition handshake` writes that folder and prints that fingerprint. Get the fingerprint from
+ * the operator by another route than the folder. */
 #include <coalition/members.h>
 #include <mosaik/issuance.h>
 #include <mosaik/world.h>
@@ -130,6 +133,7 @@ static void write_entry(const struct coa_coalition_ids *ids, const struct mk_key
     struct mk_buf ticket = {0};
     uint64_t seq = 0;
 
+    /* The pin does not cover the issuer's keys, but the Chronicle checks a ticket itself. */
     must(coa_know_issuers(&file, ids, mk_network_issuers(net), &fault), "issuer");
     must(mk_issuer_request_wait(net, &ticket, &request, WAIT_MS, &fault), "issuer");
     must(mk_network_renew(net, &(struct mk_bytes){ticket.p, ticket.n}, 1, &fault), "ticket");
@@ -148,8 +152,15 @@ int main(int argc, char **argv)
     struct mk_key key;
     uint8_t seed[32];
 
-    /* 1. The file brings addresses; which coalition it is, was compiled in. */
-    must(coa_file_open(&file, argc > 1 ? argv[1] : "local.toml", &loader, &fault), "file");
+    if (argc != 3) {
+        fputs("usage: integrator HANDSHAKE CLIENT_FINGERPRINT\n", stderr);
+        return 2;
+    }
+
+    /* 1. The pin says whose keys to believe. The compiled config says only which services this
+     * program was written for: anybody can run a coalition with the same one. */
+    must(coa_file_open(&file, argv[1], &loader, &fault), "file");
+    must(coa_file_check_pin(&file, argv[2], &fault), "pin");
     coa_coalition_derive(&file.config, &ids, NULL);
     must(mk_id_eq(&compiled, &ids.coalition_id) ? 0 : MK_EREFUSED,
          "this file is of another coalition");

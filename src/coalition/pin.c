@@ -262,6 +262,17 @@ int coa_file_expect(const struct coa_coalition_file *f, struct mk_str expect, co
                     path, MK_HEX(&own));
 }
 
+int coa_file_check_pin(const struct coa_coalition_file *f, const char *client_fingerprint,
+                       struct mk_fault *reterr)
+{
+    const int rv = coa_file_expect(f, mk_str_of(client_fingerprint),
+                                   f->origin.n > 0 ? f->origin.p : "the file", reterr);
+
+    if (rv == 0 && !coa_file_pins_keys(f, client_fingerprint))
+        return mk_fault(reterr, MK_EIDENTITY, COA_PIN_WARNING);
+    return rv;
+}
+
 bool coa_file_pins_keys(const struct coa_coalition_file *f, const char *expect)
 {
     struct mk_id expected, own;

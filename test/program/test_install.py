@@ -70,7 +70,7 @@ def integrator(folder):
     with open(ROOT + '/examples/integrator.c', encoding='utf-8') as f:
         frame.write(folder, 'integrator.c', f.read())
     must(*CC, '-I.', 'integrator.c', *flags('--cflags', '--libs'), '-o', 'integrator', cwd=folder)
-    p = subprocess.run(['./integrator', 'none.toml'], capture_output=True, text=True, cwd=folder,
+    p = subprocess.run(['./integrator', 'none.toml', '0' * 64], capture_output=True, text=True, cwd=folder,
                        timeout=60)
     assert (p.returncode, p.stderr) == (1, 'file: none.toml: cannot be read\n'), p
 

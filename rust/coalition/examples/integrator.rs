@@ -2,7 +2,11 @@
 //!
 //!     coalition up examples/superchain.toml --dir run \
 //!         --with examples/price-feed.toml --source price-feed.eur=exec:$PWD/examples/prices
-//!     cargo run --example integrator -- PATH/TO/run
+//!     coalition handshake run -o site
+//!     cargo run --example integrator -- PATH/TO/site CLIENT_FINGERPRINT
+//!
+//! The compiled config names the services, and covers no keys. The client fingerprint, which
+//! `handshake` prints, does. Get it from the operator by another route than the folder.
 
 use std::time::Duration;
 
@@ -12,7 +16,7 @@ use coalition::atlas::{Atlas, MemberCard};
 use coalition::oracle::{Feed, PriceTick, TokenPair};
 use coalition::randomness::{BeaconTick, Randomness};
 use coalition::{
-    AclComposition, CoalitionConfig, Network, OrganismRef, TicketIssuerConfig, UniqueId, when,
+    AclComposition, CoalitionConfig, File, Network, OrganismRef, TicketIssuerConfig, UniqueId, when,
 };
 
 const fn reference(role: &'static str, id: &str) -> OrganismRef<'static> {
@@ -43,8 +47,12 @@ const SUPERCHAIN: CoalitionConfig = CoalitionConfig {
 
 #[tokio::main]
 async fn main() -> anyhow::Result<()> {
-    let file = std::env::args().nth(1).context("usage: integrator FILE")?;
-    let network = Network::open(&SUPERCHAIN, file).await?;
+    let [_, handshake, pin] = &Vec::from_iter(std::env::args())[..] else {
+        anyhow::bail!("usage: integrator HANDSHAKE CLIENT_FINGERPRINT");
+    };
+    let file = File::open_pinned(handshake, pin.parse()?)?;
+    anyhow::ensure!(file.fingerprint() == SUPERCHAIN.stable_id(), "it is another coalition");
+    let network = Network::builder().file(&file).open().await?;
 
     let atlas =
         Atlas::<MemberCard>::read(&network, SUPERCHAIN.atlas().context("no Atlas")?).await?;
