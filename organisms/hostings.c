@@ -3,12 +3,17 @@
 #include "hosting.h"
 
 /* clang-format off: a line each, so that two who add one do not meet */
-#define HOSTINGS(ADD) \
-    ADD(offer) \
-    ADD(signer) \
-    ADD(tally) \
-    ADD(unseal) \
-    ADD(zipnet) \
+#define HOSTINGS(ADD)  \
+    ADD(broker_worker) \
+    ADD(chronicle)     \
+    ADD(ledger)        \
+    ADD(offer)         \
+    ADD(price_oracle)  \
+    ADD(randomness)    \
+    ADD(signer)        \
+    ADD(tally)         \
+    ADD(unseal)        \
+    ADD(zipnet)        \
     /* the end */
 /* clang-format on */
 

@@ -156,6 +156,26 @@ static int change_check_services(const struct change *c, struct mk_fault *reterr
     return rv;
 }
 
+const char *change_issuer_duty(const struct change *c)
+{
+    return service_issuer_duty(proposal_site_present(c->site)->opened_file,
+                               c->body.leaves.some ? &c->body.leaves.v : NULL);
+}
+
+/* A host that leaves only some committees may go on signing tickets. */
+static bool change_leaver_has_seat(const struct change *c)
+{
+    const struct present *p = proposal_site_present(c->site);
+    const struct mk_roster *roster;
+
+    for (size_t i = 0; i < p->n; i++) {
+        if (mk_seating_roster(c->site->node, &roster, &p->v[i].deployment) &&
+            mk_roster_has(roster, &c->body.leaves.v))
+            return true;
+    }
+    return false;
+}
+
 /* NULL: every service has done its part. Else the first that has not, and why. */
 static const char *change_awaited_service(struct change *c)
 {
@@ -168,7 +188,7 @@ static const char *change_awaited_service(struct change *c)
                 0)
             return mk_arena_printf(&c->arena, "%s: %s", x.name, why.text);
     }
-    return NULL;
+    return c->body.leaves.some && !change_leaver_has_seat(c) ? change_issuer_duty(c) : NULL;
 }
 
 /* --- in words --------------------------------------------------------------------------------- */

@@ -42,6 +42,8 @@ const char *change_label(const struct change *c, size_t i);
 /** service_before_change() for its i-th committee, which has that roster. */
 int change_ask_service(const struct change *c, struct mk_buf *out, size_t i, struct mk_peers roster,
                        struct mk_fault *reterr);
+/** service_issuer_duty() for the host that leaves. */
+const char *change_issuer_duty(const struct change *c);
 /** The name of the host that leaves; there must be one. */
 const char *change_leaver(struct change *c);
 /** The contact that has the newcomer's name so far, unless it is the one that is replaced. */

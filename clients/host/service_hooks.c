@@ -2,6 +2,7 @@
 #include "host/service_hooks.h"
 #include "known_services.h"
 
+#include <internal/contacts.h>
 #include <internal/gather.h>
 #include <internal/hosted.h>
 #include <mosaik/roster.h>
@@ -103,4 +104,12 @@ int service_after_change(struct mk_node *node, const struct mk_id *deployment,
         &member,
         &(struct coa_host_change){c->file, c->organism, c->joins, c->leaves, roster->peers},
         reterr);
+}
+
+const char *service_issuer_duty(const struct coa_coalition_file *f, const struct mk_peer *leaves)
+{
+    if (f == NULL || leaves == NULL || coa_contacts_find(f->issuer.committee, leaves) == NULL)
+        return NULL;
+    return "ticket_issuer: the former host's key stays a signer until `coalition rotate` changes "
+           "the issuer's `committee` and `name` (docs/how-to/tickets.md)";
 }

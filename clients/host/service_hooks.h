@@ -29,4 +29,9 @@ int service_check_newcomer(struct mk_env *e, const char *settings, const struct 
 int service_after_change(struct mk_node *node, const struct mk_id *deployment,
                          const struct service_change *c, struct mk_fault *reterr);
 
+/** The signers of a ticket issuer are in the coalition's file, so no proposal changes them. If that
+ * host is one, this returns what the owners must do, as static text; else NULL. Both may be NULL.
+ */
+const char *service_issuer_duty(const struct coa_coalition_file *f, const struct mk_peer *leaves);
+
 #endif

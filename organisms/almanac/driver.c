@@ -10,6 +10,7 @@
 #include "almanac/internal.h"
 
 #include <internal/duties.h>
+#include <internal/findings.h>
 #include <mosaik/distrust.h>
 #include <mosaik/distance.h>
 
@@ -21,6 +22,7 @@
 #define DEADLINE_MIN_MS 250u /* a round stays open for half a cadence, within these bounds */
 #define DEADLINE_MAX_MS 1000u
 #define RETRY_MS 100u
+#define MISSED_TICKS 3u  /* after so many and CATCH_UP_MS, it reports a problem */
 #define CHECKED_MS 4000u /* the ticks of this time must come within half as long again */
 #define PACE_SLACK 64u   /* a member's pace is faster than the cadence by one part in so many */
 /* Over long paths, in round trips: a follower hears of a round, waits for its last command, and has
@@ -52,6 +54,7 @@ struct almanac_driver {
     bool paced;        /* it has signed an observation, so its pace counts */
     uint64_t pace_seq; /* it may observe this round from pace_ns on */
     int64_t pace_ns;
+    uint64_t ticked_seq, ticked_ms; /* `next`, and when it was first seen */
     uint64_t deadlines;
     struct mk_took lateness;
 };
@@ -210,6 +213,9 @@ static void driver_changed(struct mk_driver *driver)
     d->leads = mk_host_leads(d->host);
     if (d->retired || !mk_host_founded(d->host))
         return;
+    if (d->ticked_seq != d->rounds->next)
+        d->ticked_ms = mk_host_time_ms(d->host);
+    d->ticked_seq = d->rounds->next;
     driver_expect_ticks(d);
     d->wake_ns = UINT64_MAX;
     if (d->leads && (!led || d->plan.seq < d->rounds->end))
@@ -245,12 +251,24 @@ static void driver_sent_cb(struct mk_exec *x, int status, const struct mk_outcom
 
 /* --- life cycle ------------------------------------------------------------------------------- */
 
+static void driver_health(const struct mk_driver *driver, struct mk_findings *f)
+{
+    const struct almanac_driver *d = DRIVER_OF(driver);
+    const uint64_t idle_ms = mk_findings_idle_ms(f, d->ticked_ms);
+
+    if (idle_ms > CATCH_UP_MS + (uint64_t)MISSED_TICKS * d->cadence_ms)
+        mk_findings_add(f, MK_SEVERITY_PROBLEM, "no-ticks",
+                        "check that a majority of the hosts run, and that their clocks agree",
+                        "it has published no tick for %llu s", idle_ms / COA_SECOND_MS);
+}
+
 static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_fault *reterr)
 {
     struct almanac_driver *d = DRIVER_OF(driver);
 
     (void)reterr;
     d->host = h;
+    mk_host_report_health(h, driver_health);
     mk_timer_start(mk_host_loop(h), &d->timer, 0);
     return 0;
 }

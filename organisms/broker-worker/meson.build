@@ -1,1 +1,2 @@
 organisms_src += files('driver.c', 'service.c')
+organisms_src += files('hosting.c')

@@ -7,9 +7,12 @@
 #include "broker/model.h"
 #include "web/json.h"
 
+#include <mosaik/member.h>
+#include <mosaik/roster.h>
 #include <stdio.h>
 #include <string.h>
 
+#define RUNBOOK " (organisms/broker/RUNBOOK.md)"
 #define LAG_MS 5000
 #define FAILED_SLOTS 3u
 #define RECENT_MS (5 * COA_MINUTE_MS)
@@ -108,11 +111,15 @@ static void dashboard_committees(struct dashboard *b)
 
     dashboard_section(b, "Committee members reached");
     for (const struct broker_peer *p = d->peers; p < d->peers + d->n_peers; p++) {
+        const struct mk_roster *roster;
         struct mk_bond_status s;
+        unsigned reached;
 
         mk_bond_status(p->bond, &s);
-        dashboard_check(b, p->label, s.linked + p->seated,
-                        s.members == 0 || s.linked + p->seated < s.members,
+        roster = s.members > 0 ? mk_bond_roster(p->bond, s.epoch) : NULL;
+        /* A member has no link to itself. */
+        reached = s.linked + (roster != NULL && mk_roster_has(roster, mk_host_peer(d->host)));
+        dashboard_check(b, p->label, reached, s.members == 0 || reached < s.members,
                         "A member is down: `coalition status FILE` names it; start it again.");
     }
 }
@@ -236,6 +243,25 @@ static void dashboard_put_json(struct mk_buf *out, const struct dashboard *b, co
     web_put(out, json_pack("{s:s, s:i, s:O}", "model", model, "problems", (int)b->problems,
                            "sections", b->sections));
     mk_buf_put_u8(out, '\n');
+}
+
+void broker_health(const struct mk_driver *driver, struct mk_findings *f)
+{
+    const struct broker_driver *d = mk_container_of(driver, struct broker_driver, driver);
+    const struct broker_progress *p = &d->machine->progress;
+    const uint64_t now_ms = mk_host_time_ms(d->host);
+
+    if (p->totals.used > p->totals.sold)
+        mk_findings_add(f, MK_SEVERITY_PROBLEM, "forged-coupons", "replace the mint" RUNBOOK,
+                        "more coupons are used than were sold");
+    if (now_ms < p->late_ms + RECENT_MS)
+        mk_findings_add(f, MK_SEVERITY_WARNING, "late-answers",
+                        "start the missing workers, or give the model more time" RUNBOOK,
+                        "an answer was late in the last five minutes");
+    if (now_ms < p->split_ms + RECENT_MS)
+        mk_findings_add(f, MK_SEVERITY_WARNING, "split-answers",
+                        "check that the model is deterministic" RUNBOOK,
+                        "its workers disagreed in the last five minutes");
 }
 
 bool broker_dashboard(struct mk_driver *driver, struct mk_str path, struct mk_buf *ret)

@@ -107,7 +107,6 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
 
         if (rv != 0)
             return rv;
-        p->seated = mk_peer_among(mk_host_peer(h), p->roster.v, p->roster.n);
     }
     if (d->compute != NULL) {
         mk_collection_open(d->compute->bond, &d->requests, &compute_surfaces[COMPUTE_REQUESTS],
@@ -118,6 +117,7 @@ static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_f
     if (d->reputation != NULL)
         mk_feed_open(d->reputation->bond, &d->ranks, &reputation_surfaces[REPUTATION_RANKS],
                      &(struct mk_feed_options){MK_FEED_NEWEST}, &ranks, d);
+    mk_host_report_health(h, broker_health);
     return d->frame->ops->start(d->frame, h, reterr);
 }
 
@@ -137,11 +137,8 @@ static void driver_stop(struct mk_driver *driver)
 
 static struct broker_peer *driver_watch(struct broker_driver *d, const struct coa_component *c)
 {
-    const struct mk_peers *roster = &c->reference.roster.peers;
-
-    d->peers[d->n_peers] = (struct broker_peer){
-        mk_arena_str(&d->arena, c->reference.label).p, broker_source_of(c),
-        .roster = {mk_arena_copy(&d->arena, roster->v, roster->n * sizeof *roster->v), roster->n}};
+    d->peers[d->n_peers] =
+        (struct broker_peer){mk_arena_str(&d->arena, c->reference.label).p, broker_source_of(c)};
     return &d->peers[d->n_peers++];
 }
 

@@ -5,6 +5,7 @@
 #include "broker/parts.h"
 #include "broker/state.h"
 
+#include <internal/findings.h>
 #include <mosaik/collection.h>
 #include <mosaik/feed.h>
 
@@ -15,8 +16,6 @@
 struct broker_peer {
     const char *label;
     struct lattice_source source;
-    bool seated; /* this node is a member, and has no link to itself */
-    struct mk_peers roster;
     struct mk_bond *bond;
 };
 
@@ -44,5 +43,7 @@ int broker_driver_new(struct mk_driver **ret, const struct coa_start *s, struct 
 extern const struct mk_metric broker_metrics[];
 /** dashboard.c: /broker and /broker.json. */
 bool broker_dashboard(struct mk_driver *driver, struct mk_str path, struct mk_buf *ret);
+/** The red rows of that page which concern the service, for `status` and `doctor`. */
+mk_driver_health broker_health;
 
 #endif /* ORGANISMS_BROKER_DRIVER_H */

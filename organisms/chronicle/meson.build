@@ -17,3 +17,4 @@ organisms_long += {'chronicle_segment': files('test/long_segment.py')}
 organisms_bench += {'chronicle_append': files('bench/append.c'), 'chronicle_proof': files('bench/proof.c')}
 organisms_live += {'chronicle_owners': files('test/live_owners.py')}
 organisms_heavy += {'references': files('test/live_references.py')}
+organisms_src += files('hosting.c')

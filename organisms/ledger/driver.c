@@ -134,6 +134,11 @@ static void driver_stop(struct mk_driver *driver)
     mk_free(d);
 }
 
+bool ledger_driver_has_seat(const struct mk_driver *d)
+{
+    return d != NULL && d->ops->start == driver_start;
+}
+
 int ledger_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr)
 {
     static const struct mk_driver_ops ops = {.start = driver_start,

@@ -32,6 +32,8 @@ struct ledger_machine {
 int ledger_check(const void *content, struct mk_fault *reterr);
 int ledger_service_machine(struct mk_machine **ret, const struct coa_start *start,
                            struct mk_fault *reterr);
+/** d may be NULL. */
+bool ledger_driver_has_seat(const struct mk_driver *d);
 int ledger_driver_new(struct mk_driver **ret, const struct coa_start *s, struct mk_fault *reterr);
 extern const struct mk_metric ledger_metrics[];
 extern const struct coa_command ledger_commands[];

@@ -10,12 +10,15 @@
 #include "follower.h"
 #include "trouble.h"
 
+#include <internal/findings.h>
 #include <mosaik/distance.h>
 #include <mosaik/distrust.h>
 
 #define PAUSE_NS (2 * MK_S)        /* after a feed has failed */
 #define GRACE_MS 2000u             /* that the leader has before the others send */
 #define COMMAND_BYTES (192u << 10) /* of evidence in one command; the rest waits for the next */
+#define UNLINKED_MS 10000u         /* without a link, after which a source is reported */
+#define SILENT_MS 60000u           /* the same without a tick */
 
 struct oracle_driver;
 
@@ -29,7 +32,7 @@ struct followed {
     struct coa_follower follower;
     struct mk_fault trouble; /* the last one that was logged */
     struct mk_buf newest;    /* pc of the exhibit that waits; empty: none */
-    uint64_t clock;
+    uint64_t clock, heard_ms;
     uint64_t clock_before; /* at the last review; 0: nothing waited */
     bool sent, overdue;
 };
@@ -173,6 +176,7 @@ static void feed_evidence(struct coa_follower *follower, const struct mk_exhibit
     mk_buf_clear(&f->newest);
     mk_encode(&f->newest, &mk_exhibit_type, e);
     f->clock = e->pointer.clock;
+    f->heard_ms = mk_host_time_ms(f->d->host);
     f->sent = false;
     driver_commit(f->d);
     driver_plan_review(f->d);
@@ -234,12 +238,38 @@ static int driver_follow(struct oracle_driver *d, size_t at, struct mk_fault *re
     return rv;
 }
 
+/* Other owners may run the sources, so these are warnings. */
+static void driver_health(const struct mk_driver *driver, struct mk_findings *out)
+{
+    const struct oracle_driver *d = mk_container_of(driver, struct oracle_driver, driver);
+    const struct followed *first = NULL;
+    size_t silent = 0;
+
+    for (const struct followed *f = d->v; f < d->v + d->n; f++) {
+        struct mk_bond_status s;
+
+        mk_bond_status(f->bond, &s);
+        if (mk_findings_idle_ms(out, f->heard_ms) > (s.linked > 0 ? SILENT_MS : UNLINKED_MS) &&
+            silent++ == 0)
+            first = f;
+    }
+    if (first != NULL)
+        mk_findings_add(
+            out, MK_SEVERITY_WARNING, silent == d->n ? "no-prices" : "silent-source",
+            "check that the source runs, and that these hosts have its Deployment and address",
+            "%sits source %.16s has sent no recent price of %s",
+            silent == d->n ? "it gets no prices; " : "",
+            MK_HEX(&d->content.sources.v[(size_t)(first - d->v) / d->content.pairs.n].stable_id),
+            first->spec.name);
+}
+
 static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_fault *reterr)
 {
     struct oracle_driver *d = mk_container_of(driver, struct oracle_driver, driver);
     int rv = 0;
 
     d->host = h;
+    mk_host_report_health(h, driver_health);
     d->review.cb = driver_review;
     d->v = mk_alloc(d->content.sources.n * d->content.pairs.n * sizeof *d->v);
     for (size_t i = 0; i < d->content.sources.n && rv == 0; i++)

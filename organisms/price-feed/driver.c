@@ -9,6 +9,7 @@
 #include "sources/input.h"
 #include "trouble.h"
 
+#include <internal/findings.h>
 #include <mosaik/driver.h>
 #include <mosaik/values.h>
 #include <string.h>
@@ -218,11 +219,20 @@ static void input_end(struct mk_input *in, int status)
         input_plan_rerun(d);
 }
 
+static void driver_health(const struct mk_driver *driver, struct mk_findings *f)
+{
+    if (mk_container_of(driver, struct price_driver, driver)->ended)
+        mk_findings_add(f, MK_SEVERITY_WARNING, "source-ended",
+                        "check `source` in the node file, and the node's log",
+                        "its source has ended, so it gets no prices");
+}
+
 static int driver_start(struct mk_driver *driver, struct mk_host *h, struct mk_fault *reterr)
 {
     struct price_driver *d = mk_container_of(driver, struct price_driver, driver);
 
     d->host = h;
+    mk_host_report_health(h, driver_health);
     if (d->spec.kind == MK_INPUT_FILE)
         position_load(d);
     d->input.line = input_line;

@@ -281,6 +281,7 @@ static int driver_start(struct mk_driver *d, struct mk_host *h, struct mk_fault 
 
     (void)reterr;
     m->host = h;
+    mk_host_report_health(h, price_oracle_health);
     m->quote_again.cb = driver_check_launch;
     price_oracle_peers_start(m);
     driver_check_launch(&m->quote_again);

@@ -4,6 +4,7 @@
 
 #include "price-oracle/internal.h"
 
+#include <internal/findings.h>
 #include <mosaik/distrust.h>
 
 #define PRICE_ORACLE_ROUNDS_IN_FLIGHT 8u /* beyond which a slow committee skips rounds */
@@ -57,5 +58,6 @@ void price_oracle_peers_stop(struct price_oracle_member *m);
 void price_oracle_peers_observe(struct price_oracle_member *m, struct price_oracle_observation *o,
                                 struct price_oracle_quote *by_source);
 void price_oracle_put_metrics(const struct mk_driver *d, struct mk_metrics *out);
+mk_driver_health price_oracle_health;
 
 #endif /* ORGANISMS_PRICE_ORACLE_MEMBER_H */

@@ -5,6 +5,7 @@
 #include "web/retry.h"
 
 #include <internal/duties.h>
+#include <internal/findings.h>
 #include <inttypes.h>
 #include <mosaik/distance.h>
 #include <mosaik/files.h>
@@ -15,6 +16,8 @@
 #define DRIVER_GRACE_DIVISOR 4u /* a follower leaves the leader this part of a period */
 #define DRIVER_SKIP_TRIPS \
     6u /* in which a far supplier learns of a round and has its value committed */
+#define DRIVER_SILENT_MS 10000u /* after this and so many periods for each source, it warns */
+#define DRIVER_SILENT_PERIODS 3u
 
 struct supply {
     bool active;
@@ -32,6 +35,7 @@ struct driver {
     bool predictable; /* a source has an example's key */
     bool waiting;     /* for HTTP or for a quote, of this round: */
     uint64_t round;
+    uint64_t values, valued_ms; /* the rounds that were not skipped, and when the last one came */
     struct web_call call;
     struct mk_quoting quoting;
     struct mk_id entropy; /* this process's; it gives one attested value a round */
@@ -208,11 +212,15 @@ static void driver_wanted(struct randomness_supplier *s, uint64_t late_ms)
 
 static void driver_changed(struct mk_driver *base)
 {
-    struct randomness_supplier *s = &DRIVER_OF(base)->supplier;
+    struct driver *d = DRIVER_OF(base);
+    struct randomness_supplier *s = &d->supplier;
 
     if (!mk_host_leads(s->host))
         s->opened_ms = mk_host_time_ms(s->host);
     randomness_supplier_poll(s);
+    if (d->values != s->at.round - s->at.skipped)
+        d->valued_ms = mk_host_time_ms(s->host);
+    d->values = s->at.round - s->at.skipped;
     mk_host_expect(s->host, 0, s->at.round,
                    driver_may_skip(s) ? driver_patience_ms(s) + s->sources.period_ms : 0);
 }
@@ -258,6 +266,19 @@ static void driver_try_example_keys(struct driver *d, struct mk_host *h, size_t 
     }
 }
 
+/* A provider outside the committee may bring the values, so this is a warning. */
+static void driver_health(const struct mk_driver *base, struct mk_findings *f)
+{
+    const struct driver *d = DRIVER_OF(base);
+    const struct randomness_sources *s = &d->supplier.sources;
+    const uint64_t idle_ms = mk_findings_idle_ms(f, d->valued_ms);
+
+    if (idle_ms > DRIVER_SILENT_MS + (uint64_t)DRIVER_SILENT_PERIODS * s->n * s->period_ms)
+        mk_findings_add(f, MK_SEVERITY_WARNING, "no-values",
+                        "check the sources, and that a running node names each in `supply`",
+                        "no source has given a value for %llu s", idle_ms / COA_SECOND_MS);
+}
+
 static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fault *reterr)
 {
     struct driver *d = DRIVER_OF(base);
@@ -265,6 +286,7 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
 
     mk_entropy(mk_host_loop(h), &d->entropy, sizeof d->entropy);
     d->supplier.bond = mk_host_bond(h);
+    mk_host_report_health(h, driver_health);
     randomness_supplier_start(&d->supplier, h);
     for (size_t i = 0; rv == 0 && i < d->supplier.sources.n; i++) {
         if (d->supplies[i].key_path != NULL)

@@ -63,7 +63,7 @@ coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_describe.c',
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
 coalition_src += files('code/code_running.c', 'operate/cmd_failures.c', 'up/rule_output.c')
 coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c', 'operate/status_upgrade.c')
-coalition_src += files('operate/status_health.c')
+coalition_src += files('operate/status_health.c', 'doctor/issuer.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/supervise.c', 'up/up_advice.c',
   'up/up_dir.c', 'up/up_lattices.c', 'up/up_lay_out.c', 'up/up_members.c', 'up/up_nodes.c',
   'up/up_operators.c', 'up/up_parts.c', 'up/up_seats.c', 'up/up_tickets.c')

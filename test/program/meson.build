@@ -72,3 +72,6 @@ if get_option('b_sanitize') == 'none' # the page builds with its own flags
        env: harness_env + ['LANGUAGES=rust', 'CARGO_TARGET_DIR=' + meson.project_build_root() / 'test/rust/target'],
        depends: installed_targets, protocol: 'tap', suite: 'rust', timeout: 900)
 endif
+test('status_health', executable('test_status_health', 'test_status_health.c', include_directories: [inc, '../../programs/coalition'],
+                                 dependencies: [program_dep, jansson_dep, cmocka_dep]),
+     protocol: 'tap', env: 'CMOCKA_MESSAGE_OUTPUT=TAP', suite: 'unit')

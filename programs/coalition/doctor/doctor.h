@@ -94,6 +94,10 @@ void doctor_check_committee(struct doctor *d, struct doctor_round *r, const stru
                             const struct examined_committee *c);
 void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r, const json_t *node);
 
+/** issuer.c; after the committees. `a` has the coalition's file. */
+struct agent;
+void doctor_check_issuer(struct doctor *d, const struct doctor_round *r, struct agent *a);
+
 /* --- code.c ----------------------------------------------------------------------------------- */
 
 /** Part of the check of files: the engine, and the modules in the node's directory. */

@@ -347,6 +347,8 @@ static void network_survey(struct doctor *d, struct doctor_round *r)
         network_check_seat(d, &e.node, &h, &e.v[i].component.reference);
         health_done(&h);
     }
+    if (survey != NULL)
+        doctor_check_issuer(d, r, e.agents);
     mk_survey_free(survey);
     examined_close(&e);
 }

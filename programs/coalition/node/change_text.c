@@ -120,6 +120,8 @@ int host_change_put_services(const struct proposal_site *s, struct mk_buf *out,
             rv = change_ask_service(&c, out, i, host_change_add_roster(&peers, component), reterr);
         mk_buf_done(&peers);
     }
+    if (rv == 0 && change_issuer_duty(&c) != NULL)
+        mk_buf_printf(out, "%s.\n", change_issuer_duty(&c));
     mk_arena_done(&c.arena);
     return rv;
 }

@@ -68,7 +68,11 @@ static int join_make_identity(struct joining *j)
 static int join_ask_services(struct joining *j)
 {
     const struct join_survey *s = &j->survey;
+    const char *duty =
+        service_issuer_duty(&s->examined.agents->file, s->leaves.some ? &s->leaves.v : NULL);
 
+    if (duty != NULL)
+        mk_buf_printf(&j->services, "%s.\n", duty);
     for (const struct join_committee *c = s->v; c < s->v + s->n; c++) {
         const struct service_change change = {
             c->name,
@@ -266,19 +270,6 @@ static void join_report(struct joining *j)
            host_start_command(j->plan.dir), HOST_CHANGE_DAYS, MK_HEX(&hash));
 }
 
-/* An issuer's signers are fixed by the coalition's file, and have no roster that could change. */
-static void join_warn_of_issuer(const struct joining *j)
-{
-    const struct join_survey *s = &j->survey;
-
-    if (s->leaves.some &&
-        coa_contacts_find(s->examined.agents->file.issuer.committee, &s->leaves.v) != NULL)
-        complain(STATUS_DONE,
-                 "warning: %s is also a signer of the ticket issuer, which this does not change; "
-                 "see docs/how-to/tickets.md",
-                 j->wish.replaces);
-}
-
 static void join_parse(struct joining *j, int argc, char **argv)
 {
     struct host_plan *p = &j->plan;
@@ -348,10 +339,8 @@ static int join_run(struct joining *j)
         status = join_ask_consent(j);
     if (status == 0)
         status = join_write(j);
-    if (status == 0) {
-        join_warn_of_issuer(j);
+    if (status == 0)
         join_report(j);
-    }
     join_survey_done(&j->survey);
     return status;
 }
