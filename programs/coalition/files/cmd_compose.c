@@ -516,6 +516,27 @@ static int compose_text(struct composing *c)
     return status;
 }
 
+/* Other defaults would give the same command other ids. */
+static void compose_warn_of_defaults(struct composing *c, const struct coa_coalition_config *config)
+{
+    struct coa_start s = {0};
+
+    if (coa_module_start(&s, config, COA_COMPUTE, &c->arena, NULL) == 0) {
+        const struct coa_compute_content *compute = s.content;
+
+        if (compute->clock.tag != coa_clock_Tick && compute->card_max_age < COA_SECOND_MS)
+            complain(STATUS_DONE,
+                     "warning: a provider's card in Compute lasts only %u ms; compose it with "
+                     "--set 'compute.card_max_age = 120000'",
+                     (unsigned)compute->card_max_age);
+    }
+    if (coa_module_start(&s, config, COA_RANDOMNESS, &c->arena, NULL) == 0 &&
+        ((const struct coa_randomness_content *)s.content)->sources.n == 0)
+        complain(STATUS_DONE,
+                 "warning: Randomness has no source, so it will publish nothing; compose it with "
+                 "--set 'randomness.sources = [...]' (organisms/randomness/README.md)");
+}
+
 /* The neutral form lets a program without the author's code read the file. */
 static int compose_check(struct composing *c)
 {
@@ -533,6 +554,8 @@ static int compose_check(struct composing *c)
          (organism.service != NULL &&
           coa_service_of(coa_added_services(), mk_str_of(organism.service->type)) != NULL)))
         coa_neutral_put(&c->text, &organism, COA_FILE_MAX);
+    if (rv == 0 && c->is_coalition)
+        compose_warn_of_defaults(c, &coalition.config);
     coa_organism_file_done(&organism);
     coa_coalition_file_done(&coalition);
     if (rv != 0)
