@@ -15,7 +15,7 @@
 #define HOST_CONFIG "node.toml"
 #define HOST_ADDRESS "address" /* a file with what `host init` was given */
 
-#define HOST_LIST_MAX 16u
+#define HOST_LIST_MAX 64u /* as many committees as one proposal may change */
 
 /* --- the verbs, each with a row in cli/commands.c and an entry in help/run.txt ---------------- */
 
