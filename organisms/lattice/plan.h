@@ -35,6 +35,7 @@ struct coa_form lattice_content_form(enum lattice_organism o);
     F(S, Trials, 2)
 MK_CHOICE_DECLARE(lattice_preset, LATTICE_PRESET_TABLE)
 
+struct coa_disk_writer;
 struct lattice_owners;
 
 struct lattice_plan {
@@ -85,6 +86,11 @@ int lattice_plan_link(struct lattice_plan *p, struct mk_fault *reterr);
 void lattice_plan_print_committee(const struct lattice_plan *p, struct mk_buf *out);
 /** Appends an organism's file. */
 void lattice_plan_print(const struct lattice_plan *p, struct mk_buf *out, enum lattice_organism o);
+/** Writes NAME.deployment, by which the organisms that read this one find it. hosts are sorted; if
+ * they are enough, it states the owners' trust. */
+void lattice_plan_save_deployment(struct lattice_plan *p, struct coa_disk_writer *w,
+                                  struct mk_str name, const struct coa_organism_ids *ids,
+                                  struct coa_contacts hosts);
 /** MK_EEXISTS if writing there would replace another lattice's files. */
 int lattice_plan_check_dir(struct mk_env *e, const char *dir, struct mk_fault *reterr);
 /** Writes ORGANISM.toml, seats/ and lattice.toml; for fewer than six, coalition.toml instead. With

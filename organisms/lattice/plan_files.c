@@ -74,12 +74,10 @@ static void files_save_seats(struct coa_disk_writer *w, struct lattice_plan *p,
     }
 }
 
-/* The organisms that read this one find it only by its Deployment. */
-static void files_save_deployment(struct coa_disk_writer *w, struct lattice_plan *p,
-                                  enum lattice_organism o)
+void lattice_plan_save_deployment(struct lattice_plan *p, struct coa_disk_writer *w,
+                                  struct mk_str name, const struct coa_organism_ids *ids,
+                                  struct coa_contacts hosts)
 {
-    const struct coa_contacts hosts = p->owners->hosts;
-    const struct coa_organism_ids *ids = &p->ids[o];
     struct mk_peer peers[MK_ROSTER_MAX];
     struct mk_str addresses[MK_ROSTER_MAX];
     struct mk_deployment d = {.stable_id = ids->stable_id,
@@ -93,16 +91,20 @@ static void files_save_deployment(struct coa_disk_writer *w, struct lattice_plan
         peers[i] = hosts.v[i].peer;
         addresses[i] = hosts.v[i].address;
     }
+    if (hosts.n >= MK_TRUST_MEMBERS_MIN)
+        mk_deployment_state_trust(
+            &d, &(struct mk_trust){p->two_thirds ? MK_TRUST_TWO_THIRDS : MK_TRUST_MAJORITY, 1},
+            &p->arena);
     mk_deployment_sign(&d, &p->operator_);
     mk_encode(&w->text, &mk_deployment_type, &d);
-    coa_disk_save(w, 0, mk_arena_printf(&p->arena, "%s.deployment", p->configs[o].name.p));
+    coa_disk_save(w, 0, mk_arena_printf(&p->arena, "%s.deployment", name.p));
 }
 
 static void files_save_organism(struct coa_disk_writer *w, struct lattice_plan *p,
                                 enum lattice_organism o)
 {
     if (p->owners != NULL)
-        files_save_deployment(w, p, o);
+        lattice_plan_save_deployment(p, w, p->configs[o].name, &p->ids[o], p->owners->hosts);
     else
         files_save_seats(w, p, o);
     lattice_plan_print(p, &w->text, o);
