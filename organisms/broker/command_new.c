@@ -1,17 +1,20 @@
 /* command_new.c - `coalition broker new` and `broker seat`.
  *
  * A lattice's plan supplies zipnet, unseal and three members, who also run the market and the
- * broker. Each worker is a node of its own. Every organism file is parsed before anything is
+ * broker; with --hosts, the owners take their place. Each worker is a node of its own.
+ * Every organism file is parsed before anything is
  * written. */
 #include "broker/commands.h"
 #include "kit/numbers.h"
 #include "credentials/credentials.h"
 #include "disk.h"
+#include "lattice/owners.h"
 #include "lattice/plan.h"
 #include "lattice/seal.h"
 #include "threshold/threshold.h"
 #include "toml_out.h"
 
+#include <internal/contacts.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
@@ -38,7 +41,8 @@ struct making {
     struct lattice_plan plan;
     uint64_t window_ms;
     uint16_t take_bps, forget_bps;
-    struct mk_key keys[WORKERS];
+    struct mk_key keys[WORKERS]; /* with --hosts, only the peers */
+    struct coa_contacts workers; /* of --workers */
     struct lattice_seat seats[WORKERS], mint;
     /* The model. */
     struct broker_worker_content worker;
@@ -48,6 +52,7 @@ struct making {
     bool adapter;
     /* The files. */
     struct mk_buf parts[PARTS], listing;
+    struct coa_organism_ids ids[PARTS];
     struct mk_fault fault;
 };
 
@@ -181,13 +186,17 @@ static struct mk_id new_stable_id(struct making *m, const char *role)
 
 static struct mk_buf *new_begin_part(struct making *m, unsigned part, const char *type)
 {
-    const bool worker = part < WORKERS;
-    const struct mk_peer *peers = worker ? &m->keys[part].peer : m->plan.peers;
-    const unsigned port = m->plan.port + (worker ? LATTICE_PLAN_MEMBERS + part : 0);
     struct mk_buf *out = &m->parts[part];
 
     coa_toml_head(out, "organism", new_name(m, roles[part]), &m->plan.operator_.peer);
-    coa_toml_loopback(out, "committee", peers, worker ? 1 : LATTICE_PLAN_MEMBERS, port);
+    if (part >= WORKERS)
+        lattice_plan_print_committee(&m->plan, out);
+    else if (m->plan.owners != NULL)
+        coa_toml_put(out, "committee = [\"%s\"]\n",
+                     coa_contact_text(&m->workers.v[part], &m->plan.arena));
+    else
+        coa_toml_loopback(out, "committee", &m->keys[part].peer, 1,
+                          m->plan.port + LATTICE_PLAN_MEMBERS + part);
     coa_toml_content(out, type, NULL, NULL);
     return out;
 }
@@ -239,6 +248,7 @@ static int new_list_part(struct making *m, unsigned part)
     if (rv != 0)
         return rv;
     coa_organism_file_ids(&file, &ids);
+    m->ids[part] = ids;
     if (part == PART_BROKER) /* its id covers the span, so the name alone does not give it */
         m->worker.broker = ids.stable_id;
     coa_toml_organism(&m->listing, "organism", mk_str_of(roles[part]), &ids.stable_id,
@@ -251,8 +261,12 @@ static int new_compose(struct making *m)
 {
     int rv;
 
-    for (unsigned i = 0; i < WORKERS; i++)
-        credentials_key_draw(m->tool->loop, &m->keys[i]);
+    for (unsigned i = 0; i < WORKERS; i++) {
+        if (m->plan.owners != NULL)
+            m->keys[i].peer = m->workers.v[i].peer;
+        else
+            credentials_key_draw(m->tool->loop, &m->keys[i]);
+    }
     mk_buf_put_str(new_begin_part(m, PART_MARKET, "market"),
                    "clearing = \"uniform\"\nsealed = false\n");
     new_put_broker(m);
@@ -283,18 +297,39 @@ static void new_save_worker(struct making *m, struct coa_disk_writer *w, unsigne
     m->settings.timeout = m->window_ms / 2;
     m->settings.reasoning_tokens = BROKER_REASONING_TOKENS;
     coa_print_toml(&w->text, &(struct coa_form){&broker_worker_settings_type}, &m->settings);
-    coa_disk_save(w, 0, mk_arena_printf(a, "%s.settings.toml", roles[i]));
+    /* `up` looks for a file's stem, and `host start` for the organism's name. */
+    coa_disk_save(w, 0,
+                  mk_arena_printf(a, "%s.settings.toml",
+                                  m->plan.owners != NULL ? new_name(m, roles[i]).p : roles[i]));
     lattice_seat_format(&w->text, &m->seats[i], "worker");
     coa_disk_save(w, MK_FILES_SECRET, m->settings.seat.p);
-    coa_disk_save_key(w, &m->keys[i], mk_arena_printf(a, "seats/%s.key", roles[i]));
 }
 
-static void new_save_secrets(struct making *m, struct coa_disk_writer *w)
+static void new_save_shared(struct making *m, struct coa_disk_writer *w)
 {
-    for (unsigned i = 0; i < WORKERS; i++)
-        new_save_worker(m, w, i);
     lattice_seat_format(&w->text, &m->mint, "mint");
     coa_disk_save(w, MK_FILES_SECRET, m->settings.mint.p);
+    if (m->adapter) {
+        mk_buf_put_str(&w->text, broker_embedded[0][1]);
+        coa_disk_save(w, 0, ADAPTER);
+    }
+}
+
+/* With --hosts, the folder goes to every host. So each worker's secrets get a folder of their own,
+ * in the working directory. */
+static void new_save_secrets(struct making *m, struct coa_disk_writer *w)
+{
+    for (unsigned i = 0; i < WORKERS; i++) {
+        if (m->plan.owners != NULL)
+            w->folder = new_name(m, roles[i]).p;
+        new_save_worker(m, w, i);
+        if (m->plan.owners == NULL)
+            coa_disk_save_key(w, &m->keys[i],
+                              mk_arena_printf(&m->plan.arena, "seats/%s.key", roles[i]));
+        if (m->plan.owners != NULL || i == WORKERS - 1)
+            new_save_shared(m, w);
+    }
+    w->folder = m->dir;
 }
 
 static int new_write(struct making *m, const char *file)
@@ -308,12 +343,12 @@ static int new_write(struct making *m, const char *file)
     for (unsigned i = 0; i < PARTS; i++) {
         mk_buf_put(&w.text, m->parts[i].p, m->parts[i].n);
         coa_disk_save(&w, 0, mk_arena_printf(&m->plan.arena, "%s.toml", roles[i]));
+        if (m->plan.owners != NULL)
+            lattice_plan_save_deployment(&m->plan, &w, new_name(m, roles[i]), &m->ids[i],
+                                         i < WORKERS ? (struct coa_contacts){&m->workers.v[i], 1}
+                                                     : m->plan.owners->hosts);
     }
     new_save_secrets(m, &w);
-    if (m->adapter) {
-        mk_buf_put_str(&w.text, broker_embedded[0][1]);
-        coa_disk_save(&w, 0, ADAPTER);
-    }
     if (w.error == 0)
         w.error = mk_files_read(w.loop, &w.text, file, 0, COA_FILE_MAX, &m->fault);
     mk_buf_put(&w.text, m->listing.p, m->listing.n);
@@ -330,6 +365,23 @@ static int new_write(struct making *m, const char *file)
 MK_STRUCT_DECLARE(broker_made, MADE_TABLE)
 MK_STRUCT_DEFINE(broker_made, "BrokerMade", MADE_TABLE)
 
+static void new_instruct_hosts(struct making *m, const char *file)
+{
+    coa_tool_print(m->tool,
+                   "Wrote %s. Its model is %s. Send the folder %s to every host.\n"
+                   "Send these secrets to the workers, who copy the contents into NODE, and then "
+                   "delete them here:",
+                   file, new_model_notice(m), m->dir);
+    for (unsigned i = 0; i < WORKERS; i++)
+        coa_tool_print(m->tool, "  %s to %s", new_name(m, roles[i]).p,
+                       coa_contact_text(&m->workers.v[i], &m->plan.arena));
+    coa_tool_print(m->tool,
+                   "Each owner runs\n\n  coalition lattice install %s --dir NODE -o SEATS\n\n"
+                   "Then they, the aggregators and the workers run\n\n"
+                   "  coalition host start %s --dir NODE",
+                   file, file);
+}
+
 static int new_make(struct making *m)
 {
     const char *file = mk_arena_printf(&m->plan.arena, "%s/coalition.toml", m->dir);
@@ -345,6 +397,8 @@ static int new_make(struct making *m)
         coa_tool_say(m->tool, &broker_made_type,
                      &(struct broker_made){mk_str_of(file), m->settings.model,
                                            broker_prompt_room(m->plan.zipnet.payload, WORKERS)});
+    else if (rv == 0 && m->plan.owners != NULL)
+        new_instruct_hosts(m, file);
     else if (rv == 0)
         coa_tool_print(
             m->tool,
@@ -391,12 +445,39 @@ static int new_read_options(struct making *m)
     return status;
 }
 
+/* A node cannot follow itself, so no worker shares a host with the broker or an aggregator. */
+static int new_read_hosts(struct making *m)
+{
+    struct coa_tool *t = m->tool;
+    const struct zipnet_aggregators *aggregators = &m->plan.zipnet.aggregators;
+    int status;
+
+    if (coa_tool_count(t, "--workers") != (coa_tool_has(t, "--hosts") ? WORKERS : 0))
+        return coa_tool_misuse(t, "--hosts and --workers go together, with three workers");
+    if (coa_tool_has(t, "--hosts") && coa_tool_has(t, "--port"))
+        return coa_tool_misuse(t, "--hosts takes no --port");
+    status = lattice_contacts_read(t, &m->workers, "--workers");
+    if (status == 0)
+        status = lattice_plan_take_hosts(t, &m->plan);
+    for (size_t i = 0; status == 0 && i < m->workers.n; i++) {
+        const struct mk_peer *peer = &m->workers.v[i].peer;
+
+        if (coa_contacts_find(m->plan.owners->hosts, peer) != NULL ||
+            mk_peer_among(peer, aggregators->v, aggregators->n))
+            status = coa_tool_misuse(t, "--workers: each needs a node of its own; run `coalition "
+                                        "host init` with another directory and port");
+    }
+    return status;
+}
+
 int broker_command_new(struct coa_tool *t)
 {
     const struct broker_content *defaults = broker_service.content.defaults;
     struct making m = {t, .dir = coa_tool_word(t, "-o", 0), .window_ms = defaults->frame.window};
     int status = new_read_options(&m);
 
+    if (status == 0)
+        status = new_read_hosts(&m);
     if (status == 0)
         status = coa_tool_fail(t, new_make(&m), &m.fault);
     for (unsigned i = 0; i < PARTS; i++)

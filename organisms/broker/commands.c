@@ -182,6 +182,12 @@ static const char *const new_options[] = {
     "--window: How long the workers have for a slot's prompts (default: 10s; 2m for openai:)",
     "--take-bps: The operator's share of each coupon, in basis points (default: 0)",
     "--forget-bps: How far each agreed answer moves a worker's weight (default: 0, equal weights)",
+    "--hosts: The owners' files from `lattice prepare`; their hosts run it, with majority trust",
+    "--aggregator: With --hosts: the contact of a further host, from `host init`; up to four",
+    "--workers: With --hosts: the contacts of three further hosts, which run the model",
+    "--key: With --hosts: the operator's key; it is created if the file does not exist",
+    "--quorum: With --hosts: `two-thirds` requires two thirds of them to sign (default: a "
+    "majority)",
     "--port: The first of six loopback ports (default: random)",
     NULL};
 static const char *const options[] = {
@@ -208,7 +214,8 @@ const struct coa_command broker_commands[] = {
     {"broker new",
      "NAME -o DIR [--model MODEL] [--name TEXT] [--api-key FILE] [--file PATH...] [--payload "
      "BYTES] [--slot "
-     "DURATION] [--window DURATION] [--take-bps N] [--forget-bps N] [--port N]",
+     "DURATION] [--window DURATION] [--take-bps N] [--forget-bps N] [--port N] [--hosts DEAL...] "
+     "[--aggregator CONTACT...] [--workers CONTACT...] [--key FILE] [--quorum Q]",
      "Create a broker with three workers, a market, zipnet and unseal.",
      "file, model, prompt_bytes", broker_command_new, new_options, .offline = true},
     {"broker seat", "KIND -o FILE",
