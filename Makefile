@@ -9,7 +9,7 @@
 #     make interop  tests against outside programs that are slow to build (tools/outside)
 #     make nightly STAGE=asan MINUTES=60    a long stage, or all; the same command goes on where it stopped
 #     make demo-society     a whole coalition with agents, on a page; STAY=1 keeps it running
-#     make demo-oracle      a price holds while one exchange lies and another dies
+#     make demo-oracle      four owners' price holds while a host is replaced, one exchange lies and another dies
 #     make demo-signer      four owners sign with one key, and replace a host
 #     make demo-distance    four members who need not trust each other, 300 ms apart; as root
 #     make demo-lattice     four owners take an order to its refund on anvil, and replace a host

@@ -1,22 +1,22 @@
 #!/usr/bin/env python3
-"""`make demo-oracle`: three members, three venues, a pool, a Hermes client and a contract.
+"""`make demo-oracle`: four owners, three venues, a pool, a Hermes client and a contract.
 
 Everything runs on loopback, and each step is checked.
 """
-import os
 import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'harness'))
 from demo_bed import perform
 from exchange_replay import Exchange
-from frame import PATIENCE, PROGRAM, facts, until, write
-from oracle_bed import PAIR, Following, hermes_client, oracle_file, pair, tick_where
+from four_hosts_bed import draft, four_hosts
+from frame import PATIENCE, PROGRAM, facts, until
+from oracle_bed import PAIR, Following, hermes_client, pair, tick_where
 from pools_bed import Pools, latest_round
-from service_bed import Running
+
+FILE = 'prices.toml'
 
 
 def say(text):
@@ -26,9 +26,9 @@ def say(text):
 def show_tick(file, counted):
     """Waits for a tick of these sources, whose price must have held."""
     tick = tick_where(file, counted)
-    command = ['oracle', 'explain', os.path.basename(file), PAIR, '--seq', str(tick['seq'])]
+    command = ['oracle', 'explain', file, PAIR, '--seq', str(tick['seq'])]
     say('$ coalition ' + ' '.join(command))
-    say(subprocess.check_output([PROGRAM, *command], cwd=os.path.dirname(file), text=True, timeout=PATIENCE))
+    say(subprocess.check_output([PROGRAM, *command], text=True, timeout=PATIENCE))
     assert abs(float(tick['price']) - 2000) < 1 and not tick['stale'], tick
     return tick
 
@@ -49,29 +49,40 @@ def show_contract(folder, file, chain, tick):
     assert str(report['answer']) == tick['price'].replace('.', '')
 
 
+def start(hosts, sources, chain_file):
+    hosts.settings['prices.settings.toml'] = f'chain = "{chain_file}"\n'
+    content = {'cadence': '1s', 'pairs': [pair(sources, fresh_sources=3)], 'evm': {'deviation_bps': 50, 'heartbeat': '5s'}}
+    say(f'$ coalition compose organism prices prices.draft --key operator.key --quorum two-thirds --hosts *.host -o {FILE}')
+    say(hosts.compose('organism', 'prices', draft('prices', 'price-oracle', **content), '-o', FILE))
+    hosts.run_all(FILE)
+
+
+def show_replacement(hosts):
+    hosts.lose('west')
+    say('$ coalition host join site --at HOST --name fifth --replaces west --dir fifth\n$ coalition host agree NODE HASH    # the other three owners')
+    say(hosts.replace('west', 'fifth'))
+
+
 def demo():
-    say('1. Three members read three simulated venues, and a Uniswap V3 pool through a light client.')
-    with tempfile.TemporaryDirectory(prefix='coalition-oracle-') as folder, Exchange() as venues, Pools(folder) as pools:
+    say('1. Four owners each run a host. Each reads three simulated venues, and a Uniswap V3 pool through a light client.')
+    with four_hosts() as hosts, Exchange() as venues, Pools(str(Path.cwd())) as pools:
         pools.keep_mining()
         venues.prices.update(binance=2000.25, coinbase=1999.75, kraken=2000.5)
-        sources = [venues.source('binance', weight=2), venues.source('coinbase'), venues.source('kraken'),
-                   pools.source('uniswap-v3', window_s=60)]
-        write(folder, 'prices.settings.toml', f'chain = "{pools.chain_file}"')
-        file = oracle_file(folder, pair(sources, fresh_sources=3), cadence='1s',
-                           evm={'deviation_bps': 50, 'heartbeat': '5s'})
-        with Running(folder, file) as up:
-            file = up.organism('prices')
-            show_tick(file, [0, 1, 2, 3])
-            say('\n2. The second venue quotes ten times the price.')
-            venues.prices['coinbase'] *= 10
-            show_tick(file, [0, 2, 3])
-            say('\n3. The third venue goes down.')
-            del venues.prices['kraken']
-            tick = show_tick(file, [0, 3])
-            say("\n4. Pyth's Hermes client asks `coalition oracle serve`.")
-            show_hermes(file, tick)
-            say('\n5. `coalition oracle contract` deploys an aggregator, and `oracle relay` submits a signed report.')
-            show_contract(folder, file, pools.chain, tick)
+        start(hosts, [venues.source('binance', weight=2), venues.source('coinbase'), venues.source('kraken'),
+                      pools.source('uniswap-v3', window_s=60)], pools.chain_file)
+        show_tick(FILE, [0, 1, 2, 3])
+        say("\n2. West's machine is lost, and a new host replaces it.")
+        show_replacement(hosts)
+        say('\n3. The second venue quotes ten times the price.')
+        venues.prices['coinbase'] *= 10
+        show_tick(FILE, [0, 2, 3])
+        say('\n4. The third venue goes down.')
+        del venues.prices['kraken']
+        tick = show_tick(FILE, [0, 3])
+        say("\n5. Pyth's Hermes client asks `coalition oracle serve`.")
+        show_hermes(FILE, tick)
+        say('\n6. `coalition oracle contract` deploys an aggregator for the present hosts, and `oracle relay` submits a signed report.')
+        show_contract(str(Path.cwd()), FILE, pools.chain, tick)
 
 
 perform(demo)
