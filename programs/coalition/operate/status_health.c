@@ -1,5 +1,6 @@
 /* status_health.c - see status_health.h. */
 #include "status_health.h"
+#include "host_names.h"
 #include "json_values.h"
 #include "names.h"
 #include "target.h"
