@@ -58,7 +58,8 @@ static const char *ceremony_take(const struct lattice_ceremony *c,
                                  struct threshold_deal *by_seat, const struct lattice_deal *d)
 {
     if (!mk_id_eq(&d->ceremony, &dealing->context))
-        return "is for another organism, committee, threshold or attempt";
+        return "is for another organism, committee, threshold or attempt; give the deal of every "
+               "host, and check that all named the same hosts";
     if (lattice_record_verify(c->organism, &d->ceremony, &lattice_deal_type, d) != 0)
         return "does not have that peer's signature; get the file again";
     if (d->seat == 0 || d->seat != threshold_number(c->committee, &d->peer))

@@ -36,7 +36,7 @@ static void health_check_pairs(const struct price_oracle_member *m, struct mk_fi
     }
     if (silent > 0)
         mk_findings_add(f, MK_SEVERITY_WARNING, "no-prices",
-                        "try the sources with `coalition oracle read` and --once",
+                        "try the sources with `coalition oracle read FILE --once`",
                         "it publishes no price of %s%s, because too few sources answer or agree",
                         first, silent > 1 ? " and other pairs" : "");
 }

@@ -137,6 +137,7 @@ def seats():
         refused(h.run('north', 'doctor', 'node'), 'sent no partial')
         refused(h.join('empty', 'east'), 'this host has no seat')
         refused(h.join('wrong', 'east', '--seats', h.seats('west')), 'is not that of a host that leaves')
+        assert not [*Path(folder, 'wrong').rglob('*.seat')], 'a refused join keeps no secrets'
         shutil.copytree(h.seats('east'), Path(folder, 'partial'), ignore=shutil.ignore_patterns('*unseal*'))
         refused(h.join('half', 'east', '--seats', Path(folder, 'partial')), 'mix.unseal: this host has no seat')
         said = h.replace('east2', 'east')

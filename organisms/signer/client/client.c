@@ -417,7 +417,9 @@ int signer_client_open(struct signer_client **ret, struct mk_env *loop, struct m
     mk_list_init(&c->pending);
     rv = signer_key_init(&c->key, &file->config, reterr);
     if (rv == 0 && c->key.content.key.n == 0)
-        rv = mk_fault(reterr, MK_EINVALID, "%s has no key yet; run `coalition signer create`",
+        rv = mk_fault(reterr, MK_EINVALID,
+                      "%s has no key yet; run `coalition signer create`, or if that is done, ask "
+                      "an owner for a new handshake",
                       c->key.name);
     reference = signer_reference(&c->key, &file->notes, &file->config.acl, &arena);
     if (rv == 0)

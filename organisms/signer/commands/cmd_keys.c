@@ -106,8 +106,15 @@ static int keys_create(struct signer_session **io)
 {
     struct signer_session *twin = signer_session_with(*io, MK_BYTES(NULL, 0));
     bool keyless = (*io)->key.content.key.n == 0;
-    int status = keyless ? keys_generate(twin, io) : 0;
+    const size_t n = twin->file.notes.committee.n;
+    int status;
 
+    if (keyless && n > 0 && n != twin->key.content.committee_size)
+        coa_tool_note(
+            twin->tool,
+            "warning: %s names %zu hosts, but a key needs exactly its `committee_size` of %u",
+            twin->path, n, twin->key.content.committee_size);
+    status = keyless ? keys_generate(twin, io) : 0;
     if (status == 0)
         status = signer_session_await(*io, signer_has_shares, "the signer");
     if (status == 0 && keyless)

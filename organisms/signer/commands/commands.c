@@ -1,5 +1,6 @@
 /* commands.c - the table of `coalition signer`, and the commands for signatures and streams. */
 #include "signer/commands/commands.h"
+#include "signer/os/os.h"
 
 #include <mosaik/feed.h>
 #include <string.h>
@@ -132,7 +133,8 @@ static int command_verify(struct coa_tool *t)
 {
     struct mk_bytes body, signature;
     struct signer_session *s;
-    int status = signer_session_read(t, &s, coa_tool_word(t, "ORGANISM", 0));
+    const char *path = coa_tool_word(t, "ORGANISM", 0);
+    int status = (signer_is_folder(path) ? signer_session_open : signer_session_read)(t, &s, path);
 
     if (status == 0 && s->key.content.key.n == 0)
         return coa_tool_error(t, MK_EINVALID, "%s states no key", s->path);

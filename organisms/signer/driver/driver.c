@@ -340,9 +340,11 @@ static int driver_start(struct mk_driver *base, struct mk_host *h, struct mk_fau
     signer_vault_start(d);
     signer_wake(d);
     rv = signer_offer_start(d, reterr);
-    if (mk_host_bond(h) != NULL || d->key->content.key.n == 0)
+    if (mk_host_bond(h) != NULL)
         return rv;
     mk_host_report_health(h, signer_report_health);
+    if (d->key->content.key.n == 0)
+        return rv;
     if (rv == 0)
         rv = signer_tasks_start(d, reterr);
     if (rv == 0)

@@ -207,8 +207,14 @@ void signer_report_health(const struct mk_driver *base, struct mk_findings *f)
 {
     const struct signer_driver *d = SIGNER_DRIVER_OF(base);
     const struct signer_record *r = signer_record_of(d->m, SIGNER_CURRENT);
+    const size_t n = mk_host_roster(d->host)->peers.n;
 
-    if (r == NULL)
+    if (r == NULL && n != d->key->content.committee_size)
+        mk_findings_add(f, MK_SEVERITY_PROBLEM, "no-key",
+                        "compose it again, with as many hosts as its `committee_size`",
+                        "it can make no key: it has %zu members, and its `committee_size` is %u", n,
+                        d->key->content.committee_size);
+    if (r == NULL || d->key->content.key.n == 0)
         return;
     hosts_check_twin(d, f, r);
     hosts_check_shares(d, f, r);

@@ -6,6 +6,7 @@ import shlex
 import shutil
 from pathlib import Path
 
+from four_hosts_bed import draft, four_hosts
 from frame import main
 from hosts_bed import Hosts, ask, must
 from node_bed import fetch
@@ -197,7 +198,20 @@ def all_needed(folder):
         assert 'it must keep running' in said, said
         assert_done(agree(said, *'abd'))
         hosts.kill('d')
-        assert sign('site', b'dealt', *OPERATOR)['key'] == hosts.key
+        signed = sign('site', b'dealt', *OPERATOR)
+        assert signed['key'] == hosts.key
+        must('signer', 'verify', 'site', '--text', 'dealt', '--signature', signed['signature'])
+        assert_refused('give a listed one with --key', 'signer', 'request', 'site', '--text', 'x', *WAIT)
+
+
+def wrong_size(_folder):
+    """a signer with more hosts than its committee_size makes no key, and doctor says why"""
+    with four_hosts() as hosts:
+        content = {'threshold': 2, 'scheme': 'frost-schnorr-ed25519', 'committee_size': 3}
+        hosts.compose('organism', 'vault', draft('vault', 'signer', **content), '-o', 'vault.toml')
+        hosts.run_all('vault.toml')
+        assert 'needs exactly its `committee_size` of 3' in run('signer', 'create', 'vault.toml', '--timeout', 1).err
+        until(lambda: any(f['verdict'] == 'problem' and 'can make no key' in f['what'] for f in hosts.findings('north')), 'the problem')
 
 
 def retire_as_told(*command):
@@ -236,4 +250,4 @@ def rotation(folder):
         assert sign('moved.toml', b'moved', *OPERATOR)['key'] == key
 
 
-main(all_replaced, half_replaced, all_needed, rotation)
+main(all_replaced, half_replaced, all_needed, wrong_size, rotation)

@@ -237,6 +237,7 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
     if (rv == 0 && a->pin < COA_PIN_TRUST) /* a pin does not cover the issuers' keys */
         rv = coa_know_issuers(&a->file, &a->ids, mk_network_issuers(a->net), &fault);
     if (rv == 0) {
+        complain_as_client(a->has_key ? &a->key.peer : NULL);
         target_hint_later_hosts(a->net);
         agent_learn_society(a, target_directory(path));
         agent_learn_node(a, path);
@@ -495,7 +496,6 @@ int agent_bond_open(struct agent *a, const char *name, struct component *ret_com
     ret_component->reference.n_through = a->n_through;
     if (agent_is_only_member(a, &ret_component->reference) && !agent_has_other_peers(a))
         return agent_refuse_own_key(&ret_component->reference);
-    complain_as_client(a->has_key ? &a->key.peer : NULL);
     return complain_of(mk_bond_open(a->net, ret, &ret_component->reference, &fault), &fault);
 }
 

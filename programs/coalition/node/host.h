@@ -124,8 +124,11 @@ void host_check_sources(const struct host_plan *plan);
 
 /** The name of the key in seats/ beside a file that is this peer's, as "member-1"; NULL: none. */
 const char *host_seat(struct mk_arena *arena, const char *file, const struct mk_peer *peer);
-/** Copies a folder's seats and settings into a node's directory, and replaces none. A status. */
-int host_copy_seats(const char *from, const char *dir, struct mk_arena *arena);
+/** Copies a folder's seats and settings into a node's directory, and replaces none. It appends the
+ * paths of the new files to `created`, for host_remove_seats(). A status. */
+int host_copy_seats(struct mk_buf *created, const char *from, const char *dir,
+                    struct mk_arena *arena);
+void host_remove_seats(const struct mk_buf *created);
 /** Copies the Deployments of one folder into another. A status. */
 int host_copy_deployments(const char *from, const char *to, struct mk_arena *arena);
 /** What this peer does beside the organism's committee: by --role, by its seat's name (may be

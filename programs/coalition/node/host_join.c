@@ -349,6 +349,7 @@ int cmd_host_join(int argc, char **argv)
 {
     struct joining j = {.plan = {.dir = HOST_DIR, .self_contained = true},
                         .wish = {.timeout_ms = TIMEOUT_MS_DEFAULT}};
+    struct mk_buf seats = {0};
     int status;
 
     join_parse(&j, argc, argv);
@@ -357,9 +358,12 @@ int cmd_host_join(int argc, char **argv)
     if (status == 0)
         status = join_make_identity(&j);
     if (status == 0 && j.seats != NULL)
-        status = host_copy_seats(j.seats, j.plan.dir, &j.arena);
+        status = host_copy_seats(&seats, j.seats, j.plan.dir, &j.arena);
     if (status == 0)
         status = join_run(&j);
+    if (status != 0) /* they may be another owner's secrets, and would block the next attempt */
+        host_remove_seats(&seats);
+    mk_buf_done(&seats);
     json_decref(j.names);
     mk_buf_done(&j.text);
     mk_buf_done(&j.services);

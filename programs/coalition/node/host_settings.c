@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 const char *host_seat(struct mk_arena *arena, const char *file, const struct mk_peer *peer)
 {
@@ -41,23 +42,26 @@ static int settings_is_of_seats(const struct dirent *entry)
 }
 
 /* The owner may have adapted settings that are there already, so only a seat must be the same. */
-static int settings_copy(const char *from, const char *to)
+static int settings_copy(const char *from, const char *to, struct mk_buf *created)
 {
     struct mk_buf given = {0}, old = {0};
     struct mk_fault fault;
     int status = complain_of(read_file(from, &given, &fault), &fault);
 
-    if (status == 0 && read_file(to, &old, NULL) == MK_ENOTFOUND)
+    if (status == 0 && read_file(to, &old, NULL) == MK_ENOTFOUND) {
         status = save_file(to, mk_buf_bytes(&given), 0600);
-    else if (status == 0 && strcmp(strrchr(to, '.'), ".seat") == 0 &&
-             !mk_bytes_eq(mk_buf_bytes(&old), mk_buf_bytes(&given)))
+        mk_buf_put(created, to, strlen(to) + 1);
+    } else if (status == 0 && strcmp(strrchr(to, '.'), ".seat") == 0 &&
+               !mk_bytes_eq(mk_buf_bytes(&old), mk_buf_bytes(&given))) {
         status = complain(STATUS_CHECK, "%s exists and is another seat; name a new directory", to);
+    }
     mk_buf_wipe(&given);
     mk_buf_wipe(&old);
     return status;
 }
 
-int host_copy_seats(const char *from, const char *dir, struct mk_arena *arena)
+int host_copy_seats(struct mk_buf *created, const char *from, const char *dir,
+                    struct mk_arena *arena)
 {
     struct dirent **entries = NULL;
     const int n = scandir(from, &entries, settings_is_of_seats, alphasort);
@@ -70,11 +74,17 @@ int host_copy_seats(const char *from, const char *dir, struct mk_arena *arena)
     for (int i = 0; i < n; i++) {
         if (status == 0)
             status = settings_copy(host_path(arena, from, entries[i]->d_name),
-                                   host_path(arena, dir, entries[i]->d_name));
+                                   host_path(arena, dir, entries[i]->d_name), created);
         free(entries[i]);
     }
     free(entries);
     return status;
+}
+
+void host_remove_seats(const struct mk_buf *created)
+{
+    for (size_t at = 0; at < created->n; at += strlen((const char *)created->p + at) + 1)
+        unlink((const char *)created->p + at);
 }
 
 static const struct mk_field *settings_field(const struct mk_type *t, const char *name)
