@@ -24,11 +24,11 @@ enum mk_ask_for {
 };
 
 /** What one member says of its deployment; unverified. */
-#define MK_MEMBER_STANDING_TABLE(F, S) \
-    F(S, mk_peer, peer)                \
-    F(S, mk_bool, retired)             \
-    F(S, mk_u64, epoch)                \
-    F(S, mk_opt_peer, present_operator)
+#define MK_MEMBER_STANDING_TABLE(F, S)                             \
+    F(S, mk_peer, peer)                                            \
+    F(S, mk_bool, retired)                                         \
+    F(S, mk_u64, epoch)                 /* of its newest roster */ \
+    F(S, mk_opt_peer, present_operator) /* as its committee records it */
 MK_STRUCT_DECLARE(mk_member_standing, MK_MEMBER_STANDING_TABLE)
 
 /** A question to the members of a bond, one at a time. Zero it and set cb. It may be used again,

@@ -91,6 +91,7 @@ static json_t *handshake_open(struct handshake_folder *folder)
     if (coa_file_open(&f, HANDSHAKE_FIRST, &folder->base.loader, &fault) == 0)
         ids = handshake_ids(&f);
     FUZZ_CHECK(ids != NULL || fault.text[0] != '\0');
+    FUZZ_CHECK(ids == NULL || coa_file_check_pin(&f, MK_HEX(&MK_ZERO_ID), NULL) == MK_EIDENTITY);
     coa_coalition_file_done(&f);
     return ids;
 }
