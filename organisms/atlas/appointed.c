@@ -7,11 +7,13 @@
 #include "atlas/internal.h"
 #include "referents.h"
 
+#include <mosaik/crypto.h>
 #include <mosaik/distrust.h>
 #include <mosaik/driver.h>
 #include <mosaik/roster.h>
 
 MK_STRUCT_DEFINE(atlas_appoint, "AtlasAppoint", ATLAS_APPOINT_TABLE)
+MK_STRUCT_DEFINE(atlas_signed_appoint, "AtlasSignedAppoint", ATLAS_SIGNED_APPOINT_TABLE)
 MK_STRUCT_DEFINE(atlas_appointed, "AtlasAppointed", ATLAS_APPOINTED_TABLE)
 MK_STRUCT_DEFINE(atlas_ballot, "AtlasBallot", ATLAS_BALLOT_TABLE)
 
@@ -55,16 +57,20 @@ static int appointed_remove_cards(struct mk_apply *ap, const struct atlas_appoin
 }
 
 int atlas_apply_appoint(struct mk_apply *ap, struct atlas_appointments *x,
-                        struct atlas_member_state *m, const struct atlas_appoint *c)
+                        struct atlas_member_state *m, const struct atlas_signed_appoint *by)
 {
+    const struct atlas_appoint *c = &by->vote;
     const struct atlas_appointed *last = coa_table_find(&x->appointed, &c->member);
     const struct mk_roster *roster = mk_apply_roster(ap);
 
-    if (!mk_roster_has(roster, mk_apply_sender(ap)))
-        return mk_refuse(ap, "sender: not a member of the committee");
+    if (!mk_roster_has(roster, &by->peer) ||
+        mk_verify_record(&by->peer, ATLAS_APPOINT_TAG, mk_apply_deployment(ap),
+                         mk_encode_in(mk_apply_arena(ap), &atlas_appoint_type, c),
+                         &by->signature) != 0)
+        return mk_refuse(ap, "signature: not that of a member of the committee");
     if (c->number != (last != NULL ? last->number : 0) + 1)
         return mk_refuse(ap, "number: another appointment has counted since");
-    coa_table_put(&x->ballots, &(struct atlas_ballot){c->member, *mk_apply_sender(ap), c->next});
+    coa_table_put(&x->ballots, &(struct atlas_ballot){c->member, by->peer, c->next});
     if (appointed_count_ballots(x, roster, c) < mk_trust_quorum(mk_apply_trust(ap), roster))
         return 0;
     coa_table_remove_range(&x->ballots, coa_table_range(&x->ballots, &c->member, sizeof c->member));

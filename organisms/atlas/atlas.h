@@ -118,13 +118,20 @@ MK_STRUCT_DECLARE(atlas_set_operator, ATLAS_SET_OPERATOR_TABLE)
     F(S, mk_peer, next)           \
     F(S, mk_u64, number) /* of this appointment among the member's, from 1 */
 MK_STRUCT_DECLARE(atlas_appoint, ATLAS_APPOINT_TABLE)
+#define ATLAS_APPOINT_TAG "atlas.appoint.v1"
+/** By a peer of the roster, over ATLAS_APPOINT_TAG || module_id || pc(vote). */
+#define ATLAS_SIGNED_APPOINT_TABLE(F, S) \
+    F(S, atlas_appoint, vote)            \
+    F(S, mk_peer, peer)                  \
+    F(S, mk_signature, signature)
+MK_STRUCT_DECLARE(atlas_signed_appoint, ATLAS_SIGNED_APPOINT_TABLE)
 
-#define ATLAS_COMMAND_TABLE(F, S)                                      \
-    F(S, Publish, 0, atlas_card, publish)                              \
-    F(S, SetOperator, 1, atlas_set_operator, set_operator)             \
-    F(S, Report, 2, atlas_signed_report, report) /* from revision 1 */ \
-    F(S, Carry, 3, atlas_carried_card, carry)    /* from revision 2 */ \
-    F(S, Appoint, 4, atlas_appoint, appoint)     /* from revision 4 */
+#define ATLAS_COMMAND_TABLE(F, S)                                         \
+    F(S, Publish, 0, atlas_card, publish)                                 \
+    F(S, SetOperator, 1, atlas_set_operator, set_operator)                \
+    F(S, Report, 2, atlas_signed_report, report)    /* from revision 1 */ \
+    F(S, Carry, 3, atlas_carried_card, carry)       /* from revision 2 */ \
+    F(S, Appoint, 4, atlas_signed_appoint, appoint) /* from revision 4 */
 MK_ENUM_DECLARE(atlas_command, ATLAS_COMMAND_TABLE)
 
 /** Fills the signature, by the operator before (or the default one): over "atlas.operator.v1" ||

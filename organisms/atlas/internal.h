@@ -57,7 +57,7 @@ void atlas_appointments_init(struct atlas_appointments *ret);
 const struct atlas_appointments *atlas_appointments_of(const struct mk_machine *m);
 /** Applies the command Appoint to the state m of its member. */
 int atlas_apply_appoint(struct mk_apply *ap, struct atlas_appointments *x,
-                        struct atlas_member_state *m, const struct atlas_appoint *c);
+                        struct atlas_member_state *m, const struct atlas_signed_appoint *by);
 /** Does the state lack this peer's vote for what it has seen? */
 bool atlas_must_appoint(const struct atlas_appointments *x, struct atlas_appoint *ret,
                         const struct coa_sighting *s, const struct mk_peer *self);

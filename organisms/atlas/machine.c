@@ -181,9 +181,9 @@ static int atlas_set_operator(struct atlas *a, struct mk_apply *ap,
     return 0;
 }
 
-static int atlas_appoint(struct atlas *a, struct mk_apply *ap, const struct atlas_appoint *c)
+static int atlas_appoint(struct atlas *a, struct mk_apply *ap, const struct atlas_signed_appoint *c)
 {
-    struct atlas_member_state *m = atlas_find(a, &c->member);
+    struct atlas_member_state *m = atlas_find(a, &c->vote.member);
 
     if (m == NULL)
         return mk_refuse(ap, "member: not in this coalition's catalogue");

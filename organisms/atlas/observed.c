@@ -207,13 +207,19 @@ static bool observed_sign(struct atlas_observer *o, struct atlas_signed_report *
 static void observed_send_appointment(struct atlas_observer *o)
 {
     struct atlas_command c = {atlas_command_Appoint};
+    struct atlas_signed_appoint *by = &c.u.appoint;
     const struct coa_sighting *s;
+    struct mk_arena arena = {0};
 
+    by->peer = *mk_host_peer(o->host);
     for (size_t i = 0; !o->busy && (s = coa_referents_at(o->referents, i)) != NULL; i++) {
-        if (atlas_must_appoint(atlas_appointments_of(o->machine), &c.u.appoint, s,
-                               mk_host_peer(o->host)))
-            o->busy = mk_host_execute_value(o->host, &o->exec, &atlas_command_type, &c) == 0;
+        if (!atlas_must_appoint(atlas_appointments_of(o->machine), &by->vote, s, &by->peer))
+            continue;
+        mk_host_sign(o->host, ATLAS_APPOINT_TAG,
+                     mk_encode_in(&arena, &atlas_appoint_type, &by->vote), &by->signature);
+        o->busy = mk_host_execute_value(o->host, &o->exec, &atlas_command_type, &c) == 0;
     }
+    mk_arena_done(&arena);
 }
 
 static void observed_looked(void *arg)

@@ -299,9 +299,18 @@ static void hand_over_twice(void)
 
 static int appoint(unsigned by, uint8_t next, uint64_t number)
 {
-    return say(by, &atlas_command_type,
-               &(struct atlas_command){atlas_command_Appoint,
-                                       .u.appoint = {*atlas_subject(), t.keys[next].peer, number}});
+    struct atlas_command c = {
+        atlas_command_Appoint,
+        .u.appoint = {{*atlas_subject(), t.keys[next].peer, number}, t.keys[by].peer}};
+    struct mk_buf message = {0};
+
+    mk_buf_put_str(&message, ATLAS_APPOINT_TAG);
+    mk_buf_put(&message, &t.roster.deployment, sizeof t.roster.deployment);
+    mk_encode(&message, &atlas_appoint_type, &c.u.appoint.vote);
+    assert_int_equal(say(by, &atlas_command_type, &c), MK_EREFUSED); /* unsigned */
+    mk_sign(&t.keys[by], mk_buf_bytes(&message), &c.u.appoint.signature);
+    mk_buf_done(&message);
+    return say(CLIENT, &atlas_command_type, &c);
 }
 
 static int publish_card(unsigned operator_)

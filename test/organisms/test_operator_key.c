@@ -570,9 +570,17 @@ static int tell_atlas(const struct mk_key *by, const struct atlas_command *c)
 
 static int appoint(const struct mk_key *by, const struct mk_key *next, uint64_t number)
 {
-    return tell_atlas(
-        by, &(struct atlas_command){atlas_command_Appoint,
-                                    .u.appoint = {atlas_member()->stable_id, next->peer, number}});
+    struct atlas_command c = {
+        atlas_command_Appoint,
+        .u.appoint = {{atlas_member()->stable_id, next->peer, number}, by->peer}};
+    struct mk_buf message = {0};
+
+    mk_buf_put_str(&message, ATLAS_APPOINT_TAG);
+    mk_buf_put(&message, &t.roster.deployment, sizeof t.roster.deployment);
+    mk_encode(&message, &atlas_appoint_type, &c.u.appoint.vote);
+    mk_sign(by, mk_buf_bytes(&message), &c.u.appoint.signature);
+    mk_buf_done(&message);
+    return tell_atlas(by, &c);
 }
 
 static int publish_card(const struct mk_key *by)
