@@ -11,6 +11,7 @@
 #include "wasm/module.h"
 
 #include <coalition/bind.h>
+#include <coalition/members.h>
 #include <coalition/service.h>
 #include <internal/bond_hosts.h>
 #include <internal/freed.h>
@@ -120,20 +121,41 @@ static int components_follow(struct adding *a, const struct coa_coalition_file *
     return rv != 0 ? rv : compute_admission_follow(a->use.net, f, acl, fault);
 }
 
+static void components_hint(struct adding *a, const struct mk_reference *ref)
+{
+    for (size_t k = 0; k < ref->n_addresses; k++)
+        mk_network_hint(a->use.net, ref->addresses[k], NULL);
+}
+
+static void components_hint_lattice(struct adding *a, size_t i)
+{
+    for (unsigned k = 0; k < COA_LATTICE_ORGANISMS; k++) {
+        struct mk_reference ref;
+
+        coa_lattice_binding(a->coalition, i, k, &ref, a->arena);
+        components_hint(a, &ref);
+    }
+}
+
 /** First contacts for a driver: the committees of what its organism spans. */
-static void components_hint_spanned(struct adding *a, const struct coa_organism_refs *span)
+static void components_hint_spanned(struct adding *a, const struct coa_organism_config *own)
 {
     const struct coa_coalition_file *f = a->coalition;
 
     for (size_t i = 0; i < f->config.organisms.n; i++) {
         struct mk_reference ref = {0};
 
-        for (size_t k = 0; k < span->n; k++) {
-            if (mk_id_eq(&span->v[k].stable_id, &f->config.organisms.v[i].stable_id))
+        for (size_t k = 0; k < own->organisms.n; k++) {
+            if (mk_id_eq(&own->organisms.v[k].stable_id, &f->config.organisms.v[i].stable_id))
                 coa_organism_binding(f, i, &ref, a->arena);
         }
-        for (size_t k = 0; k < ref.n_addresses; k++)
-            mk_network_hint(a->use.net, ref.addresses[k], NULL);
+        components_hint(a, &ref);
+    }
+    for (size_t i = 0; i < f->config.lattices.n; i++) {
+        for (size_t k = 0; k < own->lattices.n; k++) {
+            if (mk_id_eq(&own->lattices.v[k].stable_id, &f->config.lattices.v[i].stable_id))
+                components_hint_lattice(a, i);
+        }
     }
 }
 
@@ -155,7 +177,7 @@ static int components_know_others(struct adding *a, const struct coa_organism_fi
     rv = components_load_beside(a, a->c->coalition, &a->coalition, &ids, fault);
     if (rv != 0)
         return rv;
-    components_hint_spanned(a, &own->config.organisms);
+    components_hint_spanned(a, &own->config);
     return components_follow(a, a->coalition, &own->config.acl, fault);
 }
 

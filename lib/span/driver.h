@@ -46,6 +46,7 @@ struct span_source {
     struct mk_bond *bond;
     struct mk_bond_watch watch;
     struct mk_bond *pinned;   /* to the committee of its pin, while that is in doubt; or NULL */
+    uint64_t opened_ns;       /* when the bond was */
     uint64_t enrolled;        /* the version of the seat's record when the bond was opened */
     struct mk_peer operator_; /* and its operator then */
     bool anchored;            /* the bond began at the roster of a member with majority trust */

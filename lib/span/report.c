@@ -8,6 +8,8 @@
 enum { METRIC_LAG_COMMITS, METRIC_LAG_SECONDS, METRIC_DATA, METRIC_LOST };
 static const struct mk_metric report_metrics[] = {SPAN_METRICS};
 
+#define REPORT_UNKNOWN_NS (15 * MK_S) /* that a source may take to be found */
+
 struct lag {
     char member[MK_ID_HEX];
     unsigned long long commits, ms;
@@ -43,6 +45,8 @@ static void report_member(const struct span_driver *d, const struct span_source 
                   span_seat_state(d->span, seat), lag.commits, lag.ms);
     if (missing > 0)
         mk_buf_printf(json, ",\"missing\":%llu", (unsigned long long)missing);
+    if (bond.state == MK_BOND_RESOLVING && mk_now(d->loop) > src->opened_ns + REPORT_UNKNOWN_NS)
+        mk_buf_put_str(json, ",\"not_found\":true");
     if (src->refused_version > 0) {
         mk_buf_printf(json, ",\"refused_version\":%llu", (unsigned long long)src->refused_version);
         trouble = "its operator has signed a Deployment that does not descend from its verified "

@@ -341,6 +341,7 @@ static void source_bind(struct span_source *src)
 
     r.operator_.v = src->operator_ = *span_seat_operator(seat);
     src->enrolled = d->version;
+    src->opened_ns = mk_now(src->driver->loop);
     src->anchored = span_has_owners(seat);
     if (mk_bond_open(mk_host_network(src->driver->host), &src->bond, &r, &fault) == 0)
         mk_bond_watch(src->bond, &src->watch);

@@ -27,7 +27,7 @@ static void health_check_pairs(const struct price_oracle_member *m, struct mk_fi
     unsigned silent = 0;
 
     for (unsigned i = 0; i < c->pairs.n; i++) {
-        const uint64_t period_ms = c->cadence_ms * c->pairs.v[i].every;
+        const uint64_t period_ms = (uint64_t)c->cadence_ms * c->pairs.v[i].every;
 
         if (mk_findings_idle_ms(f, health_last_tick_ms(mk_host_surfaces(m->host), i)) >
                 HEALTH_GRACE_MS + HEALTH_ROUNDS * period_ms &&

@@ -121,4 +121,14 @@ def accepted(h):
     assert 'refused_version' not in h.source()
 
 
-main([empty, alone, first_contact, accepted], size=8, bed=Panel)
+def not_found(h):
+    """doctor warns of an observer that knows no Deployment of its source"""
+    h.late.stop()
+    text = Path('late.toml').read_text().replace('name = "late"', 'name = "blind"')
+    Path('blind.toml').write_text(text.replace(ask('organism', 'panel0.toml')['stable_id'], 'ab' * 32))
+    h.late.configure(['{ file = "../../blind.toml" }'], '')
+    h.late.start('--found')
+    until(lambda: 'has not found its source' in run('doctor', 'blind.toml', *WAIT).out, 'the warning')
+
+
+main([empty, alone, first_contact, accepted, not_found], size=8, bed=Panel)

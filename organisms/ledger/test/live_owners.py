@@ -30,6 +30,10 @@ def start(hosts, trial):
     for owner in OWNERS:
         give_seat(owner, owner)
     hosts.run_all(FILE)
+
+    def has_found_the_lattice():
+        return all(bond['state'] != 'resolving' for node in ask('status', FILE, *WAIT)['nodes'] for bond in node['bonds'])
+    until(has_found_the_lattice, 'the hosts to find the lattice, although no client has linked the two')
     Path('user.account').touch(0o600)
     Path('user.account').write_text(json.loads(trial.wallets.read_text())['private_keys'][0])
     trial.start_proposer()

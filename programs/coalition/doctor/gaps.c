@@ -56,6 +56,17 @@ static void gaps_check_refused(struct doctor *d, const char *name, const json_t 
                 text_at(member, "member"));
 }
 
+/* Other owners may run the source, so this is a warning. */
+static void gaps_check_found(struct doctor *d, const char *name, const json_t *member)
+{
+    if (flag_at(member, "not_found"))
+        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING,
+                    "check that the source runs with a Deployment, and that the coalition's file "
+                    "names its hosts",
+                    "%s has not found its source %s (%.16s), so it observes nothing of it", name,
+                    text_at(member, "role"), text_at(member, "member"));
+}
+
 void doctor_check_gaps(struct doctor *d, const json_t *component)
 {
     const json_t *driver = json_object_get(component, "driver"), *member;
@@ -70,6 +81,7 @@ void doctor_check_gaps(struct doctor *d, const json_t *component)
         bool exact;
 
         gaps_check_refused(d, name, member);
+        gaps_check_found(d, name, member);
         if (missing <= 0 || !gaps_is_id(id))
             continue;
         exact = gaps_describe(&gaps, driver, id);
