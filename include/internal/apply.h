@@ -2,7 +2,17 @@
 #ifndef INTERNAL_APPLY_H
 #define INTERNAL_APPLY_H
 
+#include <mosaik/cause.h>
 #include <mosaik/machine.h>
+
+/** mk_refuse() for a refusal that is not a rule's own. From protocol 8 the cause is replicated, so
+ * changing it takes a revision, as changing the text does. */
+int mk_refuse_for(struct mk_apply *a, enum mk_cause cause, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/** The same with a fault's text and cause. One without a cause counts as a rule's. */
+int mk_refuse_with(struct mk_apply *a, const struct mk_fault *why);
+/** The refusal that the command has just been given, as a fault. Returns MK_EREFUSED. */
+int mk_apply_refusal(const struct mk_apply *a, struct mk_fault *ret);
 
 /** Stops this member before it answers, signs or stores the result of the present entry. A replay
  * ends with the same text, which is copied. */

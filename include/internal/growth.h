@@ -22,6 +22,15 @@
 #define MK_LATER_VARIANT \
     "unknown variant; if a later revision added it, fetch the new handshake or update your types"
 
+/* Gives a decoder's fault its cause, and is err. A module's guest library has no use for causes,
+ * and leaves them out so that the same source keeps giving the same module. */
+#ifdef MK_WITHOUT_CAUSES
+#define MK_NO_VARIANT(fault, is_open, err) (err)
+#else
+#define MK_NO_VARIANT(fault, is_open, err) mk_fault_no_variant(fault, is_open, err)
+int mk_fault_no_variant(struct mk_fault *f, bool is_open, int err);
+#endif
+
 /* In the warning of a member that refuses a composite of an older release, before the surface. */
 #define MK_PHRASE_OLDER_READER "runs an older release, and waits for"
 

@@ -70,6 +70,7 @@
 #define MK_PROTOCOL_COMEBACK 8u /* a member that has left asks whether the state fits again */
 #define MK_PROTOCOL_CANCEL 8u   /* and a member refuses a writer before that signs anything */
 #define MK_PROTOCOL_ABSENT 8u   /* a member tells a refused writer who is absent */
+#define MK_PROTOCOL_CAUSES 8u   /* an error travels with its cause, also in a stored outcome */
 #define MK_PROTOCOL_DESCENT 8u  /* evidence must continue the verified rosters of its source */
 
 #endif

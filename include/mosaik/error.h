@@ -57,8 +57,8 @@ struct mk_fault {
     char text[MK_FAULT_MAX];
 };
 
-/* Causes without a code of their own, which programs recognise by these phrases in a fault's text.
- * They travel between builds of different versions, so they never change. */
+/* Programs of earlier releases look for these phrases in a fault's text, so they never change.
+ * Newer ones ask for the cause (cause.h). */
 #define MK_PHRASE_CLAUSE "clause "                     /* an ACL refused; its number follows */
 #define MK_PHRASE_NO_TICKET "the peer shows no ticket" /* to a clause that wants one */
 #define MK_PHRASE_NOT_RUN "is not run here"            /* of a deployment */
@@ -73,6 +73,10 @@ const char *mk_strerror(int err);
  * so that `return mk_fault(f, MK_EINVALID, "...")` reads well. */
 int mk_fault(struct mk_fault *f, int err, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/** mk_fault() for a text that passes `inner` on: f gets its cause, effect and words
+ * (cause.h). inner may be NULL, or f itself. */
+int mk_fault_from(struct mk_fault *f, int err, const struct mk_fault *inner, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
 
 #ifdef __cplusplus
 }

@@ -148,8 +148,8 @@ void organism_run_shorten_answer(struct organism_run *r, const struct coa_handle
     if (r->kind == ORGANISM_QUERY && r->machine->older_client && mk_type_newest(h->answer) != NULL)
         variant = mk_value_after(h->answer, mk_decode_in(&r->arena, h->answer, r->answer), 0);
     if (variant != NULL)
-        coa_refuse(
-            &r->context,
+        organism_refuse(
+            r, MK_CAUSE_LATER_VARIANT,
             "answer: it has the variant %.40s of revision %u; upgrade this client, and fetch "
             "the new handshake",
             variant->name, variant->since);

@@ -133,7 +133,7 @@ static bool machine_is_paused(struct organism_run *r)
     s = machine_suspect(r);
     if (organism_penalties_admit(&m->penalties, &s, m->time_ms, &why) == 0)
         return false;
-    coa_refuse(&r->context, "%s", why.text);
+    organism_refuse(r, MK_CAUSE_PAUSED, "%s", why.text);
     return true;
 }
 
@@ -238,7 +238,7 @@ static void machine_run(struct organism_run *r, struct mk_apply *a, const char *
     const struct coa_handler *h = organism_handler(r->machine->organism, r->kind, r->index);
 
     if (r->machine->halted) {
-        coa_refuse(&r->context, "halted: this member has stopped");
+        organism_refuse(r, MK_CAUSE_REFUSED, "halted: this member has stopped");
         return;
     }
     if (machine_is_paused(r))
@@ -273,14 +273,15 @@ static void machine_call(struct organism_run *r, struct mk_apply *a, uint64_t ta
 
     if (in.failed || h == NULL || h->since > r->context.revision ||
         (full && !organism_has_full_answer(h, r->context.revision))) {
-        coa_refuse(&r->context, "command: unknown variant at revision %u", r->context.revision);
+        organism_refuse(r, MK_CAUSE_UNKNOWN_COMMAND, "command: unknown variant at revision %u",
+                        r->context.revision);
         return;
     }
     r->index = (unsigned)index;
     r->input = MK_BYTES(in.p, in.n);
     input = organism_run_arguments(r, h);
     if (input == NULL)
-        coa_refuse(&r->context, "command: the arguments do not fit its layout");
+        organism_refuse(r, MK_CAUSE_BAD_ARGUMENTS, "command: the arguments do not fit its layout");
     else
         machine_run(r, a, h->name, h->rule, input);
     if (!full)
@@ -375,7 +376,7 @@ int organism_machine_observe(struct organism_machine *m, struct mk_apply *a, uns
     r.context.source = member;
     value = organism_run_commit_value(&r, s, m->in_test);
     if (value == NULL)
-        coa_refuse(&r.context, "source: the commit does not fit its layout");
+        organism_refuse(&r, MK_CAUSE_BAD_ARGUMENTS, "source: the commit does not fit its layout");
     else
         machine_run(&r, a, s->surface.name, s->rule, value);
     machine_pace_source(&r, a);
@@ -455,7 +456,8 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
     if ((tag == ORGANISM_TAG_TEST_SOURCE || tag == ORGANISM_TAG_TEST_GAP) && m->in_test)
         return machine_apply_test_source(m, a, tag, in);
     if (m->time_ms == 0)
-        return mk_refuse(a, "starting: the members have not agreed on the time yet; try again");
+        return mk_refuse_for(a, MK_CAUSE_STARTING,
+                             "starting: the members have not agreed on the time yet; try again");
     if (tag == ORGANISM_TAG_APPROVE && m->organism->n_modules > 0)
         return organism_succession_approve(m, a, in);
     if (mk_apply_require_writer(a) != 0)
@@ -468,7 +470,7 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
     if (r.result == ORGANISM_OK)
         mk_answer(a, r.answer);
     else
-        rv = mk_refuse(a, "%s", r.why);
+        rv = mk_refuse_for(a, organism_run_cause(&r), "%s", r.why);
     mk_arena_done(&r.arena);
     return rv;
 }
@@ -486,7 +488,7 @@ static int machine_query(struct mk_machine *base, const struct mk_surfaces *s,
     if (r.result == ORGANISM_OK)
         mk_buf_put(answer, r.answer.p, r.answer.n);
     else
-        rv = mk_fault(reterr, MK_EREFUSED, "%s", r.why);
+        rv = mk_fault_for(reterr, MK_EREFUSED, organism_run_cause(&r), "%s", r.why);
     mk_arena_done(&r.arena);
     return rv;
 }

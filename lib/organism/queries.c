@@ -11,8 +11,10 @@ const struct mk_peer *coa_caller(struct coa_context *c)
     if (caller != NULL)
         return caller;
     if (r->kind == ORGANISM_QUERY)
-        coa_refuse(c, "caller: unknown, because a member of an older release passed this query on; "
-                      "its owner must upgrade it");
+        organism_refuse(
+            organism_run_of(c), MK_CAUSE_REFUSED,
+            "caller: unknown, because a member of an older release passed this query on; "
+            "its owner must upgrade it");
     else
         coa_fail(c, "only a command or a query has a caller");
     return &nobody;

@@ -66,15 +66,40 @@ static int run_end(struct coa_context *c, enum organism_result result, const cha
     return MK_EREFUSED;
 }
 
-int coa_refuse(struct coa_context *c, const char *fmt, ...)
+__attribute__((format(printf, 3, 0))) static void
+run_refuse(struct organism_run *r, enum mk_cause cause, const char *fmt, va_list ap)
 {
     char text[MK_RULE_MAX];
+
+    vsnprintf(text, sizeof text, fmt, ap);
+    if (r->result == ORGANISM_OK)
+        r->refused_for = cause;
+    run_end(&r->context, ORGANISM_REFUSED, text);
+}
+
+int coa_refuse(struct coa_context *c, const char *fmt, ...)
+{
     va_list ap;
 
     va_start(ap, fmt);
-    vsnprintf(text, sizeof text, fmt, ap);
+    run_refuse(organism_run_of(c), MK_CAUSE_RULE, fmt, ap);
     va_end(ap);
-    return run_end(c, ORGANISM_REFUSED, text);
+    return MK_EREFUSED;
+}
+
+int organism_refuse(struct organism_run *r, enum mk_cause cause, const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    run_refuse(r, cause, fmt, ap);
+    va_end(ap);
+    return MK_EREFUSED;
+}
+
+enum mk_cause organism_run_cause(const struct organism_run *r)
+{
+    return r->result == ORGANISM_REFUSED ? r->refused_for : MK_CAUSE_RULE_FAILED;
 }
 
 int coa_fail(struct coa_context *c, const char *why)
@@ -197,7 +222,8 @@ bool organism_run_range_next(struct organism_run *r, unsigned map, const struct 
 
 void organism_run_refuse_long_key(struct organism_run *r)
 {
-    coa_refuse(&r->context, "size: a key of an ordered map has over %u bytes", MK_SORT_KEY_MAX);
+    organism_refuse(r, MK_CAUSE_TOO_LARGE, "size: a key of an ordered map has over %u bytes",
+                    MK_SORT_KEY_MAX);
 }
 
 static bool run_can_store(const struct organism_run *r, const struct organism_change *change)
@@ -220,11 +246,12 @@ void organism_run_write(struct organism_run *r, struct organism_change change)
     else if (!run_can_store(r, &change))
         organism_run_refuse_long_key(r);
     else if (change.key.n > MK_KEY_MAX)
-        coa_refuse(&r->context, "size: a key has over %u bytes", MK_KEY_MAX);
+        organism_refuse(r, MK_CAUSE_TOO_LARGE, "size: a key has over %u bytes", MK_KEY_MAX);
     else if (change.value.n > MK_VALUE_MAX)
-        coa_refuse(&r->context, "size: a value has over %u bytes", MK_VALUE_MAX);
+        organism_refuse(r, MK_CAUSE_TOO_LARGE, "size: a value has over %u bytes", MK_VALUE_MAX);
     else if (r->written_bytes > ORGANISM_WRITTEN_MAX)
-        coa_refuse(&r->context, "size: the changes have over %u bytes", ORGANISM_WRITTEN_MAX);
+        organism_refuse(r, MK_CAUSE_TOO_LARGE, "size: the changes have over %u bytes",
+                        ORGANISM_WRITTEN_MAX);
     organism_changes_add(&r->changes, change);
     organism_state_count(r, &change);
 }
@@ -232,7 +259,7 @@ void organism_run_write(struct organism_run *r, struct organism_change change)
 void organism_run_answer(struct organism_run *r, struct mk_bytes answer)
 {
     if (answer.n > MK_ANSWER_MAX)
-        coa_refuse(&r->context, "size: the answer has over %u bytes", MK_ANSWER_MAX);
+        organism_refuse(r, MK_CAUSE_TOO_LARGE, "size: the answer has over %u bytes", MK_ANSWER_MAX);
     r->answer = answer;
 }
 
@@ -264,7 +291,8 @@ void coa_set_timer(struct coa_context *c, struct mk_str name, uint64_t at_ms)
         coa_fail(c, "the name of a timer is not UTF-8");
     if (at_ms != COA_NEVER && !organism_timers_has(timers, key) &&
         timers->by_name.n + ++r->new_timers > ORGANISM_TIMERS_MAX)
-        coa_refuse(c, "full: %u timers are set", ORGANISM_TIMERS_MAX);
+        organism_refuse(organism_run_of(c), MK_CAUSE_FULL, "full: %u timers are set",
+                        ORGANISM_TIMERS_MAX);
     /* A timer that sets itself into the past must not run again in the same step. */
     at_ms = mk_max(at_ms, mk_add_sat(c->time_ms, 1));
     organism_run_write(r, (struct organism_change){ORGANISM_SET_TIMER, .key = key, .at_ms = at_ms});

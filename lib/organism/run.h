@@ -29,7 +29,8 @@ struct organism_run {
     struct organism_changes changes;
     size_t written_bytes, new_timers;
     enum organism_result result;
-    const char *why; /* of any result but ORGANISM_OK */
+    const char *why;           /* of any result but ORGANISM_OK */
+    enum mk_cause refused_for; /* of ORGANISM_REFUSED: MK_CAUSE_RULE if `why` is the author's */
     enum mk_run_cause halt_cause;
     const char *cause;    /* of ORGANISM_HALTED, in words that anybody may read; or NULL */
     bool skipped;         /* of ORGANISM_FAILED: the run did not finish, here or on most members */
@@ -45,6 +46,12 @@ struct organism_run {
     bool expensive;           /* the module used over a hundredth of its fuel */
     struct mk_arena arena;
 };
+
+/** coa_refuse() for the library's own refusals. */
+int organism_refuse(struct organism_run *r, enum mk_cause cause, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/** Of a run that did not end with ORGANISM_OK. */
+enum mk_cause organism_run_cause(const struct organism_run *r);
 
 static inline struct organism_run *organism_run_of(struct coa_context *c)
 {

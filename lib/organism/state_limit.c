@@ -174,7 +174,7 @@ static void limit_judge_midway(struct organism_run *r)
     mk_guard_keep_reserve(); /* also in a replay, since the quorum may not have run the rest */
     r->need = (uint64_t)growth;
     r->reused = mk_arena_take(&r->arena, ORGANISM_SURFACES_MAX * sizeof *r->reused);
-    coa_refuse(&r->context, "full: the changes do not fit");
+    organism_refuse(r, MK_CAUSE_FULL, "full: the changes do not fit");
 }
 
 void organism_state_count(struct organism_run *r, const struct organism_change *change)
@@ -224,6 +224,7 @@ static void limit_refuse_for_committee(struct organism_run *r, const struct mk_a
 
     mk_apply_room_refusal(a, &r->room, rule);
     r->result = ORGANISM_REFUSED;
+    r->refused_for = MK_CAUSE_NO_ROOM;
     r->why = mk_arena_printf(&r->arena, "%s", rule);
 }
 
@@ -245,11 +246,11 @@ static void limit_judge(struct organism_run *r, const struct mk_apply *a)
     if (r->need <= in_module)
         limit_refuse_for_committee(r, a);
     else
-        coa_refuse(&r->context,
-                   "full: the state would exceed its module's limit of %" PRIu64
-                   " bytes; delete data, "
-                   "or upgrade to a module with a higher limit",
-                   organism_module_in_force(r->machine)->state_limit);
+        organism_refuse(r, MK_CAUSE_FULL,
+                        "full: the state would exceed its module's limit of %" PRIu64
+                        " bytes; delete data, "
+                        "or upgrade to a module with a higher limit",
+                        organism_module_in_force(r->machine)->state_limit);
 }
 
 void organism_state_enforce(struct organism_run *r, const struct mk_apply *a)

@@ -35,7 +35,8 @@ static uint64_t state_caller(struct wasm_host *h, const struct wasm_argument *a)
 static bool state_admits(struct wasm_host *h, struct wasm_argument a)
 {
     if (a.n > WASM_ARGUMENT_MAX)
-        coa_refuse(&h->run->context, "size: a value has over %u bytes", MK_VALUE_MAX);
+        organism_refuse(h->run, MK_CAUSE_TOO_LARGE, "size: a value has over %u bytes",
+                        MK_VALUE_MAX);
     return a.n <= WASM_ARGUMENT_MAX;
 }
 
@@ -198,7 +199,8 @@ static uint64_t state_answer(struct wasm_host *h, const struct wasm_argument *a)
 static uint64_t state_set_timer(struct wasm_host *h, const struct wasm_argument *a)
 {
     if (++h->run->n_set_timers > STATE_SET_TIMERS_MAX) {
-        coa_refuse(&h->run->context, "size: a rule may set timers %u times", STATE_SET_TIMERS_MAX);
+        organism_refuse(h->run, MK_CAUSE_TOO_LARGE, "size: a rule may set timers %u times",
+                        STATE_SET_TIMERS_MAX);
         h->stop = WASM_STOP_DECIDED;
     } else if (state_admits(h, a[0])) {
         coa_set_timer(&h->run->context, wasm_text(a[0]), a[1].n);

@@ -176,7 +176,7 @@ int board_adopt(struct board_machine *b, struct mk_apply *a, const struct board_
     if (!board_archives(b) || board_archive_pending_of(&b->archive, host) >= BOARD_PENDING_OF_HOST)
         return mk_refuse(a, "full: the archive takes no more of this host's records yet");
     if (mk_apply_lacks_room(a, why))
-        return mk_refuse(a, "%s", why);
+        return mk_refuse_for(a, MK_CAUSE_NO_ROOM, "%s", why);
     if (board_parts_join(b, a, &offered, part) != 0)
         return MK_EREFUSED;
     if (offered.n == 0)

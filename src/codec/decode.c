@@ -302,14 +302,14 @@ static int decode_enum(struct input *in, const struct mk_type *t, void *ret)
 {
     const struct mk_field *variant;
     mk_u128_d tag;
-    int rv;
+    const char *why = in->open ? MK_LATER_VARIANT : "unknown variant";
+    int rv = decode_varint(in, 32, &tag);
 
-    rv = decode_varint(in, 32, &tag);
     if (rv != 0)
         return rv;
     variant = mk_variant_of(t, (uint64_t)tag);
     if (variant == NULL || variant->since > in->revision)
-        return decode_fail(in, MK_EMALFORMED, in->open ? MK_LATER_VARIANT : "unknown variant");
+        return MK_NO_VARIANT(in->reterr, in->open, decode_fail(in, MK_EMALFORMED, why));
     *(uint32_t *)ret = (uint32_t)tag;
     if (mk_variant_payload(variant) == NULL)
         return 0;

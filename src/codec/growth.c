@@ -83,11 +83,6 @@ void mk_surface_open(struct mk_surface_spec *io, struct mk_arena *a)
     io->value = mk_type_open(io->value, a);
 }
 
-bool mk_is_later_variant(const struct mk_fault *fault)
-{
-    return strstr(fault->text, MK_LATER_VARIANT) != NULL;
-}
-
 const struct mk_field *mk_value_after(const struct mk_type *t, const void *value, uint16_t revision)
 {
     const struct mk_ids *seq = value; /* all seqs have this shape */

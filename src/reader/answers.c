@@ -10,7 +10,9 @@
 
 #include "base/planted.h"
 
+#include <internal/cause.h>
 #include <internal/code.h>
+#include <internal/outcome.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -87,13 +89,11 @@ static void answers_call_answer(struct mk_client_call *k, const struct mk_outcom
         answers_call_again(k, status, o->rule);
         return;
     }
-    mk_fault(&fault, status, "%.*s", (int)o->rule.n, o->rule.p);
-    if (k->absent.n > 0 && strstr(fault.text, MK_PHRASE_LACKS_ROOM) != NULL)
-        mk_fault(&fault, status, "%.*s%.*s", (int)o->rule.n, o->rule.p, (int)k->absent.n,
-                 (const char *)k->absent.p);
-    if (o->rule.n == 0)
-        mk_fault(&fault, status, "%s", mk_strerror(status));
-    if (mk_refusal_carries(o->rule))
+    mk_outcome_fault(o, &fault);
+    if (k->absent.n > 0 && mk_fault_cause(&fault) == MK_CAUSE_NO_ROOM)
+        mk_fault_from(&fault, status, &fault, "%s%.*s", fault.text, (int)k->absent.n,
+                      (const char *)k->absent.p);
+    if (mk_fault_is_carried(&fault))
         mk_chooser_advise(&k->client->chooser, &fault);
     mk_client_call_end(k, status, NULL, &fault);
 }

@@ -4,6 +4,7 @@
 #include "base/protocol.h"
 #include "state/state_int.h"
 
+#include <internal/apply.h>
 #include <internal/libc.h>
 
 #include <string.h>
@@ -122,8 +123,9 @@ int mk_apply_require_writer(struct mk_apply *a)
 {
     if (a->sender == NULL || !mk_state_omits_writer(a->s, a->sender))
         return 0;
-    return mk_refuse(a, MK_ACCESS_UNLISTED "; a host, too, must be admitted with `coalition "
-                                           "writers --admit`");
+    return mk_refuse_for(a, MK_CAUSE_NOT_WRITER,
+                         MK_ACCESS_UNLISTED "; a host, too, must be admitted with `coalition "
+                                            "writers --admit`");
 }
 
 uint64_t mk_state_access_version(const struct mk_state *s)

@@ -119,16 +119,17 @@ int mk_cap_admit(struct mk_apply *a, const struct mk_cap *cap, const struct mk_p
     char rule[MK_RULE_MAX];
 
     if (more > 0 && mk_apply_lacks_room(a, rule) && !cap_ignores_headroom(a))
-        return mk_refuse(a, "%s", rule);
+        return mk_refuse_for(a, MK_CAUSE_NO_ROOM, "%s", rule);
     if (mk_apply_is_operator(a, writer)
             ? cap_fits(cap->used, more, mk_add_sat(cap->allowed, mk_cap_reserve(cap)))
             : mk_cap_has_share(cap, own, more))
         return 0;
     if (cap_fits(cap->used, more, cap->allowed))
-        return mk_refuse(a, "full: this key has its share, %" PRIu64 " of %" PRIu64 " %s; %s", own,
-                         cap->allowed, cap->name, cap->remedy);
-    return mk_refuse(a, "full: %" PRIu64 " of %" PRIu64 " %s are in use; %s", cap->used,
-                     cap->allowed, cap->name, cap->remedy);
+        return mk_refuse_for(a, MK_CAUSE_FULL,
+                             "full: this key has its share, %" PRIu64 " of %" PRIu64 " %s; %s", own,
+                             cap->allowed, cap->name, cap->remedy);
+    return mk_refuse_for(a, MK_CAUSE_FULL, "full: %" PRIu64 " of %" PRIu64 " %s are in use; %s",
+                         cap->used, cap->allowed, cap->name, cap->remedy);
 }
 
 uint64_t mk_cap_member_limit(const struct mk_apply *a, uint64_t allowed)

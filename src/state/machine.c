@@ -9,6 +9,9 @@
 #include <mosaik/distrust.h>
 
 #include <stdarg.h>
+#include <internal/apply.h>
+#include <internal/outcome.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -83,17 +86,49 @@ static void machine_cut_to_utf8(char *text)
         text[--n] = 0;
 }
 
+__attribute__((format(printf, 3, 0))) static void
+machine_refuse(struct mk_apply *a, enum mk_cause cause, const char *fmt, va_list ap)
+{
+    MK_ASSERT(!a->mutated);
+    vsnprintf(a->rule, sizeof a->rule, fmt, ap);
+    machine_cut_to_utf8(a->rule);
+    a->cause = (struct mk_cause_tag){{(uint8_t)cause}};
+    a->refused = true;
+}
+
 int mk_refuse(struct mk_apply *a, const char *fmt, ...)
 {
     va_list ap;
 
-    MK_ASSERT(!a->mutated);
     va_start(ap, fmt);
-    vsnprintf(a->rule, sizeof a->rule, fmt, ap);
+    machine_refuse(a, MK_CAUSE_RULE, fmt, ap);
     va_end(ap);
-    machine_cut_to_utf8(a->rule);
-    a->refused = true;
     return MK_EREFUSED;
+}
+
+int mk_refuse_for(struct mk_apply *a, enum mk_cause cause, const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    machine_refuse(a, cause, fmt, ap);
+    va_end(ap);
+    return MK_EREFUSED;
+}
+
+int mk_refuse_with(struct mk_apply *a, const struct mk_fault *why)
+{
+    mk_refuse(a, "%s", why->text);
+    if (mk_fault_cause(why) != MK_CAUSE_NONE)
+        a->cause = mk_cause_tag_of(why);
+    return MK_EREFUSED;
+}
+
+int mk_apply_refusal(const struct mk_apply *a, struct mk_fault *ret)
+{
+    MK_ASSERT(a->refused);
+    return mk_fault_received(ret, MK_EREFUSED, MK_OLDER_OUTCOME, mk_str_of(a->rule),
+                             MK_BYTES(a->cause.b, sizeof a->cause.b));
 }
 
 void mk_answer(struct mk_apply *a, struct mk_bytes answer)
@@ -256,4 +291,23 @@ void mk_outcome_put(struct mk_buf *out, int err, const char *rule, struct mk_byt
 void mk_outcome_plain(struct mk_buf *out, int err, const char *rule)
 {
     mk_outcome_put(out, err, rule, MK_BYTES(NULL, 0), 0, MK_BYTES(NULL, 0));
+}
+
+void mk_outcome_put_tagged(struct mk_buf *out, int err, const char *rule, struct mk_cause_tag tag)
+{
+    mk_outcome_put(out, err, rule, MK_BYTES(NULL, 0), 0,
+                   MK_BYTES(tag.b, err != 0 ? sizeof tag.b : 0));
+}
+
+void mk_outcome_put_fault(struct mk_buf *out, int err, const struct mk_fault *why)
+{
+    mk_outcome_put_tagged(out, err, why->text, mk_cause_tag_of(why));
+}
+
+void mk_state_put_refusal(struct mk_state *s, int err, const char *rule, struct mk_cause_tag tag)
+{
+    if (s->level >= MK_PROTOCOL_CAUSES)
+        mk_outcome_put_tagged(&s->outcome, err, rule, tag);
+    else
+        mk_outcome_plain(&s->outcome, err, rule);
 }

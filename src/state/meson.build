@@ -1,5 +1,5 @@
 mosaik_src += files('cap.c', 'deployment.c', 'entry.c', 'evidence.c', 'evidence_descent.c', 'evidence_machine.c', 'image.c',
-                    'machine.c', 'points.c', 'retirement.c', 'rosters.c', 'sessions.c', 'state.c', 'table.c',
+                    'machine.c', 'outcome.c', 'points.c', 'retirement.c', 'rosters.c', 'sessions.c', 'state.c', 'table.c',
                     'revision.c', 'values.c')
 mosaik_src += files('capacity.c', 'filling.c', 'restore.c', 'room.c', 'slices.c')
 mosaik_src += files('access.c', 'erasure.c', 'headroom.c', 'ordering.c', 'reconfigure.c', 'runs.c', 'skips.c', 'statements.c')

@@ -5,6 +5,7 @@
 #include "base/protocol.h"
 #include "state/state_int.h"
 
+#include <internal/cause.h>
 #include <mosaik/node.h>
 
 #define AWAITED_MS_MAX (1ull << 43) /* the year 2248: later times do not fit a timer */
@@ -48,7 +49,10 @@ int mk_state_retired_fault(const struct mk_state *s, struct mk_fault *reterr)
 
     if (!mk_state_carries(s, &successor))
         return mk_retired_fault(reterr, mk_state_marker(s));
-    return mk_fault(reterr, MK_ERETIRED, MK_CARRY_RULE ": deployment %s", MK_HEX(&successor));
+    mk_fault_for(reterr, MK_ERETIRED, MK_CAUSE_RETIRED, MK_CARRY_RULE ": deployment %s",
+                 MK_HEX(&successor));
+    mk_fault_set_carried(reterr);
+    return MK_ERETIRED;
 }
 
 bool mk_marker_continues(struct mk_bytes marker, const struct mk_id *stable_id)

@@ -4,6 +4,8 @@
 #include "state/revision.h"
 #include "state/state_int.h"
 
+#include <internal/apply.h>
+#include <internal/outcome.h>
 #include <internal/solo.h>
 #include <mosaik/outcome.h>
 
@@ -76,8 +78,12 @@ int mk_solo_execute(struct mk_solo *s, struct mk_bytes *ret_answer, const struct
     rv = mk_decode(&o, &mk_outcome_type, mk_buf_bytes(&s->state->outcome), &arena, NULL);
     MK_ASSERT(rv == 0);
     mk_arena_done(&arena);
-    if (o.status != 0)
-        return mk_fault(reterr, -(int)o.status, "%.*s", (int)o.rule.n, o.rule.p);
+    if (o.status != 0) {
+        mk_outcome_fault(&o, reterr);
+        if (s->state->apply.refused) /* below protocol 8 the outcome lacks the cause */
+            mk_apply_refusal(&s->state->apply, reterr);
+        return -(int)o.status;
+    }
     *ret_answer = o.answer;
     return 0;
 }

@@ -23,6 +23,7 @@
 #include "state/state_int.h"
 #include "state/writes.h"
 
+#include <internal/apply.h>
 #include <internal/code_hooks.h>
 
 #include <string.h>
@@ -217,7 +218,8 @@ static int state_refuse_retired(struct mk_apply *a)
     struct mk_fault fault;
     int rv = mk_state_retired_fault(a->s, &fault);
 
-    mk_refuse(a, "%s", fault.text);
+    mk_fault_set_cause(&fault, MK_CAUSE_RETIRED);
+    mk_refuse_with(a, &fault);
     return rv;
 }
 
@@ -235,7 +237,7 @@ void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_appl
     if (mk_state_retired(s))
         rv = state_refuse_retired(a);
     else if (mk_state_bars(s, &x->sender))
-        rv = mk_refuse(a, MK_ACCESS_UNLISTED);
+        rv = mk_refuse_for(a, MK_CAUSE_NOT_WRITER, MK_ACCESS_UNLISTED);
     else if (mk_headroom_take_vote(s, &x->sender, x->command) ||
              mk_capacity_take(s, &x->sender, x->command))
         rv = 0;
@@ -247,18 +249,21 @@ void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_appl
     if (rv == 0)
         mk_outcome_put(&s->outcome, 0, "", mk_buf_bytes(&a->refs), a->n_refs,
                        mk_buf_bytes(&a->answer));
+    else if (a->refused)
+        mk_state_put_refusal(s, rv, a->rule, a->cause);
     else
-        mk_outcome_plain(&s->outcome, rv, a->refused ? a->rule : mk_strerror(rv));
+        mk_state_put_refusal(s, rv, mk_strerror(rv), MK_TAG_OF(NONE));
     ret->changed = a->changed;
     ret->cited = a->cited;
     ret->n_cited = a->n_cited;
 }
 
-static void state_turn_away(struct mk_state *s, struct mk_applied *ret, int status, const char *why)
+static void state_turn_away(struct mk_state *s, struct mk_applied *ret, int status,
+                            struct mk_cause_tag tag, const char *why)
 {
     ret->refused = true;
     mk_buf_clear(&s->outcome);
-    mk_outcome_plain(&s->outcome, status, why);
+    mk_outcome_put_tagged(&s->outcome, status, why, tag); /* no session or receipt keeps it */
 }
 
 static void state_run_unsigned(struct mk_state *s, const struct mk_execute *x,
@@ -268,18 +273,25 @@ static void state_run_unsigned(struct mk_state *s, const struct mk_execute *x,
     const bool retired = mk_state_retired(s);
 
     if (mk_state_tolerates_liars(s) && !MK_PLANTED(UNSIGNED_WRITE)) {
-        state_turn_away(s, ret, MK_ENOTSUP, MK_WRITE_UNSIGNED);
+        state_turn_away(s, ret, MK_ENOTSUP, MK_TAG_OF(UNSIGNED), MK_WRITE_UNSIGNED);
         return;
     }
     if (!retired && !mk_sessions_accepts(&s->sessions, &x->sender, x->session) &&
         !mk_roster_has(&s->roster, &x->sender)) {
-        state_turn_away(s, ret, MK_EFULL, MK_SESSIONS_FULL);
+        state_turn_away(s, ret, MK_EFULL, MK_TAG_OF(BUSY), MK_SESSIONS_FULL);
         return;
     }
     mk_state_run(s, x, ret);
     mk_sessions_keep(&s->sessions, &x->sender, x->session, x->number, s->time_ms,
                      mk_buf_bytes(&s->outcome));
     mk_sessions_trim(&s->sessions, retired ? MK_PROTOCOL_SESSIONS : s->level);
+    /* No receipt covers what this sender is told, so it gets the cause at any level. */
+    if (s->outcome.p[0] != 0 && s->apply.refused) {
+        const int err = -(int)s->outcome.p[0];
+
+        mk_buf_clear(&s->outcome);
+        mk_outcome_put_tagged(&s->outcome, err, s->apply.rule, s->apply.cause);
+    }
 }
 
 static void state_apply_execute(struct mk_state *s, const struct mk_execute *x,
@@ -300,10 +312,11 @@ static void state_apply_execute(struct mk_state *s, const struct mk_execute *x,
         mk_buf_put(&s->outcome, first.p, first.n);
         break;
     case MK_SESSION_UNKNOWN:
-        state_turn_away(s, ret, MK_EUNKNOWN,
-                        mk_sessions_never_applied(&s->sessions, &x->sender, x->session, x->number)
-                            ? MK_SESSION_NEVER_APPLIED
-                            : "this session's answer is not kept any more");
+        if (mk_sessions_never_applied(&s->sessions, &x->sender, x->session, x->number))
+            state_turn_away(s, ret, MK_EUNKNOWN, MK_TAG_OF(EXPIRED), MK_SESSION_NEVER_APPLIED);
+        else
+            state_turn_away(s, ret, MK_EUNKNOWN, MK_TAG_OF(NONE),
+                            "this session's answer is not kept any more");
         break;
     }
     ret->outcome = mk_buf_bytes(&s->outcome);
@@ -606,13 +619,21 @@ struct mk_machine *mk_state_machine(struct mk_state *s)
 int mk_state_query(struct mk_state *s, struct mk_bytes query, struct mk_buf *answer,
                    struct mk_fault *reterr)
 {
+    struct mk_fault why = {{0}};
+    int rv;
+
     MK_ASSERT(mk_state_is_idle(s));
     if (mk_state_over(s))
         return mk_state_retired_fault(s, reterr);
     if (s->machine->ops->query == NULL)
         return mk_fault(reterr, MK_EREFUSED,
                         "this component answers no queries; read its surfaces");
-    return s->machine->ops->query(s->machine, &s->surfaces, query, answer, reterr);
+    rv = s->machine->ops->query(s->machine, &s->surfaces, query, answer, &why);
+    if (rv == MK_EREFUSED && mk_fault_cause(&why) == MK_CAUSE_NONE)
+        mk_fault_set_cause(&why, MK_CAUSE_RULE);
+    if (rv != 0 && reterr != NULL)
+        *reterr = why;
+    return rv;
 }
 
 void mk_state_head(struct mk_state *s, unsigned surface, struct mk_head *ret)

@@ -28,6 +28,7 @@
 #include "state/sessions.h"
 #include "state/entry.h"
 
+#include <internal/cause.h>
 #include <mosaik/trust.h>
 
 struct mk_state;
@@ -171,6 +172,8 @@ struct mk_id mk_state_hash(struct mk_state *s);
 /** pc(Outcome) of an answer that no machine gave (a refusal at the door, a time-out).
  * err: 0 or a MK_E code. */
 void mk_outcome_plain(struct mk_buf *out, int err, const char *rule);
+/** The same with a cause (internal/outcome.h). */
+void mk_outcome_put_tagged(struct mk_buf *out, int err, const char *rule, struct mk_cause_tag tag);
 /** Appends pc(Outcome) from its parts. */
 void mk_outcome_put(struct mk_buf *out, int err, const char *rule, struct mk_bytes refs,
                     size_t n_refs, struct mk_bytes answer);

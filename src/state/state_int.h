@@ -20,6 +20,11 @@
 #include <mosaik/evidence.h>
 
 /** One command being applied. */
+/** Appends an error to s->outcome. Sessions and receipts replicate that, so it has the cause only
+ * from MK_PROTOCOL_CAUSES on. */
+void mk_state_put_refusal(struct mk_state *s, int err, const char *rule, struct mk_cause_tag tag);
+#define MK_TAG_OF(cause) ((struct mk_cause_tag){{MK_CAUSE_##cause}})
+
 struct mk_apply {
     struct mk_state *s;
     uint64_t index;
@@ -30,6 +35,7 @@ struct mk_apply {
     struct mk_arena arena; /* the machine's, for one call */
     bool mutated, refused;
     char rule[MK_RULE_MAX];
+    struct mk_cause_tag cause; /* of `rule` */
     uint64_t changed;
     const struct mk_resolved *evidence; /* of a command that came with some */
     size_t n_evidence;

@@ -2,6 +2,7 @@
 #include "state/state_int.h"
 
 #include <internal/apply.h>
+#include <internal/cause.h>
 #include <mosaik/values.h>
 
 void *mk_decode_in(struct mk_arena *arena, const struct mk_type *t, struct mk_bytes in)
@@ -35,7 +36,10 @@ const void *mk_apply_command(struct mk_apply *a, const struct mk_type *t, struct
         return value;
     }
     /* The text is replicated state, so its length must stay that of released machines. */
-    mk_refuse(a, "command: %.120s", fault.text);
+    mk_refuse_for(a,
+                  mk_fault_cause(&fault) == MK_CAUSE_UNKNOWN_VARIANT ? MK_CAUSE_UNKNOWN_COMMAND
+                                                                     : MK_CAUSE_BAD_ARGUMENTS,
+                  "command: %.120s", fault.text);
     return NULL;
 }
 

@@ -151,10 +151,16 @@ static uint64_t writes_leave_receipt(struct mk_state *s, const struct mk_signed_
 /* --- one command: each leaves its outcome in s->outcome, and says whether it gets a receipt -----
  */
 
+static bool writes_turn_away_for(struct mk_state *s, int err, struct mk_cause_tag tag,
+                                 const char *rule)
+{
+    mk_outcome_put_tagged(&s->outcome, err, rule, tag); /* no session or receipt keeps it */
+    return false;
+}
+
 static bool writes_turn_away(struct mk_state *s, int err, const char *rule)
 {
-    mk_outcome_plain(&s->outcome, err, rule);
-    return false;
+    return writes_turn_away_for(s, err, MK_TAG_OF(NONE), rule);
 }
 
 /* Names the surface's last commit, and has its head signed again in case the certificate is lost.
@@ -166,7 +172,7 @@ static bool writes_barrier(struct mk_state *s, struct mk_bytes surface)
     /* The successor may have later commits. */
     if (mk_state_carries(s, NULL)) {
         mk_state_retired_fault(s, &retired);
-        mk_outcome_plain(&s->outcome, MK_ERETIRED, retired.text);
+        mk_state_put_refusal(s, MK_ERETIRED, retired.text, mk_cause_tag_of(&retired));
         return true;
     }
     for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
@@ -179,7 +185,7 @@ static bool writes_barrier(struct mk_state *s, struct mk_bytes surface)
         mk_encode(&s->outcome, &mk_outcome_type, &(struct mk_outcome){.commits = {&last, 1}});
         return true;
     }
-    mk_outcome_plain(&s->outcome, MK_EREFUSED, "this component has no such surface");
+    mk_state_put_refusal(s, MK_EREFUSED, "this component has no such surface", MK_TAG_OF(NONE));
     return true;
 }
 
@@ -198,7 +204,7 @@ static bool writes_cancel(struct mk_state *s, const struct mk_peer *sender,
     if (writes_is_early(s, c))
         return writes_turn_away(s, MK_EREFUSED, MK_WRITE_AHEAD);
     rv = mk_cancellation_apply(s, sender, c, &why);
-    mk_outcome_plain(&s->outcome, rv, why.text);
+    mk_state_put_refusal(s, rv, why.text, mk_cause_tag_of(&why));
     return true;
 }
 
@@ -220,7 +226,7 @@ static bool writes_ended(struct mk_state *s, const struct mk_write_command *c)
         return writes_turn_away(s, MK_EUNKNOWN,
                                 "its end has passed, and its answer is not kept any more; if it "
                                 "is a new command, check the writer's clock");
-    mk_outcome_plain(&s->outcome, MK_ETIMEDOUT, MK_WRITE_ENDED);
+    mk_state_put_refusal(s, MK_ETIMEDOUT, MK_WRITE_ENDED, MK_TAG_OF(EXPIRED));
     return true;
 }
 
@@ -232,7 +238,7 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
     const size_t parts = mk_state_log_is_untrusted(s) ? s->roster.peers.n : 1;
 
     if (mk_state_bars(s, &x.sender)) /* before it can take a session */
-        return writes_turn_away(s, MK_EREFUSED, MK_ACCESS_UNLISTED);
+        return writes_turn_away_for(s, MK_EREFUSED, MK_TAG_OF(NOT_WRITER), MK_ACCESS_UNLISTED);
     if (!member && mk_state_admitted_ms(s, &x.sender) == 0 && !MK_PLANTED(UNADMITTED_WRITE))
         return writes_turn_away(s, MK_EREFUSED, "the log holds no admission of this writer");
     if (c->end_ms <= s->time_ms && !MK_PLANTED(ENDLESS_WRITE))

@@ -15,7 +15,7 @@
 /* zig would otherwise add a sanitizer and remove assertions. */
 #define C_FLAGS                                                                                    \
     BUILD_ZIG_CC, "-O2", "-fno-sanitize=undefined", "-UNDEBUG", "-fno-delete-null-pointer-checks", \
-        "-Werror=date-time", "-D_GNU_SOURCE"
+        "-Werror=date-time", "-D_GNU_SOURCE", "-DMK_WITHOUT_CAUSES"
 
 extern const char *const build_c_files[][2];
 

@@ -155,7 +155,8 @@ void mk_query_evaluate(struct mk_group *g, struct mk_bytes query, struct mk_buf 
         mk_put_varint(outcome, answer.n);
         mk_buf_put(outcome, answer.p, answer.n);
     } else {
-        mk_outcome_plain(outcome, rv, f.text[0] != 0 ? f.text : mk_strerror(rv));
+        mk_outcome_put_tagged(outcome, rv, f.text[0] != 0 ? f.text : mk_strerror(rv),
+                              mk_cause_tag_of(&f));
     }
     mk_buf_done(&answer);
 }

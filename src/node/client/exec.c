@@ -3,6 +3,7 @@
 #include "node/client/interrupt.h"
 #include "reader/attempt.h"
 
+#include <internal/cause.h>
 #include <internal/retry.h>
 #include <mosaik/embed.h>
 #include <mosaik/node.h>
@@ -21,7 +22,7 @@ struct exec_call {
  * So the advice is added here. */
 static const struct mk_fault *exec_advise(struct mk_fault *room, const struct mk_fault *fault)
 {
-    if (fault == NULL || strstr(fault->text, "unknown variant") == NULL)
+    if (fault == NULL || mk_fault_cause(fault) != MK_CAUSE_UNKNOWN_COMMAND)
         return fault;
     mk_fault(room, MK_EREFUSED,
              "%.200s; if this is a newer command, it works once every member of the committee is "

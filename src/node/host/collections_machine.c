@@ -105,7 +105,7 @@ static int collections_admit(struct command *c, struct mk_cap cap, size_t own, s
 {
     int rv = mk_cap_admit(c->a, &cap, c->a->sender, own, more);
 
-    return rv == 0 ? 0 : mk_fault(c->fault, rv, "%s", c->a->rule);
+    return rv == 0 ? 0 : mk_apply_refusal(c->a, c->fault);
 }
 
 static int collections_admit_lease(struct command *c)
@@ -185,7 +185,7 @@ static int collections_admit_stage(struct mk_stage_rule *r, struct mk_stage *st)
         char rule[MK_RULE_MAX];
 
         mk_apply_room_refusal(c->a, &c->room, rule);
-        return mk_fault(c->fault, MK_EREFUSED, "%s", rule);
+        return mk_fault_for(c->fault, MK_EREFUSED, MK_CAUSE_NO_ROOM, "%s", rule);
     }
     if (!collections_has_authors(&c->all->machine))
         return 0;
@@ -590,7 +590,7 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
     else if (collections_take_prefix(m, &command, MK_AUTHORED_ADMINS_PREFIX))
         rv = collections_list_admins(&c, command);
     else if (mk_apply_require_writer(a) != 0)
-        rv = mk_fault(&fault, MK_EREFUSED, "%s", a->rule);
+        rv = mk_apply_refusal(a, &fault);
     else if (collections_take_prefix(m, &command, MK_AUTHORED_ERASE_PREFIX))
         rv = collections_erase(&c, command);
     else if (c.surfaces->versioned && command.n > 0 && command.p[0] == MK_REQUEST_PREFIX)
@@ -598,7 +598,7 @@ static int collections_apply(struct mk_machine *m, struct mk_apply *a, struct mk
     else
         rv = collections_write(&c, command);
     if (rv != 0)
-        mk_refuse(a, "%s", fault.text);
+        mk_refuse_with(a, &fault);
     collections_record(m, a, &c.before, a->sender);
     mk_arena_done(&c.arena);
     return rv;

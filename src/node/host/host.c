@@ -21,6 +21,7 @@
 
 #include <internal/code_hooks.h>
 #include <internal/description.h>
+#include <internal/outcome.h>
 #include <mosaik/standing.h>
 #include <stdio.h>
 #include <string.h>
@@ -95,7 +96,7 @@ static void host_submit_cb(struct mk_submit *s, int status, const struct mk_outc
         return;
     }
     if (outcome != NULL && status != 0)
-        mk_fault(&fault, status, "%.*s", (int)outcome->rule.n, outcome->rule.p);
+        mk_outcome_fault(outcome, &fault);
     else if (status != 0)
         mk_fault(&fault, status, "%s", mk_strerror(status));
     host_answer(l, status, outcome, &fault);
