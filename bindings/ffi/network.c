@@ -58,7 +58,9 @@ static void network_agent_failed(void *arg, const char *why)
 
 int mkf_agent_check(const struct mkf_agent *a, char *err)
 {
-    return a->failed.text[0] == '\0' ? 0 : mk_fault(mkf_fault(err), MK_EIO, "%s", a->failed.text);
+    return a->failed.text[0] == '\0'
+               ? 0
+               : mk_fault_from(mkf_fault(err), MK_EIO, &a->failed, "%s", a->failed.text);
 }
 
 static int network_agent_start(struct mkf_agent *a, const uint8_t *seed, const char *listen,

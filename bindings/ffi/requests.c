@@ -91,8 +91,8 @@ static int request_check_datum(const struct mk_surface_spec *spec, const struct 
         mk_decode_at(mk_arena_take(arena, t->size), t, datum, 0, /* open= */ false, arena, &why);
 
     return rv == 0 ? 0
-                   : mk_fault(mkf_fault(err), rv, "%s: not of the surface's layout: %.200s",
-                              spec->name, why.text);
+                   : mk_fault_from(mkf_fault(err), rv, &why,
+                                   "%s: not of the surface's layout: %.200s", spec->name, why.text);
 }
 
 static int request_check_op(const struct mk_surface_spec *spec, const struct mk_op *op,

@@ -88,8 +88,9 @@ static int voice_execute(struct mkf_voice *v, struct mk_bytes command, uint32_t 
     if (rv != 0)
         return mk_fault(mkf_fault(err), rv, "%s", mk_strerror(rv));
     rv = voice_wait(v, timeout_ms, err);
-    return rv != 0 || v->status == 0 ? rv
-                                     : mk_fault(mkf_fault(err), v->status, "%s", v->fault.text);
+    return rv != 0 || v->status == 0
+               ? rv
+               : mk_fault_from(mkf_fault(err), v->status, &v->fault, "%s", v->fault.text);
 }
 
 /* After a start, the next seq is known only when the whole log is applied. A command that the

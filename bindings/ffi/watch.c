@@ -122,7 +122,7 @@ int mkf_watch_next(struct mkf_agent *a, struct mkf_watch *w, uint32_t timeout_ms
     if (!mk_loop_run_until(a->loop, watch_has_news, w, timeout_ms))
         return mk_fault(mkf_fault(err), MK_ETIMEDOUT, "no change within %u ms", timeout_ms);
     if (w->first == NULL)
-        return mk_fault(mkf_fault(err), w->status, "%s", w->fault.text);
+        return mk_fault_from(mkf_fault(err), w->status, &w->fault, "%s", w->fault.text);
     watch_pop(w);
     *ret_version = w->lent->version;
     *ret_key = mkf_bytes(w->lent->key);

@@ -96,8 +96,9 @@ int browser_put_value(struct browser_request *r, struct mk_buf *out, const char 
         mk_print_json_exact(out, t, value);
         mk_buf_put_u8(out, ',');
     } else {
-        mk_fault(&r->fault, rv, "a %s of %s does not fit its layout; get a newer handshake: %s",
-                 name, r->surface->name, why.text);
+        mk_fault_from(&r->fault, rv, &why,
+                      "a %s of %s does not fit its layout; get a newer handshake: %s", name,
+                      r->surface->name, why.text);
     }
     mk_arena_done(&a);
     return rv;
@@ -209,7 +210,7 @@ int browser_explain_wait(struct browser_request *r)
     const int status = rv != 0 ? rv : MK_ETIMEDOUT;
 
     if (!just_woke || (rv != 0 && rv != MK_EUNREACHABLE))
-        return mk_fault(&r->fault, status, "%s", why.text);
+        return mk_fault_from(&r->fault, status, &why, "%s", why.text);
     return mk_fault(&r->fault, status, "this page or program was suspended for %u s; %s",
                     (unsigned)(c->slept_ns / MK_S), rv == 0 ? "it is catching up" : why.text);
 }

@@ -182,7 +182,8 @@ static void courier_posted(struct web_call *call, int status, const struct mk_ht
 
     e->posting = false;
     if (status != 0) {
-        courier_finish(c, mk_fault(&e->fault, MK_ETIMEDOUT, "the provider: %.300s", fault->text));
+        courier_finish(
+            c, mk_fault_from(&e->fault, MK_ETIMEDOUT, fault, "the provider: %.300s", fault->text));
     } else if (m->status == 202) {
         e->heard_ns = mk_now(c->client.loop);
         if (e->heard_ns > e->began_ns + COURIER_BOOT_NS)
@@ -276,7 +277,7 @@ static int courier_judge_card_quote(struct compute_courier *c, const struct mk_i
                                 &why);
     if (rv == 0 || rv == MK_ENOTSUP)
         return 0;
-    return mk_fault(&c->errand.fault, rv, "tdx: the card's quote: %.300s", why.text);
+    return mk_fault_from(&c->errand.fault, rv, &why, "tdx: the card's quote: %.300s", why.text);
 }
 
 /* The card's signature is checked, since the committee could have forged it. */
@@ -337,7 +338,7 @@ static void courier_reported(struct compute_call *call, int status,
     if (report != NULL)
         status = courier_judge(c, report);
     else
-        status = mk_fault(&e->fault, hopeless ? status : MK_EFULL, "%s", fault->text);
+        status = mk_fault_from(&e->fault, hopeless ? status : MK_EFULL, fault, "%s", fault->text);
     if (status != MK_EFULL)
         courier_finish(c, status);
 }

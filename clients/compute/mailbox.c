@@ -99,7 +99,7 @@ int bridge_mailbox_collect(struct bridge_mailbox *m, struct mk_bytes *ret,
     if (m->status == MK_EFULL && m->shuffle == NULL && m->post.flight == NULL)
         mailbox_post(m);
     if (m->status != 0)
-        return mk_fault(reterr, m->status, "%s", m->fault.text);
+        return mk_fault_from(reterr, m->status, &m->fault, "%s", m->fault.text);
     if (!compute_map_read(m->receipts, &sealed, &bridge_sealed_type, grant))
         return MK_EFULL;
     *ret = sealed.item;

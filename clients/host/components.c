@@ -432,7 +432,7 @@ static int components_load(struct adding *a, struct coa_organism_file *f, bool *
     io_enter_node(a->io, a->config);
     x.status = io_load_organism(a->io, f, path, &why);
     if (x.status != 0 && strstr(why.text, COA_CODE_PHRASE_UNREAD) == NULL)
-        return mk_fault(fault, MK_EMALFORMED, "%s", why.text);
+        return mk_fault_from(fault, MK_EMALFORMED, &why, "%s", why.text);
     if (x.status == 0 && code_subject_of(&s, f)) {
         coa_organism_file_ids(f, &ids);
         x.label = f->config.name;
@@ -447,9 +447,10 @@ static int components_load(struct adding *a, struct coa_organism_file *f, bool *
     else if (*ret_skipped)
         a->use.unopened(a->use.arg, &x);
     else if (mk_id_is_zero(&x.deployment))
-        return mk_fault(fault, x.status, "%s", why.text);
+        return mk_fault_from(fault, x.status, &why, "%s", why.text);
     else
-        return mk_fault(fault, x.status, "%.*s: %s", (int)x.label.n, x.label.p, why.text);
+        return mk_fault_from(fault, x.status, &why, "%.*s: %s", (int)x.label.n, x.label.p,
+                             why.text);
     return 0;
 }
 

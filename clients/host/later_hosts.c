@@ -47,12 +47,12 @@ static int later_parse(struct coa_contacts *ret, const char *path, struct mk_str
             return mk_fault(reterr, MK_EMALFORMED, "%s:%u: more than %u hosts; delete former ones",
                             path, number, LATER_HOSTS_MAX);
         if (coa_contact_parse(&v[n], line, &why) != 0)
-            return mk_fault(reterr, MK_EMALFORMED, "%s:%u: %s", path, number, why.text);
+            return mk_fault_from(reterr, MK_EMALFORMED, &why, "%s:%u: %s", path, number, why.text);
         v[n].name = mk_arena_str(a, v[n].name);
         n++;
     }
     if (coa_contacts_check((struct coa_contacts){v, n}, &at, &why) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "%s: %s", path, why.text);
+        return mk_fault_from(reterr, MK_EMALFORMED, &why, "%s: %s", path, why.text);
     *ret = (struct coa_contacts){v, n};
     return 0;
 }

@@ -26,7 +26,7 @@ struct present_reading {
 static void present_note(struct present_reading *r, int error, const struct mk_fault *why)
 {
     if (r->error == 0 && error != 0)
-        r->error = mk_fault(r->fault, error, "%s", why->text);
+        r->error = mk_fault_from(r->fault, error, why, "%s", why->text);
 }
 
 static size_t present_generation_of(const struct present *p, const char *path)

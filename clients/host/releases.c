@@ -677,7 +677,7 @@ int releases_start(struct releases *r, struct component_use use, struct mk_fault
             if (rv == 0 && c->record.some && use.net != NULL)
                 rv = releases_spread(r, use.net, releases_path(r, x, c->record.v), &why);
             if (rv != 0)
-                last = mk_fault(reterr, rv, "%s: %s", x->folder, why.text);
+                last = mk_fault_from(reterr, rv, &why, "%s: %s", x->folder, why.text);
         }
         x->pending = false;
     }

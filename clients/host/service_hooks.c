@@ -60,7 +60,7 @@ int service_before_change(struct mk_buf *out, const struct service_change *c,
     mk_buf_done(&leaves);
     mk_buf_done(&next);
     mk_buf_done(&text);
-    return rv == 0 ? 0 : mk_fault(reterr, MK_EREFUSED, "%s: %s", c->name, why.text);
+    return rv == 0 ? 0 : mk_fault_from(reterr, MK_EREFUSED, &why, "%s: %s", c->name, why.text);
 }
 
 int service_check_newcomer(struct mk_env *e, const char *settings, const struct service_change *c,
@@ -80,7 +80,7 @@ int service_check_newcomer(struct mk_env *e, const char *settings, const struct 
     rv = hooks->equipped(e, settings, &change, &why);
     mk_buf_done(&leaves);
     mk_buf_done(&next);
-    return rv == 0 ? 0 : mk_fault(reterr, MK_EREFUSED, "%s: %s", c->name, why.text);
+    return rv == 0 ? 0 : mk_fault_from(reterr, MK_EREFUSED, &why, "%s: %s", c->name, why.text);
 }
 
 int service_after_change(struct mk_node *node, const struct mk_id *deployment,

@@ -26,7 +26,7 @@ static int abandon_check_old_markers(struct following *x)
         if (m->ends &&
             mk_gather_renunciation(x->f->node, &follow_old(m)->deployment, &proposal, &why) != 0 &&
             rotation_own_status(x, &follow_old(m)->deployment) != NULL)
-            rv = mk_fault(r->fault, MK_ETIMEDOUT, "%s", why.text);
+            rv = mk_fault_from(r->fault, MK_ETIMEDOUT, &why, "%s", why.text);
     }
     return mk_sub_sat(x->memory.abandoned_ms, r->journal.started_ms) < r->journal.window_ms / 2
                ? 0

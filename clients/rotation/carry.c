@@ -342,9 +342,9 @@ int rotation_successor_is_ready(const struct rotation_view *old, const struct mk
     n = carry_count(old, &old->of->deployment, successor);
     if (n.ready >= n.quorum)
         return 0;
-    return mk_fault(reterr, MK_ETIMEDOUT,
-                    "%zu members are ready to take over the state of %s, and %zu must be; %s",
-                    n.ready, old->of->label.p, n.quorum, n.lack.text);
+    return mk_fault_from(reterr, MK_ETIMEDOUT, &n.lack,
+                         "%zu members are ready to take over the state of %s, and %zu must be; %s",
+                         n.ready, old->of->label.p, n.quorum, n.lack.text);
 }
 
 static int carry_verify_ready(struct rotation *r, const struct rotation_view *v, void *successor)
@@ -366,10 +366,11 @@ static int carry_verify_running(struct rotation *r, const struct rotation_view *
 
     if (n.running >= n.quorum)
         return 0;
-    return mk_fault(r->fault, MK_ETIMEDOUT,
-                    "the old %s is retired, and the new one has not started yet; its members go on "
-                    "by themselves; %s",
-                    v->of->label.p, n.lack.text);
+    return mk_fault_from(
+        r->fault, MK_ETIMEDOUT, &n.lack,
+        "the old %s is retired, and the new one has not started yet; its members go on "
+        "by themselves; %s",
+        v->of->label.p, n.lack.text);
 }
 
 int rotation_await_carried(struct rotation *r, const struct rotation_move *m)

@@ -128,7 +128,8 @@ int rotation_repeat_host_changes(struct following *x)
         since = rotation_named(x, m);
         if (mk_gather_succession(x->f->node, &since, &follow_new(m)->deployment, &why) !=
             MK_EEXISTS)
-            rv = mk_fault(r->fault, MK_ETIMEDOUT, "%s: %s", follow_new(m)->label.p, why.text);
+            rv = mk_fault_from(r->fault, MK_ETIMEDOUT, &why, "%s: %s", follow_new(m)->label.p,
+                               why.text);
     }
     return rv;
 }

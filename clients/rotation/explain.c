@@ -571,8 +571,9 @@ static int explain_addition(struct explaining *x, struct rotation_move *m)
         mk_buf_printf(x->out, "%s will NOT run on your node: %s\n", explain_name(x, new->ref.role),
                       why.text);
     if (rv != 0)
-        return rv == MK_EEXISTS || rv == MK_ENOTFOUND ? 0
-                                                      : mk_fault(x->r->fault, rv, "%s", why.text);
+        return rv == MK_EEXISTS || rv == MK_ENOTFOUND
+                   ? 0
+                   : mk_fault_from(x->r->fault, rv, &why, "%s", why.text);
     x->founds = m->founds = true;
     mk_buf_printf(x->out, "%s will RUN on your node, once the rotation is complete\n",
                   explain_name(x, new->ref.role));
@@ -688,7 +689,7 @@ static int explain_from(const struct rotation_owner *owner, struct mk_buf *out,
     if (rv == 0) {
         rv = explain_all(&(struct explaining){owner, &p.r, out}, h, &p.terms);
         if (rv != 0)
-            mk_fault(reterr, rv, "%s", p.r.fault->text);
+            mk_fault_from(reterr, rv, p.r.fault, "%s", p.r.fault->text);
     }
     rotation_proposed_close(&p);
     return rv;
@@ -711,7 +712,7 @@ static int explain_rest(struct explaining *x, struct mk_fault *reterr)
     mk_buf_put_str(x->out, "Your node has followed the quorum, and the rotation is complete.\n");
     for (struct rotation_move *m = x->r->moves; rv == 0 && m < x->r->moves_end; m++)
         rv = explain_addition(x, m);
-    return rv != 0 ? mk_fault(reterr, rv, "%s", x->r->fault->text) : 0;
+    return rv != 0 ? mk_fault_from(reterr, rv, x->r->fault, "%s", x->r->fault->text) : 0;
 }
 
 /* A node plans from the proposer's old files. So those must give the same plan as the owner's. */

@@ -483,7 +483,7 @@ int rotation_follow_plan(struct following *x, struct mk_fault *reterr)
 int rotation_follow_close(struct following *x, int rv, struct mk_fault *reterr)
 {
     if (x->p.r.fault != NULL)
-        mk_fault(reterr, rv, "%s", x->p.r.fault->text);
+        mk_fault_from(reterr, rv, x->p.r.fault, "%s", x->p.r.fault->text);
     json_decref(x->status);
     rotation_proposed_close(&x->p);
     return rv;

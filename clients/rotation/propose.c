@@ -86,10 +86,11 @@ static int propose_hand(struct rotation *r, struct propose_round *x)
     }
     for (size_t i = 0; x->n_reached == 0 && i < x->n; i++) {
         if (propose_is_refusal(x->hosts[i].status))
-            return mk_fault(r->fault, MK_EREFUSED,
-                            "no member takes the proposal (%.300s); without one, give OLD and NEW, "
-                            "and copy the folder to the hosts",
-                            x->hosts[i].fault.text);
+            return mk_fault_from(
+                r->fault, MK_EREFUSED, &x->hosts[i].fault,
+                "no member takes the proposal (%.300s); without one, give OLD and NEW, "
+                "and copy the folder to the hosts",
+                x->hosts[i].fault.text);
     }
     return x->n_reached > 0 ? 0 : mk_fault(r->fault, MK_ETIMEDOUT, "no member answers");
 }

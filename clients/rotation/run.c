@@ -29,7 +29,7 @@ int rotation_blame(struct rotation *r, int rv, const char *what)
 {
     struct mk_fault why = *r->fault;
 
-    return rv != 0 ? mk_fault(r->fault, rv, "%s: %s", what, why.text) : 0;
+    return rv != 0 ? mk_fault_from(r->fault, rv, &why, "%s: %s", what, why.text) : 0;
 }
 
 int rotation_open(struct rotation *r, const struct rotation_options *o)
@@ -59,7 +59,7 @@ int rotation_open(struct rotation *r, const struct rotation_options *o)
 int rotation_close(struct rotation *r, int rv, struct mk_fault *reterr)
 {
     if (rv != 0)
-        mk_fault(reterr, rv, "%s", r->fault->text);
+        mk_fault_from(reterr, rv, r->fault, "%s", r->fault->text);
     rotation_unbind(r);
     coa_coalition_file_done(&r->before.file);
     coa_coalition_file_done(&r->after.file);

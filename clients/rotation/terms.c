@@ -174,7 +174,7 @@ int rotation_proposed_open(struct rotation_proposed *p, const struct mk_proposal
         rv = rotation_plan_by_terms(&p->r, t);
     if (rv == 0)
         rv = terms_check_plan(p, h);
-    return rv != 0 ? mk_fault(reterr, rv, "%s", p->r.fault->text) : 0;
+    return rv != 0 ? mk_fault_from(reterr, rv, p->r.fault, "%s", p->r.fault->text) : 0;
 }
 
 void rotation_proposed_close(struct rotation_proposed *p)

@@ -214,10 +214,10 @@ static int change_submit(const struct membership *m, const struct membership_com
         &call, m, NULL, &(struct membership_query){membership_query_Submit, .u.submit = {*c}},
         timeout_ms);
 
-    mk_fault(reterr, rv, "%s%s", call.fault.text,
-             change_is_outage(rv)
-                 ? "; the change may still take effect, so repeat this command to be sure"
-                 : "");
+    mk_fault_from(reterr, rv, &call.fault, "%s%s", call.fault.text,
+                  change_is_outage(rv)
+                      ? "; the change may still take effect, so repeat this command to be sure"
+                      : "");
     membership_call_done(&call);
     return rv;
 }

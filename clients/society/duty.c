@@ -66,7 +66,7 @@ int society_send_bytes(struct society_node *s, enum society_role role, struct mk
     }
     if (d->pending)
         return mk_fault(reterr, MK_ETIMEDOUT, "the committee did not answer in time");
-    return d->status == 0 ? 0 : mk_fault(reterr, d->status, "%s", d->fault.text);
+    return d->status == 0 ? 0 : mk_fault_from(reterr, d->status, &d->fault, "%s", d->fault.text);
 }
 
 int society_send(struct society_node *s, enum society_role role, const struct mk_type *type,
@@ -103,7 +103,7 @@ static int duty_bind(struct society_node *s, struct mk_bond **ret, struct mk_net
     int rv = membership_call_run(&call, &s->renewer.m, net, &renew, SOCIETY_WRITE_MS);
 
     if (rv != 0)
-        mk_fault(reterr, rv, "%s", call.fault.text);
+        mk_fault_from(reterr, rv, &call.fault, "%s", call.fault.text);
     if (rv == 0)
         rv = mk_network_renew(net, call.granted.tickets.v, call.granted.tickets.n, reterr);
     if (rv == 0)

@@ -167,11 +167,12 @@ int society_erased_posts_work(struct society_node *s, struct board_admins admins
         return 0;
     folder = posts_clean_folder(s, &l, &why);
     if (folder != 0)
-        mk_fault(reterr, folder,
-                 "an erased message or attachment is still in this host's archive: %s", why.text);
+        mk_fault_from(reterr, folder, &why,
+                      "an erased message or attachment is still in this host's archive: %s",
+                      why.text);
     notes = posts_serve_notes(s, &l, (struct mk_authored_admins){admins.v, admins.n}, &why);
     if (folder != 0 || notes == 0)
         return folder;
-    return mk_fault(reterr, notes, "the notes' admins or erasures are not updated yet: %s",
-                    why.text);
+    return mk_fault_from(reterr, notes, &why,
+                         "the notes' admins or erasures are not updated yet: %s", why.text);
 }

@@ -112,7 +112,7 @@ int society_evict_work(struct society_node *s, struct mk_fault *reterr)
 
     if (rv == 0)
         return 0;
-    return mk_fault(reterr, rv,
-                    "a former member's claims and file reservations have not ended yet: %s",
-                    why.text);
+    return mk_fault_from(reterr, rv, &why,
+                         "a former member's claims and file reservations have not ended yet: %s",
+                         why.text);
 }

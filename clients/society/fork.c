@@ -104,8 +104,8 @@ static int fork_organism(struct forking *f, size_t i, struct mk_fault *reterr)
     coa_copy_close(&copy);
     if (rv == 0)
         return 0;
-    return mk_fault(reterr, rv, "cannot fork %.*s from %s: %s", SOCIETY_STR(old->config.name),
-                    f->old.folder, why.text);
+    return mk_fault_from(reterr, rv, &why, "cannot fork %.*s from %s: %s",
+                         SOCIETY_STR(old->config.name), f->old.folder, why.text);
 }
 
 /* A snapshot fits only a state machine with the same parameters. */

@@ -37,7 +37,9 @@ static int members_read_files(const struct membership *old, struct membership_li
         return mk_fault(reterr, MK_ENOTFOUND,
                         "this host has no member list; until every host has been upgraded, only "
                         "the founder's has one");
-    return skipped.text[0] == '\0' ? 0 : mk_fault(reterr, MK_ECORRUPT, "%s", skipped.text);
+    return skipped.text[0] == '\0'
+               ? 0
+               : mk_fault_from(reterr, MK_ECORRUPT, &skipped, "%s", skipped.text);
 }
 
 int society_fork_read_members(const struct membership *old, struct membership_list *ret,

@@ -157,7 +157,8 @@ static int keep_update_admins(struct society_node *s, struct mk_fault *reterr)
                     s, &(struct board_command){board_command_Appoint, .u.appoint = {admins}}, &why);
     mk_arena_done(&a);
     return rv == 0 ? 0
-                   : mk_fault(reterr, rv, "the board's admins are not updated yet: %s", why.text);
+                   : mk_fault_from(reterr, rv, &why, "the board's admins are not updated yet: %s",
+                                   why.text);
 }
 
 static int keep_erased_posts(struct society_node *s, struct mk_fault *reterr)
@@ -200,7 +201,8 @@ static int keep_update_roles(struct society_node *s, struct mk_fault *reterr)
         rv = keep_send_board(s, &c, &why);
     mk_arena_done(&a);
     return rv == 0 ? 0
-                   : mk_fault(reterr, rv, "the board's roles are not updated yet: %s", why.text);
+                   : mk_fault_from(reterr, rv, &why, "the board's roles are not updated yet: %s",
+                                   why.text);
 }
 
 /* --- while the old rules apply ---------------------------------------------------------------- */
@@ -382,10 +384,10 @@ static int keep_once_revised(struct society_node *s, const struct society_local 
     mk_arena_done(&a);
     if (rv == 0)
         return 0;
-    return mk_fault(reterr, rv, "%s: %s",
-                    retains ? "old history is not archived yet"
-                            : "the time limits on tasks are not lifted yet",
-                    why.text);
+    return mk_fault_from(reterr, rv, &why, "%s: %s",
+                         retains ? "old history is not archived yet"
+                                 : "the time limits on tasks are not lifted yet",
+                         why.text);
 }
 
 int society_keep_work(struct society_node *s, struct mk_fault *reterr)

@@ -277,8 +277,8 @@ int society_keep_erasures(struct society_node *s, struct mk_fault *reterr)
     segments = erasures_replace_segments(s, &l, folder == 0 ? &why : NULL);
     if (folder == 0 && segments == 0)
         return 0;
-    return mk_fault(reterr, folder != 0 ? folder : segments,
-                    "an erased text is still in this host's archive: %s", why.text);
+    return mk_fault_from(reterr, folder != 0 ? folder : segments, &why,
+                         "an erased text is still in this host's archive: %s", why.text);
 }
 
 void society_keep_erasures_close(struct society_node *s)

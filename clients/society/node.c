@@ -45,7 +45,8 @@ static void node_asked_cb(struct membership_renewer *r)
     struct mk_fault fault;
 
     if (r->call.status != 0)
-        mk_fault(&fault, 0, "the tickets were not renewed: %s", r->call.fault.text);
+        mk_fault_from(&fault, 0, &r->call.fault, "the tickets were not renewed: %s",
+                      r->call.fault.text);
     else if (r->m.state.status.standing != membership_standing_Member)
         membership_explain(&r->m, fault.text);
     else

@@ -197,5 +197,6 @@ int society_old_notes_work(struct society_node *s, struct mk_fault *reterr)
     if (rv == 0)
         return 0;
     s->keeper.notes.search_ns = 0;
-    return mk_fault(reterr, rv, "former members' old notes are not archived yet: %s", why.text);
+    return mk_fault_from(reterr, rv, &why, "former members' old notes are not archived yet: %s",
+                         why.text);
 }

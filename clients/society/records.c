@@ -161,9 +161,10 @@ int society_records_read(const struct membership *m, struct membership_list *ret
         founder->uses = records_revision(&read);
         membership_list_set(ret, read.v, read.n);
     } else {
-        rv = mk_fault(reterr, MK_EIO,
-                      "%s/" SOCIETY_MEMBERS ": the founder's record cannot be read; restore it. %s",
-                      m->folder, ret_skipped->text);
+        rv = mk_fault_from(reterr, MK_EIO, ret_skipped,
+                           "%s/" SOCIETY_MEMBERS
+                           ": the founder's record cannot be read; restore it. %s",
+                           m->folder, ret_skipped->text);
     }
     membership_list_done(&read);
     json_decref(paths);
@@ -269,9 +270,10 @@ int society_records_freeze(const struct membership *m, struct mk_fault *reterr)
         return rv;
     rv = society_records_read(m, &list, &skipped, reterr);
     if (rv == 0 && skipped.text[0] != '\0')
-        rv = mk_fault(reterr, MK_EIO,
-                      "%s; the members are not replicated until you repair or delete that file",
-                      skipped.text);
+        rv =
+            mk_fault_from(reterr, MK_EIO, &skipped,
+                          "%s; the members are not replicated until you repair or delete that file",
+                          skipped.text);
     if (rv == 0)
         rv = society_copy_write(m, &list, 0, reterr);
     if (rv == 0 && rename(mk_files_join(&list.arena, m->folder, MK_STR(SOCIETY_MEMBERS)),

@@ -190,7 +190,8 @@ static void replica_asked_cb(struct membership_renewer *renewer)
     struct mk_fault why = {{0}};
 
     if (renewer->call.status != 0)
-        mk_fault(&why, 0, "the tickets were not renewed: %s", renewer->call.fault.text);
+        mk_fault_from(&why, 0, &renewer->call.fault, "the tickets were not renewed: %s",
+                      renewer->call.fault.text);
     else if (renewer->m.state.status.standing != membership_standing_Member)
         membership_explain(&renewer->m, why.text);
     else if (membership_notice(&renewer->m, why.text) == NULL)

@@ -150,7 +150,7 @@ static int rosters_propose(struct society_node *s, const struct mk_trust *trust,
         if (tried == 0)
             return 0;
         if (tried != MK_ENOMAJORITY)
-            rv = mk_fault(reterr, tried, "%s", why.text);
+            rv = mk_fault_from(reterr, tried, &why, "%s", why.text);
     }
     return rv;
 }
@@ -164,7 +164,7 @@ static int rosters_raise(struct society_node *s, const struct mk_hosted *c, stru
     if (c->trust.rule != MK_TRUST_MAJORITY || !society_quorum_is_wanted(s->o.folder))
         return MK_ENOTFOUND;
     rv = mk_gather_raise(s->o.node, &c->roster->deployment, NULL, &why);
-    return rv == MK_EREFUSED ? mk_fault(reterr, rv, "%s", why.text) : rv;
+    return rv == MK_EREFUSED ? mk_fault_from(reterr, rv, &why, "%s", why.text) : rv;
 }
 
 int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
@@ -202,7 +202,7 @@ int society_rosters_work(struct society_node *s, struct mk_fault *reterr)
         s->unrefused_ns = mk_now(s->o.loop);
     if (mk_now(s->o.loop) < s->unrefused_ns + PATIENCE_NS)
         return 0;
-    return mk_fault(reterr, MK_EREFUSED, "a change of hosts must wait: %s", why.text);
+    return mk_fault_from(reterr, MK_EREFUSED, &why, "a change of hosts must wait: %s", why.text);
 }
 
 /* --- replicas, and the former founder --------------------------------------------------------- */

@@ -69,7 +69,7 @@ static int submit_send(struct society_node *s, const struct society_submission *
         else if (mk_id_eq(&x->digest, &what->digest))
             return x->refusal.text[0] == '\0'
                        ? MK_EFULL
-                       : mk_fault(reterr, MK_EREFUSED, "%s", x->refusal.text);
+                       : mk_fault_from(reterr, MK_EREFUSED, &x->refusal, "%s", x->refusal.text);
     }
     if (unused == NULL)
         return MK_EFULL;
@@ -230,7 +230,8 @@ int society_view_flush(struct society_node *s, struct mk_fault *reterr)
     v->holding &= rv != MK_ENOTFOUND;
     return rv == 0 || rv == MK_ENOTFOUND
                ? 0
-               : mk_fault(reterr, rv, "%s; delete that file, and repeat its command", why.text);
+               : mk_fault_from(reterr, rv, &why, "%s; delete that file, and repeat its command",
+                               why.text);
 }
 
 /* --- the founder's revocation list ------------------------------------------------------------ */

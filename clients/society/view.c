@@ -213,7 +213,7 @@ int society_view_tick(struct society_node *s, struct mk_fault *reterr)
     if (v->unsaved)
         view_save(s, reterr);
     if (rv == 0 && v->skipped.text[0] != '\0')
-        rv = mk_fault(reterr, MK_EIO, "%s", v->skipped.text);
+        rv = mk_fault_from(reterr, MK_EIO, &v->skipped, "%s", v->skipped.text);
     return v->unsaved ? MK_EIO : rv;
 }
 

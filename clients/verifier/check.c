@@ -238,11 +238,11 @@ static json_t *check_result(struct door_catalog *c, const struct verifier_trust 
         verdict = check_verdict(s->component, s->spec.name, mk_answer_certificate(&proof),
                                 check_result_items(s, &proof));
     else
-        mk_fault(reterr, MK_EREFUSED, "%s%s", why.text,
-                 strstr(why.text, DOOR_PHRASE_ITEM_DIFFERS) != NULL
-                     ? "; if a revision has added fields since, its publisher must export the "
-                       "trust file again"
-                     : "");
+        mk_fault_from(reterr, MK_EREFUSED, &why, "%s%s", why.text,
+                      strstr(why.text, DOOR_PHRASE_ITEM_DIFFERS) != NULL
+                          ? "; if a revision has added fields since, its publisher must export the "
+                            "trust file again"
+                          : "");
     if (s != NULL && proof.tag == mk_answer_proof_Range)
         json_object_set_new(verdict, "range", check_neighbours(s->spec.key, &proof.u.range));
     json_decref(result);

@@ -63,9 +63,9 @@ static void follower_fail(struct chains_follower *f, const struct mk_fault *faul
     struct mk_fault why;
 
     if (f->setback.text[0] != '\0' && strstr(f->setback.text, fault->text) == NULL)
-        mk_fault(&why, 0, "%s; then: %s", f->setback.text, fault->text);
+        mk_fault_from(&why, 0, &f->setback, "%s; then: %s", f->setback.text, fault->text);
     else
-        mk_fault(&why, 0, "beacon node %u: %s", f->node, fault->text);
+        mk_fault_from(&why, 0, fault, "beacon node %u: %s", f->node, fault->text);
     f->setback.text[0] = '\0';
     follower_next_node(f);
     if (f->step != FOLLOWER_BOOTSTRAP)
@@ -87,8 +87,8 @@ static void follower_skip(struct chains_follower *f, bool answered, const struct
         return;
     }
     if (f->setback.text[0] == '\0')
-        mk_fault(&f->setback, 0, "beacon node %u: %s: %s", f->node,
-                 f->step == FOLLOWER_UPDATES ? "updates" : "finality_update", fault->text);
+        mk_fault_from(&f->setback, 0, fault, "beacon node %u: %s: %s", f->node,
+                      f->step == FOLLOWER_UPDATES ? "updates" : "finality_update", fault->text);
     f->step = answered && f->step == FOLLOWER_UPDATES ? FOLLOWER_FINALITY : FOLLOWER_OPTIMISTIC;
 }
 

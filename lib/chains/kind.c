@@ -43,7 +43,7 @@ static int kind_start(void **ret, struct sources_source *const *v, size_t n,
 
     if (chains_network_parse(&k->network, v[0]->reader->chain, &why) != 0) {
         mk_free(k);
-        return mk_fault(reterr, MK_EMALFORMED, "the chain file: %s", why.text);
+        return mk_fault_from(reterr, MK_EMALFORMED, &why, "the chain file: %s", why.text);
     }
     k->archives = chains_archive_start(v, n);
     k->lights = chains_light_start(v, n, &k->network);

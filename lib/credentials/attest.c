@@ -42,7 +42,7 @@ static int attest_read_measurements(struct mk_env *loop, struct mk_published **r
     int rv = attest_read_file(loop, &json, path, arena, reterr);
 
     if (rv == 0 && mk_published_parse(ret, ret_n, arena, json, &why) != 0)
-        rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, why.text);
+        rv = mk_fault_from(reterr, MK_EINVALID, &why, "%s: %s", path, why.text);
     return rv;
 }
 

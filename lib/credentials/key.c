@@ -25,8 +25,8 @@ int credentials_key_read(struct mk_env *loop, struct mk_key *ret, const char *pa
     const int rv = credentials_key_load(loop, ret, path, &why);
 
     if (rv == MK_EMALFORMED)
-        return mk_fault(reterr, MK_EINVALID, "%s: %s", path, why.text);
-    return rv == 0 ? 0 : mk_fault(reterr, MK_EINVALID, "%s", why.text);
+        return mk_fault_from(reterr, MK_EINVALID, &why, "%s: %s", path, why.text);
+    return rv == 0 ? 0 : mk_fault_from(reterr, MK_EINVALID, &why, "%s", why.text);
 }
 
 void credentials_key_draw(struct mk_env *loop, struct mk_key *ret)

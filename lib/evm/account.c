@@ -17,7 +17,7 @@ int evm_account_load(struct mk_env *e, struct evm_account *ret, const char *path
     int rv = mk_files_read(e, &file, path, MK_FILES_SECRET, ACCOUNT_FILE_MAX, reterr);
 
     if (rv == 0 && evm_account_parse(ret, mk_buf_bytes(&file), &why) != 0)
-        rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, why.text);
+        rv = mk_fault_from(reterr, MK_EINVALID, &why, "%s: %s", path, why.text);
     mk_buf_wipe(&file);
     return rv == 0 ? 0 : MK_EINVALID;
 }

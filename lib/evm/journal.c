@@ -59,7 +59,7 @@ static int journal_read(const struct evm_journal *j, struct mk_buf *out, struct 
 
     if (rv == 0 && out->n == 0) /* no journal is saved empty, so its entries were lost */
         return journal_damaged(j, reterr);
-    return rv == 0 || rv == MK_ENOTFOUND ? 0 : mk_fault(reterr, MK_EIO, "%s", why.text);
+    return rv == 0 || rv == MK_ENOTFOUND ? 0 : mk_fault_from(reterr, MK_EIO, &why, "%s", why.text);
 }
 
 static bool journal_decode(struct evm_journal_file *ret, struct mk_bytes file, struct mk_arena *a)
@@ -118,8 +118,8 @@ static int journal_write(const struct evm_journal *j, struct mk_bytes content,
 
     if (rv == 0)
         return 0;
-    return mk_fault(
-        reterr, rv,
+    return mk_fault_from(
+        reterr, rv, &why,
         "%s; make the journal's folder writable, or copy it and set `journal` in %s.toml", why.text,
         j->lock_path);
 }

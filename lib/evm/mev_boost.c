@@ -61,7 +61,7 @@ static void boost_wake(struct web_call *c, int status, const struct mk_http_mess
 
     w->over = true;
     if (status != 0)
-        w->status = mk_fault(w->reterr, status, "%s", fault->text);
+        w->status = mk_fault_from(w->reterr, status, fault, "%s", fault->text);
     else if (data == NULL)
         w->status =
             mk_fault(w->reterr, MK_EPROTOCOL,

@@ -257,7 +257,7 @@ static void rpc_wake(struct evm_rpc *r, int status, json_t *result, const struct
     if (status == 0)
         *w->ret = json_incref(result);
     else
-        w->status = mk_fault(w->reterr, status, "%s", fault->text);
+        w->status = mk_fault_from(w->reterr, status, fault, "%s", fault->text);
 }
 
 static bool rpc_only_reads(struct mk_str method)

@@ -46,7 +46,7 @@ static void send_wake(struct evm_send *s, int status, const struct mk_fault *fau
 
     w->over = true;
     if (status != 0)
-        w->status = mk_fault(w->reterr, status, "%s", fault->text);
+        w->status = mk_fault_from(w->reterr, status, fault, "%s", fault->text);
 }
 
 int evm_send_wait(struct mk_env *e, struct evm_receipt *ret, const struct evm_send_options *o,

@@ -54,8 +54,8 @@ static int submit_refused(struct txmgr *x)
     /* Nodes differ in the first letter's case. A revert is about a contract's funds. */
     if (strstr(cause.text, "nsufficient funds") == NULL || strstr(cause.text, "revert") != NULL)
         return MK_EREFUSED;
-    return mk_fault(&x->why, MK_EREFUSED, "%s; add funds to %s", cause.text,
-                    evm_address_text(&x->account.address, address));
+    return mk_fault_from(&x->why, MK_EREFUSED, &cause, "%s; add funds to %s", cause.text,
+                         evm_address_text(&x->account.address, address));
 }
 
 /* --- broadcasting ----------------------------------------------------------------------------- */
@@ -135,7 +135,7 @@ static bool submit_affordable(struct txmgr *x, evm_wei ceiling)
                  by_price ? x->settings.max_gas_price_gwei : x->settings.max_fee_gwei,
                  by_price ? "max_gas_price_gwei" : "max_fee_gwei", file);
     if (!reported)
-        evm_txmgr_report(x, mk_fault(&x->why, 0, "waiting: %s", x->limit.text));
+        evm_txmgr_report(x, mk_fault_from(&x->why, 0, &x->limit, "waiting: %s", x->limit.text));
     return false;
 }
 

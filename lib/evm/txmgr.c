@@ -59,10 +59,11 @@ static void txmgr_finish(struct txmgr *x, int status)
 
     m->pending = status != 0 && x->own.held;
     if (m->pending)
-        mk_fault(&fault, status, "transaction 0x%s was sent and may still take effect: %.200s%s",
-                 MK_HEX(&m->receipt.hash), x->why.text,
-                 m->tool != NULL && x->journal.path != NULL ? "; repeat the command to resume it"
-                                                            : "");
+        mk_fault_from(
+            &fault, status, &x->why,
+            "transaction 0x%s was sent and may still take effect: %.200s%s",
+            MK_HEX(&m->receipt.hash), x->why.text,
+            m->tool != NULL && x->journal.path != NULL ? "; repeat the command to resume it" : "");
     x->status = status;
     x->why = fault;
     txmgr_follow_later(x);
@@ -233,7 +234,7 @@ int evm_txmgr_block(struct evm_txmgr *m, struct mk_fault *reterr)
         else
             mk_loop_turn(x->env, TXMGR_CALL_MS);
     }
-    return x->status == 0 ? 0 : mk_fault(reterr, x->status, "%s", x->why.text);
+    return x->status == 0 ? 0 : mk_fault_from(reterr, x->status, &x->why, "%s", x->why.text);
 }
 
 int evm_txmgr_wait(struct mk_env *e, struct evm_txmgr *m, const struct evm_request *r,

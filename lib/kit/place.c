@@ -35,10 +35,10 @@ static int place_check(const char *option, const char *address, struct mk_arena 
 
     if (coa_contact_parse(&contact, mk_str_of(text), &why) == 0)
         return 0;
-    return mk_fault(reterr, MK_EINVALID, "%s: %.*s; write it as %s", option,
-                    (int)strcspn(why.text, ";"), why.text,
-                    mk_address_is_url(mk_str_of(address)) ? "wss://host.example/path"
-                                                          : "host.example" PORT);
+    return mk_fault_from(reterr, MK_EINVALID, &why, "%s: %.*s; write it as %s", option,
+                         (int)strcspn(why.text, ";"), why.text,
+                         mk_address_is_url(mk_str_of(address)) ? "wss://host.example/path"
+                                                               : "host.example" PORT);
 }
 
 /* The address that others dial may be that of a NAT, so only a loopback address is bound itself. */

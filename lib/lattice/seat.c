@@ -60,7 +60,7 @@ int lattice_seat_read(struct mk_env *e, struct lattice_seat *ret, const char *pa
     int rv = mk_files_read(e, &file, path, MK_FILES_SECRET, FILE_MAX, reterr);
 
     if (rv == 0 && lattice_seat_parse(ret, mk_buf_bytes(&file), organism, &why) != 0)
-        rv = mk_fault(reterr, MK_EMALFORMED, "%s: %s", path, why.text);
+        rv = mk_fault_from(reterr, MK_EMALFORMED, &why, "%s: %s", path, why.text);
     mk_buf_wipe(&file);
     return rv;
 }

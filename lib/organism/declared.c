@@ -38,7 +38,7 @@ static const struct mk_type *declared_layout(struct organism_declared *o,
 
     if (layout != NULL &&
         mk_type_of_grown_layout(&key, &t, mk_str_of(layout), &o->arena, &why) != 0)
-        mk_fault(&o->mistake, 0, "the layout of %s, %s: %s", name, why.text, layout);
+        mk_fault_from(&o->mistake, 0, &why, "the layout of %s, %s: %s", name, why.text, layout);
     if (ret_key != NULL)
         *ret_key = key;
     else if (key != NULL)
@@ -55,7 +55,7 @@ static void declared_default(struct organism_declared *o, void *ret, const struc
 
     json_dumpb(value, text, n, JSON_ENCODE_ANY);
     if (coa_read_json(ret, f->type, f->name, (struct mk_str){text, n}, &o->arena, &why) != 0)
-        mk_fault(&o->mistake, 0, "the default of %s", why.text);
+        mk_fault_from(&o->mistake, 0, &why, "the default of %s", why.text);
 }
 
 struct coa_form organism_declare_form(struct organism_declared *o, const char *name,
@@ -173,7 +173,7 @@ int organism_declared_finish(struct organism_declared *o, struct mk_fault *reter
     struct coa_organism *a = &o->author;
 
     if (o->mistake.text[0] != '\0')
-        return mk_fault(reterr, MK_EINVALID, "%s", o->mistake.text);
+        return mk_fault_from(reterr, MK_EINVALID, &o->mistake, "%s", o->mistake.text);
     if (o->is_used)
         return 0;
     a->specs = (const void *)o->specs.p;

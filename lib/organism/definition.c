@@ -31,7 +31,7 @@ static int definition_check_surfaces(const struct coa_organism *o, struct mk_fau
                             "%s must be a map with a key and a value, or a stream with a value",
                             s->name);
         if (s->kind == MK_SURFACE_ORDERED && mk_sort_key_type_check(s->key, &why) != 0)
-            return mk_fault(reterr, MK_EINVALID, "%s: %s", s->name, why.text);
+            return mk_fault_from(reterr, MK_EINVALID, &why, "%s: %s", s->name, why.text);
         if (s->since > o->revision)
             return mk_fault(reterr, MK_EINVALID, "%s has since = %u; raise the revision to that",
                             s->name, s->since);

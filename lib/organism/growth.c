@@ -16,7 +16,7 @@ static int growth_check_type(const struct mk_type *t, enum mk_growth_place place
     if (newest == NULL)
         return 0;
     if (mk_growth_check(t, place, &why) != 0)
-        return mk_fault(reterr, MK_EINVALID, "the %s of %s: %s", part, name, why.text);
+        return mk_fault_from(reterr, MK_EINVALID, &why, "the %s of %s: %s", part, name, why.text);
     if (newest->since > revision)
         return mk_fault(reterr, MK_EINVALID,
                         "the %s of %s: %s has since = %u; raise the revision to that", part, name,

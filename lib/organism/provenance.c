@@ -55,7 +55,9 @@ int organism_code_proof_decode(struct coa_code_proof *ret, struct mk_bytes proof
     if (rv != 0)
         return rv;
     rv = mk_decode(ret, &coa_code_proof_type, proof, a, &why);
-    return rv == 0 ? 0 : mk_fault(reterr, rv, "the proof is damaged or cut off: %.300s", why.text);
+    return rv == 0 ? 0
+                   : mk_fault_from(reterr, rv, &why, "the proof is damaged or cut off: %.300s",
+                                   why.text);
 }
 
 /* --- verifying -------------------------------------------------------------------------------- */

@@ -205,7 +205,7 @@ static int fetch_commit(struct provenance_fetch *f, uint64_t after, struct mk_fa
             mk_fault(&f->fault, MK_ETIMEDOUT, "commit %" PRIu64 " of %s did not come in time",
                      f->origin.version, f->origin.surface.name);
     mk_evidence_feed_close(feed);
-    return f->status == 0 ? 0 : mk_fault(reterr, f->status, "%s", f->fault.text);
+    return f->status == 0 ? 0 : mk_fault_from(reterr, f->status, &f->fault, "%s", f->fault.text);
 }
 
 /* --- the proof -------------------------------------------------------------------------------- */

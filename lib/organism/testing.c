@@ -97,7 +97,7 @@ static int testing_result(struct coa_test *t, int status, struct mk_fault *reter
     if (t->machine->n_errors == 0)
         return status;
     t->machine->n_errors = 0;
-    return mk_fault(reterr, MK_EINVALID, "%s", t->machine->error.text);
+    return mk_fault_from(reterr, MK_EINVALID, &t->machine->error, "%s", t->machine->error.text);
 }
 
 int organism_test_call(struct coa_test *t, struct mk_bytes *ret_answer, enum organism_kind kind,

@@ -23,7 +23,7 @@ static int client_cert_read_file(struct mk_env *loop, struct mk_str *ret, const 
     if (rv == 0)
         *ret = mk_arena_str(a, text);
     mk_buf_wipe(&file);
-    return rv == 0 ? 0 : mk_fault(reterr, MK_EINVALID, "client_cert: %s", why.text);
+    return rv == 0 ? 0 : mk_fault_from(reterr, MK_EINVALID, &why, "client_cert: %s", why.text);
 }
 
 int sources_client_certs_read(struct mk_env *loop, struct sources_client_certs *io,

@@ -35,7 +35,7 @@ static int header_read_file(struct mk_env *loop, struct mk_str *ret, const char 
     if (rv == 0)
         *ret = mk_arena_str(a, value);
     mk_buf_wipe(&file);
-    return rv == 0 ? 0 : mk_fault(reterr, MK_EINVALID, "headers: %s", why.text);
+    return rv == 0 ? 0 : mk_fault_from(reterr, MK_EINVALID, &why, "headers: %s", why.text);
 }
 
 static int header_read_values(struct mk_env *loop, struct sources_entries *io, const char *folder,

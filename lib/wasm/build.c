@@ -40,18 +40,19 @@ static int build_conclude(const struct wasm_call *c, enum wasm_end end, struct m
     const struct wasm_recording *r = c->host.recording;
 
     if (r->mistake.text[0] != '\0')
-        return mk_fault(reterr, MK_EINVALID, "%s", r->mistake.text);
+        return mk_fault_from(reterr, MK_EINVALID, &r->mistake, "%s", r->mistake.text);
     switch (end) {
     case WASM_RETURNED:
         break;
     case WASM_TRAPPED:
-        return mk_fault(reterr, MK_EINVALID, "loading the organism failed: %.340s", c->why.text);
+        return mk_fault_from(reterr, MK_EINVALID, &c->why, "loading the organism failed: %.340s",
+                             c->why.text);
     case WASM_STOPPED:
         return mk_fault(reterr, MK_EINVALID, "loading the organism did not end; look for a loop");
     case WASM_OUT_OF_STACK:
         return mk_fault(reterr, MK_EINVALID, "loading the organism overflowed the stack");
     case WASM_HOST_FAILED:
-        return mk_fault(reterr, MK_EIO, "%s", c->why.text);
+        return mk_fault_from(reterr, MK_EIO, &c->why, "%s", c->why.text);
     }
     return r->definition.type.p != NULL ? 0
                                         : mk_fault(reterr, MK_EINVALID, "it defines no organism");

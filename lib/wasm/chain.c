@@ -174,7 +174,7 @@ static int chain_prepare(const struct organism_guest *g, struct mk_fault *reterr
         const int rv = wasm_has_failed(s->chain[i], NULL) ? 0 : wasm_prepare(s->chain[i], &why);
 
         if (rv != 0 && !wasm_has_failed(s->chain[i], NULL))
-            return mk_fault(reterr, rv, "%s", why.text);
+            return mk_fault_from(reterr, rv, &why, "%s", why.text);
     }
     return wasm_prepare(s->chain[s->n - 1], reterr);
 }

@@ -115,7 +115,8 @@ static _Noreturn void compiler_run(const struct mk_id *key, struct mk_bytes code
         wasm_api.wasmtime_module_deserialize(engine, cached.p, cached.n, &module) == NULL)
         compiler_end(0, cached);
     if (wasm_error(wasm_api.wasmtime_module_new(engine, code.p, code.n, &module), 1, &why) != 0) {
-        mk_fault(&line, 0, "it is not valid WebAssembly 2.0 without SIMD: %.300s", why.text);
+        mk_fault_from(&line, 0, &why, "it is not valid WebAssembly 2.0 without SIMD: %.300s",
+                      why.text);
         compiler_fail(MK_EMALFORMED, line.text);
     }
     if (wasm_error(wasm_api.wasmtime_module_serialize(module, &compiled), 1, &why) != 0)

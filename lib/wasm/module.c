@@ -180,7 +180,8 @@ static int module_read_manifest(struct wasm_loaded *m, struct mk_fault *reterr)
     if (bytes.n > WASM_MANIFEST_MAX)
         return mk_fault(reterr, MK_ELIMIT, "its manifest has over %u bytes", WASM_MANIFEST_MAX);
     if (mk_decode(manifest, &wasm_manifest_type, bytes, &m->arena, &why) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "its manifest is malformed: %.300s", why.text);
+        return mk_fault_from(reterr, MK_EMALFORMED, &why, "its manifest is malformed: %.300s",
+                             why.text);
     if (abi == 0)
         return mk_fault(reterr, MK_EMALFORMED, "its manifest names no ABI");
     if (manifest->interpreter.some) {

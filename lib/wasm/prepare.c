@@ -137,7 +137,7 @@ int wasm_prepare_poll(struct wasm_preparation *p, struct mk_fault *reterr)
 {
     if (p->status == WASM_PREPARING)
         p->status = prepare_collect(p);
-    return p->status < 0 ? mk_fault(reterr, p->status, "%s", p->why.text) : p->status;
+    return p->status < 0 ? mk_fault_from(reterr, p->status, &p->why, "%s", p->why.text) : p->status;
 }
 
 void wasm_prepare_end(struct wasm_preparation *p)

@@ -40,7 +40,7 @@ void web_reader_open(struct web_reader *j, struct mk_bytes text, struct mk_arena
 int web_reader_close(struct web_reader *j, struct mk_fault *reterr)
 {
     json_decref(j->root);
-    return j->failed ? mk_fault(reterr, MK_EMALFORMED, "%s", j->fault.text) : 0;
+    return j->failed ? mk_fault_from(reterr, MK_EMALFORMED, &j->fault, "%s", j->fault.text) : 0;
 }
 
 const char *web_reader_either(const json_t *o, const char *key, const char *other)

@@ -82,7 +82,7 @@ static int service_check(const void *content, struct mk_fault *reterr)
 
         mk_arena_done(&arena);
         if (rv != 0)
-            return mk_fault(reterr, MK_EMALFORMED, "speaks.%zu: %s", i, fault.text);
+            return mk_fault_from(reterr, MK_EMALFORMED, &fault, "speaks.%zu: %s", i, fault.text);
         if (i > 0 && mk_str_eq(speaks->v[i], speaks->v[0]))
             return mk_fault(reterr, MK_EMALFORMED, "speaks.%zu: it appears twice", i);
         has_acts = has_acts || voice_stream_of(speaks->v[i]) == VOICE_ACTS;

@@ -33,7 +33,7 @@ static void caller_finish(struct bridge_caller *c, enum bridge_next next)
 
     if (next == BRIDGE_CLOSED && now_ms >= s->closed_until_ms) {
         s->closed_until_ms = now_ms + CALLER_CLOSED_MS;
-        mk_fault(&s->trouble, 0, "closed: %.380s", c->task.why.text);
+        mk_fault_from(&s->trouble, 0, &c->task.why, "closed: %.380s", c->task.why.text);
         caller_warn(c, s->trouble.text);
     }
     bridge_scratch_clear(&c->task);

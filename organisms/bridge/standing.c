@@ -119,7 +119,9 @@ static int standing_bind_reputation(struct bridge_shop *s, struct mk_fault *rete
                        : mk_arena_printf(&s->arena, "%s", MK_HEX(&content->provider_reputation.v));
     if (coa_file_component(&c, s->start.coalition, name, &s->arena, &why) != 0 ||
         mk_bond_open(mk_host_network(s->host), &s->standing.reputation, &c.reference, &why) != 0)
-        return named->some ? mk_fault(reterr, MK_EINVALID, "reputation: %.350s", why.text) : 0;
+        return named->some
+                   ? mk_fault_from(reterr, MK_EINVALID, &why, "reputation: %.350s", why.text)
+                   : 0;
     return 0;
 }
 

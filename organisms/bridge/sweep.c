@@ -43,7 +43,8 @@ static void sweep_ended(struct bridge_caller *c, enum bridge_next next)
     if (next == BRIDGE_GONE)
         s->ended++;
     else
-        mk_fault(&s->why, 0, "an orphan is still there: %.300s", c->task.why.text);
+        mk_fault_from(&s->why, 0, &c->task.why, "an orphan is still there: %.300s",
+                      c->task.why.text);
     sweep_end_next(s);
 }
 

@@ -360,8 +360,8 @@ int broker_client_error(const struct broker_client *c, struct mk_fault *reterr)
     const struct zipnet_client_status *zipnet = zipnet_client_status(c->zipnet);
 
     if (zipnet->error != 0)
-        return mk_fault(reterr, zipnet->error, "%s", zipnet->why.text);
-    return c->error != 0 ? mk_fault(reterr, c->error, "%s", c->fault.text) : 0;
+        return mk_fault_from(reterr, zipnet->error, &zipnet->why, "%s", zipnet->why.text);
+    return c->error != 0 ? mk_fault_from(reterr, c->error, &c->fault, "%s", c->fault.text) : 0;
 }
 
 void broker_client_leave_wait(struct broker_client *c)

@@ -86,7 +86,8 @@ static void smoke_modelled(struct broker_model *m, int status, struct mk_str tex
     s->questions[s->modelled++].expected = mk_arena_str(&s->b->tool->arena, text);
     broker_tool_extend(s->b, PATIENCE_S);
     if (status != 0)
-        s->error = mk_fault(&s->b->fault, MK_EINVALID, "--model gave no answer: %s", m->why.text);
+        s->error = mk_fault_from(&s->b->fault, MK_EINVALID, &m->why, "--model gave no answer: %s",
+                                 m->why.text);
     else if (s->error == 0 && s->modelled < s->n)
         smoke_model_next(s);
 }

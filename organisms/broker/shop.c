@@ -373,7 +373,7 @@ static struct market_party shop_party(const struct broker_shop *s, const struct 
 
 static int shop_rail_result(struct broker_tool *b, const struct deal *d, int rv)
 {
-    return rv == 0 ? 0 : mk_fault(&b->fault, rv, "%s", d->rail->fault.text);
+    return rv == 0 ? 0 : mk_fault_from(&b->fault, rv, &d->rail->fault, "%s", d->rail->fault.text);
 }
 
 static int shop_pay(struct broker_shop *s, const struct deal *d, const struct market_award *award)

@@ -162,7 +162,7 @@ static int anchor_read_threshold(uint64_t *ret, const struct chronicle_contract 
     if (rv == MK_EREFUSED || (rv == 0 && chronicle_contract_counted(ret, result, NULL) != 0))
         *ret = 1;
     json_decref(result);
-    return rv == 0 || rv == MK_EREFUSED ? 0 : mk_fault(reterr, rv, "%s", why.text);
+    return rv == 0 || rv == MK_EREFUSED ? 0 : mk_fault_from(reterr, rv, &why, "%s", why.text);
 }
 
 int chronicle_contract_read(struct mk_buf *out, uint64_t *ret_threshold,

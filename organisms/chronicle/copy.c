@@ -118,7 +118,7 @@ static int copy_read_entries(struct chronicle_copy *c, struct copy_progress *p, 
             copy_follow_tiles(c, p, &bundle);
     }
     mk_buf_done(&bundle);
-    return rv == 0 || rv == MK_ENOTFOUND ? 0 : mk_fault(reterr, rv, "%s", why.text);
+    return rv == 0 || rv == MK_ENOTFOUND ? 0 : mk_fault_from(reterr, rv, &why, "%s", why.text);
 }
 
 static const char *copy_misplaced(const struct chronicle_copy *c, uint64_t index)
@@ -206,7 +206,7 @@ int chronicle_copy_load(struct chronicle_copy *ret, const struct chronicle_trust
         h->note, first, t != NULL ? &t->committee : &(struct chronicle_committee){0},
         h->manifest.changes, &why);
     if (cosigned == MK_EINVALID)
-        return mk_fault(reterr, cosigned, "%s", why.text);
+        return mk_fault_from(reterr, cosigned, &why, "%s", why.text);
     if (!mk_id_eq(&first->deployment, &h->manifest.first.deployment))
         return mk_fault(reterr, MK_EINVALID, "%s is not the log of this coalition file", s->name);
     ret->log = chronicle_log_new(&first->deployment,
@@ -233,7 +233,8 @@ int chronicle_copy_status(const struct chronicle_copy *c, struct mk_fault *reter
 {
     if (c->pager.status == 0)
         return 0;
-    return mk_fault(reterr, c->pager.status, "%s: %s", c->source->name, c->pager.fault.text);
+    return mk_fault_from(reterr, c->pager.status, &c->pager.fault, "%s: %s", c->source->name,
+                         c->pager.fault.text);
 }
 
 int chronicle_copy_load_sound(struct chronicle_copy *ret, const struct chronicle_trust *t,

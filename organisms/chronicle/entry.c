@@ -305,7 +305,8 @@ static int entry_parse_value(struct mk_bytes *ret, const struct mk_type *type,
         return 0;
     }
     mk_layout(&layout, type);
-    mk_fault(reterr, rv, "%s; expected the JSON of %.*s", why.text, (int)layout.n, layout.p);
+    mk_fault_from(reterr, rv, &why, "%s; expected the JSON of %.*s", why.text, (int)layout.n,
+                  layout.p);
     mk_buf_done(&layout);
     return rv;
 }

@@ -119,8 +119,9 @@ static struct chronicle_bundle *log_read_back(const struct chronicle_log *l, uin
         return b;
     log_bundle_free(b);
     p->failed = number;
-    p->status = mk_fault(&p->fault, rv, "the entries from %" PRIu64 " on cannot be read: %s",
-                         chronicle_log_seq(l, number * TLOG_WIDTH), why.text);
+    p->status =
+        mk_fault_from(&p->fault, rv, &why, "the entries from %" PRIu64 " on cannot be read: %s",
+                      chronicle_log_seq(l, number * TLOG_WIDTH), why.text);
     return NULL;
 }
 
@@ -156,7 +157,7 @@ int chronicle_log_load(const struct chronicle_log *l, uint64_t index, struct mk_
     if (l->pager == NULL)
         return mk_fault(reterr, MK_ENOTFOUND, "entry %" PRIu64 " is in a member's files only",
                         chronicle_log_seq(l, index));
-    return mk_fault(reterr, l->pager->status, "%s", l->pager->fault.text);
+    return mk_fault_from(reterr, l->pager->status, &l->pager->fault, "%s", l->pager->fault.text);
 }
 
 void chronicle_pager_done(struct chronicle_pager *p)

@@ -135,7 +135,7 @@ static void source_fetched(struct web_call *c, int status, const struct mk_http_
 
     f->over = true;
     if (status != 0)
-        f->status = mk_fault(f->reterr, status, "%s", fault->text);
+        f->status = mk_fault_from(f->reterr, status, fault, "%s", fault->text);
     else if (answer->status != 200)
         f->status = mk_fault(f->reterr, answer->status == 404 ? MK_ENOTFOUND : MK_EPROTOCOL,
                              "%s: HTTP status %u", f->path, answer->status);
@@ -187,7 +187,7 @@ int chronicle_head_read(const struct chronicle_source *s, struct chronicle_head 
         ret->manifest_file = MK_BYTES(mk_arena_copy(a, manifest.p, manifest.n), manifest.n);
         if (tlog_checkpoint_parse(&ret->checkpoint, ret->note, &why) != 0 ||
             mk_decode(&ret->manifest, &chronicle_manifest_type, ret->manifest_file, a, &why) != 0)
-            rv = mk_fault(reterr, MK_EMALFORMED, "%s: %s", s->name, why.text);
+            rv = mk_fault_from(reterr, MK_EMALFORMED, &why, "%s: %s", s->name, why.text);
     }
     mk_buf_done(&note);
     mk_buf_done(&manifest);

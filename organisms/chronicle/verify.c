@@ -64,7 +64,7 @@ static int verify_read_file(struct verify *v, struct verify_witness *w, struct m
         rv = chronicle_anchors_parse(&w->anchors, w->name, mk_buf_bytes(&file), reterr);
     else if (rv == 0 &&
              chronicle_proof_check(v->trust, &w->proven, mk_buf_bytes(&file), v->arena, &why) != 0)
-        rv = mk_fault(reterr, MK_EINVALID, "%s: %s", w->name, why.text);
+        rv = mk_fault_from(reterr, MK_EINVALID, &why, "%s: %s", w->name, why.text);
     mk_buf_done(&file);
     return rv;
 }

@@ -99,7 +99,7 @@ int compute_tool_prove(struct coa_tool *t, const struct compute_client *c, struc
     compute_attest_report_data(data, &module_id, &c->key->peer, &asked.nonce);
     rv = mk_bond_quote_wait(c->bond, data, &quote, coa_tool_left_ms(t), &why);
     if (rv != 0)
-        mk_fault(reterr, rv, "%.300s; run this inside a TD, or pass --attest", why.text);
+        mk_fault_from(reterr, rv, &why, "%.300s; run this inside a TD, or pass --attest", why.text);
     else
         rv = compute_send_wait(c,
                                &(struct compute_command){compute_command_Attest,

@@ -51,13 +51,13 @@ int compute_challenge_judge(struct compute_challenge *x, const struct compute_cl
     if (!x->over && mk_now(c->loop) < x->until_ns)
         return MK_EFULL;
     if (x->quote.n == 0)
-        return mk_fault(reterr, MK_EREFUSED, "tdx: the machine shows no quote: %.250s",
-                        x->said.text);
+        return mk_fault_from(reterr, MK_EREFUSED, &x->said,
+                             "tdx: the machine shows no quote: %.250s", x->said.text);
     rv = mk_network_judge_quote(mk_bond_network(c->bond), &measured, mk_buf_bytes(&x->quote),
                                 x->data, &why);
     if (rv != 0)
-        return mk_fault(reterr, rv == MK_EFULL ? rv : MK_EREFUSED,
-                        "tdx: the machine's quote: %.300s", why.text);
+        return mk_fault_from(reterr, rv == MK_EFULL ? rv : MK_EREFUSED, &why,
+                             "tdx: the machine's quote: %.300s", why.text);
     differs = pins->some ? compute_pins_differ(&pins->v, &measured) : NULL;
     if (differs != NULL)
         return mk_fault(reterr, MK_EREFUSED, "tdx: the machine has another %s than the workload's",

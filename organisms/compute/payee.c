@@ -108,7 +108,7 @@ int compute_payee_verdict(struct compute_payee *p, const struct mk_id *grant,
         return 0;
     if (b == NULL || b->verdict == MK_EFULL)
         return mk_fault(reterr, MK_EFULL, "the provider waits for the payment");
-    return mk_fault(reterr, MK_EREFUSED, "unpaid: %.300s", b->why.text);
+    return mk_fault_from(reterr, MK_EREFUSED, &b->why, "unpaid: %.300s", b->why.text);
 }
 
 /* --- after the end ---------------------------------------------------------------------------- */

@@ -64,9 +64,9 @@ static void payer_answered(struct evm_rpc *rpc, int status, json_t *result,
         q->result = json_incref(result);
     else /* these two codes are kept for what the contract says */
         q->status =
-            mk_fault(&q->payer->fault,
-                     status == MK_EREFUSED || status == MK_ENOTFOUND ? MK_EPROTOCOL : status, "%s",
-                     fault->text);
+            mk_fault_from(&q->payer->fault,
+                          status == MK_EREFUSED || status == MK_ENOTFOUND ? MK_EPROTOCOL : status,
+                          fault, "%s", fault->text);
 }
 
 /* Unlike evm_rpc_wait(), it can be interrupted. */

@@ -48,7 +48,7 @@ static int rail_check_file(const void *value, struct mk_fault *reterr)
     if (f->chain_id == 0)
         return mk_fault(reterr, MK_EMALFORMED, "chain_id: no chain has the id 0");
     if (evm_address_parse(&contract, f->contract, &why) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "contract: %.300s", why.text);
+        return mk_fault_from(reterr, MK_EMALFORMED, &why, "contract: %.300s", why.text);
     if (f->claim_fee_gwei == 0)
         return mk_fault(reterr, MK_EMALFORMED, "claim_fee_gwei: it is at least 1");
     if (f->patience_ms < 1000)

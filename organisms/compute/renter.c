@@ -304,11 +304,11 @@ int compute_renter_wait(struct compute_renter *r, struct compute_rental *ret, ui
                         struct mk_fault *reterr)
 {
     if (!r->settled && !mk_loop_run_until(r->client.loop, renter_is_settled, r, timeout_ms))
-        return mk_fault(reterr, MK_ETIMEDOUT, "no grant has come yet%s%.300s",
-                        r->fault.text[0] != '\0' ? ": " : "", r->fault.text);
+        return mk_fault_from(reterr, MK_ETIMEDOUT, &r->fault, "no grant has come yet%s%.300s",
+                             r->fault.text[0] != '\0' ? ": " : "", r->fault.text);
     r->settled = false;
     if (r->status != 0)
-        return mk_fault(reterr, r->status, "%s", r->fault.text);
+        return mk_fault_from(reterr, r->status, &r->fault, "%s", r->fault.text);
     *ret = r->rental;
     return 0;
 }
@@ -412,8 +412,9 @@ int compute_renter_withdraw_wait(struct compute_renter *r, uint32_t timeout_ms,
     if (!renter_has_left(r) && !mk_loop_run_until(r->client.loop, renter_has_left, r, timeout_ms))
         r->status = mk_fault(&r->fault, MK_ETIMEDOUT, "the module does not answer");
     if (r->status != 0)
-        return mk_fault(reterr, r->status, "request %s may be granted until its deadline: %.250s",
-                        MK_HEX(&r->id), r->fault.text);
+        return mk_fault_from(reterr, r->status, &r->fault,
+                             "request %s may be granted until its deadline: %.250s", MK_HEX(&r->id),
+                             r->fault.text);
     return renter_check_not_granted(
         r, (uint32_t)(mk_sub_sat(end_ns, mk_now(r->client.loop)) / MK_MS) + COMPUTE_POLL_MS,
         reterr);
@@ -485,6 +486,6 @@ int compute_rent_wait(const struct compute_rent *rent, struct compute_rental *re
     if (rent->tool != NULL)
         coa_tool_note_clock(rent->tool, rent->client->bond);
     if (rv == MK_ENOTFOUND && rent->hint != NULL)
-        return mk_fault(reterr, rv, "%s; %s", fault.text, rent->hint);
-    return rv == 0 ? 0 : mk_fault(reterr, rv, "%s", fault.text);
+        return mk_fault_from(reterr, rv, &fault, "%s; %s", fault.text, rent->hint);
+    return rv == 0 ? 0 : mk_fault_from(reterr, rv, &fault, "%s", fault.text);
 }

@@ -202,7 +202,7 @@ static int tenant_answer(struct compute_provider *p, struct mk_buf *out,
     if (t == NULL || t->state < TENANT_RUNNING)
         return mk_fault(reterr, MK_EFULL, "the machine is starting");
     if (t->state == TENANT_ENDED)
-        return mk_fault(reterr, MK_EREFUSED, "%s", t->why.text);
+        return mk_fault_from(reterr, MK_EREFUSED, &t->why, "%s", t->why.text);
     if (tenant_receipt(t, out, l, &grant) != 0)
         return mk_fault(reterr, MK_EREFUSED, "reply: no receipt can be sealed to this key");
     return 0;

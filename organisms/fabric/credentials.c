@@ -32,7 +32,7 @@ int fabric_credentials_check(const struct fabric *content, struct mk_fault *rete
                                              .u.require_jwt = {x->issuer, x->algorithm, x->key}};
 
         if (mk_acl_check(&(struct mk_acl_composition){.clauses = {&clause, 1}}, &why) != 0)
-            return mk_fault(reterr, MK_EMALFORMED, "issuers.%zu: %s", i, why.text);
+            return mk_fault_from(reterr, MK_EMALFORMED, &why, "issuers.%zu: %s", i, why.text);
         if (!credential_is_score(x->score_bps))
             return mk_fault(reterr, MK_EMALFORMED, "issuers.%zu: state score_bps, 1 to 10000", i);
     }

@@ -217,8 +217,8 @@ int fabric_verifier_init(struct coa_verifier *ret, const struct fabric *content,
     struct mk_fault why;
 
     if (coa_verifier_init(ret, content->root, content->statuses, &why) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "root: root must be a certificate, in hex: %s",
-                        why.text);
+        return mk_fault_from(reterr, MK_EMALFORMED, &why,
+                             "root: root must be a certificate, in hex: %s", why.text);
     return 0;
 }
 

@@ -261,7 +261,7 @@ int intents_trace(struct intents_trace *io, struct mk_fault *reterr)
     const int rv = trace_read_route(&x);
 
     if (rv != 0)
-        return mk_fault(reterr, rv, "%s", x.fault.text);
+        return mk_fault_from(reterr, rv, &x.fault, "%s", x.fault.text);
     for (size_t i = 0; i < x.route.legs.n && io->n_legs < INTENTS_LEGS_MAX; i++) {
         const struct lattice_leg *leg = &x.route.legs.v[i];
         struct intents_outcome o = {x.route.slot, evm_keccak(leg->tx)};

@@ -31,7 +31,7 @@ static int service_check_settings(const void *value, struct mk_fault *reterr)
 
     for (size_t i = 0; i < s->supply.n; i++) {
         if (mk_urls_check(s->supply.v[i].urls.v, s->supply.v[i].urls.n, "urls", &why) != 0)
-            return mk_fault(reterr, MK_EMALFORMED, "supply.%zu.%.300s", i, why.text);
+            return mk_fault_from(reterr, MK_EMALFORMED, &why, "supply.%zu.%.300s", i, why.text);
     }
     return 0;
 }

@@ -70,8 +70,8 @@ int randomness_sources_init(struct randomness_sources *ret, const struct coa_sta
         int rv = sources_decode(&ret->v[i], &c->sources.v[i], &ret->arena, &fault);
 
         if (rv != 0)
-            return mk_fault(
-                reterr, rv,
+            return mk_fault_from(
+                reterr, rv, &fault,
                 "randomness.sources.%zu.params: %s; `coalition randomness source` writes them", i,
                 fault.text);
     }

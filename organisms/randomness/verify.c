@@ -26,8 +26,9 @@ int randomness_audit_tick(struct randomness_audit *a, const struct randomness_ti
     a->proven = index == a->index + 1; /* after a gap the previous value is unknown */
     if (a->proven && (tick->round < next || a->sources.n == 0 ||
                       randomness_verify(&a->sources, &at, &commit, &a->book, &why) != 0))
-        return mk_fault(reterr, MK_ESIGNATURE, "round %" PRIu64 " is certified but not proven: %s",
-                        tick->round, why.text);
+        return mk_fault_from(reterr, MK_ESIGNATURE, &why,
+                             "round %" PRIu64 " is certified but not proven: %s", tick->round,
+                             why.text);
     a->verified += a->proven;
     a->skipped += a->proven ? tick->round - next : 0;
     a->index = index;

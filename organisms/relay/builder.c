@@ -159,7 +159,7 @@ static void builder_bid(struct relay_driver *d, struct mk_http_asked *a,
         root = relay_signing_root(relay_root(&b.hasher, RELAY_BID, b.bid), SIGNER_DOMAIN_BUILDER,
                                   d->builder.registry.genesis_fork, MK_ZERO_ID);
         if (b.hasher.failed)
-            rv = mk_fault(&fault, MK_EMALFORMED, "%s", b.hasher.fault.text);
+            rv = mk_fault_from(&fault, MK_EMALFORMED, &b.hasher.fault, "%s", b.hasher.fault.text);
     }
     if (rv == 0)
         builder_answer_data(
@@ -231,7 +231,7 @@ static int builder_read_signed(const struct relay_driver *d, struct relay_propos
         !EVM_BOOST_READ(&ret->proposer_signature, j, "signature"))
         return mk_fault(reterr, MK_EMALFORMED, "expected a signed blinded block");
     ret->body = relay_body_roots(&h, json_object_get(message, "body"));
-    return h.failed ? mk_fault(reterr, MK_EMALFORMED, "%s", h.fault.text) : 0;
+    return h.failed ? mk_fault_from(reterr, MK_EMALFORMED, &h.fault, "%s", h.fault.text) : 0;
 }
 
 static void builder_published(struct mk_http_call *c, int status,
@@ -243,7 +243,7 @@ static void builder_published(struct mk_http_call *c, int status,
     struct mk_fault fault = {{0}};
 
     if (status != 0)
-        mk_fault(&fault, 0, "the block is not published: %s", why->text);
+        mk_fault_from(&fault, 0, why, "the block is not published: %s", why->text);
     else if (!out)
         mk_fault(&fault, 0, "the block is not published: the beacon node says HTTP %u",
                  answer->status);

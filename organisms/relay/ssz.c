@@ -164,7 +164,7 @@ int relay_ssz_decode(json_t **ret, enum relay_object what, struct mk_bytes ssz, 
 
     if (h.failed) {
         json_decref(j);
-        return mk_fault(reterr, MK_EMALFORMED, "%s", h.fault.text);
+        return mk_fault_from(reterr, MK_EMALFORMED, &h.fault, "%s", h.fault.text);
     }
     *ret = j;
     return 0;
@@ -236,7 +236,7 @@ int relay_ssz_encode(struct mk_buf *out, enum relay_object what, const json_t *j
     struct relay_hasher h = {spec};
 
     ssz_encode(&h, out, &relay_objects[what], j);
-    return h.failed ? mk_fault(reterr, MK_EMALFORMED, "%s", h.fault.text) : 0;
+    return h.failed ? mk_fault_from(reterr, MK_EMALFORMED, &h.fault, "%s", h.fault.text) : 0;
 }
 
 /* --- media types (RFC 9110, 12.5.1) ----------------------------------------------------------- */

@@ -108,7 +108,7 @@ static void decide_ask(struct asker *a, struct searcher_view view, struct mk_str
         searcher_policy_ask(&(struct searcher_policy){searcher_two_pools}, &a->answer, &view);
     if (a->error == 0 &&
         searcher_answer_parse(&a->parsed, view.slot, mk_buf_str(&a->answer), &a->arena, &why) != 0)
-        a->error = mk_fault(&a->fault, MK_EPROTOCOL, "policy: %.300s", why.text);
+        a->error = mk_fault_from(&a->fault, MK_EPROTOCOL, &why, "policy: %.300s", why.text);
 }
 
 /* --- decide ----------------------------------------------------------------------------------- */

@@ -310,7 +310,7 @@ int searcher_life_open(struct searcher_bot *b, struct mk_fault *reterr)
     if (rv == 0)
         rv = life_bind_all(l, &file, &why);
     coa_coalition_file_done(&file);
-    return rv == 0 ? 0 : mk_fault(reterr, MK_EINVALID, "life_file: %.340s", why.text);
+    return rv == 0 ? 0 : mk_fault_from(reterr, MK_EINVALID, &why, "life_file: %.340s", why.text);
 }
 
 void searcher_life_close(struct searcher_life *l)

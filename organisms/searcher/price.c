@@ -64,8 +64,8 @@ int searcher_price_open(struct searcher_bot *b, struct mk_fault *reterr)
     if (searcher_file_bond(b->base.loop, mk_host_network(b->base.host), &p->bond,
                            searcher_path(b, b->settings.oracle_file),
                            mk_arena_str(a, b->settings.oracle).p, &why) != 0)
-        return mk_fault(
-            reterr, MK_EINVALID,
+        return mk_fault_from(
+            reterr, MK_EINVALID, &why,
             "quotes and machines need a price; see the settings oracle_file and oracle (%.280s)",
             why.text);
     return 0;

@@ -80,7 +80,7 @@ static bool service_is_address(struct mk_str text, const char *key, struct mk_fa
 
     if (evm_address_parse(&address, text, &why) == 0)
         return true;
-    mk_fault(reterr, MK_EMALFORMED, "%s: %.300s", key, why.text);
+    mk_fault_from(reterr, MK_EMALFORMED, &why, "%s: %.300s", key, why.text);
     return false;
 }
 

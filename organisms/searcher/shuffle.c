@@ -211,7 +211,7 @@ int searcher_shuffle_check(struct searcher_shuffle *s, const struct offer_bundle
                         "unless the lattice takes shuffled bids");
     rv = shuffle_seal(s, &letter, bundle->txs.v[0], &why);
     unseal_letter_done(&letter);
-    return rv == 0 ? 0 : mk_fault(reterr, MK_ELIMIT, "shuffle: %.340s", why.text);
+    return rv == 0 ? 0 : mk_fault_from(reterr, MK_ELIMIT, &why, "shuffle: %.340s", why.text);
 }
 
 void searcher_shuffle_offer(struct searcher_shuffle *s, evm_wei pay,

@@ -419,8 +419,8 @@ int mk_collateral_add(struct mk_collateral *c, const struct mk_bytes *docs, size
         int *first = stray ? &unread_rv : &rv;
 
         if (err != 0 && *first == 0) /* the reader's own words need the document's number */
-            *first = mk_fault(stray ? &unread : reterr, err, "collateral document %zu: %s", i + 1,
-                              why.text);
+            *first = mk_fault_from(stray ? &unread : reterr, err, &why,
+                                   "collateral document %zu: %s", i + 1, why.text);
     }
     for (enum piece_kind k = PIECE_CERTIFICATE; k <= PIECE_QE_IDENTITY; k++)
         collateral_add_kind(c, parts, n, k, &rv, reterr);

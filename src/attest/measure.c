@@ -129,7 +129,7 @@ static int measure_read_list(struct mk_published **ret, size_t *ret_n, struct mk
             continue;
         rv = measure_read_entry(&out[n++], o, &why);
         if (rv != 0)
-            return mk_fault(reterr, rv, "measurements[%zu]: %s", i, why.text);
+            return mk_fault_from(reterr, rv, &why, "measurements[%zu]: %s", i, why.text);
     }
     *ret = out;
     *ret_n = n;

@@ -236,7 +236,7 @@ static int pieces_add_bundle(struct pieces *p, const struct bundle *b, struct mk
             continue;
         rv = pieces_add_x509(p, b->v[i], &why);
         if (rv != 0)
-            mk_fault(reterr, rv, "%s: %s", fields[i], why.text);
+            mk_fault_from(reterr, rv, &why, "%s: %s", fields[i], why.text);
     }
     if (rv == 0 && b->v[TCB_INFO].p != NULL)
         rv = pieces_add_signed(p, PIECE_TCB_INFO, b->v[TCB_INFO], b->v[TCB_SIGNATURE], reterr);

@@ -68,7 +68,7 @@ static int root_open(struct mk_quote_root *r, struct mk_bytes certificate, struc
     if (rv == 0)
         rv = mk_x509_cert_parse(&r->cert, mk_buf_bytes(&r->der), &why);
     if (rv != 0)
-        return mk_fault(reterr, rv, "root certificate: %s", why.text);
+        return mk_fault_from(reterr, rv, &why, "root certificate: %s", why.text);
     if (!r->cert.is_ca || !mk_bytes_eq(r->cert.issuer, r->cert.subject))
         return mk_fault(reterr, MK_EMALFORMED, "root certificate: not a root");
     r->key = mk_p256_key(r->cert.key);

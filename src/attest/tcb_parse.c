@@ -304,7 +304,7 @@ int mk_tcb_info_parse(struct tcb_info **ret, struct mk_bytes json, struct mk_fau
     json_decref(o);
     if (rv != 0) {
         mk_tcb_info_free(t);
-        return mk_fault(reterr, rv, "TCB info: %s", why.text);
+        return mk_fault_from(reterr, rv, &why, "TCB info: %s", why.text);
     }
     *ret = t;
     return 0;
@@ -355,7 +355,7 @@ int mk_qe_identity_parse(struct qe_identity **ret, struct mk_bytes json, struct 
     json_decref(o);
     if (rv != 0) {
         mk_qe_identity_free(q);
-        return mk_fault(reterr, rv, "QE identity: %s", why.text);
+        return mk_fault_from(reterr, rv, &why, "QE identity: %s", why.text);
     }
     *ret = q;
     return 0;

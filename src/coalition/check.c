@@ -11,7 +11,7 @@
 static int check_within(struct mk_fault *reterr, int rv, const char *part,
                         const struct mk_fault *inner)
 {
-    return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", part, inner->text);
+    return rv == 0 ? 0 : mk_fault_from(reterr, rv, inner, "%s: %s", part, inner->text);
 }
 
 const char *coa_own_clause_rule(const struct mk_acl_clause *c, enum coa_own own)

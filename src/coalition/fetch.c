@@ -94,10 +94,11 @@ static void fetch_explain(struct wanted *w)
         w->status = mk_fault(&w->fault, MK_EUNREACHABLE, "%.*s: not reachable within %u ms: %s",
                              (int)label.n, label.p, w->how->timeout_ms, bond.text);
     else
-        w->status = mk_fault(&w->fault, MK_ENOTFOUND,
-                             "%.*s: its config could not be fetched (%.150s); name its file or its "
-                             "handshake as `config` in the coalition file",
-                             (int)label.n, label.p, last.text);
+        w->status =
+            mk_fault_from(&w->fault, MK_ENOTFOUND, &last,
+                          "%.*s: its config could not be fetched (%.150s); name its file or its "
+                          "handshake as `config` in the coalition file",
+                          (int)label.n, label.p, last.text);
 }
 
 /** Asks for all at once. Each ends with a file or a status. */
@@ -175,7 +176,7 @@ static int fetch_end(struct wanted *v, size_t n, struct mk_fault *reterr)
 
     for (struct wanted *w = v; w < v + n; w++) {
         if (rv == 0 && w->status != 0)
-            rv = mk_fault(reterr, w->status, "%s", w->fault.text);
+            rv = mk_fault_from(reterr, w->status, &w->fault, "%s", w->fault.text);
         coa_referenced_done(w->file);
         mk_bond_close(w->bond);
     }

@@ -216,7 +216,7 @@ static int modules_pair_check(struct mk_buf *name, const struct coa_pairs *pairs
 
     mk_buf_clear(name);
     if (coa_pair_name(name, pair->base, pair->quote, &rule) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "pairs.%zu: %s", i, rule.text);
+        return mk_fault_from(reterr, MK_EMALFORMED, &rule, "pairs.%zu: %s", i, rule.text);
     if (memcmp(name->p, pair->base.p, pair->base.n) != 0 || name->p[pair->base.n] != '/')
         return mk_fault(reterr, MK_EMALFORMED, "pairs.%zu: base must be the bytewise lesser symbol",
                         i);

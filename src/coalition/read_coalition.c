@@ -402,7 +402,8 @@ static int coalition_parse_hex(struct coa_coalition_file *f, const char *name, s
                         name);
     rv = coa_coalition_decode(&f->config, MK_BYTES(raw, digits.n / 2), &f->arena, &inner);
     if (rv != 0)
-        return mk_fault(reterr, rv, "%s:1:1: not a serialised config: %s", name, inner.text);
+        return mk_fault_from(reterr, rv, &inner, "%s:1:1: not a serialised config: %s", name,
+                             inner.text);
     coa_warn_unpinned_config(&r, &f->config);
     coa_reader_done(&r, &f->warnings, NULL);
     return 0;

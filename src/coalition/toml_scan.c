@@ -191,11 +191,11 @@ int coa_toml_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes
     rv = coa_toml_parse_scanned(ret, bytes, arena, &at, &description);
     /* The parser calls the end of a line within a string a control character. */
     if (rv != 0)
-        return mk_fault(reterr, rv, "%s:%u:%u: not valid TOML: %s%s", file, at.line, at.column,
-                        description.text,
-                        strstr(description.text, "string: unescaped control") != NULL
-                            ? "; is a closing quote missing?"
-                            : "");
+        return mk_fault_from(reterr, rv, &description, "%s:%u:%u: not valid TOML: %s%s", file,
+                             at.line, at.column, description.text,
+                             strstr(description.text, "string: unescaped control") != NULL
+                                 ? "; is a closing quote missing?"
+                                 : "");
     doc = (struct toml_doc){file, arena};
     coa_tree_adopt(ret, mk_arena_copy(arena, &doc, sizeof doc));
     return 0;

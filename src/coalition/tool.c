@@ -278,7 +278,7 @@ int coa_tool_error(struct coa_tool *t, int err, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(raw.text, sizeof raw.text, fmt, ap);
     va_end(ap);
-    return coa_tool_fail(t, mk_fault(&fault, err, "%s", raw.text), &fault);
+    return coa_tool_fail(t, mk_fault_from(&fault, err, &raw, "%s", raw.text), &fault);
 }
 
 void coa_tool_note(struct coa_tool *t, const char *fmt, ...)

@@ -33,8 +33,8 @@ int mk_dossier_decode(struct mk_dossier *ret, struct mk_bytes file, struct mk_ar
             reterr, MK_EMALFORMED,
             "it is no evidence file, proof, certificate, sealed point or roster change");
     if (mk_decode(ret, &mk_dossier_type, MK_BYTES(file.p + n, file.n - n), arena, &why) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "the evidence is damaged or cut off: %.300s",
-                        why.text);
+        return mk_fault_from(reterr, MK_EMALFORMED, &why,
+                             "the evidence is damaged or cut off: %.300s", why.text);
     return 0;
 }
 

@@ -61,7 +61,7 @@ static void proxy_choose(struct proxy_choice *c, const char *name, const char *u
     mk_wipe(c, sizeof *c);
     if (url == NULL || mk_proxy_parse(&c->proxy, url, &why) == 0)
         return;
-    mk_fault(&c->invalid, MK_EINVALID, "%s: %s", name, why.text);
+    mk_fault_from(&c->invalid, MK_EINVALID, &why, "%s: %s", name, why.text);
     /* A mistake in a SOCKS URL must not lead to a direct connection either. */
     c->proxy.kind =
         strncasecmp(url, "socks", strlen("socks")) == 0 ? MK_PROXY_SOCKS5 : MK_PROXY_HTTP;

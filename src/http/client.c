@@ -87,7 +87,7 @@ static void client_call_finish(struct call *c, int status)
     struct mk_fault fault = {""};
 
     if (status != 0)
-        mk_fault(&fault, status, "%s: %s", c->url.address, c->why.text);
+        mk_fault_from(&fault, status, &c->why, "%s: %s", c->url.address, c->why.text);
     client_call_disown(c);
     owner->done(owner, status, status == 0 ? &c->parser->message : NULL, &fault);
     client_call_free(c);

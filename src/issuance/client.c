@@ -54,7 +54,9 @@ static int client_wait(struct client *c)
 
     while (!result->done)
         mk_loop_run_until(c->network->env, mk_wait_done, result, UINT16_MAX);
-    return result->status == 0 ? 0 : mk_fault(c->fault, result->status, "%s", result->fault.text);
+    return result->status == 0
+               ? 0
+               : mk_fault_from(c->fault, result->status, &result->fault, "%s", result->fault.text);
 }
 
 static int client_poll(struct client *c, const struct mk_issuer_request *r)

@@ -128,8 +128,9 @@ static bool poll_decide(struct mk_poll *p)
     if (answered >= p->quorum)
         return true;
     if (refusal != NULL && p->n - refused < p->quorum)
-        p->result.status = mk_fault(&p->result.fault, refusal->status, "signer %.16s refuses: %s",
-                                    MK_HEX(&refusal->peer), refusal->fault.text);
+        p->result.status =
+            mk_fault_from(&p->result.fault, refusal->status, &refusal->fault,
+                          "signer %.16s refuses: %s", MK_HEX(&refusal->peer), refusal->fault.text);
     else if (silent != NULL && mk_now(p->network->env) >= p->deadline_ns)
         p->result.status = poll_expire(p, refusal != NULL ? refusal : silent);
     return p->result.status != 0;

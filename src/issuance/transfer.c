@@ -177,7 +177,7 @@ int mk_transfer_result(const struct mk_transfer_call *c, struct mk_buf *out,
 
     MK_ASSERT(mk_transfer_is_done(c));
     if (rv != 0)
-        return mk_fault(reterr, rv, "%s", c->poll.result.fault.text);
+        return mk_fault_from(reterr, rv, &c->poll.result.fault, "%s", c->poll.result.fault.text);
     if (c->poll.message.n == 0) /* a check */
         return 0;
     n = mk_poll_shares(&c->poll, shares);

@@ -387,7 +387,7 @@ void mk_chooser_advise(const struct mk_chooser *c, struct mk_fault *io)
 {
     const struct mk_fault reason = *io;
 
-    mk_fault(io, 0, "%s%s", mk_chooser_advice(c).text, reason.text);
+    mk_fault_from(io, 0, &reason, "%s%s", mk_chooser_advice(c).text, reason.text);
 }
 
 bool mk_chooser_carried(const struct mk_chooser *c)

@@ -87,17 +87,19 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
 
     /* The successor's ACL refuses a writer before its session could tell what became of it. */
     if (k->inherited && is_of_members) {
-        status =
-            mk_fault(&unknown, MK_EUNKNOWN,
-                     "%.300s; unknown whether the previous deployment committed it", fault->text);
+        status = mk_fault_from(&unknown, MK_EUNKNOWN, fault,
+                               "%.300s; unknown whether the previous deployment committed it",
+                               fault->text);
         fault = &unknown;
     } else if (k->may_be_held && is_of_members) {
-        status = mk_fault(&unknown, MK_ETIMEDOUT, "%.360s" UNKNOWN_OUTCOME, fault->text);
+        status =
+            mk_fault_from(&unknown, MK_ETIMEDOUT, fault, "%.360s" UNKNOWN_OUTCOME, fault->text);
         fault = &unknown;
         known = false;
     }
     if (k->attempt != NULL && mk_attempt_end(k, status, known, fault) != status) {
-        status = mk_fault(&unknown, MK_EUNKNOWN,
+        status =
+            mk_fault_from(&unknown, MK_EUNKNOWN, fault,
                           "%.300s; unknown whether an earlier attempt was committed", fault->text);
         fault = &unknown;
         known = false;
@@ -127,10 +129,10 @@ static void client_call_end_unanswered(struct mk_client_call *k, int status,
     const bool has_left = k->exposed || k->inherited || k->is_signed;
     struct mk_fault fault;
 
-    mk_fault(&fault, status, "%.360s%s", why->text,
-             k->query   ? ""
-             : has_left ? UNKNOWN_OUTCOME
-                        : MK_PHRASE_UNSENT);
+    mk_fault_from(&fault, status, why, "%.360s%s", why->text,
+                  k->query   ? ""
+                  : has_left ? UNKNOWN_OUTCOME
+                             : MK_PHRASE_UNSENT);
     mk_client_call_end(k, status, NULL, &fault);
 }
 
@@ -160,7 +162,8 @@ static void client_call_expire(struct mk_client_call *k)
             mk_fault(&fault, status, "no answer within %u ms; %.16s says: %s", k->timeout_ms, hex,
                      k->said);
         else
-            mk_fault(&fault, status, "no answer within %u ms; %.300s", k->timeout_ms, why.text);
+            mk_fault_from(&fault, status, &why, "no answer within %u ms; %.300s", k->timeout_ms,
+                          why.text);
     }
     client_call_end_unanswered(k, status, &fault);
 }

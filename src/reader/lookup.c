@@ -95,7 +95,7 @@ static void lookup_get_expire(struct mk_lookups *l, struct get *g)
     status = mk_chooser_why(&l->chooser, &why);
     if (g->with_member)
         status = MK_ETIMEDOUT;
-    mk_fault(&fault, status, "no answer within %u ms; %.300s", g->timeout_ms, why.text);
+    mk_fault_from(&fault, status, &why, "no answer within %u ms; %.300s", g->timeout_ms, why.text);
     lookup_get_fail(g, status, &fault);
 }
 
@@ -229,8 +229,8 @@ static void lookup_name_successor(struct mk_fault *io, struct mk_bytes marker)
 
     if (mk_decode(&m, &mk_retirement_marker_type, marker, NULL, NULL) == 0 &&
         mk_carry_is_marker(&m))
-        mk_fault(io, 0, "%s; its content hash is %s", said.text,
-                 MK_HEX(&m.replacement.v.content_hash.v));
+        mk_fault_from(io, 0, &said, "%s; its content hash is %s", said.text,
+                      MK_HEX(&m.replacement.v.content_hash.v));
 }
 
 static void lookups_got_gone(struct mk_lookups *l, const struct mk_gone *m)

@@ -310,8 +310,10 @@ static int evidence_learn(struct mk_evidence_book *b, const struct mk_roster *fi
         rv = mk_reader_learn(m, &e->chain.v[i], &why);
     *ret = m;
     if (rv == MK_ECONFLICT)
-        return mk_fault(reterr, rv, "%s", why.text);
-    return rv == 0 ? 0 : mk_fault(reterr, MK_ENOTFOUND, "its chain of rosters: %s", why.text);
+        return mk_fault_from(reterr, rv, &why, "%s", why.text);
+    return rv == 0
+               ? 0
+               : mk_fault_from(reterr, MK_ENOTFOUND, &why, "its chain of rosters: %s", why.text);
 }
 
 struct mk_id mk_chain_link_hash(const struct mk_id *before, uint64_t index,
@@ -385,7 +387,9 @@ int mk_evidence_believe(struct mk_evidence_book *b, const struct mk_roster *firs
     if (rv != 0)
         return rv;
     rv = mk_reader_believes(memory, &e->certificate, &why);
-    return rv == 0 ? 0 : mk_fault(reterr, rv == MK_ECONFLICT ? rv : MK_ENOTFOUND, "%s", why.text);
+    return rv == 0 ? 0
+                   : mk_fault_from(reterr, rv == MK_ECONFLICT ? rv : MK_ENOTFOUND, &why, "%s",
+                                   why.text);
 }
 
 /** a: the command, if its Deployment must descend from what the book has verified; else NULL. */

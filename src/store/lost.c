@@ -69,15 +69,15 @@ static int lost_follow_note(struct mk_env *e, struct mk_str note, struct mk_faul
         return rv == 0 ? 0 : mk_fault(reterr, rv, MK_LOST_NOTE ": %s", mk_strerror(rv));
     }
     if (rv != MK_ECORRUPT && rv != MK_ENOTFOUND)
-        return mk_fault(reterr, rv, "%s", why.text);
+        return mk_fault_from(reterr, rv, &why, "%s", why.text);
     mk_fault(&why, rv, "%.*s", (int)line.n, line.p);
     if (refill)
         return mk_store_set_aside(e, why.text, reterr);
-    return mk_fault(reterr, MK_ECORRUPT,
-                    "%s, and no other member has its data. Put the files back, or restore a "
-                    "backup. To start with what is there, delete the file `" MK_LOST_NOTE
-                    "` of the data directory",
-                    why.text);
+    return mk_fault_from(reterr, MK_ECORRUPT, &why,
+                         "%s, and no other member has its data. Put the files back, or restore a "
+                         "backup. To start with what is there, delete the file `" MK_LOST_NOTE
+                         "` of the data directory",
+                         why.text);
 }
 
 int mk_lost_open(struct mk_env *e, struct mk_fault *reterr)

@@ -623,7 +623,7 @@ int mk_recover(struct mk_store *s, struct mk_fault *reterr)
     if (rv == MK_ENOTFOUND && !s->read_only)
         return mk_begin(s, reterr);
     if (rv != 0)
-        return mk_fault(reterr, rv, "%s", why.text);
+        return mk_fault_from(reterr, rv, &why, "%s", why.text);
     rv = recover_run(&r);
     for (size_t i = 0; i < r.n; i++)
         mk_buf_done(&r.a[i].content);

@@ -295,7 +295,7 @@ static int jwk_keys_add_set(struct mk_jwt_keys *keys, const json_t *set, struct 
         int rv = jwk_keys_add_one(keys, json_array_get(set, i), &why);
 
         if (rv == MK_ELIMIT)
-            return mk_fault(reterr, rv, "%s", why.text);
+            return mk_fault_from(reterr, rv, &why, "%s", why.text);
         secret |= rv == 0 && keys->v[keys->n - 1].kind == KIND_SECRET;
         other |= rv == 0 && keys->v[keys->n - 1].kind != KIND_SECRET;
     }

@@ -206,7 +206,7 @@ int door_approvals_edit(struct door *d, bool (*edit)(const void *arg, json_t *io
     }
     if (a->records != NULL && (json_object_size(a->records) == 0 || approvals_save(d)))
         return 0;
-    return mk_fault(reterr, MK_EIO, "%s", a->fault.text);
+    return mk_fault_from(reterr, MK_EIO, &a->fault, "%s", a->fault.text);
 }
 
 void door_approvals_close(struct door *d)

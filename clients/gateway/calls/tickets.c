@@ -68,7 +68,7 @@ static int tickets_gather(struct door *d, struct wallet *ret, bool strict, struc
             rv = tickets_put(ret, ticket, reterr);
             door_log_trouble(d, path, NULL);
         } else if (strict) {
-            rv = mk_fault(reterr, MK_EINVALID, "%s", fault.text);
+            rv = mk_fault_from(reterr, MK_EINVALID, &fault, "%s", fault.text);
         } else {
             door_log_trouble(d, path, fault.text);
         }

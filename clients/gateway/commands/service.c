@@ -292,7 +292,7 @@ static void service_fetched(struct web_call *call, int status, const struct mk_h
     struct fetch *f = mk_container_of(call, struct fetch, call);
 
     if (status != 0)
-        f->status = mk_fault(&f->fault, status, "%s", fault->text);
+        f->status = mk_fault_from(&f->fault, status, fault, "%s", fault->text);
     else if (answer->status != 200)
         f->status =
             mk_fault(&f->fault, MK_ENOTFOUND, "there is no card: HTTP status %u", answer->status);

@@ -45,7 +45,8 @@ static int trial_load(struct audit *a, struct door_surface **ret, const struct d
     if (held->newest != NULL)
         return 0;
     if (held->error != 0)
-        return mk_fault(&a->fault, held->error, "%s: %s", s->name, held->fault.text);
+        return mk_fault_from(&a->fault, held->error, &held->fault, "%s: %s", s->name,
+                             held->fault.text);
     return mk_fault(&a->fault, MK_EUNREACHABLE, "%s: nobody serves it", s->name);
 }
 

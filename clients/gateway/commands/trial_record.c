@@ -64,7 +64,7 @@ static int trial_record_item(struct record_check *r, void *ret, const json_t *ob
     rv = mk_answer_check(&members, &proof, by, &voice_surfaces[stream], &fault);
     if (rv == 0)
         rv = voice_decode(ret, stream, proof.u.items.first.payload, &r->arena, &fault);
-    return rv == 0 ? 0 : mk_fault(r->fault, MK_ESIGNATURE, "%s: %s", key, fault.text);
+    return rv == 0 ? 0 : mk_fault_from(r->fault, MK_ESIGNATURE, &fault, "%s: %s", key, fault.text);
 }
 
 static int trial_record_report(struct record_check *r, const json_t *record, const json_t *trial)

@@ -189,8 +189,8 @@ unsigned door_oauth_verify(struct door_oauth *o, struct door_access *ret, struct
     if (!o->remote && mk_now(o->loop) >= o->tried_ns + REREAD_NS)
         oauth_reread(o);
     if (o->keys == NULL || (o->remote && mk_now(o->loop) > o->loaded_ns + STALE_NS))
-        return (unsigned)mk_fault(reterr, 503, "The keys of --issuer are not available: %s",
-                                  o->why.text);
+        return (unsigned)mk_fault_from(reterr, 503, &o->why,
+                                       "The keys of --issuer are not available: %s", o->why.text);
     if (o->n_audiences == 0) {
         for (size_t i = 0; i < MK_COUNT(own); i++)
             own[i] = mk_str_of(mk_arena_printf(&arena, "%s%s", url, endings[i]));

@@ -79,7 +79,7 @@ int code_allowed(struct host_io *io, struct mk_ids *ret, const char *node_file,
         *ret = (struct mk_ids){0};
         rv = 0;
     } else {
-        rv = mk_fault(reterr, MK_EIO, "%s", why.text);
+        rv = mk_fault_from(reterr, MK_EIO, &why, "%s", why.text);
     }
     mk_buf_done(&text);
     return rv;

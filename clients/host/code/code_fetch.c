@@ -80,8 +80,8 @@ static void fetch_take(struct fetching *f, struct mk_bytes file)
     wasm_module_release(m);
     mk_timer_stop(&f->look);
     if (rv != 0)
-        mk_fault(&why, rv, "the %s %.16s is not valid: %s", fetch_noun(f), MK_HEX(&f->file.hash),
-                 cause.text);
+        mk_fault_from(&why, rv, &cause, "the %s %.16s is not valid: %s", fetch_noun(f),
+                      MK_HEX(&f->file.hash), cause.text);
     else
         mk_buf_put(f->has_module ? &x->interpreter : &x->module, file.p, file.n);
     if (next.size == 0) {
@@ -104,8 +104,8 @@ static void fetch_on_file(struct mk_code_fetch *file, int status, struct mk_byte
         fetch_take(f, bytes);
         return;
     }
-    mk_fault(&why, status, "no host sent the %s %.16s%s: %s", fetch_noun(f), MK_HEX(&file->hash),
-             fetch_origin(f), cause->text);
+    mk_fault_from(&why, status, cause, "no host sent the %s %.16s%s: %s", fetch_noun(f),
+                  MK_HEX(&file->hash), fetch_origin(f), cause->text);
     fetch_end(f, status, &why);
 }
 

@@ -93,7 +93,8 @@ static int service_load_file(struct wasm_module **ret, const struct code_places 
                         : code_adopt(at->io, ret, mk_buf_bytes(&bytes), &why);
     mk_buf_done(&bytes);
     if (rv != 0)
-        return mk_fault(reterr, rv, "the module %.16s is unusable: %s", MK_HEX(hash), why.text);
+        return mk_fault_from(reterr, rv, &why, "the module %.16s is unusable: %s", MK_HEX(hash),
+                             why.text);
     if (is_interpreter)
         service_remember(at->io, *ret);
     return 0;
@@ -111,8 +112,8 @@ int code_load(struct wasm_module **ret, const struct code_places *at, const stru
         if (rv == 0)
             rv = wasm_module_link(m, interpreter, &why);
         if (rv != 0)
-            mk_fault(reterr, rv, "the module %.16s needs its interpreter: %s", MK_HEX(hash),
-                     why.text);
+            mk_fault_from(reterr, rv, &why, "the module %.16s needs its interpreter: %s",
+                          MK_HEX(hash), why.text);
     }
     if (rv == 0)
         *ret = m;

@@ -451,6 +451,6 @@ bool node_code_is_hopeless(const struct node_code *c, size_t n, struct mk_fault 
     }
     if (stuck == 0 || stuck < n)
         return false;
-    mk_fault(ret_why, 0, "%s: %s", c->gates->code.name, c->gates->why.text);
+    mk_fault_from(ret_why, 0, &c->gates->why, "%s: %s", c->gates->code.name, c->gates->why.text);
     return true;
 }

@@ -46,7 +46,7 @@ static void chain_fail(struct upgrade_round *r, const char *what, const struct m
 {
     struct upgrade_member *m = r->member;
 
-    mk_fault(&m->error, 0, "%s: %s", what, why->text);
+    mk_fault_from(&m->error, 0, why, "%s: %s", what, why->text);
     m->retry_ns = mk_now(r->site->loop) + CHAIN_RETRY_NS;
     upgrade_log(m, /* warning= */ true, "%s; this node tries again", m->error.text);
 }
@@ -63,7 +63,7 @@ static void chain_answered_cb(struct mk_exec *x, int status, const struct mk_out
     m->withdrawn = status == 0 && m->withdrawing;
     if (status != MK_EREFUSED)
         return;
-    mk_fault(&m->error, 0, "the committee refuses this member's vote: %s", fault->text);
+    mk_fault_from(&m->error, 0, fault, "the committee refuses this member's vote: %s", fault->text);
     m->retry_ns = m->submitted_ns + CHAIN_RETRY_NS;
 }
 

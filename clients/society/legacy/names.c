@@ -77,5 +77,7 @@ int society_names_work(struct society_node *s, struct mk_fault *reterr)
     else if (map.leads || !s->view.from_log || s->names.due_ns <= mk_now(s->o.loop))
         rv = society_send(s, SOCIETY_ROLE_NAMES, &mk_collection_command_type, &c, &why);
     mk_arena_done(&a);
-    return rv == 0 ? 0 : mk_fault(reterr, rv, "the map `names` is not written yet: %s", why.text);
+    return rv == 0 ? 0
+                   : mk_fault_from(reterr, rv, &why, "the map `names` is not written yet: %s",
+                                   why.text);
 }

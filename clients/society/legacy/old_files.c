@@ -176,7 +176,7 @@ static bool old_files_batch(struct society_node *s, const char *const *paths, st
         rv = old_files_adopt(s, &is_done, path, a, &why);
         x->unfinished |= rv == 0 && !is_done;
         if (rv != 0)
-            x->error = mk_fault(&x->fault, rv, "%s", why.text);
+            x->error = mk_fault_from(&x->fault, rv, &why, "%s", why.text);
         if (rv == MK_ETIMEDOUT)
             taken = ADOPT_BATCH;
     }
@@ -206,8 +206,9 @@ int society_adopt_files(struct society_node *s, struct mk_fault *reterr)
         }
     }
     mk_arena_done(&a);
-    return x->error == 0 ? 0
-                         : mk_fault(reterr, x->error,
-                                    "an archived attachment cannot be fetched by agents yet: %s",
-                                    x->fault.text);
+    return x->error == 0
+               ? 0
+               : mk_fault_from(reterr, x->error, &x->fault,
+                               "an archived attachment cannot be fetched by agents yet: %s",
+                               x->fault.text);
 }

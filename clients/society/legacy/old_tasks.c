@@ -174,10 +174,11 @@ int society_adopt_old_tasks(struct society_node *s, struct mk_fault *reterr)
     int rv = society_keep_look(s, &l, reterr);
 
     if (rv == 0 && x->ended_ns != 0 && x->unreadable > 0)
-        return mk_fault(reterr, MK_ECORRUPT,
-                        "cannot read %zu of the old tasks; restore their files from a backup, and "
-                        "restart the host: %s",
-                        x->unreadable, x->damage.text);
+        return mk_fault_from(
+            reterr, MK_ECORRUPT, &x->damage,
+            "cannot read %zu of the old tasks; restore their files from a backup, and "
+            "restart the host: %s",
+            x->unreadable, x->damage.text);
     if (rv != 0 || x->ended_ns != 0 || l.names.replaying || !society_has_duties(s) ||
         board_archive_pending_of(board_archive_of(l.board.machine), &s->o.key->peer) >=
             BOARD_PENDING_OF_HOST)

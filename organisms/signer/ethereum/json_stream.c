@@ -210,5 +210,5 @@ int signer_json_end(struct signer_json *s, struct mk_fault *reterr)
     if (stream_skip_spaces(s) != STREAM_END)
         stream_fail(s, "more text follows the end");
     mk_buf_done(&s->token);
-    return s->failed ? mk_fault(reterr, MK_EMALFORMED, "%s", s->fault.text) : 0;
+    return s->failed ? mk_fault_from(reterr, MK_EMALFORMED, &s->fault, "%s", s->fault.text) : 0;
 }

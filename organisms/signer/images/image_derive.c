@@ -228,8 +228,8 @@ static bool derive_describe(const struct derive *d, struct mk_fault *ret, unsign
     if (failing == NULL)
         mk_fault(ret, 0, "%u of %u partials are of one epoch", given, d->key->k);
     else
-        mk_fault(ret, 0, "%u of %u partials; member %.16s: %s", given, d->key->k,
-                 MK_HEX(&failing->peer), failing->why.text);
+        mk_fault_from(ret, 0, &failing->why, "%u of %u partials; member %.16s: %s", given,
+                      d->key->k, MK_HEX(&failing->peer), failing->why.text);
     return d->n == 0 || left >= d->key->k;
 }
 
@@ -249,12 +249,13 @@ static int derive_gather(struct derive *d, uint64_t deadline_ns, struct mk_fault
         derive_follow_roster(d);
         derive_call(d);
         if (!derive_describe(d, &state, given))
-            return mk_fault(reterr, MK_EREFUSED, "%s refuses: %s", d->key->name, state.text);
+            return mk_fault_from(reterr, MK_EREFUSED, &state, "%s refuses: %s", d->key->name,
+                                 state.text);
         if (mk_now(d->loop) >= deadline_ns)
-            return mk_fault(reterr, MK_ETIMEDOUT, "%s gave no key in time: %s", d->key->name,
-                            state.text);
+            return mk_fault_from(reterr, MK_ETIMEDOUT, &state, "%s gave no key in time: %s",
+                                 d->key->name, state.text);
         if (mk_now(d->loop) >= tell_ns && strcmp(state.text, told.text) != 0) {
-            mk_fault(&line, 0, "waiting for %s: %s", d->key->name, state.text);
+            mk_fault_from(&line, 0, &state, "waiting for %s: %s", d->key->name, state.text);
             d->io->tell(d->io->arg, line.text);
             tell_ns = mk_now(d->loop) + DERIVE_PROGRESS_MS * MK_MS;
             told = state;

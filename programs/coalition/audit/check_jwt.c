@@ -192,7 +192,8 @@ static int jwt_check_one(const struct mk_jwt_keys *keys, const struct jwt_input 
     if (rv != 0 && !is_file && !jwt_is_token(arg)) {
         struct mk_fault as_token = why;
 
-        mk_fault(&why, rv, "there is no file of that name, and as a token: %s", as_token.text);
+        mk_fault_from(&why, rv, &as_token, "there is no file of that name, and as a token: %s",
+                      as_token.text);
     }
     print_item(json_pack("{s:s, s:o, s:o}", "verdict", rv == 0 ? "ok" : "refused", "reason",
                          why.text[0] != '\0' ? json_string(why.text) : json_null(), "claims",

@@ -129,8 +129,8 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
         return 0;
     }
     if (rv != 0)
-        return mk_fault(fault, rv, "%s: %.*s: %s", all->member, (int)o->label.n, o->label.p,
-                        why.text);
+        return mk_fault_from(fault, rv, &why, "%s: %.*s: %s", all->member, (int)o->label.n,
+                             o->label.p, why.text);
     snprintf(x->member, sizeof x->member, "%s", all->member);
     snprintf(x->label, sizeof x->label, "%.*s", (int)o->label.n, o->label.p);
     x->deployment = o->deployment;

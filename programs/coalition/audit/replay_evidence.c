@@ -208,7 +208,7 @@ static int evidence_read_live(struct live *l, const struct mk_evidence_pointer *
         rv = mk_fault(fault, MK_ETIMEDOUT, "not read within %u ms: %.300s", timeout_ms, s.text);
     }
     if (rv == 0 && l->ended.text[0] != '\0')
-        rv = mk_fault(fault, MK_EUNREACHABLE, "%.400s", l->ended.text);
+        rv = mk_fault_from(fault, MK_EUNREACHABLE, &l->ended, "%.400s", l->ended.text);
     mk_evidence_feed_close(feed);
     mk_bond_close(bond);
     return rv;

@@ -52,7 +52,7 @@ static void restless_renew(struct restless *r)
     if (rv == 0) {
         r->now = r->base.inner = fresh;
     } else {
-        mk_fault(&r->failure, rv, "%s: %s", mk_strerror(rv), fault.text);
+        mk_fault_from(&r->failure, rv, &fault, "%s: %s", mk_strerror(rv), fault.text);
         old = fresh;
     }
     if (old != NULL && old != r->first)

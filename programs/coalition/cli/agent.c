@@ -66,7 +66,8 @@ int load_tickets(const struct reach *r, const struct mk_bytes **ret, struct mk_a
         if (load_kept(arena, r->tickets[i], &v[i], reterr) != 0)
             return MK_EINVALID;
         if (mk_decode(&t, &mk_ticket_type, v[i], arena, &fault) != 0)
-            return mk_fault(reterr, MK_EINVALID, "%s: not a ticket: %s", r->tickets[i], fault.text);
+            return mk_fault_from(reterr, MK_EINVALID, &fault, "%s: not a ticket: %s", r->tickets[i],
+                                 fault.text);
     }
     *ret = v;
     return 0;

@@ -69,7 +69,7 @@ int load_key(struct mk_key *ret, const char *path, struct mk_fault *reterr)
     if (rv == 0 && mk_str_starts(mk_bytes_str(mk_buf_bytes(&b)), MK_SEALED_TAG))
         rv = mk_fault(reterr, MK_EINVALID, "%s is sealed; " MK_SEALED_ADVICE, path);
     if (rv == 0 && mk_key_parse(ret, mk_buf_bytes(&b), &fault) != 0)
-        rv = mk_fault(reterr, MK_EINVALID, "%s: %s", path, fault.text);
+        rv = mk_fault_from(reterr, MK_EINVALID, &fault, "%s: %s", path, fault.text);
     mk_buf_wipe(&b);
     if (rv == 0)
         rv = keyfile_check_mode(path, reterr);

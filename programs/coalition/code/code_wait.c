@@ -30,7 +30,7 @@ static void fetch_on_end(struct code_fetch *x, int status, const struct mk_fault
 
     w->status = status;
     if (status != 0)
-        mk_fault(w->fault, status, "%s", why->text);
+        mk_fault_from(w->fault, status, why, "%s", why->text);
 }
 
 static bool fetch_has_ended(void *arg)

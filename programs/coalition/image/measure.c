@@ -17,9 +17,9 @@ int image_digest(struct image_digests *ret, const struct image *image, struct mk
 
     if (image_firmware_measure(&d.mr_td, image->firmware, IMAGE_ONE_PASS, &why) != 0 ||
         image_firmware_measure(&d.mr_td_two_pass, image->firmware, IMAGE_TWO_PASS, &why) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "firmware: %s", why.text);
+        return mk_fault_from(reterr, MK_EMALFORMED, &why, "firmware: %s", why.text);
     if (image_kernel_digest(&d.kernel, image->kernel, &why) != 0)
-        return mk_fault(reterr, MK_EMALFORMED, "kernel: %s", why.text);
+        return mk_fault_from(reterr, MK_EMALFORMED, &why, "kernel: %s", why.text);
     mk_sha384(d.initrd.b, image->initrd);
     *ret = d;
     return 0;

@@ -258,7 +258,8 @@ static int node_open(struct node_process *r, struct mk_fault *fault)
     if (rv == MK_EINUSE) { /* the store knows no name of its directory */
         struct mk_fault why = *fault;
 
-        mk_fault(fault, rv, "%s: %s", mk_files_beside(&r->arena, r->config, r->file.dir), why.text);
+        mk_fault_from(fault, rv, &why, "%s: %s", mk_files_beside(&r->arena, r->config, r->file.dir),
+                      why.text);
     }
     return rv == 0 ? node_set_reach(r, fault) : rv;
 }

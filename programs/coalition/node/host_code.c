@@ -102,11 +102,11 @@ int host_code_explain(struct mk_buf *out, const struct hosted_code *code,
     budgets_explain(out, code->config, NULL, code->name);
     mk_buf_put_str(out, CONSENT_ABILITIES);
     if (rv == MK_ETIMEDOUT)
-        return mk_fault(reterr, rv,
-                        "%.250s; try again later, or get the module from the operator and add "
-                        "--program FILE",
-                        why.text);
-    return rv != 0 ? mk_fault(reterr, rv, "%s", why.text) : 0;
+        return mk_fault_from(reterr, rv, &why,
+                             "%.250s; try again later, or get the module from the operator and add "
+                             "--program FILE",
+                             why.text);
+    return rv != 0 ? mk_fault_from(reterr, rv, &why, "%s", why.text) : 0;
 }
 
 /* --- what a running organism has in force ----------------------------------------------------- */

@@ -96,8 +96,8 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
     if (rv == MK_ENOMEM)
         backup_warn_unloaded(l, o->label, why.text);
     else if (rv != 0)
-        l->status = mk_fault(l->reterr, MK_ECORRUPT, "%.*s does not load: %s", (int)o->label.n,
-                             o->label.p, why.text);
+        l->status = mk_fault_from(l->reterr, MK_ECORRUPT, &why, "%.*s does not load: %s",
+                                  (int)o->label.n, o->label.p, why.text);
     mk_replay_close(replay);
     return 0;
 }
@@ -128,7 +128,8 @@ static int backup_load_here(json_t *io_unloaded, const char *node_file, const ch
     mk_loop_free(l.loop);
     coa_node_file_done(&file);
     mk_arena_done(&arena);
-    return l.status != 0 || rv == 0 ? l.status : mk_fault(reterr, MK_EINVALID, "%s", why.text);
+    return l.status != 0 || rv == 0 ? l.status
+                                    : mk_fault_from(reterr, MK_EINVALID, &why, "%s", why.text);
 }
 
 struct load_request {
@@ -203,7 +204,7 @@ int backup_check_membership(const char *folder)
     if (rv == 0 && is_member && path_exists(backup_join(&arena, folder, SOCIETY_COPY)))
         rv = society_copy_read(&membership, &list, &version, &fault);
     if (rv == 0 && skipped.text[0] != '\0')
-        rv = mk_fault(&fault, MK_ECORRUPT, "%s", skipped.text);
+        rv = mk_fault_from(&fault, MK_ECORRUPT, &skipped, "%s", skipped.text);
     membership_list_done(&list);
     membership_done(&membership);
     mk_loop_free(loop);

@@ -48,7 +48,8 @@ static int revoke_merge(struct list *l, struct mk_bytes bytes, const struct issu
 
     if (mk_decode(&body, &mk_signed_revocations_type, bytes, &l->arena, &fault) != 0 ||
         mk_decode(&old, &mk_ticket_revocations_type, body.list, &l->arena, &fault) != 0)
-        return mk_fault(reterr, MK_EINVALID, "not a list of revocations: %s", fault.text);
+        return mk_fault_from(reterr, MK_EINVALID, &fault, "not a list of revocations: %s",
+                             fault.text);
     if (!mk_id_eq(&old.root, &i->ids.tickets_root))
         return mk_fault(reterr, MK_EINVALID, "it is another issuer's list");
     for (size_t k = 0; k < old.jti.n; k++)

@@ -136,9 +136,9 @@ struct mk_fault roster_change_advice(const json_t *component, const struct mk_ro
             mk_fault(&waits, 0, ", and %.16s has not caught up%s%s", text_at(m, "peer"),
                      text_at(m, "detail")[0] != '\0' ? ": " : "", text_at(m, "detail"));
     }
-    mk_fault(&advice, 0,
-             ", end it with --cancel, or ask for another; the roster is unchanged so far%s",
-             waits.text);
+    mk_fault_from(&advice, 0, &waits,
+                  ", end it with --cancel, or ask for another; the roster is unchanged so far%s",
+                  waits.text);
     return advice;
 }
 

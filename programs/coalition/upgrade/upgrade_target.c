@@ -342,9 +342,10 @@ static void aim_fetched_cb(struct mk_code_fetch *x, int status, struct mk_bytes 
     struct aim_fetch *f = mk_container_of(x, struct aim_fetch, file);
 
     f->ended = true;
-    f->status = status == 0 ? wasm_module_read(f->ret, file, &f->why)
-                            : mk_fault(&f->why, status, "no member sent the module %.16s: %s",
-                                       MK_HEX(&x->hash), fault->text);
+    f->status = status == 0
+                    ? wasm_module_read(f->ret, file, &f->why)
+                    : mk_fault_from(&f->why, status, fault, "no member sent the module %.16s: %s",
+                                    MK_HEX(&x->hash), fault->text);
 }
 
 int upgrade_target_module(struct upgrade_target *t, struct wasm_module **ret,

@@ -35,7 +35,7 @@ int mk_described_check(const struct mk_store_group *disk, const struct mk_machin
         mk_buf_put(warnings, lines.p, lines.n);
     mk_buf_done(&lines);
     mk_buf_done(&own);
-    return rv == 0 ? 0 : mk_fault(reterr, rv, MK_PHRASE_OTHER_LAYOUT ": %s", why.text);
+    return rv == 0 ? 0 : mk_fault_from(reterr, rv, &why, MK_PHRASE_OTHER_LAYOUT ": %s", why.text);
 }
 
 bool mk_description_is_too_long(const struct mk_machine *m, struct mk_fault *ret_warning)

@@ -276,7 +276,7 @@ static int group_recover(struct mk_group *g, struct mk_fault *reterr)
     }
     if (rv != MK_ECORRUPT || g->order.is_open || mk_state_index(g->st) != 0 ||
         mk_store_set_damage(g->disk, NULL, why.text) != 0)
-        return mk_fault(reterr, rv, "%s", why.text);
+        return mk_fault_from(reterr, rv, &why, "%s", why.text);
     mk_store_forget(g->disk);
     mk_found_forget(g);
     mk_mend_begin(g, why.text);

@@ -347,7 +347,8 @@ static void exec_deny_command(struct mk_exec_conv *x, const struct mk_exec_comma
     if (rv == MK_EREFUSED && !mk_carry_has_successor(x->g) &&
         (mk_state_look(x->g->st, sender, c->session, c->number, &first) == MK_SESSION_REPEATED ||
          mk_pending_find(x->g, sender, c->session, c->number, /* is_signed= */ false) != NULL)) {
-        rv = mk_fault(&unknown, MK_EUNKNOWN, "%.110s; unknown whether it was committed", why.text);
+        rv = mk_fault_from(&unknown, MK_EUNKNOWN, &why, "%.110s; unknown whether it was committed",
+                           why.text);
         why = unknown;
     }
     exec_plain_error(x, c->id, rv, why.text);

@@ -250,8 +250,8 @@ static void carry_end_copy(struct mk_carrying *x)
 
     p->lacks_disk = p->copy->status == MK_ENOSPACE;
     if (p->copy->status != 0) {
-        mk_fault(&why, 0, "a copy of the old state cannot be stored (%.160s)%s", p->copy->why.text,
-                 p->lacks_disk ? ": free some disk space" : "");
+        mk_fault_from(&why, 0, &p->copy->why, "a copy of the old state cannot be stored (%.160s)%s",
+                      p->copy->why.text, p->lacks_disk ? ": free some disk space" : "");
         carry_fail(x, &why);
         return;
     }

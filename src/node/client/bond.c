@@ -72,7 +72,7 @@ static struct mk_fault bond_report_advice(struct mk_client_report *r)
 
     if (b->state != MK_BOND_FAILED || b->error != MK_ERETIRED)
         return mk_bond_advice(b);
-    mk_fault(&advice, 0, "%s; ", b->why.text);
+    mk_fault_from(&advice, 0, &b->why, "%s; ", b->why.text);
     return advice;
 }
 

@@ -238,7 +238,7 @@ int mk_bond_check_ready(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault 
     if (b->state == MK_BOND_READY)
         return 0;
     if (b->state == MK_BOND_FAILED)
-        return mk_fault(reterr, b->error, "%s", b->why.text);
+        return mk_fault_from(reterr, b->error, &b->why, "%s", b->why.text);
     bond_explain(b, text, sizeof text);
     if (mk_bond_ended_text(b) != NULL)
         return mk_fault(reterr, MK_ERETIRED, "%.*s: %s", (int)b->reference.label.n,

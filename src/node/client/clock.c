@@ -207,8 +207,8 @@ int mk_bond_time_wait(struct mk_bond *b, struct mk_time *ret, const struct mk_su
     if (!clock_wait_is_over(&w))
         rv = clock_follow(&w, spec, mk_request_left(e, deadline_ns) + 1);
     if (rv != 0 && rv != MK_EREFUSED) /* a writer that may not read has only its wall clock */
-        return mk_fault(reterr, rv, "%.*s: %.300s", (int)b->reference.label.n, b->reference.label.p,
-                        w.why.text);
+        return mk_fault_from(reterr, rv, &w.why, "%.*s: %.300s", (int)b->reference.label.n,
+                             b->reference.label.p, w.why.text);
     *ret = mk_bond_time(b);
     return 0;
 }

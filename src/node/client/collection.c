@@ -180,7 +180,7 @@ int mk_collection_wait(struct mk_collection *c, uint64_t version, uint32_t timeo
     if (c->map->ended == 0)
         mk_loop_run_until(c->map->bond->network->env, collection_reached_or_ended, &w, timeout_ms);
     if (c->map->ended != 0)
-        return mk_fault(reterr, c->map->ended, "%s", c->map->why.text);
+        return mk_fault_from(reterr, c->map->ended, &c->map->why, "%s", c->map->why.text);
     if (collection_reached_or_ended(&w))
         return 0;
     return mk_fault(reterr, MK_ETIMEDOUT, "%s is at version %llu, not at %llu, after %u ms",

@@ -24,10 +24,11 @@ static const struct mk_fault *exec_advise(struct mk_fault *room, const struct mk
 {
     if (fault == NULL || mk_fault_cause(fault) != MK_CAUSE_UNKNOWN_COMMAND)
         return fault;
-    mk_fault(room, MK_EREFUSED,
-             "%.200s; if this is a newer command, it works once every member of the committee is "
-             "upgraded and linked",
-             fault->text);
+    mk_fault_from(
+        room, MK_EREFUSED, fault,
+        "%.200s; if this is a newer command, it works once every member of the committee is "
+        "upgraded and linked",
+        fault->text);
     return room;
 }
 

@@ -515,7 +515,7 @@ int mk_feed_next_wait(struct mk_feed *f, struct mk_bytes *ret, uint64_t *ret_ind
         mk_loop_run_until(f->bond->network->env, feed_has_item_or_ended, f, timeout_ms);
     n = mk_list_pop(&f->queue);
     if (n == NULL && f->ended != 0)
-        return mk_fault(reterr, f->ended, "%s", f->why.text);
+        return mk_fault_from(reterr, f->ended, &f->why, "%s", f->why.text);
     if (n == NULL)
         return feed_no_item(f, timeout_ms, reterr);
     q = mk_container_of(n, struct queued, node);

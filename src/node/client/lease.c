@@ -209,7 +209,7 @@ int mk_lease_wait(struct mk_lease *l, uint32_t timeout_ms, struct mk_fault *rete
     if (mk_lease_state(l) == MK_LEASE_HELD)
         return 0;
     if (l->error != 0)
-        return mk_fault(reterr, l->error, "%s", l->why.text);
+        return mk_fault_from(reterr, l->error, &l->why, "%s", l->why.text);
     return mk_fault(reterr, MK_ETIMEDOUT, "the committee did not confirm the lease in time");
 }
 
@@ -284,8 +284,8 @@ int mk_lock_wait(struct mk_lease *l, const struct mk_surface_spec *spec, struct 
     while (
         rv == MK_EINUSE && k.copy != NULL &&
         mk_loop_run_until(l->env, lease_lock_worth_trying, &k, mk_request_left(l->env, deadline)))
-        rv =
-            k.error != 0 ? mk_fault(reterr, k.error, "%s", k.why.text) : lease_lock_try(&k, reterr);
+        rv = k.error != 0 ? mk_fault_from(reterr, k.error, &k.why, "%s", k.why.text)
+                          : lease_lock_try(&k, reterr);
     mk_collection_close(k.copy);
     if (rv == 0)
         *ret_token = k.version;

@@ -394,7 +394,7 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, stru
         mk_loop_run_until(m->bond->network->env, map_fresh_or_ended, &w, timeout_ms);
     }
     if (m->ended != 0)
-        return mk_fault(reterr, m->ended, "%s", m->why.text);
+        return mk_fault_from(reterr, m->ended, &m->why, "%s", m->why.text);
     if (map_lacks_write(&w))
         return mk_fault(reterr, MK_ETIMEDOUT, "%s is at version %llu, not at %llu, after %u ms",
                         m->spec->name, (unsigned long long)m->version,
@@ -403,7 +403,7 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, stru
         return 0;
     if (mk_map_synced(m) && mk_bond_time(m->bond).ahead_ms > 0 &&
         mk_bond_clock_warning(m->bond, &clock))
-        return mk_fault(reterr, MK_ESTALE, "no head counts as fresh: %s", clock.text);
+        return mk_fault_from(reterr, MK_ESTALE, &clock, "no head counts as fresh: %s", clock.text);
     if (mk_map_synced(m))
         return MK_ESTALE; /* reterr says the age */
     mk_bond_status(m->bond, &st);

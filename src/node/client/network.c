@@ -266,7 +266,7 @@ int mk_network_open(struct mk_env *e, struct mk_network **ret, const struct mk_n
     }
     rv = o->listen != NULL ? mk_net_listen(n->net, o->listen, &why) : 0;
     if (rv != 0) {
-        mk_fault(reterr, rv, "listen: %s", why.text);
+        mk_fault_from(reterr, rv, &why, "listen: %s", why.text);
         goto err_net;
     }
     rv = network_open_discovery(n, o, reterr);

@@ -23,7 +23,7 @@ static void quoting_made_cb(struct mk_quote_order *o, int status, struct mk_byte
     if (status == 0)
         mk_buf_put(q->out, quote.p, quote.n);
     else
-        q->status = mk_fault(q->reterr, status, "%s", fault->text);
+        q->status = mk_fault_from(q->reterr, status, fault, "%s", fault->text);
 }
 
 static bool quoting_is_made(void *arg)

@@ -240,7 +240,7 @@ static int renewal_check(const struct mk_bytes *tickets, size_t n_tickets, struc
         if (tickets[i].n > MK_TICKET_MAX)
             rv = mk_fault(reterr, MK_ELIMIT, "ticket %zu has more than %u bytes", i, MK_TICKET_MAX);
         else if (mk_decode(&t, &mk_ticket_type, tickets[i], &arena, &why) != 0)
-            rv = mk_fault(reterr, MK_EMALFORMED, "ticket %zu is none: %s", i, why.text);
+            rv = mk_fault_from(reterr, MK_EMALFORMED, &why, "ticket %zu is none: %s", i, why.text);
     }
     mk_arena_done(&arena);
     return rv;

@@ -52,7 +52,7 @@ int mk_request_wait(struct mk_bond *b, struct mk_bytes command, enum mk_step ste
         timeout_ms = mk_request_left(e, deadline);
     }
     if (rv != 0)
-        return mk_fault(reterr, rv, "%s", fault.text);
+        return mk_fault_from(reterr, rv, &fault, "%s", fault.text);
     return mk_decode(ret, answer, outcome.answer, arena, reterr);
 }
 

@@ -401,9 +401,9 @@ static bool rosters_contradict(struct mk_env *e, const char *folder, const struc
 
 static int rosters_refuse(const char *folder, const struct mk_fault *why, struct mk_fault *reterr)
 {
-    return mk_fault(reterr, MK_ESIGNATURE,
-                    "it contradicts the roster changes that are stored in %s; %s", folder,
-                    why->text);
+    return mk_fault_from(reterr, MK_ESIGNATURE, why,
+                         "it contradicts the roster changes that are stored in %s; %s", folder,
+                         why->text);
 }
 
 /* The proof is of the deployment s. */

@@ -159,7 +159,7 @@ int mk_txn_command_put(struct mk_buf *out, const struct mk_txn *t, struct mk_fau
     size_t start = out->n, n;
 
     if (t->error != 0)
-        return mk_fault(reterr, t->error, "%s", t->why.text);
+        return mk_fault_from(reterr, t->error, &t->why, "%s", t->why.text);
     mk_buf_put_u8(out, MK_REQUEST_PREFIX);
     mk_put_varint(out, mk_request_Transaction);
     for (unsigned i = 0; i < TXN_LISTS; i++) {

@@ -275,7 +275,7 @@ static int collections_write(struct command *c, struct mk_bytes command)
     int rv;
 
     if (mk_decode(&w, &mk_collection_command_type, command, &c->arena, &why) != 0)
-        return mk_fault(c->fault, MK_EREFUSED, MK_REQUEST_UNKNOWN "%.100s", why.text);
+        return mk_fault_from(c->fault, MK_EREFUSED, &why, MK_REQUEST_UNKNOWN "%.100s", why.text);
     rv = collections_surface(c, w.surface, &w.spec, &surface);
     if (rv != 0)
         return rv;
@@ -533,7 +533,8 @@ static int collections_request(struct command *c, struct mk_bytes request)
     struct mk_fault why;
 
     if (mk_decode(&r, &mk_request_type, request, &c->arena, &why) != 0)
-        return mk_fault(c->fault, MK_EREFUSED, "not a transaction or a lease: %.100s", why.text);
+        return mk_fault_from(c->fault, MK_EREFUSED, &why, "not a transaction or a lease: %.100s",
+                             why.text);
     switch ((enum mk_request_tag)r.tag) {
     case mk_request_Transaction:
         return collections_transact(c, &r.u.txn);

@@ -197,7 +197,7 @@ int mk_node_open(struct mk_env *e, struct mk_node **ret, const struct mk_node_op
     mk_discovery_watch(n->network->discovery, &n->records);
     rv = o->http != NULL ? mk_node_http_open(n, o->http, &why) : 0;
     if (rv != 0) {
-        mk_fault(reterr, rv, "http: %s", why.text);
+        mk_fault_from(reterr, rv, &why, "http: %s", why.text);
         goto err_network;
     }
     mk_history_open(n);

@@ -74,7 +74,8 @@ int mk_excerpt_check(const struct mk_excerpt *e, const struct mk_surface_spec *s
     if (e->items.n == 0)
         return mk_fault(reterr, MK_EMALFORMED, "it has no items");
     if (mk_decode(&p, &mk_excerpt_proof_type, e->proof, &arena, &why) != 0)
-        rv = mk_fault(reterr, MK_EMALFORMED, "its proof is damaged or cut off: %.300s", why.text);
+        rv = mk_fault_from(reterr, MK_EMALFORMED, &why, "its proof is damaged or cut off: %.300s",
+                           why.text);
     if (rv == 0)
         rv = excerpt_check_subject(e, &p.certificate.head, &surface, reterr);
     if (rv == 0)

@@ -101,7 +101,9 @@ static int proof_decode_as(struct mk_proof *ret, const struct mk_type *t, struct
     if (rv != 0)
         return rv;
     rv = mk_decode(ret, t, proof, arena, &why);
-    return rv == 0 ? 0 : mk_fault(reterr, rv, "the proof is damaged or cut off: %.300s", why.text);
+    return rv == 0 ? 0
+                   : mk_fault_from(reterr, rv, &why, "the proof is damaged or cut off: %.300s",
+                                   why.text);
 }
 
 int mk_proof_decode(struct mk_proof *ret, struct mk_bytes proof, struct mk_arena *arena,

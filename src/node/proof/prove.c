@@ -183,7 +183,9 @@ int mk_collection_prove_wait(struct mk_bond *b, const struct mk_surface_spec *sp
     while (!w.wait.done)
         mk_loop_run_until(b->network->env, mk_wait_done, &w.wait, timeout_ms);
     mk_bond_remember(b, false);
-    return w.wait.status == 0 ? 0 : mk_fault(reterr, w.wait.status, "%s", w.wait.fault.text);
+    return w.wait.status == 0
+               ? 0
+               : mk_fault_from(reterr, w.wait.status, &w.wait.fault, "%s", w.wait.fault.text);
 }
 
 static void prove_deliver(struct mk_get *g, int status, struct mk_bytes value,

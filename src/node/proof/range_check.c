@@ -33,7 +33,9 @@ int mk_page_proof_decode(struct mk_page_proof *ret, struct mk_bytes proof, struc
     if (rv != 0)
         return rv;
     rv = mk_decode(ret, &mk_page_proof_type, proof, arena, &why);
-    return rv == 0 ? 0 : mk_fault(reterr, rv, "the proof is damaged or cut off: %.300s", why.text);
+    return rv == 0 ? 0
+                   : mk_fault_from(reterr, rv, &why, "the proof is damaged or cut off: %.300s",
+                                   why.text);
 }
 
 static struct mk_proof range_origin(const struct mk_page_proof *p)

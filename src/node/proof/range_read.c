@@ -175,5 +175,7 @@ int mk_range_read_wait(struct mk_bond *b, struct mk_range_page *ret,
         }
     }
     mk_bond_remember(b, false);
-    return w.wait.status == 0 ? 0 : mk_fault(reterr, w.wait.status, "%s", w.wait.fault.text);
+    return w.wait.status == 0
+               ? 0
+               : mk_fault_from(reterr, w.wait.status, &w.wait.fault, "%s", w.wait.fault.text);
 }

@@ -46,7 +46,7 @@ static int client_ask(const struct mk_proposals_client *c, struct mk_proposal_an
         return mk_fault(reterr, MK_ENOTSUP,
                         "the node at %s runs a release without proposals; upgrade it first",
                         host_port);
-    mk_fault(reterr, 0, "%s", answer.fault.text);
+    mk_fault_from(reterr, 0, &answer.fault, "%s", answer.fault.text);
     return answer.status;
 }
 

@@ -19,7 +19,7 @@ static int operate_status_of(const struct mk_status_answer *a, struct mk_buf *ou
     int rv = 0;
 
     if (a->status != 0)
-        return mk_fault(reterr, a->status, "%s", a->fault.text);
+        return mk_fault_from(reterr, a->status, &a->fault, "%s", a->fault.text);
     if (mk_decode(&o, &mk_outcome_type, mk_buf_bytes(&a->json), &arena, reterr) != 0)
         rv = MK_EMALFORMED;
     else if (o.status != 0)

@@ -75,7 +75,7 @@ static int ask_for(const struct mk_forced *a, const struct mk_roster *wish, stru
     mk_removal_refresh(r);
     rv = mk_agree_propose(r, &p, wish, &why);
     if (rv == MK_EREFUSED)
-        return mk_fault(reterr, rv, "%s", why.text);
+        return mk_fault_from(reterr, rv, &why, "%s", why.text);
     if (rv != 0)
         mk_forced_answer(a, MK_REMOVAL_GATHERING, why.text);
     else
