@@ -43,6 +43,7 @@ unit_tests = {
   'tcb': ['forge.c', 'vectors.c'],
   'tsm': [],
   'base': [],
+  'cause': [],
   'config': [],
   'consensus': raft_world,
   'consensus_chaos': raft_world,
