@@ -15,12 +15,27 @@ void mk_fault_set_effect(struct mk_fault *f, enum mk_effect effect);
 void mk_fault_set_carried(struct mk_fault *f);
 bool mk_fault_is_carried(const struct mk_fault *f);
 
-/** What travels beside an error's text: its cause, and whether it is carried. */
+/** Records that a member's ACL refused. That comes before the session is asked, so unlike a
+ * refusal by the state it says nothing about an earlier copy of the command. */
+void mk_fault_set_gated(struct mk_fault *f);
+bool mk_fault_is_gated(const struct mk_fault *f);
+
+/** Appends a short text that must not be lost. If necessary the text before it is cut. */
+void mk_fault_add_suffix(struct mk_fault *io, const char *suffix);
+/** Marks the part of the text that counts the members who refused. io must have a cause. */
+void mk_fault_mark_denial(struct mk_fault *io, size_t at, size_t n);
+/** Replaces that part, if there is one, by "access denied: member ". */
+void mk_fault_reword_denial(struct mk_fault *io);
+
+/** What travels beside an error's text: its cause, and whether it is carried or gated. */
 #define MK_CAUSE_TAG_LEN 2u
 struct mk_cause_tag {
     uint8_t b[MK_CAUSE_TAG_LEN];
 };
+#define MK_TAG_OF(cause) ((struct mk_cause_tag){{MK_CAUSE_##cause}})
 struct mk_cause_tag mk_cause_tag_of(const struct mk_fault *f);
+/** Joins a text and a tag that were kept apart in this process. */
+struct mk_fault mk_fault_tagged(const char *text, struct mk_cause_tag tag);
 
 /** Where a text without a tag comes from, which decides the forms that it can have. */
 enum mk_older_source {
@@ -31,9 +46,29 @@ enum mk_older_source {
  * returns err. No other function may search an error's text (tools/check-messages). */
 int mk_fault_from_older(struct mk_fault *ret, int err, enum mk_older_source source,
                         struct mk_str text);
+/** Does the status of a release before 0.6.0 list a member of any committee? */
+bool mk_older_status_has_member(struct mk_str status);
 /** Makes a fault of what a peer has sent, and returns err. Without a tag, mk_fault_from_older()
- * decides. A cause of a later release counts as none. */
+ * decides. A cause of a later release counts as none, and so does one that the source cannot have.
+ */
 int mk_fault_received(struct mk_fault *ret, int err, enum mk_older_source source,
                       struct mk_str text, struct mk_bytes tag);
+
+/* --- public structs that have no room for a fault --------------------------------------------- */
+
+struct mk_verdict;
+/** Makes the verdict's reason the text of `why`, and keeps its cause. */
+void mk_verdict_set_reason(struct mk_verdict *io, const struct mk_fault *why);
+/** The reason of a verdict that refuses, with its cause. Returns MK_EREFUSED. */
+int mk_verdict_fault(const struct mk_verdict *v, struct mk_fault *ret);
+struct mk_cause_tag mk_verdict_tag(const struct mk_verdict *v);
+
+struct mk_consumer;
+/** mk_consumer_why(), with its cause. */
+void mk_consumer_fault(const struct mk_consumer *c, struct mk_fault *ret);
+
+struct mk_bond;
+/** The text of mk_bond_status(), with its cause. It is empty while the bond is ready. */
+void mk_bond_fault(const struct mk_bond *b, struct mk_fault *ret);
 
 #endif

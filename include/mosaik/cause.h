@@ -69,6 +69,14 @@ enum mk_effect { MK_EFFECT_NONE, MK_EFFECT_UNKNOWN, MK_EFFECT_APPLIED };
     X(ERASED, "erased", APPLIED, "The command was applied, but its answer was erased.") \
     X(UNKNOWN_VARIANT, "unknown_variant", NONE, "A value has a variant that its type lacks.") \
     X(LATER_VARIANT, "later_variant", NONE, "A value has a variant that a later revision may have added. Fetch the new handshake.") \
+    X(NOT_RUN, "not_run", NONE, "The host does not run this deployment. It may be starting, or the file may have been replaced.") \
+    X(MEMBER_UNLINKED, "member_unlinked", NONE, "A member that the change needs has no link to the leader.") \
+    X(CHANGE_UNDER_WAY, "change_under_way", NONE, "Another change of the roster has not finished.") \
+    X(SAME_ROSTER, "same_roster", NONE, "The proposed roster is the present one.") \
+    X(ROLLBACK, "rollback", UNKNOWN, "The committee went back to older data than this reader has verified.") \
+    X(FREED, "freed", NONE, "This retired copy was deleted, since its successor has the data.") \
+    X(EARLIER_EPOCH, "earlier_epoch", NONE, "The member has an earlier roster than this client has verified.") \
+    X(NO_SURFACE, "no_surface", NONE, "The deployment has no such map or stream.") \
     /* the end */
 /* clang-format on */
 

@@ -3,6 +3,7 @@
 #include "compute/compute.h"
 
 #include <coalition/bind.h>
+#include <internal/cause.h>
 #include <mosaik/map.h>
 #include <mosaik/standing.h>
 
@@ -101,7 +102,10 @@ static int admission_by_acl(struct admission *a, struct mk_verdict *io, struct m
     a->inside_acl = true;
     mk_gate_judge(&gate, io, bearer, MK_SCOPE_WRITE, now_ms);
     a->inside_acl = false;
-    return io->admitted ? 0 : mk_fault(reterr, MK_EREFUSED, "by the module's %s", io->reason);
+    if (io->admitted)
+        return 0;
+    mk_verdict_fault(io, reterr);
+    return mk_fault_from(reterr, MK_EREFUSED, reterr, "by the module's %s", io->reason);
 }
 
 static bool admission_is_named(const struct admission *a, const struct mk_gate *gate,

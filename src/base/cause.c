@@ -10,12 +10,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#define CAUSE_CARRIED 1u      /* in the flags of a trailer and of a tag */
-#define CAUSE_EFFECT_SHIFT 1u /* of a trailer's effect plus one; 0: the cause's usual one */
+#define CAUSE_CARRIED 1u
+#define CAUSE_GATED 2u
+#define CAUSE_TAG_FLAGS (CAUSE_CARRIED | CAUSE_GATED) /* those that a tag has too */
+#define CAUSE_EFFECT_SHIFT 2u /* of a trailer's effect plus one; 0: the cause's usual one */
 
 struct cause_trailer {
     uint8_t cause, flags;
-    uint16_t words_at, words_n;
+    uint16_t words_at, words_n; /* a rule's words, or else what mk_fault_mark_denial() marked */
 };
 #define CAUSE_TRAILER_AT (MK_FAULT_MAX - sizeof(struct cause_trailer) - sizeof(uint32_t))
 
@@ -154,18 +156,57 @@ void mk_fault_set_effect(struct mk_fault *f, enum mk_effect effect)
 {
     struct cause_trailer t = cause_load(f);
 
-    t.flags = (uint8_t)((t.flags & CAUSE_CARRIED) | ((unsigned)effect + 1) << CAUSE_EFFECT_SHIFT);
+    t.flags = (uint8_t)((t.flags & CAUSE_TAG_FLAGS) | ((unsigned)effect + 1) << CAUSE_EFFECT_SHIFT);
+    if (f != NULL)
+        cause_store(f, t);
+}
+
+static void cause_set_flag(struct mk_fault *f, uint8_t flag)
+{
+    struct cause_trailer t = cause_load(f);
+
+    t.flags |= flag;
     if (f != NULL)
         cause_store(f, t);
 }
 
 void mk_fault_set_carried(struct mk_fault *f)
 {
-    struct cause_trailer t = cause_load(f);
+    cause_set_flag(f, CAUSE_CARRIED);
+}
 
-    t.flags |= CAUSE_CARRIED;
-    if (f != NULL)
-        cause_store(f, t);
+void mk_fault_set_gated(struct mk_fault *f)
+{
+    cause_set_flag(f, CAUSE_GATED);
+}
+
+void mk_fault_add_suffix(struct mk_fault *io, const char *suffix)
+{
+    size_t n = strnlen(io->text, CAUSE_TRAILER_AT - 1 - strnlen(suffix, CAUSE_TRAILER_AT - 1));
+
+    while (!mk_utf8_valid(io->text, n))
+        n--;
+    mk_fault_from(io, 0, io, "%.*s%s", (int)n, io->text, suffix);
+}
+
+void mk_fault_mark_denial(struct mk_fault *io, size_t at, size_t n)
+{
+    struct cause_trailer t = cause_load(io);
+
+    if (t.cause == MK_CAUSE_RULE || at + n > strlen(io->text))
+        return;
+    t.words_at = (uint16_t)at;
+    t.words_n = (uint16_t)n;
+    cause_store(io, t);
+}
+
+void mk_fault_reword_denial(struct mk_fault *io)
+{
+    const struct cause_trailer t = cause_load(io);
+
+    if (t.cause != MK_CAUSE_RULE && t.words_n > 0)
+        mk_fault_from(io, 0, io, "%.*saccess denied: member %s", (int)t.words_at, io->text,
+                      io->text + t.words_at + t.words_n);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -178,6 +219,11 @@ enum mk_cause mk_fault_cause(const struct mk_fault *f)
 bool mk_fault_is_carried(const struct mk_fault *f)
 {
     return (cause_load(f).flags & CAUSE_CARRIED) != 0;
+}
+
+bool mk_fault_is_gated(const struct mk_fault *f)
+{
+    return (cause_load(f).flags & CAUSE_GATED) != 0;
 }
 
 static enum mk_cause cause_of_code(enum mk_err err)
@@ -257,7 +303,9 @@ struct mk_str mk_fault_words(const struct mk_fault *f)
 {
     const struct cause_trailer t = cause_load(f);
 
-    return (struct mk_str){t.words_n > 0 ? f->text + t.words_at : "", t.words_n};
+    if (t.cause != MK_CAUSE_RULE || t.words_n == 0)
+        return (struct mk_str){"", 0};
+    return (struct mk_str){f->text + t.words_at, t.words_n};
 }
 
 bool mk_cause_denies_access(enum mk_cause cause)
@@ -298,7 +346,25 @@ struct mk_cause_tag mk_cause_tag_of(const struct mk_fault *f)
 {
     const struct cause_trailer t = cause_load(f);
 
-    return (struct mk_cause_tag){{t.cause, t.flags & CAUSE_CARRIED}};
+    return (struct mk_cause_tag){{t.cause, t.flags & CAUSE_TAG_FLAGS}};
+}
+
+struct mk_fault mk_fault_tagged(const char *text, struct mk_cause_tag tag)
+{
+    struct mk_fault f;
+
+    mk_fault(&f, 0, "%s", text);
+    cause_begin(&f, (enum mk_cause)tag.b[0], tag.b[1] & CAUSE_TAG_FLAGS);
+    return f;
+}
+
+/* Only a reader's own certificates show a rollback, and only an outcome has a rule's words. */
+static enum mk_cause cause_claimed(uint8_t number, enum mk_older_source source)
+{
+    if (number >= CAUSE_COUNT || number == MK_CAUSE_ROLLBACK ||
+        (number == MK_CAUSE_RULE && source != MK_OLDER_OUTCOME))
+        return MK_CAUSE_NONE;
+    return (enum mk_cause)number;
 }
 
 int mk_fault_received(struct mk_fault *ret, int err, enum mk_older_source source,
@@ -309,7 +375,6 @@ int mk_fault_received(struct mk_fault *ret, int err, enum mk_older_source source
     if (ret == NULL)
         return err;
     mk_fault(ret, err, "%.*s", (int)text.n, text.n > 0 ? text.p : "");
-    cause_begin(ret, tag.p[0] < CAUSE_COUNT ? (enum mk_cause)tag.p[0] : MK_CAUSE_NONE,
-                tag.p[1] & CAUSE_CARRIED);
+    cause_begin(ret, cause_claimed(tag.p[0], source), tag.p[1] & CAUSE_TAG_FLAGS);
     return err;
 }

@@ -23,6 +23,7 @@ static const struct older_form older_forms[] = {
     {0, "clause # @: the peer shows no ticket*", MK_CAUSE_NO_TICKET},
     {0, "clause # @: *", MK_CAUSE_NOT_ADMITTED},
     {MK_EREFUSED, "the peer is not among the writers*", MK_CAUSE_NOT_WRITER},
+    {MK_EREFUSED, "not a write to a collection: *", MK_CAUSE_UNSUPPORTED},
     {MK_EREFUSED, "full: *, so writes that add data are refused*", MK_CAUSE_NO_ROOM},
     {MK_EREFUSED, "full: this key has its share, # of # *", MK_CAUSE_FULL},
     {MK_EREFUSED, "full: # of # * are in use; *", MK_CAUSE_FULL},
@@ -44,12 +45,22 @@ static const struct older_form older_forms[] = {
     {MK_EREFUSED, "this session has another command of that number", MK_CAUSE_REFUSED},
     {MK_EREFUSED, "this component has no such surface", MK_CAUSE_REFUSED},
     {MK_EREFUSED, "this component answers no queries; read its surfaces", MK_CAUSE_REFUSED},
+    {MK_EREFUSED, "this committee has not taken the `trust` that your file names; *",
+     MK_CAUSE_REFUSED},
+    {MK_EREFUSED, "failed: the member stopped while it ran this query, *", MK_CAUSE_RULE_FAILED},
+    {MK_EREFUSED, "this committee takes only signed commands: *", MK_CAUSE_UNSIGNED},
     {0, "this committee takes only signed commands: *", MK_CAUSE_UNSIGNED},
     {MK_ETIMEDOUT, "not applied: its end had passed", MK_CAUSE_EXPIRED},
     {MK_EUNKNOWN, "not applied: its session had ended", MK_CAUSE_EXPIRED},
     {MK_EUNKNOWN, "this command's answer was erased", MK_CAUSE_ERASED},
     {0, "busy: commands come faster than the rules run; *", MK_CAUSE_BUSY},
     {0, "no majority*", MK_CAUSE_NO_MAJORITY},
+    {0, "deployment * is not run here*", MK_CAUSE_NOT_RUN},
+    {0, "that deployment is not run here", MK_CAUSE_NOT_RUN},
+    {0, "this member knows only epoch #", MK_CAUSE_EARLIER_EPOCH},
+    {0, "* has no link to the leader*", MK_CAUSE_MEMBER_UNLINKED},
+    {0, "roster: a member is being replaced*", MK_CAUSE_CHANGE_UNDER_WAY},
+    {0, "roster: it is the present one*", MK_CAUSE_SAME_ROSTER},
 };
 
 static size_t older_span(struct mk_str text, char first, char last)
@@ -121,5 +132,12 @@ int mk_fault_from_older(struct mk_fault *ret, int err, enum mk_older_source sour
     if (cause != MK_CAUSE_RULE &&
         (older_fits(OLDER_CARRIED "*", text) || older_fits("clause # *" OLDER_CARRIED, text)))
         mk_fault_set_carried(ret);
+    if (older_fits("clause # @: *", text))
+        mk_fault_set_gated(ret);
     return err;
+}
+
+bool mk_older_status_has_member(struct mk_str status)
+{
+    return older_fits("*\"components\":[{*", status);
 }

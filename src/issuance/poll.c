@@ -4,6 +4,8 @@
 #include "issuance/signer.h"
 #include "tickets/quorum.h"
 
+#include <internal/outcome.h>
+
 #include <string.h>
 
 #define AGAIN_NS (50 * MK_MS)
@@ -21,8 +23,8 @@ static int poll_judge(struct mk_ballot *b, const struct mk_outcome *o)
     if (o->status != 0) {
         bool known = o->status == (uint32_t)-MK_EFULL || o->status == (uint32_t)-MK_ESTALE;
 
-        return mk_fault(&b->fault, known ? -(int)o->status : MK_EREFUSED, "%.*s", (int)o->rule.n,
-                        o->rule.p);
+        mk_outcome_runtime_fault(o, &b->fault);
+        return known ? -(int)o->status : MK_EREFUSED;
     }
     if (message.n > 0 && (mk_decode(&signature, &mk_signature_type, o->answer, NULL, NULL) != 0 ||
                           mk_verify(&b->peer, message, &signature) != 0))

@@ -5,6 +5,7 @@
 #include "tickets/times.h"
 #include "tickets/book.h"
 
+#include <internal/cause.h>
 #include <mosaik/standing.h>
 #include <mosaik/text.h>
 
@@ -48,7 +49,9 @@ static int rules_acl(struct mk_issuer_signer *s, const struct mk_bearer *asker,
     mk_gate_judge(&gate, &verdict, asker, MK_SCOPE_WRITE, mk_wall_ms(n->env));
     if (verdict.admitted)
         return 0;
-    return mk_fault(reterr, verdict.pending ? MK_EFULL : MK_EREFUSED, "%s", verdict.reason);
+    if (verdict.pending)
+        return mk_fault(reterr, MK_EFULL, "%s", verdict.reason);
+    return mk_verdict_fault(&verdict, reterr);
 }
 
 int mk_signer_judge_denied(const struct mk_issuer_signer *s, const struct mk_peer *bearer,

@@ -9,6 +9,7 @@
 #include "tickets/times.h"
 
 #include <internal/admission.h>
+#include <internal/outcome.h>
 #include <mosaik/text.h>
 
 #include <stdio.h>
@@ -54,12 +55,14 @@ void mk_signer_log(struct mk_issuer_signer *s, bool warning, const char *fmt, ..
 /** Ends the call. The asker closes the conversation. */
 static void signer_answer(struct call *c, int status)
 {
-    struct mk_outcome o = {.status = (uint32_t)-status, .rule = mk_str_of(c->fault.text)};
+    const struct mk_outcome o = {.rule = mk_str_of(c->fault.text),
+                                 .answer = mk_buf_bytes(&c->answer)};
     struct mk_buf bytes = {0};
 
     if (status == 0)
-        o.answer = mk_buf_bytes(&c->answer);
-    mk_encode(&bytes, &mk_outcome_type, &o);
+        mk_encode(&bytes, &mk_outcome_type, &o);
+    else
+        mk_outcome_put_fault(&bytes, status, &c->fault);
     if (c->ballot != NULL)
         mk_ballot_cast(c->ballot, mk_buf_bytes(&bytes));
     if (c->conv != NULL) {

@@ -332,6 +332,14 @@ static void conv_trim_out(struct conv *c)
         mk_buf_clear(&c->out);
 }
 
+static void conv_put_close(struct mk_buf *out, const struct conv *c, unsigned close,
+                           const char *detail)
+{
+    if (c->own_cause.b[0] != MK_CAUSE_NONE && mk_link_speaks(c->pub.link, MK_PROTOCOL_CAUSES))
+        mk_frame_put_cause(out, c->id, c->own_cause);
+    mk_frame_put_close(out, c->id, close, detail);
+}
+
 void mk_conv_emit_next(struct mk_link *l)
 {
     struct conv *c = mk_container_of(mk_list_pop(&l->active), struct conv, active);
@@ -347,7 +355,7 @@ void mk_conv_emit_next(struct mk_link *l)
     if (conv_has_out(c)) {
         mk_list_add_tail(&l->active, &c->active);
     } else if (c->ended) {
-        mk_frame_put_close(&l->net->stage, c->id, c->close, c->detail);
+        conv_put_close(&l->net->stage, c, c->close, c->detail);
         conv_end(c, 0, "");
     }
 }
@@ -356,7 +364,7 @@ void mk_conv_emit_next(struct mk_link *l)
 
 static void conv_refuse(struct conv *c, unsigned close, const char *detail)
 {
-    mk_frame_put_close(&c->pub.link->ctl, c->id, close, detail);
+    conv_put_close(&c->pub.link->ctl, c, close, detail);
     mk_link_later(c->pub.link);
     conv_end(c, 0, "");
 }
@@ -381,6 +389,7 @@ static void conv_accept(struct conv *c, struct mk_bytes first)
         return;
     MK_ASSERT(c->pub.cbs != NULL);
     c->accepted = true;
+    c->own_cause = MK_TAG_OF(NONE);
     if (l->stranger && l->state == LINK_UP)
         l->net->n_strangers--;
     l->stranger = false;
@@ -541,6 +550,8 @@ void mk_conv_recv(struct mk_link *l, const struct mk_frame *f)
     }
     if (f->type == MK_FRAME_CLOSE)
         conv_recv_close(c, f);
+    else if (f->type == MK_FRAME_CAUSE)
+        c->their_cause = f->cause;
     else if (f->type == MK_FRAME_CREDIT)
         conv_recv_credit(c, f);
     else if (!c->ended)
@@ -655,4 +666,20 @@ void mk_conv_close(struct mk_conv *conv, unsigned close, const char *detail)
     mk_list_del(&c->credit);
     mk_list_del(&c->wait);
     conv_activate(c);
+}
+
+void mk_conv_set_cause(struct mk_conv *conv, struct mk_cause_tag cause)
+{
+    mk_container_of(conv, struct conv, pub)->own_cause = cause;
+}
+
+struct mk_fault mk_conv_close_fault(const struct mk_conv *conv, const char *detail)
+{
+    const struct conv *c = mk_container_of(conv, struct conv, pub);
+    const bool has_tag = mk_link_speaks(conv->link, MK_PROTOCOL_CAUSES);
+    struct mk_fault why;
+
+    mk_fault_received(&why, 0, MK_OLDER_RUNTIME, mk_str_of(detail != NULL ? detail : ""),
+                      MK_BYTES(c->their_cause.b, has_tag ? sizeof c->their_cause.b : 0));
+    return why;
 }

@@ -66,6 +66,15 @@ static int frame_parse_close(const uint8_t *b, size_t n, struct mk_frame *f,
     return 0;
 }
 
+static int frame_parse_cause(const uint8_t *b, size_t n, struct mk_frame *f,
+                             struct mk_fault *reterr)
+{
+    if (n != sizeof f->cause.b)
+        return mk_fault(reterr, MK_EMALFORMED, "a cause of %zu bytes", n);
+    memcpy(f->cause.b, b, n);
+    return 0;
+}
+
 static int frame_parse_data(const uint8_t *b, size_t n, struct mk_frame *f, struct mk_fault *reterr)
 {
     f->body = MK_BYTES(b, n);
@@ -102,6 +111,7 @@ static int frame_check_header(const struct mk_frame *f, struct mk_fault *reterr)
     case MK_FRAME_DATA:
     case MK_FRAME_CREDIT:
     case MK_FRAME_CLOSE:
+    case MK_FRAME_CAUSE:
         about_conv = true;
         break;
     case MK_FRAME_HELLO:
@@ -112,7 +122,7 @@ static int frame_check_header(const struct mk_frame *f, struct mk_fault *reterr)
     case MK_FRAME_PROGRESS:
         break;
     }
-    if (f->type < MK_FRAME_HELLO || f->type > MK_FRAME_PROGRESS)
+    if (f->type < MK_FRAME_HELLO || f->type > MK_FRAME_CAUSE)
         return mk_fault(reterr, MK_EMALFORMED, "a frame of unknown type %u", (unsigned)f->type);
     if (f->more && f->type != MK_FRAME_OPEN && f->type != MK_FRAME_DATA)
         return mk_fault(reterr, MK_EMALFORMED, "a frame of type %u in pieces", (unsigned)f->type);
@@ -143,6 +153,8 @@ static int frame_parse_body(const uint8_t *b, size_t n, struct mk_frame *f, stru
     case MK_FRAME_CLOSE:
     case MK_FRAME_GOAWAY:
         return frame_parse_close(b, n, f, reterr);
+    case MK_FRAME_CAUSE:
+        return frame_parse_cause(b, n, f, reterr);
     }
     return mk_fault(reterr, MK_EMALFORMED, "a frame of unknown type %u", (unsigned)f->type);
 }
@@ -224,6 +236,13 @@ void mk_frame_put_token(struct mk_buf *out, enum mk_frame_type type, uint64_t to
 {
     mk_frame_put_header(out, type, 0, 8);
     mk_buf_put_u64le(out, token);
+}
+
+void mk_frame_put_cause(struct mk_buf *out, uint32_t conv, struct mk_cause_tag cause)
+{
+    MK_ASSERT(conv != 0);
+    mk_frame_put_header(out, MK_FRAME_CAUSE, conv, sizeof cause.b);
+    mk_buf_put(out, cause.b, sizeof cause.b);
 }
 
 /* The longest beginning of text of at most max bytes that ends between characters. */

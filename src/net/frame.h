@@ -15,6 +15,7 @@
  *   PING    u64 token              PONG repeats it
  *   GOAWAY  u16 code, text         the whole link
  *   PROGRESS -                     a part of a message has arrived (from protocol 4 on)
+ *   CAUSE   u8 cause, u8 flags     of the CLOSE that follows it (from protocol 8 on)
  *
  * OPEN and DATA carry MK_FRAME_MORE in their type when the message goes on in
  * the next DATA of the same conversation. The conversation is 0 in frames about
@@ -24,6 +25,7 @@
 #define NET_FRAME_H
 
 #include "base/protocol.h"
+#include <internal/cause.h>
 #include <mosaik/error.h>
 #include <mosaik/id.h>
 
@@ -44,17 +46,19 @@ enum mk_frame_type {
     MK_FRAME_PONG,
     MK_FRAME_GOAWAY,
     MK_FRAME_PROGRESS,
+    MK_FRAME_CAUSE,
 };
 
 /** A parsed frame; everything in it is lent from the input. */
 struct mk_frame {
     enum mk_frame_type type;
     bool more;                     /* OPEN, DATA */
-    uint32_t conv;                 /* OPEN, DATA, CREDIT, CLOSE */
+    uint32_t conv;                 /* OPEN, DATA, CREDIT, CLOSE, CAUSE */
     struct mk_bytes body;          /* OPEN, DATA: of the message */
     struct mk_str text;            /* OPEN: protocol; CLOSE, GOAWAY: reason */
     uint32_t number;               /* CREDIT: bytes; CLOSE, GOAWAY: code */
     uint64_t token;                /* PING, PONG */
+    struct mk_cause_tag cause;     /* CAUSE */
     struct mk_protocols protocols; /* HELLO */
     struct mk_id network;          /* HELLO */
     uint8_t instance[MK_FRAME_INSTANCE];
@@ -77,6 +81,7 @@ void mk_frame_put_hello(struct mk_buf *out, struct mk_protocols protocols,
                         const struct mk_id *network, const uint8_t instance[MK_FRAME_INSTANCE]);
 void mk_frame_put_credit(struct mk_buf *out, uint32_t conv, uint32_t bytes);
 void mk_frame_put_token(struct mk_buf *out, enum mk_frame_type type, uint64_t token);
+void mk_frame_put_cause(struct mk_buf *out, uint32_t conv, struct mk_cause_tag cause);
 /** CLOSE (conv > 0) or GOAWAY (conv = 0); text, at most MK_REASON_MAX - 1 bytes of it. */
 void mk_frame_put_close(struct mk_buf *out, uint32_t conv, unsigned code, const char *text);
 

@@ -169,6 +169,7 @@ static void link_recv(struct mk_link *l, const struct mk_frame *f)
     case MK_FRAME_DATA:
     case MK_FRAME_CREDIT:
     case MK_FRAME_CLOSE:
+    case MK_FRAME_CAUSE:
         mk_conv_recv(l, f);
         return;
     case MK_FRAME_PING:

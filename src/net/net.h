@@ -24,6 +24,7 @@
 
 #include "base/protocol.h"
 #include "env/env.h"
+#include <internal/cause.h>
 #include <mosaik/datum.h>
 #include <mosaik/key.h>
 
@@ -89,7 +90,8 @@ enum mk_close {
 };
 const char *mk_close_name(unsigned code); /* "NO_CREDIT"; "UNKNOWN" for others */
 const char *mk_close_text(unsigned code);
-/** The code's text, followed by the detail (may be NULL) if that adds anything. */
+/** The code's text, followed by the detail (may be NULL) if that adds anything. A
+ * missing protocol has the cause MK_CAUSE_UNSUPPORTED. */
 struct mk_fault mk_close_explain(unsigned code, const char *detail);
 
 #define MK_REASON_MAX 256u /* bytes of the text that travels beside a code */
@@ -268,6 +270,11 @@ size_t mk_conv_room(const struct mk_conv *c);
 void mk_conv_consumed(struct mk_conv *c, size_t n);
 /** Ends it: queued messages still go out first; no callback follows here. */
 void mk_conv_close(struct mk_conv *c, unsigned close, const char *detail);
+
+/** Gives the cause of the close that follows, by mk_conv_close() or by a refusal in accept. */
+void mk_conv_set_cause(struct mk_conv *c, struct mk_cause_tag cause);
+/** For closed(): its detail, with the cause that the other side gave. */
+struct mk_fault mk_conv_close_fault(const struct mk_conv *c, const char *detail);
 
 /** Counters for status and metrics. */
 #define MK_NET_CLOSES 32u

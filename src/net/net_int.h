@@ -233,6 +233,7 @@ struct conv {
     struct mk_buf partial;
     unsigned close;
     char *detail;
+    struct mk_cause_tag own_cause, their_cause; /* of either side's CLOSE */
 };
 
 void mk_conv_recv(struct mk_link *l, const struct mk_frame *f);

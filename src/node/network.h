@@ -87,7 +87,7 @@ struct mk_bond_probe {
     struct mk_peer peer;
     struct mk_conv *greeting, *behind;
     unsigned close;
-    char detail[MK_REASON_MAX];
+    struct mk_fault why;
     struct mk_timer again;
 };
 
@@ -148,6 +148,7 @@ struct mk_bond {
     struct mk_signal signal;
     struct mk_task tell;              /* watchers, at the end of the turn */
     char said[MK_BOND_SAID_MAX][320]; /* newest first */
+    struct mk_cause_tag said_cause;   /* of the newest */
     bool said_link_ended; /* the newest tells no more than that, so later dials know better */
 };
 
@@ -177,7 +178,10 @@ void mk_bond_end_all(struct mk_network *n);
 struct mk_acks *mk_network_acks(struct mk_network *n, const struct mk_id *deployment);
 void mk_network_acks_end(struct mk_network *n);
 /** What a member said, for people; the newest is shown while the bond is not ready. */
-void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close, const char *text);
+void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close,
+                  const struct mk_fault *why);
+/** Why no member serves a reader: as mk_bond_fault(), or else what a member said last, if any. */
+void mk_bond_why_unserved(const struct mk_bond *b, struct mk_fault *ret);
 /** Asks the linked members whether they run the deployment, if that is not under way. */
 void mk_bond_probe_begin(struct mk_bond *b);
 void mk_bond_probe_init(struct mk_bond *b);

@@ -5,13 +5,10 @@
  * signed (signing.c). refusals.c decides when an unproven one ends a call. */
 #include "reader/client_int.h"
 #include "reader/proof.h"
-#include "state/carry.h"
-#include "state/writes.h"
 
 #include "base/planted.h"
 
 #include <internal/cause.h>
-#include <internal/code.h>
 #include <internal/outcome.h>
 
 #include <stdio.h>
@@ -30,7 +27,7 @@ static struct mk_client_call *answers_call_find(struct mk_client *c, uint64_t id
     return NULL;
 }
 
-static void answers_call_again(struct mk_client_call *k, int status, struct mk_str said)
+static void answers_call_again(struct mk_client_call *k, int status, const struct mk_fault *said)
 {
     uint64_t wait = ANSWERS_AGAIN_MS << (k->tries < 5 ? k->tries : 5);
 
@@ -39,9 +36,7 @@ static void answers_call_again(struct mk_client_call *k, int status, struct mk_s
     k->put_off++;
     k->with_member = false;
     k->again_ns = mk_now(k->client->env) + (wait < AGAIN_MAX_MS ? wait : AGAIN_MAX_MS) * MK_MS;
-    snprintf(k->said, sizeof k->said, "%.*s", (int)said.n, said.p);
-    if (said.n == 0)
-        snprintf(k->said, sizeof k->said, "%s", mk_strerror(status));
+    k->said = *said;
     mk_client_wake(k->client);
 }
 
@@ -65,57 +60,58 @@ bool mk_client_asks_again(const struct mk_outcome *o)
     return answers_is_again(-(int)o->status);
 }
 
-static bool answers_is_carried(const struct mk_client_call *k, const struct mk_outcome *o)
+static bool answers_is_carried(const struct mk_client_call *k, int status,
+                               const struct mk_fault *why)
 {
-    const int status = mk_str_starts(o->rule, MK_PHRASE_CLAUSE) ? MK_EREFUSED : MK_ERETIRED;
-
-    return o->status == (uint32_t)-status && mk_refusal_carries(o->rule) &&
+    return status != 0 && mk_fault_is_carried(why) &&
+           status == (mk_fault_is_gated(why) ? MK_EREFUSED : MK_ERETIRED) &&
            mk_chooser_carried(&k->client->chooser);
 }
 
 static void answers_call_answer(struct mk_client_call *k, const struct mk_outcome *o)
 {
-    int status = -(int)o->status;
     struct mk_fault fault;
+    const int status = mk_outcome_fault(o, &fault);
 
     if (status == 0) {
         mk_client_call_end(k, 0, o, NULL);
         return;
     }
-    if (answers_is_carried(k, o)) {
+    if (answers_is_carried(k, status, &fault)) {
         k->retired = status == MK_ERETIRED; /* a clause refuses before the session is asked */
         if (k->is_signed)
             k->id = ++k->client->ids;
-        answers_call_again(k, status, o->rule);
+        answers_call_again(k, status, &fault);
         return;
     }
-    mk_outcome_fault(o, &fault);
     if (k->absent.n > 0 && mk_fault_cause(&fault) == MK_CAUSE_NO_ROOM)
         mk_fault_from(&fault, status, &fault, "%s%.*s", fault.text, (int)k->absent.n,
                       (const char *)k->absent.p);
     if (mk_fault_is_carried(&fault))
         mk_chooser_advise(&k->client->chooser, &fault);
+    k->is_answered = true;
     mk_client_call_end(k, status, NULL, &fault);
 }
 
 /* The committee may have taken the trust since the call began. A command that was in the log by
  * then gets MK_ENOTSUP without the chain of rosters; the member sends that when asked again. */
-static bool answers_learn_to_sign(struct mk_client *c, const struct mk_outcome *o)
+static bool answers_learn_to_sign(struct mk_client *c, int status, const struct mk_fault *why)
 {
-    if (!mk_str_is(o->rule, MK_WRITE_UNSIGNED))
+    if (mk_cause_of(status, why) != MK_CAUSE_UNSIGNED)
         return false;
     c->component.trust = mk_trust_join(&c->component.trust, mk_reader_trust(c->memory));
-    return c->component.trust.rule != MK_TRUST_ALL || o->status == (uint32_t)-MK_ENOTSUP;
+    return c->component.trust.rule != MK_TRUST_ALL || status == MK_ENOTSUP;
 }
 
 void mk_client_conclude(struct mk_client_call *k, const struct mk_outcome *o)
 {
-    int status = -(int)o->status;
+    struct mk_fault why;
+    const int status = mk_outcome_fault(o, &why);
 
-    if (answers_is_again(status) || answers_learn_to_sign(k->client, o)) {
-        answers_call_again(k, status, o->rule);
+    if (answers_is_again(status) || answers_learn_to_sign(k->client, status, &why)) {
+        answers_call_again(k, status, &why);
     } else if (status == MK_EUNKNOWN && k->session != NULL && k->session->number > 1 &&
-               mk_str_is(o->rule, MK_SESSION_NEVER_APPLIED)) {
+               mk_fault_cause(&why) == MK_CAUSE_EXPIRED) {
         mk_client_session_replace(k);
         mk_client_wake(k->client);
     } else if (status != 0 || !k->certified || o->commits.n == 0) {
@@ -127,13 +123,16 @@ void mk_client_conclude(struct mk_client_call *k, const struct mk_outcome *o)
  * to report a refusal: the member could still log the command. */
 static void answers_on_applied(struct mk_client_call *k, const struct mk_outcome *o, bool proven)
 {
+    struct mk_fault why;
+    const int status = mk_outcome_fault(o, &why);
+
     k->may_be_held &= !proven;
     if (k->cancels) {
         mk_refusals_on_receipt(k, o);
-    } else if (o->status == (uint32_t)-MK_ETIMEDOUT && mk_str_is(o->rule, MK_WRITE_ENDED)) {
+    } else if (status == MK_ETIMEDOUT && mk_fault_cause(&why) == MK_CAUSE_EXPIRED) {
         k->end_ms = proven ? 0 : k->end_ms;
         mk_client_ask_for_receipt(k);
-        answers_call_again(k, MK_ETIMEDOUT, o->rule);
+        answers_call_again(k, MK_ETIMEDOUT, &why);
     } else if (o->status != 0 && !proven && !MK_PLANTED(EARLY_REFUSAL)) {
         mk_client_ask_for_receipt(k);
     } else {
@@ -147,18 +146,20 @@ static void answers_on_applied(struct mk_client_call *k, const struct mk_outcome
 static void answers_on_turned_away(struct mk_client_call *k, const struct mk_outcome *o)
 {
     struct mk_client *c = k->client;
-    int status = -(int)o->status;
+    struct mk_fault why;
+    const int status = mk_outcome_runtime_fault(o, &why);
 
     if (status == MK_EUNKNOWN)
         mk_writer_time_forget(c);
-    if (!answers_is_again(status) && !answers_is_carried(k, o) &&
+    if (!answers_is_again(status) && !answers_is_carried(k, status, &why) &&
         mk_signing_turned_away(k, status) && !(status == MK_EREFUSED && mk_refusals_asks_on(k))) {
-        mk_refusals_confirm(k, status, o->rule);
+        mk_refusals_confirm(k, status, &why);
         return;
     }
-    answers_call_again(k, status, o->rule);
+    answers_call_again(k, status, &why);
     if (!answers_is_again(status))
-        snprintf(c->turned_away, sizeof c->turned_away, "%s", k->said);
+        snprintf(c->turned_away, sizeof c->turned_away, "%.*s", (int)sizeof c->turned_away - 1,
+                 why.text);
 }
 
 /* k may be NULL. */
@@ -268,19 +269,22 @@ static void answers_on_leader(struct mk_client *c, struct mk_bytes to)
 /* Nothing else answers a Time request: the command has not been signed yet. */
 static void answers_on_time(struct mk_client_call *k, const struct mk_exec_answer *a)
 {
+    struct mk_fault why;
+    const int status = mk_outcome_runtime_fault(&a->outcome, &why);
+
     if (!k->asks_time || a->step != MK_EXEC_STEP_TIME)
         return;
     /* A client that cannot follow sends its command, and so gets the usual refusal. */
-    if (answers_is_carried(k, &a->outcome)) {
-        answers_call_again(k, MK_ERETIRED, a->outcome.rule);
-    } else if (a->outcome.status == 0 || a->outcome.status == (uint32_t)-MK_ERETIRED) {
+    if (answers_is_carried(k, status, &why)) {
+        answers_call_again(k, MK_ERETIRED, &why);
+    } else if (status == 0 || status == MK_ERETIRED) {
         mk_refusals_note_taken(k->client);
         mk_writer_time_answered(k, mk_str_is(a->outcome.rule, MK_TIME_PROVEN));
-    } else if (a->outcome.status == (uint32_t)-MK_EREFUSED) {
+    } else if (status == MK_EREFUSED) {
         mk_chooser_served(&k->client->chooser, &k->client->peer);
         answers_on_turned_away(k, &a->outcome);
     } else {
-        answers_call_again(k, MK_ETIMEDOUT, a->outcome.rule);
+        answers_call_again(k, MK_ETIMEDOUT, &why);
     }
 }
 
@@ -302,10 +306,10 @@ static void answers_on_begun(struct mk_client *c, struct mk_client_call *k,
     mk_begun_note(k, &c->peer, o->answer);
 }
 
-static void answers_on_waiting(struct mk_client_call *k, struct mk_str why)
+static void answers_on_waiting(struct mk_client_call *k, const struct mk_outcome *o)
 {
-    snprintf(k->said, sizeof k->said, "%.*s", (int)why.n, why.p);
-    if (mk_refusal_carries(why))
+    k->said = mk_exec_waiting_fault(o);
+    if (mk_fault_is_carried(&k->said))
         (void)mk_chooser_carried(&k->client->chooser);
 }
 
@@ -361,7 +365,7 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
     if (a->step == MK_EXEC_STEP_BEGUN && k->query && c->begun == NULL)
         answers_on_begun(c, k, &a->outcome);
     else if (a->step == 0)
-        answers_on_waiting(k, a->outcome.rule);
+        answers_on_waiting(k, &a->outcome);
     else if (a->step == 1 && !k->is_signed)
         mk_client_conclude(k, &a->outcome);
     else if (a->step == 1 && !k->certified)

@@ -7,7 +7,7 @@
 #include "reader/client_int.h"
 #include "state/sessions.h"
 
-#include <internal/code.h>
+#include <internal/cause.h>
 
 #include <string.h>
 
@@ -81,8 +81,8 @@ int mk_client_execute_once(struct mk_client *c, struct mk_call *call, struct mk_
 int mk_attempt_end(struct mk_client_call *k, int status, bool known, const struct mk_fault *fault)
 {
     struct mk_retry *a = k->attempt;
-    const bool is_outcome = status == 0 || (known && k->session != NULL &&
-                                            strstr(fault->text, MK_PHRASE_LACKS_ROOM) == NULL);
+    const bool is_outcome =
+        status == 0 || (known && k->session != NULL && mk_fault_cause(fault) != MK_CAUSE_NO_ROOM);
 
     a->is_open = status == MK_ETIMEDOUT || status == MK_ENOMAJORITY || status == MK_EUNREACHABLE ||
                  status == MK_ECANCELED;

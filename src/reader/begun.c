@@ -184,7 +184,8 @@ int mk_begun_why(const struct mk_client_call *k, struct mk_fault *ret)
 
     mk_peer_hex(&k->begun.member, hex);
     if (k->begun.losses >= BEGUN_LOSSES_MAX)
-        return mk_fault(ret, MK_EREFUSED, MK_QUERY_LOST_TEXT " %.16s", hex);
+        return mk_fault_for(ret, MK_EREFUSED, MK_CAUSE_RULE_FAILED, MK_QUERY_LOST_TEXT " %.16s",
+                            hex);
     return mk_fault(ret, MK_ETIMEDOUT,
                     "no answer within %u ms; member %.16s has begun to run this query",
                     k->timeout_ms, hex);

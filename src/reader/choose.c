@@ -8,7 +8,6 @@
 
 #include "base/assert.h"
 #include "collections/hosts.h"
-#include "state/carry.h"
 #include "tickets/copy.h"
 
 #include <stdio.h>
@@ -93,6 +92,13 @@ static struct mk_choice *chooser_choice_of(struct mk_chooser *c, const struct mk
     return &c->v[c->n++];
 }
 
+static void chooser_note(struct mk_choice *choice, const struct mk_fault *why)
+{
+    snprintf(choice->detail, sizeof choice->detail, "%.*s", (int)sizeof choice->detail - 1,
+             why->text);
+    choice->cause = mk_cause_tag_of(why);
+}
+
 static bool chooser_is_refusal(const struct mk_choice *c)
 {
     return c->close == MK_CLOSE_REFUSED || c->close == MK_CLOSE_EXPIRED;
@@ -172,20 +178,22 @@ static bool chooser_is_confirmed(const struct mk_chooser *c, const struct mk_pee
 static bool chooser_may_serve(struct mk_chooser *c, struct mk_choice *choice)
 {
     struct mk_verdict v;
+    struct mk_fault why;
 
     if (!chooser_is_confirmed(c, &choice->peer)) {
         choice->retry_ns = mk_now(c->env) + RETRY_MIN_MS * MK_MS;
-        snprintf(choice->detail, sizeof choice->detail, "the present hosts have not confirmed it");
+        chooser_note(choice, &(struct mk_fault){"the present hosts have not confirmed it"});
         return false;
     }
     chooser_judge_host(c, &choice->peer, &v);
     if (v.admitted)
         return true;
+    mk_verdict_fault(&v, &why);
     if (v.pending)
         choice->retry_ns = mk_now(c->env) + EVIDENCE_MS * MK_MS;
     else
-        mk_chooser_failed(c, &choice->peer, MK_CLOSE_REFUSED, v.reason, /* lied= */ false);
-    snprintf(choice->detail, sizeof choice->detail, "%s", v.reason);
+        mk_chooser_failed(c, &choice->peer, MK_CLOSE_REFUSED, &why, /* lied= */ false);
+    chooser_note(choice, &why);
     return false;
 }
 
@@ -315,25 +323,25 @@ uint64_t mk_chooser_retry_ns(struct mk_chooser *c)
 }
 
 void mk_chooser_failed(struct mk_chooser *c, const struct mk_peer *peer, unsigned close,
-                       const char *detail, bool lied)
+                       const struct mk_fault *why, bool lied)
 {
+    struct mk_fault said = *why;
     struct mk_choice *choice = chooser_choice_of(c, peer);
     uint64_t wait = RETRY_MIN_MS << (choice->fails < 5 ? choice->fails : 5);
 
     /* The successor may admit us, so that refusal is not final. */
-    if (close == MK_CLOSE_REFUSED && detail != NULL && mk_refusal_carries(mk_str_of(detail)) &&
-        mk_chooser_carried(c))
+    if (close == MK_CLOSE_REFUSED && mk_fault_is_carried(why) && mk_chooser_carried(c))
         close = MK_CLOSE_RETIRED;
     choice->fails++;
     choice->lied = lied || choice->lied;
     choice->close = close;
     choice->retry_ns = mk_now(c->env) + (wait < RETRY_MAX_MS ? wait : RETRY_MAX_MS) * MK_MS;
-    snprintf(choice->detail, sizeof choice->detail, "%s", detail != NULL ? detail : "");
-    if (detail == NULL || detail[0] == '\0')
-        snprintf(choice->detail, sizeof choice->detail, "%s", mk_close_text(close));
+    if (said.text[0] == '\0')
+        mk_fault_from(&said, 0, why, "%s", mk_close_text(close));
+    chooser_note(choice, &said);
     c->turn++;
     if (c->report != NULL && c->report->said != NULL)
-        c->report->said(c->report, peer, close, choice->detail);
+        c->report->said(c->report, peer, close, &said);
 }
 
 void mk_chooser_served(struct mk_chooser *c, const struct mk_peer *peer)
@@ -349,6 +357,7 @@ void mk_chooser_served(struct mk_chooser *c, const struct mk_peer *peer)
     choice->retry_ns = 0;
     choice->close = MK_CLOSE_NONE;
     choice->detail[0] = '\0';
+    choice->cause = MK_TAG_OF(NONE);
 }
 
 static size_t chooser_count(struct mk_chooser *c, const struct mk_peers *peers,
@@ -395,19 +404,39 @@ bool mk_chooser_carried(const struct mk_chooser *c)
     return c->report != NULL && c->report->carried != NULL && c->report->carried(c->report);
 }
 
+/* A faulty member must not hide the ACL's cause, so any that denies access comes first. */
+static enum mk_cause chooser_refusal_cause(struct mk_chooser *c, const struct mk_peers *peers)
+{
+    enum mk_cause found = MK_CAUSE_REFUSED;
+
+    for (size_t i = 0; i < peers->n; i++) {
+        const struct mk_choice *choice = chooser_choice_of(c, &peers->v[i]);
+        const enum mk_cause cause = (enum mk_cause)choice->cause.b[0];
+
+        if (chooser_is_refusal(choice) && mk_cause_denies_access(cause) &&
+            (found == MK_CAUSE_REFUSED || found == MK_CAUSE_NOT_ADMITTED))
+            found = cause;
+    }
+    return found;
+}
+
 int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
 {
     const struct mk_peers *peers = chooser_newest_peers(c);
     size_t refused = chooser_count(c, peers, chooser_is_refusal);
+    const bool lacks_majority = peers->n - refused < peers->n / 2 + 1;
     struct mk_buf text = {0};
+    size_t count_at, count_n;
     int err = chooser_is_shut_out(c, peers)                              ? MK_EREFUSED
               : chooser_count(c, peers, chooser_has_no_such) == peers->n ? MK_ENOTFOUND
                                                                          : MK_EUNREACHABLE;
 
     if (err == MK_EUNREACHABLE)
         mk_buf_put_str(&text, mk_chooser_advice(c).text);
-    if (peers->n - refused < peers->n / 2 + 1)
+    count_at = text.n;
+    if (lacks_majority)
         mk_buf_printf(&text, "no majority: %zu members refused; ", refused);
+    count_n = text.n - count_at;
     for (size_t i = 0; i < peers->n; i++) {
         const struct mk_choice *choice = chooser_choice_of(c, &peers->v[i]);
         const char *why = choice->detail;
@@ -418,7 +447,13 @@ int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
             why = "no answer yet";
         mk_buf_printf(&text, "%s%.16s: %s", i > 0 ? "; " : "", MK_HEX(&choice->peer), why);
     }
-    err = mk_fault(ret, err, "%.*s", (int)text.n, (const char *)text.p);
+    mk_fault(ret, err, "%.*s", (int)text.n, (const char *)text.p);
+    if (lacks_majority && ret != NULL) {
+        mk_fault_set_cause(ret, chooser_refusal_cause(c, peers));
+        mk_fault_mark_denial(ret, count_at, count_n);
+    } else if (err == MK_ENOTFOUND) {
+        mk_fault_set_cause(ret, MK_CAUSE_NO_SURFACE);
+    }
     mk_buf_done(&text);
     return err;
 }

@@ -18,6 +18,7 @@ struct mk_choice {
     unsigned fails;    /* in a row */
     unsigned close;    /* how the last attempt ended; MK_CLOSE_NONE: well, or not tried */
     char detail[MK_REASON_MAX];
+    struct mk_cause_tag cause; /* of detail */
 };
 
 struct mk_chooser {
@@ -73,12 +74,13 @@ bool mk_chooser_prefer(struct mk_chooser *c, const struct mk_peer *peer);
 uint64_t mk_chooser_retry_ns(struct mk_chooser *c);
 /** It failed: refused, closed, silent (lied false: tried again later), or lied. Reported. */
 void mk_chooser_failed(struct mk_chooser *c, const struct mk_peer *peer, unsigned close,
-                       const char *detail, bool lied);
+                       const struct mk_fault *why, bool lied);
 /** It served something that adds up. */
 void mk_chooser_served(struct mk_chooser *c, const struct mk_peer *peer);
 /** What keeps us from any member: "no majority: 2 members refused ...; <peer>: <text>; ...".
  * Returns MK_EREFUSED when all refused, or a majority and no other can be reached; MK_ENOTFOUND
- * when none has the surface; MK_EUNREACHABLE else. */
+ * when none has the surface; MK_EUNREACHABLE else. If refusals leave no majority, the fault has
+ * their cause. */
 int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret);
 /** The report's advice, or an empty text. */
 struct mk_fault mk_chooser_advice(const struct mk_chooser *c);

@@ -16,9 +16,9 @@
 #include "base/assert.h"
 #include "net/inner.h"
 
+#include <internal/cause.h>
 #include <internal/unsent.h>
 
-#include <stdio.h>
 #include <string.h>
 
 #define SILENT_MS 250u /* calls wait and not a word (step 0 comes sooner): the next member */
@@ -59,13 +59,6 @@ void mk_client_wake(struct mk_client *c)
 
 /* --- ending a call ------------------------------------------------------------------------- */
 
-/** A clause refuses before the number reaches the group, which may therefore lack the session. A
- * machine's own rule that reads like that costs a session, no more. */
-static bool client_is_clause(const struct mk_fault *fault)
-{
-    return fault != NULL && mk_str_starts(mk_str_of(fault->text), MK_PHRASE_CLAUSE);
-}
-
 /* Where members may lie, one could hold up reads by naming commits in the answer to a query. */
 static void client_record(const struct mk_client_call *k, const struct mk_commit_ref *commit)
 {
@@ -75,34 +68,69 @@ static void client_record(const struct mk_client_call *k, const struct mk_commit
         mk_acks_record(c->component.acks, c->env, &commit->surface, commit->index, k->began_ns);
 }
 
+/* Members may only have been asked for the time, which comes before a command is signed. */
+static bool client_has_left(const struct mk_client_call *k)
+{
+    return k->exposed || k->inherited || k->is_signed;
+}
+
+/* Every failure gets its effect here, since its cause may have been passed on from elsewhere. */
+static void client_state_effect(const struct mk_client_call *k, struct mk_fault *io)
+{
+    if (k->query || k->barrier || !client_has_left(k))
+        mk_fault_set_effect(io, MK_EFFECT_NONE);
+    else if (!k->is_answered)
+        mk_fault_set_effect(io, MK_EFFECT_UNKNOWN);
+}
+
+/* Returns the status to report, which is that of an unknown outcome if another copy of the command
+ * may be applied. *ret_known: the session can be used again. */
+static int client_settle_failure(struct mk_client_call *k, bool *ret_known, int status,
+                                 struct mk_fault *io)
+{
+    const int given = status;
+    /* A clause refuses before the number reaches the group, which may therefore lack the session.
+     */
+    bool known = (status == MK_EREFUSED && !mk_fault_is_gated(io)) || status == MK_ESTALE ||
+                 status == MK_ERETIRED;
+    const bool is_of_members = status == MK_EREFUSED && (!known || k->session == NULL);
+
+    /* The successor's ACL refuses a writer before its session could tell what became of it. */
+    if (k->inherited && is_of_members) {
+        status =
+            mk_fault_from(io, MK_EUNKNOWN, io,
+                          "%.300s; unknown whether the previous deployment committed it", io->text);
+    } else if (k->may_be_held && is_of_members) {
+        mk_fault_add_suffix(io, UNKNOWN_OUTCOME);
+        status = MK_ETIMEDOUT;
+        known = false;
+    }
+    if (k->attempt != NULL && mk_attempt_end(k, status, known, io) != status) {
+        status =
+            mk_fault_from(io, MK_EUNKNOWN, io,
+                          "%.300s; unknown whether an earlier attempt was committed", io->text);
+        known = false;
+    }
+    k->is_answered &= status == given;
+    client_state_effect(k, io);
+    *ret_known = known;
+    return status;
+}
+
 void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_outcome *outcome,
                         const struct mk_fault *fault)
 {
     struct mk_client *c = k->client;
     struct mk_call *user = k->user;
-    struct mk_fault unknown;
-    bool known = status == 0 || (status == MK_EREFUSED && !client_is_clause(fault)) ||
-                 status == MK_ESTALE || status == MK_ERETIRED;
-    const bool is_of_members = status == MK_EREFUSED && (!known || k->session == NULL);
+    struct mk_fault why;
+    bool known = true;
 
-    /* The successor's ACL refuses a writer before its session could tell what became of it. */
-    if (k->inherited && is_of_members) {
-        status = mk_fault_from(&unknown, MK_EUNKNOWN, fault,
-                               "%.300s; unknown whether the previous deployment committed it",
-                               fault->text);
-        fault = &unknown;
-    } else if (k->may_be_held && is_of_members) {
-        status =
-            mk_fault_from(&unknown, MK_ETIMEDOUT, fault, "%.360s" UNKNOWN_OUTCOME, fault->text);
-        fault = &unknown;
-        known = false;
-    }
-    if (k->attempt != NULL && mk_attempt_end(k, status, known, fault) != status) {
-        status =
-            mk_fault_from(&unknown, MK_EUNKNOWN, fault,
-                          "%.300s; unknown whether an earlier attempt was committed", fault->text);
-        fault = &unknown;
-        known = false;
+    if (status != 0) {
+        why = *fault;
+        fault = &why;
+        status = client_settle_failure(k, &known, status, &why);
+    } else if (k->attempt != NULL) {
+        (void)mk_attempt_end(k, 0, known, NULL);
     }
     for (size_t i = 0; outcome != NULL && i < outcome->commits.n; i++)
         client_record(k, &outcome->commits.v[i]);
@@ -114,25 +142,21 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
     mk_client_session_give(c, k->session, known);
     mk_buf_done(&k->request);
     mk_buf_done(&k->turned);
-    mk_buf_done(&k->refusal);
+    mk_free(k->refusal);
     mk_buf_done(&k->absent);
     mk_free(k);
     user->impl = NULL;
     user->cb(user, status, outcome, fault);
 }
 
-/* A command that a member has had may still be committed, also long after this. But members may
- * only have been asked for the time, which comes before a command is signed. */
+/* A command that a member has had may still be committed, also long after this. */
 static void client_call_end_unanswered(struct mk_client_call *k, int status,
                                        const struct mk_fault *why)
 {
-    const bool has_left = k->exposed || k->inherited || k->is_signed;
-    struct mk_fault fault;
+    struct mk_fault fault = *why;
 
-    mk_fault_from(&fault, status, why, "%.360s%s", why->text,
-                  k->query   ? ""
-                  : has_left ? UNKNOWN_OUTCOME
-                             : MK_PHRASE_UNSENT);
+    if (!k->query)
+        mk_fault_add_suffix(&fault, client_has_left(k) ? UNKNOWN_OUTCOME : MK_PHRASE_UNSENT);
     mk_client_call_end(k, status, NULL, &fault);
 }
 
@@ -154,13 +178,14 @@ static void client_call_expire(struct mk_client_call *k)
     }
     /* That status says "not executed", which a faulty member must not be able to claim. */
     if (k->last == MK_ENOMAJORITY && !k->with_member && !k->is_signed) {
-        status = mk_fault(&fault, MK_ENOMAJORITY, "%s", k->said);
+        status = mk_fault(&fault, MK_ENOMAJORITY, "%s", k->said.text);
     } else {
         mk_peer_hex(&k->client->peer, hex);
         status = MK_ETIMEDOUT;
-        if (k->said[0] != '\0')
-            mk_fault(&fault, status, "no answer within %u ms; %.16s says: %s", k->timeout_ms, hex,
-                     k->said);
+        if (k->said.text[0] != '\0')
+            mk_fault_from(
+                &fault, status, mk_cause_denies_access(mk_fault_cause(&k->said)) ? &k->said : NULL,
+                "no answer within %u ms; %.16s says: %.199s", k->timeout_ms, hex, k->said.text);
         else
             mk_fault_from(&fault, status, &why, "no answer within %u ms; %.300s", k->timeout_ms,
                           why.text);
@@ -238,24 +263,25 @@ void mk_client_move(struct mk_client *c)
         client_open_conv(c, mk_net_inner_link(c->net));
 }
 
-static void client_lose_member(struct mk_client *c, unsigned close, const char *detail, bool lied)
+static void client_lose_member(struct mk_client *c, unsigned close, const struct mk_fault *why,
+                               bool lied)
 {
     client_leave_member(c);
     if (mk_peer_eq(&c->peer, mk_net_self(c->net)))
         c->own_retry_ns = mk_now(c->env) + OWN_RETRY_MS * MK_MS;
     else
-        mk_chooser_failed(&c->chooser, &c->peer, close, detail, lied);
+        mk_chooser_failed(&c->chooser, &c->peer, close, why, lied);
 }
 
 void mk_client_drop_member(struct mk_client *c, unsigned close, const char *detail, bool lied)
 {
-    char text[MK_REASON_MAX];
+    struct mk_fault why;
 
-    snprintf(text, sizeof text, "%s%.240s", lied ? "dropped: " : "", detail);
+    mk_fault(&why, 0, "%s%.240s", lied ? "dropped: " : "", detail);
     if (c->begun != NULL && close != MK_CLOSE_NONE) /* its answer would not be believed */
         mk_begun_release(c->begun);
     client_close_conv(c, close, detail);
-    client_lose_member(c, close, text, lied);
+    client_lose_member(c, close, &why, lied);
 }
 
 static void client_message_cb(struct mk_conv *conv, struct mk_bytes bytes)
@@ -285,13 +311,14 @@ static void client_writable_cb(struct mk_conv *conv)
 
 static void client_closed_cb(struct mk_conv *conv, unsigned close, const char *detail)
 {
+    const struct mk_fault why = mk_conv_close_fault(conv, detail);
     struct mk_client *c = conv->owner;
 
     if (c->begun != NULL)
         mk_begun_lost(c->begun);
     c->begun = NULL;
     mk_refusals_note_close(c, close);
-    client_lose_member(c, close, detail, /* lied= */ false);
+    client_lose_member(c, close, &why, /* lied= */ false);
 }
 
 static const struct mk_conv_cbs client_conv_cbs = {
@@ -317,8 +344,11 @@ static void client_open_conv(struct mk_client *c, struct mk_link *link)
 
     c->peer = *mk_link_peer(link);
     c->heard_ns = c->oldest_ns = mk_now(c->env);
-    if (rv != 0)
-        client_lose_member(c, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);
+    if (rv != 0) {
+        const struct mk_fault why = mk_fault_tagged(mk_strerror(rv), MK_TAG_OF(NONE));
+
+        client_lose_member(c, MK_CLOSE_LOST, &why, /* lied= */ false);
+    }
 }
 
 static bool client_signs(const struct mk_client_call *k)
@@ -414,6 +444,7 @@ static void client_retire_reads(struct mk_client *c)
     struct mk_fault fault = {MK_CARRY_RULE};
     struct mk_client_call *k;
 
+    mk_fault_set_carried(&fault);
     mk_chooser_advise(&c->chooser, &fault);
     for (unsigned n = c->n_calls; n > 0 && !c->closed && (k = client_first_read(c)) != NULL; n--) {
         mk_client_session_give(c, k->session, /* known= */ false);
@@ -527,7 +558,7 @@ static void client_leave_unhelpful(struct mk_client *c)
     }
     if (mk_chooser_has_other(&c->chooser, &c->peer))
         mk_client_drop_member(c, MK_CLOSE_NONE,
-                              k->put_off > 0 ? k->said : "it keeps a request waiting",
+                              k->put_off > 0 ? k->said.text : "it keeps a request waiting",
                               /* lied= */ false);
 }
 
@@ -697,7 +728,7 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
         k->inherited = (k->inherited || k->exposed) && !k->query && !k->barrier && !k->retired;
         k->exposed = k->retired = k->asks_time = k->may_be_held = k->cancels = false;
         k->tries = k->overdue = 0;
-        k->said[0] = '\0';
+        k->said = (struct mk_fault){""};
         mk_buf_clear(&k->turned);
     }
     mk_buf_clear(&c->receipts);

@@ -40,7 +40,7 @@ struct mk_component {
 /** What happened to a member, for people: "<peer>: dropped: snapshot does not add up ...". */
 struct mk_client_report {
     void (*said)(struct mk_client_report *r, const struct mk_peer *peer, unsigned close,
-                 const char *text);
+                 const struct mk_fault *why);
     /** A text, possibly empty, to put before the reason for a failure; may be NULL. */
     struct mk_fault (*advice)(struct mk_client_report *r);
     /** A member says that the state goes to a successor. True: the owner will move there, so calls
@@ -84,7 +84,8 @@ struct mk_call {
      *   MK_EUNREACHABLE, MK_ENOMAJORITY  not executed as far as is known; fault says which member
      *                  said what.
      *   MK_ECONFLICT   two certificates exclude each other: see the reader's memory.
-     * Others are the machine's. outcome is NULL unless the status is 0. */
+     * Others are the machine's. outcome is NULL unless the status is 0. mk_effect_of() says whether
+     * the command may be applied. */
     void (*cb)(struct mk_call *c, int status, const struct mk_outcome *outcome,
                const struct mk_fault *fault);
     void *impl;
@@ -105,9 +106,6 @@ int mk_client_query(struct mk_client *c, struct mk_call *call, struct mk_bytes q
 
 struct mk_follow;
 struct mk_erasures;
-
-/** Why a member is dropped whose history lacks the commit that the follower has. */
-#define MK_FOLLOW_DIVERGES "it continues at another commit than the one that was asked for"
 
 /** In the order of one delivery: certified, gap, snapshot, erased, commit...; the state of the
  * follow (map, certificate) is already that of the certificate in all of them. A callback may close
@@ -154,6 +152,8 @@ void mk_follow_close(struct mk_follow *f);
 /** After failed() with MK_EREFUSED or MK_EUNREACHABLE, and not from there: the members that refused
  * are asked again, and it resumes from its last position. */
 void mk_follow_again(struct mk_follow *f);
+/** Has it dropped a member whose history lacks the commit that the follower has? */
+bool mk_follow_was_contradicted(const struct mk_follow *f);
 void *mk_follow_owner(const struct mk_follow *f);
 /** While a commit is delivered: its hash, and the one that it continues. */
 const struct mk_id *mk_follow_hash(const struct mk_follow *f);

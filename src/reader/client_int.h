@@ -116,15 +116,16 @@ struct mk_client_call {
     uint32_t timeout_ms;
     uint64_t again_ns; /* not before; 0: now */
     unsigned tries;
-    unsigned put_off; /* times that the member in use said "ask again" */
-    unsigned overdue; /* times that it took too long as the oldest call */
-    bool with_member; /* sent on the present conversation, not answered */
-    bool sent;        /* ever */
-    bool exposed;     /* the present deployment was sent the command, not only a Time request */
-    bool retired;     /* the present deployment has said that it did not apply it */
-    bool inherited;   /* an earlier deployment may have applied it */
-    int last;         /* status of the last "ask again" */
-    char said[MK_CALL_SAID_MAX];
+    unsigned put_off;     /* times that the member in use said "ask again" */
+    unsigned overdue;     /* times that it took too long as the oldest call */
+    bool with_member;     /* sent on the present conversation, not answered */
+    bool sent;            /* ever */
+    bool exposed;         /* the present deployment was sent the command, not only a Time request */
+    bool retired;         /* the present deployment has said that it did not apply it */
+    bool inherited;       /* an earlier deployment may have applied it */
+    bool is_answered;     /* it ends with the committee's answer, so the cause gives its effect */
+    int last;             /* status of the last "ask again" */
+    struct mk_fault said; /* why it waits, as a member gave it last */
     struct mk_buf absent; /* the text of a MK_EXEC_STEP_ABSENT of the member in use */
     struct mk_begun begun;
     /* attempt.c */
@@ -138,9 +139,9 @@ struct mk_client_call {
     struct mk_buf turned; /* the members that turned it away, */
     int turned_status;    /* all with this */
     /* refusals.c */
-    bool may_be_held;      /* by a member that has not refused it */
-    bool cancels;          /* its cancellation is sent in its place */
-    struct mk_buf refusal; /* why */
+    bool may_be_held;         /* by a member that has not refused it */
+    bool cancels;             /* its cancellation is sent in its place */
+    struct mk_fault *refusal; /* why; owned */
 };
 
 /** Lists a call that has no request yet. Fails as mk_client_execute(). */
@@ -189,7 +190,7 @@ void mk_refusals_note_leave(struct mk_client *c);
 /** Could the members that have not refused k still admit it, and can one of them be asked? */
 bool mk_refusals_asks_on(struct mk_client_call *k);
 /** So many members have turned k away that one is honest. Ends k, or begins to cancel it. */
-void mk_refusals_confirm(struct mk_client_call *k, int status, struct mk_str why);
+void mk_refusals_confirm(struct mk_client_call *k, int status, const struct mk_fault *why);
 /** The proven outcome of k's cancellation. Ends k. */
 void mk_refusals_on_receipt(struct mk_client_call *k, const struct mk_outcome *o);
 /** The members refuse the conversation. Ends k. */

@@ -74,7 +74,8 @@ void mk_follow_forget_shown(struct mk_follow *f)
 }
 
 /* The conversation is over; another member may be tried. */
-void mk_follow_lose_member(struct mk_follow *f, unsigned close, const char *detail, bool lied)
+void mk_follow_lose_member(struct mk_follow *f, unsigned close, const struct mk_fault *why,
+                           bool lied)
 {
     mk_follow_forget_shown(f);
     f->conv = NULL;
@@ -82,22 +83,36 @@ void mk_follow_lose_member(struct mk_follow *f, unsigned close, const char *deta
     f->owed = 0;
     f->gap.ask_after = 0;
     f->gap.margin = 0;
-    mk_chooser_failed(&f->chooser, &f->peer, close, detail, lied);
+    mk_chooser_failed(&f->chooser, &f->peer, close, why, lied);
     mk_follow_wake(f);
 }
 
 void mk_follow_drop_member(struct mk_follow *f, unsigned close, const char *detail, bool lied)
 {
-    char text[sizeof "dropped: " + MK_FAULT_MAX];
+    struct mk_fault why;
 
-    snprintf(text, sizeof text, "%s%s", lied ? "dropped: " : "", detail);
+    mk_fault(&why, 0, "%s%s", lied ? "dropped: " : "", detail);
     mk_conv_close(f->conv, close, detail);
-    mk_follow_lose_member(f, close, text, lied);
+    mk_follow_lose_member(f, close, &why, lied);
 }
 
 void mk_follow_reject_liar(struct mk_follow *f, const char *detail)
 {
     mk_follow_drop_member(f, MK_CLOSE_CONFLICT, detail, /* lied= */ true);
+}
+
+#define FOLLOW_DIVERGES "it continues at another commit than the one that was asked for"
+
+void mk_follow_reject_diverging(struct mk_follow *f)
+{
+    f->diverged++;
+    f->was_contradicted = true;
+    mk_follow_reject_liar(f, FOLLOW_DIVERGES);
+}
+
+bool mk_follow_was_contradicted(const struct mk_follow *f)
+{
+    return f->was_contradicted;
 }
 
 /* --- showing ----------------------------------------------------------------------------- */
@@ -128,7 +143,8 @@ static void follow_retired(struct mk_follow *f, struct mk_bytes marker)
     }
     follow_stop(f);
     mk_chooser_failed(&f->chooser, &f->peer, MK_CLOSE_RETIRED,
-                      "waiting for the Deployment that replaces it", /* lied= */ false);
+                      &(struct mk_fault){"waiting for the Deployment that replaces it"},
+                      /* lied= */ false);
 }
 
 /* Until the chain has a verified position, another member may still begin earlier. */
@@ -248,8 +264,10 @@ bool mk_follow_verify(struct mk_follow *f)
     if (!f->has_certificate && !mk_ack_allows(&f->first, f->env, &c->head))
         return false;
     if (!f->has_certificate && f->catches_up && c->head.index < f->welcomed) {
-        if (mk_chain_contradicts(&f->chain, &c->head))
-            follow_reject(f, MK_ESIGNATURE, MK_FOLLOW_DIVERGES);
+        if (mk_chain_contradicts(&f->chain, &c->head)) {
+            f->was_contradicted |= f->state != FOLLOW_SUBSCRIBED;
+            follow_reject(f, MK_ESIGNATURE, FOLLOW_DIVERGES);
+        }
         return false;
     }
     new = !follow_is_known(f, c);
@@ -277,6 +295,7 @@ void mk_follow_certify(struct mk_follow *f)
         return;
     f->heard_newest = f->loading = false;
     f->diverged = 0;
+    f->was_contradicted = false;
     mk_pace_restart(&f->pace, mk_now(f->env));
     mk_chooser_served(&f->chooser, &f->peer);
     mk_follow_note_behind(f);

@@ -69,9 +69,10 @@ struct mk_follow {
     struct mk_conv *conv;
     struct mk_peer peer; /* the member in use */
     struct mk_pace pace;
-    uint64_t owing_ns; /* since when the copy is known to be behind; 0: it is not */
-    unsigned misses;   /* members in a row that left it so */
-    unsigned diverged; /* members whose history lacks a point that the reader knew before */
+    uint64_t owing_ns;     /* since when the copy is known to be behind; 0: it is not */
+    unsigned misses;       /* members in a row that left it so */
+    unsigned diverged;     /* members whose history lacks a point that the reader knew before */
+    bool was_contradicted; /* a member's history lacks the follower's commit */
     bool heard_newest; /* a member has shown this follow a certificate that it has not reached */
     bool resumed;      /* what was held back by the pause goes on in the next turn */
     bool snap_begun;
@@ -112,9 +113,12 @@ void mk_follow_leave(struct mk_follow *f);
 void mk_follow_wake(struct mk_follow *f);
 void mk_follow_fail(struct mk_follow *f, int status, const struct mk_fault *fault);
 void mk_follow_forget_shown(struct mk_follow *f);
-void mk_follow_lose_member(struct mk_follow *f, unsigned close, const char *detail, bool lied);
+void mk_follow_lose_member(struct mk_follow *f, unsigned close, const struct mk_fault *why,
+                           bool lied);
 void mk_follow_drop_member(struct mk_follow *f, unsigned close, const char *detail, bool lied);
 void mk_follow_reject_liar(struct mk_follow *f, const char *detail);
+/** The member's history lacks the commit that the follower has. */
+void mk_follow_reject_diverging(struct mk_follow *f);
 /** Moves to the newest known head, if what has arrived leads there. True: it has. */
 bool mk_follow_verify(struct mk_follow *f);
 /** Verifies, and tells the owner and the subscribers. */

@@ -63,8 +63,10 @@ void mk_follow_ask(struct mk_follow *f, struct mk_link *link)
         mk_conv_close(replaced, MK_CLOSE_NONE, NULL);
     f->owed = 0;
     if (rv != 0) {
+        const struct mk_fault why = mk_fault_tagged(mk_strerror(rv), MK_TAG_OF(NONE));
+
         f->conv = NULL;
-        mk_follow_lose_member(f, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);
+        mk_follow_lose_member(f, MK_CLOSE_LOST, &why, /* lied= */ false);
         return;
     }
     mk_conv_widen(f->conv, MK_NET_WINDOW_MAX); /* the chooser has admitted it */

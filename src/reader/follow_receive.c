@@ -37,8 +37,7 @@ static void follow_on_welcome(struct mk_follow *f, const struct mk_welcome *w)
         return;
     }
     if (c->is_map || (c->have && w->next <= c->index + 1 && !mk_id_is_zero(&c->commit))) {
-        f->diverged++;
-        mk_follow_reject_liar(f, MK_FOLLOW_DIVERGES);
+        mk_follow_reject_diverging(f);
         return;
     }
     if (c->have && w->next > c->index + 1) {
@@ -261,7 +260,9 @@ static void follow_message_cb(struct mk_conv *c, struct mk_bytes bytes)
 
 static void follow_closed_cb(struct mk_conv *c, unsigned close, const char *detail)
 {
-    mk_follow_lose_member(c->owner, close, detail, /* lied= */ false);
+    const struct mk_fault why = mk_conv_close_fault(c, detail);
+
+    mk_follow_lose_member(c->owner, close, &why, /* lied= */ false);
 }
 
 const struct mk_conv_cbs mk_follow_conv_cbs = {.message = follow_message_cb,

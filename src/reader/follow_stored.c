@@ -106,8 +106,7 @@ bool mk_follow_ends_probe(struct mk_follow *f, const struct mk_welcome *w)
     f->probing = false;
     if (w->next <= f->remembered.index ||
         (w->next == f->remembered.index + 1 && !mk_id_eq(&w->before, &f->remembered.commit))) {
-        f->diverged++;
-        mk_follow_reject_liar(f, MK_FOLLOW_DIVERGES);
+        mk_follow_reject_diverging(f);
         return true;
     }
     if (!mk_welcome_is_far(w))

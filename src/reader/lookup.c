@@ -11,7 +11,6 @@
 #include "reader/proof.h"
 #include "reader/rollback.h"
 #include "state/carry.h"
-#include "reader/behind.h"
 #include "state/retirement.h"
 
 #include "base/assert.h"
@@ -101,7 +100,8 @@ static void lookup_get_expire(struct mk_lookups *l, struct get *g)
 
 /* --- answers --------------------------------------------------------------------------- */
 
-static void lookup_lose_member(struct mk_lookups *l, unsigned close, const char *detail, bool lied)
+static void lookup_lose_member(struct mk_lookups *l, unsigned close, const struct mk_fault *why,
+                               bool lied)
 {
     l->conv = NULL;
     l->blocked = false;
@@ -109,17 +109,17 @@ static void lookup_lose_member(struct mk_lookups *l, unsigned close, const char 
         g->with_member = false;
         g->again_ns = g->stale_ns = 0;
     }
-    mk_chooser_failed(&l->chooser, &l->peer, close, detail, lied);
+    mk_chooser_failed(&l->chooser, &l->peer, close, why, lied);
     lookups_wake(l);
 }
 
 static void lookup_drop_member(struct mk_lookups *l, unsigned close, const char *detail, bool lied)
 {
-    char text[MK_REASON_MAX];
+    struct mk_fault why;
 
-    snprintf(text, sizeof text, "%s%.240s", lied ? "dropped: " : "", detail);
+    mk_fault(&why, 0, "%s%.240s", lied ? "dropped: " : "", detail);
     mk_conv_close(l->conv, close, detail);
-    lookup_lose_member(l, close, text, lied);
+    lookup_lose_member(l, close, &why, lied);
 }
 
 /* Is the answer as fresh as it has to be? A head of which a renewal is known counts as that. */
@@ -140,9 +140,9 @@ static int lookup_check_fresh(struct mk_lookups *l, const struct get *g,
     if (g->max_age_ms == 0 && !mk_reader_has_ended(l->client->memory, &newest->head))
         return 0;
     if (newest->head.epoch != mk_reader_epoch(l->client->memory))
-        return mk_fault(reterr, MK_ESTALE, "%s" MK_PHRASE_ENDED_EPOCH "%llu, which is over",
-                        mk_chooser_advice(&l->chooser).text,
-                        (unsigned long long)newest->head.epoch);
+        return mk_fault_for(
+            reterr, MK_ESTALE, MK_CAUSE_EARLIER_EPOCH, "%sthe head is of epoch %llu, which is over",
+            mk_chooser_advice(&l->chooser).text, (unsigned long long)newest->head.epoch);
     return mk_reader_fresh(newest, mk_wall_ms(l->client->env), g->max_age_ms, reterr);
 }
 
@@ -151,10 +151,11 @@ static unsigned lookups_doublings(const struct mk_lookups *l, unsigned members)
     return mk_chooser_doublings(&l->chooser, members, DOUBLINGS);
 }
 
-static void lookup_try_next_member(struct mk_lookups *l, const char *why)
+static void lookup_try_next_member(struct mk_lookups *l, const struct mk_fault *why)
 {
     l->misses++;
-    lookup_drop_member(l, MK_CLOSE_NONE, why, /* lied= */ false);
+    mk_conv_close(l->conv, MK_CLOSE_NONE, why->text);
+    lookup_lose_member(l, MK_CLOSE_NONE, why, /* lied= */ false);
 }
 
 /* A member that is cut off from the others would give this answer for ever. */
@@ -169,7 +170,7 @@ static void lookup_on_stale(struct mk_lookups *l, struct get *g)
     if (now - g->stale_ns >= mk_chooser_patience_ns(&l->chooser, &l->peer, ms, LOOKUP_TRIPS)
                                  << lookups_doublings(l, l->misses) &&
         mk_chooser_has_other(&l->chooser, &l->peer)) {
-        lookup_try_next_member(l, g->said.text);
+        lookup_try_next_member(l, &g->said);
         return;
     }
     g->with_member = false;
@@ -378,7 +379,9 @@ static void lookups_writable_cb(struct mk_conv *conv)
 
 static void lookups_closed_cb(struct mk_conv *conv, unsigned close, const char *detail)
 {
-    lookup_lose_member(conv->owner, close, detail, /* lied= */ false);
+    const struct mk_fault why = mk_conv_close_fault(conv, detail);
+
+    lookup_lose_member(conv->owner, close, &why, /* lied= */ false);
 }
 
 static const struct mk_conv_cbs lookups_conv_cbs = {
@@ -404,8 +407,11 @@ static void lookups_open_conv(struct mk_lookups *l, struct mk_link *link)
     rv = mk_conv_open_datum(link, &l->conv, "surface", &mk_surface_hello_type, &hello,
                             &lookups_conv_cbs, l);
     l->heard_ns = mk_now(c->env);
-    if (rv != 0)
-        lookup_lose_member(l, MK_CLOSE_LOST, mk_strerror(rv), /* lied= */ false);
+    if (rv != 0) {
+        const struct mk_fault why = mk_fault_tagged(mk_strerror(rv), MK_TAG_OF(NONE));
+
+        lookup_lose_member(l, MK_CLOSE_LOST, &why, /* lied= */ false);
+    }
 }
 
 static bool lookup_send(struct mk_lookups *l, const struct get *g, struct mk_buf *scratch)
@@ -475,7 +481,7 @@ static void lookup_end_late(struct mk_lookups *l)
 
         lookup_get_expire(l, g);
         if (leaves && !c->closed && l->conv != NULL)
-            lookup_try_next_member(l, "silent: no answer");
+            lookup_try_next_member(l, &(struct mk_fault){"silent: no answer"});
     }
 }
 
@@ -580,7 +586,7 @@ static void lookups_advance(struct mk_lookups *l)
         waiting = lookups_send(l);
     if (waiting && now >= lookups_silent_ns(l)) {
         l->silences++;
-        lookup_try_next_member(l, "silent: no answer");
+        lookup_try_next_member(l, &(struct mk_fault){"silent: no answer"});
         return; /* which asked for another turn */
     }
     lookups_arm(l, waiting);

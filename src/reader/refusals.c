@@ -11,7 +11,9 @@
  *                           outcome is unknown, as after a timeout. */
 #include "base/planted.h"
 #include "reader/client_int.h"
-#include "state/carry.h"
+
+#include <internal/cause.h>
+#include <internal/outcome.h>
 
 #define REFUSALS_UNCANCELLED "; a faulty member could still log the command before it expires"
 
@@ -46,7 +48,8 @@ static void refusals_mark_held(struct mk_client *c, const struct mk_client_call 
 
 void mk_refusals_note_answer(struct mk_client_call *k, const struct mk_exec_answer *a)
 {
-    const int status = -(int)a->outcome.status;
+    struct mk_fault why;
+    const int status = mk_outcome_fault(&a->outcome, &why);
 
     if (!refusals_is_command(k) || k->cancels)
         return;
@@ -54,8 +57,8 @@ void mk_refusals_note_answer(struct mk_client_call *k, const struct mk_exec_answ
         mk_refusals_note_taken(k->client);
     else if (status == MK_ETIMEDOUT || status == MK_ECANCELED)
         k->may_be_held = true;
-    else if (status == MK_EREFUSED && (a->step == MK_EXEC_STEP_TURNED_AWAY ||
-                                       mk_str_starts(a->outcome.rule, MK_PHRASE_CLAUSE)))
+    else if (status == MK_EREFUSED &&
+             (a->step == MK_EXEC_STEP_TURNED_AWAY || mk_fault_is_gated(&why)))
         refusals_mark_held(k->client, k);
 }
 
@@ -98,51 +101,49 @@ bool mk_refusals_asks_on(struct mk_client_call *k)
 }
 
 /* The session has not seen this number, or has it cancelled, so it is not used again. */
-static void refusals_end(struct mk_client_call *k, int status, struct mk_str why, const char *more)
+static void refusals_end(struct mk_client_call *k, int status, const struct mk_fault *why,
+                         const char *more)
 {
-    const int n = (int)mk_min(why.n, MK_FAULT_MAX - sizeof REFUSALS_UNCANCELLED);
-    struct mk_fault fault;
+    struct mk_fault fault = *why;
 
     mk_client_session_give(k->client, k->session, /* known= */ false);
     k->session = NULL;
-    mk_fault(&fault, status, "%.*s%s", n, why.n > 0 ? why.p : "", more);
-    if (why.n == 0)
-        mk_fault(&fault, status, "%s%s", mk_strerror(status), more);
-    if (mk_refusal_carries(why))
+    if (mk_fault_is_carried(why))
         mk_chooser_advise(&k->client->chooser, &fault);
+    mk_fault_add_suffix(&fault, more);
+    if (k->is_answered) /* whatever cause a faulty member has named */
+        mk_fault_set_effect(&fault, MK_EFFECT_NONE);
     mk_client_call_end(k, status, NULL, &fault);
 }
 
-static struct mk_str refusals_reason(const struct mk_client_call *k)
+static void refusals_end_uncancelled(struct mk_client_call *k, const struct mk_fault *why)
 {
-    return mk_bytes_str(mk_buf_bytes(&k->refusal));
-}
-
-static void refusals_end_uncancelled(struct mk_client_call *k, struct mk_str why)
-{
+    k->is_answered = !refusals_is_valid(k);
     refusals_end(k, MK_EREFUSED, why,
                  refusals_is_valid(k) && !k->may_be_held ? REFUSALS_UNCANCELLED : "");
 }
 
-static void refusals_cancel(struct mk_client_call *k, struct mk_str why)
+static void refusals_cancel(struct mk_client_call *k, const struct mk_fault *why)
 {
-    mk_buf_clear(&k->refusal);
-    mk_buf_put(&k->refusal, why.p, why.n);
+    k->refusal = mk_realloc(k->refusal, sizeof *why);
+    *k->refusal = *why;
     mk_buf_clear(&k->turned);
     k->cancels = true;
     mk_client_ask_for_receipt(k);
 }
 
-void mk_refusals_confirm(struct mk_client_call *k, int status, struct mk_str why)
+void mk_refusals_confirm(struct mk_client_call *k, int status, const struct mk_fault *why)
 {
     if (status == MK_EREFUSED && !k->barrier)
         mk_writer_time_forget(k->client);
     if (k->cancels) {
         k->may_be_held |= status != MK_EREFUSED;
-        refusals_end_uncancelled(k, refusals_reason(k));
+        refusals_end_uncancelled(k, k->refusal);
     } else if (status == MK_EREFUSED && refusals_is_valid(k)) {
         refusals_cancel(k, why);
     } else {
+        /* A retired deployment applies nothing more, so a copy that a member holds does no harm. */
+        k->is_answered = status == MK_ERETIRED || (status != MK_EUNKNOWN && !refusals_is_valid(k));
         refusals_end(k, status, why, "");
     }
 }
@@ -150,7 +151,8 @@ void mk_refusals_confirm(struct mk_client_call *k, int status, struct mk_str why
 void mk_refusals_on_receipt(struct mk_client_call *k, const struct mk_outcome *o)
 {
     k->may_be_held = o->status != 0;
-    refusals_end(k, MK_EREFUSED, refusals_reason(k), "");
+    k->is_answered = o->status == 0;
+    refusals_end(k, MK_EREFUSED, k->refusal, "");
 }
 
 /* A member that took the conversation, although a majority refuses it, may be faulty. */
@@ -158,5 +160,5 @@ void mk_refusals_shut_out(struct mk_client_call *k, const struct mk_fault *why)
 {
     k->may_be_held |= refusals_is_valid(k) && (k->cancels || k->turned.n > 0);
     k->may_be_held &= !MK_PLANTED(EARLY_REFUSAL);
-    refusals_end_uncancelled(k, mk_str_of(why->text));
+    refusals_end_uncancelled(k, why);
 }

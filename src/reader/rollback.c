@@ -1,23 +1,22 @@
 /* rollback.c - see rollback.h and mosaik/rollback.h. */
 #include "reader/rollback.h"
 
+#include <internal/cause.h>
+
 #include <inttypes.h>
-#include <string.h>
 
-#define PHRASE "the committee went back to older data"
-
-/* Text from a member never begins a fault, so a member cannot imitate this one. */
+/* mk_fault_received() never gives this cause, so a member cannot claim it. */
 bool mk_is_rollback(const struct mk_fault *fault)
 {
-    return strncmp(fault->text, PHRASE, strlen(PHRASE)) == 0;
+    return mk_fault_cause(fault) == MK_CAUSE_ROLLBACK;
 }
 
 int mk_rollback_fault(struct mk_fault *ret, int status, const char *evidence)
 {
-    return mk_fault(ret, status,
-                    PHRASE " (to accept that, restart this reader without its folder "
-                           "`" MK_READERS_FOLDER "`): %s",
-                    evidence);
+    return mk_fault_for(ret, status, MK_CAUSE_ROLLBACK,
+                        "the committee went back to older data (to accept that, restart this "
+                        "reader without its folder `" MK_READERS_FOLDER "`): %s",
+                        evidence);
 }
 
 /* Along one log both the index and the time only rise, so a member that is behind shows an earlier

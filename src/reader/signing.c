@@ -3,7 +3,6 @@
  *
  * A member proves a run of receipts once, by a certificate and the hashes of the items up to it.
  * The answers that follow are believed if the receipt that they make is one of those. */
-#include "reader/busy.h"
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "state/cancellations.h"
@@ -72,7 +71,7 @@ static size_t signing_gather(struct mk_client_call *first, struct mk_client_call
             k->cancels != first->cancels || k->certified != first->certified)
             break;
         ret[n++] = k;
-        if (mk_str_is(mk_str_of(k->said), MK_PHRASE_BUSY))
+        if (mk_fault_cause(&k->said) == MK_CAUSE_BUSY)
             break;
     }
     return n;

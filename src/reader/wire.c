@@ -1,6 +1,10 @@
 /* wire.c - the descriptors of the messages of wire.h. The limits are what a receiver accepts;
  * a sender cuts batches and proofs so that no message passes MK_NET_MESSAGE_MAX. */
 #include "reader/wire.h"
+
+#include "net/net.h"
+
+#include <string.h>
 #include "collections/erasures.h"
 #include "reader/carried.h"
 
@@ -44,3 +48,28 @@ MK_ENUM_DEFINE(mk_surface_message, "SurfaceMessage", MK_SURFACE_MESSAGE_TABLE)
 
 MK_STRUCT_DEFINE(mk_carried_question, "CarriedQuestion", MK_CARRIED_QUESTION_TABLE)
 MK_STRUCT_DEFINE(mk_carried_answer, "CarriedAnswer", MK_CARRIED_ANSWER_TABLE)
+
+struct mk_outcome mk_exec_waiting(const struct mk_link *l, const struct mk_fault *why, bool in_time,
+                                  uint8_t room[MK_EXEC_WAITING_LEN])
+{
+    const struct mk_cause_tag tag = mk_cause_tag_of(why);
+    struct mk_outcome o = {.rule = mk_str_of(why->text), .answer = {room, 0}};
+
+    room[0] = in_time ? MK_EXEC_IN_TIME : 0;
+    memcpy(room + 1, tag.b, sizeof tag.b);
+    if (mk_link_speaks(l, MK_PROTOCOL_CAUSES))
+        o.answer.n = MK_EXEC_WAITING_LEN;
+    else if (in_time && mk_link_speaks(l, MK_PROTOCOL_PROGRESS))
+        o.answer.n = 1;
+    return o;
+}
+
+struct mk_fault mk_exec_waiting_fault(const struct mk_outcome *o)
+{
+    const struct mk_bytes tag =
+        o->answer.n > 1 ? MK_BYTES(o->answer.p + 1, o->answer.n - 1) : MK_BYTES(NULL, 0);
+    struct mk_fault why;
+
+    mk_fault_received(&why, 0, MK_OLDER_RUNTIME, o->rule, tag);
+    return why;
+}

@@ -7,6 +7,7 @@
 
 #include "state/entry.h"
 
+#include <internal/cause.h>
 #include <internal/levels.h>
 #include <mosaik/range.h>
 
@@ -81,8 +82,17 @@ MK_SEQ_DECLARE(mk_commit_proofs, mk_commit_proof)
  * next of the chain, before the first step 2 that needs it; id is that of the command. step 4: no
  * answer, id 0: commands of this conversation are passed on to the leader, whose peer id is
  * outcome.answer; asking there saves a round trip. It is only advice. */
-/* The answer of a step 0, from protocol 4 on, while the paths between members explain the wait. */
+/* The first byte of a step 0's answer, from protocol 4 on, while the paths between members explain
+ * the wait. From protocol 8 on that byte is otherwise 0, and the tag of the wait's cause follows.
+ */
 #define MK_EXEC_IN_TIME 1u
+#define MK_EXEC_WAITING_LEN (1 + MK_CAUSE_TAG_LEN)
+struct mk_link;
+/** The outcome of a step 0 for that link. It is lent from why and room. */
+struct mk_outcome mk_exec_waiting(const struct mk_link *l, const struct mk_fault *why, bool in_time,
+                                  uint8_t room[MK_EXEC_WAITING_LEN]);
+/** What a step 0 says that it waits for. */
+struct mk_fault mk_exec_waiting_fault(const struct mk_outcome *o);
 #define MK_EXEC_LARGE (16u << 10) /* bytes of commands that may take long on a slow line */
 #define MK_EXEC_STEP_LEADER 4u
 /* Of a signed command, in the place of step 1: it has no receipt, and may yet be applied until its

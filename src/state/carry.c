@@ -137,16 +137,6 @@ bool mk_marker_carries(struct mk_bytes marker)
     return carry_decode_marker(&m, marker);
 }
 
-/* A machine's own rule may quote anything, so only two forms count. */
-bool mk_refusal_carries(struct mk_str text)
-{
-    const size_t n = sizeof MK_CARRY_RULE - 1;
-
-    return mk_str_starts(text, MK_CARRY_RULE) ||
-           (mk_str_starts(text, MK_PHRASE_CLAUSE) && text.n >= n &&
-            memcmp(text.p + text.n - n, MK_CARRY_RULE, n) == 0);
-}
-
 static bool carry_was_used(const struct mk_state *s, const struct mk_id *deployment)
 {
     for (size_t i = 0; i < s->ancestry.steps.n; i++) {

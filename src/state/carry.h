@@ -57,8 +57,6 @@ int mk_carried_follows(const struct mk_carried *c, const struct mk_roster *last,
 
 /* --- the old deployment ----------------------------------------------------------------------- */
 
-/** Does the text of a refusal have MK_CARRY_RULE? */
-bool mk_refusal_carries(struct mk_str text);
 /** What mk_retire_check() adds for a marker that carries. MK_EREFUSED. */
 int mk_carry_check_marker(const struct mk_state *s, const struct mk_retirement_marker *m,
                           struct mk_fault *reterr);

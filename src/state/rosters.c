@@ -20,6 +20,8 @@
 #include "base/protocol.h"
 #include "collections/certificate.h"
 
+#include <mosaik/cause.h>
+
 #include <string.h>
 
 #define SEAT_TAG "mosaik.seat.v1"
@@ -245,7 +247,8 @@ static int roster_check_proposal(const struct mk_state *s, const struct mk_propo
               memcmp(p->roster.peers.v, s->roster.peers.v,
                      p->roster.peers.n * sizeof(struct mk_peer)) == 0;
     if (is_same && (!authorised || *ret_takes == MK_TRUST_ALL))
-        return mk_fault(reterr, MK_EREFUSED, "roster: it is the present one");
+        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_SAME_ROSTER,
+                            "roster: it is the present one");
     if (!authorised)
         return mk_state_unauthorised(s, "roster", reterr);
     /* A new epoch for the same peers. Signed without a rule, that would be a cancellation. */

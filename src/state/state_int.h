@@ -23,7 +23,6 @@
 /** Appends an error to s->outcome. Sessions and receipts replicate that, so it has the cause only
  * from MK_PROTOCOL_CAUSES on. */
 void mk_state_put_refusal(struct mk_state *s, int err, const char *rule, struct mk_cause_tag tag);
-#define MK_TAG_OF(cause) ((struct mk_cause_tag){{MK_CAUSE_##cause}})
 
 struct mk_apply {
     struct mk_state *s;

@@ -19,7 +19,6 @@
 #include "base/assert.h"
 #include "streams/consumer.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <mosaik/loop.h>
 #include <mosaik/wallet.h>
@@ -54,7 +53,7 @@ static bool consumer_is_refusal(unsigned close)
 }
 
 /** Not subscribed (any more): says so, and tries again in a while. Inside enter. */
-void mk_consumer_ended(struct mk_consumer *c, unsigned close, const char *detail)
+void mk_consumer_ended(struct mk_consumer *c, unsigned close, const struct mk_fault *why)
 {
     struct mk_env *e = c->streams->env;
 
@@ -62,8 +61,7 @@ void mk_consumer_ended(struct mk_consumer *c, unsigned close, const char *detail
     c->subscribed = c->ending = false;
     mk_signal_raise(&c->signal, NULL);
     c->close = close;
-    if (detail != c->why)
-        snprintf(c->why, sizeof c->why, "%s", detail);
+    c->why = *why;
     c->stats.refusals += consumer_is_refusal(close) ? 1 : 0;
     mk_consumer_drop_held(c);
     mk_timer_stop(&c->expiry);
@@ -71,30 +69,43 @@ void mk_consumer_ended(struct mk_consumer *c, unsigned close, const char *detail
     mk_timer_start(e, &c->again, mk_now(e) + c->again_ms * MK_MS);
     c->again_ms = 2 * c->again_ms < AGAIN_MAX_MS ? 2 * c->again_ms : AGAIN_MAX_MS;
     if (c->cbs.state != NULL)
-        c->cbs.state(c, /* subscribed= */ false, close, c->why);
+        c->cbs.state(c, /* subscribed= */ false, close, c->why.text);
 }
 
-/** We end it. */
-void mk_consumer_end(struct mk_consumer *c, unsigned close, const char *detail)
+static void consumer_end_for(struct mk_consumer *c, unsigned close, const char *detail,
+                             struct mk_cause_tag cause)
 {
+    const struct mk_fault why = mk_fault_tagged(detail, cause);
+
     if (c->conv != NULL)
         mk_conv_close(c->conv, close, detail);
-    mk_consumer_ended(c, close, detail);
+    mk_consumer_ended(c, close, &why);
+}
+
+void mk_consumer_end(struct mk_consumer *c, unsigned close, const char *detail)
+{
+    consumer_end_for(c, close, detail, MK_TAG_OF(NONE));
+}
+
+void mk_consumer_reject(struct mk_consumer *c, unsigned close, const char *reason)
+{
+    consumer_end_for(c, close, reason, c->shown.cause);
 }
 
 static void consumer_on_closed(struct mk_conv *conv, unsigned close, const char *detail)
 {
+    const struct mk_fault why = mk_conv_close_fault(conv, detail);
     struct mk_consumer *c = conv->owner;
 
     if (!mk_list_empty(&c->held)) {
         c->conv = NULL;
         c->ending = true;
         c->close = close;
-        snprintf(c->why, sizeof c->why, "%s", detail);
+        c->why = why;
         return;
     }
     mk_consumer_enter(c);
-    mk_consumer_ended(c, close, detail);
+    mk_consumer_ended(c, close, &why);
     mk_consumer_leave(c);
 }
 
@@ -120,7 +131,7 @@ static void consumer_expiry_cb(struct mk_timer *t)
     }
     c->anew = false;
     mk_consumer_enter(c);
-    mk_consumer_end(c, MK_CLOSE_EXPIRED, reason);
+    mk_consumer_reject(c, MK_CLOSE_EXPIRED, reason);
     mk_consumer_leave(c);
 }
 
@@ -215,7 +226,7 @@ int mk_streams_consume(struct mk_streams *s, struct mk_consumer **ret,
     c->asked.cb = consumer_asked_cb;
     c->expiry.cb = consumer_expiry_cb;
     c->resume.cb = mk_consumer_resume_cb;
-    snprintf(c->why, sizeof c->why, "no link to the producer yet");
+    mk_fault(&c->why, 0, "no link to the producer yet");
     mk_judge_init(&c->judge, o->acl, &o->stable_id, &o->own_issuer, o->issuers, s->attestation);
     c->judge.gate.standing = s->standing;
     c->judge.rule = o->rule;
@@ -287,7 +298,12 @@ void mk_consumer_stats(const struct mk_consumer *c, struct mk_consumer_stats *re
 
 const char *mk_consumer_why(const struct mk_consumer *c)
 {
-    return c->subscribed ? "" : c->why;
+    return c->subscribed ? "" : c->why.text;
+}
+
+void mk_consumer_fault(const struct mk_consumer *c, struct mk_fault *ret)
+{
+    *ret = c->subscribed ? (struct mk_fault){""} : c->why;
 }
 
 static bool consumer_is_settled(void *arg)
@@ -303,6 +319,6 @@ int mk_consumer_wait_subscribed(struct mk_consumer *c, uint32_t timeout_ms, stru
         mk_loop_run_until(c->streams->env, consumer_is_settled, c, timeout_ms);
     if (c->subscribed)
         return 0;
-    return mk_fault(reterr, consumer_is_refusal(c->close) ? MK_EREFUSED : MK_ETIMEDOUT, "%s",
-                    c->why);
+    return mk_fault_from(reterr, consumer_is_refusal(c->close) ? MK_EREFUSED : MK_ETIMEDOUT,
+                         &c->why, "%s", c->why.text);
 }

@@ -31,7 +31,7 @@ struct mk_consumer {
     struct mk_task resume;
     struct mk_consumer_stats stats;
     unsigned close; /* why it is not subscribed */
-    char why[MK_REASON_MAX];
+    struct mk_fault why;
 };
 
 /* consumer.c */
@@ -41,9 +41,11 @@ void mk_consumer_enter(struct mk_consumer *c);
 /** c may be gone after it. */
 void mk_consumer_leave(struct mk_consumer *c);
 /** Not subscribed (any more): says so, and tries again in a while. Inside enter. */
-void mk_consumer_ended(struct mk_consumer *c, unsigned close, const char *detail);
+void mk_consumer_ended(struct mk_consumer *c, unsigned close, const struct mk_fault *why);
 /** The same, and it is us who end the conversation. */
 void mk_consumer_end(struct mk_consumer *c, unsigned close, const char *detail);
+/** The same, because our validator has refused the producer for that reason. */
+void mk_consumer_reject(struct mk_consumer *c, unsigned close, const char *reason);
 
 /* deliver.c */
 

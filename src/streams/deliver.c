@@ -73,7 +73,7 @@ static bool deliver_take_shown(struct mk_consumer *c, const struct mk_stream_tic
     mk_shown_done(&c->shown);
     mk_shown_init(&c->shown, &c->options.producer, tickets);
     if (mk_judge(&c->judge, &c->shown, MK_SCOPE_WRITE, mk_wall_ms(e), c->conv->link, reason) != 0) {
-        mk_consumer_end(c, c->shown.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED, reason);
+        mk_consumer_reject(c, c->shown.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED, reason);
         return false;
     }
     if (c->shown.expires_ms != UINT64_MAX)
@@ -101,7 +101,7 @@ static bool deliver_take_begin(struct mk_consumer *c, const struct mk_stream_beg
     mk_signal_raise(&c->signal, NULL);
     c->again_ms = MK_CONSUMER_AGAIN_MIN_MS;
     c->close = 0;
-    c->why[0] = 0;
+    c->why = (struct mk_fault){""};
     c->stats.subscriptions++;
     if (c->last > c->stats.newest)
         c->stats.newest = c->last;
@@ -217,6 +217,6 @@ void mk_consumer_resume_cb(struct mk_task *t)
             mk_list_add_tail(c->held.next, &h->node);
     }
     if (c->ending && !c->closed && mk_list_empty(&c->held))
-        mk_consumer_ended(c, c->close, c->why);
+        mk_consumer_ended(c, c->close, &c->why);
     mk_consumer_leave(c);
 }

@@ -70,6 +70,7 @@ int mk_judge(const struct mk_judge *j, struct mk_shown *s, enum mk_scope scope, 
     s->pending = v.pending;
     if (!v.admitted) {
         s->clause = (int)v.clause;
+        s->cause = mk_verdict_tag(&v);
         snprintf(reason, 256, "%s", v.reason);
         return MK_EREFUSED;
     }
@@ -79,6 +80,7 @@ int mk_judge(const struct mk_judge *j, struct mk_shown *s, enum mk_scope scope, 
         !j->rule->admits(j->rule, &s->bearer, l != NULL ? mk_link_rtt_us(l) : 0, why)) {
         why[sizeof why - 1] = 0;
         s->clause = j->rule->unknown ? MK_BY_UNKNOWN : MK_BY_RULE;
+        s->cause = MK_TAG_OF(REFUSED);
         snprintf(reason, 256, "rule: %.240s", why[0] != 0 ? why : "the program does not admit it");
         return MK_EREFUSED;
     }

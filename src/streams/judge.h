@@ -25,9 +25,10 @@ bool mk_judge_reads(const struct mk_judge *j, enum mk_scope scope);
 struct mk_shown {
     struct mk_bearer bearer;
     struct mk_arena arena;
-    uint64_t expires_ms; /* UINT64_MAX: never */
-    bool pending;        /* refused for now only: a quote is on its way */
-    int clause;          /* that refused it last; MK_BY_RULE, MK_BY_UNKNOWN */
+    uint64_t expires_ms;       /* UINT64_MAX: never */
+    bool pending;              /* refused for now only: a quote is on its way */
+    int clause;                /* that refused it last; MK_BY_RULE, MK_BY_UNKNOWN */
+    struct mk_cause_tag cause; /* of that refusal */
 };
 /** Copies. */
 void mk_shown_init(struct mk_shown *s, const struct mk_peer *peer,

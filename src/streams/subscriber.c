@@ -248,6 +248,7 @@ unsigned mk_producer_subscribe(struct mk_producer *p, struct mk_conv *c,
     if (mk_judge(&p->judge, &s->shown, MK_SCOPE_READ, wall, c->link, detail) != 0) {
         bool pending = s->shown.pending;
 
+        mk_conv_set_cause(c, s->shown.cause);
         if (!pending)
             subscriber_note_refusal(p, s->shown.clause, mk_link_peer(c->link), detail);
         mk_shown_done(&s->shown);
@@ -297,6 +298,7 @@ static bool subscriber_still_admitted(struct mk_subscriber *s, uint64_t wall, bo
         return true;
     p->stats.expired++;
     subscriber_note_refusal(p, s->shown.clause, &s->stats.peer, reason);
+    mk_conv_set_cause(s->conv, s->shown.cause);
     mk_subscriber_close(s, MK_CLOSE_EXPIRED, reason);
     return false;
 }

@@ -12,12 +12,12 @@
 #include "tickets/standing.h"
 #include "tickets/times.h"
 #include <internal/access.h>
+#include <internal/cause.h>
 #include <mosaik/issuance.h>
 #include <mosaik/standing.h>
 #include <mosaik/text.h>
 #include <mosaik/ticket.h>
 
-#include <stdio.h>
 #include <string.h>
 
 /* One judgement in progress. */
@@ -53,7 +53,7 @@ static int gate_count(const struct gate_case *c, struct mk_fault *reterr)
         return mk_fault(reterr, MK_EREFUSED, "the peer shows %zu tickets, at most %u are read",
                         c->bearer->n_tickets, MK_TICKETS_MAX);
     if (c->bearer->n_tickets == 0)
-        return mk_fault(reterr, MK_EREFUSED, MK_PHRASE_NO_TICKET);
+        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NO_TICKET, MK_PHRASE_NO_TICKET);
     return 0;
 }
 
@@ -351,7 +351,7 @@ static int gate_peer_list(const struct gate_case *c, const struct mk_peer_list *
 {
     if (c->member || mk_peer_among(&c->bearer->peer, peers->v, peers->n))
         return 0;
-    return mk_fault(reterr, MK_EREFUSED, "the peer is not listed");
+    return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_LISTED, "the peer is not listed");
 }
 
 static int gate_module(struct gate_case *c, const struct mk_acl_clause *clause, uint64_t *end,
@@ -460,8 +460,9 @@ static void gate_decide(struct gate_case c, struct mk_verdict *ret)
             ret->clause = (unsigned)i;
             ret->expires_ms = 0;
             ret->again_ms = c.again_ms;
-            snprintf(ret->reason, sizeof ret->reason, MK_PHRASE_CLAUSE "%zu %s: %.200s", i,
-                     gate_clause_name(clause), fault.text);
+            mk_fault_from(&fault, 0, &fault, MK_PHRASE_CLAUSE "%zu %s: %.200s", i,
+                          gate_clause_name(clause), fault.text);
+            mk_verdict_set_reason(ret, &fault);
             return;
         }
         ret->expires_ms = end < ret->expires_ms ? end : ret->expires_ms;

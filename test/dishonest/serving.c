@@ -48,8 +48,8 @@ static void serving_redirect(struct mk_exec_conv *x)
             mk_exec_hint(x, &peers->v[(i ^ 1) % peers->n]);
 }
 
-REPLACE(void, mk_exec_say, struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *why,
-        bool in_time)
+REPLACE(void, mk_exec_say, struct mk_exec_conv *x, uint64_t id, unsigned nth,
+        const struct mk_fault *why, bool in_time)
 {
     if (lies_tell(x->g->env, LIE(redirects)))
         serving_redirect(x);

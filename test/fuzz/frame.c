@@ -39,6 +39,9 @@ static void write_frame(const struct mk_frame *f, struct mk_buf *out)
     case MK_FRAME_PONG:
         mk_frame_put_token(out, f->type, f->token);
         break;
+    case MK_FRAME_CAUSE:
+        mk_frame_put_cause(out, f->conv, f->cause);
+        break;
     case MK_FRAME_CLOSE:
     case MK_FRAME_GOAWAY:
         mk_frame_text(f, text);
@@ -95,7 +98,7 @@ bool fuzz_frame(const uint8_t *p, size_t n)
 
 static void make_one(struct fuzz_random *r, struct mk_buf *out)
 {
-    struct mk_frame f = {.type = (enum mk_frame_type)(1 + fuzz_below(r, MK_FRAME_PROGRESS)),
+    struct mk_frame f = {.type = (enum mk_frame_type)(1 + fuzz_below(r, MK_FRAME_CAUSE)),
                          .conv = 1 + (uint32_t)fuzz_u64(r) % 1000,
                          .number = 1 + (uint32_t)fuzz_below(r, 60000),
                          .token = fuzz_u64(r),

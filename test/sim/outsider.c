@@ -4,12 +4,12 @@
 #include "collections/surface.h"
 
 static void said(struct mk_client_report *report, const struct mk_peer *peer, unsigned close,
-                 const char *text)
+                 const struct mk_fault *why)
 {
     struct outsider *x = mk_container_of(report, struct outsider, report);
 
     (void)peer;
-    snprintf(x->said, sizeof x->said, "%s: %s", mk_close_name(close), text);
+    snprintf(x->said, sizeof x->said, "%s: %s", mk_close_name(close), why->text);
 }
 
 struct outsider *outsider_with_key(struct cluster *c, const struct mk_key *key, struct issuer *o,

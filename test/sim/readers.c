@@ -12,12 +12,13 @@
 #include <cmocka.h>
 
 static void said(struct mk_client_report *report, const struct mk_peer *peer, unsigned close,
-                 const char *text)
+                 const struct mk_fault *why)
 {
     struct reader *r = mk_container_of(report, struct reader, report);
 
     (void)peer;
-    snprintf(r->said[r->n_said++ % 8], sizeof r->said[0], "%s: %s", mk_close_name(close), text);
+    snprintf(r->said[r->n_said++ % 8], sizeof r->said[0], "%s: %s", mk_close_name(close),
+             why->text);
 }
 
 /* Its links go to the replica alone, or to every member. */

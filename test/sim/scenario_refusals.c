@@ -45,6 +45,9 @@ static void log_input(struct mk_bytes input)
 
 static void keep_and_refuse(struct mk_exec_conv *x, const struct mk_exec_write *w)
 {
+    struct mk_fault why;
+
+    mk_verdict_fault(&(struct mk_verdict){.reason = "clause 0: no"}, &why);
     if (!w->write.barrier) {
         mk_buf_clear(&bed.kept);
         mk_encode(&bed.kept, &mk_logged_type,
@@ -52,7 +55,7 @@ static void keep_and_refuse(struct mk_exec_conv *x, const struct mk_exec_write *
     }
     if (bed.logs)
         log_input(mk_buf_bytes(&bed.kept));
-    mk_exec_error(x, w->ids.v[0], bed.step, bed.status, "clause 0: no");
+    mk_exec_error(x, w->ids.v[0], bed.step, bed.status, &why);
 }
 
 static void on_request(struct mk_conv *conv, struct mk_bytes bytes)

@@ -2,13 +2,13 @@
 #include "reader_bed.h"
 
 static void reader_said(struct mk_client_report *report, const struct mk_peer *peer, unsigned close,
-                        const char *said)
+                        const struct mk_fault *why)
 {
     struct bed_reader *r = mk_container_of(report, struct bed_reader, report);
 
     for (unsigned i = 0; i < BED_MEMBERS; i++)
         r->said_of[i] += mk_peer_eq(peer, &r->bed->peers[i]);
-    snprintf(r->said[r->said_n % 16], sizeof r->said[0], "%s: %s", mk_close_name(close), said);
+    snprintf(r->said[r->said_n % 16], sizeof r->said[0], "%s: %s", mk_close_name(close), why->text);
     r->said_n++;
 }
 

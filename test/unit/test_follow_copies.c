@@ -99,7 +99,7 @@ static void test_a_copy_that_catches_up_checks_earlier_heads(void **state)
     bed_follow_stream(r, mk_from_Oldest, 0);
     mk_follow_catch_up_first(r->follow);
     assert_true(bed_until_said(r, 1, 2000));
-    assert_true(bed_said(r, MK_FOLLOW_DIVERGES));
+    assert_true(bed_said(r, "it continues at another commit"));
     bed_reader_free(r);
     bed_free(b);
 }

@@ -25,6 +25,8 @@
 #include "state/skips.h"
 #include "state/statements.h"
 
+#include <mosaik/cause.h>
+
 #include <stdio.h>
 
 #define AGAIN_MS 1000u
@@ -77,10 +79,10 @@ int mk_level_can_enter(const struct mk_group *g, uint16_t wanted, const char *pu
                         "its owner must upgrade it first",
                         MK_HEX(&late->peer), purpose);
     if (late != NULL)
-        return mk_fault(reterr, MK_EREFUSED,
-                        "%s needs every member, and %.16s " MK_PHRASE_UNLINKED
-                        "; start it or replace it first",
-                        purpose, MK_HEX(&late->peer));
+        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
+                            "%s needs every member, and %.16s " MK_PHRASE_UNLINKED
+                            "; start it or replace it first",
+                            purpose, MK_HEX(&late->peer));
     if (level < wanted - 1 || mk_net_protocols(g->net).newest < wanted)
         return mk_fault(reterr, MK_EREFUSED,
                         "the group works at protocol %u, and %s needs %u; upgrade and start every "

@@ -17,6 +17,8 @@
 #include "group/core/core.h"
 #include "group/core/wake.h"
 
+#include <mosaik/cause.h>
+
 #define FACT_JOINED "joined" /* u8 1: with an empty disk, and nothing was signed since */
 #define FACT_VOUCHED                                                             \
     "vouched" /* pc(Position): the new epoch, and our last seal before we signed \
@@ -61,8 +63,8 @@ static int rejoin_check_roster(struct mk_group *g, const struct mk_roster *r,
     }
     if (silent == NULL || signers >= mk_trust_quorum(trust, r))
         return 0;
-    return mk_fault(
-        reterr, MK_EREFUSED,
+    return mk_fault_for(
+        reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
         "roster: a trust needs %zu members that sign, and %zu do; %.16s " MK_PHRASE_UNLINKED
         " or is new and has not met enough of the others; let all members reach each "
         "other, then ask again",

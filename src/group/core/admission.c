@@ -13,8 +13,9 @@
 #include "state/retirement.h"
 #include "tickets/gate.h"
 
+#include <internal/cause.h>
+
 #include <stdio.h>
-#include <string.h>
 
 #define ADMISSION_LOOKAHEAD                                                                       \
     1024u                          /* unapplied entries that are searched for a change of writers \
@@ -88,7 +89,7 @@ static enum mk_admission_answer admission_ask_list(struct mk_admitter *x, uint64
     (void)stable_id;
     if (!mk_state_omits_writer(g->st, &b->peer))
         return MK_ADMISSION_GRANTED;
-    mk_fault(reterr, MK_EREFUSED, MK_ACCESS_UNLISTED);
+    mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_WRITER, MK_ACCESS_UNLISTED);
     return scope == MK_SCOPE_READ && mk_admission_list_is_behind(g) ? MK_ADMISSION_LATER
                                                                     : MK_ADMISSION_DENIED;
 }
@@ -135,11 +136,16 @@ static bool admission_is_member(const struct mk_group *g, const struct mk_peer *
 
 void mk_admission_name_successor(const struct mk_group *g, struct mk_verdict *io)
 {
-    static const char hint[] = "; " MK_CARRY_RULE;
+    struct mk_fault why;
 
-    if (!io->admitted && !io->pending && mk_carry_has_successor(g) &&
-        strstr(io->reason, hint) == NULL)
-        memcpy(io->reason + mk_min(strlen(io->reason), ADMISSION_REASON_KEPT), hint, sizeof hint);
+    if (io->admitted || io->pending || !mk_carry_has_successor(g))
+        return;
+    mk_verdict_fault(io, &why);
+    if (mk_fault_is_carried(&why))
+        return;
+    mk_fault_from(&why, 0, &why, "%.*s; " MK_CARRY_RULE, (int)ADMISSION_REASON_KEPT, why.text);
+    mk_fault_set_carried(&why);
+    mk_verdict_set_reason(io, &why);
 }
 
 /* A fixed list cannot name an operator whom a quorum chose later. That one must write to a module

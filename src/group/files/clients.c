@@ -3,6 +3,8 @@
 #include "group/core/admission.h"
 #include "tickets/copy.h"
 
+#include <internal/cause.h>
+
 #include <stdio.h>
 
 #define CLIENTS_MAX 128u     /* each may hold a window of bytes */
@@ -25,7 +27,7 @@ static void clients_check_maps(const struct mk_filestore *s, struct mk_verdict *
     }
 }
 
-unsigned mk_file_client_check(struct mk_filestore *s, const struct mk_bearer *b,
+unsigned mk_file_client_check(struct mk_filestore *s, struct mk_conv *c, const struct mk_bearer *b,
                               enum mk_scope scope, char detail[MK_REASON_MAX])
 {
     struct mk_verdict v;
@@ -39,6 +41,7 @@ unsigned mk_file_client_check(struct mk_filestore *s, const struct mk_bearer *b,
         return 0;
     mk_admission_note(s->g, &v);
     snprintf(detail, MK_REASON_MAX, "%s", v.reason);
+    mk_conv_set_cause(c, mk_verdict_tag(&v));
     return v.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED;
 }
 

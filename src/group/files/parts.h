@@ -235,7 +235,7 @@ struct mk_file_client {
     uint64_t active_ns;
 };
 /** Checks the ACL: 0, or the close code. */
-unsigned mk_file_client_check(struct mk_filestore *s, const struct mk_bearer *b,
+unsigned mk_file_client_check(struct mk_filestore *s, struct mk_conv *c, const struct mk_bearer *b,
                               enum mk_scope scope, char detail[MK_REASON_MAX]);
 /** Is there room in the list for another client of that peer? It may close an idle one for it. */
 bool mk_file_clients_admit(struct mk_list *all, const struct mk_peer *peer,

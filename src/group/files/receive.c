@@ -56,8 +56,8 @@ static void receive_ready(void *owner, uint64_t offset)
 {
     struct receive_upload *u = owner;
     char detail[MK_REASON_MAX] = "";
-    const unsigned close =
-        mk_file_client_check(u->client.store, &u->client.bearer, MK_SCOPE_WRITE, detail);
+    const unsigned close = mk_file_client_check(u->client.store, u->client.conv, &u->client.bearer,
+                                                MK_SCOPE_WRITE, detail);
 
     if (close != 0) {
         receive_end(u, close, detail);
@@ -103,7 +103,7 @@ unsigned mk_file_receive_accept(struct mk_filestore *s, struct mk_conv *c,
                                 char detail[MK_REASON_MAX])
 {
     static const struct mk_conv_cbs cbs = {.message = receive_message, .closed = receive_closed};
-    const unsigned close = mk_file_client_check(s, b, MK_SCOPE_WRITE, detail);
+    const unsigned close = mk_file_client_check(s, c, b, MK_SCOPE_WRITE, detail);
     struct mk_file_entry *f = mk_file_find(s, &put->file);
     struct receive_upload *u;
 

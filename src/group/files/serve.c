@@ -47,11 +47,11 @@ static void serve_closed(struct mk_conv *c, unsigned close, const char *detail)
 }
 
 /* Another member may be ahead of this one, so it also gets a file that is not named here. */
-static unsigned serve_check(struct mk_filestore *s, const struct mk_bearer *b,
+static unsigned serve_check(struct mk_filestore *s, struct mk_conv *c, const struct mk_bearer *b,
                             const struct mk_file_id *id, char detail[MK_REASON_MAX])
 {
     const struct mk_file_entry *f = mk_file_find(s, id);
-    const unsigned close = mk_file_client_check(s, b, MK_SCOPE_READ, detail);
+    const unsigned close = mk_file_client_check(s, c, b, MK_SCOPE_READ, detail);
 
     if (close != 0)
         return close;
@@ -68,7 +68,7 @@ unsigned mk_file_serve_accept(struct mk_filestore *s, struct mk_conv *c, const s
 {
     static const struct mk_conv_cbs cbs = {serve_message, serve_writable, serve_closed};
     const unsigned close =
-        mk_file_get_is_valid(get) ? serve_check(s, b, &get->file, detail) : MK_CLOSE_MALFORMED;
+        mk_file_get_is_valid(get) ? serve_check(s, c, b, &get->file, detail) : MK_CLOSE_MALFORMED;
     struct serve_download *d;
 
     if (close != 0)
@@ -110,7 +110,7 @@ static void serve_slice(struct serve_download *d)
 {
     struct mk_filestore *s = d->client.store;
     char detail[MK_REASON_MAX] = "";
-    unsigned close = serve_check(s, &d->client.bearer, &d->rest.file, detail);
+    unsigned close = serve_check(s, d->client.conv, &d->client.bearer, &d->rest.file, detail);
     struct mk_buf slice = {0};
 
     if (close == 0) {

@@ -25,6 +25,8 @@
 #include "group/raft/frozen/removal.h"
 #include "group/roster/roster.h"
 
+#include <mosaik/cause.h>
+
 #include <string.h>
 
 #define ABSENT_MS 30000u
@@ -93,12 +95,12 @@ static int prepare_check_quorum(const struct mk_group *g, const struct mk_trust 
     }
     if (absent == NULL || signers >= quorum)
         return 0;
-    return mk_fault(reterr, MK_EREFUSED,
-                    "roster: the change could not finish: %zu members of the %s roster must sign, "
-                    "and %zu can; %.16s " MK_PHRASE_UNLINKED
-                    " or is still catching up; start it%s first",
-                    quorum, r == &g->reseat.roster ? "present" : "next", signers, MK_HEX(absent),
-                    r == &g->reseat.roster ? "" : " or replace it");
+    return mk_fault_for(
+        reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
+        "roster: the change could not finish: %zu members of the %s roster must sign, "
+        "and %zu can; %.16s " MK_PHRASE_UNLINKED " or is still catching up; start it%s first",
+        quorum, r == &g->reseat.roster ? "present" : "next", signers, MK_HEX(absent),
+        r == &g->reseat.roster ? "" : " or replace it");
 }
 
 static int prepare_check(struct mk_group *g, const struct mk_roster *next, enum mk_trust_rule takes,
@@ -125,9 +127,10 @@ int mk_prepare_cancel(struct mk_group *g, struct mk_fault *reterr)
     if (g->prepare.change == NULL)
         return 0;
     if (g->prepare.change->logged)
-        return mk_fault(reterr, MK_EREFUSED,
-                        "roster: a member " MK_PHRASE_REPLACING
-                        ", and that change is in the log already; ask for another one after it");
+        return mk_fault_for(
+            reterr, MK_EREFUSED, MK_CAUSE_CHANGE_UNDER_WAY,
+            "roster: a member " MK_PHRASE_REPLACING
+            ", and that change is in the log already; ask for another one after it");
     prepare_drop(g);
     return 0;
 }
@@ -334,8 +337,8 @@ int mk_prepare_offer(struct mk_group *g, const struct mk_proposal *p, struct mk_
     absent = prepare_missing(g, &p->roster);
     if (absent != NULL) {
         mk_hex(hex, absent, 8);
-        return mk_fault(reterr, MK_EREFUSED,
-                        "roster: %s is new and " MK_PHRASE_UNLINKED "; start it first", hex);
+        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_MEMBER_UNLINKED,
+                            "roster: %s is new and " MK_PHRASE_UNLINKED "; start it first", hex);
     }
     absent = prepare_outdated(g, &p->roster);
     if (absent != NULL) {

@@ -17,6 +17,8 @@
 #include "group/readers/serve_int.h"
 #include "tickets/copy.h"
 
+#include <internal/cause.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -106,6 +108,7 @@ static void serve_judge_again(struct mk_serve *s, uint64_t until_ms)
         s->host->judge(s->host, &verdict, &r->bearer);
         r->expires_ms = verdict.expires_ms;
         if (!verdict.admitted) {
+            mk_conv_set_cause(r->conv, mk_verdict_tag(&verdict));
             mk_conv_close(r->conv, MK_CLOSE_EXPIRED, verdict.reason);
             mk_serve_reader_free(r);
         }
@@ -220,6 +223,7 @@ unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
     s->host->judge(s->host, &verdict, &bearer);
     if (!verdict.admitted) {
         snprintf(detail, MK_REASON_MAX, "%.250s", verdict.reason);
+        mk_conv_set_cause(c, mk_verdict_tag(&verdict));
         return verdict.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED;
     }
     if (s->n_readers >= MK_SERVE_READERS_MAX) {

@@ -9,12 +9,9 @@
 #include "group/readers/serve.h"
 #include "group/readers/serve_int.h"
 
+#include <internal/cause.h>
 #include <internal/growth.h>
 #include <stdio.h>
-#include <string.h>
-
-/* In the status of a node that runs a member of any committee. Every older release writes this. */
-#define OLDER_RUNS_MEMBER "\"components\":[{"
 
 static bool older_may_lose(const struct mk_serve_reader *r, const struct mk_surface *s)
 {
@@ -60,12 +57,9 @@ static void older_learn(struct mk_serve_reader *r, enum mk_older_role role)
 
 static void older_status_cb(struct mk_conv *c, struct mk_bytes status)
 {
-    struct mk_buf text = {0};
+    const bool is_member = mk_older_status_has_member(mk_bytes_str(status));
 
-    mk_buf_put(&text, status.p, status.n);
-    older_learn(c->owner, strstr(mk_buf_text(&text), OLDER_RUNS_MEMBER) != NULL ? MK_OLDER_MEMBER
-                                                                                : MK_OLDER_CLIENT);
-    mk_buf_done(&text);
+    older_learn(c->owner, is_member ? MK_OLDER_MEMBER : MK_OLDER_CLIENT);
     mk_conv_close(c, MK_CLOSE_NONE, NULL);
 }
 

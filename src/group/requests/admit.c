@@ -16,7 +16,8 @@
 #include "group/signed.h"
 #include "state/admissions.h"
 
-#include <stdio.h>
+#include <internal/cause.h>
+
 #include <string.h>
 
 #define ROUND_MS 500u
@@ -30,9 +31,9 @@ struct round {
     struct mk_peer writer;
     struct mk_admit_share shares[MK_ROSTER_MAX];
     size_t n_shares, n_refusals;
-    uint64_t answered; /* slots of members, as bits */
-    uint64_t sent_ms;  /* the time of the last Admit that was sent; 0: none was */
-    char reason[MK_REASON_MAX];
+    uint64_t answered;       /* slots of members, as bits */
+    uint64_t sent_ms;        /* the time of the last Admit that was sent; 0: none was */
+    struct mk_fault refusal; /* the last */
 };
 
 /* --- judging -----------------------------------------------------------------------------------
@@ -49,6 +50,25 @@ static bool admit_is_open(const struct mk_group *g)
             return false;
     }
     return true;
+}
+
+/* A refusal has no signature, so the tag of its cause is in that place. Older members leave zeros
+ * there, and do not read it. */
+static void admit_put_refusal(struct mk_admit_judged *io, const struct mk_verdict *v)
+{
+    const struct mk_cause_tag tag = mk_verdict_tag(v);
+
+    memcpy(io->share.signature.b, tag.b, MK_CAUSE_TAG_LEN);
+    if (mk_utf8_valid(v->reason, strlen(v->reason)))
+        io->reason = mk_str_of(v->reason);
+}
+
+static void admit_read_refusal(const struct mk_admit_judged *j, struct mk_fault *ret)
+{
+    const uint8_t *tag = j->share.signature.b;
+
+    mk_fault_received(ret, MK_EREFUSED, MK_OLDER_RUNTIME, j->reason,
+                      MK_BYTES(tag, tag[0] != MK_CAUSE_NONE ? MK_CAUSE_TAG_LEN : 0));
 }
 
 /* A refusal's reason is lent from v. false: no verdict yet, since a quote is still to come. */
@@ -76,8 +96,8 @@ static bool admit_verdict(struct mk_group *g, const struct mk_admit_judge *j, st
         ret->share =
             mk_admit_sign(g->key, &g->deployment, &j->writer,
                           mk_time_from_wall(g, mk_min(v->expires_ms, now_ms + MK_ADMIT_LIFE_MS)));
-    else if (mk_utf8_valid(v->reason, strlen(v->reason)))
-        ret->reason = mk_str_of(v->reason);
+    else
+        admit_put_refusal(ret, v);
     return !v->pending;
 }
 
@@ -131,7 +151,7 @@ static void admit_count(struct round *r, struct mk_member *m, const struct mk_ad
     r->answered |= 1ull << m->i;
     if (j->share.until_ms == 0) {
         r->n_refusals++;
-        snprintf(r->reason, sizeof r->reason, "%.*s", (int)j->reason.n, j->reason.p);
+        admit_read_refusal(j, &r->refusal);
     } else if (mk_peer_eq(&j->share.member, &m->peer) &&
                mk_admit_share_valid(m->g->st, &r->writer, &j->share)) {
         admit_add_share(m->g, r, &j->share);
@@ -208,7 +228,7 @@ int mk_admit_ready(struct mk_group *g, const struct mk_exec_conv *x, struct mk_f
     if (until_ms != 0 || member) /* only the machine knows whether a member's command needs it */
         return 0;
     if (admit_is_hopeless(g, r))
-        return mk_fault(reterr, MK_EREFUSED, "%s", r->reason);
+        return mk_fault_from(reterr, MK_EREFUSED, &r->refusal, "%.255s", r->refusal.text);
     mk_fault(reterr, MK_ETIMEDOUT, "too few members have admitted this writer yet%s",
              mk_gate_wants_quote(&g->acl, MK_SCOPE_WRITE)
                  ? "; it needs links to them, on which to show its quote"

@@ -21,16 +21,16 @@
 #include "group/requests/query.h"
 #include "group/requests/proving.h"
 #include "net/inner.h"
-#include "reader/behind.h"
 #include "state/carry.h"
 #include "state/writes.h"
 #include "tickets/copy.h"
 #include "tickets/gate.h"
 
-#include <internal/code.h>
+#include <internal/cause.h>
+#include <internal/outcome.h>
+#include <mosaik/values.h>
 
 #include <stdio.h>
-#include <string.h>
 
 /* Late requests that are all told why they wait; of the rest, one of each client. */
 #define SAY_MAX 64u
@@ -46,7 +46,7 @@ static void exec_keep_tickets(struct mk_exec_conv *x, const struct mk_wire_ticke
 }
 
 /* 0, or the close code. */
-static unsigned exec_judge(struct mk_exec_conv *x, char detail[MK_REASON_MAX])
+static unsigned exec_judge(struct mk_exec_conv *x, struct mk_fault *reterr)
 {
     struct mk_group *g = x->g;
     struct mk_bearer b = {*mk_link_peer(x->conv->link), x->tickets, x->n_tickets};
@@ -64,14 +64,14 @@ static unsigned exec_judge(struct mk_exec_conv *x, char detail[MK_REASON_MAX])
     x->denied = write.admitted ? read : write;
     /* Quotes and renewed tickets come over links to other nodes, so those decide on a refusal. */
     if (mk_link_is_inner(x->conv->link) && !(write.admitted && read.admitted)) {
-        snprintf(detail, MK_REASON_MAX, "ask another member");
+        mk_fault(reterr, 0, "ask another member");
         return MK_CLOSE_NOT_READY;
     }
     if (!write.pending && !read.pending && (write.admitted || read.admitted))
         return 0;
     mk_admission_note(g, &write);
     mk_admission_note(g, &read);
-    snprintf(detail, MK_REASON_MAX, "%s", x->denied.reason);
+    mk_verdict_fault(&x->denied, reterr);
     return write.pending || read.pending ? MK_CLOSE_NOT_READY : MK_CLOSE_REFUSED;
 }
 
@@ -105,6 +105,7 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
                         char detail[MK_REASON_MAX])
 {
     struct mk_exec_conv *x;
+    struct mk_fault why;
     unsigned close;
 
     if (!mk_id_eq(&h->stable_id, &g->stable_id)) {
@@ -117,8 +118,9 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
     }
     /* Queries and uncertified answers name no epoch, so the client could not tell by itself. */
     if (h->epoch > mk_rosters_epoch(g)) {
-        snprintf(detail, MK_REASON_MAX, MK_PHRASE_EARLIER_EPOCH "%llu",
+        snprintf(detail, MK_REASON_MAX, "this member knows only epoch %llu",
                  (unsigned long long)mk_rosters_epoch(g));
+        mk_conv_set_cause(c, MK_TAG_OF(EARLIER_EPOCH));
         return MK_CLOSE_NOT_READY;
     }
     if (mk_group_has_withdrawn(g, detail))
@@ -134,8 +136,10 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
     mk_list_add_tail(&g->exec.clients, &x->node);
     g->exec.n_clients++;
     exec_keep_tickets(x, &h->tickets);
-    close = exec_judge(x, detail);
+    close = exec_judge(x, &why);
     if (close != 0) {
+        snprintf(detail, MK_REASON_MAX, "%.255s", why.text);
+        mk_conv_set_cause(c, mk_cause_tag_of(&why));
         exec_free(x);
         return close;
     }
@@ -183,17 +187,19 @@ void mk_exec_retake(struct mk_group *g, const struct mk_link *from,
 }
 
 /* Its commands may still be committed, so it must not take the close for their refusal. */
-static void exec_expire(struct mk_exec_conv *x, const char *detail)
+static void exec_expire(struct mk_exec_conv *x, const struct mk_fault *why)
 {
     if (!mk_list_empty(&x->waiters))
-        mk_exec_say(x, mk_container_of(x->waiters.next, struct mk_waiter, owner)->id, 0, detail,
+        mk_exec_say(x, mk_container_of(x->waiters.next, struct mk_waiter, owner)->id, 0, why,
                     /* in_time= */ false);
-    exec_drop(x, MK_CLOSE_EXPIRED, detail);
+    if (x->conv != NULL)
+        mk_conv_set_cause(x->conv, mk_cause_tag_of(why));
+    exec_drop(x, MK_CLOSE_EXPIRED, why->text);
 }
 
 void mk_exec_turn(struct mk_group *g)
 {
-    char detail[MK_REASON_MAX] = "";
+    struct mk_fault why;
     struct mk_list *at;
     uint64_t now;
 
@@ -207,8 +213,8 @@ void mk_exec_turn(struct mk_group *g)
         return;
     g->exec.expires_ms = UINT64_MAX;
     mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
-        if (x->conv != NULL && x->expires_ms <= now && exec_judge(x, detail) != 0)
-            exec_expire(x, detail);
+        if (x->conv != NULL && x->expires_ms <= now && exec_judge(x, &why) != 0)
+            exec_expire(x, &why);
         else if (x->expires_ms < g->exec.expires_ms)
             g->exec.expires_ms = x->expires_ms;
     }
@@ -250,18 +256,21 @@ void mk_exec_dismiss(struct mk_group *g, const char *detail)
 
 /* --- requests ------------------------------------------------------------------------------- */
 
-void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text)
+void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err,
+                   const struct mk_fault *why)
 {
     struct mk_buf b = {0};
 
-    mk_outcome_plain(&b, err, text);
+    mk_outcome_put_fault(&b, err, why);
     mk_exec_plain(x, id, step, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
 
 static void exec_plain_error(struct mk_exec_conv *x, uint64_t id, int err, const char *text)
 {
-    mk_exec_error(x, id, 1, err, text);
+    struct mk_fault why;
+
+    mk_exec_error(x, id, 1, mk_fault(&why, err, "%s", text), &why);
 }
 
 static const char *exec_not_taken(int err)
@@ -295,7 +304,7 @@ int mk_exec_refusal(struct mk_exec_conv *x, struct mk_fault *reterr)
         return mk_fault(reterr, MK_ENOTLEADER, "this member's list of writers may be out of date");
     mk_admission_name_successor(x->g, &x->denied);
     mk_admission_note(x->g, &x->denied);
-    return mk_fault(reterr, MK_EREFUSED, "%s", x->denied.reason);
+    return mk_verdict_fault(&x->denied, reterr);
 }
 
 static void exec_deny(struct mk_exec_conv *x, uint64_t id)
@@ -303,7 +312,7 @@ static void exec_deny(struct mk_exec_conv *x, uint64_t id)
     struct mk_fault why;
     const int rv = mk_exec_refusal(x, &why);
 
-    exec_plain_error(x, id, rv, why.text);
+    mk_exec_error(x, id, 1, rv, &why);
 }
 
 void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id)
@@ -330,10 +339,11 @@ void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id)
 /* A writer that began before the committee took the trust learns it from the chain, and signs. */
 static void exec_refuse_unsigned(struct mk_exec_conv *x, uint64_t id)
 {
+    const struct mk_fault why = mk_fault_tagged(MK_WRITE_UNSIGNED, MK_TAG_OF(UNSIGNED));
+
     mk_exec_send_chain(x, id);
-    exec_plain_error(x, id,
-                     x->epoch < mk_state_trust(x->g->st)->since ? MK_ENOTLEADER : MK_EREFUSED,
-                     MK_WRITE_UNSIGNED);
+    mk_exec_error(x, id, 1,
+                  x->epoch < mk_state_trust(x->g->st)->since ? MK_ENOTLEADER : MK_EREFUSED, &why);
 }
 
 /* The writer may have been admitted when it first sent the command. A successor tells it itself. */
@@ -351,7 +361,7 @@ static void exec_deny_command(struct mk_exec_conv *x, const struct mk_exec_comma
                            why.text);
         why = unknown;
     }
-    exec_plain_error(x, c->id, rv, why.text);
+    mk_exec_error(x, c->id, 1, rv, &why);
 }
 
 static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command *c)
@@ -431,7 +441,7 @@ static void exec_write_in(struct mk_exec_conv *x, const struct mk_exec_write *w)
     if (rv == 0)
         rv = exec_write_add(x, w, &why);
     for (size_t i = 0; i < w->ids.n && rv != 0; i++)
-        mk_exec_error(x, w->ids.v[i], MK_EXEC_STEP_TURNED_AWAY, rv, why.text);
+        mk_exec_error(x, w->ids.v[i], MK_EXEC_STEP_TURNED_AWAY, rv, &why);
 }
 
 static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
@@ -517,9 +527,11 @@ bool mk_exec_in_time(const struct mk_group *g, uint64_t since_ns)
     return mk_now(g->env) < since_ns + mk_members_patience_ns(g, 0, TRIPS);
 }
 
-void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *why, bool in_time)
+void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const struct mk_fault *why,
+                 bool in_time)
 {
-    static const uint8_t flag = MK_EXEC_IN_TIME;
+    uint8_t room[MK_EXEC_WAITING_LEN];
+    struct mk_outcome o;
     struct mk_buf b = {0};
     struct mk_fault carried;
 
@@ -529,11 +541,12 @@ void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *
     x->said_ns = mk_now(x->g->env);
     /* Only the successor replaces lost hosts, so this deployment may never have a leader again. */
     if (!mk_order_is(x->g, MK_ORDER_AVAILABLE) && mk_carry_has_successor(x->g)) {
-        mk_fault(&carried, 0, MK_CARRY_RULE "; %s", why);
-        why = carried.text;
+        mk_fault_from(&carried, 0, why, MK_CARRY_RULE "; %s", why->text);
+        mk_fault_set_carried(&carried);
+        why = &carried;
     }
-    in_time = in_time && mk_link_speaks(x->conv->link, MK_PROTOCOL_PROGRESS);
-    mk_outcome_put(&b, 0, why, MK_BYTES(NULL, 0), 0, MK_BYTES(&flag, in_time ? 1 : 0));
+    o = mk_exec_waiting(x->conv->link, why, in_time, room);
+    mk_encode(&b, &mk_outcome_type, &o);
     mk_exec_plain(x, id, 0, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
@@ -551,6 +564,18 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader)
     mk_buf_done(&b);
 }
 
+static bool exec_lacks_room(struct mk_bytes outcome)
+{
+    struct mk_arena arena = {0};
+    const struct mk_outcome *o = mk_decode_in(&arena, &mk_outcome_type, outcome);
+    struct mk_fault why;
+    const bool lacks =
+        o != NULL && mk_cause_of(mk_outcome_fault(o, &why), &why) == MK_CAUSE_NO_ROOM;
+
+    mk_arena_done(&arena);
+    return lacks;
+}
+
 /* Links are no part of the state, so its refusal for lack of room cannot name who is absent. */
 static void exec_name_absent(const struct mk_waiter *w, struct mk_bytes outcome)
 {
@@ -559,8 +584,7 @@ static void exec_name_absent(const struct mk_waiter *w, struct mk_bytes outcome)
     struct mk_buf peers = {0}, pc = {0};
 
     if (outcome.p[0] == 0 /* its status */ || x->conv == NULL ||
-        !mk_link_speaks(x->conv->link, MK_PROTOCOL_ABSENT) ||
-        memmem(outcome.p, outcome.n, MK_PHRASE_LACKS_ROOM, strlen(MK_PHRASE_LACKS_ROOM)) == NULL)
+        !mk_link_speaks(x->conv->link, MK_PROTOCOL_ABSENT) || !exec_lacks_room(outcome))
         return;
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];

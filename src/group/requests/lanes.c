@@ -12,6 +12,8 @@
 #include "group/core/wake.h"
 #include "state/revision.h"
 
+#include <mosaik/cause.h>
+
 #define LANES_WITHHELD_NS (5 * MK_MS) /* until the state is looked at again */
 
 static struct mk_query_lane *lanes_of(struct mk_group *g, const struct mk_query *q)
@@ -103,8 +105,9 @@ bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request
     }
     if ((request->read & MK_READ_NO_RUN) == 0)
         return false;
-    mk_fault(&why, 0, MK_QUERY_LOST_TEXT " %.16s", MK_HEX(mk_net_self(g->net)));
-    mk_exec_error(x, request->id, 1, MK_EREFUSED, why.text);
+    mk_fault_for(&why, 0, MK_CAUSE_RULE_FAILED, MK_QUERY_LOST_TEXT " %.16s",
+                 MK_HEX(mk_net_self(g->net)));
+    mk_exec_error(x, request->id, 1, MK_EREFUSED, &why);
     return true;
 }
 

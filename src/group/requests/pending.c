@@ -26,6 +26,9 @@
 #include "group/signed.h"
 #include "state/sessions.h"
 
+#include <internal/cause.h>
+#include <internal/outcome.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -64,19 +67,22 @@ static void pending_answer_submit(struct mk_waiter *w, struct mk_bytes outcome)
     struct mk_submit *s = w->submit;
     bool turned_away = w->is_signed && w->receipt == 0;
     struct mk_outcome o;
+    struct mk_fault why;
+    bool has_expired;
     int status;
 
     mk_waiter_free(w);
     s->impl = NULL;
     MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
-    status = -(int)o.status;
-    if (status == MK_ETIMEDOUT && mk_str_is(o.rule, MK_WRITE_ENDED))
+    status = mk_outcome_fault(&o, &why);
+    has_expired = mk_cause_of(status, &why) == MK_CAUSE_EXPIRED;
+    if (status == MK_ETIMEDOUT && has_expired)
         s->last.end_ms = 0;
     if (turned_away && status == MK_EREFUSED)
         status = MK_ETIMEDOUT; /* it may yet be applied */
     /* Sending the command again in this session would only repeat these answers. */
     if (status == 0 || status == MK_EREFUSED || status == MK_ESTALE || status == MK_ERETIRED ||
-        (status == MK_EUNKNOWN && mk_str_is(o.rule, MK_SESSION_NEVER_APPLIED)))
+        (status == MK_EUNKNOWN && has_expired))
         s->cb(s, status, &o);
     else
         s->cb(s, status, NULL);
@@ -196,11 +202,12 @@ void mk_pending_conclude(struct mk_group *g, struct mk_pending *p, struct mk_byt
     }
 }
 
-static void pending_give_up(struct mk_group *g, struct mk_pending *p, int err, const char *why)
+static void pending_give_up(struct mk_group *g, struct mk_pending *p, int err,
+                            const struct mk_fault *why)
 {
     struct mk_buf b = {0};
 
-    mk_outcome_plain(&b, err, why);
+    mk_outcome_put_fault(&b, err, why);
     mk_pending_conclude(g, p, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
@@ -330,7 +337,7 @@ static bool pending_hold(struct mk_group *g, struct mk_pending *p)
                                         : mk_signed_ready(g, p, &why);
 
     if (rv < 0)
-        pending_give_up(g, p, rv, why.text);
+        pending_give_up(g, p, rv, &why);
     return rv != 0;
 }
 
@@ -363,7 +370,7 @@ static void pending_route(struct mk_group *g, struct mk_pending *p)
     if (rv == 0)
         rv = pending_submit(g, p, &why);
     if (rv < 0)
-        pending_give_up(g, p, rv, why.text);
+        pending_give_up(g, p, rv, &why);
 }
 
 void mk_pending_turn(struct mk_group *g)
@@ -567,13 +574,14 @@ static bool pending_in_time(const struct mk_group *g, const struct mk_pending *p
            mk_exec_in_time(g, mk_members_transfer_ns(g) + TRANSFER_GAP_NS);
 }
 
-static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned nth, const char *why)
+static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned nth,
+                            const struct mk_fault *why)
 {
     struct mk_fault held;
 
     if (p->is_signed && p->input.where == MK_INPUT_WAITS && mk_order_is(g, MK_ORDER_AVAILABLE) &&
         !mk_list_empty(&p->waiters) && mk_signed_ready(g, p, &held) == MK_SIGNED_HOLD)
-        why = held.text;
+        why = &held;
     mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
         if (w->kind == MK_WAITER_CLIENT)
             mk_exec_say(w->client, w->id, nth, why, pending_in_time(g, p));
@@ -585,22 +593,23 @@ void mk_pending_old(struct mk_group *g, const char *why)
 {
     uint64_t now = mk_now(g->env);
     const bool lacks_consent = mk_consent_is_lacking(g, mk_group_roster(g));
+    struct mk_fault waits, busy;
     unsigned said = 0;
 
-    if (lacks_consent)
-        why = MK_CONSENT_BUSY;
+    mk_fault(&waits, 0, "%s", lacks_consent ? MK_CONSENT_BUSY : why);
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         const bool is_lost = !pending_in_time(g, p) && g->ordering->is_lost(g, &p->input);
 
         if (now >= p->since_ns + MK_PENDING_LIFE_MS * MK_MS && !pending_in_time(g, p))
-            pending_give_up(g, p, MK_ETIMEDOUT, why);
+            pending_give_up(g, p, MK_ETIMEDOUT, &waits);
         else if (p->input.where == MK_INPUT_WAITS || is_lost)
             pending_route(g, p);
     }
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         if (now < p->since_ns + MK_SAY_NS)
             break;
-        pending_say_why(g, p, said++, lacks_consent ? why : mk_throttle_why(g, p, why));
+        pending_say_why(g, p, said++,
+                        !lacks_consent && mk_throttle_why(g, p, &busy) != 0 ? &busy : &waits);
     }
     g->pending.old_ns = now + REROUTE_NS;
 }
@@ -617,11 +626,14 @@ uint64_t mk_pending_deadline(const struct mk_group *g)
     return at > g->pending.old_ns ? at : g->pending.old_ns;
 }
 
-static void pending_give_all_up(struct mk_group *g, int err, const char *why)
+static void pending_give_all_up(struct mk_group *g, int err, const char *text)
 {
+    struct mk_fault why;
+
+    mk_fault(&why, err, "%s", text);
     while (!mk_list_empty(&g->pending.all))
         pending_give_up(g, mk_container_of(g->pending.all.next, struct mk_pending, order), err,
-                        why);
+                        &why);
 }
 
 void mk_pending_fail(struct mk_group *g)

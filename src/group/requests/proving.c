@@ -20,6 +20,8 @@
 #include "state/retirement.h"
 #include "state/writes.h"
 
+#include <internal/cause.h>
+
 #include <string.h>
 
 #define QUICK_NS (MK_SAY_NS / 2) /* from a request to its commit */
@@ -174,7 +176,7 @@ static void proving_answer_signed(struct proving_round *r, const struct mk_waite
 
     if (!proving_send_receipts(r, w)) {
         mk_exec_error(w->client, w->id, MK_EXEC_STEP_TURNED_AWAY, MK_ETIMEDOUT,
-                      "its receipt is not retained any more");
+                      &(struct mk_fault){"its receipt is not retained any more"});
         return;
     }
     for (size_t i = 0; i < o->commits.n; i++) {
@@ -338,7 +340,7 @@ static void proving_send_time(struct mk_exec_conv *x, uint64_t id, const struct 
                        &(struct mk_commit_ref){h->surface, h->index, h->commit});
     proving_round_end(&r);
     x->proven_after = x->proven_to = 0; /* a client keeps only the last proof's receipts */
-    mk_exec_error(x, id, MK_EXEC_STEP_TIME, 0, MK_TIME_PROVEN);
+    mk_exec_error(x, id, MK_EXEC_STEP_TIME, 0, &(struct mk_fault){MK_TIME_PROVEN});
 }
 
 void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
@@ -349,18 +351,20 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
 
     /* A client that never sends its command here knows that only the successor can apply it. */
     if (mk_carry_has_successor(g) && mk_link_speaks(x->conv->link, MK_PROTOCOL_CARRY)) {
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ERETIRED, MK_CARRY_RULE);
+        mk_fault(&why, 0, MK_CARRY_RULE);
+        mk_fault_set_carried(&why);
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ERETIRED, &why);
         return;
     }
     if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st)) {
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, 0, "");
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, 0, &(struct mk_fault){""});
         return;
     }
     /* A command that is never signed needs no cancellation (reader/refusals.c). */
     if (!x->may_write && mk_link_speaks(x->conv->link, MK_PROTOCOL_CANCEL)) {
         const int rv = mk_exec_refusal(x, &why);
 
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, rv, why.text);
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, rv, &why);
         return;
     }
     mk_admit_ready(g, x, &why); /* a write follows, so its admission can be on its way meanwhile */
@@ -371,11 +375,13 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
         proving_send_time(x, request->id, &heads->certificate.head);
     } else if (request->wall_ms < mk_sub_sat(mk_time_continued_ms(g), TIME_NEAR_MS)) {
         mk_time_want(g);
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT,
-                      "the committee's time is ahead of this host's clock, and not certified yet");
+        mk_fault(&why, 0,
+                 "the committee's time is ahead of this host's clock, and not certified yet");
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT, &why);
     } else {
         mk_time_holds_write(g);
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT, mk_signed_why_held(g));
+        mk_fault(&why, 0, "%s", mk_signed_why_held(g));
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT, &why);
     }
 }
 
@@ -465,7 +471,8 @@ void mk_proving_say(struct mk_group *g)
     mk_list_each_of (struct mk_waiter, w, &g->proving.waiters, node) {
         proving_send_step_one(w);
         if (w->is_signed || mk_exec_in_time(g, w->since_ns))
-            mk_exec_say(w->client, w->id, 0, "committed; waiting for signatures", true);
+            mk_exec_say(w->client, w->id, 0,
+                        &(struct mk_fault){"committed; waiting for signatures"}, true);
     }
 }
 

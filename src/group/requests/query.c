@@ -31,6 +31,7 @@
 #include "state/retirement.h"
 #include "state/revision.h"
 
+#include <internal/cause.h>
 #include <mosaik/values.h>
 #include <string.h>
 
@@ -135,7 +136,7 @@ void mk_query_fail(struct mk_group *g, struct mk_query *q, int err, const char *
         query_end_ask(g, q, err, MK_BYTES(NULL, 0));
         return;
     }
-    mk_outcome_plain(&b, err, text);
+    mk_outcome_put_tagged(&b, err, text, MK_TAG_OF(NONE));
     query_answer(g, q, mk_buf_bytes(&b));
     mk_buf_done(&b);
 }
@@ -345,9 +346,9 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
                                  g->life.state == MK_GROUP_DAMAGED);
     if (at_once || g->query.n >= QUERIES_MAX) {
         if (g->life.state == MK_GROUP_DAMAGED)
-            mk_outcome_plain(&b, MK_ENOTLEADER, g->notices.damage);
+            mk_outcome_put_tagged(&b, MK_ENOTLEADER, g->notices.damage, MK_TAG_OF(NONE));
         else if (!at_once)
-            mk_outcome_plain(&b, MK_EFULL, "too many reads in flight here");
+            mk_outcome_put_tagged(&b, MK_EFULL, "too many reads in flight here", MK_TAG_OF(NONE));
         else
             mk_query_evaluate(g, query, &b);
         query_answer_to(x, m, id, mk_buf_bytes(&b));
@@ -490,6 +491,7 @@ static const char *query_why(const struct mk_group *g, const struct mk_query *q,
 void mk_query_turn(struct mk_group *g, const char *why)
 {
     uint64_t now = mk_now(g->env);
+    struct mk_fault waits;
     unsigned said = 0;
 
     g->query.due_ns = now + QUERY_RETRY_NS;
@@ -503,8 +505,10 @@ void mk_query_turn(struct mk_group *g, const char *why)
     mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (now < q->since_ns + QUERY_RETRY_NS)
             break;
-        if (q->x != NULL)
-            mk_exec_say(q->x, q->id, said++, query_why(g, q, why), mk_exec_in_time(g, q->since_ns));
+        if (q->x == NULL)
+            continue;
+        mk_fault(&waits, 0, "%s", query_why(g, q, why));
+        mk_exec_say(q->x, q->id, said++, &waits, mk_exec_in_time(g, q->since_ns));
     }
 }
 

@@ -9,10 +9,10 @@
 #include "group/requests/exec.h"
 #include "group/requests/pacing.h"
 #include "group/requests/pending.h"
-#include "reader/busy.h"
 #include "state/writes.h"
 
 #include <internal/levels.h>
+#include <mosaik/cause.h>
 
 #define THROTTLE_WINDOW_NS (100 * MK_MS)
 #define THROTTLE_TRIPS 4U /* that the window grows by, so that distance costs no throughput */
@@ -231,6 +231,13 @@ static int throttle_exempt(struct mk_group *g, struct mk_pending *p)
     return 0;
 }
 
+static int throttle_busy(struct mk_fault *reterr)
+{
+    return mk_fault_for(
+        reterr, MK_EFULL, MK_CAUSE_BUSY,
+        "busy: commands come faster than the rules run; send fewer, or wait longer");
+}
+
 int mk_throttle_admit(struct mk_group *g, struct mk_pending *p, struct mk_fault *reterr)
 {
     const bool is_new = p->throttled.queue == NULL;
@@ -242,7 +249,7 @@ int mk_throttle_admit(struct mk_group *g, struct mk_pending *p, struct mk_fault 
         return mk_fault(reterr, MK_ECANCELED, "nobody waits for it");
     t = throttle_of(g);
     if (throttle_must_split(g, p))
-        return mk_fault(reterr, MK_EFULL, MK_PHRASE_BUSY);
+        return throttle_busy(reterr);
     if (mk_list_empty(&t->waiting) && throttle_has_room(g)) {
         throttle_charge(g, p);
         return 0;
@@ -258,8 +265,8 @@ int mk_throttle_admit(struct mk_group *g, struct mk_pending *p, struct mk_fault 
     }
     if ((is_new ? p->throttled.queue->bytes > THROTTLE_QUEUE_BYTES
                 : mk_now(g->env) >= p->since_ns + THROTTLE_WAIT_NS) &&
-        mk_throttle_why(g, p, NULL) != NULL)
-        return mk_fault(reterr, MK_EFULL, MK_PHRASE_BUSY);
+        mk_throttle_why(g, p, reterr) != 0)
+        return MK_EFULL;
     return MK_THROTTLE_WAIT;
 }
 
@@ -310,13 +317,12 @@ void mk_throttle_release(struct mk_group *g, struct mk_pending *p, bool is_appli
 
 /* The window also stays full without a quorum or during a vote on a rule, and then the client must
  * hear of that. */
-const char *mk_throttle_why(const struct mk_group *g, const struct mk_pending *p,
-                            const char *otherwise)
+int mk_throttle_why(const struct mk_group *g, const struct mk_pending *p, struct mk_fault *reterr)
 {
     return p->throttled.queue != NULL && mk_order_is(g, MK_ORDER_AVAILABLE) &&
                    mk_group_may_show(g, 0)
-               ? MK_PHRASE_BUSY
-               : otherwise;
+               ? throttle_busy(reterr)
+               : 0;
 }
 
 void mk_throttle_applying(struct mk_group *g, uint64_t slice_began_ns)

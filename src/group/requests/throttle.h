@@ -36,9 +36,8 @@ int mk_throttle_admit(struct mk_group *g, struct mk_pending *p, struct mk_fault 
 struct mk_pending *mk_throttle_next(struct mk_group *g);
 /** p leaves its queue or the window. Unless it is applied here, its work may still lie ahead. */
 void mk_throttle_release(struct mk_group *g, struct mk_pending *p, bool is_applied);
-/** What p's client is told: that the committee is busy, or else `otherwise`. */
-const char *mk_throttle_why(const struct mk_group *g, const struct mk_pending *p,
-                            const char *otherwise);
+/** If p waits because the committee is busy, returns MK_EFULL and says so. Otherwise 0. */
+int mk_throttle_why(const struct mk_group *g, const struct mk_pending *p, struct mk_fault *reterr);
 
 /** These enclose the applying of an entry, which may take several turns. It is timed from the
  * start of its first slice, or from the end of the previous entry in that slice. */

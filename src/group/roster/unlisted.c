@@ -10,6 +10,8 @@
 #include "group/core/order.h"
 #include "tickets/gate.h"
 
+#include <mosaik/cause.h>
+
 /* The first peer that `next` adds and the ACL does not list; NULL: none. */
 static const struct mk_peer *unlisted_first(const struct mk_group *g,
                                             const struct mk_roster *present,
@@ -39,12 +41,13 @@ static size_t unlisted_count_members(const struct mk_group *g, const struct mk_p
 }
 
 static int unlisted_refuse_level(const struct mk_peer *peer, const struct mk_member *m,
-                                 const char *advice, struct mk_fault *reterr)
+                                 enum mk_cause cause, const char *advice, struct mk_fault *reterr)
 {
-    return mk_fault(reterr, MK_EREFUSED,
-                    "roster: the ACL does not list %.16s, so the committee needs protocol %u to "
-                    "add it; member %.16s %s",
-                    MK_HEX(peer), MK_PROTOCOL_UNLISTED, MK_HEX(&m->peer), advice);
+    return mk_fault_for(
+        reterr, MK_EREFUSED, cause,
+        "roster: the ACL does not list %.16s, so the committee needs protocol %u to "
+        "add it; member %.16s %s",
+        MK_HEX(peer), MK_PROTOCOL_UNLISTED, MK_HEX(&m->peer), advice);
 }
 
 static int unlisted_check_level(const struct mk_group *g, const struct mk_roster *next,
@@ -57,11 +60,12 @@ static int unlisted_check_level(const struct mk_group *g, const struct mk_roster
         if (!m->in_roster)
             continue;
         if (mk_member_is_live(m) && newest < MK_PROTOCOL_UNLISTED)
-            return unlisted_refuse_level(peer, m, "runs an older release: upgrade it first",
-                                         reterr);
+            return unlisted_refuse_level(peer, m, MK_CAUSE_REFUSED,
+                                         "runs an older release: upgrade it first", reterr);
         if (!mk_member_is_live(m) && mk_roster_has(next, &m->peer))
             return unlisted_refuse_level(
-                peer, m, MK_PHRASE_UNLINKED ": start it, or remove it in the same change", reterr);
+                peer, m, MK_CAUSE_MEMBER_UNLINKED,
+                MK_PHRASE_UNLINKED ": start it, or remove it in the same change", reterr);
     }
     return 0;
 }

@@ -4,6 +4,8 @@
 #include "group/simplex/driver_int.h"
 #include "state/writes.h"
 
+#include <mosaik/cause.h>
+
 static struct mk_bytes submit_input_of(const struct mk_blob *entry)
 {
     return MK_BYTES(entry->p + 1, entry->n - 1);
@@ -25,7 +27,7 @@ static int submit_command(struct mk_sx *x, struct mk_pending *p, struct mk_fault
         return mk_fault(reterr, MK_ENOTLEADER, "each member submits its own commands");
     if (!p->is_signed &&
         x->current != NULL) /* it came before the trust; the log would not answer it */
-        return mk_fault(reterr, MK_ENOTSUP, MK_WRITE_UNSIGNED);
+        return mk_fault_for(reterr, MK_ENOTSUP, MK_CAUSE_UNSIGNED, MK_WRITE_UNSIGNED);
     if (!mk_sx_is_available(x) || x->queues.has_refused)
         return 0;
     if (!mk_sx_awaits_revisions(x) && mk_sx_queue_own(x, submit_input_of(p->input.entry)))

@@ -90,6 +90,7 @@ static unsigned hub_accept_other(struct mk_hub *h, struct mk_conv *c, const stru
 {
     const unsigned close = hub_no_such(h, asked, stable_id, detail);
 
+    mk_conv_set_cause(c, MK_TAG_OF(NOT_RUN));
     mk_list_each_of (struct mk_hub_reader, r, &h->readers, node) {
         if (r->accept_other != NULL)
             return r->accept_other(r, c, asked, hello, detail);

@@ -25,9 +25,9 @@
 #include "node/client/strangers.h"
 #include "node/network.h"
 #include "node/request.h"
-#include "reader/behind.h"
 
 #include <internal/bond_hosts.h>
+#include <internal/cause.h>
 #include <internal/redial.h>
 #include <mosaik/distance.h>
 #include <mosaik/deployment.h>
@@ -37,7 +37,8 @@
 
 /* --- what members said, for people ------------------------------------------------------ */
 
-void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close, const char *text)
+void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close,
+                  const struct mk_fault *why)
 {
     b->said_link_ended = close == MK_CLOSE_LOST || close == MK_CLOSE_IDLE ||
                          close == MK_CLOSE_SHUTDOWN || close == MK_CLOSE_DUPLICATE ||
@@ -45,18 +46,17 @@ void mk_bond_note(struct mk_bond *b, const struct mk_peer *peer, unsigned close,
     memmove(b->said[1], b->said[0], sizeof b->said[0] * (MK_BOND_SAID_MAX - 1));
     snprintf(b->said[0], sizeof b->said[0], "%.16s: %.*s", MK_HEX(peer),
              (int)(sizeof b->said[0] - 16 - sizeof ": "),
-             close != MK_CLOSE_NONE ? mk_close_explain(close, text).text : text);
+             close != MK_CLOSE_NONE ? mk_close_explain(close, why->text).text : why->text);
+    b->said_cause = mk_cause_tag_of(why);
 }
 
 static void bond_report_said(struct mk_client_report *r, const struct mk_peer *peer, unsigned close,
-                             const char *text)
+                             const struct mk_fault *why)
 {
     struct mk_bond *b = mk_container_of(r, struct mk_bond, report);
 
-    mk_bond_note(b, peer, close, text);
-    b->contradicted |= close == MK_CLOSE_CONFLICT ||
-                       strstr(text, MK_PHRASE_EARLIER_EPOCH) != NULL ||
-                       strstr(text, MK_PHRASE_ENDED_EPOCH) != NULL;
+    mk_bond_note(b, peer, close, why);
+    b->contradicted |= close == MK_CLOSE_CONFLICT || mk_fault_cause(why) == MK_CAUSE_EARLIER_EPOCH;
     mk_succession_doubt(b);
     /* A member that cannot serve may still hold the certificate of a successor. */
     if (close == MK_CLOSE_OTHER_DEPLOYMENT || close == MK_CLOSE_NOT_READY || close == MK_CLOSE_NONE)

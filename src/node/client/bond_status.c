@@ -7,6 +7,7 @@
 #include "node/request.h"
 
 #include <internal/bond_hosts.h>
+#include <internal/cause.h>
 #include <internal/following.h>
 #include <mosaik/distance.h>
 
@@ -40,34 +41,13 @@ static bool bond_repeats_proxy(const char *said, const char *detail)
     return false;
 }
 
-/** What a person should know while it is not ready: each member and how its last dial ended. */
-static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
+/** Each member that has no link, and how its last dial ended. */
+static void bond_explain_dials(const struct mk_bond *b, char *out, size_t cap)
 {
     char detail[MK_REASON_MAX];
     size_t used;
     unsigned close;
 
-    if (b->state == MK_BOND_FAILED || (!b->bound && b->why.text[0] != '\0')) {
-        snprintf(out, cap, "%s", b->why.text);
-        return;
-    }
-    if (!b->bound) {
-        snprintf(out, cap,
-                 "no Deployment of this stable id, signed by the operator that the file names, is "
-                 "known yet");
-        return;
-    }
-    if (mk_bond_ended_text(b) != NULL) {
-        snprintf(out, cap, "%s", mk_bond_ended_text(b));
-        return;
-    }
-    if (b->said[0][0] != '\0' && (!b->said_link_ended || mk_bond_linked(b) > 0)) {
-        struct mk_fault both;
-
-        mk_fault(&both, 0, "%s%s", mk_bond_advice(b).text, b->said[0]);
-        snprintf(out, cap, "%s", both.text);
-        return;
-    }
     used = (size_t)snprintf(out, cap, "%s", mk_bond_advice(b).text);
     if (used == 0 && bond_only_others_run(b))
         used = (size_t)snprintf(out, cap,
@@ -89,6 +69,39 @@ static void bond_explain(const struct mk_bond *b, char *out, size_t cap)
     }
 }
 
+static struct mk_fault bond_last_said(const struct mk_bond *b)
+{
+    return mk_fault_tagged(b->said[0], b->said_cause);
+}
+
+void mk_bond_fault(const struct mk_bond *b, struct mk_fault *ret)
+{
+    *ret = (struct mk_fault){""};
+    if (b->state == MK_BOND_READY)
+        return;
+    if (b->state == MK_BOND_FAILED || (!b->bound && b->why.text[0] != '\0')) {
+        *ret = b->why;
+    } else if (!b->bound) {
+        mk_fault(ret, 0,
+                 "no Deployment of this stable id, signed by the operator that the file names, is "
+                 "known yet");
+    } else if (mk_bond_ended_text(b) != NULL) {
+        mk_fault_for(ret, 0, MK_CAUSE_RETIRED, "%s", mk_bond_ended_text(b));
+    } else if (b->said[0][0] != '\0' && (!b->said_link_ended || mk_bond_linked(b) > 0)) {
+        *ret = bond_last_said(b);
+        mk_fault_from(ret, 0, ret, "%s%s", mk_bond_advice(b).text, ret->text);
+    } else {
+        bond_explain_dials(b, ret->text, sizeof ret->text);
+    }
+}
+
+void mk_bond_why_unserved(const struct mk_bond *b, struct mk_fault *ret)
+{
+    mk_bond_fault(b, ret);
+    if (ret->text[0] == '\0')
+        *ret = bond_last_said(b);
+}
+
 void mk_bond_status(const struct mk_bond *b, struct mk_bond_status *ret)
 {
     *ret = (struct mk_bond_status){.state = b->state, .stable_id = b->reference.stable_id};
@@ -102,8 +115,12 @@ void mk_bond_status(const struct mk_bond *b, struct mk_bond_status *ret)
         ret->linked = mk_bond_linked(b);
         ret->certified_ms = mk_reader_newest_ms(b->memory);
     }
-    if (b->state != MK_BOND_READY)
-        bond_explain(b, ret->text, sizeof ret->text);
+    if (b->state != MK_BOND_READY) {
+        struct mk_fault why;
+
+        mk_bond_fault(b, &why);
+        (void)snprintf(ret->text, sizeof ret->text, "%s", why.text);
+    }
 }
 
 bool mk_bond_said(const struct mk_bond *b, unsigned i, struct mk_str *ret)
@@ -231,22 +248,31 @@ int mk_bond_wait(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr
     return mk_bond_check_ready(b, timeout_ms, reterr);
 }
 
+static int bond_why_not_ready(const struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr)
+{
+    const struct mk_str label = b->reference.label;
+    struct mk_fault why;
+
+    mk_bond_fault(b, &why);
+    if (b->state == MK_BOND_FAILED)
+        return mk_fault_from(reterr, b->error, &why, "%s", why.text);
+    if (mk_bond_ended_text(b) != NULL)
+        return mk_fault(reterr, MK_ERETIRED, "%.*s: %s", (int)label.n, label.p, why.text);
+    if (bond_is_elsewhere(b))
+        return mk_fault_from(reterr, MK_EUNREACHABLE, &why,
+                             "%.*s: not run by any member that can be reached: %s", (int)label.n,
+                             label.p, why.text);
+    return mk_fault_from(reterr, MK_EUNREACHABLE, &why, "%.*s: not reachable within %u ms: %s",
+                         (int)label.n, label.p, timeout_ms, why.text);
+}
+
 int mk_bond_check_ready(struct mk_bond *b, uint32_t timeout_ms, struct mk_fault *reterr)
 {
-    char text[400];
+    int rv;
 
     if (b->state == MK_BOND_READY)
         return 0;
-    if (b->state == MK_BOND_FAILED)
-        return mk_fault_from(reterr, b->error, &b->why, "%s", b->why.text);
-    bond_explain(b, text, sizeof text);
-    if (mk_bond_ended_text(b) != NULL)
-        return mk_fault(reterr, MK_ERETIRED, "%.*s: %s", (int)b->reference.label.n,
-                        b->reference.label.p, text);
-    if (bond_is_elsewhere(b))
-        return mk_fault(reterr, MK_EUNREACHABLE,
-                        "%.*s: not run by any member that can be reached: %s",
-                        (int)b->reference.label.n, b->reference.label.p, text);
-    return mk_fault(reterr, MK_EUNREACHABLE, "%.*s: not reachable within %u ms: %s",
-                    (int)b->reference.label.n, b->reference.label.p, timeout_ms, text);
+    rv = bond_why_not_ready(b, timeout_ms, reterr);
+    mk_fault_set_effect(reterr, MK_EFFECT_NONE); /* waiting sends no command */
+    return rv;
 }

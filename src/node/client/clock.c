@@ -151,7 +151,8 @@ static bool clock_wait_is_over(void *arg)
 
 static void clock_wait_end(struct clock_wait *w, int status, const struct mk_fault *fault)
 {
-    w->ended = mk_fault(&w->why, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    w->ended = mk_fault_from(&w->why, status, fault, "%s",
+                             fault != NULL ? fault->text : mk_strerror(status));
 }
 
 static void clock_skip_item(struct mk_feed *f, uint64_t index, struct mk_bytes item)

@@ -198,6 +198,15 @@ bool mk_wait_interrupted(struct mk_network *n, struct mk_wait *w, uint32_t timeo
     return false;
 }
 
+/* has_left: an earlier attempt may have been applied. */
+static int exec_not_started(const struct mk_bond *b, int rv, bool has_left, struct mk_fault *reterr)
+{
+    mk_fault(reterr, rv, "%.*s: %s", (int)b->reference.label.n, b->reference.label.p,
+             mk_strerror(rv));
+    mk_fault_set_effect(reterr, has_left ? MK_EFFECT_UNKNOWN : MK_EFFECT_NONE);
+    return rv;
+}
+
 /** The call itself ends at timeout_ms, so the loop runs until its callback. */
 static int exec_wait_for(struct mk_bond *b, struct exec_wait *w, uint32_t timeout_ms,
                          struct mk_fault *reterr)
@@ -231,8 +240,7 @@ int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_re
         return mk_fault(reterr, rv,
                         "the command is not sent again, because it could be applied twice");
     if (rv != 0)
-        return mk_fault(reterr, rv, "%.*s: %s", (int)b->reference.label.n, b->reference.label.p,
-                        mk_strerror(rv));
+        return exec_not_started(b, rv, io != NULL && io->has_left, reterr);
     return exec_wait_for(b, &w, timeout_ms, reterr);
 }
 
@@ -244,8 +252,7 @@ int mk_query_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes que
     int rv = mk_query(b, &w.x, query, read, timeout_ms);
 
     if (rv != 0)
-        return mk_fault(reterr, rv, "%.*s: %s", (int)b->reference.label.n, b->reference.label.p,
-                        mk_strerror(rv));
+        return exec_not_started(b, rv, /* has_left= */ false, reterr);
     return exec_wait_for(b, &w, timeout_ms, reterr);
 }
 

@@ -251,8 +251,7 @@ static void feed_follow_failed(struct mk_follow *fo, int status, const struct mk
     struct mk_feed *f = mk_follow_owner(fo);
     struct mk_fault why = *fault;
 
-    if (status == MK_EUNREACHABLE && feed_doubts_cursor(f) &&
-        strstr(why.text, MK_FOLLOW_DIVERGES) != NULL)
+    if (status == MK_EUNREACHABLE && feed_doubts_cursor(f) && mk_follow_was_contradicted(fo))
         status = mk_fault(&why, MK_ECONFLICT,
                           "%s: the cursor (item %llu) is of another history than the members "
                           "serve; if their operator began again, start without it",
@@ -487,21 +486,19 @@ static bool feed_has_item_or_ended(void *arg)
 static int feed_no_item(const struct mk_feed *f, uint32_t timeout_ms, struct mk_fault *reterr)
 {
     bool served = f->follow != NULL && mk_follow_certificate(f->follow) != NULL;
-    struct mk_bond_status st;
-    const char *why = "";
+    struct mk_fault why = {""};
 
-    mk_bond_status(f->bond, &st);
     if (!served)
-        why = st.text[0] != '\0'            ? st.text
-              : f->bond->said[0][0] != '\0' ? f->bond->said[0]
-                                            : "members are linked, but none served it";
-    if (st.state == MK_BOND_READY && feed_doubts_cursor(f))
+        mk_bond_why_unserved(f->bond, &why);
+    if (!served && why.text[0] == '\0')
+        mk_fault(&why, 0, "members are linked, but none served it");
+    if (f->bond->state == MK_BOND_READY && feed_doubts_cursor(f))
         return mk_fault(reterr, MK_ETIMEDOUT,
                         "%s: no item within %u ms: no member has confirmed the cursor (item %llu); "
                         "if this lasts, it may be of another history (%s)",
-                        f->spec->name, timeout_ms, (unsigned long long)f->cursor.index, why);
-    return mk_fault(reterr, MK_ETIMEDOUT, "%s: no item within %u ms%s%s", f->spec->name, timeout_ms,
-                    why[0] != '\0' ? ": " : "", why);
+                        f->spec->name, timeout_ms, (unsigned long long)f->cursor.index, why.text);
+    return mk_fault_from(reterr, MK_ETIMEDOUT, &why, "%s: no item within %u ms%s%s", f->spec->name,
+                         timeout_ms, why.text[0] != '\0' ? ": " : "", why.text);
 }
 
 int mk_feed_next_wait(struct mk_feed *f, struct mk_bytes *ret, uint64_t *ret_index,

@@ -64,10 +64,10 @@ static struct mk_file_request file_fetch_request(struct mk_file_transfer *t)
 
 static void file_fetch_lied(struct mk_file_transfer *t)
 {
-    static const char why[] = "it sent wrong bytes of a file";
+    static const struct mk_fault why = {"it sent wrong bytes of a file"};
 
-    mk_bond_note(t->bond, &t->member->peer, MK_CLOSE_MALFORMED, why);
-    mk_file_transfer_leave(t, MK_ENOTFOUND, true, why);
+    mk_bond_note(t->bond, &t->member->peer, MK_CLOSE_MALFORMED, &why);
+    mk_file_transfer_leave(t, MK_ENOTFOUND, true, why.text);
 }
 
 static void file_fetch_verify(struct file_fetch *f)
@@ -167,7 +167,8 @@ static void file_fetch_arrived(struct mk_file_fetch *x, int status, struct mk_by
     if (status == 0)
         mk_buf_put(w->out, piece.p, piece.n);
     else
-        mk_fault(w->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+        mk_fault_from(w->fault, status, fault, "%s",
+                      fault != NULL ? fault->text : mk_strerror(status));
 }
 
 static bool file_fetch_has_ended(void *arg)

@@ -3,6 +3,8 @@
 
 #include "reader/choose.h"
 
+#include <internal/cause.h>
+
 #include <stdio.h>
 
 #define TRANSFER_LOOK_NS (100 * MK_MS)
@@ -84,8 +86,10 @@ static void transfer_closed(struct mk_conv *c, unsigned close, const char *detai
 {
     struct mk_file_transfer *t = c->owner;
     const char *why = detail != NULL && detail[0] != '\0' ? detail : mk_close_text(close);
+    const struct mk_fault fault = mk_conv_close_fault(c, detail);
 
     t->conv = NULL;
+    t->member->cause = mk_fault_cause(&fault);
     if (close == MK_CLOSE_NOT_FOUND)
         t->ops->not_found(t, why);
     else if (close == MK_CLOSE_REFUSED)
@@ -162,15 +166,21 @@ static void transfer_give_up(struct mk_file_transfer *t, size_t n)
     struct mk_buf text = {0};
     struct mk_fault fault;
     size_t best = MK_COUNT(most_telling);
+    enum mk_cause denial = MK_CAUSE_NONE;
+    int status;
 
     for (const struct mk_transfer_member *m = t->members; m < t->members + n; m++) {
         for (size_t i = 0; i < best; i++)
             best = m->status == most_telling[i] ? i : best;
+        if (m->status == MK_EREFUSED && mk_cause_denies_access(m->cause))
+            denial = m->cause;
         mk_buf_printf(&text, "%s%.16s: %s", text.n > 0 ? "; " : "", MK_HEX(&m->peer), m->why);
     }
-    mk_fault(&fault, 0, "%s", mk_buf_text(&text));
+    status = best < MK_COUNT(most_telling) ? most_telling[best] : MK_EUNREACHABLE;
+    mk_fault_for(&fault, status, status == MK_EREFUSED ? denial : MK_CAUSE_NONE, "%s",
+                 mk_buf_text(&text));
     mk_buf_done(&text);
-    t->ops->end(t, best < MK_COUNT(most_telling) ? most_telling[best] : MK_EUNREACHABLE, &fault);
+    t->ops->end(t, status, &fault);
 }
 
 static bool transfer_has_stalled(const struct mk_file_transfer *t)

@@ -13,6 +13,7 @@ struct mk_transfer_member {
     uint64_t retry_ns;
     uint32_t retry_ms;
     char why[96];
+    enum mk_cause cause; /* of its last close */
 };
 
 struct mk_file_transfer;

@@ -65,12 +65,14 @@ static void lease_doubt(struct mk_timer *t)
     lease_tell(&mk_container_of(t, struct mk_lease, doubt)->tell);
 }
 
-static void lease_end(struct mk_lease *l, int error, const char *why)
+/* why may be NULL, here and in lease_failed(). */
+static void lease_end(struct mk_lease *l, int error, const struct mk_fault *why)
 {
     if (l->ended)
         return;
     l->ended = true;
-    l->error = mk_fault(&l->why, error, "%s", why);
+    l->error =
+        mk_fault_from(&l->why, error, why, "%s", why != NULL ? why->text : mk_strerror(error));
     mk_timer_stop(&l->renew);
     mk_timer_stop(&l->doubt);
     mk_later(l->env, &l->tell);
@@ -78,14 +80,15 @@ static void lease_end(struct mk_lease *l, int error, const char *why)
 
 /* --- renewing --------------------------------------------------------------------------------- */
 
-static void lease_failed(struct mk_lease *l, int status, const char *text)
+static void lease_failed(struct mk_lease *l, int status, const struct mk_fault *fault)
 {
     struct mk_fault why;
 
-    status = mk_request_status(mk_fault(&why, status, "%s", text), &why);
+    mk_fault_from(&why, status, fault, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    status = mk_request_status(status, &why);
     if (status == MK_ENOTFOUND || status == MK_EREFUSED || status == MK_ERETIRED ||
         status == MK_EMALFORMED) {
-        lease_end(l, status, why.text);
+        lease_end(l, status, &why);
         return;
     }
     l->error = status;
@@ -117,10 +120,10 @@ static void lease_answered(struct mk_exec *x, int status, const struct mk_outcom
     else if (l->ended)
         return;
     else if (status != 0)
-        lease_failed(l, status, fault->text);
+        lease_failed(l, status, fault);
     else if (mk_decode(&a, &mk_lease_answer_type, outcome->answer, &arena, NULL) != 0 || a.n != 1 ||
              a.v->info.id == 0 || a.v->info.ttl_ms < MK_LEASE_TTL_MIN_MS)
-        lease_failed(l, MK_EMALFORMED, "the component's answer is not a lease");
+        lease_failed(l, MK_EMALFORMED, &(struct mk_fault){"the component's answer is not a lease"});
     else
         lease_confirmed(l, &a.v->info);
     mk_arena_done(&arena);
@@ -140,7 +143,7 @@ static void lease_renew(struct mk_timer *t)
     rv = mk_execute(l->bond, &l->call, mk_buf_bytes(&command), MK_STEP_RELIABLE, lease_call_ms(l));
     l->calling = rv == 0;
     if (rv != 0)
-        lease_failed(l, rv, mk_strerror(rv));
+        lease_failed(l, rv, NULL);
     mk_buf_done(&command);
 }
 
@@ -151,7 +154,8 @@ static void lease_rebind(struct mk_bond_part *p)
     struct mk_lease *l = mk_container_of(p, struct mk_lease, part);
 
     if (l->until_ns != 0 && !mk_bond_continues(l->bond, &l->deployment))
-        lease_end(l, MK_ENOTFOUND, "the component was deployed anew, without its leases");
+        lease_end(l, MK_ENOTFOUND,
+                  &(struct mk_fault){"the component was deployed anew, without its leases"});
 }
 
 static void lease_unbind(struct mk_bond_part *p, int status, const struct mk_fault *fault)
@@ -160,7 +164,7 @@ static void lease_unbind(struct mk_bond_part *p, int status, const struct mk_fau
 
     mk_list_del(&p->node);
     l->bond = NULL;
-    lease_end(l, status, fault->text);
+    lease_end(l, status, fault);
 }
 
 struct mk_lease *mk_lease_open(struct mk_bond *b, const struct mk_lease_options *o)
@@ -189,7 +193,7 @@ void mk_lease_close(struct mk_lease *l)
 {
     if (l == NULL)
         return;
-    lease_end(l, MK_ECLOSED, mk_strerror(MK_ECLOSED));
+    lease_end(l, MK_ECLOSED, NULL);
     mk_later_cancel(&l->tell);
     mk_list_del(&l->part.node);
     l->closed = true;
@@ -256,7 +260,8 @@ static void lease_lock_copy_ended(struct mk_collection *c, int status, const str
 {
     struct lock *k = mk_collection_owner(c);
 
-    k->error = mk_fault(&k->why, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    k->error = mk_fault_from(&k->why, status, fault, "%s",
+                             fault != NULL ? fault->text : mk_strerror(status));
 }
 
 static bool lease_lock_worth_trying(void *arg)

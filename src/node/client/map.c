@@ -385,7 +385,7 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, stru
 {
     struct fresh_wait w = {.map = m, .max_age_ms = max_age_ms};
     struct mk_fault clock;
-    struct mk_bond_status st;
+    struct mk_fault why;
 
     if (m->ended == 0) {
         const struct mk_id surface = mk_surface_id(m->spec, &m->bond->reference.stable_id);
@@ -406,13 +406,11 @@ int mk_map_wait(struct mk_map *m, uint64_t max_age_ms, uint32_t timeout_ms, stru
         return mk_fault_from(reterr, MK_ESTALE, &clock, "no head counts as fresh: %s", clock.text);
     if (mk_map_synced(m))
         return MK_ESTALE; /* reterr says the age */
-    mk_bond_status(m->bond, &st);
-    return mk_fault(reterr, MK_ETIMEDOUT, "no certified snapshot of %s within %u ms: %s%s",
-                    m->spec->name, timeout_ms,
-                    st.text[0] != '\0' ? "" : mk_bond_advice(m->bond).text,
-                    st.text[0] != '\0'            ? st.text
-                    : m->bond->said[0][0] != '\0' ? m->bond->said[0]
-                                                  : "members are linked, but none served one");
+    mk_bond_why_unserved(m->bond, &why);
+    return mk_fault_from(
+        reterr, MK_ETIMEDOUT, &why, "no certified snapshot of %s within %u ms: %s%s", m->spec->name,
+        timeout_ms, m->bond->state != MK_BOND_READY ? "" : mk_bond_advice(m->bond).text,
+        why.text[0] != '\0' ? why.text : "members are linked, but none served one");
 }
 
 static bool map_current_or_ended(void *arg)
@@ -430,9 +428,9 @@ int mk_map_wait_current(struct mk_map *m, uint32_t timeout_ms, struct mk_fault *
     struct mk_bond_status st;
 
     if (m->ended != 0)
-        return mk_fault(reterr, MK_ESTALE, "the copy of %s has ended; open it again: %.300s",
-                        m->spec->name,
-                        m->why.text[0] != '\0' ? m->why.text : mk_strerror(m->ended));
+        return mk_fault_from(reterr, MK_ESTALE, &m->why,
+                             "the copy of %s has ended; open it again: %.300s", m->spec->name,
+                             m->why.text[0] != '\0' ? m->why.text : mk_strerror(m->ended));
     if (is_over)
         return 0;
     mk_bond_status(m->bond, &st);

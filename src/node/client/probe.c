@@ -8,10 +8,11 @@
  * is not ready, and they are asked again every second: the component may be on its way.
  *
  * Where members may lie, one that does not answer soon is passed over. */
-#include "reader/behind.h"
 #include "reader/client_int.h"
 #include "node/client/carried.h"
 #include "node/network.h"
+
+#include <internal/cause.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -42,7 +43,7 @@ static void probe_ended(struct mk_bond *b, bool elsewhere)
     if (elsewhere)
         mk_carried_doubt(b);
     if (news && p->close != MK_CLOSE_NONE)
-        mk_bond_note(b, &p->peer, p->close, p->detail);
+        mk_bond_note(b, &p->peer, p->close, &p->why);
     mk_bond_advance(b);
 }
 
@@ -52,8 +53,8 @@ static void probe_greeting_closed(struct mk_conv *c, unsigned close, const char 
 
     p->greeting = NULL;
     p->close = close;
-    snprintf(p->detail, sizeof p->detail, "%s", detail != NULL ? detail : "");
-    if (strstr(p->detail, MK_PHRASE_EARLIER_EPOCH) != NULL)
+    p->why = mk_conv_close_fault(c, detail);
+    if (mk_fault_cause(&p->why) == MK_CAUSE_EARLIER_EPOCH)
         mk_container_of(p, struct mk_bond, probe)->contradicted = true;
 }
 
@@ -65,7 +66,9 @@ static void probe_greeting_answered(struct mk_conv *c, struct mk_bytes m)
     mk_conv_consumed(c, m.n);
     if (!mk_carried_expect(mk_container_of(p, struct mk_bond, probe)))
         return;
-    probe_greeting_closed(c, MK_CLOSE_OTHER_DEPLOYMENT, MK_CARRY_RULE);
+    p->greeting = NULL;
+    p->close = MK_CLOSE_OTHER_DEPLOYMENT;
+    p->why = (struct mk_fault){MK_CARRY_RULE};
     mk_conv_close(c, MK_CLOSE_NONE, NULL);
 }
 

@@ -6,6 +6,7 @@
 
 #include "node/network.h"
 
+#include <internal/cause.h>
 #include <internal/levels.h>
 #include <mosaik/clock.h>
 
@@ -16,7 +17,7 @@
 
 int mk_request_status(int status, struct mk_fault *fault)
 {
-    if (status != MK_EREFUSED || !mk_str_starts(mk_str_of(fault->text), MK_REQUEST_UNKNOWN))
+    if (status != MK_EREFUSED || mk_fault_cause(fault) != MK_CAUSE_UNSUPPORTED)
         return status;
     return mk_fault(fault, MK_ENOTSUP,
                     "this committee takes transactions and leases once all its members are up and "

@@ -111,7 +111,7 @@ static void succession_scout_message(struct mk_conv *c, struct mk_bytes m)
 
     if (mk_decode(&change, &mk_roster_change_type, m, &arena, &fault) != 0 ||
         succession_scout_learn(s, &change, &fault) != 0) {
-        mk_bond_note(s->bond, &s->peer, MK_CLOSE_NONE, fault.text);
+        mk_bond_note(s->bond, &s->peer, MK_CLOSE_NONE, &fault);
         succession_scout_end(s);
     }
     mk_arena_done(&arena);

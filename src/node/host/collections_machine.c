@@ -275,7 +275,8 @@ static int collections_write(struct command *c, struct mk_bytes command)
     int rv;
 
     if (mk_decode(&w, &mk_collection_command_type, command, &c->arena, &why) != 0)
-        return mk_fault_from(c->fault, MK_EREFUSED, &why, MK_REQUEST_UNKNOWN "%.100s", why.text);
+        return mk_fault_for(c->fault, MK_EREFUSED, MK_CAUSE_UNSUPPORTED,
+                            MK_REQUEST_UNKNOWN "%.100s", why.text);
     rv = collections_surface(c, w.surface, &w.spec, &surface);
     if (rv != 0)
         return rv;

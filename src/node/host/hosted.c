@@ -12,6 +12,7 @@
 #include "node/node.h"
 
 #include <internal/budgets.h>
+#include <mosaik/cause.h>
 
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment)
 {
@@ -119,7 +120,8 @@ int mk_hosted_propose(struct mk_node *n, const struct mk_roster *next,
     struct mk_host *h = mk_node_host_of(n, &next->deployment);
 
     if (h == NULL)
-        return mk_fault(reterr, MK_ENOTFOUND, "that deployment " MK_PHRASE_NOT_RUN);
+        return mk_fault_for(reterr, MK_ENOTFOUND, MK_CAUSE_NOT_RUN,
+                            "that deployment " MK_PHRASE_NOT_RUN);
     mk_host_dial_roster(h, next);
     return mk_group_propose(h->group, &(struct mk_proposal){*next, signatures}, reterr);
 }

@@ -20,6 +20,7 @@
 
 #include <internal/code_status.h>
 #include <internal/hosted.h>
+#include <mosaik/cause.h>
 #include <stdio.h>
 
 static uint64_t node_label_hash(struct mk_str label)
@@ -396,7 +397,8 @@ int mk_node_add(struct mk_node *n, const struct mk_component_options *o, struct 
     if (n->labels.n >= MK_COMPONENTS_MAX)
         return mk_fault(reterr, MK_ELIMIT, "a node runs at most %u components", MK_COMPONENTS_MAX);
     if (!o->replica && mk_node_has_freed(n, &o->deployment))
-        return mk_fault(reterr, MK_ERETIRED, "%.*s: " MK_PHRASE_FREED, (int)o->label.n, o->label.p);
+        return mk_fault_for(reterr, MK_ERETIRED, MK_CAUSE_FREED, "%.*s: " MK_PHRASE_FREED,
+                            (int)o->label.n, o->label.p);
     rv = node_must_have(o, reterr);
     if (rv == 0)
         rv = mk_driver_check(o, reterr);

@@ -16,7 +16,9 @@
 #include "node/host/newest.h"
 #include "node/node.h"
 
+#include <internal/outcome.h>
 #include <internal/queries.h>
+#include <mosaik/cause.h>
 
 #include <stdio.h>
 
@@ -191,7 +193,8 @@ static int operate_dispatch(struct mk_node *n, struct mk_conv *c, const struct m
                                                     : mk_node_host_of(n, operate_deployment_of(o));
 
     if (h == NULL)
-        return mk_fault(fault, MK_ENOTFOUND, "that deployment " MK_PHRASE_NOT_RUN);
+        return mk_fault_for(fault, MK_ENOTFOUND, MK_CAUSE_NOT_RUN,
+                            "that deployment " MK_PHRASE_NOT_RUN);
     switch ((enum mk_operate_tag)o->tag) {
     case mk_operate_Propose:
         if (mk_group_proposal_valid(h->group, &o->u.propose.proposal))
@@ -246,8 +249,10 @@ static unsigned operate_accept(struct mk_service *s, struct mk_conv *c, struct m
         struct mk_buf out = {0};
 
         rv = operate_dispatch(n, c, &o, &out, &fault);
-        mk_outcome_put(&answer, rv, rv == 0 ? "" : fault.text, (struct mk_bytes){0}, 0,
-                       mk_buf_bytes(&out));
+        if (rv == 0)
+            mk_outcome_put(&answer, 0, "", (struct mk_bytes){0}, 0, mk_buf_bytes(&out));
+        else
+            mk_outcome_put_fault(&answer, rv, &fault);
         mk_buf_done(&out);
         if (mk_conv_send(c, mk_buf_bytes(&answer)) != 0)
             close = MK_CLOSE_TOO_LONG;

@@ -23,6 +23,7 @@
 #include "state/revision.h"
 #include "store/store.h"
 #include <internal/trial.h>
+#include <mosaik/cause.h>
 #include <mosaik/replay.h>
 
 #include <inttypes.h>
@@ -326,7 +327,7 @@ static int replay_run(struct mk_replay *r, struct mk_env *e, const struct mk_rep
     if (rv != 0)
         return rv;
     if (mk_store_has_deleted(r->store, &o->deployment))
-        return mk_fault(r->reterr, MK_ENOTFOUND, MK_PHRASE_FREED);
+        return mk_fault_for(r->reterr, MK_ENOTFOUND, MK_CAUSE_FREED, MK_PHRASE_FREED);
     r->group = mk_store_find(r->store, &o->deployment);
     if (r->group != NULL)
         mk_store_state(r->group, &r->stored);

@@ -8,6 +8,7 @@
 #include "node/host/tombstones.h"
 #include "state/state_int.h"
 
+#include <internal/cause.h>
 #include <internal/levels.h>
 
 #define TOMBSTONE_BEGUN_MAX 256u
@@ -17,7 +18,7 @@ struct tombstone_client {
     struct mk_store *store;
     struct mk_id deployment;
     bool is_carried;
-    char retired[MK_REASON_MAX];
+    struct mk_fault retired;
     uint64_t
         begun[TOMBSTONE_BEGUN_MAX]; /* a ring of the sessions that began on this conversation */
     size_t n_begun;
@@ -96,9 +97,24 @@ static bool tombstone_may_have_applied(struct tombstone_client *x, const struct 
 
 /* --- answers ---------------------------------------------------------------------------------- */
 
-static bool tombstone_say(struct mk_conv *c, uint64_t id, uint8_t step, int err, const char *text)
+static bool tombstone_say(struct mk_conv *c, uint64_t id, uint8_t step, int err,
+                          const struct mk_fault *why)
 {
-    const struct mk_exec_answer a = {id, step, {.status = (uint32_t)-err, .rule = mk_str_of(text)}};
+    const struct mk_cause_tag tag = mk_cause_tag_of(why);
+    const struct mk_exec_answer a = {id,
+                                     step,
+                                     {.status = (uint32_t)-err,
+                                      .rule = mk_str_of(why->text),
+                                      .answer = {tag.b, err != 0 ? sizeof tag.b : 0}}};
+
+    return mk_conv_send_datum(c, &mk_exec_answer_type, &a) == 0;
+}
+
+static bool tombstone_say_waiting(struct mk_conv *c, uint64_t id, const struct mk_fault *why)
+{
+    uint8_t room[MK_EXEC_WAITING_LEN];
+    const struct mk_exec_answer a = {id, 0,
+                                     mk_exec_waiting(c->link, why, /* in_time= */ false, room)};
 
     return mk_conv_send_datum(c, &mk_exec_answer_type, &a) == 0;
 }
@@ -108,16 +124,17 @@ static bool tombstone_say(struct mk_conv *c, uint64_t id, uint8_t step, int err,
 static bool tombstone_answer_command(struct tombstone_client *x, uint64_t id, uint8_t step,
                                      const struct mk_write_command *c)
 {
-    static const char lost[] = "this retired deployment may have applied the command, but its "
-                               "answer is not kept; check in the replacement";
+    static const struct mk_fault lost = {
+        "this retired deployment may have applied the command, but its "
+        "answer is not kept; check in the replacement"};
     struct mk_conv *conv = x->guest.conv;
 
     if (!tombstone_may_have_applied(x, c))
-        return tombstone_say(conv, id, step, MK_ERETIRED, x->retired);
+        return tombstone_say(conv, id, step, MK_ERETIRED, &x->retired);
     if (!x->is_carried)
-        return tombstone_say(conv, id, step, MK_EUNKNOWN, lost);
-    return tombstone_say(conv, id, 0, 0, x->retired) &&
-           tombstone_say(conv, id, step, MK_ETIMEDOUT, lost);
+        return tombstone_say(conv, id, step, MK_EUNKNOWN, &lost);
+    return tombstone_say_waiting(conv, id, &x->retired) &&
+           tombstone_say(conv, id, step, MK_ETIMEDOUT, &lost);
 }
 
 static bool tombstone_answer_write(struct tombstone_client *x, const struct mk_exec_write *w)
@@ -127,7 +144,7 @@ static bool tombstone_answer_write(struct tombstone_client *x, const struct mk_e
 
     for (size_t i = 0; sent && i < w->ids.n; i++)
         sent = w->write.barrier
-                   ? tombstone_say(x->guest.conv, w->ids.v[i], step, MK_ERETIRED, x->retired)
+                   ? tombstone_say(x->guest.conv, w->ids.v[i], step, MK_ERETIRED, &x->retired)
                    : tombstone_answer_command(x, w->ids.v[i], step, &w->write.commands.v[i]);
     return sent;
 }
@@ -143,10 +160,10 @@ static bool tombstone_answer(struct tombstone_client *x, const struct mk_exec_re
     if (r->tag == mk_exec_request_Write)
         return tombstone_answer_write(x, &r->u.write);
     if (r->tag == mk_exec_request_Query)
-        return tombstone_say(c, r->u.query.id, 1, MK_ERETIRED, x->retired);
+        return tombstone_say(c, r->u.query.id, 1, MK_ERETIRED, &x->retired);
     if (x->is_carried && mk_link_speaks(c->link, MK_PROTOCOL_CARRY))
-        return tombstone_say(c, r->u.time.id, MK_EXEC_STEP_TIME, MK_ERETIRED, x->retired);
-    return tombstone_say(c, r->u.time.id, MK_EXEC_STEP_TIME, 0, "");
+        return tombstone_say(c, r->u.time.id, MK_EXEC_STEP_TIME, MK_ERETIRED, &x->retired);
+    return tombstone_say(c, r->u.time.id, MK_EXEC_STEP_TIME, 0, &(struct mk_fault){""});
 }
 
 static void tombstone_on_request(struct mk_conv *c, struct mk_bytes m)
@@ -173,14 +190,14 @@ unsigned mk_tombstone_accept_client(struct mk_node *n, struct mk_conv *c,
     struct tombstone_client *x;
 
     /* For a bond's probe, which sends no request. Other clients ignore the id 0. */
-    if (is_carried && !tombstone_say(c, 0, 0, 0, MK_CARRY_RULE))
+    if (is_carried && !tombstone_say_waiting(c, 0, &(struct mk_fault){MK_CARRY_RULE}))
         return MK_CLOSE_BUSY;
     x = mk_alloc(sizeof *x);
     x->guest.conv = c;
     x->store = n->store;
     x->deployment = t->first.deployment;
     x->is_carried = is_carried;
-    mk_tombstone_explain(t, x->retired);
+    mk_tombstone_explain(t, &x->retired);
     mk_list_add_tail(&n->past->guests, &x->guest.node);
     c->owner = x;
     c->cbs = &cbs;

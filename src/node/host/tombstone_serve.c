@@ -3,6 +3,8 @@
 #include "node/host/tombstones.h"
 #include "state/retirement.h"
 
+#include <internal/cause.h>
+
 #include <stdio.h>
 
 static bool tombstone_send(struct mk_conv *c, struct mk_surface_message m)
@@ -120,17 +122,18 @@ static bool tombstone_greet(struct mk_conv *c, const struct mk_tombstone *t, str
 
 /* --- opening ---------------------------------------------------------------------------------- */
 
-void mk_tombstone_explain(const struct mk_tombstone *t, char detail[MK_REASON_MAX])
+void mk_tombstone_explain(const struct mk_tombstone *t, struct mk_fault *ret)
 {
     struct mk_arena arena = {0};
-    struct mk_fault why;
 
-    if (mk_carry_is_marker(&t->marker))
-        mk_fault(&why, 0, MK_CARRY_RULE ": deployment %s", MK_HEX(mk_tombstone_successor(t)));
-    else
-        mk_retired_fault(&why, mk_encode_in(&arena, &mk_retirement_marker_type, &t->marker));
+    if (mk_carry_is_marker(&t->marker)) {
+        mk_fault(ret, 0, MK_CARRY_RULE ": deployment %s", MK_HEX(mk_tombstone_successor(t)));
+        mk_fault_set_carried(ret);
+    } else {
+        mk_retired_fault(ret, mk_encode_in(&arena, &mk_retirement_marker_type, &t->marker));
+    }
+    mk_fault_set_cause(ret, MK_CAUSE_RETIRED);
     mk_arena_done(&arena);
-    (void)snprintf(detail, MK_REASON_MAX, "%.*s", (int)MK_REASON_MAX - 1, why.text);
 }
 
 /* A follower that is behind must get its commits from the successor, and not a gap from here. */
@@ -164,7 +167,11 @@ unsigned mk_tombstone_accept_reader(struct mk_list *guests, struct mk_conv *c,
     if (close == MK_CLOSE_NONE && !tombstone_greet(c, t, marker, hello))
         close = MK_CLOSE_BUSY;
     if (close != MK_CLOSE_NONE) {
-        mk_tombstone_explain(t, detail);
+        struct mk_fault why;
+
+        mk_tombstone_explain(t, &why);
+        (void)snprintf(detail, MK_REASON_MAX, "%.*s", (int)MK_REASON_MAX - 1, why.text);
+        mk_conv_set_cause(c, mk_cause_tag_of(&why));
         mk_arena_done(&arena);
         return close;
     }

@@ -49,7 +49,7 @@ void mk_tombstone_on_closed(struct mk_conv *c, unsigned close, const char *detai
 /** The same, and closes it. */
 void mk_tombstone_dismiss(struct mk_conv *c, unsigned close);
 /** The text of its members' MK_ERETIRED. */
-void mk_tombstone_explain(const struct mk_tombstone *t, char detail[MK_REASON_MAX]);
+void mk_tombstone_explain(const struct mk_tombstone *t, struct mk_fault *ret);
 
 /* --- tombstone_exec.c ------------------------------------------------------------------------- */
 

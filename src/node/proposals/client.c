@@ -2,6 +2,8 @@
 #include "node/network.h"
 #include "node/proposals/wire.h"
 
+#include <internal/cause.h>
+
 #include <string.h>
 
 static struct mk_proposal_caller client_caller(const struct mk_proposals_client *c,
@@ -42,7 +44,7 @@ static int client_ask(const struct mk_proposals_client *c, struct mk_proposal_an
     if (answer.status == 0)
         return mk_proposal_answer_read(ret, mk_arena_keep_bytes(a, &answer.json), a, reterr);
     mk_buf_done(&answer.json);
-    if (strstr(answer.fault.text, mk_close_text(MK_CLOSE_NO_PROTOCOL)) != NULL)
+    if (mk_fault_cause(&answer.fault) == MK_CAUSE_UNSUPPORTED)
         return mk_fault(reterr, MK_ENOTSUP,
                         "the node at %s runs a release without proposals; upgrade it first",
                         host_port);

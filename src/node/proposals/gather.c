@@ -12,6 +12,7 @@
 
 #include <internal/carry.h>
 #include <internal/hosted.h>
+#include <mosaik/cause.h>
 #include <stdio.h>
 
 #define GATHER_PROTOCOL "signatures"
@@ -211,7 +212,8 @@ int mk_gather_retirement(struct mk_node *n, const struct mk_id *deployment,
     int rv;
 
     if (h == NULL)
-        return mk_fault(reterr, MK_ENOTFOUND, "that deployment " MK_PHRASE_NOT_RUN);
+        return mk_fault_for(reterr, MK_ENOTFOUND, MK_CAUSE_NOT_RUN,
+                            "that deployment " MK_PHRASE_NOT_RUN);
     if (mk_group_marker(h->group, &over).n > 0) /* it tells the same marker from another */
         return mk_group_retire(h->group, &(struct mk_retire){*marker}, reterr);
     mk_retire_message(&x.message, deployment, marker);
@@ -245,7 +247,8 @@ int mk_gather_access(struct mk_node *n, const struct mk_id *deployment,
     int rv;
 
     if (h == NULL || !mk_hosted_state(n, &present, &h->deployment))
-        return mk_fault(reterr, MK_ENOTFOUND, "that deployment " MK_PHRASE_NOT_RUN);
+        return mk_fault_for(reterr, MK_ENOTFOUND, MK_CAUSE_NOT_RUN,
+                            "that deployment " MK_PHRASE_NOT_RUN);
     rv = mk_group_check_access(h->group, c, reterr);
     if (rv == MK_ERETIRED && !mk_marker_carries(mk_group_marker(h->group, &over)))
         return MK_EREFUSED;

@@ -4,6 +4,7 @@
 #include "group/certificates/conflicts.h"
 #include "state/state.h"
 #include "node/network.h"
+#include <internal/outcome.h>
 #include <internal/queries.h>
 #include <mosaik/conflict.h>
 #include <mosaik/node.h>
@@ -23,7 +24,7 @@ static int operate_status_of(const struct mk_status_answer *a, struct mk_buf *ou
     if (mk_decode(&o, &mk_outcome_type, mk_buf_bytes(&a->json), &arena, reterr) != 0)
         rv = MK_EMALFORMED;
     else if (o.status != 0)
-        rv = mk_fault(reterr, -(int)o.status, "%.*s", (int)o.rule.n, o.rule.p);
+        rv = mk_outcome_runtime_fault(&o, reterr);
     else if (out != NULL)
         mk_buf_put(out, o.answer.p, o.answer.n);
     mk_arena_done(&arena);

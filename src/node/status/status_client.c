@@ -34,9 +34,10 @@ static void status_answer_closed(struct mk_conv *c, unsigned close, const char *
     struct mk_question *q = c->owner;
 
     q->conv = NULL;
-    if (!q->done)
-        status_question_end(q, mk_fault(&q->answer->fault, MK_EUNREACHABLE, "%s",
-                                        mk_close_explain(close, detail).text));
+    if (q->done)
+        return;
+    q->answer->fault = mk_close_explain(close, detail);
+    status_question_end(q, MK_EUNREACHABLE);
 }
 
 static const struct mk_conv_cbs answer_cbs = {.message = status_answer_message,

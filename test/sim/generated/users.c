@@ -202,10 +202,10 @@ static void user_answered(struct mk_call *call, int status, const struct mk_outc
 }
 
 static void user_told(struct mk_client_report *r, const struct mk_peer *peer, unsigned close,
-                      const char *text)
+                      const struct mk_fault *why)
 {
     run_note("user %u leaves member %u: %s: %s", mk_container_of(r, struct user, report)->i,
-             user_member(peer), mk_close_name(close), text);
+             user_member(peer), mk_close_name(close), why->text);
 }
 
 /* --- calls ------------------------------------------------------------------------------------ */
