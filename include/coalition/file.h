@@ -7,6 +7,7 @@
 #define COALITION_FILE_H
 
 #include <coalition/config.h>
+#include <mosaik/cause.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -51,6 +52,7 @@ struct coa_notes {
     struct mk_str unreadable;                 /* why config could not be read; p NULL: no error */
     struct mk_peers hosts;                    /* a society's later hosts (coa_file_open()) */
     struct mk_bytes ancestry;                 /* of an organism file in a handshake; unverified */
+    enum mk_cause unreadable_cause;           /* of `unreadable` */
 };
 
 /** What counts for a component: whatever notes state, and the rest from fallback. With NULL, the
@@ -78,7 +80,10 @@ struct coa_foreign_issuers {
 struct coa_warnings {
     const struct mk_str *v;
     size_t n;
+    const bool *is_unpinned; /* n of them, or NULL */
 };
+/** Is warning i about TDX pins that admit other programs (mosaik/pins.h)? */
+bool coa_warning_is_unpinned(const struct coa_warnings *w, size_t i);
 
 /* --- coalition ----------------------------------------------------------------- */
 

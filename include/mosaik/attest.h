@@ -249,6 +249,7 @@ struct mk_quote_verdict {
     uint64_t from_s;
     uint64_t expires_s;        /* unix seconds at which its inputs expire; verify again then */
     char reason[MK_FAULT_MAX]; /* "" when ok; else the first rule that failed, with its date */
+    bool lacks_collateral;     /* that rule found no document for this platform and root */
 };
 
 /** Verifies at now_s (unix seconds): the attestation key's signature, the QE report's

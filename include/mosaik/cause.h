@@ -77,6 +77,12 @@ enum mk_effect { MK_EFFECT_NONE, MK_EFFECT_UNKNOWN, MK_EFFECT_APPLIED };
     X(FREED, "freed", NONE, "This retired copy was deleted, since its successor has the data.") \
     X(EARLIER_EPOCH, "earlier_epoch", NONE, "The member has an earlier roster than this client has verified.") \
     X(NO_SURFACE, "no_surface", NONE, "The deployment has no such map or stream.") \
+    X(UNKNOWN_CONTENT, "unknown_content", NONE, "This program does not know the type of an organism's content.") \
+    X(LAYOUTS_ONLY, "layouts_only", NONE, "This program can be the organism's client, but lacks the code to run it.") \
+    X(NO_MODULE, "no_module", NONE, "The organism's file cannot be read without its WebAssembly module.") \
+    X(CERTIFICATE, "certificate", NONE, "A web server's TLS certificate is refused.") \
+    X(NOT_AS_PROVEN, "not_as_proven", UNKNOWN, "A proof holds, but for other values than the answer shows.") \
+    X(READ_ONLY, "read_only", NONE, "This member of a society is a reader, and cannot write.") \
     /* the end */
 /* clang-format on */
 

@@ -247,6 +247,7 @@ static int attest_configure(struct credentials_attest *a, const struct reading *
 int credentials_attest_read(struct credentials_attest *a, struct mk_env *loop, const char *file,
                             bool of_node, struct mk_fault *reterr)
 {
+    static const bool is_unpinned = true;
     struct reading r = {0};
     int rv;
 
@@ -256,8 +257,8 @@ int credentials_attest_read(struct credentials_attest *a, struct mk_env *loop, c
     if (rv == 0)
         rv = attest_configure(a, &r, reterr);
     if (rv == 0 && r.warning.p != NULL)
-        a->warnings =
-            (struct coa_warnings){mk_arena_copy(&a->arena, &r.warning, sizeof r.warning), 1};
+        a->warnings = (struct coa_warnings){mk_arena_copy(&a->arena, &r.warning, sizeof r.warning),
+                                            1, &is_unpinned};
     coa_node_file_done(&r.node);
     return rv;
 }

@@ -5,6 +5,8 @@
  * root and of the PCK's CA there is no verdict: it fails closed. */
 #include "attest/collateral.h"
 
+#include <mosaik/cause.h>
+
 #include <string.h>
 
 /* The four documents that a verdict rests on. */
@@ -45,14 +47,16 @@ static int collateral_find_all(struct used *u, const struct mk_collateral *c, en
     u->info = collateral_find_info(c, tee, pck->platform.fmspc);
     u->qe = collateral_find_identity(c, tee);
     if (root == NULL || ca == NULL)
-        return mk_fault(reterr, MK_EREFUSED, "collateral: there is no revocation list of the %s",
-                        root == NULL ? "root" : "PCK's CA");
+        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_FOUND,
+                            "collateral: there is no revocation list of the %s",
+                            root == NULL ? "root" : "PCK's CA");
     if (u->info == NULL)
-        return mk_fault(reterr, MK_EREFUSED, "collateral: there is no TCB info of FMSPC %s for %s",
-                        fmspc, mk_tee_name(tee));
+        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_FOUND,
+                            "collateral: there is no TCB info of FMSPC %s for %s", fmspc,
+                            mk_tee_name(tee));
     if (u->qe == NULL)
-        return mk_fault(reterr, MK_EREFUSED, "collateral: there is no QE identity for %s",
-                        mk_tee_name(tee));
+        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_FOUND,
+                            "collateral: there is no QE identity for %s", mk_tee_name(tee));
     u->root_list = &root->crl;
     u->ca_list = &ca->crl;
     return 0;
@@ -113,7 +117,8 @@ int mk_collateral_judge(const struct mk_collateral *c, const struct mk_quote_roo
     int rv;
 
     if (memcmp(c->root->id, root->id, sizeof root->id) != 0)
-        return mk_fault(reterr, MK_EREFUSED, "collateral: issued under another root");
+        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_FOUND,
+                            "collateral: issued under another root");
     rv = collateral_find_all(&u, c, q->tee, pck, reterr);
     if (rv == 0)
         rv = collateral_check_dates(&u, now_s, v, reterr);

@@ -13,6 +13,8 @@
 #include "attest/quote_extension.h"
 #include "attest/root.h"
 
+#include <internal/cause.h>
+
 #include <string.h>
 
 static const char *const status_names[] = {
@@ -186,6 +188,8 @@ void mk_quote_verify(struct mk_quote_root *root, const struct mk_collateral *col
     ret->expires_s = now_s;
     ret->ok =
         verify_all(root, collateral, q, policy != NULL ? policy : &none, now_s, ret, &fault) == 0;
-    if (!ret->ok)
-        memcpy(ret->reason, fault.text, sizeof ret->reason);
+    if (ret->ok)
+        return;
+    memcpy(ret->reason, fault.text, sizeof ret->reason);
+    ret->lacks_collateral = mk_fault_cause(&fault) == MK_CAUSE_NOT_FOUND;
 }

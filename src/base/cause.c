@@ -311,7 +311,8 @@ struct mk_str mk_fault_words(const struct mk_fault *f)
 bool mk_cause_denies_access(enum mk_cause cause)
 {
     return cause == MK_CAUSE_NOT_ADMITTED || cause == MK_CAUSE_NO_TICKET ||
-           cause == MK_CAUSE_NOT_LISTED || cause == MK_CAUSE_NOT_WRITER;
+           cause == MK_CAUSE_NOT_LISTED || cause == MK_CAUSE_NOT_WRITER ||
+           cause == MK_CAUSE_READ_ONLY;
 }
 
 /* --- names ------------------------------------------------------------------------------------ */

@@ -8,6 +8,7 @@
 #include <internal/exact_json.h>
 #include <internal/growth.h>
 #include <mosaik/text.h>
+#include <mosaik/cause.h>
 
 #include <string.h>
 
@@ -62,7 +63,7 @@ static bool call_asks_full_answer(const struct coa_call *c)
 bool coa_call_fall_back(struct coa_call *io, int status, const struct mk_fault *fault)
 {
     if (status != MK_EREFUSED || !call_asks_full_answer(io) ||
-        strstr(fault->text, "command: unknown variant at revision") == NULL)
+        mk_cause_of(status, fault) != MK_CAUSE_UNKNOWN_COMMAND)
         return false;
     io->first_answer = true;
     return true;

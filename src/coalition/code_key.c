@@ -144,8 +144,8 @@ static int code_take_unpublished(struct reader *r, struct coa_organism_file *f,
         return code_take_module(r, f, table, c, service);
     if (rv == MK_ENOTFOUND && native != NULL && native->content.shorten != NULL)
         return MK_ENOTFOUND; /* `code` may be one of its short forms */
-    return coa_reader_fail(r, coa_tree_key(table, MK_STR("code"))->at, COA_CODE_PHRASE_UNREAD "%s",
-                           why.text);
+    return coa_reader_fail_for(r, coa_tree_key(table, MK_STR("code"))->at, MK_CAUSE_NO_MODULE,
+                               COA_CODE_PHRASE_UNREAD "%s", why.text);
 }
 
 static void code_finish(struct reader *r, struct coa_organism_file *f, const struct coa_code *c)

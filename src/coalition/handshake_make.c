@@ -112,7 +112,10 @@ static int handshake_finish(struct coa_handshake *ret, struct handshake *h, stru
     copies = mk_arena_take(&arena, (w.n + 1) * sizeof *copies);
     for (size_t i = 0; i < w.n; i++)
         copies[i] = mk_arena_str(&arena, w.v[i]);
-    *ret = (struct coa_handshake){.warnings = {copies, w.n}, .arena = arena};
+    w.v = copies;
+    if (w.is_unpinned != NULL)
+        w.is_unpinned = mk_arena_copy(&arena, w.is_unpinned, w.n * sizeof *w.is_unpinned);
+    *ret = (struct coa_handshake){.warnings = w, .arena = arena};
     /* Publishing adds the calls to the files, so the pins must come from what a client reads. */
     h->opened = coa_file_open(&opened, path, &draft.base.loader, &ignored) == 0 ? &opened : NULL;
     handshake_add_pins(h);

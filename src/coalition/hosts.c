@@ -67,15 +67,18 @@ static const struct coa_organism_file *hosts_find(const struct coa_coalition_fil
 static void hosts_warn(struct coa_coalition_file *io, const struct mk_fault *why)
 {
     struct mk_str *v = mk_arena_take(&io->arena, (io->warnings.n + 1) * sizeof *v);
+    bool *is_unpinned = mk_arena_take(&io->arena, (io->warnings.n + 1) * sizeof *is_unpinned);
 
-    for (size_t i = 0; i < io->warnings.n; i++)
+    for (size_t i = 0; i < io->warnings.n; i++) {
         v[i] = io->warnings.v[i];
+        is_unpinned[i] = coa_warning_is_unpinned(&io->warnings, i);
+    }
     v[io->warnings.n] = mk_str_of(mk_arena_printf(
         &io->arena,
         "%s; warning: former hosts may be trusted; delete the file, and run `coalition society "
         "members` on its directory",
         why->text));
-    io->warnings = (struct coa_warnings){v, io->warnings.n + 1};
+    io->warnings = (struct coa_warnings){v, io->warnings.n + 1, is_unpinned};
 }
 
 /* The roster is lent from io. */

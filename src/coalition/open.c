@@ -250,8 +250,8 @@ int coa_member_check_readable(const struct coa_coalition_file *f, const struct m
         const struct coa_organism_ref *member = &f->config.organisms.v[i];
 
         if (f->organisms[i].unreadable.p != NULL && mk_id_eq(&member->stable_id, stable_id))
-            return mk_fault(
-                reterr, MK_EMALFORMED,
+            return mk_fault_for(
+                reterr, MK_EMALFORMED, f->organisms[i].unreadable_cause,
                 "%s cannot be used; correct its `config`, or name its handshake there: %s",
                 member->role.p, f->organisms[i].unreadable.p);
     }

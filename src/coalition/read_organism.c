@@ -218,10 +218,11 @@ static int organism_take_typed(struct reader *r, const struct content_input *in,
 {
     f->service = coa_service_of(organism_services_of(r), in->type);
     if (!organism_kind_matches(f->service))
-        return coa_reader_fail(r, in->table->at,
-                               COA_UNKNOWN_CONTENT " \"%s\"; `coalition services` lists the types, "
-                                                   "and any other content is given as hex%s",
-                               in->type.p, coa_code_hint(in->table));
+        return coa_reader_fail_for(
+            r, in->table->at, MK_CAUSE_UNKNOWN_CONTENT,
+            "unknown content type \"%s\"; `coalition services` lists the types, "
+            "and any other content is given as hex%s",
+            in->type.p, coa_code_hint(in->table));
     return coa_content_read(r, &f->content, &f->config.content, in->table, f->service, &f->config);
 }
 
@@ -240,11 +241,11 @@ static int organism_take_native(struct reader *r, const struct organism_input *i
                         "are used: %s",
                         in->content.type.p, r->reterr != NULL ? r->reterr->text : "it differs");
     if (neutral == MK_EMALFORMED && !known)
-        return coa_reader_fail(r, in->content.table->at,
-                               COA_UNKNOWN_CONTENT
-                               " \"%s\", and its neutral form %s; compose an edited "
-                               "file again, or ask its operator for it",
-                               in->content.type.p, why.text);
+        return coa_reader_fail_for(
+            r, in->content.table->at, MK_CAUSE_UNKNOWN_CONTENT,
+            "unknown content type \"%s\", and its neutral form %s; compose an "
+            "edited file again, or ask its operator for it",
+            in->content.type.p, why.text);
     if (neutral == MK_ENOTFOUND && !known && r->for_pins && coa_neutral_take_content(f) == 0)
         return 0;
     return neutral == 0 ? 0 : rv;

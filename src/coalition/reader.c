@@ -25,26 +25,74 @@ int coa_reader_fail(struct reader *r, struct toml_place at, const char *fmt, ...
     return mk_fault(r->reterr, MK_EMALFORMED, "%s:%u:%u: %s", r->file, at.line, at.column, text);
 }
 
-void coa_reader_warn(struct reader *r, struct toml_place at, const char *fmt, ...)
+int coa_reader_fail_for(struct reader *r, struct toml_place at, enum mk_cause cause,
+                        const char *fmt, ...)
 {
     char text[MK_FAULT_MAX];
-    struct mk_fault line;
-    struct mk_str copy;
     va_list ap;
 
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
+    return mk_fault_for(r->reterr, MK_EMALFORMED, cause, "%s:%u:%u: %s", r->file, at.line,
+                        at.column, text);
+}
+
+static void reader_add_warning(struct reader *r, struct toml_place at, const char *text,
+                               bool is_unpinned)
+{
+    struct reader_warning w = {.is_unpinned = is_unpinned};
+    struct mk_fault line;
+
     mk_fault(&line, 0, "%s:%u:%u: %s", r->file, at.line, at.column, text);
-    copy = mk_arena_str(r->arena, mk_str_of(line.text));
-    mk_buf_put(&r->warnings, &copy, sizeof copy);
+    w.line = mk_arena_str(r->arena, mk_str_of(line.text));
+    mk_buf_put(&r->warnings, &w, sizeof w);
+}
+
+void coa_reader_warn(struct reader *r, struct toml_place at, const char *fmt, ...)
+{
+    char text[MK_FAULT_MAX];
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    reader_add_warning(r, at, text, /* is_unpinned= */ false);
+}
+
+void coa_reader_warn_unpinned(struct reader *r, struct toml_place at, const char *warning)
+{
+    if (warning != NULL)
+        reader_add_warning(r, at, warning, /* is_unpinned= */ true);
+}
+
+static struct coa_warnings reader_give_warnings(struct reader *r)
+{
+    const struct reader_warning *all = (const void *)r->warnings.p;
+    const size_t n = r->warnings.n / sizeof *all;
+    struct mk_str *lines;
+    bool *is_unpinned;
+
+    if (n == 0)
+        return (struct coa_warnings){0};
+    lines = mk_arena_take(r->arena, n * sizeof *lines);
+    is_unpinned = mk_arena_take(r->arena, n * sizeof *is_unpinned);
+    for (size_t i = 0; i < n; i++) {
+        lines[i] = all[i].line;
+        is_unpinned[i] = all[i].is_unpinned;
+    }
+    return (struct coa_warnings){lines, n, is_unpinned};
+}
+
+bool coa_warning_is_unpinned(const struct coa_warnings *w, size_t i)
+{
+    return w->is_unpinned != NULL && w->is_unpinned[i];
 }
 
 void coa_reader_done(struct reader *r, struct coa_warnings *ret_warnings,
                      struct coa_foreign_issuers *ret_foreign)
 {
-    ret_warnings->n = r->warnings.n / sizeof(struct mk_str);
-    ret_warnings->v = mk_arena_copy(r->arena, r->warnings.p, r->warnings.n);
+    *ret_warnings = reader_give_warnings(r);
     if (ret_foreign != NULL) {
         ret_foreign->n = r->foreign.n / sizeof(struct coa_foreign_issuer);
         ret_foreign->v = mk_arena_copy(r->arena, r->foreign.p, r->foreign.n);

@@ -17,7 +17,7 @@ struct reader {
     struct mk_fault *reterr;
     enum coa_own own; /* of the ACL being read */
     /* gathered; given to the result at the end */
-    struct mk_buf warnings;       /* struct mk_str */
+    struct mk_buf warnings;       /* struct reader_warning */
     struct mk_buf foreign;        /* struct coa_foreign_issuer */
     struct mk_buf *spanned;       /* struct reader_spanned; NULL: nobody asks */
     bool allows_zero;             /* ids: in data, unlike in a configuration, all zero is a value */
@@ -25,6 +25,11 @@ struct reader {
     const struct coa_tree *table; /* whose key is being read */
     uint64_t list_bytes;          /* of memory, in all lists so far */
     struct coa_omitted *omitted;  /* may be NULL */
+};
+
+struct reader_warning {
+    struct mk_str line;
+    bool is_unpinned;
 };
 
 /** A stable id in a content that must stand in [[span.organism]], too. */
@@ -55,8 +60,13 @@ struct rows {
 /** MK_EMALFORMED with "file:line:column: " before the text. */
 int coa_reader_fail(struct reader *r, struct toml_place at, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/** The same with a cause. */
+int coa_reader_fail_for(struct reader *r, struct toml_place at, enum mk_cause cause,
+                        const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 void coa_reader_warn(struct reader *r, struct toml_place at, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/** coa_reader_warn() with a warning of mosaik/pins.h; NULL: there is none. */
+void coa_reader_warn_unpinned(struct reader *r, struct toml_place at, const char *warning);
 /** What was read ends here: gives warnings (and foreign issuers, may be NULL). */
 void coa_reader_done(struct reader *r, struct coa_warnings *ret_warnings,
                      struct coa_foreign_issuers *ret_foreign);

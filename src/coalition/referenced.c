@@ -5,14 +5,14 @@
 
 #include <coalition/service.h>
 #include <mosaik/files.h>
-
-#include <string.h>
+#include <internal/cause.h>
 
 /** A file that exists but cannot be parsed disables its member, and leaves the others usable. */
 static int referenced_disable(struct reader *r, struct toml_place at, struct mk_str role,
                               const struct mk_fault *why, struct coa_notes *io)
 {
     io->unreadable = mk_arena_str(r->arena, mk_str_of(why->text));
+    io->unreadable_cause = mk_fault_cause(why);
     coa_reader_warn(r, at, "%s is disabled, because its config cannot be read: %s", role.p,
                     why->text);
     return 0;
@@ -79,7 +79,7 @@ static bool referenced_is_out_of_reach(struct reader *r, struct mk_str path)
         if (coa_organism_file_read(&f, full, mk_buf_bytes(&bytes), r->loader, &why) == 0)
             coa_organism_file_done(&f);
         else
-            unknown = strstr(why.text, COA_UNKNOWN_CONTENT) != NULL;
+            unknown = mk_fault_cause(&why) == MK_CAUSE_UNKNOWN_CONTENT;
     }
     mk_buf_done(&bytes);
     return rv == MK_ENOTFOUND || unknown;

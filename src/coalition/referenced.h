@@ -4,8 +4,6 @@
 
 #include "coalition/reader.h"
 
-#define COA_UNKNOWN_CONTENT "unknown content type" /* in the message of such a file */
-
 /** Loads and parses the organism file at path (as written in r's file, at `at`). Given:
  * coa_referenced_done. */
 int coa_referenced_load(struct reader *r, struct toml_place at, struct mk_str path,

@@ -4,18 +4,10 @@
 #include <coalition/modules.h>
 #include <mosaik/pins.h>
 
-#include <string.h>
-
-static void unpinned_say(struct reader *r, struct toml_place at, const char *warning)
-{
-    if (warning != NULL)
-        coa_reader_warn(r, at, "%s", warning);
-}
-
 void coa_warn_unpinned(struct reader *r, struct toml_place at, const struct mk_measurements *pins,
                        size_t n)
 {
-    unpinned_say(r, at, mk_measurements_any_unpinned(pins, n));
+    coa_reader_warn_unpinned(r, at, mk_measurements_any_unpinned(pins, n));
 }
 
 /* The params of tdx-attested begin with Measurements: mr_td, then the options in this order. */
@@ -44,10 +36,10 @@ void coa_warn_unpinned_config(struct reader *r, const struct coa_coalition_confi
     for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
         module = coa_module_body(c, kind);
         if (module != NULL)
-            unpinned_say(r, at, mk_acl_unpinned(&module->acl));
+            coa_reader_warn_unpinned(r, at, mk_acl_unpinned(&module->acl));
     }
     if (c->ticket_issuer != NULL)
-        unpinned_say(r, at, mk_acl_unpinned(&c->ticket_issuer->acl));
+        coa_reader_warn_unpinned(r, at, mk_acl_unpinned(&c->ticket_issuer->acl));
     module = coa_module_body(c, COA_RANDOMNESS);
     if (module == NULL || mk_decode(&randomness, coa_module_content_type(COA_RANDOMNESS),
                                     module->content, r->arena, NULL) != 0)
@@ -59,11 +51,11 @@ void coa_warn_unpinned_config(struct reader *r, const struct coa_coalition_confi
 void coa_warn_unpinned_again(struct reader *r, struct coa_warnings referenced)
 {
     for (size_t i = 0; i < referenced.n; i++) {
-        struct mk_str copy;
+        struct reader_warning copy = {.is_unpinned = true};
 
-        if (strstr(referenced.v[i].p, MK_PHRASE_UNPINNED) == NULL)
+        if (!coa_warning_is_unpinned(&referenced, i))
             continue;
-        copy = mk_arena_str(r->arena, referenced.v[i]);
+        copy.line = mk_arena_str(r->arena, referenced.v[i]);
         mk_buf_put(&r->warnings, &copy, sizeof copy);
     }
 }

@@ -10,6 +10,7 @@
 #include <internal/roots.h>
 #include <limits.h>
 #include <mosaik/crypto.h>
+#include <mosaik/cause.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
@@ -290,8 +291,9 @@ static int tls_explain(const struct mk_tls_client *t, struct mk_fault *reterr)
     if (t->no_pin_matches)
         return mk_fault(reterr, MK_EIDENTITY, "no certificate that it sent has a pinned key");
     if (verdict != X509_V_OK)
-        return mk_fault(reterr, MK_EIDENTITY, "its " MK_CERTIFICATE_REFUSED ": %s",
-                        X509_verify_cert_error_string(verdict));
+        return mk_fault_for(reterr, MK_EIDENTITY, MK_CAUSE_CERTIFICATE,
+                            "its " MK_CERTIFICATE_REFUSED ": %s",
+                            X509_verify_cert_error_string(verdict));
     return mk_fault(reterr, MK_EPROTOCOL, "TLS%s failed: %s", t->n_pins > 0 ? " 1.3" : "",
                     reason != NULL ? reason : "no reason given");
 }
