@@ -246,8 +246,8 @@ bench:
 
 # The static checks alone: layers, public functions, conformance, citations, banned words, layout, lint, types, symbols.
 check:
-	@for tool in check-layers check-public check-conformance check-spec check-docs tidy check-format check-lint \
-		check-c check-js check-types check-symbols; do tools/$$tool || [ $$? -eq 77 ] || exit 1; done
+	@for tool in check-layers check-public check-conformance check-spec check-docs check-messages tidy check-format \
+		check-lint check-c check-js check-types check-symbols; do tools/$$tool || [ $$? -eq 77 ] || exit 1; done
 
 format:
 	@tools/setup format

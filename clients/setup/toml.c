@@ -24,7 +24,8 @@ static json_t *toml_parse(struct mk_str text, uint64_t *ret_line)
     json_t *root = text.n > 0 ? coa_toml_to_json("", mk_str_bytes(text), &fault) : json_object();
     struct mk_str place = mk_str_of(fault.text);
 
-    if (!mk_str_skip(&place, ":") || mk_str_u64(ret_line, mk_str_cut(&place, ':'), UINT32_MAX) != 0)
+    (void)mk_str_cut(&place, ':'); /* an error begins with FILE:LINE:COLUMN */
+    if (mk_str_u64(ret_line, mk_str_cut(&place, ':'), UINT32_MAX) != 0)
         *ret_line = 1;
     return root;
 }

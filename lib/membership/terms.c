@@ -12,6 +12,7 @@ int membership_draft_end(struct membership_draft *d, const struct membership_end
         return MEMBERSHIP_REFUSE(d, "only an admin or its sponsor removes a member");
     /* A key change must not outrun a removal, but a replay must not hit a member who is back. */
     for (struct membership_record *y = x + 1; !own && y < d->list.v + d->list.n; y++) {
+        /* messages: data, a field of a signed record */
         if (mk_str_is(x->reason, MEMBERSHIP_REPLACED) && y->peer.some &&
             mk_id_eq(&y->identity, &x->identity))
             x = y;

@@ -163,6 +163,7 @@ static bool venue_is_of_symbol(char c)
 }
 
 /* As a whole word: an error about ETH-USDC is none about ETH-USD. */
+/* messages: outside, an exchange names the market only in its error's text */
 bool sources_message_blames(const struct sources_message *m, struct mk_str symbol)
 {
     const struct mk_str r = m->reason;

@@ -154,6 +154,7 @@ static enum bridge_next metal_hear_probe(struct bridge_task *t, const struct bri
     if (bridge_next_json(&output, &probe, &compute_probe_type, &arena))
         mk_encode(&t->probe, &compute_probe_type, &probe);
     mk_arena_done(&arena);
+    /* messages: outside, ssh returns only what the remote command printed */
     if (t->probe.n == 0 && metal_says(a->body, "the guest gave no quote"))
         return mk_fault(&t->why, BRIDGE_ELSEWHERE,
                         "its guest gave no quote; try `coalition image boot` there");

@@ -45,6 +45,7 @@ static void exchange_retry(struct relay_exchange *x, bool final, const char *why
  * sent the slot's attributes. */
 static bool exchange_is_early(unsigned status, const char *message)
 {
+    /* messages: outside, a relay has one status for all that it refuses */
     return status == RELAY_TOO_MANY || status == RELAY_TIMEOUT ||
            (message != NULL && strstr(message, "not (yet) known") != NULL);
 }

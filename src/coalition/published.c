@@ -64,6 +64,7 @@ static int published_parse(struct published *io, const char *name, struct mk_byt
     }
     /* Again with the leading blanks, so that the place is right. */
     json_decref(json_loadb((const char *)bytes.p, bytes.n, JSON_REJECT_DUPLICATES, &e));
+    /* messages: outside, jansson ends its message with a quotation of the input */
     quotation = strstr(e.text, " near '");
     return mk_fault(reterr, MK_EMALFORMED,
                     "%s:%d:%d: not valid JSON: %.*s; get the handshake again", name,

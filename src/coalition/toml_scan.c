@@ -189,6 +189,7 @@ int coa_toml_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes
     if (rv != 0)
         return rv;
     rv = coa_toml_parse_scanned(ret, bytes, arena, &at, &description);
+    /* messages: outside, toml++ has no error codes */
     /* The parser calls the end of a line within a string a control character. */
     if (rv != 0)
         return mk_fault_from(reterr, rv, &description, "%s:%u:%u: not valid TOML: %s%s", file,

@@ -171,6 +171,7 @@ static void sessions_set_outcome(struct mk_sessions *s, struct mk_session *x,
 void mk_sessions_replace(struct mk_sessions *s, struct mk_bytes needle, struct mk_bytes outcome)
 {
     mk_list_each_of (struct mk_session, x, &s->order, order) {
+        /* messages: data, the bytes that are to be erased */
         if (x->n >= needle.n && memmem(x->outcome, x->n, needle.p, needle.n) != NULL)
             sessions_set_outcome(s, x, outcome);
     }

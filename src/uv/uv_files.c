@@ -211,6 +211,7 @@ static bool files_looks_secret(const char *head, const struct stat *st, bool own
         return false;
     mk_str_skip(&line, "0x");
     if (own)
+        /* messages: data, the start of a file */
         return (mk_str_starts(line, "An invitation for ") &&
                 strstr(head, "\n    coalition ") != NULL) ||
                (line.n == 2 * SECRET_BYTES && strspn(line.p, "0123456789abcdef") == line.n);

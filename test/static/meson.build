@@ -1,6 +1,6 @@
 # The checks of the tree itself, and the proof that each can fail.
 root = meson.project_source_root()
-foreach tool : ['check-layers', 'check-public', 'check-conformance', 'check-spec', 'check-docs', 'tidy', 'check-format']
+foreach tool : ['check-layers', 'check-public', 'check-conformance', 'check-spec', 'check-docs', 'check-messages', 'tidy', 'check-format']
   test(tool, python, args: [root / 'tools' / tool], suite: 'static', timeout: 300)
 endforeach
 test('chart', python, args: [root / 'tools/chart', '--check'], suite: 'static')
@@ -20,6 +20,8 @@ test('check-symbols', python, args: [root / 'tools' / 'check-symbols', mosaik_li
      timeout: 300)
 test('test_static', python, args: [files('test_static.py')], protocol: 'tap', suite: 'static', timeout: 300)
 test('test_terms', python, args: [files('test_terms.py')], protocol: 'tap', suite: 'static',
+     env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
+test('test_messages', python, args: [files('test_messages.py')], protocol: 'tap', suite: 'static',
      env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'], timeout: 300)
 test('test_schedule', python, args: [files('test_schedule.py'), meson.project_build_root()], protocol: 'tap', suite: 'static',
      env: ['PYTHONPATH=' + root / 'harness', 'PYTHONDONTWRITEBYTECODE=1'])

@@ -179,6 +179,7 @@ const char *door_former_state(struct door *d, const struct mk_peer *peer)
     if (x == NULL || membership_record_admits(x, now_s))
         return NULL;
     /* Or a member could hide its removal by changing its key first. */
+    /* messages: data, a field of a signed record */
     if (mk_str_is(x->reason, MEMBERSHIP_REPLACED) && membership_list_heir(l, peer) != NULL) {
         x = membership_list_current(l, &x->identity);
         if (membership_record_admits(x, now_s))

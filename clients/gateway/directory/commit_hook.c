@@ -156,6 +156,7 @@ static const char *commit_hook_program(struct mk_env *loop, const char *common, 
         struct mk_str line = mk_str_cut(&rest, '\n');
         const char *program = commit_hook_word(&line, a);
 
+        /* messages: data, a line of a shell script */
         if (mk_str_skip(&line, " agent check-commit ") &&
             strcmp(commit_hook_word(&line, a), agent) == 0)
             return program;

@@ -237,6 +237,7 @@ static void switch_check_organism(const char *script)
         const char *line = mk_arena_str(&arena, mk_str_cut(&rest, '\n')).p;
 
         if (strstr(line, "organism") != NULL || strstr(line, "exec") != NULL ||
+            /* messages: data, an author's source code */
             (strstr(line, "import") != NULL && strstr(line, "from coalition import") != line))
             return;
     }

@@ -162,6 +162,7 @@ static struct mk_str claims_branch_line(struct door_call *c, const char *head)
     if (head[0] != '\0')
         mk_files_read(c->door->loop, &text, head, 0, CLAIMS_HEAD_MAX, NULL);
     branch = mk_str_trim(mk_arena_keep(&c->arena, &text));
+    /* messages: data, git's HEAD file */
     if (!mk_str_skip(&branch, "ref: refs/heads/") || mk_str_starts(branch, "."))
         return MK_STR("");
     return mk_str_of(mk_arena_printf(&c->arena, "git: branch=%.*s", (int)branch.n, branch.p));
