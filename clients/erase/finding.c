@@ -43,8 +43,7 @@ bool erase_list(struct import_session *s, json_t *io_findings, int *ret_status, 
     if (*ret_status != 0 || (error == NULL && s->value != NULL))
         return *ret_status == 0;
     /* An older gateway's `not_found` does not mean that there is nothing to search. */
-    if (searched == NULL || s->value == NULL ||
-        web_is(error, "what", "this build has no such tool"))
+    if (searched == NULL || s->value == NULL || import_session_lacks_tool(s))
         *ret_status = import_session_report(s);
     else if (!web_is(error, "code", "not_found"))
         erase_add_gap(io_findings, json_sprintf("not all %s were searched: %s", searched,

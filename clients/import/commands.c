@@ -9,6 +9,7 @@
 #include <internal/os.h>
 #include <mosaik/display.h>
 #include <mosaik/refusal.h>
+#include <internal/cause.h>
 
 #include <string.h>
 #include <unistd.h>
@@ -69,8 +70,8 @@ static void commands_show_progress(const struct run *r, const char *remark)
 /* Is the board full of tasks that its hosts are about to archive? */
 static bool commands_needs_room(const char *refusal)
 {
-    return refusal != NULL && mk_str_starts(mk_str_of(refusal), MK_RULE_FULL ":") &&
-           (strstr(refusal, "archive") != NULL || strstr(refusal, "leave the board") != NULL);
+    return refusal != NULL &&
+           mk_cause_of_older(MK_OLDER_IMPORT, mk_str_of(refusal)) == MK_CAUSE_BUSY;
 }
 
 /* Sends the permit's command once. *ret_full: all or some of it needs room. */

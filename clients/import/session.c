@@ -8,6 +8,7 @@
 #include <internal/os.h>
 #include <internal/output.h>
 #include <mosaik/base64.h>
+#include <internal/cause.h>
 
 #include <stdio.h>
 #include <unistd.h>
@@ -137,6 +138,13 @@ const char *import_session_refusal(const struct import_session *s)
                          : NULL;
 }
 
+bool import_session_lacks_tool(const struct import_session *s)
+{
+    const struct mk_str what = web_get_str(json_object_get(s->value, "error"), "what");
+
+    return mk_cause_of_older(MK_OLDER_GATEWAY, what) == MK_CAUSE_UNSUPPORTED;
+}
+
 int import_session_report(const struct import_session *s)
 {
     const json_t *error = json_object_get(s->value, "error");
@@ -150,7 +158,7 @@ int import_session_report(const struct import_session *s)
             s->tool, MK_EUNREACHABLE,
             "the hosts do not answer, %s; `coalition doctor %s` looks for the cause", s->if_away,
             coa_tool_word(s->tool, "HOME", 0));
-    if (web_is(error, "what", "this build has no such tool"))
+    if (import_session_lacks_tool(s))
         return coa_tool_error(s->tool, MK_EREFUSED,
                               "an older gateway is running; end it with `coalition agent stop %s`",
                               coa_tool_word(s->tool, "HOME", 0));

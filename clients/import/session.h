@@ -34,6 +34,8 @@ int import_session_decode(struct import_session *s, void *ret, const struct mk_t
                           const char *key, struct mk_arena *a);
 /** The message of the last call's error; lent until the next. NULL: it has none. */
 const char *import_session_refusal(const struct import_session *s);
+/** Has the last call failed because the gateway is too old to have the tool? */
+bool import_session_lacks_tool(const struct import_session *s);
 /** import_session_call() without a question, which leaves an error to the caller, unreported. */
 int import_session_try(struct import_session *s, const char *tool, json_t *arguments);
 /** Reports the last call's error, if it has one. */

@@ -7,6 +7,8 @@
 #include "membership/roles.h"
 #include "tickets.h"
 
+#include <mosaik/cause.h>
+
 const struct membership_record *society_view_record(const struct society_node *s,
                                                     const struct mk_peer *peer)
 {
@@ -63,8 +65,11 @@ enum mk_admission_answer society_gate_ask(struct mk_admitter *x, uint64_t *io_un
     if (!membership_record_admits(member, society_now_s(s->o.loop)))
         return gate_deny(reterr, "ticket was revoked by its issuer: the membership has ended");
     if (scope != MK_SCOPE_READ && scope != MK_SCOPE_HOST &&
-        membership_list_role(&v->list, member) == membership_role_Reader)
-        return gate_deny(reterr, MEMBERSHIP_IS_READER ", and cannot write");
+        membership_list_role(&v->list, member) == membership_role_Reader) {
+        mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_READ_ONLY,
+                     MEMBERSHIP_IS_READER ", and cannot write");
+        return MK_ADMISSION_DENIED;
+    }
     if (member->until_s != 0)
         *io_until_ms = member->until_s * 1000;
     if (role == NULL || !(v->by_quorum || member->host))

@@ -18,6 +18,7 @@
 #include <internal/output.h>
 #include <internal/roots.h>
 #include <mosaik/gitignore.h>
+#include <mosaik/cause.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -306,7 +307,7 @@ static int join_refused(const struct joining *j)
 
 static int join_explain(struct joining *j, int rv)
 {
-    const char *why = strstr(j->call.fault.text, ": ");
+    const char *why = strchr(j->call.fault.text, ':');
 
     if (rv != MK_EUNREACHABLE && rv != MK_ENOMAJORITY)
         return coa_tool_fail(j->t, rv, &j->call.fault);
@@ -322,7 +323,7 @@ static int join_explain(struct joining *j, int rv)
             ? mk_arena_str(&j->t->arena, j->form.u.line.contacts.v->address).p
             : strchr(j->m.charter->founder.address.p, '@') + 1,
         why != NULL ? why : "",
-        strstr(j->call.fault.text, MK_CERTIFICATE_REFUSED) != NULL
+        mk_cause_of(rv, &j->call.fault) == MK_CAUSE_CERTIFICATE
             ? "if a private authority issued it, set SSL_CERT_FILE to that one's certificate."
             : "is `coalition society run` running there, with that port open?");
 }

@@ -85,7 +85,7 @@ static void lookup_answered_cb(struct mk_application *x, int status,
     struct mk_arena a = {0};
 
     l->pending--;
-    if (status != 0 && strstr(fault->text, MEMBERSHIP_RELEASED_REFUSAL) != NULL)
+    if (status != 0 && membership_host_cannot_read(fault))
         l->error = MK_ENOTSUP;
     if (status == 0 && mk_decode(&reply, &membership_reply_type, granted->note, &a, NULL) == 0)
         l->error = reply.records.n > 0 ? lookup_take_files(l, &reply.answer.files) : MK_ENOTFOUND;

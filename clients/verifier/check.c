@@ -7,6 +7,7 @@
 #include <internal/growth.h>
 #include <internal/proof_types.h>
 #include <mosaik/range_read.h>
+#include <mosaik/cause.h>
 
 #include <ctype.h>
 #include <string.h>
@@ -230,7 +231,7 @@ static json_t *check_result(struct door_catalog *c, const struct verifier_trust 
         return NULL;
     }
     if (door_answer_proof(c, &proof, &s, result, &c->arena, &why) != 0 &&
-        strstr(why.text, DOOR_PHRASE_ITEM_DIFFERS) != NULL &&
+        mk_cause_of(MK_ESIGNATURE, &why) == MK_CAUSE_NOT_AS_PROVEN &&
         (check_result_as(c, &proof, t, VERIFIER_GROWN, result) == 0 ||
          check_result_as(c, &proof, t, VERIFIER_FIRST_OPEN, result) == 0))
         s = door_surface_of(c, &mk_answer_certificate(&proof)->head.surface);
@@ -239,7 +240,7 @@ static json_t *check_result(struct door_catalog *c, const struct verifier_trust 
                                 check_result_items(s, &proof));
     else
         mk_fault_from(reterr, MK_EREFUSED, &why, "%s%s", why.text,
-                      strstr(why.text, DOOR_PHRASE_ITEM_DIFFERS) != NULL
+                      mk_cause_of(MK_ESIGNATURE, &why) == MK_CAUSE_NOT_AS_PROVEN
                           ? "; if a revision has added fields since, its publisher must export the "
                             "trust file again"
                           : "");

@@ -83,6 +83,7 @@ enum mk_effect { MK_EFFECT_NONE, MK_EFFECT_UNKNOWN, MK_EFFECT_APPLIED };
     X(CERTIFICATE, "certificate", NONE, "A web server's TLS certificate is refused.") \
     X(NOT_AS_PROVEN, "not_as_proven", UNKNOWN, "A proof holds, but for other values than the answer shows.") \
     X(READ_ONLY, "read_only", NONE, "This member of a society is a reader, and cannot write.") \
+    X(ARCHIVED, "archived", NONE, "The task is in the board's archive. Restore it, and repeat the command.") \
     /* the end */
 /* clang-format on */
 

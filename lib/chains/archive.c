@@ -6,6 +6,7 @@
 #include "chains/chains.h"
 
 #include "chains/pool.h"
+#include "evm/errors.h"
 
 #include <string.h>
 
@@ -114,7 +115,7 @@ static void archive_called(struct evm_rpc *r, int status, json_t *result,
     size_t equal = 0;
 
     if (status != 0 || evm_json_get_data(&n->answer, result) != 0) {
-        a->forgotten += status == MK_EREFUSED && strstr(fault->text, "OLD") != NULL;
+        a->forgotten += status == MK_EREFUSED && evm_error_is_about(result, EVM_TOPIC_OLD);
         archive_node_done(n, status != 0 ? fault->text : "eth_call: the result is not hex");
         return;
     }

@@ -9,6 +9,7 @@
 #include "chains/pool.h"
 #include "chains/proof.h"
 #include "evm/block.h"
+#include "evm/errors.h"
 
 #include <string.h>
 
@@ -124,7 +125,7 @@ static void light_answered(struct evm_rpc *r, int status, json_t *result,
     if (status == 0)
         sources_count_refusal(p->source->reader, problem);
     mk_fault(&why, 0, "execution node %u: %s%s", p->node, problem,
-             strstr(problem, "proof window") != NULL
+             status == MK_EREFUSED && evm_error_is_about(result, EVM_TOPIC_PROOF_WINDOW)
                  ? "; start reth with --rpc.eth-proof-window 128"
                  : "");
     p->node = (p->node + 1) % (unsigned)p->config->execution.n;

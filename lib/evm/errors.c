@@ -3,6 +3,7 @@
 
 #include <mosaik/bytes.h>
 
+#include <string.h>
 #include <strings.h>
 
 /* The first match counts. Reverts come first, because a contract's reason can say anything. */
@@ -23,24 +24,44 @@ static const struct {
                      "timeout|temporarily|no backend|indexing is in progress"},
 };
 
-static bool errors_contains(const char *text, struct mk_str phrase)
+/* Does the error's message have one of the phrases, which `|` separates?
+ * messages: outside, the nodes of Ethereum share no error codes */
+static bool errors_mention(const json_t *error, const char *phrases, bool any_case)
 {
-    for (; *text != '\0'; text++)
-        if (strncasecmp(text, phrase.p, phrase.n) == 0)
-            return true;
+    const char *message = json_string_value(json_object_get(error, "message"));
+
+    for (struct mk_str rest = mk_str_of(phrases); message != NULL && rest.n > 0;) {
+        const struct mk_str phrase = mk_str_cut(&rest, '|');
+
+        for (const char *at = message; *at != '\0'; at++)
+            if (any_case ? strncasecmp(at, phrase.p, phrase.n) == 0
+                         : strncmp(at, phrase.p, phrase.n) == 0)
+                return true;
+    }
     return false;
 }
 
 enum evm_error evm_error_of(const json_t *error)
 {
-    const char *message = json_string_value(json_object_get(error, "message"));
-
-    for (size_t i = 0; message != NULL && i < MK_COUNT(errors_table); i++) {
-        struct mk_str phrases = mk_str_of(errors_table[i].phrases);
-
-        while (phrases.n > 0)
-            if (errors_contains(message, mk_str_cut(&phrases, '|')))
-                return errors_table[i].error;
+    for (size_t i = 0; i < MK_COUNT(errors_table); i++) {
+        if (errors_mention(error, errors_table[i].phrases, /* any_case= */ true))
+            return errors_table[i].error;
     }
     return EVM_ERROR_OTHER;
+}
+
+bool evm_error_is_about(const json_t *error, enum evm_topic topic)
+{
+    switch (topic) {
+    case EVM_TOPIC_FUNDS:
+        return errors_mention(error, "insufficient funds", /* any_case= */ true) &&
+               !errors_mention(error, "revert", /* any_case= */ true);
+    case EVM_TOPIC_NONCE:
+        return errors_mention(error, "nonce", /* any_case= */ true);
+    case EVM_TOPIC_PROOF_WINDOW:
+        return errors_mention(error, "proof window", /* any_case= */ true);
+    case EVM_TOPIC_OLD:
+        return errors_mention(error, "OLD", /* any_case= */ false);
+    }
+    return false;
 }

@@ -3,6 +3,7 @@
 #define EVM_ERRORS_H
 
 #include <jansson.h>
+#include <stdbool.h>
 
 enum evm_error {
     EVM_ERROR_OTHER,
@@ -15,5 +16,14 @@ enum evm_error {
 
 /** error: the error object of an answer; may be NULL. */
 enum evm_error evm_error_of(const json_t *error);
+
+/** What an error mentions, whatever its class. */
+enum evm_topic {
+    EVM_TOPIC_FUNDS, /* the sender has too few; a revert is about a contract's funds */
+    EVM_TOPIC_NONCE,
+    EVM_TOPIC_PROOF_WINDOW, /* reth proves only recent blocks */
+    EVM_TOPIC_OLD,          /* a Uniswap pool has no observation of that age */
+};
+bool evm_error_is_about(const json_t *error, enum evm_topic topic);
 
 #endif /* EVM_ERRORS_H */

@@ -46,13 +46,12 @@ static bool submit_is_own(const struct txmgr *x)
     return evm_txmgr_sends(x) && x->own.held && x->entry->nonce == x->own.nonce;
 }
 
-static int submit_refused(struct txmgr *x)
+static int submit_refused(struct txmgr *x, const json_t *error)
 {
     const struct mk_fault cause = x->why;
     char address[EVM_ADDRESS_TEXT];
 
-    /* Nodes differ in the first letter's case. A revert is about a contract's funds. */
-    if (strstr(cause.text, "nsufficient funds") == NULL || strstr(cause.text, "revert") != NULL)
+    if (!evm_error_is_about(error, EVM_TOPIC_FUNDS))
         return MK_EREFUSED;
     return mk_fault_from(&x->why, MK_EREFUSED, &cause, "%s; add funds to %s", cause.text,
                          evm_address_text(&x->account.address, address));
@@ -61,7 +60,7 @@ static int submit_refused(struct txmgr *x)
 /* --- broadcasting ----------------------------------------------------------------------------- */
 
 /** No node has the transaction, so its nonce is free again. */
-static int submit_withdraw(struct txmgr *x)
+static int submit_withdraw(struct txmgr *x, const json_t *error)
 {
     int rv;
 
@@ -70,7 +69,7 @@ static int submit_withdraw(struct txmgr *x)
     if (rv != 0)
         return rv;
     x->own.held = false;
-    return submit_refused(x);
+    return submit_refused(x, error);
 }
 
 static int submit_got_answer(struct txmgr *x, json_t *result)
@@ -96,7 +95,7 @@ static int submit_got_answer(struct txmgr *x, json_t *result)
     }
     /* After an unknown error, a gateway may have passed the transaction on all the same. */
     if (first && (error == EVM_ERROR_INVALID || x->goal == EVM_SEND_UNLIMITED))
-        return submit_withdraw(x);
+        return submit_withdraw(x, result);
     x->resend_ns = mk_now(x->env) + evm_txmgr_interval_ns(x);
     return evm_txmgr_report(x, EVM_LATER);
 }
@@ -225,7 +224,7 @@ static int submit_got_gas(struct txmgr *x, json_t *result)
     if (x->refused && x->rpc.temporary)
         return EVM_LATER;
     if (x->refused && x->entry == NULL)
-        return submit_refused(x);
+        return submit_refused(x, result);
     if (x->refused && !evm_submit_is_cancellation(x, &x->draft)) {
         x->own.offered = true; /* the new data would revert, so the pending transaction stays */
         return EVM_LATER;

@@ -14,7 +14,8 @@
  */
 #define MEMBERSHIP_WITH_DETAILS (1u << 24)
 #define MEMBERSHIP_CHANGES_MAX 128u
-#define MEMBERSHIP_RELEASED_REFUSAL "it cannot read the request" /* what release 0.3.0 replies */
+/** Is this how a host of release 0.3.0 refuses an Ask? */
+bool membership_host_cannot_read(const struct mk_fault *refusal);
 
 #define MEMBERSHIP_SUBMIT_TABLE(F, S) \
     F(S, membership_command, command) \
@@ -27,7 +28,7 @@ MK_STRUCT_DECLARE(membership_which, MEMBERSHIP_WHICH_TABLE)
 #define MEMBERSHIP_BASIC_TABLE(F, S) F(S, membership_request, request)
 MK_STRUCT_DECLARE(membership_basic, MEMBERSHIP_BASIC_TABLE)
 #define MEMBERSHIP_JTIS_MAX 256u
-/* Parts of the refusals of CheckRevocation. */
+/* Parts of the refusals of CheckRevocation, which askers get as MK_CAUSE_INVALID and _STALE. */
 #define MEMBERSHIP_NEEDS_NO_TICKET "needs no ticket"
 #define MEMBERSHIP_HAS_NEWER_TICKETS "newer tickets are due"
 MK_SEQ_DECLARE(membership_jtis, mk_b16)

@@ -5,6 +5,7 @@
 
 #include <internal/admission.h>
 #include <mosaik/world.h>
+#include <internal/cause.h>
 
 #include <string.h>
 
@@ -213,8 +214,8 @@ static bool call_count(struct membership_poll *p)
     if (vetoer != NULL && !vetoer->replied && !late)
         return false;
     if (vetoer != NULL && vetoer->replied && vetoer->reply.refusal.n > 0) {
-        call_finish(c, mk_fault(&c->fault, MK_EREFUSED, "%.*s", (int)vetoer->reply.refusal.n,
-                                vetoer->reply.refusal.p));
+        call_finish(c, mk_fault_from_older(&c->fault, MK_EREFUSED, MK_OLDER_SOCIETY,
+                                           vetoer->reply.refusal));
         return true;
     }
     for (size_t i = 0; mk_id_is_zero(&p->pin) && i < c->issuer.roster.peers.n; i++) {
@@ -247,9 +248,15 @@ static bool call_count(struct membership_poll *p)
         c->records = (struct membership_records){reply.entries.v.v, reply.entries.v.n};
     }
     call_finish(c, reply.refusal.n == 0 ? 0
-                                        : mk_fault(&c->fault, MK_EREFUSED, "%.*s",
-                                                   (int)reply.refusal.n, reply.refusal.p));
+                                        : mk_fault_from_older(&c->fault, MK_EREFUSED,
+                                                              MK_OLDER_SOCIETY, reply.refusal));
     return true;
+}
+
+bool membership_host_cannot_read(const struct mk_fault *refusal)
+{
+    return mk_cause_of_older(MK_OLDER_SOCIETY, mk_str_of(refusal->text)) ==
+           MK_CAUSE_UNKNOWN_COMMAND;
 }
 
 static void call_founder_refused(struct call_host *h, int status, const struct mk_fault *fault)
@@ -257,7 +264,7 @@ static void call_founder_refused(struct call_host *h, int status, const struct m
     struct membership_poll *p = h->poll;
 
     p->call->fault = *fault;
-    if (p->released || strstr(fault->text, MEMBERSHIP_RELEASED_REFUSAL) == NULL) {
+    if (p->released || !membership_host_cannot_read(fault)) {
         if (!p->expects_quorum)
             call_finish(p->call, status);
     } else if (p->query.p[0] != membership_query_Basic) {

@@ -4,10 +4,10 @@
 #include <internal/calls.h>
 #include <mosaik/deployment.h>
 #include <mosaik/text.h>
+#include <mosaik/cause.h>
+#include <mosaik/refusal.h>
 
 #include <string.h>
-
-#define UNKNOWN_COMMAND "command: unknown variant"
 
 #define RESULT_TABLE(F, S)     \
     F(S, mk_member_id, member) \
@@ -132,16 +132,18 @@ static int command_try(struct coa_tool *t, struct mk_bond *bond, const struct sp
 }
 
 /* The refusals are those of builds that lack the role, so they cannot say this themselves. */
-static const char *command_advice(const struct coa_tool *t, const char *refusal)
+static const char *command_advice(const struct coa_tool *t, const struct mk_fault *refusal)
 {
+    const enum mk_cause cause = mk_cause_of(MK_EREFUSED, refusal);
     const struct coa_service *s = coa_organism_interface(t->organism);
 
     if (s != NULL && s->evidenced)
         return NULL;
-    if (strstr(refusal, "members are fixed") != NULL)
+    if (cause == MK_CAUSE_UNSUPPORTED && mk_fault_is(refusal, "enrol"))
         return "only a role that a revision added takes more, once `coalition status` shows that "
                "revision in force; another [content] would be another deployment, without the data";
-    if (strstr(refusal, "enrols nobody") != NULL || strstr(refusal, UNKNOWN_COMMAND) != NULL)
+    if ((cause == MK_CAUSE_UNSUPPORTED && mk_fault_is(refusal, "role")) ||
+        cause == MK_CAUSE_UNKNOWN_COMMAND)
         return "a source that a revision added is observed only once `coalition status` shows that "
                "revision in force";
     return NULL;
@@ -155,10 +157,10 @@ static int command_submit(struct coa_tool *t, struct mk_bond *bond, const struct
     struct mk_fault why = {{0}};
     int rv = command_try(t, bond, c, late, ret, &why);
 
-    if (rv == MK_EREFUSED && !late && strstr(why.text, UNKNOWN_COMMAND) != NULL)
+    if (!late && mk_cause_of(rv, &why) == MK_CAUSE_UNKNOWN_COMMAND)
         rv = command_try(t, bond, c, /* late= */ true, ret, &why);
-    if (rv == MK_EREFUSED && command_advice(t, why.text) != NULL)
-        return coa_tool_error(t, rv, "%s; %s", why.text, command_advice(t, why.text));
+    if (rv == MK_EREFUSED && command_advice(t, &why) != NULL)
+        mk_fault_from(&why, rv, &why, "%s; %s", why.text, command_advice(t, &why));
     return coa_tool_fail(t, rv, &why);
 }
 

@@ -6,6 +6,7 @@
 
 #include <internal/member_cap.h>
 #include <mosaik/handover.h>
+#include <internal/apply.h>
 #include <string.h>
 
 /* A larger step could use up all versions, and with them the operator's way to correct a record. */
@@ -245,9 +246,11 @@ static int member_check_new(const struct span *s, struct mk_apply *a, const stru
         member_check_bars(a, barred->bars, span_sent_by_operator(a) ? SPAN_DISMISSED : 0) != 0)
         return MK_EREFUSED;
     if (s->frame.enrol == span_enrolment_Fixed && !is_added)
-        return mk_refuse(a, "enrol: this organism's members are fixed by its content");
+        return mk_refuse_for(a, MK_CAUSE_UNSUPPORTED,
+                             "enrol: this organism's members are fixed by its content");
     if (!in_force)
-        return mk_refuse(a, "role: this organism enrols nobody in that role");
+        return mk_refuse_for(a, MK_CAUSE_UNSUPPORTED,
+                             "role: this organism enrols nobody in that role");
     if (is_added && !mk_apply_operator(a).some)
         return mk_refuse(a,
                          "enrol: only an operator adds a %.24s, and this organism was founded "

@@ -2,6 +2,7 @@
 #include "atelier/executor.h"
 #include "evm/block.h"
 #include "lattice/earned.h"
+#include "evm/errors.h"
 
 #include <string.h>
 
@@ -278,9 +279,10 @@ static void executor_ask_accounts(struct atelier_executor *x)
 static int executor_nonces_judged(struct atelier_executor *x, json_t *answer,
                                   struct mk_fault *reterr)
 {
+    (void)reterr;
     if (json_is_array(answer))
         x->nonces = ATELIER_NONCES_IGNORED;
-    else if (strstr(reterr->text, "once") != NULL) /* "nonce" or "Nonce"; else it asks again */
+    else if (evm_error_is_about(answer, EVM_TOPIC_NONCE)) /* else it asks again */
         x->nonces = ATELIER_NONCES_CHECKED;
     executor_ask_accounts(x);
     return 0;

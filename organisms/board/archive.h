@@ -35,7 +35,7 @@
 #define BOARD_INDEX_BITS 14u /* that choose a bucket */
 #define BOARD_PAGE_ENTRIES 64u
 
-/** The start of a refusal, or of an import item's reason, that a Restore resolves. It goes on with
+/** The start of a refusal with MK_CAUSE_ARCHIVED, which a Restore resolves. It goes on with
  * a space and the task's id in hex, in parentheses. */
 #define BOARD_ARCHIVED "task: it is archived"
 

@@ -7,6 +7,7 @@
 #include "board/state.h"
 
 #include <internal/stream_commit.h>
+#include <internal/apply.h>
 
 #define CLAIM_RECORDS_BYTES (8u << 10)
 
@@ -124,7 +125,7 @@ static int claim_check(const struct board_machine *b, struct mk_apply *a,
     if (c->from > claim_traces(a))
         return mk_refuse(a, "from: the board does not have that many traces");
     if (c->worker.some && board_check_label(c->worker.v, &why) != 0)
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     return c->ms != 0 ? board_check_duration(b, a, c->ms) : 0;
 }
 

@@ -5,6 +5,8 @@
 #include "kit/field_options.h"
 #include "typed.h"
 
+#include <mosaik/cause.h>
+
 #define COMMAND_RETRIES 3u /* while a task moves between the board and its archive */
 
 #define RESULT_KEYS "task, state, fence, strength, body"
@@ -47,9 +49,13 @@ static int command_deliver(struct coa_tool *t, const struct board_entry *e,
 /* The task that a refusal calls archived. False: it is another outcome. */
 static bool command_names_archived(struct mk_id *ret, int status, const struct mk_fault *fault)
 {
-    struct mk_str text = status == MK_EREFUSED ? mk_str_of(fault->text) : MK_STR("");
+    struct mk_str text;
 
-    return mk_str_skip(&text, BOARD_ARCHIVED " (") && mk_id_unhex(ret, mk_str_cut(&text, ')')) == 0;
+    if (mk_cause_of(status, fault) != MK_CAUSE_ARCHIVED)
+        return false;
+    text = mk_str_of(fault->text);
+    (void)mk_str_cut(&text, '(');
+    return mk_id_unhex(ret, mk_str_cut(&text, ')')) == 0;
 }
 
 static int command_restore(struct coa_tool *t, struct mk_bond *bond, const struct mk_id *task,

@@ -2,6 +2,7 @@
 #include "board/state.h"
 
 #include <mosaik/erasure.h>
+#include <internal/apply.h>
 
 #include <inttypes.h>
 
@@ -373,10 +374,10 @@ int board_erase(struct board_machine *b, struct mk_apply *a, const struct board_
     if (!mk_can_erase(a))
         return mk_refuse(a, "revision: erasing needs all hosts to be newer than 0.4.0");
     if (board_check_label(x->worker, &why) != 0)
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     if (detail == NULL && board_is_archived(b, mk_apply_surfaces(a), NULL, &x->task)) {
         board_explain_absence(b, mk_apply_surfaces(a), &x->task, &why);
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     }
     if (detail != NULL && x->version != detail->version)
         return mk_refuse(a, "version: the task is at version %u, not %u; read it again",

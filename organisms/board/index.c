@@ -4,6 +4,8 @@
  * So tasks share pages, and a bucket gains a page when its others are full. */
 #include "board/state.h"
 
+#include <mosaik/cause.h>
+
 #include <string.h>
 
 static const struct mk_peer index_everybody;
@@ -113,9 +115,9 @@ int board_explain_absence(const struct board_machine *b, const struct mk_surface
 {
     if (!board_is_archived(b, s, NULL, task))
         return mk_fault(reterr, MK_EREFUSED, "task: this board has none of that id");
-    return mk_fault(reterr, MK_EREFUSED,
-                    BOARD_ARCHIVED " (%s); a newer release can show it and bring it back",
-                    MK_HEX(task));
+    return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_ARCHIVED,
+                        BOARD_ARCHIVED " (%s); a newer release can show it and bring it back",
+                        MK_HEX(task));
 }
 
 unsigned board_archive_name_bytes(const struct board_machine *b, const struct mk_surfaces *s,

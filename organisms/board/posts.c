@@ -3,6 +3,8 @@
 
 #include "kit/numbers.h"
 
+#include <internal/apply.h>
+
 static struct mk_id posts_id(const struct mk_apply *a, uint64_t nonce)
 {
     return society_posted_id("task|", mk_apply_deployment(a), mk_apply_sender(a), nonce);
@@ -119,10 +121,11 @@ int board_add_task(struct board_machine *b, struct mk_apply *a, struct mk_id *re
     if (e != NULL)
         return 0;
     if (board_is_archived(b, mk_apply_surfaces(a), NULL, ret_id))
-        return mk_refuse(a, BOARD_ARCHIVED " (%s); this key has posted it with nonce %llu",
-                         MK_HEX(ret_id), (unsigned long long)c.nonce);
+        return mk_refuse_for(a, MK_CAUSE_ARCHIVED,
+                             BOARD_ARCHIVED " (%s); this key has posted it with nonce %llu",
+                             MK_HEX(ret_id), (unsigned long long)c.nonce);
     if (posts_check(b, a, ret_id, &c, /* imported= */ false, &why) != 0)
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     if (board_check_room(b, a, 1) != 0 || board_check_retained_room(b, a) != 0)
         return MK_EREFUSED;
     posts_add(b, a, ret_id, &c, (struct board_opt_source){0});
@@ -198,7 +201,7 @@ static int posts_check_import_room(const struct board_machine *b, struct mk_appl
     if (added == 0)
         return open > 0 ? board_check_room(b, a, open) : 0;
     if (board_timeline_check_room(b, 0, BOARD_FOR_NOTES, &why) != 0)
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     return open > 0 && board_check_room(b, a, open) != 0 ? MK_EREFUSED
                                                          : board_check_retained_room(b, a);
 }

@@ -6,6 +6,7 @@
 #include "kit/table_order.h"
 
 #include <mosaik/distrust.h>
+#include <internal/apply.h>
 
 #include <string.h>
 
@@ -253,7 +254,7 @@ int board_restore(struct board_machine *b, struct mk_apply *a, const struct boar
     if (part->size != place.size)
         return mk_refuse(a, "record: it is not the one that the archive has; read the task again");
     if (board_timeline_check_room(b, 0, BOARD_FOR_NOTES, &why) != 0)
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     if (board_check_retained_room(b, a) != 0 || board_parts_join(b, a, &record, part) != 0)
         return MK_EREFUSED;
     if (record.n == 0)

@@ -5,6 +5,8 @@
 #include "board/aside.h"
 #include "board/state.h"
 
+#include <internal/apply.h>
+
 /* A claim repeats the task once its Posted is so far back that readers may soon lose it. Both are a
  * quarter of what a stream retains. */
 #define REPEAT_BYTES (4u << 20)
@@ -352,7 +354,7 @@ static int rules_start(struct board_machine *b, struct mk_apply *a, struct board
     struct mk_fault why;
 
     if (board_check_label(start->worker, &why) != 0)
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     return start->ms == 0 ? board_claim_task(b, a, e, b->terms.lease, worker)
                           : board_take_task(b, a, e, start->ms, worker);
 }
@@ -455,7 +457,7 @@ static int rules_dispatch(struct board_machine *b, struct mk_apply *a, struct bo
 
     if (e == NULL) {
         board_explain_absence(b, mk_apply_surfaces(a), &c->u.claim.task, &why);
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     }
     switch ((enum board_command_tag)c->tag) {
     case board_command_Mark:
@@ -569,7 +571,7 @@ static int rules_conclude(struct board_machine *b, struct mk_apply *a, struct bo
         return mk_refuse(a, "cause: no command has that cause");
     if (board_check_label(c->worker, &why) != 0 ||
         (!fits_trace && board_timeline_check_room(b, detail->records, BOARD_FOR_WORK, &why) != 0))
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     if (c->version > detail->version)
         return mk_refuse(a, "version: the task is only at version %u", detail->version);
     if (by_worker && board_is_holder(b, a, e) &&
@@ -650,7 +652,7 @@ static int rules_update(struct board_machine *b, struct mk_apply *a, const struc
     struct mk_fault why;
 
     if (board_update(b, a, u, (struct board_opt_source){0}, &why) == MK_EREFUSED)
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     answer = *board_find(b, &u->task);
     answer.body.n = 0;
     answer.task.seq = mk_max(answer.task.seq, board_detail_of(b, &u->task)->updated);
@@ -664,7 +666,7 @@ static int rules_close(struct board_machine *b, struct mk_apply *a, const struct
     struct mk_fault why;
 
     if (board_close(b, a, c, /* imported= */ false, &why) == MK_EREFUSED)
-        return mk_refuse(a, "%s", why.text);
+        return mk_refuse_with(a, &why);
     answer = *board_find(b, &c->task);
     answer.body.n = 0;
     mk_apply_answer(a, &board_entry_type, &answer);

@@ -1,6 +1,8 @@
 /* runner.c - orders for `coalition-run`, and its answers (backend.h). */
 #include "bridge/backend.h"
 
+#include <internal/cause.h>
+
 #include <string.h>
 
 /* Stock images mount /run with noexec and forward no packets. An image that forbids these changes
@@ -94,12 +96,7 @@ enum bridge_next bridge_hear_status(struct bridge_task *t, const struct bridge_a
 
 bool bridge_ended_itself(const struct mk_fault *why)
 {
-    static const char *const reasons[] = {"image", "out of memory", "the workload", "the grant"};
-
-    for (size_t i = 0; i < MK_COUNT(reasons); i++)
-        if (mk_str_starts(mk_str_of(why->text), reasons[i]))
-            return true;
-    return false;
+    return mk_cause_of_older(MK_OLDER_RUNNER, mk_str_of(why->text)) != MK_CAUSE_NONE;
 }
 
 static struct mk_bytes runner_lend(struct bridge_task *t, struct mk_buf *b)

@@ -357,6 +357,13 @@ static int payer_try_lock(struct compute_payer *p, const char *name, uint64_t am
     return 0;
 }
 
+/* Was the count stale? Only an estimate, which is free, has the contract's message.
+ * messages: outside, a node passes on the reason of a revert as text */
+static bool payer_was_overtaken(const struct compute_payer *p, int status)
+{
+    return status == MK_EREFUSED && strstr(p->fault.text, "came first") != NULL;
+}
+
 int compute_payer_lock(struct compute_payer *p, const char *name, uint64_t amount,
                        uint64_t lifetime_ms)
 {
@@ -365,9 +372,7 @@ int compute_payer_lock(struct compute_payer *p, const char *name, uint64_t amoun
 
     do {
         rv = payer_try_lock(p, name, amount, lifetime_ms);
-        /* The count was stale. Only an estimate, which is free, has the contract's message. */
-        if (rv == MK_EREFUSED && strstr(p->fault.text, "came first") != NULL &&
-            ++overtaken < PAYER_LAG_TRIES)
+        if (payer_was_overtaken(p, rv) && ++overtaken < PAYER_LAG_TRIES)
             tries = 0;
     } while (compute_payer_retries(p, rv, &tries));
     return rv;

@@ -231,8 +231,10 @@ static int proposer_open(struct proposer *p)
         return coa_tool_error(p->tool, MK_EINVALID, "--account: %s is no proposer of this lattice",
                               evm_address_text(&p->account.address, text));
     p->error = evm_chain_wait(p->loop, p->url, p->relay->chain_id, RPC_TIMEOUT_MS, &p->fault);
-    proposer_tell(p, "anvil_setAutomine", json_false());
-    p->commits = p->error == MK_EREFUSED && strstr(p->fault.text, "anvil_setAutomine") != NULL;
+    if (p->error == 0) {
+        proposer_tell(p, "anvil_setAutomine", json_false());
+        p->commits = p->error == MK_EREFUSED;
+    }
     if (p->commits)
         p->error = 0;
     proposer_read_head(p);

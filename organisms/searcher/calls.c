@@ -221,6 +221,8 @@ struct searcher_revert searcher_revert_of(const json_t *result)
                                    1) == 0 &&
                text.n <= REASON_MAX && mk_utf8_valid(text.p, text.n)) {
         mk_fault(&r.reason, 0, "%.*s", (int)text.n, (const char *)text.p);
+        /* messages: outside, a deployed contract reverts with a string */
+        r.blames_token = strcmp(r.reason.text, "token") == 0;
     }
     mk_buf_done(&data);
     return r;

@@ -37,6 +37,7 @@ bool searcher_get_address(struct evm_address *ret, const json_t *data, size_t i)
 struct searcher_revert {
     struct mk_fault reason;
     struct lattice_opt_address pool; /* that refused the swap */
+    bool blames_token;               /* a transfer of the traded token failed */
 };
 struct searcher_revert searcher_revert_of(const json_t *result);
 

@@ -135,7 +135,7 @@ static void round_blame(struct searcher_bot *b, const struct searcher_revert *wh
             w->strikes = 0;
         else if (why->pool.some
                      ? evm_address_eq(&why->pool.v, &address) || ++w->strikes == STRIKES_MAX
-                     : strcmp(why->reason.text, "token") == 0)
+                     : why->blames_token)
             searcher_set_aside(b, w, why->reason.text);
     }
 }

@@ -18,6 +18,8 @@ struct older_form {
 
 /* The first that fits counts. */
 static const struct older_form older_forms[] = {
+    {0, "clause # *this member is a reader, and cannot write*", MK_CAUSE_READ_ONLY},
+    {0, "this member is a reader, and cannot write*", MK_CAUSE_READ_ONLY},
     {0, "clause # PeerList: the peer is not listed*", MK_CAUSE_NOT_LISTED},
     {0, "clause # Listed: the peer is not among the writers*", MK_CAUSE_NOT_WRITER},
     {0, "clause # @: the peer shows no ticket*", MK_CAUSE_NO_TICKET},
@@ -53,6 +55,10 @@ static const struct older_form older_forms[] = {
     {MK_ETIMEDOUT, "not applied: its end had passed", MK_CAUSE_EXPIRED},
     {MK_EUNKNOWN, "not applied: its session had ended", MK_CAUSE_EXPIRED},
     {MK_EUNKNOWN, "this command's answer was erased", MK_CAUSE_ERASED},
+    {MK_EREFUSED, "task: it is archived (*); *", MK_CAUSE_ARCHIVED},
+    {MK_EREFUSED, "enrol: this organism's members are fixed by its content", MK_CAUSE_UNSUPPORTED},
+    {MK_EREFUSED, "role: this organism enrols nobody in that role", MK_CAUSE_UNSUPPORTED},
+    {MK_EREFUSED, "refreshed_ms: the stored card is as new", MK_CAUSE_STALE},
     {0, "busy: commands come faster than the rules run; *", MK_CAUSE_BUSY},
     {0, "no majority*", MK_CAUSE_NO_MAJORITY},
     {0, "deployment * is not run here*", MK_CAUSE_NOT_RUN},
@@ -61,6 +67,24 @@ static const struct older_form older_forms[] = {
     {0, "* has no link to the leader*", MK_CAUSE_MEMBER_UNLINKED},
     {0, "roster: a member is being replaced*", MK_CAUSE_CHANGE_UNDER_WAY},
     {0, "roster: it is the present one*", MK_CAUSE_SAME_ROSTER},
+};
+
+/* Each of these counts only for its source, and before the forms above. */
+static const struct {
+    enum mk_older_source source;
+    const char *pattern;
+    enum mk_cause cause;
+} older_own_forms[] = {
+    {MK_OLDER_SOCIETY, "*it cannot read the request*", MK_CAUSE_UNKNOWN_COMMAND},
+    {MK_OLDER_SOCIETY, "* needs no ticket; *", MK_CAUSE_INVALID},
+    {MK_OLDER_SOCIETY, "*newer tickets are due*", MK_CAUSE_STALE},
+    {MK_OLDER_GATEWAY, "this build has no such tool", MK_CAUSE_UNSUPPORTED},
+    {MK_OLDER_IMPORT, "full: *archive*", MK_CAUSE_BUSY},
+    {MK_OLDER_IMPORT, "full: *leave the board*", MK_CAUSE_BUSY},
+    {MK_OLDER_RUNNER, "image*", MK_CAUSE_INVALID},
+    {MK_OLDER_RUNNER, "out of memory*", MK_CAUSE_LIMIT},
+    {MK_OLDER_RUNNER, "the workload*", MK_CAUSE_CANCELED},
+    {MK_OLDER_RUNNER, "the grant*", MK_CAUSE_EXPIRED},
 };
 
 static size_t older_span(struct mk_str text, char first, char last)
@@ -117,6 +141,10 @@ int mk_fault_from_older(struct mk_fault *ret, int err, enum mk_older_source sour
 
     mk_fault(&whole, err, "%.*s", (int)text.n, text.n > 0 ? text.p : "");
     text = mk_str_of(whole.text);
+    for (size_t i = 0; i < sizeof older_own_forms / sizeof older_own_forms[0]; i++) {
+        if (older_own_forms[i].source == source && older_fits(older_own_forms[i].pattern, text))
+            return mk_fault_for(ret, err, older_own_forms[i].cause, "%s", whole.text);
+    }
     for (size_t i = 0; i < sizeof older_forms / sizeof older_forms[0]; i++) {
         const struct older_form *form = &older_forms[i];
 
@@ -140,4 +168,12 @@ int mk_fault_from_older(struct mk_fault *ret, int err, enum mk_older_source sour
 bool mk_older_status_has_member(struct mk_str status)
 {
     return older_fits("*\"components\":[{*", status);
+}
+
+enum mk_cause mk_cause_of_older(enum mk_older_source source, struct mk_str text)
+{
+    struct mk_fault f;
+
+    mk_fault_from_older(&f, MK_EREFUSED, source, text);
+    return mk_fault_cause(&f);
 }

@@ -191,8 +191,8 @@ static void judge_take_loading(struct mk_witness *w)
 
     w->collateral_s = j->expires_s;
     if (j->load_status != 0)
-        snprintf(w->fault, sizeof w->fault, "collateral: %.240s", j->fault.text);
-    else if (j->loaded && !w->fetch_failed && strncmp(w->fault, "collateral", 10) == 0)
+        mk_witness_fail(w, WITNESS_LOADING, "collateral: %.240s", j->fault.text);
+    else if (j->loaded && !w->fetch_failed && w->failed_step != WITNESS_OTHER_STEP)
         w->fault[0] = '\0';
 }
 
@@ -399,7 +399,7 @@ void mk_witness_judge_load(struct mk_witness *w)
     if (rv == 0 && x.full)
         rv = mk_fault(&f, MK_ELIMIT, "more than %u bytes of it", MK_WITNESS_DOCS_MAX);
     if (rv != 0)
-        snprintf(w->fault, sizeof w->fault, "collateral: %.240s", f.text);
+        mk_witness_fail(w, WITNESS_LOADING, "collateral: %.240s", f.text);
     judge_drop_known(w);
     judge_next(w);
 }
@@ -418,11 +418,11 @@ static void judge_fetch_end(struct mk_input *in, int status)
     mk_input_close(in);
     w->is_fetching = false;
     w->fetch_failed = status != 0;
-    if (!w->fetch_failed && strncmp(w->fault, "collateral: the command", 23) == 0)
+    if (!w->fetch_failed && w->failed_step == WITNESS_FETCHING)
         w->fault[0] = '\0';
     mk_witness_judge_load(w);
     if (w->fetch_failed)
-        snprintf(w->fault, sizeof w->fault, "collateral: the command \"%.180s\" failed", w->fetch);
+        mk_witness_fail(w, WITNESS_FETCHING, "collateral: the command \"%.180s\" failed", w->fetch);
 }
 
 void mk_witness_judge_fetch(struct mk_witness *w)
@@ -442,7 +442,7 @@ void mk_witness_judge_fetch(struct mk_witness *w)
     if (mk_input_open(w->env, &w->fetching, &spec, &f) == 0)
         w->is_fetching = true;
     else
-        snprintf(w->fault, sizeof w->fault, "collateral: %.240s", f.text);
+        mk_witness_fail(w, WITNESS_LOADING, "collateral: %.240s", f.text);
 }
 
 void mk_witness_judge_close(struct mk_witness *w)

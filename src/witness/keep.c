@@ -29,7 +29,7 @@ void mk_witness_keep_recall(struct mk_witness *w)
     keep_path_of(path, mk_buf_bytes(&now));
     if (mk_file_load(w->env, path, SEEN_BYTES_MAX, &kept) == 0 &&
         mk_collateral_recall(w->collateral, mk_buf_bytes(&kept), &f) != 0)
-        snprintf(w->fault, sizeof w->fault, "%.250s", f.text);
+        mk_witness_fail(w, WITNESS_OTHER_STEP, "%.250s", f.text);
     mk_buf_done(&now);
     mk_buf_done(&kept);
 }
@@ -45,8 +45,8 @@ void mk_witness_keep_seen(struct mk_witness *w)
         (mk_file_load(w->env, path, SEEN_BYTES_MAX, &kept) != 0 ||
          !mk_bytes_eq(mk_buf_bytes(&kept), mk_buf_bytes(&now))) &&
         mk_file_store(w->env, path, mk_buf_bytes(&now)) != 0)
-        snprintf(w->fault, sizeof w->fault,
-                 "collateral: the record of its versions could not be stored");
+        mk_witness_fail(w, WITNESS_LOADING,
+                        "collateral: the record of its versions could not be stored");
     mk_buf_done(&now);
     mk_buf_done(&kept);
 }

@@ -37,7 +37,7 @@ static void make_done(struct mk_work *work)
     m->of = NULL;
     w->n_made += m->status == 0;
     if (m->status != 0)
-        snprintf(w->fault, sizeof w->fault, "quoting: %.240s", m->fault.text);
+        mk_witness_fail(w, WITNESS_OTHER_STEP, "quoting: %.240s", m->fault.text);
     if (o != NULL)
         o->made(o, m->status, mk_buf_bytes(&m->quote), &m->fault);
     mk_buf_done(&m->quote);

@@ -246,6 +246,16 @@ void mk_witness_status(const struct mk_witness *w, struct mk_witness_status *ret
     snprintf(ret->fault, sizeof ret->fault, "%s", w->fault);
 }
 
+void mk_witness_fail(struct mk_witness *w, enum witness_step step, const char *fmt, ...)
+{
+    va_list ap;
+
+    va_start(ap, fmt);
+    (void)vsnprintf(w->fault, sizeof w->fault, fmt, ap);
+    va_end(ap);
+    w->failed_step = step;
+}
+
 const char *mk_witness_unpinned(const struct mk_witness *w)
 {
     return mk_measurements_any_unpinned(w->published, w->n_published);

@@ -44,6 +44,8 @@ struct attested {
     char theirs_why[160];
 };
 
+enum witness_step { WITNESS_OTHER_STEP, WITNESS_LOADING, WITNESS_FETCHING };
+
 struct mk_witness {
     struct mk_env *env;
     struct mk_net *net;
@@ -119,7 +121,12 @@ struct mk_witness {
     bool is_fetching, fetch_failed;
     uint64_t fetch_at_ns; /* not before */
     char fault[256];
+    enum witness_step failed_step; /* whose success clears `fault` */
 };
+
+/** Keeps the text for the status, until the step succeeds or another fails. */
+void mk_witness_fail(struct mk_witness *w, enum witness_step step, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
 
 struct judged_doc {
     struct mk_list node;

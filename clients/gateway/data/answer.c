@@ -7,6 +7,7 @@
 #include "gateway/data/exact.h"
 
 #include <mosaik/base64.h>
+#include <mosaik/cause.h>
 
 #include <string.h>
 
@@ -163,8 +164,9 @@ static int answer_compare(struct answer *a, json_t *page, bool first_release,
 
     for (size_t i = 0; i < json_array_size(proven) && rv == 0; i++) {
         if (!json_equal(json_array_get(shown, i), json_array_get(proven, i)))
-            rv = mk_fault(reterr, MK_ESIGNATURE, "item %zu, %s, " DOOR_PHRASE_ITEM_DIFFERS, i + 1,
-                          web_get_text(json_array_get(proven, i), "ref"));
+            rv = mk_fault_for(reterr, MK_ESIGNATURE, MK_CAUSE_NOT_AS_PROVEN,
+                              "item %zu, %s, is not as it was certified", i + 1,
+                              web_get_text(json_array_get(proven, i), "ref"));
     }
     if (rv == 0 && json_array_size(shown) > json_array_size(proven))
         rv = mk_fault(reterr, MK_ESIGNATURE, "item %zu is not in the proof",
@@ -240,7 +242,8 @@ static int answer_check_plain(struct answer *a, json_t **ret, json_t *answer,
     int rv = answer_read_proof(a, json_object_get(answer, "proof"), reterr);
 
     if (rv == 0 && !answer_plain_is_proven(a, answer))
-        rv = mk_fault(reterr, MK_ESIGNATURE, "what it shows " DOOR_PHRASE_ITEM_DIFFERS);
+        rv = mk_fault_for(reterr, MK_ESIGNATURE, MK_CAUSE_NOT_AS_PROVEN,
+                          "what it shows is not as it was certified");
     if (rv == 0 && ret != NULL) {
         json_t *page = json_pack("{s:o}", "items", door_items(a->surface, &a->proof, true));
 

@@ -144,8 +144,6 @@ const struct door_component *door_legend_member(const struct door_catalog *c, co
 /* --- saved answers (answer.c) ----------------------------------------------------------------- */
 
 #define DOOR_PROOF_KEY "coalition/proof"
-/* In the error for a result whose proof is valid, but gives other items than it shows. */
-#define DOOR_PHRASE_ITEM_DIFFERS "is not as it was certified"
 /** Judges the result of a tool or resource, bare or in its JSON-RPC answer. *ret is given: it
  * has `certified`, the number of items shown, their `signers`, and the roster's size as `members`.
  * `names` has the part of its legend that neither the proof nor the files bear out, if any.

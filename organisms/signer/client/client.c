@@ -10,6 +10,7 @@
 #include <mosaik/feed.h>
 #include <mosaik/refusal.h>
 #include <mosaik/wallet.h>
+#include <mosaik/cause.h>
 #include <string.h>
 
 #define CLIENT_RETRY_MS_MAX 200u
@@ -141,7 +142,7 @@ static void client_answered(struct mk_exec *x, int status, const struct mk_outco
     if (p->asked != p->stage) { /* the outcome overtook this answer */
         client_proceed(p);
     } else if (status == MK_EREFUSED && p->stage == CLIENT_SEND && p->is_leaf &&
-               strstr(why, "unknown variant") != NULL) {
+               mk_cause_of(status, fault) == MK_CAUSE_UNKNOWN_COMMAND) {
         client_sign_again(p);
         client_proceed(p);
     } else if (status == MK_ERETIRED || (status == MK_EREFUSED && p->stage != CLIENT_FETCH)) {

@@ -5,6 +5,7 @@
 
 #include <mosaik/files.h>
 #include <mosaik/map.h>
+#include <mosaik/cause.h>
 #include <string.h>
 
 #define PROVIDERS_FACTS_TABLE(F, S)                                       \
@@ -162,7 +163,7 @@ static int providers_send_card(struct signer_session *s, const struct signer_ter
         if (rv == 0)
             rv = mk_execute_wait(s->bond, NULL, mk_encode_in(&t->arena, &signer_command_type, &c),
                                  MK_STEP_CERTIFIED, coa_tool_left_ms(t), &t->arena, &fault);
-    } while (rv == MK_EREFUSED && strstr(fault.text, SIGNER_RULE_CARD_NOT_NEWER) != NULL);
+    } while (rv == MK_EREFUSED && mk_cause_of(rv, &fault) == MK_CAUSE_STALE);
     if (rv == 0)
         coa_tool_say(t, &signer_card_type, &c.u.card);
     return coa_tool_fail(t, rv, &fault);

@@ -46,6 +46,7 @@ void signer_warn(struct signer_driver *d, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
+    d->trouble_is_hold = false;
     if (coa_trouble_note(&d->trouble, text))
         mk_host_log(d->host, "%s", text);
 }

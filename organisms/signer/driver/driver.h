@@ -180,6 +180,7 @@ struct signer_driver {
     uint64_t wake_ms;
     uint64_t seated_ms; /* when it started, or last served on the roster */
     struct mk_fault trouble;
+    bool trouble_is_hold; /* it says that the member waits for its table */
 
     /* This process. */
     struct signer_boot boot;

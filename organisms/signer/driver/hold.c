@@ -50,12 +50,14 @@ void signer_hold_step(struct signer_driver *d)
     if (m->last_import <= d->old_orders.v ||
         m->state.imported.highest.target.v < d->guard.highest.target.v ||
         !hold_table_is_imported(d)) {
-        if (d->trouble.text[0] == '\0')
+        if (d->trouble.text[0] == '\0') {
             signer_warn(d, SIGNER_HELD_RULE);
+            d->trouble_is_hold = true;
+        }
         return;
     }
     mk_stored_unmark(mk_host_loop(d->host), &d->key->deployment);
     d->held = false;
-    if (mk_str_is(mk_str_of(d->trouble.text), SIGNER_HELD_RULE))
+    if (d->trouble_is_hold)
         d->trouble.text[0] = '\0';
 }

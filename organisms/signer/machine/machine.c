@@ -7,6 +7,8 @@
 
 #include <internal/admitted.h>
 #include <mosaik/handover.h>
+#include <internal/apply.h>
+#include <internal/cause.h>
 
 #include <string.h>
 
@@ -246,7 +248,12 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
     if (machine_decode(m, &c, command, &fault) == 0)
         rule = machine_dispatch(m, &c);
     if (rule != NULL) {
-        mk_refuse(a, "%.150s", rule);
+        if (rule == signer_rule_card_not_newer)
+            mk_refuse_for(a, MK_CAUSE_STALE, "%s", rule);
+        else if (rule == fault.text && mk_fault_cause(&fault) == MK_CAUSE_UNKNOWN_VARIANT)
+            mk_refuse_for(a, MK_CAUSE_UNKNOWN_COMMAND, "%.150s", rule);
+        else
+            mk_refuse(a, "%.150s", rule);
         return rule == signer_rule_too_early || rule == machine_unadmitted ? MK_ESTALE
                                                                            : MK_EREFUSED;
     }

@@ -320,7 +320,7 @@ bool signer_pages_fit(const struct signer_machine *m);
 
 /* --- jobs.c ----------------------------------------------------------------------------------- */
 
-#define SIGNER_RULE_CARD_NOT_NEWER "refreshed_ms: the stored card is as new"
+extern const char signer_rule_card_not_newer[];
 extern const char signer_rule_too_early[]; /* a later machine time may lift it */
 /** All jobs in the order of their requests, then NULL; given. */
 struct signer_job **signer_jobs_in_order(const struct signer_machine *m);

@@ -114,6 +114,8 @@ static bool market_has_share(const struct signer_machine *m, const struct mk_pee
     return mk_cap_has_share(&cap, own, 1);
 }
 
+const char signer_rule_card_not_newer[] = "refreshed_ms: the stored card is as new";
+
 /* Only the operator signs a card, so anybody could claim a peer. The peer itself has the last word.
  */
 const char *signer_market_card(struct signer_machine *m, const struct signer_card *card)
@@ -134,7 +136,7 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
     if (m->base.machine.revision > 0 && card->successor.some && !by_peer)
         return "successor: only the peer itself names one; connect with its key";
     if (stored != NULL && !takes_over && card->refreshed_ms <= stored->provider.card.refreshed_ms)
-        return SIGNER_RULE_CARD_NOT_NEWER;
+        return signer_rule_card_not_newer;
     if (stored == NULL && m->listings.n >= MARKET_LISTINGS_MAX)
         return "full: at most 1,024 providers are listed";
     if (stored == NULL && m->base.machine.revision > 0 && !market_has_share(m, &card->operator))

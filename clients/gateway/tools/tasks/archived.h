@@ -159,8 +159,6 @@ void door_page_put_omissions(json_t *io, const struct board_page *page);
 
 /** Keeps the command that the call is about to send, to repeat it after a Restore. */
 void door_restore_keep(struct door_call *c, struct mk_bytes command);
-/** Is this the reason of a refusal that a Restore resolves? */
-bool door_restore_resolves(struct mk_str reason);
 /** Asks for a task to be restored before the command is repeated. False: it has been repeated too
  * often already. */
 bool door_restore_add(struct door_call *c, const struct mk_id *task);

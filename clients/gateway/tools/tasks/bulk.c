@@ -9,6 +9,7 @@
 #include "gateway/tools/workspace.h"
 
 #include <mosaik/base64.h>
+#include <internal/cause.h>
 
 #include <string.h>
 
@@ -296,7 +297,8 @@ static bool bulk_needs_restore(struct door_call *c)
                                     &c->arena, NULL) == 0) {
         for (size_t i = 0; i < results.n; i++) {
             if (results.v[i].tag != board_import_result_Refused ||
-                !door_restore_resolves(results.v[i].u.refused.reason))
+                mk_cause_of_older(MK_OLDER_IMPORT, results.v[i].u.refused.reason) !=
+                    MK_CAUSE_ARCHIVED)
                 continue;
             if (command.n == 0 &&
                 (mk_base64_get(&command, web_get_str(c->arguments, "command")) != 0 ||

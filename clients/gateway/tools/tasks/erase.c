@@ -12,6 +12,7 @@
 
 #include <mosaik/base64.h>
 #include <mosaik/refusal.h>
+#include <mosaik/cause.h>
 
 #include <string.h>
 
@@ -303,8 +304,7 @@ static void erase_handle_failure(struct door_board *v)
     const bool refused = c->status == MK_EREFUSED;
     const bool stale = refused && mk_fault_is(&c->fault, "version");
 
-    if (refused && door_restore_resolves(mk_str_of(c->fault.text)) &&
-        door_restore_add(c, &s->task)) {
+    if (mk_cause_of(c->status, &c->fault) == MK_CAUSE_ARCHIVED && door_restore_add(c, &s->task)) {
         door_restore_step(v);
     } else if (refused && mk_fault_is(&c->fault, "nothing")) {
         erase_succeed(c, (struct board_erased){0});

@@ -4,6 +4,8 @@
  * just after the call had read it, and the mandate has allowed the action before any Restore. */
 #include "gateway/tools/tasks/archived.h"
 
+#include <mosaik/cause.h>
+
 #define ROUNDS_MAX 3u /* a restored task stays on the board for thousands of others */
 
 struct restore_state {
@@ -29,11 +31,6 @@ void door_restore_keep(struct door_call *c, struct mk_bytes command)
 {
     mk_buf_clear(&restore_state(c)->command);
     mk_buf_put(&restore_state(c)->command, command.p, command.n);
-}
-
-bool door_restore_resolves(struct mk_str reason)
-{
-    return mk_str_starts(reason, BOARD_ARCHIVED);
 }
 
 bool door_restore_add(struct door_call *c, const struct mk_id *task)
@@ -100,8 +97,8 @@ bool door_restore_for_action(struct door_board *v)
 {
     struct door_call *c = v->call;
 
-    if (!door_restore_is_running(c) && c->record != NULL && c->sent && c->status == MK_EREFUSED &&
-        door_restore_resolves(mk_str_of(c->fault.text))) {
+    if (!door_restore_is_running(c) && c->record != NULL && c->sent &&
+        mk_cause_of(c->status, &c->fault) == MK_CAUSE_ARCHIVED) {
         const struct mk_id task = web_get_id(c->record, "task");
 
         door_restore_add(c, &task);
