@@ -78,7 +78,7 @@ static int handshake_load_draft(struct coa_loader *l, const char *path, struct m
     return 0;
 }
 
-static void handshake_add_pins(struct handshake *h)
+static void handshake_add_pins(struct coa_handshake *io, struct handshake *h)
 {
     struct coa_pins pins;
 
@@ -86,7 +86,9 @@ static void handshake_add_pins(struct handshake *h)
         return;
     json_object_set_new(h->facts, "trust_fingerprint", json_id(&pins.trust));
     json_object_set_new(h->facts, "client_fingerprint", json_id(&pins.client));
-    if (!mk_id_eq(&pins.full, &pins.client))
+    io->client_pin = (struct mk_opt_id){true, pins.client};
+    io->full_pin = (struct mk_opt_id){!mk_id_eq(&pins.full, &pins.client), pins.full};
+    if (io->full_pin.some)
         json_object_set_new(h->facts, "full_fingerprint", json_id(&pins.full));
 }
 
@@ -118,7 +120,7 @@ static int handshake_finish(struct coa_handshake *ret, struct handshake *h, stru
     *ret = (struct coa_handshake){.warnings = w, .arena = arena};
     /* Publishing adds the calls to the files, so the pins must come from what a client reads. */
     h->opened = coa_file_open(&opened, path, &draft.base.loader, &ignored) == 0 ? &opened : NULL;
-    handshake_add_pins(h);
+    handshake_add_pins(ret, h);
     handshake_render(ret, h);
     h->opened = NULL;
     coa_coalition_file_done(&opened);

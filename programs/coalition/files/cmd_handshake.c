@@ -132,19 +132,15 @@ static void handshake_print_text(const json_t *files, const json_t *missing)
 
 static void handshake_print_pin(const struct coa_handshake *h)
 {
-    json_t *facts = json_loadb(h->json.p, h->json.n, 0, NULL);
-    const char *pin = json_string_value(json_object_get(facts, "client_fingerprint"));
-
-    if (pin != NULL)
+    if (h->client_pin.some)
         printf("client fingerprint: %s\n"
                "Give it to your users by another route than the files. Their clients take it as "
                "`expect`.\n",
-               pin);
-    if (json_object_get(facts, "full_fingerprint") != NULL)
+               MK_HEX(&h->client_pin.v));
+    if (h->full_pin.some)
         printf("full fingerprint: %s\n"
                "It also covers the calls' defaults, so give this one to users who omit fields.\n",
-               text_at(facts, "full_fingerprint"));
-    json_decref(facts);
+               MK_HEX(&h->full_pin.v));
 }
 
 static int handshake_make(const struct handshake_input *in, struct coa_handshake *ret,
