@@ -35,8 +35,7 @@ struct mk_member *mk_member_of_peer(struct mk_group *g, const struct mk_peer *pe
 
 bool mk_member_is_live(const struct mk_member *m)
 {
-    return m != NULL &&
-           (m->i == m->g->members.self || (m->up && !mk_link_is_silent(m->conv->link)));
+    return m != NULL && (m->i == m->g->members.self || mk_member_is_heard(m));
 }
 
 struct mk_member *mk_member_of_raft(struct mk_group *g, uint64_t raft_id)
