@@ -14,7 +14,8 @@ plain_links = ['-Wl,--wrap=mk_tls_open,--wrap=mk_tls_close,--wrap=mk_chan_tls,--
 scenario_extra = {'comeback': ['many_maps.c'], 'retention': ['many_maps.c'],
                   'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
                   'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c'],
-                  'ended': ['epochs_bed.c'], 'files': ['files_bed.c'], 'admission': ['issuer_bed.c', 'outsider.c'],
+                  'ended': ['epochs_bed.c'], 'files': ['files_bed.c'], 'file_holders': ['files_bed.c'],
+                  'admission': ['issuer_bed.c', 'outsider.c'],
                   'queries': ['issuer_bed.c', 'outsider.c'], 'busy': ['issuer_bed.c', 'outsider.c'],
                   'unlisted': ['issuer_bed.c', 'outsider.c'], 'member_tickets': ['issuer_bed.c']}
 heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow', 'snapshots']
@@ -23,7 +24,7 @@ scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_dep, cmocka_dep])
 scenarios = {}
 foreach name : ['admission', 'bulk', 'busy', 'byzantine', 'certified', 'clients', 'clocks', 'code_transfer', 'collections', 'comeback', 'conditions', 'damage', 'disks', 'distance', 'drivers',
-                'ended', 'erasure', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
+                'ended', 'erasure', 'file_holders', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
                 'raise', 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retention', 'retirement', 'revocation', 'headroom', 'install', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'unlisted', 'versions', 'writes']
   scenarios += {'scenario_' + name:

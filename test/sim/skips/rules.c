@@ -12,6 +12,7 @@
 #include "senders.h"
 #include "state/runs.h"
 #include "state/skips.h"
+#include "group/core/order.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -146,14 +147,10 @@ static void rules_fail_in_a_removal(uint64_t seed)
 /* Appends to the leader's log without the checks that an honest leader makes. */
 static void rules_append(struct mk_group *g, const struct mk_logged *e)
 {
-    struct mk_buf bytes = {0};
-    struct mk_blob *blob;
+    struct mk_blob *blob = mk_input_encode(e);
     uint64_t index;
 
-    mk_buf_put_u8(&bytes, MK_ENTRY_MARK);
-    mk_encode(&bytes, &mk_logged_type, e);
-    blob = mk_blob_new(bytes.p, bytes.n);
-    mk_buf_done(&bytes);
+    blob->p[0] = MK_ENTRY_MARK;
     if (mk_consensus_submit(g->drive.raft, &index, &blob, 1, mk_drive_now_ms(g)) != 0)
         rules_give_up("the leader cannot append to its log");
     mk_group_wake(g);
