@@ -4,7 +4,7 @@ foreach folder, names : {
   'include/coalition': ['amount.h', 'config.h', 'crypto.h', 'file.h', 'identity.h', 'main.h', 'modules.h', 'organism.h',
     'service.h', 'tool.h'],
   'include/internal': ['assert.h', 'growth.h', 'exact_json.h', 'libc.h'],
-  'include/mosaik': ['attest.h', 'bytes.h', 'datum.h', 'emulator.h', 'error.h', 'id.h', 'input.h', 'key.h', 'loop.h',
+  'include/mosaik': ['attest.h', 'bytes.h', 'cause.h', 'datum.h', 'emulator.h', 'error.h', 'id.h', 'input.h', 'key.h', 'loop.h',
     'machine.h', 'network.h', 'node.h', 'outcome.h', 'range.h', 'records.h', 'refusal.h', 'retention.h', 'roster.h',
     'text.h', 'ticket.h', 'trust.h', 'values.h', 'witness.h'],
   'lib/wasm': ['abi.h'],
