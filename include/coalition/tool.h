@@ -79,6 +79,7 @@ struct coa_tool_ops {
     int (*coalition)(struct coa_tool *t, const char *file);
     int (*spawn)(struct coa_tool *t, const char *const *argv, const struct coa_tool_file *files,
                  size_t n_files);
+    void (*note)(struct coa_tool *t, const char *text); /* NULL: `fail` prints notes */
 };
 
 /* --- arguments and files ---------------------------------------------------------------------- */
@@ -163,6 +164,9 @@ int coa_tool_fail(struct coa_tool *t, int err, const struct mk_fault *fault);
 /** The same with a text. */
 int coa_tool_error(struct coa_tool *t, int err, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+/** The same with a text that quotes `inner`, whose cause it keeps (mosaik/cause.h). */
+int coa_tool_error_from(struct coa_tool *t, int err, const struct mk_fault *inner, const char *fmt,
+                        ...) __attribute__((format(printf, 4, 5)));
 /** Progress or a warning, on standard error. */
 void coa_tool_note(struct coa_tool *t, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /** Reports a wrong argument and points to --help; returns 2. */

@@ -55,6 +55,10 @@ int mk_fault_from_older(struct mk_fault *ret, int err, enum mk_older_source sour
 bool mk_older_status_has_member(struct mk_str status);
 /** The cause that mk_fault_from_older() gives a refusal with that text; MK_CAUSE_NONE if none. */
 enum mk_cause mk_cause_of_older(enum mk_older_source source, struct mk_str text);
+enum mk_older_log_event { MK_OLDER_LOG_OTHER, MK_OLDER_LOG_LISTENING, MK_OLDER_LOG_FAILED };
+/** What a line says in the text log of a node before 0.7.0. For a member that has failed, it gives
+ * the reason, lent from the line. */
+enum mk_older_log_event mk_older_log_event(struct mk_str *ret_reason, struct mk_str line);
 /** Makes a fault of what a peer has sent, and returns err. Without a tag, mk_fault_from_older()
  * decides. A cause of a later release counts as none, and so does one that the source cannot have.
  */

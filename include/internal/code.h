@@ -14,8 +14,6 @@
 #define MK_PHRASE_LACKS_ROOM "so writes that add data are refused"
 /** In the status of a restored member that does not serve yet. */
 #define MK_PHRASE_LISTENS "restored from a backup: it listens"
-/** In a node's log, in the line with which a component fails; the reason follows it. */
-#define MK_PHRASE_FAILED ": failed: "
 
 /** For a language binding. Call it before a node opens; otherwise the build id stands for the code.
  * runtime names the language and its version, and is copied. The bytes of program are hashed. */

@@ -9,12 +9,6 @@
 
 #include <mosaik/machine.h>
 
-/** Begins the message of a member whose program has changed a layout that is in force. */
-#define MK_PHRASE_OTHER_LAYOUT "the stored data has another layout"
-/** In a node's log, before each change that it allows. */
-#define MK_PHRASE_CHANGED_LAYOUT "a layout has changed: "
-/** Begins the warning of mk_description_is_too_long(). */
-#define MK_PHRASE_LONG_LAYOUTS "this program's layouts are too long to be stored"
 #define MK_ACCEPT_LAYOUTS "COALITION_ACCEPT_LAYOUTS"
 
 /** Compares the description of a revision in force with that of a program's newest. MK_ENOTSUP with

@@ -9,9 +9,6 @@
 #include <internal/json.h>
 #include <mosaik/replay.h>
 
-/** In a node's log, before the run. */
-#define MK_PHRASE_SKIPPED "the committee skipped"
-
 /** What the author should do about a skipped run; static. */
 const char *mk_run_advice(const json_t *run);
 

@@ -84,6 +84,13 @@ enum mk_effect { MK_EFFECT_NONE, MK_EFFECT_UNKNOWN, MK_EFFECT_APPLIED };
     X(NOT_AS_PROVEN, "not_as_proven", UNKNOWN, "A proof holds, but for other values than the answer shows.") \
     X(READ_ONLY, "read_only", NONE, "This member of a society is a reader, and cannot write.") \
     X(ARCHIVED, "archived", NONE, "The task is in the board's archive. Restore it, and repeat the command.") \
+    X(UNKNOWN_FIELD, "unknown_field", NONE, "A file or a call has a key that its type lacks.") \
+    X(REPLACED, "replaced", NONE, "This deployment has retired, and names a replacement that does not have its state.") \
+    X(OTHER_LAYOUT, "other_layout", NONE, "The stored data has another layout than this program.") \
+    X(OTHER_MACHINE, "other_machine", NONE, "The stored log was written by another state machine.") \
+    X(CHANGED_RESULT, "changed_result", UNKNOWN, "A rule gives another result than this member has signed before.") \
+    X(OTHER_RESULT, "other_result", UNKNOWN, "A rule gives another result here than on most members.") \
+    X(LATER_REVISION, "later_revision", NONE, "The committee has a later revision than this program.") \
     /* the end */
 /* clang-format on */
 

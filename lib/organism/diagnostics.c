@@ -96,6 +96,7 @@ static void diagnostics_show_run(const struct organism_run *r, const struct mk_a
 void organism_diagnostics_ran(const struct organism_run *r, const struct mk_apply *a,
                               const char *rule)
 {
+    r->machine->diagnostics.fuel.ran_out |= r->out_of_fuel;
     if (r->fuel_used > 0)
         organism_fuel_note(&r->machine->diagnostics.fuel, rule, r->fuel_used);
     if (r->n_printed > 0 && !mk_fiber_is_cancelled())

@@ -18,6 +18,7 @@ struct organism_fuel {
         uint64_t most;
     } * v; /* the owner frees it */
     size_t n;
+    bool ran_out; /* in any run so far */
 };
 void organism_fuel_note(struct organism_fuel *io, const char *rule, uint64_t used);
 

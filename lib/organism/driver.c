@@ -1,6 +1,8 @@
 /* driver.c - reports failed rules, and hosts the observer's and the author's drivers. */
 #include "organism/driver.h"
 
+#include <internal/cause.h>
+#include <internal/notice.h>
 #include <mosaik/roster.h>
 
 #include <inttypes.h>
@@ -74,8 +76,12 @@ static void driver_log_upgrade(struct organism_driver *d)
     struct organism_machine *m = d->machine;
 
     if (m->failed_revision > m->base.revision) {
-        mk_host_log(d->host, "the rule upgrade to revision %u failed: %s", m->failed_revision,
-                    m->upgrade_error.text);
+        struct mk_fault line;
+
+        mk_fault(&line, 0, "the rule upgrade to revision %u failed: %s", m->failed_revision,
+                 m->upgrade_error.text);
+        mk_host_log(d->host, "%s", line.text);
+        mk_host_notice(d->host, MK_NOTICE_RULE_FAILED, MK_CAUSE_RULE_FAILED, line.text);
         mk_host_log(d->host,
                     "revision %u stays in force; correct the program or the data, try it with "
                     "`coalition check upgrade`, and %s",
@@ -94,6 +100,11 @@ static void driver_changed(struct mk_driver *base)
 
     if (d->machine->n_errors > d->n_logged && now_ns >= d->log_ns) {
         mk_host_log(d->host, "%s", d->machine->error.text);
+        if (mk_fault_cause(&d->machine->error) == MK_CAUSE_RULE_FAILED)
+            mk_host_notice(d->host,
+                           d->machine->error_in_timer ? MK_NOTICE_TIMER_FAILED
+                                                      : MK_NOTICE_RULE_FAILED,
+                           MK_CAUSE_RULE_FAILED, d->machine->error.text);
         d->n_logged = d->machine->n_errors;
         d->log_ns = now_ns + LOG_GAP_NS;
     }

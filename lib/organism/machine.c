@@ -47,15 +47,16 @@ static const char *machine_describe(struct organism_run *r, const char *name)
 static void machine_note_error(struct organism_run *r, struct mk_apply *a, const char *name)
 {
     struct organism_machine *m = r->machine;
-    size_t n;
+    enum mk_cause cause = MK_CAUSE_RULE_FAILED;
 
+    if (r->result == ORGANISM_HALTED)
+        cause = r->kind == ORGANISM_START ? MK_CAUSE_LIMIT : MK_CAUSE_NONE;
     m->n_errors++;
-    mk_fault(&m->error, 0, "%s", machine_describe(r, name));
-    for (n = strlen(m->error.text); !mk_utf8_valid(m->error.text, n);)
-        m->error.text[--n] = '\0';
+    mk_fault_for(&m->error, 0, cause, "%s", machine_describe(r, name));
+    m->error_in_timer = r->kind == ORGANISM_TIMER;
     organism_diagnostics_failed(r, a, m->error.text);
     if (a != NULL && (r->result == ORGANISM_HALTED || machine_must_succeed(r))) {
-        mk_apply_halt(a, m->error.text);
+        mk_apply_halt_for(a, cause, m->error.text);
         m->halted = !m->in_test;
     } else if (a != NULL) {
         organism_failures_add(&m->failures, a, r->input);

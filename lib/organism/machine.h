@@ -43,6 +43,7 @@ struct organism_machine {
     bool in_test;          /* it accepts ORGANISM_TAG_TEST_SOURCE and _GAP */
     uint64_t n_errors;     /* rules that failed or halted, including queries */
     struct mk_fault error; /* the last of them */
+    bool error_in_timer;
     struct organism_diagnostics diagnostics;
 
     bool starting;                 /* `start` and a new committee's upgrades are running */

@@ -32,6 +32,7 @@ struct organism_run {
     const char *why;           /* of any result but ORGANISM_OK */
     enum mk_cause refused_for; /* of ORGANISM_REFUSED: MK_CAUSE_RULE if `why` is the author's */
     enum mk_run_cause halt_cause;
+    bool out_of_fuel;
     const char *cause;    /* of ORGANISM_HALTED, in words that anybody may read; or NULL */
     bool skipped;         /* of ORGANISM_FAILED: the run did not finish, here or on most members */
     uint64_t need;        /* of ORGANISM_REFUSED: the bytes that found no room; else 0 */

@@ -55,7 +55,8 @@ static void chain_conclude(struct organism_run *r, const struct wasm_call *c, en
         coa_fail(&r->context, c->why.text);
         break;
     case WASM_STOPPED:
-        if (c->host.stop == WASM_STOP_FUEL)
+        r->out_of_fuel = c->host.stop == WASM_STOP_FUEL;
+        if (r->out_of_fuel)
             chain_halt(
                 r, MK_RUN_TIME,
                 mk_arena_printf(&r->arena, "it ran out of fuel (fuel = %" PRIu64 ")", limit));

@@ -11,6 +11,9 @@
 #include <mosaik/machine.h>
 #include <mosaik/ticket.h>
 
+#define TICKET_FILE_ADVICE \
+    "; a ticket file is binary: write it with -o, or convert hex with `xxd -r -p`"
+
 struct agent {
     struct coa_coalition_file file;
     struct coa_coalition_ids ids;

@@ -13,7 +13,7 @@ coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/cmd_collectio
   'data/cmd_stream.c', 'data/cmd_watch.c', 'data/collection_lease.c', 'data/collection_surface.c',
   'data/collection_text.c', 'data/collection_txn.c', 'data/collection_write.c', 'data/entry_print.c', 'data/entry_watch.c',
   'data/entry_range.c', 'data/key_range.c')
-coalition_src += files('cli/confirm.c', 'cli/examined.c', 'cli/followed.c', 'cli/target.c', 'cli/target_words.c')
+coalition_src += files('cli/complain.c', 'cli/confirm.c', 'cli/examined.c', 'cli/followed.c', 'cli/target.c', 'cli/target_words.c')
 coalition_src += files('doctor/cmd_doctor.c', 'doctor/committees.c', 'doctor/files.c', 'doctor/member.c', 'doctor/network.c', 'doctor/probe.c')
 coalition_src += files('doctor/code.c', 'doctor/gaps.c', 'doctor/hooks.c', 'doctor/skips.c', 'doctor/up_logs.c')
 coalition_src += files('files/cmd_compose.c', 'files/cmd_deploy.c', 'files/cmd_diff.c', 'files/cmd_emulator.c', 'files/cmd_freeze.c',
@@ -61,7 +61,7 @@ coalition_src += files('upgrade/cmd_upgrade.c', 'upgrade/upgrade_describe.c',
   'upgrade/upgrade_rollback.c',
   'upgrade/upgrade_target.c', 'upgrade/upgrade_text.c', 'upgrade/upgrade_withdraw.c')
 coalition_src += files('project/node_file.c', 'project/record.c', 'project/switch.c')
-coalition_src += files('code/code_running.c', 'operate/cmd_failures.c', 'up/rule_output.c')
+coalition_src += files('code/code_running.c', 'operate/cmd_failures.c', 'up/notices.c', 'up/rule_output.c')
 coalition_src += files('operate/cmd_conflicts.c', 'operate/status_conflict.c', 'operate/status_results.c', 'operate/status_upgrade.c')
 coalition_src += files('operate/status_health.c', 'doctor/issuer.c')
 coalition_src += files('up/attest.c', 'up/cmd_up.c', 'up/supervise.c', 'up/up_advice.c',

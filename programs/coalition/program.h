@@ -1,5 +1,5 @@
-/* program.h - what the commands of `coalition` share: the table, the exit statuses, how
- * they complain, how they read files.
+/* program.h - what the commands of `coalition` share: the table, how they complain
+ * (complain.h), how they read files.
  *
  * A command is one file cmd_<name>.c with a row in cli/commands.c and a text in help/. It parses
  * its options by a table (options.h), prints facts on standard output (one JSON object with
@@ -8,6 +8,7 @@
 #ifndef PROGRAMS_PROGRAM_H
 #define PROGRAMS_PROGRAM_H
 
+#include "complain.h"
 #include "durable.h"
 #include "json_values.h"
 #include "options.h"
@@ -20,14 +21,6 @@
 #include <mosaik/key.h>
 
 #include <stdbool.h>
-
-/** docs/reference/cli.md: "Output and exit status". */
-enum status {
-    STATUS_DONE = 0,
-    STATUS_CHECK = 1,   /* a check failed, or the thing is not there */
-    STATUS_USAGE = 2,   /* wrong usage or a bad file */
-    STATUS_TIMEOUT = 3, /* not reachable in time, or the outcome is unknown */
-};
 
 struct command {
     const char *name;
@@ -84,19 +77,8 @@ int cmd_services(int argc, char **argv);
 int cmd_new(int argc, char **argv);
 int cmd_build(int argc, char **argv);
 
-/** Prints one line on standard error and returns status. */
-int complain(enum status status, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-/** Complaints and warnings about files go to this function from now on, not to standard error. */
-void complain_through(void (*print)(const char *event, const char *text));
-/** Notes the key with which this command calls committees, for the advice after a refusal. NULL: a
- * fresh one. */
-void complain_as_client(const struct mk_peer *peer);
 /** An id in hex, or the id of the text; one that was likely meant as an id is warned of. */
 struct mk_id id_of_word(const char *what, const char *word, bool *ret_hashed);
-/** The exit status that stands for an error of the library. */
-enum status status_of(int err);
-/** complain() with a fault's text, or the error's own. If err is 0 it only returns STATUS_DONE. */
-int complain_of(int err, const struct mk_fault *f);
 
 /** The whole file, "-" for standard input; at most COA_SERIALISED_MAX bytes. MK_ENOTFOUND,
  * MK_ELIMIT, MK_EIO with the reason in reterr. */
@@ -146,6 +128,8 @@ const struct mk_type *type_named(const char *text);
 void print_hex(struct mk_bytes b);
 /** Prints an object on one line and releases it. */
 void print_json(json_t *taken);
+/** Flushes standard output, and leaves a failure for flush_output() to report. */
+void flush_output_quietly(void);
 /** Flushes standard output. Commands that print indefinitely call it after each fact, and main() at
  * the end. If it fails the command ends here: as by SIGPIPE when the reader has gone, else with a
  * message and STATUS_CHECK. */

@@ -23,9 +23,7 @@ void project_note_arguments(char **argv);
 const char *const *project_arguments(void);
 /** The option --program of a command such as "up"; NULL if it has none. */
 const struct cli_option *project_option(const char *command);
-/** Does the complaint say that this program lacks an organism's code? */
-bool project_lacks_code(const char *complaint);
-/** What to append to such a complaint of the running command. */
+/** What to append to a complaint with the cause MK_CAUSE_UNKNOWN_CONTENT. */
 const char *project_advice(void);
 /** Returns only if this process is the one to run the parsed command. */
 void project_switch(const char *command, const struct words *w);

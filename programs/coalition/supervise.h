@@ -16,13 +16,16 @@ struct child {
     bool keep_stdin;                /* the child reads our standard input */
     pid_t pid;                      /* 0: not running */
     unsigned starts;
-    int last_status;      /* as from waitpid */
-    char reason[640];     /* why it ended or could not be started last; "" before that */
-    unsigned same;        /* how often it ended by itself, soon and for this very reason */
-    uint64_t started_ms;  /* monotonic */
-    uint64_t log_from;    /* where this run's part of the log begins */
-    uint64_t log_read;    /* how far our caller has followed the log */
-    uint64_t start_at_ms; /* when to start it again; monotonic */
+    int last_status;        /* as from waitpid */
+    char reason[640];       /* why it ended or could not be started last; "" before that */
+    unsigned same;          /* how often it ended by itself, soon and for this very reason */
+    uint64_t started_ms;    /* monotonic */
+    uint64_t log_from;      /* where this run's part of the log begins */
+    uint64_t log_read;      /* how far our caller has followed the log */
+    uint64_t notices_read;  /* and the notices */
+    struct mk_fault ending; /* why the present run says that it ends */
+    struct mk_fault end;    /* the same of the run that ended last; empty if it did not say */
+    uint64_t start_at_ms;   /* when to start it again; monotonic */
 };
 
 struct children {

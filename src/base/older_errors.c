@@ -4,6 +4,7 @@
  * here are theirs. They are spelt out, since they must stay when a message is reworded. A rule can
  * imitate one, which is why later peers state the cause. */
 #include <internal/cause.h>
+#include <mosaik/text.h>
 
 #include <string.h>
 
@@ -67,6 +68,13 @@ static const struct older_form older_forms[] = {
     {0, "* has no link to the leader*", MK_CAUSE_MEMBER_UNLINKED},
     {0, "roster: a member is being replaced*", MK_CAUSE_CHANGE_UNDER_WAY},
     {0, "roster: it is the present one*", MK_CAUSE_SAME_ROSTER},
+    {MK_ERETIRED, OLDER_CARRIED "*", MK_CAUSE_RETIRED},
+    {MK_ERETIRED, "retired, replacement *; *", MK_CAUSE_RETIRED},
+    {MK_ERETIRED, "retired, replacement *", MK_CAUSE_REPLACED},
+    {MK_ENOTSUP, "* gives another result than this member has signed*", MK_CAUSE_CHANGED_RESULT},
+    {MK_ENOTSUP, "* gives another result here than on most members*", MK_CAUSE_OTHER_RESULT},
+    {MK_ENOTSUP, "the group works by revision # of *; this build knows revisions up to #*",
+     MK_CAUSE_LATER_REVISION},
 };
 
 /* Each of these counts only for its source, and before the forms above. */
@@ -176,4 +184,18 @@ enum mk_cause mk_cause_of_older(enum mk_older_source source, struct mk_str text)
 
     mk_fault_from_older(&f, MK_EREFUSED, source, text);
     return mk_fault_cause(&f);
+}
+
+enum mk_older_log_event mk_older_log_event(struct mk_str *ret_reason, struct mk_str line)
+{
+    (void)mk_str_cut(&line, ' '); /* the time */
+    if (older_fits("node * listens on *", line))
+        return MK_OLDER_LOG_LISTENING;
+    (void)mk_str_cut(&line, ':'); /* the component */
+    if (!older_fits(" failed, term #, applied #: failed: *", line))
+        return MK_OLDER_LOG_OTHER;
+    (void)mk_str_cut(&line, ':');
+    (void)mk_str_cut(&line, ':');
+    *ret_reason = mk_str_trim(line);
+    return MK_OLDER_LOG_FAILED;
 }

@@ -27,7 +27,8 @@ static int call_put_arguments(const struct coa_call *c, struct mk_buf *out, stru
     if (c->arguments == NULL) {
         rv = coa_json_parse(&given, "arguments", mk_str_bytes(text), a, reterr);
         if (rv == 0 && given.kind != TOML_NULL && (given.kind != TOML_TABLE || given.n > 0))
-            rv = mk_fault(reterr, MK_EMALFORMED, "%s takes no arguments", c->name);
+            rv = mk_fault_for(reterr, MK_EMALFORMED, MK_CAUSE_UNKNOWN_FIELD,
+                              "%s takes no arguments", c->name);
         return rv;
     }
     value = mk_arena_take(a, c->arguments->size);

@@ -152,8 +152,9 @@ static int reader_unknown_key(struct reader *r, const struct coa_tree *n, const 
 
     for (size_t i = 0; i < n_fields; i++) {
         if (reader_is_near(n->key.p, fields[i].key))
-            return coa_reader_fail(r, n->key_at, "unknown key \"%s\" in %s; did you mean \"%s\"?",
-                                   n->key.p, what, fields[i].key);
+            return coa_reader_fail_for(r, n->key_at, MK_CAUSE_UNKNOWN_FIELD,
+                                       "unknown key \"%s\" in %s; did you mean \"%s\"?", n->key.p,
+                                       what, fields[i].key);
     }
     for (size_t i = 0; i < n_fields && at < sizeof known; i++) {
         int len = snprintf(known + at, sizeof known - at, "%s%s", i > 0 ? ", " : "", fields[i].key);
@@ -161,10 +162,12 @@ static int reader_unknown_key(struct reader *r, const struct coa_tree *n, const 
         at += len > 0 ? (size_t)len : 0;
     }
     if (n_fields == 0)
-        return coa_reader_fail(r, n->key_at, "unknown key \"%s\" in %s; it takes no further keys",
-                               n->key.p, what);
-    return coa_reader_fail(r, n->key_at, "unknown key \"%s\" in %s; expected one of %s", n->key.p,
-                           what, known);
+        return coa_reader_fail_for(r, n->key_at, MK_CAUSE_UNKNOWN_FIELD,
+                                   "unknown key \"%s\" in %s; it takes no further keys", n->key.p,
+                                   what);
+    return coa_reader_fail_for(r, n->key_at, MK_CAUSE_UNKNOWN_FIELD,
+                               "unknown key \"%s\" in %s; expected one of %s", n->key.p, what,
+                               known);
 }
 
 int coa_read_table(struct reader *r, const struct coa_tree *n, const char *what,

@@ -272,24 +272,42 @@ int coa_tool_fail(struct coa_tool *t, int err, const struct mk_fault *fault)
 
 int coa_tool_error(struct coa_tool *t, int err, const char *fmt, ...)
 {
-    struct mk_fault raw, fault;
-    va_list ap;
-
-    va_start(ap, fmt);
-    vsnprintf(raw.text, sizeof raw.text, fmt, ap);
-    va_end(ap);
-    return coa_tool_fail(t, mk_fault_from(&fault, err, &raw, "%s", raw.text), &fault);
-}
-
-void coa_tool_note(struct coa_tool *t, const char *fmt, ...)
-{
     char text[MK_FAULT_MAX];
     va_list ap;
 
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    coa_tool_error(t, MK_EREFUSED, "%s", text); /* the same channel; the status is dropped */
+    return coa_tool_error_from(t, err, NULL, "%s", text);
+}
+
+int coa_tool_error_from(struct coa_tool *t, int err, const struct mk_fault *inner, const char *fmt,
+                        ...)
+{
+    char text[MK_FAULT_MAX];
+    struct mk_fault fault;
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    return coa_tool_fail(t, mk_fault_from(&fault, err, inner, "%s", text), &fault);
+}
+
+void coa_tool_note(struct coa_tool *t, const char *fmt, ...)
+{
+    char text[MK_FAULT_MAX];
+    struct mk_fault line;
+    va_list ap;
+
+    va_start(ap, fmt);
+    vsnprintf(text, sizeof text, fmt, ap);
+    va_end(ap);
+    mk_fault(&line, 0, "%s", text);
+    if (t->ops->note != NULL)
+        t->ops->note(t, line.text);
+    else
+        coa_tool_fail(t, MK_EREFUSED, &line);
 }
 
 int coa_tool_misuse(struct coa_tool *t, const char *fmt, ...)

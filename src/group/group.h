@@ -19,6 +19,7 @@
 #include "store/store.h"
 #include "tickets/wallet.h"
 #include "witness/witness.h"
+#include <mosaik/cause.h>
 #include <mosaik/machine.h>
 #include <mosaik/outcome.h>
 #include <mosaik/retention.h>
@@ -410,6 +411,8 @@ struct mk_group_check {
 };
 /** The last one that was applied here since the start; false: none was. */
 bool mk_group_checked(const struct mk_group *g, struct mk_group_check *ret);
+/** Why the member has failed; lent. */
+const char *mk_group_failure(const struct mk_group *g, enum mk_cause *ret_cause);
 /** Has the upgrade to the next revision failed with this program? The cause is static. */
 bool mk_group_failed_upgrade(const struct mk_group *g, uint16_t *ret_revision,
                              const char **ret_cause);

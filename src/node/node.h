@@ -10,6 +10,7 @@
 #include "state/table.h"
 #include "store/store.h"
 #include <internal/findings.h>
+#include <internal/notice.h>
 #include <mosaik/driver.h>
 #include <mosaik/http.h>
 
@@ -136,6 +137,8 @@ struct mk_node {
     uint64_t lists_seen; /* of the issuer book's changes: the groups were judged by them */
     void (*log)(void *arg, const struct mk_log_line *line);
     void *log_arg;
+    void (*notice)(void *arg, const struct mk_notice *notice); /* may be NULL */
+    void *notice_arg;
     struct mk_http_server http;
     struct mk_page_history *history; /* NULL without `http` */
     struct json_t *outline;          /* of mk_node_set_outline(); NULL: none */

@@ -3,15 +3,21 @@
 #include "state/state_int.h"
 
 #include <internal/apply.h>
+#include <internal/cause.h>
 
 void mk_apply_halt(struct mk_apply *a, const char *why)
+{
+    mk_apply_halt_for(a, MK_CAUSE_NONE, why);
+}
+
+void mk_apply_halt_for(struct mk_apply *a, enum mk_cause cause, const char *why)
 {
     struct mk_state *s = a->s;
 
     if (mk_fiber_is_cancelled())
         return;
     if (!s->halted && !s->runs.halts)
-        mk_fault(&s->beyond, 0, "%s", why);
+        mk_fault_for(&s->beyond, 0, cause, "%s", why);
     /* The cause may be an outcome that the committee will not take, and the member must vote. */
     if (mk_state_in_doubt(s))
         s->runs.halts = true;
@@ -55,6 +61,11 @@ const char *mk_state_rule(const struct mk_state *s)
 bool mk_state_halted(const struct mk_state *s)
 {
     return s->halted;
+}
+
+enum mk_cause mk_state_beyond_cause(const struct mk_state *s)
+{
+    return mk_fault_cause(&s->beyond);
 }
 
 bool mk_state_take_compaction(struct mk_state *s)

@@ -39,8 +39,8 @@ int mk_retired_fault(struct mk_fault *reterr, struct mk_bytes marker)
         return mk_fault(reterr, MK_ERETIRED, "retired, replacement %.*s %s; " MK_CARRY_ADVICE,
                         (int)next->role.n, next->role.p, MK_HEX(&next->stable_id),
                         MK_HEX(&next->deployment.v));
-    return mk_fault(reterr, MK_ERETIRED, "retired, replacement %.*s %s", (int)next->role.n,
-                    next->role.p, MK_HEX(&next->stable_id));
+    return mk_fault_for(reterr, MK_ERETIRED, MK_CAUSE_REPLACED, "retired, replacement %.*s %s",
+                        (int)next->role.n, next->role.p, MK_HEX(&next->stable_id));
 }
 
 int mk_state_retired_fault(const struct mk_state *s, struct mk_fault *reterr)

@@ -6,6 +6,7 @@
 
 #include <internal/code.h>
 #include <internal/code_hooks.h>
+#include <mosaik/cause.h>
 
 #include <string.h>
 
@@ -56,10 +57,10 @@ struct mk_machine *mk_state_own_machine(const struct mk_state *s)
 static int revision_unknown(struct mk_fault *reterr, const struct mk_machine *m,
                             const struct mk_revise *r)
 {
-    return mk_fault(reterr, MK_ENOTSUP,
-                    "the group works by revision %u of %.*s; " MK_PHRASE_KNOWS_REVISIONS
-                    " %u: upgrade it",
-                    r->revision, (int)r->machine.n, r->machine.p, m != NULL ? m->ops->revision : 0);
+    return mk_fault_for(
+        reterr, MK_ENOTSUP, MK_CAUSE_LATER_REVISION,
+        "the group works by revision %u of %.*s; " MK_PHRASE_KNOWS_REVISIONS " %u: upgrade it",
+        r->revision, (int)r->machine.n, r->machine.p, m != NULL ? m->ops->revision : 0);
 }
 
 unsigned mk_revision_surfaces(const struct mk_machine *m)

@@ -501,7 +501,11 @@ bool mk_run_abandon(struct mk_apply *a, enum mk_run_cause cause, uint64_t limit_
     if (s->runs.alone || mk_fiber_is_cancelled())
         return true;
     if (s->level < MK_PROTOCOL_SKIPS) {
-        mk_apply_halt(a, why);
+        mk_apply_halt_for(a,
+                          cause == MK_RUN_HALT && strcmp(s->rule, "upgrade") == 0
+                              ? MK_CAUSE_RULE_FAILED
+                              : MK_CAUSE_NONE,
+                          why);
         return false;
     }
     note = runs_note(s, s->runs.id);

@@ -218,7 +218,7 @@ static int state_refuse_retired(struct mk_apply *a)
     struct mk_fault fault;
     int rv = mk_state_retired_fault(a->s, &fault);
 
-    mk_fault_set_cause(&fault, MK_CAUSE_RETIRED);
+    mk_fault_set_cause(&fault, mk_cause_of(MK_ERETIRED, &fault));
     mk_refuse_with(a, &fault);
     return rv;
 }

@@ -28,6 +28,9 @@ if python_loads_library
   test('program_expect', python, args: [apart, files('test_expect.py'), coalition_exe], depends: mosaik_ffi,
        env: python_env + ['PYTHONPATH=' + root / 'python'],
        protocol: 'tap', suite: 'program', timeout: 300)
+  test('program_errors', python, args: [apart, files('test_errors.py'), coalition_exe], depends: mosaik_ffi,
+       env: python_env + ['PYTHONPATH=' + root / 'python'],
+       protocol: 'tap', suite: 'program', timeout: 300)
 endif
 test('host_names', executable('test_host_names', 'test_host_names.c', include_directories: [inc, '../../programs/coalition'],
                               dependencies: [program_dep, jansson_dep, cmocka_dep]),

@@ -20,7 +20,10 @@ static int tickets_load(struct door *d, struct mk_bytes *ret, const char *path, 
     int rv = coa_disk_read(d->loop, ret, path, MK_TICKET_MAX, a, reterr);
 
     if (rv == 0 && mk_decode(&ticket, &mk_ticket_type, *ret, NULL, NULL) != 0)
-        rv = mk_fault(reterr, MK_EINVALID, "%s: not a ticket of `coalition tickets issue`", path);
+        rv = mk_fault(reterr, MK_EINVALID,
+                      "%s: not a ticket of `coalition tickets issue`; a ticket file is binary: "
+                      "write it with -o, or convert hex with `xxd -r -p`",
+                      path);
     return rv == 0 ? 0 : MK_EINVALID;
 }
 

@@ -217,8 +217,7 @@ static json_t *tdx_item(const struct mk_quote *q, const struct mk_quote_verdict 
 /* Collateral that was refused is the likelier reason than that it is missing. */
 static void tdx_blame_collateral(struct mk_quote_verdict *v, const struct mk_fault *why)
 {
-    if (!v->ok && !v->has_status && why->text[0] != '\0' &&
-        strncmp(v->reason, "collateral", 10) == 0)
+    if (!v->ok && !v->has_status && why->text[0] != '\0' && v->lacks_collateral)
         memcpy(v->reason, why->text, sizeof v->reason);
 }
 

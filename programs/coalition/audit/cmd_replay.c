@@ -121,7 +121,7 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
     rv = mk_replay_open(all->loop, &x->r, &ro, &why);
     (void)snprintf(name, sizeof name, "%s: %.*s", all->member, (int)o->label.n, o->label.p);
     node_guard_end_replay(mk_str_of(name));
-    if (rv == MK_ENOTFOUND && (all->released || strcmp(why.text, MK_PHRASE_FREED) == 0))
+    if (rv == MK_ENOTFOUND && (all->released || mk_cause_of(rv, &why) == MK_CAUSE_FREED))
         return 0;
     if (rv == MK_ECORRUPT || rv == MK_ENOTFOUND ||
         (rv != 0 && organism_code_lacked(why.text, &lacked))) {

@@ -14,6 +14,7 @@
 #include <internal/access.h>
 #include <internal/bond_hosts.h>
 #include <internal/calls.h>
+#include <internal/cause.h>
 #include <internal/code_status.h>
 #include <internal/libc.h>
 #include <internal/pin.h>
@@ -66,7 +67,8 @@ int load_tickets(const struct reach *r, const struct mk_bytes **ret, struct mk_a
         if (load_kept(arena, r->tickets[i], &v[i], reterr) != 0)
             return MK_EINVALID;
         if (mk_decode(&t, &mk_ticket_type, v[i], arena, &fault) != 0)
-            return mk_fault_from(reterr, MK_EINVALID, &fault, "%s: not a ticket: %s", r->tickets[i],
+            return mk_fault_from(reterr, MK_EINVALID, &fault,
+                                 "%s: not a ticket: %s" TICKET_FILE_ADVICE, r->tickets[i],
                                  fault.text);
     }
     *ret = v;
@@ -515,8 +517,10 @@ int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *
         *deadline = mk_max(*deadline, deadline_in(agent_patience_ms(bond, 0)));
     if (agent_is_only_member(a, &c->reference) && status_of(rv) == STATUS_TIMEOUT)
         return agent_refuse_own_key(&c->reference);
-    if (rv == MK_EUNREACHABLE && strstr(fault.text, MK_PHRASE_NOT_RUN) != NULL)
-        return complain(STATUS_TIMEOUT,
+    if (rv != 0)
+        mk_fault_set_effect(&fault, MK_EFFECT_NONE); /* nothing is sent before a bond is ready */
+    if (rv == MK_EUNREACHABLE && mk_cause_of(rv, &fault) == MK_CAUSE_NOT_RUN)
+        return complain(status_of(rv),
                         "%s; its hosts may still be starting it (see `coalition status`), or this "
                         "file may have been replaced, so get the present one from %s",
                         fault.text,
@@ -526,9 +530,9 @@ int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *
         return complain(status_of(rv), "%s, or get the present one from %s", fault.text,
                         a->file.publish.change_channel.p);
     if (a->society_advice != NULL && status_of(rv) == STATUS_TIMEOUT)
-        return complain(STATUS_TIMEOUT, "%s; %s", fault.text, a->society_advice);
+        return complain(status_of(rv), "%s; %s", fault.text, a->society_advice);
     if (a->shortcut != NULL && status_of(rv) == STATUS_TIMEOUT)
-        return complain(STATUS_TIMEOUT, "%s; is `coalition up %s` running?", fault.text,
+        return complain(status_of(rv), "%s; is `coalition up %s` running?", fault.text,
                         a->shortcut);
     if (rv == MK_EUNREACHABLE && a->node_advice != NULL)
         return complain(status_of(rv), "%s; %s", fault.text, a->node_advice);

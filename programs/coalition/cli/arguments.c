@@ -79,6 +79,8 @@ static struct argument arguments_long(struct arguments *a, const char *typed)
     const struct cli_option *o = NULL;
     const unsigned n = name.n > 0 ? arguments_match(a, &o, name) : 0;
 
+    if (strcmp(typed, ARGUMENT_JSON_ERRORS_TEXT) == 0)
+        return (struct argument){ARGUMENT_JSON_ERRORS, typed, option_find(a->options, "json", 0)};
     if (n != 1)
         return (struct argument){n == 0 ? ARGUMENT_UNKNOWN : ARGUMENT_AMBIGUOUS, typed};
     return arguments_option(a, o, name.p[name.n] == '=' ? name.p + name.n + 1 : NULL);

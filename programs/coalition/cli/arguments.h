@@ -9,11 +9,14 @@
 
 #include "../options.h"
 
+#define ARGUMENT_JSON_ERRORS_TEXT "--json=errors"
+
 enum argument_kind {
     ARGUMENT_END,
     ARGUMENT_POSITIONAL,
     ARGUMENT_OPTION,
-    ARGUMENT_HELP, /* -h */
+    ARGUMENT_HELP,        /* -h */
+    ARGUMENT_JSON_ERRORS, /* every command takes it; `option` is its --json, if it has one */
     ARGUMENT_UNKNOWN,
     ARGUMENT_AMBIGUOUS,
     ARGUMENT_MISSING_VALUE,

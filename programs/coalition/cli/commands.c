@@ -1,5 +1,6 @@
 /* commands.c - see commands.h. */
 #include "commands.h"
+#include "arguments.h"
 #include "audit/check.h"
 #include "collection.h"
 #include "help.h"
@@ -151,10 +152,14 @@ static bool commands_has_service_parser(const struct catalog_entry *family)
     return true;
 }
 
-static int commands_unknown(const char *typed)
+static int commands_unknown(char **rest)
 {
-    const char *family = help_full_name(&commands_arena, current);
+    const char *family = help_full_name(&commands_arena, current), *typed = rest[0];
 
+    for (; *rest != NULL; rest++) {
+        if (strcmp(*rest, ARGUMENT_JSON_ERRORS_TEXT) == 0)
+            complain_as_json();
+    }
     if (typed == NULL)
         return complain(STATUS_USAGE, "%s: a command is missing; `%s --help` lists them", family,
                         family);
@@ -206,10 +211,10 @@ int commands_run(enum purpose purpose, int argc, char **argv)
     current_purpose = purpose;
     if (describes || help) {
         if (n < argc && argv[n][0] != '-' && commands_is_only_family(current))
-            return commands_unknown(argv[n]);
+            return commands_unknown(argv + n);
         commands_describe(describes ? purpose : PURPOSE_HELP, current);
     }
     if (current->builtin == NULL && !commands_has_service_parser(current))
-        return commands_unknown(argv[n]);
+        return commands_unknown(argv + n);
     return commands_start(argc, argv);
 }

@@ -34,7 +34,7 @@ int coa_main(int argc, char **argv, const struct coa_service *const *services,
     code_view_install();
     if (strcmp(argv[1], "--version") == 0 || strcmp(argv[1], "-v") == 0)
         argv[1] = version;
-    status = commands_run(PURPOSE_RUN, argc - 1, argv + 1);
+    status = complain_conclude(commands_run(PURPOSE_RUN, argc - 1, argv + 1));
     flush_output();
     return status;
 }

@@ -29,7 +29,7 @@ void wrong_usage(const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(text, sizeof text, fmt, ap);
     va_end(ap);
-    exit(complain(STATUS_USAGE, "%s: %s; see `%s --help`", name, text, name));
+    complain_exit(complain(STATUS_USAGE, "%s: %s; see `%s --help`", name, text, name));
 }
 
 void wrong_verb(const char *typed, const char *expected)
@@ -246,6 +246,8 @@ static void options_first_pass(const struct syntax *s, char **argv)
     options_entry = options_family(argv[0]);
     for (struct argument a; (a = arguments_next(&line)).kind != ARGUMENT_END;) {
         help |= a.kind == ARGUMENT_HELP;
+        if (a.kind == ARGUMENT_JSON_ERRORS)
+            complain_as_json();
         if (a.kind == ARGUMENT_POSITIONAL && expects_verb) {
             const struct catalog_entry *verb = commands_verb(options_entry, a.typed);
 
@@ -297,6 +299,10 @@ static void options_second_pass(const struct syntax *s, struct words *w, char **
         if (a.kind == ARGUMENT_OPTION) {
             option_store(a.option, a.value);
             repeatable = a.option->count != NULL && a.value != NULL ? a.option : NULL;
+        } else if (a.kind == ARGUMENT_JSON_ERRORS) {
+            if (a.option != NULL && a.option->value == NULL)
+                option_store(a.option, "errors");
+            repeatable = NULL;
         } else if (a.kind == ARGUMENT_AMBIGUOUS && options_expand_released(line.next - 1)) {
             line.next--;
         } else if (a.kind != ARGUMENT_POSITIONAL) {

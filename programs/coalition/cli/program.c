@@ -1,9 +1,7 @@
 /* program.c - the helpers of program.h. */
 #include "program.h"
 #include "code.h"
-#include "host_names.h"
 #include "overlay.h"
-#include "project.h"
 #include "target.h"
 #include "known_services.h"
 
@@ -11,7 +9,6 @@
 #include <coalition/service.h>
 #include <mosaik/key.h>
 #include <mosaik/text.h>
-#include <mosaik/pins.h>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -27,7 +24,7 @@
 
 static int output_lost; /* the first errno of a flush; the next one may not know it any more */
 
-static void program_flush_quietly(void)
+void flush_output_quietly(void)
 {
     if (fflush(stdout) != 0 && output_lost == 0)
         output_lost = errno;
@@ -36,7 +33,7 @@ static void program_flush_quietly(void)
 /* An open loop ignores SIGPIPE, for its sockets: a reader that went shows in the flush alone. */
 void flush_output(void)
 {
-    program_flush_quietly();
+    flush_output_quietly();
     if (output_lost == 0 && ferror(stdout))
         output_lost = EIO; /* a write before the flush failed, and its reason is gone */
     if (output_lost == 0)
@@ -54,146 +51,6 @@ void print_hex(struct mk_bytes b)
     for (size_t i = 0; i < b.n; i++)
         printf("%02x", b.p[i]);
     putchar('\n');
-}
-
-/* --- complaining --------------------------------------------------------------------- */
-
-static void (*complaint_printer)(const char *event, const char *text);
-
-void complain_through(void (*print)(const char *event, const char *text))
-{
-    complaint_printer = print;
-}
-
-static char program_unlisted_advice[384], program_writer_advice[384];
-
-void complain_as_client(const struct mk_peer *peer)
-{
-    if (peer == NULL)
-        snprintf(program_unlisted_advice, sizeof program_unlisted_advice,
-                 "; this command used a fresh key, so give a listed one with --key FILE");
-    else
-        snprintf(
-            program_unlisted_advice, sizeof program_unlisted_advice,
-            "; ask the operator to admit this key with `coalition rotate NODE --component NAME "
-            "--admit %s --key KEY -o DIR`; if that rotation has begun, use its new handshake",
-            MK_HEX(peer));
-    if (peer == NULL)
-        memcpy(program_writer_advice, program_unlisted_advice, sizeof program_writer_advice);
-    else
-        snprintf(program_writer_advice, sizeof program_writer_advice,
-                 "; ask an owner to run `coalition writers NODE --component NAME --admit %s`",
-                 MK_HEX(peer));
-}
-
-/* A member's refusal and a decoder's fault know nothing of this program's options. */
-static const char *program_advice(const char *complaint)
-{
-    if (strstr(complaint, "changed nothing; see a member's log") != NULL && isatty(STDERR_FILENO))
-        return ", or run `coalition failures` with the operator's key";
-    if (complaint[0] == '~' && strstr(complaint, strerror(ENOENT)) != NULL)
-        return "; ~ is expanded only as ~/ at the start of an argument, so give the full path";
-    if (project_lacks_code(complaint))
-        return project_advice();
-    if (strstr(complaint, "PeerList: the peer is not listed") != NULL)
-        return program_unlisted_advice;
-    if (strstr(complaint, "Listed: the peer is not among the writers") != NULL)
-        return program_writer_advice;
-    if (strstr(complaint, "retired, replacement ") != NULL && strchr(complaint, ';') == NULL)
-        return "; ask the operator for the new handshake";
-    if (strstr(complaint, ": not a ticket") != NULL)
-        return "; a ticket file is binary: write it with -o, or convert hex with `xxd -r -p`";
-    return strstr(complaint, MK_PHRASE_NO_TICKET) != NULL
-               ? "; in a society, name an agent directory to read, and use `coalition agent do` to "
-                 "write; elsewhere give a command --ticket FILE with its holder's --key, and a "
-                 "node `tickets` (see `coalition tickets --help`)"
-               : "";
-}
-
-/* The library says that too few members are left for this client, and programs match that text. A
- * person would conclude from it that the committee is broken. */
-static void program_reword_refusal(char *text, size_t size)
-{
-    static const char start[] = MK_PHRASE_NO_MAJORITY ": ", end[] = " members refused; ";
-    struct mk_buf plain = {0};
-    const char *at = strstr(text, start);
-    const char *rest;
-
-    if (at == NULL)
-        return;
-    rest = at + strlen(start);
-    rest += strspn(rest, "0123456789");
-    if (strncmp(rest, end, strlen(end)) != 0)
-        return;
-    mk_buf_printf(&plain, "%.*saccess denied: member %s", (int)(at - text), text,
-                  rest + strlen(end));
-    snprintf(text, size, "%s", mk_buf_text(&plain));
-    mk_buf_done(&plain);
-}
-
-int complain(enum status status, const char *fmt, ...)
-{
-    struct mk_buf named = {0};
-    char text[1024];
-    va_list ap;
-
-    va_start(ap, fmt);
-    vsnprintf(text, sizeof text, fmt, ap);
-    va_end(ap);
-    program_reword_refusal(text, sizeof text);
-    host_names_put(&named, text);
-    program_flush_quietly();
-    if (complaint_printer != NULL)
-        complaint_printer(status != STATUS_DONE ? "error" : "file", mk_buf_text(&named));
-    else
-        fprintf(stderr, "%s%s\n", mk_buf_text(&named), program_advice(text));
-    mk_buf_done(&named);
-    return status;
-}
-
-enum status status_of(int err)
-{
-    switch ((enum mk_err)err) {
-    case MK_ETIMEDOUT:
-    case MK_EUNREACHABLE:
-    case MK_ENOMAJORITY:
-    case MK_ENOTLEADER:
-    case MK_ECANCELED:
-    case MK_EUNKNOWN:
-        return STATUS_TIMEOUT;
-    case MK_EINVALID:
-    case MK_EMALFORMED:
-    case MK_ELIMIT:
-        return STATUS_USAGE;
-    case MK_ENOMEM:
-    case MK_ENOTFOUND:
-    case MK_EEXISTS:
-    case MK_EFULL:
-    case MK_ECLOSED:
-    case MK_EREFUSED:
-    case MK_ESIGNATURE:
-    case MK_ESTALE:
-    case MK_ECONFLICT:
-    case MK_EIO:
-    case MK_ENOSPACE:
-    case MK_ECORRUPT:
-    case MK_ENOTSUP:
-    case MK_ERETIRED:
-    case MK_EPROTOCOL:
-    case MK_EIDENTITY:
-    case MK_ELOSTDISK:
-    case MK_EINUSE:
-        return STATUS_CHECK;
-    }
-    return err == 0 ? STATUS_DONE : STATUS_CHECK;
-}
-
-int complain_of(int err, const struct mk_fault *f)
-{
-    if (err == 0)
-        return STATUS_DONE;
-    return complain(status_of(err), "%s",
-                    f != NULL && f->text[0] != '\0' ? f->text : mk_strerror(err));
 }
 
 #define LIKELY_HEX 8u /* so many hex digits are hardly a word */
@@ -348,7 +205,7 @@ static bool program_note_unpinned(struct mk_str warning)
 void print_warnings(const struct coa_warnings *w)
 {
     for (size_t i = 0; i < w->n; i++) {
-        if (strstr(w->v[i].p, MK_PHRASE_UNPINNED) == NULL || program_note_unpinned(w->v[i]))
+        if (!coa_warning_is_unpinned(w, i) || program_note_unpinned(w->v[i]))
             complain(STATUS_DONE, "warning: %.*s", (int)w->v[i].n, w->v[i].p);
     }
 }
@@ -467,7 +324,7 @@ void print_json(json_t *taken)
 {
     json_dumpf(taken, stdout, JSON_COMPACT);
     putchar('\n');
-    program_flush_quietly();
+    flush_output_quietly();
     json_decref(taken);
 }
 

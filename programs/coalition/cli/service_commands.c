@@ -293,8 +293,8 @@ static int parser_take(struct parser *p, const struct given *g)
     parser_give(&call->common, usage_find(&call->common, name), g->value);
     if (common != NULL && !call->command->offline)
         option_store(common, g->value);
-    else if (strcmp(name, "--json") == 0 && call->command->keys != NULL)
-        call->json = true;
+    else if (strcmp(name, "--json") == 0 && (call->command->keys != NULL || g->value != NULL))
+        call->json = call->command->keys != NULL; /* any command takes --json=errors */
     else if (at < 0 && !parser_is_lenient(p))
         wrong_usage("%s: `%s` has no such option", name, call->command->name);
     return at;
@@ -375,14 +375,21 @@ static bool parser_pass_through(struct parser *p, unsigned n_name, int argc, cha
     const struct coa_command *c = p->candidates[0];
     const char *tail = strrchr(c->usage, ' ');
     const unsigned n = (unsigned)argc - n_name;
+    const char **words;
 
     if (p->candidates[1] != NULL || *commands_name_after(c->name, n_name) != '\0' || tail == NULL ||
         strcmp(tail, " [ARGUMENT...]") != 0 || n == 0 || strcmp(argv[n_name], "--help") == 0 ||
         strcmp(argv[n_name], "-h") == 0)
         return false;
     p->call.command = c;
-    return parser_usage(p, c) == 0 &&
-           target_match(&p->call.usage, (const char **)argv + n_name, n, NULL) == 0;
+    words = mk_arena_copy(&p->arena, argv + n_name, n * sizeof *words);
+    for (unsigned i = 0; i < n && strcmp(words[i], "--") != 0; i++) {
+        if (strcmp(words[i], ARGUMENT_JSON_ERRORS_TEXT) == 0) {
+            complain_as_json();
+            words[i] = "--json";
+        }
+    }
+    return parser_usage(p, c) == 0 && target_match(&p->call.usage, words, n, NULL) == 0;
 }
 
 int service_commands_run(int argc, char **argv)

@@ -56,6 +56,12 @@ static int tool_fail(struct coa_tool *t, int err, const struct mk_fault *fault)
     return err != 0 ? complain_of(err, fault) : 0;
 }
 
+static void tool_note(struct coa_tool *t, const char *text)
+{
+    (void)t;
+    complain(STATUS_DONE, "%s", text);
+}
+
 static int tool_read(struct coa_tool *t, const char *path, bool secret, struct mk_bytes *ret)
 {
     struct held *h = tool_hold(t);
@@ -299,9 +305,9 @@ static int tool_start(struct tool *tool)
 
 int service_tool_run(struct service_call *call)
 {
-    static const struct coa_tool_ops ops = {tool_word,      tool_read,    tool_write, tool_key,
-                                            tool_bond,      tool_left_ms, tool_print, tool_fail,
-                                            tool_coalition, service_spawn};
+    static const struct coa_tool_ops ops = {tool_word,      tool_read,     tool_write, tool_key,
+                                            tool_bond,      tool_left_ms,  tool_print, tool_fail,
+                                            tool_coalition, service_spawn, tool_note};
     struct tool tool = {.base = {.ops = &ops,
                                  .name = call->family,
                                  .json = call->json,

@@ -17,6 +17,7 @@ static const char *const path_names[] = {
     "SOURCE",   "STORE",    "TICKET",    "TOKEN",  "TOML"};
 
 static struct mk_arena tilde_arena; /* of the few paths that a command line names */
+static bool tilde_left_missing;
 
 /** name may have brackets and dots: "[FILE...]". */
 static bool tilde_is_path(struct mk_str name)
@@ -48,11 +49,16 @@ static const char *tilde_expand_as(struct mk_str name, const char *value)
 {
     const char *home;
 
-    if (value == NULL || value[0] != '~' || (value[1] != '/' && value[1] != '\0') ||
-        !tilde_is_path(name) || access(value, F_OK) == 0)
+    if (value == NULL || value[0] != '~' || access(value, F_OK) == 0)
         return value;
-    home = tilde_home();
+    home = (value[1] == '/' || value[1] == '\0') && tilde_is_path(name) ? tilde_home() : NULL;
+    tilde_left_missing |= home == NULL;
     return home != NULL ? mk_arena_printf(&tilde_arena, "%s%s", home, value + 1) : value;
+}
+
+bool tilde_left_a_missing_path(void)
+{
+    return tilde_left_missing;
 }
 
 const char *tilde_expand(const char *name, const char *value)

@@ -14,8 +14,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define VIEW_LACKS_KEY "[content] has no "
-
 struct view_limit {
     struct view_limit *next;
     struct mk_id stable_id;
@@ -216,9 +214,9 @@ static bool view_names_module(const char *path, struct mk_bytes text)
 {
     struct coa_organism_file f;
     struct mk_fault why = {{0}};
-    const bool names = coa_organism_file_read(&f, path, text, disk_loader(), &why) == 0
-                           ? coa_code_of(NULL, f.config.content)
-                           : strstr(why.text, COA_CODE_PHRASE_UNREAD) != NULL;
+    const int rv = coa_organism_file_read(&f, path, text, disk_loader(), &why);
+    const bool names =
+        rv == 0 ? coa_code_of(NULL, f.config.content) : mk_cause_of(rv, &why) == MK_CAUSE_NO_MODULE;
 
     coa_organism_file_done(&f);
     return names;
@@ -237,23 +235,19 @@ bool code_is_named_in(const char *path)
 /* The parser's own message would name a line of a file that the user has never seen. */
 static void view_need_defaults(const char *path)
 {
-    struct coa_organism_file f;
-    struct mk_fault why = {{0}};
-    struct mk_buf text = {0};
-    const char *lacks;
+    const struct coa_service *service = code_given_service();
 
-    code_put_given(&text, NULL);
-    (void)coa_organism_file_read(&f, path, mk_buf_bytes(&text), disk_loader(), &why);
-    coa_organism_file_done(&f);
-    mk_buf_done(&text);
-    lacks = strstr(why.text, VIEW_LACKS_KEY);
-    if (lacks == NULL)
+    if (service == NULL || service->content.type == NULL)
         return;
-    lacks += strlen(VIEW_LACKS_KEY);
-    exit(complain(STATUS_USAGE,
-                  "%s has no default for its parameter %.*s; name an organism's file that sets it, "
-                  "as in `example.toml --program %s`",
-                  path, (int)strcspn(lacks, ";"), lacks, path));
+    for (const struct coa_key *k = coa_form_keys(&service->content, &view_arena); k->name != NULL;
+         k++) {
+        if (k->otherwise == NULL)
+            complain_exit(complain(
+                STATUS_USAGE,
+                "%s has no default for its parameter %s; name an organism's file that sets it, "
+                "as in `example.toml --program %s`",
+                path, k->name, path));
+    }
 }
 
 const char *code_given_file(const char *path)

@@ -52,7 +52,7 @@ static void bind_parse(struct bind_input *in, int argc, char **argv)
 
 struct tried {
     struct mk_feed *feed;
-    bool empty, done;
+    bool empty, done, retired;
     char text[420];
 };
 
@@ -70,6 +70,7 @@ static void bind_stream_ended(struct mk_feed *f, int status, const struct mk_fau
     struct tried *t = mk_feed_owner(f);
 
     snprintf(t->text, sizeof t->text, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    t->retired = status == MK_ERETIRED;
     t->done = true;
 }
 
@@ -90,10 +91,13 @@ static void bind_try_read(struct agent *a, struct mk_bond *bond, const struct mk
     struct mk_fault fault = {{0}};
     struct mk_str said;
     struct mk_map *m;
+    int rv;
 
     if (mk_surface_keyed(spec->kind)) {
         mk_map_open(bond, &m, spec, NULL, NULL);
-        if (mk_map_wait(m, 0, bind_read_ms(bond), &fault) != 0)
+        rv = mk_map_wait(m, 0, bind_read_ms(bond), &fault);
+        t->retired = rv == MK_ERETIRED;
+        if (rv != 0)
             snprintf(t->text, sizeof t->text, "%s", fault.text);
         mk_map_close(m);
     } else {
@@ -117,7 +121,7 @@ static void bind_try_write(struct mk_bond *bond, struct tried *t)
     struct mk_fault fault = {{0}};
     int rv = mk_execute_wait(bond, &outcome, MK_BYTES(NULL, 0), MK_STEP_COMMITTED,
                              bind_read_ms(bond), &arena, &fault);
-    bool machine = rv == MK_EREFUSED && strstr(fault.text, MK_PHRASE_CLAUSE) == NULL;
+    bool machine = rv == MK_EREFUSED && !mk_cause_denies_access(mk_cause_of(rv, &fault));
 
     /* Whatever the machine thinks of an empty command: it came past the door. */
     if (rv == 0 || rv == MK_ESTALE || machine)
@@ -165,6 +169,8 @@ static json_t *bind_surfaces_json(struct agent *a, struct mk_bond *bond, const s
         json_object_set_new(s, "retention", bind_retention_json(bond, &c->surfaces[i], &t.empty));
         bind_try_read(a, bond, &c->surfaces[i], &t);
         json_object_set_new(s, "read", json_string(t.text));
+        if (t.retired)
+            json_object_set_new(s, "retired", json_true());
         if (in->write)
             bind_try_write(bond, &w);
         json_object_set_new(s, "write", in->write ? json_string(w.text) : json_null());
@@ -241,7 +247,7 @@ static const char *bind_state(const json_t *o)
 
     json_array_foreach(json_object_get(o, "surfaces"), i, s)
     {
-        if (strncmp(shown_at(s, "read"), "retired", strlen("retired")) == 0)
+        if (json_is_true(json_object_get(s, "retired")))
             return "retired";
     }
     return shown_at(o, "state");

@@ -8,7 +8,6 @@
 #include <internal/code_key.h>
 #include <internal/about.h>
 #include <internal/calls.h>
-#include <internal/unsent.h>
 #include <mosaik/text.h>
 
 #include <signal.h>
@@ -196,13 +195,15 @@ static int call_encode(struct calling *c, struct mk_bytes *ret)
     struct mk_arena *arena = &c->agent.arena;
     struct mk_fault fault = {{0}};
     bool is_unknown;
+    int rv;
 
     if (mk_str_is(c->arguments, "-") && load_kept(arena, "-", &text, &fault) != 0)
         return complain(STATUS_USAGE, "%s", fault.text);
     c->arguments = mk_bytes_str(text); /* standard input can be read only once */
-    if (coa_call_encode(c->calls.v, ret, c->arguments, arena, &fault) == 0)
+    rv = coa_call_encode(c->calls.v, ret, c->arguments, arena, &fault);
+    if (rv == 0)
         return 0;
-    is_unknown = strstr(fault.text, "unknown ") != NULL || strstr(fault.text, "takes no") != NULL;
+    is_unknown = mk_cause_of(rv, &fault) == MK_CAUSE_UNKNOWN_FIELD;
     return complain(STATUS_USAGE, "%s; the call is: %s%s", fault.text,
                     coa_call_signature(c->calls.v, arena),
                     is_unknown ? call_advice_if_stale(c) : "");
@@ -236,6 +237,7 @@ static int call_execute(struct calling *c, struct mk_bond *bond, struct mk_bytes
     sigaction(SIGINT, NULL, &before);
     if (before.sa_handler == SIG_DFL)
         sigaction(SIGINT, &warn, NULL);
+    complain_at_stage(WRITE_SENT);
     rv = mk_execute_wait(bond, ret, bytes, MK_STEP_CERTIFIED, left_until(deadline), &c->agent.arena,
                          reterr);
     sigaction(SIGINT, &before, NULL);
@@ -250,14 +252,6 @@ static int call_exchange(struct calling *c, struct mk_bond *bond, struct mk_byte
     if (c->one.is_query)
         return mk_query_wait(bond, ret, bytes, MK_READ_LINEAR, left_until(deadline), a, reterr);
     return call_execute(c, bond, bytes, deadline, ret, reterr);
-}
-
-static bool call_was_unsent(int error, const struct mk_fault *fault)
-{
-    const size_t n = strlen(fault->text), tail = strlen(MK_PHRASE_UNSENT);
-
-    return error == MK_EUNREACHABLE ||
-           (n >= tail && strcmp(fault->text + n - tail, MK_PHRASE_UNSENT) == 0);
 }
 
 static int call_send(struct calling *c)
@@ -278,10 +272,10 @@ static int call_send(struct calling *c)
     rv = call_exchange(c, bond, bytes, deadline, &outcome, &fault);
     if (coa_call_fall_back(&c->one, rv, &fault) && call_encode(c, &bytes) == 0)
         rv = call_exchange(c, bond, bytes, deadline, &outcome, &fault);
-    if (!is_query && status_of(rv) == STATUS_TIMEOUT && !call_was_unsent(rv, &fault))
-        return complain(STATUS_TIMEOUT, "%s; " MAY_BE_APPLIED, fault.text);
+    if (!is_query && status_of(rv) == STATUS_TIMEOUT && mk_effect_of(rv, &fault) != MK_EFFECT_NONE)
+        return complain(status_of(rv), "%s; " MAY_BE_APPLIED, fault.text);
     /* The members answer like a program that lacks the revision, so they cannot say this. */
-    if (rv == MK_EREFUSED && strstr(fault.text, "command: the arguments do not fit") != NULL)
+    if (mk_cause_of(rv, &fault) == MK_CAUSE_BAD_ARGUMENTS)
         return complain(status_of(rv),
                         "%s; the revision that adds what you used may not be in force yet: see "
                         "`coalition status`",
@@ -297,6 +291,7 @@ int cmd_call(int argc, char **argv)
     int status;
 
     c.reach.refuses_plain_pin = true;
+    complain_at_stage(WRITE_UNSENT);
     call_parse(&c, argc, argv);
     status = (c.only_queries ? agent_open_to_read : agent_open)(&c.agent, c.words.v[0], &c.reach);
     if (status == 0 && c.agent.pin == COA_PIN_TRUST)

@@ -393,6 +393,7 @@ int cmd_collection(int argc, char **argv)
     int rv;
 
     collection_parse(&in, argc, argv);
+    complain_at_stage(WRITE_UNSENT);
     in.deadline = deadline_in(in.reach.timeout_ms);
     rv = collection_verb_is(&in, "write") ? agent_open(&a, in.words.v[1], &in.reach)
                                           : agent_open_to_read(&a, in.words.v[1], &in.reach);

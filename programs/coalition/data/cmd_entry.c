@@ -11,6 +11,7 @@
 #include <internal/ancestry.h>
 #include <internal/calls.h>
 #include <internal/bond_hosts.h>
+#include <internal/cause.h>
 #include <internal/proof_types.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
@@ -21,7 +22,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define ENTRY_AGAIN_MS 10u /* before a member that was behind is asked again */
+#define ENTRY_AGAIN_MS 10u     /* before a member that was behind is asked again */
+#define ENTRY_LEASE_BYTES 256u /* at most what a lease adds to a write */
 
 /** Finds the one map that the options leave. */
 static int entry_find_map(struct entry_call *c)
@@ -81,15 +83,18 @@ static int entry_bond(struct entry_call *c, struct mk_bond **ret)
 
 int entry_complain(const struct entry_call *c, int err, const struct mk_fault *fault)
 {
+    const bool names_replacement =
+        mk_fault_is_carried(fault) || mk_cause_of(err, fault) == MK_CAUSE_REPLACED;
+
     if (err != MK_ERETIRED)
         return complain_of(err, fault);
     return complain(
         status_of(err),
         "%.*s: %s; it serves no more reads or writes. Use the file of its replacement%s",
         (int)c->label.n, c->label.p, fault->text[0] != '\0' ? fault->text : mk_strerror(err),
-        c->agent.of_up ? ", or start afresh with `coalition up` in another --dir"
-        : strstr(fault->text, "replacement") != NULL ? ""
-                                                     : "; ask its operator whether there is one");
+        c->agent.of_up      ? ", or start afresh with `coalition up` in another --dir"
+        : names_replacement ? ""
+                            : "; ask its operator whether there is one");
 }
 
 /* --- writing ------------------------------------------------------------------------------ */
@@ -108,6 +113,17 @@ static int entry_refuse_write(const struct entry_call *c)
                  own.n > 0 ? mk_buf_text(&own) : "; `coalition call` lists its commands");
     mk_buf_done(&own);
     return status;
+}
+
+static bool entry_is_too_long(const struct entry_call *c, const struct mk_op *op)
+{
+    struct mk_buf command = {0};
+    bool too_long;
+
+    mk_collection_command_put(&command, c->spec, op);
+    too_long = command.n + ENTRY_LEASE_BYTES > MK_COMMAND_MAX;
+    mk_buf_done(&command);
+    return too_long;
 }
 
 static int entry_write(struct entry_call *c, const char *verb)
@@ -129,11 +145,11 @@ static int entry_write(struct entry_call *c, const char *verb)
         return rv;
     rv = write_leased(bond, c->spec, &op, c->lease, left_until(c->deadline), &written, &fault);
     if (status_of(rv) == STATUS_TIMEOUT)
-        return complain(STATUS_TIMEOUT, "%s; `coalition get` shows what the map has",
+        return complain(status_of(rv), "%s; `coalition get` shows what the map has",
                         fault.text[0] != '\0' ? fault.text : mk_strerror(rv));
-    if (rv == MK_ELIMIT && strstr(fault.text, mk_strerror(rv)) != NULL) /* it gives no reason */
-        return complain(status_of(rv), "one write may have %u KiB; give fewer keys at a time",
-                        MK_COMMAND_MAX >> 10);
+    if (rv == MK_ELIMIT && entry_is_too_long(c, &op))
+        return complain_for(rv, NULL, "one write may have %u KiB; give fewer keys at a time",
+                            MK_COMMAND_MAX >> 10);
     if (rv != 0)
         return entry_complain(c, rv, &fault);
     if (words.json)
@@ -488,7 +504,8 @@ static int entry_show(struct entry_call *c, const struct mk_proof *p,
     json_t *o;
 
     if (!p->stored.some)
-        return complain(STATUS_CHECK, "%s: not there, and the committee proved it", c->words.v[1]);
+        return complain_for(MK_ENOTFOUND, NULL, "%s: not there, and the committee proved it",
+                            c->words.v[1]);
     if (c->proof != NULL && strcmp(c->proof, "-") == 0)
         return 0;
     if (!c->words.json) {
@@ -604,6 +621,7 @@ static int entry_main(struct entry_call *c, int (*run)(struct entry_call *c))
 
     c->deadline = deadline_in(c->reach.timeout_ms);
     c->reach.refuses_plain_pin = true;
+    complain_at_stage(WRITE_UNSENT);
     status = agent_open(&c->agent, c->words.v[0], &c->reach);
     if (status == 0)
         status = entry_find_map(c);

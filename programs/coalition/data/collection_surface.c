@@ -84,6 +84,7 @@ int write_leased(struct mk_bond *b, const struct mk_surface_spec *spec, const st
     struct mk_txn *t;
     int rv;
 
+    complain_at_stage(WRITE_SENT);
     if (lease == 0)
         return mk_collection_write_wait(b, spec, op, MK_STEP_CERTIFIED, timeout_ms, ret, reterr);
     t = mk_txn_new();

@@ -238,10 +238,13 @@ static int txn_commit(struct txn_call *c, struct mk_bond *bond, uint32_t timeout
     struct mk_fault fault = {{0}};
     struct mk_txn_result r;
     json_t *steps;
-    int rv = mk_txn_commit_wait(bond, c->txn, MK_STEP_CERTIFIED, timeout_ms, &r, &c->arena, &fault);
+    int rv;
 
+    complain_at_stage(WRITE_SENT);
+    rv = mk_txn_commit_wait(bond, c->txn, MK_STEP_CERTIFIED, timeout_ms, &r, &c->arena, &fault);
     if (rv != 0)
         return complain_of(rv, &fault);
+    complain_at_stage(WRITE_APPLIED); /* the status is 1 if its `else` steps ran */
     step = r.steps.v;
     steps = c->words.json ? json_array() : NULL;
     if (steps == NULL)
@@ -270,6 +273,7 @@ int cmd_collection_txn(int argc, char **argv)
 
     c.clauses = mk_arena_take(&c.arena, (size_t)argc * sizeof *c.clauses);
     txn_parse(&c, argc, argv);
+    complain_at_stage(WRITE_UNSENT);
     deadline = deadline_in(c.reach.timeout_ms);
     status = agent_open(&a, c.words.v[0], &c.reach);
     if (status == 0)

@@ -161,7 +161,7 @@ static int compare_report_failure(const struct comparison *x, const struct repli
     compare_print_step(x->checker, stderr, r->step);
     if (x->run->python != NULL)
         return complain(STATUS_CHECK, "under %s, %s", x->run->python_name, why);
-    if (x->checker->organism->n_modules > 0 && strstr(why, "fuel") != NULL)
+    if (r->out_of_fuel)
         complain(STATUS_CHECK,
                  "%s; raise `fuel` in the project's coalition-build.toml and build again, or make "
                  "the rule refuse this input before it does the work",

@@ -93,6 +93,7 @@ static void replica_write_fuel(struct organism_fuel *io)
     for (size_t i = 0; i < io->n; i++)
         replica_write_note(REPLICA_FUEL, io->v[i].rule, io->v[i].most);
     io->n = 0;
+    io->ran_out = false;
 }
 
 static void replica_step(const struct replica_plan *plan, struct coa_test *t, size_t step)
@@ -108,6 +109,7 @@ static void replica_step(const struct replica_plan *plan, struct coa_test *t, si
     meter_enter(plan->organism, &plan->steps[step], &r);
     r.status = organism_step_run(t, &text, &plan->steps[step]);
     r.cpu_ms = meter_leave();
+    r.out_of_fuel = t->machine->diagnostics.fuel.ran_out;
     replica_write_fuel(&t->machine->diagnostics.fuel);
     r.done = true;
     r.state = coa_test_hash(t);

@@ -15,7 +15,8 @@ struct replica_record {
     uint64_t fuel;
     uint64_t step, unix_s;
     bool done;
-    bool over_time;  /* it was ended for the CPU time that it took */
+    bool over_time; /* it was ended for the CPU time that it took */
+    bool out_of_fuel;
     int status;      /* of organism_step_run() */
     uint64_t cpu_ms; /* of the process so far */
     struct mk_id state, result;

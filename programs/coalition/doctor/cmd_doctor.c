@@ -67,19 +67,18 @@ static void doctor_check_program(struct doctor *d)
 }
 
 /* Files are checked by the loaders that the other commands use, which report with complain(). */
-static void doctor_take_complaint(const char *event, const char *text)
+static void doctor_take_complaint(const char *event, const char *text, enum mk_cause cause)
 {
     const bool error = strcmp(event, "error") == 0;
     struct doctor *d = doctor_running;
 
     /* doctor_check_program() reports the cause. */
-    if (error &&
-        (project_lacks_code(text) || strstr(text, COMPONENTS_PHRASE_LAYOUTS_ONLY) != NULL) &&
+    if (error && (cause == MK_CAUSE_UNKNOWN_CONTENT || cause == MK_CAUSE_LAYOUTS_ONLY) &&
         doctor_missing_program(d) != NULL) {
         d->program = project_of_node(&d->arena, d->config);
         return;
     }
-    if (error && strstr(text, COMPONENTS_PHRASE_LAYOUTS_ONLY) != NULL && d->config != NULL &&
+    if (error && cause == MK_CAUSE_LAYOUTS_ONLY && d->config != NULL &&
         project_of_node(&d->arena, d->config) != NULL) {
         doctor_note(d, DOCTOR_FILES, DOCTOR_SKIPPED,
                     mk_arena_printf(&d->arena, "for all checks, run `%s doctor @`",
@@ -87,7 +86,7 @@ static void doctor_take_complaint(const char *event, const char *text)
                     "only the node's own program can check its organism's settings");
         return;
     }
-    if (error && project_lacks_code(text)) {
+    if (error && cause == MK_CAUSE_UNKNOWN_CONTENT) {
         d->program = d->config != NULL ? project_of_node(&d->arena, d->config) : NULL;
         if (d->program != NULL)
             doctor_note(d, DOCTOR_FILES, DOCTOR_SKIPPED,

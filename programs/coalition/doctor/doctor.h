@@ -41,6 +41,7 @@ struct doctor {
     enum target_kind kind;
     uint32_t timeout_ms;
     struct mk_env *loop;
+    bool lacked_local_route; /* a connection of that loop did */
 
     const char *config; /* the node file, if there is one that loads */
     struct coa_node_file node;
@@ -125,6 +126,6 @@ enum doctor_probe {
 /** Opens a direct TCP connection to "host:port", and closes it at once. */
 enum doctor_probe doctor_probe(const char *address, uint32_t timeout_ms);
 /** Opens a WebSocket, and closes it at once. NULL if that works, else the reason. */
-const char *doctor_probe_url(struct doctor *d, const char *url);
+const char *doctor_probe_url(struct doctor *d, enum mk_cause *ret_cause, const char *url);
 
 #endif

@@ -1,5 +1,6 @@
 /* files.c - the checks that need only the disk: permissions, space, a node's files and backups. */
 #include "doctor.h"
+#include "notices.h"
 #include "supervisor/supervisor.h"
 #include "host/later_hosts.h"
 #include "operate/restore.h"
@@ -19,7 +20,6 @@
 #define DEPTH_MAX 3u /* reaches the log of a member of `up` */
 #define FREE_MIB_LOW 512u
 #define FREE_MIB_FULL 16u
-#define LOG_END_BYTES 4096u
 
 /* --- permissions and space -------------------------------------------------------------------- */
 
@@ -111,17 +111,12 @@ static const char *files_supervision(const struct doctor *d)
 static void files_check_local_network(struct doctor *d)
 {
     const char *path =
-        mk_files_join(&d->arena, target_directory(d->config), MK_STR(SUPERVISOR_LOG));
-    struct mk_bytes log;
+        mk_files_join(&d->arena, target_directory(d->config), MK_STR(NOTICES_NO_ROUTE_FILE));
     struct stat st;
 
     /* The warning is repeated for as long as it applies. */
-    if (stat(path, &st) != 0 ||
-        (uint64_t)st.st_mtime + MK_LOCAL_NETWORK_LOG_S + DOCTOR_SKEW_S < mk_wall_ms(d->loop) / 1000)
-        return;
-    if (load_kept(&d->arena, path, &log, NULL) == 0 &&
-        strstr(mk_arena_str(&d->arena, mk_bytes_str(log)).p + mk_sub_sat(log.n, LOG_END_BYTES),
-               MK_LOCAL_NETWORK_SETTING) != NULL)
+    if (stat(path, &st) == 0 && (uint64_t)st.st_mtime + MK_LOCAL_NETWORK_LOG_S + DOCTOR_SKEW_S >=
+                                    mk_wall_ms(d->loop) / 1000)
         doctor_note(
             d, DOCTOR_REACHABILITY, DOCTOR_WARNING, DOCTOR_LOCAL_NETWORK_ADVICE,
             "the host has logged that it found no route to an address of the local network");

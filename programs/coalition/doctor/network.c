@@ -139,9 +139,9 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
         return;
     }
     if (mk_address_is_url(mk_str_of(place))) {
-        const char *web = doctor_probe_url(d, place);
-        const bool untrusted = d->membership.charter != NULL && web != NULL &&
-                               strstr(web, MK_CERTIFICATE_REFUSED) != NULL;
+        enum mk_cause cause;
+        const char *web = doctor_probe_url(d, &cause, place);
+        const bool untrusted = d->membership.charter != NULL && cause == MK_CAUSE_CERTIFICATE;
 
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_PROBLEM, untrusted ? ROOTS_ADVICE : WEB_ADVICE,
                     "%s does not answer: %s", network_host(d, node), web != NULL ? web : why);
@@ -169,7 +169,8 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
         next = "check that the machine is awake, and that its firewall or router admits this port";
         break;
     case PROBE_NO_ROUTE:
-        next = strstr(why, MK_LOCAL_NETWORK_SETTING) != NULL
+        d->lacked_local_route |= mk_loop_lacked_local_route(d->loop);
+        next = d->lacked_local_route
                    ? DOCTOR_LOCAL_NETWORK_ADVICE
                    : "check that both machines are online; if your network needs a proxy, set "
                      "HTTPS_PROXY";
@@ -188,7 +189,7 @@ static void network_explain_silence(struct doctor *d, const json_t *node)
 static const char *network_obstacle(struct doctor *d, const char *place)
 {
     if (mk_address_is_url(mk_str_of(place)))
-        return doctor_probe_url(d, place);
+        return doctor_probe_url(d, NULL, place);
     if (strcmp(place, MK_ADDRESS_RELAYED) == 0 || !network_may_probe(d, place))
         return NULL;
     return doctor_probe(place, PROBE_MS) != PROBE_OPEN ? "its port accepts no connection" : NULL;

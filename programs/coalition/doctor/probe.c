@@ -101,7 +101,7 @@ static bool probe_is_done(void *arg)
     return ((struct url_probe *)arg)->done;
 }
 
-const char *doctor_probe_url(struct doctor *d, const char *url)
+const char *doctor_probe_url(struct doctor *d, enum mk_cause *ret_cause, const char *url)
 {
     const struct mk_http_field fields[] = {
         {MK_STR("Sec-WebSocket-Key"), MK_STR("AAAAAAAAAAAAAAAAAAAAAA==")},
@@ -114,6 +114,8 @@ const char *doctor_probe_url(struct doctor *d, const char *url)
                      &p.why) == 0)
         mk_loop_run_until(d->loop, probe_is_done, &p, d->timeout_ms);
     mk_http_cancel(&p.call);
+    if (ret_cause != NULL)
+        *ret_cause = mk_cause_of(p.status == 0 ? MK_EUNREACHABLE : 0, &p.why);
     if (p.status == 0)
         return mk_arena_printf(&d->arena, "%s", p.why.text);
     return p.status == 101 ? NULL

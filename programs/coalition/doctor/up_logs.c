@@ -1,9 +1,9 @@
 /* up_logs.c - why a member of `coalition up` has failed. One that has ended cannot be asked. */
 #include "doctor.h"
+#include "notices.h"
 
-#include <internal/code.h>
+#include <internal/cause.h>
 
-#include <ctype.h>
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,47 +11,58 @@
 
 #define TAIL_BYTES (32L << 10)
 
-/* The reason of the last failure, unless the node has started since; else NULL. */
-static const char *up_logs_failure(FILE *log, struct mk_arena *a)
+/* Keeps the last failure, unless the node has started since. */
+static void up_logs_take_notice(void *failure, const struct mk_notice *notice)
 {
-    const char *failure = NULL;
+    if (notice->kind == MK_NOTICE_STOPPED || notice->kind == MK_NOTICE_LISTENING)
+        mk_fault_for(failure, 0, notice->cause, "%s", notice->text);
+}
+
+/* The same for a member of a release before 0.7.0, which wrote no notices. */
+static void up_logs_read_older(struct mk_fault *io_failure, const char *path)
+{
+    FILE *log = fopen(path, "re");
     char *line = NULL;
     size_t size = 0;
 
+    if (log == NULL)
+        return;
     if (fseek(log, -TAIL_BYTES, SEEK_END) != 0)
         rewind(log);
     while (getline(&line, &size, log) > 0) {
-        const char *state = strstr(line, ": failed, term ");
-        struct mk_str reason = {state != NULL ? strstr(state, MK_PHRASE_FAILED) : NULL, 0};
+        struct mk_str reason;
 
-        if (reason.p != NULL) {
-            reason.p += strlen(MK_PHRASE_FAILED);
-            while (!iscntrl((unsigned char)reason.p[reason.n]))
-                reason.n++;
-            failure = mk_arena_str(a, reason).p;
-        } else if (strstr(line, " listens on ") != NULL) {
-            failure = NULL;
+        switch (mk_older_log_event(&reason, (struct mk_str){line, strcspn(line, "\n")})) {
+        case MK_OLDER_LOG_FAILED:
+            mk_fault_from_older(io_failure, MK_ENOTSUP, MK_OLDER_RUNTIME, reason);
+            break;
+        case MK_OLDER_LOG_LISTENING:
+            *io_failure = (struct mk_fault){{0}};
+            break;
+        case MK_OLDER_LOG_OTHER:
+            break;
         }
     }
     free(line);
-    return failure;
+    (void)fclose(log);
 }
 
 static void up_logs_check_member(struct doctor *d, const char *name)
 {
-    const char *path = doctor_path(d, mk_arena_printf(&d->arena, "%s/log", name));
-    FILE *log = fopen(path, "re");
-    const char *failure;
+    const char *folder = doctor_path(d, name);
+    struct mk_fault failure = {{0}};
+    uint64_t offset = 0;
+    enum mk_cause cause;
 
-    if (log == NULL)
-        return;
-    failure = up_logs_failure(log, &d->arena);
-    (void)fclose(log);
-    if (failure != NULL && (strstr(failure, MK_PHRASE_OTHER_RESULT) != NULL ||
-                            strstr(failure, MK_PHRASE_KNOWS_REVISIONS) != NULL))
+    if (!notices_read(mk_arena_printf(&d->arena, "%s/" NOTICES_FILE, folder), &offset,
+                      up_logs_take_notice, &failure))
+        up_logs_read_older(&failure, mk_arena_printf(&d->arena, "%s/log", folder));
+    cause = mk_fault_cause(&failure);
+    if (cause == MK_CAUSE_CHANGED_RESULT || cause == MK_CAUSE_OTHER_RESULT ||
+        cause == MK_CAUSE_LATER_REVISION)
         doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM,
                     "put the right code back before you start it again", "%s has stopped: %s", name,
-                    failure);
+                    failure.text);
 }
 
 void doctor_check_up_logs(struct doctor *d)

@@ -43,7 +43,7 @@ static int build_save(struct image *image, const char *dir)
 void image_require_linux(const char *verb)
 {
     if (!mk_os_is_linux())
-        exit(complain(
+        complain_exit(complain(
             STATUS_USAGE,
             "`coalition image %s` needs Linux; run it on a Linux machine or in a virtual machine",
             verb));

@@ -5,6 +5,7 @@
 #include "node_guard.h"
 #include "node_log.h"
 #include "node_keys.h"
+#include "notices.h"
 #include "program.h"
 #include "rule_output.h"
 #include "issuer_remote.h"
@@ -14,6 +15,7 @@
 #include "target.h"
 #include "wasm/module.h"
 
+#include <internal/cause.h>
 #include <internal/guard.h>
 #include <internal/local_network.h>
 #include <internal/lost_files.h>
@@ -47,7 +49,9 @@ struct node_process {
     struct credentials_attest attest; /* empty without [attest] */
     struct signer_node_keys *sealing; /* NULL without [sealing] */
     bool found, join, set_aside, renew_tickets, log_json;
-    struct mk_fault failed; /* why the node ended by itself */
+    struct mk_fault failed;  /* why the node ended by itself */
+    struct mk_fault stopped; /* why a member failed last */
+    const char *notices;     /* the path of that file, in a member of `up`; else NULL */
     struct running run;
     struct node_tickets tickets;
     uint64_t renew_s[MK_WALLET_MAX]; /* when to ask the issuer of each ticket again */
@@ -74,6 +78,16 @@ static void node_say(struct node_process *r, const char *event, const char *fmt,
     node_log_line(r, &line);
 }
 
+static void node_notice_cb(void *arg, const struct mk_notice *notice)
+{
+    struct node_process *r = arg;
+
+    if (notice->kind == MK_NOTICE_STOPPED)
+        mk_fault_for(&r->stopped, 0, notice->cause, "%s", notice->text);
+    if (r->notices != NULL)
+        notices_append(r->notices, notice);
+}
+
 static void node_stop_cb(void *arg, int signo)
 {
     struct node_process *r = arg;
@@ -86,7 +100,7 @@ static void node_failed_cb(void *arg, const char *why)
 {
     struct node_process *r = arg;
 
-    snprintf(r->failed.text, sizeof r->failed.text, "%s", why);
+    mk_fault_from(&r->failed, 0, &r->stopped, "%s", why);
     r->stop = true;
 }
 
@@ -113,11 +127,16 @@ static void node_serve_society(struct node_process *r)
 
 static void node_warn_of_local_network(struct node_process *r)
 {
+    struct mk_arena arena = {0};
+
     if (!mk_loop_lacked_local_route(r->loop) || mk_now(r->loop) < r->no_route_ns)
         return;
     r->no_route_ns = mk_now(r->loop) + MK_LOCAL_NETWORK_LOG_S * MK_S;
     io_log_warning(program_io(), "network", "there is no route to a host in the local network",
                    "if that machine is on, see " MK_LOCAL_NETWORK_SETTING);
+    (void)write_file(mk_files_beside(&arena, r->config, MK_STR(NOTICES_NO_ROUTE_FILE)),
+                     MK_BYTES("", 0), 0600, NULL);
+    mk_arena_done(&arena);
 }
 
 static void node_renew_tickets(struct node_process *r)
@@ -255,6 +274,8 @@ static int node_open(struct node_process *r, struct mk_fault *fault)
     }
     if (rv == 0)
         rv = mk_node_open(r->loop, &r->node, &o, fault);
+    if (rv == 0)
+        mk_node_on_notice(r->node, node_notice_cb, r);
     if (rv == MK_EINUSE) { /* the store knows no name of its directory */
         struct mk_fault why = *fault;
 
@@ -370,6 +391,11 @@ static bool node_has_lost_only_copy(struct node_process *r)
     return target_has(mk_files_beside(&r->arena, r->config, r->file.dir), MK_LOST_NOTE);
 }
 
+static void node_notice_end(struct node_process *r, const struct mk_fault *why)
+{
+    node_notice_cb(r, &(struct mk_notice){MK_NOTICE_ENDED, mk_fault_cause(why), why->text});
+}
+
 static int node_run(struct node_process *r)
 {
     struct mk_fault fault = {{0}};
@@ -389,6 +415,7 @@ static int node_run(struct node_process *r)
         node_say(r, "listening", "node %s listens on %.*s:%u", mk_peer_hex(&r->key.peer, hex),
                  (int)(strrchr(r->file.listen.p, ':') - r->file.listen.p), r->file.listen.p,
                  mk_node_port(r->node));
+        node_notice_cb(r, &(struct mk_notice){MK_NOTICE_LISTENING, MK_CAUSE_NONE, ""});
         if (r->file.http.p != NULL)
             node_say(r, "http", "operators' HTTP on port %u", mk_node_http_port(r->node));
         node_run_until_stopped(r);
@@ -398,6 +425,8 @@ static int node_run(struct node_process *r)
     }
     node_guard_close();
     node_close_all(r);
+    if (rv != 0 || r->failed.text[0] != '\0')
+        node_notice_end(r, rv != 0 ? &fault : &r->stopped);
     if (rv == 0 && r->failed.text[0] != '\0')
         return complain(STATUS_CHECK, "%s", r->failed.text);
     if (rv == 0)
@@ -433,7 +462,7 @@ static void node_parse(struct node_process *r, int argc, char **argv)
          "Replace each ticket file with a new ticket from its running issuer, after two thirds of "
          "its lifetime",
          .given = &r->renew_tickets},
-        {"rule-output", 0, NULL, "Log what WebAssembly rules print, for `up`",
+        {"rule-output", 0, NULL, "Log what WebAssembly rules print, and record notices, for `up`",
          .given = &rule_output, .hidden = true},
         {0},
     };
@@ -449,6 +478,8 @@ static void node_parse(struct node_process *r, int argc, char **argv)
     if (rule_output)
         rule_output_log();
     r->config = file_in_folder(w.v[0], "node.toml");
+    if (rule_output)
+        r->notices = mk_files_beside(&r->arena, r->config, MK_STR(NOTICES_FILE));
     if (target_kind_of(r->config) == TARGET_UNKNOWN)
         wrong_usage("%s has no node.toml; `coalition host configure` writes one", r->config);
     r->log_json = strcmp(format, "json") == 0;

@@ -18,8 +18,8 @@ static void node_guard_read_variable(uint32_t *io, const char *name)
     if (text == NULL || text[0] == '\0')
         return;
     if (mk_str_u64(&value, mk_str_of(text), COA_RULE_LIMIT_MAX) != 0 || value < COA_RULE_LIMIT_MIN)
-        exit(complain(STATUS_USAGE, "%s must be a whole number from %u to %u", name,
-                      COA_RULE_LIMIT_MIN, COA_RULE_LIMIT_MAX));
+        complain_exit(complain(STATUS_USAGE, "%s must be a whole number from %u to %u", name,
+                               COA_RULE_LIMIT_MIN, COA_RULE_LIMIT_MAX));
     *io = (uint32_t)value;
 }
 

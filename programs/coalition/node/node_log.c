@@ -112,8 +112,9 @@ void node_log_line(void *arg, const struct mk_log_line *line)
     node_log_flush();
 }
 
-static void log_complaint(const char *event, const char *text)
+static void log_complaint(const char *event, const char *text, enum mk_cause cause)
 {
+    (void)cause;
     if (out.json)
         log_put(&(struct mk_log_line){.event = event, .warning = true, .text = text});
     else

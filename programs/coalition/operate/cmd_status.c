@@ -31,10 +31,10 @@ struct status_input {
 
 static bool status_lacks_code; /* set by status_take_complaint() */
 
-static void status_take_complaint(const char *event, const char *text)
+static void status_take_complaint(const char *event, const char *text, enum mk_cause cause)
 {
-    (void)event;
-    status_lacks_code |= project_lacks_code(text);
+    (void)text;
+    status_lacks_code |= strcmp(event, "error") == 0 && cause == MK_CAUSE_UNKNOWN_CONTENT;
 }
 
 /* Can only the node's own program read its organism's file? That program is not run, because the

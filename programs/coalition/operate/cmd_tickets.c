@@ -352,7 +352,7 @@ static int tickets_ask_hosts(const struct tickets_input *in, const struct issuer
         /* A sole signer may be stopped, run release 0.3.0, or not belong to a society. */
         if (call.issuer.roster.epoch <= 1 &&
             (rv != MK_EREFUSED ||
-             (m.state.name.n == 0 && strstr(reterr->text, MEMBERSHIP_NEEDS_NO_TICKET) == NULL)))
+             (m.state.name.n == 0 && mk_cause_of(rv, reterr) != MK_CAUSE_INVALID)))
             rv = 0;
     }
     membership_call_done(&call);
@@ -381,7 +381,8 @@ static int tickets_take_files(struct revoke *r, const struct tickets_input *in,
         if (load_kept(&a, path, &ticket, &fault) != 0)
             status = complain(STATUS_USAGE, "%s", fault.text);
         else if (!mk_ticket_claims(&c, ticket))
-            status = complain(STATUS_USAGE, "%s: not a ticket of an issuer", path);
+            status =
+                complain(STATUS_USAGE, "%s: not a ticket of an issuer" TICKET_FILE_ADVICE, path);
         else if (!mk_id_eq(&c.iss, &i->ids.tickets_root))
             status = complain(STATUS_CHECK,
                               "nothing was revoked: %s is another issuer's ticket; give that "
@@ -424,7 +425,7 @@ static int tickets_revoke(const struct tickets_input *in, const struct issuer *i
         rv = tickets_ask_hosts(in, i, (struct membership_revocation){in->bearer, {r.jti, r.n_jti}},
                                &fault);
     /* Read replicas still refuse an earlier ticket once it is listed. */
-    if (rv == MK_EREFUSED && strstr(fault.text, MEMBERSHIP_HAS_NEWER_TICKETS) == NULL)
+    if (rv == MK_EREFUSED && mk_cause_of(rv, &fault) != MK_CAUSE_STALE)
         return complain(STATUS_CHECK, "nothing was revoked: %s", fault.text);
     if (path_exists(mk_files_beside(&a, in->file, MK_STR(MEMBERSHIP_STATE))))
         fputs("warning: a society's members get new tickets regularly; to end a membership, use "
@@ -545,7 +546,8 @@ static int tickets_show_bytes(const struct tickets_input *in, struct mk_bytes ti
     int status, rv = tickets_read(&s, ticket, &arena, &fault);
 
     if (rv != 0) {
-        status = complain(STATUS_USAGE, "%s: not a ticket of an issuer: %s", in->file, fault.text);
+        status = complain(STATUS_USAGE, "%s: not a ticket of an issuer: %s" TICKET_FILE_ADVICE,
+                          in->file, fault.text);
     } else {
         status = judging ? tickets_judged(in, &s, ticket, &fault) : 0;
         if (status == 0 && in->json)

@@ -154,8 +154,8 @@ static bool committee_is_passing(const struct committee_input *in, int rv,
                                  const struct mk_fault *why)
 {
     if (rv == MK_EREFUSED && (in->wait || in->timeout_given))
-        return strstr(why->text, MK_PHRASE_UNLINKED) != NULL ||
-               strstr(why->text, MK_PHRASE_REPLACING) != NULL;
+        return mk_cause_of(rv, why) == MK_CAUSE_MEMBER_UNLINKED ||
+               mk_cause_of(rv, why) == MK_CAUSE_CHANGE_UNDER_WAY;
     return rv == MK_ENOTLEADER;
 }
 

@@ -19,6 +19,7 @@ static int change_cmp_peers(const void *a, const void *b)
 int roster_change_apply(const struct roster_change *x, struct mk_peers *ret,
                         struct mk_peer room[2 * MK_ROSTER_MAX], const struct mk_roster *present)
 {
+    struct mk_fault same;
     size_t n = 0;
 
     for (size_t i = 0; i < x->remove.n; i++)
@@ -40,7 +41,8 @@ int roster_change_apply(const struct roster_change *x, struct mk_peers *ret,
     /* The leader would take this for a cancellation. */
     if (!x->cancel && x->add.n > 0 && x->takes == MK_TRUST_ALL && n == present->peers.n &&
         memcmp(room, present->peers.v, n * sizeof *room) == 0)
-        return complain_of(MK_EREFUSED, &(struct mk_fault){SAME_ROSTER});
+        return complain_of(mk_fault_for(&same, MK_EREFUSED, MK_CAUSE_SAME_ROSTER, SAME_ROSTER),
+                           &same);
     *ret = (struct mk_peers){room, n};
     return 0;
 }
@@ -165,7 +167,8 @@ int roster_change_refused(int rv, const struct mk_fault *why, const json_t *comp
 {
     const struct mk_tolerance t = owners_tolerance(component);
 
-    if (takes == MK_TRUST_ALL || t.rule == MK_TRUST_ALL || strstr(why->text, SAME_ROSTER) == NULL)
+    if (takes == MK_TRUST_ALL || t.rule == MK_TRUST_ALL ||
+        mk_cause_of(rv, why) != MK_CAUSE_SAME_ROSTER)
         return complain_of(rv, why);
     return complain(STATUS_CHECK,
                     "%zu of the %zu members must sign this, and the operator's key does not count; "
@@ -177,7 +180,7 @@ int roster_change_cancelled(int rv, const struct mk_fault *why)
 {
     if (rv == 0)
         return complain(STATUS_DONE, "the change is cancelled");
-    if (rv != MK_EREFUSED || strstr(why->text, SAME_ROSTER) == NULL)
+    if (rv != MK_EREFUSED || mk_cause_of(rv, why) != MK_CAUSE_SAME_ROSTER)
         return complain_of(rv, why);
     return complain(STATUS_CHECK,
                     "nothing was cancelled: no change is being prepared, or these keys "

@@ -68,7 +68,7 @@ bool project_was_named(void)
 void project_pin_children(void)
 {
     if (setenv(CHOSEN, project_origin() != NULL ? project_origin() : "1", 1) != 0)
-        exit(complain(STATUS_CHECK, "cannot set " CHOSEN ": %s", strerror(errno)));
+        complain_exit(complain(STATUS_CHECK, "cannot set " CHOSEN ": %s", strerror(errno)));
 }
 
 static bool switch_needs_code(const char *command)
@@ -121,7 +121,7 @@ static bool switch_give_host_modules(void)
 
     for (size_t i = 0; i < host_modules.n / sizeof *paths; i++) {
         if (code_give(paths[i]) != 0)
-            exit(STATUS_USAGE);
+            complain_exit(STATUS_USAGE);
     }
     return host_modules.n > 0;
 }
@@ -144,12 +144,6 @@ const struct cli_option *project_option(const char *command)
     if (mk_str_starts(mk_str_of(command), "host") && switch_needs_code(command))
         return &of_host;
     return is_client || switch_needs_code(command) ? &option : NULL;
-}
-
-bool project_lacks_code(const char *complaint)
-{
-    return !mk_str_starts(mk_str_of(complaint), "warning: ") &&
-           strstr(complaint, GENERATIONS_PHRASE_NO_CODE) != NULL;
 }
 
 const char *project_advice(void)
@@ -195,11 +189,12 @@ static void switch_execute(const char *file, const char *const *more)
                                           words_join(&arena, more, arguments));
 
     if (!path_exists(path))
-        exit(complain(STATUS_USAGE, "cannot run %s: %s; build it, or give its path with --program",
-                      file, strerror(errno)));
+        complain_exit(complain(STATUS_USAGE,
+                               "cannot run %s: %s; build it, or give its path with --program", file,
+                               strerror(errno)));
     project_pin_children();
     execvp(words[0], (char *const *)words);
-    exit(complain(STATUS_USAGE, "cannot run %s: %s", words[0], strerror(errno)));
+    complain_exit(complain(STATUS_USAGE, "cannot run %s: %s", words[0], strerror(errno)));
 }
 
 /* It only warns, since a script may extend its own search path. The current folder is taken off
@@ -297,12 +292,13 @@ static void switch_by_node_file(const char *command, const char *config)
         return;
     reason = switch_distrust(config, &st);
     if (reason != NULL)
-        exit(complain(STATUS_USAGE,
-                      "%s %s, so its `program` is not run; name one that you trust with --program",
-                      config, reason));
+        complain_exit(
+            complain(STATUS_USAGE,
+                     "%s %s, so its `program` is not run; name one that you trust with --program",
+                     config, reason));
     reason = project_missing(&arena, config);
     if (reason != NULL)
-        exit(complain(STATUS_USAGE, "%s", reason));
+        complain_exit(complain(STATUS_USAGE, "%s", reason));
     if (strcmp(command, "node") == 0)
         project_record_node(target_directory(config), program.words);
     switch_execute(mk_files_beside(&arena, config, mk_str_of(program.words[0])), program.words + 1);
@@ -322,7 +318,7 @@ static bool switch_node_lacks_code(const char *dir)
 {
     struct mk_fault why = {{0}};
     struct present p;
-    const bool lacks = present_read(&p, dir, &why) != 0 && project_lacks_code(why.text);
+    const bool lacks = mk_cause_of(present_read(&p, dir, &why), &why) == MK_CAUSE_UNKNOWN_CONTENT;
 
     present_done(&p);
     return lacks;
@@ -427,7 +423,7 @@ static void switch_to_service_user(const char *dir)
     const int status = host_is_service(dir) ? host_become_owner(HOST_DIR) : 0;
 
     if (status != 0)
-        exit(status);
+        complain_exit(status);
 }
 
 /** Does the command line name a WebAssembly module? Then no other program is needed. */
@@ -450,7 +446,7 @@ static bool switch_takes_module(const char *command, const struct words *w)
         wrong_usage("%s is a WebAssembly module; leave --program out", path);
     option_value = NULL;
     if (code_give(path) != 0)
-        exit(STATUS_USAGE);
+        complain_exit(STATUS_USAGE);
     if (strcmp(command, "handshake") == 0 || strcmp(command, "call") == 0)
         code_view_given_as_upgrade();
     return true;
@@ -472,10 +468,10 @@ static void switch_choose_engine(const char *config)
         return;
     reason = switch_distrust(config, &st);
     if (reason != NULL)
-        exit(complain(STATUS_USAGE,
-                      "%s %s, so its `wasmtime` is not loaded; remove that key, and "
-                      "set COALITION_WASMTIME",
-                      config, reason));
+        complain_exit(complain(STATUS_USAGE,
+                               "%s %s, so its `wasmtime` is not loaded; remove that key, and "
+                               "set COALITION_WASMTIME",
+                               config, reason));
     trusted_engine = host_absolute(&arena, mk_files_beside(&arena, config, mk_str_of(file.engine)));
     wasm_engine_set_library(trusted_engine);
 }

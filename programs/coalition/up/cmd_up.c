@@ -13,6 +13,7 @@
 #include "json_values.h"
 #include "target.h"
 
+#include <internal/cause.h>
 #include <internal/code.h>
 #include <mosaik/embed.h>
 
@@ -87,7 +88,7 @@ static int up_wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *ret
     unsigned patience_ms = up_patience_ms(u);
     uint64_t deadline = deadline_in(patience_ms);
     struct mk_fault slice = {{0}};
-    const char *why;
+    struct mk_fault why;
     int rv;
 
     do {
@@ -100,9 +101,11 @@ static int up_wait_bond(struct up *u, struct mk_bond *bond, struct mk_fault *ret
     } while (rv == MK_EUNREACHABLE && left_until(deadline) > 1 && !stopping);
     if (stopping || rv == 0)
         return 0;
-    why = strstr(slice.text, " ms: "); /* "not reachable within 200 ms": of the last slice */
-    return mk_fault(reterr, rv, "not ready within %u s: %s", patience_ms / 1000,
-                    why != NULL ? why + 5 : slice.text);
+    why = slice;
+    if (rv == MK_EUNREACHABLE) /* the slice's text names its own short timeout */
+        mk_bond_fault(bond, &why);
+    return mk_fault_from(reterr, rv, &why, "not ready within %u s: %s", patience_ms / 1000,
+                         why.text);
 }
 
 /** One card for each catalogue entry; a newer one that is there already stays. */

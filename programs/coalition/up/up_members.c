@@ -1,17 +1,17 @@
 /* up_members.c - the processes of `coalition up`, and reports on them. */
 #include "up.h"
+#include "notices.h"
 #include "self.h"
 #include "project.h"
 #include "rule_output.h"
 
-#include <internal/code.h>
-#include <internal/skips.h>
-#include <internal/description.h>
-#include <ctype.h>
+#include <internal/cause.h>
+
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -94,20 +94,16 @@ static void member_report_start(void *arg, struct child *c)
 
 static bool member_has_other_layout(const struct child *c)
 {
-    return strstr(c->reason, MK_PHRASE_OTHER_LAYOUT) != NULL;
+    return mk_fault_cause(&c->end) == MK_CAUSE_OTHER_LAYOUT;
 }
 
 /* A member that could not run the rule, for lack of memory say, gets another try. */
 static const char *member_start_failure(const struct child *c)
 {
-    const char *why = strstr(c->reason, "the rule start ");
-    const char *upgrade = strstr(c->reason, "the rule upgrade failed");
+    const enum mk_cause cause = mk_fault_cause(&c->end);
 
-    if (upgrade != NULL) /* it stops a member only where the committee cannot skip it */
-        return upgrade;
-    return why != NULL &&
-                   (c->same >= AGAIN || mk_str_starts(mk_str_of(why), "the rule start failed"))
-               ? why
+    return cause == MK_CAUSE_RULE_FAILED || (cause == MK_CAUSE_LIMIT && c->same >= AGAIN)
+               ? c->end.text
                : NULL;
 }
 
@@ -122,13 +118,12 @@ const char *up_start_failure(const struct up *u)
 
 static bool member_is_incompatible(const struct child *c)
 {
-    return member_has_other_layout(c) ||
-           strstr(c->reason, "the log was written by machine") != NULL;
+    return member_has_other_layout(c) || mk_fault_cause(&c->end) == MK_CAUSE_OTHER_MACHINE;
 }
 
 static bool member_has_edited_rule(const struct child *c)
 {
-    return strstr(c->reason, MK_PHRASE_SIGNED_OTHER) != NULL;
+    return mk_fault_cause(&c->end) == MK_CAUSE_CHANGED_RESULT;
 }
 
 bool up_data_is_incompatible(const struct up *u)
@@ -166,68 +161,23 @@ static const char *member_remedy(struct up *u, const struct child *c)
     return "it keeps failing for this reason; the others continue while they are a majority";
 }
 
-static void member_report_end(void *arg, struct child *c)
+/* All members have the same failure, so a repetition is not reported. */
+static void member_report_failure(struct up *u, const struct child *c, const struct mk_notice *n)
 {
-    struct up *u = arg;
-    const char *helps = c->same >= AGAIN || member_is_incompatible(c) || member_has_edited_rule(c)
-                            ? member_remedy(u, c)
-                            : "";
-    uint64_t again_ms = child_pause_ms(c);
-    json_t *e = up_event("ended");
+    const struct mk_id hash = mk_id_of_text(mk_str_of(n->text));
 
-    json_object_set_new(e, "member", json_string(c->name));
-    json_object_set_new(e, "status", json_integer(c->last_status));
-    json_object_set_new(e, "reason", json_string(c->reason));
-    json_object_set_new(e, "remedy", helps[0] != '\0' ? json_string(helps) : json_null());
-    json_object_set_new(e, "again_ms", json_integer((json_int_t)again_ms));
-    up_say(u, e, "ended      %-20s %s; started again in %.1f s (log: %s)%s%s", c->name, c->reason,
-           (double)again_ms / 1000, c->log_path, helps[0] != '\0' ? "\n           " : "", helps);
-}
-
-/* All members log the same failure, so a repetition is not reported. */
-static void member_report_failure(struct up *u, const struct child *c, const char *line)
-{
-    struct mk_str text = {strstr(line, " the rule "), 0};
-    struct mk_id hash;
-
-    if (text.p == NULL || strstr(text.p, " failed: ") == NULL)
-        return;
-    while (!iscntrl((unsigned char)text.p[text.n])) /* it may quote a sender's text */
-        text.n++;
-    hash = mk_id_of_text(text);
     if (mk_id_eq(&hash, &u->last_failure))
         return;
     u->last_failure = hash;
-    complain(STATUS_DONE, "warning:%.*s%s (log: %s)", (int)text.n, text.p,
-             strstr(text.p, " the rule timer ") == text.p ? "; that timer runs again in a minute"
-                                                          : "",
+    complain(STATUS_DONE, "warning: %s%s (log: %s)", n->text,
+             n->kind == MK_NOTICE_TIMER_FAILED ? "; that timer runs again in a minute" : "",
              c->log_path);
 }
 
-/* Every member logs this, so only the first is reported. A failed upgrade is reported elsewhere. */
-static void member_report_skip(struct up *u, const struct child *c, const char *line)
-{
-    const char *text = strstr(line, ": " MK_PHRASE_SKIPPED " rule ");
-
-    if (text != NULL && c == u->children.v && strstr(text, " failed: ") == NULL)
-        complain(STATUS_DONE, "warning%.*s", (int)strcspn(text, "\n"), text);
-}
-
-/* Every member logs this, so only the first is reported. */
-static void member_report_layout(struct up *u, const struct child *c, const char *line)
-{
-    const char *changed = strstr(line, MK_PHRASE_CHANGED_LAYOUT);
-    const char *text = changed != NULL ? changed : strstr(line, MK_PHRASE_LONG_LAYOUTS);
-
-    if (text != NULL && c == u->children.v && strstr(line, " the rule ") == NULL)
-        complain(STATUS_DONE, "warning: %.*s", (int)strcspn(text, "\n"), text);
-}
-
 /* All members run this program, so one report is enough. */
-static void member_report_downgrade(struct up *u, const struct child *c, const char *line)
+static void member_report_downgrade(struct up *u, const struct child *c)
 {
-    if (u->downgraded || strstr(line, MK_PHRASE_FAILED) == NULL ||
-        strstr(line, MK_PHRASE_KNOWS_REVISIONS) == NULL)
+    if (u->downgraded)
         return;
     u->downgraded = true;
     complain(STATUS_DONE,
@@ -236,9 +186,48 @@ static void member_report_downgrade(struct up *u, const struct child *c, const c
              c->name, c->log_path);
 }
 
-/* A member keeps running when it is removed, or when a rule fails. So its log is followed, which
- * costs the committee nothing. */
-static void member_follow_log(struct up *u, struct child *c)
+struct member_of_up {
+    struct up *up;
+    struct child *child;
+};
+
+static void member_take_notice(void *arg, const struct mk_notice *n)
+{
+    const struct member_of_up *m = arg;
+    struct up *u = m->up;
+    struct child *c = m->child;
+
+    switch (n->kind) {
+    case MK_NOTICE_RULE_FAILED:
+    case MK_NOTICE_TIMER_FAILED:
+        member_report_failure(u, c, n);
+        break;
+    case MK_NOTICE_SKIPPED:
+    case MK_NOTICE_LAYOUT:
+        if (c == u->children.v) /* every member gives these */
+            complain(STATUS_DONE, "warning: %s", n->text);
+        break;
+    case MK_NOTICE_OUTSIDE:
+        complain(STATUS_DONE,
+                 "warning: %s is not on the roster, and has no vote (log: %s). `up` starts the "
+                 "first members only; run a later one with `coalition node --join`",
+                 c->name, c->log_path);
+        break;
+    case MK_NOTICE_STOPPED:
+        if (n->cause == MK_CAUSE_RULE_FAILED)
+            member_report_failure(u, c, n);
+        if (n->cause == MK_CAUSE_LATER_REVISION)
+            member_report_downgrade(u, c);
+        break;
+    case MK_NOTICE_ENDED:
+        mk_fault_for(&c->ending, 0, n->cause, "%s", n->text);
+        break;
+    case MK_NOTICE_LISTENING:
+        break;
+    }
+}
+
+static void member_show_output(struct child *c)
 {
     FILE *log = fopen(c->log_path, "re");
     char *line = NULL;
@@ -251,20 +240,42 @@ static void member_follow_log(struct up *u, struct child *c)
     (void)fseeko(log, (off_t)c->log_read, SEEK_SET);
     while ((n = getline(&line, &size, log)) > 0 && line[n - 1] == '\n') {
         c->log_read += (uint64_t)n;
-        if (rule_output_show(c->name, line))
-            continue;
-        member_report_failure(u, c, line);
-        member_report_downgrade(u, c, line);
-        member_report_layout(u, c, line);
-        member_report_skip(u, c, line);
-        if (strstr(line, ": outside, term ") != NULL)
-            complain(STATUS_DONE,
-                     "warning: %s is not on the roster, and has no vote (log: %s). `up` starts the "
-                     "first members only; run a later one with `coalition node --join`",
-                     c->name, c->log_path);
+        (void)rule_output_show(c->name, line);
     }
     free(line);
     fclose(log);
+}
+
+/* A member keeps running when it is removed, or when a rule fails. So its files are followed, which
+ * costs the committee nothing. */
+static void member_follow(struct up *u, struct child *c)
+{
+    char path[PATH_MAX + 160];
+
+    snprintf(path, sizeof path, "%s/%s/" NOTICES_FILE, u->dir, c->name);
+    member_show_output(c);
+    (void)notices_read(path, &c->notices_read, member_take_notice, &(struct member_of_up){u, c});
+}
+
+static void member_report_end(void *arg, struct child *c)
+{
+    struct up *u = arg;
+    const char *helps = "";
+    uint64_t again_ms = child_pause_ms(c);
+    json_t *e = up_event("ended");
+
+    member_follow(u, c);
+    c->end = c->ending;
+    c->ending = (struct mk_fault){{0}};
+    if (c->same >= AGAIN || member_is_incompatible(c) || member_has_edited_rule(c))
+        helps = member_remedy(u, c);
+    json_object_set_new(e, "member", json_string(c->name));
+    json_object_set_new(e, "status", json_integer(c->last_status));
+    json_object_set_new(e, "reason", json_string(c->reason));
+    json_object_set_new(e, "remedy", helps[0] != '\0' ? json_string(helps) : json_null());
+    json_object_set_new(e, "again_ms", json_integer((json_int_t)again_ms));
+    up_say(u, e, "ended      %-20s %s; started again in %.1f s (log: %s)%s%s", c->name, c->reason,
+           (double)again_ms / 1000, c->log_path, helps[0] != '\0' ? "\n           " : "", helps);
 }
 
 void up_complain_ends(struct up *u)
@@ -274,7 +285,7 @@ void up_complain_ends(struct up *u)
         const struct child *c = &u->children.v[i];
 
         if (c->reason[0] != '\0')
-            complain(STATUS_CHECK, "%s ended: %s", c->name, c->reason);
+            complain_from(STATUS_CHECK, &c->end, "%s ended: %s", c->name, c->reason);
     }
 }
 
@@ -340,6 +351,7 @@ static int member_add_child(struct up *u, const char *node, const struct part *p
     const char *config = up_node_file(u, node, "node.toml");
     char http[32] = "";
     struct child *c = NULL;
+    struct stat notices;
 
     for (unsigned i = 0; i < u->children.n; i++) {
         if (strcmp(member_argument(&u->children.v[i], ARG_CONFIG), config) == 0)
@@ -350,6 +362,8 @@ static int member_add_child(struct up *u, const char *node, const struct part *p
     if (c == NULL)
         c = children_add(&u->children, node, up_node_file(u, node, "log"),
                          member_command(u, config, http));
+    if (stat(up_node_file(u, node, NOTICES_FILE), &notices) == 0) /* those of earlier runs */
+        c->notices_read = (uint64_t)notices.st_size;
     c->keep_stdin |= p != NULL && p->source != NULL && strcmp(p->source, "-") == 0;
     return project_update_node_file(config);
 }
@@ -373,5 +387,5 @@ void up_tend(struct up *u)
     up_renew_tickets(u);
     children_tend(&u->children, member_report_end, member_report_start, u);
     for (unsigned i = 0; i < u->children.n; i++)
-        member_follow_log(u, &u->children.v[i]);
+        member_follow(u, &u->children.v[i]);
 }

@@ -6,6 +6,7 @@
 #include "state/revision.h"
 
 #include <internal/description.h>
+#include <mosaik/cause.h>
 
 #define FACT_LAYOUTS "layouts"
 
@@ -35,7 +36,9 @@ int mk_described_check(const struct mk_store_group *disk, const struct mk_machin
         mk_buf_put(warnings, lines.p, lines.n);
     mk_buf_done(&lines);
     mk_buf_done(&own);
-    return rv == 0 ? 0 : mk_fault_from(reterr, rv, &why, MK_PHRASE_OTHER_LAYOUT ": %s", why.text);
+    return rv == 0 ? 0
+                   : mk_fault_for(reterr, rv, MK_CAUSE_OTHER_LAYOUT,
+                                  "the stored data has another layout: %s", why.text);
 }
 
 bool mk_description_is_too_long(const struct mk_machine *m, struct mk_fault *ret_warning)
@@ -45,7 +48,7 @@ bool mk_description_is_too_long(const struct mk_machine *m, struct mk_fault *ret
 
     if (too_long)
         mk_fault(ret_warning, 0,
-                 MK_PHRASE_LONG_LAYOUTS
+                 "this program's layouts are too long to be stored"
                  " (%zu KiB, the limit is %u), so members may not notice when a later program "
                  "changes one; keep this program's handshake, and compare each later program with "
                  "`check organism FILE --against HANDSHAKE`",

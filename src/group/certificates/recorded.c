@@ -270,6 +270,7 @@ static void recorded_stop_for(struct mk_group *g, const char *place, const struc
             other, own ? "that ran before" : "that they run", mk_code_text(code, &x->code),
             own ? ", and change a rule only under a new revision" : "");
     mk_life_stop(g, why);
+    mk_life_set_cause(g, own ? MK_CAUSE_CHANGED_RESULT : MK_CAUSE_OTHER_RESULT);
 }
 
 bool mk_recorded_verify(struct mk_group *g, const struct mk_activity *now)

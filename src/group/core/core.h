@@ -4,6 +4,8 @@
 
 #include "group/parts/parts.h"
 
+#include <mosaik/cause.h>
+
 /* --- outbox.c --------------------------------------------------------------------------------- */
 
 /** false: over MK_OUTBOX_MAX, the conversation must be closed. */
@@ -131,6 +133,8 @@ void mk_life_halt(struct mk_group *g, const char *why);
 void mk_life_give_up(struct mk_group *g, int err, const char *what);
 /** The same, with this text alone. */
 void mk_life_stop(struct mk_group *g, const char *why);
+/** Names the cause of the failure that has just been recorded. */
+void mk_life_set_cause(struct mk_group *g, enum mk_cause cause);
 bool mk_life_has_given_up(const struct mk_group *g);
 /** This member stops: its disk failed, or its log and consensus contradict each other. */
 void mk_group_fail(struct mk_group *g, int err, const char *what);

@@ -46,6 +46,7 @@ static void life_explain(struct mk_group *g, int err, const char *what)
     if (err == MK_EIO && mk_store_status(g->store) != 0)
         err = mk_store_status(g->store);
     snprintf(g->life.failure, sizeof g->life.failure, "%s (%s)", what, mk_strerror(err));
+    g->life.cause = MK_CAUSE_NONE;
     mk_group_changed(g);
 }
 
@@ -73,6 +74,7 @@ void mk_life_halt(struct mk_group *g, const char *why)
 {
     mk_life_move(g, MK_GROUP_FAILED);
     snprintf(g->life.failure, sizeof g->life.failure, "%s", why);
+    g->life.cause = MK_CAUSE_NONE;
     mk_group_changed(g);
 }
 
@@ -80,4 +82,17 @@ void mk_life_stop(struct mk_group *g, const char *why)
 {
     mk_life_halt(g, why);
     g->life.given_up = true;
+}
+
+void mk_life_set_cause(struct mk_group *g, enum mk_cause cause)
+{
+    MK_ASSERT(g->life.state == MK_GROUP_FAILED);
+    if (cause != MK_CAUSE_NONE)
+        g->life.cause = cause;
+}
+
+const char *mk_group_failure(const struct mk_group *g, enum mk_cause *ret_cause)
+{
+    *ret_cause = g->life.cause;
+    return g->life.failure;
 }

@@ -6,6 +6,7 @@
 #include "group/parts/order.h"
 
 #include <internal/admission.h>
+#include <mosaik/cause.h>
 
 struct mk_conv;
 struct mk_coursing;
@@ -23,8 +24,9 @@ struct mk_outbox {
  * Also used by all. */
 struct mk_life_part {
     enum mk_group_state state;
-    char failure[240]; /* why, once it is MK_GROUP_FAILED */
-    bool given_up;     /* no removal can bring it back */
+    char failure[240];   /* why, once it is MK_GROUP_FAILED */
+    enum mk_cause cause; /* of that; MK_CAUSE_NONE if it has no name */
+    bool given_up;       /* no removal can bring it back */
 };
 
 /** The request for a turn, and who is notified afterwards.

@@ -27,6 +27,7 @@
 #include "state/runs.h"
 #include "store/snap_block.h"
 
+#include <internal/cause.h>
 #include <internal/code_hooks.h>
 #include <string.h>
 
@@ -354,6 +355,8 @@ static bool fetch_fill(struct mk_group *g, struct mk_bytes chunk)
         fetch_reject(g, lacks_code ? MK_ESTALE : MK_EMALFORMED, why.text);
     else
         mk_group_fail(g, MK_EMALFORMED, why.text);
+    if (g->life.state == MK_GROUP_FAILED)
+        mk_life_set_cause(g, mk_fault_cause(&why));
     return false;
 }
 

@@ -233,6 +233,17 @@ static void host_log_damage(struct mk_host *h, const struct mk_group_status *s)
     h->mended_logged = s->mended;
 }
 
+static void host_notice_state(struct mk_host *h, enum mk_group_state state)
+{
+    enum mk_cause cause;
+    const char *failure = mk_group_failure(h->group, &cause);
+
+    if (state == MK_GROUP_FAILED)
+        mk_host_notice(h, MK_NOTICE_STOPPED, cause, failure);
+    if (state == MK_GROUP_OUTSIDE)
+        mk_host_notice(h, MK_NOTICE_OUTSIDE, MK_CAUSE_NONE, "");
+}
+
 /** Roles as they change; refusals at most once in ten seconds, since anybody can cause one. */
 static void host_log_roles(struct mk_host *h, const struct mk_group_status *s)
 {
@@ -249,6 +260,8 @@ static void host_log_roles(struct mk_host *h, const struct mk_group_status *s)
                     "%s, term %llu, applied %llu%s%s", mk_group_state_name(s->state),
                     (unsigned long long)s->term, (unsigned long long)s->applied,
                     why[0] != '\0' ? ": " : "", why);
+    if (s->state != h->seen_state)
+        host_notice_state(h, s->state);
     h->seen_state = s->state;
     h->seen_term = s->term;
     for (unsigned i = 0; mk_group_refusal(h->group, i, &r); i++) {
@@ -307,6 +320,12 @@ static void host_log_warning(struct mk_host *h)
         mk_node_log(h->of, h, event, /* warning= */ true, "%s", text);
 }
 
+static void host_log_layout(struct mk_host *h, const struct mk_fault *warning)
+{
+    mk_node_log(h->of, h, "layout", /* warning= */ true, "%s", warning->text);
+    mk_host_notice(h, MK_NOTICE_LAYOUT, MK_CAUSE_NONE, warning->text);
+}
+
 static void host_log_layouts(struct mk_host *h)
 {
     struct mk_fault warning;
@@ -314,11 +333,11 @@ static void host_log_layouts(struct mk_host *h)
     for (struct mk_str rest = mk_str_of(mk_group_layout_warnings(h->group)); rest.n > 0;) {
         const struct mk_str line = mk_str_cut(&rest, '\n');
 
-        mk_node_log(h->of, h, "layout", /* warning= */ true, MK_PHRASE_CHANGED_LAYOUT "%.*s",
-                    (int)line.n, line.p);
+        mk_fault(&warning, 0, "a layout has changed: %.*s", (int)line.n, line.p);
+        host_log_layout(h, &warning);
     }
     if (mk_description_is_too_long(h->machine, &warning))
-        mk_node_log(h->of, h, "layout", /* warning= */ true, "%s", warning.text);
+        host_log_layout(h, &warning);
 }
 
 static void host_log_conflicts(struct mk_host *h)

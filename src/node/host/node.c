@@ -78,6 +78,20 @@ void mk_node_log(struct mk_node *n, const struct mk_host *h, const char *event, 
     mk_buf_done(&name);
 }
 
+void mk_node_on_notice(struct mk_node *n, void (*cb)(void *arg, const struct mk_notice *notice),
+                       void *arg)
+{
+    n->notice = cb;
+    n->notice_arg = arg;
+}
+
+void mk_host_notice(struct mk_host *h, enum mk_notice_kind kind, enum mk_cause cause,
+                    const char *text)
+{
+    if (h->of->notice != NULL)
+        h->of->notice(h->of->notice_arg, &(struct mk_notice){kind, cause, text});
+}
+
 /* One log for all: when it is dead, the components that do not know it yet are too. */
 /* Such an organism has no member yet, but will get one if the node goes on. */
 static bool node_awaits_code(const struct mk_node *n)

@@ -51,15 +51,29 @@ void mk_skips_put_status(json_t *o, const struct mk_host *h)
 /* --- the log ---------------------------------------------------------------------------------- */
 
 /* Takes run. */
-static void skips_log_run(struct mk_host *h, const char *before, json_t *run, const char *after)
+static void skips_log_run(struct mk_host *h, const char *before, json_t *run, const char *after,
+                          bool notice)
 {
     struct mk_buf text = {0};
 
+    mk_buf_printf(&text, "%s ", before);
     mk_run_text(&text, run);
-    mk_node_log(h->of, h, "skip", /* warning= */ true, "%s %s; %s", before, mk_buf_text(&text),
-                after);
+    mk_buf_printf(&text, "; %s", after);
+    mk_node_log(h->of, h, "skip", /* warning= */ true, "%s", mk_buf_text(&text));
+    if (notice)
+        mk_host_notice(h, MK_NOTICE_SKIPPED, MK_CAUSE_RULE_FAILED, mk_buf_text(&text));
     mk_buf_done(&text);
     json_decref(run);
+}
+
+/* The organism's driver gives notice of that, with the revision. */
+static bool skips_is_failed_upgrade(const struct mk_state *s, const struct mk_run_place *place)
+{
+    const struct mk_run_note *note = mk_state_note(s, place);
+    char rule[MK_RULE_NAME_MAX];
+
+    mk_run_place_rule(place, rule);
+    return note != NULL && note->cause == MK_RUN_HALT && strcmp(rule, "upgrade") == 0;
 }
 
 static void skips_log_doubt(struct mk_host *h, const struct mk_state *s)
@@ -75,7 +89,8 @@ static void skips_log_doubt(struct mk_host *h, const struct mk_state *s)
                                      last->undone};
     skips_log_run(h, "this member did not finish", mk_undecided_json(s, &d->place),
                   "it answers nothing until the committee has decided; if that lasts, run "
-                  "`coalition doctor`");
+                  "`coalition doctor`",
+                  /* notice= */ false);
 }
 
 static void skips_log_undone(struct mk_host *h)
@@ -106,7 +121,8 @@ void mk_skips_log(struct mk_host *h)
         if (skips_is_recent(h, &all.v[i])) {
             json_t *run = mk_skipped_json(s, &all.v[i]);
 
-            skips_log_run(h, MK_PHRASE_SKIPPED, run, mk_run_advice(run));
+            skips_log_run(h, "the committee skipped", run, mk_run_advice(run),
+                          !skips_is_failed_upgrade(s, &all.v[i].place));
         }
     }
     skips_log_doubt(h, s);

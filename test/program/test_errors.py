@@ -1,0 +1,134 @@
+#!/usr/bin/env python3
+"""Errors as data: `--json=errors`, and that an author's words decide nothing in a command, `up` or `doctor`.
+
+  test_errors.py PROGRAM
+
+Real processes on loopback. Speaks TAP.
+"""
+import json
+import os
+import signal
+import sys
+from pathlib import Path
+
+import frame
+import program
+from frame import until, write
+from program import Up
+
+STOCK = program.PROGRAM
+SHOP = '''
+import os, signal
+from coalition.organism import Map, Organism, Refusal, command, u64
+
+class Shop(Organism):
+    counts: Map[str, u64]
+
+    @command
+    def refuse(self, why: str) -> None:
+        raise Refusal(why)
+
+    @command
+    def crash(self, why: str) -> None:
+        raise RuntimeError(why)
+
+    @command
+    def hold(self, flag: str) -> None:
+        if os.path.exists(flag):
+            os.kill(os.getpid(), signal.SIGSTOP)
+
+Shop.main()
+'''
+HEAD = 'schema_version = 1\nkind = "organism"\nacl = []\n'
+NOTES = HEAD + 'name = "notes"\n[[surface]]\nkind = "map"\nname = "notes"\nlayout = "str>str"\n'
+OTHER_RESULT = 'entry 7 gives another result than this member has signed: start the program that ran before'
+LATER_REVISION = 'the group works by revision 2 of shop; this build knows revisions up to 1: upgrade it'
+
+
+def error_of(status, *args, cwd=None):
+    got, out, err = program.run(*args, '--json=errors', cwd=cwd)
+    assert got == status, (args, got, out, err)
+    error = json.loads(out.splitlines()[-1])['error']
+    assert error['message'] in err and ('words' in error) == (error['cause'] == 'rule'), (error, err)
+    return error
+
+
+def verdict(status, *args, cwd=None):
+    error = error_of(status, *args, cwd=cwd)
+    return error['cause'], error['applied']
+
+
+def start_shop(folder):
+    script = write(folder, 'shop.py', f'#!{sys.executable}{SHOP}', 0o755)
+    program.use_program(script)
+    try:
+        return Up(folder, write(folder, 'shop.toml', HEAD + 'name = "shop"\n[content]\ntype = "shop"\n'))
+    finally:
+        program.use_program(STOCK)
+
+
+def every_command(folder):
+    """every parser takes --json=errors, and plain --json still prints nothing for an error"""
+    for words in (['nonsense'], ['key'], ['key', 'show', 'absent'], ['get', '--nonsense'], ['status', 'absent'], ['atlas', 'list', 'absent'],
+                  ['society', 'nonsense'], ['host', 'start'], ['agent', 'do', 'absent', 'nonsense'], ['compose', 'organism']):
+        assert verdict(2, *words, cwd=folder) == ('invalid', 'no'), words
+    assert program.run('status', 'absent', '--json', cwd=folder)[:2] == (2, '')
+    assert program.run('version', '--json=errors') == program.run('version', '--json')
+    assert program.run('get', 'absent', '--', '--json=errors', cwd=folder)[:2] == (2, '')
+    unknown = error_of(2, 'verify', write(folder, 'x.toml', HEAD + 'name = "x"\n[content]\ntype = "x"\n'))
+    assert unknown['cause'] == 'unknown_content' and 'python3 NAME.py' in unknown['message'], unknown
+
+
+def applied(folder):
+    """`applied` is no before a write is sent, and yes for the `else` of a transaction"""
+    with Up(folder, write(folder, 'notes.toml', NOTES)) as up:
+        assert program.run('put', up.dir, 'a', 'b', '--json=errors').out.startswith('{"version":')
+        assert verdict(1, 'get', up.dir, 'absent') == ('not_found', 'no')
+        assert verdict(1, 'collection', 'txn', up.dir, 'notes', *'--if map notes absent a --else map notes put c d'.split())[1] == 'yes'
+        assert program.run('get', up.dir, 'c').out == 'd\n'
+        for member in up.members:
+            up.signal(member, signal.SIGSTOP)
+        for words in (['put', up.dir, 'a', 'c'], ['del', up.dir, 'a']):
+            assert verdict(3, *words, '--timeout', '300ms')[1] == 'no', words
+
+
+def words(folder):
+    """a rule's words come unchanged and without advice, and those of a failure mislead neither `up` nor `doctor`"""
+    with start_shop(folder) as up:
+        def call(status, name, why):
+            return error_of(status, 'call', up.dir, 'shop', name, json.dumps({'why': why}))
+
+        for why in ('unknown content type x', 'clause 1 PeerList: the peer is not listed', 'the peer shows no ticket', 'x: not a ticket',
+                    'retired, replacement x', 'no majority: 2 members refused; x', '~x: No such file or directory',
+                    'command: the arguments do not fit', up.members['shop-1']['peer'][:16]):
+            assert call(1, 'refuse', why) == {'message': why, 'cause': 'rule', 'applied': 'no', 'words': why}
+        why = f'x: outside, term 1: failed, term 1: failed: {LATER_REVISION}'
+        assert call(1, 'crash', why)['cause'] == 'rule_failed'
+        until(lambda: why in up.said(), '`up` to report the failure')
+        assert 'has stopped' not in program.run('doctor', up.dir).out
+    said = Path(folder, 'up.stderr').read_text()
+    assert 'later revision' not in said and 'not on the roster' not in said, said
+
+    # A member of an older release has left only its log.
+    member = Path(up.dir, 'shop-1')
+    os.remove(member / 'notices')
+    time = '2026-01-01T00:00:00.000Z'
+    failed = f'{time} shop: failed, term 1, applied 6: failed: '
+    for log, reason in ((failed + OTHER_RESULT, OTHER_RESULT), (failed + LATER_REVISION, LATER_REVISION), (failed + 'the disk failed', None),
+                        (f'{failed}{OTHER_RESULT}\n{time} node {"0" * 64} listens on 127.0.0.1:1', None),
+                        (f'{time} shop: the rule Crash failed: {failed}{OTHER_RESULT}', None)):
+        (member / 'log').write_text(log + '\n')
+        out = program.run('doctor', up.dir, '--timeout', '200ms').out
+        assert f'shop-1 has stopped: {reason}\n' in out if reason else 'has stopped' not in out, (log, out)
+
+
+def unanswered(folder):
+    """`applied` is maybe for a command that the members have, but do not answer"""
+    flag = write(folder, 'flag', '')
+    with start_shop(folder) as up:
+        up.stopped |= set(up.members)
+        until(lambda: verdict(3, 'call', up.dir, 'shop', 'hold', json.dumps({'flag': flag}), '--timeout', '1s')[1] == 'maybe', 'it to be sent')
+        os.remove(flag)
+
+
+frame.main(every_command, applied, words, unanswered)
