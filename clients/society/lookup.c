@@ -8,6 +8,7 @@
 #include <mosaik/crypto.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
+#include <internal/cause.h>
 
 #include <string.h>
 
@@ -156,7 +157,8 @@ int society_line_look_up(struct membership_call *call, struct membership *io,
         return rv;
     rv = lookup_ask_each(&l, io->loop, net, &q, timeout_ms);
     mk_network_why_not(net, &line->contacts.v->peer, why);
-    mk_fault(&call->fault, rv, "no host answered: %s", why[0] != '\0' ? why : "it is not ready");
+    mk_fault_for(&call->fault, rv, mk_network_cause(net, &line->contacts.v->peer),
+                 "no host answered: %s", why[0] != '\0' ? why : "it is not ready");
     io->charter = l.charter;
     io->pin = line->roster.some ? line->roster.v : MK_ZERO_ID;
     if (rv == 0)

@@ -78,6 +78,11 @@ struct mk_consumer;
 /** mk_consumer_why(), with its cause. */
 void mk_consumer_fault(const struct mk_consumer *c, struct mk_fault *ret);
 
+struct mk_network;
+struct mk_peer;
+/** The cause of mk_network_why_not(), such as a refused certificate; mostly MK_CAUSE_NONE. */
+enum mk_cause mk_network_cause(struct mk_network *n, const struct mk_peer *peer);
+
 struct mk_bond;
 /** The text of mk_bond_status(), with its cause. It is empty while the bond is ready. */
 void mk_bond_fault(const struct mk_bond *b, struct mk_fault *ret);

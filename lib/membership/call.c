@@ -140,22 +140,25 @@ static int call_explain(struct membership_poll *p)
     struct membership_call *c = p->call;
     const struct mk_roster *roster = &c->issuer.roster;
     char why[MK_FAULT_MAX] = "";
+    enum mk_cause cause = MK_CAUSE_NONE;
     size_t replied = 0;
 
     for (const struct call_host *h = p->hosts; h < p->hosts + p->n; h++) {
         if (!mk_roster_has(roster, &h->peer))
             continue;
         replied += h->replied;
-        if (!h->replied && why[0] == '\0' && !mk_peer_eq(&h->peer, mk_network_peer(p->net)))
+        if (!h->replied && why[0] == '\0' && !mk_peer_eq(&h->peer, mk_network_peer(p->net))) {
             mk_network_why_not(p->net, &h->peer, why);
+            cause = mk_network_cause(p->net, &h->peer);
+        }
     }
     if (roster->peers.n == 1)
-        return mk_fault(&c->fault, why[0] != '\0' ? MK_EUNREACHABLE : MK_ENOMAJORITY,
-                        "the society's host did not answer in time: %s",
-                        why[0] != '\0' ? why : "it is not ready");
-    return mk_fault(&c->fault, replied == 0 ? MK_EUNREACHABLE : MK_ENOMAJORITY,
-                    "no majority of the %zu hosts agreed in time: %zu answered%s%s",
-                    roster->peers.n, replied, why[0] != '\0' ? "; " : "", why);
+        return mk_fault_for(&c->fault, why[0] != '\0' ? MK_EUNREACHABLE : MK_ENOMAJORITY, cause,
+                            "the society's host did not answer in time: %s",
+                            why[0] != '\0' ? why : "it is not ready");
+    return mk_fault_for(&c->fault, replied == 0 ? MK_EUNREACHABLE : MK_ENOMAJORITY, cause,
+                        "no majority of the %zu hosts agreed in time: %zu answered%s%s",
+                        roster->peers.n, replied, why[0] != '\0' ? "; " : "", why);
 }
 
 /* A verifier without the member list checks only the founder's signature, so a member prefers it to

@@ -11,6 +11,7 @@
 #include <coalition/service.h>
 #include <mosaik/describe.h>
 #include <mosaik/text.h>
+#include <internal/cause.h>
 
 #include <string.h>
 
@@ -86,13 +87,16 @@ static void fetch_explain(struct wanted *w)
     const struct mk_str label = w->reference.label;
     const struct mk_fault last = w->fault;
     struct mk_bond_status bond;
+    struct mk_fault why;
 
     mk_bond_status(w->bond, &bond);
+    mk_bond_fault(w->bond, &why);
     if (bond.state == MK_BOND_FAILED)
-        w->status = mk_fault(&w->fault, MK_EREFUSED, "%s", bond.text);
+        w->status = mk_fault_from(&w->fault, MK_EREFUSED, &why, "%s", bond.text);
     else if (w->failures == 0)
-        w->status = mk_fault(&w->fault, MK_EUNREACHABLE, "%.*s: not reachable within %u ms: %s",
-                             (int)label.n, label.p, w->how->timeout_ms, bond.text);
+        w->status =
+            mk_fault_from(&w->fault, MK_EUNREACHABLE, &why, "%.*s: not reachable within %u ms: %s",
+                          (int)label.n, label.p, w->how->timeout_ms, bond.text);
     else
         w->status =
             mk_fault_from(&w->fault, MK_ENOTFOUND, &last,

@@ -62,6 +62,7 @@ static void contact_undial(struct mk_discovery *d, struct mk_contact *c)
     if (!c->dialing)
         return;
     c->last_close = c->dial.last_close;
+    c->last_cause = c->dial.last_cause;
     memcpy(c->last_detail, c->dial.last_detail, sizeof c->last_detail);
     mk_net_undial(&c->dial);
     c->dialing = false;
@@ -201,6 +202,7 @@ void mk_contacts_link_down(struct mk_discovery *d, const struct mk_peer *peer, u
         c->linked_ns = 0;
         c->since_ns = mk_now(d->env);
         c->last_close = close;
+        c->last_cause = MK_CAUSE_NONE;
         snprintf(c->last_detail, sizeof c->last_detail, "%s", detail != NULL ? detail : "");
     }
     mk_discovery_poke(d);
@@ -508,6 +510,15 @@ void mk_discovery_unwant(struct mk_discovery *d, const struct mk_peer *peer)
     c->wants--;
     c->since_ns = mk_now(d->env);
     mk_discovery_poke(d);
+}
+
+enum mk_cause mk_discovery_cause(struct mk_discovery *d, const struct mk_peer *peer)
+{
+    const struct mk_contact *c = mk_contacts_find(d, peer);
+
+    if (c == NULL || mk_net_link(d->net, peer) != NULL)
+        return MK_CAUSE_NONE;
+    return c->dialing && c->dial.last_close != 0 ? c->dial.last_cause : c->last_cause;
 }
 
 void mk_discovery_diagnose(struct mk_discovery *d, const struct mk_peer *peer, unsigned *ret_close,

@@ -163,6 +163,7 @@ struct mk_contact {
     uint64_t next_ns;  /* of a hint or anchor: when to try again */
     struct mk_dial dial;
     unsigned last_close; /* of the dial before */
+    enum mk_cause last_cause;
     char last_detail[MK_REASON_MAX];
 };
 

@@ -18,6 +18,7 @@
 #include <mosaik/id.h>
 #include <mosaik/input.h> /* mk_input_open() and its like belong to the seam too */
 #include <mosaik/world.h> /* time, timers, tasks, entropy, slow work */
+#include <mosaik/cause.h>
 
 /** A simulated node crashed: nothing calls back any more, requests in flight included, so
  * code that would wait for a callback before freeing memory must free it now. Never in the real
@@ -204,8 +205,9 @@ struct mk_connect {
     const struct mk_peer *self;
     struct mk_env *env;
     void *impl;
-    bool proxied;  /* it goes through a proxy (proxy.h), ... */
-    char why[192]; /* ... which is why it failed; else "" */
+    bool proxied;        /* it goes through a proxy (proxy.h), ... */
+    char why[192];       /* ... which is why it failed; else "" */
+    enum mk_cause cause; /* of a WebSocket's failure, if it has one; the caller clears it */
 };
 /** 0 and later cb; MK_EINVALID for an address that is none. The real env gives up
  * after 20 s for a name, and 5 s after it has tried the last address. */

@@ -6,6 +6,7 @@
 #include "http/ws_stream.h"
 #include <internal/reach.h>
 #include <internal/websocket.h>
+#include <internal/cause.h>
 #include <stdio.h>
 
 #define WS_HANDSHAKE_NS (10 * MK_S)
@@ -135,6 +136,7 @@ static void ws_answer_request(struct ws *w, const char *failure)
         return;
     }
     snprintf(c->why, sizeof c->why, "%.191s", failure);
+    c->cause = mk_fault_cause(&w->why);
     ws_release(w);
     c->cb(c, NULL, MK_EUNREACHABLE);
 }

@@ -150,7 +150,7 @@ static void dial_back_off(struct net_route *r)
     r->backoff_ms = (unsigned)mk_min(2 * (uint64_t)r->backoff_ms, DIAL_RELAYED_MAX_MS);
 }
 
-static void dial_note(struct net_dialer *d, unsigned close, const char *detail)
+static void dial_note(struct net_dialer *d, unsigned close, enum mk_cause cause, const char *detail)
 {
     struct mk_fault all;
 
@@ -158,6 +158,7 @@ static void dial_note(struct net_dialer *d, unsigned close, const char *detail)
         return;
     mk_fault(&all, 0, "%s%s%s", detail, d->refusal[0] != '\0' ? "; " : "", d->refusal);
     d->pub->last_close = close;
+    d->pub->last_cause = cause;
     snprintf(d->pub->last_detail, sizeof d->pub->last_detail, "%.255s", all.text);
 }
 
@@ -177,7 +178,8 @@ static void dial_failed(struct net_route *r, unsigned close, const char *detail)
     struct net_dialer *d = r->dialer;
 
     if (r->address != NULL || !dial_direct_is_shaking_hands(d))
-        dial_note(d, close, detail);
+        dial_note(d, close, r->connect.cause, detail);
+    r->connect.cause = MK_CAUSE_NONE;
     dial_release_link(r);
     if (r->address == NULL) {
         d->relay_stagger_ns = 0;
@@ -349,6 +351,7 @@ void mk_dial_link_up(struct mk_net *net, struct mk_link *l)
             dial_retry_addresses(d);
         mk_dial_plan(d);
         d->pub->last_close = MK_CLOSE_NONE;
+        d->pub->last_cause = MK_CAUSE_NONE;
         d->pub->last_detail[0] = d->refusal[0] = '\0';
     }
     mk_dial_relays_offer(l);
@@ -366,7 +369,7 @@ static void dial_again(struct net_dialer *d, const struct mk_link *l)
         mk_dial_plan(d);
         return;
     }
-    dial_note(d, l->close, l->detail);
+    dial_note(d, l->close, MK_CAUSE_NONE, l->detail);
     mk_list_each_of (struct net_route, r, &d->addresses, node) {
         if (!dial_is_busy(r))
             dial_back_off(r);

@@ -156,6 +156,7 @@ struct mk_dial {
     void *impl;
     /* For diagnosis: how the last attempt ended. */
     unsigned last_close;
+    enum mk_cause last_cause; /* where that says more than the close */
     char last_detail[MK_REASON_MAX];
 };
 /** address "host:port", copied. The peer's certificate must show exactly `peer`. */

@@ -2,6 +2,7 @@
  * peer, and the rule by tags for streams. */
 #include "node/client/interrupt.h"
 #include <mosaik/stream.h>
+#include <internal/cause.h>
 
 #include <stdio.h>
 
@@ -80,6 +81,11 @@ int mk_network_sync_wait(struct mk_network *n, struct mk_str peer, uint32_t time
     if (q.wait.status != 0 && reterr != NULL)
         *reterr = q.wait.fault;
     return q.wait.status;
+}
+
+enum mk_cause mk_network_cause(struct mk_network *n, const struct mk_peer *peer)
+{
+    return mk_discovery_cause(n->discovery, peer);
 }
 
 void mk_network_why_not(struct mk_network *n, const struct mk_peer *peer, char ret[MK_FAULT_MAX])
