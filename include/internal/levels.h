@@ -21,8 +21,8 @@
  *      machine, for a large state, for many sessions, or for Simplex.
  *      So all others can still admit a member of release 0.5.0, or go back to it
  *   8  a collection's older commits are no replicated state, so each member can free them; a writer
- *      can cancel a signed command. A group enters it for the same reasons as level 7, or when a
- *      node needs that memory */
+ *      can cancel a signed command; a stored refusal has its cause, and links give that of a close.
+ *      A group enters it for the same reasons as level 7, or when a node needs that memory */
 #ifndef INTERNAL_LEVELS_H
 #define INTERNAL_LEVELS_H
 

@@ -10,6 +10,7 @@
 #include "tickets/times.h"
 
 #include <internal/transfer.h>
+#include <mosaik/cause.h>
 #include <mosaik/text.h>
 
 #define SIGNERS 3u
@@ -186,6 +187,8 @@ static struct mk_bytes ask(unsigned who, struct mk_transfer_request r, const cha
     rv = mk_transfer_result(call, &out, &fault);
     mk_transfer_free(call);
     expect(rv, &fault, refusal);
+    if (refusal != NULL && strcmp(refusal, "not listed") == 0)
+        assert_int_equal(mk_cause_of(rv, &fault), MK_CAUSE_NOT_LISTED);
     return mk_str_bytes(mk_arena_keep(&t.arena, &out));
 }
 

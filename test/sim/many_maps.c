@@ -42,7 +42,7 @@ static int many_maps_apply_put(struct mk_apply *a, const uint64_t w[WORDS])
     }
     if (added > room.left) {
         mk_apply_room_refusal(a, &room, rule);
-        return mk_refuse(a, "%s", rule);
+        return mk_refuse_for(a, MK_CAUSE_NO_ROOM, "%s", rule);
     }
     memcpy(value, &stamp, sizeof stamp);
     for (uint64_t key = w[WORD_FIRST]; key < w[WORD_FIRST] + w[WORD_COUNT]; key++)

@@ -107,6 +107,10 @@ test('scenario_refusals',
   executable('scenario_refusals', 'scenario_refusals.c', 'issuer_bed.c', 'outsider.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_exec_accept'),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+test('scenario_causes',
+  executable('scenario_causes', 'scenario_causes.c', 'issuer_bed.c', 'outsider.c', include_directories: inc,
+             dependencies: [mosaik_dep, sim_dep, cmocka_dep]),
+  protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 test('scenario_writer_time',
   executable('scenario_writer_time', 'scenario_writer_time.c', include_directories: inc, link_with: readers_lib,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: '-Wl,--wrap=mk_conv_sendv,--wrap=mk_write_sign'),

@@ -9,7 +9,7 @@ static void said(struct mk_client_report *report, const struct mk_peer *peer, un
     struct outsider *x = mk_container_of(report, struct outsider, report);
 
     (void)peer;
-    snprintf(x->said, sizeof x->said, "%s: %s", mk_close_name(close), why->text);
+    snprintf(x->said, sizeof x->said, "%s: %.255s", mk_close_name(close), why->text);
 }
 
 struct outsider *outsider_with_key(struct cluster *c, const struct mk_key *key, struct issuer *o,
@@ -82,6 +82,7 @@ void outsider_call_cb(struct mk_call *call, int status, const struct mk_outcome 
     x->ended = true;
     x->status = status;
     snprintf(x->text, sizeof x->text, "%s", fault != NULL ? fault->text : "");
+    x->fault = fault != NULL ? *fault : (struct mk_fault){""};
 }
 
 bool outsider_has_ended(void *arg)
@@ -133,6 +134,7 @@ static void on_failed(struct mk_follow *f, int status, const struct mk_fault *fa
     struct outsider *x = mk_follow_owner(f);
 
     x->failed = status;
+    x->fault = *fault;
     snprintf(x->text, sizeof x->text, "%s", fault->text);
 }
 

@@ -25,6 +25,7 @@ struct outsider {
     bool ended, snapshot;
     int status, failed;
     char text[MK_FAULT_MAX], said[300];
+    struct mk_fault fault; /* whose text that is */
 };
 
 /** exp_s 0: it has no ticket, and o may be NULL. One outsider at a time. */

@@ -17,7 +17,7 @@ static void said(struct mk_client_report *report, const struct mk_peer *peer, un
     struct reader *r = mk_container_of(report, struct reader, report);
 
     (void)peer;
-    snprintf(r->said[r->n_said++ % 8], sizeof r->said[0], "%s: %s", mk_close_name(close),
+    snprintf(r->said[r->n_said++ % 8], sizeof r->said[0], "%s: %.255s", mk_close_name(close),
              why->text);
 }
 

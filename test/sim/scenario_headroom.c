@@ -28,7 +28,7 @@ static int apply_more(struct mk_machine *m, struct mk_apply *a, struct mk_bytes 
     char rule[MK_RULE_MAX];
 
     if (mk_bytes_eq(command, MK_BYTES("grow", 4)))
-        return mk_apply_lacks_room(a, rule) ? mk_refuse(a, "%s", rule) : 0;
+        return mk_apply_lacks_room(a, rule) ? mk_refuse_for(a, MK_CAUSE_NO_ROOM, "%s", rule) : 0;
     if (mk_bytes_eq(command, MK_BYTES("lean", 4))) {
         mk_apply_save_memory(a);
         return 0;

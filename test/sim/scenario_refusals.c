@@ -12,6 +12,7 @@
 #include "state/cancellations.h"
 #include "state/writes.h"
 
+#include <internal/cause.h>
 #include <mosaik/values.h>
 
 #define LIAR 0U
@@ -149,6 +150,11 @@ static void start(const char *command, enum mk_want want)
                      0);
 }
 
+static bool says(const char *part)
+{
+    return strstr(bed.x->text, part) != NULL;
+}
+
 static int finish(void)
 {
     while (!bed.x->ended) {
@@ -156,6 +162,9 @@ static int finish(void)
             log_input(mk_buf_bytes(&bed.kept));
         world_run(bed.c->w, 1);
     }
+    if (bed.x->status != 0) /* the text and the effect agree in every case of this file */
+        assert_int_equal(mk_effect_of(bed.x->status, &bed.x->fault),
+                         says(UNKNOWN) || says(UNCANCELLED) ? MK_EFFECT_UNKNOWN : MK_EFFECT_NONE);
     return bed.x->status;
 }
 
@@ -173,11 +182,6 @@ static uint64_t count(void)
         log_input(mk_buf_bytes(&bed.kept));
     world_run(bed.c->w, 2000);
     return mk_group_surfaces(cluster_group(bed.c, 1))->v[CLUSTER_TICKS].index;
-}
-
-static bool says(const char *part)
-{
-    return strstr(bed.x->text, part) != NULL;
 }
 
 static void run_until(uint64_t ms)

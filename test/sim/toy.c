@@ -107,9 +107,12 @@ static int toy_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes c
 {
     struct toy *t = (struct toy *)m;
     struct mk_buf item = {0};
+    struct mk_str words = mk_bytes_str(command);
     struct words w;
     char text[32];
 
+    if (mk_str_skip(&words, "refuse "))
+        return mk_refuse(a, "%.*s", (int)words.n, words.p);
     split(&w, command);
     if ((strcmp(w.v[0], "set") == 0 && w.n == 3) || (strcmp(w.v[0], "remove") == 0 && w.n == 2))
         return toy_map(a, &w);

@@ -8,7 +8,8 @@ static void reader_said(struct mk_client_report *report, const struct mk_peer *p
 
     for (unsigned i = 0; i < BED_MEMBERS; i++)
         r->said_of[i] += mk_peer_eq(peer, &r->bed->peers[i]);
-    snprintf(r->said[r->said_n % 16], sizeof r->said[0], "%s: %s", mk_close_name(close), why->text);
+    snprintf(r->said[r->said_n % 16], sizeof r->said[0], "%s: %.255s", mk_close_name(close),
+             why->text);
     r->said_n++;
 }
 

@@ -166,6 +166,43 @@ static void test_only_the_exact_forms_of_an_older_peer_count(void **state)
     assert_true(mk_fault_is_carried(&f));
 }
 
+static void test_a_suffix_is_never_cut(void **state)
+{
+    static const char suffix[] = "; unknown whether it was committed";
+    struct mk_fault f;
+
+    (void)state;
+    for (int n = 340; n < (int)MK_FAULT_MAX; n++) {
+        mk_fault_for(&f, MK_ETIMEDOUT, MK_CAUSE_NO_TICKET, "%*s\xc3\xa9", n, "");
+        mk_fault_add_suffix(&f, suffix);
+        mk_fault_set_effect(&f, MK_EFFECT_UNKNOWN);
+        assert_string_equal(f.text + strlen(f.text) - strlen(suffix), suffix);
+        assert_int_equal(mk_fault_cause(&f), MK_CAUSE_NO_TICKET);
+    }
+}
+
+static void test_a_peer_cannot_claim_every_cause(void **state)
+{
+    const struct mk_cause_tag rollback = MK_TAG_OF(ROLLBACK), rule = MK_TAG_OF(RULE);
+    struct mk_fault f;
+
+    (void)state;
+    mk_fault_received(&f, MK_ESTALE, MK_OLDER_OUTCOME, MK_STR("x"), MK_BYTES(rollback.b, 2));
+    assert_int_equal(mk_fault_cause(&f), MK_CAUSE_NONE);
+    mk_fault_received(&f, MK_EREFUSED, MK_OLDER_RUNTIME, MK_STR("x"), MK_BYTES(rule.b, 2));
+    assert_int_equal(mk_cause_of(MK_EREFUSED, &f), MK_CAUSE_REFUSED);
+}
+
+static void test_an_older_member_asks_for_signatures(void **state)
+{
+    struct mk_fault f;
+
+    (void)state;
+    mk_fault_from_older(&f, MK_EREFUSED, MK_OLDER_OUTCOME,
+                        MK_STR("this committee takes only signed commands: add its `trust` line"));
+    assert_int_equal(mk_fault_cause(&f), MK_CAUSE_UNSIGNED);
+}
+
 static void test_each_cause_has_its_own_name(void **state)
 {
     static const enum mk_cause all[] = {
@@ -196,6 +233,9 @@ int main(void)
         cmocka_unit_test(test_a_timeout_that_quotes_a_refusal_may_be_applied),
         cmocka_unit_test(test_a_stated_cause_outranks_the_text),
         cmocka_unit_test(test_only_the_exact_forms_of_an_older_peer_count),
+        cmocka_unit_test(test_a_suffix_is_never_cut),
+        cmocka_unit_test(test_a_peer_cannot_claim_every_cause),
+        cmocka_unit_test(test_an_older_member_asks_for_signatures),
         cmocka_unit_test(test_each_cause_has_its_own_name),
     };
 

@@ -3,6 +3,8 @@
 #include "net/net_int.h"
 #include "node_bed.h"
 
+#include <mosaik/cause.h>
+
 #include <arpa/inet.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -168,6 +170,8 @@ static void test_a_member_of_another_deployment(void **state)
         assert_non_null(strstr(fault.text, "not run by any member that can be reached"));
         assert_non_null(strstr(fault.text, "the peer runs another deployment"));
         assert_non_null(strstr(fault.text, "nor another one of this component"));
+        assert_int_equal(mk_cause_of(MK_EUNREACHABLE, &fault), MK_CAUSE_NOT_RUN);
+        assert_int_equal(mk_effect_of(MK_EUNREACHABLE, &fault), MK_EFFECT_NONE);
     }
     mk_bond_status(bond, &st);
     assert_int_equal(st.state, MK_BOND_CONNECTING);

@@ -3,6 +3,7 @@
 #include "stream_bed.h"
 
 #include "node/network.h"
+#include <internal/cause.h>
 #include <mosaik/issuers.h>
 #include <mosaik/wallet.h>
 #include <stdio.h>
@@ -29,6 +30,7 @@ static void test_producer_refuses_by_clause(void **state)
     struct mk_acl_composition acl;
     struct mk_acl_clause clauses[2];
     struct bed_taker *in, *out;
+    struct mk_fault why;
 
     (void)state;
     acl_of(&acl, clauses, &b->peers[1].key.peer);
@@ -39,6 +41,8 @@ static void test_producer_refuses_by_clause(void **state)
     bed_until_not(out);
     assert_int_equal(out->close, 12 /* MK_CLOSE_REFUSED */);
     assert_string_equal(out->detail, "clause 0 PeerList: the peer is not listed");
+    mk_consumer_fault(out->c, &why);
+    assert_int_equal(mk_fault_cause(&why), MK_CAUSE_NOT_LISTED);
     bed_until_last(in, bed_send(b, 0, 10, ITEM));
     world_run(b->w, 30000);
     assert_int_equal(out->n_items, 0);
