@@ -521,6 +521,13 @@ enum mk_cause mk_discovery_cause(struct mk_discovery *d, const struct mk_peer *p
     return c->dialing && c->dial.last_close != 0 ? c->dial.last_cause : c->last_cause;
 }
 
+struct mk_id mk_discovery_proxy_failure(struct mk_discovery *d, const struct mk_peer *peer)
+{
+    const struct mk_contact *c = mk_contacts_find(d, peer);
+
+    return c != NULL && c->dialing ? mk_dial_proxy_failure(&c->dial) : MK_ZERO_ID;
+}
+
 void mk_discovery_diagnose(struct mk_discovery *d, const struct mk_peer *peer, unsigned *ret_close,
                            char ret_detail[MK_REASON_MAX])
 {

@@ -231,7 +231,9 @@ void mk_discovery_unwant(struct mk_discovery *d, const struct mk_peer *peer);
  * while it is under way, what it waits for. */
 void mk_discovery_diagnose(struct mk_discovery *d, const struct mk_peer *peer, unsigned *ret_close,
                            char ret_detail[MK_REASON_MAX]);
-/** The cause of that end, where it says more than the close code; else MK_CAUSE_NONE. */
+/** mk_dial_proxy_failure(), while that peer is being dialed. */
+struct mk_id mk_discovery_proxy_failure(struct mk_discovery *d, const struct mk_peer *peer);
+/** The cause of the last dial's end, where it says more than the close code; else MK_CAUSE_NONE. */
 enum mk_cause mk_discovery_cause(struct mk_discovery *d, const struct mk_peer *peer);
 
 /** Peers with a fresh entry, without us. */

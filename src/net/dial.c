@@ -150,6 +150,16 @@ static void dial_back_off(struct net_route *r)
     r->backoff_ms = (unsigned)mk_min(2 * (uint64_t)r->backoff_ms, DIAL_RELAYED_MAX_MS);
 }
 
+/* Without a proxy, only a web server gives a reason. */
+static struct mk_id dial_proxy_failure(const struct net_route *r)
+{
+    const struct mk_connect *c = &r->connect;
+
+    return c->why[0] != '\0' && (c->proxied || !mk_address_is_url(mk_str_of(r->address)))
+               ? mk_hash(mk_str_bytes(mk_str_of(c->why)))
+               : MK_ZERO_ID;
+}
+
 static void dial_note(struct net_dialer *d, unsigned close, enum mk_cause cause, const char *detail)
 {
     struct mk_fault all;
@@ -228,6 +238,7 @@ static void dial_connect_cb(struct mk_connect *c, struct mk_sock *s, int status)
     }
     snprintf(text, sizeof text, "no connection to %s%s%s", r->address,
              c->why[0] != '\0' ? ": " : "", c->why);
+    r->dialer->pub->proxy_failure = dial_proxy_failure(r);
     dial_failed(r, MK_CLOSE_UNREACHABLE, text);
     /* An attempt that met silence has waited already; a partition may end at any moment. */
     if (r->due_ns != UINT64_MAX)
@@ -500,6 +511,16 @@ void mk_net_strangers(struct mk_net *net, const struct mk_peer *dialed,
                 cb(arg, &r->stranger, r->address);
         }
     }
+}
+
+struct mk_id mk_dial_proxy_failure(const struct mk_dial *pub)
+{
+    const struct net_dialer *d = pub->impl;
+    const struct net_route *r = d != NULL ? dial_first_busy(&d->addresses) : NULL;
+
+    if (pub->last_close != MK_CLOSE_NONE)
+        return pub->last_close == MK_CLOSE_UNREACHABLE ? pub->proxy_failure : MK_ZERO_ID;
+    return r != NULL && r->connecting ? dial_proxy_failure(r) : MK_ZERO_ID;
 }
 
 bool mk_dial_waits(const struct mk_dial *pub, char ret[MK_REASON_MAX])

@@ -158,6 +158,7 @@ struct mk_dial {
     unsigned last_close;
     enum mk_cause last_cause; /* where that says more than the close */
     char last_detail[MK_REASON_MAX];
+    struct mk_id proxy_failure; /* a hash of the reason that a proxy gave for it; or zero */
 };
 /** address "host:port", copied. The peer's certificate must show exactly `peer`. */
 void mk_net_dial(struct mk_net *net, struct mk_dial *d, const struct mk_peer *peer,
@@ -169,6 +170,8 @@ void mk_dial_set_addresses(struct mk_dial *d, struct mk_bytes all);
 void mk_dial_use_relays(struct mk_dial *d, bool on);
 /** What the dial waits for: an address, or an attempt that is under way; false: neither. */
 bool mk_dial_waits(const struct mk_dial *d, char ret[MK_REASON_MAX]);
+/** That proxy_failure, also while the first attempt goes on without the proxy. */
+struct mk_id mk_dial_proxy_failure(const struct mk_dial *d);
 /** Somebody dials the peer, there is no link, and no attempt has ended yet: it may be up soon. */
 bool mk_net_first_dial(struct mk_net *net, const struct mk_peer *peer);
 /** Stops dialing; an existing link stays while conversations use it. */

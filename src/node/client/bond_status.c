@@ -12,7 +12,6 @@
 #include <mosaik/distance.h>
 
 #include <stdio.h>
-#include <string.h>
 
 #define BOND_RECORDS_MS 3000u /* for a linked peer to send the Deployments that it knows */
 
@@ -31,11 +30,16 @@ static bool bond_only_others_run(const struct mk_bond *b)
     return false;
 }
 
-/** Does this detail end with a failure of the proxy that `said` has already? */
-static bool bond_repeats_proxy(const char *said, const char *detail)
+/** Has a proxy kept the member at that place from us, for the same reason as an earlier one? */
+static bool bond_repeats_proxy(const struct mk_bond *b, size_t at)
 {
-    for (const char *p = detail; (p = strstr(p, ": ")) != NULL; p++) {
-        if (strstr(p, "proxy") != NULL && strstr(said, p) != NULL)
+    struct mk_discovery *d = b->network->discovery;
+    const struct mk_id failure = mk_discovery_proxy_failure(d, &b->members[at]);
+
+    for (size_t i = 0; i < at && !mk_id_is_zero(&failure); i++) {
+        const struct mk_id earlier = mk_discovery_proxy_failure(d, &b->members[i]);
+
+        if (mk_id_eq(&earlier, &failure))
             return true;
     }
     return false;
@@ -62,7 +66,7 @@ static void bond_explain_dials(const struct mk_bond *b, char *out, size_t cap)
             continue;
         mk_discovery_diagnose(b->network->discovery, p, &close, detail);
         why = mk_close_explain(close, detail);
-        if (bond_repeats_proxy(out, detail))
+        if (bond_repeats_proxy(b, i))
             mk_fault(&why, 0, "likewise");
         used += (size_t)snprintf(out + used, cap - used, "%s%.16s: %s",
                                  used > 0 && out[used - 1] != ' ' ? "; " : "", MK_HEX(p), why.text);
