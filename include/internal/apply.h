@@ -19,6 +19,7 @@ int mk_apply_refusal(const struct mk_apply *a, struct mk_fault *ret);
 void mk_apply_halt(struct mk_apply *a, const char *why);
 /** The same with a cause, as MK_NOTICE_STOPPED lists them (notice.h). */
 void mk_apply_halt_for(struct mk_apply *a, enum mk_cause cause, const char *why);
+void mk_apply_halt_with(struct mk_apply *a, const struct mk_fault *why);
 /** Asks for a snapshot that keeps no entries, so that nobody applies those so far again. */
 void mk_apply_compact(struct mk_apply *a);
 #define MK_ENTRY_OVERHEAD 200u /* bytes of memory that an entry costs besides its key and value */

@@ -22,9 +22,13 @@ bool mk_fault_is_gated(const struct mk_fault *f);
 
 /** Appends a short text that must not be lost. If necessary the text before it is cut. */
 void mk_fault_add_suffix(struct mk_fault *io, const char *suffix);
-/** Marks the part of the text that counts the members who refused. io must have a cause. */
-void mk_fault_mark_denial(struct mk_fault *io, size_t at, size_t n);
-/** Replaces that part, if there is one, by "access denied: member ". */
+/** Marks a part of the text, which mk_fault_from() keeps track of. io must have a cause. For
+ * MK_CAUSE_LACKS_CODE it is the module's hash, and otherwise the count of the members who refused.
+ */
+void mk_fault_mark(struct mk_fault *io, size_t at, size_t n);
+/** Empty if no part is marked. Lent from f. */
+struct mk_str mk_fault_marked(const struct mk_fault *f);
+/** Replaces such a count, if there is one, by "access denied: member ". */
 void mk_fault_reword_denial(struct mk_fault *io);
 
 /** What travels beside an error's text: its cause, and whether it is carried or gated. */
@@ -51,6 +55,10 @@ enum mk_older_source {
  * returns err. No other function may search an error's text (tools/check-messages). */
 int mk_fault_from_older(struct mk_fault *ret, int err, enum mk_older_source source,
                         struct mk_str text);
+/** What follows "needs the WebAssembly module " in an older status, or in a stored note of a run,
+ * whose format has no cause. NULL if the reason lacks it, or quotes a rule, which can say anything.
+ */
+const char *mk_code_lacked_in(const char *why);
 /** Does the status of a release before 0.6.0 list a member of any committee? */
 bool mk_older_status_has_member(struct mk_str status);
 /** The cause that mk_fault_from_older() gives a refusal with that text; MK_CAUSE_NONE if none. */

@@ -5,15 +5,17 @@
 #ifndef INTERNAL_CODE_HOOKS_H
 #define INTERNAL_CODE_HOOKS_H
 
+#include <internal/cause.h>
 #include <internal/filestore.h>
 
 #define MK_CODE_SURFACE 0u /* the map that names the code */
 
-/** In the reason why a member, a replay or a restore has stopped. The module's hash follows. */
-#define MK_PHRASE_LACKS_CODE "needs the WebAssembly module "
-/** What follows that phrase; NULL if the reason lacks it, or quotes a rule, which can say anything.
+/** Returns MK_ENOTSUP with MK_CAUSE_LACKS_CODE: "SUBJECT needs the WebAssembly module HASH, REST".
  */
-const char *mk_code_lacked_in(const char *why);
+int mk_fault_lacks_code(struct mk_fault *ret, const char *subject, const struct mk_id *module,
+                        const char *rest);
+/** The module of such a fault; zero for any other. */
+struct mk_id mk_fault_lacked_module(const struct mk_fault *f);
 
 /** mk_file_hooks.code. */
 struct mk_code_hooks {
@@ -43,6 +45,6 @@ const struct mk_code_hooks *mk_machine_code_hooks(const struct mk_machine *m);
 void mk_apply_set_revision(struct mk_apply *a, uint16_t revision);
 /** Takes the place of an upgrade's run on a member that lacks the new code. True: it counts as
  * skipped, for now or for good. False: the code has begun, and the member must stop. */
-bool mk_run_pass_upgrade(struct mk_apply *a, const char *why);
+bool mk_run_pass_upgrade(struct mk_apply *a, const struct mk_fault *why);
 
 #endif

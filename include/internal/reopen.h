@@ -12,7 +12,8 @@ struct mk_member_view {
     bool retired;
     /* Why it has stopped, or else has abandoned a run that is undecided; empty: neither. */
     char stopped[256];
-    bool has_stopped; /* and is not merely undecided */
+    struct mk_id lacked; /* the module, if its lack is that reason; or zero */
+    bool has_stopped;    /* and is not merely undecided */
     /* Only of a read replica. */
     const struct mk_machine *machine;
     const struct mk_surfaces *copy;
@@ -35,8 +36,9 @@ void mk_node_step_down(struct mk_node *n, const struct mk_id *deployment);
  * approvals. Call it after each mk_node_add(), before the loop runs. */
 void mk_node_consent_from(struct mk_node *n, const struct mk_id *deployment, uint32_t revision);
 /** Stops that member until it is opened again. It runs no more rules, but its node still takes part
- * in the committee's proposals. why is copied, and must have MK_PHRASE_LACKS_CODE. */
-void mk_node_stop_member(struct mk_node *n, const struct mk_id *deployment, const char *why);
+ * in the committee's proposals. why is copied, and comes from mk_fault_lacks_code(). */
+void mk_node_stop_member(struct mk_node *n, const struct mk_id *deployment,
+                         const struct mk_fault *why);
 
 /** Closes the member or read replica of that deployment, so that mk_node_add() opens it again from
  * the disk, as after a restart. A leader first hands over. It runs the loop for a few seconds at

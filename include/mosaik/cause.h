@@ -91,6 +91,7 @@ enum mk_effect { MK_EFFECT_NONE, MK_EFFECT_UNKNOWN, MK_EFFECT_APPLIED };
     X(CHANGED_RESULT, "changed_result", UNKNOWN, "A rule gives another result than this member has signed before.") \
     X(OTHER_RESULT, "other_result", UNKNOWN, "A rule gives another result here than on most members.") \
     X(LATER_REVISION, "later_revision", NONE, "The committee has a later revision than this program.") \
+    X(LACKS_CODE, "lacks_code", NONE, "The member needs a WebAssembly module that it does not have, or may not run.") \
     /* the end */
 /* clang-format on */
 

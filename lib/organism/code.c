@@ -150,12 +150,3 @@ void organism_code_put_approval(struct mk_buf *out, const struct coa_code_module
     mk_put_varint(out, ORGANISM_TAG_APPROVE);
     mk_encode(out, &coa_code_opt_module_type, &approved);
 }
-
-bool organism_code_lacked(const char *why, struct mk_id *ret_module)
-{
-    const char *at = mk_code_lacked_in(why);
-    const size_t digits = 2 * sizeof ret_module->b;
-
-    return at != NULL && strlen(at) >= digits &&
-           mk_id_unhex(ret_module, (struct mk_str){at, digits}) == 0;
-}

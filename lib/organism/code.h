@@ -9,7 +9,8 @@
  *      not at all. No Revise entry is involved, so the leader has no part in it.
  *   3. Either way all approvals are cleared. After a failure the old module stays in force, and
  *      `failure` names the new one; a node should not approve it again without its owner.
- *   4. A member whose chain lacks the module that began stops: see organism_code_lacked().
+ *   4. A member whose chain lacks the module that began stops, with MK_CAUSE_LACKS_CODE. It goes
+ *      on once it is reopened with the chain of the code map, which the other members serve.
  *
  * The map is an ordinary certified surface, so clients read it with organism_code_spec. */
 #ifndef ORGANISM_CODE_H
@@ -152,10 +153,5 @@ const struct coa_code_module *coa_code_map_approval(const struct code_map *map,
  * It is refused for a sender outside the roster, a revision that is not above the one in force,
  * and after CODE_MODULES_MAX modules. */
 void organism_code_put_approval(struct mk_buf *out, const struct coa_code_module *module);
-
-#define CODE_PHRASE_LACKS MK_PHRASE_LACKS_CODE
-/** Does that reason say that a module is in force which the chain lacks? The member goes on once it
- * is reopened with the chain of the code map, which the other members serve. why may be NULL. */
-bool organism_code_lacked(const char *why, struct mk_id *ret_module);
 
 #endif

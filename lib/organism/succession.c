@@ -222,10 +222,12 @@ succession_chosen(struct coa_code_approvals all, const struct mk_roster *roster,
 
 static int succession_lacks(struct mk_fault *reterr, const struct coa_code_module *module)
 {
-    return mk_fault(reterr, MK_ENOTSUP,
-                    "revision %u " CODE_PHRASE_LACKS "%s, which is not loaded here; that needs its "
-                    "owner's consent (`coalition host agree`), if not given yet",
-                    module->revision, MK_HEX(&module->file.hash));
+    struct mk_fault subject;
+
+    mk_fault(&subject, 0, "revision %u", module->revision);
+    return mk_fault_lacks_code(reterr, subject.text, &module->file.hash,
+                               "which is not loaded here; that needs its owner's consent "
+                               "(`coalition host agree`), if not given yet");
 }
 
 /* A module further on does not count: the one between would run the first of its upgrades. */
@@ -264,8 +266,8 @@ static void succession_begin(struct organism_machine *m, struct mk_apply *a,
     succession_lacks(&why, module);
     if (succession_is_next(m, module)) {
         begun = succession_upgrade(m, a);
-    } else if (!mk_run_pass_upgrade(a, why.text)) {
-        mk_apply_halt(a, why.text);
+    } else if (!mk_run_pass_upgrade(a, &why)) {
+        mk_apply_halt_with(a, &why);
         m->halted = true;
         return;
     }

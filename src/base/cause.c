@@ -17,7 +17,7 @@
 
 struct cause_trailer {
     uint8_t cause, flags;
-    uint16_t words_at, words_n; /* a rule's words, or else what mk_fault_mark_denial() marked */
+    uint16_t words_at, words_n; /* a rule's words, or else what mk_fault_mark() marked */
 };
 #define CAUSE_TRAILER_AT (MK_FAULT_MAX - sizeof(struct cause_trailer) - sizeof(uint32_t))
 
@@ -189,7 +189,7 @@ void mk_fault_add_suffix(struct mk_fault *io, const char *suffix)
     mk_fault_from(io, 0, io, "%.*s%s", (int)n, io->text, suffix);
 }
 
-void mk_fault_mark_denial(struct mk_fault *io, size_t at, size_t n)
+void mk_fault_mark(struct mk_fault *io, size_t at, size_t n)
 {
     struct cause_trailer t = cause_load(io);
 
@@ -204,7 +204,7 @@ void mk_fault_reword_denial(struct mk_fault *io)
 {
     const struct cause_trailer t = cause_load(io);
 
-    if (t.cause != MK_CAUSE_RULE && t.words_n > 0)
+    if (t.cause != MK_CAUSE_RULE && t.cause != MK_CAUSE_LACKS_CODE && t.words_n > 0)
         mk_fault_from(io, 0, io, "%.*saccess denied: member %s", (int)t.words_at, io->text,
                       io->text + t.words_at + t.words_n);
 }
@@ -299,13 +299,16 @@ enum mk_effect mk_effect_of(int err, const struct mk_fault *f)
     return usual;
 }
 
-struct mk_str mk_fault_words(const struct mk_fault *f)
+struct mk_str mk_fault_marked(const struct mk_fault *f)
 {
     const struct cause_trailer t = cause_load(f);
 
-    if (t.cause != MK_CAUSE_RULE || t.words_n == 0)
-        return (struct mk_str){"", 0};
-    return (struct mk_str){f->text + t.words_at, t.words_n};
+    return (struct mk_str){t.words_n > 0 ? f->text + t.words_at : "", t.words_n};
+}
+
+struct mk_str mk_fault_words(const struct mk_fault *f)
+{
+    return mk_fault_marked(mk_fault_cause(f) == MK_CAUSE_RULE ? f : NULL);
 }
 
 bool mk_cause_denies_access(enum mk_cause cause)

@@ -173,6 +173,14 @@ int mk_fault_from_older(struct mk_fault *ret, int err, enum mk_older_source sour
     return err;
 }
 
+const char *mk_code_lacked_in(const char *why)
+{
+    static const char phrase[] = "needs the WebAssembly module ";
+    const char *at = why != NULL ? strstr(why, phrase) : NULL;
+
+    return at != NULL && strstr(why, "the rule ") == NULL ? at + strlen(phrase) : NULL;
+}
+
 bool mk_older_status_has_member(struct mk_str status)
 {
     return older_fits("*\"components\":[{*", status);

@@ -413,6 +413,8 @@ struct mk_group_check {
 bool mk_group_checked(const struct mk_group *g, struct mk_group_check *ret);
 /** Why the member has failed; lent. */
 const char *mk_group_failure(const struct mk_group *g, enum mk_cause *ret_cause);
+/** The module for whose lack it has failed; or zero. */
+struct mk_id mk_group_lacked_module(const struct mk_group *g);
 /** Has the upgrade to the next revision failed with this program? The cause is static. */
 bool mk_group_failed_upgrade(const struct mk_group *g, uint16_t *ret_revision,
                              const char **ret_cause);

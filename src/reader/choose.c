@@ -450,7 +450,7 @@ int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
     mk_fault(ret, err, "%.*s", (int)text.n, (const char *)text.p);
     if (lacks_majority && ret != NULL) {
         mk_fault_set_cause(ret, chooser_refusal_cause(c, peers));
-        mk_fault_mark_denial(ret, count_at, count_n);
+        mk_fault_mark(ret, count_at, count_n);
     } else if (err == MK_ENOTFOUND) {
         mk_fault_set_cause(ret, MK_CAUSE_NO_SURFACE);
     }

@@ -3,7 +3,6 @@
 #include "state/state_int.h"
 
 #include <internal/apply.h>
-#include <internal/cause.h>
 
 void mk_apply_halt(struct mk_apply *a, const char *why)
 {
@@ -12,12 +11,20 @@ void mk_apply_halt(struct mk_apply *a, const char *why)
 
 void mk_apply_halt_for(struct mk_apply *a, enum mk_cause cause, const char *why)
 {
+    struct mk_fault fault;
+
+    mk_fault_for(&fault, 0, cause, "%s", why);
+    mk_apply_halt_with(a, &fault);
+}
+
+void mk_apply_halt_with(struct mk_apply *a, const struct mk_fault *why)
+{
     struct mk_state *s = a->s;
 
     if (mk_fiber_is_cancelled())
         return;
     if (!s->halted && !s->runs.halts)
-        mk_fault_for(&s->beyond, 0, cause, "%s", why);
+        s->beyond = *why;
     /* The cause may be an outcome that the committee will not take, and the member must vote. */
     if (mk_state_in_doubt(s))
         s->runs.halts = true;
@@ -63,9 +70,9 @@ bool mk_state_halted(const struct mk_state *s)
     return s->halted;
 }
 
-enum mk_cause mk_state_beyond_cause(const struct mk_state *s)
+const struct mk_fault *mk_state_beyond(const struct mk_state *s)
 {
-    return mk_fault_cause(&s->beyond);
+    return &s->beyond;
 }
 
 bool mk_state_take_compaction(struct mk_state *s)

@@ -8,8 +8,8 @@
 
 /** Did the state machine cause mk_applied.beyond? */
 bool mk_state_halted(const struct mk_state *s);
-/** The cause of mk_applied.beyond; MK_CAUSE_NONE if it has no name. */
-enum mk_cause mk_state_beyond_cause(const struct mk_state *s);
+/** The fault whose text is mk_applied.beyond; lent. */
+const struct mk_fault *mk_state_beyond(const struct mk_state *s);
 /** Has it asked for compaction since the last call? */
 bool mk_state_take_compaction(struct mk_state *s);
 /** The rule that ran last in the last entry; empty: none was named. MK_RULE_NAME_MAX bytes. */

@@ -36,12 +36,25 @@ const struct mk_code_hooks *mk_machine_code_hooks(const struct mk_machine *m)
     return files != NULL ? files->code : NULL;
 }
 
-const char *mk_code_lacked_in(const char *why)
+int mk_fault_lacks_code(struct mk_fault *ret, const char *subject, const struct mk_id *module,
+                        const char *rest)
 {
-    const char *at = why != NULL ? strstr(why, MK_PHRASE_LACKS_CODE) : NULL;
+    static const char needs[] = " needs the WebAssembly module ";
 
-    return at != NULL && strstr(why, "the rule ") == NULL ? at + strlen(MK_PHRASE_LACKS_CODE)
-                                                          : NULL;
+    mk_fault_for(ret, MK_ENOTSUP, MK_CAUSE_LACKS_CODE, "%s%s%s, %s", subject, needs, MK_HEX(module),
+                 rest);
+    if (ret != NULL)
+        mk_fault_mark(ret, strlen(subject) + strlen(needs), 2 * sizeof module->b);
+    return MK_ENOTSUP;
+}
+
+struct mk_id mk_fault_lacked_module(const struct mk_fault *f)
+{
+    struct mk_id module;
+
+    if (mk_fault_cause(f) != MK_CAUSE_LACKS_CODE || mk_id_unhex(&module, mk_fault_marked(f)) != 0)
+        return MK_ZERO_ID;
+    return module;
 }
 
 static struct mk_machine *revision_innermost(struct mk_machine *m)
@@ -92,7 +105,7 @@ void mk_apply_set_revision(struct mk_apply *a, uint16_t revision)
 /* A build that lacks the revision can pass its entry if the upgrade is skipped. It may not have the
  * votes yet, so it abandons the run once. If the run comes back, or this member has completed it
  * before, the revision has begun. */
-bool mk_run_pass_upgrade(struct mk_apply *a, const char *why)
+bool mk_run_pass_upgrade(struct mk_apply *a, const struct mk_fault *why)
 {
     struct mk_attempt attempt;
     bool retries;
@@ -104,12 +117,13 @@ bool mk_run_pass_upgrade(struct mk_apply *a, const char *why)
     retries = mk_machine_code_hooks(a->s->machine) != NULL && attempt.id.attempt > 0 &&
               attempt.factor != 0;
     if ((attempt.factor == 1 || retries) && !a->s->only_replays)
-        return mk_run_abandon(a, MK_RUN_HALT, 0, why);
+        return mk_run_abandon_upgrade(a, why);
     mk_run_leave(a, /* expensive= */ false);
     return false;
 }
 
-static bool revision_passes_unknown(struct mk_state *s, const struct mk_machine *m, const char *why)
+static bool revision_passes_unknown(struct mk_state *s, const struct mk_machine *m,
+                                    const struct mk_fault *why)
 {
     if (m == NULL || m->inner != NULL || !mk_state_skips_inputs(s) || s->level < MK_PROTOCOL_SKIPS)
         return false;
@@ -161,7 +175,7 @@ static void revision_begin(struct mk_state *s, struct mk_machine *m, const struc
 
     if (m == NULL || r->revision > m->ops->revision) {
         revision_unknown(&unknown, m, r);
-        ret->refused = revision_passes_unknown(s, m, unknown.text);
+        ret->refused = revision_passes_unknown(s, m, &unknown);
         if (!ret->refused) {
             s->beyond = unknown;
             ret->beyond = s->beyond.text;

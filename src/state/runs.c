@@ -4,6 +4,8 @@
 #include "base/protocol.h"
 #include "state/state_int.h"
 
+#include <internal/code_hooks.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -490,7 +492,8 @@ void mk_run_leave(struct mk_apply *a, bool expensive)
         s->runs.expensive_at = s->index;
 }
 
-bool mk_run_abandon(struct mk_apply *a, enum mk_run_cause cause, uint64_t limit_ms, const char *why)
+static bool runs_abandon(struct mk_apply *a, enum mk_run_cause cause, uint64_t limit_ms,
+                         const char *why, struct mk_id lacked)
 {
     struct mk_state *s = a->s;
     struct mk_run_note *note;
@@ -512,11 +515,22 @@ bool mk_run_abandon(struct mk_apply *a, enum mk_run_cause cause, uint64_t limit_
     note->abandoned = true;
     note->cause = cause;
     note->limit_ms = limit_ms;
+    note->lacked = lacked;
     (void)snprintf(note->why, sizeof note->why, "%s", why);
     for (size_t n = strlen(note->why); !mk_utf8_valid(note->why, n);)
         note->why[--n] = '\0';
     runs_add_doubt(a, 0);
     return true;
+}
+
+bool mk_run_abandon(struct mk_apply *a, enum mk_run_cause cause, uint64_t limit_ms, const char *why)
+{
+    return runs_abandon(a, cause, limit_ms, why, MK_ZERO_ID);
+}
+
+bool mk_run_abandon_upgrade(struct mk_apply *a, const struct mk_fault *why)
+{
+    return runs_abandon(a, MK_RUN_HALT, 0, why->text, mk_fault_lacked_module(why));
 }
 
 bool mk_run_was_skipped(const struct mk_apply *a)

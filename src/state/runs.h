@@ -29,10 +29,14 @@ struct mk_run_note {
     enum mk_run_cause cause;
     uint64_t limit_ms;
     char why[MK_RUN_WHY_MAX];
+    struct mk_id lacked; /* the module for whose lack it was abandoned; or zero */
     uint64_t decided_at; /* a decision to skip it was applied there, before a rewind */
     uint64_t false_hint; /* a decision was foreseen there, and did not come */
     bool retries_now;    /* the cause may be gone since that attempt, so the next does not wait */
 };
+
+/** mk_run_abandon() of an upgrade whose code this member does not have. */
+bool mk_run_abandon_upgrade(struct mk_apply *a, const struct mk_fault *why);
 
 /** There is no committee: an abandoned run is skipped at once, at any protocol. */
 void mk_state_stand_alone(struct mk_state *s);

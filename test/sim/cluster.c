@@ -11,6 +11,7 @@
 #include "state/state.h"
 
 #include "base/assert.h"
+#include <internal/code_hooks.h>
 #include <mosaik/stored.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -152,6 +153,7 @@ static void *process_boot(struct mk_env *e, unsigned node, void *arg)
         mk_net_open(e, &p->net, &net) != 0 || mk_net_listen(p->net, own_address(node), &f) != 0 ||
         open_witness(p, &f) != 0 || open_member(p, &f) != 0) {
         snprintf(p->failed, sizeof p->failed, "%s", f.text);
+        p->lacked = mk_fault_lacked_module(&f);
         return p;
     }
     dial_others(p);

@@ -81,8 +81,9 @@ struct process {
     struct mk_group *group;     /* NULL: it could not open */
     struct mk_dial dials[CLUSTER_MEMBERS_MAX];
     char failed[MK_FAULT_MAX];
-    uint64_t checked; /* applied index that was checked last */
-    uint64_t asked;   /* ... at which certificates were asked for */
+    struct mk_id lacked; /* the module, if its lack is why */
+    uint64_t checked;    /* applied index that was checked last */
+    uint64_t asked;      /* ... at which certificates were asked for */
     uint64_t certified[2], certified_ms[2];
     uint64_t time_ms;                /* machine time that was seen last */
     uint64_t conf_last, conf_commit; /* to where configurations were looked at */

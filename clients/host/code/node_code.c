@@ -308,7 +308,6 @@ static bool gate_report(struct mk_code_reporter *r, struct mk_code_report *ret, 
     struct mk_arena a = {0};
     struct mk_member_view view = {0};
     struct mk_hosted member;
-    struct mk_id lacked;
     struct code_map map;
 
     while (g != NULL && i-- > 0)
@@ -323,8 +322,8 @@ static bool gate_report(struct mk_code_reporter *r, struct mk_code_report *ret, 
     (void)mk_node_member_view(c->o.node, &view, &g->code.deployment);
     if (view.copy != NULL) {
         gate_report_replica(ret, &view, &a);
-    } else if (view.has_stopped && organism_code_lacked(view.stopped, &lacked)) {
-        gate_report_stop(g, ret, &lacked, &a);
+    } else if (view.has_stopped && !mk_id_is_zero(&view.lacked)) {
+        gate_report_stop(g, ret, &view.lacked, &a);
     } else if (mk_hosted_state(c->o.node, &member, &g->code.deployment) &&
                organism_code_read(&map, member.machine, member.surfaces, &a) && map.n_periods > 0) {
         ret->in_force = true;

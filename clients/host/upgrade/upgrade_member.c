@@ -327,7 +327,8 @@ static bool member_work(struct upgrade_members *u, struct upgrade_member *m,
     if (view.retired && !view.withholds && m->running.n > 1)
         member_set_apart(u, m, mk_now(s->loop));
     member_find_sharers(u, &r);
-    r.stopped = organism_code_lacked(view.stopped, &r.lacked);
+    r.lacked = view.lacked;
+    r.stopped = !mk_id_is_zero(&r.lacked);
     r.current = !view.withholds && mk_hosted_state(s->node, &hosted, &m->deployment) &&
                 !hosted.replaying &&
                 organism_code_read(&r.map, hosted.machine, hosted.surfaces, &r.arena) &&

@@ -10,6 +10,7 @@
 #include "host/code/withdrawn.h"
 #include "host/upgrade/member_parts.h"
 
+#include <internal/code_hooks.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -134,11 +135,9 @@ void upgrade_suspend(struct mk_node *n, struct upgrade_member *m, const struct m
 {
     struct mk_fault why;
 
-    mk_fault(&why, 0,
-             "it " CODE_PHRASE_LACKS
-             "%s, from which its owner has withdrawn consent; see `coalition host agree`",
-             MK_HEX(module));
-    mk_node_stop_member(n, &m->deployment, why.text);
+    mk_fault_lacks_code(&why, "it", module,
+                        "from which its owner has withdrawn consent; see `coalition host agree`");
+    mk_node_stop_member(n, &m->deployment, &why);
     m->suspended = true;
 }
 

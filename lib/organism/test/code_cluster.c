@@ -174,10 +174,13 @@ static bool has_stopped(void *member)
 
 void await_stop(unsigned member, char module)
 {
-    struct mk_id lacked = {0};
+    const struct process *p;
+    struct mk_id lacked;
 
     run_until(has_stopped, &member);
-    if (!organism_code_lacked(why_stopped(member), &lacked) || lacked.b[0] != (uint8_t)module)
+    p = cluster_process(c, member);
+    lacked = p->group != NULL ? mk_group_lacked_module(p->group) : p->lacked;
+    if (lacked.b[0] != (uint8_t)module)
         fail_msg("member %u: %s", member, why_stopped(member));
 }
 

@@ -8,6 +8,7 @@
 #include "group/signed.h"
 #include "state/runs.h"
 
+#include <internal/code_hooks.h>
 #include <internal/fork.h>
 #include <mosaik/replay.h>
 #include <mosaik/roster.h>
@@ -123,7 +124,8 @@ static void a_member_without_the_module_stops_and_resumes(void **state)
         assert_int_equal(replay(leader(), "AB", &why), 0);
         assert_int_not_equal(replay(leader(), "AR", &why), 0);
         assert_int_not_equal(replay(leader(), "A", &why), 0);
-        assert_true(organism_code_lacked(why.text, &lacked));
+        lacked = mk_fault_lacked_module(&why);
+        assert_false(mk_id_is_zero(&lacked));
         reopen(1u << odd, chains[odd]);
         await_stop(odd, 'B');
         reopen(1u << odd, "AB");

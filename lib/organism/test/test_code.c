@@ -5,6 +5,7 @@
 #include "organism/testing.h"
 
 #include <coalition/crypto.h>
+#include <internal/code_hooks.h>
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -219,7 +220,8 @@ static void a_snapshot_opens_only_with_its_module(void **state)
                              size());
         } else {
             assert_int_equal(rv, MK_ENOTSUP);
-            assert_true(organism_code_lacked(why.text, &lacked));
+            lacked = mk_fault_lacked_module(&why);
+            assert_false(mk_id_is_zero(&lacked));
             assert_int_equal(lacked.b[0], 'B');
         }
         coa_test_close(other);

@@ -7,6 +7,7 @@
 #include "organism/testing.h"
 
 #include <coalition/file.h>
+#include <internal/cause.h>
 #include <mosaik/text.h>
 
 #include <stdlib.h>
@@ -390,6 +391,8 @@ static void each_timer_of_an_entry_has_its_own_fuel(void **state)
     bed_close(t);
 }
 
+#define CODE_PHRASE_LACKS "needs the WebAssembly module "
+
 static void start_has_limits_too(void **state)
 {
     const struct wasm_manifest manifest = bed_manifest();
@@ -409,7 +412,6 @@ static void a_guest_cannot_ask_its_host_for_another_module(void **state)
     const struct wasm_manifest manifest = bed_manifest();
     struct wasm_module *m = NULL;
     struct mk_arena a = {0};
-    struct mk_id wanted;
     const char *text = mk_arena_printf(
         &a,
         "(module (import \"coalition\" \"fail\" (func (param i32 i32)))"
@@ -422,7 +424,8 @@ static void a_guest_cannot_ask_its_host_for_another_module(void **state)
     assert_int_equal(bed_seal(&m, text, &manifest), 0);
     bed_close(bed_start(m));
     BED_SAYS(CODE_PHRASE_LACKS);
-    assert_false(organism_code_lacked(bed_fault.text, &wanted));
+    assert_int_not_equal(mk_cause_of(MK_ENOTSUP, &bed_fault), MK_CAUSE_LACKS_CODE);
+    assert_null(mk_code_lacked_in(bed_fault.text));
     mk_arena_done(&a);
 }
 

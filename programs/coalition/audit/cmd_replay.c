@@ -108,7 +108,6 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
                                    .acl = o->acl};
     struct mk_fault why = {{0}};
     char name[MK_FAULT_MAX];
-    struct mk_id lacked;
     int rv;
 
     if (o->replica) { /* it keeps no log */
@@ -123,8 +122,7 @@ static int replay_one(void *arg, struct mk_component_options *o, struct mk_fault
     node_guard_end_replay(mk_str_of(name));
     if (rv == MK_ENOTFOUND && (all->released || mk_cause_of(rv, &why) == MK_CAUSE_FREED))
         return 0;
-    if (rv == MK_ECORRUPT || rv == MK_ENOTFOUND ||
-        (rv != 0 && organism_code_lacked(why.text, &lacked))) {
+    if (rv == MK_ECORRUPT || rv == MK_ENOTFOUND || mk_cause_of(rv, &why) == MK_CAUSE_LACKS_CODE) {
         replay_note_unread(all, o, rv == MK_ENOTFOUND, &why);
         return 0;
     }

@@ -12,6 +12,7 @@
 
 #include <internal/spare_memory.h>
 #include <internal/stored_files.h>
+#include <mosaik/cause.h>
 #include <mosaik/replay.h>
 
 #include <string.h>
@@ -65,7 +66,6 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
     struct loading *l = arg;
     struct mk_replay *replay = NULL;
     struct mk_fault why = {{0}};
-    struct mk_id lacked;
     int rv;
 
     (void)fault;
@@ -83,7 +83,7 @@ static int backup_load_component(void *arg, struct mk_component_options *o, stru
         backup_add_unloaded(l, o->label);
         rv = 0;
     }
-    if (rv != 0 && organism_code_lacked(why.text, &lacked)) { /* its owner has not agreed */
+    if (mk_cause_of(rv, &why) == MK_CAUSE_LACKS_CODE) { /* its owner has not agreed */
         backup_warn_unloaded(l, o->label, why.text);
         return 0;
     }

@@ -55,9 +55,7 @@ void mk_code_in_force_received(struct mk_member *m, struct mk_bytes code)
 
 bool mk_code_in_force_has_stopped(const struct mk_group *g)
 {
-    return g->life.state == MK_GROUP_FAILED &&
-           mk_machine_code_hooks(mk_state_machine(g->st)) != NULL &&
-           mk_code_lacked_in(g->life.failure) != NULL;
+    return g->life.state == MK_GROUP_FAILED && g->life.cause == MK_CAUSE_LACKS_CODE;
 }
 
 static void code_hand_over(struct mk_group *g)
@@ -80,7 +78,9 @@ bool mk_code_in_force_stops(struct mk_group *g)
         return false;
     if (mk_order_is_hub(g) && g->code_in_force.lead_until_ns == 0)
         code_hand_over(g);
-    if (!mk_order_is_hub(g) || mk_now(g->env) >= g->code_in_force.lead_until_ns)
-        mk_life_stop(g, mk_code_in_force_lacked(g));
+    if (!mk_order_is_hub(g) || mk_now(g->env) >= g->code_in_force.lead_until_ns) {
+        mk_life_stop(g, mk_code_in_force_lacked(g)->text);
+        mk_life_take_cause(g, mk_code_in_force_lacked(g));
+    }
     return true;
 }

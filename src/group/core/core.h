@@ -113,7 +113,7 @@ void mk_warning_copied_key(struct mk_member *m, const char *detail);
 void mk_warning_doubt(struct mk_group *g, const struct mk_member *m, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /** Why this member cannot go on, if an honest member runs code that it lacks; else NULL. */
-const char *mk_code_in_force_lacked(const struct mk_group *g);
+const struct mk_fault *mk_code_in_force_lacked(const struct mk_group *g);
 
 /* --- course.c --------------------------------------------------------------------------------- */
 
@@ -135,6 +135,8 @@ void mk_life_give_up(struct mk_group *g, int err, const char *what);
 void mk_life_stop(struct mk_group *g, const char *why);
 /** Names the cause of the failure that has just been recorded. */
 void mk_life_set_cause(struct mk_group *g, enum mk_cause cause);
+/** The same from a fault, which may also name a module that is lacking. */
+void mk_life_take_cause(struct mk_group *g, const struct mk_fault *why);
 bool mk_life_has_given_up(const struct mk_group *g);
 /** This member stops: its disk failed, or its log and consensus contradict each other. */
 void mk_group_fail(struct mk_group *g, int err, const char *what);

@@ -14,6 +14,9 @@
 #include "group/core/wake.h"
 #include "state/requests.h"
 
+#include <internal/cause.h>
+#include <internal/code_hooks.h>
+
 #include <stdio.h>
 
 #define TO(state) (1u << MK_GROUP_##state)
@@ -89,6 +92,18 @@ void mk_life_set_cause(struct mk_group *g, enum mk_cause cause)
     MK_ASSERT(g->life.state == MK_GROUP_FAILED);
     if (cause != MK_CAUSE_NONE)
         g->life.cause = cause;
+}
+
+void mk_life_take_cause(struct mk_group *g, const struct mk_fault *why)
+{
+    mk_life_set_cause(g, mk_fault_cause(why));
+    if (mk_fault_cause(why) == MK_CAUSE_LACKS_CODE)
+        g->life.lacked = mk_fault_lacked_module(why);
+}
+
+struct mk_id mk_group_lacked_module(const struct mk_group *g)
+{
+    return g->life.cause == MK_CAUSE_LACKS_CODE ? g->life.lacked : MK_ZERO_ID;
 }
 
 const char *mk_group_failure(const struct mk_group *g, enum mk_cause *ret_cause)

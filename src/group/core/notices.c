@@ -42,7 +42,7 @@ void mk_group_damaged(struct mk_group *g, const char *what)
     mk_group_changed(g);
 }
 
-const char *mk_code_in_force_lacked(const struct mk_group *g)
+const struct mk_fault *mk_code_in_force_lacked(const struct mk_group *g)
 {
-    return g->code_in_force.lacked.text[0] != '\0' ? g->code_in_force.lacked.text : NULL;
+    return g->code_in_force.lacked.text[0] != '\0' ? &g->code_in_force.lacked : NULL;
 }

@@ -485,8 +485,10 @@ void mk_group_reopen(struct mk_group *g, const char *halt)
     if (budget != 0)
         mk_headroom_set_budget(g, budget);
     rv = group_load(g, halt, &why);
-    if (rv != 0)
+    if (rv != 0) {
         mk_life_give_up(g, rv, why.text);
+        mk_life_take_cause(g, &why);
+    }
     for (unsigned i = 0; i < g->members.n; i++)
         mk_peers_link_changed(g, &g->members.v[i]->peer);
     mk_group_changed(g);

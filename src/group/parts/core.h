@@ -26,6 +26,7 @@ struct mk_life_part {
     enum mk_group_state state;
     char failure[240];   /* why, once it is MK_GROUP_FAILED */
     enum mk_cause cause; /* of that; MK_CAUSE_NONE if it has no name */
+    struct mk_id lacked; /* with MK_CAUSE_LACKS_CODE, the module */
     bool given_up;       /* no removal can bring it back */
 };
 

@@ -59,7 +59,7 @@ static void apply_stop(struct mk_group *g, const char *why)
         mk_life_halt(g, why);
     else
         mk_group_fail(g, MK_ENOTSUP, why);
-    mk_life_set_cause(g, mk_state_beyond_cause(g->st));
+    mk_life_take_cause(g, mk_state_beyond(g->st));
 }
 
 static void apply_conclude(struct mk_group *g, uint64_t index, const struct mk_order_entry *e,

@@ -17,8 +17,6 @@
 #include "group/snapshots/snapshots.h"
 #include "state/image.h"
 
-#include <internal/cause.h>
-
 static int install_state(struct mk_group *g, const struct mk_order_snapshot *meta,
                          struct mk_filling *filling, const struct mk_sealed_copy *seals,
                          struct mk_fault *reterr)
@@ -64,7 +62,7 @@ void mk_snap_install(struct mk_group *g, const struct mk_order_snapshot *meta,
         mk_filling_free(filling);
     if (rv != 0) {
         mk_group_fail(g, rv, f.text[0] != 0 ? f.text : "a snapshot could not be installed");
-        mk_life_set_cause(g, mk_fault_cause(&f));
+        mk_life_take_cause(g, &f);
     }
     if (g->life.state != MK_GROUP_FAILED)
         mk_snap_install_await(g, meta->index, lsn);

@@ -24,6 +24,7 @@
 #include "group/readers/serve.h"
 #include "group/requests/exec.h"
 
+#include <internal/cause.h>
 #include <internal/code_hooks.h>
 #include <internal/fatal_run.h>
 #include <inttypes.h>
@@ -73,11 +74,14 @@ static void doubts_load_note(struct mk_group *g, const struct mk_stored_run *x, 
                                x->abandoned,
                                (enum mk_run_cause)x->cause,
                                x->limit_ms};
+    const char *lacked;
 
     (void)snprintf(note.why, sizeof note.why, "%.*s", (int)x->why.n, x->why.p);
-    note.retries_now =
-        new_code ||
-        (note.abandoned && (!doubts_after_fatal_run || mk_code_lacked_in(note.why) != NULL));
+    lacked = mk_code_lacked_in(note.why);
+    if (lacked != NULL)
+        (void)mk_id_unhex(&note.lacked,
+                          (struct mk_str){lacked, strnlen(lacked, 2 * sizeof note.lacked.b)});
+    note.retries_now = new_code || (note.abandoned && (!doubts_after_fatal_run || lacked != NULL));
     mk_state_add_note(g->st, &note);
 }
 

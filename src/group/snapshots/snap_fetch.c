@@ -339,7 +339,7 @@ static bool fetch_fill(struct mk_group *g, struct mk_bytes chunk)
 {
     struct mk_fetching *f = g->snap_fetch.running;
     struct mk_fault why = {{0}};
-    bool lacks_code;
+    bool lacks_code, is_vouched;
     int rv;
 
     mk_snap_memory_limit(g, f->filling, f->info.size);
@@ -347,16 +347,17 @@ static bool fetch_fill(struct mk_group *g, struct mk_bytes chunk)
     if (rv == 0)
         return true;
     lacks_code = rv == MK_ENOTSUP && mk_machine_code_hooks(mk_state_machine(g->st)) != NULL;
-    if (lacks_code && !mk_trusted_doubts(g))
+    is_vouched = lacks_code && mk_trusted_doubts(g) && mk_code_in_force_lacked(g) != NULL;
+    if (is_vouched)
+        why = *mk_code_in_force_lacked(g);
+    if (is_vouched || (lacks_code && !mk_trusted_doubts(g)))
         mk_life_stop(g, why.text);
-    else if (lacks_code && mk_code_in_force_lacked(g) != NULL)
-        mk_life_stop(g, mk_code_in_force_lacked(g));
     else if (mk_trusted_doubts(g))
         fetch_reject(g, lacks_code ? MK_ESTALE : MK_EMALFORMED, why.text);
     else
         mk_group_fail(g, MK_EMALFORMED, why.text);
     if (g->life.state == MK_GROUP_FAILED)
-        mk_life_set_cause(g, mk_fault_cause(&why));
+        mk_life_take_cause(g, &why);
     return false;
 }
 

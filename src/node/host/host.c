@@ -528,9 +528,11 @@ static void host_spread_handovers(struct mk_host *h)
 }
 
 /* A restart would not help it, and the node must run to fetch that code for its owner. */
-static bool host_awaits_code(const struct mk_host *h, const struct mk_group_status *s)
+static bool host_awaits_code(const struct mk_host *h)
 {
-    return mk_machine_code_hooks(h->machine) != NULL && mk_code_lacked_in(s->why) != NULL;
+    const struct mk_id lacked = mk_group_lacked_module(h->group);
+
+    return !mk_id_is_zero(&lacked);
 }
 
 static void host_group_changed(struct mk_group_watch *w)
@@ -550,7 +552,7 @@ static void host_group_changed(struct mk_group_watch *w)
         host_want_newcomers(h);
         mk_host_find_predecessors(h);
     }
-    if (s.state == MK_GROUP_FAILED && !s.removable && !h->failed && !host_awaits_code(h, &s)) {
+    if (s.state == MK_GROUP_FAILED && !s.removable && !h->failed && !host_awaits_code(h)) {
         h->failed = true;
         mk_node_component_failed(h->of, s.why);
     }

@@ -76,8 +76,10 @@ bool mk_node_member_view(struct mk_node *n, struct mk_member_view *ret,
     if (ret->has_stopped) {
         mk_group_status(h->group, &s);
         (void)snprintf(ret->stopped, sizeof ret->stopped, "%s", s.why);
+        ret->lacked = mk_group_lacked_module(h->group);
     } else if ((note = reopen_first_doubt(h->group)) != NULL) {
         (void)snprintf(ret->stopped, sizeof ret->stopped, "%s", note->why);
+        ret->lacked = note->lacked;
     }
     return true;
 }
@@ -164,13 +166,15 @@ void mk_node_consent_from(struct mk_node *n, const struct mk_id *deployment, uin
         mk_consent_set(h->group, revision);
 }
 
-void mk_node_stop_member(struct mk_node *n, const struct mk_id *deployment, const char *why)
+void mk_node_stop_member(struct mk_node *n, const struct mk_id *deployment,
+                         const struct mk_fault *why)
 {
     struct mk_host *h = mk_node_host_of(n, deployment);
 
     if (h == NULL)
         return;
-    mk_life_stop(h->group, why);
+    mk_life_stop(h->group, why->text);
+    mk_life_take_cause(h->group, why);
     mk_state_cancel(h->group->st);
 }
 

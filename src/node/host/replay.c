@@ -9,6 +9,7 @@
 #include "group/certificates/record.h"
 #include "group/raft/fork.h"
 #include "group/simplex/driver.h"
+#include "state/requests.h"
 #include "state/image.h"
 #include "state/statements.h"
 #include "store/snap_source.h"
@@ -237,7 +238,8 @@ static int replay_apply_entry(void *arg, const struct mk_store_entry *e)
         mk_replay_skips_foresee(&r->skips, r->state);
         mk_state_apply(r->state, e->index, e->bytes, &a);
         if (a.beyond != NULL)
-            return mk_fault(r->reterr, MK_ENOTSUP, "entry %" PRIu64 ": %s", e->index, a.beyond);
+            return mk_fault_from(r->reterr, MK_ENOTSUP, mk_state_beyond(r->state),
+                                 "entry %" PRIu64 ": %s", e->index, a.beyond);
         mk_replay_skips_applied(&r->skips, r->state);
         replay_note_made(r);
         replay_note_cites(r, e->index, &a);
