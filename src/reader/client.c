@@ -17,7 +17,6 @@
 #include "net/inner.h"
 
 #include <internal/cause.h>
-#include <internal/unsent.h>
 
 #include <string.h>
 
@@ -37,7 +36,6 @@
 #define OVERDUE_SIGNED_TRIPS 10u
 #define OVERDUE_SIGNED_DOUBLINGS 6u
 #define OWN_RETRY_MS 30000u /* after the member in this process has failed a client */
-#define UNKNOWN_OUTCOME "; unknown whether it was committed"
 
 void mk_client_enter(struct mk_client *c)
 {
@@ -55,142 +53,6 @@ void mk_client_wake(struct mk_client *c)
 {
     if (!c->closed)
         mk_later(c->env, &c->task);
-}
-
-/* --- ending a call ------------------------------------------------------------------------- */
-
-/* Where members may lie, one could hold up reads by naming commits in the answer to a query. */
-static void client_record(const struct mk_client_call *k, const struct mk_commit_ref *commit)
-{
-    const struct mk_client *c = k->client;
-
-    if (!k->query || c->component.trust.rule == MK_TRUST_ALL)
-        mk_acks_record(c->component.acks, c->env, &commit->surface, commit->index, k->began_ns);
-}
-
-/* Members may only have been asked for the time, which comes before a command is signed. */
-static bool client_has_left(const struct mk_client_call *k)
-{
-    return k->exposed || k->inherited || k->is_signed;
-}
-
-/* Every failure gets its effect here, since its cause may have been passed on from elsewhere. */
-static void client_state_effect(const struct mk_client_call *k, struct mk_fault *io)
-{
-    if (k->query || k->barrier || !client_has_left(k))
-        mk_fault_set_effect(io, MK_EFFECT_NONE);
-    else if (!k->is_answered)
-        mk_fault_set_effect(io, MK_EFFECT_UNKNOWN);
-}
-
-/* Returns the status to report, which is that of an unknown outcome if another copy of the command
- * may be applied. *ret_known: the session can be used again. */
-static int client_settle_failure(struct mk_client_call *k, bool *ret_known, int status,
-                                 struct mk_fault *io)
-{
-    const int given = status;
-    /* A clause refuses before the number reaches the group, which may therefore lack the session.
-     */
-    bool known = (status == MK_EREFUSED && !mk_fault_is_gated(io)) || status == MK_ESTALE ||
-                 status == MK_ERETIRED;
-    const bool is_of_members = status == MK_EREFUSED && (!known || k->session == NULL);
-
-    /* The successor's ACL refuses a writer before its session could tell what became of it. */
-    if (k->inherited && is_of_members) {
-        status =
-            mk_fault_from(io, MK_EUNKNOWN, io,
-                          "%.300s; unknown whether the previous deployment committed it", io->text);
-    } else if (k->may_be_held && is_of_members) {
-        mk_fault_add_suffix(io, UNKNOWN_OUTCOME);
-        status = MK_ETIMEDOUT;
-        known = false;
-    }
-    if (k->attempt != NULL && mk_attempt_end(k, status, known, io) != status) {
-        status =
-            mk_fault_from(io, MK_EUNKNOWN, io,
-                          "%.300s; unknown whether an earlier attempt was committed", io->text);
-        known = false;
-    }
-    k->is_answered &= status == given;
-    client_state_effect(k, io);
-    *ret_known = known;
-    return status;
-}
-
-void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_outcome *outcome,
-                        const struct mk_fault *fault)
-{
-    struct mk_client *c = k->client;
-    struct mk_call *user = k->user;
-    struct mk_fault why;
-    bool known = true;
-
-    if (status != 0) {
-        why = *fault;
-        fault = &why;
-        status = client_settle_failure(k, &known, status, &why);
-    } else if (k->attempt != NULL) {
-        (void)mk_attempt_end(k, 0, known, NULL);
-    }
-    for (size_t i = 0; outcome != NULL && i < outcome->commits.n; i++)
-        client_record(k, &outcome->commits.v[i]);
-    if (c->calls.next == &k->node)
-        c->oldest_ns = mk_now(c->env);
-    mk_begun_release(k);
-    mk_list_del(&k->node);
-    c->n_calls--;
-    mk_client_session_give(c, k->session, known);
-    mk_buf_done(&k->request);
-    mk_buf_done(&k->turned);
-    mk_free(k->refusal);
-    mk_buf_done(&k->absent);
-    mk_free(k);
-    user->impl = NULL;
-    user->cb(user, status, outcome, fault);
-}
-
-/* A command that a member has had may still be committed, also long after this. */
-static void client_call_end_unanswered(struct mk_client_call *k, int status,
-                                       const struct mk_fault *why)
-{
-    struct mk_fault fault = *why;
-
-    if (!k->query)
-        mk_fault_add_suffix(&fault, client_has_left(k) ? UNKNOWN_OUTCOME : MK_PHRASE_UNSENT);
-    mk_client_call_end(k, status, NULL, &fault);
-}
-
-static void client_call_expire(struct mk_client_call *k)
-{
-    struct mk_fault why, fault;
-    char hex[MK_ID_HEX];
-    int status;
-
-    if (k->begun.is_held) {
-        status = mk_begun_why(k, &fault);
-        mk_client_call_end(k, status, NULL, &fault);
-        return;
-    }
-    status = mk_chooser_why(&k->client->chooser, &why);
-    if (!k->sent) {
-        mk_client_call_end(k, status, NULL, &why);
-        return;
-    }
-    /* That status says "not executed", which a faulty member must not be able to claim. */
-    if (k->last == MK_ENOMAJORITY && !k->with_member && !k->is_signed) {
-        status = mk_fault(&fault, MK_ENOMAJORITY, "%s", k->said.text);
-    } else {
-        mk_peer_hex(&k->client->peer, hex);
-        status = MK_ETIMEDOUT;
-        if (k->said.text[0] != '\0')
-            mk_fault_from(
-                &fault, status, mk_cause_denies_access(mk_fault_cause(&k->said)) ? &k->said : NULL,
-                "no answer within %u ms; %.16s says: %.199s", k->timeout_ms, hex, k->said.text);
-        else
-            mk_fault_from(&fault, status, &why, "no answer within %u ms; %.300s", k->timeout_ms,
-                          why.text);
-    }
-    client_call_end_unanswered(k, status, &fault);
 }
 
 /* --- the member ------------------------------------------------------------------------------- */
@@ -406,7 +268,7 @@ static void client_expire_calls(struct mk_client *c)
     struct mk_client_call *k;
 
     for (unsigned n = c->n_calls; n > 0 && !c->closed && (k = client_late_call(c)) != NULL; n--)
-        client_call_expire(k);
+        mk_client_call_expire(k);
 }
 
 /* Everybody refused: no use in waiting for the deadline. */
@@ -423,7 +285,7 @@ static void client_refuse_calls(struct mk_client *c)
         if (status == MK_EREFUSED)
             mk_refusals_shut_out(k, &fault);
         else if (k->sent)
-            client_call_end_unanswered(k, MK_ETIMEDOUT, &fault);
+            mk_client_call_end_unanswered(k, MK_ETIMEDOUT, &fault);
         else
             mk_client_call_end(k, status, NULL, &fault);
     }

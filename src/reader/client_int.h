@@ -234,6 +234,11 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a);
 /** Frees k, and calls its user. */
 void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_outcome *outcome,
                         const struct mk_fault *fault);
+/** The same without an answer. The text then says whether the command was sent. */
+void mk_client_call_end_unanswered(struct mk_client_call *k, int status,
+                                   const struct mk_fault *why);
+/** Ends k at its deadline. */
+void mk_client_call_expire(struct mk_client_call *k);
 /** All open calls go to the next member. */
 void mk_client_drop_member(struct mk_client *c, unsigned close, const char *detail, bool lied);
 void mk_client_move(struct mk_client *c); /* to the leader, if `moving` */
