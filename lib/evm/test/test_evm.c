@@ -229,6 +229,30 @@ static void test_a_node_that_lacks_the_state_is_lagging(void **state)
     }
 }
 
+static void test_a_contract_cannot_pass_for_a_lack_of_funds(void **state)
+{
+    static const struct {
+        const char *message;
+        enum evm_topic topic;
+        bool is_about;
+    } rows[] = {
+        {"Insufficient funds for gas * price + value", EVM_TOPIC_FUNDS, true},
+        {"execution reverted: insufficient funds", EVM_TOPIC_FUNDS, false},
+        {"execution reverted: OLD", EVM_TOPIC_OLD, true},
+        {"the block is too old", EVM_TOPIC_OLD, false},
+        {"Nonce too high", EVM_TOPIC_NONCE, true},
+        {"only 5 calls at once", EVM_TOPIC_NONCE, false},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < MK_COUNT(rows); i++) {
+        json_t *error = json_pack("{s:s}", "message", rows[i].message);
+
+        assert_int_equal(evm_error_is_about(error, rows[i].topic), rows[i].is_about);
+        json_decref(error);
+    }
+}
+
 static bool list_of_zeros_is_read(size_t n)
 {
     struct mk_buf text = {0};
@@ -262,6 +286,7 @@ int main(void)
         cmocka_unit_test(test_a_send_says_what_went_wrong),
         cmocka_unit_test(test_an_error_after_sending_does_not_end_the_wait),
         cmocka_unit_test(test_a_node_that_lacks_the_state_is_lagging),
+        cmocka_unit_test(test_a_contract_cannot_pass_for_a_lack_of_funds),
         cmocka_unit_test(test_a_body_of_too_many_values_is_refused),
     };
 

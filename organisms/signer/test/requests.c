@@ -4,6 +4,8 @@
 #include "compute/card.h"
 #include "node/node.h"
 
+#include <mosaik/cause.h>
+
 #define VALIDATOR                                                               \
     "scheme = 1\nthreshold = 3\ntype_tag = \"eth2-validator.v1\"\nchain = \"01" \
     "00000000000000000000000000000000000000000000000000000000000000\"\n"
@@ -215,16 +217,35 @@ static void test_a_seat_takes_a_majority_and_no_operator_gets_the_key(void **sta
     assert_int_equal(seats(), 0);
 }
 
-static int send_card(struct mk_peer peer, struct signer_terms terms)
+static int send_card_of(struct mk_peer peer, struct signer_terms terms, uint64_t time_ms)
 {
-    struct signer_card card =
-        signer_card_of(&bed.key, &terms, &peer, bed_machine(1)->state.time_ms);
+    struct signer_card card = signer_card_of(&bed.key, &terms, &peer, time_ms);
     struct mk_key operator_;
 
     mk_key_from_seed(&operator_, peer.b);
     card.operator= operator_.peer;
     mk_sign_value(&signer_card_type, &card, SIGNER_TAG_CARD, &bed.key.deployment, &operator_);
     return bed_send((struct signer_command){signer_command_Card, .u.card = card});
+}
+
+static int send_card(struct mk_peer peer, struct signer_terms terms)
+{
+    return send_card_of(peer, terms, bed_machine(1)->state.time_ms);
+}
+
+/* A provider tries again after the first refusal, and must not after the second. */
+static void test_only_a_card_that_is_not_newer_is_stale(void **state)
+{
+    const struct mk_peer peer = {{1}};
+    const struct signer_terms terms = {0};
+    uint64_t now_ms;
+
+    (void)state;
+    bed_start(BED_SCHNORR);
+    now_ms = bed_machine(1)->state.time_ms;
+    assert_int_equal(send_card_of(peer, terms, now_ms), 0);
+    assert_int_equal(mk_cause_of(send_card_of(peer, terms, now_ms), &bed.fault), MK_CAUSE_STALE);
+    assert_int_equal(mk_cause_of(send_card_of(peer, terms, 2 * now_ms), &bed.fault), MK_CAUSE_RULE);
 }
 
 static void test_only_a_member_passes_a_seat_on(void **state)
@@ -485,6 +506,7 @@ const struct CMUnitTest request_tests[] = {
     cmocka_unit_test(test_a_signer_of_markers_signs_nothing_else),
     cmocka_unit_test(test_a_ticket_revoked_after_the_request_gets_no_partial),
     cmocka_unit_test(test_a_seat_takes_a_majority_and_no_operator_gets_the_key),
+    cmocka_unit_test(test_only_a_card_that_is_not_newer_is_stale),
     cmocka_unit_test(test_only_a_member_passes_a_seat_on),
     cmocka_unit_test(test_a_level_without_a_quote_shows_in_the_stream),
     cmocka_unit_test(test_an_earlier_voucher_is_renewed_when_its_peer_returns),
