@@ -168,8 +168,8 @@ static void call_sent(struct mk_exec *x, int status, const struct mk_outcome *ou
     c->querying = false;
     if (status == 0 && !c->queried)
         c->sent_to->refuses_writes = false;
-    c->status =
-        mk_fault(&c->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    c->status = mk_fault_from(&c->fault, status, fault, "%s",
+                              fault != NULL ? fault->text : mk_strerror(status));
     /* A command to a hosted component does not pass through the bond that reads it. */
     if (outcome != NULL && !c->queried && c->sent_to->hosted != NULL && c->sent_to->bond != NULL) {
         for (size_t i = 0; i < outcome->commits.n; i++)
