@@ -11,6 +11,8 @@ int mk_refuse_for(struct mk_apply *a, enum mk_cause cause, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /** The same with a fault's text and cause. One without a cause counts as a rule's. */
 int mk_refuse_with(struct mk_apply *a, const struct mk_fault *why);
+/** The cause with which to refuse a command that could not be decoded. */
+enum mk_cause mk_cause_of_undecoded(const struct mk_fault *why);
 /** The refusal that the command has just been given, as a fault. Returns MK_EREFUSED. */
 int mk_apply_refusal(const struct mk_apply *a, struct mk_fault *ret);
 

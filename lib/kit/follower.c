@@ -32,7 +32,7 @@ static void follower_ended(struct mk_evidence_feed *feed, int status, const stru
 
     if (status == MK_ECANCELED) /* the bond was closed */
         return;
-    mk_fault(&why, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    mk_fault_from(&why, status, fault, "%s", fault != NULL ? fault->text : mk_strerror(status));
     if (status != MK_ERETIRED)
         coa_follower_pause(f);
     if (f->ops->ended != NULL)

@@ -49,7 +49,8 @@ static void driver_answered(struct mk_exec *x, int status, const struct mk_outco
 {
     struct lattice_proposal *p = mk_container_of(x, struct lattice_proposal, exec);
 
-    mk_fault(&p->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    mk_fault_from(&p->fault, status, fault, "%s",
+                  fault != NULL ? fault->text : mk_strerror(status));
     p->commit = (struct mk_commit_ref){0};
     if (status == 0 && outcome->commits.n > 0)
         p->commit = outcome->commits.v[0];

@@ -181,8 +181,8 @@ static void fetch_ended(struct mk_evidence_feed *g, int status, const struct mk_
     struct provenance_fetch *f = mk_evidence_feed_owner(g);
 
     if (!f->done)
-        f->status =
-            mk_fault(&f->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+        f->status = mk_fault_from(&f->fault, status, fault, "%s",
+                                  fault != NULL ? fault->text : mk_strerror(status));
     f->done = true;
 }
 

@@ -525,7 +525,7 @@ static void watch_ended_cb(struct mk_map *m, int status, const struct mk_fault *
 {
     struct watch *w = mk_map_owner(m);
 
-    w->status = mk_fault(&w->fault, status, "%s", fault != NULL ? fault->text : "");
+    w->status = mk_fault_from(&w->fault, status, fault, "%s", fault != NULL ? fault->text : "");
 }
 
 static int command_watch(struct coa_tool *t)

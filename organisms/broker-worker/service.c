@@ -3,6 +3,7 @@
 #include "span/observer.h"
 
 #include <mosaik/files.h>
+#include <internal/apply.h>
 
 static const struct mk_surface_spec surfaces[] = {
     {MK_SURFACE_STREAM, "answers", NULL, &voice_answer_type}};
@@ -18,7 +19,7 @@ static int service_apply(struct mk_machine *m, struct mk_apply *a, struct mk_byt
     if (command.n > MK_EVIDENCE_PAYLOAD_MAX)
         return mk_refuse(a, "command: at most %u bytes can be cited", MK_EVIDENCE_PAYLOAD_MAX);
     if (voice_decode(&answer, VOICE_ANSWERS, command, mk_apply_arena(a), &fault) != 0)
-        return mk_refuse(a, "command: %.140s", fault.text);
+        return mk_refuse_for(a, mk_cause_of_undecoded(&fault), "command: %.140s", fault.text);
     society_publish(a, 0, &answer);
     return 0;
 }

@@ -286,8 +286,8 @@ static void client_ended(struct mk_feed *f, int status, const struct mk_fault *f
     struct broker_client *c = s->client;
 
     if (s == &c->sources[SOURCE_RESULTS])
-        c->error =
-            mk_fault(&c->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+        c->error = mk_fault_from(&c->fault, status, fault, "%s",
+                                 fault != NULL ? fault->text : mk_strerror(status));
 }
 
 static void client_follow(struct source *s, enum mk_feed_from from)

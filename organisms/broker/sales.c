@@ -5,6 +5,7 @@
 #include "broker/state.h"
 
 #include <mosaik/handover.h>
+#include <internal/apply.h>
 
 static struct broker_purchase *sales_find(const struct broker_machine *m, const struct mk_id *lot,
                                           const struct mk_peer *buyer)
@@ -151,7 +152,7 @@ int broker_apply(struct mk_machine *machine, struct span *s, struct mk_apply *a,
     struct mk_fault fault;
 
     if (mk_decode(&c, &broker_command_type, command, mk_apply_arena(a), &fault) != 0)
-        return mk_refuse(a, "command: %.140s", fault.text);
+        return mk_refuse_for(a, mk_cause_of_undecoded(&fault), "command: %.140s", fault.text);
     if (c.tag == broker_command_Issue)
         return sales_issue(m, s, a, &c.u.issue);
     return sales_mint(m, a, &c.u.mint);

@@ -85,8 +85,8 @@ static void renter_grants_ended(struct mk_map *m, int status, const struct mk_fa
     struct compute_renter *r = mk_map_owner(m);
 
     compute_call_cancel(&r->call);
-    renter_settle(
-        r, mk_fault(&r->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status)));
+    renter_settle(r, mk_fault_from(&r->fault, status, fault, "%s",
+                                   fault != NULL ? fault->text : mk_strerror(status)));
 }
 
 static void renter_send(struct compute_renter *r)

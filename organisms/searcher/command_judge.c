@@ -82,7 +82,8 @@ static void judge_speak(struct speaker *s)
 
 static void judge_fail(struct speaker *s, int status, const struct mk_fault *fault)
 {
-    s->error = mk_fault(&s->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    s->error = mk_fault_from(&s->fault, status, fault, "%s",
+                             fault != NULL ? fault->text : mk_strerror(status));
     mk_loop_stop(s->loop);
 }
 

@@ -117,7 +117,7 @@ static const struct workspace_command *machine_decode(const struct mk_machine *m
     if (m->revision == WORKSPACE_MEMBERS_SINCE &&
         mk_decode_at(&c, &workspace_command_type, command, m->revision, false, mk_apply_arena(a),
                      &fault) != 0) {
-        mk_refuse(a, "command: %.120s", fault.text);
+        mk_refuse_for(a, mk_cause_of_undecoded(&fault), "command: %.120s", fault.text);
         return NULL;
     }
     return mk_apply_command_until(a, &workspace_command_type, last[m->revision], command);

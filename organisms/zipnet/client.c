@@ -57,8 +57,8 @@ static void client_fail(struct zipnet_client *c, int error, const struct mk_faul
 {
     if (c->status.error != 0)
         return;
-    c->status.error =
-        mk_fault(&c->status.why, error, "%s", fault != NULL ? fault->text : mk_strerror(error));
+    c->status.error = mk_fault_from(&c->status.why, error, fault, "%s",
+                                    fault != NULL ? fault->text : mk_strerror(error));
     mk_later(c->o.loop, &c->task);
 }
 

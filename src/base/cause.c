@@ -193,7 +193,7 @@ void mk_fault_mark(struct mk_fault *io, size_t at, size_t n)
 {
     struct cause_trailer t = cause_load(io);
 
-    if (t.cause == MK_CAUSE_RULE || at + n > strlen(io->text))
+    if (io == NULL || t.cause == MK_CAUSE_RULE || at + n > strlen(io->text))
         return;
     t.words_at = (uint16_t)at;
     t.words_n = (uint16_t)n;

@@ -10,6 +10,7 @@
 
 #define OLDER_CARRIED "retired, replacement with the same state"
 
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order is that of a row */
 struct older_form {
     int err; /* 0: any */
     /** The whole text. `*` stands for any characters, `#` for a number, and `@` for a word. */
@@ -78,6 +79,7 @@ static const struct older_form older_forms[] = {
 };
 
 /* Each of these counts only for its source, and before the forms above. */
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order is that of a row */
 static const struct {
     enum mk_older_source source;
     const char *pattern;

@@ -10,6 +10,7 @@
 #include <internal/descent.h>
 #include <mosaik/cap.h>
 #include <mosaik/handover.h>
+#include <internal/apply.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -139,7 +140,8 @@ static int evidenced_apply(struct mk_machine *m, struct mk_apply *a, struct mk_b
     if (evidenced_of(m)->hooks->payload_max != 0)
         type.fields = large_evidenced_fields;
     if (mk_decode(&in, &type, command, &arena, &fault) != 0)
-        rv = mk_refuse(a, "not a command with its evidence: %.100s", fault.text);
+        rv = mk_refuse_for(a, mk_cause_of_undecoded(&fault),
+                           "not a command with its evidence: %.100s", fault.text);
     else
         rv = evidenced_apply_resolved(evidenced_of(m), a, &in);
     mk_arena_done(&arena);

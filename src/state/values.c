@@ -26,6 +26,12 @@ static void values_name_variant(struct mk_apply *a, const struct mk_type *t, con
             mk_apply_name_rule(a, t->fields[i].name);
 }
 
+enum mk_cause mk_cause_of_undecoded(const struct mk_fault *why)
+{
+    return mk_fault_cause(why) == MK_CAUSE_UNKNOWN_VARIANT ? MK_CAUSE_UNKNOWN_COMMAND
+                                                           : MK_CAUSE_BAD_ARGUMENTS;
+}
+
 const void *mk_apply_command(struct mk_apply *a, const struct mk_type *t, struct mk_bytes command)
 {
     void *value = mk_arena_take(&a->arena, t->size);
@@ -36,10 +42,7 @@ const void *mk_apply_command(struct mk_apply *a, const struct mk_type *t, struct
         return value;
     }
     /* The text is replicated state, so its length must stay that of released machines. */
-    mk_refuse_for(a,
-                  mk_fault_cause(&fault) == MK_CAUSE_UNKNOWN_VARIANT ? MK_CAUSE_UNKNOWN_COMMAND
-                                                                     : MK_CAUSE_BAD_ARGUMENTS,
-                  "command: %.120s", fault.text);
+    mk_refuse_for(a, mk_cause_of_undecoded(&fault), "command: %.120s", fault.text);
     return NULL;
 }
 

@@ -103,7 +103,7 @@ static void pool_unfollow(struct pool_signer *s)
 
 static void pool_go_without(struct pool_signer *s, int status, const struct mk_fault *fault)
 {
-    mk_fault(&s->why, 0, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    mk_fault_from(&s->why, 0, fault, "%s", fault != NULL ? fault->text : mk_strerror(status));
     s->state = POOL_PLAIN;
     s->retired |= status == MK_ERETIRED;
     pool_unfollow(s);

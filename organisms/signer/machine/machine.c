@@ -8,7 +8,6 @@
 #include <internal/admitted.h>
 #include <mosaik/handover.h>
 #include <internal/apply.h>
-#include <internal/cause.h>
 
 #include <string.h>
 
@@ -250,8 +249,8 @@ static int machine_apply(struct mk_machine *base, struct mk_apply *a, struct mk_
     if (rule != NULL) {
         if (rule == signer_rule_card_not_newer)
             mk_refuse_for(a, MK_CAUSE_STALE, "%s", rule);
-        else if (rule == fault.text && mk_fault_cause(&fault) == MK_CAUSE_UNKNOWN_VARIANT)
-            mk_refuse_for(a, MK_CAUSE_UNKNOWN_COMMAND, "%.150s", rule);
+        else if (rule == fault.text)
+            mk_refuse_for(a, mk_cause_of_undecoded(&fault), "%.150s", rule);
         else
             mk_refuse(a, "%.150s", rule);
         return rule == signer_rule_too_early || rule == machine_unadmitted ? MK_ESTALE
