@@ -92,6 +92,9 @@ enum mk_effect { MK_EFFECT_NONE, MK_EFFECT_UNKNOWN, MK_EFFECT_APPLIED };
     X(OTHER_RESULT, "other_result", UNKNOWN, "A rule gives another result here than on most members.") \
     X(LATER_REVISION, "later_revision", NONE, "The committee has a later revision than this program.") \
     X(LACKS_CODE, "lacks_code", NONE, "The member needs a WebAssembly module that it does not have, or may not run.") \
+    X(MANDATE, "mandate", NONE, "The agent's mandate does not allow it, or not yet.") \
+    X(CONSENT, "consent", NONE, "A person has to allow it, and has not.") \
+    X(KEY_REUSED, "key_reused", UNKNOWN, "The idempotency key was used for another request, which may have acted.") \
     /* the end */
 /* clang-format on */
 

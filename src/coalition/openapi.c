@@ -289,7 +289,9 @@ static void openapi_add_shared(struct openapi *o)
 {
     json_t *text = openapi_plain("string");
     json_t *failure =
-        openapi_record(o, "Failure", "", 2, json_pack("{s:o,s:O}", "code", text, "message", text));
+        openapi_record(o, "Failure", "", 2,
+                       json_pack("{s:o,s:O,s:O,s:O,s:O}", "code", text, "message", text, "cause",
+                                 text, "applied", text, "words", text));
 
     o->failure = openapi_record(o, "Error", "Body", 1, json_pack("{s:o}", "error", failure));
     json_decref(openapi_record(o, "Synced", "Event", 1, json_pack("{s:O}", "index", text)));

@@ -11,14 +11,15 @@
  * with `final`, which tells the caller to stop repeating. */
 #include "gateway/calls/acts.h"
 #include "gateway/calls/approvals.h"
+#include "gateway/calls/attempts.h"
 #include "gateway/calls/call.h"
 #include "gateway/calls/moves.h"
 #include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
+#include "gateway/data/errors.h"
 #include "gateway/directory/home.h"
 #include "gateway/directory/queue_files.h"
 
-#include <internal/code.h>
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>
 
@@ -342,7 +343,7 @@ void door_act_withdraw(struct door_call *c)
     acts_rotate(c->door);
     json_decref(c->record);
     c->record = NULL;
-    c->resumed = c->sent = false;
+    c->resumed = c->sent = c->may_have_acted = false;
     door_wake(c->door);
 }
 
@@ -361,6 +362,22 @@ bool door_act_found_unapplied(struct door_call *c)
     return c->unapplied;
 }
 
+bool door_act_may_precede(const struct door_call *c)
+{
+    const json_t *record;
+    char key[MK_ID_HEX];
+
+    if (c->record != NULL || c->tool == NULL || c->tool->target == NULL ||
+        !web_has(c->arguments, "once"))
+        return false;
+    if (door_attempt_find(c) != NULL)
+        return true;
+    record = json_object_get(c->door->home.acts, door_once_key(key, c->tool->name, c->arguments));
+    return record != NULL && !acts_expired(record, mk_wall_ms(c->door->loop)) &&
+           !web_is(json_object_get(json_object_get(record, "outcome"), "error"), "applied",
+                   mk_effect_name(MK_EFFECT_NONE));
+}
+
 static bool acts_was_refused(const struct door_call *c)
 {
     return c->status == MK_EREFUSED || c->status == MK_ESTALE || c->status == MK_ERETIRED;
@@ -368,7 +385,7 @@ static bool acts_was_refused(const struct door_call *c)
 
 static bool acts_hosts_lack_room(const struct door_call *c)
 {
-    return c->status == MK_EREFUSED && strstr(c->fault.text, MK_PHRASE_LACKS_ROOM) != NULL;
+    return c->status == MK_EREFUSED && mk_cause_of(c->status, &c->fault) == MK_CAUSE_NO_ROOM;
 }
 
 bool door_act_was_rejected(const struct door_call *c)
@@ -416,6 +433,7 @@ static void acts_report_unknown(struct door_call *c, const json_t *record, json_
         door_advise(c, web_get_text(json_object_get(c->door->schema, "errors"), "unknown"));
     }
     json_object_set_new(error, "code", json_string("unknown"));
+    door_error_set_uncertain(error);
     if (c->word_given)
         json_object_set(error, "once", json_object_get(record, "once"));
     if (c->sending && !c->querying)

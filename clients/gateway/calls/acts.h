@@ -26,6 +26,9 @@ void door_act_withdraw(struct door_call *c);
 /** A resumed call has found that no earlier call had an effect, so an error of this step is final.
  * False: that cannot be said yet, since an earlier call's command is still in flight. */
 bool door_act_found_unapplied(struct door_call *c);
+/** Of a call that ends before it has taken up the record of its `once`: may an earlier call with
+ * that `once` have acted? */
+bool door_act_may_precede(const struct door_call *c);
 /** Did the state machine itself refuse the command that the call has sent? For a command that it
  * accepts again once it has applied it, this shows that it was never applied. */
 bool door_act_was_rejected(const struct door_call *c);

@@ -3,6 +3,7 @@
 #include "gateway/calls/acts.h"
 #include "gateway/calls/site.h"
 #include "gateway/calls/stored.h"
+#include "gateway/data/errors.h"
 #include "gateway/directory/home.h"
 
 #include <mosaik/crypto.h>
@@ -330,6 +331,7 @@ bool door_approval_request(struct door_call *c)
     door_advise(
         c, "Do not repeat it. It runs if your owner approves, and `wait` reports the outcome.");
     json_object_set_new(json_object_get(c->result, "error"), "approval", json_string(id));
+    door_error_set_uncertain(json_object_get(c->result, "error")); /* it runs once it is approved */
     return false;
 }
 

@@ -4,9 +4,9 @@
 #include "gateway/calls/member.h"
 #include "gateway/calls/site.h"
 #include "gateway/calls/surfaces.h"
+#include "gateway/data/errors.h"
 #include "gateway/directory/home.h"
 
-#include <internal/code.h>
 #include <mosaik/consistency.h>
 
 #include <string.h>
@@ -95,12 +95,18 @@ void door_advise(struct door_call *c, const char *next)
     json_object_set_new(json_object_get(c->result, "error"), "next", json_string(next));
 }
 
+void door_blame(struct door_call *c, enum mk_cause cause)
+{
+    door_error_set_cause(json_object_get(c->result, "error"), cause);
+}
+
 bool door_fail_storage(struct door_call *c, const char *cause)
 {
     door_fail(c, "refused", "this call did nothing, because a file cannot be written: %s", cause);
     door_advise(c, "If that disk is full, the agent's owner must free space on it. The same call "
                    "then works, without a restart.");
     web_set_number(json_object_get(c->result, "error"), "retry_s", STORAGE_RETRY_S);
+    door_blame(c, MK_CAUSE_STORAGE);
     c->unstored = true;
     return false;
 }
@@ -113,24 +119,30 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
                        : err == MK_ERETIRED                      ? "retired"
                        : err == MK_ENOTFOUND                     ? "not_found"
                                                                  : "unreachable";
+    const bool denied = by->hosted == NULL && door_is_acl_refusal(err, fault);
+    const enum mk_cause cause = mk_cause_of(err, fault);
     json_t *said;
 
-    if (by->hosted != NULL)
-        return door_fail(c, code, "%s", fault->text);
-    if (door_is_acl_refusal(err, fault) && door_member_fail_as_reader(c, fault))
+    if (denied && cause == MK_CAUSE_READ_ONLY && door_member_fail_as_reader(c))
         return false;
-    if (door_is_acl_refusal(err, fault)) {
+    if (by->hosted != NULL) {
+        door_fail(c, code, "%s", fault->text);
+    } else if (denied) {
         struct door_component *k = door_component_of(&c->door->catalog, &by->reference.stable_id);
         bool writes = fault == &c->fault && !c->queried;
 
         *(writes ? &k->refuses_writes : &k->refuses_reads) = true;
-        k->is_unlisted = strstr(fault->text, "PeerList: the peer is not listed") != NULL;
+        k->is_unlisted = cause == MK_CAUSE_NOT_LISTED;
         door_member_note_refusal(c);
         door_fail(c, code, "%s", door_ticket_advice(c->door, k, writes, &c->arena));
     } else {
         door_fail(c, code, "%s: %s; its reason is under `untrusted`", by->name, code);
+        json_object_set_new(json_object_get(c->result, "error"), DOOR_QUOTED, json_true());
     }
-    if (err == MK_EREFUSED && strstr(fault->text, MK_PHRASE_LACKS_ROOM) != NULL)
+    door_error_set_fault(json_object_get(c->result, "error"), err, fault, c->raw);
+    if (by->hosted != NULL)
+        return false;
+    if (err == MK_EREFUSED && cause == MK_CAUSE_NO_ROOM)
         door_advise(c, "A host is short of memory or disk space. Tell your owner. The same call "
                        "works once the host has room again.");
     said = json_string(fault->text);
@@ -170,6 +182,7 @@ static void call_sent(struct mk_exec *x, int status, const struct mk_outcome *ou
         c->sent_to->refuses_writes = false;
     c->status = mk_fault_from(&c->fault, status, fault, "%s",
                               fault != NULL ? fault->text : mk_strerror(status));
+    c->may_have_acted |= !c->queried && mk_effect_of(status, fault) != MK_EFFECT_NONE;
     /* A command to a hosted component does not pass through the bond that reads it. */
     if (outcome != NULL && !c->queried && c->sent_to->hosted != NULL && c->sent_to->bond != NULL) {
         for (size_t i = 0; i < outcome->commits.n; i++)
@@ -323,11 +336,23 @@ static void call_put_news(struct door_call *c)
     c->result = answer;
 }
 
+/* A repeated outcome says already what became of its action. */
+static void call_set_effect(struct door_call *c)
+{
+    json_t *error = json_object_get(c->result, "error");
+
+    if (error != NULL && !web_has(c->result, "repeated") &&
+        (web_is(error, "code", "unknown") || c->may_have_acted || (c->sending && !c->querying) ||
+         door_act_may_precede(c)))
+        door_error_set_uncertain(error);
+}
+
 /* A call whose command is in flight is answered now and freed when that has ended. */
 static void call_end(struct door_call *c)
 {
     struct door_request *r = c->request;
 
+    call_set_effect(c);
     if (c->record != NULL && c->delivery == NULL)
         door_act_end(c);
     if (r != NULL) {
@@ -394,6 +419,7 @@ static void call_run(struct mk_task *t)
         call_step(c);
     if (c->result == NULL && !door_before(c, c->limit_ms)) {
         door_fail(c, "unreachable", "no certified answer within %u ms", c->timeout_ms);
+        door_blame(c, MK_CAUSE_TIMEOUT);
         door_member_explain_outage(c);
     }
     call_blame_download(c);
@@ -504,5 +530,6 @@ void door_cancel(struct door_request *r)
     r->call = NULL;
     c->request = NULL;
     door_fail(c, "unknown", "it was cancelled");
+    door_blame(c, MK_CAUSE_CANCELED);
     mk_later(c->door->loop, &c->task);
 }

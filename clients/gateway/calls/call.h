@@ -10,6 +10,8 @@
 #include "gateway/calls/request.h"
 #include "gateway/directory/gateway.h"
 
+#include <mosaik/cause.h>
+
 struct door_tool {
     const char *name;
     void (*step)(struct door_call *c);
@@ -81,6 +83,7 @@ struct door_call {
     bool querying, queried; /* the last that was sent is a query; and its answer has come */
     int status;             /* of what was sent */
     struct mk_fault fault;
+    bool may_have_acted; /* a command that it has sent was applied, or may have been */
     struct mk_buf answer;
     struct mk_buf commits; /* that it made: an array of struct mk_commit_ref */
 };
@@ -117,6 +120,8 @@ bool door_fail(struct door_call *c, const char *code, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /** After door_fail(): says what to do, where the sentence of the error's code would mislead. */
 void door_advise(struct door_call *c, const char *next);
+/** After door_fail(): gives the cause, where the error's code says too little. */
+void door_blame(struct door_call *c, enum mk_cause cause);
 /** door_fail() because a file of the agent directory cannot be written, before the call has had an
  * effect. `cause` names the file and the reason. The same `once` works again later. */
 bool door_fail_storage(struct door_call *c, const char *cause);

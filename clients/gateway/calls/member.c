@@ -119,6 +119,7 @@ static bool member_fail(struct door_call *c)
     json_t *error, *said;
 
     door_fail(c, "refused", "%s", membership_explain(m, why));
+    door_blame(c, MK_CAUSE_NOT_ADMITTED);
     error = json_object_get(c->result, "error");
     json_object_set_new(error, "next", json_string("Stop, and tell your owner."));
     if (reason.n > 0) {
@@ -188,17 +189,23 @@ bool door_member_explain_outage(struct door_call *c)
 {
     const struct membership *m = door_membership(c->door);
     json_t *error = json_object_get(c->result, "error"), *said;
+    json_t *silent = json_array();
     struct mk_buf text = {0};
     char why[MK_FAULT_MAX];
 
     for (size_t i = 0; m != NULL && i < m->charter->coalition.peers.n; i++) {
         const struct coa_contact *host = &m->charter->coalition.peers.v[i];
+        const char *place = strchr(host->address.p, '@') + 1;
 
         mk_network_why_not(c->door->net, &host->peer, why);
-        if (why[0] != '\0')
-            mk_buf_printf(&text, "%sno connection to %s: %s", text.n > 0 ? "; " : "",
-                          strchr(host->address.p, '@') + 1, why);
+        if (why[0] == '\0')
+            continue;
+        mk_buf_printf(&text, "%sno connection to %s: %s", text.n > 0 ? "; " : "", place, why);
+        json_array_append_new(silent, json_string(place));
     }
+    if (text.n > 0)
+        json_object_set(error, "silent_hosts", silent);
+    json_decref(silent);
     if (text.n == 0)
         return false;
     if (web_has(error, "untrusted"))
@@ -250,14 +257,15 @@ bool door_need_membership(struct door_call *c)
            door_fail(c, "unreachable", EXPIRED) || door_member_explain_outage(c);
 }
 
-bool door_member_fail_as_reader(struct door_call *c, const struct mk_fault *refusal)
+bool door_member_fail_as_reader(struct door_call *c)
 {
     const struct membership *m = door_membership(c->door);
 
-    if (m == NULL || strstr(refusal->text, MEMBERSHIP_IS_READER) == NULL)
+    if (m == NULL)
         return false;
     door_fail(c, "refused",
               "this agent is a reader of the society: it can read, but change nothing");
+    door_blame(c, MK_CAUSE_READ_ONLY);
     door_advise(
         c, mk_arena_printf(&c->arena,
                            "Do not retry. If you need to write, your owner can ask an admin to run "

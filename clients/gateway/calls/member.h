@@ -33,8 +33,8 @@ const char *door_member_expiry(const struct door *d);
 bool door_member_explain_outage(struct door_call *c);
 /** Why the agent is no member, in `why`; NULL: it is one, or has joined nothing. */
 const char *door_member_obstacle(const struct door *d, char why[MK_FAULT_MAX]);
-/** If a host has refused the call because the agent is a reader, fails it and returns true. */
-bool door_member_fail_as_reader(struct door_call *c, const struct mk_fault *refusal);
+/** Fails a call that a host has refused with MK_CAUSE_READ_ONLY. False: it is in no society. */
+bool door_member_fail_as_reader(struct door_call *c);
 /** Notes that an ACL has refused the call. */
 void door_member_note_refusal(struct door_call *c);
 /** Of a call that has a result: false while it waits to hear the issuer's reason for that refusal.

@@ -7,6 +7,7 @@
 #include "gateway/calls/connection.h"
 #include "gateway/calls/scope.h"
 #include "gateway/calls/site.h"
+#include "gateway/data/errors.h"
 
 #include <mosaik/crypto.h>
 
@@ -94,6 +95,7 @@ bool door_once_is_same(const json_t *record, struct door_call *c)
 bool door_once_refuse(struct door_call *c)
 {
     door_fail(c, "argument", "once: this idempotency key was used with other arguments");
+    door_blame(c, MK_CAUSE_KEY_REUSED);
     door_advise(c, "The first call may have acted, and another `once` would act again. For its "
                    "outcome, repeat it with its own arguments.");
     return false;
@@ -276,6 +278,7 @@ void door_once_repeat(struct door_call *c)
     bool whole = true;
 
     json_object_update(answer, json_object_get(c->repeated, "outcome"));
+    door_error_complete_stored(json_object_get(answer, "error"));
     if (c->tool->refresh != NULL && !web_has(answer, "error"))
         whole = c->tool->refresh(c, answer);
     json_decref(c->result);

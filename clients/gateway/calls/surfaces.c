@@ -129,9 +129,7 @@ uint64_t door_downloading(const struct door *d)
 
 bool door_is_acl_refusal(int err, const struct mk_fault *fault)
 {
-    const char *clause = err == MK_EREFUSED ? strstr(fault->text, MK_PHRASE_CLAUSE) : NULL;
-
-    return clause != NULL && strspn(clause + strlen(MK_PHRASE_CLAUSE), "0123456789") > 0;
+    return err == MK_EREFUSED && mk_cause_denies_access(mk_cause_of(err, fault));
 }
 
 const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,

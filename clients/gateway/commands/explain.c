@@ -1,6 +1,7 @@
 /* explain.c - see explain.h. */
 #include "gateway/commands/explain.h"
 
+#include "gateway/data/errors.h"
 #include "gateway/data/schema.h"
 #include "gateway/data/folder.h"
 #include "membership/advice.h"
@@ -31,28 +32,19 @@ static void explain_put(struct mk_buf *out, const char *text, const char *home)
 }
 
 /** Names the society's hosts to which the gateway has no connection. false: there are none. */
-static bool explain_outage(struct mk_buf *out, struct mk_env *loop, const char *home,
-                           const json_t *error)
+static bool explain_outage(struct mk_buf *out, const char *home, const json_t *error)
 {
-    struct membership m = {0};
-    unsigned down = 0;
+    const json_t *silent = json_object_get(error, "silent_hosts");
 
-    if (membership_read(&m, loop, home, NULL) != 0)
-        return false;
-    for (size_t i = 0; i < m.charter->coalition.peers.n; i++) {
-        const char *place = strchr(m.charter->coalition.peers.v[i].address.p, '@') + 1;
-
-        if (strstr(web_get_text(error, "untrusted"), place) != NULL)
-            mk_buf_printf(out, "%s%s", down++ == 0 ? "no answer from the host at " : " and ",
-                          place);
-    }
-    if (down > 0)
+    for (size_t i = 0; i < json_array_size(silent); i++)
+        mk_buf_printf(out, "%s%s", i == 0 ? "no answer from the host at " : " and ",
+                      web_str(json_array_get(silent, i)).p);
+    if (json_array_size(silent) > 0)
         mk_buf_printf(out,
                       "; start `coalition society run` there; if it has moved or was "
                       "replaced, " MEMBERSHIP_ADVICE_FOLLOW("%s"),
                       home);
-    membership_done(&m);
-    return down > 0;
+    return json_array_size(silent) > 0;
 }
 
 /* Such an error begins with the argument's name, which the user may never have typed. */
@@ -88,9 +80,9 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, 
     struct mk_buf text = {0};
     int err = MK_EREFUSED, status;
 
-    if (!silent || !explain_outage(&text, t->loop, home, error))
+    if (!silent || !explain_outage(&text, home, error))
         explain_put(&text, what, home);
-    if (web_is(error, "code", "refused") && strstr(what, "`untrusted`") != NULL && !t->json)
+    if (web_is(error, "code", "refused") && web_has(error, DOOR_QUOTED) && !t->json)
         mk_buf_put_str(&text, " in the output above");
     if (silent) {
         err = MK_EUNREACHABLE;

@@ -1,5 +1,6 @@
 /* schema.c - tools.json, made into the entries of tools/list (schema.h). */
 #include "gateway/data/schema.h"
+#include "gateway/data/errors.h"
 
 /* Higher bounds are told only when a call passes them. */
 #define LISTED_MAX 1000u
@@ -139,8 +140,11 @@ json_t *door_schema_load(void)
 
 json_t *door_schema_error(const json_t *schema, const char *code, const char *what)
 {
-    return json_pack("{s:{s:s,s:o,s:s}}", "error", "code", code, "what", json_string(what), "next",
-                     web_get_text(json_object_get(schema, "errors"), code));
+    json_t *error = json_pack("{s:s,s:o,s:s}", "code", code, "what", json_string(what), "next",
+                              web_get_text(json_object_get(schema, "errors"), code));
+
+    door_error_complete(error);
+    return json_pack("{s:o}", "error", error);
 }
 
 bool door_schema_requires(const json_t *input, const char *name)

@@ -170,7 +170,7 @@ export function taskView(task, view) {
     link({task: ''}, {class: 'close', 'aria-keyshortcuts': 'Escape'}, 'Close'));
   if (task.error) {
     if (queued.length > 0) return [head(), part('Not yet on the board', changes(queued))];
-    if (task.error.what?.includes('archive')) return [head(), h('p', {class: 'empty'}, task.error.what)];
+    if (task.error.archived) return [head(), h('p', {class: 'empty'}, task.error.what)];
     return [head(), h('p', {class: 'empty'}, ['not_found', 'argument'].includes(task.error.code) ?
       'The board has no such task. It may have ended too long ago.' : 'This task cannot be read at the moment.')];
   }

@@ -3,6 +3,7 @@
  * Commands and queries go through the tool `call`, so the mandate and the journal of idempotency
  * keys apply as they do for every other client. */
 #include "gateway/protocols/rest.h"
+#include "gateway/data/errors.h"
 #include "gateway/tools/organism_call.h"
 
 #include <mosaik/base64.h>
@@ -40,8 +41,12 @@ void door_rest_gone(struct mk_list *requests, const struct mk_http_asked *a)
 
 void door_rest_refuse(struct door_reply *r, unsigned status, const char *code, const char *message)
 {
-    door_reply_json(r, status,
-                    json_pack("{s:{s:s,s:s}}", "error", "code", code, "message", message));
+    json_t *error = json_pack("{s:s,s:s}", "code", code, "message", message);
+
+    door_error_complete(error);
+    if (status == 413 || status == 503)
+        door_error_set_cause(error, status == 413 ? MK_CAUSE_LIMIT : MK_CAUSE_BUSY);
+    door_reply_json(r, status, json_pack("{s:o}", "error", error));
 }
 
 /* Returns false. */
@@ -53,13 +58,13 @@ static bool rest_refuse(struct door_rest *x, unsigned status, const char *code, 
 
 static bool rest_is_reused_key(const json_t *error)
 {
-    return web_is(error, "code", "argument") && mk_str_starts(web_get_str(error, "what"), "once:");
+    return door_error_cause(error) == MK_CAUSE_KEY_REUSED;
 }
 
 /* Is it about what a committee or the codec said, rather than about admission? */
 static bool rest_quotes_reason(const json_t *error)
 {
-    return strstr(web_get_text(error, "what"), "`untrusted`") != NULL;
+    return web_has(error, DOOR_QUOTED);
 }
 
 static const char *rest_message(const json_t *error)
@@ -77,10 +82,12 @@ static const char *rest_message(const json_t *error)
 
 json_t *door_rest_error(const json_t *error)
 {
-    return json_pack("{s:s,s:s,s:O*,s:O*,s:O*,s:O*}", "code", web_get_text(error, "code"),
-                     "message", rest_message(error), "final", json_object_get(error, "final"),
-                     "approval", json_object_get(error, "approval"), "idempotency_key",
-                     json_object_get(error, "once"), "lost", json_object_get(error, "lost"));
+    return json_pack(
+        "{s:s,s:s,s:O*,s:O*,s:O*,s:O*,s:O*,s:O*,s:O*}", "code", web_get_text(error, "code"),
+        "message", rest_message(error), "cause", json_object_get(error, "cause"), "applied",
+        json_object_get(error, "applied"), "words", json_object_get(error, "words"), "final",
+        json_object_get(error, "final"), "approval", json_object_get(error, "approval"),
+        "idempotency_key", json_object_get(error, "once"), "lost", json_object_get(error, "lost"));
 }
 
 static unsigned rest_status(const struct door_rest *x, const json_t *error)

@@ -256,7 +256,8 @@ static void watcher_on_end(struct mk_feed *f, int status, const struct mk_fault 
 {
     struct watcher *w = mk_feed_owner(f);
 
-    w->ended = mk_fault(&w->why, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    w->ended = mk_fault_from(&w->why, status, fault, "%s",
+                             fault != NULL ? fault->text : mk_strerror(status));
     mk_later(w->call->door->loop, &w->call->task);
 }
 

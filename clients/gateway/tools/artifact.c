@@ -12,6 +12,7 @@
 
 #include <internal/os.h>
 #include <mosaik/files.h>
+#include <mosaik/refusal.h>
 #include <mosaik/values.h>
 
 #include <ctype.h>
@@ -353,9 +354,7 @@ static void artifact_upload(struct door_call *c, struct door_surface *s)
 
 bool door_workspace_lacks_command(const struct door_call *c)
 {
-    struct mk_str rule = mk_str_of(c->fault.text);
-
-    return c->status == MK_EREFUSED && mk_str_skip(&rule, "command:");
+    return c->status == MK_EREFUSED && mk_fault_is(&c->fault, MK_RULE_COMMAND);
 }
 
 static void artifact_attach(struct door_call *c)

@@ -6,6 +6,7 @@
 #include "gateway/calls/member.h"
 #include "gateway/calls/member_list.h"
 #include "gateway/calls/names.h"
+#include "gateway/data/errors.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/private.h"
 #include "gateway/tools/table.h"
@@ -93,6 +94,8 @@ void door_mail_post(struct door_call *c, const struct door_surface *acts, uint64
             json_object_get(c->result, "error"), "what",
             json_string("the message is on your own stream, but the workspace refused it; "
                         "its reason is under `untrusted`"));
+        json_object_set_new(json_object_get(c->result, "error"), DOOR_QUOTED, json_true());
+        door_error_set_uncertain(json_object_get(c->result, "error"));
     }
 }
 

@@ -9,6 +9,7 @@
 #include "gateway/tools/organism_call.h"
 #include "gateway/calls/acts.h"
 #include "gateway/calls/attempts.h"
+#include "gateway/data/errors.h"
 #include "gateway/directory/home.h"
 #include "gateway/tools/table.h"
 #include "known_services.h"
@@ -251,6 +252,7 @@ static bool call_settle_attempt(struct door_call *c)
                          "no answer within %u ms, so the command may have been applied",
                          c->timeout_ms);
     call_fail_for_good(c);
+    door_error_set_fault(json_object_get(c->result, "error"), c->status, &c->fault, c->raw);
     return false;
 }
 
@@ -284,6 +286,8 @@ static bool call_encode(struct door_call *c, struct mk_bytes *ret, const struct 
     if (coa_call_encode(call, ret, web_get_str(c->arguments, "arguments"), &c->arena, &fault) == 0)
         return true;
     door_fail(c, "argument", "arguments: they do not fit the layout; see `untrusted`");
+    door_blame(c, MK_CAUSE_BAD_ARGUMENTS);
+    json_object_set_new(json_object_get(c->result, "error"), DOOR_QUOTED, json_true());
     json_object_set_new(
         json_object_get(c->result, "error"), "untrusted",
         call_shown_text(mk_arena_printf(&c->arena, "%s; the call is: %s", fault.text,

@@ -39,8 +39,8 @@ static void transfer_arrived(struct mk_exec *x, int status, const struct mk_outc
     struct door_call *c = k->of->call;
 
     k->flying = false;
-    k->status =
-        mk_fault(&k->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    k->status = mk_fault_from(&k->fault, status, fault, "%s",
+                              fault != NULL ? fault->text : mk_strerror(status));
     if (outcome != NULL && !k->of->up)
         mk_buf_put(&k->data, outcome->answer.p, outcome->answer.n);
     mk_later(c->door->loop, &c->task);
@@ -113,8 +113,8 @@ static bool transfer_step_chunks(struct door_transfer *t)
 static void transfer_end_file(struct door_transfer *t, int status, const struct mk_fault *fault)
 {
     t->file.ended = true;
-    t->file.status =
-        mk_fault(&t->file.fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    t->file.status = mk_fault_from(&t->file.fault, status, fault, "%s",
+                                   fault != NULL ? fault->text : mk_strerror(status));
     mk_later(t->call->door->loop, &t->call->task);
 }
 

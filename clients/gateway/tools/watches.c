@@ -117,8 +117,8 @@ static void watches_ended(struct mk_map *m, int status, const struct mk_fault *f
 {
     struct door_watch *w = mk_map_owner(m);
 
-    w->status =
-        mk_fault(&w->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    w->status = mk_fault_from(&w->fault, status, fault, "%s",
+                              fault != NULL ? fault->text : mk_strerror(status));
     door_wake(w->door);
 }
 

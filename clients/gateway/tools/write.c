@@ -116,6 +116,7 @@ static void write_conflict(struct door_call *c, const struct change *w, bool pre
         return;
     present = present && proof.u.entries.entries.v[0].value.some;
     door_act_settle(c);
+    c->may_have_acted = false; /* a transaction whose guard fails changes nothing */
     door_fail(c, "stale", "if_version: the entry %s; decide anew, and give this `version`",
               present ? "is not as you saw it, and its value is under `untrusted`" : "is absent");
     error = json_object_get(c->result, "error");

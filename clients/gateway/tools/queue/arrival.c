@@ -13,7 +13,6 @@
 #include "gateway/tools/workspace.h"
 #include "membership/membership.h"
 
-#include <internal/code.h>
 #include <mosaik/refusal.h>
 
 #include <string.h>
@@ -316,7 +315,7 @@ static bool arrival_refusal_may_pass(const struct door_call *c)
             return true;
     }
     return c->status == MK_EREFUSED &&
-           (strstr(c->fault.text, MK_PHRASE_LACKS_ROOM) != NULL ||
+           (mk_cause_of(c->status, &c->fault) == MK_CAUSE_NO_ROOM ||
             (door_is_acl_refusal(c->status, &c->fault) && (m == NULL || m->may_write)));
 }
 

@@ -4,6 +4,7 @@
 #include "gateway/calls/log.h"
 #include "gateway/calls/site.h"
 #include "gateway/calls/stored.h"
+#include "gateway/data/errors.h"
 #include "gateway/tools/queue/queue.h"
 #include "gateway/tools/table.h"
 
@@ -139,6 +140,9 @@ static void delivery_close(struct door *d, json_t *entry, const char *state)
 {
     json_t *outcome = json_pack("{s:o}", "error", json_copy(json_object_get(entry, "error")));
 
+    door_error_complete(json_object_get(outcome, "error"));
+    if (web_has(entry, "may_have_arrived"))
+        door_error_set_uncertain(json_object_get(outcome, "error"));
     json_object_set(json_object_get(outcome, "error"), "change", json_object_get(entry, "change"));
     door_act_conclude(d, json_object_get(entry, "act"), outcome);
     json_decref(outcome);

@@ -1,6 +1,7 @@
 /* owner.c - the owner's tools for the queue. tools.json omits them, so no model is offered them. */
 #include "gateway/calls/acts.h"
 #include "gateway/calls/approvals.h"
+#include "gateway/data/errors.h"
 #include "gateway/tools/queue/queue.h"
 #include "gateway/tools/table.h"
 
@@ -16,6 +17,8 @@ static bool owner_drop(struct door_call *c, json_t *entry)
     if (web_has(entry, "record"))
         json_object_set_new(entry, "may_have_arrived", json_true());
     outcome = door_schema_error(c->door->schema, "consent", "the owner dropped the queued change");
+    if (web_has(entry, "record"))
+        door_error_set_uncertain(json_object_get(outcome, "error"));
     door_act_conclude(c->door, json_object_get(entry, "act"), outcome);
     json_decref(outcome);
     return true;

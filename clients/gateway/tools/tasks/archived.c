@@ -139,6 +139,7 @@ int door_archived_load(const struct door_board *v, const struct door_archived **
               board_name(&place->task, place->name_bytes).text, place->segment);
     door_advise(v->call, "Go on without it, and tell your owner: a host that is down may have the "
                          "file, or a backup. `coalition society members` shows what hosts lack.");
+    json_object_set_new(json_object_get(v->call->result, "error"), "archived", json_true());
     return MK_ESTALE;
 }
 

@@ -153,8 +153,8 @@ static void heads_answered(struct mk_exec *x, int status, const struct mk_outcom
     s->query_ns = s->query_ns == 0 ? took_ns : mk_min(took_ns, 2 * s->query_ns);
     s->answered = s->asked;
     s->overstated = false;
-    s->status =
-        mk_fault(&s->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    s->status = mk_fault_from(&s->fault, status, fault, "%s",
+                              fault != NULL ? fault->text : mk_strerror(status));
     s->heads = (struct board_heads_v5){0};
     if (status != 0 || mk_decode(&s->heads, types[s->asked_for], outcome->answer, NULL, NULL) != 0)
         s->heads = (struct board_heads_v5){0};

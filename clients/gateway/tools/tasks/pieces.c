@@ -111,11 +111,13 @@ static int pieces_get(const struct door_board *v, struct mk_bytes *ret,
         return f->status;
     if (v->quiet)
         return MK_ENOTFOUND;
-    if (f->status == MK_EUNREACHABLE)
+    if (f->status == MK_EUNREACHABLE) {
         door_fail(c, "unreachable", "segment %u of the archive cannot be fetched: no host sends it",
                   piece->segment);
-    else
+        json_object_set_new(json_object_get(c->result, "error"), "archived", json_true());
+    } else {
         door_fail_by(c, v->traces->component, f->status, &f->fault);
+    }
     return MK_ESTALE;
 }
 

@@ -65,8 +65,11 @@ static json_t *redact_copy(json_t *value, bool untrusted)
         json_array_set_new(copy, i, redact_copy(json_array_get(value, i), untrusted));
     json_object_foreach(value, key, member)
     {
-        json_object_set_new(
-            copy, key, redact_copy(member, untrusted || mk_str_is(mk_str_of(key), "untrusted")));
+        const struct mk_str name = mk_str_of(key);
+
+        json_object_set_new(copy, key,
+                            redact_copy(member, untrusted || mk_str_is(name, "untrusted") ||
+                                                    mk_str_is(name, "words")));
     }
     return copy;
 }

@@ -153,6 +153,10 @@ static void tasks_refuse_claim(const struct door_board *v, const struct board_ca
                                     web_get_text(json_object_get(v->call->result, "error"), "next"),
                                     tasks_member_until(v->call, &card->worker.v, card->until_ms)));
     json_object_set_new(json_object_get(v->call->result, "error"), "untrusted", reason);
+    if (reason != NULL) {
+        door_blame(v->call, MK_CAUSE_RULE);
+        json_object_set(json_object_get(v->call->result, "error"), "words", reason);
+    }
 }
 
 bool door_take_match(struct door_call *c, struct board_match *io)
@@ -240,6 +244,7 @@ void door_take_fail_none(struct door_call *c, const struct board_counts *n)
         tasks_count_if_any(c, n->elsewhere, "for other repositories"),
         tasks_count_if_any(c, n->held_back, "held back after a removal"));
     door_advise(c, mk_arena_printf(&c->arena, "%s%s", tasks_advice_for_none(c, n), kept));
+    json_object_set_new(json_object_get(c->result, "error"), "none_ready", json_true());
 }
 
 static void tasks_none_is_ready(struct door_board *v, const struct board_wanted *wanted)
