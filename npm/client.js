@@ -9,7 +9,7 @@ import {Watch} from './watch.js';
 /** @import {Type} from './values.js' */
 
 /**
- * @typedef {{code: string, message: string}} Problem
+ * @typedef {{code: string, message: string} & import('./index.js').ErrorDetails} Problem
  * @typedef {{pairs: Record<string, string>, save: Instance['onStore']}} Store
  *
  * @typedef {object} Platform What differs between a page and Node.
@@ -160,8 +160,8 @@ export class Client {
 
   /** @param {Problem} failure */
   #error(failure) {
-    const {code, message} = this.#instance.sockets.explain(failure);
-    return new CoalitionError(code, message);
+    const problem = this.#instance.sockets.explain(failure);
+    return new CoalitionError(problem.code, problem.message, problem);
   }
 
   /** @param {object} request @param {Timeout} options */

@@ -1,14 +1,28 @@
 // The package's one kind of error.
 
+/**
+ * The causes of the errors that these scripts make. The module gives those of all others.
+ * @type {Record<string, string>}
+ */
+export const OWN_CAUSES = {
+  invalid: 'invalid', malformed: 'invalid', notfound: 'not_found', full: 'limit', stale: 'stale',
+  origin: 'unreachable', insecure: 'unreachable', canceled: 'canceled', closed: 'canceled',
+};
+/** These end a client, whatever it has sent. */
+const ENDINGS = ['canceled', 'closed', 'crashed'];
+
 export class CoalitionError extends Error {
   /** @type {import('./index.js').CoalitionError['retry']} */
   retry;
 
-  /** @param {string} code @param {string} message @param {ErrorOptions} [options] */
+  /** @param {string} code @param {string} message @param {import('./index.js').ErrorDetails} [options] */
   constructor(code, message, options) {
-    super(message, options);
+    super(message, {cause: options?.cause ?? OWN_CAUSES[code] ?? 'other'});
     this.name = 'CoalitionError';
     this.code = code;
+    this.applied = options?.applied ?? (ENDINGS.includes(code) ? 'maybe' : 'no');
+    if (options?.words !== undefined) this.words = options.words;
+    if (options?.source !== undefined) this.source = options.source;
   }
 }
 

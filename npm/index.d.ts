@@ -100,8 +100,19 @@ export interface Client<S extends Schema = Schema> {
   close(): void;
 }
 
+/** Was the command applied? */
+export type Applied = 'no' | 'maybe' | 'yes';
+export interface ErrorDetails { cause?: unknown; applied?: Applied; words?: string; source?: unknown }
+
 export class CoalitionError extends Error {
-  constructor(code: string, message: string, options?: { cause?: unknown });
+  constructor(code: string, message: string, options?: ErrorDetails);
+  /** Why it failed, such as `rule` or `timeout`. docs/reference/errors.md lists the causes. */
+  cause: string;
+  applied: Applied;
+  /** If the cause is `rule`, exactly what the rule said. It is the author's text: never insert it as HTML. */
+  words?: string;
+  /** With the code `io`, what the platform threw. */
+  source?: unknown;
   /** Such as `refused`, `not_admitted`, `timedout` or `origin`. */
   code: string;
   /** Present if a command's outcome is unknown. Sends the same command again; it acts at most once. */

@@ -29,7 +29,7 @@ export async function loadHandshake(platform, handshake) {
     return text;
   } catch (cause) {
     throw new CoalitionError('io', `cannot load the handshake ${url.host}${url.pathname} (${cause}); write it with ` +
-      '`coalition handshake`, and serve it from the page\'s origin or with CORS; `coalition up --web` needs --origin for that', {cause});
+      '`coalition handshake`, and serve it from the page\'s origin or with CORS; `coalition up --web` needs --origin for that', {source: cause});
   }
 }
 
@@ -49,6 +49,6 @@ export async function loadModule(platform, place) {
     return await module;
   } catch (cause) {
     modules.delete(url.href);
-    throw new CoalitionError('io', `cannot load ${url.pathname} (${cause}); serve the package's client.wasm there, or give its URL as \`wasm\``, {cause});
+    throw new CoalitionError('io', `cannot load ${url.pathname} (${cause}); serve the package's client.wasm there, or give its URL as \`wasm\``, {source: cause});
   }
 }

@@ -85,7 +85,7 @@ export class Sockets {
     // A host without a wss:// address does not explain why those that have one fail.
     const isWholeCause = cause.code === 'origin' ? ![...this.#sockets.values()].some(({socket}) => socket.readyState === socket.OPEN)
       : problems.every((problem) => problem?.code === cause.code);
-    return isWholeCause ? cause : {code: failure.code, message: `${failure.message}. Also, ${cause.message}`};
+    return isWholeCause ? {...failure, ...cause} : {...failure, message: `${failure.message}. Also, ${cause.message}`};
   }
 
   /** @param {string} url */

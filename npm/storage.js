@@ -33,7 +33,7 @@ export async function visitorKey() {
   try {
     return await update('key', (/** @type {Uint8Array | undefined} */ old) => old ?? crypto.getRandomValues(new Uint8Array(32)));
   } catch (cause) {
-    throw new CoalitionError('io', `cannot keep a key in IndexedDB (${cause}); allow this site to store data, or give \`key\``, {cause});
+    throw new CoalitionError('io', `cannot keep a key in IndexedDB (${cause}); allow this site to store data, or give \`key\``, {source: cause});
   }
 }
 

@@ -52,9 +52,9 @@ export class Watch {
     return this.#iterator;
   }
 
-  /** @param {{code: string, message: string}} problem */
-  #fail({code, message}) {
-    this.#error ??= new CoalitionError(code, message);
+  /** @param {import('./client.js').Problem} problem */
+  #fail(problem) {
+    this.#error ??= new CoalitionError(problem.code, problem.message, {...problem, applied: 'no'});
     queueMicrotask(() => this.#instance.cancel(this.#id));
   }
 

@@ -2,6 +2,7 @@
 #include "browser/request.h"
 
 #include <internal/retry.h>
+#include <mosaik/cause.h>
 
 struct browser_call {
     struct browser_request r;
@@ -15,6 +16,7 @@ struct browser_call {
 static int call_encode(struct browser_call *k)
 {
     k->attempt = (struct mk_retry){0};
+    k->r.effect = MK_EFFECT_NONE;
     return coa_call_encode(&k->call, &k->encoded, k->arguments, &k->r.arena, &k->r.fault);
 }
 
@@ -29,6 +31,8 @@ static void call_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
     if (r->has_ended || (coa_call_fall_back(&k->call, status, fault) && call_encode(k) == 0))
         return;
     r->can_retry = status != 0 && k->attempt.is_open;
+    if (!k->call.is_query)
+        r->effect = r->can_retry ? MK_EFFECT_UNKNOWN : mk_effect_of(status, fault);
     if (status != 0) {
         browser_fail(r, status, fault);
         return;
@@ -70,6 +74,8 @@ static int call_advance(struct browser_request *r)
              ? mk_query(b, &r->exec, k->encoded, MK_READ_LINEAR, ms)
              : mk_execute_once(b, &r->exec, &k->attempt, k->encoded, MK_STEP_RELIABLE, ms);
     r->is_executing = rv == 0;
+    if (r->is_executing && !k->call.is_query)
+        r->effect = MK_EFFECT_UNKNOWN;
     return rv == 0 ? 0 : call_not_sent(k, rv);
 }
 

@@ -76,6 +76,7 @@ static int client_retry(struct browser_request *r, const json_t *json)
 {
     struct browser_request *of = client_find(r->client, web_get_number(json, "of"));
 
+    r->effect = MK_EFFECT_UNKNOWN;
     if (of == NULL || !of->has_ended)
         return mk_fault(&r->fault, MK_EUNKNOWN,
                         "this call cannot be retried, or was already; read the state to learn "

@@ -8,6 +8,7 @@
 #include <coalition/service.h>
 #include <internal/exact_json.h>
 #include <internal/following.h>
+#include <mosaik/cause.h>
 #include <mosaik/text.h>
 #include <mosaik/values.h>
 
@@ -124,12 +125,9 @@ void browser_emit(struct browser_request *r, const char *format, ...)
     mk_buf_done(&event);
 }
 
-static const char *request_error_name(int status, const char *message)
+static const char *request_error_name(int status, enum mk_cause cause)
 {
-    const char *clause = strstr(message, MK_PHRASE_CLAUSE);
-
-    if (status == MK_EREFUSED && clause != NULL &&
-        isdigit((uint8_t)clause[strlen(MK_PHRASE_CLAUSE)]))
+    if (status == MK_EREFUSED && mk_cause_denies_access(cause))
         return "NOT_ADMITTED";
     switch (status) {
 #define REQUEST_ERROR_NAME(name, code, text) \
@@ -145,14 +143,19 @@ void browser_fail(struct browser_request *r, int status, const struct mk_fault *
 {
     const char *message =
         fault != NULL && fault->text[0] != '\0' ? fault->text : mk_strerror(status);
+    const enum mk_cause cause = mk_cause_of(status, fault);
+    const struct mk_str words = mk_fault_words(fault);
     struct mk_buf error = {0};
     char code[16];
 
-    snprintf(code, sizeof code, "%s", request_error_name(status, message));
+    snprintf(code, sizeof code, "%s", request_error_name(status, cause));
     for (char *c = code; *c != '\0'; c++)
         *c = (char)tolower(*c);
-    mk_json_write(&error, json_pack("{s:s,s:s,s:b}", "code", code, "message", message, "retry",
-                                    r->can_retry));
+    mk_json_write(&error,
+                  json_pack("{s:s,s:s,s:s,s:s,s:o*,s:b}", "code", code, "message", message, "cause",
+                            mk_cause_name(cause), "applied", mk_effect_name(r->effect), "words",
+                            cause == MK_CAUSE_RULE ? json_stringn(words.p, words.n) : NULL, "retry",
+                            r->can_retry));
     browser_emit(r, "\"error\":%s", mk_buf_text(&error));
     mk_buf_done(&error);
     r->has_ended = true;

@@ -10,9 +10,12 @@
 #include "node/network.h"
 #include "web/json.h"
 
+#include <mosaik/cause.h>
+
 /** The committee's statement of a surface's newest version. */
 struct browser_confirmation {
-    uint64_t asked_ns; /* 0: there is none */
+    enum mk_effect effect; /* of the command that it has sent, if any */
+    uint64_t asked_ns;     /* 0: there is none */
     uint64_t version;
     uint64_t time_ms; /* the committee's */
     struct mk_id deployment;
