@@ -49,6 +49,13 @@ struct mkf_agent {
 
 MKF const char *mkf_version(void);
 MKF const char *mkf_error(int code);
+/* An error's cause, and whether its command was applied, as static names (mosaik/cause.h). err is
+ * NULL, the unchanged `err` of the call that returned code, or the line that a callback got with
+ * it. Callbacks may call these three. */
+MKF const char *mkf_error_cause(int code, const char *err);
+MKF const char *mkf_error_applied(int code, const char *err);
+/** The words of the rule that refused, lent from err. False for any other cause. */
+MKF bool mkf_error_words(int code, const char *err, struct mkf_bytes *ret);
 /** dir NULL: nothing on disk. seed: 32 bytes, or NULL for a fresh key. listen NULL: dials only.
  * components: it may run them (dir and listen are needed). */
 MKF int mkf_agent_open(struct mkf_agent **ret, const char *dir, const uint8_t *seed,

@@ -27,10 +27,10 @@ static bool follower_tell(const struct mkf_follower *f, int kind, uint64_t numbe
 
 static void follower_end(struct mkf_follower *f, int status, const struct mk_fault *fault)
 {
-    const char *why = fault != NULL && fault->text[0] != '\0' ? fault->text : mk_strerror(status);
+    struct mk_fault room;
 
     f->ended = true;
-    follower_tell(f, status, 0, NOTHING, MK_BYTES(why, strlen(why)));
+    follower_tell(f, status, 0, NOTHING, mkf_error_line(&room, status, fault));
 }
 
 /* --- streams ---------------------------------------------------------------------------------- */

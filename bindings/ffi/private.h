@@ -6,6 +6,9 @@
 
 #include <internal/pin.h>
 
+/** An error's line for a callback, in which mkf_error_cause() finds the cause; lent from room.
+ * fault may be NULL. */
+struct mk_bytes mkf_error_line(struct mk_fault *room, int status, const struct mk_fault *fault);
 /** Makes the agent lend it. */
 void mkf_lend(struct mkf_agent *a, struct mk_bytes b, struct mkf_bytes *ret);
 /** Lends pc(*value). */

@@ -50,12 +50,12 @@ static void ranges_read_cb(struct mk_range_reading *reading, int status,
 {
     struct ranges_request *r = mk_container_of(reading, struct ranges_request, reading);
     struct mk_buf result = {0};
+    struct mk_fault room;
 
     if (status == 0)
         ranges_put_page(&result, page);
-    else
-        mk_buf_put_str(&result, fault->text[0] != '\0' ? fault->text : mk_strerror(status));
-    r->done(r->arg, status, mkf_bytes(mk_buf_bytes(&result)));
+    r->done(r->arg, status,
+            mkf_bytes(status == 0 ? mk_buf_bytes(&result) : mkf_error_line(&room, status, fault)));
     mk_buf_done(&result);
     mk_free(r);
 }

@@ -3,6 +3,7 @@
 
 #include "signer/client.h"
 
+#include <internal/cause.h>
 #include <internal/growth.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
@@ -34,19 +35,17 @@ static int request_begun(struct request *r, int rv, char *err)
     if (rv == 0)
         return 0;
     mk_free(r);
-    return mk_fault(mkf_fault(err), rv, "not sent: %s", mk_strerror(rv));
+    mk_fault(mkf_fault(err), rv, "not sent: %s", mk_strerror(rv));
+    mk_fault_set_effect(mkf_fault(err), MK_EFFECT_NONE);
+    return rv;
 }
 
 static void request_end(struct request *r, int status, struct mk_bytes result,
                         const struct mk_fault *fault)
 {
-    if (status != 0) {
-        const char *why =
-            fault != NULL && fault->text[0] != '\0' ? fault->text : mk_strerror(status);
+    struct mk_fault room;
 
-        result = MK_BYTES(why, strlen(why));
-    }
-    r->done(r->arg, status, mkf_bytes(result));
+    r->done(r->arg, status, mkf_bytes(status != 0 ? mkf_error_line(&room, status, fault) : result));
     mk_free(r);
 }
 

@@ -3,6 +3,7 @@
 #include "ffi/private.h"
 
 #include <internal/carry.h>
+#include <internal/cause.h>
 #include <mosaik/bytes.h>
 
 #include <stdio.h>
@@ -242,7 +243,7 @@ struct mkf_consumer {
     bool anew;     /* the same */
     bool refused;
     uint64_t refusals; /* counted so far */
-    char why[MK_FAULT_MAX];
+    struct mk_fault why;
     mkf_event *event; /* NULL: items wait in the queue */
     void *arg;
 };
@@ -326,16 +327,17 @@ static void stream_on_state(struct mk_consumer *consumer, bool subscribed, unsig
     struct mk_consumer_stats stats;
 
     (void)close;
+    (void)detail;
     if (subscribed && c->cursor.run == 0)
         mk_consumer_cursor(consumer, &c->cursor);
     /* A clause that still awaits a quote or a score is named too, but is not counted. */
     mk_consumer_stats(consumer, &stats);
-    c->refused = stats.refusals > c->refusals && strstr(detail, MK_PHRASE_CLAUSE) != NULL;
+    mk_consumer_fault(consumer, &c->why);
+    c->refused = stats.refusals > c->refusals && mk_cause_denies_access(mk_fault_cause(&c->why));
     c->refusals = stats.refusals;
-    snprintf(c->why, sizeof c->why, "%s", detail);
     if (c->refused && c->event != NULL) {
         c->event(c->arg, MK_EREFUSED, 0, (struct mkf_bytes){0},
-                 mkf_bytes(MK_BYTES(detail, strlen(detail))));
+                 mkf_bytes(MK_BYTES(c->why.text, strlen(c->why.text))));
         c->event = NULL; /* nothing follows an error */
     }
 }
@@ -461,12 +463,12 @@ int mkf_consumer_next(struct mkf_consumer *c, uint32_t timeout_ms, uint64_t *ret
     }
     i = stream_take(c);
     if (i == NULL && c->refused)
-        return mk_fault(mkf_fault(err), MK_EREFUSED, "%s", c->why);
+        return mk_fault_from(mkf_fault(err), MK_EREFUSED, &c->why, "%s", c->why.text);
     if (i == NULL) {
         mk_network_why_not(c->agent->net, &c->producer, room);
         return mk_fault(mkf_fault(err), MK_ETIMEDOUT, "no item within %u ms%s%s", timeout_ms,
-                        room[0] != '\0' || c->why[0] != '\0' ? ": " : "",
-                        room[0] != '\0' ? room : c->why);
+                        room[0] != '\0' || c->why.text[0] != '\0' ? ": " : "",
+                        room[0] != '\0' ? room : c->why.text);
     }
     *ret_number = i->number;
     *ret_lost = i->lost;

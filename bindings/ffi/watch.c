@@ -65,7 +65,7 @@ static void watch_ended(struct mk_map *m, int status, const struct mk_fault *fau
     struct mkf_watch *w = mk_map_owner(m);
 
     if (w->status == 0)
-        w->status = mk_fault(&w->fault, status, "%s", fault != NULL ? fault->text : "");
+        w->status = mk_fault_from(&w->fault, status, fault, "%s", fault != NULL ? fault->text : "");
 }
 
 int mkf_watch_open(struct mk_bond *b, struct mkf_watch **ret, const struct mkf_surface *s,

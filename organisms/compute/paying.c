@@ -202,7 +202,7 @@ static int paying_read_transfer(struct coa_tool *t, struct compute_transfer *ret
 int compute_tool_send(struct coa_tool *t)
 {
     struct compute_transfer transfer;
-    struct evm_address payee;
+    struct evm_address payee, paid;
     struct compute_payer p;
     int rv, status = paying_read_transfer(t, &transfer);
 
@@ -210,12 +210,16 @@ int compute_tool_send(struct coa_tool *t)
         status = compute_tool_payee(t, &payee);
     if (status != 0)
         return status;
+    paid = payee;
     rv = compute_tool_open_rail(&p, t);
     if (rv == 0)
-        rv = coa_tool_has(t, "--unique") ? compute_transfer_send_unique(&p, &transfer, &payee)
+        rv = coa_tool_has(t, "--unique") ? compute_transfer_send_unique(&p, &transfer, &paid)
                                          : compute_transfer_send(&p, &transfer, &payee);
     if (rv == 0)
         paying_say(t, "awarded", &transfer.settlement, transfer.microusd);
+    else if (t->json && !evm_address_eq(&paid, &payee))
+        coa_tool_print(t, "{\"paid_to\":\"0x%s\",\"settlement\":\"%s\"}", MK_HEX(&paid),
+                       MK_HEX(&transfer.settlement));
     return compute_tool_close_rail(&p, t, rv);
 }
 

@@ -87,16 +87,17 @@ int compute_transfer_send(struct compute_payer *p, struct compute_transfer *io,
 }
 
 int compute_transfer_send_unique(struct compute_payer *p, struct compute_transfer *io,
-                                 const struct evm_address *payee)
+                                 struct evm_address *io_payee)
 {
     struct compute_payment paid = {0};
-    int rv = transfer_send(p, io, payee, "unique");
+    int rv = transfer_send(p, io, io_payee, "unique");
 
     if (rv == 0)
         rv = compute_payer_find(p, &paid, &io->settlement);
-    if (rv != 0 || mk_id_is_zero(&paid.grant) || evm_address_eq(&paid.payee, payee))
+    if (rv != 0 || mk_id_is_zero(&paid.grant) || evm_address_eq(&paid.payee, io_payee))
         return rv;
-    /* Python's wallet reads the payee and the settlement from this text. */
+    *io_payee = paid.payee;
+    /* The Python wallet of releases up to 0.6.0 reads this text. */
     return mk_fault(&p->fault, MK_EREFUSED,
                     "this was already paid to 0x%s (settlement %s); if that stays unclaimed for "
                     "seven days, `compute refund` returns it",

@@ -20,9 +20,10 @@ MK_SEQ_DECLARE(compute_transfers, compute_transfer)
  * unless that payment expired unclaimed. */
 int compute_transfer_send(struct compute_payer *p, struct compute_transfer *io,
                           const struct evm_address *payee);
-/** The same for a reference that has only one payee. MK_EREFUSED: an earlier call paid another. */
+/** The same for a reference that has only one payee. MK_EREFUSED: an earlier call paid another,
+ * whose address is then in *io_payee. */
 int compute_transfer_send_unique(struct compute_payer *p, struct compute_transfer *io,
-                                 const struct evm_address *payee);
+                                 struct evm_address *io_payee);
 /** The awards to this account from block *io_from on, but not much older than the time to claim.
  * They are lent from a, and unverified. *io_from becomes the start of the next search, which
  * overlaps this one because of reorganisations. */

@@ -120,6 +120,7 @@ static int payments_pay(struct payments *x, struct compute_transfer *ret,
                         const struct mk_peer *with, const struct evm_address *to)
 {
     const struct market_due *due = NULL;
+    struct evm_address payee = *to;
     int rv;
 
     for (const struct market_due *d = x->dues.v; d < x->dues.v + x->dues.n; d++) {
@@ -140,7 +141,7 @@ static int payments_pay(struct payments *x, struct compute_transfer *ret,
     if (due->state == MARKET_DUE_SETTLED)
         return 0;
     *ret = (struct compute_transfer){.reference = due->reference, .microusd = due->amount};
-    rv = compute_transfer_send_unique(x->party->rail, ret, to);
+    rv = compute_transfer_send_unique(x->party->rail, ret, &payee);
     /* A payer who says so is not benched if the payee stays away. */
     return rv != 0 ? rv : payments_settle(x, &due->payee, &ret->settlement);
 }

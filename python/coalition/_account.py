@@ -12,10 +12,10 @@ import json
 import logging
 import os
 import pathlib
-import re
 from typing import Any, AsyncIterator, Awaitable, Callable, Optional
 
 from ._door import Forbidden
+from ._errors import with_cause
 from ._ledger import Entry, Ledger, now_ms
 from ._library import MosaikError, NotFound, Refused, fail
 from ._machine import Failed, program
@@ -33,7 +33,6 @@ _DAY_MS = 86_400_000
 _KEEP_MS = 31 * _DAY_MS  # of an unpaid invoice, an award without one, or an open lot
 _IS_AWARDED = 'EXISTS (SELECT 1 FROM awards WHERE awards.reference = entries.reference AND awards.amount >= entries.amount)'
 _ZERO = '00' * 32
-_PAID_ELSEWHERE = re.compile(r'already paid to (?P<to>0x[0-9a-f]{40}) \(settlement (?P<settlement>[0-9a-f]{64})\)')
 
 
 def dollars(microusd: int) -> str:
@@ -54,7 +53,10 @@ class Account:
         try:
             return dict(json.loads(await program('compute', *words, '--rail', self.home / RAIL, '--json', timeout=_COMMAND_S, env=self.env)))
         except Failed as e:
-            raise fail(_UNREACHABLE, str(e)) from None
+            failure = fail(_UNREACHABLE, str(e))
+            with contextlib.suppress(ValueError, TypeError):
+                failure.details = dict(json.loads(e.output))
+            raise failure from None
 
     async def name(self) -> str:
         """The rail and the address, as a provider's card names them. Refused: the ledger is not for them."""
@@ -104,7 +106,8 @@ class Account:
             raise fail(REFUSED, f'purse: ${dollars(entry.amount)} are needed, and its part `{part}` has ${dollars(free)}')
         async with self.exclusive('mandate'):
             if (inherited := self.inherited_expenses()) and inherited + entry.amount > (await self.call('wallet'))['left_today']:
-                raise Forbidden(REFUSED, f'mandate: per_day in mandate.toml forbids this pay; predecessors have used ${dollars(inherited)} of it')
+                why = f'mandate: per_day in mandate.toml forbids this pay; predecessors have used ${dollars(inherited)} of it'
+                raise with_cause(Forbidden(REFUSED, why), 'mandate', 'no')
             await self.call('pay', once=entry.id, microusd=entry.amount, to=payee, purpose=entry.name)
         entry.state = 'new'
         return self.ledger.add(entry)
@@ -132,10 +135,10 @@ class Account:
         try:
             sent = await self.command('send', dollars(entry.amount), '--to', entry.details['to'], '--reference', entry.reference, '--unique')
         except MosaikError as e:
-            if (earlier := _PAID_ELSEWHERE.search(str(e))) is None:
+            sent = e.details or {}
+            if 'paid_to' not in sent:
                 raise
-            sent = earlier.groupdict()
-            self.ledger.update(entry, details={**entry.details, 'to': sent['to']})
+            self.ledger.update(entry, details={**entry.details, 'to': sent['paid_to']})
         await self.settle(entry, sent['settlement'])  # a payer who says so is not benched if the payee stays away
         return sent
 

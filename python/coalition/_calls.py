@@ -64,7 +64,7 @@ def _warn_of_later_variant(call: Call, layout: str, data: bytes) -> None:
     try:
         convert(layout, KNOWN_TO_FLAT, data)
     except ValueError as e:
-        if 'unknown variant' in str(e):
+        if getattr(e, 'cause', None) in ('unknown_variant', 'later_variant'):
             warnings.warn(f'the answer of {call["name"]} is returned as bytes: {e}', RuntimeWarning, stacklevel=8)
 
 
@@ -93,7 +93,7 @@ def prepare(call: Call, arguments: Any) -> Callable[[Callable[[bytes], bytes]], 
             try:
                 return answer(call, send(full))
             except Refused as e:  # perhaps the revision that adds those fields is not in force yet
-                if 'command: unknown variant at revision' not in str(e):
+                if e.cause != 'unknown_command':
                     raise
         return answer(call, send(plain))
     return make

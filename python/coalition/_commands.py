@@ -9,7 +9,7 @@ from typing import Any, Optional
 
 from . import _calls
 from ._client import Client
-from ._errors import MosaikError, TimedOut, Unanswered
+from ._errors import MosaikError, TimedOut, Unanswered, with_cause, with_cause_of
 from ._retry import TIMED_OUT, outcome_unknown
 
 _ONCE_S = 24 * 3600  # as in the gateway
@@ -28,7 +28,7 @@ class _Command:
             answer = await self.agent._exchange('call', self.request, shield=True)
         except Unanswered as e:
             if (e.details or {}).get('final'):
-                raise outcome_unknown('the command is not sent again, because it could be applied twice') from e
+                raise with_cause_of(outcome_unknown('the command is not sent again, because it could be applied twice'), e) from e
             error = TimedOut(TIMED_OUT, str(e)) if self.timed_out else e
             self.timed_out, error._retry, self.task = isinstance(error, TimedOut), self._retry, None
             raise error from None
@@ -71,7 +71,8 @@ class Commands:
             self._named.popitem(last=False)
         first = self._named.setdefault(once, command)
         if dict(first.request, once=once) != dict(command.request, once=once):
-            raise ValueError('once: this idempotency key was used with other arguments; that call may have acted, and another key would act again')
+            raise with_cause(ValueError('once: this idempotency key was used with other arguments; that call may have acted, '
+                                        'and another key would act again'), 'key_reused', 'maybe')
         return first
 
     async def call(self, role: str, name: str, arguments: Any, fields: dict[str, Any], once: Optional[str]) -> Any:

@@ -18,6 +18,7 @@ import sysconfig
 from ctypes import byref, c_char_p
 from typing import Any, Callable, Optional, Sequence, Union
 
+from ._errors import with_cause
 from ._library import OUT, Bytes, MosaikError, Refused, check, fail, handle, library, text
 from ._os import connect_unix
 from ._process import on_fork
@@ -39,10 +40,11 @@ class Forbidden(Refused):
     retry: Optional[int] = None
 
 
-def exception_of(error: dict[str, Any]) -> Exception:
+def _exception_for_code(error: dict[str, Any]) -> Exception:
     what = error['what']
     if 'untrusted' in error:
-        what = what if what.startswith('task:') else what.partition(';')[0]
+        is_whole = 'words' in error and not error.get('quoted')  # the gateway has refused for the board
+        what = what if is_whole else what.partition(';')[0]
         what = f'{what}: {error["untrusted"]}'
     if error['code'] == 'argument':
         return ValueError(what)
@@ -53,6 +55,13 @@ def exception_of(error: dict[str, Any]) -> Exception:
     forbidden = Forbidden(_CODES['refused'], what)
     forbidden.retry = error.get('retry_s')
     return forbidden
+
+
+def exception_of(error: dict[str, Any]) -> Exception:
+    failure = _exception_for_code(error)
+    if 'cause' not in error:  # the running gateway is of an earlier release
+        return failure
+    return with_cause(failure, error['cause'], error['applied'], error.get('words'))
 
 
 def rule(name: str, **arguments: Any) -> Any:
@@ -290,8 +299,8 @@ class Door:
     async def _find_again(self) -> None:
         try:
             await self._find()
-        except (MosaikError, ValueError) as e:
-            self._fail_all(e)
+        except (MosaikError, ValueError) as e:  # the gateway that was lost may have sent the open calls
+            self._fail_all(with_cause(e, getattr(e, 'cause', 'invalid'), 'maybe'))
         finally:
             self._finding = None
         for call in self._calls.values():

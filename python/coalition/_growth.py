@@ -9,6 +9,7 @@ import re
 from ctypes import byref, c_char_p, c_int, c_size_t, c_uint32, c_void_p
 
 from ._datum import Type
+from ._errors import with_cause_of
 from ._library import Bytes, MosaikError, bind_for_rules, check, check_for_rules, library, take_given, text
 
 FROM_FLAT, TO_FLAT, KNOWN_TO_FLAT = range(3)  # enum mkf_conversion
@@ -29,7 +30,7 @@ def convert(layout: str, conversion: int, data: bytes) -> bytes:
     try:
         check_for_rules(_convert, text(layout), conversion, data, len(data), byref(out))
     except MosaikError as e:
-        raise ValueError(str(e)) from None
+        raise with_cause_of(ValueError(str(e)), e) from None
     return take_given(out)
 
 

@@ -16,9 +16,9 @@ from ctypes import (POINTER, byref, c_bool, c_char_p, c_int, c_size_t, c_uint, c
                     c_uint8, c_uint32, c_uint64, c_void_p)
 from typing import TYPE_CHECKING, Any, Callable, Iterator, Optional, Sequence, cast
 
-from ._errors import (BadSignature as BadSignature, Closed as Closed, Malformed as Malformed, MosaikError as MosaikError,
+from ._errors import (USUAL, BadSignature as BadSignature, Closed as Closed, Malformed as Malformed, MosaikError as MosaikError,
                       NotFound as NotFound, OutcomeUnknown as OutcomeUnknown, Refused as Refused, Stale as Stale,
-                      TimedOut as TimedOut, Unreachable as Unreachable)
+                      TimedOut as TimedOut, Unreachable as Unreachable, with_cause)
 from ._os import LIBRARY
 
 if TYPE_CHECKING:
@@ -100,6 +100,9 @@ _S = c_char_p
 _SIGNATURES = {
     'version': (_S, []),
     'error': (_S, [c_int]),
+    'error_cause': (_S, [c_int, _S]),
+    'error_applied': (_S, [c_int, _S]),
+    'error_words': (c_bool, [c_int, _S, POINTER(Bytes)]),
     'agent_open': (c_int, [POINTER(_A), _S, _S, _S, POINTER(_S), c_size_t, POINTER(Bytes),
                            c_size_t, c_bool, _S]),
     'agent_close': (None, [_A]),
@@ -387,11 +390,26 @@ class _Library:
 
 library = _Library(_load(), guarded=True)
 direct = _Library(library._c, guarded=False)  # for code that is under the guard already
+_CODES_MAX = 64  # more than mosaik/error.h has
+
+
+def _cause_in(code: int, err: Any) -> tuple[str, str]:
+    return direct.error_cause(code, err).decode(), direct.error_applied(code, err).decode()
+
+
+USUAL.update({code: _cause_in(code, None) for code in range(-_CODES_MAX, 0)})
 
 
 def fail(code: int, text: str = '') -> MosaikError:
     """The exception for a code."""
     return _BY_CODE.get(code, MosaikError)(code, text or library.error(code).decode())
+
+
+def failure_in(code: int, err: ctypes.Array[ctypes.c_char]) -> MosaikError:
+    """The exception for the `err` of a call that returned that code."""
+    said = Bytes()
+    words = said.take().decode(errors='replace') if direct.error_words(code, err, byref(said)) else None
+    return with_cause(fail(code, err.value.decode(errors='replace')), *_cause_in(code, err), words)
 
 
 class _AfterCall(threading.local):
@@ -414,7 +432,7 @@ def check(function: Callable[..., int], *arguments: Any) -> None:
     err = ctypes.create_string_buffer(ERR_ROOM)
     code = function(*arguments, err)
     if code != 0:
-        raise fail(code, err.value.decode(errors='replace'))
+        raise failure_in(code, err)
 
 
 def keeping_gil(name: str, result: Any, *arguments: Any) -> Any:
@@ -431,7 +449,7 @@ def check_for_rules(function: Callable[..., int], *arguments: Any) -> None:
     """As check(), but it runs no work that an Agent has deferred, which differs between members."""
     err = ctypes.create_string_buffer(ERR_ROOM)
     if code := function(*arguments, err):
-        raise fail(code, err.value.decode(errors='replace'))
+        raise failure_in(code, err)
 
 
 _free = bind_for_rules('free', None, _A)

@@ -42,6 +42,8 @@ exec coalition agent run home --file coalition.json
 class Failed(Exception):
     """A program ended badly. Its text is safe to log, whoever wrote it."""
 
+    output = b''  # of a `coalition` that ended with another status than 0
+
 
 def shown(output: bytes) -> str:
     return ascii(output.decode(errors='replace').strip()[-_SHOWN_MAX:])
@@ -92,7 +94,9 @@ async def program(*words: object, data: bytes = b'', timeout: float = 60, env: O
         if process.returncode is None:
             await _end(process)
     if status != 0:
-        raise Failed(f'{what}: status {status}: {shown(errors)}')
+        failure = Failed(f'{what}: status {status}: {shown(errors)}')
+        failure.output = out
+        raise failure
     return out
 
 

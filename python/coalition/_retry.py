@@ -5,7 +5,7 @@ import ctypes
 import threading
 from typing import Any, Callable, Generic, TypeVar, Union
 
-from ._errors import UNKNOWN, MosaikError, OutcomeUnknown, TimedOut, Unanswered
+from ._errors import UNKNOWN, MosaikError, OutcomeUnknown, TimedOut, Unanswered, with_cause_of
 
 T = TypeVar('T')
 TIMED_OUT = -7
@@ -44,7 +44,11 @@ class Command(Generic[T]):
             return self._outcome
 
     def _run_first(self, timeout: float) -> Union[T, MosaikError]:
-        self._connect(timeout)
+        try:
+            self._connect(timeout)
+        except MosaikError as e:
+            e.applied = 'no'
+            raise
         self._was_sent = True
         try:
             return self._send(self._attempt, timeout)
@@ -63,6 +67,8 @@ class Command(Generic[T]):
         except MosaikError as e:
             if isinstance(e, Unanswered) or e.code == _FULL:
                 raise TimedOut(TIMED_OUT, str(e)) from None
+            if connected and e.applied == 'yes':
+                return with_cause_of(outcome_unknown(e), e)
             return e if connected and e.code != UNKNOWN else outcome_unknown(e)
         except ValueError as e:  # the bond was closed
             return outcome_unknown(e)

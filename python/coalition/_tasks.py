@@ -185,7 +185,7 @@ class Tasks:
             try:
                 return await self._on_board('take_task', None, minutes=minutes, tags=tags, wait_s=_WAIT_S)
             except NotFound as e:
-                if 'none is open' not in str(e):
+                if not (e.details or {}).get('none_ready'):
                     raise
         return await self._on_board('take_task', None, task=ref, minutes=minutes)
 

@@ -16,8 +16,9 @@ from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Optional, S
 from . import _calls, _growth
 from ._background import Background
 from ._checked import F, checked, judge, named, whole
+from ._errors import with_cause_of
 from ._library import (ERR_ROOM, ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, direct,
-                       fail, handle, library, text, texts)
+                       failure_in, handle, library, text, texts)
 from ._process import hear_signals, new_guard, on_fork
 from ._retry import Command, retryable
 from .codec import BYTES, Type
@@ -135,7 +136,7 @@ def wait_in_slices(timeout: float, wait: Callable[[int], None]) -> None:
         except (TimedOut, Unreachable) as e:
             if isinstance(e, Unreachable) and time.monotonic() - began < ms / 1000:
                 raise  # an answer, not a time-out
-            last = type(e)(e.code, str(e).replace(f' {ms} ms', f' {milliseconds(timeout)} ms', 1))
+            last = with_cause_of(type(e)(e.code, str(e).replace(f' {ms} ms', f' {milliseconds(timeout)} ms', 1)), e)
     raise last
 
 
@@ -626,7 +627,7 @@ class Bond(Part):
         now, said = ctypes.c_uint64(), ctypes.create_string_buffer(ERR_ROOM)
         code = library.bond_time(self.handle, surface.handle if surface else None, milliseconds(timeout), byref(now), said)
         if code:
-            raise fail(code, said.value.decode(errors='replace'))
+            raise failure_in(code, said)
         if said.value and not self._warned:
             self._warned = True
             warnings.warn(said.value.decode(errors='replace'), RuntimeWarning, stacklevel=3)

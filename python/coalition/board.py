@@ -71,8 +71,9 @@ def _hashes(attachments: Sequence[str]) -> list[str]:
 
 
 def _archived_task(refusal: Refused) -> Optional[str]:
-    found = _ARCHIVED.search(str(refusal))
-    return found[1] if found and refusal.rule == 'task' else None
+    """The board's rule gives the task's whole id in its words, which never change."""
+    found = _ARCHIVED.match(refusal.words or '')
+    return found[1] if found else None
 
 
 def _result_of(record: dict[str, Any]) -> bytes:

@@ -27,6 +27,7 @@ from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Mapping, Op
 
 from ._builder import THEN, Builder
 from ._checked import F, checked, whole
+from ._errors import with_cause_of
 from ._hashable import hashable
 from ._library import ERR_ROOM, OUT, Bytes, Guarded, MosaikError, NotFound, Refused, Stale, check, direct, handle, library
 from .agent import _OPENERS, Agent, Bond, Part, Surface, milliseconds, opening, slices, wait_in_slices
@@ -200,7 +201,7 @@ class Collection(Part):
             try:
                 return check(library.collection_wait_current, self.handle, self.agent._guard.share, ms)
             except Stale as e:
-                stale = Stale(e.code, str(e).replace(f' {ms} ms', f' {milliseconds(self.timeout)} ms', 1))
+                stale = with_cause_of(Stale(e.code, str(e).replace(f' {ms} ms', f' {milliseconds(self.timeout)} ms', 1)), e)
                 if time.monotonic() - began < ms / 1000:  # it has ended
                     break
         raise stale
@@ -242,7 +243,7 @@ class Collection(Part):
         try:
             self._wait(0, min(self.timeout, 2))
         except MosaikError as e:
-            if 'is not one of this component' in str(e):
+            if e.cause == 'no_surface':
                 raise NotFound(-5, f'no {self.kind} "{self.surface.name}" of these types: '
                                f'{e}') from None
         self._there = True  # or we may not read, or not yet: the write tells

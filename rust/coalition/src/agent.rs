@@ -237,7 +237,11 @@ unsafe extern "C" fn done(arg: sys::Arg, status: c_int, result: sys::Bytes) {
     let Pending { tell, _borrowed: borrowed } = *pending;
     // First, so that the caller usually holds the last reference to the agent, and joins its thread.
     drop(borrowed);
-    let result = if status == 0 { Ok(bytes) } else { Err(Error::from_code(status, &bytes)) };
+    let result = match status {
+        0 => Ok(bytes),
+        // SAFETY: with an error, the result is its line.
+        _ => Err(unsafe { Error::from_line(status, &bytes, result.p) }),
+    };
     let _ = tell.try_send(Reply::Done(result));
 }
 

@@ -79,11 +79,15 @@ impl Bond {
             let wait =
                 // SAFETY: call() gives an open bond, on its thread.
                 move |_: &Local, b| sys::check(|err| unsafe { sys::mkf_bond_wait(b, ms, err) });
+            let began = Instant::now();
             let Err(why) = self.call(wait).await else { return Ok(()) };
-            let (waited, text) = (format!("within {ms} ms"), why.to_string());
-            if !text.contains(&waited) || Instant::now() >= deadline {
+            // A final answer comes at once.
+            let has_timed_out = matches!(why.kind(), ErrorKind::Unreachable | ErrorKind::TimedOut)
+                && began.elapsed() >= last / 2;
+            if !has_timed_out || Instant::now() >= deadline {
                 let in_all = format!("within {} ms", milliseconds(self.timeout));
-                return Err(Error::new(why.kind(), text.replace(&waited, &in_all)));
+                let text = why.to_string().replace(&format!("within {ms} ms"), &in_all);
+                return Err(Error::new(why.kind(), text).with_cause_of(&why));
             }
         }
     }

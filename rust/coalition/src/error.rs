@@ -43,16 +43,24 @@ pub enum ErrorKind {
     Other(i32),
 }
 
-/// A kind, and one line of text for people.
+/// A kind and a cause for programs, and one line of text for people.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error {
     kind: ErrorKind,
     text: String,
+    /// None: the one that goes with the kind. A module's code stays the same without it.
+    #[cfg(not(target_family = "wasm"))]
+    pub(crate) reason: Option<crate::cause::Reason>,
 }
 
 impl Error {
     pub(crate) fn new(kind: ErrorKind, text: impl Into<String>) -> Self {
-        Self { kind, text: text.into() }
+        Self {
+            kind,
+            text: text.into(),
+            #[cfg(not(target_family = "wasm"))]
+            reason: None,
+        }
     }
 
     pub(crate) fn from_code(code: i32, text: &[u8]) -> Self {

@@ -61,10 +61,7 @@ impl Shared {
             3 => Event::Snapshot { version: number, entries: std::mem::take(entries) },
             4 => Event::Change { version: number, key, value: Some(value) },
             5 => Event::Change { version: number, key, value: None },
-            code => {
-                self.end(Error::from_code(code, &value));
-                return true;
-            }
+            _ => return true,
         };
         // The flag goes before the event, so that the reader sees it at this event at the latest.
         let pause = self.events.len() >= UNREAD_MAX || self.events.is_closed();
@@ -87,8 +84,13 @@ unsafe extern "C" fn on_event(
     value: sys::Bytes,
 ) -> bool {
     // SAFETY: the follower's handle keeps `Shared` until it is closed. The bytes are lent.
-    let (shared, key, value) = unsafe { (&*arg.cast::<Shared>(), key.to_vec(), value.to_vec()) };
-    shared.take(kind, number, key, value)
+    let (shared, key, bytes) = unsafe { (&*arg.cast::<Shared>(), key.to_vec(), value.to_vec()) };
+    if kind < 0 {
+        // SAFETY: with an error, the value is its line.
+        shared.end(unsafe { Error::from_line(kind, &bytes, value.p) });
+        return true;
+    }
+    shared.take(kind, number, key, bytes)
 }
 
 #[derive(Clone)]

@@ -113,6 +113,5 @@ pub(crate) fn ask_full_answer(call: &[u8]) -> Option<Vec<u8>> {
 
 /// Whether that was refused because the revision which adds those fields is not in force.
 pub(crate) fn lacks_full_answer(why: &Error) -> bool {
-    why.kind() == ErrorKind::Refused
-        && why.to_string().contains("command: unknown variant at revision")
+    why.kind() == ErrorKind::Refused && why.cause() == "unknown_command"
 }

@@ -35,6 +35,7 @@
 mod acl;
 mod agent;
 mod bond;
+mod cause;
 mod config;
 pub mod crypto;
 mod datum;
@@ -62,6 +63,7 @@ mod when;
 
 pub use acl::{AclClause, AclComposition, AttestationLevel, Measurements};
 pub use bond::Bond;
+pub use cause::Applied;
 pub use config::*;
 pub use datum::{Datum, Raw};
 pub use error::{Error, ErrorKind, Result};

@@ -87,7 +87,11 @@ pub fn check(call: impl FnOnce(Err) -> c_int) -> Result<()> {
         // SAFETY: it gives a static, terminated text for every code.
         _ => unsafe { CStr::from_ptr(mkf_error(code)) },
     };
-    Result::Err(Error::from_code(code, text.to_bytes()))
+    #[cfg(target_family = "wasm")]
+    return Result::Err(Error::from_code(code, text.to_bytes()));
+    #[cfg(not(target_family = "wasm"))]
+    // SAFETY: the call has written that line.
+    Result::Err(unsafe { Error::from_line(code, text.to_bytes(), line.as_ptr()) })
 }
 
 /// [`check`] for a call that makes an object.

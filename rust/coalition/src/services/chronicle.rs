@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 
 use crate::agent::Local;
 use crate::datum::{decode, encode};
-use crate::{AlmanacRange, Bond, ErrorKind, EvidencePointer, Network, Raw, Result};
+use crate::{AlmanacRange, Bond, EvidencePointer, Network, Raw, Result};
 use crate::{Target, UniqueId, sys};
 
 /// The kind of an entry. organisms/chronicle/README.md gives each one's payload.
@@ -62,9 +62,7 @@ impl ChronicleHandle {
         let draft = encode(&(kind, self.0.file.fingerprint(), no_tick, encode(&body)?, unsigned))?;
         match self.append(draft.clone(), None).await {
             // The log has forgotten this author's oldest nonces, and wants its own size signed too.
-            Err(why)
-                if why.kind() == ErrorKind::Refused && why.to_string().starts_with("replay:") =>
-            {
+            Err(why) if super::broke(&why, "replay") => {
                 let Raw(size) = self.0.query(&(String::from("size"), 0u32)).await?;
                 self.append(draft, Some(size)).await
             }

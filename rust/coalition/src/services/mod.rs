@@ -19,3 +19,8 @@ pub mod zipnet;
 fn nonce() -> u64 {
     RandomState::new().hash_one(std::time::SystemTime::now()) >> 11
 }
+
+/// A built-in service's refusal begins with the name of its rule, as for `mk_fault_is()` in C.
+fn broke(why: &crate::Error, rule: &str) -> bool {
+    why.words().and_then(|words| words.split_once(':')).is_some_and(|(name, _)| name == rule)
+}

@@ -97,9 +97,9 @@ impl Offer<Bundle> {
         loop {
             match self.0.execute_bytes(command.clone()).await {
                 // The committee opens the slot a little after it is due, or never if it lags.
-                Err(why) if why.to_string().ends_with("has not begun") => {
+                Err(why) if why.kind() == ErrorKind::Refused && super::broke(&why, "slot") => {
                     if Instant::now() >= closes {
-                        return Err(Error::new(ErrorKind::Stale, why.to_string()));
+                        return Err(Error::new(ErrorKind::Stale, why.to_string()).with_cause_of(&why));
                     }
                     self.0.agent().sleep(5 * POLL).await;
                 }
