@@ -3,6 +3,7 @@ root = meson.project_source_root()
 foreach tool : ['check-layers', 'check-public', 'check-conformance', 'check-spec', 'check-docs', 'check-messages', 'tidy', 'check-format']
   test(tool, python, args: [root / 'tools' / tool], suite: 'static', timeout: 300)
 endforeach
+test('causes', python, args: [root / 'tools/causes', '--check'], suite: 'static')
 test('chart', python, args: [root / 'tools/chart', '--check'], suite: 'static')
 foreach tool : ['check-lint', 'check-js', 'check-types']
   test(tool, find_program(root / 'tools' / tool), suite: ['static', 'checks'], timeout: 300)
