@@ -27,3 +27,12 @@ if python_loads_library # it waits for tickets to expire
   test('live_unknown', python, args: [apart, files('live_unknown.py'), coalition_exe, meson.project_build_root() / 'client'],
        depends: mosaik_ffi, env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'nightly'], timeout: 900)
 endif
+refused_exe = executable('refused', 'refused.c', dependencies: program_dep)
+if python_loads_library # JavaScript is apart, since compiling its module takes long
+  foreach name, x : {'live_refusals': [['some', 'c', 'command_line', 'http', 'mcp', 'python', 'python_asyncio'], 'live'],
+                     'package_refusals': [['some', 'javascript'], 'live'],
+                     'live_all_refusals': [['all'], ['live', 'heavy']]}
+    test(name, python, args: [apart, files('live_refusals.py'), coalition_exe, refused_exe, meson.project_build_root() / 'client', x[0]],
+         depends: mosaik_ffi, env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: x[1], timeout: 3000)
+  endforeach
+endif
