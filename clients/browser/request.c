@@ -6,9 +6,9 @@
 #include "node/request.h"
 
 #include <coalition/service.h>
+#include <internal/cause.h>
 #include <internal/exact_json.h>
 #include <internal/following.h>
-#include <mosaik/cause.h>
 #include <mosaik/text.h>
 #include <mosaik/values.h>
 
@@ -125,9 +125,9 @@ void browser_emit(struct browser_request *r, const char *format, ...)
     mk_buf_done(&event);
 }
 
-static const char *request_error_name(int status, enum mk_cause cause)
+static const char *request_error_name(int status, const struct mk_fault *fault)
 {
-    if (status == MK_EREFUSED && mk_cause_denies_access(cause))
+    if (status == MK_EREFUSED && mk_fault_is_gated(fault))
         return "NOT_ADMITTED";
     switch (status) {
 #define REQUEST_ERROR_NAME(name, code, text) \
@@ -148,7 +148,7 @@ void browser_fail(struct browser_request *r, int status, const struct mk_fault *
     struct mk_buf error = {0};
     char code[16];
 
-    snprintf(code, sizeof code, "%s", request_error_name(status, cause));
+    snprintf(code, sizeof code, "%s", request_error_name(status, fault));
     for (char *c = code; *c != '\0'; c++)
         *c = (char)tolower(*c);
     mk_json_write(&error,

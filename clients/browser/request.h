@@ -14,8 +14,7 @@
 
 /** The committee's statement of a surface's newest version. */
 struct browser_confirmation {
-    enum mk_effect effect; /* of the command that it has sent, if any */
-    uint64_t asked_ns;     /* 0: there is none */
+    uint64_t asked_ns; /* 0: there is none */
     uint64_t version;
     uint64_t time_ms; /* the committee's */
     struct mk_id deployment;
@@ -34,8 +33,9 @@ struct browser_request {
     struct mk_exec exec;
     bool is_executing; /* it cannot be freed before the callback of `exec` */
     bool has_ended;
-    bool can_retry;    /* it is kept after an error */
-    uint64_t asked_ns; /* for a confirmation, the last time */
+    bool can_retry;        /* it is kept after an error */
+    enum mk_effect effect; /* of the command that it has sent, if any */
+    uint64_t asked_ns;     /* for a confirmation, the last time */
     struct browser_confirmation confirmed;
     struct mk_fault fault; /* the reason of an error that a function below returns */
     struct mk_arena arena;

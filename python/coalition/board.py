@@ -6,7 +6,6 @@
 from __future__ import annotations
 
 import functools
-import re
 import secrets
 import threading
 from contextlib import suppress
@@ -57,7 +56,6 @@ _STATES = {'Open': 'ready', 'Blocked': 'blocked', 'Held': 'held', 'Submitted': '
            'Failed': 'failed', 'Cancelled': 'cancelled'}
 _UNFINISHED = ('ready', 'blocked', 'held', 'review')
 _ARTIFACT = 'blake3:'
-_ARCHIVED = re.compile(r'task: it is archived \(([0-9a-f]{64})\)')
 _RETRIES = 3  # while a task moves between the board and its archive
 _BODY_BYTES, _PART_BYTES = 16 << 10, 240 << 10
 
@@ -71,9 +69,8 @@ def _hashes(attachments: Sequence[str]) -> list[str]:
 
 
 def _archived_task(refusal: Refused) -> Optional[str]:
-    """The board's rule gives the task's whole id in its words, which never change."""
-    found = _ARCHIVED.match(refusal.words or '')
-    return found[1] if found else None
+    """Such a refusal has the task's whole id in parentheses (organisms/board/archive.h)."""
+    return str(refusal).partition('(')[2].partition(')')[0] if refusal.cause == 'archived' else None
 
 
 def _result_of(record: dict[str, Any]) -> bytes:

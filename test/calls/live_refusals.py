@@ -80,7 +80,7 @@ def http():
             first, repeat = [{'status': gateway.ask(*request)[0], **gateway.error} for _ in range(2)]
             assert first == repeat
             return first
-        with Gateway(site, '--home', new_agent(f'http-{site}', site), *WAIT) as gateway:
+        with Gateway(site, '--dir', new_agent(f'http-{site}', site), *WAIT) as gateway:
             yield call
     check(client, 422, EVERYTHING)
 

@@ -3,6 +3,7 @@
 #include <mosaik/cause.h>
 #include <mosaik/loop.h>
 #include <mosaik/network.h>
+#include <mosaik/world.h>
 
 #include <stdio.h>
 #include <stdlib.h>

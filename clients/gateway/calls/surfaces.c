@@ -6,6 +6,7 @@
 #include "gateway/calls/rollback.h"
 #include "membership/membership.h"
 
+#include <internal/cause.h>
 #include <mosaik/clock.h>
 #include <mosaik/consistency.h>
 
@@ -67,7 +68,8 @@ bool door_need_bond(struct door_call *c, struct door_component *k)
         return true;
     if (bond.state != MK_BOND_FAILED && door_before(c, c->limit_ms))
         return false;
-    return door_fail_by(c, k, mk_fault(&c->fault, MK_EUNREACHABLE, "%s", bond.text), &c->fault);
+    mk_bond_fault(k->bond, &c->fault);
+    return door_fail_by(c, k, MK_EUNREACHABLE, &c->fault);
 }
 
 /* The tools for other services search their streams from the start. */
@@ -129,7 +131,7 @@ uint64_t door_downloading(const struct door *d)
 
 bool door_is_acl_refusal(int err, const struct mk_fault *fault)
 {
-    return err == MK_EREFUSED && mk_cause_denies_access(mk_cause_of(err, fault));
+    return err == MK_EREFUSED && mk_fault_is_gated(fault);
 }
 
 const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,

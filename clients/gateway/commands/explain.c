@@ -78,6 +78,7 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, 
     const bool silent =
         !downloading && (web_is(error, "code", "starting") || web_is(error, "code", "unreachable"));
     struct mk_buf text = {0};
+    struct mk_fault fault;
     int err = MK_EREFUSED, status;
 
     if (!silent || !explain_outage(&text, home, error))
@@ -109,8 +110,10 @@ int door_explain(struct coa_tool *t, const char *home, const json_t *arguments, 
     } else {
         explain_own_advice(&text, error, home);
     }
-    status = coa_tool_error(t, err, "%s: %s", web_get_text(error, "code"),
-                            mk_arena_keep(&t->arena, &text).p);
+    door_error_fault(&fault, err, error,
+                     mk_arena_printf(&t->arena, "%s: %s", web_get_text(error, "code"),
+                                     mk_arena_keep(&t->arena, &text).p));
+    status = coa_tool_fail(t, err, &fault);
     if (web_has(error, "not_queued")) /* apart, since each message is cut at MK_FAULT_MAX */
         coa_tool_note(t, "%s", web_get_text(error, "not_queued"));
     return status;

@@ -41,7 +41,7 @@ void door_error_complete_stored(json_t *error)
         return;
     mk_fault_from_older(&fault, MK_EREFUSED, MK_OLDER_OUTCOME, reason);
     door_error_set_fault(error, MK_EREFUSED, &fault, /* exact= */ true);
-    if (!mk_cause_denies_access(door_error_cause(error)))
+    if (!mk_fault_is_gated(&fault))
         json_object_set_new(error, DOOR_QUOTED, json_true());
 }
 
@@ -49,6 +49,16 @@ enum mk_cause door_error_cause(const json_t *error)
 {
     return web_has(error, "cause") ? mk_cause_named(web_get_str(error, "cause"))
                                    : errors_cause_of_code(error);
+}
+
+int door_error_fault(struct mk_fault *ret, int err, const json_t *error, const char *text)
+{
+    mk_fault_for(ret, err, door_error_cause(error), "%s", web_get_text(error, "words"));
+    for (enum mk_effect effect = MK_EFFECT_NONE; effect <= MK_EFFECT_APPLIED; effect++) {
+        if (web_is(error, "applied", mk_effect_name(effect)))
+            mk_fault_set_effect(ret, effect);
+    }
+    return mk_fault_from(ret, err, ret, "%s", text);
 }
 
 void door_error_set_cause(json_t *error, enum mk_cause cause)

@@ -16,6 +16,9 @@ void door_error_complete(json_t *error);
 /** The same for the outcome of a recorded action, which an earlier release may have stored. */
 void door_error_complete_stored(json_t *error);
 enum mk_cause door_error_cause(const json_t *error);
+/** Makes a fault of that text with the error's cause and effect, and with its words if the text has
+ * them. Returns err. */
+int door_error_fault(struct mk_fault *ret, int err, const json_t *error, const char *text);
 void door_error_set_cause(json_t *error, enum mk_cause cause);
 /** Takes the cause of a library's error, and a rule's words. Unless `exact`, those are escaped like
  * the text under `untrusted`. */

@@ -422,11 +422,13 @@ def erased(team):
     assert titles('Use [erased] or [erased]') == 1 and messages() == ['It is [erased]']
     assert listed(team)[orphan]['untrusted']['text'] == 'Orphan with [erased]'
     team.does('agent', 'queue', 'bob', '--drop', 'all')
-    [path] = cut_off(team, 'post_task', False, text='Sent with hunter2')
+    [path] = cut_off(team, 'post_task', False, text='Sent with hunter2', once='sent')
     (path.parent / '000000009999-0000ffff.json').write_text('{"damaged hunter2')
     assert 'may still arrive' in erase_secret(team, 'hunter2', PATIENCE, status=0)
     assert entries(team, 'bob')[path]['may_have_arrived'] and not files_with(team.folder / 'bob', 'hunter2')
     assert messages() == ['Connected']
+    with client(team, 'bob', PATIENCE) as bob:
+        assert bob.fails('consent', 'post_task', text='Sent with hunter2', once='sent')['applied'] == 'maybe'
     team.does('agent', 'queue', 'bob', '--drop', 'all')
 
 
@@ -438,7 +440,7 @@ def mandate(team):
         (team.folder / 'cat/queue').write_text('A file, so nothing can be stored')
         assert 'retry_s' in cat.fails('refused', 'post_task', text='Unstored')
         (team.folder / 'cat/queue').unlink()
-        dropped = queued(cat, 'post_task', text='Dropped')['change']
+        dropped = queued(cat, 'post_task', text='Dropped', once='dropped')['change']
         answer = json.loads(team.does('agent', 'do', 'cat', 'post_task', 'Kept', '--json'))
         assert answer['queued'] is True, answer
         cat.fails('mandate', 'post_task', text='Third')
@@ -447,6 +449,7 @@ def mandate(team):
         assert len(entries(team, 'cat')) == 2
         team.does('agent', 'queue', 'cat', '--drop', dropped)
         team.does('agent', 'queue', 'cat', '--drop', dropped, status=1)
+        assert cat.fails('consent', 'post_task', text='Dropped', once='dropped')['applied'] == 'no'
         assert {'tool': 'queue'} in team.ask('agent', 'status', 'cat')['duties'], 'the gateway stays without a client'
     drained(team, 'cat')
     assert (titles('Dropped'), titles('Kept')) == (0, 1)

@@ -33,6 +33,11 @@ def put(name: str, count: int) -> tuple[str, Any]:
     return 'put', {'key': name, 'value': str(count)}
 
 
+def cause(gateway: Gateway) -> tuple[str, str]:
+    assert ('words' in gateway.error) == (gateway.error['cause'] == 'rule'), gateway.error
+    return gateway.error['cause'], gateway.error['applied']
+
+
 def one_command_starts_it() -> None:
     shutil.copy(SOURCE, 'birds.py')
     key('operator')
@@ -89,13 +94,14 @@ def a_saved_answer_is_verified_offline() -> None:
 
 def errors_have_statuses() -> None:
     assert g.ask('calls/add', b'{"name": "dodo"}') == (422, 'refused') and 'it is extinct' in g.error['message'], g.error
+    assert cause(g) == ('rule', 'no') and g.error['words'] == 'it is extinct'
     for body in b'{"nam": "a"}', b'{', b'[' * 60000, b'{"name": "\xff"}', b'', b'{"name": "a"}\0x':
         assert g.ask('calls/add', body) == (400, 'argument'), body[:20]
     for path in ('counts?limit=0', 'counts?prefx=a', 'counts?from=a', 'counts?after=00', 'counts/entry/%f', 'counts/entry/%ff', 'counts/entry',
                  'counts/entry/' + 'k' * 2000, 'numbers/entry/x', 'numbers?prefix=1', 'maps/entry/0', 'counts/entry/a?key=b'):
         assert g.ask('maps/' + path) == (400, 'argument'), path
     for path in 'maps/counts/entry/none', 'maps/calls/entry/wre', 'maps/watch', 'counts', '/v1/none/maps/counts':
-        assert g.ask(path) == (404, 'not_found'), path
+        assert g.ask(path) == (404, 'not_found') and cause(g) == ('not_found', 'no'), path
     assert g.ask('calls/none', b'')[0] == 404 and g.ask('calls/add')[0] == 405 and g.ask('calls/add', b' ' * 70000)[0] == 413
     other = Watch(g, 'maps/counts/watch?prefix=none')
     other.until()
@@ -116,10 +122,12 @@ def a_mandate_binds_the_routes() -> None:
     Path('me/mandate.toml').write_text('\n'.join(checked('call', 'site', 'birds', name, '--mandate', rate) for name, rate in (
         ('total', '1/d'), ('forget', 'confirm 1/d'), ('flood', '1/d'))), encoding='utf-8')
     with Gateway('site', '--dir', 'me', '--timeout', str(int(PATIENCE))) as mine:
-        assert mine.ask('calls/add', ROBIN) == (403, 'mandate')
+        assert mine.ask('calls/add', ROBIN) == (403, 'mandate') and cause(mine) == ('mandate', 'no')
         assert mine.ask('calls/forget', ROBIN) == (403, 'consent') and mine.error['approval']
+        assert cause(mine) == ('consent', 'maybe'), 'it runs if the owner approves'
         assert mine.call('total', name='wren') == '1' and mine.ask('calls/total', ROBIN) == (429, 'mandate')
         assert mine.ask('calls/flood', b'{"n": 1}') == (403, 'refused') and '--admit' in mine.error['message'], mine.error
+        assert cause(mine) == ('not_listed', 'no')
     mandate = Path('coalition-gateway/mandate.toml')
     generated = mandate.read_text(encoding='utf-8')
     mandate.write_text(generated.replace('1000000/m', '0/m'), encoding='utf-8')
@@ -137,6 +145,7 @@ def an_idempotency_key_acts_once() -> None:
     assert answers == 8 * [g.ask('calls/add', ROBIN, once)] and answers[0][1]['answer'] == '1', answers
     assert g.open('calls/add', ROBIN, once).headers['Idempotent-Replayed'] == 'true'
     assert g.ask('calls/add', b'{"name": "crow"}', once) == g.ask('calls/forget', ROBIN, once) == (422, 'argument')
+    assert cause(g) == ('key_reused', 'maybe')
     assert 'may have acted' in g.error['message'] and g.call('total', name='robin') == '1'
 
 
@@ -161,6 +170,7 @@ def an_outage_is_reported_and_a_retry_acts_once() -> None:
         os.kill(pid, signal.SIGSTOP)
         try:
             assert list(pool.map(lambda request: hasty.ask(*request), requests)) == 2 * [(504, 'unknown')]
+            assert cause(hasty) == ('timeout', 'maybe')
             assert watch.until('unavailable') == []
         finally:
             os.kill(pid, signal.SIGCONT)
@@ -169,7 +179,7 @@ def an_outage_is_reported_and_a_retry_acts_once() -> None:
         assert hasty.ask(*requests[0])[1]['answer'] == '1'
         assert (before or [watch.change()]) == [put('late', 1)]
     g.__enter__()
-    assert g.ask(*requests[1]) == (409, 'unknown') and g.error['final']
+    assert g.ask(*requests[1]) == (409, 'unknown') and g.error['final'] and cause(g) == ('outcome_unknown', 'maybe')
     assert g.call('total', name='late') == '1' and g.call('total', name='lost') in '01'
 
 

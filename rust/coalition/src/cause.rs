@@ -3,7 +3,8 @@
 use std::ffi::c_int;
 use std::fmt;
 
-use crate::{Error, ErrorKind, sys};
+use crate::sys::{self, mkf_error_applied, mkf_error_cause, mkf_error_words};
+use crate::{Error, ErrorKind};
 
 /// Whether the command that failed was applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,12 +38,6 @@ pub(crate) struct Reason {
     cause: &'static str,
     applied: Applied,
     words: Option<String>,
-}
-
-unsafe extern "C" {
-    fn mkf_error_cause(code: c_int, line: sys::Text) -> sys::Text;
-    fn mkf_error_applied(code: c_int, line: sys::Text) -> sys::Text;
-    fn mkf_error_words(code: c_int, line: sys::Text, ret: *mut sys::Bytes) -> bool;
 }
 
 impl Reason {

@@ -199,6 +199,10 @@ unsafe extern "C" {
     pub fn mkf_zipnet_post_order(z: *mut Zipnet, unseal: Text, tx: *const u8, n: usize, refund: Text, err: Err) -> c_int;
     pub fn mkf_zipnet_sent(z: *const Zipnet, ret_slot: *mut u64) -> bool;
     pub fn mkf_zipnet_cancel(z: *mut Zipnet);
+
+    pub fn mkf_error_cause(code: c_int, line: Text) -> Text;
+    pub fn mkf_error_applied(code: c_int, line: Text) -> Text;
+    pub fn mkf_error_words(code: c_int, line: Text, ret: *mut Bytes) -> bool;
 }
 
 #[cfg(target_family = "wasm")]

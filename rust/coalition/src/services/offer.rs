@@ -99,7 +99,9 @@ impl Offer<Bundle> {
                 // The committee opens the slot a little after it is due, or never if it lags.
                 Err(why) if why.kind() == ErrorKind::Refused && super::broke(&why, "slot") => {
                     if Instant::now() >= closes {
-                        return Err(Error::new(ErrorKind::Stale, why.to_string()).with_cause_of(&why));
+                        return Err(
+                            Error::new(ErrorKind::Stale, why.to_string()).with_cause_of(&why)
+                        );
                     }
                     self.0.agent().sleep(5 * POLL).await;
                 }
