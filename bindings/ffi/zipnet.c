@@ -111,7 +111,8 @@ static int zipnet_post(struct mkf_zipnet *z, char *err)
         return mk_fault(mkf_fault(err), rv, "the message has %zu bytes, and this zipnet carries %u",
                         z->order.letter.size, z->content->payload);
     return rv == 0 ? 0
-                   : mk_fault(mkf_fault(err), rv, "%s", zipnet_client_status(z->client)->why.text);
+                   : mk_fault_from(mkf_fault(err), rv, &zipnet_client_status(z->client)->why, "%s",
+                                   zipnet_client_status(z->client)->why.text);
 }
 
 int mkf_zipnet_post(struct mkf_zipnet *z, const uint8_t *message, size_t n, char *err)

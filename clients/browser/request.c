@@ -127,7 +127,7 @@ void browser_emit(struct browser_request *r, const char *format, ...)
 
 static const char *request_error_name(int status, const struct mk_fault *fault)
 {
-    if (status == MK_EREFUSED && mk_fault_is_gated(fault))
+    if (mk_is_acl_refusal(status, fault))
         return "NOT_ADMITTED";
     switch (status) {
 #define REQUEST_ERROR_NAME(name, code, text) \

@@ -19,6 +19,8 @@ bool mk_fault_is_carried(const struct mk_fault *f);
  * refusal by the state it says nothing about an earlier copy of the command. */
 void mk_fault_set_gated(struct mk_fault *f);
 bool mk_fault_is_gated(const struct mk_fault *f);
+/** Did an ACL refuse this read or write? False for a refusal by the state's list of writers. */
+bool mk_is_acl_refusal(int err, const struct mk_fault *f);
 
 /** Appends a short text that must not be lost. If necessary the text before it is cut. */
 void mk_fault_add_suffix(struct mk_fault *io, const char *suffix);

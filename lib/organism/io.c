@@ -209,7 +209,8 @@ static void io_executed(struct mk_exec *x, int status, const struct mk_outcome *
     if (status == 0)
         mk_buf_put(r->answer, outcome->answer.p, outcome->answer.n);
     else
-        mk_fault(r->fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+        mk_fault_from(r->fault, status, fault, "%s",
+                      fault != NULL ? fault->text : mk_strerror(status));
     io_finish(r, status);
 }
 

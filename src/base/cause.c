@@ -318,6 +318,14 @@ bool mk_cause_denies_access(enum mk_cause cause)
            cause == MK_CAUSE_READ_ONLY;
 }
 
+bool mk_is_acl_refusal(int err, const struct mk_fault *f)
+{
+    const enum mk_cause cause = mk_fault_cause(f);
+
+    return err == MK_EREFUSED && (mk_fault_is_gated(f) ||
+                                  (mk_cause_denies_access(cause) && cause != MK_CAUSE_NOT_WRITER));
+}
+
 /* --- names ------------------------------------------------------------------------------------ */
 
 const char *mk_cause_name(enum mk_cause cause)

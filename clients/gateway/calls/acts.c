@@ -20,6 +20,7 @@
 #include "gateway/directory/home.h"
 #include "gateway/directory/queue_files.h"
 
+#include <internal/cause.h>
 #include <mosaik/crypto.h>
 #include <mosaik/files.h>
 
@@ -391,7 +392,7 @@ static bool acts_hosts_lack_room(const struct door_call *c)
 bool door_act_was_rejected(const struct door_call *c)
 {
     return c->sent && (c->status == MK_EREFUSED || c->status == MK_ESTALE) &&
-           !door_is_acl_refusal(c->status, &c->fault);
+           !mk_is_acl_refusal(c->status, &c->fault);
 }
 
 struct mk_id door_act_secret(const struct door *d, const json_t *with_once, uint64_t number)

@@ -7,6 +7,7 @@
 #include "gateway/data/errors.h"
 #include "gateway/directory/home.h"
 
+#include <internal/cause.h>
 #include <mosaik/consistency.h>
 
 #include <string.h>
@@ -119,7 +120,7 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
                        : err == MK_ERETIRED                      ? "retired"
                        : err == MK_ENOTFOUND                     ? "not_found"
                                                                  : "unreachable";
-    const bool denied = by->hosted == NULL && door_is_acl_refusal(err, fault);
+    const bool denied = by->hosted == NULL && mk_is_acl_refusal(err, fault);
     const enum mk_cause cause = mk_cause_of(err, fault);
     json_t *said;
 

@@ -4,6 +4,7 @@
 #include "gateway/calls/surfaces.h"
 #include "gateway/directory/kept.h"
 
+#include <internal/cause.h>
 #include <internal/redial.h>
 
 #define OUTAGE_SILENT_NS (12 * MK_S) /* members renew a followed head every 5 s */
@@ -165,7 +166,7 @@ void door_outage_observe(struct door_surface *s)
     struct door_component *k = s->component;
     struct door_hosts *h = outage_hosts(k->door, s);
 
-    if (door_is_acl_refusal(status->error, &status->fault))
+    if (mk_is_acl_refusal(status->error, &status->fault))
         door_note_refusal(k->door, s);
     if (status->error != 0 || status->newest == NULL)
         return;

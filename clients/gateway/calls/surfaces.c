@@ -129,11 +129,6 @@ uint64_t door_downloading(const struct door *d)
     return bytes >= LARGE_BYTES ? bytes : 0;
 }
 
-bool door_is_acl_refusal(int err, const struct mk_fault *fault)
-{
-    return err == MK_EREFUSED && mk_fault_is_gated(fault);
-}
-
 const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,
                                struct mk_arena *a)
 {

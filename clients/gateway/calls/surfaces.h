@@ -21,8 +21,6 @@ void door_unfollow(struct door_surface *s);
 bool door_has_part(const struct door_surface *s, uint64_t from);
 /** The bytes so far of the large downloads that are making progress; 0: there is none. */
 uint64_t door_downloading(const struct door *d);
-/** Did an ACL refuse, rather than a machine's rule? */
-bool door_is_acl_refusal(int err, const struct mk_fault *fault);
 /** What to ask for after such a refusal; lent from a. */
 const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,
                                struct mk_arena *a);

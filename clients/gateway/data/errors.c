@@ -41,7 +41,7 @@ void door_error_complete_stored(json_t *error)
         return;
     mk_fault_from_older(&fault, MK_EREFUSED, MK_OLDER_OUTCOME, reason);
     door_error_set_fault(error, MK_EREFUSED, &fault, /* exact= */ true);
-    if (!mk_fault_is_gated(&fault))
+    if (!mk_is_acl_refusal(MK_EREFUSED, &fault))
         json_object_set_new(error, DOOR_QUOTED, json_true());
 }
 

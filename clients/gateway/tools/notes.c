@@ -4,6 +4,7 @@
 #include "gateway/tools/tasks/tasks.h"
 
 #include <internal/authored.h>
+#include <internal/cause.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -99,7 +100,7 @@ void door_notes_history(struct door_call *c, struct door_surface *s)
         return;
     if (!c->queried)
         door_query(c, s->component, &mk_authored_query_type, &q);
-    else if (c->status == MK_EREFUSED && !door_is_acl_refusal(c->status, &c->fault))
+    else if (c->status == MK_EREFUSED && !mk_is_acl_refusal(c->status, &c->fault))
         door_fail(c, "refused",
                   "history: notes have one only in a society whose hosts are all newer than 0.3.0");
     else if (c->status != 0)

@@ -7,6 +7,8 @@
 #include "gateway/tools/tasks/tasks.h"
 #include "gateway/tools/workspace.h"
 
+#include <internal/cause.h>
+
 #include <string.h>
 
 #define OVERVIEW_SPARE 2000u /* bytes for the longest item and `next` */
@@ -123,7 +125,7 @@ static const char *overview_obstacle(struct door_call *c, const struct door_surf
         return mk_arena_str(&c->arena, mk_str_of(why)).p;
     if (k->rollback != NULL)
         return k->rollback;
-    if (k->refuses_reads || (held != NULL && door_is_acl_refusal(held->error, &held->fault)))
+    if (k->refuses_reads || (held != NULL && mk_is_acl_refusal(held->error, &held->fault)))
         return door_member_expiry(c->door) != NULL
                    ? door_member_expiry(c->door)
                    : door_ticket_advice(c->door, k, false, &c->arena);

@@ -238,8 +238,8 @@ static void archive_gap(struct mk_follow *f, uint64_t from, uint64_t to)
 
 void mk_archive_fail(struct mk_archive *a, int status, const struct mk_fault *fault)
 {
-    a->status.error =
-        mk_fault(&a->status.fault, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    a->status.error = mk_fault_from(&a->status.fault, status, fault, "%s",
+                                    fault != NULL ? fault->text : mk_strerror(status));
     mk_archive_notify(a);
 }
 

@@ -51,7 +51,7 @@ static void excerpt_fail(struct gathering *g, int status, const struct mk_fault 
 {
     struct mk_fault why; /* a copy, since the follower's own goes with it */
 
-    mk_fault(&why, status, "%s", fault != NULL ? fault->text : mk_strerror(status));
+    mk_fault_from(&why, status, fault, "%s", fault != NULL ? fault->text : mk_strerror(status));
     excerpt_detach(g);
     g->request->cb(g->request, status, NULL, &why);
     excerpt_free(g);

@@ -13,6 +13,7 @@
 #include "gateway/tools/workspace.h"
 #include "membership/membership.h"
 
+#include <internal/cause.h>
 #include <mosaik/refusal.h>
 
 #include <string.h>
@@ -316,7 +317,7 @@ static bool arrival_refusal_may_pass(const struct door_call *c)
     }
     return c->status == MK_EREFUSED &&
            (mk_cause_of(c->status, &c->fault) == MK_CAUSE_NO_ROOM ||
-            (door_is_acl_refusal(c->status, &c->fault) && (m == NULL || m->may_write)));
+            (mk_is_acl_refusal(c->status, &c->fault) && (m == NULL || m->may_write)));
 }
 
 void door_queue_classify_result(struct door_call *c)
