@@ -87,8 +87,7 @@ static void access_work(const struct proposal_site *s, const struct mk_proposal_
     if (rv == MK_EEXISTS)
         mk_proposals_end(s->proposals, &v->hash, "the change is made");
     else if (rv == MK_ESTALE || rv == MK_EREFUSED)
-        mk_proposals_end(s->proposals, &v->hash,
-                         mk_arena_printf(&arena, MK_PROPOSAL_NOT_DONE "%s", why.text));
+        mk_proposals_fail(s->proposals, &v->hash, why.text);
     else if (rv == 0 || rv == MK_ENOTSUP || mk_proposal_agreed_by(&v->record, s->self))
         mk_proposals_note(s->proposals, &v->hash,
                           rv == 0 ? "the members have signed, and the change is under way"

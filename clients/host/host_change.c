@@ -369,8 +369,7 @@ static void change_advance(struct change *c, const struct mk_proposal_view *v)
     struct mk_fault why = {{0}};
 
     if (change_check_name(c, &why) != 0) {
-        mk_buf_printf(&text, MK_PROPOSAL_NOT_DONE "%s", why.text);
-        mk_proposals_end(s->proposals, &v->hash, mk_buf_text(&text));
+        mk_proposals_fail(s->proposals, &v->hash, why.text);
     } else if (x.agreed && change_record_name(c, &why) != 0) {
         mk_buf_printf(&text, "the new host's name is not stored: %s", why.text);
         mk_proposals_note(s->proposals, &v->hash, mk_buf_text(&text));
@@ -380,12 +379,10 @@ static void change_advance(struct change *c, const struct mk_proposal_view *v)
         now.record.header = *c->header;
         proposal_site_finish(s, &now, change_awaited_service(c));
     } else if (x.open == 0) {
-        mk_proposals_end(s->proposals, &v->hash,
-                         MK_PROPOSAL_NOT_DONE
-                         "its committees are retired, or no longer have that host");
+        mk_proposals_fail(s->proposals, &v->hash,
+                          "its committees are retired, or no longer have that host");
     } else if (x.undone) {
-        mk_proposals_end(s->proposals, &v->hash,
-                         MK_PROPOSAL_NOT_DONE "the new host has been removed again");
+        mk_proposals_fail(s->proposals, &v->hash, "the new host has been removed again");
     } else if (host_change_seats(c->header, s->self)) {
         mk_proposals_note(s->proposals, &v->hash,
                           v->missing > 0 ? "waits for the owners to run `coalition host agree`"

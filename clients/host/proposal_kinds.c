@@ -120,14 +120,16 @@ void proposal_site_finish(const struct proposal_site *s, const struct mk_proposa
         if (rv == 0)
             continue;
         mk_buf_clear(&note);
-        mk_buf_printf(&note, "%s%s: %s",
-                      rv == MK_ETIMEDOUT ? PROPOSAL_STALLED : PROPOSAL_UNCERTIFIED "it waits for ",
+        mk_buf_printf(&note, "the change is made, but %s %s: %s",
+                      rv == MK_ETIMEDOUT ? "writes are blocked in" : "it waits for",
                       label != NULL ? label : "a committee", why.text);
     }
     if (note.n == 0 && awaited != NULL)
-        mk_buf_printf(&note, PROPOSAL_UNCERTIFIED "it waits for %s", awaited);
+        mk_buf_printf(&note, "the change is made, but it waits for %s", awaited);
     if (note.n > 0)
-        mk_proposals_note(s->proposals, &v->hash, mk_buf_text(&note));
+        mk_proposals_report(s->proposals, &v->hash,
+                            rv == MK_ETIMEDOUT ? MK_PROPOSAL_STALLED : MK_PROPOSAL_UNCERTIFIED,
+                            mk_buf_text(&note));
     else
         mk_proposals_end(s->proposals, &v->hash, "done in every committee");
     mk_buf_done(&note);

@@ -9,6 +9,7 @@
 #include <internal/proposals.h>
 
 struct host_additions;
+struct mk_peer_status;
 struct upgrade_members;
 
 /** The node's files, as they were last read. All zero is valid. */
@@ -27,7 +28,7 @@ struct proposal_site {
     struct mk_proposals *proposals; /* likewise */
     struct proposal_files *files;
     struct upgrade_members *upgrades; /* NULL in `host agree` */
-    json_t *status;                   /* the node's, in `host agree`; otherwise NULL */
+    struct mk_peer_status *status;    /* the node's, in `host agree`; otherwise NULL */
     struct host_additions *additions; /* likewise; describe() fills it */
 };
 /** The name of a committee. NULL: the node does not run it, or a rotation has retired it. */
@@ -39,12 +40,10 @@ void proposal_site_put_committees(const struct proposal_site *s, struct mk_buf *
 const struct mk_id *proposal_site_successor(const struct proposal_site *s, const struct mk_id *old,
                                             struct mk_arena *a);
 /** Ends a proposal whose roster changes are all made, once each committee can certify a write.
- * Until then its note begins with PROPOSAL_UNCERTIFIED, or PROPOSAL_STALLED and the remedy.
+ * Until then it is MK_PROPOSAL_UNCERTIFIED, or MK_PROPOSAL_STALLED with the remedy as its note.
  * awaited: what else it waits for, or NULL. */
 void proposal_site_finish(const struct proposal_site *s, const struct mk_proposal_view *v,
                           const char *awaited);
-#define PROPOSAL_UNCERTIFIED "the change is made, but "
-#define PROPOSAL_STALLED PROPOSAL_UNCERTIFIED "writes are blocked in "
 /** What the node's files said at most a few seconds ago; lent until the loop runs. */
 const struct present *proposal_site_present(const struct proposal_site *s);
 /** MK_ESTALE if h names an epoch that the node has not reached. Consent to such a proposal could

@@ -43,7 +43,7 @@ static void quorum_advance(const struct proposal_site *s, const struct mk_propos
     else if (done > 0)
         proposal_site_finish(s, v, NULL);
     else
-        mk_proposals_end(s->proposals, &v->hash, MK_PROPOSAL_NOT_DONE "its committees are retired");
+        mk_proposals_fail(s->proposals, &v->hash, "its committees are retired");
     mk_buf_done(&note);
 }
 

@@ -179,6 +179,7 @@ static void rotation_kind_follow(const struct proposal_site *s, const struct mk_
     struct rotation_kind_release x = {s, &v->hash};
     struct mk_fault said = {ROTATION_KIND_NO_RELEASES};
     struct mk_buf terms = {0}, update = {0};
+    enum mk_proposal_state state = MK_PROPOSAL_OPEN;
     struct rotation_follower f;
     int rv = rotation_kind_follower(&x, &f) ? 0 : MK_EINVALID;
 
@@ -187,14 +188,14 @@ static void rotation_kind_follow(const struct proposal_site *s, const struct mk_
     if (rv == 0 && v->record.update.some)
         rv = rotation_kind_read(s, &update, v, &v->record.update.v.content, &said);
     if (rv == 0)
-        rv = rotation_follow(&f, &v->record, mk_buf_bytes(&terms), mk_buf_bytes(&update), &said);
+        rv = rotation_follow(&f, &state, &v->record, mk_buf_bytes(&terms), mk_buf_bytes(&update),
+                             &said);
     if (rv == 0)
         mk_proposals_end(s->proposals, &v->hash, said.text);
     else if (rv == MK_ECONFLICT)
-        mk_proposals_end(s->proposals, &v->hash,
-                         mk_arena_printf(&x.arena, MK_PROPOSAL_NOT_DONE "%s", said.text));
+        mk_proposals_fail(s->proposals, &v->hash, said.text);
     else
-        mk_proposals_note(s->proposals, &v->hash, said.text);
+        mk_proposals_report(s->proposals, &v->hash, state, said.text);
     mk_buf_done(&terms);
     mk_buf_done(&update);
     mk_arena_done(&x.arena);

@@ -25,7 +25,7 @@ static int abandon_check_old_markers(struct following *x)
 
         if (m->ends &&
             mk_gather_renunciation(x->f->node, &follow_old(m)->deployment, &proposal, &why) != 0 &&
-            rotation_own_status(x, &follow_old(m)->deployment) != NULL)
+            mk_hosted_runs(x->f->node, &follow_old(m)->deployment))
             rv = mk_fault_from(r->fault, MK_ETIMEDOUT, &why, "%s", why.text);
     }
     return mk_sub_sat(x->memory.abandoned_ms, r->journal.started_ms) < r->journal.window_ms / 2
@@ -43,24 +43,26 @@ static int abandon_read_life(struct rotation *r, const struct rotation_view *v, 
 static int abandon_successor(struct following *x, const struct rotation_move *m, bool has_lost)
 {
     const struct mk_reference *new = follow_new(m);
-    const json_t *status = rotation_own_status(x, &new->deployment);
-    const json_t *retired = json_object_get(status, "retired");
+    struct mk_node *node = x->f->node;
+    struct mk_retirement_marker marker;
+    struct mk_hosted own;
     const struct mk_retirement_instant later = {0};
     struct rotation *r = &x->p.r;
     bool is_alive = true;
     int rv;
 
-    if (m->carries || status == NULL || x->f->has_elsewhere(x->f->arg, &new->deployment) ||
-        json_is_true(json_object_get(retired, "in_effect")))
+    if (m->carries || !mk_hosted_runs(node, &new->deployment) ||
+        x->f->has_elsewhere(x->f->arg, &new->deployment) ||
+        mk_hosted_is_retired(node, &new->deployment))
         return 0;
     /* It was never founded, or the others have dropped it while this host was away. */
-    if (!json_is_string(json_object_get(status, "leader")) &&
+    if (!(mk_hosted_state(node, &own, &new->deployment) && own.has_leader) &&
         mk_wall_ms(r->o->loop) >=
             x->memory.abandoned_ms + mk_max(r->o->grace_ms, ABANDON_PATIENCE_MS))
         rotation_await(r, new, abandon_read_life, &is_alive);
     if (!is_alive)
         return 0;
-    if (json_is_object(retired))
+    if (mk_hosted_marker(node, &marker, &new->deployment))
         return mk_fault(r->fault, MK_ETIMEDOUT,
                         "the new %s has retired, and is dropped after the grace", new->label.p);
     rv = has_lost ? 0 : abandon_check_old_markers(x);

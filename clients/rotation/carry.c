@@ -4,7 +4,7 @@
  * The marker cannot be undone, so everything that could stop the successor is checked before it. */
 #include "organism/definition.h"
 #include "rotation/internal.h"
-#include "web/json.h"
+#include "rotation/rosters.h"
 
 #include <internal/code_key.h>
 #include <internal/levels.h>
@@ -201,58 +201,27 @@ void rotation_describe_carry(struct rotation *r, const struct rotation_move *m)
 
 /* --- what members say ------------------------------------------------------------------------- */
 
-/* The status of that deployment at the i-th member's node; given, or NULL. */
-static json_t *carry_status_at(const struct rotation_view *v, size_t i, const struct mk_id *of)
+/* The status of that deployment at the i-th member's node; mk_no_component: it has none. */
+static const struct mk_component_status *carry_status_at(const struct rotation_view *v, size_t i,
+                                                         const struct mk_id *of)
 {
-    const struct mk_status_answer *a = mk_survey_member(v->survey, 0, i);
-    json_t *node = a->status == 0 ? web_parse(mk_buf_bytes(&a->json), NULL) : NULL;
-    const json_t *all = json_object_get(node, "components");
-    json_t *found = NULL;
+    const struct mk_component_status *c = mk_peer_component(mk_survey_status(v->survey, 0, i), of);
 
-    for (size_t k = 0; k < json_array_size(all) && found == NULL; k++) {
-        if (strcmp(web_get_text(json_array_get(all, k), "deployment"), MK_HEX(of)) == 0)
-            found = json_incref(json_array_get(all, k));
-    }
-    json_decref(node);
-    return found;
+    return c != NULL ? c : &mk_no_component;
 }
 
-static bool carry_lists(const json_t *list, const char *hex)
+static const char *carry_old_lacks(const struct mk_component_status *old,
+                                   const struct mk_reference *new)
 {
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *item = json_string_value(json_array_get(list, i));
-
-        if (item != NULL && strcmp(item, hex) == 0)
-            return true;
-    }
-    return false;
-}
-
-bool rotation_is_carried_from(const json_t *component, const struct mk_id *deployment)
-{
-    return carry_lists(json_object_get(component, "carried_from"), MK_HEX(deployment));
-}
-
-static bool carry_is_roster(const json_t *status, const struct mk_peers *peers)
-{
-    const json_t *present = json_object_get(status, "roster");
-    bool same = json_array_size(present) == peers->n;
-
-    for (size_t i = 0; i < peers->n; i++)
-        same &= carry_lists(present, MK_HEX(&peers->v[i]));
-    return same;
-}
-
-static const char *carry_old_lacks(const json_t *old, const struct mk_reference *new)
-{
-    if (web_get_number(old, "protocol") < MK_PROTOCOL_CARRY)
+    if (old->protocol < MK_PROTOCOL_CARRY)
         return "every member must first run this release, and all must be up together once";
-    if (!carry_is_roster(old, &new->roster.peers))
+    if (old->has_malformed_roster ||
+        !rotation_has_peers(&(struct mk_roster){.peers = old->roster}, new->roster.peers))
         return "the new `committee` must be the present members, as `coalition committee` lists "
                "them; change hosts before or after this rotation";
-    if (strcmp(rotation_rule_of(old), mk_trust_name(&new->trust)) != 0)
+    if (old->trust.in_force.rule != new->trust.rule)
         return "the new file must have the committee's present `trust` and `quorum`";
-    if (rotation_is_carried_from(old, &new->deployment))
+    if (mk_component_is_carried_from(old, &new->deployment))
         return "the new file must differ from all earlier ones, which are retired for good; list "
                "one more key in its `acl`, even an unused one from `coalition key new`";
     return NULL;
@@ -263,15 +232,12 @@ static int carry_verify_old(struct rotation *r, const struct rotation_view *v, v
     const struct mk_reference *new =
         &((const struct coa_change *)change)->after->component.reference;
     const char *lack;
-    json_t *old;
 
     if (v->marked)
         return 0;
     if (v->health.best < 0)
         return mk_fault(r->fault, MK_ETIMEDOUT, "no member of the old %s answers", v->of->label.p);
-    old = carry_status_at(v, (size_t)v->health.best, &v->of->deployment);
-    lack = carry_old_lacks(old, new);
-    json_decref(old);
+    lack = carry_old_lacks(carry_status_at(v, (size_t)v->health.best, &v->of->deployment), new);
     return lack == NULL
                ? 0
                : mk_fault(r->fault, MK_EREFUSED, "to keep the state of %s, %s", new->label.p, lack);
@@ -293,19 +259,16 @@ static void carry_count_member(struct carry_count *io, const struct rotation_vie
                                const struct mk_id *from, const struct mk_id *successor)
 {
     const struct mk_status_answer *a = mk_survey_member(v->survey, 0, i);
-    json_t *status = carry_status_at(v, i, successor);
-    const json_t *carry = json_object_get(status, "carry");
-    const char *why = web_get_text(status, "why");
+    const struct mk_component_status *status = carry_status_at(v, i, successor);
 
-    if (json_is_true(json_object_get(carry, "ready")) &&
-        strcmp(web_get_text(carry, "from"), MK_HEX(from)) == 0)
+    if (status->carry.is_ready && mk_id_eq(&status->carry.from, from))
         io->ready++;
-    else if (rotation_is_carried_from(status, from) && why[0] == '\0')
+    else if (mk_component_is_carried_from(status, from) && status->why.cause == MK_WHY_NONE)
         io->running++;
-    else if (status != NULL)
+    else if (status != &mk_no_component)
         mk_fault(&io->lack, 0, "%.16s says: %.250s", a->address.p,
-                 carry != NULL || web_has(status, "carried_from")
-                     ? why
+                 status->carry.awaits || status->carried_from.n > 0
+                     ? status->why.text
                      : "another release has started that deployment without the old state; change "
                        "the `acl` once more");
     else if (io->lack.text[0] == '\0')
@@ -313,7 +276,6 @@ static void carry_count_member(struct carry_count *io, const struct rotation_vie
                  a->status != 0 ? "does not answer"
                                 : "does not run it: is the rotation's folder in its `releases`, "
                                   "and what does its log say");
-    json_decref(status);
 }
 
 static struct carry_count carry_count(const struct rotation_view *v, const struct mk_id *from,
@@ -323,12 +285,9 @@ static struct carry_count carry_count(const struct rotation_view *v, const struc
 
     for (size_t i = 0; i < v->health.n; i++)
         carry_count_member(&n, v, i, from, successor);
-    if (v->health.best >= 0) {
-        json_t *best = carry_status_at(v, (size_t)v->health.best, &v->of->deployment);
-
-        n.quorum = mk_max(n.quorum, web_get_number(json_object_get(best, "trust"), "quorum"));
-        json_decref(best);
-    }
+    if (v->health.best >= 0)
+        n.quorum = mk_max(
+            n.quorum, carry_status_at(v, (size_t)v->health.best, &v->of->deployment)->trust.quorum);
     return n;
 }
 

@@ -1,7 +1,6 @@
 /* committees.c - how a rotation reaches committees: it asks their members, binds them, and commits
  * and reads their markers. */
 #include "rotation/internal.h"
-#include "web/json.h"
 
 #include <internal/carry.h>
 #include <internal/levels.h>
@@ -50,44 +49,18 @@ int rotation_introduce(struct rotation *r)
 
 /* --- asking ----------------------------------------------------------------------------------- */
 
-static void committees_hear(struct rotation_view *v, const struct mk_status_answer *a, size_t index)
+static void committees_hear(struct rotation_view *v, const struct mk_peer_status *node,
+                            const struct mk_component_status *c)
 {
-    json_t *node = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
-    const json_t *c = json_array_get(json_object_get(node, "components"), index);
-    const uint64_t clock_ms = web_get_number(node, "unix_ms");
+    const uint64_t clock_ms = node->unix_ms;
     unsigned at = v->n_clocks++;
 
     for (; at > 0 && v->clocks_ms[at - 1] > clock_ms; at--)
         v->clocks_ms[at] = v->clocks_ms[at - 1];
     v->clocks_ms[at] = clock_ms;
-    v->n_marked += json_is_object(json_object_get(c, "retired"));
-    v->readers += web_get_number(c, "readers");
-    v->clients += web_get_number(c, "clients");
-    json_decref(node);
-}
-
-static bool committees_is_recent(const struct mk_status_answer *a)
-{
-    json_t *node = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
-    const bool recent = web_get_number(node, "newest_protocol") >= MK_PROTOCOL_ROTATION_QUORUM;
-
-    json_decref(node);
-    return recent;
-}
-
-bool rotation_has_freed(const struct mk_status_answer *a, const struct mk_id *deployment)
-{
-    json_t *node = a->status == 0 ? web_parse(mk_buf_bytes(&a->json), NULL) : NULL;
-    const json_t *all = json_object_get(node, "freed");
-    bool has = false;
-
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const char *id = json_string_value(json_array_get(all, i));
-
-        has |= id != NULL && strcmp(id, MK_HEX(deployment)) == 0;
-    }
-    json_decref(node);
-    return has;
+    v->n_marked += c->is_marked;
+    v->readers += c->readers;
+    v->clients += c->clients;
 }
 
 static void committees_forget_absence(struct rotation *r, const struct mk_peer *peer)
@@ -133,20 +106,22 @@ static void committees_look(struct rotation *r, struct rotation_view *v, struct 
         committees_ask(r, v, survey, ms);
     for (unsigned i = 0; i < v->health.n; i++) {
         const struct mk_status_answer *a = mk_survey_member(survey, 0, i);
+        const struct mk_peer_status *node = mk_survey_status(survey, 0, i);
+        const struct mk_component_status *c = mk_peer_component(node, &v->of->deployment);
 
         v->n_answered += a->status == 0;
         if (a->status != 0) {
             v->silent = a->address;
             v->silent_why = a->fault.text;
         } else {
-            v->n_recent += committees_is_recent(a);
+            v->n_recent += node != NULL && node->newest_protocol >= MK_PROTOCOL_ROTATION_QUORUM;
         }
         if ((int)i == v->health.best)
             v->best = mk_survey_route(survey, 0, i);
-        if (v->health.members[i].component >= 0)
-            committees_hear(v, a, (size_t)v->health.members[i].component);
+        if (c != NULL)
+            committees_hear(v, node, c);
         else
-            v->n_marked += rotation_has_freed(a, &v->of->deployment);
+            v->n_marked += mk_peer_has_freed(node, &v->of->deployment);
     }
     v->marked = v->n_marked > 0;
 }

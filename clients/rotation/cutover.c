@@ -18,23 +18,19 @@ static int cutover_has_majority(struct rotation *r, const struct rotation_view *
 
 bool rotation_successor_runs(struct following *x, const struct mk_reference *new)
 {
-    const json_t *c = rotation_own_status(x, &new->deployment);
     struct mk_retirement_marker marker;
     struct mk_hosted state;
 
-    if (c == NULL || !mk_roster_has(&new->roster, x->self))
+    if (!mk_hosted_runs(x->f->node, &new->deployment) || !mk_roster_has(&new->roster, x->self))
         return rotation_await(&x->p.r, new, cutover_has_majority, NULL) == 0;
-    return mk_hosted_state(x->f->node, &state, &new->deployment) &&
-           json_is_string(json_object_get(c, "leader")) && web_get_number(c, "applied") > 0 &&
-           !mk_hosted_marker(x->f->node, &marker, &new->deployment);
+    return mk_hosted_state(x->f->node, &state, &new->deployment) && state.has_leader &&
+           state.applied > 0 && !mk_hosted_marker(x->f->node, &marker, &new->deployment);
 }
 
 /* Kept state stays with the same members. So the quorum that signs is a quorum that is ready. */
 static bool cutover_can_carry(struct following *x, const struct rotation_move *m)
 {
     const struct mk_roster *next = &follow_new(m)->roster;
-    const json_t *carry =
-        json_object_get(rotation_own_status(x, &follow_new(m)->deployment), "carry");
     struct mk_hosted old;
 
     if (!rotation_is_member(x, &old, follow_old(m)))
@@ -42,7 +38,7 @@ static bool cutover_can_carry(struct following *x, const struct rotation_move *m
     if (rotation_has_succeeded(x, m))
         return rotation_successor_runs(x, follow_new(m));
     return rotation_has_peers(old.roster, next->peers) &&
-           json_is_true(json_object_get(carry, "ready"));
+           mk_hosted_can_carry(x->f->node, &follow_new(m)->deployment);
 }
 
 static int cutover_check_successors(struct following *x)
@@ -186,6 +182,7 @@ static int cutover_sign(struct following *x, const struct rotation_move *m)
                  : mk_gather_retirement(x->f->node, old, &marker, r->fault);
     if (rv == 0 || rv == MK_EEXISTS)
         mk_fault(r->fault, 0, "the marker is submitted");
+    x->state = MK_PROPOSAL_RETIRING;
     return rotation_blame(
         r, MK_ETIMEDOUT,
         mk_arena_printf(&r->arena, ROTATION_NOTE_RETIRING "%s", follow_old(m)->label.p));

@@ -53,15 +53,9 @@ static const char *explain_name(struct explaining *x, struct mk_str name)
 static bool explain_obeys(const struct explaining *x, const struct mk_reference *old,
                           const struct mk_opt_peer *peer)
 {
-    const json_t *all = json_object_get(x->owner->status, "components");
+    const struct mk_component_status *c = mk_peer_component(x->owner->status, &old->deployment);
 
-    for (size_t i = 0; peer->some && i < json_array_size(all); i++) {
-        const json_t *c = json_array_get(all, i);
-
-        if (strcmp(web_get_text(c, "deployment"), MK_HEX(&old->deployment)) == 0)
-            return strcmp(web_get_text(c, "operator"), MK_HEX(&peer->v)) == 0;
-    }
-    return false;
+    return c != NULL && peer->some && mk_opt_peer_is(&c->operator_, &peer->v);
 }
 
 static bool explain_keeps_operator(const struct explaining *x, const struct coa_part *old,

@@ -35,17 +35,15 @@ static int follow_check_operator(struct following *x)
     struct rotation *r = &x->p.r;
 
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        const json_t *c = m->ends ? rotation_own_status(x, &follow_old(m)->deployment) : NULL;
-        const char *present = web_get_text(c, "operator");
         struct mk_hosted own;
 
-        if (present[0] == '\0' || x->old[m - r->moves].is_marked ||
-            !mk_hosted_state(x->f->node, &own, &follow_old(m)->deployment))
+        if (!m->ends || x->old[m - r->moves].is_marked ||
+            !mk_hosted_state(x->f->node, &own, &follow_old(m)->deployment) || !own.operator_.some)
             continue;
-        if (strcmp(present, MK_HEX(&x->record->header.proposer)) != 0)
+        if (!mk_peer_eq(&own.operator_.v, &x->record->header.proposer))
             return mk_fault(r->fault, follow_is_deposed(x, m) ? MK_ECONFLICT : MK_EREFUSED,
                             "the operator of %s is %.16s, and not the proposer",
-                            follow_old(m)->label.p, present);
+                            follow_old(m)->label.p, MK_HEX(&own.operator_.v));
     }
     return 0;
 }
@@ -60,7 +58,7 @@ static int follow_verify_seal(struct following *x)
     const struct chronicle_machine *m;
     struct mk_hosted old;
 
-    if (rotation_own_status(x, module) == NULL)
+    if (!mk_hosted_runs(x->f->node, module))
         return 0;
     if (!mk_seating_is_done(x->f->node, &(struct mk_seating){{*module}, x->self}))
         return 0; /* it still waits for a seat there */
@@ -198,7 +196,7 @@ static enum rotation_stage_tag follow_choose_stage(struct following *x)
         if (!m->ends || x->old[m - r->moves].is_marked)
             continue;
         is_complete &= stated == rotation_stage_Complete &&
-                       (rotation_own_status(x, &follow_old(m)->deployment) == NULL ||
+                       (!mk_hosted_runs(x->f->node, &follow_old(m)->deployment) ||
                         (mk_hosted_state(x->f->node, &old, &follow_old(m)->deployment) &&
                          !mk_roster_has(old.roster, x->self)));
     }
@@ -359,10 +357,12 @@ static int follow_finish(struct following *x)
     lacks_archive = r->is_detached && follow_archive_once(x) != 0;
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         if (!m->founds && rotation_addition(r, m, x->self) != NULL &&
-            !x->f->has_hosted(x->f->arg, follow_new(m)))
+            !x->f->has_hosted(x->f->arg, follow_new(m))) {
+            x->state = MK_PROPOSAL_LACKS_ADDITION;
             return mk_fault(r->fault, MK_ETIMEDOUT,
                             ROTATION_NOTE_COMPLETE ", but %s " ROTATION_NOTE_NOT_RUN,
                             follow_new(m)->label.p);
+        }
     }
     if (lacks_archive) {
         rotation_blame(r, MK_EIO, ROTATION_NOTE_COMPLETE ", but the old Chronicle is not archived");
@@ -382,9 +382,10 @@ int rotation_follow_advance(struct following *x)
     rv = rotation_repeat_host_changes(x);
     if (x->progress.stage.tag != rotation_stage_Complete)
         return rotation_retire_old(x);
-    return rv != 0 ? rotation_blame(&x->p.r, rv,
-                                    ROTATION_NOTE_COMPLETE ", but a change of hosts is not")
-                   : follow_finish(x);
+    if (rv == 0)
+        return follow_finish(x);
+    x->state = MK_PROPOSAL_COMPLETE;
+    return rotation_blame(&x->p.r, rv, ROTATION_NOTE_COMPLETE ", but a change of hosts is not");
 }
 
 /* The window runs here too, so that a late consent does not start it again. */
@@ -396,6 +397,7 @@ static int follow_stand_by(struct following *x, bool is_decided)
         return mk_fault(r->fault, MK_ETIMEDOUT, "waits for the owners");
     if (is_decided && r->journal.window_ms > 0)
         (void)rotation_open_window(x);
+    x->state = MK_PROPOSAL_ABSENT;
     return mk_fault(r->fault, MK_ETIMEDOUT, ROTATION_NOTE_ABSENT);
 }
 
@@ -413,6 +415,8 @@ static int follow_round(struct following *x)
         rv = rotation_save_memory(x);
     if (rv != 0)
         return rv;
+    if (x->encoded.n == 0 && is_decided)
+        x->state = takes_part ? MK_PROPOSAL_DECIDED : MK_PROPOSAL_NEEDS_OWNER;
     if (x->encoded.n == 0)
         return mk_fault(r->fault, MK_ETIMEDOUT, "%s",
                         !is_decided  ? "waits for the owners"
@@ -459,16 +463,12 @@ int rotation_follow_open(struct following *x, const struct rotation_follower *f,
 int rotation_follow_plan(struct following *x, struct mk_fault *reterr)
 {
     struct rotation *r = &x->p.r;
-    struct mk_buf status = {0};
     size_t n;
     int rv = rotation_proposed_open(&x->p, &x->record->header, x->terms, NULL, reterr);
 
     if (rv != 0)
         return rv;
     x->p.o.network = mk_node_network(x->f->node);
-    mk_node_status(x->f->node, &status);
-    x->status = web_parse(mk_buf_bytes(&status), NULL);
-    mk_buf_done(&status);
     rv = x->encoded.n > 0 ? follow_read_update(x) : 0;
     if (rv != 0)
         return rv;
@@ -484,13 +484,13 @@ int rotation_follow_close(struct following *x, int rv, struct mk_fault *reterr)
 {
     if (x->p.r.fault != NULL)
         mk_fault_from(reterr, rv, x->p.r.fault, "%s", x->p.r.fault->text);
-    json_decref(x->status);
     rotation_proposed_close(&x->p);
     return rv;
 }
 
-int rotation_follow(const struct rotation_follower *f, const struct mk_proposal_record *proposal,
-                    struct mk_bytes terms, struct mk_bytes update, struct mk_fault *reterr)
+int rotation_follow(const struct rotation_follower *f, enum mk_proposal_state *ret_state,
+                    const struct mk_proposal_record *proposal, struct mk_bytes terms,
+                    struct mk_bytes update, struct mk_fault *reterr)
 {
     struct following x;
     int rv = rotation_follow_open(&x, f, proposal, reterr);
@@ -501,5 +501,6 @@ int rotation_follow(const struct rotation_follower *f, const struct mk_proposal_
         rv = rotation_follow_plan(&x, reterr);
     if (rv == 0)
         rv = follow_round(&x);
+    *ret_state = x.state;
     return rotation_follow_close(&x, rv, reterr);
 }

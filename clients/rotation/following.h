@@ -57,7 +57,7 @@ struct following {
     struct mk_id stored;              /* the hash of `memory` as it is on the disk */
     struct rotation_learned *learned; /* memory.moves */
     struct rotation_predecessor *old; /* for each move */
-    json_t *status;                   /* the node's own */
+    enum mk_proposal_state state;     /* that this round has found */
 };
 
 static inline const struct mk_reference *follow_old(const struct rotation_move *m)
@@ -86,8 +86,6 @@ int rotation_save_memory(struct following *x);
 
 /* --- predecessors.c --------------------------------------------------------------------------- */
 
-/** What the node's status says of a deployment; NULL: it does not run it. */
-const json_t *rotation_own_status(const struct following *x, const struct mk_id *deployment);
 bool rotation_is_member(const struct following *x, struct mk_hosted *ret,
                         const struct mk_reference *of);
 /** m's old committee, with the epoch that the proposal names. */

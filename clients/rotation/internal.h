@@ -175,8 +175,6 @@ int rotation_await(struct rotation *r, const struct mk_reference *of, rotation_j
 /** For a judge that concludes something from what the members do not report: MK_ETIMEDOUT unless
  * most of their nodes have answered. */
 int rotation_need_answers(struct rotation *r, const struct rotation_view *v);
-/** Has that node freed its copy of a retired deployment? */
-bool rotation_has_freed(const struct mk_status_answer *a, const struct mk_id *deployment);
 void rotation_pause(struct rotation *r, uint32_t ms);
 /** Tells the network the peers and issuers of all files. */
 int rotation_introduce(struct rotation *r);
@@ -316,8 +314,6 @@ void rotation_proposed_close(struct rotation_proposed *p);
 /* --- objections.c ----------------------------------------------------------------------------- */
 
 struct rotation_roster;
-/** The name of the trust that is in force, by a member's status; lent from it. */
-const char *rotation_rule_of(const json_t *component);
 /** Have both the same first roster and trust? */
 bool rotation_same_committee(const struct mk_reference *a, const struct mk_reference *b);
 /** MK_EREFUSED if this owner must not agree. present has one item for each move that ends. */
@@ -331,8 +327,9 @@ int rotation_read_proposal(struct rotation *r);
 /** Makes it if need be, and hands it to the members. 0: a quorum agrees; ROTATION_PROPOSED. */
 int rotation_propose(struct rotation *r);
 int rotation_wait_for_owners(struct rotation *r, uint64_t wait_ms);
-/** Does the note of most members on the proposal begin with that? */
-bool rotation_most_members_say(struct rotation *r, const char *note);
+/** Do most members report that state of the proposal? MK_PROPOSAL_COMPLETE includes the states that
+ * follow it. */
+bool rotation_most_members_say(struct rotation *r, enum mk_proposal_state state);
 /** The stage of the release in the folder. */
 int rotation_read_stage(struct rotation *r, struct rotation_update *ret);
 /** Sends the stage of the folder's release. due may be NULL. */

@@ -1,6 +1,5 @@
 /* losses.c - the state that a rotation leaves behind, and how much of it there is. */
 #include "rotation/internal.h"
-#include "web/json.h"
 
 #include <internal/code_key.h>
 
@@ -28,17 +27,13 @@ bool rotation_reverts_code(const struct rotation_move *m)
 }
 
 /* A node of release 0.4.0 or older does not count a map's entries. */
-static void losses_count(struct rotation_loss *io, const json_t *component)
+static void losses_count(struct rotation_loss *io, const struct mk_component_status *c)
 {
-    const json_t *surfaces = json_object_get(component, "surfaces");
-
-    io->measured = surfaces != NULL;
-    for (size_t i = 0; i < json_array_size(surfaces); i++) {
-        const json_t *s = json_array_get(surfaces, i);
-
-        io->commits += web_get_number(s, "index");
-        io->has_entries |= web_has(s, "entries");
-        io->entries += web_get_number(s, "entries");
+    io->measured = c->has_surfaces;
+    for (size_t i = 0; i < c->n_surfaces; i++) {
+        io->commits += c->surfaces[i].index;
+        io->has_entries |= c->surfaces[i].has_entries;
+        io->entries += c->surfaces[i].entries;
     }
 }
 
@@ -49,9 +44,7 @@ static struct rotation_loss losses_describe(struct rotation *r, const struct rot
     struct rotation_loss loss = {p->ref.role.p, p->component.reference.deployment, m->starts,
                                  .keeps_own_cards = m->starts && p->component.is_module &&
                                                     p->component.kind == COA_ATLAS};
-    const struct mk_status_answer *a;
     struct mk_health health;
-    json_t *node;
 
     if (m->starts && !p->component.is_module) {
         loss.obstacle = rotation_carry_obstacle(r, &m->change);
@@ -59,13 +52,10 @@ static struct rotation_loss losses_describe(struct rotation *r, const struct rot
     }
     mk_survey_health(survey, &health, committee, &p->component.reference,
                      /* any_deployment= */ false);
-    if (health.best < 0)
-        return loss;
-    a = mk_survey_member(survey, committee, (size_t)health.best);
-    node = web_parse(mk_buf_bytes(&a->json), NULL);
-    losses_count(&loss, json_array_get(json_object_get(node, "components"),
-                                       (size_t)health.members[health.best].component));
-    json_decref(node);
+    if (health.best >= 0)
+        losses_count(&loss,
+                     mk_peer_component_at(mk_survey_status(survey, committee, (size_t)health.best),
+                                          (size_t)health.members[health.best].component));
     return loss;
 }
 

@@ -5,17 +5,6 @@
 
 #include <internal/freed.h>
 
-const json_t *rotation_own_status(const struct following *x, const struct mk_id *deployment)
-{
-    const json_t *all = json_object_get(x->status, "components");
-
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        if (strcmp(web_get_text(json_array_get(all, i), "deployment"), MK_HEX(deployment)) == 0)
-            return json_array_get(all, i);
-    }
-    return NULL;
-}
-
 bool rotation_is_member(const struct following *x, struct mk_hosted *ret,
                         const struct mk_reference *of)
 {
@@ -35,30 +24,6 @@ struct mk_proposal_committee rotation_named(const struct following *x,
     return named;
 }
 
-/** The deployment that took over old's state, if this node runs it or a later one. */
-static bool predecessors_find_heir(const struct following *x, struct mk_id *ret,
-                                   const struct mk_reference *old)
-{
-    const json_t *all = json_object_get(x->status, "components");
-
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const json_t *c = json_array_get(all, i);
-        const json_t *line = json_object_get(c, "carried_from");
-        const char *next = web_get_text(c, "deployment");
-
-        if (strcmp(web_get_text(c, "stable_id"), MK_HEX(&old->stable_id)) != 0)
-            continue;
-        for (size_t k = json_array_size(line); k-- > 0;) {
-            const char *from = json_string_value(json_array_get(line, k));
-
-            if (strcmp(from, MK_HEX(&old->deployment)) == 0)
-                return mk_id_unhex(ret, mk_str_of(next)) == 0;
-            next = from;
-        }
-    }
-    return false;
-}
-
 static struct rotation_predecessor predecessors_find(struct following *x,
                                                      const struct rotation_move *m)
 {
@@ -68,15 +33,14 @@ static struct rotation_predecessor predecessors_find(struct following *x,
     struct rotation *r = &x->p.r;
     struct mk_hosted own;
 
-    if (predecessors_find_heir(x, &found.successor.v, follow_old(m)) ||
+    if (mk_hosted_heir(x->f->node, &found.successor.v, follow_old(m)) ||
         (mk_node_has_freed(x->f->node, id) &&
          mk_node_successor_of(x->f->node, &found.successor.v, id))) {
         found.is_marked = found.successor.some = true;
         return found;
     }
     /* A member without a leader may be the last one that still has its copy. */
-    if (!mk_hosted_state(x->f->node, &own, id) ||
-        !json_is_string(json_object_get(rotation_own_status(x, id), "leader"))) {
+    if (!mk_hosted_state(x->f->node, &own, id) || !own.has_leader) {
         found =
             x->encoded.n > 0 ? rotation_ask_predecessor(r, m) : (struct rotation_predecessor){0};
         if (found.is_marked || !mk_hosted_state(x->f->node, &own, id))
@@ -110,14 +74,13 @@ static int predecessors_identify_winner(struct following *x, const struct rotati
     struct mk_retirement_marker marker;
     struct mk_opt_peer last = old->operator_;
     struct rotation_predecessor traced;
+    struct mk_hosted member;
 
     if (!rotation_has_succeeded(x, m) || old->next_operator.some ||
         x->progress.stage.tag == rotation_stage_Complete)
         return 0;
-    if (mk_hosted_marker(x->f->node, &marker, own))
-        last.some =
-            mk_peer_unhex(&last.v,
-                          mk_str_of(web_get_text(rotation_own_status(x, own), "operator"))) == 0;
+    if (mk_hosted_marker(x->f->node, &marker, own) && mk_hosted_state(x->f->node, &member, own))
+        last = member.operator_;
     if (last.some && mk_peer_eq(&last.v, &x->record->header.proposer))
         return 0;
     traced = rotation_trace_predecessor(r, m);

@@ -13,6 +13,7 @@
 #include <coalition/bind.h>
 #include <coalition/modules.h>
 #include <internal/contacts.h>
+#include <internal/peer_status.h>
 #include <internal/proposals.h>
 
 #define ROTATION_KIND "rotation"
@@ -56,7 +57,7 @@ MK_STRUCT_DECLARE(rotation_update, ROTATION_UPDATE_TABLE)
     F(S, rotation_blobs, entries) /* signed drafts for the new Chronicle */
 MK_STRUCT_DECLARE(rotation_mandate, ROTATION_MANDATE_TABLE)
 
-/* How the notes begin that the operator's command acts on. */
+/* How the notes of some states begin. Commands of earlier releases act on these words. */
 #define ROTATION_NOTE_DECIDED "a quorum has agreed; waits for the operator"
 #define ROTATION_NOTE_ABSENT "the rotation has begun without this node"
 #define ROTATION_NOTE_COMPLETE "the rotation is complete"
@@ -64,14 +65,6 @@ MK_STRUCT_DECLARE(rotation_mandate, ROTATION_MANDATE_TABLE)
 #define ROTATION_NOTE_NEEDS_OWNER "a quorum has agreed, but this node needs its owner's consent"
 /* How the note ends while the node does not run an added organism that names it as a host. */
 #define ROTATION_NOTE_NOT_RUN "runs here only if the owner agrees to run it"
-
-static inline bool rotation_note_lacks_addition(struct mk_str note)
-{
-    const size_t n = sizeof ROTATION_NOTE_NOT_RUN - 1;
-
-    return mk_str_starts(note, ROTATION_NOTE_COMPLETE) && note.n >= n &&
-           mk_str_is((struct mk_str){note.p + note.n - n, n}, ROTATION_NOTE_NOT_RUN);
-}
 
 /* The operator and the owners are told the same about a new Atlas. */
 #define ROTATION_CARDS_FATE \
@@ -85,9 +78,9 @@ struct rotation_owner {
     struct coa_contacts hosts;
     const struct mk_reference *running; /* what the node runs, as its files state it */
     size_t n_running;
-    const struct json_t *status; /* of the owner's node; may be NULL */
-    uint64_t newest_ms;          /* when the rotation began that brought those files, or 0 */
-    bool has_followed; /* the rotation is complete on this node, by the decision of a quorum */
+    const struct mk_peer_status *status; /* of the owner's node; may be NULL */
+    uint64_t newest_ms; /* when the rotation began that brought those files, or 0 */
+    bool has_followed;  /* the rotation is complete on this node, by the decision of a quorum */
     const struct mk_peer *self;
     /** Appends a description of the WebAssembly module with which the node would start that
      * organism. After an error the owner cannot agree. */
@@ -130,9 +123,11 @@ struct rotation_follower {
 /** If the owner or a quorum has consented, it writes the release as far as the update (may be
  * empty) is valid, and signs what is due. It may run the loop for seconds. Call it regularly until
  * it returns 0, or MK_ECONFLICT because another rotation has won or the operator has changed.
- * reterr says what was done, what it waits for (MK_ETIMEDOUT), or what is wrong. */
-int rotation_follow(const struct rotation_follower *f, const struct mk_proposal_record *proposal,
-                    struct mk_bytes terms, struct mk_bytes update, struct mk_fault *reterr);
+ * reterr says what was done, what it waits for (MK_ETIMEDOUT), or what is wrong. *ret_state is
+ * always set, to the state of a proposal that stays open. */
+int rotation_follow(const struct rotation_follower *f, enum mk_proposal_state *ret_state,
+                    const struct mk_proposal_record *proposal, struct mk_bytes terms,
+                    struct mk_bytes update, struct mk_fault *reterr);
 /** The same after a withdrawal or MK_ECONFLICT, until the proposal expires: it retires and drops
  * what the rotation has started. MK_ENOTFOUND: there is nothing to do. */
 int rotation_abandon(const struct rotation_follower *f, const struct mk_proposal_record *proposal,

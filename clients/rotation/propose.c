@@ -134,8 +134,7 @@ static bool propose_agrees(const struct propose_round *x, const struct mk_peer *
 /* A quorum's decision still binds a host after the committee has grown. */
 static bool propose_follows(const struct propose_round *x, const struct propose_host *h)
 {
-    return propose_agrees(x, &h->peer) ||
-           (h->status == 0 && mk_str_starts(h->view.note, ROTATION_NOTE_DECIDED));
+    return propose_agrees(x, &h->peer) || (h->status == 0 && h->view.state == MK_PROPOSAL_DECIDED);
 }
 
 /* A host of no old committee gets no proposal. Its owner consents by copying the folder. */
@@ -223,7 +222,7 @@ static const struct mk_str *propose_failure(const struct propose_round *x)
     for (size_t i = 0; i < x->n; i++) {
         const struct propose_host *h = &x->hosts[i];
 
-        if (h->status == 0 && h->view.ended && mk_str_starts(h->view.note, MK_PROPOSAL_NOT_DONE)) {
+        if (h->status == 0 && mk_proposal_has_failed(h->view.state)) {
             reason = &h->view.note;
             n++;
         }
@@ -347,11 +346,16 @@ static bool propose_lacks_consent(struct rotation *r, const struct propose_round
     if (propose_agrees(x, &h->peer))
         return false;
     if (h->status == 0)
-        return mk_str_starts(h->view.note, ROTATION_NOTE_ABSENT);
+        return h->view.state == MK_PROPOSAL_ABSENT;
     return propose_decision(x, &h->peer) != NULL || rotation_needs_own_consent(r, &h->peer);
 }
 
-bool rotation_most_members_say(struct rotation *r, const char *note)
+static enum mk_proposal_state propose_merge_complete(enum mk_proposal_state s)
+{
+    return s == MK_PROPOSAL_LACKS_ADDITION || s == MK_PROPOSAL_DONE ? MK_PROPOSAL_COMPLETE : s;
+}
+
+bool rotation_most_members_say(struct rotation *r, enum mk_proposal_state state)
 {
     struct propose_round x = {0};
     size_t n = 0;
@@ -359,7 +363,7 @@ bool rotation_most_members_say(struct rotation *r, const char *note)
 
     (void)propose_hand(r, &x);
     for (const struct propose_host *h = x.hosts; h < x.hosts + x.n; h++)
-        n += h->status == 0 && mk_str_starts(h->view.note, note);
+        n += h->status == 0 && propose_merge_complete(h->view.state) == state;
     most = 2 * n > x.n;
     propose_round_done(&x);
     return most;

@@ -79,8 +79,4 @@ int rotation_release_grace(struct mk_env *e, uint64_t *ret_ms, const char *folde
 const char *rotation_ticket_path(struct mk_arena *a, const char *folder,
                                  const struct mk_peer *bearer, const struct mk_id *stable_id);
 
-struct json_t;
-/** Has a component of a node's status (may be NULL) taken over the state of that deployment? */
-bool rotation_is_carried_from(const struct json_t *component, const struct mk_id *deployment);
-
 #endif

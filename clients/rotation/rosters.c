@@ -2,7 +2,6 @@
 #include "rotation/rosters.h"
 #include "rotation/internal.h"
 #include "toml_out.h"
-#include "web/json.h"
 
 #include <internal/carry.h>
 #include <internal/following.h>
@@ -68,32 +67,19 @@ static struct coa_contact rosters_contact(const struct mk_survey *s, size_t comm
     return c;
 }
 
-const char *rotation_rule_of(const json_t *component)
-{
-    const json_t *trust = json_object_get(component, "trust");
-
-    return web_has(trust, "raised") ? "two-thirds" : web_get_text(trust, "rule");
-}
-
 struct rosters_tally {
     size_t answered, running, retired, trusts[MK_TRUST_TWO_THIRDS + 1];
     struct mk_peer operators[MK_ROSTER_MAX];
     size_t n_operators;
 };
 
-static void rosters_hear(struct rosters_tally *t, const struct mk_status_answer *a, size_t index)
+static void rosters_hear(struct rosters_tally *t, const struct mk_component_status *c)
 {
-    json_t *node = web_parse(mk_buf_bytes(&a->json), NULL);
-    const json_t *c = json_array_get(json_object_get(node, "components"), index);
-    const char *rule = rotation_rule_of(c);
-
     t->running++;
-    if (mk_peer_unhex(&t->operators[t->n_operators], mk_str_of(web_get_text(c, "operator"))) == 0)
-        t->n_operators++;
-    t->retired += json_is_object(json_object_get(c, "retired"));
-    for (unsigned k = 0; k < MK_COUNT(t->trusts); k++)
-        t->trusts[k] += strcmp(rule, mk_trust_name(&(struct mk_trust){(uint8_t)k, 1})) == 0;
-    json_decref(node);
+    if (c->operator_.some)
+        t->operators[t->n_operators++] = c->operator_.v;
+    t->retired += c->is_marked;
+    t->trusts[c->trust.in_force.rule]++;
 }
 
 static struct mk_opt_peer rosters_operator(const struct rosters_tally *t, size_t n_members)
@@ -118,11 +104,13 @@ static void rosters_read(struct rotation_roster *io, const struct mk_survey *s, 
 
     mk_survey_health(s, &h, committee, io->of, /* any_deployment= */ false);
     for (unsigned i = 0; i < h.n; i++) {
+        const struct mk_peer_status *node = mk_survey_status(s, committee, i);
+
         members[i] = rosters_contact(s, committee, i, &h.members[i].peer, known, a);
         if (h.members[i].component >= 0)
-            rosters_hear(&t, mk_survey_member(s, committee, i), (size_t)h.members[i].component);
+            rosters_hear(&t, mk_peer_component_at(node, (size_t)h.members[i].component));
         else
-            t.retired += rotation_has_freed(mk_survey_member(s, committee, i), &io->of->deployment);
+            t.retired += mk_peer_has_freed(node, &io->of->deployment);
         t.answered += mk_survey_member(s, committee, i)->status == 0;
     }
     io->members = (struct coa_contacts){members, h.n};
@@ -186,18 +174,11 @@ bool rotation_has_peers(const struct mk_roster *roster, struct mk_peers peers)
 /** The deployment that a member's marker names; zero if it names none. False: it has no marker. */
 static bool rosters_successor_at(const struct rotation_view *v, struct mk_id *ret, unsigned i)
 {
-    const int index = v->health.members[i].component;
-    json_t *node =
-        index >= 0 ? web_parse(mk_buf_bytes(&mk_survey_member(v->survey, 0, i)->json), NULL) : NULL;
-    const json_t *c = json_array_get(json_object_get(node, "components"), (size_t)index);
-    const json_t *marker = json_object_get(json_object_get(c, "retired"), "marker");
-    const bool is_marked = marker != NULL;
+    const struct mk_component_status *c =
+        mk_peer_component(mk_survey_status(v->survey, 0, i), &v->of->deployment);
 
-    if (mk_id_unhex(ret, mk_str_of(web_get_text(json_object_get(marker, "replacement"),
-                                                "deployment"))) != 0)
-        *ret = MK_ZERO_ID;
-    json_decref(node);
-    return is_marked;
+    *ret = c != NULL ? c->successor : MK_ZERO_ID;
+    return c != NULL && c->is_marked;
 }
 
 int rotation_read_predecessor(struct rotation *r, const struct rotation_view *v, void *arg)

@@ -243,7 +243,7 @@ static int run_detach(struct rotation *r, bool *ret_leaves)
     *ret_leaves = false;
     if (!r->is_detached || r->o->dry_run || r->journal.steps_done > ROTATION_RETIRE)
         return 0;
-    if (rotation_most_members_say(r, ROTATION_NOTE_COMPLETE))
+    if (rotation_most_members_say(r, MK_PROPOSAL_COMPLETE))
         return run_catch_up(r);
     if (!rotation_was_detached(r))
         rv = rotation_detach(r);

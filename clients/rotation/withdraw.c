@@ -147,7 +147,7 @@ static bool withdraw_is_retiring(struct rotation *r)
         if (m->ends && rotation_ask_predecessor(r, m).is_marked)
             return true;
     }
-    return rotation_most_members_say(r, ROTATION_NOTE_RETIRING);
+    return rotation_most_members_say(r, MK_PROPOSAL_RETIRING);
 }
 
 static int withdraw_has_stopped(struct rotation *r, const struct rotation_view *v, void *unused)

@@ -52,8 +52,5 @@ struct mk_code_problem {
 };
 /** Static. NULL: the code runs, or entry is NULL. */
 const struct mk_code_problem *mk_code_problem_of(const json_t *entry);
-/** Does that component of a node's status wait for consent or code? Its `has_log` is then false
- * even if its log is whole. */
-bool mk_code_stops_member(const json_t *node, const json_t *component);
 
 #endif

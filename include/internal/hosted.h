@@ -13,11 +13,20 @@ struct mk_hosted {
     bool leads;
     bool replaying; /* after a restart, the state is not yet as new as it was */
     bool raised;    /* a roster change has raised the quorum of `trust`; files do not state that */
+    bool has_leader;
+    uint64_t applied;
+    struct mk_opt_peer operator_; /* whom it obeys */
 };
 /** False: the node runs no founded member or standby of that deployment. */
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment);
 /** Does the node have a member of that deployment, founded or not? */
 bool mk_hosted_runs(struct mk_node *n, const struct mk_id *deployment);
+/** Has that member applied a retirement marker that is in effect? */
+bool mk_hosted_is_retired(struct mk_node *n, const struct mk_id *deployment);
+/** Does that member wait for a predecessor's state, and could it take that over now? */
+bool mk_hosted_can_carry(struct mk_node *n, const struct mk_id *deployment);
+/** The deployment that took over old's state, if this node runs it or a later one. */
+bool mk_hosted_heir(struct mk_node *n, struct mk_id *ret, const struct mk_reference *old);
 /** Its driver, also once it has left the roster; lent as above. NULL: there is none. */
 struct mk_driver *mk_hosted_driver(struct mk_node *n, const struct mk_id *deployment);
 /** The node on which a member's driver runs. */

@@ -13,6 +13,7 @@
 #ifndef INTERNAL_PROPOSALS_H
 #define INTERNAL_PROPOSALS_H
 
+#include <internal/proposal_state.h>
 #include <mosaik/node.h>
 
 #define MK_PROPOSAL_BODY_MAX 8192u
@@ -23,9 +24,6 @@
 #define MK_PROPOSAL_STRANGERS_MAX 16u           /* strangers' proposals that a node keeps */
 #define MK_PROPOSAL_SPONSORED_MAX 64u           /* unexpired proposals that one insider may bring */
 #define MK_PROPOSAL_SPONSORED_BYTES (32u << 20) /* of their content */
-
-/** Begins the outcome of a proposal that has ended without being carried out. */
-#define MK_PROPOSAL_NOT_DONE "not done: "
 
 /* --- what is signed and passed on ------------------------------------------------------------- */
 
@@ -99,15 +97,18 @@ bool mk_proposal_agreed_by(const struct mk_proposal_record *r, const struct mk_p
 /** How many members of the roster agree. */
 size_t mk_proposal_count(const struct mk_proposal_record *r, const struct mk_roster *roster);
 
-/** A proposal as one node has it. Only `record` is signed. */
-#define MK_PROPOSAL_VIEW_TABLE(F, S)                                                    \
-    F(S, mk_id, hash)                                                                   \
-    F(S, mk_proposal_record, record)                                                    \
-    F(S, mk_text, summary) /* one line, by its kind */                                  \
-    F(S, mk_text, note)    /* what the node waits for, or how it ended; may be empty */ \
-    F(S, mk_bool, ended)                                                                \
-    F(S, mk_bool, backed) /* an insider proposed it, or a member agrees */              \
+/** A proposal as one node has it. Only `record` is signed. Releases before 0.7.0 lack `state`. */
+#define MK_PROPOSAL_OLDER_VIEW_TABLE(F, S)                                            \
+    F(S, mk_id, hash)                                                                 \
+    F(S, mk_proposal_record, record)                                                  \
+    F(S, mk_text, summary) /* one line, by its kind */                                \
+    F(S, mk_text, note)    /* for people: what the node waits for, or how it ended */ \
+    F(S, mk_bool, ended)                                                              \
+    F(S, mk_bool, backed) /* an insider proposed it, or a member agrees */            \
     F(S, mk_u32, missing) /* the most agreements that a committee of this node still lacks */
+#define MK_PROPOSAL_VIEW_TABLE(F, S)   \
+    MK_PROPOSAL_OLDER_VIEW_TABLE(F, S) \
+    F(S, mk_u8, state) /* enum mk_proposal_state; it fits `ended` */
 MK_STRUCT_DECLARE(mk_proposal_view, MK_PROPOSAL_VIEW_TABLE)
 MK_SEQ_DECLARE(mk_proposal_views, mk_proposal_view)
 
@@ -163,7 +164,7 @@ bool mk_proposals_changed(const struct mk_proposals *p);
  * the functions below, but must not run the loop. */
 void mk_proposals_each(struct mk_proposals *p,
                        void (*cb)(void *arg, const struct mk_proposal_view *v), void *arg);
-/** The same for those that have ended with MK_PROPOSAL_NOT_DONE, until they expire. */
+/** The same for those that have ended without being carried out, until they expire. */
 void mk_proposals_each_failed(struct mk_proposals *p,
                               void (*cb)(void *arg, const struct mk_proposal_view *v), void *arg);
 /** Stores a proposal of this node's own key, without content, and offers it to the members until it
@@ -175,11 +176,16 @@ int mk_proposals_read(struct mk_proposals *p, struct mk_buf *out, const struct m
                       const struct mk_proposal_content *content);
 /** False: it has ended or expired, perhaps since its view was taken. */
 bool mk_proposals_is_open(struct mk_proposals *p, const struct mk_id *hash);
-/** Sets the view's `note`, and logs it if it is new. */
+/** Sets the view's `state`, which is none that ends it, and its `note`. A new note is logged. */
+void mk_proposals_report(struct mk_proposals *p, const struct mk_id *hash,
+                         enum mk_proposal_state state, const char *note);
+/** The same for MK_PROPOSAL_OPEN. */
 void mk_proposals_note(struct mk_proposals *p, const struct mk_id *hash, const char *note);
-/** This node has nothing more to do for it, also after a restart. Until it expires, it is still
- * passed to members that were away. */
+/** This node has carried it out, and has nothing more to do for it, also after a restart. Until it
+ * expires, it is still passed to members that were away. */
 void mk_proposals_end(struct mk_proposals *p, const struct mk_id *hash, const char *outcome);
+/** The same for one that is not carried out. */
+void mk_proposals_fail(struct mk_proposals *p, const struct mk_id *hash, const char *reason);
 
 struct mk_proposal_survey {
     struct mk_id hash;

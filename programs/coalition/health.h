@@ -4,6 +4,7 @@
 
 #include "program.h"
 
+#include <internal/peer_status.h>
 #include <internal/reports.h>
 #include <mosaik/health.h>
 
@@ -12,10 +13,12 @@
     "if those hosts are permanently lost, `coalition fork` continues a surviving copy"
 
 struct health_member {
-    struct mk_str address;   /* lent by the survey; it begins with the peer id */
-    struct mk_str route;     /* where requests go: mk_survey_route() */
-    json_t *node;            /* as health_node() gives it */
-    const json_t *component; /* in node; NULL: no answer, or the node does not run it */
+    struct mk_str address;         /* lent by the survey; it begins with the peer id */
+    struct mk_str route;           /* where requests go: mk_survey_route() */
+    json_t *node;                  /* as health_node() gives it */
+    const json_t *component;       /* in node; NULL: no answer, or the node does not run it */
+    struct mk_peer_status *status; /* `node`, decoded; NULL: no answer */
+    const struct mk_component_status *said; /* `component`, decoded; mk_no_component for NULL */
 };
 
 struct health {
@@ -34,14 +37,11 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
                  const struct mk_reference *r, bool any_deployment);
 void health_done(struct health *h);
 
-/** Is a component of a node's status retired? After a restart it applies its marker only under a
- * leader, so the node's releases and a successor that has its state count too. */
-bool health_has_ended(const json_t *component);
 /** Does a member of the committee say so? It may still answer lookups. */
 bool health_is_retired(const struct health *h);
 /** Why a component of a node's status cannot work, by that node's own account; NULL if it can, or
  * if it is retired. Lent from it. */
-const char *health_own_problem(const json_t *component);
+const char *health_own_problem(const struct mk_component_status *c);
 
 /** Sets "host_name" in an object with a "peer" to the user's name for that host, or deletes it. */
 void health_put_name(json_t *o);

@@ -6,6 +6,8 @@
 #include "present.h"
 #include "host/proposal_kinds.h"
 
+#include <internal/peer_status.h>
+
 struct proposal_text {
     const struct proposal_kind *kind;
     /** Appends whole lines that say what agreeing does. After an error the owner
@@ -22,8 +24,8 @@ extern const struct proposal_text host_change_text, quorum_text, rotation_propos
 
 /** NULL: this program does not know it. */
 const struct proposal_text *proposal_text_of(struct mk_str kind);
-/** That committee in s->status, unless it is retired; lent, or NULL. */
-const json_t *proposal_site_component(const struct proposal_site *s,
-                                      const struct mk_id *deployment);
+/** That committee in s->status, unless it is retired; lent, or mk_no_component. */
+const struct mk_component_status *proposal_site_component(const struct proposal_site *s,
+                                                          const struct mk_id *deployment);
 
 #endif

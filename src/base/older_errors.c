@@ -4,6 +4,8 @@
  * here are theirs. They are spelt out, since they must stay when a message is reworded. A rule can
  * imitate one, which is why later peers state the cause. */
 #include <internal/cause.h>
+#include <internal/proposal_state.h>
+#include <internal/why.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -208,4 +210,63 @@ enum mk_older_log_event mk_older_log_event(struct mk_str *ret_reason, struct mk_
     (void)mk_str_cut(&line, ':');
     *ret_reason = mk_str_trim(line);
     return MK_OLDER_LOG_FAILED;
+}
+
+/* --- what is no error, but was stated only as a text too -------------------------------------- */
+
+enum mk_why mk_why_from_older(struct mk_str text)
+{
+    static const struct {
+        const char *pattern;
+        enum mk_why why;
+    } forms[] = {
+        {"failed: *this build knows revisions up to *", MK_WHY_UNKNOWN_REVISION},
+        {"failed: *the rule *", MK_WHY_OTHER}, /* the rest may be an author's words */
+        {"failed: *needs the WebAssembly module *", MK_WHY_LACKS_CODE},
+        {"failed: *no space left*", MK_WHY_DISK_FULL},
+        {"no majority*", MK_WHY_NO_MAJORITY},
+        {"# members are linked and the quorum is #*", MK_WHY_BELOW_QUORUM},
+        {"this member is not on the roster *", MK_WHY_NOT_ON_ROSTER},
+        {"restored from a backup: it listens*", MK_WHY_RESTORED},
+        {"node * runs an older release, and waits for *", MK_WHY_OLDER_READER},
+        {"*clause #*", MK_WHY_REFUSED},
+    };
+
+    text.n = mk_min(text.n, MK_FAULT_MAX);
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+        if (older_fits(forms[i].pattern, text))
+            return forms[i].why;
+    }
+    return text.n > 0 ? MK_WHY_OTHER : MK_WHY_NONE;
+}
+
+enum mk_proposal_state mk_proposal_state_from_older(bool has_ended, struct mk_str note)
+{
+    static const struct {
+        const char *pattern;
+        enum mk_proposal_state state;
+    } forms[] = {
+        {"not done: its proposer has cancelled it", MK_PROPOSAL_CANCELLED},
+        {"not done: *", MK_PROPOSAL_NOT_DONE},
+        {"the change is made, but writes are blocked in *", MK_PROPOSAL_STALLED},
+        {"the change is made, but *", MK_PROPOSAL_UNCERTIFIED},
+        {"the module has not arrived: *", MK_PROPOSAL_LACKS_MODULE},
+        {"this node is ready*", MK_PROPOSAL_READY},
+        {"this node has approved it*", MK_PROPOSAL_READY},
+        {"a quorum has agreed; waits for the operator*", MK_PROPOSAL_DECIDED},
+        {"a quorum has agreed, but this node needs its owner's consent", MK_PROPOSAL_NEEDS_OWNER},
+        {"the rotation has begun without this node*", MK_PROPOSAL_ABSENT},
+        {"retiring *", MK_PROPOSAL_RETIRING},
+        {"the rotation is complete*runs here only if the owner agrees to run it",
+         MK_PROPOSAL_LACKS_ADDITION},
+        {"the rotation is complete*", MK_PROPOSAL_COMPLETE},
+    };
+
+    note.n = mk_min(note.n, MK_FAULT_MAX);
+    for (size_t i = 0; i < sizeof forms / sizeof forms[0]; i++) {
+        if (mk_proposal_has_ended(forms[i].state) == has_ended &&
+            older_fits(forms[i].pattern, note))
+            return forms[i].state;
+    }
+    return has_ended ? MK_PROPOSAL_DONE : MK_PROPOSAL_OPEN;
 }

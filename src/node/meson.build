@@ -27,7 +27,8 @@ mosaik_src += files('proposals/client.c', 'proposals/disk.c', 'proposals/gather.
 mosaik_src += files('status/build_id.c', 'status/caps.c', 'status/code.c', 'status/describe.c', 'status/files.c',
   'status/forward.c', 'status/recheck.c', 'status/health.c', 'status/operate_client.c', 'status/retention.c', 'status/runs.c',
   'status/skips.c', 'status/stall.c', 'status/status.c', 'status/status_client.c', 'status/status_network.c', 'status/survey.c',
-  'status/trace_client.c', 'status/blockers.c', 'status/ordering.c', 'status/reports.c', 'status/findings.c')
+  'status/trace_client.c', 'status/blockers.c', 'status/ordering.c', 'status/reports.c', 'status/findings.c',
+  'status/peer_status.c')
 mosaik_src += files('when/when.c', 'when/when_items.c', 'when/when_sources.c')
 # The operators' page.
 mosaik_generated += custom_target(output: 'page_files.c',

@@ -11,18 +11,10 @@
 
 #include <internal/reopen.h>
 
-/* A proposal's note begins with one of these once the node needs nothing but a running committee.
- * Other nodes read them, so they must not change. */
+/* The note of MK_PROPOSAL_READY begins with one of these. Nodes of release 0.6.0 read them, so they
+ * must not change. */
 #define UPGRADE_NOTE_READY "this node is ready"
 #define UPGRADE_NOTE_APPROVED "this node has approved it"
-
-static inline bool upgrade_note_says_ready(const struct mk_proposal_view *v)
-{
-    if (v->ended)
-        return !mk_str_starts(v->note, MK_PROPOSAL_NOT_DONE);
-    return mk_str_starts(v->note, UPGRADE_NOTE_READY) ||
-           mk_str_starts(v->note, UPGRADE_NOTE_APPROVED);
-}
 
 /** An open proposal. */
 struct upgrade_offer {

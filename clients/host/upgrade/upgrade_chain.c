@@ -31,14 +31,17 @@ static struct mk_ids chain_append(struct mk_ids chain, const struct mk_id *modul
     return (struct mk_ids){v, chain.n + 1};
 }
 
-static void chain_note(struct upgrade_round *r, struct mk_ids chain, const char *text)
+static void chain_note(struct upgrade_round *r, struct mk_ids chain, enum mk_proposal_state state,
+                       const char *text)
 {
     for (const struct upgrade_offer *o = r->member->offers; o != NULL; o = o->next) {
-        if (o->agreed && o->verified)
+        if (!o->agreed || !o->verified)
+            continue;
+        if (mk_id_among(&o->terms.module, chain.v, chain.n))
+            mk_proposals_report(r->site->proposals, &o->hash, state, text);
+        else
             mk_proposals_note(r->site->proposals, &o->hash,
-                              mk_id_among(&o->terms.module, chain.v, chain.n)
-                                  ? text
-                                  : "this node waits, since it can take only one module at a time");
+                              "this node waits, since it can take only one module at a time");
     }
 }
 
@@ -98,10 +101,11 @@ static void chain_vote(struct upgrade_round *r, const struct upgrade_offer *next
         chain_submit(r, NULL);
     } else if (runs && (approved == NULL || !coa_code_module_eq(approved, &m->chain[n]))) {
         chain_submit(r, &m->chain[n]);
-        chain_note(r, m->running, UPGRADE_NOTE_READY ", and approves it in the log");
+        chain_note(r, m->running, MK_PROPOSAL_READY,
+                   UPGRADE_NOTE_READY ", and approves it in the log");
     } else if (runs) {
         r->busy |= next->missing == 0;
-        chain_note(r, m->running,
+        chain_note(r, m->running, MK_PROPOSAL_READY,
                    next->missing > 0 ? UPGRADE_NOTE_APPROVED ", and waits for more owners"
                                      : UPGRADE_NOTE_APPROVED ", and waits for the other nodes");
     }
@@ -181,7 +185,7 @@ static bool chain_prepare(struct upgrade_round *r, struct mk_ids chain)
         rv = chain_is_prepared(m, module) ? 0 : chain_prepare_one(m, module, &why);
     }
     if (rv == WASM_PREPARING)
-        chain_note(r, chain, "this node compiles the module");
+        chain_note(r, chain, MK_PROPOSAL_OPEN, "this node compiles the module");
     else if (rv == MK_ENOTFOUND)
         m->incomplete = *module;
     else if (rv != 0)
@@ -335,7 +339,7 @@ static bool chain_may_drop(struct upgrade_round *r, const struct mk_id *module,
 
     if (mk_id_among(module, m->running.v, r->n_shared)) {
         if (next != NULL)
-            chain_note(r, (struct mk_ids){&next->terms.module, 1},
+            chain_note(r, (struct mk_ids){&next->terms.module, 1}, MK_PROPOSAL_OPEN,
                        "this node waits until the earlier deployment is retired, which runs "
                        "other modules");
         return false;
@@ -376,10 +380,12 @@ static void chain_note_wait(struct upgrade_round *r, const struct upgrade_offer 
     const struct upgrade_member *m = r->member;
     const struct mk_ids history = m->history.modules;
     const char *note = UPGRADE_NOTE_READY ", and waits for its committee";
+    enum mk_proposal_state state = MK_PROPOSAL_READY;
 
     if (next == NULL)
         return;
     if (upgrade_common(history, m->running) < history.n) {
+        state = MK_PROPOSAL_OPEN;
         note = mk_arena_printf(&r->arena,
                                "this node cannot continue until its owner also accepts the module "
                                "in force, with `coalition host agree NODE %s`",
@@ -397,7 +403,7 @@ static void chain_note_wait(struct upgrade_round *r, const struct upgrade_offer 
                 &r->arena, UPGRADE_NOTE_READY ", and keeps the old module stopped; not ready: %s",
                 next->awaited.text);
     }
-    chain_note(r, (struct mk_ids){&next->terms.module, 1}, note);
+    chain_note(r, (struct mk_ids){&next->terms.module, 1}, state, note);
 }
 
 void upgrade_chain_await_log(struct upgrade_round *r)
@@ -417,7 +423,7 @@ void upgrade_chain_work(struct upgrade_round *r)
 
     if (mk_now(r->site->loop) < m->retry_ns) {
         chain_note(r, next != NULL ? (struct mk_ids){&next->terms.module, 1} : history,
-                   m->error.text);
+                   MK_PROPOSAL_OPEN, m->error.text);
         return;
     }
     /* Only then does somebody else change the record: the owner, with `host agree`. */

@@ -150,30 +150,31 @@ static void offers_verify(struct upgrade_round *r, struct upgrade_offer *o)
 }
 
 /* NULL while it is open. */
-static const char *offers_outcome(struct upgrade_round *r, const struct upgrade_offer *o,
-                                  bool retired)
+static const char *offers_outcome(struct upgrade_round *r, bool *ret_is_done,
+                                  const struct upgrade_offer *o, bool retired)
 {
     const struct upgrade_member *m = r->member;
     const struct upgrade_history *h = &m->history;
 
     for (size_t i = upgrade_common(h->modules, m->running); i-- > 0;) {
-        if (mk_id_eq(&m->running.v[i], &o->terms.module))
+        *ret_is_done = mk_id_eq(&m->running.v[i], &o->terms.module);
+        if (*ret_is_done)
             return mk_arena_printf(&r->arena, "revision %u is in force", m->chain[i].revision);
     }
     if (offers_is_in_force(m, &o->terms.module))
         return NULL;
     if (retired)
-        return MK_PROPOSAL_NOT_DONE "the deployment is retired";
+        return "the deployment is retired";
     if (offers_is_in_force(m, &o->terms.replaces) &&
         !mk_id_eq(&o->terms.replaces, &h->modules.v[h->modules.n - 1]))
-        return MK_PROPOSAL_NOT_DONE "another module has come into force meanwhile";
+        return "another module has come into force meanwhile";
     if (mk_id_eq(&h->failed, &o->terms.module) && h->failed_ms > 0 &&
         h->failed_ms != o->terms.retries_ms)
-        return MK_PROPOSAL_NOT_DONE "its `upgrade` rule failed, so the old module stays in force; "
-                                    "`coalition check upgrade` shows why. A corrected module may "
-                                    "have the same revision";
+        return "its `upgrade` rule failed, so the old module stays in force; "
+               "`coalition check upgrade` shows why. A corrected module may "
+               "have the same revision";
     if (o->invalid.text[0] != '\0')
-        return mk_arena_printf(&r->arena, MK_PROPOSAL_NOT_DONE "%s", o->invalid.text);
+        return o->invalid.text;
     return NULL;
 }
 
@@ -206,7 +207,8 @@ static void offers_examine(struct upgrade_round *r, struct upgrade_offer *o, str
             mk_buf_put(lacking, &o->terms.module, sizeof o->terms.module);
     }
     if (note != NULL)
-        mk_proposals_note(r->site->proposals, &o->hash, note);
+        mk_proposals_report(r->site->proposals, &o->hash,
+                            o->verified ? MK_PROPOSAL_OPEN : MK_PROPOSAL_LACKS_MODULE, note);
 }
 
 void upgrade_offers_work(struct upgrade_round *r, bool retired)
@@ -214,16 +216,20 @@ void upgrade_offers_work(struct upgrade_round *r, bool retired)
     struct mk_buf lacking = {0};
 
     for (struct upgrade_offer *o = r->member->offers; o != NULL; o = o->next) {
+        bool is_done = false;
         const char *outcome;
 
         if (!o->verified)
             offers_verify(r, o);
-        outcome = offers_outcome(r, o, retired);
+        outcome = offers_outcome(r, &is_done, o, retired);
         if (outcome == NULL) {
             offers_examine(r, o, &lacking);
             continue;
         }
-        mk_proposals_end(r->site->proposals, &o->hash, outcome);
+        if (is_done)
+            mk_proposals_end(r->site->proposals, &o->hash, outcome);
+        else
+            mk_proposals_fail(r->site->proposals, &o->hash, outcome);
         o->agreed = false;
     }
     offers_fetch_one(r, &lacking);

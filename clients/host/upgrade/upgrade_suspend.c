@@ -29,7 +29,7 @@ static bool suspend_counts_cb(void *arg, const struct mk_peer *member,
 {
     struct suspend_survey *s = arg;
 
-    if (v != NULL && upgrade_note_says_ready(v))
+    if (v != NULL && (v->state == MK_PROPOSAL_READY || v->state == MK_PROPOSAL_DONE))
         return true;
     mk_buf_printf(&s->awaited, "%s%s", s->awaited.n > 0 ? ", " : "",
                   proposal_site_name(s->round->site, member, &s->round->arena));

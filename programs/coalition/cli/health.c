@@ -51,16 +51,12 @@ void health_read(struct health *ret, const struct mk_survey *s, size_t committee
             json_object_set_new(m->node, "through", json_stringn(m->route.p, 64));
         else if (a->status == 0 && !mk_str_eq(m->route, a->address))
             json_object_set_new(m->node, "answered_at", json_text(m->route));
-        if (at >= 0)
-            m->component = json_array_get(json_object_get(m->node, "components"), (size_t)at);
+        m->status = mk_peer_status_share(mk_survey_status(s, committee, i));
+        m->said = at >= 0 ? mk_peer_component_at(m->status, (size_t)at) : &mk_no_component;
+        m->component = m->said->json;
         ret->reports.v[i] = m->component;
     }
     ret->best = ret->verdict.best >= 0 ? &ret->members[ret->verdict.best] : NULL;
-}
-
-bool health_has_ended(const json_t *component)
-{
-    return json_is_object(json_object_get(component, "retired")) || flag_at(component, "ended");
 }
 
 bool health_is_retired(const struct health *h)
@@ -68,29 +64,27 @@ bool health_is_retired(const struct health *h)
     if (mk_reports_deny(&h->reports, "retired") && mk_reports_deny(&h->reports, "ended"))
         return false;
     for (unsigned i = 0; i < h->n; i++) {
-        if (health_has_ended(h->members[i].component))
+        if (h->members[i].said->has_ended)
             return true;
     }
     return h->verdict.retired;
 }
 
-const char *health_own_problem(const json_t *component)
+const char *health_own_problem(const struct mk_component_status *c)
 {
-    const char *why = text_at(component, "why");
-    const bool stopped = strcmp(text_at(component, "state"), "failed") == 0 ||
-                         strcmp(text_at(component, "disk"), "blocked") == 0 ||
-                         strstr(why, MK_PHRASE_NO_MAJORITY) != NULL;
-
-    if (health_has_ended(component))
+    if (c->has_ended)
         return NULL;
-    if (!stopped && json_object_get(component, "stall") != NULL)
-        return text_at(component, "writes_blocked");
-    return stopped ? why : NULL;
+    if (c->state == MK_REPORTED_FAILED || c->is_blocked_by_disk ||
+        c->why.cause == MK_WHY_NO_MAJORITY)
+        return c->why.text;
+    return c->stall.is_reported ? c->writes_blocked.text : NULL;
 }
 
 void health_done(struct health *h)
 {
-    for (unsigned i = 0; i < h->n; i++)
+    for (unsigned i = 0; i < h->n; i++) {
         json_decref(h->members[i].node);
+        mk_peer_status_free(h->members[i].status);
+    }
     *h = (struct health){.n = 0};
 }

@@ -129,29 +129,27 @@ static void committees_check_health(struct doctor *d, const char *name, const js
 }
 
 /* What a node runs, although no file that can be read here describes it. */
-void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r, const json_t *node)
+void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r,
+                           struct mk_peer_status *node)
 {
-    const json_t *c;
-    size_t i;
+    const struct mk_component_status *c;
 
-    json_array_foreach(json_object_get(node, "components"), i, c)
-    {
-        const struct health_member own = {.node = (json_t *)node, .component = c};
+    for (size_t i = 0; (c = mk_peer_component_at(node, i)) != NULL; i++) {
+        const struct health_member own = {
+            .node = node->json, .component = c->json, .status = node, .said = c};
         const char *why = health_own_problem(c);
 
-        if (json_object_get(r->deployments, text_at(c, "deployment")) != NULL ||
-            health_has_ended(c))
+        if (json_object_get(r->deployments, MK_HEX(&c->deployment)) != NULL || c->has_ended)
             continue;
-        if (!committees_check_results(d, text_at(c, "component"), status_results_at(node, c)) &&
+        if (!committees_check_results(d, c->label, status_results_at(node->json, c->json)) &&
             why != NULL)
             doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM, "see `coalition status --node @`",
-                        "%s: %s", text_at(c, "component"), why);
-        (void)doctor_check_undecided(d, text_at(c, "component"),
-                                     flag_at(json_object_get(c, "undecided"), "blocks"), &own, 1);
-        doctor_check_skipped(d, text_at(c, "component"), c, &own, 1);
-        doctor_check_older_readers(d, text_at(c, "component"), &own, 1);
-        committees_check_component(d, c);
-        committees_check_health(d, text_at(c, "component"), json_object_get(c, "health"));
+                        "%s: %s", c->label, why);
+        (void)doctor_check_undecided(d, c->label, c->undecided_blocks, &own, 1);
+        doctor_check_skipped(d, c->label, c->json, &own, 1);
+        doctor_check_older_readers(d, c->label, &own, 1);
+        committees_check_component(d, c->json);
+        committees_check_health(d, c->label, json_object_get(c->json, "health"));
     }
 }
 
@@ -167,7 +165,8 @@ static const char *committees_committee_advice(const struct doctor *d, const str
                : "see `coalition status @`";
 }
 
-static void committees_check_tolerance(struct doctor *d, const char *name, const json_t *component)
+static void committees_check_tolerance(struct doctor *d, const char *name,
+                                       const struct mk_component_status *component)
 {
     const struct mk_tolerance t = owners_tolerance(component);
     struct mk_buf text = {0};
@@ -209,25 +208,17 @@ static bool committees_awaits_state(const struct health *h)
     bool awaits = false;
 
     for (unsigned i = 0; i < h->n; i++)
-        awaits |= flag_at(json_object_get(h->members[i].component, "carry"), "before_marker");
+        awaits |= h->members[i].said->carry.before_marker;
     return awaits && h->verdict.with_log == 0;
 }
 
 /* A node that missed a rotation still names the deployment that the others have deleted. */
 static bool committees_is_freed(const struct health *h, const struct mk_id *deployment)
 {
-    json_t *wanted = json_id(deployment);
     unsigned n = 0;
 
-    for (unsigned i = 0; i < h->n; i++) {
-        const json_t *all = json_object_get(h->members[i].node, "freed");
-        bool has = false;
-
-        for (size_t k = 0; k < json_array_size(all); k++)
-            has |= json_equal(json_array_get(all, k), wanted);
-        n += has;
-    }
-    json_decref(wanted);
+    for (unsigned i = 0; i < h->n; i++)
+        n += mk_peer_has_freed(h->members[i].status, deployment);
     return 2 * n > h->n;
 }
 
@@ -277,7 +268,7 @@ void doctor_check_committee(struct doctor *d, struct doctor_round *r, const stru
         committees_check_health(d, name, findings);
         json_decref(findings);
         committees_check_ordering(d, r, name, h, &c->component.reference.trust);
-        committees_check_tolerance(d, name, h->best->component);
+        committees_check_tolerance(d, name, h->best->said);
         doctor_check_skipped(d, name, h->best->component, h->members, h->n);
         doctor_check_older_readers(d, name, h->members, h->n);
         committees_check_component(d, committees_credible_report(d, h));

@@ -75,6 +75,7 @@ void doctor_check_up_logs(struct doctor *d); /* up_logs.c */
 /** Part of the network check. `component` is one of a node's status. */
 void doctor_check_gaps(struct doctor *d, const json_t *component); /* gaps.c */
 struct health_member;
+struct mk_peer_status;
 /** Names a node of an older release to which these members refuse commits. */
 void doctor_check_older_readers(struct doctor *d, const char *name, const struct health_member *v,
                                 size_t n); /* gaps.c */
@@ -93,7 +94,8 @@ struct examined_committee;
 struct health;
 void doctor_check_committee(struct doctor *d, struct doctor_round *r, const struct health *h,
                             const struct examined_committee *c);
-void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r, const json_t *node);
+void doctor_check_unlisted(struct doctor *d, const struct doctor_round *r,
+                           struct mk_peer_status *node);
 
 /** issuer.c; after the committees. `a` has the coalition's file. */
 struct agent;

@@ -2,8 +2,6 @@
 #include "doctor.h"
 #include "health.h"
 
-#include <internal/growth.h>
-
 #include <string.h>
 
 /* ": payments 1 to 475", for each gap of that member. Returns whether their size is known. */
@@ -106,13 +104,11 @@ void doctor_check_older_readers(struct doctor *d, const char *name, const struct
                                 size_t n)
 {
     for (const struct health_member *m = v; m < v + n; m++) {
-        const char *warning = text_at(m->component, "warning");
-
-        if (strstr(warning, MK_PHRASE_OLDER_READER) == NULL)
+        if (m->said->warning.cause != MK_WHY_OLDER_READER)
             continue;
         doctor_note(d, DOCTOR_VERSIONS, DOCTOR_WARNING,
                     "tell them soon: commits that leave the `retention` meanwhile become a gap",
-                    "%s: %s", name, warning);
+                    "%s: %s", name, m->said->warning.text);
         return;
     }
 }

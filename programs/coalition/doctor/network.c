@@ -265,22 +265,24 @@ static void network_check_build(struct doctor *d, const json_t *node)
                     network_host(d, node), theirs, number_of(node, "newest_protocol"), ours);
 }
 
-static void network_check_disk(struct doctor *d, const json_t *node, const json_t *component)
+static void network_check_disk(struct doctor *d, const json_t *node,
+                               const struct mk_component_status *c)
 {
-    if (text_at(component, "disk")[0] != '\0')
+    if (c->is_disk_full)
         doctor_note(d, DOCTOR_DISK, DOCTOR_PROBLEM,
                     "free some space on that disk; the node then recovers by itself",
                     "the disk of the node at %s is full", network_host(d, node));
 }
 
-static void network_check_files(struct doctor *d, const json_t *node, const json_t *component)
+static void network_check_files(struct doctor *d, const json_t *node,
+                                const struct mk_component_status *c)
 {
-    struct mk_files_problem problem;
+    const struct mk_files_problem *problem = c->files_problem;
 
-    if (!health_has_ended(component) && mk_files_problem_of(&problem, component))
-        doctor_note(d, DOCTOR_DISK, problem.lasts ? DOCTOR_PROBLEM : DOCTOR_WARNING, problem.advice,
-                    "%s: the node at %s %s", text_at(component, "component"), network_host(d, node),
-                    problem.text);
+    if (!c->has_ended && problem != NULL)
+        doctor_note(d, DOCTOR_DISK, problem->lasts ? DOCTOR_PROBLEM : DOCTOR_WARNING,
+                    problem->advice, "%s: the node at %s %s", c->label, network_host(d, node),
+                    problem->text);
 }
 
 /* --- asking ----------------------------------------------------------------------------------- */
@@ -395,17 +397,15 @@ static void network_conclude(struct doctor *d, bool answered)
         doctor_note(d, DOCTOR_REACHABILITY, DOCTOR_SKIPPED, NULL, "no host's address is known");
 }
 
-static void network_check_proposals(struct doctor *d, const json_t *node)
+static void network_check_proposals(struct doctor *d, const struct mk_peer_status *node)
 {
-    const json_t *proposals = json_object_get(node, "proposals");
-
-    for (size_t i = 0; i < json_array_size(proposals); i++) {
-        const json_t *p = json_array_get(proposals, i);
+    for (size_t i = 0; i < node->n_proposals; i++) {
+        const struct mk_reported_proposal *p = &node->proposals[i];
         const char *command = status_proposal_command(p, node, "@", &d->arena);
         const char *advice = status_addition_advice(p, "@", &d->arena);
 
         if (advice != NULL) {
-            doctor_note(d, DOCTOR_PROPOSALS, DOCTOR_WARNING, advice, "%s", text_at(p, "note"));
+            doctor_note(d, DOCTOR_PROPOSALS, DOCTOR_WARNING, advice, "%s", p->note);
             continue;
         }
         doctor_note(d, DOCTOR_PROPOSALS, command != NULL ? DOCTOR_WARNING : DOCTOR_OK,
@@ -420,20 +420,22 @@ static void network_check_proposals(struct doctor *d, const json_t *node)
 
 static void network_check_node(struct doctor *d, const struct doctor_round *r, const json_t *node)
 {
-    const json_t *components = json_object_get(node, "components");
+    struct mk_peer_status *status = mk_peer_status_of(node);
+    const struct mk_component_status *c;
 
     network_report_answer(d, node);
     network_check_clock(d, r, node);
     network_check_build(d, node);
     doctor_check_code_of(d, node, network_host(d, node));
-    for (size_t i = 0; i < json_array_size(components); i++) {
-        network_check_disk(d, node, json_array_get(components, i));
-        network_check_files(d, node, json_array_get(components, i));
+    for (size_t i = 0; (c = mk_peer_component_at(status, i)) != NULL; i++) {
+        network_check_disk(d, node, c);
+        network_check_files(d, node, c);
     }
-    if (!network_is_peer(node, d->own_address))
-        return;
-    doctor_check_unlisted(d, r, node);
-    network_check_proposals(d, node);
+    if (status != NULL && network_is_peer(node, d->own_address)) {
+        doctor_check_unlisted(d, r, status);
+        network_check_proposals(d, status);
+    }
+    mk_peer_status_free(status);
 }
 
 void doctor_check_network(struct doctor *d)

@@ -119,14 +119,13 @@ static struct mk_bytes handshake_ancestry(struct handshake_census *c, struct mk_
 static const struct mk_peer *handshake_operator_of(const struct health *h, struct mk_arena *a)
 {
     for (unsigned i = 0; i < h->n; i++) {
-        const struct mk_str said = mk_str_of(text_at(h->members[i].component, "operator"));
-        struct mk_peer peer;
+        const struct mk_opt_peer *said = &h->members[i].said->operator_;
         unsigned same = 0;
 
         for (unsigned k = 0; k < h->n; k++)
-            same += mk_str_is(said, text_at(h->members[k].component, "operator"));
-        if (2 * same > h->n && mk_peer_unhex(&peer, said) == 0)
-            return mk_arena_copy(a, &peer, sizeof peer);
+            same += mk_opt_peer_is(&h->members[k].said->operator_, &said->v);
+        if (2 * same > h->n && said->some)
+            return mk_arena_copy(a, &said->v, sizeof said->v);
     }
     return NULL;
 }

@@ -45,40 +45,17 @@ struct mk_tolerance host_change_tolerance(const struct host_change *c,
     return mk_tolerance_of(takes ? MK_TRUST_MAJORITY : now->rule, members);
 }
 
-struct mk_peers host_change_add_roster(struct mk_buf *io, const json_t *component)
-{
-    const json_t *roster = json_object_get(component, "roster");
-    struct mk_peer peer;
-
-    for (size_t i = 0; i < json_array_size(roster); i++) {
-        const char *hex = json_string_value(json_array_get(roster, i));
-
-        if (hex != NULL && mk_peer_unhex(&peer, mk_str_of(hex)) == 0)
-            mk_buf_put(io, &peer, sizeof peer);
-    }
-    return (struct mk_peers){(const void *)io->p, io->n / sizeof peer};
-}
-
-static bool change_status_lists(const json_t *component, const struct mk_peer *peer)
-{
-    struct mk_buf peers = {0};
-    const struct mk_peers roster = host_change_add_roster(&peers, component);
-    const bool lists = mk_peer_among(peer, roster.v, roster.n);
-
-    mk_buf_done(&peers);
-    return lists;
-}
-
 bool host_change_effect(const struct proposal_site *s, struct mk_tolerance *ret_now,
                         struct mk_tolerance *ret_next, const struct mk_proposal_header *h, size_t i)
 {
-    const json_t *component = proposal_site_component(s, &h->committees.v[i].deployment);
+    const struct mk_component_status *component =
+        proposal_site_component(s, &h->committees.v[i].deployment);
     struct change c;
-    const bool known = change_read(&c, s, h, NULL) == 0 && component != NULL;
+    const bool known = change_read(&c, s, h, NULL) == 0 && component != &mk_no_component;
     const bool adds =
-        known && change_has_newcomer(&c) && !change_status_lists(component, &c.joins.peer);
+        known && change_has_newcomer(&c) && !mk_component_lists(component, &c.joins.peer);
     const bool removes =
-        known && c.body.leaves.some && change_status_lists(component, &c.body.leaves.v);
+        known && c.body.leaves.some && mk_component_lists(component, &c.body.leaves.v);
 
     if (adds || removes) {
         *ret_now = owners_tolerance(component);
@@ -113,12 +90,11 @@ int host_change_put_services(const struct proposal_site *s, struct mk_buf *out,
     int rv = change_read(&c, s, h, reterr);
 
     for (size_t i = 0; rv == 0 && i < c.header->committees.n; i++) {
-        const json_t *component = proposal_site_component(s, &c.header->committees.v[i].deployment);
-        struct mk_buf peers = {0};
+        const struct mk_component_status *component =
+            proposal_site_component(s, &c.header->committees.v[i].deployment);
 
-        if (component != NULL)
-            rv = change_ask_service(&c, out, i, host_change_add_roster(&peers, component), reterr);
-        mk_buf_done(&peers);
+        if (component != &mk_no_component)
+            rv = change_ask_service(&c, out, i, component->roster, reterr);
     }
     if (rv == 0 && change_issuer_duty(&c) != NULL)
         mk_buf_printf(out, "%s.\n", change_issuer_duty(&c));
@@ -137,8 +113,7 @@ static void change_put_unnamed(struct mk_buf *out, struct change *c)
         for (size_t i = 0; i < c->header->committees.n; i++)
             is_named |= mk_id_eq(&c->header->committees.v[i].deployment, &x->deployment);
         if (!is_named && x->organism != NULL && coa_hosting_of(x->organism->service) != NULL &&
-            change_status_lists(proposal_site_component(c->site, &x->deployment),
-                                &c->body.leaves.v))
+            mk_component_lists(proposal_site_component(c->site, &x->deployment), &c->body.leaves.v))
             mk_buf_printf(out,
                           "It does NOT cover %s, where that host keeps its seat and its keys.\n",
                           x->name);

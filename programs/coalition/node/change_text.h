@@ -24,7 +24,5 @@ int host_change_find(struct mk_peer *ret, const char *word, struct coa_contacts 
 /** Appends what the services of h's committees will do besides. MK_EREFUSED: one cannot follow. */
 int host_change_put_services(const struct proposal_site *s, struct mk_buf *out,
                              const struct mk_proposal_header *h, struct mk_fault *reterr);
-/** Appends the peers of the roster in a component's status, and returns all of the buffer's. */
-struct mk_peers host_change_add_roster(struct mk_buf *io, const json_t *component);
 
 #endif

@@ -59,7 +59,7 @@ static const char *agree_decision(const struct agreeing *a, const struct mk_prop
  * Scripts that wait for its end must not wait for that. */
 static bool agree_has_ended(struct agreeing *a, const struct mk_proposal_view *v)
 {
-    return v->ended || (agree_decision(a, v) != NULL && rotation_note_lacks_addition(v->note));
+    return v->ended || (agree_decision(a, v) != NULL && v->state == MK_PROPOSAL_LACKS_ADDITION);
 }
 
 static int agree_describe(struct agreeing *a, struct mk_str *ret, const struct mk_proposal_view *v,
@@ -100,7 +100,7 @@ static const char *agree_names(struct agreeing *a, const struct mk_proposal_view
 /* Describing an upgrade waits for its module, so the node may have written that note before. */
 static struct mk_str agree_note(const struct mk_proposal_view *v, bool described)
 {
-    return described && mk_str_starts(v->note, UPGRADE_NOTE_LACKS) ? MK_STR("") : v->note;
+    return described && v->state == MK_PROPOSAL_LACKS_MODULE ? MK_STR("") : v->note;
 }
 
 static void agree_print_standing(struct agreeing *a, const struct mk_proposal_view *v,
@@ -262,7 +262,7 @@ static int agree_fetch(struct agreeing *a)
 static int agree_report_end(struct agreeing *a, const struct mk_proposal_view *v)
 {
     const char *outcome = mk_arena_str(&a->arena, v->note).p;
-    const bool done = !mk_str_starts(v->note, MK_PROPOSAL_NOT_DONE);
+    const bool done = !mk_proposal_has_failed(v->state);
     struct upgrade_terms t;
     struct mk_fault unused;
 
@@ -285,8 +285,7 @@ static int agree_await(struct agreeing *a, struct mk_proposal_view *io)
     int rv = 0;
 
     agree_say(a, "You agree, and so does a quorum. Waiting for the change.");
-    while (rv == 0 && !io->ended && !mk_str_starts(io->note, PROPOSAL_STALLED) &&
-           left_until(deadline) > 1) {
+    while (rv == 0 && !io->ended && io->state != MK_PROPOSAL_STALLED && left_until(deadline) > 1) {
         host_owner_pause(&a->owner);
         rv = mk_proposals_show(&a->owner.client, io, &hash, &a->arena, &why);
     }
@@ -294,12 +293,11 @@ static int agree_await(struct agreeing *a, struct mk_proposal_view *io)
         return host_owner_complain(&a->owner, rv, &why);
     if (io->ended)
         return agree_report_end(a, io);
-    if (mk_str_starts(io->note, PROPOSAL_UNCERTIFIED))
-        return complain(mk_str_starts(io->note, PROPOSAL_STALLED) ? STATUS_CHECK : STATUS_TIMEOUT,
-                        "%.*s%s", (int)io->note.n, io->note.p,
-                        mk_str_starts(io->note, PROPOSAL_STALLED)
-                            ? ""
-                            : target_fill("; `coalition status @` says why", a->owner.dir));
+    if (io->state == MK_PROPOSAL_STALLED)
+        return complain(STATUS_CHECK, "%.*s", (int)io->note.n, io->note.p);
+    if (io->state == MK_PROPOSAL_UNCERTIFIED)
+        return complain(STATUS_TIMEOUT, "%.*s%s", (int)io->note.n, io->note.p,
+                        target_fill("; `coalition status @` says why", a->owner.dir));
     agree_say(a, mk_arena_printf(&a->arena, "It is not done yet (%.*s).\n%s", (int)io->note.n,
                                  io->note.p,
                                  target_fill("Your node continues by itself; `coalition host agree "

@@ -5,6 +5,7 @@
 #include "target.h"
 
 #include <internal/pause.h>
+#include <internal/peer_status.h>
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
 
@@ -70,7 +71,7 @@ void host_owner_close(struct host_owner *o)
 {
     mk_network_close(o->client.network);
     mk_loop_free(o->site.loop);
-    json_decref(o->site.status);
+    mk_peer_status_free(o->site.status);
     present_done(&o->files.present);
     mk_key_done(&o->key);
     mk_arena_done(&o->arena);
@@ -80,24 +81,21 @@ void host_owner_close(struct host_owner *o)
 static void owner_end_predecessors(struct host_owner *o)
 {
     const struct present *p = proposal_site_present(&o->site);
-    const json_t *all = json_object_get(o->site.status, "components");
+    struct mk_peer_status *s = o->site.status;
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        if (present_is_predecessor(p, text_at(json_array_get(all, i), "deployment")))
-            json_object_set_new(json_array_get(all, i), "ended", json_true());
-    }
+    for (size_t i = 0; s != NULL && i < s->n_components; i++)
+        s->components[i].has_ended |=
+            present_is_predecessor(p, MK_HEX(&s->components[i].deployment));
 }
 
 int host_owner_read_status(struct host_owner *o)
 {
     const struct mk_proposals_client *c = &o->client;
     struct mk_fault why = {{0}};
-    struct mk_buf text = {0};
-    const int rv = mk_node_ask_status(c->network, c->address, c->timeout_ms, &text, &why);
+    int rv;
 
-    json_decref(o->site.status);
-    o->site.status = rv == 0 ? json_loadb((const char *)text.p, text.n, 0, NULL) : NULL;
-    mk_buf_done(&text);
+    mk_peer_status_free(o->site.status);
+    rv = mk_peer_status_ask(c->network, &o->site.status, c->address, c->timeout_ms, &why);
     owner_end_predecessors(o);
     return host_owner_complain(o, rv, &why);
 }

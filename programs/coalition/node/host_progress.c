@@ -12,8 +12,6 @@
 #include "supervisor/supervisor.h"
 #include "health.h"
 
-#include <internal/code_hooks.h>
-#include <internal/code_status.h>
 #include <internal/pause.h>
 #include <mosaik/loop.h>
 #include <mosaik/node.h>
@@ -63,36 +61,24 @@ static void progress_read_proposal(struct progress_view *v, const char *dir)
 }
 
 static void progress_find_proposal(struct host_progress *p, const struct progress_view *v,
-                                   const json_t *proposals)
+                                   const struct mk_peer_status *status)
 {
-    for (size_t i = 0; i < json_array_size(proposals); i++) {
-        const json_t *x = json_array_get(proposals, i);
+    for (size_t i = 0; i < status->n_proposals; i++) {
+        const struct mk_reported_proposal *x = &status->proposals[i];
 
-        if (strcmp(text_at(x, "hash"), MK_HEX(&v->proposal)) != 0)
+        if (!x->hash.some || !mk_id_eq(&x->hash.v, &v->proposal))
             continue;
         p->joining = true;
         p->proposal = v->proposal;
         p->self = v->self;
-        p->needs_consent =
-            (long long)json_array_size(json_object_get(x, "agreed")) < number_of(x, "needed");
+        p->needs_consent = x->agreed.n < x->needed;
     }
-}
-
-static bool progress_lists(const json_t *peers, const struct mk_peer *peer)
-{
-    for (size_t i = 0; i < json_array_size(peers); i++) {
-        const char *hex = json_string_value(json_array_get(peers, i));
-
-        if (hex != NULL && strcmp(hex, MK_HEX(peer)) == 0)
-            return true;
-    }
-    return false;
 }
 
 static void progress_add_absent(struct host_progress *p, const struct progress_view *v,
-                                const json_t *member)
+                                const struct mk_reported_link *member)
 {
-    const char *peer = text_at(member, "peer");
+    const char *peer = MK_HEX(&member->peer);
     json_t *entry;
 
     for (size_t i = 0; i < json_array_size(p->absent); i++) {
@@ -100,7 +86,9 @@ static void progress_add_absent(struct host_progress *p, const struct progress_v
             return;
     }
     entry = json_pack("{s:s, s:n, s:n, s:s}", "peer", peer, "name", "address", "detail",
-                      text_at(member, "detail"));
+                      member->detail.text);
+    if (member->detail.cause == MK_WHY_REFUSED)
+        mk_buf_put(&p->refusing, &member->peer, sizeof member->peer);
     for (const struct coa_contact *c = v->hosts.v; c < v->hosts.v + v->hosts.n; c++) {
         if (strcmp(MK_HEX(&c->peer), peer) != 0)
             continue;
@@ -111,86 +99,72 @@ static void progress_add_absent(struct host_progress *p, const struct progress_v
     json_array_append_new(p->absent, entry);
 }
 
-static bool progress_has_failed(const json_t *c)
+static bool progress_has_failed(const struct mk_component_status *c)
 {
-    return strcmp(text_at(c, "state"), "failed") == 0 && !health_has_ended(c) &&
-           mk_code_lacked_in(text_at(c, "why")) == NULL;
+    return c->state == MK_REPORTED_FAILED && !c->has_ended && c->why.cause != MK_WHY_LACKS_CODE;
 }
 
 static void progress_add_component(struct host_progress *p, const struct progress_view *v,
-                                   const json_t *c)
+                                   const struct mk_component_status *c)
 {
-    const json_t *members = json_object_get(c, "members");
-    const char *state = text_at(c, "state"), *why = text_at(c, "why");
-    const bool ready = (strcmp(state, "leading") == 0 || strcmp(state, "following") == 0) &&
-                       json_is_string(json_object_get(c, "leader")) && why[0] == '\0';
-    const bool was_member = strcmp(state, "outside") == 0 ||
-                            progress_lists(json_object_get(c, "first_roster"), &v->self);
-    const bool left = was_member && !p->joining && strstr(why, "is not on the roster") != NULL;
+    const bool ready = mk_component_votes(c) && c->leader.some && c->why.cause == MK_WHY_NONE;
+    const bool is_first = mk_peer_among(&v->self, c->first_roster.v, c->first_roster.n);
+    const bool left = (c->state == MK_REPORTED_OUTSIDE || is_first) && !p->joining &&
+                      c->why.cause == MK_WHY_NOT_ON_ROSTER;
 
     p->n_left += left;
     p->n_waiting += !left && !ready;
     p->ready = p->ready && ready;
-    p->unseated = p->unseated || !progress_lists(json_object_get(c, "roster"), &v->self);
-    p->unfounded = p->unfounded && (strcmp(state, "blank") == 0 &&
-                                    progress_lists(json_object_get(c, "first_roster"), &v->self));
-    json_array_append_new(p->components,
-                          json_pack("{s:s, s:b, s:s}", "component", text_at(c, "component"),
-                                    "ready", ready, "why", ready || why[0] != '\0' ? why : state));
-    p->lacks_code |= mk_code_lacked_in(why) != NULL;
+    p->unseated = p->unseated || !mk_component_lists(c, &v->self);
+    p->unfounded = p->unfounded && c->state == MK_REPORTED_BLANK && is_first;
+    json_array_append_new(
+        p->components,
+        json_pack("{s:s, s:b, s:s}", "component", c->label, "ready", ready, "why",
+                  ready || c->why.cause != MK_WHY_NONE ? c->why.text : c->state_name));
+    p->lacks_code |= c->why.cause == MK_WHY_LACKS_CODE;
     p->has_failed |= progress_has_failed(c);
-    if (mk_code_lacked_in(why) != NULL || progress_has_failed(c))
+    if (c->why.cause == MK_WHY_LACKS_CODE || progress_has_failed(c))
         return; /* it has closed its links itself */
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *m = json_array_get(members, i);
-
-        if (!json_is_true(json_object_get(m, "linked")) &&
-            strcmp(text_at(m, "peer"), MK_HEX(&v->self)) != 0)
-            progress_add_absent(p, v, m);
+    for (size_t i = 0; i < c->n_links; i++) {
+        if (!c->links[i].is_linked && !mk_peer_eq(&c->links[i].peer, &v->self))
+            progress_add_absent(p, v, &c->links[i]);
     }
 }
 
-static void progress_add_code(struct host_progress *p, const json_t *entry)
+static void progress_add_code(struct host_progress *p, const struct mk_reported_code *entry)
 {
-    const struct mk_code_problem *problem = mk_code_problem_of(entry);
-    const char *why = text_at(entry, "why");
+    const struct mk_code_problem *problem = entry->problem;
+    const char *why = entry->why;
 
     if (problem == NULL || problem->has_member)
         return;
     p->n_waiting++;
     p->ready = p->unfounded = false;
-    p->lacks_code |= problem->lasts || strcmp(text_at(entry, "state"), "fetching") == 0;
+    p->lacks_code |= problem->lasts || entry->is_fetching;
     json_array_append_new(p->components,
-                          json_pack("{s:s, s:b, s:s}", "component", text_at(entry, "component"),
-                                    "ready", false, "why", why[0] != '\0' ? why : problem->text));
+                          json_pack("{s:s, s:b, s:s}", "component", entry->label, "ready", false,
+                                    "why", why[0] != '\0' ? why : problem->text));
 }
 
 static void progress_ask(struct host_progress *io, const struct progress_view *v,
                          struct mk_network *net, const char *address)
 {
-    struct mk_buf text = {0};
-    struct mk_fault fault;
-    json_t *status = NULL, *components;
+    struct mk_peer_status *status;
 
-    if (mk_node_ask_status(net, mk_str_of(address), PROGRESS_ASK_MS, &text, &fault) == 0)
-        status = json_loads(mk_buf_text(&text), 0, NULL);
-    mk_buf_done(&text);
+    (void)mk_peer_status_ask(net, &status, mk_str_of(address), PROGRESS_ASK_MS, NULL);
     if (status == NULL)
         return;
     host_progress_done(io);
     *io = (struct host_progress){true, true, .components = json_array(), .absent = json_array()};
-    io->code = json_incref(json_object_get(status, "code"));
-    progress_find_proposal(io, v, json_object_get(status, "proposals"));
-    components = json_object_get(status, "components");
-    io->unfounded = json_array_size(components) > 0;
-    for (size_t i = 0; i < json_array_size(components); i++) {
-        const json_t *c = json_array_get(components, i);
-
-        if (!health_has_ended(c))
-            progress_add_component(io, v, c);
+    io->code = json_incref(json_object_get(status->json, "code"));
+    progress_find_proposal(io, v, status);
+    io->unfounded = status->n_components > 0;
+    for (size_t i = 0; i < status->n_components; i++) {
+        if (!status->components[i].has_ended)
+            progress_add_component(io, v, &status->components[i]);
     }
-    for (size_t i = 0; i < json_array_size(json_object_get(status, "wasm")); i++)
-        progress_add_code(io, json_array_get(json_object_get(status, "wasm"), i));
+    for (size_t i = 0; i < status->n_code; i++)
+        progress_add_code(io, &status->code[i]);
     io->unfounded = io->unfounded && !io->ready && io->n_left == 0;
     io->status = status;
 }
@@ -198,12 +172,10 @@ static void progress_ask(struct host_progress *io, const struct progress_view *v
 /* A node looks ready before it has worked on a rotation, which may turn out to need its owner. */
 static bool progress_is_rotating(const struct host_progress *p)
 {
-    const json_t *all = json_object_get(p->status, "proposals");
+    for (size_t i = 0; p->status != NULL && i < p->status->n_proposals; i++) {
+        const struct mk_reported_proposal *x = &p->status->proposals[i];
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const json_t *x = json_array_get(all, i);
-
-        if (strcmp(text_at(x, "kind"), ROTATION_KIND) == 0 && text_at(x, "note")[0] == '\0')
+        if (strcmp(x->kind, ROTATION_KIND) == 0 && x->note[0] == '\0')
             return true;
     }
     return false;
@@ -265,9 +237,11 @@ static void progress_print_joining(const struct host_progress *p)
            MK_HEX(&p->proposal));
     for (size_t i = 0; i < json_array_size(p->absent); i++) {
         const json_t *host = json_array_get(p->absent, i);
+        struct mk_peer peer;
 
-        if (strstr(text_at(host, "detail"), "clause") != NULL ||
-            strcmp(text_at(host, "peer"), MK_HEX(&p->self)) < 0)
+        if (mk_peer_unhex(&peer, mk_str_of(text_at(host, "peer"))) != 0 ||
+            mk_peer_among(&peer, (const void *)p->refusing.p, p->refusing.n / sizeof peer) ||
+            mk_peer_cmp(&peer, &p->self) < 0)
             continue;
         if (n++ == 0)
             puts("It has no link to:");
@@ -291,12 +265,10 @@ static void progress_print_waiting(const struct host_progress *p)
 
 static bool progress_needs_owner(const struct host_progress *p)
 {
-    const json_t *all = json_object_get(p->status, "proposals");
+    for (size_t i = 0; p->status != NULL && i < p->status->n_proposals; i++) {
+        const enum mk_proposal_state state = p->status->proposals[i].state;
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const struct mk_str note = mk_str_of(text_at(json_array_get(all, i), "note"));
-
-        if (mk_str_is(note, ROTATION_NOTE_ABSENT) || mk_str_is(note, ROTATION_NOTE_NEEDS_OWNER))
+        if (state == MK_PROPOSAL_ABSENT || state == MK_PROPOSAL_NEEDS_OWNER)
             return true;
     }
     return false;
@@ -319,29 +291,26 @@ static void progress_print_missed(const struct host_progress *p, const char *dir
 
 static void progress_print_additions(const struct host_progress *p, const char *dir)
 {
-    const json_t *all = json_object_get(p->status, "proposals");
     struct mk_arena a = {0};
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const json_t *x = json_array_get(all, i);
+    for (size_t i = 0; p->status != NULL && i < p->status->n_proposals; i++) {
+        const struct mk_reported_proposal *x = &p->status->proposals[i];
         const char *advice = status_addition_advice(x, dir, &a);
 
         if (advice != NULL)
-            printf("An organism is missing: %s. For that, %s.\n", text_at(x, "note"), advice);
+            printf("An organism is missing: %s. For that, %s.\n", x->note, advice);
     }
     mk_arena_done(&a);
 }
 
 void host_progress_warn(const struct host_progress *p, const char *dir)
 {
-    const json_t *all = json_object_get(p->status, "components");
+    const struct mk_component_status *c;
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const json_t *c = json_array_get(all, i);
-
+    for (size_t i = 0; (c = mk_peer_component_at(p->status, i)) != NULL; i++) {
         if (progress_has_failed(c))
-            complain(STATUS_DONE, "warning: %s: %s; see `coalition doctor %s`",
-                     text_at(c, "component"), text_at(c, "why"), dir);
+            complain(STATUS_DONE, "warning: %s: %s; see `coalition doctor %s`", c->label,
+                     c->why.text, dir);
     }
 }
 
@@ -375,6 +344,7 @@ void host_progress_done(struct host_progress *p)
     json_decref(p->components);
     json_decref(p->absent);
     json_decref(p->code);
-    json_decref(p->status);
+    mk_peer_status_free(p->status);
+    mk_buf_done(&p->refusing);
     *p = (struct host_progress){0};
 }

@@ -24,24 +24,24 @@ struct raising {
     size_t n, n_trusting; /* the latter have the default trust */
 };
 
-static bool raise_is_chosen(struct raising *r, const json_t *component)
+static bool raise_is_chosen(struct raising *r, const struct mk_component_status *component)
 {
     bool named = r->n_components == 0;
 
-    if (health_has_ended(component))
+    if (component->has_ended)
         return false;
     for (unsigned i = 0; i < r->n_components; i++) {
-        if (strcmp(r->components[i], text_at(component, "component")) == 0)
+        if (strcmp(r->components[i], component->label) == 0)
             named = r->found[i] = true;
     }
     return named;
 }
 
-static int raise_add_committee(struct raising *r, const json_t *component)
+static int raise_add_committee(struct raising *r, const struct mk_component_status *component)
 {
     const struct mk_tolerance now = owners_tolerance(component);
     const struct mk_tolerance next = mk_tolerance_of(MK_TRUST_TWO_THIRDS, now.members);
-    struct mk_proposal_committee c = {.epoch = (uint64_t)number_of(component, "epoch")};
+    struct mk_proposal_committee c = {component->deployment, component->epoch};
     int status;
 
     if (now.rule == MK_TRUST_ALL) {
@@ -49,10 +49,9 @@ static int raise_add_committee(struct raising *r, const json_t *component)
         return complain(r->n_components > 0 ? STATUS_CHECK : STATUS_DONE,
                         "%s%s lacks trust = \"majority\"; with three members, `coalition committee "
                         "--trust --quorum two-thirds` gives it both",
-                        r->n_components > 0 ? "" : "warning: ", text_at(component, "component"));
+                        r->n_components > 0 ? "" : "warning: ", component->label);
     }
-    if (now.rule != MK_TRUST_MAJORITY ||
-        mk_id_unhex(&c.deployment, mk_str_of(text_at(component, "deployment"))) != 0)
+    if (now.rule != MK_TRUST_MAJORITY || mk_id_is_zero(&c.deployment))
         return 0;
     status = owners_can_take(component, MK_TRUST_TWO_THIRDS);
     if (status != 0)
@@ -61,19 +60,20 @@ static int raise_add_committee(struct raising *r, const json_t *component)
         return complain(STATUS_USAGE, "a proposal names at most %u committees; use --component",
                         MK_PROPOSAL_COMMITTEES_MAX);
     r->committees[r->n++] = c;
-    json_array_append(r->labels, json_object_get(component, "component"));
-    owners_effects_add(&r->effects, text_at(component, "component"), &now, &next);
+    json_array_append_new(r->labels, json_string(component->label));
+    owners_effects_add(&r->effects, component->label, &now, &next);
     return 0;
 }
 
 static int raise_plan(struct raising *r)
 {
     int status = host_owner_read_status(&r->owner);
-    const json_t *all = json_object_get(r->owner.site.status, "components");
+    const struct mk_peer_status *node = r->owner.site.status;
+    const struct mk_component_status *c;
 
-    for (size_t i = 0; status == 0 && i < json_array_size(all); i++) {
-        if (raise_is_chosen(r, json_array_get(all, i)))
-            status = raise_add_committee(r, json_array_get(all, i));
+    for (size_t i = 0; status == 0 && (c = mk_peer_component_at(node, i)) != NULL; i++) {
+        if (raise_is_chosen(r, c))
+            status = raise_add_committee(r, c);
     }
     for (unsigned i = 0; status == 0 && i < r->n_components; i++) {
         if (!r->found[i])
@@ -82,7 +82,7 @@ static int raise_plan(struct raising *r)
                               "status` lists them",
                               r->components[i]);
     }
-    if (status == 0 && r->n == 0 && (r->n_trusting > 0 || json_array_size(all) == 0))
+    if (status == 0 && r->n == 0 && (r->n_trusting > 0 || mk_peer_component_at(node, 0) == NULL))
         return complain(STATUS_CHECK, "your node runs no committee whose quorum can be raised");
     return status;
 }

@@ -26,53 +26,50 @@ struct removing {
     size_t n;
 };
 
-static bool remove_is_chosen(const struct removing *r, const json_t *component)
+static bool remove_is_chosen(const struct removing *r, const struct mk_component_status *component)
 {
     bool named = r->n_components == 0;
 
     for (unsigned i = 0; i < r->n_components; i++)
-        named |= strcmp(r->components[i], text_at(component, "component")) == 0;
-    return named && !health_has_ended(component);
+        named |= strcmp(r->components[i], component->label) == 0;
+    return named && !component->has_ended;
 }
 
 static int remove_find_host(struct removing *r)
 {
-    const json_t *all = json_object_get(r->owner.site.status, "components");
-    struct mk_peers members = {0};
+    const struct mk_peer_status *node = r->owner.site.status;
+    const struct mk_component_status *c;
     struct mk_buf peers = {0};
     int status;
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        if (remove_is_chosen(r, json_array_get(all, i)))
-            members = host_change_add_roster(&peers, json_array_get(all, i));
+    for (size_t i = 0; (c = mk_peer_component_at(node, i)) != NULL; i++) {
+        if (remove_is_chosen(r, c))
+            mk_buf_put(&peers, c->roster.v, c->roster.n * sizeof *c->roster.v);
     }
-    status = host_change_find(&r->leaves, r->words.v[1],
-                              proposal_site_present(&r->owner.site)->hosts, members);
+    status = host_change_find(
+        &r->leaves, r->words.v[1], proposal_site_present(&r->owner.site)->hosts,
+        (struct mk_peers){(const void *)peers.p, peers.n / sizeof(struct mk_peer)});
     mk_buf_done(&peers);
     return status;
 }
 
-static int remove_add_committee(struct removing *r, const json_t *component)
+static int remove_add_committee(struct removing *r, const struct mk_component_status *component)
 {
-    const size_t least = owners_trust(component).rule != MK_TRUST_ALL ? MK_TRUST_MEMBERS_MIN : 1;
-    struct mk_proposal_committee c = {.epoch = (uint64_t)number_of(component, "epoch")};
-    struct mk_buf peers = {0};
-    const struct mk_peers roster = host_change_add_roster(&peers, component);
-    const bool has_host = mk_peer_among(&r->leaves, roster.v, roster.n);
+    const size_t least = component->trust.in_force.rule != MK_TRUST_ALL ? MK_TRUST_MEMBERS_MIN : 1;
+    struct mk_proposal_committee c = {component->deployment, component->epoch};
 
-    mk_buf_done(&peers);
-    if (!has_host || mk_id_unhex(&c.deployment, mk_str_of(text_at(component, "deployment"))) != 0)
+    if (!mk_component_lists(component, &r->leaves) || mk_id_is_zero(&c.deployment))
         return 0;
-    if (roster.n <= least)
+    if (component->roster.n <= least)
         return complain(STATUS_CHECK,
                         "%s needs at least %zu members; a new host can take this one's place with "
                         "`coalition host join --replaces`",
-                        text_at(component, "component"), least);
+                        component->label, least);
     if (r->n == MK_PROPOSAL_COMMITTEES_MAX)
         return complain(STATUS_USAGE, "a proposal names at most %u committees; use --component",
                         MK_PROPOSAL_COMMITTEES_MAX);
     r->committees[r->n++] = c;
-    json_array_append(r->labels, json_object_get(component, "component"));
+    json_array_append_new(r->labels, json_string(component->label));
     return 0;
 }
 
@@ -91,13 +88,14 @@ static int remove_check_named(const struct removing *r, const char *name)
 static int remove_plan(struct removing *r)
 {
     int status = host_owner_read_status(&r->owner);
-    const json_t *all = json_object_get(r->owner.site.status, "components");
+    const struct mk_peer_status *node = r->owner.site.status;
+    const struct mk_component_status *c;
 
     if (status == 0)
         status = remove_find_host(r);
-    for (size_t i = 0; status == 0 && i < json_array_size(all); i++) {
-        if (remove_is_chosen(r, json_array_get(all, i)))
-            status = remove_add_committee(r, json_array_get(all, i));
+    for (size_t i = 0; status == 0 && (c = mk_peer_component_at(node, i)) != NULL; i++) {
+        if (remove_is_chosen(r, c))
+            status = remove_add_committee(r, c);
     }
     for (unsigned i = 0; status == 0 && i < r->n_components; i++)
         status = remove_check_named(r, r->components[i]);

@@ -5,6 +5,8 @@
 #include "host.h"
 #include "host_code.h"
 
+#include <internal/peer_status.h>
+
 /* --- host_setup.c ----------------------------------------------------------------------------- */
 
 /** What `host start FILE` was given. plan.dir is absolute, and plan.http may be NULL. */
@@ -34,10 +36,11 @@ struct host_progress {
     struct mk_peer self;   /* the proposer */
     unsigned n_left;       /* committees of which it is no longer a member */
     unsigned n_waiting;    /* the others that are not ready */
-    json_t *status;        /* the node's last answer; may be NULL */
-    json_t *code;          /* {hash, runtime} of its program; may be NULL */
-    json_t *components;    /* [{component, ready, why}]; `why` may quote other peers */
-    json_t *absent;        /* members without a link: [{peer, name, address, detail}] */
+    struct mk_peer_status *status; /* the node's last answer; may be NULL */
+    json_t *code;                  /* {hash, runtime} of its program; may be NULL */
+    json_t *components;            /* [{component, ready, why}]; `why` may quote other peers */
+    json_t *absent;                /* members without a link: [{peer, name, address, detail}] */
+    struct mk_buf refusing; /* the peers of those that refuse this host, or that it refuses */
 };
 /** Asks the node in dir until it is ready, its process fails, or the time is over. Unless
  * `patient`, it also gives up soon if only other owners can help. End with host_progress_done(). */

@@ -40,7 +40,7 @@ static void survey_note_member(struct join_survey *s, const struct health_member
 static int survey_read(struct join_survey *s, struct join_committee *c, const struct health *h)
 {
     struct mk_peer *peers = mk_arena_take(&s->arena, MK_ROSTER_MAX * sizeof *peers);
-    const json_t *status = h->best->component;
+    const struct mk_component_status *status = h->best->said;
     struct mk_roster roster;
     struct mk_id id;
     const int rv =
@@ -50,14 +50,14 @@ static int survey_read(struct join_survey *s, struct join_committee *c, const st
         return rv;
     c->answered = true;
     c->retired = health_is_retired(h);
-    c->has_leader = text_at(status, "leader")[0] != '\0';
+    c->has_leader = status->leader.some;
     c->epoch = roster.epoch;
     c->roster = roster.peers;
-    c->trust = owners_trust(status);
+    c->trust = status->trust.in_force;
     for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
         survey_note_member(s, m);
         c->outdated |= m->component != NULL && json_object_get(m->node, "through") == NULL &&
-                       json_object_get(m->node, "proposals") == NULL;
+                       !m->status->knows_proposals;
     }
     return 0;
 }

@@ -1,10 +1,7 @@
 /* proposal_texts.c - see proposal_texts.h. */
 #include "proposal_texts.h"
-#include "health.h"
 
 #include <mosaik/text.h>
-
-#include <string.h>
 
 static const struct proposal_text *const proposal_texts[] = {
     &access_text, &host_change_text, &quorum_text, &rotation_proposal_text, &upgrade_text,
@@ -19,15 +16,10 @@ const struct proposal_text *proposal_text_of(struct mk_str kind)
     return NULL;
 }
 
-const json_t *proposal_site_component(const struct proposal_site *s, const struct mk_id *deployment)
+const struct mk_component_status *proposal_site_component(const struct proposal_site *s,
+                                                          const struct mk_id *deployment)
 {
-    const json_t *all = json_object_get(s->status, "components");
+    const struct mk_component_status *c = mk_peer_component(s->status, deployment);
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const json_t *c = json_array_get(all, i);
-
-        if (strcmp(text_at(c, "deployment"), MK_HEX(deployment)) == 0 && !health_has_ended(c))
-            return c;
-    }
-    return NULL;
+    return c != NULL && !c->has_ended ? c : &mk_no_component;
 }

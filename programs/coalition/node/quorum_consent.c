@@ -22,12 +22,12 @@ static int quorum_describe(const struct proposal_site *s, struct mk_buf *text,
     mk_buf_put_str(text, "Two thirds of the members must then sign, permanently. No id or file "
                          "changes, and no host can\ngo back to release 0.5.0.\n");
     for (size_t i = 0; i < all->n; i++) {
-        const json_t *c = proposal_site_component(s, &all->v[i].deployment);
+        const struct mk_component_status *c = proposal_site_component(s, &all->v[i].deployment);
         const struct mk_tolerance now = owners_tolerance(c);
         const struct mk_tolerance next = mk_tolerance_of(MK_TRUST_TWO_THIRDS, now.members);
 
         if (now.rule == MK_TRUST_MAJORITY)
-            owners_effects_add(&effects, text_at(c, "component"), &now, &next);
+            owners_effects_add(&effects, c->label, &now, &next);
     }
     owners_effects_finish(&effects, text);
     return 0;

@@ -90,47 +90,17 @@ static int rotation_text_offer_founding(void *arg, struct mk_buf *code,
     return 0;
 }
 
-static bool rotation_text_says(const json_t *component, const char *key, const char *value)
-{
-    const char *text = json_string_value(json_object_get(component, key));
-
-    return text != NULL && strcmp(text, value) == 0;
-}
-
-static bool rotation_text_judges_epoch(const struct proposal_site *s,
-                                       const struct mk_proposal_record *r, const json_t *component)
-{
-    const json_t *all = json_object_get(component, "roster");
-    struct mk_peer peers[MK_ROSTER_MAX];
-    struct mk_roster roster = {.peers = {peers, 0}};
-
-    for (size_t i = 0; i < mk_min(json_array_size(all), MK_ROSTER_MAX); i++) {
-        const char *hex = json_string_value(json_array_get(all, i));
-
-        if (hex != NULL && mk_peer_unhex(&peers[roster.peers.n], mk_str_of(hex)) == 0)
-            roster.peers.n++;
-    }
-    return (rotation_text_says(component, "state", "leading") ||
-            rotation_text_says(component, "state", "following")) &&
-           mk_roster_has(&roster, s->self) && !rotation_kind_is_vouched_for(r, &roster);
-}
-
 /* The node may have taken the proposal while it had no data or no seat. The other members rely on
  * this owner's consent, so the node's check is repeated with what it knows now. */
 static bool rotation_text_is_ahead(const struct proposal_site *s,
                                    const struct mk_proposal_record *r,
                                    const struct mk_proposal_committee *named)
 {
-    const json_t *all = json_object_get(s->status, "components");
+    const struct mk_component_status *c = mk_peer_component(s->status, &named->deployment);
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const json_t *c = json_array_get(all, i);
-
-        if (rotation_text_says(c, "deployment", MK_HEX(&named->deployment)))
-            return (uint64_t)json_integer_value(json_object_get(c, "epoch")) < named->epoch &&
-                   rotation_text_judges_epoch(s, r, c);
-    }
-    return false;
+    return c != NULL && c->epoch < named->epoch && mk_component_votes(c) &&
+           mk_component_lists(c, s->self) &&
+           !rotation_kind_is_vouched_for(r, &(struct mk_roster){.peers = c->roster});
 }
 
 static int rotation_text_describe(const struct proposal_site *s, struct mk_buf *text,

@@ -209,7 +209,7 @@ static int request_hand(struct requesting *x, struct mk_fault *ret_note)
         rv = mk_proposals_hand(&client, &v, &x->record, (struct mk_bytes){0}, (struct mk_bytes){0},
                                &arena, ret_note);
         taken += rv == 0;
-        failed += rv == 0 && v.ended && mk_str_starts(v.note, MK_PROPOSAL_NOT_DONE);
+        failed += rv == 0 && mk_proposal_has_failed(v.state);
         if (rv == 0 && v.note.n > 0)
             mk_fault(ret_note, 0, "%.*s", (int)v.note.n, v.note.p);
         else if (rv == 0)

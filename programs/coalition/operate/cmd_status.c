@@ -177,25 +177,23 @@ static void status_prefer_quorum(struct seen *s, const struct health *h)
         s->why = NULL;
 }
 
-static struct seen status_survey(const json_t *nodes, const struct health *h, const char *stable_id,
-                                 const char *deployment)
+static struct seen status_survey(const json_t *nodes, const struct health *h,
+                                 const struct mk_reference *r)
 {
     struct seen s = {0};
-    const json_t *c;
-    size_t k;
+    const struct mk_component_status *c;
 
     for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
         s.nodes += json_object_get(m->node, "error") == NULL;
         if (s.code == NULL) {
-            s.code = mk_code_problem_of(mk_code_entry_of(m->node, deployment));
+            s.code = mk_peer_code_problem(m->status, &r->deployment);
             s.code_peer = m->address.p;
         }
-        json_array_foreach(json_object_get(m->node, "components"), k, c)
-        {
-            if (c == m->component)
-                status_look_at(&s, nodes, c);
-            else if (strcmp(text_at(c, "stable_id"), stable_id) == 0)
-                s.other = text_at(c, "deployment");
+        for (size_t i = 0; (c = mk_peer_component_at(m->status, i)) != NULL; i++) {
+            if (c == m->said)
+                status_look_at(&s, nodes, c->json);
+            else if (mk_id_eq(&c->stable_id, &r->stable_id))
+                s.other = text_at(c->json, "deployment");
         }
     }
     if (mk_reports_say_simplex(&h->reports) && h->verdict.majority)
@@ -234,7 +232,7 @@ static json_t *status_reason_of(const struct health *h, const struct seen *s)
 static bool status_reports_stall(const struct health *h)
 {
     for (unsigned i = 0; i < h->n; i++)
-        if (json_is_object(json_object_get(h->members[i].component, "stall")))
+        if (h->members[i].said->stall.is_reported)
             return true;
     return false;
 }
@@ -242,13 +240,11 @@ static bool status_reports_stall(const struct health *h)
 static json_t *status_spanned_one(const struct component *c, const struct health *h,
                                   const json_t *nodes)
 {
-    char hex[MK_ID_HEX];
-    struct seen s = status_survey(nodes, h, mk_id_hex(&c->reference.stable_id, hex),
-                                  MK_HEX(&c->reference.deployment));
+    struct seen s = status_survey(nodes, h, &c->reference);
     json_t *o = json_object();
 
     json_object_set_new(o, "component", json_text(c->reference.label));
-    json_object_set_new(o, "stable_id", json_string(hex));
+    json_object_set_new(o, "stable_id", json_id(&c->reference.stable_id));
     json_object_set_new(o, "module", json_boolean(c->is_module));
     json_object_set_new(o, "members", json_integer(h->n));
     json_object_set_new(o, "voting", json_integer(h->verdict.voting));
@@ -526,25 +522,23 @@ static const json_t *status_own_node(const struct status_input *in, const json_t
 
 /** A node may run what no readable file describes, such as a release that was deleted. */
 static int status_own_verdict(const struct status_input *in, const json_t *spanned,
-                              const json_t *nodes)
+                              const struct mk_peer_status *own)
 {
-    const json_t *c, *components = json_object_get(status_own_node(in, nodes), "components");
-    size_t i;
+    const struct mk_component_status *c;
 
-    json_array_foreach(components, i, c)
-    {
+    for (size_t i = 0; (c = mk_peer_component_at(own, i)) != NULL; i++) {
         const char *why = health_own_problem(c);
 
-        if (why != NULL && !status_spans(spanned, text_at(c, "deployment")))
+        if (why != NULL && !status_spans(spanned, MK_HEX(&c->deployment)))
             return in->json ? STATUS_CHECK
-                            : complain(STATUS_CHECK, "%s is not available: %s",
-                                       text_at(c, "component"), why);
+                            : complain(STATUS_CHECK, "%s is not available: %s", c->label, why);
     }
     return STATUS_DONE;
 }
 
 /** Nodes answered: can clients use every committee that the file names? */
-static int status_verdict(const struct status_input *in, const json_t *spanned, const json_t *nodes)
+static int status_verdict(const struct status_input *in, const json_t *spanned,
+                          const struct mk_peer_status *own)
 {
     const json_t *s, *failed = NULL;
     long long answered = 0;
@@ -558,7 +552,7 @@ static int status_verdict(const struct status_input *in, const json_t *spanned, 
             failed = s;
     }
     if (failed == NULL)
-        return status_own_verdict(in, spanned, nodes);
+        return status_own_verdict(in, spanned, own);
     if (in->json)
         return STATUS_CHECK;
     if (answered == 0)
@@ -573,7 +567,7 @@ static int status_verdict(const struct status_input *in, const json_t *spanned, 
 
 /* Where a single node was asked for, it comes first. */
 static void status_print_all(const struct status_input *in, const json_t *spanned,
-                             const json_t *nodes)
+                             const json_t *nodes, const struct mk_peer_status *own)
 {
     struct present node;
 
@@ -584,7 +578,7 @@ static void status_print_all(const struct status_input *in, const json_t *spanne
         status_print_node(json_array_get(nodes, i), in->verbose, &node);
     for (size_t i = 0; in->node != NULL && i < json_array_size(spanned); i++)
         status_print_spanned(in, json_array_get(spanned, i), spanned);
-    status_print_proposals(status_own_node(in, nodes), node.dir);
+    status_print_proposals(own, node.dir);
     present_done(&node);
 }
 
@@ -593,6 +587,7 @@ int cmd_status(int argc, char **argv)
     struct status_input in = {.timeout_ms = TIMEOUT_MS_DEFAULT};
     json_t *nodes = json_array(), *spanned = NULL;
     const char *advice = "check that the node runs and is reachable";
+    struct mk_peer_status *own;
     int rv;
 
     status_parse(&in, argc, argv);
@@ -602,10 +597,11 @@ int cmd_status(int argc, char **argv)
         rv = in.file != NULL ? status_ask_member(&in, nodes) : status_ask_one(&in, nodes);
     if (rv == 0 && in.directory != NULL && !status_lacks_code && !status_none_answered(nodes))
         rv = status_ask_committees(&in, &spanned);
+    own = rv == 0 ? mk_peer_status_of(status_own_node(&in, nodes)) : NULL;
     if (rv == 0 && in.json)
         print_json(json_pack("{s:O, s:O*}", "nodes", nodes, "spanned", spanned));
     else if (rv == 0)
-        status_print_all(&in, spanned, nodes);
+        status_print_all(&in, spanned, nodes, own);
     if (rv == 0 && status_none_answered(nodes))
         rv = in.json ? STATUS_TIMEOUT : complain(STATUS_TIMEOUT, "no node answered; %s", advice);
     if (rv == 0)
@@ -615,7 +611,8 @@ int cmd_status(int argc, char **argv)
                  ? STATUS_CHECK
                  : complain(STATUS_CHECK, "the members' results differ; " STATUS_RESULTS_ADVICE);
     else if (rv == 0)
-        rv = status_verdict(&in, spanned, nodes);
+        rv = status_verdict(&in, spanned, own);
+    mk_peer_status_free(own);
     json_decref(nodes);
     json_decref(spanned);
     return rv;

@@ -36,9 +36,10 @@ struct committee_view {
     uint32_t look_ms; /* grows with the time that answers take */
     json_t *recovery; /* the plan that was carried out; owned, or NULL */
     struct health health;
-    json_t *course;          /* [{peer, unix_ms, epoch, step, of}] of all who answered; owned */
-    const json_t *component; /* as the leader has it, else the member that knows most */
-    struct mk_str address;   /* of that member, or of the one through which it answered */
+    json_t *course; /* [{peer, unix_ms, epoch, step, of}] of all who answered; owned */
+    const struct mk_component_status
+        *component;        /* as the leader has it, else the member that knows most */
+    struct mk_str address; /* of that member, or of the one through which it answered */
 };
 
 /** Asks the members again. false: none answered. */

@@ -31,18 +31,17 @@ bool committee_changes_roster(const struct committee_input *in)
 static int committee_find_member(struct mk_peer *ret, const struct committee_view *v,
                                  const char *word)
 {
-    size_t i, n = strcspn(word, "@");
+    const struct mk_peers roster = v->component->roster;
+    const size_t n = strcspn(word, "@");
     unsigned found = 0;
-    const json_t *member;
 
     if (mk_peer_unhex(ret, (struct mk_str){word, n}) == 0)
         return 0;
-    json_array_foreach(json_object_get(v->component, "roster"), i, member)
-    {
-        const char *hex = json_string_value(member);
-
-        if (hex != NULL && strncasecmp(hex, word, n) == 0)
-            found += mk_peer_unhex(ret, mk_str_of(hex)) == 0;
+    for (size_t i = 0; i < roster.n; i++) {
+        if (strncasecmp(MK_HEX(&roster.v[i]), word, n) == 0) {
+            *ret = roster.v[i];
+            found++;
+        }
     }
     if (found == 1)
         return 0;
@@ -96,38 +95,36 @@ static bool committee_certifies(const struct committee_view *v)
     size_t certifying = 0;
 
     for (const struct health_member *m = h->members; m < h->members + h->n; m++)
-        certifying += m->component != NULL &&
-                      !json_is_false(json_object_get(m->component, "certifies")) &&
-                      number_of(m->component, "epoch") >= number_of(v->component, "epoch");
+        certifying += m->component != NULL && !m->said->cannot_certify &&
+                      m->said->epoch >= v->component->epoch;
     return !h->verdict.writes_blocked && 2 * certifying > h->n;
 }
 
 static bool committee_is_done(const struct committee_view *v, uint64_t epoch,
                               const struct committee_input *in)
 {
-    const char *leader = text_at(v->component, "leader");
+    const struct mk_opt_peer *leader = &v->component->leader;
 
     if (in->transfer && in->to != NULL)
-        return strcmp(leader, MK_HEX(&in->leader)) == 0;
+        return mk_opt_peer_is(leader, &in->leader);
     if (in->transfer)
-        return leader[0] != '\0' && (strcmp(leader, MK_HEX(&in->leader)) != 0 || v->health.n == 1);
-    return (uint64_t)number_of(v->component, "epoch") >= epoch &&
-           flag_at(v->component, "settled") &&
+        return leader->some && (!mk_opt_peer_is(leader, &in->leader) || v->health.n == 1);
+    return v->component->epoch >= epoch && v->component->is_settled &&
            (committee_certifies(v) || health_is_retired(&v->health));
 }
 
 static int committee_complain_undone(const struct committee_view *v,
                                      const struct committee_input *in, const struct mk_roster *next)
 {
-    const char *leader = text_at(v->component, "leader"), *why = v->health.verdict.why;
+    const struct mk_opt_peer *leader = &v->component->leader;
+    const char *why = v->health.verdict.why;
 
-    if (in->transfer && leader[0] != '\0')
+    if (in->transfer && leader->some)
         return complain(STATUS_TIMEOUT,
                         "%.16s still leads after %u ms; name a member that is up to date, or have "
                         "the leader's owner restart its node",
-                        leader, in->timeout_ms);
-    if (!in->transfer && v->health.verdict.writes_blocked &&
-        (uint64_t)number_of(v->component, "epoch") >= next->epoch)
+                        MK_HEX(&leader->v), in->timeout_ms);
+    if (!in->transfer && v->health.verdict.writes_blocked && v->component->epoch >= next->epoch)
         return complain(STATUS_TIMEOUT,
                         "the roster has changed, but the committee does not work: %s", why);
     return complain(
@@ -181,7 +178,7 @@ static bool committee_wait_epoch(struct agent *a, const struct component *c,
         agent_pause(a, COMMITTEE_AGAIN_MS);
         if (!committee_survey(c, v, left_until(deadline)))
             return true; /* nobody is there to be asked */
-        if ((uint64_t)number_of(v->component, "epoch") >= epoch)
+        if (v->component->epoch >= epoch)
             return true;
     } while (left_until(again) > 1 && left_until(deadline) > 1);
     return left_until(deadline) <= 1;
@@ -201,7 +198,7 @@ static int committee_ask_followers(struct mk_network *asker, const struct compon
         int rv;
 
         if (m->component == NULL ||
-            strcmp(text_at(m->node, "peer"), text_at(v->component, "leader")) == 0)
+            mk_opt_peer_is(&v->component->leader, &h->verdict.members[m - h->members].peer))
             continue;
         rv = mk_node_transfer(asker, m->route, &c->reference.deployment, to, v->look_ms, reterr);
         if (rv != 0)
@@ -237,7 +234,7 @@ static int committee_transfer_role(struct agent *a, struct mk_network *asker,
     return complain(STATUS_DONE,
                     "note: leaders rotate with every block here; %.16s now leads only the "
                     "services' periodic work",
-                    text_at(v->component, "leader"));
+                    v->component->leader.some ? MK_HEX(&v->component->leader.v) : "");
 }
 
 /* Signatures that were made elsewhere cover only the change that their owners saw. */
@@ -276,8 +273,8 @@ static int committee_request_epoch(struct agent *a, struct mk_network *asker,
              !committee_wait_epoch(a, c, v, in->transfer ? UINT64_MAX : next->epoch,
                                    deadline_in(rv == 0 ? ASK_AGAIN_MS : COMMITTEE_AGAIN_MS),
                                    deadline));
-    if (!asked && (in->transfer || !committee_survey(c, v, v->look_ms) ||
-                   (uint64_t)number_of(v->component, "epoch") < next->epoch))
+    if (!asked &&
+        (in->transfer || !committee_survey(c, v, v->look_ms) || v->component->epoch < next->epoch))
         return roster_change_refused(rv, &fault, v->component, in->takes);
     return committee_wait_done(a, c, v, in, next, deadline);
 }
@@ -285,12 +282,12 @@ static int committee_request_epoch(struct agent *a, struct mk_network *asker,
 /* The switch to Simplex takes an epoch that no owner has asked for. With keys at hand, the request
  * is then signed again for the next one. */
 static bool committee_lost_to_switch(const struct committee_view *v,
-                                     const struct committee_input *in, const json_t *before)
+                                     const struct committee_input *in,
+                                     const struct mk_component_status *before)
 {
-    return strcmp(text_at(before, "ordering"), "simplex") != 0 &&
-           mk_reports_say_simplex(&v->health.reports) &&
-           json_equal(json_object_get(before, "roster"), json_object_get(v->component, "roster")) &&
-           owners_trust(before).rule == owners_trust(v->component).rule &&
+    return !before->is_simplex && mk_reports_say_simplex(&v->health.reports) &&
+           mk_peers_are_same(before->roster, v->component->roster) &&
+           before->trust.in_force.rule == v->component->trust.in_force.rule &&
            in->signing.by.n_made == 0;
 }
 
@@ -300,7 +297,8 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
 {
     struct mk_peer peers[2 * MK_ROSTER_MAX];
     struct mk_roster next = {0};
-    json_t *before;
+    const struct mk_component_status *before = v->component;
+    struct mk_peer_status *kept;
     int status = in->transfer ? 0 : committee_next_roster(in, c, v, &next, peers);
 
     if (status != 0)
@@ -314,14 +312,14 @@ static int committee_request(struct agent *a, struct mk_network *asker, const st
     }
     if (in->transfer || in->cancel)
         return committee_request_epoch(a, asker, c, v, in, &next, deadline);
-    before = json_deep_copy(v->component);
+    kept = mk_peer_status_share(v->health.best->status);
     status = committee_request_epoch(a, asker, c, v, in, &next, deadline);
     if (status == 0 && committee_lost_to_switch(v, in, before)) {
         status = committee_next_roster(in, c, v, &next, peers);
         if (status == 0)
             status = committee_request_epoch(a, asker, c, v, in, &next, deadline);
     }
-    json_decref(before);
+    mk_peer_status_free(kept);
     return status != 0 ? status : roster_change_verify(v->component, &next, in->takes);
 }
 
@@ -332,18 +330,12 @@ static bool committee_is_member(struct agent *a, const struct committee_view *v,
     char hex[MK_ID_HEX];
     struct mk_status_answer *named;
     size_t i, n = agent_members(a, &named);
-    const json_t *x;
 
     mk_peer_hex(peer, hex);
     for (i = 0; i < n; i++)
         if (named[i].address.n >= 64 && memcmp(named[i].address.p, hex, 64) == 0)
             return true;
-    json_array_foreach(json_object_get(v->component, "roster"), i, x)
-    {
-        if (json_is_string(x) && strcmp(json_string_value(x), hex) == 0)
-            return true;
-    }
-    return false;
+    return mk_component_lists(v->component, peer);
 }
 
 static int committee_open_asker(const struct committee_input *in, struct agent *a,
@@ -392,7 +384,7 @@ static void committee_warn_unverified(const struct coa_organism_file *f)
 static int committee_act(struct committee_input *in, struct agent *a, const struct component *c,
                          struct committee_view *v, uint64_t deadline)
 {
-    const struct mk_trust stated = owners_trust(v->component);
+    const struct mk_trust stated = v->component->trust.in_force;
     const bool trusts = c->reference.trust.rule != MK_TRUST_ALL || stated.rule != MK_TRUST_ALL;
     struct mk_network *asker = NULL;
     int status = in->takes != MK_TRUST_ALL ? owners_can_take(v->component, in->takes) : 0;
@@ -451,8 +443,8 @@ int committee_change(struct committee_input *in, struct agent *a, const struct c
         status = committee_await_step_down(in, a, c, v, deadline);
     if (status == 0 && in->to != NULL)
         status = committee_find_member(&in->leader, v, in->to);
-    else if (in->transfer)
-        (void)mk_peer_unhex(&in->leader, mk_str_of(text_at(v->component, "leader")));
+    else if (in->transfer && v->component->leader.some)
+        in->leader = v->component->leader.v;
     for (unsigned i = 0; status == 0 && i < in->n_remove; i++)
         status = committee_find_member(&in->leaving[i], v, in->remove[i]);
     if (status == 0)

@@ -36,11 +36,9 @@ static void committee_add_course(json_t *all, const json_t *status, const json_t
 static uint64_t committee_trips_ms(const struct committee_view *v)
 {
     uint64_t rtt_us = 0;
-    const json_t *m;
-    size_t i;
 
-    json_array_foreach(json_object_get(v->component, "members"), i, m) rtt_us =
-        mk_max(rtt_us, (uint32_t)number_of(m, "rtt_us"));
+    for (size_t i = 0; i < v->component->n_links; i++)
+        rtt_us = mk_max(rtt_us, (uint32_t)v->component->links[i].rtt_us);
     return LOOK_TRIPS * rtt_us / 1000;
 }
 
@@ -51,7 +49,7 @@ bool committee_survey(const struct component *c, struct committee_view *v, uint3
     health_read(&v->health, v->survey, 0, &c->reference, /* any_deployment= */ false);
     if (v->health.best == NULL)
         return false;
-    v->component = v->health.best->component;
+    v->component = v->health.best->said;
     v->address = v->health.best->route;
     v->look_ms = (uint32_t)mk_max(v->look_ms, mk_min(committee_trips_ms(v), COMMITTEE_WAIT_MS));
     v->course = json_array();
@@ -83,7 +81,7 @@ int committee_reach(const struct committee_input *in, struct agent *a, const str
 /** It has a marker, though it may still answer look-ups. */
 static bool committee_is_retired(const struct committee_view *v)
 {
-    return json_is_object(json_object_get(v->component, "retired"));
+    return v->component != NULL && v->component->is_marked;
 }
 
 /* Looks on until the committee is healthy, or the deadline has passed. Members answer at different
@@ -114,7 +112,7 @@ static bool committee_healthy(struct agent *a, const struct component *c, struct
 static bool committee_has_no_reserve(const json_t *ordering, const char *kind)
 {
     const json_t *faults = json_object_get(ordering, "faults");
-    const struct mk_tolerance t = owners_tolerance(ordering);
+    const struct mk_tolerance t = owners_shown_tolerance(ordering);
     size_t n = 0;
 
     for (size_t i = 0; i < json_array_size(faults); i++)
@@ -133,7 +131,7 @@ static void committee_print_view(const struct committee_input *in, const struct 
                                  json_t *ordering, const char *lines)
 {
     const struct health *h = &v->health;
-    const json_t *c = v->component, *m;
+    const json_t *c = v->component->json, *m;
     size_t i;
 
     if (in->json) {
@@ -184,7 +182,7 @@ static void committee_print_view(const struct committee_input *in, const struct 
         printf("  it can spare any one member\n");
     if (in->trace)
         committee_print_course(v->course);
-    if (owners_trust(c).rule != MK_TRUST_ALL)
+    if (v->component->trust.in_force.rule != MK_TRUST_ALL)
         owners_print_trust("  ", c);
     status_print_ordering("  ", ordering, /* verbose= */ false);
     if (lines[0] != '\0')
@@ -221,7 +219,7 @@ int committee_report(const struct committee_input *in, struct agent *a, const st
         return complain(STATUS_TIMEOUT,
                         "no member answers any more; check the nodes with `coalition status`");
     ordering = status_ordering_of(&v->health, &c->reference.trust, in->file);
-    json_object_set(ordering, "trust", json_object_get(v->component, "trust"));
+    json_object_set(ordering, "trust", json_object_get(v->component->json, "trust"));
     committee_print_view(in, v, ordering,
                          owners_missing_lines(&lines, v->component, &c->reference));
     relies_on_all = committee_relies_on_all(ordering);

@@ -9,41 +9,27 @@
 #include <stdio.h>
 #include <string.h>
 
-/* As files state it, which a raise of the quorum does not change. */
-static struct mk_trust owners_stated_trust(const json_t *component)
+struct mk_tolerance owners_tolerance(const struct mk_component_status *component)
 {
-    const json_t *stated = json_object_get(component, "trust");
-    struct mk_trust t = {MK_TRUST_TWO_THIRDS, (uint64_t)number_of(stated, "since")};
+    const struct mk_reported_trust *t = &component->trust;
 
-    while (t.rule != MK_TRUST_ALL && strcmp(text_at(stated, "rule"), mk_trust_name(&t)) != 0)
-        t.rule--;
-    return t;
+    return mk_tolerance_of(t->in_force.rule,
+                           mk_min(t->is_stated ? t->members : component->roster.n, MK_ROSTER_MAX));
 }
 
-struct mk_trust owners_trust(const json_t *component)
+struct mk_tolerance owners_shown_tolerance(const json_t *shown)
 {
-    struct mk_trust t = owners_stated_trust(component);
+    const struct mk_reported_trust t = mk_reported_trust_of(json_object_get(shown, "trust"));
 
-    if (number_of(json_object_get(component, "trust"), "raised") > 0)
-        t.rule = MK_TRUST_TWO_THIRDS;
-    return t;
+    return mk_tolerance_of(t.in_force.rule, mk_min(t.members, MK_ROSTER_MAX));
 }
 
-struct mk_tolerance owners_tolerance(const json_t *component)
+void owners_print_trust(const char *indent, const json_t *shown)
 {
-    const json_t *t = json_object_get(component, "trust");
-    const size_t members = t != NULL ? (size_t)number_of(t, "members")
-                                     : json_array_size(json_object_get(component, "roster"));
-
-    return mk_tolerance_of(owners_trust(component).rule, mk_min(members, MK_ROSTER_MAX));
-}
-
-void owners_print_trust(const char *indent, const json_t *component)
-{
-    const struct mk_tolerance t = owners_tolerance(component);
+    const struct mk_tolerance t = owners_shown_tolerance(shown);
     struct mk_buf text = {0};
 
-    if (json_object_get(component, "trust") == NULL)
+    if (json_object_get(shown, "trust") == NULL)
         return;
     mk_tolerance_describe(&text, MK_TOLERANCE_BRIEF, &t, NULL);
     printf("%strust: %s; %s\n", indent,
@@ -71,23 +57,19 @@ bool owners_offer_raise(const struct mk_tolerance *next)
     return coa_prompt_offer_raise(next);
 }
 
-const char *owners_raise_blocker(const json_t *component)
+const struct mk_peer *owners_raise_blocker(const struct mk_component_status *component)
 {
-    const json_t *members = json_object_get(component, "members");
-
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *m = json_array_get(members, i);
-
-        if (flag_at(m, "linked") && number_of(m, "protocol") < MK_PROTOCOL_RAISE)
-            return text_at(m, "peer");
+    for (size_t i = 0; i < component->n_links; i++) {
+        if (component->links[i].is_linked && component->links[i].protocol < MK_PROTOCOL_RAISE)
+            return &component->links[i].peer;
     }
     return NULL;
 }
 
-const char *owners_missing_lines(struct mk_buf *out, const json_t *component,
+const char *owners_missing_lines(struct mk_buf *out, const struct mk_component_status *component,
                                  const struct mk_reference *r)
 {
-    const struct mk_trust t = owners_stated_trust(component);
+    const struct mk_trust t = component->trust.in_files;
 
     if (t.rule != r->trust.rule || t.since != r->trust.since)
         mk_trust_put_toml(out, &t);
@@ -98,27 +80,22 @@ const char *owners_missing_lines(struct mk_buf *out, const json_t *component,
 /* The next roster names this one's id. If the peers did not have to give that id, a member could
  * report the true id with peers of its choice, and have the owners sign them in. */
 int owners_roster(struct mk_roster *ret, struct mk_id *ret_id, struct mk_peer peers[MK_ROSTER_MAX],
-                  const json_t *component, const struct mk_reference *r, struct mk_str address)
+                  const struct mk_component_status *component, const struct mk_reference *r,
+                  struct mk_str address)
 {
-    const json_t *x;
+    bool sound = !component->has_malformed_roster;
     struct mk_id id;
-    size_t i;
-    bool sound = true;
 
-    *ret = (struct mk_roster){r->deployment, (uint64_t)number_of(component, "epoch"),
-                              .peers = {peers, 0}};
-    if (mk_id_unhex(ret_id, mk_str_of(text_at(component, "roster_id"))) != 0)
+    *ret = (struct mk_roster){r->deployment, component->epoch, .peers = {peers, 0}};
+    if (!component->roster_id.some)
         return complain(STATUS_CHECK, "the member at %.*s does not report its roster; upgrade it",
                         (int)address.n, address.p);
-    json_array_foreach(json_object_get(component, "roster"), i, x)
-    {
-        sound = sound && i < MK_ROSTER_MAX && json_is_string(x) &&
-                mk_peer_unhex(&peers[ret->peers.n++], mk_str_of(json_string_value(x))) == 0;
-    }
-    if (sound && (r->trust.rule != MK_TRUST_ALL || json_object_get(component, "trust") != NULL)) {
-        sound =
-            mk_id_unhex(&ret->previous, mk_str_of(text_at(component, "previous_roster_id"))) == 0 &&
-            mk_validate(&mk_roster_type, ret, NULL) == 0;
+    *ret_id = component->roster_id.v;
+    for (; ret->peers.n < component->roster.n; ret->peers.n++)
+        peers[ret->peers.n] = component->roster.v[ret->peers.n];
+    if (sound && (r->trust.rule != MK_TRUST_ALL || component->trust.is_stated)) {
+        ret->previous = component->previous_roster_id.v;
+        sound = component->previous_roster_id.some && mk_validate(&mk_roster_type, ret, NULL) == 0;
         id = sound ? mk_roster_id(ret) : MK_ZERO_ID;
         sound = sound && mk_id_eq(&id, ret_id);
     }
@@ -128,26 +105,26 @@ int owners_roster(struct mk_roster *ret, struct mk_id *ret_id, struct mk_peer pe
     return 0;
 }
 
-int owners_can_take(const json_t *component, enum mk_trust_rule rule)
+int owners_can_take(const struct mk_component_status *component, enum mk_trust_rule rule)
 {
-    const struct mk_trust has = owners_stated_trust(component);
-    const char *older = owners_raise_blocker(component);
+    const struct mk_trust has = component->trust.in_files;
+    const struct mk_peer *older = owners_raise_blocker(component);
 
     if (has.rule == MK_TRUST_MAJORITY && rule == MK_TRUST_TWO_THIRDS && older != NULL)
         return complain(STATUS_CHECK,
                         "member %.16s runs release 0.5.0 or earlier, which cannot raise the "
                         "quorum; its owner must upgrade it first",
-                        older);
+                        MK_HEX(older));
     if (has.rule > rule)
         return complain(STATUS_CHECK,
                         "it has taken the trust with the quorum \"%s\" in epoch %llu, and that is "
                         "final",
                         mk_trust_name(&has), (unsigned long long)has.since);
-    if (number_of(component, "protocol") < MK_PROTOCOL_TRUST)
+    if (component->protocol < MK_PROTOCOL_TRUST)
         return complain(STATUS_CHECK,
                         "the committee works at protocol %lld, and a trust needs %u; upgrade and "
                         "start every member first",
-                        number_of(component, "protocol"), MK_PROTOCOL_TRUST);
+                        (long long)component->protocol, MK_PROTOCOL_TRUST);
     return 0;
 }
 

@@ -7,27 +7,28 @@
 
 #include <internal/tolerance.h>
 
-/** The trust that is in force, by a component's status. */
-struct mk_trust owners_trust(const json_t *component);
 /** What its present roster tolerates. */
-struct mk_tolerance owners_tolerance(const json_t *component);
+struct mk_tolerance owners_tolerance(const struct mk_component_status *component);
+/** The same for an output that has copied a component's `trust`. */
+struct mk_tolerance owners_shown_tolerance(const json_t *shown);
 /** Warns of each thing that `next` tolerates less than `now`. */
 void owners_warn(const struct mk_tolerance *now, const struct mk_tolerance *next);
 /** Asks a person whether two thirds of `next` are to sign. False without a terminal. */
 bool owners_offer_raise(const struct mk_tolerance *next);
-/** The peer id of a linked member whose release cannot raise the quorum, or NULL; lent. */
-const char *owners_raise_blocker(const json_t *component);
+/** A linked member whose release cannot raise the quorum, or NULL; lent. */
+const struct mk_peer *owners_raise_blocker(const struct mk_component_status *component);
 /** A line on how many members it takes to forge and to fork; none if the status does not say. */
-void owners_print_trust(const char *indent, const json_t *component);
+void owners_print_trust(const char *indent, const json_t *shown);
 /** The lines that the files need, if the members have a trust that this reference lacks. Lent from
  * out; empty if none. */
-const char *owners_missing_lines(struct mk_buf *out, const json_t *component,
+const char *owners_missing_lines(struct mk_buf *out, const struct mk_component_status *component,
                                  const struct mk_reference *r);
 /** The present roster and its id, as the member at that address reports them. A status. */
 int owners_roster(struct mk_roster *ret, struct mk_id *ret_id, struct mk_peer peers[MK_ROSTER_MAX],
-                  const json_t *component, const struct mk_reference *r, struct mk_str address);
+                  const struct mk_component_status *component, const struct mk_reference *r,
+                  struct mk_str address);
 /** Can the committee take the rule now, or raise its quorum to it? A status. */
-int owners_can_take(const json_t *component, enum mk_trust_rule rule);
+int owners_can_take(const struct mk_component_status *component, enum mk_trust_rule rule);
 
 /** Collects what a change does to several committees, so that equal ones are described once. All
  * zero is empty. */

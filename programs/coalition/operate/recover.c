@@ -2,8 +2,6 @@
  * (src/group/recovery/loss.c). */
 #include "recover.h"
 
-#include <internal/code_status.h>
-
 #include <stdio.h>
 
 #define RECOVER_AGAIN_MS 100u
@@ -16,30 +14,29 @@
     "started again without its folder `readers`"
 
 /* Raft's order of logs. */
-static bool recover_newer(const json_t *a, const json_t *b)
+static bool recover_newer(const struct mk_component_status *a, const struct mk_component_status *b)
 {
-    if (number_of(a, "last_term") != number_of(b, "last_term"))
-        return number_of(a, "last_term") > number_of(b, "last_term");
-    return number_of(a, "last") > number_of(b, "last");
+    if (a->last_term != b->last_term)
+        return a->last_term > b->last_term;
+    return a->last > b->last;
 }
 
 static bool recover_survived(const struct recovering *r, const struct health_member *m)
 {
-    return flag_at(m->component, "has_log") && !(r->by_owners && flag_at(m->component, "silent"));
+    return m->said->has_log && !(r->by_owners && m->said->is_silent);
 }
 
 /* Under a trust, those that lost their data come back by themselves only while a quorum has not. */
 static bool recover_is_needed(const struct recovering *r)
 {
     const struct health *h = r->health;
-    long long survivors = 0;
+    uint64_t survivors = 0;
 
     if (!r->by_owners)
         return !h->verdict.majority && h->verdict.with_log <= h->n / 2;
     for (unsigned i = 0; i < h->n; i++)
         survivors += recover_survived(r, &h->members[i]);
-    return survivors <= h->n / 2 ||
-           survivors < number_of(json_object_get(h->best->component, "trust"), "quorum");
+    return survivors <= h->n / 2 || survivors < h->best->said->trust.quorum;
 }
 
 bool recover_is_premature(const struct health *h)
@@ -65,24 +62,22 @@ static int recover_choose(const struct recovering *r, const struct health_member
     if (!recover_is_needed(r))
         return complain(STATUS_CHECK, "a majority has its logs: the committee needs no recovery");
     for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
-        const json_t *has_log = json_object_get(m->component, "has_log");
-
         if (m->component == NULL)
             return complain(STATUS_TIMEOUT,
                             "%.16s does not answer, and may still have its log: start every member "
                             "with its own key, on an empty directory where the data is lost. If "
                             "a key is lost too, see `coalition fork --help`",
                             m->address.p);
-        if (mk_code_stops_member(m->node, m->component))
+        if (mk_peer_code_problem(m->status, &m->said->deployment) != NULL)
             return complain(STATUS_CHECK,
                             "%.16s has stopped for consent or code, and may still have its log: "
                             "`coalition status` says what it needs",
                             m->address.p);
-        if (has_log == NULL)
+        if (!m->said->has_log && !m->said->lacks_log)
             return complain(STATUS_CHECK, "%.16s runs a build without recovery: upgrade it first",
                             m->address.p);
         if (recover_survived(r, m) &&
-            (best == NULL || (!any && recover_newer(m->component, best->component))))
+            (best == NULL || (!any && recover_newer(m->said, best->said))))
             best = m;
     }
     if (best == NULL)
@@ -95,8 +90,7 @@ static int recover_choose(const struct recovering *r, const struct health_member
 static json_t *recover_plan(const struct health_member *survivor)
 {
     return json_pack("{s:s%, s:I, s:s}", "survivor", survivor->address.p, (size_t)64, "last",
-                     (json_int_t)number_of(survivor->component, "last"), "may_be_lost",
-                     RECOVER_LOSS);
+                     (json_int_t)survivor->said->last, "may_be_lost", RECOVER_LOSS);
 }
 
 static void recover_print(const json_t *plan)
@@ -116,7 +110,8 @@ static int recover_describe(struct mk_recovery *ret, uint64_t raft_ids[MK_ROSTER
     *ret = (struct mk_recovery){
         r->reference->deployment, h->verdict.members[survivor - h->members].peer, {raft_ids, h->n}};
     for (unsigned i = 0; i < h->n; i++) {
-        if (parse_u64(&raft_ids[i], text_at(h->members[i].component, "raft_id"), UINT64_MAX) != 0)
+        raft_ids[i] = h->members[i].said->disk_id;
+        if (!h->members[i].said->has_disk_id)
             return complain(STATUS_CHECK, "%.16s does not name its disk: upgrade it first",
                             h->members[i].address.p);
     }

@@ -126,29 +126,24 @@ static int removal_find_leaving(struct asking *a, unsigned k)
 /* The owner's member says which quorum and ordering are in force. */
 static void removal_describe_effects(struct asking *a)
 {
-    struct mk_buf text = {0};
-    json_t *node = mk_node_ask_status(a->r->agent->net, a->address, ANSWER_MS, &text, NULL) == 0
-                       ? json_loadb((const char *)text.p, text.n, 0, NULL)
-                       : NULL;
-    const json_t *all = json_object_get(node, "components");
+    struct mk_peer_status *node;
+    const struct mk_component_status *c;
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const json_t *c = json_array_get(all, i);
-        const enum mk_trust_rule rule = owners_trust(c).rule;
+    (void)mk_peer_status_ask(a->r->agent->net, &node, a->address, ANSWER_MS, NULL);
+    c = mk_peer_component(node, &a->request.deployment);
+    if (c != NULL) {
+        const enum mk_trust_rule rule = c->trust.in_force.rule;
         const struct mk_tolerance now = mk_tolerance_of(rule, a->progress.roster.peers.n);
         const struct mk_tolerance next = mk_tolerance_of(rule, a->progress.next.n);
 
-        if (strcmp(text_at(c, "deployment"), MK_HEX(&a->request.deployment)) != 0)
-            continue;
         owners_warn(&now, &next);
-        a->is_simplex = strcmp(text_at(c, "ordering"), "simplex") == 0;
+        a->is_simplex = c->is_simplex;
     }
     if (a->is_simplex)
         complain(STATUS_DONE,
                  "note: on Simplex, --force only collects signatures for an ordinary change: no "
                  "member pauses while the owners confirm, and no entry is dropped");
-    json_decref(node);
-    mk_buf_done(&text);
+    mk_peer_status_free(node);
 }
 
 static void removal_print_order(struct asking *a)

@@ -7,6 +7,7 @@
 
 #include "rotation/release.h"
 
+#include <internal/peer_status.h>
 #include <mosaik/node.h>
 #include <mosaik/roster.h>
 
@@ -45,32 +46,28 @@ static void survey_ask(struct mk_network *net, const struct backup_node *n, uint
 
 /* A member that failed or is catching up has no vote, but may have newer entries than the backup.
  */
-static bool survey_is_blank(const json_t *component)
+static bool survey_is_blank(const struct mk_component_status *c)
 {
-    return json_is_false(json_object_get(component, "has_log")) &&
-           number_of(component, "last") == 0 && strcmp(text_at(component, "state"), "failed") != 0;
+    return c->lacks_log && c->last == 0 && c->state != MK_REPORTED_FAILED;
 }
 
 /** node: its status, or NULL. named: our node file names the deployment. */
-static enum finding survey_member(const json_t *node, const struct mk_roster *ours, bool named,
-                                  const char **ret_why)
+static enum finding survey_judge_node(const struct mk_peer_status *node,
+                                      const struct mk_roster *ours, bool named,
+                                      const char **ret_why)
 {
-    char deployment[MK_ID_HEX];
     bool all_blank = node != NULL;
     bool carried = false;
-    json_t *c;
-    size_t i;
+    const struct mk_component_status *c;
 
-    mk_id_hex(&ours->deployment, deployment);
-    json_array_foreach(json_object_get(node, "components"), i, c)
-    {
+    for (size_t i = 0; (c = mk_peer_component_at(node, i)) != NULL; i++) {
         all_blank &= survey_is_blank(c);
-        carried |= rotation_is_carried_from(c, &ours->deployment);
-        if (strcmp(text_at(c, "deployment"), deployment) != 0)
+        carried |= mk_component_is_carried_from(c, &ours->deployment);
+        if (!mk_id_eq(&c->deployment, &ours->deployment))
             continue;
-        if (flag_at(c, "has_log"))
+        if (c->has_log)
             return FOUND_LOG;
-        if (survey_is_blank(c) && (uint64_t)number_of(c, "epoch") <= ours->epoch)
+        if (survey_is_blank(c) && c->epoch <= ours->epoch)
             return FOUND_BLANK;
         *ret_why = "has entries or a newer roster; see its `coalition status`";
         return FOUND_UNKNOWN;
@@ -84,6 +81,16 @@ static enum finding survey_member(const json_t *node, const struct mk_roster *ou
                             : "does not answer, and may still have its log: restore and start all "
                               "other members first, and put a new address into `peers`";
     return FOUND_UNKNOWN;
+}
+
+static enum finding survey_member(const json_t *node, const struct mk_roster *ours, bool named,
+                                  const char **ret_why)
+{
+    struct mk_peer_status *status = mk_peer_status_of(node);
+    const enum finding found = survey_judge_node(status, ours, named, ret_why);
+
+    mk_peer_status_free(status);
+    return found;
 }
 
 /* Any node counts, because it may have joined the committee after the backup. */

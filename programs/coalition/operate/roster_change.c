@@ -47,36 +47,24 @@ int roster_change_apply(const struct roster_change *x, struct mk_peers *ret,
     return 0;
 }
 
-/* What the status says of that peer; NULL: nothing. */
-static const json_t *change_member(const json_t *component, const struct mk_peer *peer)
-{
-    const json_t *m;
-    size_t i;
-
-    json_array_foreach(json_object_get(component, "members"), i, m)
-    {
-        if (strcmp(text_at(m, "peer"), MK_HEX(peer)) == 0)
-            return m;
-    }
-    return NULL;
-}
-
 /* A linked member that cannot admit an unlisted peer; NULL: none. */
-static const json_t *change_older_member(const json_t *component, const struct mk_roster *present)
+static const struct mk_reported_link *
+change_older_member(const struct mk_component_status *component, const struct mk_roster *present)
 {
     for (size_t i = 0; i < present->peers.n; i++) {
-        const json_t *m = change_member(component, &present->peers.v[i]);
+        const struct mk_reported_link *m = mk_component_link(component, &present->peers.v[i]);
 
-        if (flag_at(m, "linked") && number_of(m, "protocol") < MK_PROTOCOL_UNLISTED)
+        if (m != NULL && m->is_linked && m->protocol < MK_PROTOCOL_UNLISTED)
             return m;
     }
     return NULL;
 }
 
 int roster_change_check_unlisted(const struct roster_change *x, const struct component *c,
-                                 const json_t *component, const struct mk_roster *present)
+                                 const struct mk_component_status *component,
+                                 const struct mk_roster *present)
 {
-    const json_t *older = change_older_member(component, present);
+    const struct mk_reported_link *older = change_older_member(component, present);
 
     for (size_t i = 0; older != NULL && i < x->add.n; i++)
         if (agent_excludes(c, &x->add.v[i]) &&
@@ -84,23 +72,25 @@ int roster_change_check_unlisted(const struct roster_change *x, const struct com
             return complain(STATUS_CHECK,
                             "the ACL does not list %.16s, so the committee needs protocol %u to "
                             "add it; member %.16s runs an older release: upgrade it first",
-                            MK_HEX(&x->add.v[i]), MK_PROTOCOL_UNLISTED, text_at(older, "peer"));
+                            MK_HEX(&x->add.v[i]), MK_PROTOCOL_UNLISTED, MK_HEX(&older->peer));
     return 0;
 }
 
 /* How many more of its members may fail; negative if too many are away already. */
-static int change_margin(const json_t *component, size_t quorum, const struct mk_roster *r,
-                         const struct mk_peers *add)
+static int change_margin(const struct mk_component_status *component, size_t quorum,
+                         const struct mk_roster *r, const struct mk_peers *add)
 {
     int margin = -(int)quorum;
 
-    for (size_t i = 0; i < r->peers.n; i++)
-        margin += mk_peer_among(&r->peers.v[i], add->v, add->n) ||
-                  flag_at(change_member(component, &r->peers.v[i]), "linked");
+    for (size_t i = 0; i < r->peers.n; i++) {
+        const struct mk_reported_link *m = mk_component_link(component, &r->peers.v[i]);
+
+        margin += mk_peer_among(&r->peers.v[i], add->v, add->n) || (m != NULL && m->is_linked);
+    }
     return margin;
 }
 
-void roster_change_warn(const struct roster_change *x, const json_t *component,
+void roster_change_warn(const struct roster_change *x, const struct mk_component_status *component,
                         const struct mk_roster *next)
 {
     const struct mk_tolerance now = owners_tolerance(component);
@@ -116,7 +106,8 @@ void roster_change_warn(const struct roster_change *x, const json_t *component,
                  margin, then.spare);
 }
 
-bool roster_change_offer_raise(const json_t *component, const struct mk_roster *next)
+bool roster_change_offer_raise(const struct mk_component_status *component,
+                               const struct mk_roster *next)
 {
     const struct mk_tolerance now = owners_tolerance(component);
     const struct mk_tolerance then = mk_tolerance_of(now.rule, next->peers.n);
@@ -125,18 +116,19 @@ bool roster_change_offer_raise(const json_t *component, const struct mk_roster *
            owners_offer_raise(&then);
 }
 
-struct mk_fault roster_change_advice(const json_t *component, const struct mk_roster *next)
+struct mk_fault roster_change_advice(const struct mk_component_status *component,
+                                     const struct mk_roster *next)
 {
     struct mk_fault advice = {{0}}, waits = {{0}};
 
-    if (component == NULL || (uint64_t)number_of(component, "epoch") >= next->epoch)
+    if (component == NULL || component->epoch >= next->epoch)
         return advice;
     for (size_t i = 0; i < next->peers.n; i++) {
-        const json_t *m = change_member(component, &next->peers.v[i]);
+        const struct mk_reported_link *m = mk_component_link(component, &next->peers.v[i]);
 
-        if (m != NULL && strcmp(text_at(m, "place"), "voter") != 0)
-            mk_fault(&waits, 0, ", and %.16s has not caught up%s%s", text_at(m, "peer"),
-                     text_at(m, "detail")[0] != '\0' ? ": " : "", text_at(m, "detail"));
+        if (m != NULL && !m->is_voter)
+            mk_fault(&waits, 0, ", and %.16s has not caught up%s%s", MK_HEX(&m->peer),
+                     m->detail.text[0] != '\0' ? ": " : "", m->detail.text);
     }
     mk_fault_from(&advice, 0, &waits,
                   ", end it with --cancel, or ask for another; the roster is unchanged so far%s",
@@ -144,26 +136,19 @@ struct mk_fault roster_change_advice(const json_t *component, const struct mk_ro
     return advice;
 }
 
-int roster_change_verify(const json_t *component, const struct mk_roster *next,
+int roster_change_verify(const struct mk_component_status *component, const struct mk_roster *next,
                          enum mk_trust_rule takes)
 {
-    const json_t *roster = json_object_get(component, "roster");
-    bool same = json_array_size(roster) == next->peers.n && owners_trust(component).rule >= takes;
-
-    for (size_t i = 0; same && i < next->peers.n; i++) {
-        const char *hex = json_string_value(json_array_get(roster, i));
-
-        same = hex != NULL && strcmp(hex, MK_HEX(&next->peers.v[i])) == 0;
-    }
-    if (same)
+    if (!component->has_malformed_roster && mk_peers_are_same(component->roster, next->peers) &&
+        component->trust.in_force.rule >= takes)
         return 0;
     return complain(STATUS_CHECK,
                     "another change has replaced this one; `coalition committee` shows the roster");
 }
 
 /* A member cannot tell an unauthorised change of the trust from a change of nothing. */
-int roster_change_refused(int rv, const struct mk_fault *why, const json_t *component,
-                          enum mk_trust_rule takes)
+int roster_change_refused(int rv, const struct mk_fault *why,
+                          const struct mk_component_status *component, enum mk_trust_rule takes)
 {
     const struct mk_tolerance t = owners_tolerance(component);
 

@@ -5,6 +5,8 @@
 
 #include "owners.h"
 
+#include <internal/peer_status.h>
+
 struct component;
 
 struct roster_change {
@@ -19,20 +21,23 @@ int roster_change_apply(const struct roster_change *x, struct mk_peers *ret,
 /** A leader of an older release would accept a peer that the ACL does not list, and then wait for
  * it in vain. */
 int roster_change_check_unlisted(const struct roster_change *x, const struct component *c,
-                                 const json_t *component, const struct mk_roster *present);
+                                 const struct mk_component_status *component,
+                                 const struct mk_roster *present);
 /** Warns if the next roster tolerates fewer failed or Byzantine members than the present one. */
-void roster_change_warn(const struct roster_change *x, const json_t *component,
+void roster_change_warn(const struct roster_change *x, const struct mk_component_status *component,
                         const struct mk_roster *next);
 /** If a quorum of two thirds would undo that loss, offers it on a terminal. True: it is wanted. */
-bool roster_change_offer_raise(const json_t *component, const struct mk_roster *next);
+bool roster_change_offer_raise(const struct mk_component_status *component,
+                               const struct mk_roster *next);
 /** A clause on what to do about a change that has not begun yet; empty if it has. */
-struct mk_fault roster_change_advice(const json_t *component, const struct mk_roster *next);
+struct mk_fault roster_change_advice(const struct mk_component_status *component,
+                                     const struct mk_roster *next);
 /** The epoch has begun: is its roster the one that was asked for? */
-int roster_change_verify(const json_t *component, const struct mk_roster *next,
+int roster_change_verify(const struct mk_component_status *component, const struct mk_roster *next,
                          enum mk_trust_rule takes);
 /** Reports a member's refusal of a change that is to take that rule. */
-int roster_change_refused(int rv, const struct mk_fault *why, const json_t *component,
-                          enum mk_trust_rule takes);
+int roster_change_refused(int rv, const struct mk_fault *why,
+                          const struct mk_component_status *component, enum mk_trust_rule takes);
 /** Reports the leader's answer to --cancel. */
 int roster_change_cancelled(int rv, const struct mk_fault *why);
 

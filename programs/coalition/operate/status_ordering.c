@@ -269,7 +269,7 @@ static void ordering_print_turns(const char *indent, const json_t *o)
     printf("%sordering: %s", indent,
            strcmp(text_at(o, "ordering"), "simplex") == 0 ? "Simplex" : "Raft");
     if (number_of(o, "view") > 0) {
-        printf("; it takes %zu to stop it; view %lld, led by ", owners_tolerance(o).to_stop,
+        printf("; it takes %zu to stop it; view %lld, led by ", owners_shown_tolerance(o).to_stop,
                number_of(o, "view"));
         ordering_print_host(turns, shown_at(o, "view_leader"));
     }

@@ -172,16 +172,8 @@ static bool up_is_retired(struct up *u, const struct part *p, struct mk_bond *bo
 
 static bool up_has_newest_rules(const struct health_member *m)
 {
-    const json_t *revisions = json_object_get(m->component, "revisions");
-    bool newest = number_of(m->component, "protocol") >= number_of(m->node, "newest_protocol");
-
-    for (size_t i = 0; i < json_array_size(revisions); i++) {
-        const json_t *r = json_array_get(revisions, i);
-
-        newest &= number_of(r, "in_force") >= number_of(r, "known") ||
-                  json_object_get(r, "failed") != NULL;
-    }
-    return newest;
+    return m->status == NULL ||
+           (m->said->protocol >= m->status->newest_protocol && !m->said->awaits_revision);
 }
 
 static bool up_has_lost_member(const struct up *u)
@@ -208,7 +200,7 @@ static void up_wait_newest_rules(struct up *u, struct agent *a, const struct mk_
         mk_survey_ask(survey, SLICE_MS);
         health_read(&h, survey, 0, r, /* any_deployment= */ true);
         newest = h.best != NULL && up_has_newest_rules(h.best) &&
-                 (!needs_time || number_of(h.best->component, "time_ms") > 0);
+                 (!needs_time || h.best->said->time_ms > 0);
         health_done(&h);
         up_tend(u);
         if (newest || stopping || up_has_lost_member(u) || left_until(deadline) <= 1)
@@ -236,8 +228,7 @@ static void up_wait_restored(struct up *u, struct agent *a, const struct mk_refe
 
         mk_survey_ask(survey, SLICE_MS);
         health_read(&h, survey, 0, r, /* any_deployment= */ true);
-        listens =
-            h.best == NULL || strstr(text_at(h.best->component, "why"), MK_PHRASE_LISTENS) != NULL;
+        listens = h.best == NULL || h.best->said->why.cause == MK_WHY_RESTORED;
         health_done(&h);
         if (listens)
             agent_pause(a, SLICE_MS);
@@ -261,7 +252,7 @@ static int up_wait_replayed(struct up *u, struct agent *a, const struct mk_refer
         mk_survey_ask(survey, SLICE_MS);
         health_read(&h, survey, 0, r, /* any_deployment= */ true);
         replayed = h.best != NULL && h.verdict.members[h.verdict.best].leads &&
-                   number_of(h.best->component, "applied") == number_of(h.best->component, "last");
+                   h.best->said->applied == h.best->said->last;
         health_done(&h);
         agent_pause(a, ASK_AGAIN_MS);
         up_tend(u);

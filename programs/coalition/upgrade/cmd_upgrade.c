@@ -318,7 +318,7 @@ static void propose_tell(struct proposing *p)
 static bool propose_is_delivered(const struct proposing *p)
 {
     return p->target.owner != NULL ||
-           (p->view.note.n > 0 && !mk_str_starts(p->view.note, UPGRADE_NOTE_LACKS));
+           (p->view.note.n > 0 && p->view.state != MK_PROPOSAL_LACKS_MODULE);
 }
 
 static bool propose_goes_on(const struct proposing *p)
@@ -384,7 +384,7 @@ static int propose_report(struct proposing *p)
     struct mk_arena *a = &p->target.arena;
     const char *note = mk_arena_str(a, p->view.note).p;
 
-    if (p->view.ended && mk_str_starts(p->view.note, MK_PROPOSAL_NOT_DONE))
+    if (mk_proposal_has_failed(p->view.state))
         return complain(STATUS_CHECK, "the proposal has ended, %s", note);
     if (!p->view.ended && !propose_is_delivered(p))
         return complain(STATUS_TIMEOUT, "no member has the module yet; repeat the command");

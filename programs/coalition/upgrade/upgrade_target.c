@@ -191,21 +191,14 @@ static size_t aim_addresses(struct upgrade_target *t, const struct mk_str **ret)
 
 static bool aim_runs_it(struct upgrade_target *t, struct mk_str address)
 {
-    struct mk_buf text = {0};
-    json_t *status = mk_node_ask_status(t->agent.net, address, AIM_ASK_MS, &text, NULL) == 0
-                         ? json_loadb((const char *)text.p, text.n, 0, NULL)
-                         : NULL;
-    const json_t *all = json_object_get(status, "components");
-    bool runs = false;
+    struct mk_peer_status *status;
+    const struct mk_component_status *c;
+    bool runs;
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        const json_t *c = json_array_get(all, i);
-
-        runs |= strcmp(text_at(c, "deployment"), MK_HEX(&t->deployment)) == 0 &&
-                health_own_problem(c) == NULL;
-    }
-    json_decref(status);
-    mk_buf_done(&text);
+    (void)mk_peer_status_ask(t->agent.net, &status, address, AIM_ASK_MS, NULL);
+    c = mk_peer_component(status, &t->deployment);
+    runs = c != NULL && health_own_problem(c) == NULL;
+    mk_peer_status_free(status);
     return runs;
 }
 

@@ -10,7 +10,7 @@
 
 #include "wasm/rollback.h"
 
-#include <internal/code_status.h>
+#include <internal/peer_status.h>
 #include <internal/os.h>
 #include <mosaik/text.h>
 
@@ -119,59 +119,35 @@ static void withdraw_find(struct withdrawing *w, const struct present_component 
 /* --- what the node says ----------------------------------------------------------------------- */
 
 /* Given; NULL: it does not answer. */
-static json_t *withdraw_ask_status(const struct withdrawing *w)
+static struct mk_peer_status *withdraw_ask_status(const struct withdrawing *w)
 {
     const struct mk_proposals_client *c = &w->owner->client;
-    struct mk_buf text = {0};
-    json_t *status = mk_node_ask_status(c->network, c->address, c->timeout_ms, &text, NULL) == 0
-                         ? json_loadb((const char *)text.p, text.n, 0, NULL)
-                         : NULL;
+    struct mk_peer_status *status;
 
-    mk_buf_done(&text);
+    (void)mk_peer_status_ask(c->network, &status, c->address, c->timeout_ms, NULL);
     return status;
 }
 
-static bool withdraw_runs(const json_t *status, const struct withdraw_member *m)
+static bool withdraw_runs(const struct mk_peer_status *status, const struct withdraw_member *m)
 {
-    const json_t *entry = mk_code_entry_of(status, MK_HEX(&m->component->deployment));
+    const struct mk_reported_code *code = mk_peer_code(status, &m->component->deployment);
 
-    return entry != NULL && mk_code_problem_of(entry) == NULL;
+    return code != NULL && code->problem == NULL;
 }
 
-static size_t withdraw_count_others(const json_t *component, const struct mk_peer *self)
-{
-    const json_t *members = json_object_get(component, "members");
-    const json_t *roster = json_object_get(component, "roster");
-    size_t n = 0;
-
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        const json_t *m = json_array_get(members, i);
-
-        if (!json_is_true(json_object_get(m, "linked")) ||
-            strcmp(text_at(m, "peer"), MK_HEX(self)) == 0)
-            continue;
-        for (size_t k = 0; k < json_array_size(roster); k++)
-            n += json_equal(json_array_get(roster, k), json_object_get(m, "peer")) != 0;
-    }
-    return n;
-}
-
-static void withdraw_count(struct withdraw_member *io, const json_t *status,
+static void withdraw_count(struct withdraw_member *io, const struct mk_peer_status *status,
                            const struct mk_peer *self)
 {
-    const json_t *all = json_object_get(status, "components");
+    const struct mk_component_status *c = mk_peer_component(status, &io->component->deployment);
 
-    for (size_t i = 0; withdraw_runs(status, io) && i < json_array_size(all); i++) {
-        const json_t *c = json_array_get(all, i);
-        const json_t *quorum = json_object_get(json_object_get(c, "trust"), "quorum");
-
-        if (strcmp(text_at(c, "deployment"), MK_HEX(&io->component->deployment)) != 0)
-            continue;
-        io->is_known = true;
-        io->others = withdraw_count_others(c, self);
-        io->quorum = mk_max((size_t)json_integer_value(quorum),
-                            json_array_size(json_object_get(c, "roster")) / 2 + 1);
-    }
+    if (c == NULL || !withdraw_runs(status, io))
+        return;
+    io->is_known = true;
+    io->others = 0;
+    for (size_t i = 0; i < c->n_links; i++)
+        io->others += c->links[i].is_linked && !mk_peer_eq(&c->links[i].peer, self) &&
+                      mk_component_lists(c, &c->links[i].peer);
+    io->quorum = mk_max(c->trust.quorum, c->roster.n / 2 + 1);
 }
 
 /* The open proposal to replace the module that the owner has agreed to; NULL: there is none. */
@@ -207,12 +183,12 @@ static int withdraw_await(struct withdrawing *w, uint32_t timeout_ms)
     if (next != NULL && next->missing == 0)
         return 0;
     do {
-        json_t *status = withdraw_ask_status(w);
+        struct mk_peer_status *status = withdraw_ask_status(w);
         bool runs = status == NULL;
 
         for (size_t i = 0; i < w->n; i++)
             runs |= withdraw_runs(status, &w->v[i]);
-        json_decref(status);
+        mk_peer_status_free(status);
         if (!runs) {
             (void)fputs("Your node has stopped the module. Its other components continue.\n",
                         w->out);
@@ -277,7 +253,7 @@ static int withdraw_store(const struct withdrawing *w)
 
 static int withdraw_refuse(struct withdrawing *w, uint32_t timeout_ms)
 {
-    json_t *node = withdraw_ask_status(w);
+    struct mk_peer_status *node = withdraw_ask_status(w);
     const bool answers = node != NULL;
     int status;
 
@@ -285,7 +261,7 @@ static int withdraw_refuse(struct withdrawing *w, uint32_t timeout_ms)
         withdraw_count(&w->v[i], node, w->owner->site.self);
         withdraw_print_cost(w, &w->v[i]);
     }
-    json_decref(node);
+    mk_peer_status_free(node);
     status = withdraw_store(w);
     if (status != 0)
         return status;

@@ -141,13 +141,6 @@ const json_t *mk_code_entry_of(const json_t *node, const char *deployment)
     return NULL;
 }
 
-bool mk_code_stops_member(const json_t *node, const json_t *component)
-{
-    const char *deployment = json_string_value(json_object_get(component, "deployment"));
-
-    return deployment != NULL && mk_code_problem_of(mk_code_entry_of(node, deployment)) != NULL;
-}
-
 const struct mk_code_problem *mk_code_problem_of(const json_t *entry)
 {
     for (size_t i = MK_CODE_RUNNING + 1; i < MK_COUNT(report_states); i++) {

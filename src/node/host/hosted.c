@@ -2,11 +2,13 @@
 #include <internal/hosted.h>
 
 #include "group/core/core.h"
+#include "group/core/handover.h"
 #include "group/files/parts.h"
 #include "group/transport/replica.h"
 #include "group/files/files.h"
 #include "group/member/replaying.h"
 #include "group/parts/parts.h"
+#include "group/roster/carry.h"
 #include "group/roster/standby.h"
 #include "group/upkeep/headroom.h"
 #include "node/node.h"
@@ -17,22 +19,58 @@
 bool mk_hosted_state(struct mk_node *n, struct mk_hosted *ret, const struct mk_id *deployment)
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_group_status st;
 
     if (h == NULL || !(mk_host_founded(h) || mk_standby_is_current(h->group)))
         return false;
+    mk_group_glance(h->group, &st);
     *ret = (struct mk_hosted){h->machine,
                               mk_host_surfaces(h),
                               mk_group_roster(h->group),
                               *mk_group_trust(h->group),
                               mk_host_leads(h),
                               mk_group_is_replaying(h->group),
-                              mk_group_raised(h->group) != 0};
+                              mk_group_raised(h->group) != 0,
+                              st.has_leader,
+                              st.applied,
+                              mk_group_operator(h->group)};
     return true;
 }
 
 bool mk_hosted_runs(struct mk_node *n, const struct mk_id *deployment)
 {
     return mk_node_host_of(n, deployment) != NULL;
+}
+
+bool mk_hosted_is_retired(struct mk_node *n, const struct mk_id *deployment)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+    bool over = false;
+
+    return h != NULL && mk_group_marker(h->group, &over).n > 0 && over;
+}
+
+bool mk_hosted_can_carry(struct mk_node *n, const struct mk_id *deployment)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+    struct mk_carry_status s;
+
+    return h != NULL && mk_group_carry_status(h->group, &s) && s.ready;
+}
+
+bool mk_hosted_heir(struct mk_node *n, struct mk_id *ret, const struct mk_reference *old)
+{
+    mk_list_each_of (struct mk_host, h, &n->hosts, node) {
+        const struct mk_carry_steps steps = mk_group_ancestry(h->group);
+
+        for (size_t i = steps.n; mk_id_eq(&h->stable_id, &old->stable_id) && i-- > 0;) {
+            if (mk_id_eq(&steps.v[i].from, &old->deployment)) {
+                *ret = i + 1 < steps.n ? steps.v[i + 1].from : h->deployment;
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 struct mk_driver *mk_hosted_driver(struct mk_node *n, const struct mk_id *deployment)

@@ -1,14 +1,16 @@
 /* disk.c - the folder "proposals" of a node: a file HASH for each proposal, and HASH.CONTENT for
- * each content that it names.
+ * each content that it names. Once it has ended, HASH.state says how.
  *
- * Content is written before the proposal that names it, and removed after it. So a crash leaves at
- * most a file that belongs to nothing, which the next start removes. */
+ * Both are written before the proposal that needs them, and removed after it. So a crash leaves at
+ * most a file that belongs to nothing, which the next start removes. So does a release before
+ * 0.7.0 with HASH.state. */
 #include "node/proposals/parts.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #define DISK_FOLDER "proposals"
+#define DISK_STATE "state"
 #define DISK_RECORD_MAX (256u << 10)
 
 struct disk_path {
@@ -22,6 +24,14 @@ static struct disk_path disk_path_of(const struct mk_id *hash, const struct mk_i
 
     snprintf(path.text, sizeof path.text, DISK_FOLDER "/%s%s%s", MK_HEX(hash),
              content != NULL ? "." : "", content != NULL ? MK_HEX(content) : "");
+    return path;
+}
+
+static struct disk_path disk_state_path(const struct mk_id *hash)
+{
+    struct disk_path path;
+
+    snprintf(path.text, sizeof path.text, DISK_FOLDER "/%s." DISK_STATE, MK_HEX(hash));
     return path;
 }
 
@@ -43,6 +53,14 @@ int mk_proposal_disk_store(struct mk_env *e, const struct mk_id *hash,
 
     mk_arena_done(&a);
     return rv;
+}
+
+int mk_proposal_disk_store_state(struct mk_env *e, const struct mk_id *hash,
+                                 enum mk_proposal_state state)
+{
+    const uint8_t byte = (uint8_t)state;
+
+    return disk_write(e, disk_state_path(hash), MK_BYTES(&byte, 1));
 }
 
 int mk_proposal_disk_store_content(struct mk_env *e, const struct mk_id *hash,
@@ -98,8 +116,10 @@ void mk_proposal_disk_remove(struct mk_env *e, const struct mk_id *hash,
                              const struct mk_proposal_record *old,
                              const struct mk_proposal_record *next)
 {
-    if (next == NULL)
+    if (next == NULL) {
         mk_unlink(e, disk_path_of(hash, NULL).text);
+        mk_unlink(e, disk_state_path(hash).text);
+    }
     disk_remove_content(e, hash, &old->header.content, next);
     if (old->update.some)
         disk_remove_content(e, hash, &old->update.v.content, next);
@@ -113,8 +133,26 @@ static void disk_list_cb(void *arg, const char *name)
     mk_buf_put_u8(arg, 0);
 }
 
+static enum mk_proposal_state disk_load_state(struct mk_env *e, const struct mk_stored_proposal *s)
+{
+    const struct mk_id hash = mk_proposal_hash(&s->record.header);
+    enum mk_proposal_state state;
+    struct mk_buf b = {0};
+
+    if (s->outcome.n == 0)
+        return MK_PROPOSAL_OPEN;
+    if (mk_file_load(e, disk_state_path(&hash).text, DISK_RECORD_MAX, &b) == 0 && b.n == 1 &&
+        mk_proposal_has_ended(b.p[0]))
+        state = b.p[0];
+    else
+        state = mk_proposal_state_from_older(/* has_ended= */ true, s->outcome);
+    mk_buf_done(&b);
+    return state;
+}
+
 static void disk_load_one(struct mk_proposals *p, const char *path,
-                          void (*cb)(struct mk_proposals *p, const struct mk_stored_proposal *s))
+                          void (*cb)(struct mk_proposals *p, const struct mk_stored_proposal *s,
+                                     enum mk_proposal_state state))
 {
     struct mk_stored_proposal s;
     struct mk_arena a = {0};
@@ -126,7 +164,7 @@ static void disk_load_one(struct mk_proposals *p, const char *path,
     if (rv == 0)
         rv = mk_proposal_verify(&s.record, NULL);
     if (rv == 0)
-        cb(p, &s);
+        cb(p, &s, disk_load_state(p->node->env, &s));
     else
         mk_node_log(p->node, NULL, "proposal", /* warning= */ true,
                     "%s is ignored (%s); the other members will send it again", path,
@@ -142,13 +180,16 @@ static bool disk_is_used(struct mk_proposals *p, struct mk_str name)
 
     if (mk_id_unhex(&id, mk_str_cut(&name, '.')) == 0)
         e = mk_proposals_find(p, &id);
+    if (e != NULL && mk_str_is(name, DISK_STATE))
+        return mk_proposal_has_ended(e->state);
     return e != NULL && mk_id_unhex(&id, name) == 0 &&
            mk_proposal_find_content(&e->is.record, &id) != NULL;
 }
 
 /* The names are sorted, so a proposal comes before its content. */
 void mk_proposal_disk_load(struct mk_proposals *p,
-                           void (*cb)(struct mk_proposals *p, const struct mk_stored_proposal *s))
+                           void (*cb)(struct mk_proposals *p, const struct mk_stored_proposal *s,
+                                      enum mk_proposal_state state))
 {
     struct mk_buf paths = {0};
 

@@ -29,6 +29,7 @@ struct intake {
     const struct mk_peer *caller;
     struct mk_id hash;
     struct mk_stored_proposal next;
+    enum mk_proposal_state state; /* of `next` */
     bool changed;
     bool wants; /* the chunk at `want` */
     struct mk_proposal_place want;
@@ -117,11 +118,6 @@ static bool intake_is_self(const struct intake *x, const struct mk_peer *peer)
     return mk_peer_eq(peer, mk_network_peer(x->p->node->network));
 }
 
-static bool intake_is_done(const struct mk_stored_proposal *s)
-{
-    return s->outcome.n > 0 && !mk_str_starts(s->outcome, MK_PROPOSAL_NOT_DONE);
-}
-
 /* Has that insider room for r, beside its other proposals? */
 static bool intake_has_room(const struct intake *x, const struct mk_peer *sponsor,
                             const struct mk_proposal_record *r)
@@ -133,7 +129,7 @@ static bool intake_has_room(const struct intake *x, const struct mk_peer *sponso
         if (!e->is.sponsor.some || !mk_peer_eq(&e->is.sponsor.v, sponsor) ||
             mk_id_eq(&e->hash, &x->hash))
             continue;
-        n += !intake_is_done(&e->is) || ++done % INTAKE_DONE_PER_PLACE == 0;
+        n += e->state != MK_PROPOSAL_DONE || ++done % INTAKE_DONE_PER_PLACE == 0;
         bytes += intake_bytes_of(&e->is.record);
     }
     return n <= factor * MK_PROPOSAL_SPONSORED_MAX && bytes <= factor * MK_PROPOSAL_SPONSORED_BYTES;
@@ -253,8 +249,10 @@ static void intake_cancellation(struct intake *x)
     if (!mk_proposal_is_cancelled(&x->offer->record) || mk_proposal_is_cancelled(&x->next.record))
         return;
     x->next.record.update = x->offer->record.update;
-    if (x->next.outcome.n == 0)
-        x->next.outcome = MK_STR(MK_PROPOSAL_NOT_DONE "its proposer has cancelled it");
+    if (!mk_proposal_has_ended(x->state)) {
+        x->state = MK_PROPOSAL_CANCELLED;
+        x->next.outcome = MK_STR(MK_PROPOSAL_FAILURE "its proposer has cancelled it");
+    }
     x->changed = true;
 }
 
@@ -286,7 +284,7 @@ static int intake_store(struct intake *x, struct mk_fault *reterr)
     const bool changed = x->changed;
 
     x->changed = false;
-    return changed ? mk_proposals_put(x->p, &x->next, reterr) : 0;
+    return changed ? mk_proposals_put(x->p, &x->next, x->state, reterr) : 0;
 }
 
 /* A new proposal is kept only with its content. A known one takes decisions first, so that a
@@ -325,8 +323,10 @@ int mk_proposals_take(struct mk_proposals *p, struct mk_proposal_answer *ret,
     struct mk_proposal_entry *e = mk_proposals_find(p, &x.hash);
     int rv;
 
-    if (e != NULL)
+    if (e != NULL) {
         mk_datum_copy(&x.next, &mk_stored_proposal_type, &e->is, &x.arena);
+        x.state = e->state;
+    }
     rv = intake_run(&x, e != NULL, reterr);
     mk_arena_done(&x.arena);
     if (rv != 0)

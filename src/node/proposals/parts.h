@@ -8,13 +8,17 @@
 #include <internal/json.h>
 
 #define MK_PROPOSALS_EXPECTED_MAX 8u
+/* Begins the outcome of one that has failed. Releases before 0.7.0 know that only by these words.
+ */
+#define MK_PROPOSAL_FAILURE "not done: "
 
 /** One proposal. Without a sponsor it is a stranger's, and only in memory. */
 struct mk_proposal_entry {
     struct mk_list node;
     struct mk_id hash;
     struct mk_stored_proposal is;
-    struct mk_arena arena; /* of `is` */
+    struct mk_arena arena;        /* of `is` */
+    enum mk_proposal_state state; /* it has ended exactly if `is` has an outcome */
     struct mk_fault note;
     uint64_t offered_ns; /* when it was last offered to this node */
 };
@@ -39,9 +43,9 @@ struct mk_proposals {
 
 /** NULL: it is unknown, or has expired. */
 struct mk_proposal_entry *mk_proposals_find(struct mk_proposals *p, const struct mk_id *hash);
-/** Stores the next state of a proposal (copied); nothing changes if that fails. */
+/** Stores the next version of a proposal (copied); nothing changes if that fails. */
 int mk_proposals_put(struct mk_proposals *p, const struct mk_stored_proposal *next,
-                     struct mk_fault *reterr);
+                     enum mk_proposal_state state, struct mk_fault *reterr);
 /** Drops what has expired, and strangers' proposals that are no longer offered. */
 void mk_proposals_expire(struct mk_proposals *p);
 /** A view's `missing`. The decisions may be in any order. */
@@ -71,9 +75,13 @@ json_t *mk_proposals_json(struct mk_proposals *p);
 
 /** Calls cb for each stored proposal, and removes the files that belong to none. */
 void mk_proposal_disk_load(struct mk_proposals *p,
-                           void (*cb)(struct mk_proposals *p, const struct mk_stored_proposal *s));
+                           void (*cb)(struct mk_proposals *p, const struct mk_stored_proposal *s,
+                                      enum mk_proposal_state state));
 int mk_proposal_disk_store(struct mk_env *e, const struct mk_id *hash,
                            const struct mk_stored_proposal *s);
+/** Call it before a proposal is first stored with an outcome. */
+int mk_proposal_disk_store_state(struct mk_env *e, const struct mk_id *hash,
+                                 enum mk_proposal_state state);
 int mk_proposal_disk_store_content(struct mk_env *e, const struct mk_id *hash,
                                    struct mk_bytes content);
 bool mk_proposal_disk_has_content(struct mk_env *e, const struct mk_id *hash,

@@ -19,6 +19,17 @@ MK_STRUCT_DEFINE(mk_proposal_record, "ProposalRecord", MK_PROPOSAL_RECORD_TABLE)
 MK_STRUCT_DEFINE(mk_proposal_view, "ProposalView", MK_PROPOSAL_VIEW_TABLE)
 MK_SEQ_DEFINE(mk_proposal_views, mk_proposal_view, 65536, 0)
 
+const char *mk_proposal_state_name(enum mk_proposal_state s)
+{
+    static const char *const names[] = {
+#define RECORD_NAME(constant, name) name,
+        MK_PROPOSAL_STATE_MAP(RECORD_NAME)
+#undef RECORD_NAME
+    };
+
+    return names[s];
+}
+
 struct mk_id mk_proposal_hash(const struct mk_proposal_header *h)
 {
     struct mk_buf b = {0};

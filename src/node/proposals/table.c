@@ -91,7 +91,7 @@ static bool table_has_expired(const struct mk_proposals *p, const struct mk_prop
 
 static bool table_is_open(const struct mk_proposals *p, const struct mk_proposal_entry *e)
 {
-    return e->is.outcome.n == 0 && !table_has_expired(p, e);
+    return !mk_proposal_has_ended(e->state) && !table_has_expired(p, e);
 }
 
 struct mk_proposal_entry *mk_proposals_find(struct mk_proposals *p, const struct mk_id *hash)
@@ -103,25 +103,29 @@ struct mk_proposal_entry *mk_proposals_find(struct mk_proposals *p, const struct
     return NULL;
 }
 
-static void table_set(struct mk_proposal_entry *e, const struct mk_stored_proposal *next)
+static void table_set(struct mk_proposal_entry *e, const struct mk_stored_proposal *next,
+                      enum mk_proposal_state state)
 {
     struct mk_stored_proposal copy;
     struct mk_arena arena = {0};
 
+    MK_ASSERT(mk_proposal_has_ended(state) == (next->outcome.n > 0));
+    e->state = state;
     mk_datum_copy(&copy, &mk_stored_proposal_type, next, &arena);
     mk_arena_done(&e->arena);
     e->arena = arena;
     e->is = copy;
 }
 
-static void table_insert(struct mk_proposals *p, const struct mk_stored_proposal *s)
+static void table_insert(struct mk_proposals *p, const struct mk_stored_proposal *s,
+                         enum mk_proposal_state state)
 {
     struct mk_proposal_entry *e = mk_alloc(sizeof *e);
     struct mk_list *before = &p->entries;
 
     e->hash = mk_proposal_hash(&s->record.header);
     e->offered_ns = mk_now(p->node->env);
-    table_set(e, s);
+    table_set(e, s, state);
     while (before->prev != &p->entries &&
            mk_container_of(before->prev, struct mk_proposal_entry, node)->is.received_ms >
                s->received_ms)
@@ -143,12 +147,17 @@ static void table_log(struct mk_proposals *p, const struct mk_id *hash, struct m
 }
 
 int mk_proposals_put(struct mk_proposals *p, const struct mk_stored_proposal *next,
-                     struct mk_fault *reterr)
+                     enum mk_proposal_state state, struct mk_fault *reterr)
 {
     const struct mk_id hash = mk_proposal_hash(&next->record.header);
     struct mk_proposal_entry *e = mk_proposals_find(p, &hash);
-    const int rv = next->sponsor.some ? mk_proposal_disk_store(p->node->env, &hash, next) : 0;
+    int rv = 0;
 
+    if (next->sponsor.some && mk_proposal_has_ended(state) &&
+        (e == NULL || e->state != state || !e->is.sponsor.some))
+        rv = mk_proposal_disk_store_state(p->node->env, &hash, state);
+    if (rv == 0 && next->sponsor.some)
+        rv = mk_proposal_disk_store(p->node->env, &hash, next);
     if (rv != 0)
         return mk_fault(reterr, rv, "the node cannot store the proposal: %s", mk_strerror(rv));
     if (e == NULL)
@@ -156,10 +165,10 @@ int mk_proposals_put(struct mk_proposals *p, const struct mk_stored_proposal *ne
     if (next->outcome.n > 0 && (e == NULL || e->is.outcome.n == 0))
         table_log(p, &hash, next->outcome);
     if (e == NULL) {
-        table_insert(p, next);
+        table_insert(p, next, state);
     } else {
         mk_proposal_disk_remove(p->node->env, &hash, &e->is.record, &next->record);
-        table_set(e, next);
+        table_set(e, next, state);
     }
     p->changed = true;
     mk_proposals_spread(p, &hash);
@@ -206,7 +215,7 @@ uint32_t mk_proposals_missing(const struct mk_proposals *p, const struct mk_prop
 struct mk_proposal_view mk_proposals_view(const struct mk_proposals *p,
                                           const struct mk_proposal_entry *e)
 {
-    const bool ended = e->is.outcome.n > 0;
+    const bool ended = mk_proposal_has_ended(e->state);
 
     return (struct mk_proposal_view){.hash = e->hash,
                                      .record = e->is.record,
@@ -214,7 +223,8 @@ struct mk_proposal_view mk_proposals_view(const struct mk_proposals *p,
                                      .note = ended ? e->is.outcome : mk_str_of(e->note.text),
                                      .ended = ended,
                                      .backed = mk_proposals_is_backed(p, &e->is.record),
-                                     .missing = mk_proposals_missing(p, &e->is.record)};
+                                     .missing = mk_proposals_missing(p, &e->is.record),
+                                     .state = (uint8_t)e->state};
 }
 
 static json_t *table_json_of(const struct mk_proposals *p, const struct mk_proposal_view *v)
@@ -235,6 +245,7 @@ static json_t *table_json_of(const struct mk_proposals *p, const struct mk_propo
     mk_json_u64(o, "needed", json_array_size(agreed) + v->missing);
     json_object_set_new(o, "agreed", agreed);
     json_object_set_new(o, "backed", json_boolean(v->backed));
+    json_object_set_new(o, "state", json_string(mk_proposal_state_name(v->state)));
     json_object_set_new(o, "note", json_text(v->note));
     mk_json_u64(o, "expires_ms", r->header.expires_ms);
     return o;
@@ -293,7 +304,7 @@ bool mk_proposals_changed(const struct mk_proposals *p)
 
 static bool table_has_failed(const struct mk_proposals *p, const struct mk_proposal_entry *e)
 {
-    return mk_str_starts(e->is.outcome, MK_PROPOSAL_NOT_DONE) && !table_has_expired(p, e);
+    return mk_proposal_has_failed(e->state) && !table_has_expired(p, e);
 }
 
 static void table_each(struct mk_proposals *p,
@@ -346,11 +357,15 @@ bool mk_proposals_is_open(struct mk_proposals *p, const struct mk_id *hash)
     return e != NULL && table_is_open(p, e);
 }
 
-void mk_proposals_note(struct mk_proposals *p, const struct mk_id *hash, const char *note)
+void mk_proposals_report(struct mk_proposals *p, const struct mk_id *hash,
+                         enum mk_proposal_state state, const char *note)
 {
     struct mk_proposal_entry *e = mk_proposals_find(p, hash);
     const struct mk_fault line = mk_proposal_line(mk_str_of(note));
 
+    MK_ASSERT(!mk_proposal_has_ended(state));
+    if (e != NULL && !mk_proposal_has_ended(e->state))
+        e->state = state;
     if (e == NULL || strcmp(e->note.text, line.text) == 0)
         return;
     e->note = line;
@@ -358,17 +373,37 @@ void mk_proposals_note(struct mk_proposals *p, const struct mk_id *hash, const c
         table_log(p, hash, mk_str_of(line.text));
 }
 
-void mk_proposals_end(struct mk_proposals *p, const struct mk_id *hash, const char *outcome)
+void mk_proposals_note(struct mk_proposals *p, const struct mk_id *hash, const char *note)
+{
+    mk_proposals_report(p, hash, MK_PROPOSAL_OPEN, note);
+}
+
+static void table_end(struct mk_proposals *p, const struct mk_id *hash,
+                      enum mk_proposal_state state, const char *outcome)
 {
     const struct mk_proposal_entry *e = mk_proposals_find(p, hash);
     const struct mk_fault line = mk_proposal_line(mk_str_of(outcome));
     struct mk_stored_proposal next;
     struct mk_fault why;
 
-    if (e == NULL || e->is.outcome.n > 0)
+    if (e == NULL || mk_proposal_has_ended(e->state))
         return;
     next = e->is;
     next.outcome = mk_str_of(line.text[0] != '\0' ? line.text : "it has ended");
-    if (mk_proposals_put(p, &next, &why) != 0)
+    if (mk_proposals_put(p, &next, state, &why) != 0)
         mk_proposals_note(p, hash, why.text);
+}
+
+void mk_proposals_end(struct mk_proposals *p, const struct mk_id *hash, const char *outcome)
+{
+    table_end(p, hash, MK_PROPOSAL_DONE, outcome);
+}
+
+void mk_proposals_fail(struct mk_proposals *p, const struct mk_id *hash, const char *reason)
+{
+    struct mk_buf outcome = {0};
+
+    mk_buf_printf(&outcome, MK_PROPOSAL_FAILURE "%s", reason);
+    table_end(p, hash, MK_PROPOSAL_NOT_DONE, mk_buf_text(&outcome));
+    mk_buf_done(&outcome);
 }

@@ -1,6 +1,7 @@
 /* describe.c - the protocol "config", and the questions of mosaik/describe.h.
  *
  * A retirement is asked for by "status", which members of every release answer. */
+#include <internal/peer_status.h>
 #include <mosaik/describe.h>
 
 #include "node/node.h"
@@ -84,32 +85,19 @@ static void describe_fail(struct mk_member_ask *x, int status, const char *why)
 
 MK_STRUCT_DEFINE(mk_member_standing, "MemberStanding", MK_MEMBER_STANDING_TABLE)
 
-static void describe_read_component(struct mk_member_standing *io, const json_t *c)
-{
-    const char *hex = json_string_value(json_object_get(c, "operator"));
-
-    io->retired |= json_is_object(json_object_get(c, "retired"));
-    io->epoch = (uint64_t)json_integer_value(json_object_get(c, "epoch"));
-    io->present_operator.some =
-        hex != NULL && mk_peer_unhex(&io->present_operator.v, mk_str_of(hex)) == 0;
-}
-
 static void describe_read_status(struct mk_member_standing *io, struct mk_bytes status,
                                  const struct mk_id *deployment)
 {
-    json_t *node = json_loadb((const char *)status.p, status.n, 0, NULL);
-    json_t *wanted = json_id(deployment);
-    const json_t *all = json_object_get(node, "components");
+    struct mk_peer_status *node = mk_peer_status_decode(status);
+    const struct mk_component_status *c = mk_peer_component(node, deployment);
 
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        if (json_equal(json_object_get(json_array_get(all, i), "deployment"), wanted))
-            describe_read_component(io, json_array_get(all, i));
+    if (c != NULL) {
+        io->retired = c->is_marked;
+        io->epoch = c->epoch;
+        io->present_operator = c->operator_;
     }
-    all = json_object_get(node, "freed");
-    for (size_t i = 0; i < json_array_size(all); i++)
-        io->retired |= json_equal(json_array_get(all, i), wanted);
-    json_decref(wanted);
-    json_decref(node);
+    io->retired |= mk_peer_has_freed(node, deployment);
+    mk_peer_status_free(node);
 }
 
 static void describe_on_answer(struct mk_conv *c, struct mk_bytes m)

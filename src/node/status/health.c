@@ -7,14 +7,11 @@
  * On Simplex no member knows more than a quorum, so a report that a quorum contradicts counts only
  * against its sender. */
 #include <internal/following.h>
-#include <internal/code.h>
-#include <internal/code_status.h>
+#include <internal/peer_status.h>
 #include <internal/reports.h>
 #include <internal/skips.h>
-#include <internal/stored_files.h>
 #include <mosaik/health.h>
 
-#include "group/upkeep/warning.h"
 #include "node/status/stall.h"
 #include "state/writes.h"
 
@@ -28,78 +25,45 @@
 #define HEALTH_SKEW_MS 120000u
 
 struct health_member {
-    struct mk_str address;        /* begins with the peer id */
-    json_t *node;                 /* its status; NULL: no answer */
-    const json_t *component;      /* in node; NULL: the node does not run it */
-    const struct mk_reports *all; /* of its committee */
+    struct mk_str address; /* begins with the peer id */
+    struct mk_peer peer;
+    const struct mk_peer_status *node;   /* NULL: no answer */
+    const struct mk_component_status *c; /* in node; mk_no_component: the node does not run it */
+    const struct mk_reports *all;        /* of its committee */
     bool is_contradicted;
 };
 
-static const char *health_text(const json_t *o, const char *key)
-{
-    const char *s = json_string_value(json_object_get(o, key));
-
-    return s != NULL ? s : "";
-}
-
-static uint64_t health_number(const json_t *o, const char *key)
-{
-    return (uint64_t)json_integer_value(json_object_get(o, key));
-}
-
-/* The index of the item whose key holds these 64 hex digits; -1: none. */
-static int health_find(const json_t *list, const char *key, const char *hex)
-{
-    for (size_t i = 0; i < json_array_size(list); i++)
-        if (strncmp(health_text(json_array_get(list, i), key), hex, 64) == 0)
-            return (int)i;
-    return -1;
-}
-
 static bool health_leads(const struct health_member *m)
 {
-    return strcmp(health_text(m->component, "state"), "leading") == 0 && !m->is_contradicted;
-}
-
-static bool health_votes(const struct health_member *m)
-{
-    const char *state = health_text(m->component, "state");
-
-    return strcmp(state, "leading") == 0 || strcmp(state, "following") == 0;
-}
-
-static bool health_is_blocked(const struct health_member *m)
-{
-    return strcmp(health_text(m->component, "disk"), "blocked") == 0;
+    return m->c->state == MK_REPORTED_LEADING && !m->is_contradicted;
 }
 
 /* Up to release 0.4.0 a full disk stops a member. */
 static bool health_failed_for_space(const struct health_member *m)
 {
-    return strcmp(health_text(m->component, "state"), "failed") == 0 &&
-           strstr(health_text(m->component, "why"), mk_strerror(MK_ENOSPACE)) != NULL;
+    return m->c->state == MK_REPORTED_FAILED && m->c->why.cause == MK_WHY_DISK_FULL;
 }
 
 /* Its log is whole, so a recovery would be the wrong remedy. */
 static bool health_is_downgraded(const struct health_member *m)
 {
-    return strcmp(health_text(m->component, "state"), "failed") == 0 &&
-           strstr(health_text(m->component, "why"), MK_PHRASE_KNOWS_REVISIONS) != NULL;
+    return m->c->state == MK_REPORTED_FAILED && m->c->why.cause == MK_WHY_UNKNOWN_REVISION;
 }
 
 static bool health_knows_more(const struct health_member *a, const struct health_member *b)
 {
-    static const char *const keys[] = {"epoch", "term", "applied", "last"};
+    const uint64_t x[] = {a->c->epoch, a->c->term, a->c->applied, a->c->last};
+    const uint64_t y[] = {b->c->epoch, b->c->term, b->c->applied, b->c->last};
 
     if (a->is_contradicted != b->is_contradicted)
         return b->is_contradicted;
-    if (health_is_blocked(a) != health_is_blocked(b))
-        return health_is_blocked(b);
+    if (a->c->is_blocked_by_disk != b->c->is_blocked_by_disk)
+        return b->c->is_blocked_by_disk;
     if (health_leads(a) != health_leads(b))
         return health_leads(a);
-    for (size_t i = 0; i < MK_COUNT(keys); i++)
-        if (health_number(a->component, keys[i]) != health_number(b->component, keys[i]))
-            return health_number(a->component, keys[i]) > health_number(b->component, keys[i]);
+    for (size_t i = 0; i < MK_COUNT(x); i++)
+        if (x[i] != y[i])
+            return x[i] > y[i];
     return false;
 }
 
@@ -118,41 +82,27 @@ static void health_say(struct mk_health *h, const char *fmt, ...)
     va_end(ap);
 }
 
-/* What `from` says of its link to `to`; NULL: nothing. */
-static const json_t *health_link(const struct health_member *from, const struct health_member *to)
-{
-    const json_t *known = json_object_get(from->component, "members");
-
-    return json_array_get(known, (size_t)health_find(known, "peer", to->address.p));
-}
-
-static bool health_is(const struct health_member *m, const char *hex)
-{
-    return strncmp(hex, m->address.p, 64) == 0;
-}
-
 static bool health_is_contradicted(const struct health_member *m)
 {
     static const char *const keys[] = {
         "epoch", "roster",  "roster_id", "previous_roster_id", "first_roster",
         "trust", "retired", "settled",   "refuses_growth",     "component"};
     bool found = health_leads(m) && mk_reports_say_simplex(m->all) &&
-                 (!health_is(m, health_text(m->component, "leader")) ||
-                  mk_reports_contradict(m->all, m->component, "leader"));
+                 (!mk_opt_peer_is(&m->c->leader, &m->peer) ||
+                  mk_reports_contradict(m->all, m->c->json, "leader"));
 
     for (size_t i = 0; i < MK_COUNT(keys); i++)
-        found = found || mk_reports_contradict(m->all, m->component, keys[i]);
+        found = found || mk_reports_contradict(m->all, m->c->json, keys[i]);
     return found;
 }
 
 static bool health_linked_without(const struct health_member *from, const struct health_member *to,
                                   const struct health_member *gone)
 {
-    const json_t *link = health_link(from, to);
+    const struct mk_reported_link *link = mk_component_link(from->c, &to->peer);
 
-    return json_is_true(json_object_get(link, "linked")) &&
-           (!health_is(gone, health_text(link, "relay")) ||
-            json_is_string(json_object_get(link, "spare_relay")));
+    return link != NULL && link->is_linked &&
+           (!mk_opt_peer_is(&link->relay, &gone->peer) || link->has_spare_relay);
 }
 
 /* A leader needs links to a majority, itself included; its followers need none among themselves.
@@ -161,9 +111,7 @@ static bool health_can_spare(const struct mk_health *h, const struct health_memb
                              const struct health_member *gone)
 {
     const bool is_simplex = mk_reports_say_simplex(members->all);
-    const uint64_t needed =
-        is_simplex ? health_number(json_object_get(members[h->best].component, "trust"), "quorum")
-                   : h->n / 2 + 1;
+    const uint64_t needed = is_simplex ? members[h->best].c->trust.quorum : h->n / 2 + 1;
 
     for (const struct health_member *a = members; a < members + h->n; a++) {
         unsigned votes = 1;
@@ -191,20 +139,20 @@ static void health_judge_links(struct mk_health *h, const struct health_member *
 
 static void health_judge_leaderless(struct mk_health *h, const struct health_member *members)
 {
-    const char *leader = health_text(members[h->best].component, "leader");
+    const struct mk_opt_peer *leader = &members[h->best].c->leader;
     bool is_member = false;
 
     for (unsigned i = 0; i < h->n; i++) {
-        if (members[i].node == NULL && health_is(&members[i], leader)) {
+        if (members[i].node == NULL && mk_opt_peer_is(leader, &members[i].peer)) {
             health_say(h, "no leader answers");
             return;
         }
-        if (members[i].is_contradicted && health_is(&members[i], leader))
+        if (members[i].is_contradicted && mk_opt_peer_is(leader, &members[i].peer))
             return; /* health_judge_member() names it */
-        is_member |= health_is(&members[i], leader);
+        is_member |= mk_opt_peer_is(leader, &members[i].peer);
     }
-    if (leader[0] != '\0' && !is_member)
-        health_say(h, "its leader %.16s is not a member", leader);
+    if (leader->some && !is_member)
+        health_say(h, "its leader %.16s is not a member", MK_HEX(&leader->v));
     else
         health_say(h, "it has no leader");
 }
@@ -213,11 +161,11 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
                                 const struct health_member *best)
 {
     const char *peer = m->address.p;
-    const json_t *seen =
-        mk_reports_say_simplex(m->all) ? health_link(m, best) : health_link(best, m);
-    const char *lacks = health_text(json_object_get(m->component, "driver"), "not_caught_up");
-    const struct mk_code_problem *code =
-        mk_code_problem_of(mk_code_entry_of(m->node, health_text(best->component, "deployment")));
+    const struct mk_reported_link *seen = mk_reports_say_simplex(m->all)
+                                              ? mk_component_link(m->c, &best->peer)
+                                              : mk_component_link(best->c, &m->peer);
+    const char *lacks = m->c->not_caught_up;
+    const struct mk_code_problem *code = mk_peer_code_problem(m->node, &best->c->deployment);
 
     if (m->node == NULL)
         health_say(h, "%.16s does not answer", peer);
@@ -225,21 +173,21 @@ static void health_judge_member(struct mk_health *h, const struct health_member 
         health_say(h, "%.16s %s%s%s", peer, code->text,
                    code->lasts ? " (`coalition host agree`)" : "",
                    h->majority && health_leads(best) ? "; the others go on without it" : "");
-    else if (m->component == NULL && code != NULL)
+    else if (m->c == &mk_no_component && code != NULL)
         health_say(h, "%.16s %s", peer, code->text);
-    else if (m->component == NULL)
+    else if (m->c == &mk_no_component)
         health_say(h, "%.16s does not run it: ask its owner to check `coalition status NODE`",
                    peer);
-    else if (health_is_blocked(m) || health_failed_for_space(m))
+    else if (m->c->is_blocked_by_disk || health_failed_for_space(m))
         return; /* health_check_disk() has named the cause */
     else if (health_is_downgraded(m))
         health_say(h, "%.16s runs code that is older than its data: upgrade it", peer);
-    else if (!health_votes(m))
-        health_say(h, "%.16s has no vote (%s)", peer, health_text(m->component, "state"));
+    else if (!mk_component_votes(m->c))
+        health_say(h, "%.16s has no vote (%s)", peer, m->c->state_name);
     else if (m->is_contradicted)
         health_say(h, "the report of %.16s differs from that of a quorum", peer);
-    else if (health_leads(best) && (!json_is_true(json_object_get(seen, "linked")) ||
-                                    !health_is(best, health_text(m->component, "leader"))))
+    else if (health_leads(best) &&
+             (seen == NULL || !seen->is_linked || !mk_opt_peer_is(&m->c->leader, &best->peer)))
         health_say(h, "%.16s is not in touch with the leader", peer);
     else if (lacks[0] != '\0')
         health_say(h, "%.16s has not caught up (%.120s)", peer, lacks);
@@ -250,65 +198,48 @@ static void health_check_disk(struct mk_health *h, const struct health_member *m
     if (health_failed_for_space(m))
         health_say(h, "the disk of %.16s is full: free some space on it, and restart that node",
                    m->address.p);
-    else if (health_text(m->component, "disk")[0] != '\0')
+    else if (m->c->is_disk_full)
         health_say(h, "the disk of %.16s is full: free some space on it", m->address.p);
-    else if (health_text(m->component, "lacks_room")[0] != '\0' &&
-             mk_reports_deny(m->all, "lacks_room"))
-        health_say(h, "%.16s says: %.255s", m->address.p, health_text(m->component, "lacks_room"));
-    else if (health_text(m->component, "lacks_room")[0] != '\0')
-        health_say(h, "%.255s", health_text(m->component, "lacks_room"));
+    else if (m->c->lacks_room[0] != '\0' && mk_reports_deny(m->all, "lacks_room"))
+        health_say(h, "%.16s says: %.255s", m->address.p, m->c->lacks_room);
+    else if (m->c->lacks_room[0] != '\0')
+        health_say(h, "%.255s", m->c->lacks_room);
 }
 
 /* All members report a lost file, so the first that has a problem speaks for them. */
 static void health_check_files(struct mk_health *h, const struct health_member *members)
 {
-    struct mk_files_problem problem;
-
     for (unsigned i = 0; i < h->n; i++) {
-        if (mk_files_problem_of(&problem, members[i].component)) {
-            health_say(h, "%.16s %s", members[i].address.p, problem.text);
+        if (members[i].c->files_problem != NULL) {
+            health_say(h, "%.16s %s", members[i].address.p, members[i].c->files_problem->text);
             return;
         }
     }
 }
 
 /* A node of an earlier build does not name its first roster. */
-static bool health_edited(const json_t *component, const struct mk_reference *r)
+static bool health_edited(const struct mk_component_status *c, const struct mk_reference *r)
 {
-    const json_t *first = json_object_get(component, "first_roster");
-    json_t *file;
-    bool equal;
-
-    if (first == NULL || !r->has_version0 ||
-        strcmp(health_text(component, "deployment"), MK_HEX(&r->deployment)) != 0)
-        return false;
-    file = json_array();
-    for (size_t i = 0; i < r->roster.peers.n; i++)
-        json_array_append_new(file, json_string(MK_HEX(&r->roster.peers.v[i])));
-    equal = json_equal(first, file);
-    json_decref(file);
-    return !equal;
+    return c->has_first_roster && r->has_version0 && mk_id_eq(&c->deployment, &r->deployment) &&
+           !mk_peers_are_same(c->first_roster, r->roster.peers);
 }
 
-static bool health_lacks_trust(const json_t *component, const struct mk_reference *r)
+static bool health_lacks_trust(const struct mk_component_status *c, const struct mk_reference *r)
 {
-    const json_t *trust = json_object_get(component, "trust");
-
     return r->trust.rule != MK_TRUST_ALL &&
-           (strcmp(health_text(trust, "rule"), mk_trust_name(&r->trust)) != 0 ||
-            health_number(trust, "since") != r->trust.since);
+           (c->trust.in_files.rule != r->trust.rule || c->trust.in_files.since != r->trust.since);
 }
 
 /* A clock is wrong unless most of the members that report theirs agree with it. */
 static void health_check_clock(struct mk_health *h, const struct health_member *members,
                                const struct health_member *m)
 {
-    const uint64_t ms = health_number(m->component, "clock_ms");
+    const uint64_t ms = m->c->clock_ms;
     unsigned known = 0, differ = 0;
     uint64_t other_ms = 0;
 
     for (unsigned i = 0; i < h->n && ms != 0; i++) {
-        const uint64_t theirs = health_number(members[i].component, "clock_ms");
+        const uint64_t theirs = members[i].c->clock_ms;
 
         known += theirs != 0;
         if (theirs != 0 && mk_max(ms, theirs) - mk_min(ms, theirs) > HEALTH_SKEW_MS) {
@@ -329,15 +260,14 @@ static const struct health_member *health_blocking_clock(const struct mk_health 
                                                          const struct health_member *members)
 {
     for (const struct health_member *m = members; m < members + h->n; m++) {
-        const uint64_t ms = health_number(m->component, "clock_ms");
-        const uint64_t limit_ms =
-            mk_max(ms, health_number(m->component, "time_ms")) + MK_WRITE_LIFE_MS;
+        const uint64_t ms = m->c->clock_ms;
+        const uint64_t limit_ms = mk_max(ms, m->c->time_ms) + MK_WRITE_LIFE_MS;
         unsigned answered = 0, faster = 0, ahead = 0;
 
         for (const struct health_member *o = members; o < members + h->n; o++) {
-            const uint64_t theirs = health_number(o->component, "clock_ms");
+            const uint64_t theirs = o->c->clock_ms;
 
-            if (o->component != NULL && theirs == 0) /* an older build does not say */
+            if (o->c != &mk_no_component && theirs == 0) /* an older build does not say */
                 return NULL;
             answered += theirs != 0;
             faster += theirs > ms;
@@ -352,9 +282,7 @@ static const struct health_member *health_blocking_clock(const struct mk_health 
 /* A stall has its own verdict. */
 static const char *health_refusal(const struct health_member *m)
 {
-    return json_object_get(m->component, "stall") == NULL
-               ? health_text(m->component, "writes_blocked")
-               : "";
+    return m->c->stall.is_reported ? "" : m->c->writes_blocked.text;
 }
 
 /* Where a minority may lie, one member's claim counts only if something else is wrong too. */
@@ -367,9 +295,7 @@ static bool health_believes_blocked(const struct mk_health *h, const struct heal
     if (mk_reports_deny(members->all, "writes_blocked"))
         return false;
     for (unsigned i = 0; i < h->n; i++) {
-        const json_t *c = members[i].component;
-
-        if (json_object_get(c, "results_differ") != NULL || json_object_get(c, "undecided") != NULL)
+        if (members[i].c->results_differ.some || members[i].c->has_undecided)
             return true;
         claims += health_refusal(&members[i])[0] != '\0';
         health_check_clock(&other, members, &members[i]);
@@ -381,12 +307,15 @@ static bool health_believes_blocked(const struct mk_health *h, const struct heal
 static void health_check_stall(struct mk_health *h, const struct health_member *members,
                                const struct mk_reference *r)
 {
+    const struct mk_component_status *reports[MK_ROSTER_MAX];
     struct mk_peer peers[MK_ROSTER_MAX];
     struct mk_buf text = {0};
 
-    for (unsigned i = 0; i < h->n; i++)
-        peers[i] = h->members[i].peer;
-    h->writes_blocked = mk_stall_verdict(&text, members->all->v, h->n, peers, r->label);
+    for (unsigned i = 0; i < h->n; i++) {
+        reports[i] = members[i].c;
+        peers[i] = members[i].peer;
+    }
+    h->writes_blocked = mk_stall_verdict(&text, reports, h->n, peers, r->label);
     if (h->writes_blocked)
         health_say(h, "writes are blocked: %s", mk_buf_text(&text));
     mk_buf_done(&text);
@@ -422,15 +351,14 @@ static void health_check_writes(struct mk_health *h, const struct health_member 
 static void health_check_results(struct mk_health *h, const struct health_member *members)
 {
     for (unsigned i = 0; i < h->n && !h->writes_blocked; i++) {
-        const json_t *other =
-            json_array_get(json_object_get(members[i].component, "results_differ"), 0);
+        const struct mk_opt_peer *other = &members[i].c->results_differ;
 
-        if (other != NULL && mk_reports_deny(members->all, "results_differ")) {
+        if (other->some && mk_reports_deny(members->all, "results_differ")) {
             health_say(h, "%.16s reports differing results, which a quorum does not see",
                        members[i].address.p);
-        } else if (other != NULL) {
+        } else if (other->some) {
             health_say(h, "the results of %.16s and %.16s differ", members[i].address.p,
-                       health_text(other, "peer"));
+                       MK_HEX(&other->v));
             return;
         }
     }
@@ -440,20 +368,21 @@ static void health_check_results(struct mk_health *h, const struct health_member
 static void health_explain_minority(struct mk_health *h, const struct health_member *members)
 {
     for (unsigned i = 0; i < h->n; i++) {
-        const char *cause = health_text(members[i].component, "writes_blocked");
+        const char *cause = members[i].c->writes_blocked.text;
 
-        if (json_object_get(members[i].component, "undecided") != NULL && cause[0] != '\0') {
+        if (members[i].c->has_undecided && cause[0] != '\0') {
             health_say(h, "writes are blocked: %.255s", cause);
             return;
         }
     }
     /* A majority may lack a quorum of two thirds. Under Raft it elects a leader, which says so. */
     for (unsigned i = 0; i < h->n; i++) {
-        const char *cause = health_text(
-            members[i].component, mk_reports_say_simplex(members->all) ? "why" : "writes_blocked");
+        const struct mk_reported_reason *reason = mk_reports_say_simplex(members->all)
+                                                      ? &members[i].c->why
+                                                      : &members[i].c->writes_blocked;
 
-        if (strstr(cause, MK_PHRASE_QUORUM_IS) != NULL) {
-            health_say(h, "no majority of the size that it needs: %.200s", cause);
+        if (reason->cause == MK_WHY_BELOW_QUORUM) {
+            health_say(h, "no majority of the size that it needs: %.200s", reason->text);
             return;
         }
     }
@@ -464,12 +393,11 @@ static void health_explain_minority(struct mk_health *h, const struct health_mem
 static void health_check_runs(struct mk_health *h, const struct health_member *members)
 {
     for (unsigned i = 0; i < h->n && h->majority && !h->writes_blocked; i++) {
-        const json_t *run = json_object_get(members[i].component, "undecided");
         struct mk_buf text = {0};
 
-        if (!json_is_true(json_object_get(run, "own")))
+        if (!members[i].c->is_undecided_own)
             continue;
-        mk_run_text(&text, run);
+        mk_run_text(&text, json_object_get(members[i].c->json, "undecided"));
         health_say(h, "%.16s did not finish %s", members[i].address.p, mk_buf_text(&text));
         mk_buf_done(&text);
     }
@@ -481,20 +409,19 @@ static void health_judge(struct mk_health *h, const struct health_member *member
     const struct health_member *best = &members[h->best];
     const bool is_simplex = mk_reports_say_simplex(best->all);
 
-    h->epoch = health_number(best->component, "epoch");
-    h->commit = is_simplex && h->majority ? mk_reports_median(best->all, "commit")
-                                          : health_number(best->component, "commit");
-    h->retired =
-        json_is_true(json_object_get(json_object_get(best->component, "retired"), "in_effect"));
+    h->epoch = best->c->epoch;
+    h->commit =
+        is_simplex && h->majority ? mk_reports_median(best->all, "commit") : best->c->commit;
+    h->retired = best->c->is_retired;
     for (unsigned i = 0; i < h->n && h->retired; i++) {
-        if (json_is_true(json_object_get(members[i].component, "summary")))
+        if (members[i].c->is_summary)
             return; /* it lacks what the checks below read */
     }
-    h->edited = health_edited(best->component, r);
+    h->edited = health_edited(best->c, r);
     if (h->edited)
         health_say(h, "the members have another first roster than the file: restore `committee`, "
                       "and put the addresses of later members into `peers`");
-    if (health_lacks_trust(best->component, r))
+    if (health_lacks_trust(best->c, r))
         health_say(h, "the members have another trust than the file: `committee --trust` raises "
                       "it, and prints the lines for the file");
     for (unsigned i = 0; i < h->n; i++)
@@ -506,10 +433,9 @@ static void health_judge(struct mk_health *h, const struct health_member *member
     else if (is_simplex && (mk_reports_median(best->all, "applied") == 0 ||
                             mk_reports_median(best->all, "failed_terms") > 0))
         health_say(h, "its last views have not committed anything");
-    else if (!is_simplex && (health_number(best->component, "applied") == 0 ||
-                             health_number(best->component, "failed_terms") > 0))
+    else if (!is_simplex && (best->c->applied == 0 || best->c->failed_terms > 0))
         health_say(h, "its leader has not committed in this term yet");
-    else if (!json_is_true(json_object_get(best->component, "settled")))
+    else if (!best->c->is_settled)
         health_say(h, "a member is being added or removed");
     for (unsigned i = 0; i < h->n; i++)
         health_judge_member(h, &members[i], best);
@@ -525,54 +451,49 @@ static void health_judge(struct mk_health *h, const struct health_member *member
 
 /* The deployment of r's stable id that members run, for a reference that may be out of date. A
  * retired one may be the predecessor of r's, so it counts only if r names none. */
-static bool health_find_deployment(char ret[MK_ID_HEX], const struct mk_survey *s, size_t committee,
+static bool health_find_deployment(struct mk_id *ret, const struct mk_survey *s, size_t committee,
                                    const struct mk_reference *r)
 {
-    const struct mk_status_answer *a;
-    json_t *retired = json_object(), *live = json_object(), *c;
-    const char *found = NULL, *deployment;
-    size_t k;
+    struct mk_buf live = {0}, marked = {0};
+    const struct mk_id *found = NULL;
+    struct mk_ids running, retired;
 
-    for (size_t i = 0; (a = mk_survey_member(s, committee, i)) != NULL; i++) {
-        json_t *node =
-            a->status == 0 ? json_loadb((const char *)a->json.p, a->json.n, 0, NULL) : NULL;
+    for (size_t i = 0; mk_survey_member(s, committee, i) != NULL; i++) {
+        const struct mk_peer_status *node = mk_survey_status(s, committee, i);
+        const struct mk_component_status *c;
 
-        json_array_foreach(json_object_get(node, "components"), k, c)
-        {
-            if (strcmp(health_text(c, "stable_id"), MK_HEX(&r->stable_id)) == 0)
-                json_object_set_new(json_is_object(json_object_get(c, "retired")) ? retired : live,
-                                    health_text(c, "deployment"), json_true());
+        for (size_t k = 0; (c = mk_peer_component_at(node, k)) != NULL; k++) {
+            if (mk_id_eq(&c->stable_id, &r->stable_id))
+                mk_buf_put(c->is_marked ? &marked : &live, &c->deployment, sizeof c->deployment);
         }
-        json_decref(node);
     }
-    json_object_foreach(live, deployment, c)
-    {
-        if (found == NULL && json_object_get(retired, deployment) == NULL)
-            found = deployment;
+    running = (struct mk_ids){(const void *)live.p, live.n / sizeof *ret};
+    retired = (struct mk_ids){(const void *)marked.p, marked.n / sizeof *ret};
+    for (size_t i = 0; found == NULL && i < running.n; i++) {
+        if (!mk_id_among(&running.v[i], retired.v, retired.n))
+            found = &running.v[i];
     }
-    if (found == NULL && !r->has_version0)
-        found = json_object_iter_key(json_object_iter(retired));
+    if (found == NULL && !r->has_version0 && retired.n > 0)
+        found = retired.v;
     if (found != NULL)
-        snprintf(ret, MK_ID_HEX, "%s", found);
-    json_decref(retired);
-    json_decref(live);
+        *ret = *found;
+    mk_buf_done(&live);
+    mk_buf_done(&marked);
     return found != NULL;
 }
 
-static struct health_member health_read(struct mk_health_member *ret,
-                                        const struct mk_status_answer *a, const char *hex)
+static struct health_member health_read(struct mk_health_member *ret, struct mk_str address,
+                                        const struct mk_peer_status *node,
+                                        const struct mk_id *deployment)
 {
-    struct health_member m = {a->address};
-    const json_t *components;
+    const struct mk_component_status *c = mk_peer_component(node, deployment);
+    struct health_member m = {address, .node = node, .c = c != NULL ? c : &mk_no_component};
 
-    if (a->status == 0)
-        m.node = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
-    components = json_object_get(m.node, "components");
-    ret->component = health_find(components, "deployment", hex);
-    m.component = json_array_get(components, (size_t)ret->component);
-    (void)mk_peer_unhex(&ret->peer, (struct mk_str){a->address.p, 64});
-    ret->votes = health_votes(&m);
-    ret->applied = health_number(m.component, "applied");
+    (void)mk_peer_unhex(&m.peer, (struct mk_str){address.p, 64});
+    ret->peer = m.peer;
+    ret->component = c != NULL ? (int)(c - node->components) : -1;
+    ret->votes = mk_component_votes(m.c);
+    ret->applied = m.c->applied;
     return m;
 }
 
@@ -581,7 +502,7 @@ static void health_choose_best(struct mk_health *h, struct health_member *member
     for (unsigned i = 0; i < h->n; i++) {
         struct health_member *m = &members[i];
 
-        if (m->component == NULL)
+        if (m->c == &mk_no_component)
             continue;
         m->is_contradicted = health_is_contradicted(m);
         h->members[i].leads = health_leads(m);
@@ -598,7 +519,7 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
     struct mk_reports reports = {0};
     unsigned connected = 0;
     struct mk_reference successor = *r;
-    char hex[MK_ID_HEX];
+    struct mk_id deployment;
 
     if (mk_survey_ended(s, committee) != NULL) {
         *ret = (struct mk_health){.best = -1, .retired = true};
@@ -613,35 +534,31 @@ void mk_survey_health(const struct mk_survey *s, struct mk_health *ret, size_t c
             return;
     }
     *ret = (struct mk_health){.best = -1};
-    if (!any_deployment || !health_find_deployment(hex, s, committee, r))
-        mk_id_hex(&r->deployment, hex);
+    if (!any_deployment || !health_find_deployment(&deployment, s, committee, r))
+        deployment = r->deployment;
     for (; (a = mk_survey_member(s, committee, ret->n)) != NULL; ret->n++) {
         struct health_member *m = &members[ret->n];
 
-        *m = health_read(&ret->members[ret->n], a, hex);
+        *m = health_read(&ret->members[ret->n], a->address, mk_survey_status(s, committee, ret->n),
+                         &deployment);
         m->all = &reports;
-        reports.v[reports.n++] = m->component;
-        ret->with_log += json_is_true(json_object_get(m->component, "has_log"));
-        ret->lost += json_is_false(json_object_get(m->component, "has_log")) &&
-                     strcmp(health_text(m->component, "state"), "blank") != 0 &&
+        reports.v[reports.n++] = m->c->json;
+        ret->with_log += m->c->has_log;
+        ret->lost += m->c->lacks_log && m->c->state != MK_REPORTED_BLANK &&
                      !health_failed_for_space(m) && !health_is_downgraded(m) &&
-                     !mk_code_stops_member(m->node, m->component);
-        ret->voting += health_votes(m);
-        connected += health_votes(m) && !health_is_blocked(m) &&
-                     strstr(health_text(m->component, "why"), MK_PHRASE_NO_MAJORITY) == NULL;
+                     mk_peer_code_problem(m->node, &deployment) == NULL;
+        ret->voting += mk_component_votes(m->c);
+        connected += mk_component_votes(m->c) && !m->c->is_blocked_by_disk &&
+                     m->c->why.cause != MK_WHY_NO_MAJORITY;
     }
     health_choose_best(ret, members);
     ret->majority = connected > ret->n / 2;
     if (ret->best >= 0) /* it may be two thirds */
-        ret->majority &=
-            connected >=
-            health_number(json_object_get(members[ret->best].component, "trust"), "quorum");
+        ret->majority &= connected >= members[ret->best].c->trust.quorum;
     if (ret->best >= 0)
         health_judge(ret, members, r);
     else
         health_say(ret, "no member answered");
-    for (unsigned i = 0; i < ret->n; i++)
-        json_decref(members[i].node);
 }
 
 bool mk_health_caught_up(struct mk_health *h, uint64_t entry)

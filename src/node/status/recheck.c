@@ -6,7 +6,6 @@
 #include "node/status/stall.h"
 
 #include <internal/levels.h>
-#include <string.h>
 
 #define RECHECK_FIRST_PAUSE_NS (5 * MK_MS)
 #define RECHECK_PAUSE_MAX_NS (250 * MK_MS)
@@ -22,11 +21,11 @@ static void recheck_end_question(struct mk_recheck *r)
 
 static void recheck_take_answer(struct mk_recheck *r)
 {
-    json_t *status = json_loadb((const char *)r->answer.json.p, r->answer.json.n, 0, NULL);
+    struct mk_peer_status *status = mk_peer_status_decode(mk_buf_bytes(&r->answer.json));
 
     if (status == NULL)
         return;
-    json_decref(r->status);
+    mk_peer_status_free(r->status);
     r->status = status;
     mk_buf_clear(&r->text);
     mk_buf_put(&r->text, r->answer.json.p, r->answer.json.n);
@@ -71,28 +70,25 @@ void mk_recheck_poll(struct mk_recheck *r, struct mk_network *n, const struct mk
 void mk_recheck_done(struct mk_recheck *r)
 {
     recheck_end_question(r);
-    json_decref(r->status);
+    mk_peer_status_free(r->status);
     mk_buf_done(&r->text);
     *r = (struct mk_recheck){0};
 }
 
-static bool recheck_is_blocked(const json_t *component)
+static bool recheck_is_blocked(const struct mk_component_status *component)
 {
-    return json_object_get(component, "writes_blocked") != NULL;
+    return component->writes_blocked.cause != MK_WHY_NONE;
 }
 
-/* A member that cannot probe has no such key. */
 bool mk_recheck_count(struct mk_recheck_tally *io, const struct mk_recheck *r,
-                      const json_t *component)
+                      const struct mk_component_status *component)
 {
-    const char *probe = json_string_value(json_object_get(component, "probe"));
-
     io->blocked += recheck_is_blocked(component);
-    if (probe == NULL || recheck_is_blocked(component))
+    if (component->probe == MK_REPORTED_NO_PROBE || recheck_is_blocked(component))
         return false;
-    if (r->status == NULL || strcmp(probe, "reading") == 0)
+    if (r->status == NULL || component->probe == MK_REPORTED_READING)
         io->reading++;
-    else if (strcmp(probe, "signatures") == 0)
+    else if (component->probe == MK_REPORTED_SIGNATURES)
         io->awaiting++;
     else
         return false;
@@ -107,14 +103,12 @@ bool mk_recheck_is_needed(const struct mk_recheck_tally *t, bool or_names)
                                       (or_names && t->reading + t->awaiting >= witnesses));
 }
 
-bool mk_recheck_has_news(const json_t *first, const json_t *later)
+bool mk_recheck_has_news(const struct mk_component_status *first,
+                         const struct mk_component_status *later)
 {
-    const json_t *before = json_object_get(first, "conduct");
-    const json_t *after = json_object_get(later, "conduct");
     bool news = recheck_is_blocked(first) != recheck_is_blocked(later);
 
-    for (size_t i = 0; i < json_array_size(after); i++)
-        news |= !json_equal(json_object_get(json_array_get(before, i), "verdict"),
-                            json_object_get(json_array_get(after, i), "verdict"));
+    for (size_t i = 0; i < later->n_conduct; i++)
+        news |= i >= first->n_conduct || first->conduct[i].verdict != later->conduct[i].verdict;
     return news;
 }

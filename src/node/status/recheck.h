@@ -4,14 +4,14 @@
 
 #include "node/status/question.h"
 
-#include <internal/json.h>
+#include <internal/peer_status.h>
 
 /** Zeroed at first. */
 struct mk_recheck {
     struct mk_question question;
     struct mk_status_answer answer; /* on its way */
     struct mk_buf text;             /* the last that came */
-    json_t *status;                 /* the same, parsed; NULL: none has */
+    struct mk_peer_status *status;  /* the same, decoded; NULL: none has */
     uint64_t due_ns, pause_ns;
 };
 
@@ -26,12 +26,13 @@ void mk_recheck_done(struct mk_recheck *r); /* leaves it zeroed */
 struct mk_recheck_tally {
     size_t members, blocked, reading, awaiting;
 };
-/** Counts a member's last report, which may be NULL. true: it must be asked again. */
+/** Counts a member's last report, which may be mk_no_component. true: it must be asked again. */
 bool mk_recheck_count(struct mk_recheck_tally *io, const struct mk_recheck *r,
-                      const json_t *component);
+                      const struct mk_component_status *component);
 /** Could later reports still show a stall? With `or_names`, also a member that does not sign. */
 bool mk_recheck_is_needed(const struct mk_recheck_tally *t, bool or_names);
 /** Does its later report have another verdict, on a stall or on any member? */
-bool mk_recheck_has_news(const json_t *first, const json_t *later);
+bool mk_recheck_has_news(const struct mk_component_status *first,
+                         const struct mk_component_status *later);
 
 #endif

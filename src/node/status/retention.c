@@ -3,31 +3,18 @@
 #include "node/network.h"
 #include "node/node.h"
 
-#include <internal/json.h>
+#include <internal/peer_status.h>
 #include <string.h>
 
-static uint64_t retention_number(const json_t *o, const char *key)
+static const struct mk_reported_surface *retention_find_surface(const struct mk_peer_status *status,
+                                                                const struct mk_id *surface)
 {
-    json_int_t v = json_integer_value(json_object_get(o, key));
+    const struct mk_component_status *c;
 
-    return v < 0 ? 0 : (uint64_t)v;
-}
-
-static const json_t *retention_find_surface(const json_t *status, const struct mk_id *surface)
-{
-    const json_t *c, *s;
-    char hex[MK_ID_HEX];
-    size_t i, k;
-
-    mk_id_hex(surface, hex);
-    json_array_foreach(json_object_get(status, "components"), i, c)
-    {
-        json_array_foreach(json_object_get(c, "surfaces"), k, s)
-        {
-            const char *id = json_string_value(json_object_get(s, "surface"));
-
-            if (id != NULL && strcmp(id, hex) == 0)
-                return s;
+    for (size_t i = 0; (c = mk_peer_component_at(status, i)) != NULL; i++) {
+        for (size_t k = 0; k < c->n_surfaces; k++) {
+            if (mk_id_eq(&c->surfaces[k].id, surface))
+                return &c->surfaces[k];
         }
     }
     return NULL;
@@ -36,19 +23,14 @@ static const json_t *retention_find_surface(const json_t *status, const struct m
 static bool retention_read_answer(const struct mk_status_answer *a, const struct mk_id *surface,
                                   struct mk_retained *ret)
 {
-    json_t *o = json_loadb((const char *)a->json.p, a->json.n, 0, NULL);
-    const json_t *s = retention_find_surface(o, surface), *r = json_object_get(s, "retention");
+    struct mk_peer_status *status = mk_peer_status_decode(mk_buf_bytes(&a->json));
+    const struct mk_reported_surface *s = retention_find_surface(status, surface);
+    const bool found = s != NULL && s->has_retention;
 
-    if (r != NULL) {
-        ret->promised =
-            (struct mk_retention){retention_number(r, "commits"), retention_number(r, "ms"),
-                                  retention_number(r, "bytes")};
-        ret->oldest = retention_number(s, "oldest");
-        ret->index = retention_number(s, "index");
-        ret->cut = json_is_true(json_object_get(r, "cut"));
-    }
-    json_decref(o);
-    return r != NULL;
+    if (found)
+        *ret = (struct mk_retained){ret->peer, s->promised, s->oldest, s->index, s->is_cut};
+    mk_peer_status_free(status);
+    return found;
 }
 
 int mk_retention_wait(struct mk_bond *b, const struct mk_surface_spec *spec, uint32_t timeout_ms,

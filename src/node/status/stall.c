@@ -10,8 +10,6 @@
 
 #include <internal/tolerance.h>
 
-#include <string.h>
-
 /* The advice is pasted into a shell, so a name that would need quotes gets a placeholder. */
 static struct mk_str stall_typed_name(struct mk_str label)
 {
@@ -102,81 +100,60 @@ size_t mk_stall_witnesses(size_t n)
     return mk_min(n, mk_max(2, mk_tolerance_of(MK_TRUST_MAJORITY, n).to_forge));
 }
 
-static uint64_t stall_number(const json_t *o, const char *key)
-{
-    const json_int_t n = json_integer_value(json_object_get(o, key));
-
-    return n > 0 ? (uint64_t)n : 0;
-}
-
 /* A member that nobody has asked for a certificate, or one of release 0.5.0, has only the ages. */
-static uint64_t stall_waited_ms(const json_t *component)
+static uint64_t stall_waited_ms(const struct mk_component_status *component)
 {
-    const json_t *surfaces = json_object_get(component, "surfaces");
-    uint64_t ms = stall_number(json_object_get(component, "stall"), "waited_ms");
+    uint64_t ms = component->stall.waited_ms;
 
-    for (size_t i = 0; i < json_array_size(surfaces); i++)
-        ms = mk_max(ms, stall_number(json_array_get(surfaces, i), "uncertified_ms"));
+    for (size_t i = 0; i < component->n_surfaces; i++)
+        ms = mk_max(ms, component->surfaces[i].uncertified_ms);
     return ms;
 }
 
-static bool stall_lists(const json_t *list, const json_t *peer)
-{
-    for (size_t i = 0; i < json_array_size(list); i++) {
-        if (json_equal(json_array_get(list, i), peer))
-            return true;
-    }
-    return false;
-}
-
-/* Do enough reports name that peer under the key? Then it is in *ret. */
-static bool stall_is_named(struct mk_peer *ret, const json_t *const *components, size_t n,
-                           const char *key, const json_t *peer)
+/* Do enough reports say that this peer does not sign? */
+static bool stall_is_named(const struct mk_component_status *const *components, size_t n,
+                           const struct mk_peer *peer)
 {
     size_t named = 0;
 
-    for (size_t i = 0; i < n; i++) {
-        const json_t *x = json_object_get(json_object_get(components[i], "stall"), key);
-
-        named += json_equal(x, peer) || stall_lists(x, peer);
-    }
-    return json_is_string(peer) && named >= mk_stall_witnesses(n) &&
-           mk_peer_unhex(ret, mk_str_of(json_string_value(peer))) == 0;
+    for (size_t i = 0; i < n; i++)
+        named += mk_peer_among(peer, components[i]->stall.not_signing.v,
+                               components[i]->stall.not_signing.n);
+    return named >= mk_stall_witnesses(n);
 }
 
-static void stall_find_cause(struct mk_stall *io, const json_t *const *components, size_t n)
+static void stall_find_cause(struct mk_stall *io,
+                             const struct mk_component_status *const *components, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        const json_t *report = json_object_get(components[i], "stall");
-        const json_t *unsigning = json_object_get(report, "not_signing");
-        struct mk_peer p;
+        const struct mk_opt_peer *leader = &components[i]->stall.leader;
+        const struct mk_peers unsigning = components[i]->stall.not_signing;
+        size_t named = 0;
 
-        io->by_leader = io->by_leader || stall_is_named(&io->leader, components, n, "leader",
-                                                        json_object_get(report, "leader"));
-        for (size_t k = 0; k < mk_min(json_array_size(unsigning), MK_ROSTER_MAX); k++) {
-            if (io->n_unsigning < MK_ROSTER_MAX &&
-                stall_is_named(&p, components, n, "not_signing", json_array_get(unsigning, k)) &&
-                !mk_peer_among(&p, io->unsigning, io->n_unsigning))
-                io->unsigning[io->n_unsigning++] = p;
+        for (size_t k = 0; leader->some && k < n; k++)
+            named += mk_opt_peer_is(&components[k]->stall.leader, &leader->v);
+        if (!io->by_leader && named >= mk_stall_witnesses(n)) {
+            io->by_leader = true;
+            io->leader = leader->v;
+        }
+        for (size_t k = 0; k < unsigning.n && io->n_unsigning < MK_ROSTER_MAX; k++) {
+            if (stall_is_named(components, n, &unsigning.v[k]) &&
+                !mk_peer_among(&unsigning.v[k], io->unsigning, io->n_unsigning))
+                io->unsigning[io->n_unsigning++] = unsigning.v[k];
         }
     }
 }
 
 /* A member may have a verdict on another before it reports the stall itself. A liar can pass for
  * slow, so a signature that is missing for as long as a stall takes counts too. */
-static bool stall_accuses(const json_t *component, const struct mk_peer *peer)
+static bool stall_accuses(const struct mk_component_status *component, const struct mk_peer *peer)
 {
-    const json_t *rows = json_object_get(component, "conduct");
+    for (size_t i = 0; i < component->n_conduct; i++) {
+        const struct mk_reported_conduct *row = &component->conduct[i];
 
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        const char *id = json_string_value(json_object_get(json_array_get(rows, i), "peer"));
-        const char *verdict =
-            json_string_value(json_object_get(json_array_get(rows, i), "verdict"));
-
-        if (id != NULL && verdict != NULL && strcmp(id, MK_HEX(peer)) == 0)
-            return strcmp(verdict, mk_conduct_name(MK_CONDUCT_UNSIGNING)) == 0 ||
-                   strcmp(verdict, mk_conduct_name(MK_CONDUCT_SILENT)) == 0 ||
-                   stall_number(json_array_get(rows, i), "late_ms") > MK_STALL_MS;
+        if (mk_peer_eq(&row->peer, peer))
+            return row->verdict == MK_CONDUCT_UNSIGNING || row->verdict == MK_CONDUCT_SILENT ||
+                   row->late_ms > MK_STALL_MS;
     }
     return false;
 }
@@ -184,7 +161,7 @@ static bool stall_accuses(const json_t *component, const struct mk_peer *peer)
 /* A liar can starve one honest member, which the others then name. Only that member knows the
  * cause, so its word is passed on, as no more than that. */
 static void stall_find_accused(struct mk_stall *io, struct mk_buf *out_disputes,
-                               const json_t *const *components, size_t n,
+                               const struct mk_component_status *const *components, size_t n,
                                const struct mk_peer *peers)
 {
     for (size_t at = 0; at < n && !io->by_leader; at++) {
@@ -207,20 +184,8 @@ static void stall_find_accused(struct mk_stall *io, struct mk_buf *out_disputes,
     }
 }
 
-static enum mk_trust_rule stall_rule_of(const json_t *component)
-{
-    const json_t *trust = json_object_get(component, "trust");
-    const char *rule = json_string_value(json_object_get(trust, "rule"));
-
-    if (rule == NULL || strcmp(rule, "all") == 0)
-        return MK_TRUST_ALL;
-    return strcmp(rule, "majority") == 0 && stall_number(trust, "raised") == 0
-               ? MK_TRUST_MAJORITY
-               : MK_TRUST_TWO_THIRDS;
-}
-
-bool mk_stall_verdict(struct mk_buf *out, const json_t *const *components, size_t n,
-                      const struct mk_peer *peers, struct mk_str label)
+bool mk_stall_verdict(struct mk_buf *out, const struct mk_component_status *const *components,
+                      size_t n, const struct mk_peer *peers, struct mk_str label)
 {
     struct mk_stall s = {.waited_ms = UINT64_MAX};
     size_t reports = 0, waiting = 0, rules[MK_TRUST_TWO_THIRDS + 1] = {0};
@@ -234,10 +199,10 @@ bool mk_stall_verdict(struct mk_buf *out, const json_t *const *components, size_
         if (ms <= MK_STALL_MS)
             continue;
         waiting++;
-        reports += json_is_object(json_object_get(components[i], "stall"));
+        reports += components[i]->stall.is_reported;
         s.waited_ms = mk_min(s.waited_ms, ms);
-        if (++rules[stall_rule_of(components[i])] > rules[rule])
-            rule = stall_rule_of(components[i]);
+        if (++rules[components[i]->trust.in_force.rule] > rules[rule])
+            rule = components[i]->trust.in_force.rule;
     }
     if (reports == 0 || waiting < mk_stall_witnesses(n))
         return false;

@@ -17,7 +17,7 @@
 #include <mosaik/survey.h>
 
 #include <internal/following.h>
-#include <internal/json.h>
+#include <internal/peer_status.h>
 #include <internal/probes.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,7 +31,7 @@
 struct survey_node {
     struct mk_question question;
     struct mk_status_answer answer;
-    json_t *status; /* the answer, once it is parsed */
+    struct mk_peer_status *status; /* the answer, once it is parsed */
     bool parsed;
     uint64_t wanted_ns, answered_ns; /* when it was dialed first; when it first answered itself */
     struct survey_node *through;     /* who is asked in its stead, or has answered so */
@@ -68,7 +68,7 @@ struct mk_survey {
 
 static void survey_reset(struct survey_node *node)
 {
-    json_decref(node->status);
+    mk_peer_status_free(node->status);
     mk_buf_done(&node->answer.json);
     node->status = NULL;
     node->answer = (struct mk_status_answer){.status = 0};
@@ -123,45 +123,47 @@ static void survey_ask_hosts(struct mk_survey *s, struct survey_committee *c)
         c->members[i] = survey_node(s, &hosts->v[i], NULL);
 }
 
-static const json_t *survey_component_in(const struct survey_committee *c, const json_t *status)
+static const struct mk_component_status *survey_component_in(const struct survey_committee *c,
+                                                             const struct mk_peer_status *status)
 {
-    const char *key = c->bond != NULL ? "deployment" : "stable_id";
-    const json_t *component;
-    char hex[MK_ID_HEX];
-    size_t i;
+    const struct mk_component_status *x;
 
-    mk_id_hex(c->bond != NULL ? &c->bond->component.deployment : &c->stable_id, hex);
-    json_array_foreach(json_object_get(status, "components"), i, component)
-    {
-        const char *id = json_string_value(json_object_get(component, key));
-
-        if (id != NULL && strcmp(id, hex) == 0)
-            return component;
+    for (size_t i = 0; (x = mk_peer_component_at(status, i)) != NULL; i++) {
+        if (c->bond != NULL ? mk_id_eq(&x->deployment, &c->bond->component.deployment)
+                            : mk_id_eq(&x->stable_id, &c->stable_id))
+            return x;
     }
-    return NULL;
+    return &mk_no_component;
 }
 
-/* What a member says of this committee's component; NULL: nothing. */
-static const json_t *survey_component(const struct survey_committee *c, struct survey_node *node)
+static struct mk_peer_status *survey_status(struct survey_node *node)
 {
     if (node->question.done && !node->parsed && node->answer.status == 0) {
-        node->status = json_loadb((const char *)node->answer.json.p, node->answer.json.n, 0, NULL);
+        node->status = mk_peer_status_decode(mk_buf_bytes(&node->answer.json));
         node->parsed = true;
     }
-    return survey_component_in(c, node->status);
+    return node->status;
+}
+
+/* What a member says of this committee's component; mk_no_component: nothing. */
+static const struct mk_component_status *survey_component(const struct survey_committee *c,
+                                                          struct survey_node *node)
+{
+    return survey_component_in(c, survey_status(node));
 }
 
 /* Where a minority may lie, a roster counts once so many name it that one of them is honest. */
-static bool survey_is_backed(const struct survey_committee *c, const json_t *component)
+static bool survey_is_backed(const struct survey_committee *c,
+                             const struct mk_component_status *component)
 {
     const struct mk_roster present = {.epoch = c->epoch, .peers.n = c->n_members};
     size_t n = 0;
 
     for (size_t i = 0; i < c->n_members; i++) {
-        const json_t *other = survey_component(c, c->members[i]);
+        const struct mk_component_status *other = survey_component(c, c->members[i]);
 
-        n += json_equal(json_object_get(other, "epoch"), json_object_get(component, "epoch")) &&
-             json_equal(json_object_get(other, "roster"), json_object_get(component, "roster"));
+        n += other->epoch == component->epoch && !other->has_malformed_roster &&
+             mk_peers_are_same(other->roster, component->roster);
     }
     return n >= mk_trust_to_forge(c->bond != NULL ? &c->bond->component.trust : NULL, &present);
 }
@@ -169,19 +171,11 @@ static bool survey_is_backed(const struct survey_committee *c, const json_t *com
 /* Returns whether the member named a later roster. */
 static bool survey_hear(struct mk_survey *s, struct survey_committee *c, struct survey_node *node)
 {
-    const json_t *component = survey_component(c, node), *peer;
-    struct mk_peer peers[MK_ROSTER_MAX];
-    struct mk_roster r = {.peers = {peers, 0}};
-    size_t i;
+    const struct mk_component_status *component = survey_component(c, node);
+    const struct mk_roster r = {.epoch = component->epoch, .peers = component->roster};
 
-    r.epoch = (uint64_t)json_integer_value(json_object_get(component, "epoch"));
-    json_array_foreach(json_object_get(component, "roster"), i, peer)
-    {
-        if (i == MK_ROSTER_MAX || !json_is_string(peer) ||
-            mk_peer_unhex(&peers[r.peers.n++], mk_str_of(json_string_value(peer))) != 0)
-            return false;
-    }
-    return r.epoch > c->epoch && survey_is_backed(c, component) && survey_move(s, c, &r);
+    return !component->has_malformed_roster && r.epoch > c->epoch &&
+           survey_is_backed(c, component) && survey_move(s, c, &r);
 }
 
 /* Whether helper has answered for itself and is linked to node, whose dial is overdue: it has had
@@ -189,21 +183,14 @@ static bool survey_hear(struct mk_survey *s, struct survey_committee *c, struct 
 static bool survey_can_forward(const struct mk_survey *s, const struct survey_committee *c,
                                struct survey_node *helper, const struct survey_node *node)
 {
-    const json_t *member;
+    const struct mk_reported_link *link;
     uint64_t took_ns = helper->answered_ns - helper->wanted_ns;
-    size_t i;
 
     if (helper->through != NULL || helper->answered_ns == 0 ||
         mk_now(s->network->env) < node->wanted_ns + mk_max(SURVEY_DIAL_MS * MK_MS, 2 * took_ns))
         return false;
-    json_array_foreach(json_object_get(survey_component(c, helper), "members"), i, member)
-    {
-        const char *peer = json_string_value(json_object_get(member, "peer"));
-
-        if (peer != NULL && strcmp(peer, MK_HEX(&node->question.peer)) == 0)
-            return json_is_true(json_object_get(member, "linked"));
-    }
-    return false;
+    link = mk_component_link(survey_component(c, helper), &node->question.peer);
+    return link != NULL && link->is_linked;
 }
 
 static void survey_end_forwarding(struct survey_node *node)
@@ -285,7 +272,7 @@ static bool survey_is_gone(const struct mk_survey *s, const struct survey_commit
     for (size_t i = 0; i < c->n_members; i++) {
         const struct mk_question *q = &c->members[i]->question;
 
-        if (survey_component(c, c->members[i]) != NULL ||
+        if (survey_component(c, c->members[i]) != &mk_no_component ||
             (!q->done && mk_net_link(s->network->net, &q->peer) != NULL))
             return false;
     }
@@ -375,7 +362,8 @@ static void survey_address(struct mk_survey *s, struct survey_node *node)
             snprintf(node->route, sizeof node->route, "%s@%s", MK_HEX(peer), mk_link_remote(link));
 }
 
-static const json_t *survey_latest(const struct survey_committee *c, struct survey_node *node)
+static const struct mk_component_status *survey_latest(const struct survey_committee *c,
+                                                       struct survey_node *node)
 {
     return node->recheck.status != NULL ? survey_component_in(c, node->recheck.status)
                                         : survey_component(c, node);
@@ -427,6 +415,9 @@ static void survey_await_probes(struct mk_survey *s, uint64_t began_ns)
         if (has_news && node->recheck.status != NULL) {
             mk_buf_clear(&node->answer.json);
             mk_buf_put(&node->answer.json, node->recheck.text.p, node->recheck.text.n);
+            mk_peer_status_free(node->status);
+            node->status = mk_peer_status_share(node->recheck.status);
+            node->parsed = true;
         }
         mk_recheck_done(&node->recheck);
     }
@@ -465,6 +456,13 @@ const struct mk_status_answer *mk_survey_member(const struct mk_survey *s, size_
         i >= s->committees[committee].n_members)
         return NULL;
     return &s->committees[committee].members[i]->answer;
+}
+
+struct mk_peer_status *mk_survey_status(const struct mk_survey *s, size_t committee, size_t i)
+{
+    const struct mk_status_answer *a = mk_survey_member(s, committee, i);
+
+    return a != NULL && a->status == 0 ? survey_status(s->committees[committee].members[i]) : NULL;
 }
 
 struct mk_str mk_survey_route(const struct mk_survey *s, size_t committee, size_t i)

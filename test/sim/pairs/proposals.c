@@ -134,7 +134,7 @@ bool proposals_await_end(struct mk_env *e, struct planned *c, const struct mk_id
             mk_fault(&c->waits, 0, "%.*s", (int)v.note.n, v.note.p);
     }
     mk_network_close(client.network);
-    return !mk_str_starts(v.note, MK_PROPOSAL_NOT_DONE);
+    return v.state == MK_PROPOSAL_DONE;
 }
 
 bool proposals_attempt(struct mk_env *e, struct planned *c)
