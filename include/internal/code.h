@@ -12,8 +12,6 @@
 #define MK_PHRASE_KNOWS_REVISIONS "this build knows revisions up to"
 /** Part of the refusal of a write while members are short of memory or disk space. */
 #define MK_PHRASE_LACKS_ROOM "so writes that add data are refused"
-/** In the status of a restored member that does not serve yet. */
-#define MK_PHRASE_LISTENS "restored from a backup: it listens"
 
 /** For a language binding. Call it before a node opens; otherwise the build id stands for the code.
  * runtime names the language and its version, and is copied. The bytes of program are hashed. */

@@ -31,9 +31,6 @@
 int mk_fault_no_variant(struct mk_fault *f, bool is_open, int err);
 #endif
 
-/* In the warning of a member that refuses a composite of an older release, before the surface. */
-#define MK_PHRASE_OLDER_READER "runs an older release, and waits for"
-
 /* --- types ------------------------------------------------------------------------------------ */
 
 /** mk_type_of_layout() for a text of mk_layout_at(). It also applies mk_growth_check(). Nothing

@@ -65,6 +65,7 @@ static const struct older_form older_forms[] = {
     {MK_EREFUSED, "refreshed_ms: the stored card is as new", MK_CAUSE_STALE},
     {0, "busy: commands come faster than the rules run; *", MK_CAUSE_BUSY},
     {0, "no majority*", MK_CAUSE_NO_MAJORITY},
+    {0, "* went back to older data, as after a restore from a backup, *", MK_CAUSE_ROLLBACK},
     {0, "deployment * is not run here*", MK_CAUSE_NOT_RUN},
     {0, "that deployment is not run here", MK_CAUSE_NOT_RUN},
     {0, "this member knows only epoch #", MK_CAUSE_EARLIER_EPOCH},

@@ -18,6 +18,8 @@
 #include "state/sessions.h"
 #include "store/store.h"
 #include "tickets/wallet.h"
+
+#include <internal/why.h>
 #include "witness/witness.h"
 #include <mosaik/cause.h>
 #include <mosaik/machine.h>
@@ -126,6 +128,7 @@ struct mk_group_status {
     uint64_t mended;  /* how often it was filled again from the others for that */
     char damage[160]; /* the last: file and place */
     char why[256]; /* what it waits for, in words: "no majority: 2 members refused by clause 1" */
+    enum mk_why why_cause; /* not in a glance */
 };
 void mk_group_status(const struct mk_group *g, struct mk_group_status *ret);
 /** The same, but for why, links and certificates: costs nothing, changes nothing. */
@@ -165,8 +168,12 @@ bool mk_group_path(const struct mk_group *g, unsigned i, struct mk_group_path *r
 
 /** The most urgent thing that the operator must put right; false: there is none. */
 bool mk_group_warning(const struct mk_group *g, char ret[MK_REASON_MAX]);
-/** The same for a log: the event's name; NULL if there is none, or it was given in the last ten
- * minutes. */
+/** The cause of that. */
+enum mk_why mk_group_warning_cause(const struct mk_group *g);
+/** Does an ACL keep this member and the i-th apart? i is as mk_group_member() counts. */
+bool mk_group_is_refused(const struct mk_group *g, unsigned i);
+/** The same as mk_group_warning() for a log: the event's name; NULL if there is none, or it was
+ * given in the last ten minutes. */
 const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX]);
 
 struct mk_group_link {

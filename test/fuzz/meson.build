@@ -72,6 +72,7 @@ fuzz_src = files(
   'typed_json.c',
   'sealed_state.c',
   'searcher.c',
+  'peer_status.c',
   'seat.c',
   'tlog.c',
   'trial_record.c',

@@ -83,8 +83,42 @@ static void a_cancelled_proposal_ends_everywhere_for_good(void **state)
     world_run(s.w, 3000);
     for (unsigned i = 0; i < MEMBERS; i++) {
         assert_true(view(i, &r).ended);
+        assert_int_equal(view(i, &r).state, MK_PROPOSAL_CANCELLED);
         assert_true(world_disk_used(s.w, i, "proposals") < content.n);
     }
+}
+
+static void restart_first(void)
+{
+    world_crash(s.w, 0);
+    world_restart(s.w, 0);
+    world_run(s.w, 3000);
+}
+
+/* The outcome imitates a failure, so only the stored state says that it is done. */
+static void the_state_outlives_a_restart(void **state)
+{
+    const struct mk_proposal_record r = proposal(&s.operator_, NOTHING);
+    const struct mk_id hash = mk_proposal_hash(&r.header);
+    struct mk_env *e;
+
+    (void)state;
+    assert_int_equal(hand(0, &s.operator_, &r, NOTHING, NOTHING), 0);
+    mk_proposals_report(host_at(0)->proposals, &hash, MK_PROPOSAL_READY, "in other words");
+    assert_int_equal(view(0, &r).state, MK_PROPOSAL_READY);
+    mk_proposals_end(host_at(0)->proposals, &hash, "not done: by halves");
+    for (unsigned i = 0; i < 2; i++) {
+        restart_first();
+        assert_int_equal(view(0, &r).state, MK_PROPOSAL_DONE);
+    }
+
+    /* An earlier release has stored only the outcome. */
+    e = host_at(0)->node->env;
+    assert_int_equal(mk_unlink(e, mk_arena_printf(&s.arena, "proposals/%s.state", MK_HEX(&hash))),
+                     0);
+    assert_int_equal(mk_dir_sync(e, "proposals"), 0);
+    restart_first();
+    assert_int_equal(view(0, &r).state, MK_PROPOSAL_NOT_DONE);
 }
 
 /* --- strangers and liars ---------------------------------------------------------------------- */
@@ -194,6 +228,7 @@ int main(void)
         IN_A_SCENE(a_member_that_was_away_gets_content_updates_and_decisions),
         IN_A_SCENE(damaged_content_is_never_served_and_comes_again),
         IN_A_SCENE(a_cancelled_proposal_ends_everywhere_for_good),
+        IN_A_SCENE(the_state_outlives_a_restart),
         IN_A_SCENE(nothing_can_be_forged),
         IN_A_SCENE(a_stranger_reads_nothing_and_stores_nothing),
         IN_A_SCENE(nobody_crowds_out_another),

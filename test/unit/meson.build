@@ -45,6 +45,7 @@ unit_tests = {
   'tsm': [],
   'base': [],
   'cause': [],
+  'peer_status': [],
   'file_causes': [],
   'config': [],
   'consensus': raft_world,

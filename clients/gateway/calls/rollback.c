@@ -26,8 +26,10 @@ void door_rollback_note(struct door_component *k, int err, const struct mk_fault
         k->name,
         d->home.path != NULL ? mk_arena_printf(a, "runs `coalition agent resync %s`", d->home.path)
                              : "restarts this gateway");
-    if (d->home.path != NULL)
-        door_log_trouble(d, door_home_file(d, "state/" MK_READERS_FOLDER), k->rollback);
+    if (d->home.path == NULL)
+        return;
+    d->upkeep.rollback_path = door_home_file(d, "state/" MK_READERS_FOLDER);
+    door_log_trouble(d, d->upkeep.rollback_path, k->rollback);
 }
 
 bool door_rollback_check(struct door_call *c, const struct door_component *k)

@@ -23,6 +23,7 @@
 #include "gateway/daemon/upkeep.h"
 
 #include <internal/pin.h>
+#include <mosaik/cause.h>
 #include <mosaik/files.h>
 #include <mosaik/version.h>
 
@@ -59,24 +60,29 @@ static void sessions_status(struct door_session *s, json_t *unused)
                                          [DOOR_OWNER_USER] = "user",
                                          [DOOR_OWNER_CLIENTS] = "clients"};
     struct door *d = s->share->door;
-    json_t *troubles = json_array(), *why;
+    json_t *troubles = json_array(), *causes = json_array(), *why;
     const char *path;
 
     (void)unused;
     door_upkeep_look(d);
     json_object_foreach(d->upkeep.troubles, path, why)
     {
+        const bool is_rollback =
+            d->upkeep.rollback_path != NULL && strcmp(path, d->upkeep.rollback_path) == 0;
+
+        json_array_append_new(
+            causes, json_string(mk_cause_name(is_rollback ? MK_CAUSE_ROLLBACK : MK_CAUSE_OTHER)));
         json_array_append_new(troubles, json_string(web_str(why).p));
     }
     door_channel_send(
         &s->channel, "status",
-        json_pack("{s:b,s:i,s:s,s:s,s:I,s:o,s:s,s:o,s:o,s:o,s:s,s:s}", "running", true, "pid",
+        json_pack("{s:b,s:i,s:s,s:s,s:I,s:o,s:s,s:o,s:o,s:o,s:o,s:s,s:s}", "running", true, "pid",
                   (int)getpid(), "kept_by", owners[s->share->owner], "release", MK_RELEASE, "up_s",
                   (json_int_t)((mk_now(d->loop) - d->opened_ns) / MK_S), "file",
                   json_string(d->file), "fingerprint", MK_HEX(&d->catalog.fingerprint), "clients",
                   door_share_clients(s->share), "duties", door_share_duties(s->share), "troubles",
-                  troubles, "compatibility", d->rules->name, "worker_rules",
-                  d->worker_rules->name));
+                  troubles, "trouble_causes", causes, "compatibility", d->rules->name,
+                  "worker_rules", d->worker_rules->name));
 }
 
 static void sessions_end_door(struct door_session *s, bool may, const char *farewell,

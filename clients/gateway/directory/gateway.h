@@ -59,6 +59,7 @@ struct door_upkeep {
     json_t *tools;         /* the names of those that are offered */
     json_t *added;         /* the files of HOME/with by path: their hashes when they were read */
     json_t *troubles;      /* by path: why a file is not taken up */
+    const char *rollback_path; /* the key of the trouble that is a rollback; may be NULL */
     uint64_t tools_version, surfaces_version; /* each grows when its list changes */
     unsigned surfaces;
 };

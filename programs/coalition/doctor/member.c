@@ -6,6 +6,7 @@
 #include "present.h"
 #include "society/contacts.h"
 
+#include <internal/cause.h>
 #include <mosaik/text.h>
 #include <mosaik/version.h>
 
@@ -50,8 +51,13 @@ static void member_report_gateway(struct doctor *d, const json_t *status)
     json_array_foreach(json_object_get(status, "troubles"), i, trouble)
     {
         const char *text = json_is_string(trouble) ? json_string_value(trouble) : "";
+        const char *name =
+            json_string_value(json_array_get(json_object_get(status, "trouble_causes"), i));
+        const enum mk_cause cause = name != NULL
+                                        ? mk_cause_named(mk_str_of(name))
+                                        : mk_cause_of_older(MK_OLDER_RUNTIME, mk_str_of(text));
 
-        if (strstr(text, "went back to older data") != NULL)
+        if (cause == MK_CAUSE_ROLLBACK)
             doctor_note(d, DOCTOR_PROCESS, DOCTOR_PROBLEM, "coalition agent resync @", "%s", text);
         else
             doctor_note(d, DOCTOR_PROCESS, DOCTOR_WARNING, "see @/door.log", "%s", text);

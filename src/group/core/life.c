@@ -49,7 +49,7 @@ static void life_explain(struct mk_group *g, int err, const char *what)
     if (err == MK_EIO && mk_store_status(g->store) != 0)
         err = mk_store_status(g->store);
     snprintf(g->life.failure, sizeof g->life.failure, "%s (%s)", what, mk_strerror(err));
-    g->life.cause = MK_CAUSE_NONE;
+    g->life.cause = err == MK_ENOSPACE ? MK_CAUSE_NO_ROOM : MK_CAUSE_NONE;
     mk_group_changed(g);
 }
 

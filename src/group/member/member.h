@@ -32,7 +32,7 @@ uint64_t mk_handoff_deadline(const struct mk_group *g);
 
 /* --- status.c --------------------------------------------------------------------------------- */
 
-void mk_group_why(const struct mk_group *g, char out[256]);
+enum mk_why mk_group_why(const struct mk_group *g, char out[256]);
 
 /* --- events.c --------------------------------------------------------------------------------- */
 

@@ -1,4 +1,5 @@
 /* What a group says about itself: numbers, members, and in words what it waits for. */
+#include "group/admin/code_in_force.h"
 #include "group/certificates/heads.h"
 #include "group/certificates/results.h"
 #include "group/certificates/seals.h"
@@ -165,76 +166,89 @@ static bool status_is_blank_outside(const struct mk_group *g)
     return g->life.state == MK_GROUP_BLANK && mk_diverged_is_outside(g);
 }
 
-static void status_why_not(const struct mk_group *g, char out[256])
+static enum mk_why status_why_failed(const struct mk_group *g)
+{
+    if (mk_code_in_force_has_stopped(g))
+        return MK_WHY_LACKS_CODE;
+    return g->life.cause == MK_CAUSE_LATER_REVISION ? MK_WHY_UNKNOWN_REVISION
+           : g->life.cause == MK_CAUSE_NO_ROOM      ? MK_WHY_DISK_FULL
+                                                    : MK_WHY_OTHER;
+}
+
+static enum mk_why status_why_not(const struct mk_group *g, char out[256])
 {
     unsigned reachable = 1;
 
     out[0] = 0;
     if (g->life.state == MK_GROUP_FAILED) {
         snprintf(out, 256, "failed: %s", g->life.failure);
-        return;
+        return status_why_failed(g);
     }
     if (mk_group_has_withdrawn(g, out))
-        return;
+        return MK_WHY_OTHER;
     if (g->life.state == MK_GROUP_DAMAGED) {
         snprintf(out, 256, "damaged: %s; it waits for a majority of the others", g->notices.damage);
-        return;
+        return MK_WHY_OTHER;
     }
     if (g->restored.listens) {
         mk_restored_why(out);
-        return;
+        return MK_WHY_RESTORED;
     }
     if (g->life.state == MK_GROUP_LOST_DISK) {
         snprintf(out, 256,
                  "this member has lost its disk: the group has another %s for it; it waits for "
                  "replacement",
                  mk_order_is(g, MK_ORDER_LEADERLESS) ? "disk id" : "Raft id");
-        return;
+        return MK_WHY_OTHER;
     }
     if (g->life.state == MK_GROUP_OUTSIDE &&
         mk_roster_has(mk_rosters_newest(g), mk_net_self(g->net))) {
         snprintf(out, 256, "this member is on the roster of epoch %llu, and waits for %s",
                  (unsigned long long)mk_rosters_epoch(g),
                  mk_order_is(g, MK_ORDER_LEADERLESS) ? "the log" : "a leader");
-        return;
+        return MK_WHY_OTHER;
     }
     if (g->life.state == MK_GROUP_OUTSIDE && mk_standby_names(g, mk_net_self(g->net))) {
         snprintf(out, 256, "this member keeps a copy of the log, and has no vote");
-        return;
+        return MK_WHY_OTHER;
     }
     if ((g->life.state == MK_GROUP_OUTSIDE && !status_is_before_own_roster(g)) ||
         status_is_blank_outside(g)) {
         snprintf(out, 256, "this member is not on the roster of epoch %llu; it has no vote",
                  (unsigned long long)mk_rosters_epoch(g));
-        return;
+        return MK_WHY_NOT_ON_ROSTER;
     }
     if (g->life.state == MK_GROUP_JOINING && g->rejoin.sign_wait &&
         mk_state_tolerates_liars(g->st)) {
         snprintf(out, 256,
                  "this member is catching up; it signs nothing until a quorum of the others have "
                  "sealed its seat");
-        return;
+        return MK_WHY_OTHER;
     }
     if (g->life.state == MK_GROUP_JOINING || g->life.state == MK_GROUP_OUTSIDE) {
         snprintf(out, 256, "this member is catching up; it has no vote yet");
-        return;
+        return MK_WHY_OTHER;
     }
     if (g->life.state == MK_GROUP_BLANK) {
         status_why_blank(g, out, 256);
-        return;
+        return MK_WHY_OTHER;
     }
     if (mk_undecided_why(g, out, /* only_blocking= */ false))
-        return;
+        return MK_WHY_OTHER;
     for (unsigned i = 0; i < g->members.n; i++)
         reachable += g->members.v[i]->in_roster && i != g->members.self &&
                      mk_member_is_heard(g->members.v[i]) &&
                      !mk_order_member_is(g->members.v[i], MK_ORDER_LOST_DISK) &&
                      !status_is_blank(g, g->members.v[i]);
-    if (reachable < mk_roster_majority(&g->reseat.roster))
+    if (reachable < mk_roster_majority(&g->reseat.roster)) {
         status_why_no_majority(g, out, 256, reachable);
-    else if (!mk_order_is(g, MK_ORDER_AVAILABLE) && mk_order_is(g, MK_ORDER_LEADERLESS))
+        return MK_WHY_NO_MAJORITY;
+    }
+    if (!mk_order_is(g, MK_ORDER_AVAILABLE) && mk_order_is(g, MK_ORDER_LEADERLESS)) {
         snprintf(out, 256, MK_FORMAT_BELOW_QUORUM, reachable, (unsigned)mk_group_quorum(g));
-    else if (!mk_order_is(g, MK_ORDER_AVAILABLE))
+        return MK_WHY_BELOW_QUORUM;
+    }
+    if (!mk_order_is(g, MK_ORDER_AVAILABLE))
         snprintf(out, 256, "an election is under way%s",
                  reachable < g->reseat.roster.peers.n
                      ? ", or the leader is not linked to this member"
@@ -245,15 +259,15 @@ static void status_why_not(const struct mk_group *g, char out[256])
                  "remove the one that is at fault");
     else
         (void)mk_results_block(g, out);
+    return MK_WHY_OTHER;
 }
 
 /* What stands still may stand still for that. */
-void mk_group_why(const struct mk_group *g, char out[256])
+enum mk_why mk_group_why(const struct mk_group *g, char out[256])
 {
-    size_t n;
+    const enum mk_why cause = status_why_not(g, out);
+    size_t n = strlen(out);
 
-    status_why_not(g, out);
-    n = strlen(out);
     if (g->ended.missing != 0 &&
         (g->life.state == MK_GROUP_FOLLOWING || g->life.state == MK_GROUP_LEADING)) {
         snprintf(out + n, 256 - n, "%sits epoch has ended, and it waits for the log of epoch %llu",
@@ -262,6 +276,7 @@ void mk_group_why(const struct mk_group *g, char out[256])
     }
     if (n > 0 && g->lineage.disowned[0] != 0 && g->life.state != MK_GROUP_FAILED)
         snprintf(out + n, 256 - n, "; %s", g->lineage.disowned);
+    return n > 0 ? cause : MK_WHY_NONE;
 }
 
 static unsigned status_count_refused(const struct mk_group *g)
@@ -316,7 +331,7 @@ void mk_group_status(const struct mk_group *g, struct mk_group_status *ret)
         ret->commits += mk_state_surfaces(g->st)->v[i].index;
     ret->readers = mk_serve_readers(g->serve);
     ret->clients = g->exec.n_clients;
-    mk_group_why(g, ret->why);
+    ret->why_cause = mk_group_why(g, ret->why);
 }
 
 const char *mk_conduct_name(enum mk_conduct c)
@@ -398,6 +413,13 @@ bool mk_group_member(const struct mk_group *g, unsigned i, struct mk_peer *ret_p
              : m->up && mk_order_member_is(m, MK_ORDER_LOST_DISK) ? "lost its disk"
                                                                   : m->detail);
     return true;
+}
+
+bool mk_group_is_refused(const struct mk_group *g, unsigned i)
+{
+    const struct mk_member *m = mk_member_at(g, i);
+
+    return m != NULL && m->refused;
 }
 
 const char *mk_group_place(const struct mk_group *g, unsigned i)

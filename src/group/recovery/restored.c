@@ -95,7 +95,7 @@ uint64_t mk_restored_deadline(const struct mk_group *g)
 void mk_restored_why(char out[256])
 {
     snprintf(out, 256,
-             MK_PHRASE_LISTENS " for %u s for members that know a later roster, "
-                               "and then goes on by itself",
+             "restored from a backup: it listens for %u s for members that know a later "
+             "roster, and then goes on by itself",
              (LISTEN_MS + 999) / 1000);
 }

@@ -13,7 +13,6 @@
 #include "group/upkeep/undecided.h"
 #include "state/retirement.h"
 
-#include <internal/growth.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -39,7 +38,8 @@ enum warning_kind {
 void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface)
 {
     snprintf(g->warning.older, sizeof g->warning.older,
-             "node %.16s " MK_PHRASE_OLDER_READER " %.64s, which has gained fields or variants; "
+             "node %.16s runs an older release, and waits for %.64s, which has gained fields or "
+             "variants; "
              "its owners must upgrade every member of its committee",
              MK_HEX(peer), surface);
     g->warning.older_until_ns = mk_now(g->env) + OLDER_SHOWN_NS;
@@ -163,7 +163,7 @@ static const struct mk_peer *warning_slowest(const struct mk_group *g, unsigned 
     return slowest;
 }
 
-bool mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX])
+enum mk_why mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX])
 {
     const unsigned quorum =
         (unsigned)mk_trust_quorum(mk_state_trust(g->st), mk_state_roster(g->st));
@@ -171,23 +171,25 @@ bool mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX])
     const struct mk_peer *slowest = warning_slowest(g, &linked);
 
     if (mk_code_in_force_has_stopped(g))
-        return false;
+        return MK_WHY_NONE;
     if (mk_undecided_why(g, ret, /* only_blocking= */ true) || mk_results_block(g, ret))
-        return true;
+        return MK_WHY_OTHER;
     if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st) ||
         !mk_order_is(g, MK_ORDER_AVAILABLE))
-        return false;
-    if (mk_order_is_hub(g) && linked < quorum)
+        return MK_WHY_NONE;
+    if (mk_order_is_hub(g) && linked < quorum) {
         snprintf(ret, MK_REASON_MAX, MK_FORMAT_BELOW_QUORUM, linked, quorum);
-    else if (mk_time_blocks_writes(g))
+        return MK_WHY_BELOW_QUORUM;
+    }
+    if (mk_time_blocks_writes(g))
         snprintf(ret, MK_REASON_MAX,
                  "the committee's time is %" PRIu64 " s behind: set the clock of member %.16s, and "
                  "start any member that is down",
                  mk_sub_sat(mk_time_own_ms(g), mk_state_time_ms(g->st)) / MS_PER_S,
                  MK_HEX(slowest));
     else
-        return false;
-    return true;
+        return MK_WHY_NONE;
+    return MK_WHY_OTHER;
 }
 
 bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
@@ -195,7 +197,7 @@ bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
     struct mk_buf cause = {0};
     struct mk_stall stall;
 
-    if (mk_group_writes_refused(g, ret))
+    if (mk_group_writes_refused(g, ret) != MK_WHY_NONE)
         return true;
     if (!mk_group_stall(g, &stall))
         return false;
@@ -208,6 +210,16 @@ bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX])
 bool mk_group_warning(const struct mk_group *g, char ret[MK_REASON_MAX])
 {
     return warning_find(g, ret) != WARNING_NONE;
+}
+
+enum mk_why mk_group_warning_cause(const struct mk_group *g)
+{
+    char text[MK_REASON_MAX];
+    const enum warning_kind kind = warning_find(g, text);
+
+    return kind == WARNING_NONE    ? MK_WHY_NONE
+           : kind == WARNING_OLDER ? MK_WHY_OLDER_READER
+                                   : MK_WHY_OTHER;
 }
 
 const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])

@@ -5,19 +5,18 @@
 #include "group/group.h"
 #include "group/parts/parts.h"
 
-/* Surveys look for it in a member's status, so it must not change. */
-#define MK_PHRASE_QUORUM_IS "the quorum is"
-/* Takes the linked members and the quorum, as unsigned. */
-#define MK_FORMAT_BELOW_QUORUM \
-    "%u members are linked and " MK_PHRASE_QUORUM_IS " %u: start the others"
+/* Takes the linked members and the quorum, as unsigned. Surveys of release 0.6.0 look for its
+ * words. */
+#define MK_FORMAT_BELOW_QUORUM "%u members are linked and the quorum is %u: start the others"
 
 /** That node is refused a surface, whose commits its release would lose. */
 void mk_warning_older_reader(struct mk_group *g, const struct mk_peer *peer, const char *surface);
 /** After rules have run: the time that they took must not count as a disk that hangs. */
 void mk_warning_note_busy(struct mk_group *g);
-/** True if writes cannot succeed although there is a leader; ret then names the cause. */
-bool mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX]);
-/** The same, or they wait too long for certificates (certificates/stall.h). */
+/** Why writes cannot succeed although there is a leader, and in ret the words for it; or else
+ * MK_WHY_NONE. */
+enum mk_why mk_group_writes_refused(struct mk_group *g, char ret[MK_REASON_MAX]);
+/** Is that so, or do they wait too long for certificates (certificates/stall.h)? */
 bool mk_group_writes_blocked(struct mk_group *g, char ret[MK_REASON_MAX]);
 
 #endif

@@ -83,13 +83,17 @@ static json_t *stall_json_of(const struct mk_stall *s)
 void mk_stall_put_status(json_t *io, const struct mk_host *h)
 {
     char cause[MK_REASON_MAX];
+    enum mk_why refusal;
     struct mk_stall s;
 
     json_object_set_new(io, "certifies", json_boolean(mk_group_certifies(h->group)));
     if (!mk_group_writes_blocked(h->group, cause))
         return;
     json_object_set_new(io, "writes_blocked", json_string(cause));
-    if (!mk_group_writes_refused(h->group, cause) && mk_group_stall(h->group, &s))
+    refusal = mk_group_writes_refused(h->group, cause);
+    json_object_set_new(io, "writes_blocked_cause",
+                        json_string(mk_why_name(refusal != MK_WHY_NONE ? refusal : MK_WHY_OTHER)));
+    if (refusal == MK_WHY_NONE && mk_group_stall(h->group, &s))
         json_object_set_new(io, "stall", stall_json_of(&s));
 }
 

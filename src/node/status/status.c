@@ -31,6 +31,11 @@
 
 #include <stdio.h>
 
+static void status_put_cause(json_t *io, const char *key, enum mk_why cause)
+{
+    json_object_set_new(io, key, json_string(mk_why_name(cause)));
+}
+
 static void status_put_path(json_t *member, const struct mk_host *h, unsigned i)
 {
     struct mk_group_path path = {0};
@@ -69,6 +74,9 @@ static json_t *status_members_of(const struct mk_host *h)
         else
             json_object_set_new(m, "lag", json_null()); /* the leader knows */
         json_object_set_new(m, "detail", json_string(detail));
+        if (detail[0] != '\0')
+            status_put_cause(m, "detail_cause",
+                             mk_group_is_refused(h->group, i) ? MK_WHY_REFUSED : MK_WHY_OTHER);
         json_array_append_new(list, m);
     }
     return list;
@@ -389,8 +397,11 @@ static json_t *status_component_of(const struct mk_host *h)
     mk_json_u64(o, "readers", st.readers);
     mk_json_u64(o, "clients", st.clients);
     json_object_set_new(o, "why", json_string(st.why));
-    if (mk_group_warning(h->group, warning))
+    status_put_cause(o, "why_cause", st.why_cause);
+    if (mk_group_warning(h->group, warning)) {
         json_object_set_new(o, "warning", json_string(warning));
+        status_put_cause(o, "warning_cause", mk_group_warning_cause(h->group));
+    }
     if (room != MK_DISK_HAS_ROOM)
         json_object_set_new(o, "disk", json_string(room == MK_DISK_FULL ? "full" : "blocked"));
     if (mk_headroom_explain(h->group, warning))

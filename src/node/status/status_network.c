@@ -417,7 +417,7 @@ static json_t *status_summary_of(const json_t *component)
 {
     static const char *const kept[] = {"component", "stable_id", "deployment", "state",
                                        "why",       "epoch",     "has_log",    "trust",
-                                       "retired",   "ended",     "conflicts"};
+                                       "retired",   "ended",     "conflicts",  "why_cause"};
     json_t *o = json_pack("{s:b}", "summary", true);
 
     for (size_t i = 0; i < MK_COUNT(kept); i++)
