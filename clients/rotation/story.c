@@ -195,9 +195,7 @@ static void story_note_withdrawal(struct rotation *r, struct seals *io,
     if (io->other != 0 && e->kind.tag == chronicle_kind_Advisory && by->some &&
         mk_peer_eq(&e->author, &by->v) &&
         mk_decode(&a, &chronicle_advisory_type, e->payload, NULL, NULL) == 0 &&
-        /* messages: data, the form of an entry that operators have signed */
         mk_str_starts(a.text, STORY_WITHDRAWN) &&
-        /* messages: data, that entry ends with the id */
         strstr(mk_arena_str(&r->arena, a.text).p, MK_HEX(&io->other_id)) != NULL)
         io->other = 0;
 }

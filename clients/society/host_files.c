@@ -6,21 +6,28 @@
 
 #include "internal.h"
 
-#include <internal/stored_files.h>
-
 #define HOST_FILES_MS 2000u
 
-json_t *society_host_files_ask(struct mk_network *net, const struct membership_hosts *hosts)
+void society_statuses_done(struct society_statuses all)
+{
+    for (size_t i = 0; i < all.n; i++)
+        mk_peer_status_free(all.v[i]);
+    mk_free(all.v);
+}
+
+struct society_statuses society_host_files_ask(struct mk_network *net,
+                                               const struct membership_hosts *hosts)
 {
     struct mk_arena a = {0};
     struct mk_status_answer *answers = mk_arena_take(&a, (hosts->n + 1) * sizeof *answers);
     size_t *places = mk_arena_take(&a, (hosts->n + 1) * sizeof *places), n = 0;
-    json_t *all = json_array();
+    const struct society_statuses all = {mk_alloc((hosts->n + 1) * sizeof(struct mk_peer_status *)),
+                                         hosts->n};
 
     for (size_t i = 0; i < hosts->n; i++) {
         const struct membership_host *h = &hosts->v[i];
 
-        json_array_append_new(all, json_null());
+        all.v[i] = NULL;
         if (!mk_network_reaches(net, &h->peer))
             continue;
         places[n] = i;
@@ -30,36 +37,25 @@ json_t *society_host_files_ask(struct mk_network *net, const struct membership_h
     if (n > 0)
         mk_node_ask_all(net, answers, n, HOST_FILES_MS);
     for (size_t i = 0; i < n; i++) {
-        json_t *status =
-            answers[i].status == 0 ? web_parse(mk_buf_bytes(&answers[i].json), NULL) : NULL;
-
-        if (json_is_array(json_object_get(status, "components")))
-            json_array_set(all, places[i], json_object_get(status, "components"));
-        json_decref(status);
+        if (answers[i].status == 0)
+            all.v[places[i]] = mk_peer_status_decode(mk_buf_bytes(&answers[i].json));
         mk_buf_done(&answers[i].json);
     }
     mk_arena_done(&a);
     return all;
 }
 
-static uint64_t host_files_count(const json_t *component, const char *key)
-{
-    return web_get_number(json_object_get(component, "files"), key);
-}
-
-void society_host_files_put(json_t *io_row, const json_t *components)
+void society_host_files_put(json_t *io_row, const struct mk_peer_status *status)
 {
     uint64_t missing = 0, lost = 0;
+    const struct mk_component_status *c;
     struct mk_buf text = {0};
 
-    for (size_t i = 0; i < json_array_size(components); i++) {
-        const json_t *c = json_array_get(components, i);
-        struct mk_files_problem problem;
-
-        missing += host_files_count(c, "missing");
-        lost += host_files_count(c, "lost");
-        if (text.n == 0 && mk_files_problem_of(&problem, c))
-            mk_buf_printf(&text, "%s; %s", problem.text, problem.advice);
+    for (size_t i = 0; (c = mk_peer_component_at(status, i)) != NULL; i++) {
+        missing += c->files_missing;
+        lost += c->files_lost;
+        if (text.n == 0 && c->files_problem != NULL)
+            mk_buf_printf(&text, "%s; %s", c->files_problem->text, c->files_problem->advice);
     }
     if (text.n > 0)
         json_object_update_new(
@@ -79,39 +75,28 @@ void society_host_files_warn(struct coa_tool *t, const json_t *rows)
     }
 }
 
-static const json_t *host_files_component(const json_t *components, const struct mk_id *deployment)
-{
-    for (size_t i = 0; i < json_array_size(components); i++) {
-        if (web_is(json_array_get(components, i), "deployment", MK_HEX(deployment)))
-            return json_array_get(components, i);
-    }
-    return NULL;
-}
-
 /* A host that has just started may have files that its state does not name yet. One that is not
  * linked to the leaving host calls itself complete, whatever it lacks. */
-static bool host_files_may_need(const json_t *staying, const json_t *leaving)
+static bool host_files_may_need(const struct mk_component_status *staying,
+                                const struct mk_component_status *leaving)
 {
-    const uint64_t named = host_files_count(staying, "count");
-    const uint64_t missing = host_files_count(staying, "missing");
-    const uint64_t named_there = host_files_count(leaving, "count");
-    const uint64_t missing_there = host_files_count(leaving, "missing");
-
-    if (named_there < named)
-        return missing > 0;
-    return named_there > missing_there &&
-           (named < named_there || missing > missing_there ||
-            json_is_false(json_object_get(json_object_get(staying, "files"), "complete")));
+    if (leaving->files_named < staying->files_named)
+        return staying->files_missing > 0;
+    return leaving->files_named > leaving->files_missing &&
+           (staying->files_named < leaving->files_named ||
+            staying->files_missing > leaving->files_missing || staying->files_are_incomplete);
 }
 
 /* Do the leaving host and others answer, and may each of those need its files? */
-static bool host_files_are_needed(const json_t *all, size_t leaves, const struct mk_id *deployment)
+static bool host_files_are_needed(struct society_statuses all, size_t leaves,
+                                  const struct mk_id *deployment)
 {
-    const json_t *leaving = host_files_component(json_array_get(all, leaves), deployment);
+    const struct mk_component_status *leaving =
+        leaves < all.n ? mk_peer_component(all.v[leaves], deployment) : NULL;
     bool needed = false;
 
-    for (size_t i = 0; leaving != NULL && i < json_array_size(all); i++) {
-        const json_t *c = host_files_component(json_array_get(all, i), deployment);
+    for (size_t i = 0; leaving != NULL && i < all.n; i++) {
+        const struct mk_component_status *c = mk_peer_component(all.v[i], deployment);
 
         if (i == leaves || c == NULL)
             continue;
@@ -129,16 +114,16 @@ int society_host_files_check_removal(struct coa_tool *t, const struct membership
     const struct membership_hosts hosts = membership_list_hosts(l, &t->arena);
     bool needed = false;
     size_t leaves = 0;
-    json_t *all;
+    struct society_statuses all;
 
     while (leaves < hosts.n && !(x->peer.some && mk_peer_eq(&hosts.v[leaves].peer, &x->peer.v)))
         leaves++;
     if (leaves == hosts.n)
         return 0;
-    all = society_hosts_components(t, m, &hosts);
+    all = society_hosts_statuses(t, m, &hosts);
     for (size_t i = 0; i < m->charter->n_organisms; i++)
         needed |= host_files_are_needed(all, leaves, &m->charter->deployments[i]);
-    json_decref(all);
+    society_statuses_done(all);
     if (!needed)
         return 0;
     return coa_tool_error(t, MK_EREFUSED,

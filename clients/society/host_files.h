@@ -5,12 +5,21 @@
 #include "change.h"
 #include "web/json.h"
 
-/** Asks the hosts that are linked in net for their status. Given: an array with the `components` of
- * each host, or null where it did not answer. */
-json_t *society_host_files_ask(struct mk_network *net, const struct membership_hosts *hosts);
+#include <internal/peer_status.h>
+
+/** One for each host; NULL where it did not answer. All zero: none was asked. */
+struct society_statuses {
+    struct mk_peer_status **v;
+    size_t n;
+};
+void society_statuses_done(struct society_statuses all);
+
+/** Asks the hosts that are linked in net for their status. Given. */
+struct society_statuses society_host_files_ask(struct mk_network *net,
+                                               const struct membership_hosts *hosts);
 /** Adds `files_missing`, `files_lost` and `files_problem` to the row of a host that has a problem.
  */
-void society_host_files_put(json_t *io_row, const json_t *components);
+void society_host_files_put(json_t *io_row, const struct mk_peer_status *status);
 /** Warns of the problems in such rows. */
 void society_host_files_warn(struct coa_tool *t, const json_t *rows);
 /** Refuses to remove a running host that may have the only copy of a file. Returns an exit status.

@@ -25,7 +25,7 @@ struct survey {
         bool answered;
     } * v;
     size_t n;
-    json_t *components; /* of society_host_files_ask(); may be NULL */
+    struct society_statuses statuses;
 };
 
 static void hosts_answered_cb(struct mk_application *x, int status,
@@ -65,7 +65,7 @@ static void hosts_ask(struct survey *s, const struct membership *m,
         s->v[i].answered |= s->v[i].peer != NULL && mk_network_reaches(s->net, s->v[i].peer);
         mk_application_cancel(&s->v[i].application);
     }
-    s->components = society_host_files_ask(s->net, hosts);
+    s->statuses = society_host_files_ask(s->net, hosts);
     mk_network_close(s->net);
     mk_loop_turn(m->loop, 0);
 }
@@ -84,10 +84,10 @@ static struct survey hosts_survey(struct coa_tool *t, const struct membership *m
     return s;
 }
 
-json_t *society_hosts_components(struct coa_tool *t, const struct membership *m,
-                                 const struct membership_hosts *hosts)
+struct society_statuses society_hosts_statuses(struct coa_tool *t, const struct membership *m,
+                                               const struct membership_hosts *hosts)
 {
-    return hosts_survey(t, m, hosts).components;
+    return hosts_survey(t, m, hosts).statuses;
 }
 
 struct society_availability society_hosts_survey(struct coa_tool *t, json_t *rows,
@@ -102,7 +102,7 @@ struct society_availability society_hosts_survey(struct coa_tool *t, json_t *row
 
         json_object_set_new(row, "votes", json_boolean(hosts->v[i].seated));
         json_object_set_new(row, "answers", json_boolean(s.v[i].answered));
-        society_host_files_put(row, json_array_get(s.components, i));
+        society_host_files_put(row, i < s.statuses.n ? s.statuses.v[i] : NULL);
         all.voters += hosts->v[i].seated;
         all.answering += hosts->v[i].seated && s.v[i].answered;
         if (hosts_is_replica(m, hosts, i)) {
@@ -110,8 +110,8 @@ struct society_availability society_hosts_survey(struct coa_tool *t, json_t *row
             all.replicas++;
         }
     }
-    all.tolerance = society_tolerance(m, all.voters, s.components);
-    json_decref(s.components);
+    all.tolerance = society_tolerance(m, all.voters, s.statuses);
+    society_statuses_done(s.statuses);
     return all;
 }
 

@@ -3,6 +3,7 @@
 #ifndef SOCIETY_HOSTS_H
 #define SOCIETY_HOSTS_H
 
+#include "host_files.h"
 #include "change.h"
 #include "web/json.h"
 
@@ -44,9 +45,9 @@ struct society_availability {
 struct society_availability society_hosts_survey(struct coa_tool *t, json_t *rows,
                                                  const struct membership *m,
                                                  const struct membership_hosts *hosts);
-/** As society_host_files_ask(), after dialing the hosts; may be NULL. */
-json_t *society_hosts_components(struct coa_tool *t, const struct membership *m,
-                                 const struct membership_hosts *hosts);
+/** As society_host_files_ask(), after dialing the hosts. */
+struct society_statuses society_hosts_statuses(struct coa_tool *t, const struct membership *m,
+                                               const struct membership_hosts *hosts);
 /** How many more voting hosts may fail. Negative: too few answer. */
 int society_may_fail(const struct society_availability *x);
 void society_print_availability(struct coa_tool *t, const struct society_availability *x);

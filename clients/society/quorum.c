@@ -27,26 +27,24 @@ bool society_quorum_is_wanted(const char *folder)
     return wanted;
 }
 
-static bool quorum_host_has_raised(const json_t *components)
+static bool quorum_host_has_raised(const struct mk_peer_status *status)
 {
-    for (size_t i = 0; i < json_array_size(components); i++) {
-        const json_t *trust = json_object_get(json_array_get(components, i), "trust");
+    bool has = status != NULL && status->n_components > 0;
 
-        if (!web_has(trust, "raised") && !web_is(trust, "rule", "two-thirds"))
-            return false;
-    }
-    return json_array_size(components) > 0;
+    for (size_t i = 0; has && i < status->n_components; i++)
+        has = status->components[i].trust.in_force.rule == MK_TRUST_TWO_THIRDS;
+    return has;
 }
 
 struct mk_tolerance society_tolerance(const struct membership *m, size_t voters,
-                                      const json_t *components)
+                                      struct society_statuses all)
 {
     const struct mk_tolerance t = mk_tolerance_of(
         membership_charter_tolerates_liars(m->charter) ? MK_TRUST_MAJORITY : MK_TRUST_ALL, voters);
     size_t raised = 0;
 
-    for (size_t i = 0; i < json_array_size(components); i++)
-        raised += quorum_host_has_raised(json_array_get(components, i));
+    for (size_t i = 0; i < all.n; i++)
+        raised += quorum_host_has_raised(all.v[i]);
     /* Among so many hosts, one is honest. */
     return t.rule == MK_TRUST_MAJORITY && raised > 0 && raised >= t.to_forge
                ? mk_tolerance_of(MK_TRUST_TWO_THIRDS, voters)
@@ -59,15 +57,12 @@ struct quorum_survey {
 };
 
 /* A host lists itself among the members of each committee, with the protocol that it knows. */
-static bool quorum_host_is_older(const json_t *components, const struct mk_peer *peer)
+static bool quorum_host_is_older(const struct mk_peer_status *status, const struct mk_peer *peer)
 {
-    const json_t *members = json_object_get(json_array_get(components, 0), "members");
+    const struct mk_component_status *c = mk_peer_component_at(status, 0);
+    const struct mk_reported_link *own = c != NULL ? mk_component_link(c, peer) : NULL;
 
-    for (size_t i = 0; i < json_array_size(members); i++) {
-        if (web_is(json_array_get(members, i), "peer", MK_HEX(peer)))
-            return web_get_number(json_array_get(members, i), "protocol") < MK_PROTOCOL_RAISE;
-    }
-    return false;
+    return own != NULL && own->protocol < MK_PROTOCOL_RAISE;
 }
 
 static size_t quorum_count_voters(const struct membership_hosts *hosts)
@@ -82,15 +77,14 @@ static size_t quorum_count_voters(const struct membership_hosts *hosts)
 static struct quorum_survey quorum_ask(struct coa_tool *t, const struct membership *m,
                                        const struct membership_hosts *hosts)
 {
-    json_t *components = society_hosts_components(t, m, hosts);
-    struct quorum_survey s = {society_tolerance(m, quorum_count_voters(hosts), components)};
+    const struct society_statuses all = society_hosts_statuses(t, m, hosts);
+    struct quorum_survey s = {society_tolerance(m, quorum_count_voters(hosts), all)};
 
-    for (size_t i = 0; i < hosts->n; i++) {
-        if (hosts->v[i].seated &&
-            quorum_host_is_older(json_array_get(components, i), &hosts->v[i].peer))
+    for (size_t i = 0; i < all.n; i++) {
+        if (hosts->v[i].seated && quorum_host_is_older(all.v[i], &hosts->v[i].peer))
             s.older = &hosts->v[i];
     }
-    json_decref(components);
+    society_statuses_done(all);
     return s;
 }
 
@@ -123,7 +117,7 @@ int society_quorum_review(struct coa_tool *t, const struct membership *m,
 {
     const struct membership_hosts hosts = membership_list_hosts(l, &t->arena);
     const size_t voters = quorum_count_voters(&hosts), then = adds ? voters + 1 : voters - 1;
-    struct quorum_survey s = {society_tolerance(m, voters, NULL)};
+    struct quorum_survey s = {society_tolerance(m, voters, (struct society_statuses){0})};
     struct mk_tolerance next = mk_tolerance_of(s.now.rule, then);
 
     if (s.now.rule == MK_TRUST_ALL || voters == 0 || then < MK_TRUST_MEMBERS_MIN)

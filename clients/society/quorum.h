@@ -3,6 +3,7 @@
 #ifndef SOCIETY_QUORUM_H
 #define SOCIETY_QUORUM_H
 
+#include "host_files.h"
 #include "change.h"
 #include "web/json.h"
 
@@ -12,10 +13,10 @@
 int society_quorum(struct coa_tool *t);
 /** Has the owner of the host in that folder agreed to the raise? */
 bool society_quorum_is_wanted(const char *folder);
-/** What so many voting hosts tolerate. components is as society_host_files_ask() gives it, and says
+/** What so many voting hosts tolerate. all is as society_host_files_ask() gives it, and says
  * whether the quorum is raised; it may be NULL. */
 struct mk_tolerance society_tolerance(const struct membership *m, size_t voters,
-                                      const json_t *components);
+                                      struct society_statuses all);
 /** Warns if one voting host more, or one fewer, tolerates less. Where a raise would help, it offers
  * one to a host's owner on a terminal. */
 int society_quorum_review(struct coa_tool *t, const struct membership *m,

@@ -121,7 +121,8 @@ struct mk_component_status {
         struct mk_opt_peer leader;
         struct mk_peers not_signing;
     } stall;
-    uint64_t files_missing, files_lost;
+    uint64_t files_named, files_missing, files_lost;
+    bool files_are_incomplete;
     const struct mk_files_problem *files_problem; /* NULL: none */
 };
 

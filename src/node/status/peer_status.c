@@ -338,6 +338,9 @@ static void peer_read_problems(struct mk_component_status *io, struct mk_arena *
     io->stall.waited_ms = peer_number(stall, "waited_ms");
     io->stall.leader = peer_key(stall, "leader");
     io->stall.not_signing = peer_keys(json_object_get(stall, "not_signing"), MK_ROSTER_MAX, a);
+    io->files_named = peer_number(json_object_get(c, "files"), "count");
+    io->files_are_incomplete =
+        json_is_false(json_object_get(json_object_get(c, "files"), "complete"));
     io->files_missing = peer_number(json_object_get(c, "files"), "missing");
     io->files_lost = peer_number(json_object_get(c, "files"), "lost");
     if (mk_files_problem_of(&problem, c))
