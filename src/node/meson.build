@@ -13,7 +13,7 @@ mosaik_src += files('code/download.c', 'code/report.c', 'code/server.c', 'code/w
 mosaik_src += files('host/carry.c', 'host/certified.c', 'host/collections_machine.c', 'host/countdown.c',
   'host/driver.c', 'host/driver_metrics.c', 'host/driver_page.c', 'host/host.c', 'host/hosted.c', 'host/member.c',
   'host/mirror.c', 'host/newest.c', 'host/node.c', 'host/notes.c', 'host/operate.c', 'host/relaying.c', 'host/reopen.c', 'host/replay.c',
-  'host/freed.c', 'host/lost.c', 'host/replay_skips.c', 'host/reserved.c', 'host/trace.c')
+  'host/freed.c', 'host/freeing.c', 'host/lost.c', 'host/replay_skips.c', 'host/reserved.c', 'host/trace.c')
 mosaik_src += files('monitor/http.c', 'monitor/metrics.c', 'monitor/page.c', 'monitor/page_coalition.c',
   'monitor/page_commits.c', 'monitor/page_history.c', 'monitor/page_overview.c', 'monitor/page_token.c',
   'monitor/series.c', 'monitor/trends.c')

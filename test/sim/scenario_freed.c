@@ -4,6 +4,7 @@
 #include "group/certificates/conflicts.h"
 #include "group/group_int.h"
 #include "group/roster/carry.h"
+#include "node/host/freeing.h"
 #include "node/host/tombstones.h"
 #include "node/proof/ancestry.h"
 #include "state/state_int.h"
@@ -195,6 +196,19 @@ static void test_a_copy_with_evidence_of_a_conflict_stays(void **state)
     mk_conflicts_submit(old, real, &other);
     assert_false(frees(b, 0, 0, 0));
     assert_true(frees(b, 1, 0, 0));
+    bed_free(b);
+}
+
+static void test_a_copy_that_has_met_an_older_release_stays_for_a_day(void **state)
+{
+    struct bed *b = carried();
+
+    (void)state;
+    assert_int_equal(mk_store_put(bed_group(b, 0, 0)->disk, NULL, "met-older", MK_BYTES("\1", 1)),
+                     0);
+    assert_false(frees(b, 0, 0, 0));
+    pass_time(b, MK_FREED_OLDER_MS);
+    assert_true(frees(b, 0, 0, 0));
     bed_free(b);
 }
 
@@ -557,7 +571,7 @@ static void test_the_first_and_the_last_file_verify_each_others_excerpts(void **
 }
 
 /* Its successor starts empty. */
-static struct bed *retired(void)
+static struct bed *retired(uint64_t grace_ms)
 {
     struct bed *b = bed_new(1, 3, /* majority= */ true);
     const struct mk_reference next = bed_reference(b, 1);
@@ -571,8 +585,8 @@ static struct bed *retired(void)
         bed_release(b, i);
     }
     m.replacement.v.coalition.some = false;
-    m.effective_at = (struct mk_retirement_instant){mk_retirement_instant_AtTimestamp,
-                                                    .u.at_timestamp = {world_wall_ms(b->w, 0)}};
+    m.effective_at = (struct mk_retirement_instant){
+        mk_retirement_instant_AtTimestamp, .u.at_timestamp = {world_wall_ms(b->w, 0) + grace_ms}};
     assert_int_equal(bed_retire(b, 0, &m, 2), 0);
     world_run(b->w, 3000);
     mk_node_keep_history(b->members[0].node);
@@ -581,7 +595,7 @@ static struct bed *retired(void)
 
 static void test_data_that_exists_nowhere_else_stays(void **state)
 {
-    struct bed *b = retired();
+    struct bed *b = retired(0);
     const struct mk_id old = bed_reference(b, 0).deployment;
 
     (void)state;
@@ -589,6 +603,24 @@ static void test_data_that_exists_nowhere_else_stays(void **state)
     assert_true(mk_node_successor_of(b->members[0].node, &(struct mk_id){{0}}, &old));
     assert_false(frees(b, 0, 0, 0));
     assert_false(mk_node_free_retired(b->members[0].node, &old));
+    world_run(b->w, MK_FREED_MARKED_MS); /* which that call has begun */
+    assert_false(mk_node_free_retired(b->members[0].node, &old));
+    bed_free(b);
+}
+
+static void test_an_abandoned_copy_stays_during_its_grace_or_if_it_was_carried(void **state)
+{
+    struct bed *b = retired(60000);
+    struct mk_id id = bed_reference(b, 0).deployment;
+
+    (void)state;
+    assert_false(mk_node_free_abandoned(b->members[0].node, &id));
+    world_run(b->w, 60000);
+    assert_true(mk_node_free_abandoned(b->members[0].node, &id));
+    bed_free(b);
+    b = carried();
+    id = bed_reference(b, 0).deployment;
+    assert_false(mk_node_free_abandoned(b->members[0].node, &id));
     bed_free(b);
 }
 
@@ -601,7 +633,7 @@ static bool is_believed(struct bed *b, struct mk_tombstone t, struct mk_roster k
 
 static void test_only_a_quorums_tombstone_counts_and_only_for_its_members(void **state)
 {
-    struct bed *b = retired();
+    struct bed *b = retired(0);
     struct mk_roster first = bed_reference(b, 0).roster, next = bed_reference(b, 1).roster;
     struct mk_arena arena = {0};
     const struct mk_tombstone *real =
@@ -645,6 +677,7 @@ int main(void)
         cmocka_unit_test(test_a_copy_stays_while_its_successor_has_no_leader),
         cmocka_unit_test(test_a_copy_stays_while_its_successor_may_skip_an_input),
         cmocka_unit_test(test_a_copy_with_evidence_of_a_conflict_stays),
+        cmocka_unit_test(test_a_copy_that_has_met_an_older_release_stays_for_a_day),
         cmocka_unit_test(test_a_kept_log_takes_no_memory_and_lasts_a_day_through_crashes),
         cmocka_unit_test(test_a_kept_log_goes_once_the_next_rotation_is_done_or_needs_its_room),
         cmocka_unit_test(test_a_log_with_a_large_snapshot_is_not_kept),
@@ -654,6 +687,7 @@ int main(void)
         cmocka_unit_test(test_a_client_that_follows_gets_its_lost_answer),
         cmocka_unit_test(test_the_first_and_the_last_file_verify_each_others_excerpts),
         cmocka_unit_test(test_data_that_exists_nowhere_else_stays),
+        cmocka_unit_test(test_an_abandoned_copy_stays_during_its_grace_or_if_it_was_carried),
         cmocka_unit_test(test_only_a_quorums_tombstone_counts_and_only_for_its_members),
     };
 

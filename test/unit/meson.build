@@ -57,6 +57,7 @@ unit_tests = {
   'datum': [],
   'discovery': ['discovery_bed.c'],
   'discovery_catalog': ['discovery_bed.c'],
+  'freeing': [],
   'form': files('../fuzz/datum.c', '../fuzz/random.c'),
   'growth': files('../fuzz/datum.c', '../fuzz/growth.c', '../fuzz/random.c'),
   'follow': ['reader_bed.c', 'reader_bed_client.c'],

@@ -1,9 +1,4 @@
-/* freed.c - see freed.h.
- *
- * The successor's state has every predecessor's roster changes and certificate, so it leads clients
- * on from an old file, and refills members. A host that has not started the successor yet takes its
- * seat with the old members' help even if the successor has no leader. So the grace begins only
- * when all have been seen there, or after a week.
+/* freed.c - see freed.h. It collects the facts for freeing.h, and carries out the verdict.
  *
  *   runs --close--> freed, with its log --delete--> freed
  *
@@ -19,6 +14,7 @@
 #include "group/files/files.h"
 #include "group/roster/carry.h"
 #include "group/upkeep/purge.h"
+#include "node/host/freeing.h"
 #include "node/host/history.h"
 #include "node/host/tombstones.h"
 
@@ -33,8 +29,6 @@
 #define FACT_MARKED "marked-since"     /* when this node first had the certified marker */
 /* The log has outlasted its member. pc(u64): the last entry that had erased something, or 0. */
 #define FACT_KEPT "kept-log"
-/* A marker's time may be long past, and its sender still waits for the confirmation. */
-#define FREED_MARKED_MS 10000u
 
 static const struct mk_carry_step *freed_step(const struct mk_host *h, const struct mk_id *from)
 {
@@ -134,7 +128,7 @@ void mk_node_put_freed(json_t *status, struct mk_node *n)
     freed_put_list(status, "kept_logs", n->store, freed_has_log);
 }
 
-/* --- the conditions --------------------------------------------------------------------------- */
+/* --- the facts -------------------------------------------------------------------------------- */
 
 static bool freed_number(struct mk_node *n, uint64_t *ret, const struct mk_id *deployment,
                          const char *key)
@@ -143,46 +137,22 @@ static bool freed_number(struct mk_node *n, uint64_t *ret, const struct mk_id *d
            0;
 }
 
-/* Starts the period at the first call. */
-static bool freed_has_lasted(const struct mk_host *old, const char *key, uint64_t ms)
+/** 0 if that period has not begun. */
+static uint64_t freed_elapsed_ms(struct mk_node *n, const struct mk_id *deployment, const char *key)
+{
+    uint64_t since_ms;
+
+    return freed_number(n, &since_ms, deployment, key) ? mk_sub_sat(mk_wall_ms(n->env), since_ms)
+                                                       : 0;
+}
+
+/** Begins that period, unless it has begun. */
+static void freed_begin(const struct mk_host *old, const char *key)
 {
     const uint64_t now_ms = mk_wall_ms(old->of->env);
-    uint64_t since_ms = now_ms;
 
-    if (freed_number(old->of, &since_ms, &old->deployment, key))
-        return mk_sub_sat(now_ms, since_ms) >= ms;
-    mk_fact_put(old->group, key, &mk_u64_type, &now_ms);
-    return ms == 0;
-}
-
-static bool freed_is_working(const struct mk_host *next)
-{
-    const struct mk_group *g = next->group;
-    struct mk_group_status status;
-
-    mk_group_status(g, &status);
-    return mk_host_founded(next) && status.has_leader && mk_group_may(g, MK_RELY) &&
-           mk_store_damage(g->disk)[0] == '\0' && !mk_store_is_blocked(g->store);
-}
-
-/* A snapshot is referenced only once its file is durable. All groups share one log, so that
- * reference becomes durable no later than the old group's removal. */
-static bool freed_has_snapshot(const struct mk_host *next)
-{
-    struct mk_store_state stored;
-
-    mk_store_state(next->group->disk, &stored);
-    return stored.snapshot_index > 0 && mk_store_damage(next->group->disk)[0] == '\0';
-}
-
-/* The successor copies stored files from the old folder. */
-static bool freed_holds_state(const struct mk_host *next)
-{
-    struct mk_filestore_status files = {0};
-
-    if (mk_group_filestore(next->group) != NULL)
-        mk_filestore_status(mk_group_filestore(next->group), &files);
-    return freed_has_snapshot(next) && files.missing == 0;
+    if (!freed_number(old->of, &(uint64_t){0}, &old->deployment, key))
+        mk_fact_put(old->group, key, &mk_u64_type, &now_ms);
 }
 
 static bool freed_all_have_moved(const struct mk_group *g)
@@ -196,7 +166,45 @@ static bool freed_all_have_moved(const struct mk_group *g)
     return true;
 }
 
-/* The old committee must have signed, or any committee could claim to be its successor. */
+/* A snapshot is referenced only once its file is durable. All groups share one log, so that
+ * reference becomes durable no later than the old group's removal. The successor copies stored
+ * files from the old folder. */
+static struct mk_successor_facts freed_look_at(const struct mk_host *next)
+{
+    struct mk_filestore_status files = {0};
+    struct mk_group_status status;
+    struct mk_store_state stored;
+
+    if (next == NULL)
+        return (struct mk_successor_facts){0};
+    mk_group_status(next->group, &status);
+    mk_store_state(next->group->disk, &stored);
+    if (mk_group_filestore(next->group) != NULL)
+        mk_filestore_status(mk_group_filestore(next->group), &files);
+    return (struct mk_successor_facts){.is_here = true,
+                                       .is_founded = mk_host_founded(next),
+                                       .has_leader = status.has_leader,
+                                       .relies_on_state = mk_group_may(next->group, MK_RELY),
+                                       .is_damaged = mk_store_damage(next->group->disk)[0] != '\0',
+                                       .is_blocked = mk_store_is_blocked(next->group->store),
+                                       .has_snapshot = stored.snapshot_index > 0,
+                                       .has_files = files.missing == 0,
+                                       .has_all_members = freed_all_have_moved(next->group)};
+}
+
+/** The facts that all kinds of members share. next may be NULL. */
+static struct mk_freeing_facts freed_facts(enum mk_freeing_kind kind, const struct mk_host *old,
+                                           const struct mk_host *next)
+{
+    return (struct mk_freeing_facts){
+        kind,
+        old->deployment,
+        .next = freed_look_at(next != old ? next : NULL),
+        .has_conflict = mk_group_conflicts(old->group) > 0,
+        .absent_ms = freed_elapsed_ms(old->of, &old->deployment, FACT_WAITS),
+        .needless_ms = freed_elapsed_ms(old->of, &old->deployment, FACT_NEEDLESS)};
+}
+
 static bool freed_is_certified(const struct mk_host *old, const struct mk_host *next)
 {
     const struct mk_carry_step *step = freed_step(next, &old->deployment);
@@ -205,14 +213,6 @@ static bool freed_is_certified(const struct mk_host *old, const struct mk_host *
            mk_id_eq(&step->carried.v.carry.from, &old->deployment) &&
            mk_carried_check(&step->carried.v, &mk_group_roster(old->group)->peers,
                             mk_group_trust(old->group)->rule, NULL) == 0;
-}
-
-/* The evidence of a conflict exists nowhere else. */
-static bool freed_is_needless(const struct mk_host *old, const struct mk_host *next)
-{
-    return next != old && mk_group_conflicts(old->group) == 0 && freed_is_working(next) &&
-           (freed_all_have_moved(next->group) ||
-            freed_has_lasted(old, FACT_WAITS, MK_FREED_ABSENT_MS));
 }
 
 /* A later rotation must not fail for want of the room that the log takes. */
@@ -228,32 +228,27 @@ static bool freed_is_in_the_way(const struct mk_host *next)
     return false;
 }
 
-/* Why the log of a freed deployment goes now; NULL: it stays. Erased data must leave the disk even
- * while the successor has no leader. Otherwise the log outlasts the successor's troubles. */
-static const char *freed_why_log_goes(const struct mk_host *next, const struct mk_id *deployment,
-                                      uint64_t keep_ms)
+static struct mk_freeing_facts
+freed_log_facts(const struct mk_host *next, const struct mk_id *deployment, struct mk_freeing when)
 {
     const struct mk_carry_steps steps = mk_group_ancestry(next->group);
     struct mk_node *n = next->of;
     struct mk_purge_status erasure;
-    uint64_t erased_at = 0, since_ms = 0;
+    uint64_t erased_at = 0;
 
+    MK_ASSERT(freed_step(next, deployment) != NULL); /* its state descends from that log's */
     mk_purge_status(next->group, &erasure);
-    if (!freed_has_snapshot(next))
-        return NULL;
     (void)freed_number(n, &erased_at, deployment, FACT_KEPT);
-    (void)freed_number(n, &since_ms, deployment, FACT_NEEDLESS);
-    if (mk_store_damage(mk_store_find(n->store, deployment))[0] != '\0')
-        return "it is damaged";
-    if (erasure.entry != 0 && erasure.entry != erased_at)
-        return "its successor has erased data that it may hold";
-    if (!freed_is_working(next) || !freed_holds_state(next))
-        return NULL;
-    if (!mk_id_eq(&steps.v[steps.n - 1].from, deployment))
-        return "a later rotation has retired its successor";
-    if (freed_is_in_the_way(next))
-        return "the next rotation needs its disk space";
-    return mk_sub_sat(mk_wall_ms(n->env), since_ms) >= keep_ms ? "its time is over" : NULL;
+    return (struct mk_freeing_facts){
+        MK_FREEING_KEPT_LOG,
+        *deployment,
+        when,
+        freed_look_at(next),
+        .needless_ms = freed_elapsed_ms(n, deployment, FACT_NEEDLESS),
+        .kept = {.is_damaged = mk_store_damage(mk_store_find(n->store, deployment))[0] != '\0',
+                 .may_hold_erased = erasure.entry != 0 && erasure.entry != erased_at,
+                 .is_superseded = !mk_id_eq(&steps.v[steps.n - 1].from, deployment),
+                 .is_in_the_way = freed_is_in_the_way(next)}};
 }
 
 /* --- deleting --------------------------------------------------------------------------------- */
@@ -269,6 +264,7 @@ static void freed_delete_files(struct mk_node *n, const struct mk_id *deployment
     struct mk_buf names = {0}, path = {0};
 
     MK_ASSERT(mk_store_has_deleted(n->store, deployment)); /* no state names them any more */
+    MK_ASSERT(mk_node_host_of(n, deployment) == NULL);
     (void)mk_dir_list(n->env, folder.text, freed_list_file, &names);
     for (size_t at = 0; at < names.n; at += strlen((const char *)names.p + at) + 1) {
         mk_buf_clear(&path);
@@ -287,8 +283,8 @@ static void freed_purged(struct mk_store_wait *w, int status)
 }
 
 /* Closes the member for good, and stores what answers its clients from now on. t may be NULL. */
-static void freed_close(struct mk_host *old, const struct mk_tombstone *t, const char *why,
-                        struct mk_arena *arena)
+static void freed_close(struct mk_host *old, const struct mk_freeing_facts *f,
+                        const struct mk_tombstone *t, const char *why, struct mk_arena *arena)
 {
     const struct mk_id stable_id = old->stable_id;
     const struct mk_bytes first = mk_encode_in(arena, &mk_roster_type, &old->roster);
@@ -298,6 +294,9 @@ static void freed_close(struct mk_host *old, const struct mk_tombstone *t, const
     struct mk_store_group *disk = old->group->disk;
     struct mk_node *n = old->of;
 
+    MK_ASSERT(mk_freeing_obstacle(f) == MK_OBSTACLE_NONE);
+    MK_ASSERT(f->kind != MK_FREEING_KEPT_LOG && mk_id_eq(&f->deployment, &old->deployment));
+    MK_ASSERT(f->has_tombstone == (t != NULL));
     MK_ASSERT(mk_group_conflicts(old->group) == 0); /* that evidence exists nowhere else */
     mk_node_log(n, old, "freed", /* warning= */ false, "%s", why);
     mk_history_serve_freed(n);
@@ -312,14 +311,16 @@ static void freed_close(struct mk_host *old, const struct mk_tombstone *t, const
 }
 
 /* One turn's records are one frame, so no crash leaves the group empty without the facts. */
-static void freed_delete_log(struct mk_node *n, const struct mk_id *deployment,
+static void freed_delete_log(struct mk_node *n, const struct mk_freeing_facts *f,
                              struct mk_arena *arena)
 {
     static const char *const keys[] = {FACT_FREED, MK_FACT_FIRST_ROSTER, MK_FACT_TOMBSTONE,
                                        MK_FACT_SESSIONS};
+    const struct mk_id *deployment = &f->deployment;
     struct mk_store_group *disk = mk_store_find(n->store, deployment);
     struct mk_bytes facts[MK_COUNT(keys)];
 
+    MK_ASSERT(mk_freeing_obstacle(f) == MK_OBSTACLE_NONE && !mk_freeing_keeps_log(f));
     MK_ASSERT(mk_node_host_of(n, deployment) == NULL); /* no member reads or writes the log */
     /* None starts on the empty log either, and votes a second time. A dead store removes nothing.
      */
@@ -338,73 +339,79 @@ static void freed_delete_log(struct mk_node *n, const struct mk_id *deployment,
     mk_store_purge(n->store, &n->purge);
 }
 
-static void freed_delete(struct mk_host *old, const struct mk_tombstone *t, const char *why,
-                         struct mk_arena *arena)
+static void freed_delete(struct mk_host *old, const struct mk_freeing_facts *f,
+                         const struct mk_tombstone *t, const char *why, struct mk_arena *arena)
 {
-    const struct mk_id deployment = old->deployment;
     struct mk_node *n = old->of;
 
-    freed_close(old, t, why, arena);
-    freed_delete_log(n, &deployment, arena);
+    freed_close(old, f, t, why, arena);
+    freed_delete_log(n, f, arena);
 }
 
-/* A closed member cannot finish an erasure, so its log is kept only if none is under way. */
-static void freed_end_carried(struct mk_host *old, const struct mk_host *next,
-                              const struct mk_tombstone *t, struct mk_freeing when,
-                              struct mk_arena *arena)
+static void freed_end_carried(struct mk_host *old, struct mk_freeing_facts *f,
+                              const struct mk_tombstone *t, struct mk_arena *arena)
 {
     struct mk_purge_status erasure;
     struct mk_store_state stored;
 
-    /* The old committee has handed its state to `next`, which has it on this disk. */
-    MK_ASSERT(freed_is_certified(old, next) && freed_holds_state(next));
     mk_purge_status(old->group, &erasure);
     mk_store_state(old->group->disk, &stored);
-    if (when.keep_ms == 0 || old->group->snap_take.bytes > when.keep_bytes || erasure.pending ||
-        stored.last_index == 0) {
-        freed_delete(old, t, MK_PHRASE_FREED, arena);
+    f->carried.is_erasing = erasure.pending;
+    f->carried.has_entries = stored.last_index > 0;
+    f->carried.snapshot_bytes = old->group->snap_take.bytes;
+    if (!mk_freeing_keeps_log(f)) {
+        freed_delete(old, f, t, MK_PHRASE_FREED, arena);
         return;
     }
     mk_fact_put(old->group, FACT_KEPT, &mk_u64_type, &erasure.entry);
     (void)mk_group_store_commit(old->group);
-    freed_close(old, t, "this retired copy was closed; its log stays on disk for now", arena);
+    freed_close(old, f, t, "this retired copy was closed; its log stays on disk for now", arena);
 }
 
-/* Only a committee with a leader can still certify its marker. */
+/* A fact that is costly to establish stays false until it is the first obstacle. */
 static void freed_try_carried(struct mk_host *old, struct mk_freeing when, struct mk_arena *arena)
 {
     const struct mk_host *next =
         freed_successor(old->of, MK_ID_BYTES(&old->stable_id), &old->deployment);
+    struct mk_freeing_facts f = freed_facts(MK_FREEING_CARRIED, old, next);
     const struct mk_tombstone *t;
     struct mk_group_status status;
+    enum mk_obstacle obstacle;
 
-    if (when.grace_ms == 0 && mk_older_was_met(old->group))
-        when.grace_ms = MK_FREED_OLDER_MS;
-    if (next == NULL || !freed_is_needless(old, next) || !freed_holds_state(next) ||
-        !freed_has_lasted(old, FACT_NEEDLESS, when.grace_ms) || !freed_is_certified(old, next))
-        return;
-    t = mk_tombstone_keep(old, arena);
     mk_group_status(old->group, &status);
-    if ((status.readers == 0 && (t != NULL || !status.has_leader)) ||
-        freed_has_lasted(old, FACT_NEEDLESS, MK_FREED_READERS_MS))
-        freed_end_carried(old, next, t, when, arena);
+    f.when = when;
+    f.carried.has_met_older = mk_older_was_met(old->group);
+    f.carried.has_readers = status.readers > 0;
+    f.carried.has_leader = status.has_leader;
+    obstacle = mk_freeing_obstacle(&f);
+    if (obstacle == MK_OBSTACLE_ABSENT_MEMBER)
+        freed_begin(old, FACT_WAITS);
+    if (obstacle == MK_OBSTACLE_GRACE || obstacle == MK_OBSTACLE_UNCERTIFIED)
+        freed_begin(old, FACT_NEEDLESS);
+    if (next == NULL || obstacle != MK_OBSTACLE_UNCERTIFIED)
+        return;
+    f.carried.is_certified = freed_is_certified(old, next);
+    t = f.carried.is_certified ? mk_tombstone_keep(old, arena) : NULL;
+    f.has_tombstone = t != NULL;
+    if (mk_freeing_obstacle(&f) == MK_OBSTACLE_NONE)
+        freed_end_carried(old, &f, t, arena);
 }
 
-static void freed_try_log(struct mk_node *n, const struct mk_id *deployment, uint64_t keep_ms,
+static void freed_try_log(struct mk_node *n, const struct mk_id *deployment, struct mk_freeing when,
                           struct mk_arena *arena)
 {
     const struct mk_host *next =
         freed_successor(n, mk_history_fact(n->store, deployment, FACT_FREED), deployment);
-    const char *why = next != NULL ? freed_why_log_goes(next, deployment, keep_ms) : NULL;
+    struct mk_freeing_facts f = {MK_FREEING_KEPT_LOG, *deployment};
 
-    if (why == NULL)
+    if (next != NULL)
+        f = freed_log_facts(next, deployment, when);
+    if (mk_freeing_obstacle(&f) != MK_OBSTACLE_NONE)
         return;
-    /* A descendant of its state is on this disk. Its certificate was checked at the closing. */
-    MK_ASSERT(freed_step(next, deployment) != NULL && freed_has_snapshot(next));
     mk_node_log(n, next, "freed", /* warning= */ false,
                 "the log of the retired deployment %.16s was deleted, since %s", MK_HEX(deployment),
-                why);
-    freed_delete_log(n, deployment, arena);
+                mk_freeing_reason(&f));
+    freed_delete_log(n, &f, arena);
 }
 
 /* The files go last, so a call after a crash finishes that. */
@@ -416,7 +423,7 @@ bool mk_node_free_carried(struct mk_node *n, const struct mk_id *deployment, str
     if (old != NULL)
         freed_try_carried(old, when, &arena);
     if (freed_has_log(n->store, deployment))
-        freed_try_log(n, deployment, when.keep_ms, &arena);
+        freed_try_log(n, deployment, when, &arena);
     mk_arena_done(&arena);
     if (!mk_store_has_deleted(n->store, deployment))
         return false;
@@ -430,12 +437,22 @@ static void freed_try_retired(struct mk_host *old, struct mk_tombstone t, struct
     const struct mk_id *successor = mk_tombstone_successor(&t);
     const struct mk_host *next =
         successor != NULL ? mk_node_host_or_successor(old->of, successor) : NULL;
+    struct mk_freeing_facts f = freed_facts(MK_FREEING_RETIRED, old, next);
+    enum mk_obstacle obstacle;
 
-    if (next != NULL && freed_has_lasted(old, FACT_MARKED, FREED_MARKED_MS) &&
-        at->tag == mk_retirement_instant_AtTimestamp &&
-        mk_sub_sat(mk_wall_ms(old->of->env), at->u.at_timestamp.unix_ms) >= MK_FREED_RETIRED_MS &&
-        freed_is_needless(old, next) && mk_tombstone_add_entries(&t, old, arena))
-        freed_delete(old, &t, MK_PHRASE_FREED, arena);
+    f.has_tombstone = true;
+    f.retired.marked_ms = freed_elapsed_ms(old->of, &old->deployment, FACT_MARKED);
+    if (at->tag == mk_retirement_instant_AtTimestamp)
+        f.retired.effective_ms = mk_sub_sat(mk_wall_ms(old->of->env), at->u.at_timestamp.unix_ms);
+    obstacle = mk_freeing_obstacle(&f);
+    if (obstacle == MK_OBSTACLE_NEW_MARKER)
+        freed_begin(old, FACT_MARKED);
+    if (obstacle == MK_OBSTACLE_ABSENT_MEMBER)
+        freed_begin(old, FACT_WAITS);
+    if (obstacle == MK_OBSTACLE_ONLY_COPY)
+        f.retired.maps_fit = mk_tombstone_add_entries(&t, old, arena);
+    if (mk_freeing_obstacle(&f) == MK_OBSTACLE_NONE)
+        freed_delete(old, &f, &t, MK_PHRASE_FREED, arena);
 }
 
 bool mk_node_free_retired(struct mk_node *n, const struct mk_id *deployment)
@@ -450,23 +467,35 @@ bool mk_node_free_retired(struct mk_node *n, const struct mk_id *deployment)
     return mk_node_has_freed(n, deployment);
 }
 
+static void freed_try_abandoned(struct mk_host *h, struct mk_arena *arena)
+{
+    const struct mk_tombstone *kept = mk_tombstone_keep(h, arena);
+    struct mk_freeing_facts f = freed_facts(MK_FREEING_ABANDONED, h, NULL);
+    struct mk_node *n = h->of;
+    struct mk_tombstone full;
+    struct mk_id successor;
+    bool over = false;
+
+    f.has_tombstone = kept != NULL;
+    f.abandoned.is_in_effect = mk_group_marker(h->group, &over).n > 0 && over;
+    f.abandoned.hands_over = mk_group_carries_to(h->group, &successor);
+    if (mk_freeing_obstacle(&f) != MK_OBSTACLE_NONE)
+        return;
+    MK_ASSERT(kept != NULL);
+    full = *kept;
+    freed_delete(h, &f, mk_tombstone_add_entries(&full, h, arena) ? &full : kept,
+                 "this copy was deleted, since its rotation was abandoned", arena);
+    if (mk_store_has_deleted(n->store, &f.deployment))
+        freed_delete_files(n, &f.deployment);
+}
+
 bool mk_node_free_abandoned(struct mk_node *n, const struct mk_id *deployment)
 {
     struct mk_host *h = mk_node_host_of(n, deployment);
     struct mk_arena arena = {0};
-    const struct mk_tombstone *kept = h != NULL ? mk_tombstone_keep(h, &arena) : NULL;
-    struct mk_id successor;
-    bool over = false;
 
-    if (kept != NULL && mk_group_marker(h->group, &over).n > 0 && over &&
-        !mk_group_carries_to(h->group, &successor) && mk_group_conflicts(h->group) == 0) {
-        struct mk_tombstone full = *kept;
-
-        freed_delete(h, mk_tombstone_add_entries(&full, h, &arena) ? &full : kept,
-                     "this copy was deleted, since its rotation was abandoned", &arena);
-        if (mk_store_has_deleted(n->store, deployment))
-            freed_delete_files(n, deployment);
-    }
+    if (h != NULL)
+        freed_try_abandoned(h, &arena);
     mk_arena_done(&arena);
     return mk_node_has_freed(n, deployment);
 }
