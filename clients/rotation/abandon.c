@@ -6,6 +6,7 @@
 #include "rotation/following.h"
 
 #include <coalition/retirement.h>
+#include <internal/assert.h>
 
 #define ABANDON_PATIENCE_MS 15000U /* with a successor that has no leader */
 
@@ -39,33 +40,52 @@ static int abandon_read_life(struct rotation *r, const struct rotation_view *v, 
     return 0;
 }
 
-/** 0: the node need not run m's successor any longer. */
-static int abandon_successor(struct following *x, const struct rotation_move *m, bool has_lost)
+static struct rotation_successor_facts abandon_examine(struct following *x,
+                                                       const struct rotation_move *m)
 {
     const struct mk_reference *new = follow_new(m);
     struct mk_node *node = x->f->node;
     struct mk_retirement_marker marker;
     struct mk_hosted own;
-    const struct mk_retirement_instant later = {0};
+    const bool has_leader = mk_hosted_state(node, &own, &new->deployment) && own.has_leader;
+    struct rotation_successor_facts f = {
+        .runs_here = mk_hosted_runs(node, &new->deployment),
+        .carries = m->carries,
+        .is_elsewhere = x->f->has_elsewhere(x->f->arg, &new->deployment),
+        .is_marked = mk_hosted_marker(node, &marker, &new->deployment),
+        .is_in_effect = mk_hosted_is_retired(node, &new->deployment)};
     struct rotation *r = &x->p.r;
     bool is_alive = true;
-    int rv;
 
-    if (m->carries || !mk_hosted_runs(node, &new->deployment) ||
-        x->f->has_elsewhere(x->f->arg, &new->deployment) ||
-        mk_hosted_is_retired(node, &new->deployment))
-        return 0;
-    /* It was never founded, or the others have dropped it while this host was away. */
-    if (!(mk_hosted_state(node, &own, &new->deployment) && own.has_leader) &&
+    if (rotation_successor_phase_of(&f) != ROTATION_SUCCESSOR_NEEDLESS && !has_leader &&
         mk_wall_ms(r->o->loop) >=
             x->memory.abandoned_ms + mk_max(r->o->grace_ms, ABANDON_PATIENCE_MS))
         rotation_await(r, new, abandon_read_life, &is_alive);
-    if (!is_alive)
+    f.is_deserted = !is_alive;
+    return f;
+}
+
+/** 0: the node need not run m's successor any longer. */
+static int abandon_successor(struct following *x, const struct rotation_move *m,
+                             const struct rotation_successor_facts *f, bool has_lost)
+{
+    const struct mk_reference *new = follow_new(m);
+    const struct mk_retirement_instant later = {0};
+    struct rotation *r = &x->p.r;
+    int rv;
+
+    switch (rotation_successor_phase_of(f)) {
+    case ROTATION_SUCCESSOR_NEEDLESS:
         return 0;
-    if (mk_hosted_marker(node, &marker, &new->deployment))
+    case ROTATION_SUCCESSOR_IN_GRACE:
         return mk_fault(r->fault, MK_ETIMEDOUT,
                         "the new %s has retired, and is dropped after the grace", new->label.p);
+    case ROTATION_SUCCESSOR_RUNNING:
+        break;
+    }
     rv = has_lost ? 0 : abandon_check_old_markers(x);
+    MK_ASSERT(x->undoing == ROTATION_UNDOING_BEGUN);
+    MK_ASSERT(rv != 0 || has_lost || !x->memory.has_signed); /* only one of the two markers */
     if (rv == 0)
         rv = rotation_sign_with_grace(x, &new->deployment,
                                       m->ends ? coa_rotation(later, m->change.before->ref)
@@ -88,18 +108,23 @@ static int abandon_begin(struct following *x)
         rv = rotation_deliver(r, x->progress.stage.tag == rotation_stage_Signing
                                      ? rotation_stage_Signing
                                      : rotation_stage_Running);
-    x->memory.abandoned_ms = mk_wall_ms(r->o->loop);
+    x->memory.abandoned_ms = mk_max(mk_wall_ms(r->o->loop), 1);
     return rv != 0 ? rv : rotation_save_memory(x);
 }
 
-static int abandon_drop(struct following *x)
+/* The node then closes the successors, and deletes those that have retired. facts: of each move. */
+static int abandon_drop(struct following *x, const struct rotation_successor_facts *facts)
 {
     struct rotation *r = &x->p.r;
     const struct rotation_file flag = {MK_STR(ROTATION_ABANDONED), mk_hash(MK_BYTES("", 0))};
     const struct rotation_release empty = {
         r->journal.started_ms, {rotation_stage_Running}, .files = {&flag, 1}};
-    int rv = rotation_write_json(r, ROTATION_MANIFEST, &rotation_release_type, &empty);
+    int rv;
 
+    MK_ASSERT(r->is_abandoned && x->undoing == ROTATION_UNDOING_BEGUN);
+    for (size_t i = 0; i < x->memory.moves.n; i++)
+        MK_ASSERT(rotation_successor_phase_of(&facts[i]) == ROTATION_SUCCESSOR_NEEDLESS);
+    rv = rotation_write_json(r, ROTATION_MANIFEST, &rotation_release_type, &empty);
     x->memory.is_dropped = true;
     if (rv == 0)
         rv = rotation_save_memory(x);
@@ -133,6 +158,8 @@ static int abandon_round(struct following *x)
 {
     struct rotation *r = &x->p.r;
     const bool has_lost = rotation_check_rivals(x) != 0;
+    struct rotation_successor_facts *facts =
+        mk_arena_take(&r->arena, (x->memory.moves.n + 1) * sizeof *facts);
     int rv;
 
     if (abandon_is_too_late(x))
@@ -142,7 +169,10 @@ static int abandon_round(struct following *x)
     if (rv != 0)
         return rv;
     for (const struct rotation_move *m = r->moves; !x->memory.is_dropped && m < r->moves_end; m++) {
-        if (m->starts && abandon_successor(x, m, has_lost) != 0)
+        if (!m->starts)
+            continue;
+        facts[m - r->moves] = abandon_examine(x, m);
+        if (abandon_successor(x, m, &facts[m - r->moves], has_lost) != 0)
             rv = MK_ETIMEDOUT;
     }
     if (rv != 0)
@@ -151,7 +181,7 @@ static int abandon_round(struct following *x)
     for (size_t i = 0; i < x->memory.moves.n; i++)
         x->memory.is_closed |= x->old[i].is_marked;
     if (r->starts && !x->memory.is_dropped)
-        return abandon_drop(x);
+        return abandon_drop(x, facts);
     rv = rotation_save_memory(x);
     return rv != 0 ? rv : MK_ENOTFOUND;
 }

@@ -123,7 +123,7 @@ bool rotation_takes_part(struct following *x, bool is_decided)
     if (own != NULL)
         return own->agrees && (is_decided || !x->p.r.is_detached);
     /* The release outlives the node's data, and with that the record of what it ran before. */
-    if (x->progress.stage.tag == rotation_stage_Complete)
+    if (x->phase == ROTATION_NODE_COMPLETE)
         return true;
     return is_decided && !rotation_needs_own_consent(&x->p.r, x->self) && consent_keeps_hosts(x);
 }

@@ -3,6 +3,7 @@
 #include "rotation/following.h"
 
 #include <coalition/retirement.h>
+#include <internal/assert.h>
 #include <mosaik/text.h>
 
 #define CUTOVER_SLACK_MS 900000U /* by which a marker's grace may differ from the agreed one */
@@ -159,6 +160,8 @@ static int cutover_sign(struct following *x, const struct rotation_move *m)
     const struct mk_id *old = &follow_old(m)->deployment;
     int rv;
 
+    MK_ASSERT(x->phase == ROTATION_NODE_READY || x->phase == ROTATION_NODE_SIGNED);
+    MK_ASSERT(rotation_move_phase(x, m) == ROTATION_MOVE_PENDING && !r->is_abandoned);
     if (!m->carries && !r->is_detached &&
         (at < mk_sub_sat(agreed, CUTOVER_SLACK_MS) || at > agreed + CUTOVER_SLACK_MS))
         return mk_fault(r->fault, MK_ETIMEDOUT,
@@ -176,6 +179,7 @@ static int cutover_sign(struct following *x, const struct rotation_move *m)
         x->memory.has_signed = true;
         rv = rotation_save_memory(x);
     }
+    MK_ASSERT(rv != 0 || x->phase == ROTATION_NODE_SIGNED); /* and a restart will know that */
     if (rv == 0)
         rv = r->is_detached && !m->carries
                  ? rotation_sign_with_grace(x, old, marker)
@@ -199,7 +203,7 @@ int rotation_open_window(struct following *x)
     if (rv != 0)
         return rv;
     x->progress.seal = x->update.seal;
-    x->progress.ready_ms = mk_wall_ms(x->f->loop);
+    x->progress.ready_ms = mk_max(mk_wall_ms(x->f->loop), 1);
     return rotation_save_progress(x);
 }
 
@@ -211,7 +215,7 @@ static const struct rotation_move *cutover_next(const struct following *x)
     const struct rotation_move *next = NULL;
 
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        if (!m->ends || x->old[m - r->moves].is_marked ||
+        if (rotation_move_phase(x, m) != ROTATION_MOVE_PENDING ||
             !(r->is_detached ||
               (due->some && mk_id_eq(&follow_old(m)->deployment, &due->v.deployment))))
             continue;

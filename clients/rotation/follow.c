@@ -5,6 +5,7 @@
 #include "chronicle/member.h"
 #include "rotation/following.h"
 
+#include <internal/assert.h>
 #include <internal/code_key.h>
 #include <mosaik/deployment.h>
 #include <mosaik/issuance.h>
@@ -180,7 +181,52 @@ static int follow_take_ticket(struct following *x, struct mk_bytes ticket)
     return mk_files_write(r->o->loop, path, 0, ticket, r->fault);
 }
 
+/* --- phases ----------------------------------------------------------------------------------- */
+
+static enum rotation_node_phase follow_phase(const struct following *x)
+{
+    if (x->progress.stage.tag == rotation_stage_Complete)
+        return ROTATION_NODE_COMPLETE;
+    if (x->memory.has_signed)
+        return ROTATION_NODE_SIGNED;
+    if (x->progress.ready_ms != 0)
+        return ROTATION_NODE_READY;
+    return x->has_progress ? ROTATION_NODE_STARTED : ROTATION_NODE_WAITING;
+}
+
+static enum rotation_undoing follow_undoing(const struct rotation_memory *m)
+{
+    if (m->is_closed)
+        return ROTATION_UNDOING_CLOSED;
+    if (m->is_dropped)
+        return ROTATION_UNDOING_DROPPED;
+    return m->abandoned_ms != 0 ? ROTATION_UNDOING_BEGUN : ROTATION_UNDOING_NONE;
+}
+
+/* It checks this round's change, so it holds for any content of the two files. */
+static void follow_pass(struct following *x)
+{
+    MK_ASSERT(rotation_node_may_pass(x->phase, follow_phase(x)));
+    MK_ASSERT(rotation_undoing_may_pass(x->undoing, follow_undoing(&x->memory)));
+    x->phase = follow_phase(x);
+    x->undoing = follow_undoing(&x->memory);
+}
+
 /* --- the release ------------------------------------------------------------------------------ */
+
+static enum rotation_wait follow_check_complete(struct following *x, const struct rotation_move *m,
+                                                bool is_said_complete)
+{
+    struct rotation_completion_facts f = {rotation_move_phase(x, m), is_said_complete};
+    struct mk_hosted old;
+
+    if (m->ends) {
+        f.runs_old = mk_hosted_runs(x->f->node, &follow_old(m)->deployment);
+        f.is_outsider = mk_hosted_state(x->f->node, &old, &follow_old(m)->deployment) &&
+                        !mk_roster_has(old.roster, x->self);
+    }
+    return rotation_check_complete(&f);
+}
 
 /* A complete release tells the node to forget the old deployments, so their markers decide that. */
 static enum rotation_stage_tag follow_choose_stage(struct following *x)
@@ -188,21 +234,13 @@ static enum rotation_stage_tag follow_choose_stage(struct following *x)
     struct rotation *r = &x->p.r;
     const uint32_t stated =
         r->is_detached && x->progress.ready_ms != 0 ? rotation_stage_Running : x->update.stage.tag;
-    bool is_complete = true;
 
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        struct mk_hosted old;
-
-        if (!m->ends || x->old[m - r->moves].is_marked)
-            continue;
-        is_complete &= stated == rotation_stage_Complete &&
-                       (!mk_hosted_runs(x->f->node, &follow_old(m)->deployment) ||
-                        (mk_hosted_state(x->f->node, &old, &follow_old(m)->deployment) &&
-                         !mk_roster_has(old.roster, x->self)));
+        if (follow_check_complete(x, m, stated == rotation_stage_Complete) != ROTATION_WAITS_NOT)
+            return (enum rotation_stage_tag)mk_max(mk_min(stated, rotation_stage_Running),
+                                                   x->progress.stage.tag);
     }
-    return is_complete ? rotation_stage_Complete
-                       : (enum rotation_stage_tag)mk_max(mk_min(stated, rotation_stage_Running),
-                                                         x->progress.stage.tag);
+    return rotation_stage_Complete;
 }
 
 static struct mk_id follow_hash_memory(struct following *x)
@@ -213,11 +251,11 @@ static struct mk_id follow_hash_memory(struct following *x)
 int rotation_save_memory(struct following *x)
 {
     const struct mk_id hash = follow_hash_memory(x);
-    const int rv =
-        mk_id_eq(&hash, &x->stored)
-            ? 0
-            : rotation_write_json(&x->p.r, FOLLOW_MEMORY, &rotation_memory_type, &x->memory);
+    int rv = 0;
 
+    follow_pass(x);
+    if (!mk_id_eq(&hash, &x->stored))
+        rv = rotation_write_json(&x->p.r, FOLLOW_MEMORY, &rotation_memory_type, &x->memory);
     if (rv == 0)
         x->stored = hash;
     return rv;
@@ -226,6 +264,7 @@ int rotation_save_memory(struct following *x)
 int rotation_save_progress(struct following *x)
 {
     x->has_progress = true;
+    follow_pass(x);
     return rotation_write_json(&x->p.r, FOLLOW_PROGRESS, &rotation_progress_type, &x->progress);
 }
 
@@ -299,6 +338,7 @@ static int follow_write_release(struct following *x)
     struct mk_id sources;
     int rv = 0;
 
+    MK_ASSERT(stage >= x->progress.stage.tag && !r->is_abandoned);
     follow_choose_additions(x, stage);
     sources = follow_hash_sources(x);
     if (mk_id_eq(&sources, &x->progress.update) && stage == x->progress.stage.tag)
@@ -352,6 +392,7 @@ static int follow_finish(struct following *x)
     struct rotation *r = &x->p.r;
     bool lacks_archive;
 
+    MK_ASSERT(x->phase == ROTATION_NODE_COMPLETE);
     if (!r->is_detached && x->update.stage.tag != rotation_stage_Complete)
         return mk_fault(r->fault, MK_ETIMEDOUT, "the old deployments have retired");
     lacks_archive = r->is_detached && follow_archive_once(x) != 0;
@@ -380,7 +421,7 @@ int rotation_follow_advance(struct following *x)
     if (rv != 0)
         return rv;
     rv = rotation_repeat_host_changes(x);
-    if (x->progress.stage.tag != rotation_stage_Complete)
+    if (x->phase != ROTATION_NODE_COMPLETE)
         return rotation_retire_old(x);
     if (rv == 0)
         return follow_finish(x);
@@ -457,6 +498,7 @@ int rotation_follow_open(struct following *x, const struct rotation_follower *f,
                             &x->p.arena, reterr);
     if (rv == 0)
         x->stored = follow_hash_memory(x);
+    x->undoing = follow_undoing(&x->memory);
     return rv == MK_ENOTFOUND ? 0 : rv;
 }
 
@@ -472,6 +514,7 @@ int rotation_follow_plan(struct following *x, struct mk_fault *reterr)
     rv = x->encoded.n > 0 ? follow_read_update(x) : 0;
     if (rv != 0)
         return rv;
+    x->phase = follow_phase(x);
     n = (size_t)(r->moves_end - r->moves);
     x->learned = mk_arena_take(&r->arena, (n + 1) * sizeof *x->learned);
     for (size_t i = 0; i < mk_min(n, x->memory.moves.n); i++)

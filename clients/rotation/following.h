@@ -56,6 +56,8 @@ struct following {
     struct rotation_memory memory;
     struct mk_id stored;              /* the hash of `memory` as it is on the disk */
     struct rotation_learned *learned; /* memory.moves */
+    enum rotation_node_phase phase;   /* as last read or saved, like the next */
+    enum rotation_undoing undoing;
     struct rotation_predecessor *old; /* for each move */
     enum mk_proposal_state state;     /* that this round has found */
 };
@@ -93,6 +95,8 @@ struct mk_proposal_committee rotation_named(const struct following *x,
                                             const struct rotation_move *m);
 /** Sets x->old, and adapts the plan to the present hosts. */
 int rotation_look_at_predecessors(struct following *x);
+enum rotation_move_phase rotation_move_phase(const struct following *x,
+                                             const struct rotation_move *m);
 /** MK_ECONFLICT if a marker names another successor. */
 int rotation_check_rivals(struct following *x);
 /** Does the marker of m's old deployment name m's new one? */

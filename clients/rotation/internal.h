@@ -6,6 +6,7 @@
 #define ROTATION_INTERNAL_H
 
 #include "web/json.h"
+#include "rotation/phases.h"
 #include "rotation/placeholder.h"
 #include "rotation/proposal.h"
 #include "disk.h"
@@ -409,6 +410,11 @@ int rotation_take_step(struct rotation *r);
 void rotation_note(struct rotation *r, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 /** Puts "WHAT: " before the fault's text, unless rv is 0. Returns rv. */
 int rotation_blame(struct rotation *r, int rv, const char *what);
+
+static inline enum rotation_phase rotation_phase(const struct rotation *r)
+{
+    return rotation_phase_after(r->journal.steps_done);
+}
 
 /** The file that advice about the new one names. A draft would overwrite an edit of its copy. */
 static inline const char *rotation_file_to_edit(const struct rotation *r)

@@ -1,12 +1,13 @@
 organisms_src += files('cards.c', 'committees.c', 'files.c', 'losses.c', 'package.c', 'plan.c', 'release.c', 'run.c',
                        'steps.c', 'story.c', 'tickets.c')
-organisms_src += files('carry.c', 'markers.c')
+organisms_src += files('carry.c', 'markers.c', 'phases.c')
 organisms_src += files('abandon.c', 'consent.c', 'cutover.c', 'detach.c', 'logs.c', 'predecessors.c', 'rebase.c')
 organisms_src += files('explain.c', 'follow.c', 'objections.c', 'propose.c', 'propose_folder.c', 'rosters.c', 'terms.c', 'texts.c', 'withdraw.c')
 organisms_headers += 'rotation/rotation.h'
 organisms_tests += {'rotation_files': files('test/test_files.c'),
                     'rotation_outages': files('test/test_outages.c', 'test/hosts.c', '../../test/sim/sim_host.c'),
                     'rotation_year': files('test/test_year.c', 'test/hosts.c', '../../test/sim/sim_host.c')}
+organisms_tests += {'rotation_phases': files('test/test_phases.c')}
 organisms_live += {'rotate': files('test/live_rotate.py'), 'standalone': files('test/live_standalone.py'),
                    'rotation_health': files('test/live_health.py')}
 organisms_heavy += {'carry': files('test/live_carry.py'), 'carry_images': files('test/live_carry_images.py'),

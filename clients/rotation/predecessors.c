@@ -3,6 +3,7 @@
 #include "rotation/following.h"
 #include "rotation/rosters.h"
 
+#include <internal/assert.h>
 #include <internal/freed.h>
 
 bool rotation_is_member(const struct following *x, struct mk_hosted *ret,
@@ -55,13 +56,25 @@ static struct rotation_predecessor predecessors_find(struct following *x,
     return found;
 }
 
+enum rotation_move_phase rotation_move_phase(const struct following *x,
+                                             const struct rotation_move *m)
+{
+    const struct rotation_predecessor *old = &x->old[m - x->p.r.moves];
+    const struct mk_opt_peer *by = &old->next_operator;
+
+    return rotation_move_phase_of(&(struct rotation_move_facts){
+        .starts = m->starts,
+        .ends = m->ends,
+        .only_lists = !m->starts && m->change.after != NULL,
+        .is_marked = old->is_marked,
+        .names_successor = old->successor.some,
+        .names_own = m->starts && mk_id_eq(&old->successor.v, &follow_new(m)->deployment) &&
+                     (!by->some || mk_peer_eq(&by->v, &follow_new(m)->operator_.v))});
+}
+
 bool rotation_has_succeeded(const struct following *x, const struct rotation_move *m)
 {
-    const struct mk_opt_id *named = &x->old[m - x->p.r.moves].successor;
-    const struct mk_opt_peer *by = &x->old[m - x->p.r.moves].next_operator;
-
-    return m->starts && named->some && mk_id_eq(&named->v, &follow_new(m)->deployment) &&
-           (!by->some || mk_peer_eq(&by->v, &follow_new(m)->operator_.v));
+    return rotation_move_phase(x, m) == ROTATION_MOVE_SUCCEEDED;
 }
 
 /* A new operator may have proposed the same change again. No id covers the operator, so the marker
@@ -77,7 +90,7 @@ static int predecessors_identify_winner(struct following *x, const struct rotati
     struct mk_hosted member;
 
     if (!rotation_has_succeeded(x, m) || old->next_operator.some ||
-        x->progress.stage.tag == rotation_stage_Complete)
+        x->phase == ROTATION_NODE_COMPLETE)
         return 0;
     if (mk_hosted_marker(x->f->node, &marker, own) && mk_hosted_state(x->f->node, &member, own))
         last = member.operator_;
@@ -97,8 +110,7 @@ int rotation_check_rivals(struct following *x)
     struct rotation *r = &x->p.r;
 
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
-        if ((m->starts || m->change.after == NULL) && x->old[m - r->moves].successor.some &&
-            !rotation_has_succeeded(x, m))
+        if (rotation_move_phase(x, m) == ROTATION_MOVE_LOST)
             return mk_fault(r->fault, MK_ECONFLICT, "another rotation has replaced %s",
                             follow_old(m)->label.p);
     }
@@ -130,26 +142,37 @@ static int predecessors_rebase(struct following *x, size_t i)
     return rotation_rebase(r, &r->moves[i], l->committee.p, l->rule);
 }
 
-/* A host that waits for a seat knows only the first roster, and the members decide on its seat. */
+static struct rotation_seat_facts predecessors_seat_facts(const struct following *x,
+                                                          const struct rotation_move *m)
+{
+    const struct mk_proposal_committee named = rotation_named(x, m), first = {named.deployment};
+    const struct mk_roster *then = mk_seating_roster_at(x->f->node, &named);
+    const struct mk_roster *next = &follow_new(m)->roster;
+    struct mk_hosted own;
+
+    return (struct rotation_seat_facts){
+        .phase = rotation_move_phase(x, m),
+        .carries = m->carries,
+        .has_same_hosts = then != NULL && rotation_has_peers(then, next->peers),
+        .is_first_host = mk_roster_has(next, x->self),
+        .is_old_member = rotation_is_member(x, &own, follow_old(m)),
+        .awaits_old_seat = mk_seating_roster_at(x->f->node, &first) != NULL &&
+                           !mk_seating_is_done(x->f->node, &(struct mk_seating){first, x->self})};
+}
+
 static void predecessors_place_self(struct following *x, struct rotation_move *m,
                                     struct rotation_learned *io)
 {
-    const struct mk_proposal_committee named = rotation_named(x, m);
-    const struct mk_roster *then = mk_seating_roster_at(x->f->node, &named);
-    const struct mk_roster *first = &follow_new(m)->roster;
-    const bool applies =
-        mk_seating_roster_at(x->f->node, &(struct mk_proposal_committee){named.deployment}) !=
-            NULL &&
-        !mk_seating_is_done(x->f->node, &(struct mk_seating){{named.deployment}, x->self}) &&
-        !mk_roster_has(first, x->self) && rotation_has_succeeded(x, m);
-    struct mk_hosted own;
+    const struct rotation_seat_facts f = predecessors_seat_facts(x, m);
+    const enum rotation_seat stored = io->joins         ? ROTATION_SEAT_JOINS
+                                      : io->keeps_hosts ? ROTATION_SEAT_KEEPS_HOSTS
+                                                        : ROTATION_SEAT_AS_PROPOSED;
+    const enum rotation_seat seat = rotation_next_seat(stored, &f);
 
-    io->keeps_hosts |=
-        m->carries || applies || (then != NULL && rotation_has_peers(then, first->peers));
-    io->joins |=
-        applies || (io->keeps_hosts && !m->carries && rotation_is_member(x, &own, follow_old(m)));
-    m->keeps_hosts = io->keeps_hosts;
-    m->joins = io->joins && !mk_roster_has(first, x->self);
+    MK_ASSERT(seat >= stored); /* a release never takes a seat back */
+    m->keeps_hosts = io->keeps_hosts = seat != ROTATION_SEAT_AS_PROPOSED;
+    io->joins = seat == ROTATION_SEAT_JOINS;
+    m->joins = io->joins && !f.is_first_host;
 }
 
 int rotation_look_at_predecessors(struct following *x)
@@ -162,6 +185,7 @@ int rotation_look_at_predecessors(struct following *x)
     for (size_t i = 0; rv == 0 && i < n; i++) {
         if (r->moves[i].ends)
             x->old[i] = predecessors_find(x, &r->moves[i]);
+        MK_ASSERT(x->old[i].is_marked || !x->old[i].successor.some);
         if (r->moves[i].carries)
             rv = predecessors_identify_winner(x, &r->moves[i]);
         if (rv == 0 && r->moves[i].carries)

@@ -261,7 +261,7 @@ int rotation_check_resumed(struct rotation *r)
     int rv = 0;
 
     (void)propose_hand(r, &x);
-    if (r->journal.steps_done < ROTATION_RETIRE || propose_is_withdrawn(r, &x) ||
+    if (rotation_phase(r) < ROTATION_PHASE_RETIRING || propose_is_withdrawn(r, &x) ||
         propose_failure(&x) != NULL)
         rv = propose_check_open(r, &x);
     propose_round_done(&x);

@@ -65,7 +65,7 @@ int rotation_read_proposal(struct rotation *r)
         return 0;
     rv = rotation_read_json(r->o->loop, &p->record, &mk_proposal_record_type,
                             rotation_path(r, ROTATION_PROPOSAL), &r->arena, r->fault);
-    if (rv == MK_ENOTFOUND && r->journal.steps_done > ROTATION_CHECK)
+    if (rv == MK_ENOTFOUND && rotation_phase(r) != ROTATION_PHASE_NEW)
         return mk_fault(r->fault, MK_EINVALID,
                         "the rotation in %s began without a proposal; go on without --propose",
                         r->o->folder);

@@ -1,6 +1,7 @@
 /* run.c - opens a rotation, and takes its steps as the journal says. */
 #include "rotation/propose.h"
 
+#include <internal/assert.h>
 #include <mosaik/member.h>
 #include <stdio.h>
 
@@ -140,6 +141,13 @@ static void run_warn(struct rotation *r)
     }
 }
 
+static void run_pass(struct rotation *r, unsigned steps_done, bool by_nodes)
+{
+    MK_ASSERT(steps_done >= r->journal.steps_done && steps_done <= ROTATION_STEPS);
+    MK_ASSERT(rotation_may_pass(rotation_phase(r), rotation_phase_after(steps_done), by_nodes));
+    r->journal.steps_done = (uint8_t)steps_done;
+}
+
 static int run_step(struct rotation *r)
 {
     const char *text = rotation_describe(r, r->step);
@@ -149,6 +157,7 @@ static int run_step(struct rotation *r)
         run_report(r, r->step < r->journal.steps_done ? "skipped" : "planned", text);
         return 0;
     }
+    MK_ASSERT(r->step == r->journal.steps_done); /* no step is left out */
     run_report(r, "started", text);
     rv = text != NULL ? rotation_take_step(r) : 0;
     if (rv != 0 && r->o->news_is_optional && r->coalition.path != NULL &&
@@ -164,7 +173,7 @@ static int run_step(struct rotation *r)
         rotation_write_json(r, ROTATION_JOURNAL, &rotation_journal_type, &r->journal);
     if (rv != 0)
         return rv;
-    r->journal.steps_done = (uint8_t)(r->step + 1);
+    run_pass(r, r->step + 1, /* by_nodes= */ false);
     /* Not on later runs, which must work after the old deployments are gone. */
     if (r->step == ROTATION_RETIRE && r->proposal != NULL && r->starts)
         rotation_note_absent_owners(r);
@@ -195,7 +204,7 @@ static int run_steps(struct rotation *r, unsigned first, unsigned last)
     for (unsigned step = first; rv == 0 && step <= mk_min(last, r->o->until); step++) {
         r->step = step;
         rv = run_step(r);
-        if (rv == 0 && step == ROTATION_CHECK && r->journal.steps_done <= ROTATION_RETIRE)
+        if (rv == 0 && step == ROTATION_CHECK && rotation_phase(r) < ROTATION_PHASE_RETIRED)
             run_warn(r);
     }
     return rv;
@@ -203,18 +212,18 @@ static int run_steps(struct rotation *r, unsigned first, unsigned last)
 
 static int run_begin(struct rotation *r)
 {
-    const unsigned done = r->journal.steps_done;
+    const enum rotation_phase phase = rotation_phase(r);
     const bool was_detached = r->proposal != NULL && rotation_was_detached(r);
     int rv = r->o->dry_run ? 0 : rotation_introduce(r);
 
-    r->is_detached = was_detached || (r->o->detach && r->ends && done < ROTATION_RETIRE);
+    r->is_detached = was_detached || (r->o->detach && r->ends && phase < ROTATION_PHASE_RETIRING);
     if (rv == 0 && was_detached && r->o->until < ROTATION_RETIRE)
         rv = mk_fault(r->fault, MK_EINVALID,
                       "--until cannot stop a rotation that the nodes carry out; use --withdraw");
     if (rv == 0 && r->is_detached && !was_detached)
         rv = rotation_check_detach(r);
-    if (rv == 0 && !r->o->dry_run && r->proposal != NULL && done > ROTATION_CHECK &&
-        done <= ROTATION_RETIRE)
+    if (rv == 0 && !r->o->dry_run && r->proposal != NULL && phase != ROTATION_PHASE_NEW &&
+        phase < ROTATION_PHASE_RETIRED)
         rv = rotation_check_resumed(r);
     return rv;
 }
@@ -230,7 +239,7 @@ static int run_catch_up(struct rotation *r)
         if (m->starts)
             rv = rotation_is_marked(r, &is_outdated, &m->change.after->component.reference);
     }
-    r->journal.steps_done = is_outdated ? ROTATION_STEPS : ROTATION_RETIRE;
+    run_pass(r, is_outdated ? ROTATION_STEPS : ROTATION_RETIRE, /* by_nodes= */ true);
     return rv;
 }
 
@@ -241,7 +250,7 @@ static int run_detach(struct rotation *r, bool *ret_leaves)
     int rv = 0;
 
     *ret_leaves = false;
-    if (!r->is_detached || r->o->dry_run || r->journal.steps_done > ROTATION_RETIRE)
+    if (!r->is_detached || r->o->dry_run || rotation_phase(r) >= ROTATION_PHASE_RETIRED)
         return 0;
     if (rotation_most_members_say(r, MK_PROPOSAL_COMPLETE))
         return run_catch_up(r);
@@ -272,11 +281,11 @@ int rotation_run(const struct rotation_options *o, struct mk_fault *reterr)
     if (rv != 0 || leaves)
         return rotation_close(&r, rv, reterr);
     rv = run_steps(&r, ROTATION_DEPLOY, ROTATION_RECORD);
-    if (rv == 0 && r.journal.steps_done >= ROTATION_STEPS && r.starts && r.proposal == NULL)
+    if (rv == 0 && rotation_phase(&r) == ROTATION_PHASE_FINISHED && r.starts && r.proposal == NULL)
         rotation_note(
             &r, "send %s, as it is now, to the operators of any hosts that lack this last copy",
             o->folder);
-    if (rv == 0 && r.journal.steps_done >= ROTATION_STEPS)
+    if (rv == 0 && rotation_phase(&r) == ROTATION_PHASE_FINISHED)
         run_report(&r, "finished", "the rotation is complete");
     else if (rv == 0)
         run_report(&r, "paused",
@@ -316,7 +325,7 @@ int rotation_list_losses(const struct rotation_options *o, rotation_loss_cb *cb,
     struct rotation r;
     int rv = run_resume(&r, o);
 
-    if (rv == 0 && r.ends && r.journal.steps_done <= ROTATION_RETIRE)
+    if (rv == 0 && r.ends && rotation_phase(&r) < ROTATION_PHASE_RETIRED)
         rv = rotation_measure_losses(&r, cb);
     return rotation_close(&r, rv, reterr);
 }

@@ -1,6 +1,7 @@
 /* steps.c - the steps of a rotation. Each may find any part of its work done already. */
 #include "rotation/internal.h"
 
+#include <internal/assert.h>
 #include <mosaik/redeploy.h>
 
 /* --- what the committees must show ------------------------------------------------------------ */
@@ -331,6 +332,8 @@ static int steps_retire(struct rotation *r)
 {
     int rv = rotation_rebase_files(r);
 
+    /* The window has passed. The last delivery lets the nodes delete the old copies. */
+    MK_ASSERT(rotation_phase(r) == ROTATION_PHASE_RETIRING);
     if (rv == 0 && !r->is_detached)
         rv = steps_await_new(r, steps_runs);
     for (size_t i = 0; rv == 0 && r->moves + i < r->moves_end; i++) {

@@ -191,7 +191,7 @@ int rotation_cancel_proposal(struct rotation *r)
     if (rv != 0)
         return rv;
     MK_ASSERT(r->proposal != NULL);
-    if (r->journal.steps_done > ROTATION_DRAIN ||
+    if (rotation_phase(r) >= ROTATION_PHASE_RETIRING ||
         ((r->proposal->has_no_folder || rotation_was_detached(r)) && withdraw_is_retiring(r)))
         return mk_fault(
             r->fault, MK_EREFUSED,
@@ -199,7 +199,7 @@ int rotation_cancel_proposal(struct rotation *r)
     if (r->proposal->has_no_folder)
         rotation_note(r, "%s has no proposal, but the members have this one for the change: %s",
                       r->o->folder, MK_HEX(&r->proposal->hash));
-    was_announced = r->journal.steps_done > ROTATION_ANNOUNCE || r->proposal->update.n > 0;
+    was_announced = rotation_phase(r) == ROTATION_PHASE_ANNOUNCED || r->proposal->update.n > 0;
     rv = rotation_send_update(r, MK_BYTES(NULL, 0), /* cancels= */ true);
     if (rv == 0)
         withdraw_tell_users(r, was_announced);
