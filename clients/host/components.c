@@ -15,6 +15,7 @@
 #include <coalition/service.h>
 #include <internal/bond_hosts.h>
 #include <internal/freed.h>
+#include <mosaik/cause.h>
 #include <internal/libc.h>
 #include <internal/calls.h>
 #include <mosaik/describe.h>
@@ -431,7 +432,7 @@ static int components_load(struct adding *a, struct coa_organism_file *f, bool *
 
     io_enter_node(a->io, a->config);
     x.status = io_load_organism(a->io, f, path, &why);
-    if (x.status != 0 && strstr(why.text, COA_CODE_PHRASE_UNREAD) == NULL)
+    if (x.status != 0 && mk_cause_of(x.status, &why) != MK_CAUSE_NO_MODULE)
         return mk_fault_from(fault, MK_EMALFORMED, &why, "%s", why.text);
     if (x.status == 0 && code_subject_of(&s, f)) {
         coa_organism_file_ids(f, &ids);
@@ -479,10 +480,11 @@ static int components_add_organism(struct adding *a, struct mk_component_options
                       "with `coalition up`",
                       (int)a->c->file.n, a->c->file.p);
     } else if (f->published != NULL && !is_described) {
-        rv = mk_fault(fault, MK_ENOTSUP,
-                      "%.*s: " COMPONENTS_PHRASE_LAYOUTS_ONLY ", %s; name the organism's own "
-                      "program with --program, or as `program` in the node file",
-                      (int)a->c->file.n, a->c->file.p, f->published->type);
+        rv = mk_fault_for(
+            fault, MK_ENOTSUP, MK_CAUSE_LAYOUTS_ONLY,
+            "%.*s: this program lacks the code for its type, %s; name the organism's own "
+            "program with --program, or as `program` in the node file",
+            (int)a->c->file.n, a->c->file.p, f->published->type);
     } else if (!is_described && (f->service == NULL || f->service->machine == NULL)) {
         rv = mk_fault(fault, MK_ENOTSUP,
                       "%.*s: no service of this build runs it; state the type and fields of its "

@@ -4,6 +4,7 @@
 
 #include <coalition/bind.h>
 #include <internal/libc.h>
+#include <mosaik/cause.h>
 #include <mosaik/roster.h>
 
 #include <string.h>
@@ -173,10 +174,11 @@ static const char *generations_first_file(struct generations *g, const struct ge
 bool generations_lacks_code(struct host_io *io, const char *file)
 {
     struct coa_coalition_file opened;
-    struct mk_fault why;
+    struct mk_fault why = {{0}};
+    const int rv = coa_file_open(&opened, file, io->loader, &why);
 
-    if (coa_file_open(&opened, file, io->loader, &why) != 0)
-        return strstr(why.text, GENERATIONS_PHRASE_NO_CODE) != NULL;
+    if (rv != 0)
+        return mk_cause_of(rv, &why) == MK_CAUSE_UNKNOWN_CONTENT;
     coa_coalition_file_done(&opened);
     return false;
 }

@@ -1,11 +1,13 @@
 /* releases.c - see releases.h. Paths are kept as a node file would state them. */
 #include "host/releases.h"
+#include "host/deleting.h"
 
 #include "atlas/earlier.h"
 #include "rotation/release.h"
 
 #include <coalition/bind.h>
 #include <coalition/changes.h>
+#include <internal/assert.h>
 #include <internal/carry.h>
 #include <internal/freed.h>
 #include <internal/hosted.h>
@@ -230,30 +232,37 @@ static struct mk_freeing releases_freeing(uint64_t grace_ms)
     return (struct mk_freeing){.grace_ms = grace_ms == ROTATION_NO_GRACE_MS ? 0 : grace_ms};
 }
 
-/* Returns whether nothing is left to do. The operator needs the old members until it has signed
- * the successor's Deployment. A release of 0.5.0 states no grace, and frees nothing. */
+/* Returns whether nothing is left to do until the manifest changes. */
 static bool releases_free_predecessor(struct releases *r, const struct release *x,
                                       const struct rotation_component *c, struct mk_node *node)
 {
+    const struct rotation_release *m = &x->manifest;
+    struct deleting_predecessor f = {
+        .is_complete = m->stage.tag == rotation_stage_Complete,
+        .is_detached = rotation_release_has(m, MK_STR(ROTATION_DETACHED)),
+        .has_record = c->record.some,
+        .states_grace = rotation_release_has(m, MK_STR(ROTATION_GRACE))};
     struct mk_arena arena = {0};
     const char *folder = mk_files_beside(&arena, r->config, mk_str_of(x->folder));
-    struct mk_opt_id from;
-    uint64_t grace_ms;
-    bool done =
-        !(c->record.some || rotation_release_has(&x->manifest, MK_STR(ROTATION_DETACHED))) ||
-        !rotation_release_has(&x->manifest, MK_STR(ROTATION_GRACE));
+    struct mk_opt_id from = {0};
+    enum deleting_verdict verdict;
+    uint64_t grace_ms = 0;
 
-    if (!done && rotation_release_grace(r->io->files, &grace_ms, folder) == 0 &&
-        rotation_release_predecessor(r->io->files, &from, &x->manifest, folder, &c->deployment,
-                                     NULL) == 0)
-        done = !from.some || mk_node_free_carried(node, &from.v, releases_freeing(grace_ms));
+    f.is_readable =
+        rotation_release_grace(r->io->files, &grace_ms, folder) == 0 &&
+        rotation_release_predecessor(r->io->files, &from, m, folder, &c->deployment, NULL) == 0;
+    f.is_carried = from.some;
     mk_arena_done(&arena);
-    return done;
+    verdict = deleting_check_predecessor(&f);
+    if (verdict != DELETING_SAFE)
+        return verdict != DELETING_UNKNOWN;
+    MK_ASSERT(from.some && !mk_id_is_zero(&x->hash)); /* the release has arrived whole */
+    return mk_node_free_carried(node, &from.v, releases_freeing(grace_ms));
 }
 
-/* Only a successor that a release brought, and that is not retired itself, takes cards. */
-static bool releases_owes_cards(const struct releases *r, struct mk_node *node,
-                                const struct hosted *old, const struct mk_id *successor)
+/** The release that has brought that successor in the place of `old`; NULL: none has. */
+static const struct release *releases_replacing(const struct releases *r, const struct hosted *old,
+                                                const struct mk_id *successor)
 {
     for (const struct release *x = r->all; x != NULL; x = x->next) {
         for (size_t i = 0; i < x->manifest.components.n; i++) {
@@ -261,36 +270,44 @@ static bool releases_owes_cards(const struct releases *r, struct mk_node *node,
 
             if (mk_id_eq(&c->deployment, successor) && c->replaces.some &&
                 mk_id_eq(&c->replaces.v, &old->stable_id))
-                return x->manifest.stage.tag != rotation_stage_Complete ||
-                       (!mk_node_successor_of(node, &(struct mk_id){{0}}, successor) &&
-                        !atlas_has_carried(node, &old->deployment, successor));
+                return x;
         }
     }
-    return false;
+    return NULL;
 }
 
-/* An Atlas has only its cards. Every other component may hold data that exists nowhere else. */
-static void releases_free_atlases(struct releases *r, struct mk_node *node)
+static void releases_free_uncarried(const struct releases *r, const struct hosted *h,
+                                    struct mk_node *node)
 {
-    struct mk_id successor;
+    struct deleting_retired f = {.is_atlas = mk_str_is(h->entry.component, "atlas")};
+    const struct release *x;
+    struct mk_id next;
 
-    for (const struct hosted *h = r->hosted; h != NULL; h = h->next) {
-        if (mk_str_is(h->entry.component, "atlas") && !mk_node_has_freed(node, &h->deployment) &&
-            mk_node_successor_of(node, &successor, &h->deployment) &&
-            !releases_owes_cards(r, node, h, &successor))
-            (void)mk_node_free_retired(node, &h->deployment);
+    f.has_successor = f.is_atlas && mk_node_successor_of(node, &next, &h->deployment);
+    x = f.has_successor ? releases_replacing(r, h, &next) : NULL;
+    if (x != NULL) {
+        f.takes_cards = true;
+        f.is_complete = x->manifest.stage.tag == rotation_stage_Complete;
+        f.is_successor_retired = mk_node_successor_of(node, &(struct mk_id){{0}}, &next);
     }
+    if (deleting_check_retired(&f) == DELETING_OWES_CARDS)
+        f.has_reported_cards = atlas_has_carried(node, &h->deployment, &next);
+    if (deleting_check_retired(&f) == DELETING_SAFE)
+        (void)mk_node_free_retired(node, &h->deployment);
 }
 
 void releases_free_retired(struct releases *r, struct mk_node *node)
 {
-    releases_free_atlases(r, node);
+    for (const struct hosted *h = r->hosted; h != NULL; h = h->next) {
+        if (!mk_node_has_freed(node, &h->deployment))
+            releases_free_uncarried(r, h, node);
+    }
     for (struct release *x = r->all; x != NULL; x = x->next) {
-        if (x->freed || x->manifest.stage.tag != rotation_stage_Complete)
-            continue;
-        x->freed = true;
-        for (size_t i = 0; i < x->manifest.components.n; i++)
-            x->freed &= releases_free_predecessor(r, x, &x->manifest.components.v[i], node);
+        bool is_done = true;
+
+        for (size_t i = 0; !x->freed && i < x->manifest.components.n; i++)
+            is_done &= releases_free_predecessor(r, x, &x->manifest.components.v[i], node);
+        x->freed = is_done;
     }
 }
 
@@ -532,20 +549,35 @@ static struct mk_id releases_file_of(const struct releases *r, const struct rele
     return MK_ZERO_ID;
 }
 
-/* Its rotation was abandoned, or it waits for a state and has been given other hosts. */
-static bool releases_is_outdated(const struct releases *r, const struct hosted *h,
-                                 struct mk_node *node)
+static struct deleting_started releases_examine(const struct releases *r, const struct hosted *h,
+                                                struct mk_node *node)
 {
+    const struct mk_id file = releases_file_of(r, h->release, &h->deployment);
     struct mk_hosted unused;
-    struct mk_id file;
+    struct deleting_started f = {
+        .is_abandoned = rotation_release_has(&h->release->manifest, MK_STR(ROTATION_ABANDONED)),
+        .is_listed = !mk_id_is_zero(&file),
+        .carries = h->from.some,
+        .has_state = mk_hosted_state(node, &unused, &h->deployment),
+        .has_other_file = !mk_id_eq(&file, &h->file)};
 
-    if (h->release == NULL || !h->release->pending)
-        return false;
-    file = releases_file_of(r, h->release, &h->deployment);
-    if (rotation_release_has(&h->release->manifest, MK_STR(ROTATION_ABANDONED)))
-        return mk_id_is_zero(&file);
-    return h->from.some && !mk_id_eq(&file, &h->file) &&
-           !mk_hosted_state(node, &unused, &h->deployment);
+    for (const struct release *x = r->all; x != NULL; x = x->next) {
+        const struct mk_id other = releases_file_of(r, x, &h->deployment);
+
+        f.is_listed_elsewhere |= x != h->release && !mk_id_is_zero(&other);
+    }
+    return f;
+}
+
+static int releases_stop(const struct hosted *h, const struct deleting_started *f,
+                         struct mk_node *node, struct mk_fault *reterr)
+{
+    MK_ASSERT(h->release != NULL); /* what the node file lists stays as listed */
+    MK_ASSERT(deleting_check_outdated(f) == DELETING_SAFE);
+    if (deleting_check_abandoned(f) == DELETING_SAFE &&
+        mk_node_free_abandoned(node, &h->deployment))
+        return 0;
+    return mk_node_remove_member(node, &h->deployment, reterr);
 }
 
 /* Another release may have the same deployment, and then starts it again. */
@@ -555,14 +587,16 @@ static int releases_stop_outdated(struct releases *r, struct mk_node *node, stru
 
     for (struct hosted **at = &r->hosted; rv == 0 && *at != NULL;) {
         const struct hosted *h = *at;
+        const bool has_changed = h->release != NULL && h->release->pending;
+        const struct deleting_started f =
+            has_changed ? releases_examine(r, h, node) : (struct deleting_started){0};
 
-        if (!releases_is_outdated(r, h, node)) {
+        if (deleting_check_outdated(&f) != DELETING_SAFE) {
             at = &(*at)->next;
             continue;
         }
         *at = h->next;
-        if (h->from.some || !mk_node_free_abandoned(node, &h->deployment))
-            rv = mk_node_remove_member(node, &h->deployment, reterr);
+        rv = releases_stop(h, &f, node, reterr);
         for (struct release *x = r->all; x != NULL; x = x->next) {
             const struct mk_id file = releases_file_of(r, x, &h->deployment);
 

@@ -1,6 +1,7 @@
 /* running.c - see running.h. */
 #include "host/running.h"
 #include "host/code/node_code.h"
+#include "host/deleting.h"
 #include "host/handshakes.h"
 #include "host/node_outline.h"
 #include "host/releases.h"
@@ -9,11 +10,10 @@
 #include <internal/following.h>
 #include <internal/freed.h>
 #include <internal/reopen.h>
+#include <mosaik/cause.h>
 #include <mosaik/handover.h>
 #include <mosaik/member.h>
 #include <mosaik/text.h>
-
-#include <string.h>
 
 /* --- starting components -------------------------------------------------------------------------
  */
@@ -159,7 +159,7 @@ static int running_start_entries(struct running *r, struct mk_fault *fault)
     for (size_t i = 0; rv == 0 && i < r->file->n_components; i++) {
         if (node_code_is_ready(r->code, &r->file->components[i], /* of_release= */ false))
             rv = running_start_entry(r, &r->file->components[i], fault);
-        if (rv != 0 && strstr(fault->text, COA_CODE_PHRASE_UNREAD) != NULL &&
+        if (rv != 0 && mk_cause_of(rv, fault) == MK_CAUSE_NO_MODULE &&
             ++r->n_unread < r->file->n_components) {
             io_log_warning(r->io, "code", "an organism does not run until you fix this and restart",
                            fault->text);
@@ -182,6 +182,13 @@ static void running_failed_cb(void *arg, const char *why)
     r->failed(r->arg, why);
 }
 
+static bool running_has_all_members(void *arg)
+{
+    const struct running *r = arg;
+
+    return r->n_unread == 0 && !node_code_delays_member(r->code);
+}
+
 int running_open(struct running *r, struct mk_fault *reterr)
 {
     const char *mark =
@@ -198,8 +205,9 @@ int running_open(struct running *r, struct mk_fault *reterr)
                                     .sign = running_add_signer,
                                     .node = r->node,
                                     .loop = r->loop};
-    r->upgrades = upgrade_members_new(&(struct upgrade_node){
-        r->io, r->config, r->agree_command, running_reopen_member, running_failed_cb, r});
+    r->upgrades = upgrade_members_new(
+        &(struct upgrade_node){r->io, r->config, r->agree_command, running_reopen_member,
+                               running_failed_cb, running_has_all_members, r});
     r->code = node_code_open(
         &(struct node_code_options){r->io, r->loop, r->node, r->config, running_backs_proposer, r});
     rv = running_start_entries(r, reterr);
@@ -257,7 +265,11 @@ static void running_take_releases(struct running *r)
 
 static void running_end_founding(struct running *r)
 {
-    if (r->found_mark != NULL && r->n_unread == 0 && mk_node_ready(r->node, NULL)) {
+    const struct deleting_found_mark f = {.knows_all = r->n_unread == 0,
+                                          .is_ready = r->found_mark != NULL &&
+                                                      mk_node_ready(r->node, NULL)};
+
+    if (deleting_check_found_mark(&f) == DELETING_SAFE) {
         mk_files_remove(r->io->files, r->found_mark, 0);
         if (!io_has(r->io, r->found_mark))
             r->found_mark = NULL;

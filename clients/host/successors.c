@@ -1,10 +1,12 @@
 /* successors.c - see successors.h. */
 #include "host/successors.h"
+#include "host/deleting.h"
 #include "host/present.h"
 #include "hosting.h"
 #include "known_services.h"
 
 #include <coalition/changes.h>
+#include <internal/assert.h>
 #include <internal/gather.h>
 #include <internal/hosted.h>
 #include <internal/json.h>
@@ -196,19 +198,26 @@ bool successors_has_changed_hosts(struct mk_node *node, const struct mk_id *succ
     return mk_seating_roster(node, &roster, successor) && roster->epoch > 1;
 }
 
-/* Have most of its hosts been replaced in the successor? One whose own roster is further on tells
- * the successor which hosts it lacks. */
-static bool successors_is_deserted(const struct successors_watched *w, struct mk_node *node)
+static void successors_close_if_deserted(const struct successors_watched *w, struct host_io *io,
+                                         struct mk_node *node)
 {
+    struct deleting_deserted f = {.is_recorded = w->recorded};
     const struct mk_roster *old, *new;
-    size_t staying = 0;
+    struct mk_fault why = {{0}};
 
-    if (!mk_seating_roster(node, &old, &w->deployment) ||
-        !mk_seating_roster(node, &new, &w->next.v) || new->epoch < old->epoch)
-        return false;
-    for (size_t i = 0; i < old->peers.n; i++)
-        staying += mk_roster_has(new, &old->peers.v[i]);
-    return 2 * staying <= old->peers.n;
+    if (w->next.some && mk_seating_roster(node, &old, &w->deployment) &&
+        mk_seating_roster(node, &new, &w->next.v)) {
+        f.has_rosters = true;
+        f.is_ahead = new->epoch < old->epoch;
+        f.n_hosts = old->peers.n;
+        for (size_t i = 0; i < old->peers.n; i++)
+            f.n_staying += mk_roster_has(new, &old->peers.v[i]);
+    }
+    if (deleting_check_deserted(&f) != DELETING_SAFE)
+        return;
+    MK_ASSERT(!mk_id_eq(&w->next.v, &w->deployment) && mk_hosted_runs(node, &w->next.v));
+    if (mk_node_remove_member(node, &w->deployment, &why) != 0)
+        io_log_warning(io, "successor", "its predecessor did not close cleanly", why.text);
 }
 
 bool successors_work(struct successors *s, struct host_io *io, struct mk_node *node,
@@ -219,7 +228,6 @@ bool successors_work(struct successors *s, struct host_io *io, struct mk_node *n
 
     for (size_t i = 0; i < s->watched.n / sizeof *v; i++) {
         struct coa_successor next;
-        struct mk_fault why = {{0}};
 
         if (!v[i].recorded && successors_ask(&v[i], &next, node)) {
             successors_record(&v[i], io, config, &next);
@@ -228,9 +236,7 @@ bool successors_work(struct successors *s, struct host_io *io, struct mk_node *n
         if (v[i].recorded && !v[i].has_changed_hosts &&
             successors_has_changed_hosts(node, &v[i].next.v))
             changed = v[i].has_changed_hosts = true;
-        if (v[i].recorded && successors_is_deserted(&v[i], node) &&
-            mk_node_remove_member(node, &v[i].deployment, &why) != 0)
-            io_log_warning(io, "successor", "its predecessor did not close cleanly", why.text);
+        successors_close_if_deserted(&v[i], io, node);
     }
     return changed;
 }

@@ -7,7 +7,9 @@ organisms_headers += 'rotation/rotation.h'
 organisms_tests += {'rotation_files': files('test/test_files.c'),
                     'rotation_outages': files('test/test_outages.c', 'test/hosts.c', '../../test/sim/sim_host.c'),
                     'rotation_year': files('test/test_year.c', 'test/hosts.c', '../../test/sim/sim_host.c')}
-organisms_tests += {'rotation_phases': files('test/test_phases.c')}
+organisms_tests += {'rotation_abandoned': files('test/test_abandoned.c', 'test/hosts.c', '../../test/sim/sim_host.c'),
+                    'rotation_deleting': files('test/test_deleting.c', '../host/deleting.c'),
+                    'rotation_phases': files('test/test_phases.c')}
 organisms_live += {'rotate': files('test/live_rotate.py'), 'standalone': files('test/live_standalone.py'),
                    'rotation_health': files('test/live_health.py')}
 organisms_heavy += {'carry': files('test/live_carry.py'), 'carry_images': files('test/live_carry_images.py'),

@@ -12,6 +12,7 @@ import shutil
 import subprocess
 import sys
 import tempfile
+import tomllib
 from pathlib import Path
 
 sys.dont_write_bytecode = True
@@ -246,6 +247,33 @@ def source_at_the_limit():
         until(reported, 'doctor to report the source')
 
 
+def shared_folder():
+    """a node deletes no proposed module while one of its organisms is not open"""
+    first = found(wasm_bed.counter(), 'east', 'west')
+    second, config = module('second', wasm_bed.counter(revision=1)), Path('east/node.toml')
+    add('east')
+    propose('east', 'second')
+    kill('east', 'west')
+    other = module('east/other', wasm_bed.counter(step=2))
+    must('compose', 'organism', 'other', 'east/other.wasm', *OPERATOR, '-o', 'east/other.toml',
+         '--hosts', f'{must("key", "show", "east/node.key")}@{tomllib.loads(config.read_text())["listen"]}')
+    config.write_text(config.read_text().replace('}]', '}, { file = "other.toml" }]'))
+    record, = Path('east/code').glob(f'*-{first}.allowed')
+    allowed = record.read_text()
+    record.write_text('damaged\n')
+    stray = Path(f'east/code/{"0" * 64}.proposed')
+    stray.touch()
+    start('east', '--found')
+    # The node notes a module in force only after it has looked for those to delete.
+    until(lambda: any(other in path.read_text() for path in Path('east/code').glob('*.history')), 'the other organism to run')
+    assert Path(f'east/code/{second}.wasm').exists() and stray.exists()
+    kill('east')
+    record.write_text(allowed)
+    start('east')
+    until(lambda: not stray.exists(), 'the stray mark to go')
+    assert Path(f'east/code/{second}.wasm').exists()
+
+
 def in_a_folder(case):
     def wrapped():
         with tempfile.TemporaryDirectory(prefix='coalition-edges-') as folder, contextlib.chdir(folder):
@@ -264,7 +292,7 @@ def in_a_folder(case):
 
 
 def main():
-    cases = false_reason, lost_approver, carried_and_forked, dissenter_forks, started_afresh, retired, source_at_the_limit
+    cases = false_reason, lost_approver, carried_and_forked, dissenter_forks, started_afresh, retired, source_at_the_limit, shared_folder
     if not wasm_bed.ENGINE:
         skip_all(cases, wasm_bed.MISSING)
     return int(play([in_a_folder(case) for case in cases]) > 0)

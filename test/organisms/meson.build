@@ -27,13 +27,14 @@ organisms_tests += {'duties': files('test_duties.c')}
 organisms_tests += {'member_limits': files('test_member_limits.c')}
 organisms_tests += {'ed25519': files('test_ed25519.c'), 'trace': files('test_trace.c')}
 
-organisms_blocking = ['rotation_year', 'rotation_outages', 'trace', 'signer', 'chronicle_history']
+organisms_hosts = ['rotation_year', 'rotation_outages', 'rotation_abandoned']
+organisms_blocking = organisms_hosts + ['trace', 'signer', 'chronicle_history']
 # Started last, each of these would run alone at the end of its stage.
 organisms_longest = ['compute_revision', 'signer', 'board', 'board_edits', 'board_plans', 'board_archive_model']
 foreach name, sources : organisms_tests
   replaces = name in organisms_blocking or name in ['services', 'starter']
   exe = executable('test_' + name, sources, include_directories: organisms_test_inc,
-                   dependencies: [name in ['rotation_year', 'rotation_outages'] ? host_dep : [],
+                   dependencies: [name in organisms_hosts ? host_dep : [],
                                   replaces ? organisms_dep : product_dep, organisms_beds],
                    link_args: name in organisms_blocking ? blocking_calls : [])
   test(name, exe, protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300, priority: name in organisms_longest ? 1 : 0)

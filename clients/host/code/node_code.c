@@ -399,6 +399,15 @@ bool node_code_is_coming(const struct node_code *c, const struct mk_id *deployme
     return g != NULL && (g->state == MK_CODE_FETCHING || g->state == MK_CODE_COMPILING);
 }
 
+bool node_code_delays_member(const struct node_code *c)
+{
+    for (const struct gate *g = c->gates; g != NULL; g = g->next) {
+        if (g->state != MK_CODE_RUNNING && g->state != MK_CODE_NEEDS_CONSENT)
+            return true;
+    }
+    return false;
+}
+
 bool node_code_is_due(const struct node_code *c)
 {
     return c->due;

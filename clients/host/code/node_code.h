@@ -30,6 +30,8 @@ bool node_code_is_ready(struct node_code *c, const struct coa_node_component *en
 
 /** Is that deployment's code being fetched or compiled, so that its member will open by itself? */
 bool node_code_is_coming(const struct node_code *c, const struct mk_id *deployment);
+/** Is a member not open, although its owner has consented to its code? */
+bool node_code_delays_member(const struct node_code *c);
 
 bool node_code_is_due(const struct node_code *c);
 /** Call it when that is true, and every few seconds, but not from the loop. True: the code of an

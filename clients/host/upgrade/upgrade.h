@@ -62,10 +62,14 @@ int upgrade_load(struct wasm_module **ret, const struct code_places *at, const s
 /** code_keep(), with a mark if the file is new. Empty bytes are skipped. */
 int upgrade_keep_proposed(struct host_io *io, const char *config, struct mk_bytes file,
                           struct mk_fault *reterr);
-/** Deletes each marked file, unless it is among `wanted` or an interpreter of those. The files of
+/** The modules that the node's open members need. */
+struct upgrade_needs {
+    struct mk_ids in_force, wanted;
+    bool is_complete; /* false: other modules may be needed too */
+};
+/** Deletes each marked file that is certainly not needed, itself or as an interpreter. The files of
  * `in_force` lose their marks. */
-void upgrade_sweep(struct host_io *io, const char *config, struct mk_ids in_force,
-                   struct mk_ids wanted);
+void upgrade_sweep(struct host_io *io, const char *config, const struct upgrade_needs *needs);
 /** wasm_module_follows(), with advice for a revision that is taken. A rollback must have the rules
  * of a module of `history`, since its owners are told so. */
 int upgrade_check_fit(const struct wasm_module *older, const struct wasm_module *newer,

@@ -1,9 +1,11 @@
 /* upgrade_files.c - see upgrade.h. A file's mark is the empty file <hash>.proposed. It is written
  * first and deleted last, so that a crash leaves no proposed file without one. */
 #include "host/upgrade/upgrade.h"
+#include "host/deleting.h"
 
 #include "wasm/rollback.h"
 
+#include <internal/assert.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -88,27 +90,39 @@ static void proposed_remove_offers(struct host_io *io, const char *config, const
     }
 }
 
+static bool proposed_is_needed_by(const struct code_places *at, const struct mk_id *hash,
+                                  struct mk_ids modules)
+{
+    return mk_id_among(hash, modules.v, modules.n) || code_is_interpreter_of(at, hash, modules);
+}
+
+static void proposed_remove(struct host_io *io, const char *config, const struct mk_id *hash,
+                            const struct deleting_module *f, struct mk_arena *a)
+{
+    MK_ASSERT(deleting_check_module(f) == DELETING_SAFE);
+    proposed_remove_offers(io, config, hash, a);
+    mk_files_remove(io->files, code_path(a, config, hash), 0);
+}
+
 static void proposed_sweep_one(struct host_io *io, const char *config, const struct mk_id *hash,
-                               struct mk_ids in_force, struct mk_ids wanted)
+                               const struct upgrade_needs *needs)
 {
     const struct code_places at = {io, .node_file = config};
+    struct deleting_module f = {.is_in_force = proposed_is_needed_by(&at, hash, needs->in_force),
+                                .knows_all = needs->is_complete};
+    enum deleting_verdict verdict;
     struct mk_arena a = {0};
-    bool stays = mk_id_among(hash, in_force.v, in_force.n);
 
-    if (!stays &&
-        (mk_id_among(hash, wanted.v, wanted.n) || code_is_interpreter_of(&at, hash, wanted)))
-        return;
-    stays = stays || code_is_interpreter_of(&at, hash, in_force);
-    if (!stays) {
-        proposed_remove_offers(io, config, hash, &a);
-        mk_files_remove(io->files, code_path(&a, config, hash), 0);
-    }
-    mk_files_remove(io->files, proposed_mark(&a, config, hash), 0);
+    f.is_wanted = !f.is_in_force && proposed_is_needed_by(&at, hash, needs->wanted);
+    verdict = deleting_check_module(&f);
+    if (verdict == DELETING_SAFE)
+        proposed_remove(io, config, hash, &f, &a);
+    if (verdict == DELETING_SAFE || verdict == DELETING_IN_FORCE)
+        mk_files_remove(io->files, proposed_mark(&a, config, hash), 0);
     mk_arena_done(&a);
 }
 
-void upgrade_sweep(struct host_io *io, const char *config, struct mk_ids in_force,
-                   struct mk_ids wanted)
+void upgrade_sweep(struct host_io *io, const char *config, const struct upgrade_needs *needs)
 {
     struct mk_arena a = {0};
     const struct mk_files_entries all =
@@ -119,7 +133,7 @@ void upgrade_sweep(struct host_io *io, const char *config, struct mk_ids in_forc
 
         if (proposed_is_mark(all.v[i].name) &&
             mk_id_unhex(&hash, (struct mk_str){all.v[i].name, MK_ID_HEX - 1}) == 0)
-            proposed_sweep_one(io, config, &hash, in_force, wanted);
+            proposed_sweep_one(io, config, &hash, needs);
     }
     mk_arena_done(&a);
 }

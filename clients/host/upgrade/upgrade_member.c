@@ -187,20 +187,23 @@ static struct mk_ids member_ids_in(const struct mk_buf *b)
 
 static void member_sweep(const struct upgrade_members *u)
 {
+    bool knows_all = u->node.has_all_members(u->node.arg);
     struct mk_buf in_force = {0}, wanted = {0};
     struct mk_arena a = {0};
 
     for (const struct upgrade_member *m = u->all; m != NULL; m = m->next) {
         struct mk_ids allowed = {0};
 
-        code_allowed(u->node.io, &allowed, u->node.config, &m->subject, &a, NULL);
+        knows_all &= code_allowed(u->node.io, &allowed, u->node.config, &m->subject, &a, NULL) == 0;
         member_put_ids(&in_force, m->history.modules);
         member_put_ids(&wanted, allowed);
         member_put_ids(&wanted, m->running);
         for (const struct upgrade_offer *o = m->offers; o != NULL; o = o->next)
             member_put_ids(&wanted, (struct mk_ids){&o->terms.module, 1});
     }
-    upgrade_sweep(u->node.io, u->node.config, member_ids_in(&in_force), member_ids_in(&wanted));
+    upgrade_sweep(
+        u->node.io, u->node.config,
+        &(struct upgrade_needs){member_ids_in(&in_force), member_ids_in(&wanted), knows_all});
     mk_buf_done(&in_force);
     mk_buf_done(&wanted);
     mk_arena_done(&a);

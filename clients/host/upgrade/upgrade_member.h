@@ -14,6 +14,8 @@ struct upgrade_node {
     int (*reopen)(void *arg, const struct mk_id *deployment, struct mk_fault *reterr);
     /** A member is closed and cannot be opened, so the node must end. */
     void (*failed)(void *arg, const char *why);
+    /** False: a member that may need a proposed module is not open. */
+    bool (*has_all_members)(void *arg);
     void *arg;
 };
 struct upgrade_members *upgrade_members_new(const struct upgrade_node *node);

@@ -11,6 +11,24 @@ void hosts_must(const struct hosts *h, int rv, const char *call)
         fail_msg("%s: %s: %s", call, mk_strerror(rv), h->fault.text);
 }
 
+static void *hosts_open_network(struct mk_env *e, unsigned node, void *key)
+{
+    const struct mk_network_options o = {key, .vouched = true};
+    struct mk_network *network;
+
+    (void)node;
+    mk_env_vouch(e, &o.key->peer);
+    assert_int_equal(mk_network_open(e, &network, &o, NULL), 0);
+    return network;
+}
+
+static void hosts_close_network(void *network)
+{
+    mk_network_close(network);
+}
+
+const struct world_program hosts_client = {hosts_open_network, hosts_close_network};
+
 static int hosts_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
                       struct mk_fault *reterr)
 {
@@ -99,6 +117,20 @@ static void hosts_copy(struct hosts *h, unsigned to, struct mk_env *from, const 
 void hosts_shelve(struct hosts *h, struct mk_env *from, const char *path)
 {
     hosts_copy(h, SHELF, from, path);
+}
+
+void hosts_put_log(struct hosts *h, struct mk_env *e, const char *path,
+                   const struct mk_peer *operator_, const char *acl)
+{
+    const char *text =
+        mk_arena_printf(&h->arena,
+                        "schema_version = 1\nkind = 'organism'\nname = 'log'\noperator = '%s'\n"
+                        "acl = [%s]\n%s[[surface]]\nkind = 'stream'\nname = 'lines'\n"
+                        "layout = 'u64'\n",
+                        MK_HEX(operator_), acl, h->committee);
+
+    MUST(h, mk_files_write(e, path, 0, MK_BYTES(text, strlen(text)), &h->fault));
+    hosts_shelve(h, e, path);
 }
 
 void hosts_deliver(struct hosts *h, struct mk_env *from, const char *folder)

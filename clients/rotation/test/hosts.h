@@ -23,11 +23,18 @@ struct hosts {
 #define MUST(h, call) hosts_must(h, call, #call)
 void hosts_must(const struct hosts *h, int rv, const char *call);
 
+/** A machine with only a network, which is its state. Its argument is the key. */
+extern const struct world_program hosts_client;
+
 void hosts_init(struct hosts *h, struct world *w);
 /** Founds all components of a file on the shelf. */
 void hosts_boot(struct hosts *h, const char *first);
 /** Copies a file to the shelf, if it exists. */
 void hosts_shelve(struct hosts *h, struct mk_env *from, const char *path);
+/** Writes and shelves the file of the organism `log`, which has the stream `lines`. acl: the
+ * elements of that list, as TOML. */
+void hosts_put_log(struct hosts *h, struct mk_env *e, const char *path,
+                   const struct mk_peer *operator_, const char *acl);
 /** Copies a release, and has the nodes take it. */
 void hosts_deliver(struct hosts *h, struct mk_env *from, const char *folder);
 

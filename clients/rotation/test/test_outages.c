@@ -43,36 +43,6 @@ static void outage_begin_if_due(void)
     }
 }
 
-static void *outage_open_network(struct mk_env *e, unsigned node, void *key)
-{
-    const struct mk_network_options o = {key, .vouched = true};
-    struct mk_network *network;
-
-    (void)node;
-    mk_env_vouch(e, &o.key->peer);
-    OK(mk_network_open(e, &network, &o, &t.h.fault));
-    return network;
-}
-
-static void outage_close_network(void *network)
-{
-    mk_network_close(network);
-}
-
-static void outage_put_organism(const char *path, const char *acl)
-{
-    struct mk_env *e = world_node(t.h.w, OPERATOR);
-    const char *text =
-        mk_arena_printf(&t.h.arena,
-                        "schema_version = 1\nkind = 'organism'\nname = 'log'\noperator = '%s'\n"
-                        "acl = [%s]\n%s[[surface]]\nkind = 'stream'\nname = 'lines'\n"
-                        "layout = 'u64'\n",
-                        MK_HEX(&t.operator_.peer), acl, t.h.committee);
-
-    OK(mk_files_write(e, path, 0, MK_BYTES(text, strlen(text)), &t.h.fault));
-    hosts_shelve(&t.h, e, path);
-}
-
 static void outage_report(void *unused, const char *event, enum rotation_step step,
                           const char *text)
 {
@@ -88,7 +58,6 @@ static int outage_deliver(void *unused, struct mk_fault *reterr)
 
 static void outage_set_up(void)
 {
-    static const struct world_program agent = {outage_open_network, outage_close_network};
     static const uint64_t no_window = 0;
     struct world *w = world_new(1);
 
@@ -96,10 +65,11 @@ static void outage_set_up(void)
     hosts_init(&t.h, w);
     mk_key_from_seed(&t.operator_, (const uint8_t[32]){'o'});
     mk_key_from_seed(&t.user, (const uint8_t[32]){'u'});
-    world_boot(w, OPERATOR, &agent, &t.operator_);
-    world_boot(w, USER, &agent, &t.user);
-    outage_put_organism("old.toml", "");
-    outage_put_organism("new.toml", "{ require = 'readers' }");
+    world_boot(w, OPERATOR, &hosts_client, &t.operator_);
+    world_boot(w, USER, &hosts_client, &t.user);
+    hosts_put_log(&t.h, world_node(w, OPERATOR), "old.toml", &t.operator_.peer, "");
+    hosts_put_log(&t.h, world_node(w, OPERATOR), "new.toml", &t.operator_.peer,
+                  "{ require = 'readers' }");
     hosts_boot(&t.h, "old.toml");
     world_run(w, TIMEOUT_MS);
     t.o = (struct rotation_options){world_node(w, OPERATOR),  world_state(w, OPERATOR),
