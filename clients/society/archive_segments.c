@@ -71,7 +71,8 @@ static int reader_open(struct segment_reader *r, const char *dir)
         rv = reader_replay(r, &r->names, &r->local.names, SOCIETY_NAMES MEMBERSHIP_ORGANISM, &why);
     if (rv == 0 || (rv == MK_ENOTFOUND && !r->has_archive))
         return 0;
-    return coa_tool_error(t, rv, "cannot read the board's archive in %s: %s", dir, why.text);
+    return coa_tool_error_from(t, rv, &why, "cannot read the board's archive in %s: %s", dir,
+                               why.text);
 }
 
 static void reader_close(struct segment_reader *r)

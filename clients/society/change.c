@@ -167,8 +167,9 @@ int society_list(struct coa_tool *t, struct membership_list *ret, const struct m
         return 0;
     rv = society_list_fetch(t, ret, m, timeout_ms, &fault);
     if (rv == MK_EUNREACHABLE && !society_is_host(t, m->folder))
-        return coa_tool_error(
-            t, rv, "%s; if the host has moved or was replaced, " MEMBERSHIP_ADVICE_FOLLOW("%s"),
+        return coa_tool_error_from(
+            t, rv, &fault,
+            "%s; if the host has moved or was replaced, " MEMBERSHIP_ADVICE_FOLLOW("%s"),
             fault.text, society_quote(&t->arena, m->folder));
     return ret->n > 0 && change_is_outage(rv) ? 0 : coa_tool_fail(t, rv, &fault);
 }

@@ -159,9 +159,10 @@ int society_confirm_removal(struct coa_tool *t, const struct membership *m,
                               "tickets until yours runs; start it with `coalition society run %s`",
                               SOCIETY_STR(x->name), dir);
     else
-        return coa_tool_error(t, rv,
-                              "the removal of %.*s is recorded, but its tickets may still work: "
-                              "%s; repeat this command to check again",
-                              SOCIETY_STR(x->name), c.fault.text);
+        return coa_tool_error_from(
+            t, rv, &c.fault,
+            "the removal of %.*s is recorded, but its tickets may still work: "
+            "%s; repeat this command to check again",
+            SOCIETY_STR(x->name), c.fault.text);
     return 0;
 }

@@ -112,13 +112,14 @@ static int follow_ask(struct following *f, uint32_t timeout_ms)
     rv = membership_call_wait(&f->call, &f->next, &key, &renew, timeout_ms);
     mk_key_done(&key);
     if (rv != 0)
-        return coa_tool_error(t, rv, "nothing was changed; is that society's host running? %s",
-                              f->call.fault.text);
+        return coa_tool_error_from(t, rv, &f->call.fault,
+                                   "nothing was changed; is that society's host running? %s",
+                                   f->call.fault.text);
     f->next.state.status = f->call.answer.status;
     if (f->next.state.status.standing == membership_standing_Member)
         return 0;
-    return coa_tool_error(t, MK_EREFUSED, "nothing was changed: %s",
-                          membership_explain(&f->next, fault.text));
+    return coa_tool_error_from(t, MK_EREFUSED, &fault, "nothing was changed: %s",
+                               membership_explain(&f->next, fault.text));
 }
 
 /* membership.json marks a whole set of files, so it goes first and returns last. */

@@ -153,7 +153,7 @@ static int join_read_invitation(struct joining *j, bool host)
         return status;
     if (rv == 0 && !host)
         rv = society_mandate_review(&j->mandate, j->invitation.mandate, &fault);
-    return rv != 0 ? coa_tool_error(t, rv, "%s: %s", j->path, fault.text) : 0;
+    return rv != 0 ? coa_tool_error_from(t, rv, &fault, "%s: %s", j->path, fault.text) : 0;
 }
 
 /* The founder's own agent reaches the host as the machine itself does, since a NAT may not hairpin.

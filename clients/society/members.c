@@ -361,8 +361,9 @@ static int members_remove(struct coa_tool *t, const struct membership *m, struct
     /* The unreadable file may be that member's present record. */
     if (status == 0 && skipped.text[0] != '\0' &&
         (x == NULL || x->ended != membership_standing_Member))
-        status = coa_tool_error(
-            t, MK_EIO, "%s; repair or delete that file, then repeat this command", skipped.text);
+        status = coa_tool_error_from(t, MK_EIO, &skipped,
+                                     "%s; repair or delete that file, then repeat this command",
+                                     skipped.text);
     else if (status == 0 && agrees && (x == NULL || x->approved))
         status = society_agree(t, m, name, false);
     else if (status == 0)

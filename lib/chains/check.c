@@ -39,8 +39,8 @@ static int check_status(struct check *c, int rv)
 {
     if (rv == 0)
         return 0;
-    return coa_tool_error(c->tool, rv == MK_EMALFORMED ? rv : MK_EREFUSED, "%s: %s", c->path,
-                          c->fault.text);
+    return coa_tool_error_from(c->tool, rv == MK_EMALFORMED ? rv : MK_EREFUSED, &c->fault, "%s: %s",
+                               c->path, c->fault.text);
 }
 
 static int check_lacks(struct check *c, const char *key)

@@ -33,7 +33,7 @@ int evm_tool_account(struct coa_tool *t, const char *word, struct evm_account *r
         return coa_tool_misuse(t, "%s ACCOUNT is missing", word);
     status = coa_tool_read(t, path, true, &file);
     if (status == 0 && evm_account_parse(ret, file, &fault) != 0)
-        return coa_tool_error(t, MK_EMALFORMED, "%s: %s", path, fault.text);
+        return coa_tool_error_from(t, MK_EMALFORMED, &fault, "%s: %s", path, fault.text);
     return status;
 }
 

@@ -476,7 +476,7 @@ static int command_verify(struct coa_tool *t)
         return coa_tool_fail(t, rv, &fault);
     rv = atlas_directory_check(&d, &atlas.reference, &fault);
     if (rv != 0)
-        return coa_tool_error(t, rv, "%s: %s", path, fault.text);
+        return coa_tool_error_from(t, rv, &fault, "%s: %s", path, fault.text);
     status = command_check_age(t, path, head->time_ms);
     if (status != 0)
         return status;
@@ -604,10 +604,11 @@ static int publish_complain(struct coa_tool *t, int err, const struct mk_fault *
     if (err != MK_ETIMEDOUT && err != MK_EUNREACHABLE && err != MK_ENOMAJORITY &&
         err != MK_ENOTLEADER && err != MK_ECANCELED)
         return coa_tool_fail(t, err, fault);
-    return coa_tool_error(t, err,
-                          "%.290s; whether the card was committed is not known: `atlas get` tells, "
-                          "and publishing it again does no harm",
-                          fault->text);
+    return coa_tool_error_from(
+        t, err, fault,
+        "%.290s; whether the card was committed is not known: `atlas get` tells, "
+        "and publishing it again does no harm",
+        fault->text);
 }
 
 /** A member's first card in this Atlas continues the earlier one, if this key signed that. */

@@ -157,7 +157,8 @@ static int commands_sweep_all(struct bridge_node *n)
             coa_tool_say(n->tool, &bridge_swept_type,
                          &(struct bridge_swept){mk_str_of(s.site->label), s.listed, s.ended});
         if (s.why.text[0] != '\0')
-            status = coa_tool_error(n->tool, MK_EIO, "%s: %s", s.site->label, s.why.text);
+            status =
+                coa_tool_error_from(n->tool, MK_EIO, &s.why, "%s: %s", s.site->label, s.why.text);
     }
     return status;
 }

@@ -64,8 +64,8 @@ static int command_trust(struct coa_tool *t, struct chronicle_trust *ret, const 
     status = chronicle_trust_open(ret, t->coalition, record, &t->arena, &fault);
     if (status == 0)
         return 0;
-    return coa_tool_error(
-        t, MK_EINVALID, "%s: %s",
+    return coa_tool_error_from(
+        t, MK_EINVALID, &fault, "%s: %s",
         status == MK_EINVALID && record.n > 0 ? deployment : coa_tool_word(t, word, 0), fault.text);
 }
 
@@ -99,9 +99,9 @@ static int command_send(struct coa_tool *t, const struct command_log *log, uint6
     chronicle_draft_sign(d, &log->trust.module, key);
     rv = chronicle_append_wait(log->source.bond, ret_seq, d, coa_tool_left_ms(t), &fault);
     if (rv == MK_ETIMEDOUT || rv == MK_EUNREACHABLE || rv == MK_ENOMAJORITY)
-        return coa_tool_error(t, rv,
-                              "%.290s; a retry with --nonce %" PRIu64 " cannot append it twice",
-                              fault.text, d->author_nonce);
+        return coa_tool_error_from(
+            t, rv, &fault, "%.290s; a retry with --nonce %" PRIu64 " cannot append it twice",
+            fault.text, d->author_nonce);
     return coa_tool_fail(t, rv, &fault);
 }
 
@@ -175,15 +175,18 @@ static int command_batch_failed(struct coa_tool *t, int rv, const struct mk_faul
     const bool repeated = rv == MK_EREFUSED && mk_fault_is(why, "author_nonce");
 
     if (repeated && at + n < items.n)
-        return coa_tool_error(t, rv,
-                              "%.200s; if lines %zu to %zu are there, go on from line %zu with "
-                              "--nonce %" PRIu64,
-                              why->text, at + 1, at + n, at + n + 1, items.v[at + n].author_nonce);
+        return coa_tool_error_from(
+            t, rv, why,
+            "%.200s; if lines %zu to %zu are there, go on from line %zu with "
+            "--nonce %" PRIu64,
+            why->text, at + 1, at + n, at + n + 1, items.v[at + n].author_nonce);
     if (repeated || (rv == MK_EREFUSED && mk_fault_is(why, CHRONICLE_RULE_ENVELOPE)))
-        return coa_tool_error(t, rv, "%.240s (lines %zu to %zu)", why->text, at + 1, at + n);
-    return coa_tool_error(
-        t, rv, "%.240s; a retry from line %zu with --nonce %" PRIu64 " cannot append a line twice",
-        why->text, at + 1, items.v[at].author_nonce);
+        return coa_tool_error_from(t, rv, why, "%.240s (lines %zu to %zu)", why->text, at + 1,
+                                   at + n);
+    return coa_tool_error_from(t, rv, why,
+                               "%.240s; a retry from line %zu with --nonce %" PRIu64
+                               " cannot append a line twice",
+                               why->text, at + 1, items.v[at].author_nonce);
 }
 
 /* --timeout counts for each batch. */
@@ -466,7 +469,7 @@ static int command_check(struct coa_tool *t)
         return status;
     rv = chronicle_proof_check(&trust, &proven, proof, &t->arena, &fault);
     if (rv != 0)
-        return coa_tool_error(t, rv, "%s: %s", path, fault.text);
+        return coa_tool_error_from(t, rv, &fault, "%s: %s", path, fault.text);
     command_print_entry(t, &trust.module, &proven.entry);
     return 0;
 }

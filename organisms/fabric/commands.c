@@ -78,8 +78,8 @@ static int command_claim_here(struct coa_tool *t)
     if (rv == 0)
         status = command_hand_in(t, bond, mk_buf_bytes(&quote));
     else
-        status = coa_tool_error(t, rv, "%s; run this inside a TD, or pass --attest or --quote",
-                                fault.text);
+        status = coa_tool_error_from(
+            t, rv, &fault, "%s; run this inside a TD, or pass --attest or --quote", fault.text);
     mk_buf_done(&quote);
     return status;
 }

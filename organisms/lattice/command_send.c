@@ -46,7 +46,7 @@ static int send_read_tx(struct sending *s)
     if (atelier == NULL || coa_tool_has(s->tool, "--raw"))
         return 0;
     if (evm_tx_decode(&tx, &sender, s->tx, &fault) != 0)
-        return coa_tool_error(s->tool, MK_EMALFORMED, "TX: %s", fault.text);
+        return coa_tool_error_from(s->tool, MK_EMALFORMED, &fault, "TX: %s", fault.text);
     if (tx.chain_id != ((const struct atelier_content *)atelier->content)->chain_id)
         return coa_tool_error(s->tool, MK_EINVALID,
                               "TX: it is signed for chain %" PRIu64 ", which is not this lattice's",
@@ -160,11 +160,12 @@ static int send_run(struct sending *s)
     }
     if (send_arrival(s) != 0)
         return 0;
-    return coa_tool_error(
+    return coa_tool_error_from(
         s->tool,
         s->tool->interrupted ? MK_ECANCELED
         : client->error != 0 ? client->error
                              : MK_ETIMEDOUT,
+        &client->why,
         "no pool has the order yet (%s); `coalition lattice slot` shows what is missing",
         s->broadcast_slot != 0 ? "zipnet carried it, but unseal has not opened it"
                                : client->why.text);

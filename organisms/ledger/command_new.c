@@ -80,7 +80,7 @@ static int new_extend(struct coa_tool *t, struct new_plan *p, const char *path,
     mk_buf_put_str(&b, body + 1);
     p->text = mk_arena_keep(&t->arena, &b);
     if (coa_disk_parse(&f, path, mk_str_bytes(p->text), &fault) != 0)
-        return coa_tool_error(t, MK_EINVALID, "with three members: %s", fault.text);
+        return coa_tool_error_from(t, MK_EINVALID, &fault, "with three members: %s", fault.text);
     coa_organism_file_done(&f);
     return 0;
 }

@@ -171,9 +171,9 @@ static int records_check_file(struct coa_tool *t, const char *path)
             status |= records_judge(t, &r);
         mk_arena_done(&arena);
     }
-    return rv == 0
-               ? status
-               : coa_tool_error(t, MK_EMALFORMED, "%s, record %zu: %s", path, number, fault.text);
+    return rv == 0 ? status
+                   : coa_tool_error_from(t, MK_EMALFORMED, &fault, "%s, record %zu: %s", path,
+                                         number, fault.text);
 }
 
 int market_command_check(struct coa_tool *t)

@@ -62,7 +62,8 @@ static int relay_inspect(struct relay *r)
         r->signers = mk_arena_bytes(&r->reports.tool->arena, list);
     mk_buf_done(&got);
     return rv == 0 ? 0
-                   : coa_tool_error(r->reports.tool, rv, "reading the contract: %s", r->fault.text);
+                   : coa_tool_error_from(r->reports.tool, rv, &r->fault, "reading the contract: %s",
+                                         r->fault.text);
 }
 
 static bool relay_is_signer(const struct relay *r, const struct evm_address *a)

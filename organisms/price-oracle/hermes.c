@@ -479,8 +479,8 @@ static void hermes_ended(struct mk_evidence_feed *feed, int status, const struct
     struct hermes *h = pair->server;
 
     if (h->status == 0)
-        h->status = coa_tool_error(h->tool, status, "%s ended: %s", pair->spec.name,
-                                   fault != NULL ? fault->text : mk_strerror(status));
+        h->status = coa_tool_error_from(h->tool, status, fault, "%s ended: %s", pair->spec.name,
+                                        fault != NULL ? fault->text : mk_strerror(status));
     mk_loop_stop(h->tool->loop);
 }
 

@@ -23,7 +23,7 @@ static int offline_chain(struct coa_tool *t, struct randomness_chain *ret,
     }
     if (rv == 0)
         rv = randomness_drand_init(ret_drand, ret, &fault);
-    return rv == 0 ? 0 : coa_tool_error(t, MK_EINVALID, "%s: %s", name, fault.text);
+    return rv == 0 ? 0 : coa_tool_error_from(t, MK_EINVALID, &fault, "%s: %s", name, fault.text);
 }
 
 /* Prints a verdict behind `head`, and returns the exit status.  */
@@ -78,7 +78,7 @@ int randomness_check_drand(struct coa_tool *t)
 
         status = coa_tool_read(t, path, false, &json);
         if (status == 0 && randomness_rounds_parse(&rounds, &n, json, &t->arena, &fault) != 0)
-            return coa_tool_error(t, MK_EMALFORMED, "%s: %s", path, fault.text);
+            return coa_tool_error_from(t, MK_EMALFORMED, &fault, "%s: %s", path, fault.text);
         for (size_t k = 0; k < n; k++)
             refused |= offline_round(t, &drand, rounds[k]);
     }

@@ -71,7 +71,9 @@ static int decide_close(struct asker *a, const char *where)
     mk_process_close(&a->process);
     mk_buf_done(&a->answer);
     mk_arena_done(&a->arena);
-    return a->error == 0 ? 0 : coa_tool_error(a->tool, a->error, "%s: %s", where, a->fault.text);
+    return a->error == 0
+               ? 0
+               : coa_tool_error_from(a->tool, a->error, &a->fault, "%s: %s", where, a->fault.text);
 }
 
 static void decide_ask_process(struct asker *a, struct mk_str line)

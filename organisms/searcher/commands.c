@@ -69,10 +69,10 @@ int searcher_tool_check_node(struct coa_tool *t, const char *url, const struct s
                       json_pack("[{s[{s[]}]}s]", "blockStateCalls", "calls", "latest"),
                       coa_tool_left_ms(t), &fault);
     json_decref(result);
-    return rv == 0
-               ? 0
-               : coa_tool_error(t, rv, "a searcher needs a node that serves eth_simulateV1 (%s)",
-                                fault.text);
+    return rv == 0 ? 0
+                   : coa_tool_error_from(t, rv, &fault,
+                                         "a searcher needs a node that serves eth_simulateV1 (%s)",
+                                         fault.text);
 }
 
 int searcher_tool_send(struct evm_txmgr *sender, struct evm_send_options o, const char *account,

@@ -17,7 +17,7 @@ static int keys_own(struct coa_tool *t, struct mk_peer *ret)
     const int rv = credentials_key_read(t->loop, &key, path, &fault);
 
     if (rv != 0)
-        return coa_tool_error(t, rv, "%s", fault.text);
+        return coa_tool_error_from(t, rv, &fault, "%s", fault.text);
     *ret = key.peer;
     mk_key_done(&key);
     return 0;
@@ -76,5 +76,5 @@ int door_command_trust(struct coa_tool *t)
         rv = door_pin_write(t->loop, home, name, &(struct door_pin){key}, 0, &fault);
     if (rv == 0)
         keys_warn_if_pinned_elsewhere(t, home, name, &key);
-    return rv == 0 ? door_command_keys(t) : coa_tool_error(t, rv, "%s", fault.text);
+    return rv == 0 ? door_command_keys(t) : coa_tool_error_from(t, rv, &fault, "%s", fault.text);
 }

@@ -211,7 +211,7 @@ static int page_listen(struct page *p, struct coa_tool *t, uint16_t port)
         mk_http_listen(t->loop, &p->http, mk_arena_printf(&t->arena, "127.0.0.1:%u", port), &fault);
 
     if (rv != 0)
-        return coa_tool_error(t, rv, "%s; choose another --port", fault.text);
+        return coa_tool_error_from(t, rv, &fault, "%s; choose another --port", fault.text);
     mk_entropy(t->loop, &secret, sizeof secret);
     p->secret = mk_hash(mk_str_bytes(mk_str_of(MK_HEX(&secret))));
     url = mk_arena_printf(&t->arena, "http://127.0.0.1:%u/%s/", mk_http_port(&p->http),

@@ -250,7 +250,7 @@ static int service_check_answer(struct coa_tool *t)
     json_decref(answer);
     door_close(d);
     if (rv != 0)
-        return coa_tool_error(t, rv, "%s: %s", path, fault.text);
+        return coa_tool_error_from(t, rv, &fault, "%s: %s", path, fault.text);
     web_dump(&line, t->json ? verdict : json_object_get(verdict, "certified"), 0);
     coa_tool_print(t, "%s%.*s", t->json ? "" : "items certified: ", (int)line.n,
                    (const char *)line.p);

@@ -235,7 +235,7 @@ static int trial_check_record(struct audit *a, const char *path, const struct ag
     if (rv == 0)
         rv = trial_compare(a, &found.report, agent_tally_judge(&found.tally, bar));
     if (rv != 0)
-        return coa_tool_error(a->tool, rv, "%s: %s", path, a->fault.text);
+        return coa_tool_error_from(a->tool, rv, &a->fault, "%s: %s", path, a->fault.text);
     if (found.has_claimed_scores)
         coa_tool_note(a->tool, "not verified: each case's score, which the agent's policy gave");
     coa_tool_say(a->tool, &agent_trial_type, &found.report);

@@ -228,7 +228,7 @@ static int oauth_open_file(struct door_oauth *o, struct coa_tool *t)
     const int status = coa_tool_read(t, o->source, false, &file);
 
     if (status == 0 && oauth_load(o, file) != 0)
-        return coa_tool_error(t, MK_EINVALID, "%s: %s", o->source, o->why.text);
+        return coa_tool_error_from(t, MK_EINVALID, &o->why, "%s: %s", o->source, o->why.text);
     return status;
 }
 

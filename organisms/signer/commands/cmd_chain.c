@@ -79,7 +79,7 @@ static int chain_read_file(struct signer_session *s, struct signer_opt_chain *re
                       "genesis_time: it is more than a year ahead; give seconds since 1970, not "
                       "milliseconds");
     ret->some = rv == 0;
-    return rv == 0 ? 0 : coa_tool_error(s->tool, rv, "%s: %s", path, fault.text);
+    return rv == 0 ? 0 : coa_tool_error_from(s->tool, rv, &fault, "%s: %s", path, fault.text);
 }
 
 static int chain_read_fork(struct coa_tool *t, struct signer_chain *io, const char *word)

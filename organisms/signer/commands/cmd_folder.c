@@ -30,7 +30,7 @@ static int folder_parse(struct coa_tool *t, struct signer_keystore *ret,
     int status = coa_tool_fail(t, rv, &fault);
 
     if (status == 0 && (rv = signer_keystore_parse(ret, mk_buf_bytes(&json), a, &fault)) != 0)
-        status = coa_tool_error(t, rv, "%s: %s", e->path, fault.text);
+        status = coa_tool_error_from(t, rv, &fault, "%s: %s", e->path, fault.text);
     mk_buf_done(&json);
     return status;
 }
@@ -59,7 +59,7 @@ static int folder_decrypt(struct coa_tool *t, uint8_t ret[32], const struct sign
         rv = mk_utf8_valid(password.p, password.n)
                  ? signer_keystore_open(&store, ret, password, &fault)
                  : mk_fault(&fault, MK_EMALFORMED, "save the password as UTF-8");
-        status = rv == 0 ? 0 : coa_tool_error(t, rv, "%s: %s", e->path, fault.text);
+        status = rv == 0 ? 0 : coa_tool_error_from(t, rv, &fault, "%s: %s", e->path, fault.text);
     }
     mk_buf_wipe(&text);
     return status;

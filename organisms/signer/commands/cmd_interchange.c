@@ -83,7 +83,7 @@ int signer_read_histories(struct signer_session *s, struct signer_histories *ret
         MK_BYTES(keys->sorted, keys->n * sizeof *keys->sorted), keys->n, horizon, &fault);
     mk_buf_done(&source.piece);
     if (rv != 0)
-        return coa_tool_error(s->tool, rv, "%s: %s", file->path, fault.text);
+        return coa_tool_error_from(s->tool, rv, &fault, "%s: %s", file->path, fault.text);
     /* Orders are numbered, and there may have been others meanwhile. */
     return signer_session_await(s, NULL, "the committee");
 }

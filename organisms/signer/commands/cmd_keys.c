@@ -55,9 +55,9 @@ static int keys_write_as(const struct signer_session *s, const char *path, struc
     if (rv == 0)
         return coa_tool_write(s->tool, path, false, mk_arena_keep_bytes(a, &text));
     mk_buf_done(&text);
-    return coa_tool_error(s->tool, MK_EINVALID,
-                          "%s: %s; write its content as a plain [content] table", s->path,
-                          fault.text);
+    return coa_tool_error_from(s->tool, MK_EINVALID, &fault,
+                               "%s: %s; write its content as a plain [content] table", s->path,
+                               fault.text);
 }
 
 static int keys_write(const struct signer_session *s)

@@ -40,9 +40,9 @@ static int seal_add_images(struct coa_tool *t, struct signer_image *images, size
         return status;
     mk_fault(&fault, 0, "it names no TDX image");
     if (mk_published_parse(&v, &n, &t->arena, json, &fault) != 0 || n == 0)
-        return coa_tool_error(t, MK_EINVALID,
-                              "%s: %s; --to takes an image's folder or its published.json", path,
-                              fault.text);
+        return coa_tool_error_from(t, MK_EINVALID, &fault,
+                                   "%s: %s; --to takes an image's folder or its published.json",
+                                   path, fault.text);
     for (size_t i = 0; i < n; i++) {
         if (v[i].any || mk_measurements_unpinned(&v[i].pins) != NULL)
             return coa_tool_error(t, MK_EINVALID,
@@ -176,8 +176,8 @@ static int seal_derive(const struct signer_session *s, struct signer_derivation 
         rv = signer_derive_wait(client, t->loop, ret, &fault);
     signer_client_close(client);
     if (rv == MK_ENOTFOUND)
-        return coa_tool_error(t, rv, "%s; run this in the guest, or give an emulator's --attest",
-                              fault.text);
+        return coa_tool_error_from(
+            t, rv, &fault, "%s; run this in the guest, or give an emulator's --attest", fault.text);
     return coa_tool_fail(t, rv, &fault);
 }
 

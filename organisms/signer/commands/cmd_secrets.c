@@ -35,7 +35,7 @@ static int secrets_open_keystore(struct coa_tool *t, uint8_t ret[32], struct mk_
     if (rv == 0)
         rv = signer_keystore_open(&store, ret, password, &fault);
     *ret_key = store.key;
-    return rv == 0 ? 0 : coa_tool_error(t, rv, "%s: %s", path, fault.text);
+    return rv == 0 ? 0 : coa_tool_error_from(t, rv, &fault, "%s: %s", path, fault.text);
 }
 
 static int secrets_open_raw(struct coa_tool *t, uint8_t ret[32], const char *path)
@@ -132,7 +132,7 @@ static int secrets_open_share(struct coa_tool *t, struct threshold_shares *ret)
     if (rv == 0 && (status = secrets_derive(t, &lock, "--password-file", "--key-file")) == 0)
         rv = threshold_shares_open(&lock, ret, text, &fault);
     mk_wipe(&lock, sizeof lock);
-    return rv == 0 ? status : coa_tool_error(t, rv, "%s: %s", path, fault.text);
+    return rv == 0 ? status : coa_tool_error_from(t, rv, &fault, "%s: %s", path, fault.text);
 }
 
 MK_SEQ_DECLARE(signer_epochs, mk_u64)

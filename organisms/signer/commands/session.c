@@ -124,9 +124,9 @@ int signer_session_await(struct signer_session *s, bool (*holds)(const struct si
             told = state;
         }
     } while (signer_session_again(s));
-    return coa_tool_error(s->tool, MK_ETIMEDOUT,
-                          "timed out waiting for %s; run the command again to go on: %s", what,
-                          state.text);
+    return coa_tool_error_from(s->tool, MK_ETIMEDOUT, &state,
+                               "timed out waiting for %s; run the command again to go on: %s", what,
+                               state.text);
 }
 
 int signer_session_begin(struct coa_tool *t, struct signer_session **ret)

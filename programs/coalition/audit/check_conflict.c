@@ -62,7 +62,7 @@ static int conflict_add_file(struct conflict_case *c, const char *path)
     int status = read_raw_or_hex(path, &file);
 
     if (status == 0 && mk_inquiry_add(c->q, mk_buf_bytes(&file), &fault) != 0)
-        status = complain(STATUS_USAGE, "%s: %s", path, fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s: %s", path, fault.text);
     mk_buf_done(&file);
     return status;
 }
@@ -130,7 +130,7 @@ static int conflict_add_store(struct conflict_case *c, const char *member)
         rv = conflict_read_store(c, config, &f, &fault);
         coa_node_file_done(&f);
     }
-    return rv == 0 ? 0 : complain(STATUS_USAGE, "%s: %s", member, fault.text);
+    return rv == 0 ? 0 : complain_from(STATUS_USAGE, &fault, "%s: %s", member, fault.text);
 }
 
 /* --- the verdict ------------------------------------------------------------------------------ */
@@ -147,7 +147,7 @@ static int conflict_component(const struct conflict_input *in, struct conflict_c
 
     if (in->component != NULL) {
         if (coa_file_component(ret, f, in->component, &c->arena, &fault) != 0)
-            return complain(STATUS_USAGE, "%s: %s", in->trust, fault.text);
+            return complain_from(STATUS_USAGE, &fault, "%s: %s", in->trust, fault.text);
     } else {
         coa_coalition_derive(&f->config, &ids, NULL);
         n = coa_file_components(f, &ids, &v, &c->arena);
@@ -224,7 +224,7 @@ static int conflict_judge(const struct conflict_input *in, struct conflict_case 
     if (status != 0)
         return status;
     if (mk_inquiry_judge(c->q, &verdict, &component.reference, &fault) != 0)
-        return complain(STATUS_USAGE, "%s: %s", in->trust, fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s: %s", in->trust, fault.text);
     return conflict_print(in, &verdict);
 }
 

@@ -85,9 +85,9 @@ static int history_judge(const struct history_input *in, const char *file)
     int status;
 
     if (read_named(file, &text, &fault) != 0) {
-        status = complain(STATUS_USAGE, "%s", fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     } else if (mk_linear_parse(h, mk_buf_str(&text), &fault) != 0) {
-        status = complain(STATUS_USAGE, "%s: %s", file, fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s: %s", file, fault.text);
     } else {
         mk_linear_check(h, &r,
                         &(struct mk_linear_limits){

@@ -88,7 +88,7 @@ static int jwt_read_argument(struct mk_buf *ret, const char *arg)
         return STATUS_DONE;
     }
     if (read_file(arg, ret, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     while (ret->n > 0 && strchr(" \t\r\n", ret->p[ret->n - 1]) != NULL)
         ret->n--;
     return STATUS_DONE;
@@ -100,7 +100,7 @@ static int jwt_allow_all(struct mk_jwt_keys *keys, const char *algs)
 
     for (struct mk_str rest = mk_str_of(algs); rest.p != NULL;) {
         if (mk_jwt_keys_allow(keys, mk_str_cut(&rest, ','), &fault) != 0)
-            return complain(STATUS_USAGE, "--alg: %s", fault.text);
+            return complain_from(STATUS_USAGE, &fault, "--alg: %s", fault.text);
     }
     return STATUS_DONE;
 }
@@ -122,7 +122,7 @@ static int jwt_load_keys(struct mk_jwt_keys *keys, const struct jwt_input *in)
 
         /* A key that is well formed, but not for this, refuses; anything else is a bad file. */
         if (rv != 0 && rv != MK_EINVALID && rv != MK_ENOTSUP)
-            status = complain(STATUS_USAGE, "--key: %s", fault.text);
+            status = complain_from(STATUS_USAGE, &fault, "--key: %s", fault.text);
         else if (rv != 0)
             fprintf(stderr, "coalition check jwt: --key: %s\n", fault.text);
     }

@@ -230,16 +230,17 @@ static int proof_verify(const struct proof_input *in, const struct coa_coalition
     else
         rv = coa_proof_check(&proven, bytes, trusted, in->component, &in->rules, arena, &fault);
     if (rv == MK_EINVALID)
-        return complain(STATUS_USAGE,
-                        "%s: %s; trust the file that its operator published, or the directory of "
-                        "your own `coalition up`",
-                        in->trust, fault.text);
+        return complain_from(
+            STATUS_USAGE, &fault,
+            "%s: %s; trust the file that its operator published, or the directory of "
+            "your own `coalition up`",
+            in->trust, fault.text);
     if (rv == MK_ENOTFOUND)
-        return complain(STATUS_USAGE, "%s: %s", in->trust, fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s: %s", in->trust, fault.text);
     if (rv == 0)
         rv = coa_proof_check_signers(&warning, bytes, trusted, &fault);
     if (warning.text[0] != '\0')
-        complain(STATUS_DONE, "warning: %s", warning.text);
+        complain_from(STATUS_DONE, &warning, "warning: %s", warning.text);
     if (rv == 0)
         rv = is_page ? proof_page_is_wanted(in, &page, arena, &fault)
                      : proof_is_wanted(in, &proven, arena, &fault);

@@ -55,9 +55,9 @@ static int tdx_load_root(struct mk_quote_root **ret, const char *path)
     if (path == NULL)
         *ret = mk_quote_root_intel();
     else if (read_file(path, &pem, &fault) != 0)
-        status = complain(STATUS_USAGE, "%s", fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     else if (mk_quote_root_new(ret, mk_buf_bytes(&pem), &fault) != 0)
-        status = complain(STATUS_USAGE, "%s: %s", path, fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s: %s", path, fault.text);
     mk_buf_done(&pem);
     return status;
 }
@@ -78,7 +78,7 @@ static int tdx_docs_read(struct docs *d, const char *path)
         return complain(STATUS_USAGE, "%s: more than %u files of collateral", path, FILES_MAX);
     d->path[d->n] = mk_arena_str(&d->arena, mk_str_of(path)).p;
     if (read_file(path, &d->v[d->n++], &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     return STATUS_DONE;
 }
 
@@ -124,7 +124,7 @@ static int tdx_docs_check(struct mk_collateral *c, const struct docs *d, struct 
         if (rv != MK_EMALFORMED && rv != MK_ELIMIT)
             ret[(*ret_n)++] = doc;
         else if (d->named[i])
-            return complain(STATUS_USAGE, "%s: %s", d->path[i], fault.text);
+            return complain_from(STATUS_USAGE, &fault, "%s: %s", d->path[i], fault.text);
         else
             fprintf(stderr, "warning: %s is left out: %s\n", d->path[i], fault.text);
     }

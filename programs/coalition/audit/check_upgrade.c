@@ -256,9 +256,9 @@ static int upgrade_check(struct upgrade_check *c, bool json)
     c->trial.progress = p;
     status = upgrade_run_child(c, &death);
     if (status == STATUS_DONE && death.text[0] != '\0' && p->revision == 0)
-        status = complain(STATUS_CHECK,
-                          "%s: %s: this program cannot replay the log: the rule %s failed: %s",
-                          p->member, p->component, p->rule, death.text);
+        status = complain_from(STATUS_CHECK, &death,
+                               "%s: %s: this program cannot replay the log: the rule %s failed: %s",
+                               p->member, p->component, p->rule, death.text);
     if (status == STATUS_DONE)
         status = upgrade_report(upgrade_results(c, &death), json);
     munmap(p, sizeof *p);

@@ -29,7 +29,7 @@ int read_raw_or_hex(const char *path, struct mk_buf *ret)
     int status = STATUS_DONE;
 
     if (read_file(path, &raw, &fault) != 0)
-        status = complain(STATUS_USAGE, "%s", fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     else if (raw.n >= 4 && memcmp(raw.p, "\xff\xfe", 2) == 0 && isxdigit(raw.p[2]) && raw.p[3] == 0)
         status = complain(STATUS_USAGE, "%s: it is UTF-16; save it as UTF-8", path);
     else if (raw.n > 10 && memcmp(raw.p, "00000000: ", 10) == 0)

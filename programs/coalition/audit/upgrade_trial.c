@@ -385,7 +385,9 @@ int upgrade_trial_run(const struct upgrade_trial *options, FILE *results)
     json_decref(t.replayed);
     mk_arena_done(&t.arena);
     if (rv != 0)
-        return complain(rv == MK_ECONFLICT ? STATUS_CHECK : STATUS_USAGE, "%s", fault.text);
-    return t.n_tried > 0 ? STATUS_DONE
-                         : complain(STATUS_USAGE, "no upgrade to try: %s", t.why_none.text);
+        return complain_from(rv == MK_ECONFLICT ? STATUS_CHECK : STATUS_USAGE, &fault, "%s",
+                             fault.text);
+    return t.n_tried > 0
+               ? STATUS_DONE
+               : complain_from(STATUS_USAGE, &t.why_none, "no upgrade to try: %s", t.why_none.text);
 }

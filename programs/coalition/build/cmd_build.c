@@ -83,7 +83,7 @@ static int build_make(struct build *b, struct wasm_module **ret)
     int status = build_choose_language(b);
 
     if (status == 0 && wasm_engine_load(NULL, &fault) != 0)
-        status = complain(STATUS_CHECK, "%s", fault.text);
+        status = complain_from(STATUS_CHECK, &fault, "%s", fault.text);
     if (status == 0)
         status = build_open_work(b);
     if (status != 0)
@@ -91,7 +91,7 @@ static int build_make(struct build *b, struct wasm_module **ret)
     status = b->language->make(b);
     build_remove(b->work);
     if (status == 0 && wasm_module_read(ret, mk_buf_bytes(&b->module), &fault) != 0)
-        status = complain(STATUS_CHECK, "%s", fault.text);
+        status = complain_from(STATUS_CHECK, &fault, "%s", fault.text);
     return status;
 }
 
@@ -105,7 +105,7 @@ static int build_take_origin(struct wasm_module **io, bool json)
     if (wasm_rollback_strip(&file) == 0)
         return 0;
     if (wasm_module_read(&origin, file, &fault) != 0)
-        return complain(STATUS_CHECK, "%s", fault.text);
+        return complain_from(STATUS_CHECK, &fault, "%s", fault.text);
     if (!json)
         printf("The module %s is a rollback to %s.\n", MK_HEX(&(*io)->id.hash),
                MK_HEX(&origin->id.hash));

@@ -60,7 +60,7 @@ static int project_read_settings(struct build *b)
 
     if (path_exists(path) && (load_kept(&b->arena, path, &text, &fault) != 0 ||
                               coa_read(s, &form, path, mk_bytes_str(text), &b->arena, &fault) != 0))
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     s->language = mk_arena_str(&b->arena, s->language);
     s->type = mk_arena_str(&b->arena, s->type);
     project_terminate_names(b, &s->sources);

@@ -122,6 +122,6 @@ int build_python_interpreter(struct build *b, struct wasm_module **ret)
     (void)mk_id_unhex(&pin, MK_STR(INTERPRETER_HASH));
     status = interpreter_obtain(b, &bytes, &pin);
     if (status == 0 && wasm_interpreter_read(ret, bytes, &fault) != 0)
-        status = complain(STATUS_CHECK, "%s", fault.text);
+        status = complain_from(STATUS_CHECK, &fault, "%s", fault.text);
     return status;
 }

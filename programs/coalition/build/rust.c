@@ -138,7 +138,7 @@ static int rust_choose_folder(struct build *b, struct rust_build *r)
 
     r->folder = b->folder;
     if (load_kept(&b->arena, build_path(b, b->folder, "Cargo.toml"), &manifest, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     named = rust_named_crate(b, manifest);
     if (named == NULL || ours == NULL)
         return STATUS_DONE;

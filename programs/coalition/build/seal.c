@@ -8,7 +8,7 @@ int build_read_file(struct mk_buf *out, const char *path)
 
     return code_read_file(program_io(), out, path, &why) == 0
                ? 0
-               : complain(STATUS_USAGE, "%s", why.text);
+               : complain_from(STATUS_USAGE, &why, "%s", why.text);
 }
 
 int build_read_module(struct wasm_module **ret, const char *path)
@@ -18,7 +18,7 @@ int build_read_module(struct wasm_module **ret, const char *path)
     int status = build_read_file(&bytes, path);
 
     if (status == 0 && wasm_module_read(ret, mk_buf_bytes(&bytes), &fault) != 0)
-        status = complain(STATUS_USAGE, "%s: %s", path, fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s: %s", path, fault.text);
     mk_buf_done(&bytes);
     return status;
 }
@@ -44,7 +44,7 @@ static int seal_report(struct mk_buf *log, int rv, const struct mk_fault *fault)
     if (text.n > 0)
         build_progress("%.*s", (int)text.n, text.p);
     mk_buf_done(log);
-    return rv == 0 ? STATUS_DONE : complain(STATUS_CHECK, "%s", fault->text);
+    return rv == 0 ? STATUS_DONE : complain_from(STATUS_CHECK, fault, "%s", fault->text);
 }
 
 int build_seal(struct build *b, const char *path, const char *compiler)

@@ -109,7 +109,7 @@ static int agent_locate(struct agent *a, const char *path)
     if (own == NULL || own->notes.committee.n > 0 || own->notes.operator.some)
         return 0;
     if (coa_file_locate(&a->file, path, disk_loader(), &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     a->shortcut = path;
     a->of_up = true;
     if (read_file(path, &text, &fault) == 0 &&
@@ -270,7 +270,7 @@ void agent_close(struct agent *a)
         a->net != NULL ? mk_network_roster_warning(a->net) : (struct mk_fault){{0}};
 
     if (warning.text[0] != '\0')
-        complain(STATUS_DONE, "warning: %s", warning.text);
+        complain_from(STATUS_DONE, &warning, "warning: %s", warning.text);
     mk_network_close(a->net);
     if (!a->borrows_loop)
         mk_loop_free(a->loop);
@@ -358,7 +358,7 @@ int agent_find(struct agent *a, const char *name, struct component *ret)
     size_t n = agent_components(a, &v);
 
     if (rv == MK_ENOTFOUND) /* it runs, and some commands need no config */
-        complain(STATUS_DONE, "warning: %s", fault.text);
+        complain_from(STATUS_DONE, &fault, "warning: %s", fault.text);
     else if (rv != 0)
         return complain_of(rv, &fault);
     for (size_t i = 0; i < n; i++) {
@@ -520,24 +520,25 @@ int agent_bond_wait(struct agent *a, const struct component *c, struct mk_bond *
     if (rv != 0)
         mk_fault_set_effect(&fault, MK_EFFECT_NONE); /* nothing is sent before a bond is ready */
     if (rv == MK_EUNREACHABLE && mk_cause_of(rv, &fault) == MK_CAUSE_NOT_RUN)
-        return complain(status_of(rv),
-                        "%s; its hosts may still be starting it (see `coalition status`), or this "
-                        "file may have been replaced, so get the present one from %s",
-                        fault.text,
-                        a->file.publish.change_channel.p != NULL ? a->file.publish.change_channel.p
-                                                                 : "its operator");
+        return complain_for(
+            rv, &fault,
+            "%s; its hosts may still be starting it (see `coalition status`), or this "
+            "file may have been replaced, so get the present one from %s",
+            fault.text,
+            a->file.publish.change_channel.p != NULL ? a->file.publish.change_channel.p
+                                                     : "its operator");
     if (rv == MK_ERETIRED && a->file.publish.change_channel.p != NULL)
-        return complain(status_of(rv), "%s, or get the present one from %s", fault.text,
-                        a->file.publish.change_channel.p);
+        return complain_for(rv, &fault, "%s, or get the present one from %s", fault.text,
+                            a->file.publish.change_channel.p);
     if (a->society_advice != NULL && status_of(rv) == STATUS_TIMEOUT)
-        return complain(status_of(rv), "%s; %s", fault.text, a->society_advice);
+        return complain_for(rv, &fault, "%s; %s", fault.text, a->society_advice);
     if (a->shortcut != NULL && status_of(rv) == STATUS_TIMEOUT)
-        return complain(status_of(rv), "%s; is `coalition up %s` running?", fault.text,
-                        a->shortcut);
+        return complain_for(rv, &fault, "%s; is `coalition up %s` running?", fault.text,
+                            a->shortcut);
     if (rv == MK_EUNREACHABLE && a->node_advice != NULL)
-        return complain(status_of(rv), "%s; %s", fault.text, a->node_advice);
+        return complain_for(rv, &fault, "%s; %s", fault.text, a->node_advice);
     if (rv == MK_EUNREACHABLE && !a->of_up && agent_may_run_here(a))
-        return complain(status_of(rv), "%s; " ADVICE_UP, fault.text);
+        return complain_for(rv, &fault, "%s; " ADVICE_UP, fault.text);
     return complain_of(rv, &fault);
 }
 

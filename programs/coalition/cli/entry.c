@@ -23,7 +23,7 @@ int coa_main(int argc, char **argv, const struct coa_service *const *services,
     terminal_filter();
     self_set_command(command);
     if (services != NULL && coa_add_services(services, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     if (argc < 2)
         return complain(STATUS_USAGE,
                         "coalition: a command is missing; `coalition --help` lists them");

@@ -321,7 +321,7 @@ static int followed_run(struct following *f)
     int status = 0;
 
     if (coa_handshake_make(&h, f->path, disk_loader(), &why) != 0)
-        return complain(STATUS_USAGE, "%s", why.text);
+        return complain_from(STATUS_USAGE, &why, "%s", why.text);
     mk_buf_put(&first.text, h.json.p, h.json.n);
     coa_handshake_done(&h);
     if (!followed_parse(f, &first) || first.file.lattice != NULL)

@@ -91,7 +91,7 @@ int node_address(struct agent *a, const char *file, const char *word, struct mk_
 
     if (strchr(word, '@') != NULL) {
         if (coa_contact_parse(&contact, mk_str_of(word), &fault) != 0)
-            return complain(STATUS_USAGE, "--node: %s: %s", word, fault.text);
+            return complain_from(STATUS_USAGE, &fault, "--node: %s: %s", word, fault.text);
         *ret = mk_arena_str(arena, contact.address);
         return 0;
     }

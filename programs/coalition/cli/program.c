@@ -229,7 +229,7 @@ void print_json_warned(json_t *taken)
 static int program_loaded(int rv, const struct mk_fault *fault, const struct coa_warnings *w)
 {
     if (rv != 0)
-        return complain(STATUS_USAGE, "%s", fault->text);
+        return complain_from(STATUS_USAGE, fault, "%s", fault->text);
     print_warnings(w);
     return 0;
 }
@@ -307,7 +307,7 @@ int load_kind(enum coa_file_kind *ret, const char *path)
     if (rv == 0)
         rv = coa_file_kind(ret, path, mk_buf_bytes(&b), &fault);
     mk_buf_done(&b);
-    return rv == 0 ? 0 : complain(STATUS_USAGE, "%s", fault.text);
+    return rv == 0 ? 0 : complain_from(STATUS_USAGE, &fault, "%s", fault.text);
 }
 
 const struct mk_type *type_named(const char *text)

@@ -182,7 +182,8 @@ static int parser_usage(struct parser *p, const struct coa_command *c)
         rv = usage_parse(&p->call.usage, "[--expect HEX]", &fault);
     if (rv == 0)
         return 0;
-    return complain(STATUS_CHECK, "the usage text of `%s` is wrong: %s", c->name, fault.text);
+    return complain_from(STATUS_CHECK, &fault, "the usage text of `%s` is wrong: %s", c->name,
+                         fault.text);
 }
 
 static bool parser_is_atlas(const struct parser *p)

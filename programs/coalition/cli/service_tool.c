@@ -126,7 +126,7 @@ static int tool_check_record(const struct coa_tool *t, const struct agent *a)
     if (a->pin < COA_PIN_TRUST || tool_word(t, "--deployment", 0) == NULL ||
         coa_pin_check_chronicle_record(&a->file, &fault) == 0)
         return 0;
-    return complain(STATUS_USAGE, "%s", fault.text);
+    return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
 }
 
 /** One agent a file, all on one loop. */
@@ -195,10 +195,11 @@ static void tool_learn_roles(struct coa_tool *t, const char *file, struct mk_bon
     if (code_running_service(&known.service, bond, file, tool_left_ms(t) / 2 + 1, &why) == 0)
         t->organism = mk_arena_copy(&t->arena, &known, sizeof known);
     else
-        complain(STATUS_DONE,
-                 "warning: cannot read the module's roles: %s; try again, or give --as the role's "
-                 "number, from 0",
-                 why.text);
+        complain_from(
+            STATUS_DONE, &why,
+            "warning: cannot read the module's roles: %s; try again, or give --as the role's "
+            "number, from 0",
+            why.text);
 }
 
 static int tool_bond(struct coa_tool *t, const char *file, const char *name, struct mk_bond **ret)

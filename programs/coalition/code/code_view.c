@@ -159,9 +159,9 @@ int code_give(const char *path)
     int status = 0;
 
     if (code_read_file(program_io(), &bytes, path, &fault) != 0)
-        status = complain(STATUS_USAGE, "%s", fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     else if (code_adopt(program_io(), &view_module, mk_buf_bytes(&bytes), &fault) != 0)
-        status = complain(STATUS_USAGE, "%s: %s", path, fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s: %s", path, fault.text);
     else
         view_add_given(path);
     mk_buf_done(&bytes);
@@ -277,5 +277,6 @@ int code_attach_ready(struct coa_organism_file *io, const char *path)
                      (struct mk_ids){0}, &fault);
     if (rv == 0)
         rv = wasm_service_prepare(io->service, &fault);
-    return rv == 0 ? 0 : complain(STATUS_USAGE, "%s: %s", io->config.name.p, fault.text);
+    return rv == 0 ? 0
+                   : complain_from(STATUS_USAGE, &fault, "%s: %s", io->config.name.p, fault.text);
 }

@@ -50,7 +50,7 @@ int code_fetch_wait(struct code_fetch *x, uint32_t timeout_ms, struct mk_fault *
         const struct mk_fault line = code_fetch_progress(&w.fetch);
 
         if (strcmp(line.text, told.text) != 0)
-            complain(STATUS_DONE, "%s", line.text);
+            complain_from(STATUS_DONE, &line, "%s", line.text);
         told = line;
     }
     x->module = w.fetch.module;

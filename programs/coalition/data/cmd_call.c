@@ -81,7 +81,7 @@ static int call_take_words(struct calling *c)
     const int rv = coa_file_component(&only, &a->file, NULL, &a->arena, &fault);
 
     if (rv != 0 && *next == NULL)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     if (*next == NULL || (rv == 0 && c->words.n < 4 &&
                           coa_file_component(&only, &a->file, *next, &a->arena, NULL) != 0))
         c->role = mk_arena_str(&a->arena, only.reference.label).p;
@@ -198,15 +198,15 @@ static int call_encode(struct calling *c, struct mk_bytes *ret)
     int rv;
 
     if (mk_str_is(c->arguments, "-") && load_kept(arena, "-", &text, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     c->arguments = mk_bytes_str(text); /* standard input can be read only once */
     rv = coa_call_encode(c->calls.v, ret, c->arguments, arena, &fault);
     if (rv == 0)
         return 0;
     is_unknown = mk_cause_of(rv, &fault) == MK_CAUSE_UNKNOWN_FIELD;
-    return complain(STATUS_USAGE, "%s; the call is: %s%s", fault.text,
-                    coa_call_signature(c->calls.v, arena),
-                    is_unknown ? call_advice_if_stale(c) : "");
+    return complain_from(STATUS_USAGE, &fault, "%s; the call is: %s%s", fault.text,
+                         coa_call_signature(c->calls.v, arena),
+                         is_unknown ? call_advice_if_stale(c) : "");
 }
 
 static void call_print_answer(struct calling *c, struct mk_bytes answer, bool certified)
@@ -273,13 +273,13 @@ static int call_send(struct calling *c)
     if (coa_call_fall_back(&c->one, rv, &fault) && call_encode(c, &bytes) == 0)
         rv = call_exchange(c, bond, bytes, deadline, &outcome, &fault);
     if (!is_query && status_of(rv) == STATUS_TIMEOUT && mk_effect_of(rv, &fault) != MK_EFFECT_NONE)
-        return complain(status_of(rv), "%s; " MAY_BE_APPLIED, fault.text);
+        return complain_for(rv, &fault, "%s; " MAY_BE_APPLIED, fault.text);
     /* The members answer like a program that lacks the revision, so they cannot say this. */
     if (mk_cause_of(rv, &fault) == MK_CAUSE_BAD_ARGUMENTS)
-        return complain(status_of(rv),
-                        "%s; the revision that adds what you used may not be in force yet: see "
-                        "`coalition status`",
-                        fault.text);
+        return complain_for(rv, &fault,
+                            "%s; the revision that adds what you used may not be in force yet: see "
+                            "`coalition status`",
+                            fault.text);
     if (rv == 0)
         call_print_answer(c, outcome.answer, !is_query && mk_bond_tolerates_liars(bond));
     return complain_of(rv, &fault);

@@ -88,8 +88,8 @@ int entry_complain(const struct entry_call *c, int err, const struct mk_fault *f
 
     if (err != MK_ERETIRED)
         return complain_of(err, fault);
-    return complain(
-        status_of(err),
+    return complain_for(
+        err, fault,
         "%.*s: %s; it serves no more reads or writes. Use the file of its replacement%s",
         (int)c->label.n, c->label.p, fault->text[0] != '\0' ? fault->text : mk_strerror(err),
         c->agent.of_up      ? ", or start afresh with `coalition up` in another --dir"
@@ -145,8 +145,8 @@ static int entry_write(struct entry_call *c, const char *verb)
         return rv;
     rv = write_leased(bond, c->spec, &op, c->lease, left_until(c->deadline), &written, &fault);
     if (status_of(rv) == STATUS_TIMEOUT)
-        return complain(status_of(rv), "%s; `coalition get` shows what the map has",
-                        fault.text[0] != '\0' ? fault.text : mk_strerror(rv));
+        return complain_for(rv, &fault, "%s; `coalition get` shows what the map has",
+                            fault.text[0] != '\0' ? fault.text : mk_strerror(rv));
     if (rv == MK_ELIMIT && entry_is_too_long(c, &op))
         return complain_for(rv, NULL, "one write may have %u KiB; give fewer keys at a time",
                             MK_COMMAND_MAX >> 10);
@@ -418,7 +418,8 @@ static int entry_look_up(struct entry_call *c, struct mk_bytes key, struct mk_pr
         if (rv == 0)
             rv = mk_proof_decode(ret, mk_buf_bytes(bytes), &c->agent.arena, &fault);
         if (rv == MK_ESTALE && version > 0 && c->reach.max_age_ms == 0)
-            return complain(STATUS_TIMEOUT, "%s; --stale reads what one member has", fault.text);
+            return complain_from(STATUS_TIMEOUT, &fault, "%s; --stale reads what one member has",
+                                 fault.text);
         if (rv != 0)
             return entry_complain(c, rv, &fault);
         if (ret->certificate.head.index >= version)

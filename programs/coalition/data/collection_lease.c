@@ -291,7 +291,7 @@ static int lock_lost(const struct lease_call *c)
     struct mk_fault fault = {{0}};
     int rv = mk_lease_wait(c->lease, 0, &fault);
 
-    return complain(status_of(rv), "the lock is lost: %s", fault.text);
+    return complain_for(rv, &fault, "the lock is lost: %s", fault.text);
 }
 
 static int lock_hold(struct lease_call *c, uint64_t token)
@@ -377,7 +377,8 @@ static int lock_take(struct lease_call *c, const struct mk_surface_spec *spec,
     if (mk_lease_state(c->lease) == MK_LEASE_HELD &&
         mk_lease_revoke_wait(c->bond, mk_lease_id(c->lease),
                              agent_patience_ms(c->bond, c->reach.timeout_ms), &fault) != 0)
-        complain(STATUS_DONE, "warning: the lock's lease was not revoked: %s", fault.text);
+        complain_from(STATUS_DONE, &fault, "warning: the lock's lease was not revoked: %s",
+                      fault.text);
     return status;
 }
 

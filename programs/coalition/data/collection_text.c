@@ -33,7 +33,7 @@ static int text_parse_hex(struct mk_bytes *ret, const struct mk_type *t, const c
     int status = text_parse_blob(ret, text, what, arena);
 
     if (status == 0 && mk_decode(mk_arena_take(arena, t->size), t, *ret, arena, &fault) != 0)
-        return complain(STATUS_USAGE, "%s: %s", what, fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s: %s", what, fault.text);
     return status;
 }
 
@@ -91,7 +91,8 @@ static int text_parse_json(struct mk_bytes *ret, const struct mk_type *t, const 
         *ret = mk_encode_in(arena, t, value);
     } else {
         mk_layout_at(&b, t, MK_REVISION_ANY);
-        rv = complain(STATUS_USAGE, "%s; the type is %.*s", fault.text, (int)b.n, (char *)b.p);
+        rv = complain_from(STATUS_USAGE, &fault, "%s; the type is %.*s", fault.text, (int)b.n,
+                           (char *)b.p);
     }
     mk_buf_done(&b);
     return rv;
@@ -147,10 +148,10 @@ json_t *datum_json(const struct mk_type *t, struct mk_bytes b)
     if (t == &mk_text_type) /* the layout `str` has no limit but that of a value */
         wide.limit = MK_VALUE_MAX;
     if (mk_decode(value, &wide, b, &arena, &fault) != 0) {
-        complain(STATUS_DONE, "warning: %s shown as hex: %s",
-                 mk_is_later_variant(&fault) ? "a value that cannot be decoded is"
-                                             : "bytes that are not of their type are",
-                 fault.text);
+        complain_from(STATUS_DONE, &fault, "warning: %s shown as hex: %s",
+                      mk_is_later_variant(&fault) ? "a value that cannot be decoded is"
+                                                  : "bytes that are not of their type are",
+                      fault.text);
     } else {
         mk_print_json(&text, t, value);
         o = json_loadb((const char *)text.p, text.n, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);

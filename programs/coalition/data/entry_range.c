@@ -41,7 +41,8 @@ static int range_read_page(struct range_listing *l, struct mk_arena *arena)
         rv = mk_range_read_wait(l->bond, &l->page, c->spec, &l->request, arena, &fault);
     }
     if (rv == MK_ESTALE && l->least > 0 && c->reach.max_age_ms == 0)
-        return complain(STATUS_TIMEOUT, "%s; --stale reads what one member has", fault.text);
+        return complain_from(STATUS_TIMEOUT, &fault, "%s; --stale reads what one member has",
+                             fault.text);
     if (rv != 0)
         return entry_complain(c, rv, &fault);
     if (l->page.version < l->least)

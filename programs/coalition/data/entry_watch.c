@@ -1,6 +1,7 @@
 /* entry_watch.c - `coalition get --watch`: a key or a prefix, and then each change to it. */
 #include "entry.h"
 
+#include <internal/cause.h>
 #include <mosaik/world.h>
 #include <mosaik/watch.h>
 
@@ -22,6 +23,7 @@ static void watch_check_members(struct mk_timer *t)
 {
     struct entry_watcher *w = mk_container_of(t, struct entry_watcher, timer);
     struct mk_bond_status status;
+    struct mk_fault why;
 
     mk_bond_status(w->bond, &status);
     if (status.state == MK_BOND_READY) {
@@ -29,7 +31,8 @@ static void watch_check_members(struct mk_timer *t)
             complain(STATUS_DONE, "a member is reachable again");
         w->misses = 0;
     } else if (++w->misses == WATCH_MISSES) {
-        complain(STATUS_DONE, "no member is reachable; still trying (%s)", status.text);
+        mk_bond_fault(w->bond, &why);
+        complain_from(STATUS_DONE, &why, "no member is reachable; still trying (%s)", why.text);
     }
     mk_timer_start(w->watch.loop, t, mk_now(w->watch.loop) + WATCH_CHECK_NS);
 }

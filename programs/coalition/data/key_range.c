@@ -50,7 +50,7 @@ static int key_put_field(struct mk_buf *out, const struct mk_field *f, const jso
     if (rv == 0)
         mk_encode(out, f->type, value);
     free(text);
-    return rv == 0 ? 0 : complain(STATUS_USAGE, "%s", fault.text);
+    return rv == 0 ? 0 : complain_from(STATUS_USAGE, &fault, "%s", fault.text);
 }
 
 int key_range_parse_fields(struct mk_bytes *ret, const struct mk_type *key, const char *text,
@@ -90,7 +90,7 @@ static int key_narrow(struct mk_range *io, enum mk_range_cut cut, const struct m
     if (status != 0)
         return status;
     if (mk_sort_key_prefix(&bound, key, fields, cut == MK_RANGE_PREFIX && !is_struct, &fault) != 0)
-        return complain(STATUS_USAGE, "%s: %s", option, fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s: %s", option, fault.text);
     mk_range_narrow(io, cut, &bound, arena);
     return 0;
 }

@@ -272,7 +272,7 @@ int against_check(const struct coa_organism_file *f, const char *path)
 
     coa_organism_start(&start, f);
     if (f->service->machine(&m, &start, &a.fault) != 0)
-        return complain(STATUS_USAGE, "%s", a.fault.text);
+        return complain_from(STATUS_USAGE, &a.fault, "%s", a.fault.text);
     a.machine = m;
     rv = against_path(&a, path);
     if (rv == 0 && a.compared == 0 && code_is_type(f->service->type))
@@ -294,8 +294,8 @@ int against_check(const struct coa_organism_file *f, const char *path)
     mk_buf_done(&a.warnings);
     mk_arena_done(&a.arena);
     return rv == 0 ? STATUS_DONE
-                   : complain(rv == MK_ENOTSUP ? STATUS_CHECK : STATUS_USAGE, "%s: %s", path,
-                              a.fault.text);
+                   : complain_from(rv == MK_ENOTSUP ? STATUS_CHECK : STATUS_USAGE, &a.fault,
+                                   "%s: %s", path, a.fault.text);
 }
 
 void against_warn_if_too_long(const struct coa_organism_file *f)
@@ -308,6 +308,6 @@ void against_warn_if_too_long(const struct coa_organism_file *f)
     if (f->service->machine(&m, &start, &warning) != 0)
         return; /* the replicas report that */
     if (mk_description_is_too_long(m, &warning))
-        complain(STATUS_DONE, "warning: %s", warning.text);
+        complain_from(STATUS_DONE, &warning, "warning: %s", warning.text);
     m->ops->free(m);
 }

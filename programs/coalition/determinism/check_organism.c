@@ -219,7 +219,7 @@ static int organism_check_file(struct organism_check *x, const struct coa_organi
     if (x->samples != NULL &&
         (load_kept(&c->script.arena, x->samples, &text, &fault) != 0 ||
          organism_script_read(&c->script, x->samples, mk_bytes_str(text), &fault) != 0))
-        status = complain(STATUS_USAGE, "%s", fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     if (status == STATUS_DONE) {
         against_warn_if_too_long(f);
         status = defaults_check(f->service);

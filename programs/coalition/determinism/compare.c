@@ -216,7 +216,7 @@ int compare_run(struct checker *c, struct checker_run *run, size_t first)
         return STATUS_CHECK;
     if (rv != 0 ||
         (!x.out_of_time && run->n_done != x.n * (compare_restores(run->replica) ? 2 : 1)))
-        return complain(STATUS_CHECK, "%s", fault.text);
+        return complain_from(STATUS_CHECK, &fault, "%s", fault.text);
     if (kinds[run->replica].clock_shift_s > 0 && x.last.unix_s < unix_now() + DAY_S)
         complain(STATUS_DONE, "warning: the date cannot be changed on this system, so a rule that "
                               "reads the clock coarsely may pass");

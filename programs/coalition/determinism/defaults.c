@@ -17,7 +17,8 @@ static int defaults_check_call(const struct coa_call *c, struct mk_buf *zeroed)
         struct mk_fault why = {{0}};
 
         if (coa_defaults_check(c, path, value, &why) != 0)
-            status = complain(STATUS_CHECK, "%s: the default of %s: %s", c->name, path, why.text);
+            status = complain_from(STATUS_CHECK, &why, "%s: the default of %s: %s", c->name, path,
+                                   why.text);
         else if (coa_default_is_unknown(value))
             complain(STATUS_DONE,
                      "warning: %s: the default of %s is not a short constant of its type, so "

@@ -61,7 +61,7 @@ int cmd_anchor(int argc, char **argv)
     parse_command(&in, &syntax, argc, argv);
     status = load_bindable(&file, in.v[0]);
     if (status == 0 && coa_file_component(&c, &file, name, &arena, &fault) != 0)
-        status = complain(STATUS_USAGE, "%s: %s", in.v[0], fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s: %s", in.v[0], fault.text);
     else if (status == 0)
         status = anchor_print(&c.reference, by_operator || !c.reference.has_version0, &in, &arena);
     coa_coalition_file_done(&file);

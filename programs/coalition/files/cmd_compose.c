@@ -116,7 +116,7 @@ static int compose_read_operator(struct composing *c)
 
     if (c->key != NULL) {
         if (load_key(&key, c->key, &fault) != 0)
-            return complain(STATUS_USAGE, "%s", fault.text);
+            return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
         c->operator_ = mk_arena_printf(&c->arena, "%s", MK_HEX(&key.peer));
         mk_key_done(&key);
     }
@@ -194,7 +194,7 @@ static int compose_read_file(struct composing *c)
         code_set_given(&c->text);
     if (status == 0 &&
         coa_organism_file_read(&f, c->base, mk_buf_bytes(&c->text), disk_loader(), &fault) != 0)
-        status = complain(STATUS_USAGE, "%s", fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     compose_find_module(c, &f);
     c->service = f.service;
     c->base_has_acl = f.config.acl.clauses.n > 0;
@@ -416,7 +416,8 @@ static int compose_observe(struct composing *c, const struct member *m)
     struct coa_component of;
 
     if (coa_file_component(&of, &m->file, compose_part(c, m), &c->arena, &fault) != 0)
-        return complain(STATUS_USAGE, "%s: %s; give it as FILE:PART", m->path, fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s: %s; give it as FILE:PART", m->path,
+                             fault.text);
     if (of.reference.operator_.some)
         operator_ = mk_peer_hex(&of.reference.operator_.v, hex);
     if (operator_ == NULL)
@@ -481,7 +482,7 @@ static int compose_edit_base(struct composing *c)
         rv = coa_text_set(&c->text, mk_arena_printf(&c->arena, "content.%.*s", (int)key.n, key.p),
                           mk_arena_str(&c->arena, mk_str_trim(value)).p, &fault);
     }
-    return rv != 0 ? complain(STATUS_USAGE, "%s: %s", c->base, fault.text) : 0;
+    return rv != 0 ? complain_from(STATUS_USAGE, &fault, "%s: %s", c->base, fault.text) : 0;
 }
 
 /* A driver sends its commands with its host's key. */
@@ -559,9 +560,9 @@ static int compose_check(struct composing *c)
     coa_organism_file_done(&organism);
     coa_coalition_file_done(&coalition);
     if (rv != 0)
-        return complain(STATUS_USAGE,
-                        "%s; nothing was written. Keys are given as --set 'KEY = \"VALUE\"'",
-                        fault.text);
+        return complain_from(STATUS_USAGE, &fault,
+                             "%s; nothing was written. Keys are given as --set 'KEY = \"VALUE\"'",
+                             fault.text);
     return 0;
 }
 
@@ -601,7 +602,7 @@ static int compose_save(const struct composing *c)
     if (!compose_writes_handshake(c))
         return save_file(c->output, mk_buf_bytes(&c->text), 0644);
     if (coa_handshake_make(&handshake, c->output, &loader.base.loader, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     status = save_file(c->output, mk_str_bytes(handshake.json), 0644);
     coa_handshake_done(&handshake);
     return status;
@@ -635,7 +636,7 @@ static int compose_report(const struct composing *c)
     json_t *digests;
 
     if (coa_file_open(&written, c->output, disk_loader(), &fault) != 0)
-        return complain(STATUS_CHECK, "%s", fault.text);
+        return complain_from(STATUS_CHECK, &fault, "%s", fault.text);
     printf("Wrote %s, which has no secret. `host start` must show each owner the same:\n",
            c->output);
     digests = digests_of(&written);

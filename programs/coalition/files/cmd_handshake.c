@@ -68,7 +68,7 @@ static int handshake_write_interfaces(struct mk_env *e, const char *dir,
         if (rv == 0)
             rv = handshake_stubs_save(e, dir, h->name.p, &file, reterr);
     } else if (is_entry) {
-        complain(STATUS_DONE, "warning: %s was not written: %s", openapi, why.text);
+        complain_from(STATUS_DONE, &why, "warning: %s was not written: %s", openapi, why.text);
     }
     coa_coalition_file_done(&file);
     mk_arena_done(&a);
@@ -156,7 +156,7 @@ static int handshake_make(const struct handshake_input *in, struct coa_handshake
     if (in->follow)
         return handshake_followed(ret, unconfirmed, path, in->timeout_ms);
     if (coa_handshake_make(ret, target_file(path), disk_loader(), &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     print_warnings(&ret->warnings);
     return 0;
 }

@@ -82,7 +82,8 @@ int cmd_stable_id(int argc, char **argv)
     parse_command(&in, &syntax, argc, argv);
     name = mk_str_of(in.v[0]);
     if (coa_name_check(name, &fault) != 0)
-        return complain(STATUS_USAGE, "NAME: %s; see `coalition stable-id --help`", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "NAME: %s; see `coalition stable-id --help`",
+                             fault.text);
     if (network_word != NULL)
         network = id_of_word("--network", network_word, &hashed);
     id = coa_stable_id(name, &network);

@@ -263,8 +263,8 @@ static void new_report_project(struct starter *s, const struct language *l)
     struct mk_fault fault = {{0}};
 
     if (project_record(s->folder, program, &fault) != 0)
-        complain(STATUS_DONE, "warning: %s; so commands will need --program %s", fault.text,
-                 program);
+        complain_from(STATUS_DONE, &fault, "warning: %s; so commands will need --program %s",
+                      fault.text, program);
     if (s->words.json)
         print_json(
             json_pack("{s:o, s:s}", "folder", mk_json_string(s->folder), "program", program));

@@ -128,7 +128,7 @@ static int verify_read_organism(struct statement *ret, const char *path, struct 
     struct mk_fault fault;
 
     if (coa_organism_file_read(&f, path, bytes, disk_loader(), &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     coa_organism_file_ids(&f, &ids);
     ret->stable_id = ids.stable_id;
     ret->keys = verify_keys_of(f.notes);
@@ -146,7 +146,7 @@ static int verify_read_statement(struct statement *ret, const char *path)
 
     *ret = (struct statement){0};
     if (read_file(path, &bytes, &fault) != 0)
-        status = complain(STATUS_USAGE, "%s", fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     else if (mk_str_starts(mk_str_trim(mk_buf_str(&bytes)), "{"))
         status = verify_read_handshake(ret, path, mk_buf_bytes(&bytes));
     else

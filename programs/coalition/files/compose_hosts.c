@@ -50,10 +50,10 @@ static int compose_read_hosts(struct compose_hosts *h, const char *word)
     if (strchr(word, '@') != NULL && !path_exists(word))
         return compose_add_host(h, word, mk_str_of(word));
     if (load_kept(h->arena, word, &text, &fault) != 0)
-        return complain(STATUS_USAGE, "--hosts: %s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "--hosts: %s", fault.text);
     rest = mk_bytes_str(text);
     if (later_hosts_decode(&rest, word, &fault) != 0)
-        return complain(STATUS_USAGE, "--hosts %s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "--hosts %s", fault.text);
     while (status == 0 && rest.n > 0) {
         const struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
 
@@ -82,7 +82,7 @@ int compose_hosts_read(struct compose_hosts *h)
     for (unsigned i = 0; status == 0 && i < h->n_words; i++)
         status = compose_read_hosts(h, h->words[i]);
     if (status == 0 && coa_contacts_check((struct coa_contacts){h->v, h->n}, &second, &fault) != 0)
-        status = complain(STATUS_USAGE, "--hosts: %s", fault.text);
+        status = complain_from(STATUS_USAGE, &fault, "--hosts: %s", fault.text);
     if (status == 0 && h->quorum != NULL && h->n < MK_TRUST_MEMBERS_MIN)
         complain(STATUS_DONE,
                  "warning: --quorum has no effect with fewer than %u hosts; once there are enough, "
@@ -147,7 +147,7 @@ void compose_hosts_explain(const struct compose_hosts *h, const struct coa_coali
     struct mk_buf text = {0};
 
     if (trust.rule != MK_TRUST_ALL && coa_unverified_warning(&warning, written->alone))
-        complain(STATUS_DONE, "warning: %s", warning.text);
+        complain_from(STATUS_DONE, &warning, "warning: %s", warning.text);
     if (h->n == 0)
         return;
     mk_tolerance_describe(&text, MK_TOLERANCE_SENTENCES, &t, NULL);

@@ -239,7 +239,7 @@ static int handshake_make_present(struct handshake_census *c, struct coa_handsha
                                         (const void *)c->committees.p,
                                         c->committees.n / sizeof(struct coa_present_hosts), &fault);
     mk_buf_done(&text);
-    return rv == 0 ? 0 : complain(STATUS_USAGE, "%s", fault.text);
+    return rv == 0 ? 0 : complain_from(STATUS_USAGE, &fault, "%s", fault.text);
 }
 
 static void handshake_warn_of_rotation(const struct present *node)
@@ -273,9 +273,9 @@ int handshake_of_node(struct coa_handshake *ret, json_t *unconfirmed, const char
     int status = agent_open(&c.agent, path, NULL);
 
     if (status == 0 && c.node.opened_file == NULL)
-        status = complain(STATUS_USAGE, "%s", why.text);
+        status = complain_from(STATUS_USAGE, &why, "%s", why.text);
     if (status == 0 && rv != 0)
-        complain(STATUS_DONE, "warning: %s", why.text);
+        complain_from(STATUS_DONE, &why, "warning: %s", why.text);
     if (status == 0) {
         handshake_warn_of_rotation(&c.node);
         handshake_survey(&c);

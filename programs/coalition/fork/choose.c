@@ -235,10 +235,10 @@ static int choose_check(struct fork *f)
     FORK_EACH_CHOSEN(p, f)
     {
         if (p->damage.text[0] != '\0')
-            return complain(STATUS_CHECK,
-                            "%s: %s; fork another host or a backup, or choose the other "
-                            "components with --component",
-                            p->name, p->damage.text);
+            return complain_from(STATUS_CHECK, &p->damage,
+                                 "%s: %s; fork another host or a backup, or choose the other "
+                                 "components with --component",
+                                 p->name, p->damage.text);
     }
     return fork_chosen_from(f->parts) != NULL ? 0 : choose_explain(f, NULL);
 }

@@ -124,7 +124,8 @@ static int fork_make_host(struct fork *f)
             &contact,
             mk_str_of(mk_arena_printf(&f->arena, "%s@%s", MK_HEX(&f->key.peer), f->address)),
             &fault) != 0)
-        return complain(STATUS_USAGE, "%s: %s; give an address with --at", f->address, fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s: %s; give an address with --at", f->address,
+                             fault.text);
     if (known != NULL)
         contact.name = known->name;
     f->contact = coa_contact_text(&contact, &f->arena);

@@ -50,7 +50,7 @@ static int state_store_organism(struct fork *f, struct fork_part *p, struct mk_e
     fork_note(p, "Its state is kept.");
     state_note_sources(f, p);
     if (coa_copy_continue(&p->copy, to, &p->fork, state_emptied(p), &why) != 0)
-        return complain(STATUS_CHECK, "%s: %s", p->name, why.text);
+        return complain_from(STATUS_CHECK, &why, "%s: %s", p->name, why.text);
     if (p->copy.files.missing > 0)
         fork_note(p, "%s. Another host may have them.",
                   mk_stored_files_text(&p->copy.files, &f->arena));
@@ -72,10 +72,10 @@ static int state_archive_chronicle(struct fork *f, struct fork_part *p)
     }
     complain(STATUS_DONE, "archiving %s", p->name);
     if (chronicle_export(p->copy.machine, &x, f->from, fork_path(f, "%s", folder), &why) != 0)
-        return complain(STATUS_CHECK,
-                        "%s: %s; fork another host, or choose the other components with "
-                        "--component",
-                        p->name, why.text);
+        return complain_from(STATUS_CHECK, &why,
+                             "%s: %s; fork another host, or choose the other components with "
+                             "--component",
+                             p->name, why.text);
     if (x.entries > 0)
         fork_note(p, "The original's %" PRIu64 " cosigned entries are archived in %s.", x.entries,
                   folder);

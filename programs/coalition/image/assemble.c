@@ -28,7 +28,7 @@ static int assemble_read_recipe(struct image_recipe *ret, const char *path, stru
 
     if (load_kept(a, path, &text, &fault) != 0 ||
         image_recipe_parse(ret, path, text, a, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     return STATUS_DONE;
 }
 
@@ -178,5 +178,6 @@ int image_assemble(struct image *io, const char *recipe, const char *kernel)
         assemble_pack(io, &g);
     if (g.error == 0)
         assemble_initrd_order(io, &g);
-    return g.error == 0 ? STATUS_DONE : complain(STATUS_USAGE, "%s: %s", recipe, g.fault.text);
+    return g.error == 0 ? STATUS_DONE
+                        : complain_from(STATUS_USAGE, &g.fault, "%s: %s", recipe, g.fault.text);
 }

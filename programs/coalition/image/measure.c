@@ -61,8 +61,8 @@ static int measure_load_manifest(struct image *io, const char *path)
         path = mk_arena_printf(&io->arena, "%s/manifest.json", path);
     if (load_kept(&io->arena, path, &text, &fault) != 0 ||
         image_manifest_parse(&io->manifest, path, text, &io->arena, &fault) != 0)
-        return complain(STATUS_USAGE, "%s; `coalition image build` writes an image's folder",
-                        fault.text);
+        return complain_from(STATUS_USAGE, &fault,
+                             "%s; `coalition image build` writes an image's folder", fault.text);
     return STATUS_DONE;
 }
 
@@ -115,9 +115,9 @@ int image_load(struct image *io, const char *dir)
     io->initrd = gather_read(&g, mk_arena_printf(g.arena, "%s/initrd", dir));
     cmdline = gather_read(&g, mk_arena_printf(g.arena, "%s/cmdline", dir));
     if (g.error != 0)
-        return complain(STATUS_USAGE, "%s", g.fault.text);
+        return complain_from(STATUS_USAGE, &g.fault, "%s", g.fault.text);
     if (image_digest(&digests, io, &g.fault) != 0)
-        return complain(STATUS_CHECK, "%s/%s", dir, g.fault.text);
+        return complain_from(STATUS_CHECK, &g.fault, "%s/%s", dir, g.fault.text);
     changed = measure_find_changed(io, &digests, cmdline);
     if (changed != NULL)
         return complain(STATUS_CHECK,

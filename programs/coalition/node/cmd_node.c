@@ -428,15 +428,16 @@ static int node_run(struct node_process *r)
     if (rv != 0 || r->failed.text[0] != '\0')
         node_notice_end(r, rv != 0 ? &fault : &r->stopped);
     if (rv == 0 && r->failed.text[0] != '\0')
-        return complain(STATUS_CHECK, "%s", r->failed.text);
+        return complain_from(STATUS_CHECK, &r->failed, "%s", r->failed.text);
     if (rv == 0)
         return STATUS_DONE;
     if (rv == MK_ECORRUPT && !r->set_aside && !node_has_lost_only_copy(r))
-        return complain(status_of(rv),
-                        "%s\nif the other members are a healthy majority, start this one once with "
-                        "`coalition node %s --set-aside`, which moves its log to %s/damaged; they "
-                        "will refill it",
-                        fault.text, r->config, mk_files_beside(&r->arena, r->config, r->file.dir));
+        return complain_for(
+            rv, &fault,
+            "%s\nif the other members are a healthy majority, start this one once with "
+            "`coalition node %s --set-aside`, which moves its log to %s/damaged; they "
+            "will refill it",
+            fault.text, r->config, mk_files_beside(&r->arena, r->config, r->file.dir));
     return fault.text[0] != '\0' ? complain_of(rv, &fault) : (int)status_of(rv);
 }
 
@@ -497,7 +498,7 @@ int cmd_node(int argc, char **argv)
     node_log_open(r.log_json);
     mk_os_raise_file_limit(); /* a shell's usual 1,024 are fewer than MK_NET_LINKS_MAX */
     if (load_node(&r.file, r.config, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     print_warnings(&r.file.warnings);
     node_guard_override(&r.file.rules);
     if (r.http != NULL)

@@ -143,7 +143,7 @@ static void relay_serve(struct relay *r)
         const int rv = relay_read_list(r, &fault);
 
         if (rv != 0 && readable)
-            complain(STATUS_DONE, "%s; the previous list stays in force", fault.text);
+            complain_from(STATUS_DONE, &fault, "%s; the previous list stays in force", fault.text);
         readable = rv == 0;
         if (readable && !r->open)
             mk_node_relay_only(r->node, r->hosts.v, r->hosts.n);

@@ -379,7 +379,8 @@ static int agree_decide(struct agreeing *a, struct mk_proposal_view *io, bool co
     if (io->ended)
         return agree_report_end(a, io);
     if (rv != 0 && !a->refuse)
-        return confirmed ? complain(STATUS_CHECK, "you cannot agree to it: %s", why.text) : 0;
+        return confirmed ? complain_from(STATUS_CHECK, &why, "you cannot agree to it: %s", why.text)
+                         : 0;
     if (!confirmed && !coa_prompt_ask(stdin, a->refuse ? "Refuse it?" : "Agree?")) {
         agree_say(a, "Nothing was stored.");
         return 0;

@@ -163,7 +163,7 @@ static int consent_learn_chain(struct consenting *x, struct consent_item *io)
                  io->code.name);
     else if (rv != 0)
         status =
-            complain(status_of(rv), "cannot learn which code %s runs: %s", io->code.name, why.text);
+            complain_for(rv, &why, "cannot learn which code %s runs: %s", io->code.name, why.text);
     v = mk_arena_take(&x->arena, (map.n_periods + 1) * sizeof *v);
     for (size_t i = 0; i < map.n_periods; i++)
         v[i] = map.periods[i].module.file.hash;

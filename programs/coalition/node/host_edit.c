@@ -15,9 +15,9 @@ int host_set_key(struct mk_buf *io, const char *key, const char *value)
     if (rv == 0)
         rv = coa_node_file_parse(&check, HOST_CONFIG, mk_buf_bytes(io), &why);
     if (rv != 0)
-        return complain(STATUS_CHECK,
-                        "cannot set `%s` (%s); edit the node file, and restart the node", key,
-                        why.text);
+        return complain_from(STATUS_CHECK, &why,
+                             "cannot set `%s` (%s); edit the node file, and restart the node", key,
+                             why.text);
     coa_node_file_done(&check);
     return 0;
 }

@@ -29,9 +29,9 @@ static int host_check_contact(struct mk_arena *arena, const char *name, const ch
     text = mk_arena_printf(arena, "%s@%s", MK_HEX(&any.peer), host_address(arena, address));
     mk_key_done(&any);
     if (name != NULL && coa_host_name_check(mk_str_of(name), &fault) != 0)
-        return complain(STATUS_USAGE, "--name %s: %s", name, fault.text);
+        return complain_from(STATUS_USAGE, &fault, "--name %s: %s", name, fault.text);
     if (coa_contact_parse(&contact, mk_str_of(text), &fault) != 0)
-        return complain(STATUS_USAGE, "%s: %s", address, fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s: %s", address, fault.text);
     return 0;
 }
 

@@ -61,7 +61,7 @@ static int join_make_identity(struct joining *j)
         return status;
     contact = mk_arena_printf(&j->arena, "%s=%s@%s", j->name, MK_HEX(&peer), j->plan.address);
     if (coa_contact_parse(&j->wish.self, mk_str_of(contact), &why) != 0)
-        return complain(STATUS_USAGE, "--at %s: %s", j->at, why.text);
+        return complain_from(STATUS_USAGE, &why, "--at %s: %s", j->at, why.text);
     return 0;
 }
 
@@ -88,7 +88,7 @@ static int join_ask_services(struct joining *j)
         if (c->chosen && !c->seated &&
             (service_before_change(&j->services, &change, &why) != 0 ||
              service_check_newcomer(s->examined.agents->loop, settings, &change, &why) != 0))
-            return complain(STATUS_CHECK, "%s", why.text);
+            return complain_from(STATUS_CHECK, &why, "%s", why.text);
     }
     return 0;
 }

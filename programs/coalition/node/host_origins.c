@@ -136,7 +136,7 @@ int cmd_host_origins(int argc, char **argv)
     if (target_kind_of(config) != TARGET_FILE)
         return target_refuse(w.v[0], "a node file");
     if (load_node(&file, config, &why) != 0)
-        return complain(STATUS_USAGE, "%s", why.text);
+        return complain_from(STATUS_USAGE, &why, "%s", why.text);
     coa_node_file_done(&file);
     all = origins_load(config, &added, &a);
     status = origins_remove(&all, (struct mk_origins){gone.v, gone.n}, &a);

@@ -41,7 +41,7 @@ static int owner_load(struct host_owner *o)
                      "owners, or the operator with `coalition committee`, must make the change",
                      o->dir);
     else
-        status = complain(STATUS_USAGE, "%s", why.text);
+        status = complain_from(STATUS_USAGE, &why, "%s", why.text);
     coa_node_file_done(&f);
     return status;
 }
@@ -104,8 +104,8 @@ int host_owner_complain(const struct host_owner *o, int error, const struct mk_f
 {
     if (error != MK_EUNREACHABLE)
         return complain_of(error, why);
-    return complain(STATUS_TIMEOUT, "your node does not answer (%s); start it with `%s`", why->text,
-                    host_start_command(o->dir));
+    return complain_from(STATUS_TIMEOUT, why, "your node does not answer (%s); start it with `%s`",
+                         why->text, host_start_command(o->dir));
 }
 
 void host_owner_pause(struct host_owner *o)

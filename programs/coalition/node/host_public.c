@@ -46,7 +46,7 @@ int host_public_read(struct host_public *ret, const char *source, const char *di
     json_t *facts, *files;
 
     if (coa_handshake_make(&handshake, source, disk_loader(), &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     facts = json_loadb(handshake.json.p, handshake.json.n, 0, NULL);
     files = json_incref(json_object_get(facts, "files"));
     json_decref(facts);

@@ -111,7 +111,7 @@ static int remove_confirm(struct removing *r, const struct mk_proposal_header *h
     host_change_put_effects(&r->owner.site, &effects, h);
     if (host_change_put_services(&r->owner.site, &effects, h, &why) != 0) {
         mk_buf_done(&effects);
-        return complain(STATUS_CHECK, "%s", why.text);
+        return complain_from(STATUS_CHECK, &why, "%s", why.text);
     }
     fprintf(stderr, "%s", mk_buf_text(&effects));
     mk_buf_done(&effects);

@@ -135,8 +135,9 @@ static int settings_check(const struct host_wish *w, const char *path, const cha
 
     if (load_settings(program_io(), &(struct coa_start){0}, w->service,
                       path != NULL ? path : w->file, &c, arena, &fault) != 0)
-        return path != NULL ? complain(STATUS_USAGE, "%s", fault.text)
-                            : complain(STATUS_USAGE, "%s; write them into %s", fault.text, own);
+        return path != NULL
+                   ? complain_from(STATUS_USAGE, &fault, "%s", fault.text)
+                   : complain_from(STATUS_USAGE, &fault, "%s; write them into %s", fault.text, own);
     if (path == NULL && w->member && settings_field(w->service->settings.type, "seat") != NULL)
         return complain(STATUS_USAGE,
                         "%s: this member needs settings; write seat = \"FILE\" into %s, or leave "

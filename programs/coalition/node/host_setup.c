@@ -27,7 +27,7 @@ static int setup_check_members(const char *source)
     struct mk_fault fault;
     int status = coa_file_open(&f, source, disk_loader(), &fault) == 0
                      ? 0
-                     : complain(STATUS_USAGE, "%s", fault.text);
+                     : complain_from(STATUS_USAGE, &fault, "%s", fault.text);
 
     for (size_t i = 0; status == 0 && f.organisms != NULL && i < f.config.organisms.n; i++) {
         if (f.organisms[i].unreadable.p != NULL)

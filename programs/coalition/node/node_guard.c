@@ -75,6 +75,6 @@ bool node_guard_end_replay(struct mk_str label)
 
     if (!organism_offline_end(&why))
         return false;
-    complain(STATUS_DONE, "warning: %.*s: %s", (int)label.n, label.p, why.text);
+    complain_from(STATUS_DONE, &why, "warning: %.*s: %s", (int)label.n, label.p, why.text);
     return true;
 }

@@ -42,7 +42,7 @@ static int request_read_keys(struct requesting *x, struct mk_access_keys *ret, s
         size_t at = n;
 
         if (draft_read_peer(&peer, x->target.known, words[i], &why) != 0)
-            return complain(STATUS_USAGE, "%s", why.text);
+            return complain_from(STATUS_USAGE, &why, "%s", why.text);
         if (mk_peer_among(&peer, v, n))
             continue;
         for (n++; at > 0 && mk_peer_cmp(&v[at - 1], &peer) > 0; at--)
@@ -89,7 +89,7 @@ static int request_plan(struct requesting *x)
     if (status == 0)
         status = request_read_keys(x, &x->change.exclude, x->exclude, r->exclude, r->n_exclude);
     if (status == 0 && mk_access_change_verify(&x->change, &why) != 0)
-        return complain(STATUS_USAGE, "%s", why.text);
+        return complain_from(STATUS_USAGE, &why, "%s", why.text);
     for (size_t i = 0; status == 0 && i < x->change.exclude.n; i++) {
         if (!request_writes(x, &x->exclude[i]))
             complain(STATUS_DONE,
@@ -149,7 +149,7 @@ static int request_load_key(struct requesting *x)
                         x->target.name,
                         x->r->next_operator == NULL ? ", or the operator's key with --key" : "");
     if (x->r->key != NULL && load_key(&x->key, x->r->key, &why) != 0)
-        return complain(STATUS_USAGE, "%s", why.text);
+        return complain_from(STATUS_USAGE, &why, "%s", why.text);
     return 0;
 }
 
@@ -232,10 +232,11 @@ static int request_wait(struct requesting *x)
         if (access_target_read(&x->target, &note) == 0 && request_holds(x))
             return request_report(x, "finished", request_summary(x, "the change is complete: "));
         if (request_hand(x, &note) == MK_ESTALE)
-            return complain(STATUS_CHECK, "%s", note.text);
+            return complain_from(STATUS_CHECK, &note, "%s", note.text);
     } while (left_until(deadline) > 1);
-    return complain(STATUS_TIMEOUT, "%s; the proposal stays open, and the same command waits again",
-                    note.text);
+    return complain_from(STATUS_TIMEOUT, &note,
+                         "%s; the proposal stays open, and the same command waits again",
+                         note.text);
 }
 
 static int request_withdraw(struct requesting *x)
@@ -253,7 +254,7 @@ static int request_withdraw(struct requesting *x)
     rv = request_hand(x, &note);
     if (rv == MK_ESTALE)
         return request_report(x, "finished", "the proposal is withdrawn");
-    return complain(STATUS_CHECK, "it could not be withdrawn: %s", note.text);
+    return complain_from(STATUS_CHECK, &note, "it could not be withdrawn: %s", note.text);
 }
 
 static int request_propose(struct requesting *x)

@@ -127,7 +127,7 @@ int access_target_open(struct access_target *ret, const char *path, const char *
     if (status != 0)
         return status;
     if (access_find(&ret->component, &ret->agent.file, component, &why) != 0)
-        return complain(STATUS_USAGE, "%s", why.text);
+        return complain_from(STATUS_USAGE, &why, "%s", why.text);
     ret->name = ret->component.reference.label.p;
     ret->known = coa_file_contacts(&ret->agent.file, &ret->agent.arena);
     status = access_find_members(ret, path, left_until(deadline));
@@ -137,8 +137,9 @@ int access_target_open(struct access_target *ret, const char *path, const char *
         agent_pause(&ret->agent, ACCESS_RETRY_MS);
     if (rv == 0 || (rv == MK_EUNREACHABLE && ret->is_own))
         return host_owner_complain(&ret->owner, rv, &why);
-    return complain(rv == MK_ERETIRED ? STATUS_CHECK : STATUS_TIMEOUT, "%s: %s; see `%s`",
-                    ret->name, why.text, target_fill("coalition status @", path));
+    return complain_from(rv == MK_ERETIRED ? STATUS_CHECK : STATUS_TIMEOUT, &why,
+                         "%s: %s; see `%s`", ret->name, why.text,
+                         target_fill("coalition status @", path));
 }
 
 void access_target_close(struct access_target *t)

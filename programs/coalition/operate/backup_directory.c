@@ -102,7 +102,8 @@ static int directory_check_agent(struct backup *b)
         !path_exists(backup_join(&b->arena, b->source, "mandate.toml")))
         return 0;
     if (load_key(&key, backup_join(&b->arena, b->source, "peer.key"), &fault) != 0)
-        return complain(STATUS_USAGE, "%s; the agent's own key must be in place", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s; the agent's own key must be in place",
+                             fault.text);
     mk_key_done(&key);
     status = load_organism(&file, description);
     if (status == 0)

@@ -158,11 +158,12 @@ int backup_load_logs(json_t *io_unloaded, const char *node_file, const char *fol
     json_t *result = rv == 0 ? json_loads(mk_buf_text(&text), 0, NULL) : NULL;
 
     if (rv == MK_ENOMEM)
-        complain(STATUS_DONE,
-                 "warning: the copy is complete and its checksums match, but it was not loaded: "
-                 "%s. To load it, run `coalition restore BACKUP --check` on a machine with as much "
-                 "free memory as the node uses",
-                 why.text);
+        complain_from(
+            STATUS_DONE, &why,
+            "warning: the copy is complete and its checksums match, but it was not loaded: "
+            "%s. To load it, run `coalition restore BACKUP --check` on a machine with as much "
+            "free memory as the node uses",
+            why.text);
     else if (result == NULL)
         rv = mk_fault(reterr, MK_ECORRUPT, "it does not load: %s",
                       rv != 0 ? why.text : "its process has exited");
@@ -209,5 +210,7 @@ int backup_check_membership(const char *folder)
     membership_done(&membership);
     mk_loop_free(loop);
     mk_arena_done(&arena);
-    return rv == 0 ? 0 : complain(STATUS_CHECK, "%s; a backup of this would not work", fault.text);
+    return rv == 0 ? 0
+                   : complain_from(STATUS_CHECK, &fault, "%s; a backup of this would not work",
+                                   fault.text);
 }

@@ -252,7 +252,7 @@ static void backup_note_releases(struct backup_node *n)
     if (rv == 0)
         rv = successors_use(program_io(), n->path, &n->file, &n->peer, use, &n->arena, &fault);
     if (rv != 0)
-        complain(STATUS_DONE, "warning: %s", fault.text);
+        complain_from(STATUS_DONE, &fault, "warning: %s", fault.text);
     releases_free(releases);
 }
 
@@ -288,11 +288,13 @@ int backup_node_open(struct backup_node *ret, const char *path)
     ret->dir = mk_files_beside(&ret->arena, path, ret->file.dir);
     ret->key = mk_files_beside(&ret->arena, path, ret->file.key);
     if (node_key_fetch(&key, path, &ret->file, ret->file.key, &fault) != 0)
-        return complain(STATUS_USAGE, "%s; the node's own key must be in place", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s; the node's own key must be in place",
+                             fault.text);
     ret->peer = key.peer;
     mk_key_done(&key);
     if (store_key_fetch(&ret->store, path, &ret->file, &fault) != 0)
-        return complain(STATUS_USAGE, "%s; the node's store key must be in place", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s; the node's store key must be in place",
+                             fault.text);
     if (ret->store.some)
         ret->store_key = mk_files_beside(&ret->arena, path, ret->file.store_key);
     backup_note_releases(ret);

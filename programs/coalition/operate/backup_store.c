@@ -105,7 +105,8 @@ static int backup_load(struct backup *b, struct backup_store *s, size_t first)
         if (rv == 0 || rv == MK_ENOMEM)
             return status;
     }
-    return complain(STATUS_CHECK, "%s: %s; back up another member", s->dir, fault.text);
+    return complain_from(STATUS_CHECK, &fault, "%s: %s; back up another member", s->dir,
+                         fault.text);
 }
 
 static int backup_logs(struct backup *b, struct backup_store *s)
@@ -119,14 +120,15 @@ static int backup_logs(struct backup *b, struct backup_store *s)
                      : backup_check_logs(s->copy, &s->node->store, &s->logs, &b->arena, &fault);
 
         if (rv == MK_EINVALID) /* the key does not fit, which no further pass changes */
-            return complain(STATUS_USAGE, "%s: %s", s->dir, fault.text);
+            return complain_from(STATUS_USAGE, &fault, "%s: %s", s->dir, fault.text);
         if (rv == 0)
             return status;
     }
-    return complain(STATUS_CHECK,
-                    "%s: %s; the data is damaged or changes too fast: back up another member, or "
-                    "stop this one first",
-                    s->dir, fault.text);
+    return complain_from(
+        STATUS_CHECK, &fault,
+        "%s: %s; the data is damaged or changes too fast: back up another member, or "
+        "stop this one first",
+        s->dir, fault.text);
 }
 
 /* The logs come last, so that an archive or a driver's note is never ahead of them. */

@@ -150,8 +150,8 @@ int backup_add_named(struct backup *b, struct backup_node *n)
     json_t *unused;
 
     if (status == 0 && n->bad_settings.text[0] != '\0')
-        return complain(STATUS_USAGE, "%s; the node would not start from this backup",
-                        n->bad_settings.text);
+        return complain_from(STATUS_USAGE, &n->bad_settings,
+                             "%s; the node would not start from this backup", n->bad_settings.text);
     if (n->store_key != NULL)
         backup_leave_out(b, n->store_key);
     if (status == 0 && n->file.releases.p != NULL)

@@ -63,7 +63,7 @@ static int backup_fill(struct backup *b, struct backup_node *node)
     int status;
 
     if (node->store.some && store_loop_open(&b->loop, b->folder, &node->store, &fault) != 0)
-        return complain(STATUS_CHECK, "%s", fault.text);
+        return complain_from(STATUS_CHECK, &fault, "%s", fault.text);
     json_object_set_new(b->manifest, "peer", json_id(&node->peer));
     json_object_set_new(b->manifest, "node", mk_json_string(mk_file_name(node->path)));
     status = backup_add_named(b, node);

@@ -94,7 +94,7 @@ static int conflicts_of_member(const struct conflicts_input *in, struct agent *a
         rv = mk_node_conflicts_set_aside(a->net, m->address, &deployment, &in->key,
                                          in->reach.timeout_ms, &fault);
     if (rv != 0)
-        return complain(status_of(rv), "member %.16s: %s", m->address.p, fault.text);
+        return complain_for(rv, &fault, "member %.16s: %s", m->address.p, fault.text);
     if (in->set_aside && in->words.json)
         json_array_append_new(in->dismissed, json_sprintf("%.64s", m->address.p));
     else if (in->set_aside)
@@ -147,7 +147,7 @@ int cmd_conflicts(int argc, char **argv)
 
     conflicts_parse(&in, argc, argv);
     if (load_key(&in.key, in.key_file, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     status = examined_open(&e, in.words.v[0], &in.reach, 0);
     if (status == 0 && e.n_agents == 0)
         status = complain(STATUS_USAGE, "%s runs no component", in.words.v[0]);

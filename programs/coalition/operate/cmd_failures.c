@@ -87,7 +87,7 @@ static void failures_ask_member(struct failures_inquiry *x, const char *componen
     x->answered |= rv == 0;
     if (rv == 0 || rv == MK_ENOTFOUND)
         return;
-    complain(STATUS_DONE, "%s, member %.16s: %s", component, m->address.p, why.text);
+    complain_from(STATUS_DONE, &why, "%s, member %.16s: %s", component, m->address.p, why.text);
     if (x->error == 0)
         x->error = status_of(rv);
 }
@@ -172,7 +172,7 @@ int cmd_failures(int argc, char **argv)
     parse_command(&w, &(struct syntax){"FILE --key FILE", options, JSON_ONE, .least = 1, .most = 1},
                   argc, argv);
     if (load_key(&x.key, key, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     status = examined_open(&e, w.v[0], &x.reach, 0);
     if (status == 0 && e.n_agents == 0)
         status = complain(STATUS_USAGE, "%s runs no component", w.v[0]);

@@ -83,7 +83,7 @@ static int restore_read_manifest(struct restore *r)
                         strerror(errno));
     if (restore_load_manifest(r, &text, path, &fault) != 0 ||
         backup_manifest_parse(&r->manifest, path, text, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     r->files = json_object_get(r->manifest, "files");
     r->manifest_hash = mk_hash(text);
     return 0;
@@ -113,7 +113,7 @@ static int restore_authenticate(struct restore *r)
     int rv = restore_find_key(r, &fault);
 
     if (rv != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     if (encrypted != r->store.some)
         return complain(STATUS_USAGE, "%s: %s", r->words.v[0],
                         encrypted
@@ -127,7 +127,7 @@ static int restore_authenticate(struct restore *r)
     if (rv == 0 && !mk_bytes_eq(mk_buf_bytes(&mac), MK_ID_BYTES(&r->manifest_hash)))
         rv = mk_fault(&fault, MK_ECORRUPT, BACKUP_MANIFEST " was changed; use another backup");
     mk_buf_done(&mac);
-    return rv == 0 ? 0 : complain(STATUS_CHECK, "%s: %s", r->words.v[0], fault.text);
+    return rv == 0 ? 0 : complain_from(STATUS_CHECK, &fault, "%s: %s", r->words.v[0], fault.text);
 }
 
 static int restore_verify_file(struct restore *r, const char *name)
@@ -159,7 +159,7 @@ static int restore_verify(struct restore *r)
     if (status == 0 && !backup_is_of_directory(r->manifest) &&
         backup_check_logs(restore_source(r, BACKUP_DATA), &r->store, &r->logs, &r->arena, &fault) !=
             0)
-        return complain(STATUS_CHECK, "%s: %s", r->words.v[0], fault.text);
+        return complain_from(STATUS_CHECK, &fault, "%s: %s", r->words.v[0], fault.text);
     return status;
 }
 
@@ -205,10 +205,11 @@ static int restore_check(struct restore *r)
     if (rv == MK_ENOMEM)
         return restore_leave_unloaded(r);
     if (rv == MK_ECORRUPT)
-        return complain(STATUS_CHECK, "%s: %s; use another backup", r->words.v[0], fault.text);
+        return complain_from(STATUS_CHECK, &fault, "%s: %s; use another backup", r->words.v[0],
+                             fault.text);
     if (rv != 0 && !was_loaded)
-        complain(STATUS_DONE, "warning: the logs are intact, but were not loaded here: %s",
-                 fault.text);
+        complain_from(STATUS_DONE, &fault,
+                      "warning: the logs are intact, but were not loaded here: %s", fault.text);
     return STATUS_DONE;
 }
 

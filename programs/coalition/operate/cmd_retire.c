@@ -223,8 +223,8 @@ static void retire_record(const struct retire_input *in, const struct mk_referen
         o.network = a.net;
         o.keys = (struct rotation_keys){&a.key, 1};
         if (rotation_record_marker(&o, &r->stable_id, &in->marker, &fault) != 0)
-            complain(
-                STATUS_DONE,
+            complain_from(
+                STATUS_DONE, &fault,
                 "warning: it is retired, but not yet recorded (%s); the same command tries again",
                 fault.text);
     }

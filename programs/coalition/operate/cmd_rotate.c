@@ -331,7 +331,8 @@ static int rotate_run(struct rotate_input *in, struct agent *a)
     if (status != 0)
         return status;
     if (status_of(rv) == STATUS_TIMEOUT)
-        return complain(STATUS_TIMEOUT, "%s; the same command goes on from here", fault.text);
+        return complain_from(STATUS_TIMEOUT, &fault, "%s; the same command goes on from here",
+                             fault.text);
     return complain_of(rv, &fault);
 }
 

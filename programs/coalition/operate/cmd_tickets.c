@@ -192,10 +192,11 @@ static int tickets_take_audience(struct mk_claims *c, const struct issuer *i, co
     if (rv != 0 && coa_module_kind_of(&kind, mk_str_of(aud)) == 0)
         return complain(STATUS_CHECK, "--aud: the coalition does not ship %s", aud);
     if (rv != 0)
-        return complain(STATUS_USAGE,
-                        "--aud is \"%s\"; it must be a stable id of 64 hex digits, without 0x, or "
-                        "a component of the file: %s",
-                        aud, fault.text);
+        return complain_from(
+            STATUS_USAGE, &fault,
+            "--aud is \"%s\"; it must be a stable id of 64 hex digits, without 0x, or "
+            "a component of the file: %s",
+            aud, fault.text);
     c->aud = named.reference.stable_id;
     return 0;
 }
@@ -379,7 +380,7 @@ static int tickets_take_files(struct revoke *r, const struct tickets_input *in,
         struct mk_claims c;
 
         if (load_kept(&a, path, &ticket, &fault) != 0)
-            status = complain(STATUS_USAGE, "%s", fault.text);
+            status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
         else if (!mk_ticket_claims(&c, ticket))
             status =
                 complain(STATUS_USAGE, "%s: not a ticket of an issuer" TICKET_FILE_ADVICE, path);
@@ -426,7 +427,7 @@ static int tickets_revoke(const struct tickets_input *in, const struct issuer *i
                                &fault);
     /* Read replicas still refuse an earlier ticket once it is listed. */
     if (rv == MK_EREFUSED && mk_cause_of(rv, &fault) != MK_CAUSE_STALE)
-        return complain(STATUS_CHECK, "nothing was revoked: %s", fault.text);
+        return complain_from(STATUS_CHECK, &fault, "nothing was revoked: %s", fault.text);
     if (path_exists(mk_files_beside(&a, in->file, MK_STR(MEMBERSHIP_STATE))))
         fputs("warning: a society's members get new tickets regularly; to end a membership, use "
               "`coalition society remove`\n",
@@ -440,11 +441,12 @@ static int tickets_revoke(const struct tickets_input *in, const struct issuer *i
     if (status != 0 || rv == 0)
         return status;
     if (rv == MK_EREFUSED)
-        return complain(STATUS_CHECK, "the list is stored, but %s", fault.text);
-    return complain(STATUS_TIMEOUT,
-                    "the list is stored, but its effect is not confirmed: %s; repeat this command "
-                    "when a majority of the hosts runs",
-                    fault.text);
+        return complain_from(STATUS_CHECK, &fault, "the list is stored, but %s", fault.text);
+    return complain_from(
+        STATUS_TIMEOUT, &fault,
+        "the list is stored, but its effect is not confirmed: %s; repeat this command "
+        "when a majority of the hosts runs",
+        fault.text);
 }
 
 static int tickets_run(const struct tickets_input *in)
@@ -546,8 +548,9 @@ static int tickets_show_bytes(const struct tickets_input *in, struct mk_bytes ti
     int status, rv = tickets_read(&s, ticket, &arena, &fault);
 
     if (rv != 0) {
-        status = complain(STATUS_USAGE, "%s: not a ticket of an issuer: %s" TICKET_FILE_ADVICE,
-                          in->file, fault.text);
+        status = complain_from(STATUS_USAGE, &fault,
+                               "%s: not a ticket of an issuer: %s" TICKET_FILE_ADVICE, in->file,
+                               fault.text);
     } else {
         status = judging ? tickets_judged(in, &s, ticket, &fault) : 0;
         if (status == 0 && in->json)

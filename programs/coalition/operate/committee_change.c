@@ -60,7 +60,7 @@ static void committee_ask_service(const struct component *c, const struct roster
     struct mk_fault why = {{0}};
 
     if (service_before_change(NULL, &change, &why) != 0)
-        complain(STATUS_DONE, "warning: %s", why.text);
+        complain_from(STATUS_DONE, &why, "warning: %s", why.text);
     mk_arena_done(&a);
 }
 
@@ -264,8 +264,8 @@ static int committee_request_epoch(struct agent *a, struct mk_network *asker,
         if (rv != 0 && !committee_is_passing(in, rv, &fault))
             break;
         if (rv == MK_EREFUSED && !told) {
-            complain(STATUS_DONE, "warning: %s (retrying for up to %u ms)", fault.text,
-                     in->timeout_ms);
+            complain_from(STATUS_DONE, &fault, "warning: %s (retrying for up to %u ms)", fault.text,
+                          in->timeout_ms);
             told = true;
         }
         asked = asked || rv == 0;
@@ -378,7 +378,7 @@ static void committee_warn_unverified(const struct coa_organism_file *f)
     struct mk_fault warning;
 
     if (f != NULL && f->notes.trust.rule == MK_TRUST_ALL && coa_unverified_warning(&warning, f))
-        complain(STATUS_DONE, "warning: %s", warning.text);
+        complain_from(STATUS_DONE, &warning, "warning: %s", warning.text);
 }
 
 static int committee_act(struct committee_input *in, struct agent *a, const struct component *c,

@@ -160,7 +160,7 @@ static int draft_read_given(struct rotate_draft *d, const struct rotation_option
     if (!o->propose || o->after == NULL || !draft_must_adapt(d, o))
         return 0;
     if (rotation_texts_gather(&new, o->after, disk_loader(), &d->arena, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     if (mk_str_is(new.v[0].name, "organism.toml"))
         d->given = new.v[0].text;
     return 0;
@@ -196,7 +196,7 @@ int draft_open(struct rotate_draft *d, struct rotation_options *io)
 
         if (rotation_texts_gather(&d->files.texts[ROTATION_HOME], target_openable(io->coalition),
                                   disk_loader(), &d->arena, &fault) != 0)
-            return complain(STATUS_USAGE, "%s", fault.text);
+            return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     }
     io->loader = &d->files.base.loader;
     io->before = rotation_bundle_path(&d->files, ROTATION_OLD, &d->arena);

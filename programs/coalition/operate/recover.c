@@ -133,10 +133,10 @@ static int recover_ask(const struct recovering *r, const struct mk_recovery *sig
                                       &fault)
                  : mk_node_recover(r->asker, m->address, &r->reference->deployment, ms, &fault);
         if (rv == MK_ESIGNATURE)
-            return complain(status_of(rv),
-                            "%s; if the survivor or a member's disk has changed, collect the "
-                            "signatures again",
-                            fault.text);
+            return complain_for(rv, &fault,
+                                "%s; if the survivor or a member's disk has changed, collect the "
+                                "signatures again",
+                                fault.text);
         if (rv != MK_ENOMAJORITY || left_until(r->deadline) <= 1)
             return complain_of(rv, &fault);
     }

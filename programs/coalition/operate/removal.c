@@ -55,10 +55,11 @@ static int removal_ask(struct asking *a, enum mk_removal_action action)
         if (rv != MK_EUNREACHABLE && rv != MK_ETIMEDOUT && rv != MK_ECLOSED)
             return complain_of(rv, &fault);
         if (left_until(a->deadline) <= 1)
-            return complain(STATUS_TIMEOUT,
-                            "your member does not answer (%s); start its node, and run the same "
-                            "command again",
-                            fault.text);
+            return complain_from(
+                STATUS_TIMEOUT, &fault,
+                "your member does not answer (%s); start its node, and run the same "
+                "command again",
+                fault.text);
         removal_tell(a, "your member does not answer; asking again");
         agent_pause(r->agent, REMOVAL_AGAIN_MS);
     }
@@ -203,12 +204,14 @@ static int removal_give_up(struct asking *a)
     struct mk_fault why = a->told;
 
     if (a->progress.step == MK_REMOVAL_GATHERING && removal_ask(a, MK_REMOVAL_WITHDRAW) == 0)
-        return complain(STATUS_TIMEOUT,
-                        "%s; the request is withdrawn: agree on a time with the other owners, and "
-                        "run the same command together",
-                        why.text);
-    return complain(STATUS_TIMEOUT, "not done within %u ms: %s; run the same command again",
-                    a->r->timeout_ms, why.text);
+        return complain_from(
+            STATUS_TIMEOUT, &why,
+            "%s; the request is withdrawn: agree on a time with the other owners, and "
+            "run the same command together",
+            why.text);
+    return complain_from(STATUS_TIMEOUT, &why,
+                         "not done within %u ms: %s; run the same command again", a->r->timeout_ms,
+                         why.text);
 }
 
 static void removal_print_done(const struct asking *a)

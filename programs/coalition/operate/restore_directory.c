@@ -31,7 +31,7 @@ static int directory_check_store(struct restore *r, const char *prefix, const ch
     struct mk_fault fault = {{0}};
 
     if (backup_check_logs(copy, &r->store, &r->logs, &r->arena, &fault) != 0)
-        return complain(STATUS_CHECK, "%s: %s", copy, fault.text);
+        return complain_from(STATUS_CHECK, &fault, "%s: %s", copy, fault.text);
     if (r->check || !backup_has_log(dir))
         return 0;
     return complain(STATUS_CHECK,

@@ -70,9 +70,9 @@ static int revoke_merge_files(struct list *l, const struct revoke *r, const stru
     if (r->list == NULL)
         return 0;
     if (load_kept(&l->arena, r->list, &bytes, &fault) != 0)
-        return complain(STATUS_USAGE, "%s", fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     if (revoke_merge(l, bytes, i, &fault) != 0)
-        return complain(STATUS_USAGE, "%s: %s", r->list, fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s: %s", r->list, fault.text);
     return 0;
 }
 

@@ -47,10 +47,11 @@ static int offer_organism(struct offering *o, const char *path, const struct coa
         rv = code_copy(o->config, &(struct code_places){program_io(), o->config, o->new},
                        &code.subject.first, &why);
     if (rv == MK_ENOTFOUND && o->warns)
-        complain(STATUS_DONE,
-                 "warning: the owners cannot fetch the code of %s from your node, and need its "
-                 "file for `host agree --program FILE`: %s",
-                 code.name, why.text);
+        complain_from(
+            STATUS_DONE, &why,
+            "warning: the owners cannot fetch the code of %s from your node, and need its "
+            "file for `host agree --program FILE`: %s",
+            code.name, why.text);
     for (size_t i = 0; rv == 0 && i < o->node.n; i++)
         rv = code_offer(program_io(), o->config, &o->node.v[i].deployment, &code.subject.first,
                         &why);

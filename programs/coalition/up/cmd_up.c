@@ -122,17 +122,17 @@ static int up_publish_cards(struct up *u, struct agent *a)
         return 0;
     rv = agent_find(a, "atlas", &atlas);
     if (rv == 0 && mk_bond_open(a->net, &bond, &atlas.reference, &fault) != 0)
-        rv = complain(STATUS_CHECK, "%s", fault.text);
+        rv = complain_from(STATUS_CHECK, &fault, "%s", fault.text);
     if (rv == 0 && up_wait_bond(u, bond, &fault) != 0)
-        rv = complain(STATUS_TIMEOUT, "atlas: %s", fault.text);
+        rv = complain_from(STATUS_TIMEOUT, &fault, "atlas: %s", fault.text);
     for (size_t i = 0; rv == 0 && i < m.n && !stopping; i++) {
         struct atlas_card c = up_card_of(u, &m.v[i]);
         int err = atlas_publish_wait(bond, &c, up_patience_ms(u), &fault);
 
         up_tend(u);
         if (err != 0 && !stopping)
-            rv = complain(status_of(err), "card of %.*s: %s", (int)m.v[i].role.n, m.v[i].role.p,
-                          fault.text);
+            rv = complain_for(err, &fault, "card of %.*s: %s", (int)m.v[i].role.n, m.v[i].role.p,
+                              fault.text);
         if (i == 0)
             u->first_card_ms = monotonic_ms() - u->started_ms;
     }
@@ -278,8 +278,8 @@ static int up_wait_ready(struct up *u, struct agent *a)
             return STATUS_CHECK;
         if (mk_bond_open(a->net, &bond, &c.reference, &fault) != 0 ||
             up_wait_bond(u, bond, &fault) != 0)
-            return complain(up_start_failure(u) != NULL ? STATUS_CHECK : STATUS_TIMEOUT, "%s: %s",
-                            u->parts[i].name, fault.text);
+            return complain_from(up_start_failure(u) != NULL ? STATUS_CHECK : STATUS_TIMEOUT,
+                                 &fault, "%s: %s", u->parts[i].name, fault.text);
         u->parts[i].retired = up_is_retired(u, &u->parts[i], bond);
         if (u->fresh)
             up_wait_newest_rules(u, a, &c.reference, organism_of(u->parts[i].service) != NULL,
@@ -332,7 +332,7 @@ static int up_run(struct up *u)
                 web_turn(u->web, SLICE_MS);
             up_tend(u);
             if (up_check_start(u, &fault) != 0)
-                rv = complain(STATUS_CHECK, "%s", fault.text);
+                rv = complain_from(STATUS_CHECK, &fault, "%s", fault.text);
         }
         agent_close(&a);
     }

@@ -186,7 +186,7 @@ static int dir_find_emulator(struct up *u)
                         u->emulator);
     mk_buf_printf(&b, "%s\n", u->emulator);
     if (write_file(up_below(u, "tdx-emulator"), mk_buf_bytes(&b), 0600, &fault) != 0)
-        rv = complain(STATUS_CHECK, "%s", fault.text);
+        rv = complain_from(STATUS_CHECK, &fault, "%s", fault.text);
     mk_buf_done(&b);
     return rv;
 }

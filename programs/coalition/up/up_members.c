@@ -376,7 +376,7 @@ int up_start_members(struct up *u)
     project_pin_children(); /* the directory may have come with somebody else's file */
     for (unsigned i = 0; status == 0 && i < u->children.n; i++) {
         if (child_start(&u->children.v[i], &fault) != 0)
-            return complain(STATUS_CHECK, "%s", fault.text);
+            return complain_from(STATUS_CHECK, &fault, "%s", fault.text);
         member_report_start(u, &u->children.v[i]);
     }
     return status;

@@ -122,7 +122,8 @@ static int operator_content_renew(struct part *p)
     coa_print_toml(&b, form, f->content);
     if (coa_read(value, form, "content", mk_str_of(mk_arena_keep(&f->arena, &b).p), &f->arena,
                  &fault) != 0)
-        return complain(STATUS_USAGE, "%s: with the operators of `up`: %s", p->path, fault.text);
+        return complain_from(STATUS_USAGE, &fault, "%s: with the operators of `up`: %s", p->path,
+                             fault.text);
     f->content = value;
     if (coa_code_of(&code, f->config.content)) {
         code.fields.n = 0;

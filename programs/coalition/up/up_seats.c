@@ -93,6 +93,6 @@ int up_find_settings(struct up *u, const struct part *p, const char *seat, const
                       &fault) == 0)
         return 0;
     if (*ret != NULL)
-        return complain(STATUS_USAGE, "%s", fault.text);
-    return complain(STATUS_USAGE, "%s; `up` reads them from %s", fault.text, common);
+        return complain_from(STATUS_USAGE, &fault, "%s", fault.text);
+    return complain_from(STATUS_USAGE, &fault, "%s; `up` reads them from %s", fault.text, common);
 }

@@ -212,9 +212,10 @@ static int web_listen(struct web *w)
     const char *port;
 
     if (mk_loop_open(&w->loop, NULL, &fault) != 0)
-        return complain(STATUS_CHECK, "%s", fault.text);
+        return complain_from(STATUS_CHECK, &fault, "%s", fault.text);
     if (mk_http_listen(w->loop, &w->server, address, &fault) != 0)
-        return complain(STATUS_CHECK, "%s; choose another port with --web-port", fault.text);
+        return complain_from(STATUS_CHECK, &fault, "%s; choose another port with --web-port",
+                             fault.text);
     /* An origin leaves out its scheme's default port. */
     port = u->in.web_port == 80 ? "" : mk_arena_printf(&u->arena, ":%u", mk_http_port(&w->server));
     w->origin = mk_arena_printf(&u->arena, "http://127.0.0.1%s", port);

@@ -57,10 +57,10 @@ static int propose_read_module(struct proposing *p)
     int status = 0;
 
     if (code_read_file(program_io(), &file, path, &why) != 0)
-        status = complain(STATUS_USAGE, "%s", why.text);
+        status = complain_from(STATUS_USAGE, &why, "%s", why.text);
     else if (wasm_module_read(&p->newer, mk_buf_bytes(&file), &why) != 0)
-        status =
-            complain(STATUS_USAGE, "%s: %s; `coalition build` makes such a module", path, why.text);
+        status = complain_from(STATUS_USAGE, &why, "%s: %s; `coalition build` makes such a module",
+                               path, why.text);
     mk_buf_done(&file);
     return status;
 }
@@ -74,7 +74,8 @@ static int propose_find_interpreter(struct proposing *p)
         code_find(&p->interpreter, &(struct code_places){program_io(), .file = p->words.v[1]},
                   &id->hash, &why) == 0)
         return 0;
-    return complain(STATUS_CHECK, "%s needs another interpreter: %s", p->words.v[1], why.text);
+    return complain_from(STATUS_CHECK, &why, "%s needs another interpreter: %s", p->words.v[1],
+                         why.text);
 }
 
 /* The members have the interpreter of each earlier module. */
@@ -115,8 +116,8 @@ static int propose_check(struct proposing *p)
                         p->words.v[1], t->name);
     status = upgrade_target_module(t, &p->older, &past->v[past->n - 1], propose_step_ms(p));
     if (status == 0 && upgrade_check_fit(p->older, p->newer, *past, &why) != 0)
-        status = complain(STATUS_CHECK, "%s cannot upgrade %s: %s%s", p->words.v[1], t->name,
-                          why.text, propose_rollback_advice(p));
+        status = complain_from(STATUS_CHECK, &why, "%s cannot upgrade %s: %s%s", p->words.v[1],
+                               t->name, why.text, propose_rollback_advice(p));
     return status != 0 ? status : propose_find_interpreter(p);
 }
 

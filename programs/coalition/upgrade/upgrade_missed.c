@@ -190,7 +190,7 @@ static int missed_store(const struct missed *m, const char *config, bool json)
     int rv = 0;
 
     if (m->status != 0)
-        return complain(STATUS_CHECK, "you cannot agree to it: %s", m->why.text);
+        return complain_from(STATUS_CHECK, &m->why, "you cannot agree to it: %s", m->why.text);
     if (m->remedy_agreed) /* first, or this member could give the module its quorum back */
         rv = code_set_withdrawn(program_io(), config, missed_newest(m), true, &why);
     if (rv == 0)

@@ -55,16 +55,17 @@ static int earlier_make(struct wasm_module **ret, const struct upgrade_target *t
     if (mk_id_eq(&was.hash, &is.hash))
         return complain(STATUS_CHECK, "those rules are already in force in %s", t->name);
     if (wasm_rollback_new(&m, earlier, present, &why) != 0)
-        return complain(STATUS_CHECK, "%s cannot be rolled back: %s", t->name, why.text);
+        return complain_from(STATUS_CHECK, &why, "%s cannot be rolled back: %s", t->name, why.text);
     if (wasm_module_follows(present, m, &why) == 0) {
         *ret = m;
         return 0;
     }
     wasm_module_release(m);
-    return complain(STATUS_CHECK,
-                    "%s cannot return to revision %u, which lacks layouts that were added since "
-                    "(%.*s); upgrade it to a corrected module instead",
-                    t->name, was.revision, (int)strcspn(why.text, ";"), why.text);
+    return complain_from(
+        STATUS_CHECK, &why,
+        "%s cannot return to revision %u, which lacks layouts that were added since "
+        "(%.*s); upgrade it to a corrected module instead",
+        t->name, was.revision, (int)strcspn(why.text, ";"), why.text);
 }
 
 int upgrade_target_rollback(struct upgrade_target *t, struct wasm_module **ret,
