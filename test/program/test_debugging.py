@@ -44,6 +44,7 @@ def output_and_fuel(folder):
     assert len(quiet.stdout.splitlines()) == 3 and 'output of' not in quiet.stderr, quiet
     few, many = (json.loads(check(file, ('x', n), ('x', 1), options=['--json']).stdout)['fuel']['Act'] for n in (1, 100))
     assert few + 99 * 100 < many and re.search(rf'Act +{many}\n', quiet.stderr), (few, many, quiet)
+    assert 'raise `fuel`' in check(file, ('', 2**40)).stderr
 
 
 def memory(folder):

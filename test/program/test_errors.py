@@ -7,6 +7,7 @@ Real processes on loopback. Speaks TAP.
 """
 import json
 import os
+import re
 import signal
 import sys
 from pathlib import Path
@@ -68,15 +69,16 @@ def start_shop(folder):
 
 
 def every_command(folder):
-    """every parser takes --json=errors, and plain --json still prints nothing for an error"""
-    for words in (['nonsense'], ['key'], ['key', 'show', 'absent'], ['get', '--nonsense'], ['status', 'absent'], ['atlas', 'list', 'absent'],
-                  ['society', 'nonsense'], ['host', 'start'], ['agent', 'do', 'absent', 'nonsense'], ['compose', 'organism']):
-        assert verdict(2, *words, cwd=folder) == ('invalid', 'no'), words
+    """every command takes --json=errors, and plain --json still prints nothing for an error"""
+    names = re.findall(r'(?m)^  (.+?)  ', program.run('help', '--all').out)
+    assert len(names) > 300
+    for line in [f'{name} --nonsense' for name in names if name != 'version'] + ['nonsense', 'key show absent', 'atlas list absent', 'agent do absent nonsense']:
+        assert verdict(2, *line.split(), cwd=folder) == ('invalid', 'no'), line
     assert program.run('status', 'absent', '--json', cwd=folder)[:2] == (2, '')
     assert program.run('version', '--json=errors') == program.run('version', '--json')
     assert program.run('get', 'absent', '--', '--json=errors', cwd=folder)[:2] == (2, '')
-    unknown = error_of(2, 'verify', write(folder, 'x.toml', HEAD + 'name = "x"\n[content]\ntype = "x"\n'))
-    assert unknown['cause'] == 'unknown_content' and 'python3 NAME.py' in unknown['message'], unknown
+    unknown = error_of(2, 'organism', write(folder, 'x.toml', HEAD + 'name = "x"\n[content]\ntype = "x"\n'))
+    assert unknown['cause'] == 'unknown_content' and 'name it with --program' in unknown['message'], unknown
 
 
 def applied(folder):

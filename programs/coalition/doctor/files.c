@@ -145,6 +145,7 @@ static void files_check_lost(struct doctor *d, const char *dir)
     text = mk_bytes_str(note);
     why = mk_str_cut(&text, '\n');
     doctor_note(d, DOCTOR_FILES, DOCTOR_PROBLEM,
+                /* messages: data, the second line of the stored note is a record */
                 mk_str_starts(text, "refill") ? "start the node, and the other members refill it"
                                               : "put the files back, or restore a backup",
                 "%.*s, so it has stopped", (int)why.n, why.p);
