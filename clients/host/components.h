@@ -8,9 +8,6 @@
 #include <mosaik/issuance.h>
 #include <mosaik/node.h>
 
-/** Part of the fault for an organism of which this program knows only the layouts. */
-#define COMPONENTS_PHRASE_LAYOUTS_ONLY "this program lacks the code for its type"
-
 struct component_use;
 
 /** An organism whose WebAssembly module cannot run now. Lent for the call. */

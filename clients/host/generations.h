@@ -14,8 +14,6 @@ struct generation {
     struct rotation_release manifest;
 };
 
-#define GENERATIONS_PHRASE_NO_CODE "unknown content type"
-
 struct generations {
     struct host_io *io;
     const char *config; /* the node file; NULL: the path is not a node's */

@@ -334,6 +334,11 @@ bool mk_dial_waits(const struct mk_dial *d, char ret[MK_REASON_MAX])
     return false;
 }
 
+struct mk_id mk_dial_proxy_failure(const struct mk_dial *d)
+{
+    return d->proxy_failure;
+}
+
 void mk_net_undial(struct mk_dial *d)
 {
     (void)d;
