@@ -44,6 +44,12 @@ enum write_stage {
 void complain_at_stage(enum write_stage stage);
 /** Notes --json=errors. */
 void complain_as_json(void);
+/** For a signal handler. Prints that line and, with --json=errors, an error whose command may have
+ * been applied. The line must need no escaping in JSON. */
+void complain_interrupted(const char *line);
+/** complain() with a cause. */
+int complain_because(enum status status, enum mk_cause cause, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
 /** Ends the command: prints its failure if --json=errors asks for that, and returns status. */
 int complain_conclude(int status);
 /** exit() after complain_conclude(). */

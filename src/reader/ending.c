@@ -106,6 +106,13 @@ void mk_client_call_end_unanswered(struct mk_client_call *k, int status, const s
     mk_client_call_end(k, status, NULL, &fault);
 }
 
+/* Other causes of a wait usually mean that nothing was applied, which a timeout cannot promise. */
+static bool ending_explains_timeout(const struct mk_fault *said)
+{
+    return mk_cause_denies_access(mk_fault_cause(said)) ||
+           mk_fault_cause(said) == MK_CAUSE_NO_MAJORITY;
+}
+
 void mk_client_call_expire(struct mk_client_call *k)
 {
     struct mk_fault why, fault;
@@ -129,9 +136,9 @@ void mk_client_call_expire(struct mk_client_call *k)
         mk_peer_hex(&k->client->peer, hex);
         status = MK_ETIMEDOUT;
         if (k->said.text[0] != '\0')
-            mk_fault_from(
-                &fault, status, mk_cause_denies_access(mk_fault_cause(&k->said)) ? &k->said : NULL,
-                "no answer within %u ms; %.16s says: %.199s", k->timeout_ms, hex, k->said.text);
+            mk_fault_from(&fault, status, ending_explains_timeout(&k->said) ? &k->said : NULL,
+                          "no answer within %u ms; %.16s says: %.199s", k->timeout_ms, hex,
+                          k->said.text);
         else
             mk_fault_from(&fault, status, &why, "no answer within %u ms; %.300s", k->timeout_ms,
                           why.text);

@@ -9,6 +9,7 @@ import json
 import os
 import re
 import signal
+import subprocess
 import sys
 from pathlib import Path
 
@@ -20,13 +21,17 @@ from program import Up
 STOCK = program.PROGRAM
 SHOP = '''
 import os, signal
-from coalition.organism import Map, Organism, Refusal, command, u64
+from coalition.organism import Map, Organism, Refusal, command, query, u64
 
 class Shop(Organism):
     counts: Map[str, u64]
 
     @command
     def refuse(self, why: str) -> None:
+        raise Refusal(why)
+
+    @query
+    def doubt(self, why: str) -> u64:
         raise Refusal(why)
 
     @command
@@ -104,6 +109,9 @@ def words(folder):
                     'retired, replacement x', 'no majority: 2 members refused; x', '~x: No such file or directory',
                     'command: the arguments do not fit', up.members['shop-1']['peer'][:16]):
             assert call(1, 'refuse', why) == {'message': why, 'cause': 'rule', 'applied': 'no', 'words': why}
+        assert [verdict(2, 'call', up.dir, 'shop', *call)[0] for call in (['absent'], ['refuse', '{"why": 1}'])] == ['not_found', 'bad_arguments']
+        assert verdict(1, 'call', up.dir, 'shp', 'refuse', '{}') == ('not_found', 'no')
+        assert call(1, 'refuse', '')['words'] == call(1, 'doubt', '')['words'] == ''
         why = f'x: outside, term 1: failed, term 1: failed: {LATER_REVISION}'
         assert call(1, 'crash', why)['cause'] == 'rule_failed'
         until(lambda: why in up.said(), '`up` to report the failure')
@@ -133,4 +141,20 @@ def unanswered(folder):
         os.remove(flag)
 
 
-frame.main(every_command, applied, words, unanswered)
+def without_majority(folder):
+    """a member that lacks the others gives the cause `no_majority`, and Ctrl-C gives `canceled`"""
+    with start_shop(folder) as up:
+        call = ['call', up.dir, 'shop', 'refuse', '{"why": ""}']
+        assert verdict(1, *call) == ('rule', 'no')
+        for member in list(up.members)[1:]:
+            up.signal(member, signal.SIGSTOP)
+        until(lambda: verdict(3, *call, '--timeout', '2s') == ('no_majority', 'maybe'), 'the member to miss the others')
+
+        def interrupted():
+            ran = subprocess.run(['timeout', '-s', 'INT', '2', STOCK, *call, '--json=errors'], capture_output=True, text=True, check=False)
+            return ran.stdout and json.loads(ran.stdout)['error']
+        error = until(interrupted, 'the command to be sent')
+        assert (error['cause'], error['applied']) == ('canceled', 'maybe'), error
+
+
+frame.main(every_command, applied, words, unanswered, without_majority)

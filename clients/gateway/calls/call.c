@@ -133,7 +133,7 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
         bool writes = fault == &c->fault && !c->queried;
 
         *(writes ? &k->refuses_writes : &k->refuses_reads) = true;
-        k->is_unlisted = cause == MK_CAUSE_NOT_LISTED;
+        k->denial = cause;
         door_member_note_refusal(c);
         door_fail(c, code, "%s", door_ticket_advice(c->door, k, writes, &c->arena));
     } else {

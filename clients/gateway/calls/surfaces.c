@@ -132,7 +132,13 @@ uint64_t door_downloading(const struct door *d)
 const char *door_ticket_advice(const struct door *d, const struct door_component *k, bool writes,
                                struct mk_arena *a)
 {
-    if (k->is_unlisted)
+    if (k->denial == MK_CAUSE_NOT_WRITER)
+        return mk_arena_printf(a,
+                               "%s does not let you %s, because it does not list your key. Tell "
+                               "your owner to ask one of its owners for `coalition writers NODE "
+                               "--admit %s`",
+                               k->name, writes ? "act" : "in", MK_HEX(&d->key.peer));
+    if (k->denial == MK_CAUSE_NOT_LISTED)
         return mk_arena_printf(a,
                                "%s does not let you %s, because it does not list your key. Tell "
                                "your owner to ask its operator for `coalition rotate --admit %s`",

@@ -9,6 +9,7 @@
 #include <coalition/bind.h>
 #include <coalition/service.h>
 #include <mosaik/archive.h>
+#include <mosaik/cause.h>
 
 struct door_component {
     struct door_component *next;
@@ -22,7 +23,7 @@ struct door_component {
     struct mk_bond *bond;       /* NULL until it is first needed */
     struct mk_bond_watch watch;
     bool refuses_reads, refuses_writes; /* its ACL did, at the last try with the present tickets */
-    bool is_unlisted;                   /* that refusal came from a list of peers */
+    enum mk_cause denial;               /* of that refusal */
     const char *rollback;     /* what callers are told once it went back to older data; or NULL */
     struct door_hosts *hosts; /* calls/outage.h; NULL until it is needed */
     uint64_t certified_ms;    /* the newest time that this gateway has seen certified */

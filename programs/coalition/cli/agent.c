@@ -370,8 +370,9 @@ int agent_find(struct agent *a, const char *name, struct component *ret)
         mk_buf_printf(&known, "%s%.*s", i > 0 ? ", " : "", (int)v[i].reference.label.n,
                       v[i].reference.label.p);
     }
-    rv = complain(STATUS_CHECK, "%s: no such component in this coalition; it has: %s", name,
-                  known.n > 0 ? mk_buf_text(&known) : "none");
+    rv = complain_because(STATUS_CHECK, MK_CAUSE_NOT_FOUND,
+                          "%s: no such component in this coalition; it has: %s", name,
+                          known.n > 0 ? mk_buf_text(&known) : "none");
     mk_buf_done(&known);
     return rv;
 }

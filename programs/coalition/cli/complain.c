@@ -194,6 +194,18 @@ int complain_from(enum status status, const struct mk_fault *fault, const char *
     return (int)status;
 }
 
+int complain_because(enum status status, enum mk_cause cause, const char *fmt, ...)
+{
+    struct mk_fault fault = {{0}};
+    va_list ap;
+
+    mk_fault_set_cause(&fault, cause);
+    va_start(ap, fmt);
+    complain_print(status, complain_error_of((int)status, &fault), &fault, fmt, ap);
+    va_end(ap);
+    return (int)status;
+}
+
 int complain_for(int err, const struct mk_fault *fault, const char *fmt, ...)
 {
     va_list ap;
@@ -223,6 +235,21 @@ void complain_at_stage(enum write_stage stage)
 void complain_as_json(void)
 {
     complain_wants_json = true;
+}
+
+static void complain_write(int fd, const char *before, const char *line, const char *after)
+{
+    (void)!write(fd, before, strlen(before));
+    (void)!write(fd, line, strlen(line));
+    (void)!write(fd, after, strlen(after));
+}
+
+void complain_interrupted(const char *line)
+{
+    complain_write(STDERR_FILENO, "\n", line, "\n");
+    if (complain_wants_json)
+        complain_write(STDOUT_FILENO, "{\"error\":{\"message\":\"", line,
+                       "\",\"cause\":\"canceled\",\"applied\":\"maybe\"}}\n");
 }
 
 static enum mk_effect complain_effect(const struct complaint *c)

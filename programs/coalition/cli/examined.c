@@ -243,7 +243,8 @@ int examined_find(struct examined *e, const char *name, struct examined_committe
         return 0;
     }
     if (e->n_agents == 0)
-        return complain(STATUS_CHECK, "%s: no such component; this node runs none", name);
+        return complain_because(STATUS_CHECK, MK_CAUSE_NOT_FOUND,
+                                "%s: no such component; this node runs none", name);
     *ret = (struct examined_committee){&e->agents[e->n_agents - 1]};
     return agent_find(ret->agent, name, &ret->component);
 }

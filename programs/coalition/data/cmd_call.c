@@ -8,6 +8,7 @@
 #include <internal/code_key.h>
 #include <internal/about.h>
 #include <internal/calls.h>
+#include <internal/cause.h>
 #include <mosaik/text.h>
 
 #include <signal.h>
@@ -138,9 +139,10 @@ static int call_select(struct calling *c)
         if (c->calls.v[i].is_query || !c->only_queries)
             mk_buf_printf(&names, "%s%s", names.n > 0 ? ", " : "", c->calls.v[i].name);
     }
-    return complain(STATUS_USAGE, "%s has no %squery named \"%s\"; it has: %s%s", c->role,
-                    c->only_queries ? "" : "command or ", c->name,
-                    names.n > 0 ? mk_arena_keep(arena, &names).p : "none", call_advice_if_stale(c));
+    return complain_because(
+        STATUS_USAGE, MK_CAUSE_NOT_FOUND, "%s has no %squery named \"%s\"; it has: %s%s", c->role,
+        c->only_queries ? "" : "command or ", c->name,
+        names.n > 0 ? mk_arena_keep(arena, &names).p : "none", call_advice_if_stale(c));
 }
 
 /* Scripts expect one line for each call, so only a terminal gets this on standard output. */
@@ -204,6 +206,8 @@ static int call_encode(struct calling *c, struct mk_bytes *ret)
     if (rv == 0)
         return 0;
     is_unknown = mk_cause_of(rv, &fault) == MK_CAUSE_UNKNOWN_FIELD;
+    if (mk_cause_of(rv, &fault) == MK_CAUSE_INVALID)
+        mk_fault_set_cause(&fault, MK_CAUSE_BAD_ARGUMENTS);
     return complain_from(STATUS_USAGE, &fault, "%s; the call is: %s%s", fault.text,
                          coa_call_signature(c->calls.v, arena),
                          is_unknown ? call_advice_if_stale(c) : "");
@@ -221,9 +225,7 @@ static void call_print_answer(struct calling *c, struct mk_bytes answer, bool ce
 
 static void call_on_interrupt(int number)
 {
-    static const char text[] = "\ninterrupted; " MAY_BE_APPLIED "\n";
-
-    (void)!write(STDERR_FILENO, text, sizeof text - 1);
+    complain_interrupted("interrupted; " MAY_BE_APPLIED);
     (void)raise(number); /* the default action again, so that a shell sees the signal */
 }
 

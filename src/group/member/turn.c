@@ -165,18 +165,24 @@ static void turn_run_founded(struct mk_group *g)
     g->ordering->run(g, MK_ORDER_TURN_SIGNED);
 }
 
+static const struct mk_fault *turn_why(const struct mk_group *g, struct mk_fault *room)
+{
+    char text[256];
+    const enum mk_why why = mk_group_why(g, text);
+    const bool lacks_members = why == MK_WHY_NO_MAJORITY || why == MK_WHY_BELOW_QUORUM;
+
+    mk_fault_for(room, 0, lacks_members ? MK_CAUSE_NO_MAJORITY : MK_CAUSE_NONE, "%s", text);
+    return room;
+}
+
 static void turn_explain_waits(struct mk_group *g)
 {
-    char why[256];
+    struct mk_fault why;
 
-    if (mk_now(g->env) >= mk_query_deadline(g)) {
-        mk_group_why(g, why);
-        mk_query_turn(g, why);
-    }
-    if (mk_now(g->env) >= mk_pending_deadline(g)) {
-        mk_group_why(g, why);
-        mk_pending_old(g, why);
-    }
+    if (mk_now(g->env) >= mk_query_deadline(g))
+        mk_query_turn(g, turn_why(g, &why));
+    if (mk_now(g->env) >= mk_pending_deadline(g))
+        mk_pending_old(g, turn_why(g, &why));
 }
 
 static void turn_end(struct mk_group *g)

@@ -589,14 +589,14 @@ static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned n
 }
 
 /* Called when the oldest has waited long: it is given up, told why, or sent again. */
-void mk_pending_old(struct mk_group *g, const char *why)
+void mk_pending_old(struct mk_group *g, const struct mk_fault *why)
 {
     uint64_t now = mk_now(g->env);
     const bool lacks_consent = mk_consent_is_lacking(g, mk_group_roster(g));
-    struct mk_fault waits, busy;
+    const struct mk_fault waits = lacks_consent ? (struct mk_fault){MK_CONSENT_BUSY} : *why;
+    struct mk_fault busy;
     unsigned said = 0;
 
-    mk_fault(&waits, 0, "%s", lacks_consent ? MK_CONSENT_BUSY : why);
     mk_list_each_of (struct mk_pending, p, &g->pending.all, order) {
         const bool is_lost = !pending_in_time(g, p) && g->ordering->is_lost(g, &p->input);
 

@@ -76,8 +76,8 @@ void mk_pending_turn(struct mk_group *g);
 void mk_pending_routes_changed(struct mk_group *g);
 /** Carries that out; false: nothing has changed. */
 bool mk_pending_reroute(struct mk_group *g);
-void mk_pending_old(struct mk_group *g,
-                    const char *why);     /* explains long waits; part of the turn */
+/** Explains long waits; part of the turn. */
+void mk_pending_old(struct mk_group *g, const struct mk_fault *why);
 void mk_pending_fail(struct mk_group *g); /* the member has failed: notifies all waiters */
 void mk_pending_init(struct mk_group *g);
 void mk_pending_close(struct mk_group *g);

@@ -156,7 +156,9 @@ void mk_query_evaluate(struct mk_group *g, struct mk_bytes query, struct mk_buf 
         mk_put_varint(outcome, answer.n);
         mk_buf_put(outcome, answer.p, answer.n);
     } else {
-        mk_outcome_put_tagged(outcome, rv, f.text[0] != 0 ? f.text : mk_strerror(rv),
+        const bool has_text = f.text[0] != 0 || mk_fault_cause(&f) == MK_CAUSE_RULE;
+
+        mk_outcome_put_tagged(outcome, rv, has_text ? f.text : mk_strerror(rv),
                               mk_cause_tag_of(&f));
     }
     mk_buf_done(&answer);
@@ -476,39 +478,39 @@ void mk_query_role_changed(struct mk_group *g)
         query_route(g, q);
 }
 
-static const char *query_why(const struct mk_group *g, const struct mk_query *q,
-                             const char *otherwise)
+static const struct mk_fault *query_why(const struct mk_group *g, const struct mk_query *q,
+                                        const struct mk_fault *otherwise)
 {
+    static const struct mk_fault applying = {"busy: it waits for a rule that is still running"};
+    static const struct mk_fault unagreed = {
+        "the members have not yet agreed on the result of a slow or failed rule"};
+    static const struct mk_fault queued = {"busy: it waits behind slow queries"};
+
     if (mk_group_is(g, MK_RESTRAINT_APPLYING))
-        return "busy: it waits for a rule that is still running";
+        return &applying;
     if (mk_group_withholds(g))
-        return "the members have not yet agreed on the result of a slow or failed rule";
-    return q->where == MK_QUERY_READY || q->where == MK_QUERY_BEGUN
-               ? "busy: it waits behind slow queries"
-               : otherwise;
+        return &unagreed;
+    return q->where == MK_QUERY_READY || q->where == MK_QUERY_BEGUN ? &queued : otherwise;
 }
 
-void mk_query_turn(struct mk_group *g, const char *why)
+void mk_query_turn(struct mk_group *g, const struct mk_fault *why)
 {
     uint64_t now = mk_now(g->env);
-    struct mk_fault waits;
     unsigned said = 0;
 
     g->query.due_ns = now + QUERY_RETRY_NS;
     mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (now >= q->since_ns + QUERY_LIFE_NS && !mk_exec_in_time(g, q->since_ns) &&
             !q->is_local && q->where != MK_QUERY_BEGUN)
-            mk_query_fail(g, q, MK_ETIMEDOUT, query_why(g, q, why));
+            mk_query_fail(g, q, MK_ETIMEDOUT, query_why(g, q, why)->text);
         else if (q->where == MK_QUERY_WAITS)
             query_route(g, q);
     }
     mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (now < q->since_ns + QUERY_RETRY_NS)
             break;
-        if (q->x == NULL)
-            continue;
-        mk_fault(&waits, 0, "%s", query_why(g, q, why));
-        mk_exec_say(q->x, q->id, said++, &waits, mk_exec_in_time(g, q->since_ns));
+        if (q->x != NULL)
+            mk_exec_say(q->x, q->id, said++, query_why(g, q, why), mk_exec_in_time(g, q->since_ns));
     }
 }
 

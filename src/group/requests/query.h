@@ -57,7 +57,7 @@ void mk_query_role_changed(struct mk_group *g);
 void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, struct mk_member *m);
 void mk_query_init(struct mk_group *g);
 void mk_query_close(struct mk_group *g);
-void mk_query_turn(struct mk_group *g, const char *why);
+void mk_query_turn(struct mk_group *g, const struct mk_fault *why);
 uint64_t mk_query_deadline(const struct mk_group *g);
 /** Answers with that error, and frees q. */
 void mk_query_fail(struct mk_group *g, struct mk_query *q, int err, const char *text);
