@@ -1,6 +1,7 @@
 /* later_hosts.c - see later_hosts.h. */
 #include "host/later_hosts.h"
 
+#include <internal/utf16.h>
 #include <mosaik/text.h>
 
 /* Bounds the work on the list. Beyond it, later_hosts_put() drops the oldest lines. */
@@ -13,9 +14,7 @@ static bool later_is_contact(struct mk_str line)
 
 int later_hosts_decode(struct mk_str *io_text, const char *path, struct mk_fault *reterr)
 {
-    /* The file begins with ASCII, so a zero byte there reveals UTF-16 that has no mark. */
-    if (mk_str_starts(*io_text, "\xff\xfe") || mk_str_starts(*io_text, "\xfe\xff") ||
-        (io_text->n >= 2 && (io_text->p[0] == '\0' || io_text->p[1] == '\0')))
+    if (mk_looks_like_utf16(mk_str_bytes(*io_text)))
         return mk_fault(reterr, MK_EMALFORMED, "%s: it is UTF-16; save it as UTF-8", path);
     *io_text = mk_bytes_str(mk_without_bom(mk_str_bytes(*io_text)));
     return 0;

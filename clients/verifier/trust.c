@@ -3,6 +3,8 @@
 
 #include <internal/ancestry.h>
 
+#include <internal/utf16.h>
+
 #include <ctype.h>
 
 #define SURFACES_MAX 16384u
@@ -186,7 +188,7 @@ int verifier_trust_read(struct verifier_trust *ret, struct mk_bytes text, struct
         if (!isspace(text.p[i]))
             compact[rest.n++] = (char)text.p[i];
     }
-    if (mk_str_skip(&rest, "\xff\xfe") || mk_str_skip(&rest, "\xfe\xff"))
+    if (mk_has_utf16_mark(mk_str_bytes(rest)))
         return mk_fault(reterr, MK_EMALFORMED, "the trust file is UTF-16; save it as UTF-8");
     mk_str_skip(&rest, "\xef\xbb\xbf");
     if (!mk_str_skip(&rest, VERIFIER_TRUST_HEADER))

@@ -1,6 +1,9 @@
 /* reader.c - see reader.h. */
 #include "web/reader.h"
 
+#include <internal/utf16.h>
+
+
 #include <string.h>
 
 void web_reader_fail(struct web_reader *j, const char *key, const char *rule)
@@ -18,7 +21,7 @@ void web_reader_open(struct web_reader *j, struct mk_bytes text, struct mk_arena
     *j = (struct web_reader){.arena = a};
     if (rest.n == 0)
         web_reader_fail(j, "no JSON", "it is empty");
-    if (text.n >= 2 && (text.p[0] >= 0xfe || text.p[0] == 0 || text.p[1] == 0))
+    if (mk_looks_like_utf16(text))
         web_reader_fail(j, "no JSON", "it looks like UTF-16; save it as UTF-8");
     while (!j->failed && rest.n > 0) {
         json_error_t error;

@@ -10,6 +10,7 @@
 
 #include <coalition/changes.h>
 #include <internal/calls.h>
+#include <internal/utf16.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
@@ -78,8 +79,7 @@ static const char *published_bad_download(const char *name, struct mk_bytes byte
 {
     const char *extension = name != NULL ? strrchr(name, '.') : NULL;
 
-    if (mk_str_starts(text, "\xff\xfe") || mk_str_starts(text, "\xfe\xff") ||
-        (bytes.n >= 2 && (bytes.p[0] == 0) != (bytes.p[1] == 0)))
+    if (mk_looks_like_utf16(bytes))
         return "it looks like UTF-16; save it as UTF-8";
     if (mk_str_starts(text, "\x1f\x8b"))
         return "it is compressed with gzip; decompress it first";

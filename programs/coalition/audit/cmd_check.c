@@ -1,6 +1,7 @@
 /* cmd_check.c - what the commands of `coalition check` share. */
 #include "check.h"
 
+#include <internal/utf16.h>
 #include <mosaik/text.h>
 #include <ctype.h>
 #include <stdio.h>
@@ -30,7 +31,7 @@ int read_raw_or_hex(const char *path, struct mk_buf *ret)
 
     if (read_file(path, &raw, &fault) != 0)
         status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
-    else if (raw.n >= 4 && memcmp(raw.p, "\xff\xfe", 2) == 0 && isxdigit(raw.p[2]) && raw.p[3] == 0)
+    else if (raw.n >= 4 && mk_has_utf16_mark(mk_buf_bytes(&raw)) && isxdigit(raw.p[2]) && raw.p[3] == 0)
         status = complain(STATUS_USAGE, "%s: it is UTF-16; save it as UTF-8", path);
     else if (raw.n > 10 && memcmp(raw.p, "00000000: ", 10) == 0)
         status = complain(STATUS_USAGE, "%s: it is a hex dump with offsets; use `xxd -p`", path);

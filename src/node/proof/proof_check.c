@@ -12,6 +12,7 @@
 
 #include <internal/growth.h>
 #include <internal/proof_types.h>
+#include <internal/utf16.h>
 #include <mosaik/deployment.h>
 
 #include <ctype.h>
@@ -44,7 +45,7 @@ static int proof_unhex(struct mk_bytes *io, const char *magic, struct mk_arena *
     uint8_t *bytes = mk_arena_take(arena, io->n / 2 + 1);
     size_t n = 0;
 
-    if (proof_skip(io, "\xff\xfe") || proof_skip(io, "\xfe\xff"))
+    if (mk_has_utf16_mark(*io))
         return mk_fault(reterr, MK_EMALFORMED, "not a proof: it is UTF-16; save it as UTF-8");
     proof_skip(io, "\xef\xbb\xbf");
     for (size_t i = 0; i < io->n; i++) {
