@@ -17,7 +17,7 @@ static void test_an_unreadable_organism_has_a_cause(void **state)
     } rows[] = {
         {HEAD "[content]\ntype = \"weather\"\n", MK_CAUSE_UNKNOWN_CONTENT},
         {HEAD "[content]\ntype = \"weather\"\ncode = \"" HEX64 "\"\n", MK_CAUSE_NO_MODULE},
-        {HEAD "\"unknown content type\" = 1\n", MK_CAUSE_INVALID},
+        {HEAD "\"unknown content type\" = 1\n", MK_CAUSE_UNKNOWN_FIELD},
     };
 
     (void)state;

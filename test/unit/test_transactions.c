@@ -6,6 +6,7 @@
 #include "collections/leases.h"
 #include "node/request.h"
 
+#include <internal/outcome.h>
 #include <mosaik/cap.h>
 
 #define T0 1700000000000ull
@@ -111,8 +112,7 @@ static void test_below_protocol_3_it_is_the_earlier_machine(void **state)
     put(TEXT("a"), TEXT("1"));
     assert_int_equal(log_bed_lease(&bed, 0, mk_request_Grant, 5000), MK_EREFUSED);
     assert_int_equal(log_bed_commit(&bed, mk_txn_new()), MK_EREFUSED);
-    mk_fault(&f, 0, "%.*s", (int)bed.outcome.rule.n, bed.outcome.rule.p);
-    assert_int_equal(mk_request_status(MK_EREFUSED, &f), MK_ENOTSUP);
+    assert_int_equal(mk_request_status(mk_outcome_fault(&bed.outcome, &f), &f), MK_ENOTSUP);
     log_bed_advance(&bed, 0, T0);
     log_bed_advance(&bed, 1, T0);
     put(TEXT("a"), TEXT("2"));

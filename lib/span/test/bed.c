@@ -229,7 +229,7 @@ int bed_execute(struct bed *b, const struct mk_key *by, const struct span_comman
     rv = bed_deliver(b, by, mk_buf_bytes(&command));
     mk_buf_done(&command);
     b->counts = (struct span_counts){0};
-    if (b->answer.n > 0 && c->tag == span_command_Observe)
+    if (rv == 0 && b->answer.n > 0 && c->tag == span_command_Observe)
         assert_int_equal(mk_decode(&b->counts, &span_counts_type, b->answer, NULL, NULL), 0);
     return rv;
 }
