@@ -6,6 +6,7 @@
 #include "internal.h"
 #include "prompt.h"
 
+#include <internal/assert.h>
 #include <internal/levels.h>
 #include <internal/output.h>
 
@@ -80,6 +81,7 @@ static struct quorum_survey quorum_ask(struct coa_tool *t, const struct membersh
     const struct society_statuses all = society_hosts_statuses(t, m, hosts);
     struct quorum_survey s = {society_tolerance(m, quorum_count_voters(hosts), all)};
 
+    MK_ASSERT(all.n == 0 || hosts->v != NULL);
     for (size_t i = 0; i < all.n; i++) {
         if (hosts->v[i].seated && quorum_host_is_older(all.v[i], &hosts->v[i].peer))
             s.older = &hosts->v[i];

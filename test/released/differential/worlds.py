@@ -71,7 +71,8 @@ class WithAgents(Installation):
         """All items. The observer's copy of a surface may be behind, so it must first have what the agents have seen."""
         def page():
             failed, answer = self.client(OBSERVER).call(tool, **arguments)
-            assert not failed or answer['error']['code'] in ('starting', 'unreachable'), answer
+            awaited = ('starting', 'unreachable') + (('not_found',) if 'key' in arguments else ())
+            assert not failed or answer['error']['code'] in awaited, answer
             reached = self.reached[arguments.get('surface')]
             return not failed and (not reached or answer['more'] or int(REF.match(answer['next'])[2]) >= reached) and answer
 
