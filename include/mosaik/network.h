@@ -229,7 +229,8 @@ struct mk_exec {
  * mk_bond_wait), MK_ELIMIT, MK_EFULL (too many in flight), MK_ECLOSED. */
 int mk_execute(struct mk_bond *b, struct mk_exec *x, struct mk_bytes command, enum mk_step step,
                uint32_t timeout_ms);
-/** A read by the machine's query(), answered by one member and not certified. As above. */
+/** A read by the machine's query(). As above. Where a minority may lie, so many members answer that
+ * one is honest, unless the read is MK_READ_WEAK. mosaik/query.h also says who vouches for it. */
 int mk_query(struct mk_bond *b, struct mk_exec *x, struct mk_bytes query, enum mk_read read,
              uint32_t timeout_ms);
 /** Blocks. ret (may be NULL) is copied into arena. */

@@ -2,7 +2,8 @@
  *
  * A member or a replica answers with one page and a proof that it left nothing out. Pages are as
  * fresh as look-ups: they include this agent's own writes (consistency.h), and never go back to an
- * earlier version. Each page is of one version, and the next may be of a later one.
+ * earlier version. Each page is of one version, and the next may be of a later one:
+ * mk_scan_read_wait() of read_transaction.h keeps them at one.
  *
  *     struct mk_range_request ask = {.range = range, .timeout_ms = 5000};
  *     struct mk_range_page page = {.more = true};

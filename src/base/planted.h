@@ -69,6 +69,10 @@ enum mk_planted {
 
     MK_PLANTED_UNPACED_ORDER,   /* blocks are ordered however far the certificates lag */
     MK_PLANTED_CUT_UNDER_FETCH, /* the log is cut although a member is catching up on it */
+
+    MK_PLANTED_ONE_VOTE,      /* one member's answer to a query counts as certified */
+    MK_PLANTED_EASY_FALLBACK, /* one member's claim makes a client give up certifying a query */
+    MK_PLANTED_ANY_VERSION,   /* a look-up in a read transaction takes any certified version */
 };
 
 #ifdef MK_PLANTED_BUGS

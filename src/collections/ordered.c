@@ -121,7 +121,7 @@ bool mk_ordered_store(struct mk_trie *t, const struct mk_id *path, struct mk_byt
         d = ordered_first_difference(leaf_sort_key(near), sort);
     }
     if (near == NULL || d != LEAF_BIT) {
-        ordered_insert(t, mk_trie_leaf_new(path, key, sort, e), d);
+        ordered_insert(t, mk_trie_leaf_new(t->pool, path, key, sort, e), d);
         return true;
     }
     if (mk_bytes_eq(leaf_value(near), e.value))
@@ -149,7 +149,7 @@ bool mk_ordered_append(struct mk_trie *t, struct mk_trie_edge *e, const struct m
         if (d == LEAF_BIT || ordered_bit(sort, d) == 0)
             return false;
     }
-    e->last = mk_trie_leaf_new(path, key, sort, (struct mk_trie_entry){.value = value});
+    e->last = mk_trie_leaf_new(t->pool, path, key, sort, (struct mk_trie_entry){.value = value});
     ordered_insert(t, e->last, d);
     e->ordered_root = t->root;
     return true;

@@ -18,8 +18,8 @@ static void outline_prune_left(struct mk_trie *t, struct branch *b)
         b->hash->v[0] =
             t->order != NULL ? mk_ordered_hash(left) : mk_trie_hash_below(left, b->node.bit + 1u);
     b->node.hashed |= 1;
-    b->child[0] = mk_trie_leaf_new(&any_leaf(left)->path, MK_BYTES(NULL, 0), MK_BYTES(NULL, 0),
-                                   (struct mk_trie_entry){0});
+    b->child[0] = mk_trie_leaf_new(t->pool, &any_leaf(left)->path, MK_BYTES(NULL, 0),
+                                   MK_BYTES(NULL, 0), (struct mk_trie_entry){0});
     mk_trie_unref(t->pool, left);
 }
 

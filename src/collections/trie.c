@@ -30,18 +30,22 @@
 
 #include <string.h>
 
+#define ENTRY_OVERHEAD 256u /* about: a leaf, and the branches that a change of it has copied */
 #define CACHE_LINE 64u
 #define PREFETCH_LEAVES 128u /* about so many are fetched together, ahead of a walk */
 #define PREFETCH_BYTES 256u  /* of each; the processor foresees the rest of a long value */
 
-struct mk_trie_node *mk_trie_leaf_new(const struct mk_id *path, struct mk_bytes key,
-                                      struct mk_bytes sort, struct mk_trie_entry e)
+struct mk_trie_node *mk_trie_leaf_new(struct mk_trie_pool *p, const struct mk_id *path,
+                                      struct mk_bytes key, struct mk_bytes sort,
+                                      struct mk_trie_entry e)
 {
     const struct mk_bytes value = e.value;
     size_t behind = value.n > MK_HASH_EACH_MAX ? MK_HASH_EACH_BEHIND : 0; /* hashed where it lies */
     struct leaf *l = mk_realloc(NULL, sizeof *l + key.n + sort.n + value.n + behind);
 
     l->node = (struct mk_trie_node){.refs = 1, .bit = LEAF_BIT, .n_sort = (uint16_t)sort.n};
+    p->leaves++;
+    p->leaf_bytes += key.n + value.n;
     l->path = *path;
     l->version = e.version;
     l->n_key = (uint32_t)key.n;
@@ -55,10 +59,19 @@ struct mk_trie_node *mk_trie_leaf_new(const struct mk_id *path, struct mk_bytes 
     return &l->node;
 }
 
-static struct mk_trie_node *trie_leaf_new(const struct mk_id *path, struct mk_bytes key,
-                                          struct mk_bytes value, uint64_t version)
+static struct mk_trie_pool *trie_pool_of(struct mk_trie *t)
 {
-    return mk_trie_leaf_new(path, key, MK_BYTES(NULL, 0), (struct mk_trie_entry){value, version});
+    if (t->pool == NULL)
+        t->pool = mk_trie_pool_new(sizeof(struct hashes));
+    return t->pool;
+}
+
+static struct mk_trie_node *trie_leaf_new(struct mk_trie *t, const struct mk_id *path,
+                                          struct mk_bytes key, struct mk_bytes value,
+                                          uint64_t version)
+{
+    return mk_trie_leaf_new(trie_pool_of(t), path, key, MK_BYTES(NULL, 0),
+                            (struct mk_trie_entry){value, version});
 }
 
 void mk_trie_leaf_replace(struct mk_trie_pool *p, struct mk_trie_node **slot,
@@ -71,8 +84,15 @@ void mk_trie_leaf_replace(struct mk_trie_pool *p, struct mk_trie_node **slot,
         l->version = e.version;
         return;
     }
-    *slot = mk_trie_leaf_new(&l->path, leaf_key(l), leaf_sort_key(l), e);
+    *slot = mk_trie_leaf_new(p, &l->path, leaf_key(l), leaf_sort_key(l), e);
     mk_trie_unref(p, &l->node);
+}
+
+static void trie_leaf_free(struct mk_trie_pool *p, struct leaf *l)
+{
+    p->leaves--;
+    p->leaf_bytes -= (size_t)l->n_key + l->n_value;
+    mk_free(l);
 }
 
 /* Branches whose right side is still to be released are linked through their left side. */
@@ -91,7 +111,7 @@ void mk_trie_unref(struct mk_trie_pool *p, struct mk_trie_node *n)
             continue;
         }
         if (n->refs == 0)
-            mk_free(as_leaf(n));
+            trie_leaf_free(p, as_leaf(n));
         if (waiting == NULL)
             return;
         b = as_branch(waiting);
@@ -148,13 +168,6 @@ struct mk_trie_pool *mk_trie_pool_new(size_t hash_size)
     return p;
 }
 
-static struct mk_trie_pool *trie_pool_of(struct mk_trie *t)
-{
-    if (t->pool == NULL)
-        t->pool = mk_trie_pool_new(sizeof(struct hashes));
-    return t->pool;
-}
-
 void mk_trie_fork(struct mk_trie *dst, const struct mk_trie *src)
 {
     *dst = *src;
@@ -162,6 +175,17 @@ void mk_trie_fork(struct mk_trie *dst, const struct mk_trie *src)
         dst->root->refs++;
     if (dst->pool != NULL)
         dst->pool->refs++;
+}
+
+uint64_t mk_trie_forks_memory(const struct mk_trie *fork, const struct mk_trie *present)
+{
+    const struct mk_trie_pool *p = fork->pool;
+    const bool is_shared = p == present->pool;
+
+    if (p == NULL)
+        return 0;
+    return p->leaf_bytes - (is_shared ? present->bytes : 0) +
+           (uint64_t)(p->leaves - (is_shared ? present->count : 0)) * ENTRY_OVERHEAD;
 }
 
 bool mk_trie_find(const struct mk_trie *t, const struct mk_id *path, struct mk_bytes key,
@@ -238,7 +262,7 @@ bool mk_trie_store(struct mk_trie *t, const struct mk_id *path, struct mk_bytes 
     if (t->order != NULL)
         return mk_ordered_store(t, path, key, e);
     if (t->root == NULL) {
-        t->root = trie_leaf_new(path, key, value, e.version);
+        t->root = trie_leaf_new(t, path, key, value, e.version);
         t->count = 1;
         t->bytes = key.n + value.n;
         t->hashed = false;
@@ -254,7 +278,7 @@ bool mk_trie_store(struct mk_trie *t, const struct mk_id *path, struct mk_bytes 
         trie_replace(t, path, e);
         return true;
     }
-    trie_insert(t, path, d, trie_leaf_new(path, key, value, e.version));
+    trie_insert(t, path, d, trie_leaf_new(t, path, key, value, e.version));
     t->count++;
     t->bytes += key.n + value.n;
     return true;
@@ -287,7 +311,7 @@ bool mk_trie_append(struct mk_trie *t, struct mk_trie_edge *e, const struct mk_i
     b = trie_branch_new(trie_pool_of(t));
     b->node.bit = (uint16_t)d;
     b->child[0] = *slot;
-    b->child[1] = e->last = trie_leaf_new(path, key, value, 0);
+    b->child[1] = e->last = trie_leaf_new(t, path, key, value, 0);
     *slot = e->spine[e->n++] = &b->node;
     t->hashed = false;
     t->count++;

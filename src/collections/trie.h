@@ -48,6 +48,8 @@ void mk_trie_clear(struct mk_trie *t);
 void mk_trie_done(struct mk_trie *t);
 /** dst (empty) becomes a copy of src in O(1). */
 void mk_trie_fork(struct mk_trie *dst, const struct mk_trie *src);
+/** About the memory that `fork` and all its sibling forks take beyond the map `present`. */
+uint64_t mk_trie_forks_memory(const struct mk_trie *fork, const struct mk_trie *present);
 /** lent until the next change of t. MK_ENOTFOUND. */
 int mk_trie_get(const struct mk_trie *t, struct mk_bytes key, struct mk_bytes *ret_value);
 /** true when the state changed. Copies. An ordered map ignores a key that has no sort key. */

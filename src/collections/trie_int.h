@@ -34,7 +34,8 @@ struct branch {
 _Static_assert(sizeof(struct branch) <= 32, "a branch fits the smallest cell");
 
 struct mk_trie_pool {
-    size_t refs; /* forks */
+    size_t refs;               /* forks */
+    size_t leaves, leaf_bytes; /* in all of them; the latter of keys and values */
     struct mk_cells branches, hashes;
     struct mk_arena arena; /* for mk_trie.order */
 };
@@ -167,8 +168,9 @@ static inline struct branch *trie_own_branch(struct mk_trie_pool *p, struct mk_t
 
 /* hash_size: the bytes that `hash` of a branch points to. */
 struct mk_trie_pool *mk_trie_pool_new(size_t hash_size);
-struct mk_trie_node *mk_trie_leaf_new(const struct mk_id *path, struct mk_bytes key,
-                                      struct mk_bytes sort, struct mk_trie_entry e);
+struct mk_trie_node *mk_trie_leaf_new(struct mk_trie_pool *p, const struct mk_id *path,
+                                      struct mk_bytes key, struct mk_bytes sort,
+                                      struct mk_trie_entry e);
 /* Gives the leaf in *slot another value: in place if nobody shares it. */
 void mk_trie_leaf_replace(struct mk_trie_pool *p, struct mk_trie_node **slot,
                           struct mk_trie_entry e);

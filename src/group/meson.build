@@ -22,14 +22,14 @@ mosaik_src += files('raft/batch.c', 'raft/beat.c', 'raft/candidacy.c', 'raft/cat
 mosaik_src += files('raft/frozen/ballot.c', 'raft/frozen/intake.c', 'raft/frozen/removal.c', 'raft/frozen/removal_agree.c',
   'raft/frozen/removal_ask.c', 'raft/frozen/removal_doubt.c', 'raft/frozen/removal_log.c',
   'raft/frozen/removal_restart.c', 'raft/frozen/removal_talk.c')
-mosaik_src += files('readers/serve.c', 'readers/serve_erased.c', 'readers/serve_older.c', 'readers/serve_reader.c')
+mosaik_src += files('readers/held.c', 'readers/serve.c', 'readers/serve_erased.c', 'readers/serve_older.c', 'readers/serve_reader.c')
 mosaik_src += files('recovery/forced.c', 'recovery/loss.c', 'recovery/mend.c', 'recovery/restored.c',
   'recovery/standing.c')
 mosaik_src += files('raft/invariants.c', 'simplex/invariants.c', 'simplex/restart.c', 'simplex/wishes.c')
 mosaik_src += files('replication/apply.c', 'replication/install.c', 'replication/trace.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pacing.c',
   'requests/pending.c', 'requests/proving.c', 'requests/query.c', 'requests/signed.c', 'requests/costs.c',
-  'requests/lanes.c', 'requests/throttle.c')
+  'requests/dissent.c', 'requests/lanes.c', 'requests/polled.c', 'requests/throttle.c')
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.c', 'roster/ended.c', 'roster/epoch.c',
   'roster/found.c', 'roster/lineage.c', 'roster/replace.c', 'roster/reseat.c', 'roster/reserved.c', 'roster/slots.c',
   'roster/choice.c', 'roster/founding.c', 'roster/standby.c', 'roster/switched.c', 'roster/unlisted.c')

@@ -5,7 +5,7 @@
 #include "node/network.h"
 #include <internal/proof_types.h>
 #include <mosaik/handover.h>
-#include <mosaik/proof.h>
+#include <mosaik/query.h>
 
 /** Fills in whose commit it is, and what leads from the operator to the certificate. Lent from the
  * bond, c and arena. */
@@ -40,6 +40,16 @@ int mk_proof_check_surface(struct mk_surface_spec *ret, const struct mk_proof *p
 /** A proof's fields up to its certificate (prove.c); lent from the bond, spec, c and the arena. */
 struct mk_proof mk_proof_origin(struct mk_bond *b, const struct mk_surface_spec *spec,
                                 const struct mk_certificate *c, struct mk_arena *arena);
+/** The same without a surface: what leads from an anchor to the signers of c. */
+struct mk_proof mk_proof_signers(struct mk_bond *b, const struct mk_certificate *c,
+                                 struct mk_arena *arena);
+/** Those fields of an answer's proof (query_check.c); lent from p. */
+struct mk_proof mk_query_proof_origin(const struct mk_query_proof *p);
+/** Appends the proof of a look-up that the client has verified. MK_ELIMIT. */
+int mk_lookup_put_proof(struct mk_buf *out, struct mk_bond *b, const struct mk_surface_spec *spec,
+                        struct mk_bytes key, struct mk_opt_blob stored,
+                        const struct mk_map_proof *path, const struct mk_certificate *c,
+                        struct mk_fault *reterr);
 /** mk_bond_wait(), and a try to get the Deployment that a proof should carry. Subtracts the time
  * that it took. */
 int mk_bond_wait_to_prove(struct mk_bond *b, uint32_t *io_timeout_ms, struct mk_fault *reterr);

@@ -15,8 +15,9 @@
 
 #define RETRY_MIN_MS 200u
 #define RETRY_MAX_MS 5000u
-#define ADVICE_TRIPS 4u /* for which the others may still name a leader that we found silent */
-#define EVIDENCE_MS 20u /* until a member's quote is looked for again */
+#define ADVICE_TRIPS 4u   /* for which the others may still name a leader that we found silent */
+#define FAILS_FOR_GOOD 2u /* in a row, of a member that may have what the others lack */
+#define EVIDENCE_MS 20u   /* until a member's quote is looked for again */
 
 static void chooser_evidence_changed(struct mk_witness_watch *w, const struct mk_peer *peer)
 {
@@ -212,21 +213,35 @@ bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char det
     return v.admitted;
 }
 
+static struct mk_link *chooser_usable_link(struct mk_chooser *c, const struct mk_peer *peer)
+{
+    struct mk_choice *choice = chooser_choice_of(c, peer);
+    struct mk_link *link = mk_net_link(c->net, peer);
+
+    if (link == NULL || choice->lied || choice->retry_ns > mk_now(c->env))
+        return NULL;
+    return chooser_may_serve(c, choice) ? link : NULL;
+}
+
+struct mk_link *mk_chooser_link(struct mk_chooser *c, const struct mk_peer *peer)
+{
+    chooser_review_liars(c);
+    chooser_forget_refusals(c);
+    return chooser_usable_link(c, peer);
+}
+
 struct mk_link *mk_chooser_pick(struct mk_chooser *c)
 {
     const struct mk_peers *peers;
-    uint64_t now = mk_now(c->env);
     unsigned turn = c->turn; /* a member that fails moves it */
 
     chooser_review_liars(c);
     chooser_forget_refusals(c);
     peers = chooser_newest_peers(c);
     for (size_t i = 0; i < peers->n; i++) {
-        const struct mk_peer *p = &peers->v[(turn + i) % peers->n];
-        struct mk_choice *choice = chooser_choice_of(c, p);
-        struct mk_link *link = mk_net_link(c->net, p);
+        struct mk_link *link = chooser_usable_link(c, &peers->v[(turn + i) % peers->n]);
 
-        if (link == NULL || choice->lied || choice->retry_ns > now || !chooser_may_serve(c, choice))
+        if (link == NULL)
             continue;
         c->turn = (unsigned)((turn + i) % peers->n);
         return link;
@@ -308,16 +323,22 @@ bool mk_chooser_prefer(struct mk_chooser *c, const struct mk_peer *peer)
     return false;
 }
 
+uint64_t mk_chooser_retry_of_ns(struct mk_chooser *c, const struct mk_peer *peer)
+{
+    const struct mk_choice *choice = chooser_choice_of(c, peer);
+
+    return !choice->lied && mk_net_link(c->net, peer) != NULL ? choice->retry_ns : UINT64_MAX;
+}
+
 uint64_t mk_chooser_retry_ns(struct mk_chooser *c)
 {
     const struct mk_peers *peers = chooser_newest_peers(c);
     uint64_t first = UINT64_MAX;
 
     for (size_t i = 0; i < peers->n; i++) {
-        struct mk_choice *choice = chooser_choice_of(c, &peers->v[i]);
+        const uint64_t at = mk_chooser_retry_of_ns(c, &peers->v[i]);
 
-        if (!choice->lied && mk_net_link(c->net, &peers->v[i]) != NULL && choice->retry_ns < first)
-            first = choice->retry_ns;
+        first = mk_min(first, at);
     }
     return first;
 }
@@ -464,6 +485,20 @@ bool mk_chooser_hopeless(struct mk_chooser *c)
 
     chooser_forget_refusals(c);
     return chooser_count(c, peers, chooser_is_final) == peers->n || chooser_is_shut_out(c, peers);
+}
+
+bool mk_chooser_found_nowhere(struct mk_chooser *c)
+{
+    const struct mk_peers *peers = chooser_newest_peers(c);
+
+    for (size_t i = 0; i < peers->n; i++) {
+        const struct mk_choice *choice = chooser_choice_of(c, &peers->v[i]);
+
+        if (!chooser_is_final(choice) && choice->fails < FAILS_FOR_GOOD &&
+            mk_net_link(c->net, &peers->v[i]) != NULL)
+            return false;
+    }
+    return chooser_count(c, peers, chooser_has_no_such) > 0;
 }
 
 struct mk_wire_tickets mk_component_tickets(const struct mk_component *c,

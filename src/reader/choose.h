@@ -55,6 +55,8 @@ void mk_chooser_forgive(struct mk_chooser *c);
 bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char detail[MK_REASON_MAX]);
 /** The link of a member to be used now; NULL: none. */
 struct mk_link *mk_chooser_pick(struct mk_chooser *c);
+/** The link of that member, if it could be used now; else NULL. */
+struct mk_link *mk_chooser_link(struct mk_chooser *c, const struct mk_peer *peer);
 /** Is there a member besides `peer` that could be tried now? */
 bool mk_chooser_has_other(struct mk_chooser *c, const struct mk_peer *peer);
 /** Is that member linked, and not being left alone? */
@@ -72,6 +74,8 @@ uint64_t mk_chooser_patience_ns(struct mk_chooser *c, const struct mk_peer *peer
 bool mk_chooser_prefer(struct mk_chooser *c, const struct mk_peer *peer);
 /** When one that failed may be tried again, ns; UINT64_MAX: only a new link helps. */
 uint64_t mk_chooser_retry_ns(struct mk_chooser *c);
+/** The same of one member. */
+uint64_t mk_chooser_retry_of_ns(struct mk_chooser *c, const struct mk_peer *peer);
 /** It failed: refused, closed, silent (lied false: tried again later), or lied. Reported. */
 void mk_chooser_failed(struct mk_chooser *c, const struct mk_peer *peer, unsigned close,
                        const struct mk_fault *why, bool lied);
@@ -89,6 +93,9 @@ void mk_chooser_advise(const struct mk_chooser *c, struct mk_fault *io);
 /** Every member of the roster lied, refused us, or has no such surface; or a majority refused us,
  * and the others cannot be reached: no use in waiting. */
 bool mk_chooser_hopeless(struct mk_chooser *c);
+
+/** Has a member said that it lacks what was asked for, and is no linked one left to ask? */
+bool mk_chooser_found_nowhere(struct mk_chooser *c);
 
 /** What c shows, as it stands in a hello. Lent from c and room. */
 struct mk_wire_tickets mk_component_tickets(const struct mk_component *c,

@@ -480,6 +480,7 @@ static void client_up_cb(struct mk_net_watch *w, struct mk_link *l)
     (void)l;
     mk_client_wake(c);
     mk_lookups_link_up(c);
+    mk_polls_look_again(c);
 }
 
 /* --- calls ----------------------------------------------------------------------------------- */
@@ -605,12 +606,14 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
     c->receipts_id = mk_receipts_id(&c->component.stable_id);
     mk_chooser_init(&c->chooser, c->env, c->net, memory, &c->component, report, &c->task);
     mk_lookups_inherit(c);
+    mk_polls_inherit(c);
 }
 
 void mk_client_stay(struct mk_client *c)
 {
     c->stays = true;
     mk_lookups_inherit(c);
+    mk_polls_look_again(c);
     mk_client_wake(c);
 }
 
@@ -620,7 +623,7 @@ bool mk_client_is_busy(const struct mk_client *c)
         if (l->n_gets > 0)
             return true;
     }
-    return c->n_calls > 0;
+    return c->n_calls > 0 || mk_polls_are_open(c);
 }
 
 void mk_client_trust(struct mk_client *c, const struct mk_trust *trust)
@@ -649,6 +652,7 @@ void mk_client_close(struct mk_client *c)
         mk_client_call_end(mk_container_of(c->calls.next, struct mk_client_call, node),
                            MK_ECANCELED, NULL, &fault);
     mk_lookups_close(c);
+    mk_polls_close(c);
     while ((at = mk_list_pop(&c->sessions)) != NULL)
         mk_free(mk_container_of(at, struct mk_client_session, node));
     mk_buf_done(&c->receipts);

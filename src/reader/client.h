@@ -183,6 +183,13 @@ bool mk_follow_is_current(struct mk_follow *f);
 /** For how much longer a pause of this process may be why it is not current; 0: it is not why. */
 uint32_t mk_follow_resuming_ms(const struct mk_follow *f);
 
+/** One map in a read transaction (poll.h). */
+struct mk_held_ref {
+    struct mk_id id;       /* of the transaction; zero: none */
+    struct mk_peer holder; /* a member that has offered it */
+    uint64_t version;
+};
+
 /** One key, with a proof of presence or absence against a certificate at most max_age_ms old
  * (0: of any age). */
 struct mk_get {
@@ -192,6 +199,7 @@ struct mk_get {
     void *impl;
     const struct mk_map_proof *path; /* lent during a cb that has a certificate */
     const struct mk_type *order;     /* set by the caller: mk_surface_order() of the surface */
+    struct mk_held_ref held;         /* likewise: the version to read, instead of a fresh one */
     /* Of a range, in the place of `path`: */
     const struct mk_range *range;
     const struct mk_range_proof *page;

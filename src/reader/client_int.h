@@ -15,6 +15,7 @@ struct mk_lookups {
     struct mk_list node; /* of the client */
     struct mk_client *client;
     struct mk_id surface;
+    struct mk_id transaction; /* in which it reads; or zero */
     struct mk_chooser chooser;
     struct mk_peers through;
     struct mk_conv *conv;
@@ -27,6 +28,7 @@ struct mk_lookups {
     unsigned misses;   /* members in a row that were left without a useful answer */
     unsigned silences; /* the last of them that gave no answer at all, as on a slow line */
     bool of_ranges;
+    bool is_released; /* its transaction has ended, so it is freed once it is idle */
     /* Of ranges, on the present conversation: */
     unsigned unanswered;               /* also those that have ended here */
     struct mk_certificate certificate; /* the last that came; all zero: none */
@@ -77,6 +79,7 @@ struct mk_client {
     struct mk_list sessions; /* idle ones */
     unsigned n_calls, n_sessions;
     uint64_t ids;
+    struct mk_polls *polls; /* NULL until the first */
     struct mk_list lookups;
     unsigned n_lookups;
     unsigned depth; /* events being handled */
@@ -250,5 +253,12 @@ void mk_lookups_close(struct mk_client *c);
 /** The client has another deployment: all gets are asked again there. */
 void mk_lookups_inherit(struct mk_client *c);
 void mk_lookups_link_up(struct mk_client *c);
+void mk_lookups_release(struct mk_client *c, const struct mk_id *transaction);
+
+/* poll.c; like those of the look-ups */
+bool mk_polls_are_open(const struct mk_client *c);
+void mk_polls_look_again(struct mk_client *c);
+void mk_polls_inherit(struct mk_client *c);
+void mk_polls_close(struct mk_client *c);
 
 #endif

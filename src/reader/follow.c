@@ -336,7 +336,7 @@ int mk_follow_open(struct mk_env *e, struct mk_net *net, struct mk_follow **ret,
     bool map = mk_surface_keyed(o->kind) && o->from != mk_from_After && o->from != mk_from_Newest;
 
     if (map != (o->from == mk_from_Snapshot) || o->from == mk_from_Lookups ||
-        o->from == mk_from_Ranges ||
+        o->from == mk_from_Ranges || o->from == mk_from_Held ||
         (map && (o->kind == MK_SURFACE_ORDERED) != (o->order != NULL)) ||
         (o->thorough && o->from != mk_from_After))
         return MK_EINVALID;

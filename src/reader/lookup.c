@@ -6,7 +6,10 @@
  * counts when its certificate is of the roster, its proof adds up to the certified root,
  * and the head is as fresh as the caller wants. A stale one is asked for again until the
  * deadline, since heads are renewed, and soon at another member; one that does not add up costs the
- * member its place. Ranges have a conversation of their own, so a large page delays no key. */
+ * member its place. Ranges have a conversation of their own, so a large page delays no key.
+ *
+ * So has each read transaction. There, an answer counts only if it is of the transaction's version.
+ */
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "reader/rollback.h"
@@ -14,6 +17,7 @@
 #include "state/retirement.h"
 
 #include "base/assert.h"
+#include "base/planted.h"
 #include "collections/hosts.h"
 #include "net/bulk.h"
 
@@ -53,6 +57,11 @@ static void lookups_wake(struct mk_lookups *l)
 {
     if (!l->client->closed)
         mk_later(l->client->env, &l->task);
+}
+
+static bool lookups_is_held(const struct mk_lookups *l)
+{
+    return !mk_id_is_zero(&l->transaction);
 }
 
 static void lookup_get_detach(struct get *g)
@@ -269,9 +278,16 @@ static void lookups_got_gone(struct mk_lookups *l, const struct mk_gone *m)
 /** The answer is proven. False: it is too old, and is asked for again. */
 static bool lookup_accept(struct mk_lookups *l, struct get *g, const struct mk_certificate *c)
 {
+    if (lookups_is_held(l) && c->head.index != g->user->held.version && !MK_PLANTED(ANY_VERSION)) {
+        lookup_drop_member(l, MK_CLOSE_CONFLICT, "another version than the read transaction has",
+                           /* lied= */ true);
+        return false;
+    }
     mk_chooser_served(&l->chooser, &l->peer);
     l->silences = 0;
-    if (lookup_check_fresh(l, g, c, &g->said) != 0) {
+    if (l->is_released)
+        lookups_wake(l);
+    if (!lookups_is_held(l) && lookup_check_fresh(l, g, c, &g->said) != 0) {
         lookup_on_stale(l, g);
         return false;
     }
@@ -313,6 +329,8 @@ static void lookup_on_found_range(struct mk_lookups *l, const struct mk_found_ra
 {
     struct get *g = lookups_answered(l, m->id);
     const struct mk_certificate *c = &l->certificate;
+    struct mk_peer_signature signatures[MK_ROSTER_MAX];
+    struct mk_certificate copy = *c;
     struct mk_fault fault;
     int rv;
 
@@ -330,8 +348,11 @@ static void lookup_on_found_range(struct mk_lookups *l, const struct mk_found_ra
         return;
     g->user->range = &g->range;
     g->user->page = &m->proof;
-    /* The callback may close the client, which frees l, so it gets the memory's certificate. */
-    mk_reader_newest(l->client->memory, &l->surface, &c);
+    /* The callback may close the client, which frees l, so it gets another certificate than l's. */
+    copy.signatures.v = memcpy(signatures, c->signatures.v, c->signatures.n * sizeof *signatures);
+    c = &copy;
+    if (!lookups_is_held(l))
+        mk_reader_newest(l->client->memory, &l->surface, &c);
     lookup_get_end(g, 0, MK_BYTES(NULL, 0), c, NULL);
 }
 
@@ -355,7 +376,7 @@ static void lookups_message_cb(struct mk_conv *conv, struct mk_bytes bytes)
         lookup_on_found_range(l, &m.u.found_range);
     } else if (m.tag == mk_surface_message_Certificate && l->of_ranges) {
         lookups_keep_certificate(l, &m.u.certificate);
-    } else if (m.tag == mk_surface_message_Gone) {
+    } else if (m.tag == mk_surface_message_Gone && !lookups_is_held(l)) {
         lookups_got_gone(l, &m.u.gone);
     } else if (m.tag == mk_surface_message_RosterChange) {
         rv = mk_reader_learn(c->memory, &m.u.roster_change, &fault);
@@ -404,6 +425,13 @@ static void lookups_open_conv(struct mk_lookups *l, struct mk_link *link)
     l->peer = *mk_link_peer(link);
     l->unanswered = 0;
     l->certificate = (struct mk_certificate){0};
+    if (lookups_is_held(l) && !mk_link_speaks(link, MK_PROTOCOL_POLLS)) {
+        lookup_lose_member(l, MK_CLOSE_NOT_FOUND, &(struct mk_fault){"it runs an older release"},
+                           /* lied= */ false);
+        return;
+    }
+    if (lookups_is_held(l))
+        hello.from = (struct mk_from){mk_from_Held, .u.held = {l->transaction, l->of_ranges}};
     rv = mk_conv_open_datum(link, &l->conv, "surface", &mk_surface_hello_type, &hello,
                             &lookups_conv_cbs, l);
     l->heard_ns = mk_now(c->env);
@@ -493,6 +521,10 @@ static void lookup_end_hopeless(struct mk_lookups *l)
 
     if (status == MK_ENOTFOUND) /* of a key that means: proven absent */
         status = MK_EREFUSED;
+    if (lookups_is_held(l) && mk_chooser_found_nowhere(&l->chooser))
+        status = mk_fault_for(&fault, MK_ESTALE, MK_CAUSE_TRANSACTION_ENDED,
+                              "the members no longer hold this read transaction: it was idle for a "
+                              "minute, or they needed the room; begin another");
     for (unsigned n = l->n_gets; n > 0 && !c->closed && !mk_list_empty(&l->gets); n--)
         lookup_get_fail(mk_container_of(l->gets.next, struct get, node), status, &fault);
 }
@@ -568,15 +600,17 @@ static void lookups_advance(struct mk_lookups *l)
     lookup_end_late(l);
     if (c->closed)
         return; /* by a callback; it freed l */
-    if (mk_list_empty(&l->gets) && now >= l->heard_ns + IDLE_MS * MK_MS) {
+    if (mk_list_empty(&l->gets) && (l->is_released || now >= l->heard_ns + IDLE_MS * MK_MS)) {
         lookups_free(l);
         return;
     }
     if (l->conv == NULL && !mk_list_empty(&l->gets)) {
-        link = mk_chooser_pick(&l->chooser);
+        const bool has_ended = lookups_is_held(l) && mk_chooser_found_nowhere(&l->chooser);
+
+        link = has_ended ? NULL : mk_chooser_pick(&l->chooser);
         if (link != NULL) {
             lookups_open_conv(l, link);
-        } else if (mk_chooser_hopeless(&l->chooser)) {
+        } else if (has_ended || mk_chooser_hopeless(&l->chooser)) {
             lookup_end_hopeless(l);
             if (c->closed)
                 return;
@@ -611,6 +645,16 @@ void mk_lookups_link_up(struct mk_client *c)
 {
     mk_list_each_of (struct mk_lookups, l, &c->lookups, node)
         lookups_wake(l);
+}
+
+void mk_lookups_release(struct mk_client *c, const struct mk_id *transaction)
+{
+    mk_list_each_of (struct mk_lookups, l, &c->lookups, node) {
+        if (mk_id_eq(&l->transaction, transaction)) {
+            l->is_released = true;
+            lookups_wake(l);
+        }
+    }
 }
 
 void mk_lookups_inherit(struct mk_client *c)
@@ -649,13 +693,14 @@ void mk_lookups_close(struct mk_client *c)
 }
 
 static struct mk_lookups *lookups_of(struct mk_client *c, const struct mk_id *surface,
-                                     bool of_ranges)
+                                     const struct mk_held_ref *held, bool of_ranges)
 {
     struct mk_lookups *l;
 
     mk_list_each_of (struct mk_lookups, lookups, &c->lookups, node) {
         l = lookups;
-        if (mk_id_eq(&l->surface, surface) && l->of_ranges == of_ranges)
+        if (mk_id_eq(&l->surface, surface) && l->of_ranges == of_ranges &&
+            mk_id_eq(&l->transaction, &held->id) && !l->is_released)
             return l;
     }
     if (c->n_lookups >= LOOKUP_MAPS_MAX)
@@ -663,6 +708,7 @@ static struct mk_lookups *lookups_of(struct mk_client *c, const struct mk_id *su
     l = mk_alloc(sizeof *l);
     l->client = c;
     l->surface = *surface;
+    l->transaction = held->id;
     l->of_ranges = of_ranges;
     mk_list_init(&l->gets);
     l->task.cb = lookups_task_cb;
@@ -670,6 +716,8 @@ static struct mk_lookups *lookups_of(struct mk_client *c, const struct mk_id *su
     mk_chooser_init(&l->chooser, c->env, c->net, c->memory, &c->component, c->chooser.report,
                     &l->task);
     mk_chooser_through(&l->chooser, &l->through);
+    if (lookups_is_held(l))
+        (void)mk_chooser_prefer(&l->chooser, &held->holder);
     mk_list_add_tail(&c->lookups, &l->node);
     c->n_lookups++;
     return l;
@@ -707,8 +755,8 @@ int mk_client_get(struct mk_client *c, struct mk_get *user, const struct mk_id *
         return MK_ECLOSED;
     if (key.n > MK_KEY_MAX)
         return MK_ELIMIT;
-    g = lookup_get_new(lookups_of(c, surface, /* of_ranges= */ false), user, max_age_ms,
-                       timeout_ms);
+    g = lookup_get_new(lookups_of(c, surface, &user->held, /* of_ranges= */ false), user,
+                       max_age_ms, timeout_ms);
     if (g == NULL)
         return MK_EFULL;
     mk_buf_put(&g->key, key.p, key.n);
@@ -725,7 +773,8 @@ int mk_client_get_range(struct mk_client *c, struct mk_get *user, const struct m
         return MK_ECLOSED;
     if (range->from.n > MK_SORT_KEY_MAX || to.n > MK_SORT_KEY_MAX)
         return MK_ELIMIT;
-    g = lookup_get_new(lookups_of(c, surface, /* of_ranges= */ true), user, max_age_ms, timeout_ms);
+    g = lookup_get_new(lookups_of(c, surface, &user->held, /* of_ranges= */ true), user, max_age_ms,
+                       timeout_ms);
     if (g == NULL)
         return MK_EFULL;
     mk_buf_put(&g->key, range->from.p, range->from.n);

@@ -27,6 +27,7 @@ MK_SEQ_DEFINE(mk_commit_proofs, mk_commit_proof, MK_WIRE_BATCH_MAX, 0)
 MK_STRUCT_DEFINE(mk_exec_answer, "ExecAnswer", MK_EXEC_ANSWER_TABLE)
 
 MK_STRUCT_DEFINE(mk_from_after, "After", MK_FROM_AFTER_TABLE)
+MK_STRUCT_DEFINE(mk_from_held, "Held", MK_FROM_HELD_TABLE)
 MK_ENUM_DEFINE(mk_from, "From", MK_FROM_TABLE)
 MK_STRUCT_DEFINE(mk_surface_hello, "SurfaceHello", MK_SURFACE_HELLO_TABLE)
 MK_STRUCT_DEFINE(mk_lookup, "Lookup", MK_LOOKUP_TABLE)

@@ -5,6 +5,7 @@
 #ifndef READER_WIRE_H
 #define READER_WIRE_H
 
+#include "reader/vouch.h"
 #include "state/entry.h"
 
 #include <internal/cause.h>
@@ -61,7 +62,10 @@ MK_STRUCT_DECLARE(mk_exec_time, MK_EXEC_TIME_TABLE)
     F(S, Execute, 0, mk_exec_command, execute) \
     F(S, Query, 1, mk_exec_query, query)       \
     F(S, Write, 2, mk_exec_write, write)       \
-    F(S, Time, 3, mk_exec_time, time)
+    F(S, Time, 3, mk_exec_time, time)          \
+    F(S, Poll, 4, mk_exec_poll, poll)          \
+    F(S, Steer, 5, mk_exec_steer, steer)       \
+    F(S, Dissent, 6, mk_exec_dissent, dissent)
 MK_ENUM_DECLARE(mk_exec_request, MK_EXEC_REQUEST_TABLE)
 
 /* The proof: the certificate of a head at or after the commit, and what lies between: digest and
@@ -119,6 +123,11 @@ struct mk_fault mk_exec_waiting_fault(const struct mk_outcome *o);
 /* From protocol 8 on, before a refusal for lack of room. The answer has the peer ids of the members
  * to which this one has no link. */
 #define MK_EXEC_STEP_ABSENT 11u
+/* Answers a Poll (vouch.h), once or more often. The answer is pc(Vouch). A step 1 ends a Poll with
+ * the member's own error. */
+#define MK_EXEC_STEP_VOUCH 12u
+/* Once on a conversation, with id 0: queries here are an author's, so MK_POLL_DEFER holds them. */
+#define MK_EXEC_STEP_DEFERS 13u
 /* Flags in a query's `read`, for the member that has begun it. That gives the outcome if it has
  * kept it. Otherwise it runs the query again, or with both flags refuses it. */
 #define MK_READ_AGAIN 0x80u
@@ -140,13 +149,20 @@ MK_STRUCT_DECLARE(mk_exec_answer, MK_EXEC_ANSWER_TABLE)
     F(S, mk_u64, index)           \
     F(S, mk_id, commit)
 MK_STRUCT_DECLARE(mk_from_after, MK_FROM_AFTER_TABLE)
+/* From protocol 8 on: Lookups or Ranges in a read transaction (vouch.h). A member that does not
+ * hold it closes with MK_CLOSE_NOT_FOUND. */
+#define MK_FROM_HELD_TABLE(F, S) \
+    F(S, mk_id, transaction)     \
+    F(S, mk_bool, of_ranges)
+MK_STRUCT_DECLARE(mk_from_held, MK_FROM_HELD_TABLE)
 #define MK_FROM_TABLE(F, S)              \
     F(S, Snapshot, 0, mk_unit, snapshot) \
     F(S, After, 1, mk_from_after, after) \
     F(S, Oldest, 2, mk_unit, oldest)     \
     F(S, Newest, 3, mk_unit, newest)     \
     F(S, Lookups, 4, mk_unit, lookups)   \
-    F(S, Ranges, 5, mk_unit, ranges)
+    F(S, Ranges, 5, mk_unit, ranges)     \
+    F(S, Held, 6, mk_from_held, held)
 MK_ENUM_DECLARE(mk_from, MK_FROM_TABLE)
 
 /* First message of a reader. */

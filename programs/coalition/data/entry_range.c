@@ -2,7 +2,7 @@
  * downloads no copy. */
 #include "entry.h"
 
-#include <mosaik/range_read.h>
+#include <mosaik/read_transaction.h>
 
 #include <inttypes.h>
 #include <string.h>
@@ -10,7 +10,8 @@
 struct range_listing {
     struct entry_call *call;
     struct mk_bond *bond;
-    uint64_t least; /* the version that includes every finished write */
+    struct mk_scan *scan; /* unless one page is proven */
+    uint64_t least;       /* the version that includes every finished write */
     struct mk_range_request request;
     struct mk_range_page page; /* the last */
     struct mk_arena page_mem;
@@ -38,7 +39,9 @@ static int range_read_page(struct range_listing *l, struct mk_arena *arena)
 
     if (!range_read_recent(l, arena)) {
         l->request.timeout_ms = left_until(c->deadline);
-        rv = mk_range_read_wait(l->bond, &l->page, c->spec, &l->request, arena, &fault);
+        rv = l->scan != NULL
+                 ? mk_scan_read_wait(l->scan, &l->page, &l->request, arena, &fault)
+                 : mk_range_read_wait(l->bond, &l->page, c->spec, &l->request, arena, &fault);
     }
     if (rv == MK_ESTALE && l->least > 0 && c->reach.max_age_ms == 0)
         return complain_from(STATUS_TIMEOUT, &fault, "%s; --stale reads what one member has",
@@ -150,7 +153,10 @@ int entry_list_range(struct entry_call *c)
     if (status != 0)
         return status;
     l.entries = c->words.json ? json_array() : NULL;
+    if (c->proof == NULL)
+        mk_scan_open(l.bond, &l.scan, c->spec);
     status = c->proof != NULL ? range_prove_page(&l) : range_list_pages(&l);
+    mk_scan_close(l.scan);
     json_decref(l.entries);
     mk_arena_done(&l.page_mem);
     return status;

@@ -35,6 +35,7 @@
 #include "state/runs.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #define SIGN_LATE_NS (2 * MK_MS) /* a leader that is otherwise idle puts signing off so long */
 #define LATELY_MARKS 8u          /* a surface without a head in so many is at rest */
@@ -156,19 +157,58 @@ static unsigned heads_count(struct mk_group *g, unsigned surface, const struct m
     return n;
 }
 
-static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_head *h)
+static struct mk_certificate heads_collect(struct mk_group *g, unsigned surface,
+                                           const struct mk_head *h,
+                                           struct mk_peer_signature room[MK_ROSTER_MAX])
 {
-    struct mk_surface_heads *known = &g->heads.surfaces[surface];
     size_t n = 0;
 
     for (unsigned m = 0; m < g->members.n; m++) {
         struct mk_kept_signature *k = mk_kept_find(g, surface, m, h);
 
         if (k != NULL && k->verified && heads_counts(g, m))
-            mk_signatures_insert(known->signatures, &n, &g->members.v[m]->peer, &k->signature);
+            mk_signatures_insert(room, &n, &g->members.v[m]->peer, &k->signature);
     }
     MK_ASSERT_RULE(n >= mk_group_quorum(g));
-    known->certificate = (struct mk_certificate){*h, {known->signatures, n}};
+    return (struct mk_certificate){*h, {room, n}};
+}
+
+static bool heads_has_quorum(struct mk_group *g, unsigned surface, const struct mk_head *h)
+{
+    const size_t quorum = mk_group_quorum(g);
+
+    return heads_count(g, surface, h) >= quorum && heads_verify_some(g, surface, h) >= quorum;
+}
+
+bool mk_heads_find(struct mk_group *g, unsigned surface, uint64_t index, struct mk_certificate *ret,
+                   struct mk_peer_signature room[MK_ROSTER_MAX])
+{
+    const struct mk_surface_heads *known = &g->heads.surfaces[surface];
+    const struct mk_certificate *newest = &known->certificate;
+
+    if (mk_state_draft(g->st) != NULL)
+        return false;
+    for (uint64_t i = known->n_own; i > known->first_own; i--) {
+        const struct mk_head h = mk_kept_own(known, i - 1)->head;
+
+        if (h.index == index && heads_has_quorum(g, surface, &h)) {
+            *ret = heads_collect(g, surface, &h, room);
+            return true;
+        }
+    }
+    if (!known->has_certificate || newest->head.index != index ||
+        newest->head.epoch != g->reseat.roster.epoch)
+        return false;
+    memcpy(room, newest->signatures.v, newest->signatures.n * sizeof *room);
+    *ret = (struct mk_certificate){newest->head, {room, newest->signatures.n}};
+    return true;
+}
+
+static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_head *h)
+{
+    struct mk_surface_heads *known = &g->heads.surfaces[surface];
+
+    known->certificate = heads_collect(g, surface, h, known->signatures);
     known->has_certificate = true;
     g->heads.n_certificates++;
     if (h->time_ms > g->heads.certified_ms)
@@ -183,7 +223,6 @@ static void heads_certify(struct mk_group *g, unsigned surface, const struct mk_
 static bool heads_assemble_to(struct mk_group *g, unsigned surface, uint64_t index)
 {
     struct mk_surface_heads *known = &g->heads.surfaces[surface];
-    unsigned majority = (unsigned)mk_group_quorum(g);
 
     for (uint64_t i = known->n_own; i > known->first_own; i--) {
         const struct mk_head h = mk_kept_own(known, i - 1)->head;
@@ -192,8 +231,7 @@ static bool heads_assemble_to(struct mk_group *g, unsigned surface, uint64_t ind
             known->settled_n = mk_max(known->settled_n, i);
             break;
         }
-        if (h.index <= index && heads_count(g, surface, &h) >= majority &&
-            heads_verify_some(g, surface, &h) >= majority) {
+        if (h.index <= index && heads_has_quorum(g, surface, &h)) {
             known->settled_n = mk_max(known->settled_n, i);
             heads_certify(g, surface, &h);
             return true;

@@ -63,6 +63,10 @@ void mk_heads_received(struct mk_group *g, struct mk_member *m,
 void mk_heads_greet(struct mk_group *g, struct mk_member *m);
 /** Tries to assemble a newer certificate of the surface. */
 void mk_heads_assemble(struct mk_group *g, unsigned surface);
+/** The present epoch's certificate of the surface at that index, also if it is not the newest. Its
+ * signatures are put into `room`. False: a quorum's are not here. */
+bool mk_heads_find(struct mk_group *g, unsigned surface, uint64_t index, struct mk_certificate *ret,
+                   struct mk_peer_signature room[MK_ROSTER_MAX]);
 /** Somebody waits for certificates of a surface (+1), or does not any more (-1). */
 void mk_heads_interest(struct mk_group *g, unsigned surface, int more);
 void mk_heads_turn(struct mk_group *g);

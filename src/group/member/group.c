@@ -111,6 +111,14 @@ static const struct mk_certificate *group_host_certificate(struct mk_serve_host 
     return known->has_certificate ? &known->certificate : NULL;
 }
 
+static bool group_host_certificate_at(struct mk_serve_host *h, unsigned surface, uint64_t index,
+                                      struct mk_certificate *ret,
+                                      struct mk_peer_signature room[MK_ROSTER_MAX])
+{
+    return mk_heads_find(mk_container_of(h, struct mk_group, serve_host), surface, index, ret,
+                         room);
+}
+
 /* --- opening ------------------------------------------------------------------------------- */
 
 static void group_copy_plan(struct mk_group *g, const struct mk_group_options *o)
@@ -257,8 +265,9 @@ static struct mk_group *group_new(struct mk_env *e, struct mk_net *net, struct m
     g->st = mk_state_new(&so);
     g->options.skips = mk_state_skips_inputs(g->st);
     g->serve_host = (struct mk_serve_host){
-        group_host_surfaces, group_host_judge,       group_host_epoch,   group_host_change,
-        group_host_interest, group_host_certificate, group_host_lingers, group_host_refused_older};
+        group_host_surfaces, group_host_judge,         group_host_epoch,
+        group_host_change,   group_host_interest,      group_host_certificate,
+        group_host_lingers,  group_host_refused_older, group_host_certificate_at};
     group_open_parts(g, &o->trust);
     return g;
 }

@@ -216,6 +216,7 @@ struct mk_group {
     struct mk_exec_part exec;
     struct mk_proving_part proving;
     struct mk_query_part query;
+    struct mk_polled_part polled;
     struct mk_lanes_part lanes;
     struct mk_pacing_part pacing;
     struct mk_throttle_part throttle;

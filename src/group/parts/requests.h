@@ -61,6 +61,7 @@ struct mk_pacing_part {
     uint64_t suspect, closed;   /* rules, as bits */
     struct mk_peer culprit;     /* of the last slow query, */
     uint64_t culprit_ns;        /* who waits so much longer */
+    uint64_t repeatable;        /* its arguments, if it may run once more during the rest */
     uint64_t *quick;            /* fingerprints of quick queries; NULL: none yet */
     uint64_t told_ns;           /* when the others were told that queries run here; 0: none do */
     uint64_t risky_ns;          /* until then, a query may be one that has ended another member */
@@ -74,6 +75,17 @@ struct mk_query_part {
     unsigned n;
     uint64_t due_ns;
     size_t held_bytes; /* of answers that wait for agreed results */
+};
+
+/** Queries that run again at later entries. */
+struct mk_polled_part {
+    struct mk_list following;
+    unsigned n_following;          /* also those that have not reached their index */
+    uint64_t marked_at;            /* the last marked entry */
+    uint64_t seen_at, rest_ns;     /* the log rests if it is still at that entry then */
+    uint64_t forked_at, forked_ns; /* of the last read transaction */
+    uint64_t hold_ns;              /* until when the log waits for paced ones; 0: it does not */
+    uint64_t debt_ns;              /* when time has paid for the waits so far */
 };
 
 /** Paced queries that are ready or running.

@@ -1,8 +1,12 @@
 /* reads.c - linearizable reads. One goes to the leader, which has a majority confirm that it
  * still leads (messages, no disk). While it holds a lease it need not ask, if the read allows that.
- */
+ *
+ * A polled query (requests/polled.h) must not rest on a leader that may lie, or that is too old to
+ * name an index. It waits for this member's whole log instead. Any quorum of such answers has an
+ * honest one that includes every committed write. */
 #include "group/core/core.h"
 #include "group/core/order.h"
+#include "group/core/restraints.h"
 #include "group/core/wake.h"
 #include "group/raft/raft_int.h"
 #include "group/requests/exec.h"
@@ -28,10 +32,11 @@ static void reads_forward(struct mk_group *g, struct mk_query *q, struct mk_memb
     f->query = (uint8_t)q->read;
     f->execute.sender = *mk_net_self(g->net);
     q->asked = leader;
-    q->wants_index = q->is_paced && mk_link_speaks(leader->conv->link, MK_PROTOCOL_QUERIES);
+    q->wants_index =
+        q->polled.is_on || (q->is_paced && mk_link_speaks(leader->conv->link, MK_PROTOCOL_QUERIES));
     f->execute.command = q->wants_index ? mk_str_bytes(QUERY_INDEX) : MK_BYTES(q->p, q->n);
     q->where = mk_member_send(leader, &msg) ? MK_QUERY_FORWARDED : MK_QUERY_WAITS;
-    if (q->where == MK_QUERY_FORWARDED && q->x != NULL)
+    if (q->where == MK_QUERY_FORWARDED && q->x != NULL && !q->polled.is_on)
         reads_hint(g, q->x, leader);
 }
 
@@ -52,13 +57,31 @@ static void reads_confirm(struct mk_group *g, struct mk_query *q)
     mk_query_readable(g, q, mk_consensus_commit(g->drive.raft));
 }
 
+static bool reads_needs_quorum(const struct mk_group *g, const struct mk_member *leader)
+{
+    return mk_trusted_doubts(g) || (!mk_group_leads(g) && leader != NULL && leader->up &&
+                                    !mk_link_speaks(leader->conv->link, MK_PROTOCOL_POLLS));
+}
+
+/* A member that has lost its log, or has it from a backup, may lack what it has acknowledged. */
+static void reads_await_own_log(struct mk_group *g, struct mk_query *q)
+{
+    if (mk_order_is(g, MK_ORDER_AVAILABLE) && mk_order_is(g, MK_ORDER_HAS_LOG) &&
+        mk_order_is(g, MK_ORDER_WAS_CURRENT) && !mk_group_is(g, MK_RESTRAINT_REJOINING) &&
+        !mk_group_is(g, MK_RESTRAINT_RESTORED))
+        mk_query_readable(g, q, mk_order_index(g, MK_ORDER_LAST));
+}
+
 void mk_reads_begin(struct mk_group *g, struct mk_query *q)
 {
     struct mk_member *leader = mk_member_leader(g);
 
     if (mk_order_has_ended(g)) /* the others may be writing under Simplex, despite a lease */
         return;
-    if (mk_group_leads(g))
+    q->polled.needs_quorum = q->polled.is_on && reads_needs_quorum(g, leader);
+    if (q->polled.needs_quorum)
+        reads_await_own_log(g, q);
+    else if (mk_group_leads(g))
         reads_confirm(g, q);
     else if (q->m != NULL)
         mk_query_fail(g, q, MK_ENOTLEADER, "not the leader");

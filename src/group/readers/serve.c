@@ -14,6 +14,7 @@
 #include "group/readers/serve.h"
 
 #include "base/assert.h"
+#include "group/readers/held.h"
 #include "group/readers/serve_int.h"
 #include "tickets/copy.h"
 
@@ -165,8 +166,18 @@ static bool serve_can_read(enum mk_surface_kind kind, enum mk_from_tag from)
         return mk_surface_keyed(kind);
     case mk_from_Ranges:
         return kind == MK_SURFACE_ORDERED;
+    case mk_from_Held:
+        break;
     }
     return false;
+}
+
+/* A reader of a transaction is otherwise one of look-ups or ranges. */
+static struct mk_from serve_plain_from(const struct mk_from *from)
+{
+    if (from->tag != mk_from_Held)
+        return *from;
+    return (struct mk_from){.tag = from->u.held.of_ranges ? mk_from_Ranges : mk_from_Lookups};
 }
 
 /* Which surface, and can it be read as asked? */
@@ -192,7 +203,7 @@ static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_he
                  found->spec->name, found->spec->since);
         return MK_CLOSE_NOT_READY;
     }
-    if (!serve_can_read(found->spec->kind, hello->from.tag)) {
+    if (!serve_can_read(found->spec->kind, serve_plain_from(&hello->from).tag)) {
         snprintf(detail, MK_REASON_MAX, "%s is a %s and cannot be read like that",
                  found->spec->name, mk_surface_kind_name(found->spec->kind));
         return MK_CLOSE_MALFORMED;
@@ -208,6 +219,16 @@ static const char *serve_name_of(struct mk_serve *s, const struct mk_id *surface
     const struct mk_surface *found = surfaces != NULL ? mk_surfaces_find(surfaces, surface) : NULL;
 
     return found != NULL ? found->spec->name : MK_SOME_SURFACE;
+}
+
+static void serve_attach(struct mk_serve *s, struct mk_serve_reader *r)
+{
+    if (s->v == NULL)
+        s->v = mk_alloc(MK_SURFACES_MAX * sizeof *s->v);
+    r->served = &s->v[r->surface];
+    if (r->served->n_readers++ == 0)
+        mk_serve_begin(s, r->surface);
+    s->host->interest(s->host, r->surface, +1);
 }
 
 unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
@@ -235,10 +256,16 @@ unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
     if (close != 0)
         return close;
     r = mk_alloc(sizeof *r);
+    r->surface = surface;
+    if (hello->from.tag == mk_from_Held)
+        close = mk_held_attach(s, r, &hello->from.u.held.transaction, detail);
+    if (close != 0) {
+        mk_free(r);
+        return close;
+    }
     r->serve = s;
     r->conv = c;
-    r->surface = surface;
-    r->from = hello->from;
+    r->from = serve_plain_from(&hello->from);
     r->epoch = hello->epoch;
     r->expires_ms = verdict.expires_ms;
     r->bearer.surface = bearer.surface; /* of a spec, which outlives the readers */
@@ -248,11 +275,8 @@ unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
     mk_list_add_tail(&s->readers, &r->node);
     s->n_readers++;
     serve_arm_expiry(s);
-    if (s->v == NULL)
-        s->v = mk_alloc(MK_SURFACES_MAX * sizeof *s->v);
-    if (s->v[surface].n_readers++ == 0)
-        mk_serve_begin(s, surface);
-    s->host->interest(s->host, surface, +1);
+    if (r->held == NULL)
+        serve_attach(s, r);
     mk_serve_wake(s);
     return 0;
 }
@@ -326,6 +350,16 @@ static void serve_forget_encoded(struct mk_served *v)
     v->encoded.n = 0;
 }
 
+void mk_served_set_certificate(struct mk_served *v, const struct mk_certificate *c)
+{
+    serve_forget_encoded(v);
+    v->certified = true;
+    v->certificate.head = c->head;
+    for (size_t i = 0; i < c->signatures.n; i++)
+        v->signatures[i] = c->signatures.v[i];
+    v->certificate.signatures = (struct mk_peer_signatures){v->signatures, c->signatures.n};
+}
+
 void mk_serve_certified(struct mk_serve *s, unsigned surface, const struct mk_certificate *c)
 {
     struct mk_surfaces *surfaces = s->host->surfaces(s->host);
@@ -346,16 +380,11 @@ void mk_serve_certified(struct mk_serve *s, unsigned surface, const struct mk_ce
         return;
     if (mk_surface_keyed(now->spec->kind) && !serve_promote(v, now, &c->head))
         return;
-    serve_forget_encoded(v);
-    v->certified = true;
-    v->certificate.head = c->head;
-    for (size_t i = 0; i < c->signatures.n; i++)
-        v->signatures[i] = c->signatures.v[i];
-    v->certificate.signatures = (struct mk_peer_signatures){v->signatures, c->signatures.n};
+    mk_served_set_certificate(v, c);
     mk_serve_wake(s);
 }
 
-static void serve_surface_done(struct mk_served *v)
+void mk_served_done(struct mk_served *v)
 {
     while (v->n_marks > 0)
         serve_drop_mark(v);
@@ -377,13 +406,14 @@ void mk_serve_begin(struct mk_serve *s, unsigned surface)
 
 void mk_serve_end(struct mk_serve *s, unsigned surface)
 {
-    serve_surface_done(&s->v[surface]);
+    mk_served_done(&s->v[surface]);
 }
 
 void mk_serve_replaced(struct mk_serve *s)
 {
+    mk_held_drop_all(s);
     for (unsigned i = 0; i < MK_SURFACES_MAX && s->v != NULL; i++)
-        serve_surface_done(&s->v[i]);
+        mk_served_done(&s->v[i]);
     mk_list_each_of (struct mk_serve_reader, r, &s->readers, node)
         mk_serve_reader_restart(r);
 }
@@ -394,6 +424,7 @@ void mk_serve_dismiss(struct mk_serve *s, const char *detail)
         mk_conv_close(r->conv, MK_CLOSE_NOT_READY, detail);
         mk_serve_reader_free(r);
     }
+    mk_held_drop_all(s);
 }
 
 /* --- open and close ------------------------------------------------------------------------ */
@@ -408,6 +439,7 @@ int mk_serve_open(struct mk_env *e, struct mk_serve **ret, struct mk_serve_host 
     s->again.cb = serve_again_cb;
     s->expiry.cb = serve_expiry_cb;
     mk_list_init(&s->readers);
+    mk_list_init(&s->held.all);
     *ret = s;
     return 0;
 }
@@ -420,11 +452,12 @@ void mk_serve_close(struct mk_serve *s)
         mk_conv_close(r->conv, MK_CLOSE_SHUTDOWN, "this member is shutting down");
         mk_serve_reader_free(r);
     }
+    mk_held_drop_all(s);
     mk_later_cancel(&s->task);
     mk_timer_stop(&s->again);
     mk_timer_stop(&s->expiry);
     for (unsigned i = 0; i < MK_SURFACES_MAX && s->v != NULL; i++)
-        serve_surface_done(&s->v[i]);
+        mk_served_done(&s->v[i]);
     mk_buf_done(&s->scratch);
     mk_free(s->v);
     mk_free(s);
@@ -439,6 +472,8 @@ void mk_serve_stats(const struct mk_serve *s, struct mk_serve_stats *ret)
 {
     *ret = s->stats;
     ret->readers = s->n_readers;
+    ret->transactions = mk_held_count(s);
+    ret->transaction_bytes = mk_held_memory(s);
     for (unsigned i = 0; s->v != NULL && i < MK_SURFACES_MAX; i++)
         ret->readers_of[i] = s->v[i].n_readers;
 }

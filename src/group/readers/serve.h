@@ -46,6 +46,11 @@ struct mk_serve_host {
     /** That node was refused a surface's commits, because its release would lose what they have
      * gained (serve_older.c). Both arguments are lent for the call. May be NULL. */
     void (*refused_older)(struct mk_serve_host *h, const struct mk_peer *peer, const char *surface);
+    /** The present epoch's certificate of the surface at that index, with its signatures in `room`;
+     * false: there is none yet. NULL: the host holds no read transactions (held.h). */
+    bool (*certificate_at)(struct mk_serve_host *h, unsigned surface, uint64_t index,
+                           struct mk_certificate *ret,
+                           struct mk_peer_signature room[MK_ROSTER_MAX]);
 };
 
 int mk_serve_open(struct mk_env *e, struct mk_serve **ret, struct mk_serve_host *host);
@@ -83,6 +88,7 @@ unsigned mk_serve_readers(const struct mk_serve *s);
 struct mk_serve_stats {
     unsigned readers, readers_of[MK_SURFACES_MAX];
     uint64_t commits_sent, snapshots_sent, lookups_answered;
+    uint64_t transactions, transaction_bytes; /* that it holds (held.h) */
     uint64_t fell_behind; /* readers that the retained history no longer reached */
 };
 void mk_serve_stats(const struct mk_serve *s, struct mk_serve_stats *ret);

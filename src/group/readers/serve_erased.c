@@ -8,7 +8,7 @@
 
 static const struct mk_head *erased_head(const struct mk_serve_reader *r)
 {
-    return &r->serve->v[r->surface].certificate.head;
+    return &r->served->certificate.head;
 }
 
 static bool erased_is_understood(const struct mk_serve_reader *r)

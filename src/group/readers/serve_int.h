@@ -58,6 +58,8 @@ struct mk_serve_reader {
     struct mk_serve *serve;
     struct mk_conv *conv;
     unsigned surface;
+    struct mk_served *served; /* the surface's, or the transaction's */
+    struct mk_held *held;     /* the transaction in which it reads; or NULL */
     enum mk_reader_state state;
     struct mk_from from;          /* where it wants to begin, or to begin again */
     bool blocked;                 /* no credit: writable() comes */
@@ -88,6 +90,13 @@ struct mk_serve {
     struct mk_timer expiry; /* of an admission */
     struct mk_buf scratch;
     struct mk_serve_stats stats;
+    struct { /* held.c */
+        struct mk_list all;
+        unsigned n;
+        uint64_t wanted_from;
+        uint64_t interest; /* the surfaces whose certificates it waits for, as bits */
+        struct mk_timer timer;
+    } held;
 };
 
 /** Sends what this reader can take of at most budget bytes; returns the bytes sent. May end the
@@ -101,6 +110,19 @@ void mk_serve_wake(struct mk_serve *s);
 /** A surface's first reader came, its last one went. */
 void mk_serve_begin(struct mk_serve *s, unsigned surface);
 void mk_serve_end(struct mk_serve *s, unsigned surface);
+
+/** c is copied. */
+void mk_served_set_certificate(struct mk_served *v, const struct mk_certificate *c);
+void mk_served_done(struct mk_served *v);
+
+/* held.c */
+#define MK_HELD_GONE "this member does not hold the read transaction"
+/** Makes it a reader of that transaction. 0, or a close code with detail. */
+unsigned mk_held_attach(struct mk_serve *s, struct mk_serve_reader *io, const struct mk_id *id,
+                        char detail[MK_REASON_MAX]);
+void mk_held_note_use(const struct mk_serve_reader *r);
+/** Also closes their readers. */
+void mk_held_drop_all(struct mk_serve *s);
 
 /** True if the reader must not get its next commits, up to `last`. It is then woken once its role
  * is known, or has `older.refused` set. */

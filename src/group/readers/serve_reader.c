@@ -19,11 +19,6 @@
 #define MESSAGE_BYTES (64u << 10) /* payload put into one message, unless one item is larger */
 #define MESSAGE_ITEMS 512u
 
-static struct mk_served *reader_served_of(const struct mk_serve_reader *r)
-{
-    return &r->serve->v[r->surface];
-}
-
 static struct mk_surface *reader_surface_of(const struct mk_serve_reader *r)
 {
     struct mk_surfaces *surfaces = r->serve->host->surfaces(r->serve->host);
@@ -78,9 +73,10 @@ void mk_serve_reader_free(struct mk_serve_reader *r)
     mk_free(r->asked);
     reader_snap_done(r);
     mk_arena_done(&r->tickets_mem);
-    if (--s->v[r->surface].n_readers == 0)
+    if (r->held == NULL && --r->served->n_readers == 0)
         mk_serve_end(s, r->surface);
-    s->host->interest(s->host, r->surface, -1);
+    if (r->held == NULL)
+        s->host->interest(s->host, r->surface, -1);
     mk_free(r);
 }
 
@@ -124,7 +120,7 @@ static size_t reader_send_roster_change(struct mk_serve_reader *r, uint64_t epoc
 
 static size_t reader_send_certificate(struct mk_serve_reader *r)
 {
-    struct mk_served *v = reader_served_of(r);
+    struct mk_served *v = r->served;
     const struct mk_head *head = &v->certificate.head;
     size_t sent;
 
@@ -148,7 +144,7 @@ static size_t reader_send_certificate(struct mk_serve_reader *r)
  * committee went back to older data. Older readers accept nothing before the welcome. */
 static size_t reader_show_position(struct mk_serve_reader *r)
 {
-    const uint64_t epoch = reader_served_of(r)->certificate.head.epoch;
+    const uint64_t epoch = r->served->certificate.head.epoch;
 
     if (mk_link_protocols(r->conv->link).newest < MK_PROTOCOL_LIVENESS)
         return 0;
@@ -170,14 +166,14 @@ static void reader_begin_at(struct mk_welcome *w, const struct mk_surface *s, ui
 
 static bool reader_at_marker(const struct mk_serve_reader *r, const struct mk_surface *s)
 {
-    return s->retired && reader_served_of(r)->certificate.head.index == s->index;
+    return s->retired && r->served->certificate.head.index == s->index;
 }
 
 /* false: what the reader has is ahead of our newest certificate. */
 static bool reader_plan_welcome(const struct mk_serve_reader *r, const struct mk_surface *s,
                                 struct mk_welcome *w)
 {
-    const struct mk_head *head = &reader_served_of(r)->certificate.head;
+    const struct mk_head *head = &r->served->certificate.head;
 
     *w = (struct mk_welcome){.index = head->index,
                              .oldest = mk_serve_oldest(r, s),
@@ -204,6 +200,7 @@ static bool reader_plan_welcome(const struct mk_serve_reader *r, const struct mk
         break;
     case mk_from_Lookups:
     case mk_from_Ranges:
+    case mk_from_Held:
         break;
     }
     w->next = head->index + 1;
@@ -217,7 +214,7 @@ static bool reader_plan_welcome(const struct mk_serve_reader *r, const struct mk
 static size_t reader_step_start(struct mk_serve_reader *r, const struct mk_surface *s)
 {
     struct mk_surface_message m = {.tag = mk_surface_message_Welcome};
-    struct mk_served *v = reader_served_of(r);
+    struct mk_served *v = r->served;
     size_t sent;
 
     if (!v->certified || v->certificate.head.index < s->erasures.past ||
@@ -333,7 +330,7 @@ static size_t reader_send_erasure_news(struct mk_serve_reader *r, const struct m
 static size_t reader_send_commits(struct mk_serve_reader *r, const struct mk_surface *s,
                                   uint64_t last)
 {
-    struct mk_encoded *e = &reader_served_of(r)->encoded;
+    struct mk_encoded *e = &r->served->encoded;
     struct mk_commit next;
     size_t sent;
 
@@ -351,7 +348,7 @@ static size_t reader_send_commits(struct mk_serve_reader *r, const struct mk_sur
 
 static size_t reader_step_follow(struct mk_serve_reader *r, const struct mk_surface *s)
 {
-    struct mk_served *v = reader_served_of(r);
+    struct mk_served *v = r->served;
     const struct mk_head *head = &v->certificate.head;
     size_t sent;
 
@@ -383,7 +380,7 @@ static struct mk_bytes reader_final_marker(const struct mk_serve_reader *r,
     struct mk_serve_host *host = r->serve->host;
     struct mk_commit c;
 
-    if (!s->retired || (host->lingers != NULL && host->lingers(host)) ||
+    if (!s->retired || r->held != NULL || (host->lingers != NULL && host->lingers(host)) ||
         mk_surface_commit_at(s, s->index, &c) != 0)
         return MK_BYTES(NULL, 0);
     return c.payload;
@@ -408,7 +405,7 @@ static void reader_prove_range(const struct mk_served *v, struct mk_range_proof 
 static size_t reader_step_lookup(struct mk_serve_reader *r, const struct mk_surface *s)
 {
     struct mk_surface_message m = {.tag = mk_surface_message_Found};
-    struct mk_served *v = reader_served_of(r);
+    struct mk_served *v = r->served;
     struct mk_asked *a = r->asked;
     struct mk_arena arena = {0};
     struct mk_bytes key, marker;
@@ -443,6 +440,8 @@ static size_t reader_step_lookup(struct mk_serve_reader *r, const struct mk_surf
     if (sent == 0)
         return 0;
     r->serve->stats.lookups_answered++;
+    if (r->held != NULL)
+        mk_held_note_use(r);
     mk_free(a->key);
     r->n_asked--;
     for (unsigned i = 0; i < r->n_asked; i++)

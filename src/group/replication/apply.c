@@ -29,6 +29,7 @@
 #include "group/core/wake.h"
 #include "group/replication/replication.h"
 #include "group/requests/pending.h"
+#include "group/requests/polled.h"
 #include "group/requests/query.h"
 #include "group/roster/roster.h"
 #include "group/skips/doubts.h"
@@ -128,6 +129,8 @@ static void apply_conclude(struct mk_group *g, uint64_t index, const struct mk_o
         mk_pending_release(g);
     if (a->kind == mk_logged_Advance)
         mk_time_applied(g);
+    if (a->marked && g->life.state != MK_GROUP_FAILED)
+        mk_polled_marked(g);
 }
 
 static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_order_entry *e,
@@ -206,7 +209,8 @@ uint64_t mk_apply_deadline(const struct mk_group *g)
     if (next > g->order.committed || !mk_order_entry(g, next).exists || g->doubts.blocked ||
         mk_order_has_ended(g) || mk_snap_delays_applying(g))
         return UINT64_MAX;
-    return apply_gathers(g) ? g->apply.moved_ns + GATHER_NS : mk_now(g->env);
+    return apply_gathers(g) ? g->apply.moved_ns + GATHER_NS
+                            : mk_max(mk_now(g->env), mk_polled_hold_ns(g));
 }
 
 static void apply_end_slice(struct mk_group *g, const struct mk_group_slice *slice)
@@ -250,7 +254,7 @@ void mk_apply_turn(struct mk_group *g)
 
         if (!e.exists)
             break; /* a snapshot that covers it is being fetched */
-        if (mk_order_has_ended(g) || mk_snap_delays_applying(g) ||
+        if (mk_order_has_ended(g) || mk_snap_delays_applying(g) || mk_polled_holds_log(g) ||
             (e.is_input && !mk_doubts_allow(g, e.bytes)))
             break;
         mk_snap_check_limit(g);

@@ -3,6 +3,7 @@
  *   hello --gate--> open; non-writers may still query (unless readers are gated too)
  *   Execute --> pending --> step one (committed) --> step two (certified; proving.c)
  *   Query --> query.c
+ *   Poll --> polled.c
  *
  * A client holds at most MK_EXECUTING_MAX requests here, its answers are bounded by the
  * outbox; above either it gets an error or is closed as too slow. */
@@ -18,6 +19,7 @@
 #include "group/readers/serve.h"
 #include "group/requests/barriers.h"
 #include "group/requests/pending.h"
+#include "group/requests/polled.h"
 #include "group/requests/query.h"
 #include "group/requests/proving.h"
 #include "net/inner.h"
@@ -132,6 +134,7 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
     x->conv = x->out.conv = c;
     x->epoch = h->epoch;
     mk_list_init(&x->waiters);
+    mk_list_init(&x->polled);
     mk_list_init(&x->dead);
     mk_list_add_tail(&g->exec.clients, &x->node);
     g->exec.n_clients++;
@@ -444,13 +447,29 @@ static void exec_write_in(struct mk_exec_conv *x, const struct mk_exec_write *w)
         mk_exec_error(x, w->ids.v[i], MK_EXEC_STEP_TURNED_AWAY, rv, &why);
 }
 
-static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
+/* False: the client has been told why not. */
+static bool exec_takes_read(struct mk_exec_conv *x, uint64_t id)
 {
     if (!x->may_read)
-        exec_deny(x, q->id);
+        exec_deny(x, id);
     else if (x->n_waiting >= MK_EXECUTING_MAX)
-        exec_plain_error(x, q->id, MK_EFULL, "too many requests of this client in flight");
-    else if ((q->read & MK_READ_AGAIN) == 0 || !mk_link_speaks(x->conv->link, MK_PROTOCOL_QUERIES))
+        exec_plain_error(x, id, MK_EFULL, "too many requests of this client in flight");
+    else
+        return true;
+    return false;
+}
+
+static void exec_poll_in(struct mk_exec_conv *x, const struct mk_exec_poll *poll)
+{
+    if (exec_takes_read(x, poll->id))
+        mk_polled_start(x, poll);
+}
+
+static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
+{
+    if (!exec_takes_read(x, q->id))
+        return;
+    if ((q->read & MK_READ_AGAIN) == 0 || !mk_link_speaks(x->conv->link, MK_PROTOCOL_QUERIES))
         mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read), q->query);
     else if (!mk_query_recall(x, q))
         mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read ^ MK_READ_AGAIN), q->query);
@@ -474,6 +493,12 @@ static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)
         exec_write_in(x, &r.u.write);
     else if (r.tag == mk_exec_request_Time)
         mk_proving_time(x, &r.u.time);
+    else if (r.tag == mk_exec_request_Poll)
+        exec_poll_in(x, &r.u.poll);
+    else if (r.tag == mk_exec_request_Steer)
+        mk_polled_steer(x, &r.u.steer);
+    else if (r.tag == mk_exec_request_Dissent)
+        mk_dissent_received(x, &r.u.dissent);
     else
         exec_query_in(x, &r.u.query);
     mk_arena_done(&arena);

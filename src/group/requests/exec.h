@@ -13,7 +13,11 @@ struct mk_exec_conv {
     struct mk_outbox out;
     struct mk_list waiters;
     struct mk_query_lane lane;
-    unsigned n_waiting; /* commands and queries in flight */
+    struct mk_list polled; /* its queries of that kind (polled.h) */
+    unsigned n_following;
+    bool knows_of_deferring;
+    uint64_t dissent_ns; /* before which no further report of it is read */
+    unsigned n_waiting;  /* commands and queries in flight */
     bool may_write, may_read;
     uint64_t epoch;           /* the newest that it knows */
     uint64_t expires_ms;      /* of its admission; unix */

@@ -199,6 +199,11 @@ static void pacing_add_debt(struct mk_group *g, uint64_t began_ns, uint64_t took
         mk_max(g->pacing.rest_ns, began_ns) + PACING_SHARE * took_ns + took_ns / 256 * random;
 }
 
+static bool pacing_may_repeat(const struct mk_group *g, const struct mk_paced *q)
+{
+    return q->is_repeat && g->pacing.repeatable == q->by_arguments;
+}
+
 uint64_t mk_pacing_rest_ns(struct mk_group *g, const struct mk_paced *q)
 {
     const struct mk_pacing_part *p = &g->pacing;
@@ -208,7 +213,8 @@ uint64_t mk_pacing_rest_ns(struct mk_group *g, const struct mk_paced *q)
 
     if (now > p->rest_ns + PACING_SUSPECT_NS)
         g->pacing.suspect = g->pacing.closed = 0;
-    if ((p->suspect & q->rule) == 0 || ((p->closed & q->rule) == 0 && mk_pacing_was_quick(g, q)))
+    if ((p->suspect & q->rule) == 0 || pacing_may_repeat(g, q) ||
+        ((p->closed & q->rule) == 0 && mk_pacing_was_quick(g, q)))
         return 0;
     until_ns = p->rest_ns + (mk_peer_eq(&q->sender, &p->culprit) ? p->culprit_ns : 0);
     if (pacing_count_blocked(g, &down) > 0)
@@ -241,8 +247,9 @@ bool mk_pacing_end(struct mk_group *g, const struct mk_paced *q, uint64_t began_
     pacing_remember(g, q, !is_slow);
     if (!is_slow)
         return false;
-    if (began_ns < g->pacing.rest_ns)
+    if (began_ns < g->pacing.rest_ns && !pacing_may_repeat(g, q))
         g->pacing.closed |= g->pacing.suspect & q->rule;
+    g->pacing.repeatable = q->is_repeat ? 0 : q->by_arguments;
     g->pacing.suspect |= q->rule;
     g->pacing.culprit = q->sender;
     g->pacing.culprit_ns = mk_min(took_ns, PACING_CULPRIT_NS);

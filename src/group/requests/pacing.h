@@ -8,7 +8,8 @@
  *           makes its rule suspect. During that rest, a suspect rule is run only for a sender or
  *           with arguments for which it has been quick. If such a run is slow too, the rule is
  *           closed to these as well. So slow queries get a quarter of the time, after at most two
- *           runs of each rule, and the other rules are still answered.
+ *           runs of each rule, and the other rules are still answered. A slow query whose answers
+ *           differed may run once more at once, which adds to the debt.
  *   hold    Members tell each other while they run queries. One that then falls silent counts as
  *           blocked. While blocked members cost the committee its quorum, nobody begins a query,
  *           so writes wait for one deadline and not for several in a row. While one member is
@@ -30,6 +31,7 @@ struct mk_paced {
     uint64_t rule; /* one bit */
     uint64_t by_sender, by_arguments;
     struct mk_peer sender;
+    bool is_repeat; /* the members' first answers differed (polled.h) */
 };
 
 /** Those of mk_state_own_machine(). NULL: its queries are not paced. */

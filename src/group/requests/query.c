@@ -27,6 +27,7 @@
 #include "group/requests/exec.h"
 #include "group/requests/lanes.h"
 #include "group/requests/pacing.h"
+#include "group/requests/polled.h"
 #include "reader/newest.h"
 #include "state/retirement.h"
 #include "state/revision.h"
@@ -81,9 +82,11 @@ static void query_drop_outcome(struct mk_group *g, struct mk_query *q)
     mk_buf_done(&outcome);
 }
 
-static void query_free(struct mk_group *g, struct mk_query *q)
+void mk_query_drop(struct mk_group *g, struct mk_query *q)
 {
     mk_lanes_remove(g, q);
+    if (q->polled.is_on)
+        mk_polled_remove(g, q);
     query_drop_outcome(g, q);
     if (q->x != NULL)
         q->x->n_waiting--;
@@ -99,7 +102,7 @@ static void query_end_ask(struct mk_group *g, struct mk_query *q, int status,
 {
     struct mk_ask *x = q->ask;
 
-    query_free(g, q);
+    mk_query_drop(g, q);
     if (x != NULL)
         x->cb(x, status, answer);
 }
@@ -124,7 +127,7 @@ static void query_answer(struct mk_group *g, struct mk_query *q, struct mk_bytes
         query_answer_driver(g, q, outcome);
         return;
     }
-    query_free(g, q);
+    mk_query_drop(g, q);
     query_answer_to(x, m, id, outcome);
 }
 
@@ -141,13 +144,21 @@ void mk_query_fail(struct mk_group *g, struct mk_query *q, int err, const char *
     mk_buf_done(&b);
 }
 
+int mk_query_check_retired(const struct mk_group *g, struct mk_fault *reterr)
+{
+    if (g->operate.tick_reached)
+        return mk_retired_fault(reterr, mk_state_marker(g->st));
+    return mk_state_over(g->st) ? mk_state_retired_fault(g->st, reterr) : 0;
+}
+
 void mk_query_evaluate(struct mk_group *g, struct mk_bytes query, struct mk_buf *outcome)
 {
     struct mk_buf answer = {0};
     struct mk_fault f = {{0}};
-    int rv = g->operate.tick_reached ? mk_retired_fault(&f, mk_state_marker(g->st))
-                                     : mk_state_query(g->st, query, &answer, &f);
+    int rv = mk_query_check_retired(g, &f);
 
+    if (rv == 0)
+        rv = mk_state_query(g->st, query, &answer, &f);
     if (rv == 0 && answer.n > MK_ANSWER_MAX)
         rv = mk_fault(&f, MK_ELIMIT, "the answer is over %u bytes", MK_ANSWER_MAX);
     if (rv == 0) {
@@ -190,9 +201,9 @@ static bool query_newest(struct mk_group *g, struct mk_bytes query, struct mk_bu
     return true;
 }
 
-static bool query_asks_index(const struct mk_group *g, const struct mk_query *q)
+static bool query_asks_index(const struct mk_query *q)
 {
-    return q->m != NULL && q->read != MK_READ_WEAK && mk_pacing_hooks(g) != NULL &&
+    return q->m != NULL && q->read != MK_READ_WEAK &&
            mk_bytes_eq(MK_BYTES(q->p, q->n), mk_str_bytes(QUERY_INDEX));
 }
 
@@ -222,9 +233,12 @@ static void query_release(struct mk_group *g, struct mk_query *q)
     struct mk_buf b = query_take_outcome(g, q);
 
     mk_shown_up_to(g, q->ran_at);
-    if (q->was_slow && q->x != NULL)
+    if (q->was_slow && q->x != NULL && !q->polled.is_on)
         mk_lanes_keep(g, q, mk_buf_bytes(&b));
-    query_answer(g, q, mk_buf_bytes(&b));
+    if (!q->polled.is_on)
+        query_answer(g, q, mk_buf_bytes(&b));
+    else if (!mk_polled_answer(g, q, mk_buf_bytes(&b)))
+        mk_query_drop(g, q);
     mk_buf_done(&b);
 }
 
@@ -235,6 +249,8 @@ void mk_query_conclude(struct mk_group *g, struct mk_query *q)
     q->ran_ns = mk_now(g->env);
     q->needed = mk_group_show_needs(g);
     g->query.held_bytes += q->outcome.n;
+    if (q->polled.is_on)
+        mk_polled_note_run(g, q);
     if (!mk_group_withholds(g))
         query_release(g, q);
 }
@@ -245,7 +261,7 @@ void mk_query_start_over(struct mk_group *g, struct mk_query *q)
     query_drop_outcome(g, q);
     q->where = MK_QUERY_WAITS;
     mk_group_wake(g);
-    if (q->is_paced && !q->is_local)
+    if ((q->is_paced && !q->is_local) || q->polled.is_on)
         mk_query_fail(g, q, MK_ENOTLEADER, "this member cannot show its state at present");
 }
 
@@ -273,13 +289,13 @@ void mk_query_forget_held(struct mk_group *g)
 
 /* --- running ---------------------------------------------------------------------------------- */
 
-static void query_run(struct mk_group *g, struct mk_query *q)
+void mk_query_run(struct mk_group *g, struct mk_query *q)
 {
     struct mk_buf b = {0};
 
     if (q->is_paced) {
         mk_lanes_add(g, q);
-    } else if (query_asks_index(g, q)) {
+    } else if (query_asks_index(q)) {
         query_index(g, q, &b);
         query_answer(g, q, mk_buf_bytes(&b));
     } else if (!mk_query_must_wait(g)) { /* else it is tried again */
@@ -290,16 +306,24 @@ static void query_run(struct mk_group *g, struct mk_query *q)
     mk_buf_done(&b);
 }
 
+/* The state is recent enough for q. */
+static void query_reached(struct mk_group *g, struct mk_query *q)
+{
+    if (!q->polled.is_on || !mk_polled_takes_over(g, q))
+        mk_query_run(g, q);
+}
+
 /* --- finding its way -------------------------------------------------------------------- */
 
 static void query_route(struct mk_group *g, struct mk_query *q)
 {
     if (q->where == MK_QUERY_ASKED || q->where == MK_QUERY_READY || q->where == MK_QUERY_BEGUN ||
-        q->where == MK_QUERY_HELD)
+        q->where == MK_QUERY_HELD || q->where == MK_QUERY_DEFERRED ||
+        q->where == MK_QUERY_FOLLOWING)
         return;
     q->where = MK_QUERY_WAITS;
     if (q->read == MK_READ_WEAK)
-        query_run(g, q);
+        query_reached(g, q);
     else
         g->ordering->read(g, q);
 }
@@ -319,19 +343,32 @@ static struct mk_query *query_new(struct mk_group *g, enum mk_read read, struct 
 }
 
 /* sender is the peer of the link. A member that forwards a query does not speak for its client. */
-static void query_pace(struct mk_group *g, struct mk_query *q, const struct mk_peer *sender)
+void mk_query_begin(struct mk_group *g, struct mk_query *q, const struct mk_peer *sender)
 {
     const struct mk_query_hooks *hooks = mk_pacing_hooks(g);
     const struct mk_bytes query = MK_BYTES(q->p, q->n);
     struct mk_id surface;
 
-    q->is_paced = hooks != NULL && !query_asks_index(g, q) &&
+    q->is_paced = hooks != NULL && !query_asks_index(q) && !q->polled.begins &&
                   (q->read == MK_READ_WEAK || query_newest_surface(g, &surface, query) == NULL);
     if (q->is_paced) {
         q->has_sender = q->m == NULL || q->read == MK_READ_WEAK;
         q->paced = mk_pacing_describe(sender, query);
     }
     query_route(g, q);
+}
+
+struct mk_query *mk_query_add(struct mk_exec_conv *x, uint64_t id, struct mk_bytes query)
+{
+    struct mk_query *q;
+
+    if (x->g->query.n >= QUERIES_MAX)
+        return NULL;
+    q = query_new(x->g, MK_READ_LINEAR, query);
+    q->x = x;
+    q->id = id;
+    x->n_waiting++;
+    return q;
 }
 
 void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member *m, uint64_t id,
@@ -350,7 +387,7 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
         if (g->life.state == MK_GROUP_DAMAGED)
             mk_outcome_put_tagged(&b, MK_ENOTLEADER, g->notices.damage, MK_TAG_OF(NONE));
         else if (!at_once)
-            mk_outcome_put_tagged(&b, MK_EFULL, "too many reads in flight here", MK_TAG_OF(NONE));
+            mk_outcome_put_tagged(&b, MK_EFULL, MK_QUERY_FULL_TEXT, MK_TAG_OF(NONE));
         else
             mk_query_evaluate(g, query, &b);
         query_answer_to(x, m, id, mk_buf_bytes(&b));
@@ -363,7 +400,7 @@ void mk_query_start(struct mk_group *g, struct mk_exec_conv *x, struct mk_member
     q->id = id;
     if (x != NULL)
         x->n_waiting++;
-    query_pace(g, q, x != NULL ? mk_link_peer(x->conv->link) : &m->peer);
+    mk_query_begin(g, q, x != NULL ? mk_link_peer(x->conv->link) : &m->peer);
 }
 
 int mk_group_query(struct mk_group *g, struct mk_ask *x, struct mk_bytes query)
@@ -376,7 +413,7 @@ int mk_group_query(struct mk_group *g, struct mk_ask *x, struct mk_bytes query)
     x->impl = q = query_new(g, MK_READ_WEAK, query);
     q->ask = x;
     q->is_local = true;
-    query_pace(g, q, mk_net_self(g->net));
+    mk_query_begin(g, q, mk_net_self(g->net));
     return 0;
 }
 
@@ -421,7 +458,7 @@ void mk_query_applied(struct mk_group *g)
 {
     mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (q->where == MK_QUERY_APPLYING && q->index <= mk_state_index(g->st))
-            query_run(g, q);
+            query_reached(g, q);
     }
 }
 
@@ -430,7 +467,7 @@ void mk_query_readable(struct mk_group *g, struct mk_query *q, uint64_t index)
     q->where = MK_QUERY_APPLYING;
     q->index = index;
     if (index <= mk_state_index(g->st))
-        query_run(g, q);
+        query_reached(g, q);
 }
 
 static void query_await_index(struct mk_group *g, struct mk_query *q, struct mk_bytes answer)
@@ -466,6 +503,7 @@ void mk_query_forwarded(struct mk_member *from, uint64_t id, const struct mk_out
             break;
         }
         mk_encode(&b, &mk_outcome_type, outcome);
+        MK_ASSERT(!q->polled.is_on || outcome->status != 0);
         query_answer(g, q, mk_buf_bytes(&b));
         break;
     }
@@ -485,11 +523,14 @@ static const struct mk_fault *query_why(const struct mk_group *g, const struct m
     static const struct mk_fault unagreed = {
         "the members have not yet agreed on the result of a slow or failed rule"};
     static const struct mk_fault queued = {"busy: it waits behind slow queries"};
+    static const struct mk_fault compared = {"it waits for the other members to answer alike"};
 
     if (mk_group_is(g, MK_RESTRAINT_APPLYING))
         return &applying;
     if (mk_group_withholds(g))
         return &unagreed;
+    if (q->where == MK_QUERY_DEFERRED || q->where == MK_QUERY_FOLLOWING)
+        return &compared;
     return q->where == MK_QUERY_READY || q->where == MK_QUERY_BEGUN ? &queued : otherwise;
 }
 
@@ -525,7 +566,7 @@ void mk_query_forget(struct mk_group *g, const struct mk_exec_conv *x, struct mk
         mk_pacing_member_down(m);
     mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (q->where != MK_QUERY_ASKED && q->x == x && q->m == m)
-            query_free(g, q);
+            mk_query_drop(g, q);
     }
 }
 
@@ -533,6 +574,7 @@ void mk_query_init(struct mk_group *g)
 {
     mk_list_init(&g->query.all);
     mk_lanes_init(g);
+    mk_polled_init(g);
 }
 
 void mk_query_close(struct mk_group *g)
@@ -541,7 +583,7 @@ void mk_query_close(struct mk_group *g)
         if (q->is_local)
             mk_query_fail(g, q, MK_ECANCELED, "the member is stopping or starting over");
         else
-            query_free(g, q);
+            mk_query_drop(g, q);
     }
     mk_lanes_close(g);
     mk_pacing_close(g);

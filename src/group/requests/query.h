@@ -2,6 +2,7 @@
 #ifndef GROUP_REQUESTS_QUERY_H
 #define GROUP_REQUESTS_QUERY_H
 
+#include "group/readers/held.h"
 #include "group/requests/exec.h"
 #include "group/requests/pacing.h"
 
@@ -16,7 +17,22 @@ enum mk_query_place {
     MK_QUERY_ASKED,
     MK_QUERY_READY,
     MK_QUERY_BEGUN,
-    MK_QUERY_HELD
+    MK_QUERY_HELD,
+    MK_QUERY_DEFERRED,
+    MK_QUERY_FOLLOWING
+};
+
+/** Of a query that its client asks several members (polled.h). */
+struct mk_query_polled {
+    bool is_on;
+    uint8_t flags;
+    bool begins;       /* a read transaction */
+    bool needs_quorum; /* set by the ordering: see struct mk_vouch */
+    unsigned runs;
+    struct mk_held_moment ran; /* of the last run or offer */
+    uint64_t start, from_ns;   /* of its following */
+    uint64_t tried_at;
+    struct mk_list node, of_client;
 };
 
 struct mk_query {
@@ -34,6 +50,7 @@ struct mk_query {
     bool is_paced, is_local; /* the latter: of this member's driver */
     bool has_sender;
     struct mk_paced paced;
+    struct mk_query_polled polled;
     struct mk_list in_lane;          /* while it is READY */
     struct mk_buf outcome;           /* while it is HELD */
     bool has_started;                /* of one that is BEGUN: it has had a slice */

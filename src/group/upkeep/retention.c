@@ -6,12 +6,16 @@
 #include "group/core/hub_int.h"
 #include "group/core/room.h"
 #include "group/core/wake.h"
+#include "group/readers/held.h"
 #include "group/upkeep/headroom.h"
 #include "state/room.h"
 
 #define RETENTION_FLOOR_PART 32U /* of the memory or disk, so that readers keep up */
 #define RETENTION_WORTH_LEVEL \
     (256U << 10) /* bytes for which a group leaves older releases behind */
+
+#define RETENTION_HELD_LEAST (64U << 20) /* for read transactions, however small the data is */
+#define RETENTION_HELD_PART 8U           /* of a budget that the data has used up */
 
 /* Proofs and readers need the commits from the last certificate to the next. */
 static uint64_t retention_needed_after(const struct mk_group *g, unsigned surface)
@@ -31,6 +35,17 @@ static void retention_trim(struct mk_group *g, uint64_t share)
         mk_surface_trim(&s->v[i], share, retention_needed_after(g, i));
 }
 
+/* Read transactions may take twice as much as the data, within the budget. */
+static void retention_fit_transactions(struct mk_group *g, uint64_t size)
+{
+    const uint64_t budget = g->headroom.budget;
+    uint64_t allowed = mk_max(2 * size, RETENTION_HELD_LEAST);
+
+    if (budget != 0)
+        allowed = mk_min(allowed, mk_max(mk_sub_sat(budget, size), budget / RETENTION_HELD_PART));
+    (void)mk_held_fit(g->serve, allowed);
+}
+
 /* One collection may always keep what it promises, or a small budget would make observers lose
  * commits on a host that has the memory. */
 void mk_retention_fit_budget(struct mk_group *g, uint64_t size)
@@ -39,9 +54,11 @@ void mk_retention_fit_budget(struct mk_group *g, uint64_t size)
     struct mk_buf sizes = {0};
     uint64_t allowed;
 
+    retention_fit_transactions(g, size);
     if (g->headroom.budget == 0)
         return;
-    allowed = mk_max(mk_sub_sat(g->headroom.budget, size), mk_surfaces_largest_promise(s));
+    allowed = mk_max(mk_sub_sat(g->headroom.budget, size + mk_held_memory(g->serve)),
+                     mk_surfaces_largest_promise(s));
     if (mk_surfaces_history_memory(s) <= allowed)
         return;
     mk_surfaces_list_histories(s, &sizes);
@@ -56,6 +73,7 @@ struct retention_survey {
     uint64_t held;       /* their sum */
     uint64_t dropped;    /* bytes that are freed once the snapshots are written */
     uint64_t share;
+    uint64_t excess; /* that read transactions have not freed yet */
 };
 
 /* Groups on private networks have hubs of their own, but the outer one knows them too. */
@@ -72,6 +90,14 @@ static void retention_each_group(struct mk_group *g, struct retention_survey *io
         visit(other, io);
     mk_list_each_of (struct mk_hub_door, d, &h->doors, node)
         visit(d->g, io);
+}
+
+static void retention_end_transactions(struct mk_group *g, struct retention_survey *io)
+{
+    const uint64_t before = mk_held_memory(g->serve);
+
+    if (mk_held_fit(g->serve, mk_sub_sat(before, io->excess)))
+        io->excess = mk_sub_sat(io->excess, before - mk_held_memory(g->serve));
 }
 
 static void retention_count(struct mk_group *g, struct retention_survey *io)
@@ -124,14 +150,15 @@ bool mk_retention_make_room(struct mk_group *g, uint64_t size)
     const struct mk_headroom *m = &g->headroom.measured;
     const bool halves = retention_hinders_input(g, size) || g->headroom.lacks_disk;
     const uint64_t excess = mk_headroom_excess(m);
-    struct retention_survey all = {0};
+    struct retention_survey all = {.excess = excess};
     uint64_t held, allowed;
 
     if (excess == 0 && !halves)
         return false;
+    retention_each_group(g, &all, retention_end_transactions);
     retention_each_group(g, &all, retention_count);
     held = all.held;
-    allowed = mk_min(mk_sub_sat(held + all.dropped, excess), halves ? held / 2 : held);
+    allowed = mk_min(mk_sub_sat(held + all.dropped, all.excess), halves ? held / 2 : held);
     allowed = mk_max(allowed, mk_min(mk_add_sat(m->memory_used, m->memory_free), m->disk_size) /
                                   RETENTION_FLOOR_PART);
     if (allowed < held) {
@@ -139,5 +166,5 @@ bool mk_retention_make_room(struct mk_group *g, uint64_t size)
         retention_each_group(g, &all, retention_cut_to_share);
     }
     mk_buf_done(&all.sizes);
-    return all.held < held;
+    return all.held < held || all.excess < excess;
 }

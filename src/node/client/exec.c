@@ -1,7 +1,10 @@
 /* exec.c - commands and queries on a bond: a thin layer over the group's client, which
  * retries under one (session, number) and checks the proofs. */
+#include "node/client/exec.h"
+
 #include "node/client/interrupt.h"
 #include "reader/attempt.h"
+#include "reader/poll.h"
 
 #include <internal/cause.h>
 #include <internal/retry.h>
@@ -13,14 +16,15 @@
 
 struct exec_call {
     struct mk_call call;
-    struct mk_exec *x; /* NULL: its caller stopped waiting */
+    struct mk_polling polling; /* in its place */
+    struct mk_exec *x;         /* NULL: its caller stopped waiting */
     struct mk_bond *bond;
     struct mk_retry attempt, *io_attempt; /* a copy, since the caller may stop waiting */
 };
 
 /* Released machines refuse what a later revision added as malformed, and their words cannot change.
  * So the advice is added here. */
-static const struct mk_fault *exec_advise(struct mk_fault *room, const struct mk_fault *fault)
+const struct mk_fault *mk_exec_advise(struct mk_fault *room, const struct mk_fault *fault)
 {
     if (fault == NULL || mk_fault_cause(fault) != MK_CAUSE_UNKNOWN_COMMAND)
         return fault;
@@ -45,7 +49,14 @@ static void exec_call_cb(struct mk_call *call, int status, const struct mk_outco
         *c->io_attempt = c->attempt;
     mk_free(c);
     if (x != NULL)
-        x->cb(x, status, outcome, status != 0 ? exec_advise(&advised, fault) : fault);
+        x->cb(x, status, outcome, status != 0 ? mk_exec_advise(&advised, fault) : fault);
+}
+
+static void exec_polled_cb(struct mk_polling *p, int status, const struct mk_poll_result *result,
+                           const struct mk_fault *fault)
+{
+    exec_call_cb(&mk_container_of(p, struct exec_call, polling)->call, status,
+                 status == 0 ? result->outcome : NULL, fault);
 }
 
 static struct exec_call *exec_call_new(struct mk_bond *b, struct mk_exec *x)
@@ -53,6 +64,7 @@ static struct exec_call *exec_call_new(struct mk_bond *b, struct mk_exec *x)
     struct exec_call *c = mk_alloc(sizeof *c);
 
     c->call.cb = exec_call_cb;
+    c->polling.cb = exec_polled_cb;
     c->x = x;
     x->impl = c;
     c->bond = b;
@@ -104,7 +116,11 @@ int mk_query(struct mk_bond *b, struct mk_exec *x, struct mk_bytes query, enum m
     if (!b->bound)
         return MK_EUNREACHABLE;
     c = exec_call_new(b, x);
-    rv = mk_client_query(b->client, &c->call, query, read, timeout_ms);
+    if (read != MK_READ_WEAK && mk_bond_tolerates_liars(b))
+        rv = mk_client_poll(b->client, &c->polling, query,
+                            &(struct mk_poll_options){.timeout_ms = timeout_ms});
+    else
+        rv = mk_client_query(b->client, &c->call, query, read, timeout_ms);
     if (rv != 0)
         mk_free(c);
     return rv;
@@ -198,13 +214,23 @@ bool mk_wait_interrupted(struct mk_network *n, struct mk_wait *w, uint32_t timeo
     return false;
 }
 
-/* has_left: an earlier attempt may have been applied. */
-static int exec_not_started(const struct mk_bond *b, int rv, bool has_left, struct mk_fault *reterr)
+int mk_exec_not_started(const struct mk_bond *b, int rv, bool has_left, struct mk_fault *reterr)
 {
     mk_fault(reterr, rv, "%.*s: %s", (int)b->reference.label.n, b->reference.label.p,
              mk_strerror(rv));
     mk_fault_set_effect(reterr, has_left ? MK_EFFECT_UNKNOWN : MK_EFFECT_NONE);
     return rv;
+}
+
+int mk_read_wait_for(struct mk_bond *b, struct mk_wait *w, uint32_t timeout_ms,
+                     struct mk_fault *reterr)
+{
+    while (!w->done) {
+        if (mk_wait_interrupted(b->network, w, timeout_ms > 0 ? timeout_ms : 1))
+            return mk_fault(reterr, MK_ECANCELED, "interrupted");
+    }
+    mk_bond_remember(b, false);
+    return w->status == 0 ? 0 : mk_fault_from(reterr, w->status, &w->fault, "%s", w->fault.text);
 }
 
 /** The call itself ends at timeout_ms, so the loop runs until its callback. */
@@ -240,7 +266,7 @@ int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_re
         return mk_fault(reterr, rv,
                         "the command is not sent again, because it could be applied twice");
     if (rv != 0)
-        return exec_not_started(b, rv, io != NULL && io->has_left, reterr);
+        return mk_exec_not_started(b, rv, io != NULL && io->has_left, reterr);
     return exec_wait_for(b, &w, timeout_ms, reterr);
 }
 
@@ -252,7 +278,7 @@ int mk_query_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes que
     int rv = mk_query(b, &w.x, query, read, timeout_ms);
 
     if (rv != 0)
-        return exec_not_started(b, rv, /* has_left= */ false, reterr);
+        return mk_exec_not_started(b, rv, /* has_left= */ false, reterr);
     return exec_wait_for(b, &w, timeout_ms, reterr);
 }
 

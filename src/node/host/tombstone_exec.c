@@ -161,6 +161,10 @@ static bool tombstone_answer(struct tombstone_client *x, const struct mk_exec_re
         return tombstone_answer_write(x, &r->u.write);
     if (r->tag == mk_exec_request_Query)
         return tombstone_say(c, r->u.query.id, 1, MK_ERETIRED, &x->retired);
+    if (r->tag == mk_exec_request_Poll)
+        return tombstone_say(c, r->u.poll.id, 1, MK_ERETIRED, &x->retired);
+    if (r->tag != mk_exec_request_Time)
+        return true;
     if (x->is_carried && mk_link_speaks(c->link, MK_PROTOCOL_CARRY))
         return tombstone_say(c, r->u.time.id, MK_EXEC_STEP_TIME, MK_ERETIRED, &x->retired);
     return tombstone_say(c, r->u.time.id, MK_EXEC_STEP_TIME, 0, &(struct mk_fault){""});

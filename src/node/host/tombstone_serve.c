@@ -160,7 +160,8 @@ unsigned mk_tombstone_accept_reader(struct mk_list *guests, struct mk_conv *c,
                                            .closed = mk_tombstone_on_closed};
     struct mk_arena arena = {0};
     const struct mk_bytes marker = mk_encode_in(&arena, &mk_retirement_marker_type, &t->marker);
-    unsigned close = tombstone_refusal(c, t, hello);
+    unsigned close =
+        hello->from.tag == mk_from_Held ? MK_CLOSE_NOT_FOUND : tombstone_refusal(c, t, hello);
     const struct mk_last_head *last;
     struct tombstone_reader *r;
 

@@ -360,6 +360,9 @@ static const struct metric component_metrics[] = {
     {"reader_snapshots_sent_total", COUNTER, FACT(serve.snapshots_sent),
      "Snapshots sent to readers."},
     {"reader_lookups_total", COUNTER, FACT(serve.lookups_answered), "Keys looked up with a proof."},
+    {"read_transactions", GAUGE, FACT(serve.transactions), "Read transactions that are held."},
+    {"read_transactions_bytes", GAUGE, FACT(serve.transaction_bytes),
+     "Memory that the maps' earlier states take for them."},
     {"reader_fell_behind_total", COUNTER, FACT(serve.fell_behind),
      "Readers that fell behind the retained history."},
 };

@@ -59,22 +59,31 @@ static struct mk_proof_chain prove_chain(struct mk_bond *b, const struct mk_opt_
     return mk_ancestors_add(b, (struct mk_proof_chain){chain.v, chain.n}, arena);
 }
 
-struct mk_proof mk_proof_origin(struct mk_bond *b, const struct mk_surface_spec *spec,
-                                const struct mk_certificate *c, struct mk_arena *arena)
+struct mk_proof mk_proof_signers(struct mk_bond *b, const struct mk_certificate *c,
+                                 struct mk_arena *arena)
 {
-    struct mk_buf layout = {0};
-    struct mk_proof p = {.stable_id = b->reference.stable_id,
-                         .kind = (uint8_t)spec->kind,
-                         .surface = mk_str_of(spec->name)};
+    struct mk_proof p = {.stable_id = b->reference.stable_id, .certificate = *c};
 
-    /* The read counted a known renewal of this head towards its age, so the verifier needs it. */
-    mk_reader_newest(b->memory, &c->head.surface, &c);
-    p.certificate = *c;
     /* Older verifiers follow no hand-over, so the pinned key's record goes first. */
     p.record = prove_record(b, &b->reference.operator_.v, c->head.epoch);
     if (!p.record.some)
         p.record = prove_record(b, &b->operator_, c->head.epoch);
     p.chain = prove_chain(b, &p.record, c->head.epoch, arena);
+    return p;
+}
+
+struct mk_proof mk_proof_origin(struct mk_bond *b, const struct mk_surface_spec *spec,
+                                const struct mk_certificate *c, struct mk_arena *arena)
+{
+    const struct mk_certificate *newest = c;
+    struct mk_buf layout = {0};
+    struct mk_proof p;
+
+    /* The read counted a known renewal of this head towards its age, so the verifier needs it. */
+    mk_reader_newest(b->memory, &c->head.surface, &newest);
+    p = mk_proof_signers(b, newest->head.index == c->head.index ? newest : c, arena);
+    p.kind = (uint8_t)spec->kind;
+    p.surface = mk_str_of(spec->name);
     if (spec->key != NULL) {
         mk_layout(&layout, spec->key);
         mk_buf_put_u8(&layout, '>');
@@ -85,18 +94,21 @@ struct mk_proof mk_proof_origin(struct mk_bond *b, const struct mk_surface_spec 
     return p;
 }
 
-static int prove_put(struct proving *w, struct mk_opt_blob stored, const struct mk_certificate *c)
+int mk_lookup_put_proof(struct mk_buf *out, struct mk_bond *b, const struct mk_surface_spec *spec,
+                        struct mk_bytes key, struct mk_opt_blob stored,
+                        const struct mk_map_proof *path, const struct mk_certificate *c,
+                        struct mk_fault *reterr)
 {
     struct mk_arena arena = {0};
-    struct mk_proof p = mk_proof_origin(w->bond, w->spec, c, &arena);
+    struct mk_proof p = mk_proof_origin(b, spec, c, &arena);
     int rv;
 
-    p.key = w->key;
+    p.key = key;
     p.stored = stored;
-    p.path = *w->get.path;
-    rv = mk_validate(&mk_proof_type, &p, &w->wait.fault);
+    p.path = *path;
+    rv = mk_validate(&mk_proof_type, &p, reterr);
     if (rv == 0)
-        mk_proof_encode(w->out, &p);
+        mk_proof_encode(out, &p);
     mk_arena_done(&arena);
     return rv;
 }
@@ -125,7 +137,10 @@ static void prove_cb(struct mk_get *g, int status, struct mk_bytes value,
         return;
     if (fault != NULL)
         w->wait.fault = *fault;
-    w->wait.status = c != NULL ? prove_put(w, (struct mk_opt_blob){status == 0, value}, c) : status;
+    w->wait.status = c != NULL ? mk_lookup_put_proof(w->out, w->bond, w->spec, w->key,
+                                                     (struct mk_opt_blob){status == 0, value},
+                                                     g->path, c, &w->wait.fault)
+                               : status;
     w->wait.done = true;
 }
 

@@ -3,7 +3,8 @@
 #include <mosaik/range_read.h>
 
 #include "node/client/ancestors.h"
-#include "node/client/interrupt.h"
+#include "node/client/exec.h"
+#include "node/client/read_transaction.h"
 #include "node/evidence.h"
 #include "node/range_page.h"
 
@@ -89,8 +90,9 @@ static void range_get_cb(struct mk_get *g, int status, struct mk_bytes value,
     mk_free(job);
 }
 
-int mk_range_read(struct mk_bond *b, struct mk_range_reading *r, const struct mk_surface_spec *spec,
-                  const struct mk_range_request *request)
+static int range_start(struct mk_bond *b, struct mk_range_reading *r,
+                       const struct mk_surface_spec *spec, const struct mk_range_request *request,
+                       const struct mk_held_ref *held)
 {
     struct range_job *job;
     int rv;
@@ -100,7 +102,7 @@ int mk_range_read(struct mk_bond *b, struct mk_range_reading *r, const struct mk
     if (b->client == NULL)
         return MK_EUNREACHABLE;
     job = mk_alloc(sizeof *job);
-    *job = (struct range_job){.get = {.cb = range_get_cb, .order = spec->key},
+    *job = (struct range_job){.get = {.cb = range_get_cb, .order = spec->key, .held = *held},
                               .bond = b,
                               .spec = spec,
                               .user = r,
@@ -112,6 +114,36 @@ int mk_range_read(struct mk_bond *b, struct mk_range_reading *r, const struct mk
     else
         mk_free(job);
     return rv;
+}
+
+int mk_range_read(struct mk_bond *b, struct mk_range_reading *r, const struct mk_surface_spec *spec,
+                  const struct mk_range_request *request)
+{
+    return range_start(b, r, spec, request, &(struct mk_held_ref){0});
+}
+
+static int range_check_kind(const struct mk_surface_spec *spec, struct mk_fault *reterr)
+{
+    if (spec->kind == MK_SURFACE_ORDERED)
+        return 0;
+    return mk_fault(reterr, MK_EINVALID, "%s is a %s; only an ordered map has ranges", spec->name,
+                    mk_surface_kind_name(spec->kind));
+}
+
+int mk_read_range(struct mk_read_transaction *t, struct mk_range_reading *r,
+                  const struct mk_surface_spec *spec, const struct mk_range_request *request,
+                  struct mk_fault *reterr)
+{
+    struct mk_held_ref held;
+    struct mk_bond *b;
+    int rv = range_check_kind(spec, reterr);
+
+    if (rv == 0)
+        rv = mk_read_locate(t, &b, &held, spec, reterr);
+    if (rv != 0)
+        return rv;
+    rv = range_start(b, r, spec, request, &held);
+    return rv == 0 ? 0 : mk_fault(reterr, rv, "%s: %s", spec->name, mk_strerror(rv));
 }
 
 void mk_range_reading_cancel(struct mk_range_reading *r)
@@ -126,56 +158,77 @@ void mk_range_reading_cancel(struct mk_range_reading *r)
 
 /* --- blocking --------------------------------------------------------------------------------- */
 
-struct range_waiter {
-    struct mk_range_reading reading;
-    struct mk_wait wait;
-    struct mk_range_page *ret;
-    struct mk_arena *arena;
-};
+void mk_range_page_copy(struct mk_range_page *ret, const struct mk_range_page *page,
+                        struct mk_arena *arena)
+{
+    *ret = *page;
+    mk_datum_copy(&ret->entries, &mk_range_entries_type, &page->entries, arena);
+    mk_datum_copy(&ret->next, &mk_range_type, &page->next, arena);
+    ret->proof = mk_arena_bytes(arena, page->proof);
+}
 
 static void range_waiter_cb(struct mk_range_reading *r, int status,
                             const struct mk_range_page *page, const struct mk_fault *fault)
 {
-    struct range_waiter *w = mk_container_of(r, struct range_waiter, reading);
+    struct mk_range_waiter *w = mk_container_of(r, struct mk_range_waiter, reading);
 
     w->wait.done = true;
     w->wait.status = status;
-    if (status != 0) {
+    if (status != 0)
         w->wait.fault = *fault;
-        return;
-    }
-    *w->ret = *page;
-    mk_datum_copy(&w->ret->entries, &mk_range_entries_type, &page->entries, w->arena);
-    mk_datum_copy(&w->ret->next, &mk_range_type, &page->next, w->arena);
-    w->ret->proof = mk_arena_bytes(w->arena, page->proof);
+    else
+        mk_range_page_copy(w->ret, page, w->arena);
+}
+
+struct mk_range_waiter mk_range_waiter_of(struct mk_range_page *ret, struct mk_arena *arena)
+{
+    return (struct mk_range_waiter){.reading.cb = range_waiter_cb, .ret = ret, .arena = arena};
+}
+
+int mk_range_prepare_wait(struct mk_bond *b, struct mk_range_request *io,
+                          const struct mk_surface_spec *spec, struct mk_fault *reterr)
+{
+    const int rv = range_check_kind(spec, reterr);
+
+    if (rv != 0 || (!io->with_proof && b->client != NULL))
+        return rv;
+    return mk_bond_wait_to_prove(b, &io->timeout_ms, reterr);
 }
 
 int mk_range_read_wait(struct mk_bond *b, struct mk_range_page *ret,
                        const struct mk_surface_spec *spec, const struct mk_range_request *request,
                        struct mk_arena *arena, struct mk_fault *reterr)
 {
-    struct range_waiter w = {.reading.cb = range_waiter_cb, .ret = ret, .arena = arena};
+    struct mk_range_waiter w = mk_range_waiter_of(ret, arena);
     struct mk_range_request rest = *request;
-    int rv = 0;
+    int rv = mk_range_prepare_wait(b, &rest, spec, reterr);
 
-    if (spec->kind != MK_SURFACE_ORDERED)
-        return mk_fault(reterr, MK_EINVALID, "%s is a %s; only an ordered map has ranges",
-                        spec->name, mk_surface_kind_name(spec->kind));
-    if (request->with_proof || b->client == NULL)
-        rv = mk_bond_wait_to_prove(b, &rest.timeout_ms, reterr);
     if (rv != 0)
         return rv;
     rv = mk_range_read(b, &w.reading, spec, &rest);
     if (rv != 0)
         return mk_fault(reterr, rv, "%s: %s", spec->name, mk_strerror(rv));
-    while (!w.wait.done) {
-        if (mk_wait_interrupted(b->network, &w.wait, rest.timeout_ms)) {
-            mk_range_reading_cancel(&w.reading);
-            return mk_fault(reterr, MK_ECANCELED, "interrupted");
-        }
-    }
-    mk_bond_remember(b, false);
-    return w.wait.status == 0
-               ? 0
-               : mk_fault_from(reterr, w.wait.status, &w.wait.fault, "%s", w.wait.fault.text);
+    rv = mk_read_wait_for(b, &w.wait, rest.timeout_ms, reterr);
+    mk_range_reading_cancel(&w.reading);
+    return rv;
+}
+
+int mk_read_range_wait(struct mk_read_transaction *t, struct mk_range_page *ret,
+                       const struct mk_surface_spec *spec, const struct mk_range_request *request,
+                       struct mk_arena *arena, struct mk_fault *reterr)
+{
+    struct mk_range_waiter w = mk_range_waiter_of(ret, arena);
+    struct mk_range_request rest = *request;
+    struct mk_held_ref held;
+    struct mk_bond *b;
+    int rv = mk_read_locate(t, &b, &held, spec, reterr);
+
+    if (rv == 0)
+        rv = mk_range_prepare_wait(b, &rest, spec, reterr);
+    if (rv == 0)
+        rv = mk_read_range(t, &w.reading, spec, &rest, reterr);
+    if (rv == 0)
+        rv = mk_read_wait_for(b, &w.wait, rest.timeout_ms, reterr);
+    mk_range_reading_cancel(&w.reading);
+    return rv;
 }

@@ -94,6 +94,10 @@ static void serving_answer_all(struct mk_conv *c, const struct rule *r,
     case mk_exec_request_Execute:
         serving_answer(c, r, request->u.execute.id, answer_step_Committed);
         break;
+    case mk_exec_request_Poll:
+    case mk_exec_request_Steer:
+    case mk_exec_request_Dissent:
+        break;
     case mk_exec_request_Query:
         serving_answer(c, r, request->u.query.id, answer_step_Committed);
         break;
