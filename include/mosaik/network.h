@@ -240,6 +240,9 @@ int mk_execute_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes c
 /** May a minority of its members lie, by the reference or the Deployment? Commands are signed then.
  */
 bool mk_bond_tolerates_liars(const struct mk_bond *b);
+/** The quickest read whose answer can be relied on: MK_READ_WEAK if every member is honest, and
+ * else MK_READ_LINEAR. */
+enum mk_read mk_bond_quick_read(const struct mk_bond *b);
 /** Begins a linearizable read that no single member can falsify: a certified no-op in the log, open
  * to every reader. The outcome's one commit is the surface's last; look-ups that begin afterwards
  * are proven at that version or a later one. As mk_execute(); MK_ENOTSUP unless

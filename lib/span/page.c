@@ -152,8 +152,8 @@ static void page_summarize(const struct society_page *p, struct page_stream *s)
     } else if (s->asking == NULL) {
         s->asking = mk_alloc(sizeof *s->asking);
         *s->asking = (struct page_query){{.cb = page_summarized}, s};
-        if (mk_query(s->bond, &s->asking->exec, SOCIETY_SUMMARY_QUERY, MK_READ_WEAK, SUMMARY_MS) !=
-            0)
+        if (mk_query(s->bond, &s->asking->exec, SOCIETY_SUMMARY_QUERY, mk_bond_quick_read(s->bond),
+                     SUMMARY_MS) != 0)
             page_summarized(&s->asking->exec, MK_EUNREACHABLE, NULL, NULL);
     }
 }

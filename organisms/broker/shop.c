@@ -441,9 +441,9 @@ static int shop_check_spent(struct broker_shop *s)
     struct mk_outcome outcome;
     uint64_t spent;
 
-    if (mk_query_wait(s->broker, &outcome,
-                      mk_str_bytes(mk_str_of(broker_surfaces[BROKER_SPENT].name)), MK_READ_WEAK,
-                      COMMAND_MS, &s->b->tool->arena, &s->b->fault) != 0 ||
+    if (mk_query_wait(
+            s->broker, &outcome, mk_str_bytes(mk_str_of(broker_surfaces[BROKER_SPENT].name)),
+            mk_bond_quick_read(s->broker), COMMAND_MS, &s->b->tool->arena, &s->b->fault) != 0 ||
         mk_decode(&spent, &mk_u64_type, outcome.answer, NULL, NULL) != 0 ||
         spent < BROKER_SPENT_MAX)
         return 0;

@@ -132,6 +132,13 @@ static void client_open_envelope(struct pending *p, struct mk_bytes envelope)
     mk_buf_done(&signature);
 }
 
+/* The first query goes to one member, since a signature can be verified. Its refusal cannot. */
+static bool client_may_be_misled(const struct pending *p)
+{
+    return p->stage != CLIENT_SEND && p->retry_ms == 0 &&
+           mk_bond_tolerates_liars(p->call->client->bond);
+}
+
 static void client_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                             const struct mk_fault *fault)
 {
@@ -145,7 +152,8 @@ static void client_answered(struct mk_exec *x, int status, const struct mk_outco
                mk_cause_of(status, fault) == MK_CAUSE_UNKNOWN_COMMAND) {
         client_sign_again(p);
         client_proceed(p);
-    } else if (status == MK_ERETIRED || (status == MK_EREFUSED && p->stage != CLIENT_FETCH)) {
+    } else if ((status == MK_ERETIRED || (status == MK_EREFUSED && p->stage != CLIENT_FETCH)) &&
+               !client_may_be_misled(p)) {
         client_end(p, mk_fault_is(fault, MK_RULE_FULL) ? MK_EFULL : status, mk_str_of(why));
     } else if (status != 0) {
         mk_fault(&p->call->fault, 0, "%s", why);

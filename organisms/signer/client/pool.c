@@ -163,7 +163,7 @@ static void pool_probe(struct mk_timer *t)
     struct mk_bond *bond = signer_client_bond(s->client);
 
     s->probing = mk_query(bond, &s->probe, MK_BYTES(query, sizeof query),
-                          s->state == POOL_LOADED ? MK_READ_WEAK : MK_READ_LINEAR,
+                          s->state == POOL_LOADED ? mk_bond_quick_read(bond) : MK_READ_LINEAR,
                           mk_bond_patience_ms(bond, POOL_PROBE_MS, 4)) == 0;
     if (!s->probing)
         pool_probe_after(s, POOL_RETRY_MS);

@@ -76,6 +76,11 @@ bool mk_bond_tolerates_liars(const struct mk_bond *b)
     return b->bound && b->component.trust.rule != MK_TRUST_ALL;
 }
 
+enum mk_read mk_bond_quick_read(const struct mk_bond *b)
+{
+    return mk_bond_tolerates_liars(b) ? MK_READ_LINEAR : MK_READ_WEAK;
+}
+
 int mk_execute_once(struct mk_bond *b, struct mk_exec *x, struct mk_retry *io,
                     struct mk_bytes command, enum mk_step step, uint32_t timeout_ms)
 {
