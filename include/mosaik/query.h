@@ -72,13 +72,13 @@ void mk_querying_cancel(struct mk_querying *q);
 
 /* The fields up to the certificate are as in struct mk_proof. The certificate's index is the entry
  * of the log, and its surface id is a hash of the last three fields (spec/trust.md, "Queries"). */
-#define MK_QUERY_PROOF_TABLE(F, S)    \
-    F(S, mk_id, stable_id)            \
-    F(S, mk_opt_deployment, record)   \
-    F(S, mk_proof_chain, chain)       \
-    F(S, mk_certificate, certificate) \
-    F(S, mk_peer, caller)             \
-    F(S, mk_blob, query)              \
+#define MK_QUERY_PROOF_TABLE(F, S)        \
+    F(S, mk_id, stable_id)                \
+    F(S, mk_opt_deployment, record)       \
+    F(S, mk_proof_chain, chain)           \
+    F(S, mk_certificate, certificate)     \
+    F(S, mk_peer, caller) /* who asked */ \
+    F(S, mk_blob, query)                  \
     F(S, mk_outcome, outcome)
 MK_STRUCT_DECLARE(mk_query_proof, MK_QUERY_PROOF_TABLE)
 

@@ -3,7 +3,6 @@
 
 #include <internal/utf16.h>
 
-
 #include <string.h>
 
 void web_reader_fail(struct web_reader *j, const char *key, const char *rule)

@@ -148,10 +148,11 @@ static void test_without_a_majority_only_a_sent_command_may_be_applied(void **st
             world_kill(bed.c->w, i);
         world_run(bed.c->w, 600000);
         assert_int_equal(outsider_execute(bed.x, "tick 1"), MK_ETIMEDOUT);
-        expect(MK_ETIMEDOUT, MK_CAUSE_TIMEOUT, is_signed ? MK_EFFECT_NONE : MK_EFFECT_UNKNOWN);
+        expect(MK_ETIMEDOUT, is_signed ? MK_CAUSE_TIMEOUT : MK_CAUSE_NO_MAJORITY,
+               is_signed ? MK_EFFECT_NONE : MK_EFFECT_UNKNOWN);
         assert_int_equal(strstr(bed.x->text, MK_PHRASE_UNSENT) != NULL, is_signed);
         assert_int_equal(outsider_query(bed.x, "get a"), MK_ETIMEDOUT);
-        expect(MK_ETIMEDOUT, MK_CAUSE_TIMEOUT, MK_EFFECT_NONE);
+        expect(MK_ETIMEDOUT, MK_CAUSE_NO_MAJORITY, MK_EFFECT_NONE);
         end();
     }
 }

@@ -31,7 +31,8 @@ int read_raw_or_hex(const char *path, struct mk_buf *ret)
 
     if (read_file(path, &raw, &fault) != 0)
         status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
-    else if (raw.n >= 4 && mk_has_utf16_mark(mk_buf_bytes(&raw)) && isxdigit(raw.p[2]) && raw.p[3] == 0)
+    else if (raw.n >= 4 && mk_has_utf16_mark(mk_buf_bytes(&raw)) && isxdigit(raw.p[2]) &&
+             raw.p[3] == 0)
         status = complain(STATUS_USAGE, "%s: it is UTF-16; save it as UTF-8", path);
     else if (raw.n > 10 && memcmp(raw.p, "00000000: ", 10) == 0)
         status = complain(STATUS_USAGE, "%s: it is a hex dump with offsets; use `xxd -p`", path);

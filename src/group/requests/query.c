@@ -131,7 +131,8 @@ static void query_answer(struct mk_group *g, struct mk_query *q, struct mk_bytes
     query_answer_to(x, m, id, outcome);
 }
 
-void mk_query_fail(struct mk_group *g, struct mk_query *q, int err, const char *text)
+static void query_fail_for(struct mk_group *g, struct mk_query *q, int err, const char *text,
+                           struct mk_cause_tag cause)
 {
     struct mk_buf b = {0};
 
@@ -139,9 +140,14 @@ void mk_query_fail(struct mk_group *g, struct mk_query *q, int err, const char *
         query_end_ask(g, q, err, MK_BYTES(NULL, 0));
         return;
     }
-    mk_outcome_put_tagged(&b, err, text, MK_TAG_OF(NONE));
+    mk_outcome_put_tagged(&b, err, text, cause);
     query_answer(g, q, mk_buf_bytes(&b));
     mk_buf_done(&b);
+}
+
+void mk_query_fail(struct mk_group *g, struct mk_query *q, int err, const char *text)
+{
+    query_fail_for(g, q, err, text, MK_TAG_OF(NONE));
 }
 
 int mk_query_check_retired(const struct mk_group *g, struct mk_fault *reterr)
@@ -543,7 +549,8 @@ void mk_query_turn(struct mk_group *g, const struct mk_fault *why)
     mk_list_each_of (struct mk_query, q, &g->query.all, node) {
         if (now >= q->since_ns + QUERY_LIFE_NS && !mk_exec_in_time(g, q->since_ns) &&
             !q->is_local && q->where != MK_QUERY_BEGUN)
-            mk_query_fail(g, q, MK_ETIMEDOUT, query_why(g, q, why)->text);
+            query_fail_for(g, q, MK_ETIMEDOUT, query_why(g, q, why)->text,
+                           mk_cause_tag_of(query_why(g, q, why)));
         else if (q->where == MK_QUERY_WAITS)
             query_route(g, q);
     }
