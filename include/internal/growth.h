@@ -23,7 +23,7 @@
     "unknown variant; if a later revision added it, fetch the new handshake or update your types"
 
 /* Gives a decoder's fault its cause, and is err. A module's guest library has no use for causes,
- * and leaves them out so that the same source keeps giving the same module. */
+ * and leaves them out. */
 #ifdef MK_WITHOUT_CAUSES
 #define MK_NO_VARIANT(fault, is_open, err) (err)
 #else

@@ -236,4 +236,4 @@ static int c_make(struct build *b)
     return status != 0 ? status : build_seal(b, output, z.version);
 }
 
-const struct build_language build_c = {"c", ".c", c_detect, c_make, .library_version = 1};
+const struct build_language build_c = {"c", ".c", c_detect, c_make, .library_version = 2};

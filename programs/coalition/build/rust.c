@@ -336,4 +336,4 @@ static int rust_make(struct build *b)
 }
 
 const struct build_language build_rust = {"rust", NULL, rust_detect, rust_make,
-                                          .library_version = 1};
+                                          .library_version = 2};
