@@ -43,6 +43,9 @@ struct mk_proof mk_proof_origin(struct mk_bond *b, const struct mk_surface_spec 
 /** The same without a surface: what leads from an anchor to the signers of c. */
 struct mk_proof mk_proof_signers(struct mk_bond *b, const struct mk_certificate *c,
                                  struct mk_arena *arena);
+/* The `kind` of an answer's origin. No surface has it, so a look-up's proof that claims it fails.
+ */
+#define MK_PROOF_KIND_ANSWER UINT8_MAX
 /** Those fields of an answer's proof (query_check.c); lent from p. */
 struct mk_proof mk_query_proof_origin(const struct mk_query_proof *p);
 /** Appends the proof of a look-up that the client has verified. MK_ELIMIT. */

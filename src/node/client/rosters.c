@@ -17,6 +17,7 @@
 #include "collections/hosts.h"
 #include "env/shared.h"
 #include "node/client/carried.h"
+#include "node/evidence.h"
 #include "node/network.h"
 #include "node/proof/ancestry.h"
 
@@ -384,6 +385,21 @@ int mk_reference_advance(struct mk_env *e, struct mk_reference *io, struct mk_ar
     return confirmed ? 0 : MK_ESTALE;
 }
 
+/* mk_reader_check() knows only the heads of surfaces, so it refuses any answer of an ended epoch.
+ */
+static int rosters_check_proof(const struct mk_reader_memory *m, const struct mk_proof *p,
+                               struct mk_fault *reterr)
+{
+    const struct mk_roster *signers = mk_reader_roster(m, p->certificate.head.epoch);
+    const struct mk_roster_change *end = mk_reader_change(m, p->certificate.head.epoch + 1);
+    int rv;
+
+    if (p->kind != MK_PROOF_KIND_ANSWER || signers == NULL || end == NULL)
+        return mk_reader_check(m, &p->certificate, reterr);
+    rv = mk_trust_check_certificate(mk_reader_trust(m), &p->certificate, signers, reterr);
+    return rv != 0 ? rv : mk_ancestry_check_before(p, end, reterr);
+}
+
 static bool rosters_contradict(struct mk_env *e, const char *folder, const struct mk_roster *first,
                                const struct mk_proof *p, struct mk_fault *ret_why)
 {
@@ -393,7 +409,7 @@ static bool rosters_contradict(struct mk_env *e, const char *folder, const struc
     if (rosters_follow(e, m, folder)) {
         for (size_t i = 0; i < p->chain.n; i++)
             mk_reader_learn(m, &p->chain.v[i], NULL);
-        contradict = mk_reader_check(m, &p->certificate, ret_why) != 0;
+        contradict = rosters_check_proof(m, p, ret_why) != 0;
     }
     mk_reader_memory_free(m);
     return contradict;
@@ -420,7 +436,7 @@ static int rosters_check_within(struct mk_env *e, struct mk_fault *ret_warning,
 
     if (rosters_contradict(e, s->folder, &s->first, p, &why))
         return rosters_refuse(s->folder, &why, reterr);
-    if (later != NULL && mk_ancestry_check_before(head, &later->change, &why) != 0)
+    if (later != NULL && mk_ancestry_check_before(p, &later->change, &why) != 0)
         return rosters_refuse(later->folder, &why, reterr);
     if (rosters_contradict(e, other, &s->first, p, &why))
         mk_fault(ret_warning, 0, ENDED_ELSEWHERE, other);
@@ -435,8 +451,7 @@ static int rosters_check_beyond(const struct rosters_stage *all, const struct mk
     const struct rosters_stage *oldest = rosters_changed(all), *newest = oldest;
     struct mk_fault why;
 
-    if (oldest == NULL ||
-        mk_ancestry_check_before(&p->certificate.head, &oldest->change, &why) == 0)
+    if (oldest == NULL || mk_ancestry_check_before(p, &oldest->change, &why) == 0)
         return 0;
     while (rosters_changed(newest->next) != NULL)
         newest = rosters_changed(newest->next);

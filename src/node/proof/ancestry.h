@@ -31,9 +31,9 @@ int mk_ancestry_read(struct mk_ancestors *ret, struct mk_bytes pc, const struct 
  * and arena. MK_ENOTFOUND, and reterr is unchanged: none does. MK_EREFUSED, MK_ESIGNATURE. */
 int mk_ancestry_move_anchor(struct mk_reference *io, const struct mk_proof *p,
                             struct mk_arena *arena, struct mk_fault *reterr);
-/** `change` is the first that came after the head's epoch, in its deployment or a successor.
+/** `change` is the first that came after the epoch of p's head, in its deployment or a successor.
  * MK_ESIGNATURE: the head is later, so former members have signed it. */
-int mk_ancestry_check_before(const struct mk_head *head, const struct mk_roster_change *change,
+int mk_ancestry_check_before(const struct mk_proof *p, const struct mk_roster_change *change,
                              struct mk_fault *reterr);
 /** Must a reader with this reference stop where the attestation requirements change? */
 bool mk_reference_relies_on_quotes(const struct mk_reference *r);

@@ -1,6 +1,8 @@
 /* ancestry_check.c - see ancestry.h. No operator's signature counts here. */
 #include "node/proof/ancestry.h"
 
+#include "node/evidence.h"
+
 #include "collections/certificate.h"
 
 #include <mosaik/ticket.h>
@@ -126,15 +128,19 @@ int mk_ancestry_read(struct mk_ancestors *ret, struct mk_bytes pc, const struct 
     return rv;
 }
 
-/* A successor continues the commits without the marker, so a predecessor may have one more. */
-int mk_ancestry_check_before(const struct mk_head *head, const struct mk_roster_change *change,
+/* A successor continues the commits without the marker, so a predecessor may have one more.
+ * An answer is of no surface, but every head of a change has the time at which its epoch ended. */
+int mk_ancestry_check_before(const struct mk_proof *p, const struct mk_roster_change *change,
                              struct mk_fault *reterr)
 {
+    const struct mk_head *head = &p->certificate.head;
     const bool crosses = !mk_id_eq(&head->deployment, &change->roster.deployment);
 
     for (size_t i = 0; i < change->heads.n; i++) {
         const struct mk_head *last = &change->heads.v[i];
 
+        if (p->kind == MK_PROOF_KIND_ANSWER && head->time_ms <= last->time_ms)
+            return 0;
         if (mk_id_eq(&last->surface, &head->surface) && head->time_ms <= last->time_ms &&
             mk_sub_sat(head->index, crosses) <= last->index &&
             (crosses || !mk_heads_conflict(head, last)))
@@ -146,8 +152,9 @@ int mk_ancestry_check_before(const struct mk_head *head, const struct mk_roster_
 
 /* The proof's own chain is not used, since former members could sign a second one. */
 static int ancestry_find_signers(struct ancestry_place *ret, const struct mk_ancestors *a, size_t i,
-                                 const struct mk_head *head, struct mk_fault *reterr)
+                                 const struct mk_proof *p, struct mk_fault *reterr)
 {
+    const struct mk_head *head = &p->certificate.head;
     uint64_t ended = head->epoch - 1;
 
     *ret = ancestry_start(a, i);
@@ -158,7 +165,7 @@ static int ancestry_find_signers(struct ancestry_place *ret, const struct mk_anc
         return mk_fault(reterr, MK_ESIGNATURE, "certificate: its deployment had no such epoch");
     for (; i < a->steps.n; i++, ended = 0) {
         if (ended < a->steps.v[i].changes.n)
-            return mk_ancestry_check_before(head, &a->steps.v[i].changes.v[ended], reterr);
+            return mk_ancestry_check_before(p, &a->steps.v[i].changes.v[ended], reterr);
     }
     return 0;
 }
@@ -171,7 +178,7 @@ bool mk_reference_looks_back(const struct mk_reference *r)
 }
 
 static int ancestry_go_back(struct ancestry_place *ret, const struct mk_reference *anchor,
-                            const struct mk_head *head, struct mk_arena *arena,
+                            const struct mk_proof *p, struct mk_arena *arena,
                             struct mk_fault *reterr)
 {
     struct mk_ancestors a = {0};
@@ -181,8 +188,8 @@ static int ancestry_go_back(struct ancestry_place *ret, const struct mk_referenc
     if (mk_ancestry_read(&a, anchor->ancestry, &anchor->roster, &anchor->trust, arena, reterr) != 0)
         return MK_ESIGNATURE;
     for (size_t i = 0; i < a.steps.n; i++) {
-        if (mk_id_eq(&a.steps.v[i].from, &head->deployment))
-            return ancestry_find_signers(ret, &a, i, head, reterr);
+        if (mk_id_eq(&a.steps.v[i].from, &p->certificate.head.deployment))
+            return ancestry_find_signers(ret, &a, i, p, reterr);
     }
     return MK_ENOTFOUND;
 }
@@ -241,7 +248,7 @@ int mk_ancestry_move_anchor(struct mk_reference *io, const struct mk_proof *p,
     if (!io->spans_rotations || !io->has_version0 || io->hosts.n > 0 ||
         mk_id_eq(&io->roster.deployment, &head->deployment))
         return MK_ENOTFOUND;
-    rv = ancestry_go_back(&at, io, head, arena, reterr);
+    rv = ancestry_go_back(&at, io, p, arena, reterr);
     if (rv == MK_ENOTFOUND) {
         at = (struct ancestry_place){io->roster, io->trust};
         rv = ancestry_go_forward(&at, io, p, arena, reterr);

@@ -42,6 +42,7 @@ int mk_query_proof_decode(struct mk_query_proof *ret, struct mk_bytes proof, str
 struct mk_proof mk_query_proof_origin(const struct mk_query_proof *p)
 {
     return (struct mk_proof){.stable_id = p->stable_id,
+                             .kind = MK_PROOF_KIND_ANSWER,
                              .record = p->record,
                              .chain = p->chain,
                              .certificate = p->certificate};
