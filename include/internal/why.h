@@ -16,6 +16,7 @@
     X(UNKNOWN_REVISION, "unknown_revision") /* its program is older than its data */      \
     X(LACKS_CODE, "lacks_code")             /* it has stopped for a WebAssembly module */ \
     X(OLDER_READER, "older_reader")         /* a reader's release would lose commits */   \
+    X(DISSENT, "dissent")                   /* members have signed different answers */   \
     X(REFUSED, "refused")                   /* of a link: an ACL keeps one of the two out */
 
 enum mk_why {

@@ -170,6 +170,9 @@ bool mk_group_path(const struct mk_group *g, unsigned i, struct mk_group_path *r
 bool mk_group_warning(const struct mk_group *g, char ret[MK_REASON_MAX]);
 /** The cause of that. */
 enum mk_why mk_group_warning_cause(const struct mk_group *g);
+/** Which members have signed different answers to a query, in the last day and the present roster;
+ * lent, or NULL. outvoted: so many agreed that one of those is honest. */
+const char *mk_group_dissent(const struct mk_group *g, bool outvoted, uint64_t *ret_age_ms);
 /** Does an ACL keep this member and the i-th apart? i is as mk_group_member() counts. */
 bool mk_group_is_refused(const struct mk_group *g, unsigned i);
 /** The same as mk_group_warning() for a log: the event's name; NULL if there is none, or it was

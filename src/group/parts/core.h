@@ -79,6 +79,14 @@ struct mk_notices_part {
     uint64_t key_until_ns;
     char doubt[MK_REASON_MAX]; /* what a member said or sent that is not believed */
     uint64_t doubt_until_ns;
+    /* The last reports of different answers (requests/dissent.c). A query that reads a clock must
+     * not hide a member that the others have outvoted, so each kind has its place. */
+    struct mk_dissent_notice {
+        char text[MK_REASON_MAX]; /* empty: there was none */
+        uint64_t ns, epoch;
+        struct mk_peer member, other;
+        bool is_pair; /* only those two have signed */
+    } outvoted, split;
 };
 
 /** How much of its state this process may have shown.

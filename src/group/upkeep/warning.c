@@ -32,6 +32,7 @@ enum warning_kind {
     WARNING_STEP,
     WARNING_AHEAD,
     WARNING_TERMS,
+    WARNING_DISSENT,
     WARNING_OLDER
 };
 
@@ -111,6 +112,19 @@ static bool warning_ahead(const struct mk_group *g, uint64_t wall, char out[MK_R
     return false;
 }
 
+static bool warning_dissent(const struct mk_group *g, bool outvoted, char out[MK_REASON_MAX])
+{
+    uint64_t age_ms;
+    const char *text = mk_group_dissent(g, outvoted, &age_ms);
+
+    if (text == NULL || age_ms >= REPEAT_NS / MK_MS)
+        return false;
+    (void)snprintf(
+        out, MK_REASON_MAX,
+        "%s: compare the owners' programs, and keep queries from reading clocks or files", text);
+    return true;
+}
+
 static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REASON_MAX])
 {
     uint64_t wall = mk_wall_ms(g->env);
@@ -139,10 +153,15 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
         return WARNING_STEP;
     if (warning_ahead(g, wall, out))
         return WARNING_AHEAD;
-    if (mk_now(g->env) >= g->warning.older_until_ns)
-        return WARNING_NONE;
-    snprintf(out, MK_REASON_MAX, "%s", g->warning.older); /* last, since any reader can cause it */
-    return WARNING_OLDER;
+    /* The rest comes last, since any reader can cause it. */
+    if (mk_now(g->env) < g->warning.older_until_ns) {
+        snprintf(out, MK_REASON_MAX, "%s", g->warning.older);
+        return WARNING_OLDER;
+    }
+    return warning_dissent(g, /* outvoted= */ true, out) ||
+                   warning_dissent(g, /* outvoted= */ false, out)
+               ? WARNING_DISSENT
+               : WARNING_NONE;
 }
 
 /* Of the members that are linked, the one whose logged reading is lowest. */
@@ -217,9 +236,10 @@ enum mk_why mk_group_warning_cause(const struct mk_group *g)
     char text[MK_REASON_MAX];
     const enum warning_kind kind = warning_find(g, text);
 
-    return kind == WARNING_NONE    ? MK_WHY_NONE
-           : kind == WARNING_OLDER ? MK_WHY_OLDER_READER
-                                   : MK_WHY_OTHER;
+    return kind == WARNING_NONE      ? MK_WHY_NONE
+           : kind == WARNING_OLDER   ? MK_WHY_OLDER_READER
+           : kind == WARNING_DISSENT ? MK_WHY_DISSENT
+                                     : MK_WHY_OTHER;
 }
 
 const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
@@ -247,6 +267,7 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
            : kind == WARNING_ROOM     ? "room"
            : kind == WARNING_DISK     ? "disk"
            : kind == WARNING_DOUBT    ? "member"
+           : kind == WARNING_DISSENT  ? "answers"
            : kind == WARNING_OLDER    ? "layout"
            : kind == WARNING_TERMS    ? "elections"
                                       : "clock";

@@ -1,11 +1,15 @@
-/* findings.c - what a driver says of its service's health (internal/findings.h). */
+/* findings.c - what a driver says of its service's health (internal/findings.h), and what clients
+ * have shown of the members' answers. */
 #include "node/node.h"
 #include "node/status.h"
 
 #include <internal/findings.h>
 #include <internal/json.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+
+#define MS_PER_MINUTE 60000u
 
 struct mk_findings {
     const struct mk_host *host;
@@ -41,14 +45,36 @@ uint64_t mk_findings_idle_ms(const struct mk_findings *f, uint64_t last_ms)
                   (mk_now(h->of->env) - h->health_since_ns) / MK_MS);
 }
 
+static void findings_add_dissent(struct mk_findings *f, bool outvoted)
+{
+    uint64_t age_ms;
+    const char *text = mk_group_dissent(f->host->group, outvoted, &age_ms);
+
+    if (text == NULL)
+        return;
+    mk_findings_add(f, MK_SEVERITY_WARNING, outvoted ? "outvoted-answer" : "different-answers",
+                    outvoted ? "ask that member's owner to run the same program as the others; "
+                               "if it already does, a query reads a clock or a file"
+                             : "keep queries from reading clocks or files, and compare the "
+                               "owners' programs",
+                    "%s, %" PRIu64 " min ago", text, age_ms / MS_PER_MINUTE);
+}
+
 void mk_findings_put_status(json_t *io, const struct mk_host *h)
 {
     struct mk_findings f = {h, NULL};
 
-    if (h == NULL || h->driver == NULL || h->health == NULL || h->ended || !mk_host_founded(h) ||
+    if (h == NULL || h->ended || !mk_host_founded(h) ||
         json_is_object(json_object_get(io, "retired")))
         return;
     f.list = json_array();
-    h->health(h->driver, &f);
-    json_object_set_new(io, "health", f.list);
+    if (h->group != NULL) {
+        findings_add_dissent(&f, /* outvoted= */ true);
+        findings_add_dissent(&f, /* outvoted= */ false);
+    }
+    if (h->driver != NULL && h->health != NULL)
+        h->health(h->driver, &f);
+    if (h->health != NULL || json_array_size(f.list) > 0)
+        json_object_set(io, "health", f.list);
+    json_decref(f.list);
 }

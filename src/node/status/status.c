@@ -398,7 +398,8 @@ static json_t *status_component_of(const struct mk_host *h)
     mk_json_u64(o, "clients", st.clients);
     json_object_set_new(o, "why", json_string(st.why));
     status_put_cause(o, "why_cause", st.why_cause);
-    if (mk_group_warning(h->group, warning)) {
+    /* Dissent is among the findings, which `status` and `doctor` compare between the members. */
+    if (mk_group_warning(h->group, warning) && mk_group_warning_cause(h->group) != MK_WHY_DISSENT) {
         json_object_set_new(o, "warning", json_string(warning));
         status_put_cause(o, "warning_cause", mk_group_warning_cause(h->group));
     }
