@@ -155,3 +155,46 @@ struct mk_str coa_call_answer_exact(const struct coa_call *c, struct mk_bytes an
 {
     return call_print_answer(c, answer, true, a);
 }
+
+static bool call_read_query(struct coa_call *io, struct mk_str *ret_arguments,
+                            struct mk_bytes query, struct mk_arena *a)
+{
+    struct mk_buf text = {0};
+    bool fits = true;
+    void *value;
+
+    if (io->tag >= 0) {
+        mk_put_varint(&text,
+                      (uint64_t)io->tag + (call_asks_full_answer(io) ? MK_FULL_ANSWER_TAG : 0));
+        fits = query.n >= text.n && memcmp(query.p, text.p, text.n) == 0;
+        query = fits ? MK_BYTES(query.p + text.n, query.n - text.n) : query;
+        mk_buf_done(&text);
+    }
+    *ret_arguments = MK_STR("{}");
+    if (!fits || io->arguments == NULL)
+        return fits && query.n == 0;
+    value = mk_arena_take(a, io->arguments->size);
+    if (mk_decode_at(value, io->arguments, query, MK_REVISION_ANY, /* open= */ false, a, NULL) !=
+            0 ||
+        call_names_size(io->arguments, value) > NAMES_MAX)
+        return false;
+    mk_print_json(&text, io->arguments, value);
+    *ret_arguments = mk_arena_keep(a, &text);
+    return true;
+}
+
+bool coa_call_of_query(struct coa_call *ret, struct mk_str *ret_arguments, struct coa_calls calls,
+                       struct mk_bytes query, struct mk_arena *a)
+{
+    for (size_t i = 0; i < calls.n; i++) {
+        *ret = calls.v[i];
+        if (!ret->is_query || ret->outer_tag >= 0 || ret->evidenced)
+            continue;
+        if (call_read_query(ret, ret_arguments, query, a))
+            return true;
+        ret->first_answer = true;
+        if (call_asks_full_answer(&calls.v[i]) && call_read_query(ret, ret_arguments, query, a))
+            return true;
+    }
+    return false;
+}

@@ -66,6 +66,7 @@ static void query_end(struct query_job *job, int status, const struct mk_poll_re
     }
     if (status == 0)
         mk_bond_remember(job->bond, false);
+    mk_exec_note_vouched(job->bond, status, r);
     if (job->user != NULL) {
         job->user->impl = NULL;
         job->user->cb(job->user, status, &result, status != 0 ? mk_exec_advise(&why, fault) : NULL);
