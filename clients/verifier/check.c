@@ -6,7 +6,9 @@
 
 #include <internal/growth.h>
 #include <internal/proof_types.h>
+#include <mosaik/query.h>
 #include <mosaik/range_read.h>
+#include <mosaik/read_versions.h>
 #include <mosaik/cause.h>
 
 #include <ctype.h>
@@ -175,6 +177,58 @@ static json_t *check_lookup(struct door_catalog *c, struct mk_bytes bytes, struc
     return check_verdict(component, p.surface.name, &proof.certificate, json_pack("[o]", entry));
 }
 
+static json_t *check_versions(const struct door_catalog *c, struct mk_bytes answer,
+                              struct mk_arena *a)
+{
+    const struct mk_read_versions *all = mk_decode_in(a, &mk_read_versions_type, answer);
+    json_t *list = json_array();
+
+    for (size_t i = 0; all != NULL && i < all->n; i++) {
+        const struct door_surface *s = door_surface_of(c, &all->v[i].surface);
+
+        json_array_append_new(list, json_pack("{s:s?,s:s,s:o}", "surface",
+                                              s != NULL ? s->spec.name : NULL, "id",
+                                              MK_HEX(&all->v[i].surface), "version",
+                                              web_json_of(&mk_u64_type, &all->v[i].version)));
+    }
+    return list;
+}
+
+/* The trust fingerprint covers no calls, so the query and its answer stay bytes. */
+static json_t *check_outcome(struct door_catalog *c, const struct mk_proven_answer *p)
+{
+    if (p->is_read)
+        return json_pack("{s:o}", "versions", check_versions(c, p->answer, &c->arena));
+    if (p->status == 0)
+        return json_pack("{s:o,s:o}", "query_hex", web_json_hex(p->query), "answer_hex",
+                         web_json_hex(p->answer));
+    return json_pack("{s:o,s:o,s:s}", "query_hex", web_json_hex(p->query), "refusal",
+                     json_text(mk_str_of(p->refusal.text)), "cause",
+                     mk_cause_name(mk_cause_of(p->status, &p->refusal)));
+}
+
+/* It is of no surface and has no items, so a program that expects a record finds none. */
+static json_t *check_answer(struct door_catalog *c, struct mk_bytes bytes, struct mk_fault *reterr)
+{
+    const struct door_component *component;
+    struct mk_query_proof proof;
+    struct mk_proven_answer p;
+    json_t *verdict, *answer;
+
+    if (mk_query_proof_decode(&proof, bytes, &c->arena, reterr) != 0)
+        return NULL;
+    component = check_component(c, &proof.stable_id, reterr);
+    if (component == NULL ||
+        mk_query_proof_check(&p, bytes, &component->reference, NULL, &c->arena, reterr) != 0)
+        return NULL;
+    answer = json_pack("{s:s,s:o}", "caller", MK_HEX(&p.caller), "entry",
+                       web_json_of(&mk_u64_type, &p.entry));
+    json_object_update_new(answer, check_outcome(c, &p));
+    verdict = check_verdict(component, "", &proof.certificate, json_array());
+    json_object_update_new(verdict, json_pack("{s:i,s:o}", "version", 0, "answer", answer));
+    return verdict;
+}
+
 static json_t *check_result_items(const struct door_surface *s, const struct mk_answer_proof *p)
 {
     const struct mk_answer_items *run = &p->u.items;
@@ -275,6 +329,8 @@ json_t *verifier_check(struct mk_bytes proof, struct mk_bytes trust_file, struct
             proven = check_result(&c, &trust, proof, &fault);
         else if (mk_is_page_proof(proof))
             proven = check_page(&c, proof, &fault);
+        else if (mk_is_query_proof(proof))
+            proven = check_answer(&c, proof, &fault);
         else
             proven = check_lookup(&c, proof, &fault);
     }

@@ -125,7 +125,8 @@ static const struct coa_command commands[] = {
      "Write the public keys that verify proofs; print their fingerprint.", "fingerprint",
      commands_export, export_help, true},
     {"trust check", "PROOF TRUST FINGERPRINT", "Check a proof offline against a trust fingerprint.",
-     "valid, reason, coalition, component, surface, version, time_ms, signers, items, range",
+     "valid, reason, coalition, component, surface, version, time_ms, signers, items, range, "
+     "answer",
      commands_check, NULL, true},
     {0}};
 

@@ -49,8 +49,9 @@ void verifier_trust_write(struct mk_buf *out, const struct verifier_trust *t);
 int verifier_trust_read(struct verifier_trust *ret, struct mk_bytes text, struct mk_arena *a,
                         struct mk_fault *reterr);
 
-/** Checks the proof of a look-up or a range (mosaik/proof.h, range_read.h), or a saved result of
- * the gateway. Does no I/O. Returns the verdict of docs/how-to/verify-proofs.md, given. */
+/** Checks the proof of a look-up, a range or an answer (mosaik/proof.h, range_read.h, query.h), or
+ * a saved result of the gateway. Does no I/O. Returns the verdict of docs/how-to/verify-proofs.md,
+ * given. */
 json_t *verifier_check(struct mk_bytes proof, struct mk_bytes trust_file,
                        struct mk_str fingerprint);
 

@@ -49,6 +49,9 @@ def the_page_accepts_good_proofs_and_refuses_altered_ones(s):
         shown = submit(s.ranges.jobs, *s.ranges.trust)
         assert '3 records' in shown and 'there is no higher key' in shown, shown
         page('audit', 'verifier-range')
+        shown = submit(s.grown.answers['new'], *s.grown.trust)
+        assert 'answer to a query' in shown and s.grown.decoded['new', 'new']['answer_hex'] in shown, shown
+        page('audit', 'verifier-answer')
         assert 'had no value' in submit(s.absent, *s.map_trust)
         assert submit(s.task.replace(b'parse.c', b'parse.h'), *s.team_trust).startswith('Not verified')
         assert submit(s.forged, *s.map_trust).startswith('Not verified')

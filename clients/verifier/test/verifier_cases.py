@@ -81,7 +81,12 @@ def grown_proofs(folder):
         for name, key in ('accounts', 'ann'), ('accounts', 'bob'), ('accounts', 'cy'), ('last_set', 'Frozen'):
             run('get', folder / 'new', '--map', name, key, '--proof', folder / key, '-t', PATIENCE)
             g.entries[key] = (folder / key).read_bytes()
+        g.answers, g.decoded = {}, {}
         for handshake in 'old', 'new':
+            assert run('call', folder / handshake, 'bank', 'show', '{"name": "ann"}', '--proof', folder / 'shown', '-t', PATIENCE).status == 0
+            g.answers[handshake] = (folder / 'shown').read_bytes()
+            for trusted in 'old', 'new':
+                g.decoded[handshake, trusted] = json.loads(run('check', 'proof', folder / 'shown', '--trust', folder / trusted, '--json').out)
             with Door(str(folder / handshake)) as gateway:
                 g.results[handshake] = json.dumps(gateway.call('read', {'surface': 'bank:accounts'})).encode()
         g.old_trust, g.trust = exported(folder / 'old'), exported(folder / 'new')
@@ -165,6 +170,24 @@ def a_value_of_a_newer_layout_is_verified_and_marked(s):
     refused(s, 'not as it was certified', g.results['new'].replace(b'rent', b'gift'), *g.trust)
 
 
+def an_answer_is_verified_and_stays_bytes(s):
+    g = s.grown
+    for handshake, proof in g.answers.items():
+        verdict, decoded = s.verify(proof, *g.trust), g.decoded[handshake, handshake]
+        assert verdict['valid'] and (verdict['surface'], verdict['items']) == ('', []), verdict
+        assert verdict['answer'] == {key: decoded[key] for key in ('caller', 'entry', 'query_hex', 'answer_hex')}, verdict
+        refused(s, 'another caller, query or answer', proof.replace(b'ann'.hex().encode(), b'bob'.hex().encode()), *g.trust)
+        refused(s, 'does not list', proof, *s.team_trust)
+
+
+def check_proof_decodes_an_answer_of_another_revision_or_says_what_it_lacks(s):
+    decoded = s.grown.decoded
+    assert decoded['new', 'new']['answer']['recent'] == [{'amount': 2, 'memo': 'rent'}] and 'note' not in decoded['new', 'new']
+    assert decoded['old', 'old']['answer']['recent'] == [{'amount': 2}] and 'note' not in decoded['old', 'old']
+    assert decoded['old', 'new']['query'] == 'Show' and 'not proven' in decoded['old', 'new']['note']
+    assert 'answer' not in decoded['new', 'old'] and 'recent handshake' in decoded['new', 'old']['note']
+
+
 def altered_proofs_are_refused(s):
     refused(s, '', s.present.replace(b'hello'.hex().encode(), b'jello'.hex().encode()), *s.map_trust)
     shown = s.task.replace(b'parse.c', b'parse.h')
@@ -191,8 +214,10 @@ def no_flipped_bit_changes_what_is_proven(s):
     rng = random.Random(1)
     header, digits = s.team_trust[0].split(b'\n', 1)
     entry, task = s.verify(s.present, *s.map_trust), s.verify(s.task, *s.team_trust)
+    answer = s.verify(s.grown.answers['new'], *s.grown.trust)
     for _ in range(s.flips):
         for honest, verdict in ((entry, s.verify(flipped(s.present, rng), *s.map_trust)),
+                                (answer, s.verify(flipped(s.grown.answers['new'], rng), *s.grown.trust)),
                                 (task, s.verify(s.task, header + flipped(digits, rng), s.team_trust[1]))):
             assert verdict == honest or not (verdict['valid'] or 'could not finish' in verdict['reason']), verdict
 
@@ -217,6 +242,7 @@ def files_as_people_save_them_work_or_name_the_cause(s):
 
 CASES = [a_map_proof_shows_a_value_or_its_absence, a_range_proof_shows_its_entries_and_the_keys_next_to_them,
          a_task_proof_shows_the_result_and_the_key_of_its_author,
-         a_value_of_a_newer_layout_is_verified_and_marked, altered_proofs_are_refused,
+         a_value_of_a_newer_layout_is_verified_and_marked, an_answer_is_verified_and_stays_bytes,
+         check_proof_decodes_an_answer_of_another_revision_or_says_what_it_lacks, altered_proofs_are_refused,
          a_committee_with_the_same_name_is_refused, no_flipped_bit_changes_what_is_proven,
          files_as_people_save_them_work_or_name_the_cause]

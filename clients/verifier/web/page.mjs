@@ -40,7 +40,16 @@ function renderRange({lower, higher}) {
       element('dt', 'next higher key'), element('dd', higher === undefined ? element('i', 'there is no higher key') : render(higher))));
 }
 
-function summary({items, range}) {
+function renderAnswer({caller, versions, query_hex: query, answer_hex: answer, refusal}) {
+  if (versions) return element('section', render(Object.fromEntries(versions.map(({surface, id, version}) => [surface ?? id, `version ${version}`]))));
+  return element('section', render({caller, query, ...refusal === undefined ? {answer} : {refusal}}),
+    element('p', 'A trust file cannot name queries or decode answers, so they are shown as hex. To read them, run ',
+      element('code', 'coalition check proof PROOF --trust HANDSHAKE --expect CLIENT_FINGERPRINT'), '.'));
+}
+
+function summary({items, range, answer}) {
+  if (answer?.versions) return 'The hosts certified that the collections had these versions at one moment.';
+  if (answer) return `The hosts certified this ${answer.refusal === undefined ? 'answer to' : 'refusal of'} a query. Check that it is the query you mean.`;
   if (range) return `The hosts certified ${items.length} record${items.length === 1 ? '' : 's'} in this range. The map may have changed since.`;
   return items.length > 0
     ? 'The hosts certified the record below. Check that it is the one you asked about. It may have changed since.'
@@ -58,11 +67,12 @@ function show(verdict) {
     element('h2', 'Verified'),
     element('p', summary(verdict)),
     ...verdict.range ? [renderRange(verdict.range)] : [],
+    ...verdict.answer ? [renderAnswer(verdict.answer)] : [],
     ...verdict.items.map(renderItem),
     element('h3', 'Certificate'),
     render({
       coalition: verdict.coalition,
-      source: `${verdict.component}:${verdict.surface}, version ${verdict.version}`,
+      source: verdict.answer ? `${verdict.component}, entry ${verdict.answer.entry}` : `${verdict.component}:${verdict.surface}, version ${verdict.version}`,
       'signed at': verdict.time_ms ? new Date(Number(verdict.time_ms)).toUTCString() : 'not stated',
       'signed by': verdict.signers,
     }));

@@ -12,6 +12,21 @@ export interface Item {
   newer_layout?: true;
 }
 
+/** It has `versions` if it is a read transaction's, and otherwise `query_hex` with either `answer_hex` or `refusal`. */
+export interface Answer {
+  caller: string;
+  /** Of the committee's log. */
+  entry: number | string;
+  /** The encoded query and its answer. A trust file has no calls; `coalition check proof` decodes them with a handshake. */
+  query_hex?: string;
+  answer_hex?: string;
+  /** Written by somebody else: treat it as untrusted. */
+  refusal?: string;
+  cause?: string;
+  /** `surface` is null if the trust file does not list it. */
+  versions?: {surface: string | null; id: string; version: number | string}[];
+}
+
 export interface Valid {
   valid: true;
   coalition: string;
@@ -24,6 +39,8 @@ export interface Valid {
   items: Item[];
   /** Of an ordered map: it has no entries between these two keys besides `items`. Without a key, the map ends on that side. */
   range?: {lower?: unknown; higher?: unknown};
+  /** Of a query or a read transaction. `surface` and `items` are then empty, and `version` is 0. */
+  answer?: Answer;
 }
 
 export interface Refused {
