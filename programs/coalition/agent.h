@@ -40,6 +40,9 @@ struct agent {
 int agent_open(struct agent *a, const char *path, const struct reach *r);
 /** The same for a command that only reads, to which an agent directory lends its key. */
 int agent_open_to_read(struct agent *a, const char *path, const struct reach *r);
+/** Which of the file's fingerprints r->expect is. A status, after a complaint. */
+int agent_take_pin(enum coa_pin *ret, const struct coa_coalition_file *f, const char *path,
+                   const struct reach *r);
 /** Checks a pin before a command reads its other inputs or acts on them. It leaves a file that it
  * cannot read to agent_open(), which checks the pin again. */
 int agent_check_pin_early(const char *path, const char *expect);

@@ -2,7 +2,8 @@
 coalition_generated = []
 coalition_src = files('cli/entry.c', 'cli/self.c')
 coalition_src += files('audit/check_eventlog.c', 'audit/check_history.c', 'audit/check_jwt.c',
-  'audit/check_conflict.c', 'audit/check_proof.c', 'audit/check_tdx.c', 'audit/cmd_check.c', 'audit/cmd_replay.c',
+  'audit/check_conflict.c', 'audit/check_proof.c', 'audit/proven_answer.c',
+  'audit/check_tdx.c', 'audit/cmd_check.c', 'audit/cmd_replay.c',
   'audit/replay_audit.c', 'audit/replay_chain.c', 'audit/replay_evidence.c', 'audit/restless.c',
   'audit/check_upgrade.c', 'audit/upgrade_changes.c', 'audit/upgrade_trial.c')
 coalition_src += files('cli/agent.c', 'cli/durable.c', 'cli/health.c', 'cli/json_values.c', 'cli/keyfile.c',
@@ -10,6 +11,7 @@ coalition_src += files('cli/agent.c', 'cli/durable.c', 'cli/health.c', 'cli/json
   'cli/service_tool.c', 'cli/signing.c', 'cli/terminal.c', 'cli/tilde.c', 'cli/trace.c', 'cli/usage.c')
 coalition_src += files('data/cmd_code.c')
 coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/cmd_collection.c', 'data/cmd_entry.c', 'data/cmd_map.c',
+  'data/proof_file.c',
   'data/cmd_stream.c', 'data/cmd_watch.c', 'data/collection_lease.c', 'data/collection_surface.c',
   'data/collection_text.c', 'data/collection_txn.c', 'data/collection_write.c', 'data/entry_print.c', 'data/entry_watch.c',
   'data/entry_range.c', 'data/key_range.c')

@@ -36,3 +36,8 @@ if python_loads_library # JavaScript is apart, since compiling its module takes 
          depends: mosaik_ffi, env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: x[1], timeout: 3000)
   endforeach
 endif
+read_proof_exe = executable('read_proof', 'read_proof.c', dependencies: program_dep)
+if python_loads_library
+  test('live_answers', python, args: [apart, files('live_answers.py'), coalition_exe, read_proof_exe], depends: mosaik_ffi,
+       env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
+endif

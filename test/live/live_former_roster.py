@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
 """A committee's first member runs again from an early copy of its disk, cut off from the later members.
 
-  live_former_roster.py PROGRAM
+  MK_READ_PROOF=build/test/calls/read_proof live_former_roster.py PROGRAM
 """
 import contextlib
 import ctypes
 import os
 import shutil
+import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from unittest import TestCase
@@ -19,6 +20,7 @@ from tap import PATIENCE, until
 import coalition
 from coalition._library import _load
 
+READ_PROOF = os.path.abspath(os.environ['MK_READ_PROOF'])
 BRIEFLY = '--timeout', 1
 
 
@@ -43,12 +45,18 @@ def check_proof(o, name, folder=None):
     return run('check', 'proof', o.folder / name, '--trust', o.folder / folder / o.file.name if folder else o.file)
 
 
+def prove_transaction(o, name):
+    """Its proof is that of a query's answer."""
+    (o.folder / name).write_bytes(subprocess.run([READ_PROOF, o.file], check=True, stdout=subprocess.PIPE, timeout=2 * PATIENCE).stdout)
+
+
 def grows(o):
     """the committee grows from one member to three, and concurrent readers store the same chain"""
     become(o, 'operator')
     o.start('a', '--found')
     o.put('k', 'old')
     assert run('get', o.file, 'k', '--proof', o.folder / 'early.proof', *WAIT).status == 0
+    prove_transaction(o, 'early.read')
     o.stop('a')
     shutil.copytree(o.folder / 'a/state', o.folder / 'other')
     o.start('abc')
@@ -119,8 +127,11 @@ def proofs(o):
     for value in 'one', 'two', 'three', 'false':
         o.put('k', value)
     assert run('get', o.file, 'k', '--proof', o.folder / 'false.proof', *WAIT).status == 0
-    assert check_proof(o, 'false.proof').status == 0
+    prove_transaction(o, 'false.read')
+    assert check_proof(o, 'false.proof').status == check_proof(o, 'false.read').status == 0
     become(o, 'informed')
+    assert (ran := check_proof(o, 'early.read')).status == 0, ran
+    assert 'later than the change' in (ran := check_proof(o, 'false.read')).out and ran.status == 1, ran
     assert (ran := check_proof(o, 'early.proof')).status == 0, ran
     assert 'beyond its last' in (ran := check_proof(o, 'false.proof')).out and ran.status == 1, ran
     assert 'former members' in (ran := check_proof(o, 'false.proof', 'trial')).err, ran

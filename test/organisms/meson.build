@@ -76,8 +76,10 @@ if python_loads_library
   foreach name, script : organisms_live + organisms_heavy + organisms_long + organisms_interop
     suites = name in organisms_heavy ? ['live', 'services', 'heavy'] : ['live', 'services']
     suites = name in organisms_interop ? ['live', 'interop'] : suites
-    test('live_' + name, python, args: [apart, script, coalition_exe], depends: [wire, mosaik_ffi, run_exe, adaptive_exe, clock_shift],
+    test('live_' + name, python, args: [apart, script, coalition_exe],
+         depends: [wire, mosaik_ffi, run_exe, adaptive_exe, clock_shift, read_proof_exe],
          env: organisms_env + python_env + [organisms_path, 'MK_WIRE=' + wire.full_path(),
+                                            'MK_READ_PROOF=' + read_proof_exe.full_path(),
                                             'MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',
          priority: name in organisms_first ? 2 : 0,
          suite: name in organisms_long ? ['live', 'nightly'] : suites,

@@ -23,6 +23,8 @@ int read_raw_or_hex(const char *path, struct mk_buf *ret);
 /** Prints an item: with json one object, else "key: value" lines, without what is null.
  * Releases it. */
 void print_item(json_t *taken, bool json);
+/** A date as text, or null for 0. Given. */
+json_t *json_of_time(uint64_t unix_ms);
 /** Unix seconds: now. */
 uint64_t unix_now(void);
 

@@ -1,9 +1,11 @@
-/* check_proof.c - `coalition check proof PROOF --trust FILE`: the proof of a look-up or a range,
- * verified by the committee or the operator that a file states (mosaik/proof.h). */
+/* check_proof.c - `coalition check proof PROOF --trust FILE`: the proof of a look-up, a range or
+ * an answer, verified by the committee or the operator that a file states (mosaik/proof.h). */
+#include "agent.h"
 #include "check.h"
 #include "code_origin.h"
 #include "collection.h"
 #include "key_range.h"
+#include "proven_answer.h"
 
 #include <coalition/signers.h>
 #include <coalition/bind.h>
@@ -20,7 +22,12 @@ struct proof_input {
     struct words words; /* PROOF */
     const char *trust, *component, *surface, *key;
     struct key_range keys;
+    struct answer_wanted answer;
+    const char *caller;
+    struct mk_peer caller_peer;
     struct mk_proof_rules rules;
+    struct reach reach; /* only --expect */
+    enum coa_pin pin;
 };
 
 static void proof_parse(struct proof_input *in, int argc, char **argv)
@@ -35,6 +42,13 @@ static void proof_parse(struct proof_input *in, int argc, char **argv)
         {"surface", 0, "NAME", "Refuse a proof of another surface", .text = &in->surface},
         {"key", 0, "KEY", "Refuse a proof of another key", .text = &in->key},
         OPTIONS_KEY_RANGE(&in->keys),
+        {"query", 0, "NAME", "Refuse anything but the proof of this query's answer or refusal",
+         .text = &in->answer.query},
+        {"arguments", 0, "JSON", "With --query, refuse a proof for other arguments",
+         .text = &in->answer.arguments},
+        {"caller", 0, "PEER", "Refuse anything but the proof of an answer to this peer",
+         .text = &in->caller},
+        OPTION_EXPECT_KEYS(&in->reach, "client or trust"),
         {"max-age", 0, "S", "Refuse a certificate older than this", .number = &age_s, .min = 1,
          .max = UINT64_MAX / 1000, .unit_ms = SECOND_MS},
         {"at", 0, "UNIX", "Measure the age at this Unix time (default: now)", .number = &now_s,
@@ -50,6 +64,11 @@ static void proof_parse(struct proof_input *in, int argc, char **argv)
     };
 
     parse_command(&in->words, &syntax, argc, argv);
+    if (in->answer.arguments != NULL && in->answer.query == NULL)
+        wrong_usage("--arguments needs --query");
+    if (in->caller != NULL && mk_peer_unhex(&in->caller_peer, mk_str_of(in->caller)) != 0)
+        wrong_usage("--caller: expected a peer id, which `coalition key show` prints");
+    in->reach.refuses_plain_pin = true;
     in->rules.max_age_ms = age_s * 1000;
     in->rules.now_ms = now_s * 1000;
 }
@@ -95,13 +114,6 @@ static json_t *proof_datum(const struct mk_type *t, struct mk_bytes b, bool json
     return o;
 }
 
-static json_t *proof_time(uint64_t unix_ms)
-{
-    char date[MK_DATE_TEXT];
-
-    return unix_ms == 0 ? json_null() : json_string(mk_date_text(unix_ms / 1000, date));
-}
-
 static json_t *proof_item(const struct mk_proven *p, bool json)
 {
     const struct mk_type *type = proof_key_type(p);
@@ -118,7 +130,7 @@ static json_t *proof_item(const struct mk_proven *p, bool json)
                      p->present ? "present" : "absent", "kind",
                      mk_surface_kind_name(p->surface.kind), "surface", p->surface.name, "key", key,
                      "value", value, "priority", priority, "version", (json_int_t)p->version,
-                     "time", proof_time(p->time_ms), "time_ms", (json_int_t)p->time_ms, "epoch",
+                     "time", json_of_time(p->time_ms), "time_ms", (json_int_t)p->time_ms, "epoch",
                      (json_int_t)p->epoch, "stable_id", json_id(&p->stable_id), "deployment",
                      json_id(&p->deployment));
 }
@@ -165,7 +177,7 @@ static void proof_print_page(const struct mk_proven_page *p, bool json)
                          json ? json_incref(entries) : json_integer((json_int_t)page->entries.n),
                          "lower", proof_neighbour(p, &p->lower, json), "higher",
                          proof_neighbour(p, &p->higher, json), "version", (json_int_t)page->version,
-                         "time", proof_time(page->time_ms), "time_ms", (json_int_t)page->time_ms,
+                         "time", json_of_time(page->time_ms), "time_ms", (json_int_t)page->time_ms,
                          "epoch", (json_int_t)p->epoch, "stable_id", json_id(&p->stable_id),
                          "deployment", json_id(&p->deployment)),
                json);
@@ -206,29 +218,93 @@ static void proof_print_code(const struct mk_proven *p, const struct code_origin
 
 /* --- the command ------------------------------------------------------------------------------ */
 
-static int proof_verify(const struct proof_input *in, const struct coa_coalition_file *trusted,
-                        struct mk_arena *arena)
+enum proof_kind {
+    PROOF_LOOKUP,
+    PROOF_PAGE,
+    PROOF_CODE,
+    PROOF_ANSWER,
+};
+
+/* Only the fields of its kind are set. */
+struct proof_content {
+    enum proof_kind kind;
+    struct mk_proven item; /* also of PROOF_CODE */
+    struct mk_proven_page page;
+    struct code_origin origin;
+    struct proven_answer answer;
+};
+
+static int proof_check(struct proof_content *ret, struct mk_bytes bytes,
+                       const struct proof_input *in, const struct coa_coalition_file *trusted,
+                       struct mk_arena *arena, struct mk_fault *reterr)
 {
     const struct mk_page_rules page_rules = {.max_age_ms = in->rules.max_age_ms,
                                              .now_ms = in->rules.now_ms};
+    const struct mk_query_rules query_rules = {.caller =
+                                                   in->caller != NULL ? &in->caller_peer : NULL,
+                                               .max_age_ms = in->rules.max_age_ms,
+                                               .now_ms = in->rules.now_ms};
+    int rv;
+
+    ret->kind = organism_is_code_proof(bytes) ? PROOF_CODE
+                : mk_is_page_proof(bytes)     ? PROOF_PAGE
+                : mk_is_query_proof(bytes)    ? PROOF_ANSWER
+                                              : PROOF_LOOKUP;
+    if (ret->kind == PROOF_CODE)
+        return proof_check_code(&ret->item, &ret->origin, bytes, in, trusted, arena, reterr);
+    if (ret->kind == PROOF_PAGE)
+        return coa_page_proof_check(&ret->page, bytes, trusted, in->component, &page_rules, arena,
+                                    reterr);
+    if (ret->kind == PROOF_LOOKUP)
+        return coa_proof_check(&ret->item, bytes, trusted, in->component, &in->rules, arena,
+                               reterr);
+    rv = proven_answer_check(&ret->answer, bytes, trusted, in->component, &query_rules, arena,
+                             reterr);
+    /* Whoever sent the file could have renamed its calls without changing the trust fingerprint. */
+    if (rv == 0 && in->pin != COA_PIN_TRUST)
+        proven_answer_name(&ret->answer, arena);
+    return rv;
+}
+
+/** As proof_is_wanted(). */
+static int proof_content_is_wanted(const struct proof_input *in, const struct proof_content *p,
+                                   struct mk_arena *arena, struct mk_fault *reterr)
+{
+    if (p->kind == PROOF_ANSWER &&
+        (in->surface != NULL || in->key != NULL || key_range_is_given(&in->keys)))
+        return mk_fault(reterr, MK_EREFUSED, "it is for %s, not for a key or a range",
+                        p->answer.said.is_read ? "a read transaction" : "a query");
+    if (p->kind == PROOF_ANSWER)
+        return proven_answer_is_wanted(&p->answer, &in->answer, arena, reterr);
+    if (in->answer.query != NULL || in->caller != NULL)
+        return mk_fault(reterr, MK_EREFUSED, "it is for a key or a range, not for a query");
+    return p->kind == PROOF_PAGE ? proof_page_is_wanted(in, &p->page, arena, reterr)
+                                 : proof_is_wanted(in, &p->item, arena, reterr);
+}
+
+static void proof_print(const struct proof_content *p, bool json, struct mk_arena *arena)
+{
+    if (p->kind == PROOF_ANSWER)
+        proven_answer_print(&p->answer, json, arena);
+    else if (p->kind == PROOF_CODE)
+        proof_print_code(&p->item, &p->origin, json);
+    else if (p->kind == PROOF_PAGE)
+        proof_print_page(&p->page, json);
+    else
+        print_item(proof_item(&p->item, json), json);
+}
+
+static int proof_verify(const struct proof_input *in, const struct coa_coalition_file *trusted,
+                        struct mk_arena *arena)
+{
     struct mk_fault fault = {{0}}, warning = {{0}};
-    struct mk_proven_page page;
-    struct mk_proven proven;
+    struct proof_content content;
     struct mk_bytes bytes;
-    struct code_origin origin;
-    bool is_page, is_code;
     int rv = load_kept(arena, in->words.v[0], &bytes, &fault);
 
     if (rv != 0)
         return complain_of(rv, &fault);
-    is_page = mk_is_page_proof(bytes);
-    is_code = organism_is_code_proof(bytes);
-    if (is_code)
-        rv = proof_check_code(&proven, &origin, bytes, in, trusted, arena, &fault);
-    else if (is_page)
-        rv = coa_page_proof_check(&page, bytes, trusted, in->component, &page_rules, arena, &fault);
-    else
-        rv = coa_proof_check(&proven, bytes, trusted, in->component, &in->rules, arena, &fault);
+    rv = proof_check(&content, bytes, in, trusted, arena, &fault);
     if (rv == MK_EINVALID)
         return complain_from(
             STATUS_USAGE, &fault,
@@ -242,20 +318,15 @@ static int proof_verify(const struct proof_input *in, const struct coa_coalition
     if (warning.text[0] != '\0')
         complain_from(STATUS_DONE, &warning, "warning: %s", warning.text);
     if (rv == 0)
-        rv = is_page ? proof_page_is_wanted(in, &page, arena, &fault)
-                     : proof_is_wanted(in, &proven, arena, &fault);
+        rv = proof_content_is_wanted(in, &content, arena, &fault);
     if (rv == MK_EINVALID)
         return STATUS_USAGE;
     if (rv != 0)
         print_item(
             json_pack("{s:s, s:o?}", "verdict", "refused", "reason", json_string(fault.text)),
             in->words.json);
-    else if (is_code)
-        proof_print_code(&proven, &origin, in->words.json);
-    else if (is_page)
-        proof_print_page(&page, in->words.json);
     else
-        print_item(proof_item(&proven, in->words.json), in->words.json);
+        proof_print(&content, in->words.json, arena);
     return rv == 0 ? STATUS_DONE : STATUS_CHECK;
 }
 
@@ -268,6 +339,11 @@ int check_proof(int argc, char **argv)
 
     proof_parse(&in, argc, argv);
     status = load_bindable(&trusted, in.trust);
+    if (status == 0 && in.reach.expect != NULL)
+        status = agent_take_pin(&in.pin, &trusted, in.trust, &in.reach);
+    if (status == 0 && in.pin == COA_PIN_TRUST && in.answer.query != NULL)
+        status = complain(STATUS_USAGE, "--expect: that is the trust fingerprint, which covers no "
+                                        "calls; --query needs the client fingerprint");
     if (status == 0)
         status = proof_verify(&in, &trusted, &arena);
     coa_coalition_file_done(&trusted);

@@ -79,6 +79,13 @@ void print_item(json_t *taken, bool json)
     json_decref(taken);
 }
 
+json_t *json_of_time(uint64_t unix_ms)
+{
+    char date[MK_DATE_TEXT];
+
+    return unix_ms == 0 ? json_null() : json_string(mk_date_text(unix_ms / 1000, date));
+}
+
 uint64_t unix_now(void)
 {
     return (uint64_t)time(NULL);

@@ -159,7 +159,8 @@ void agent_learn_node(struct agent *a, const char *path)
 }
 
 /* The status is that of a bad file, so that no script takes a forged one for an absent key. */
-static int agent_check_pin(struct agent *a, const char *path, const struct reach *r)
+int agent_take_pin(enum coa_pin *ret, const struct coa_coalition_file *f, const char *path,
+                   const struct reach *r)
 {
     static bool warned;
     struct mk_id pin;
@@ -167,11 +168,11 @@ static int agent_check_pin(struct agent *a, const char *path, const struct reach
     if (mk_id_unhex(&pin, mk_str_trim(mk_str_of(r->expect))) != 0)
         return complain(STATUS_USAGE,
                         "--expect: a fingerprint is 64 of the characters 0-9 and a-f");
-    a->pin = coa_file_take_pin(&a->file, &pin);
-    if (a->pin == COA_PIN_NONE)
+    *ret = coa_file_take_pin(f, &pin);
+    if (*ret == COA_PIN_NONE)
         return complain(STATUS_USAGE, "%s does not have the expected fingerprint; " COA_PIN_ADVICE,
                         path);
-    if (a->pin != COA_PIN_PLAIN)
+    if (*ret != COA_PIN_PLAIN)
         return 0;
     if (r->refuses_plain_pin)
         return complain(STATUS_USAGE,
@@ -189,7 +190,7 @@ int agent_check_pin_early(const char *path, const char *expect)
     int status = 0;
 
     if (coa_file_open(&a.file, target_file(path), disk_loader(), &(struct mk_fault){{0}}) == 0)
-        status = agent_check_pin(&a, path, &(struct reach){.expect = expect});
+        status = agent_take_pin(&a.pin, &a.file, path, &(struct reach){.expect = expect});
     coa_coalition_file_done(&a.file);
     return status;
 }
@@ -203,7 +204,7 @@ static int agent_open_as(struct agent *a, const char *path, const struct reach *
     memset(a, 0, sizeof *a);
     rv = load_bindable(&a->file, path);
     if (rv == 0 && r->expect != NULL)
-        rv = agent_check_pin(a, path, r);
+        rv = agent_take_pin(&a->pin, &a->file, path, r);
     if (rv != 0)
         return rv;
     a->of_up = agent_is_of_up(path);
@@ -264,13 +265,18 @@ int agent_open_to_read(struct agent *a, const char *path, const struct reach *r)
     return agent_open_as(a, path, &lent);
 }
 
-void agent_close(struct agent *a)
+static void agent_warn(struct mk_fault warning)
 {
-    const struct mk_fault warning =
-        a->net != NULL ? mk_network_roster_warning(a->net) : (struct mk_fault){{0}};
-
     if (warning.text[0] != '\0')
         complain_from(STATUS_DONE, &warning, "warning: %s", warning.text);
+}
+
+void agent_close(struct agent *a)
+{
+    if (a->net != NULL) {
+        agent_warn(mk_network_roster_warning(a->net));
+        agent_warn(mk_network_answer_warning(a->net));
+    }
     mk_network_close(a->net);
     if (!a->borrows_loop)
         mk_loop_free(a->loop);

@@ -2,6 +2,7 @@
 #include "agent.h"
 #include "gateway/directory/mandate.h"
 #include "known_services.h"
+#include "proof_file.h"
 #include "target.h"
 #include "toml_out.h"
 
@@ -9,6 +10,7 @@
 #include <internal/about.h>
 #include <internal/calls.h>
 #include <internal/cause.h>
+#include <mosaik/query.h>
 #include <mosaik/text.h>
 
 #include <signal.h>
@@ -24,6 +26,8 @@ struct calling {
     struct reach reach;
     const char *rate; /* of --mandate */
     bool only_queries;
+    bool certified, one_member;
+    const char *proof;
 
     struct agent agent;
     const char *role, *name; /* name NULL: all calls are listed */
@@ -32,6 +36,15 @@ struct calling {
     struct coa_calls calls; /* those that are meant */
     struct coa_call one;    /* the one that NAME selects */
 };
+
+/* One of the given options that apply only to a query; NULL: there is none. */
+static const char *call_query_option(const struct calling *c)
+{
+    return c->proof != NULL ? "--proof"
+           : c->certified   ? "--certified"
+           : c->one_member  ? "--one-member"
+                            : NULL;
+}
 
 static void call_parse(struct calling *c, int argc, char **argv)
 {
@@ -43,6 +56,14 @@ static void call_parse(struct calling *c, int argc, char **argv)
         {"query", 0, NULL,
          "NAME is a query, even if a command has that name; an agent directory lends its key",
          .given = &c->only_queries},
+        {"certified", 0, NULL,
+         "Accept a query's answer only if several members vouch for it, under either trust",
+         .given = &c->certified},
+        {"one-member", 0, NULL, "Send a query to one member only, and trust its answer",
+         .given = &c->one_member},
+        {"proof", 0, "OUT",
+         "Write the proof of a query's answer or refusal to this file, for `coalition check proof`",
+         .text = &c->proof},
         OPTION_EXPECT_KEYS(&c->reach, "client"),
         OPTIONS_IDENTITY(&c->reach),
         OPTION_TIMEOUT(&c->reach, "the answer"),
@@ -54,6 +75,10 @@ static void call_parse(struct calling *c, int argc, char **argv)
         wrong_usage("--mandate: expected a rate such as 5/m, 60/h or \"confirm 10/d\"");
     if (c->rate != NULL && c->words.json)
         wrong_usage("--mandate prints TOML; leave out --json");
+    if (c->rate != NULL && call_query_option(c) != NULL)
+        wrong_usage("--mandate sends nothing; leave out %s", call_query_option(c));
+    if (c->one_member && (c->certified || c->proof != NULL))
+        wrong_usage("%s needs several members; leave out --one-member", call_query_option(c));
 }
 
 /* Takes {"Name": ARGUMENTS} apart as text, which keeps numbers of more than 64 bits. */
@@ -96,6 +121,8 @@ static int call_take_words(struct calling *c)
         wrong_usage("--mandate allows a call with any arguments; leave out JSON");
     if (c->name == NULL && c->only_queries)
         wrong_usage("--query needs NAME");
+    if (c->name == NULL && call_query_option(c) != NULL)
+        wrong_usage("%s needs the NAME of a query", call_query_option(c));
     return 0;
 }
 
@@ -111,6 +138,17 @@ static const char *call_advice_if_stale(const struct calling *c)
     return f != NULL && f->published != NULL && kind == TARGET_UP
                ? "; if a revision has added it since `up` started, name your program with --program"
                : "";
+}
+
+static int call_refuse_query_option(const struct calling *c)
+{
+    return complain(STATUS_USAGE,
+                    "%s applies only to queries, and %s is a command, which was not sent; %s",
+                    call_query_option(c), c->one.name,
+                    coa_call_find(c->calls, c->name, /* only_queries= */ true) != NULL
+                        ? "add --query for the query of that name"
+                    : c->proof != NULL ? "prove what it writes with `coalition get --proof`"
+                                       : "leave out that option");
 }
 
 static int call_select(struct calling *c)
@@ -132,6 +170,8 @@ static int call_select(struct calling *c)
     one = coa_call_find(c->calls, c->name, c->only_queries);
     if (one != NULL) {
         c->one = *one;
+        if (!one->is_query && call_query_option(c) != NULL)
+            return call_refuse_query_option(c);
         c->calls = (struct coa_calls){&c->one, 1};
         return 0;
     }
@@ -213,12 +253,13 @@ static int call_encode(struct calling *c, struct mk_bytes *ret)
                          is_unknown ? call_advice_if_stale(c) : "");
 }
 
-static void call_print_answer(struct calling *c, struct mk_bytes answer, bool certified)
+static void call_print_answer(struct calling *c, struct mk_bytes answer, enum mk_vouched vouched)
 {
     const char *text = coa_call_answer(c->calls.v, answer, &c->agent.arena).p;
 
     if (c->words.json)
-        printf("{\"answer\":%s,\"certified\":%s}\n", text, certified ? "true" : "false");
+        printf("{\"answer\":%s,\"certified\":%s,\"vouched\":\"%s\"}\n", text,
+               vouched == MK_VOUCHED_CERTIFIED ? "true" : "false", mk_vouched_name(vouched));
     else
         printf("%s\n", answer.n == 0 && !c->calls.v->is_query ? "ok" : text);
 }
@@ -230,9 +271,10 @@ static void call_on_interrupt(int number)
 }
 
 static int call_execute(struct calling *c, struct mk_bond *bond, struct mk_bytes bytes,
-                        uint64_t deadline, struct mk_outcome *ret, struct mk_fault *reterr)
+                        uint64_t deadline, struct mk_query_result *ret, struct mk_fault *reterr)
 {
     const struct sigaction warn = {.sa_handler = call_on_interrupt, .sa_flags = (int)SA_RESETHAND};
+    struct mk_outcome outcome = {0};
     struct sigaction before;
     int rv;
 
@@ -240,20 +282,44 @@ static int call_execute(struct calling *c, struct mk_bond *bond, struct mk_bytes
     if (before.sa_handler == SIG_DFL)
         sigaction(SIGINT, &warn, NULL);
     complain_at_stage(WRITE_SENT);
-    rv = mk_execute_wait(bond, ret, bytes, MK_STEP_CERTIFIED, left_until(deadline), &c->agent.arena,
-                         reterr);
+    rv = mk_execute_wait(bond, &outcome, bytes, MK_STEP_CERTIFIED, left_until(deadline),
+                         &c->agent.arena, reterr);
     sigaction(SIGINT, &before, NULL);
+    *ret = (struct mk_query_result){
+        outcome.answer, mk_bond_tolerates_liars(bond) ? MK_VOUCHED_CERTIFIED : MK_VOUCHED_TRUSTED};
     return rv;
 }
 
 static int call_exchange(struct calling *c, struct mk_bond *bond, struct mk_bytes bytes,
-                         uint64_t deadline, struct mk_outcome *ret, struct mk_fault *reterr)
+                         uint64_t deadline, struct mk_query_result *ret, struct mk_fault *reterr)
 {
-    struct mk_arena *a = &c->agent.arena;
+    const struct mk_query_request request = {.query = bytes,
+                                             .mode = c->certified    ? MK_QUERY_CERTIFIED
+                                                     : c->one_member ? MK_QUERY_ONE_MEMBER
+                                                                     : MK_QUERY_BY_TRUST,
+                                             .with_proof = c->proof != NULL,
+                                             .timeout_ms = left_until(deadline)};
 
     if (c->one.is_query)
-        return mk_query_wait(bond, ret, bytes, MK_READ_LINEAR, left_until(deadline), a, reterr);
+        return mk_query_ask_wait(bond, ret, &request, &c->agent.arena, reterr);
     return call_execute(c, bond, bytes, deadline, ret, reterr);
+}
+
+static int call_complain_of_query(const struct calling *c, const struct mk_bond *bond, int rv,
+                                  const struct mk_fault *fault)
+{
+    const enum mk_cause cause = mk_cause_of(rv, fault);
+    const bool needs_several =
+        c->certified || c->proof != NULL || (!c->one_member && mk_bond_tolerates_liars(bond));
+
+    if (cause == MK_CAUSE_NOT_CERTIFIED)
+        return complain_for(rv, fault, "%s; --one-member accepts one member's claim instead",
+                            fault->text);
+    /* Without a majority, no single member answers either. */
+    if (needs_several && status_of(rv) == STATUS_TIMEOUT && cause != MK_CAUSE_NO_MAJORITY)
+        return complain_for(
+            rv, fault, "%s; --one-member needs only one member, but trusts its claim", fault->text);
+    return complain_of(rv, fault);
 }
 
 static int call_send(struct calling *c)
@@ -262,8 +328,9 @@ static int call_send(struct calling *c)
     struct agent *a = &c->agent;
     struct mk_fault fault = {{0}};
     struct mk_bytes bytes = {0};
-    struct mk_outcome outcome;
+    struct mk_query_result result;
     struct mk_bond *bond = NULL;
+    int status = 0;
     int rv = call_encode(c, &bytes);
     uint64_t deadline = deadline_in(c->reach.timeout_ms);
 
@@ -271,9 +338,13 @@ static int call_send(struct calling *c)
         rv = agent_bond_by(a, c->role, &deadline, &c->component, &bond);
     if (rv != 0)
         return rv;
-    rv = call_exchange(c, bond, bytes, deadline, &outcome, &fault);
+    rv = call_exchange(c, bond, bytes, deadline, &result, &fault);
     if (coa_call_fall_back(&c->one, rv, &fault) && call_encode(c, &bytes) == 0)
-        rv = call_exchange(c, bond, bytes, deadline, &outcome, &fault);
+        rv = call_exchange(c, bond, bytes, deadline, &result, &fault);
+    if (result.proof.n > 0)
+        status = proof_file_keep(c->proof, result.proof, &c->component.reference, &a->arena);
+    if (status != 0)
+        return status;
     if (!is_query && status_of(rv) == STATUS_TIMEOUT && mk_effect_of(rv, &fault) != MK_EFFECT_NONE)
         return complain_for(rv, &fault, "%s; " MAY_BE_APPLIED, fault.text);
     /* The members answer like a program that lacks the revision, so they cannot say this. */
@@ -282,9 +353,11 @@ static int call_send(struct calling *c)
                             "%s; the revision that adds what you used may not be in force yet: see "
                             "`coalition status`",
                             fault.text);
-    if (rv == 0)
-        call_print_answer(c, outcome.answer, !is_query && mk_bond_tolerates_liars(bond));
-    return complain_of(rv, &fault);
+    if (rv != 0)
+        return is_query ? call_complain_of_query(c, bond, rv, &fault) : complain_of(rv, &fault);
+    if (c->proof == NULL || strcmp(c->proof, "-") != 0)
+        call_print_answer(c, result.answer, result.vouched);
+    return 0;
 }
 
 int cmd_call(int argc, char **argv)

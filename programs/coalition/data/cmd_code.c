@@ -3,6 +3,7 @@
 #include "code_origin.h"
 #include "collection.h"
 #include "entry.h"
+#include "proof_file.h"
 
 #include <internal/following.h>
 #include <mosaik/text.h>
@@ -232,7 +233,7 @@ static int code_item(struct code_call *c)
                                                  left_until(c->deadline), &c->agent.arena, &fault),
                              &fault);
     if (status == 0 && c->proof != NULL)
-        status = entry_save_proof(c->proof, mk_buf_bytes(&proof), &c->agent.arena);
+        status = proof_file_write(c->proof, mk_buf_bytes(&proof), &c->agent.arena);
     if (status == 0 && (c->proof == NULL || strcmp(c->proof, "-") != 0))
         code_print_item(c, &origin);
     mk_buf_done(&proof);

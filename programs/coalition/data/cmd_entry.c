@@ -4,6 +4,7 @@
  * a key. Values are printed the way `put` takes them, which lets a script use them as they are. */
 #include "code_origin.h"
 #include "entry.h"
+#include "proof_file.h"
 #include "target.h"
 #include "known_services.h"
 
@@ -12,7 +13,6 @@
 #include <internal/calls.h>
 #include <internal/bond_hosts.h>
 #include <internal/cause.h>
-#include <internal/proof_types.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
 
@@ -20,7 +20,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #define ENTRY_AGAIN_MS 10u     /* before a member that was behind is asked again */
 #define ENTRY_LEASE_BYTES 256u /* at most what a lease adds to a write */
@@ -434,69 +433,6 @@ static int entry_look_up(struct entry_call *c, struct mk_bytes key, struct mk_pr
     return rv;
 }
 
-/* Scripts replace earlier proofs and temporary files of any name, so only these are protected. */
-static bool entry_is_source(const char *path)
-{
-    static const char *const endings[] = {".c",  ".h",    ".cc", ".cpp",  ".py",
-                                          ".rs", ".go",   ".js", ".mjs",  ".ts",
-                                          ".sh", ".html", ".md", ".toml", ".wasm"};
-    const char *ending = strrchr(path, '.');
-    struct mk_buf old = {0};
-    struct mk_fault unused;
-    struct stat st;
-    bool is = false;
-
-    for (size_t i = 0; ending != NULL && i < MK_COUNT(endings); i++)
-        is |= strcmp(ending, endings[i]) == 0;
-    if (!is || stat(path, &st) != 0 || !S_ISREG(st.st_mode) || st.st_size == 0)
-        return false;
-    /* A proof is one line of hex digits. */
-    is = read_file(path, &old, &unused) != 0 ||
-         strspn(mk_buf_text(&old), "0123456789abcdef") + 1 < old.n;
-    mk_buf_done(&old);
-    return is;
-}
-
-int entry_save_proof(const char *path, struct mk_bytes proof, struct mk_arena *arena)
-{
-    char *line = mk_arena_hex(arena, proof.p, proof.n);
-
-    if (strcmp(path, "-") == 0) {
-        puts(line);
-        return 0;
-    }
-    if (entry_is_source(path))
-        return complain(STATUS_USAGE,
-                        "--proof would overwrite %s, which is not a proof; choose another name, "
-                        "such as value.proof",
-                        path);
-    line[2 * proof.n] = '\n';
-    return save_file(path, MK_BYTES(line, 2 * proof.n + 1), 0644);
-}
-
-/* Members of 0.5.0 and read replicas give no chain that leads a verifier there. */
-static void entry_warn_of_outdated_file(const struct entry_call *c, const struct mk_proof *p)
-{
-    const struct mk_reference *file = &c->bound.reference;
-    const struct mk_id *proven = &p->certificate.head.deployment;
-
-    if (file->has_version0 && !mk_id_eq(&file->deployment, proven) &&
-        !mk_proof_is_anchored(p, file))
-        (void)complain(0,
-                       "the proof is of deployment %.16s, which has replaced that of your file; "
-                       "whoever verifies it needs the operator's file or handshake of that one",
-                       MK_HEX(proven));
-}
-
-int entry_keep_proof(struct entry_call *c, struct mk_bytes proof)
-{
-    struct mk_proof origin;
-
-    if (mk_proof_decode_origin(&origin, proof, &c->agent.arena, NULL) == 0)
-        entry_warn_of_outdated_file(c, &origin);
-    return entry_save_proof(c->proof, proof, &c->agent.arena);
-}
-
 /** origin may be NULL. */
 static int entry_show(struct entry_call *c, const struct mk_proof *p,
                       const struct code_origin *origin)
@@ -538,8 +474,8 @@ static int entry_show_with_code(struct entry_call *c, const struct mk_proof *p,
                                              left_until(c->deadline), &c->agent.arena, &fault),
                          &fault);
     if (status == 0 && c->proof != NULL) {
-        entry_warn_of_outdated_file(c, p);
-        status = entry_save_proof(c->proof, mk_buf_bytes(&proof), &c->agent.arena);
+        proof_file_warn_if_outdated(&c->bound.reference, p);
+        status = proof_file_write(c->proof, mk_buf_bytes(&proof), &c->agent.arena);
     }
     mk_buf_done(&proof);
     return status != 0 ? status : entry_show(c, p, &origin);
@@ -606,7 +542,8 @@ static int entry_get(struct entry_call *c)
     if (status == 0)
         status = entry_look_up(c, key, &proof, &bytes);
     if (status == 0 && c->proof != NULL && !c->code)
-        status = entry_keep_proof(c, mk_buf_bytes(&bytes));
+        status =
+            proof_file_keep(c->proof, mk_buf_bytes(&bytes), &c->bound.reference, &c->agent.arena);
     if (status == 0)
         status = c->code ? entry_show_with_code(c, &proof, mk_buf_bytes(&bytes))
                          : entry_show(c, &proof, NULL);

@@ -54,10 +54,6 @@ struct entry {
 int entry_complain(const struct entry_call *c, int err, const struct mk_fault *fault);
 int entry_begin_read(struct entry_call *c, const struct mk_bytes *key, struct mk_bond **ret,
                      uint64_t *ret_version);
-/** Writes a proof as one line of hex, which survives being pasted. The path "-" prints it. */
-int entry_save_proof(const char *path, struct mk_bytes proof, struct mk_arena *arena);
-/** Writes a look-up's or a page's proof where --proof says. */
-int entry_keep_proof(struct entry_call *c, struct mk_bytes proof);
 
 /* entry_print.c */
 /** Given. The value of a removed entry is null. */

@@ -1,6 +1,7 @@
 /* entry_range.c - `coalition get` for a range of an ordered map. It reads proven pages, and
  * downloads no copy. */
 #include "entry.h"
+#include "proof_file.h"
 
 #include <mosaik/read_transaction.h>
 
@@ -10,7 +11,7 @@
 struct range_listing {
     struct entry_call *call;
     struct mk_bond *bond;
-    struct mk_scan *scan; /* unless one page is proven */
+    struct mk_scan *scan; /* NULL while one page may be enough */
     uint64_t least;       /* the version that includes every finished write */
     struct mk_range_request request;
     struct mk_range_page page; /* the last */
@@ -69,18 +70,27 @@ static void range_print_page(struct range_listing *l)
     }
 }
 
+static void range_warn_of_change(const struct range_listing *l)
+{
+    const struct mk_fault *why = mk_scan_why_not_held(l->scan);
+
+    complain_from(STATUS_DONE, why,
+                  "the map changed during the listing, from version %" PRIu64 " to %" PRIu64 "%s%s",
+                  l->first_version, l->page.version,
+                  why != NULL ? ", because no read transaction held it: " : "",
+                  why != NULL ? why->text : "");
+}
+
 static void range_print_end(struct range_listing *l)
 {
     const struct mk_range_page *p = &l->page;
     json_t *o;
 
+    if (p->version != l->first_version)
+        range_warn_of_change(l);
     if (l->entries == NULL) {
         if (p->more)
             complain(STATUS_DONE, "more entries follow; add --after with the last key for those");
-        if (p->version != l->first_version)
-            complain(STATUS_DONE,
-                     "the map changed during the listing, from version %" PRIu64 " to %" PRIu64,
-                     l->first_version, p->version);
         return;
     }
     o = json_pack("{s:O, s:I, s:b}", "entries", l->entries, "version", (json_int_t)p->version,
@@ -96,6 +106,23 @@ static void range_print_end(struct range_listing *l)
     print_json(o);
 }
 
+/* A scan takes a page that ends at --limit for the first of several, and begins a transaction. So
+ * a limit that may fit one page is tried without it. */
+static int range_read_next(struct range_listing *l, struct mk_arena *arena)
+{
+    const uint64_t limit = l->call->keys.limit;
+
+    if (l->scan == NULL && limit > 0 && limit <= MK_RANGE_ENTRIES_MAX) {
+        const int status = range_read_page(l, arena);
+
+        if (status != 0 || !l->page.more || l->page.entries.n == limit)
+            return status;
+    }
+    if (l->scan == NULL)
+        mk_scan_open(l->bond, &l->scan, l->call->spec);
+    return range_read_page(l, arena);
+}
+
 static int range_list_pages(struct range_listing *l)
 {
     struct entry_call *c = l->call;
@@ -103,7 +130,7 @@ static int range_list_pages(struct range_listing *l)
 
     do {
         struct mk_arena next_mem = {0};
-        const int status = range_read_page(l, &next_mem);
+        const int status = range_read_next(l, &next_mem);
 
         mk_arena_done(&l->page_mem); /* only now, since it held the request's bounds */
         l->page_mem = next_mem;
@@ -133,7 +160,7 @@ static int range_prove_page(struct range_listing *l)
                         "one proof holds only the first %zu entries of this range; give --limit "
                         "%zu, and prove the next page with --after",
                         l->page.entries.n, l->page.entries.n);
-    status = entry_keep_proof(c, l->page.proof);
+    status = proof_file_keep(c->proof, l->page.proof, &c->bound.reference, &c->agent.arena);
     if (status != 0 || strcmp(c->proof, "-") == 0)
         return status;
     l->first_version = l->page.version;
@@ -153,8 +180,6 @@ int entry_list_range(struct entry_call *c)
     if (status != 0)
         return status;
     l.entries = c->words.json ? json_array() : NULL;
-    if (c->proof == NULL)
-        mk_scan_open(l.bond, &l.scan, c->spec);
     status = c->proof != NULL ? range_prove_page(&l) : range_list_pages(&l);
     mk_scan_close(l.scan);
     json_decref(l.entries);
