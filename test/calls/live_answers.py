@@ -105,7 +105,7 @@ def reported(h: FourHosts) -> None:
     for words in ('doctor', honest), ('status', honest), ('status', '--node', honest):
         lines = [line for line in must(*words).splitlines() if accusation in line]
         assert lines and all(h.peer[liar][:16] in line for line in lines), (words, lines)
-    assert any(accusation in Path(f'{host}.log').read_text(encoding='utf-8') for host in OWNERS)
+    until(lambda: any(accusation in Path(f'{host}.log').read_text(encoding='utf-8') for host in OWNERS if host != liar), 'a line in a log')
 
 
 def not_deterministic(h: FourHosts) -> None:

@@ -26,7 +26,7 @@ from tap import PATIENCE
 
 WARNING = 'warning: the expected fingerprint covers no keys'
 REFUSED = 'check that you expect the client fingerprint'
-REFUSE_PLAIN = {'get', 'put', 'del', 'call'}
+REFUSE_PLAIN = {'get', 'put', 'del', 'call', 'check proof'}
 GATEWAY = {'mcp', 'gateway', 'agent run', 'agent page', 'check trial'}  # these exit with 1
 
 # The commands that connect, and take no client fingerprint.
@@ -45,6 +45,7 @@ ROWS = {
     'gateway': '@ --listen 127.0.0.1:0',
     'agent run': 'home --file @',
     'agent page': 'home --file @',
+    'check proof': 'a.proof --trust @',
     'check trial': 'a/b#1 --file @',
     'seal': 'me.key --signer @ --to image -o sealed',
     'seal open': 'me.key --signer @',

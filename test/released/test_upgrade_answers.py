@@ -39,7 +39,8 @@ def upgrade(host: str) -> None:
     nodes[host].terminate()
     assert nodes[host].wait(PATIENCE) == 0
     start(host, is_new=True)
-    must(PROGRAM, 'committee', 'site', '--wait', *map(str, WAIT))
+    for file in 'site', 'board.toml':
+        must(PROGRAM, 'committee', file, '--wait', *map(str, WAIT))
 
 
 def old_clients_are_served() -> None:
@@ -60,6 +61,12 @@ def vouched() -> str:
     return str(said['vouched'])
 
 
+def service_warns() -> bool:
+    """`board claim` sends a query for the next task."""
+    assert 'no task is open' in (ran := by(PROGRAM, 'board', 'claim', 'board.toml', '--key', 'operator.key', *WAIT)).err, ran
+    return OLDER in ran.err
+
+
 def listed_during_a_transfer() -> tuple[int, str]:
     """By how much the sum is wrong, and the warnings."""
     with listing() as printed:
@@ -68,26 +75,28 @@ def listed_during_a_transfer() -> tuple[int, str]:
 
 
 def founded() -> None:
-    """0.6.0 founds a bank on four hosts"""
+    """0.6.0 founds a bank and a board on four hosts"""
     date_of(FIVE)
     Path('bank.py').write_text(SOURCE, encoding='utf-8')
     operator, *peers = (must(built(SIX), 'key', 'new', f'{name}.key', text=True).strip() for name in ('operator', *HOSTS))
     addresses = [f'127.0.0.1:{free_port()}' for _ in HOSTS]
-    Path('bank.toml').write_text(f'schema_version = 1\nkind = "organism"\nname = "bank"\nacl = []\ntrust = "majority"\noperator = "{operator}"\n'
-                                 f'committee = {json.dumps([f"{peer}@{address}" for peer, address in zip(peers, addresses)])}\n'
-                                 '[content]\ntype = "bank"\n', encoding='utf-8')
+    for name in 'bank', 'board':
+        Path(f'{name}.toml').write_text(
+            f'schema_version = 1\nkind = "organism"\nname = "{name}"\nacl = []\ntrust = "majority"\noperator = "{operator}"\n'
+            f'committee = {json.dumps([f"{peer}@{address}" for peer, address in zip(peers, addresses)])}\n'
+            f'[content]\ntype = "{name}"\n', encoding='utf-8')
     must(sys.executable, 'bank.py', 'handshake', 'bank.toml', '-o', 'site', env=environment(is_new=False))
     for host, address in zip(HOSTS, addresses):
         Path(host).mkdir()
         Path(host, 'node.toml').write_text(f'key = "../{host}.key"\nlisten = "{address}"\ndir = "state"\n'
-                                           'components = [{ file = "../bank.toml" }]\n', encoding='utf-8')
+                                           'components = [{ file = "../bank.toml" }, { file = "../board.toml" }]\n', encoding='utf-8')
         start(host, '--found', is_new=False)
     until(lambda: call('open').status == 0, 'the first command')
 
 
 def one_member_answers() -> None:
     """a new client gets one member's answer and a warning, no certificate, and pages that say when they differ"""
-    assert vouched() == 'older_members'
+    assert vouched() == 'older_members' and service_warns()
     assert OLDER in call('balance', '{"account": 20000}').err
     for options in ['--certified'], ['--proof', 'answer.proof']:
         assert (ran := call('balance', IDLE, *options)).status == 1 and OLDER in ran.err and not ran.out, ran
@@ -113,7 +122,7 @@ def two_new_hosts() -> None:
 
 
 def certified() -> None:
-    assert vouched() == 'certified'
+    assert vouched() == 'certified' and not service_warns()
     assert call('balance', IDLE, '--proof', 'answer.proof').status == 0
     assert json.loads(must(PROGRAM, 'check', 'proof', 'answer.proof', '--trust', 'site', '--json'))['answer'] == OPENING
     assert listed_during_a_transfer() == (0, '')

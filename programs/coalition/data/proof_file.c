@@ -3,6 +3,7 @@
 
 #include "program.h"
 
+#include <internal/ancestry.h>
 #include <internal/proof_types.h>
 
 #include <stdio.h>

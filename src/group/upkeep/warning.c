@@ -32,7 +32,8 @@ enum warning_kind {
     WARNING_STEP,
     WARNING_AHEAD,
     WARNING_TERMS,
-    WARNING_DISSENT,
+    WARNING_OUTVOTED,
+    WARNING_SPLIT,
     WARNING_OLDER
 };
 
@@ -158,10 +159,9 @@ static enum warning_kind warning_find(const struct mk_group *g, char out[MK_REAS
         snprintf(out, MK_REASON_MAX, "%s", g->warning.older);
         return WARNING_OLDER;
     }
-    return warning_dissent(g, /* outvoted= */ true, out) ||
-                   warning_dissent(g, /* outvoted= */ false, out)
-               ? WARNING_DISSENT
-               : WARNING_NONE;
+    if (warning_dissent(g, /* outvoted= */ true, out))
+        return WARNING_OUTVOTED;
+    return warning_dissent(g, /* outvoted= */ false, out) ? WARNING_SPLIT : WARNING_NONE;
 }
 
 /* Of the members that are linked, the one whose logged reading is lowest. */
@@ -236,10 +236,10 @@ enum mk_why mk_group_warning_cause(const struct mk_group *g)
     char text[MK_REASON_MAX];
     const enum warning_kind kind = warning_find(g, text);
 
-    return kind == WARNING_NONE      ? MK_WHY_NONE
-           : kind == WARNING_OLDER   ? MK_WHY_OLDER_READER
-           : kind == WARNING_DISSENT ? MK_WHY_DISSENT
-                                     : MK_WHY_OTHER;
+    return kind == WARNING_NONE                                ? MK_WHY_NONE
+           : kind == WARNING_OLDER                             ? MK_WHY_OLDER_READER
+           : kind == WARNING_OUTVOTED || kind == WARNING_SPLIT ? MK_WHY_DISSENT
+                                                               : MK_WHY_OTHER;
 }
 
 const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
@@ -267,7 +267,8 @@ const char *mk_group_warning_news(struct mk_group *g, char ret[MK_REASON_MAX])
            : kind == WARNING_ROOM     ? "room"
            : kind == WARNING_DISK     ? "disk"
            : kind == WARNING_DOUBT    ? "member"
-           : kind == WARNING_DISSENT  ? "answers"
+           : kind == WARNING_OUTVOTED ? "answers"
+           : kind == WARNING_SPLIT    ? "answers"
            : kind == WARNING_OLDER    ? "layout"
            : kind == WARNING_TERMS    ? "elections"
                                       : "clock";
