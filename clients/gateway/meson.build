@@ -93,12 +93,12 @@ organisms_live += {'gateway_approvals': files('../../test/page/test_approvals.py
                    'gateway_page_server': files('../../test/page/test_owner_server.py')}
 organisms_src += files('calls/key_changes.c', 'calls/member_list.c')
 organisms_src += files('directory/floor.c', 'tools/handover.c')
-organisms_src += files('calls/ranges.c', 'data/bounds.c')
+organisms_src += files('calls/ranges.c', 'calls/scans.c', 'calls/transactions.c', 'data/bounds.c')
 organisms_live += {'gateway_ranges': files('test/live_ranges.py')}
 organisms_live += {'gateway_claims': files('test/live_claims.py')}
 organisms_live += {'gateway_absence': files('test/live_absence.py')}
 organisms_src += files('commands/serve.c', 'data/exact.c', 'data/route.c', 'protocols/rest.c', 'protocols/rest_read.c',
-  'protocols/rest_watch.c')
+  'protocols/rest_transaction.c', 'protocols/rest_watch.c')
 if get_option('b_sanitize') == 'none' # its organism loads the library into a plain Python
-  organisms_live += {'gateway_routes': files('test/live_routes.py')}
+  organisms_live += {'gateway_routes': files('test/live_routes.py'), 'gateway_certified': files('test/live_certified.py')}
 endif

@@ -66,19 +66,21 @@ static const char *openapi_text(struct openapi *o, const char *text)
     return mk_arena_keep(&o->schemas.arena, &out).p;
 }
 
+/* name is NULL for the component's read transactions. */
 static struct openapi_subject openapi_subject_of(struct openapi *o, const char *group,
                                                  const char *name, const char *about)
 {
     const char *const segments[] = {"v1", o->role, group, name};
     struct mk_buf path = {0};
 
-    for (size_t i = 0; i < MK_COUNT(segments); i++) {
+    for (size_t i = 0; i < MK_COUNT(segments) && segments[i] != NULL; i++) {
         mk_buf_put_u8(&path, '/');
         mk_escape_percent(&path, mk_str_of(segments[i]), "-_.");
     }
-    return (struct openapi_subject){mk_arena_keep(&o->schemas.arena, &path).p,
-                                    coa_openapi_join(&o->schemas, o->tag, name),
-                                    openapi_text(o, about)};
+    return (struct openapi_subject){
+        mk_arena_keep(&o->schemas.arena, &path).p,
+        coa_openapi_join(&o->schemas, o->tag, name != NULL ? name : "ReadTransaction"),
+        openapi_text(o, about)};
 }
 
 /* --- operations ------------------------------------------------------------------------------- */
@@ -94,6 +96,10 @@ static const struct openapi_parameter {
     {"limit", "query", "integer", "The size of a page, from 1 to 1000. The default is 100."},
     {"after", "query", "string", "The value of next in the previous page."},
     {"proof", "query", "boolean", "Also return the proof."},
+    {"certified", "query", "boolean", "Fail unless the answer is certified, under either trust."},
+    {"one_member", "query", "boolean", "Ask only one member, which is faster."},
+    {"transaction", "query", "string", "Read in the read transaction with this id."},
+    {"id", "path", "string", "The id of the read transaction."},
     {"Last-Event-ID", "header", "string", "Resume after the event with this id."},
     {"Idempotency-Key", "header", "string",
      "A command that repeats this key is not applied again."},
@@ -112,10 +118,13 @@ struct openapi_route {
 static const struct openapi_route
     openapi_command = {"post", "", "Call", "Send a command", "Idempotency-Key"},
     openapi_query = {"post", "", "Call", "Send a query", ""},
-    openapi_get = {"get", "/entry", "Get", "Read one entry", "key proof"},
+    openapi_ask = {"post", "", "Query", "Send a query with options", "certified one_member proof"},
+    openapi_begin = {"post", "", "Begin", "Begin a read transaction", "proof"},
+    openapi_end = {"delete", "/{id}", "End", "End a read transaction", "id"},
+    openapi_get = {"get", "/entry", "Get", "Read one entry", "key proof transaction"},
     openapi_list = {"get", "", "List", "Read a page of entries", "prefix limit after proof"},
     openapi_range = {"get", "", "List", "Read a range of entries",
-                     "prefix from to reverse limit after proof"},
+                     "prefix from to reverse limit after proof transaction"},
     openapi_items = {"get", "", "List", "Read a page of items", "limit after proof"},
     openapi_changes = {"get",
                        "/watch",
@@ -154,10 +163,10 @@ static json_t *openapi_parameter_list(struct mk_str names)
 
         while (!mk_str_is(name, p->name))
             p++;
-        json_array_append_new(list,
-                              json_pack("{s:s,s:s,s:s,s:b,s:o}", "name", p->name, "in", p->in,
-                                        "description", p->description, "required",
-                                        mk_str_is(name, "key"), "schema", openapi_plain(p->type)));
+        json_array_append_new(list, json_pack("{s:s,s:s,s:s,s:b,s:o}", "name", p->name, "in", p->in,
+                                              "description", p->description, "required",
+                                              mk_str_is(name, "key") || mk_str_is(name, "id"),
+                                              "schema", openapi_plain(p->type)));
     }
     return list;
 }
@@ -203,26 +212,53 @@ static json_t *openapi_answer(struct openapi *o, const char *stem, const struct 
                      "hex", openapi_plain("string"));
 }
 
+/* Adds the properties that say who vouches for a query's answer or refusal. Returns io. */
+static json_t *openapi_add_vouching(json_t *io)
+{
+    static const char *const texts[] = {"vouched", "warning", "entry", "time_ms", "proof"};
+
+    json_object_set_new(io, "certified", openapi_plain("boolean"));
+    for (size_t i = 0; i < MK_COUNT(texts); i++)
+        json_object_set_new(io, texts[i], openapi_plain("string"));
+    return io;
+}
+
+/* Given; NULL if it has no arguments. */
+static json_t *openapi_request_body(struct openapi *o, const char *stem, const struct coa_call *c)
+{
+    json_t *arguments;
+
+    if (c->arguments == NULL)
+        return NULL;
+    o->schemas.defaults = coa_defaults_of(c);
+    arguments = coa_openapi_type(&o->schemas, stem, "Arguments", c->arguments, OPENAPI_INPUT);
+    json_decref(o->schemas.defaults);
+    o->schemas.defaults = NULL;
+    return json_pack("{s:b,s:{s:{s:o}}}", "required", true, "content", "application/json", "schema",
+                     arguments);
+}
+
+/* A query's options have an operation of their own. A first parameter would change the signature
+ * of the function that generators make of the released one. */
 static void openapi_add_call(struct openapi *o, const struct coa_call *c)
 {
     const struct openapi_subject s = openapi_subject_of(o, "calls", c->name, c->about);
-    json_t *result, *operation;
+    json_t *properties, *result, *operation, *body;
 
     if (json_object_get(o->paths, s.path) != NULL) /* the route takes the first of that name */
         return;
+    properties = json_pack("{s:o,s:o}", "answer", openapi_answer(o, s.stem, c->answer), "certified",
+                           openapi_plain("boolean"));
     result = openapi_record(o, s.stem, "Result", 2,
-                            json_pack("{s:o,s:o}", "answer", openapi_answer(o, s.stem, c->answer),
-                                      "certified", openapi_plain("boolean")));
+                            c->is_query ? openapi_add_vouching(properties) : properties);
     operation = openapi_add(o, s, c->is_query ? &openapi_query : &openapi_command, result);
-    o->schemas.defaults = coa_defaults_of(c);
-    if (c->arguments != NULL)
-        json_object_set_new(operation, "requestBody",
-                            json_pack("{s:b,s:{s:{s:o}}}", "required", true, "content",
-                                      "application/json", "schema",
-                                      coa_openapi_type(&o->schemas, s.stem, "Arguments",
-                                                       c->arguments, OPENAPI_INPUT)));
-    json_decref(o->schemas.defaults);
-    o->schemas.defaults = NULL;
+    body = openapi_request_body(o, s.stem, c);
+    json_object_set(operation, "requestBody", body);
+    if (c->is_query)
+        json_object_set(openapi_add(o, openapi_subject_of(o, "queries", c->name, c->about),
+                                    &openapi_ask, json_incref(result)),
+                        "requestBody", body);
+    json_decref(body);
 }
 
 static void openapi_add_map(struct openapi *o, const struct coa_interface_surface *map)
@@ -237,8 +273,9 @@ static void openapi_add_map(struct openapi *o, const struct coa_interface_surfac
     json_t *entry = openapi_record(
         o, s.stem, "Entry", 2,
         json_pack("{s:o,s:o,s:O*}", "key", key, "value", value, "priority", priority));
-    json_t *page = json_pack("{s:o,s:O,s:O,s:O}", "entries", openapi_array(entry), "index", text,
-                             "next", text, "proof", text);
+    json_t *page =
+        json_pack("{s:o,s:O,s:O,s:O,s:o}", "entries", openapi_array(entry), "index", text, "next",
+                  text, "proof", text, "changed", openapi_plain("boolean"));
     json_t *lookup = json_pack("{s:O,s:O,s:O,s:O*,s:O}", "key", key, "value", value, "index", text,
                                "priority", priority, "proof", text);
 
@@ -267,6 +304,18 @@ static void openapi_add_stream(struct openapi *o, const struct coa_interface_sur
     openapi_add(o, s, &openapi_tail, text);
 }
 
+static void openapi_add_transactions(struct openapi *o)
+{
+    const struct openapi_subject s = openapi_subject_of(o, "transactions", NULL, NULL);
+    json_t *text = openapi_plain("string");
+    json_t *begun =
+        json_pack("{s:O,s:O,s:O,s:{s:s,s:O},s:o}", "transaction", text, "entry", text, "time_ms",
+                  text, "indexes", "type", "object", "additionalProperties", text, "proof", text);
+
+    openapi_add(o, s, &openapi_begin, openapi_record(o, s.stem, "Begun", 4, begun));
+    openapi_add(o, s, &openapi_end, openapi_plain("object"));
+}
+
 /* --- the document ----------------------------------------------------------------------------- */
 
 /* Returns its tag. */
@@ -282,16 +331,17 @@ static json_t *openapi_add_component(struct openapi *o, const struct coa_interfa
         else
             openapi_add_map(o, &x->surfaces[i]);
     }
+    openapi_add_transactions(o);
     return json_pack("{s:s,s:s*}", "name", o->tag, "description", openapi_text(o, x->about));
 }
 
 static void openapi_add_shared(struct openapi *o)
 {
     json_t *text = openapi_plain("string");
-    json_t *failure =
-        openapi_record(o, "Failure", "", 2,
-                       json_pack("{s:o,s:O,s:O,s:O,s:O}", "code", text, "message", text, "cause",
-                                 text, "applied", text, "words", text));
+    json_t *failure = openapi_record(
+        o, "Failure", "", 2,
+        openapi_add_vouching(json_pack("{s:o,s:O,s:O,s:O,s:O}", "code", text, "message", text,
+                                       "cause", text, "applied", text, "words", text)));
 
     o->failure = openapi_record(o, "Error", "Body", 1, json_pack("{s:o}", "error", failure));
     json_decref(openapi_record(o, "Synced", "Event", 1, json_pack("{s:O}", "index", text)));

@@ -381,7 +381,8 @@ bool door_act_may_precede(const struct door_call *c)
 
 static bool acts_was_refused(const struct door_call *c)
 {
-    return c->status == MK_EREFUSED || c->status == MK_ESTALE || c->status == MK_ERETIRED;
+    return c->status == MK_EREFUSED || c->status == MK_ESTALE || c->status == MK_ERETIRED ||
+           mk_cause_of(c->status, &c->fault) == MK_CAUSE_NOT_CERTIFIED;
 }
 
 static bool acts_hosts_lack_room(const struct door_call *c)

@@ -115,13 +115,15 @@ bool door_fail_storage(struct door_call *c, const char *cause)
 bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
                   const struct mk_fault *fault)
 {
-    const char *code = err == MK_EREFUSED || err == MK_ECONFLICT ? "refused"
-                       : err == MK_ESTALE                        ? "stale"
-                       : err == MK_ERETIRED                      ? "retired"
-                       : err == MK_ENOTFOUND                     ? "not_found"
-                                                                 : "unreachable";
-    const bool denied = by->hosted == NULL && mk_is_acl_refusal(err, fault);
     const enum mk_cause cause = mk_cause_of(err, fault);
+    const bool is_refusal =
+        err == MK_EREFUSED || err == MK_ECONFLICT || cause == MK_CAUSE_NOT_CERTIFIED;
+    const char *code = is_refusal            ? "refused"
+                       : err == MK_ESTALE    ? "stale"
+                       : err == MK_ERETIRED  ? "retired"
+                       : err == MK_ENOTFOUND ? "not_found"
+                                             : "unreachable";
+    const bool denied = by->hosted == NULL && mk_is_acl_refusal(err, fault);
     json_t *said;
 
     if (denied && cause == MK_CAUSE_READ_ONLY && door_member_fail_as_reader(c))
@@ -146,6 +148,8 @@ bool door_fail_by(struct door_call *c, const struct door_component *by, int err,
     if (err == MK_EREFUSED && cause == MK_CAUSE_NO_ROOM)
         door_advise(c, "A host is short of memory or disk space. Tell your owner. The same call "
                        "works once the host has room again.");
+    if (cause == MK_CAUSE_NOT_CERTIFIED)
+        door_advise(c, "Leave out `certified` only if one host's word is enough.");
     said = json_string(fault->text);
     json_object_set_new(json_object_get(c->result, "error"), "untrusted",
                         door_shown(said, MK_FAULT_MAX, ""));
@@ -223,34 +227,73 @@ void door_send(struct door_call *c, struct door_component *to, const struct mk_t
     door_send_bytes(c, to, mk_encode_in(&c->arena, type, command));
 }
 
-static void call_query(struct door_call *c, struct door_component *to, struct mk_bytes query,
-                       enum mk_read read)
+static json_t *call_vouching(const struct door_call *c, const struct mk_query_result *r)
 {
-    int rv;
+    const bool certified = r->vouched == MK_VOUCHED_CERTIFIED;
+    const bool fell_back =
+        r->vouched == MK_VOUCHED_OLDER_MEMBERS || r->vouched == MK_VOUCHED_NOT_DETERMINISTIC;
+    json_t *said = json_pack("{s:b,s:s,s:s*,s:o*}", "certified", certified, "vouched",
+                             mk_vouched_name(r->vouched), "warning",
+                             fell_back ? mk_vouched_reason(r->vouched) : NULL, "proof",
+                             r->proof.n > 0 ? web_json_hex(r->proof) : NULL);
 
-    if (c->offline)
-        return;
-    rv = mk_query(to->bond, &c->exec, query, read, c->door->timeout_ms);
+    if (certified && c->raw) {
+        web_set_number(said, "entry", r->entry);
+        web_set_number(said, "time_ms", r->time_ms);
+    }
+    return said;
+}
+
+static void call_answered(struct mk_querying *q, int status, const struct mk_query_result *result,
+                          const struct mk_fault *fault)
+{
+    struct door_call *c = mk_container_of(q, struct door_call, asking);
+
+    if (status == 0 || result->vouched == MK_VOUCHED_CERTIFIED ||
+        mk_cause_of(status, fault) == MK_CAUSE_RULE)
+        c->vouching = call_vouching(c, result);
+    call_sent(&c->exec, status, &(struct mk_outcome){.answer = result->answer}, fault);
+}
+
+/* rv is that of the function that has sent it. */
+static void call_await_query(struct door_call *c, int rv)
+{
+    json_decref(c->vouching);
+    c->vouching = NULL;
     c->sending = c->querying = true;
     if (rv != 0)
         call_sent(&c->exec, rv, NULL, NULL);
 }
 
+void door_query_as(struct door_call *c, struct door_component *to, struct mk_query_request request)
+{
+    request.timeout_ms = c->door->timeout_ms;
+    if (!c->offline)
+        call_await_query(c, mk_query_ask(to->bond, &c->asking, &request));
+}
+
 void door_query(struct door_call *c, struct door_component *to, const struct mk_type *type,
                 const void *query)
 {
-    door_query_bytes(c, to, mk_encode_in(&c->arena, type, query));
-}
-
-void door_query_bytes(struct door_call *c, struct door_component *to, struct mk_bytes query)
-{
-    call_query(c, to, query, MK_READ_LINEAR);
+    door_query_as(c, to, (struct mk_query_request){mk_encode_in(&c->arena, type, query)});
 }
 
 void door_query_any(struct door_call *c, struct door_component *to, const struct mk_type *type,
                     const void *query)
 {
-    call_query(c, to, mk_encode_in(&c->arena, type, query), MK_READ_WEAK);
+    if (mk_bond_tolerates_liars(to->bond))
+        door_query(c, to, type, query);
+    else if (!c->offline)
+        call_await_query(c, mk_query(to->bond, &c->exec, mk_encode_in(&c->arena, type, query),
+                                     MK_READ_WEAK, c->door->timeout_ms));
+}
+
+void door_add_vouching(struct door_call *c)
+{
+    json_t *error = json_object_get(c->result, "error");
+
+    if (c->queried && c->vouching != NULL)
+        json_object_update(error != NULL ? error : c->result, c->vouching);
 }
 
 bool door_was_sent(struct door_call *c, const struct door_component *to)
@@ -309,6 +352,7 @@ void door_call_free(struct door_call *c)
     json_decref(c->question);
     json_decref(c->repeated);
     json_decref(c->delivery);
+    json_decref(c->vouching);
     mk_buf_done(&c->answer);
     mk_buf_done(&c->commits);
     call_free_states(c);
@@ -363,7 +407,7 @@ static void call_end(struct door_call *c)
         if (c->news > 0)
             call_put_news(c);
         r->done(r, &(struct door_answer){c->result, c->proof, json_string_value(c->question),
-                                         c->legend, c->lost});
+                                         c->legend, c->lost, c->changed});
     }
     if (!c->sending)
         door_call_free(c);
@@ -468,7 +512,8 @@ struct door_call *door_call_new(struct door *d, const struct door_tool *tool)
                             .limit_ms = d->timeout_ms,
                             .task.cb = call_run,
                             .timer.cb = call_tick,
-                            .exec.cb = call_sent};
+                            .exec.cb = call_sent,
+                            .asking.cb = call_answered};
     mk_list_add_tail(&d->calls, &c->node);
     mk_later(d->loop, &c->task);
     return c;

@@ -11,6 +11,7 @@
 #include "gateway/directory/gateway.h"
 
 #include <mosaik/cause.h>
+#include <mosaik/query.h>
 
 struct door_tool {
     const char *name;
@@ -46,7 +47,8 @@ struct door_call {
     const struct door_tool *tool;
     struct door_request *request; /* NULL: a duty, or nobody waits any more */
     json_t *arguments, *result, *proof, *legend;
-    uint64_t lost;             /* as in struct door_answer */
+    uint64_t lost; /* these two as in struct door_answer */
+    bool changed;
     struct door_state *states; /* of door_call_state() */
     struct mk_arena arena;     /* emptied after each step */
     char worker[DOOR_WORKER_BYTES];
@@ -78,6 +80,7 @@ struct door_call {
     json_t *question;        /* for a person */
     const json_t *abandoned; /* its record, once it has ended with a command in flight */
     struct mk_exec exec;
+    struct mk_querying asking;
     struct door_component *sent_to;
     bool sending, sent;     /* no step runs while sending */
     bool querying, queried; /* the last that was sent is a query; and its answer has come */
@@ -85,6 +88,7 @@ struct door_call {
     struct mk_fault fault;
     bool may_have_acted; /* a command that it has sent was applied, or may have been */
     struct mk_buf answer;
+    json_t *vouching;      /* of the last query: see door_add_vouching(); may be NULL */
     struct mk_buf commits; /* that it made: an array of struct mk_commit_ref */
 };
 
@@ -139,10 +143,16 @@ void door_send_bytes(struct door_call *c, struct door_component *to, struct mk_b
 /** The same for a query of another committee. The step runs again once c->queried is set. */
 void door_query(struct door_call *c, struct door_component *to, const struct mk_type *type,
                 const void *query);
-void door_query_bytes(struct door_call *c, struct door_component *to, struct mk_bytes query);
-/** door_query() that any member may answer from its own state, which saves a round trip. */
+/** The same with options. The timeout is the call's. */
+void door_query_as(struct door_call *c, struct door_component *to, struct mk_query_request request);
+/** door_query() that saves a round trip under the default trust, where any member may answer from
+ * its own state. */
 void door_query_any(struct door_call *c, struct door_component *to, const struct mk_type *type,
                     const void *query);
+/** Says in c->result, or in its error if the machine refused, who vouches for the last query:
+ * `certified`, `vouched`, and where they apply `warning` and `proof`. Programs also get `entry` and
+ * `time_ms`. */
+void door_add_vouching(struct door_call *c);
 /** Has door_send() ended? Then so has the call, with {} or the error. */
 bool door_was_sent(struct door_call *c, const struct door_component *to);
 /** A member of `extra`: arguments for programs, which tools.json does not offer to models. */

@@ -3,6 +3,7 @@
 #include "gateway/calls/ranges.h"
 #include "gateway/calls/rollback.h"
 #include "gateway/calls/surfaces.h"
+#include "gateway/calls/transactions.h"
 
 #include <mosaik/consistency.h>
 #include <mosaik/range_read.h>
@@ -31,8 +32,8 @@ struct ranges_read {
     struct door_call *call;
     struct door_surface *surface;
     struct mk_id question; /* the hash of the range */
-    uint64_t version;
-    bool done;
+    uint64_t version;      /* the least; in a transaction, its own */
+    bool is_held, done;
     int status;
     struct mk_fault fault;
     struct ranges_page page;
@@ -148,51 +149,90 @@ static void ranges_send(struct ranges_read *r, const struct mk_range *range)
         request.max_age_ms = RANGES_RECENT_MS;
     if (r->version > 0)
         mk_bond_expect(s->component->bond, &s->id, r->version);
-    r->reading.cb = ranges_read_cb;
     r->status = mk_range_read(s->component->bond, &r->reading, &s->spec, &request);
-    r->done = r->status != 0;
     mk_fault(&r->fault, r->status, "%s", mk_strerror(r->status));
 }
 
-static bool ranges_fail(struct door_call *c, const struct ranges_read *r)
+static void ranges_send_in(struct ranges_read *r, const struct mk_range *range,
+                           struct mk_read_transaction *t)
 {
-    struct door_component *k = r->surface->component;
+    const struct mk_range_request request = {
+        .range = *range, .timeout_ms = r->call->timeout_ms, .with_proof = true};
 
-    door_rollback_note(k, r->status, &r->fault);
-    /* The code `stale` would say that somebody else has changed the map. */
-    return door_rollback_check(c, k) &&
-           door_fail_by(c, k, r->status == MK_ESTALE ? MK_EUNREACHABLE : r->status, &r->fault);
+    r->status = mk_read_range(t, &r->reading, &r->surface->spec, &request, &r->fault);
 }
 
-bool door_need_range(struct door_call *c, struct door_range *ret, struct door_surface *s,
-                     const struct mk_range *range, uint64_t version)
+/* A page that was read outside a transaction counts in one of the same version. */
+static bool ranges_serves(const struct ranges_read *r, uint64_t version, bool is_held)
+{
+    return (r->is_held == is_held && r->version == version) ||
+           (is_held && r->done && r->status == 0 && r->page.head.index == version);
+}
+
+/* The call's read of that page once it is done, else NULL. t may be NULL. */
+static const struct ranges_read *ranges_need(struct door_call *c, struct door_surface *s,
+                                             const struct mk_range *range, uint64_t version,
+                                             struct mk_read_transaction *t)
 {
     const struct mk_id question = mk_hash(mk_encode_in(&c->arena, &mk_range_type, range));
     struct ranges_state *state = ranges_state(c);
     struct ranges_read *r = state->reads;
 
-    while (r != NULL &&
-           !(r->surface == s && r->version == version && mk_id_eq(&r->question, &question)))
+    while (r != NULL && !(r->surface == s && ranges_serves(r, version, t != NULL) &&
+                          mk_id_eq(&r->question, &question)))
         r = r->next;
     if (r == NULL) {
         if (!door_need_bond(c, s->component))
-            return false;
+            return NULL;
         r = mk_alloc(sizeof *r);
         *r = (struct ranges_read){.next = state->reads,
+                                  .reading.cb = ranges_read_cb,
                                   .call = c,
                                   .surface = s,
                                   .question = question,
-                                  .version = version};
+                                  .version = version,
+                                  .is_held = t != NULL};
         state->reads = r;
-        ranges_send(r, range);
+        if (t != NULL)
+            ranges_send_in(r, range, t);
+        else
+            ranges_send(r, range);
+        r->done = r->status != 0;
     }
-    if (!r->done)
+    return r->done ? r : NULL;
+}
+
+static bool ranges_take(struct door_call *c, struct door_range *ret, const struct ranges_read *r)
+{
+    if (r == NULL)
         return false;
     if (r->status != 0)
-        return ranges_fail(c, r);
-    s->component->refuses_reads = false;
+        return door_fail_read(c, r->surface->component, r->status, &r->fault);
+    r->surface->component->refuses_reads = false;
     *ret = ranges_decode(&r->page, &c->arena);
     return true;
+}
+
+bool door_need_range(struct door_call *c, struct door_range *ret, struct door_surface *s,
+                     const struct mk_range *range, uint64_t version)
+{
+    return ranges_take(c, ret, ranges_need(c, s, range, version, NULL));
+}
+
+bool door_need_range_in(struct door_call *c, struct door_range *ret, struct door_surface *s,
+                        const struct mk_range *range, struct mk_read_transaction *t,
+                        bool *ret_has_ended)
+{
+    uint64_t version = UINT64_MAX; /* if t has none, the read says why */
+    const struct ranges_read *r;
+
+    (void)mk_read_version_of(t, &version, &s->spec);
+    r = ranges_need(c, s, range, version, t);
+    if (r == NULL || r->status == 0 || ret_has_ended == NULL ||
+        mk_cause_of(r->status, &r->fault) != MK_CAUSE_TRANSACTION_ENDED)
+        return ranges_take(c, ret, r);
+    *ret_has_ended = true;
+    return false;
 }
 
 static bool ranges_sort_key(struct door_call *c, struct mk_sort_key *ret,

@@ -4,6 +4,8 @@
 
 #include "gateway/calls/call.h"
 
+#include <mosaik/read_transaction.h>
+
 /** Lent for this step. */
 struct door_range {
     struct mk_answer_proof proof; /* a Range */
@@ -14,7 +16,12 @@ struct door_range {
 /** The first page of a range, at `version` or later. A call reads each page once. */
 bool door_need_range(struct door_call *c, struct door_range *ret, struct door_surface *s,
                      const struct mk_range *range, uint64_t version);
-/** The same for one key. The page is empty if the key is absent. */
+/** The same in a read transaction. If that has ended, it sets *ret_has_ended; where that is NULL,
+ * it fails the call. */
+bool door_need_range_in(struct door_call *c, struct door_range *ret, struct door_surface *s,
+                        const struct mk_range *range, struct mk_read_transaction *t,
+                        bool *ret_has_ended);
+/** door_need_range() for one key. The page is empty if the key is absent. */
 bool door_need_range_entry(struct door_call *c, struct door_range *ret, struct door_surface *s,
                            struct mk_bytes key, uint64_t version);
 /** For a call that waits for a change: its pages are read again soon. */

@@ -14,6 +14,7 @@ struct door_answer {
     const char *question; /* with the error `consent`: if a person agrees, call again `confirmed` */
     json_t *legend;       /* of the page that `proof` proves (catalog.h); or NULL */
     uint64_t lost;        /* a stream's items that are gone before that page */
+    bool changed;         /* that page is of another version than the one before it */
 };
 
 /** Memory of the caller, in place until done() or door_cancel(). */

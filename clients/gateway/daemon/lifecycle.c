@@ -2,7 +2,8 @@
 #include "gateway/calls/approvals.h"
 #include "gateway/calls/attempts.h"
 #include "gateway/calls/member.h"
-#include "gateway/calls/ranges.h"
+#include "gateway/calls/scans.h"
+#include "gateway/calls/transactions.h"
 #include "gateway/calls/tickets.h"
 #include "gateway/daemon/share.h"
 #include "gateway/daemon/upkeep.h"
@@ -281,6 +282,8 @@ void door_close(struct door *d)
         mk_network_close(d->net);
     mk_list_each_of (struct door_call, call, &d->calls, node)
         door_call_free(call);
+    door_scans_close(d);
+    door_transactions_close(d);
     door_repositories_free(d->workers.repositories);
     door_queue_close(d);
     if (d->loop != NULL)

@@ -290,6 +290,11 @@ static int answer_check(struct answer *a, json_t **ret, json_t *answer, struct m
     const bool plain =
         web_has(answer, "proof") && !web_has(answer, "_meta") && !web_has(answer, "result");
 
+    if (web_has(answer, "vouched") || web_has(answer, "transaction") ||
+        web_has(json_object_get(answer, "error"), "vouched"))
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "this answers a query; save the text of its `proof`, and verify that with "
+                        "`coalition check proof`");
     return (plain ? answer_check_plain : answer_check_mcp)(a, ret, answer, reterr);
 }
 

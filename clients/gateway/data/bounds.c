@@ -1,11 +1,6 @@
 /* bounds.c - see the header. */
 #include "gateway/data/bounds.h"
-
-static bool bounds_unhex(struct mk_sort_key *ret, struct mk_str digits)
-{
-    ret->n = digits.n / 2;
-    return ret->n <= sizeof ret->b && mk_unhex(ret->b, ret->n, digits.p, digits.n) == 0;
-}
+#include "gateway/data/route.h"
 
 /* A struct is given by its leading fields, and an id is its own sort key. */
 static bool bounds_parse_key(struct mk_sort_key *ret, const struct door_surface *s,
@@ -18,7 +13,7 @@ static bool bounds_parse_key(struct mk_sort_key *ret, const struct door_surface 
         return mk_sort_key_of_json(ret, t, text, /* partial= */ false, NULL) == 0;
     if (t->kind == MK_KIND_ID || t->kind == MK_KIND_PEER || t->kind == MK_KIND_ARRAY) {
         mk_str_skip(&text, "hex:");
-        return bounds_unhex(ret, text);
+        return door_place_parse(ret, text);
     }
     if (is_prefix && t->kind != MK_KIND_STR && t->kind != MK_KIND_BYTES)
         return false;
@@ -49,7 +44,7 @@ const char *door_bounds_parse(struct mk_range *ret, const struct door_surface *s
     }
     if (after == NULL || after->place.n == 0)
         return NULL;
-    if (!bounds_unhex(&key, after->place))
+    if (!door_place_parse(&key, after->place))
         return "after";
     mk_range_narrow(ret, ret->reverse ? MK_RANGE_BEFORE : MK_RANGE_AFTER, &key, a);
     return NULL;

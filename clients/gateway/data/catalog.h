@@ -27,6 +27,7 @@ struct door_component {
     const char *rollback;     /* what callers are told once it went back to older data; or NULL */
     struct door_hosts *hosts; /* calls/outage.h; NULL until it is needed */
     uint64_t certified_ms;    /* the newest time that this gateway has seen certified */
+    uint64_t scans_paused_until_ns; /* calls/scans.c begins no transaction before */
 };
 
 struct door_surface {

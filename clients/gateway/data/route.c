@@ -42,9 +42,10 @@ static bool route_classify(enum door_route_kind *ret, struct mk_str family, stru
     static const struct {
         const char *family, *verb;
         enum door_route_kind kind;
-    } all[] = {{"calls", "", DOOR_ROUTE_CALL},      {"maps", "", DOOR_ROUTE_ENTRIES},
-               {"maps", "entry", DOOR_ROUTE_ENTRY}, {"maps", "watch", DOOR_ROUTE_WATCH_MAP},
-               {"streams", "", DOOR_ROUTE_ITEMS},   {"streams", "watch", DOOR_ROUTE_WATCH_STREAM}};
+    } all[] = {{"calls", "", DOOR_ROUTE_CALL},       {"queries", "", DOOR_ROUTE_QUERY},
+               {"transactions", "", DOOR_ROUTE_END}, {"maps", "", DOOR_ROUTE_ENTRIES},
+               {"maps", "entry", DOOR_ROUTE_ENTRY},  {"maps", "watch", DOOR_ROUTE_WATCH_MAP},
+               {"streams", "", DOOR_ROUTE_ITEMS},    {"streams", "watch", DOOR_ROUTE_WATCH_STREAM}};
 
     for (size_t i = 0; i < MK_COUNT(all); i++) {
         if (mk_str_is(family, all[i].family) && mk_str_is(verb, all[i].verb)) {
@@ -65,11 +66,14 @@ static int route_parse_path(struct door_route *io, struct mk_str path, struct mk
     const bool has_key = mk_str_skip(&path, "entry/");
     int rv;
 
-    if (!versioned || name.n == 0 ||
-        !route_classify(&io->kind, family, has_key ? MK_STR("entry") : path))
+    if (!versioned || !route_classify(&io->kind, family, has_key ? MK_STR("entry") : path) ||
+        (name.n == 0 && io->kind != DOOR_ROUTE_END))
         return mk_fault(reterr, MK_ENOTFOUND,
-                        "the routes are /v1/ROLE/calls/NAME, /v1/ROLE/maps/NAME[/entry/KEY|/watch] "
-                        "and /v1/ROLE/streams/NAME[/watch]; /openapi.json lists them");
+                        "the routes are /v1/ROLE/ and calls/NAME, queries/NAME, "
+                        "maps/NAME[/entry/KEY|/watch], streams/NAME[/watch] or transactions[/ID]; "
+                        "/openapi.json lists them");
+    if (name.n == 0)
+        io->kind = DOOR_ROUTE_BEGIN;
     rv = route_decode(&io->role, role, false, a, reterr);
     if (rv == 0)
         rv = route_decode(&io->name, name, false, a, reterr);
@@ -82,22 +86,34 @@ static bool route_parse_flag(bool *ret, struct mk_str text)
     return *ret || text.p == NULL || mk_str_is(text, "false");
 }
 
+static const char *route_advice(enum door_route_kind kind, struct mk_str parameter)
+{
+    if (mk_str_is(parameter, "watch"))
+        return "add /watch to the path";
+    return kind == DOOR_ROUTE_CALL ? "a query takes options at /v1/ROLE/queries/NAME"
+                                   : "see /openapi.json";
+}
+
 static int route_parse_query(struct door_route *io, struct mk_str query, struct mk_arena *a,
                              struct mk_fault *reterr)
 {
-    struct mk_str limit = {0}, reverse = {0}, proof = {0};
+    struct mk_str limit = {0}, reverse = {0}, proof = {0}, certified = {0}, one_member = {0};
     const struct {
         const char *name;
         struct mk_str *value;
         unsigned kinds;
-    } all[] = {{"key", &io->key, ROUTE_BIT(ENTRY)},
-               {"prefix", &io->prefix, ROUTE_RANGES},
-               {"from", &io->from, ROUTE_RANGES},
-               {"to", &io->to, ROUTE_RANGES},
-               {"after", &io->after, ROUTE_PAGES},
-               {"limit", &limit, ROUTE_PAGES},
-               {"reverse", &reverse, ROUTE_BIT(ENTRIES)},
-               {"proof", &proof, ROUTE_PAGES | ROUTE_BIT(ENTRY)}};
+    } all[] = {
+        {"key", &io->key, ROUTE_BIT(ENTRY)},
+        {"prefix", &io->prefix, ROUTE_RANGES},
+        {"from", &io->from, ROUTE_RANGES},
+        {"to", &io->to, ROUTE_RANGES},
+        {"after", &io->after, ROUTE_PAGES},
+        {"limit", &limit, ROUTE_PAGES},
+        {"reverse", &reverse, ROUTE_BIT(ENTRIES)},
+        {"transaction", &io->transaction, ROUTE_BIT(ENTRIES) | ROUTE_BIT(ENTRY)},
+        {"certified", &certified, ROUTE_BIT(QUERY)},
+        {"one_member", &one_member, ROUTE_BIT(QUERY)},
+        {"proof", &proof, ROUTE_PAGES | ROUTE_BIT(ENTRY) | ROUTE_BIT(QUERY) | ROUTE_BIT(BEGIN)}};
     uint64_t n = ROUTE_LIMIT_DEFAULT;
 
     while (query.n > 0) {
@@ -109,9 +125,7 @@ static int route_parse_query(struct door_route *io, struct mk_str query, struct 
             i++;
         if (i == MK_COUNT(all) || (all[i].kinds & (1u << io->kind)) == 0)
             return mk_fault(reterr, MK_EMALFORMED, "%.*s: this route has no such parameter; %s",
-                            (int)mk_min(name.n, MK_NAME_MAX), name.p,
-                            mk_str_is(name, "watch") ? "add /watch to the path"
-                                                     : "see /openapi.json");
+                            (int)mk_min(name.n, MK_NAME_MAX), name.p, route_advice(io->kind, name));
         if (all[i].value->p != NULL)
             return mk_fault(reterr, MK_EMALFORMED, "%s: give it only once", all[i].name);
         if (route_decode(all[i].value, value, true, a, reterr) != 0)
@@ -122,6 +136,9 @@ static int route_parse_query(struct door_route *io, struct mk_str query, struct 
     io->limit = (uint32_t)n;
     if (!route_parse_flag(&io->reverse, reverse) || !route_parse_flag(&io->proof, proof))
         return mk_fault(reterr, MK_EMALFORMED, "reverse, proof: expected true or false");
+    if (!route_parse_flag(&io->certified, certified) ||
+        !route_parse_flag(&io->one_member, one_member))
+        return mk_fault(reterr, MK_EMALFORMED, "certified, one_member: expected true or false");
     return 0;
 }
 
@@ -207,7 +224,7 @@ static int route_parse_key(struct mk_bytes *ret, const struct mk_type *t, struct
     return 0;
 }
 
-static bool route_parse_place(struct mk_sort_key *ret, struct mk_str hex)
+bool door_place_parse(struct mk_sort_key *ret, struct mk_str hex)
 {
     ret->n = hex.n / 2;
     return ret->n <= sizeof ret->b && mk_unhex(ret->b, ret->n, hex.p, hex.n) == 0;
@@ -224,7 +241,7 @@ static int route_narrow(struct mk_range *io, enum mk_range_cut cut, const struct
         return 0;
     if (t->kind == MK_KIND_STRUCT) {
         rv = mk_sort_key_of_json(&bound, t, text, /* partial= */ false, reterr);
-    } else if (!route_is_flat(t) || route_has_length(t) || !route_parse_place(&bound, text)) {
+    } else if (!route_is_flat(t) || route_has_length(t) || !door_place_parse(&bound, text)) {
         rv = route_parse_key(&key, t, text, a, reterr); /* an id is its own sort key */
         if (rv == 0)
             rv = mk_sort_key_prefix(&bound, t, key, cut == MK_RANGE_PREFIX, reterr);
@@ -249,17 +266,43 @@ static int route_select_ordered(struct door_selection *io, const struct door_rou
     return rv;
 }
 
+/* PLACE-VERSION, or PLACE alone. */
+static bool route_parse_cursor(struct door_selection *io, struct mk_str text)
+{
+    const bool has_version = memchr(text.p, '-', text.n) != NULL;
+
+    return door_place_parse(&io->after, mk_str_cut(&text, '-')) && io->after.n > 0 &&
+           (!has_version || mk_str_u64(&io->version, text, DOOR_INDEX_END) == 0);
+}
+
+static int route_check_transaction(const struct door_route *r, enum mk_surface_kind kind,
+                                   struct mk_fault *reterr)
+{
+    if (r->transaction.p == NULL || kind == MK_SURFACE_ORDERED)
+        return 0;
+    if (r->kind == DOOR_ROUTE_ENTRIES)
+        return mk_fault(reterr, MK_EMALFORMED,
+                        "transaction: only an ordered map has pages in one; read single entries");
+    /* The route has an element's hash, and a transaction is asked with the element. */
+    return kind != MK_SURFACE_SET
+               ? 0
+               : mk_fault(reterr, MK_EMALFORMED, "transaction: a set cannot be read in one");
+}
+
 int door_route_select(struct door_selection *ret, const struct door_route *r,
                       const struct mk_surface_spec *spec, struct mk_arena *a,
                       struct mk_fault *reterr)
 {
     const bool ordered = spec->kind == MK_SURFACE_ORDERED;
 
-    *ret = (struct door_selection){.range = {.reverse = r->reverse, .limit = r->limit}};
+    *ret = (struct door_selection){.range = {.reverse = r->reverse, .limit = r->limit},
+                                   .version = UINT64_MAX};
+    if (route_check_transaction(r, spec->kind, reterr) != 0)
+        return MK_EMALFORMED;
     if (r->key.p != NULL)
         return route_parse_key(&ret->key, spec->key, r->key, a, reterr);
-    if (r->after.n > 0 && (!route_parse_place(&ret->after, r->after) ||
-                           (!ordered && ret->after.n != sizeof(struct mk_id))))
+    if (r->after.n > 0 &&
+        (!route_parse_cursor(ret, r->after) || (!ordered && ret->after.n != sizeof(struct mk_id))))
         return mk_fault(reterr, MK_EMALFORMED, "after: pass the `next` of the previous page");
     if (ordered)
         return route_select_ordered(ret, r, spec->key, a, reterr);

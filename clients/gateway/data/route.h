@@ -9,6 +9,9 @@
 
 enum door_route_kind {
     DOOR_ROUTE_CALL,
+    DOOR_ROUTE_QUERY,
+    DOOR_ROUTE_BEGIN, /* a read transaction; it has no name */
+    DOOR_ROUTE_END,   /* its name is the transaction's id */
     DOOR_ROUTE_ENTRY,
     DOOR_ROUTE_ENTRIES,
     DOOR_ROUTE_ITEMS,
@@ -20,9 +23,9 @@ enum door_route_kind {
 struct door_route {
     enum door_route_kind kind;
     struct mk_str role, name;
-    struct mk_str key, prefix, from, to, after;
+    struct mk_str key, prefix, from, to, after, transaction;
     uint32_t limit;
-    bool reverse, proof;
+    bool reverse, proof, certified, one_member;
 };
 /** MK_ENOTFOUND: there is no such route. MK_EMALFORMED: a bad escape or parameter. */
 int door_route_parse(struct door_route *ret, struct mk_str target, struct mk_arena *a,
@@ -34,6 +37,7 @@ struct door_selection {
     struct mk_bytes prefix; /* of the keys' content, unless the map is ordered */
     struct mk_range range;  /* if it is */
     struct mk_sort_key after;
+    uint64_t version; /* of the page before; UINT64_MAX: the cursor names none, as up to 0.6.0 */
 };
 /** An error: a parameter does not fit that collection. */
 int door_route_select(struct door_selection *ret, const struct door_route *r,
@@ -44,6 +48,8 @@ bool door_selection_has(const struct door_selection *s, const struct mk_surface_
                         struct mk_bytes key);
 /** A stored key's place, as mk_archive_entry_after() defines it. */
 struct mk_sort_key door_place_of(const struct mk_surface_spec *spec, struct mk_bytes key);
+/** Parses the hex of a place. */
+bool door_place_parse(struct mk_sort_key *ret, struct mk_str hex);
 
 /* What a watcher has received. An event's id is its encoding in base64url. */
 #define DOOR_POSITION_TABLE(F, S)                                          \

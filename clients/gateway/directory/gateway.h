@@ -91,14 +91,16 @@ struct door {
     struct mk_id files;         /* the hash of what it and HOME say of who runs where */
     void (*log)(void *arg, const char *line); /* may be NULL */
     void *log_arg;
-    struct door_broker *broker;           /* NULL: a guest, or the coalition has none */
-    struct door_approvals *approvals;     /* NULL until they are needed */
-    struct door_queue *queue;             /* NULL: a guest, or offline */
-    struct door_member_list *member_list; /* NULL until a call needs it */
-    struct door_keys *keys;               /* NULL until they are needed */
-    struct door_board_state *board;       /* NULL until a call needs the board */
-    struct door_watch *watches;           /* tools/watches.c */
-    struct door_attempt *attempts;        /* calls/attempts.h */
+    struct door_broker *broker;             /* NULL: a guest, or the coalition has none */
+    struct door_approvals *approvals;       /* NULL until they are needed */
+    struct door_queue *queue;               /* NULL: a guest, or offline */
+    struct door_member_list *member_list;   /* NULL until a call needs it */
+    struct door_keys *keys;                 /* NULL until they are needed */
+    struct door_board_state *board;         /* NULL until a call needs the board */
+    struct door_watch *watches;             /* tools/watches.c */
+    struct door_attempt *attempts;          /* calls/attempts.h */
+    struct door_transactions *transactions; /* NULL until they are needed */
+    struct door_scans *scans;               /* NULL until they are needed */
     struct door_claiming claiming;
     struct door_searched searched;
     struct door_copy_reading *copy_reading; /* NULL outside door_read_copies() */

@@ -487,7 +487,8 @@ static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
     if (ours && origin.n > 0) {
         door_reply_field(&r, "Access-Control-Allow-Origin", mk_arena_str(&r.arena, origin).p);
         door_reply_field(&r, "Access-Control-Expose-Headers",
-                         "WWW-Authenticate, Retry-After, ETag, Idempotent-Replayed, " SESSION);
+                         "WWW-Authenticate, Retry-After, ETag, Idempotent-Replayed, Lost-Items, "
+                         "Index-Changed, " SESSION);
     }
     if (!ours)
         http_turn_away(&r, path, 403,

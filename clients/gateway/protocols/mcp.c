@@ -51,9 +51,10 @@ json_t *door_mcp_text(const json_t *value)
 
 json_t *door_mcp_proof(const struct door_answer *a)
 {
-    return json_pack("{s:O,s:O*,s:o*}", DOOR_PROOF_KEY, a->proof, DOOR_LEGEND_KEY,
+    return json_pack("{s:O,s:O*,s:o*,s:o*}", DOOR_PROOF_KEY, a->proof, DOOR_LEGEND_KEY,
                      json_object_size(a->legend) > 0 ? a->legend : NULL, "coalition/lost",
-                     a->lost > 0 ? json_integer((json_int_t)a->lost) : NULL);
+                     a->lost > 0 ? json_integer((json_int_t)a->lost) : NULL, "coalition/changed",
+                     a->changed ? json_true() : NULL);
 }
 
 void door_mcp_reply(struct door_exchange *x, json_t *result, int ttl_ms)

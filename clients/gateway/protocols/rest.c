@@ -15,6 +15,11 @@
 #define REST_ONCE_MAX 64u
 #define REST_KEY_MAX 255u
 
+static bool rest_is_call(const struct door_rest *x)
+{
+    return x->route.kind == DOOR_ROUTE_CALL || x->route.kind == DOOR_ROUTE_QUERY;
+}
+
 static void rest_free(struct door_rest *x)
 {
     door_cancel(&x->request);
@@ -30,7 +35,7 @@ static void rest_free(struct door_rest *x)
 void door_rest_gone(struct mk_list *requests, const struct mk_http_asked *a)
 {
     mk_list_each_of (struct door_rest, x, requests, node) {
-        if (a != NULL && x->reply.asked == a && x->route.kind == DOOR_ROUTE_CALL)
+        if (a != NULL && x->reply.asked == a && rest_is_call(x))
             x->reply.asked = NULL;
         else if (a == NULL || x->reply.asked == a)
             rest_free(x);
@@ -80,14 +85,33 @@ static const char *rest_message(const json_t *error)
     return web_get_text(error, rest_quotes_reason(error) ? "untrusted" : "what");
 }
 
+/* What door_add_vouching() has said, with integers as strings. Given. */
+static json_t *rest_vouching(const json_t *of)
+{
+    json_t *said =
+        json_pack("{s:O*,s:O*,s:O*}", "certified", json_object_get(of, "certified"), "vouched",
+                  json_object_get(of, "vouched"), "warning", json_object_get(of, "warning"));
+
+    if (web_has(of, "entry")) {
+        json_object_set_new(said, "entry", json_sprintf("%" PRIu64, web_get_number(of, "entry")));
+        json_object_set_new(said, "time_ms",
+                            json_sprintf("%" PRIu64, web_get_number(of, "time_ms")));
+    }
+    json_object_set(said, "proof", json_object_get(of, "proof"));
+    return said;
+}
+
 json_t *door_rest_error(const json_t *error)
 {
-    return json_pack(
+    json_t *shown = json_pack(
         "{s:s,s:s,s:O*,s:O*,s:O*,s:O*,s:O*,s:O*,s:O*}", "code", web_get_text(error, "code"),
         "message", rest_message(error), "cause", json_object_get(error, "cause"), "applied",
         json_object_get(error, "applied"), "words", json_object_get(error, "words"), "final",
         json_object_get(error, "final"), "approval", json_object_get(error, "approval"),
         "idempotency_key", json_object_get(error, "once"), "lost", json_object_get(error, "lost"));
+
+    json_object_update_new(shown, rest_vouching(error));
+    return shown;
 }
 
 static unsigned rest_status(const struct door_rest *x, const json_t *error)
@@ -98,13 +122,13 @@ static unsigned rest_status(const struct door_rest *x, const json_t *error)
     } all[] = {{"argument", 400},  {"refused", 403}, {"mandate", 403}, {"consent", 403},
                {"not_found", 404}, {"stale", 409},   {"retired", 410}, {"unknown", 504}};
 
-    if (web_has(error, "final")) /* clients repeat a 5xx */
+    /* Clients repeat a 5xx. */
+    if (web_has(error, "final") || door_error_cause(error) == MK_CAUSE_NOT_CERTIFIED)
         return 409;
     if (web_has(error, "retry_s"))
         return web_is(error, "code", "mandate") ? 429 : 503;
     if (rest_is_reused_key(error) ||
-        (x->route.kind == DOOR_ROUTE_CALL && web_is(error, "code", "refused") &&
-         rest_quotes_reason(error)))
+        (rest_is_call(x) && web_is(error, "code", "refused") && rest_quotes_reason(error)))
         return 422;
     for (size_t i = 0; i < MK_COUNT(all); i++) {
         if (web_is(error, "code", all[i].code))
@@ -128,6 +152,21 @@ void door_rest_fail(struct door_rest *x, const json_t *error)
 /* --- requests: a function that returns false has answered --------------------------------------
  */
 
+/* The answer stays a text: see exact.h. */
+static void rest_put_call(struct mk_buf *out, const json_t *result)
+{
+    json_t *vouching = rest_vouching(result);
+    size_t brace;
+
+    mk_buf_put_str(out, "{\"answer\":");
+    mk_base64url_get(out, web_get_str(result, DOOR_CALL_EXACT));
+    brace = out->n;
+    web_dump(out, vouching, 0);
+    out->p[brace] = ','; /* it has at least `certified` */
+    mk_buf_put_u8(out, '\n');
+    json_decref(vouching);
+}
+
 static void rest_answered(struct door_request *r, const struct door_answer *a)
 {
     struct door_rest *x = mk_container_of(r, struct door_rest, request);
@@ -142,12 +181,8 @@ static void rest_answered(struct door_request *r, const struct door_answer *a)
         door_rest_fail(x, json_object_get(a->value, "error"));
         return;
     }
-    if (x->route.kind == DOOR_ROUTE_CALL) {
-        mk_buf_put_str(&x->body, "{\"answer\":");
-        mk_base64url_get(&x->body, web_get_str(a->value, DOOR_CALL_EXACT));
-        mk_buf_printf(&x->body, ",\"certified\":%s}\n",
-                      json_is_true(json_object_get(a->value, "certified")) ? "true" : "false");
-    }
+    if (rest_is_call(x))
+        rest_put_call(&x->body, a->value);
     door_reply_send(&x->reply, 200, "application/json", mk_buf_bytes(&x->body));
     rest_free(x);
 }
@@ -192,6 +227,12 @@ static void rest_set_spellings(struct door_rest *x, struct mk_str sent, struct m
         rest_once(mk_str_of(mk_arena_printf(a, "\"%.*s\"", (int)key.n, key.p)), a);
 }
 
+/* One that is off is left out, so that the arguments match the records of earlier releases. */
+static json_t *rest_option(bool is_on)
+{
+    return is_on ? json_true() : NULL;
+}
+
 static bool rest_call(struct door_rest *x, struct door *d, const struct door_component *k,
                       const struct mk_http_message *m)
 {
@@ -203,6 +244,9 @@ static bool rest_call(struct door_rest *x, struct door *d, const struct door_com
 
     if (call == NULL || strlen(name.p) != name.n)
         return rest_refuse(x, 404, "not_found", "there is no such call; see /openapi.json");
+    if (x->route.kind == DOOR_ROUTE_QUERY && !call->is_query)
+        return rest_refuse(x, 404, "not_found",
+                           "that is a command; send it to /v1/ROLE/calls/NAME");
     if (m->body.n > REST_ARGUMENTS_MAX)
         return rest_refuse(x, 413, "argument", "the body may have at most 64 KiB");
     if (!mk_utf8_valid(m->body.p, m->body.n))
@@ -210,9 +254,11 @@ static bool rest_call(struct door_rest *x, struct door *d, const struct door_com
     if (key.p != NULL && (key.n == 0 || key.n > REST_KEY_MAX || !mk_utf8_valid(key.p, key.n)))
         return rest_refuse(x, 400, "argument", "Idempotency-Key: expected 1 to 255 bytes of text");
     rest_set_spellings(x, sent, key);
-    arguments = json_pack("{s:s,s:s,s:o,s:s*,s:{s:b}}", "role", k->name, "name", call->name,
-                          "arguments", door_body(m->body), "once", rest_once(key, &x->reply.arena),
-                          "extra", DOOR_CALL_EXACT, true);
+    arguments =
+        json_pack("{s:s,s:s,s:o,s:s*,s:{s:b,s:o*,s:o*,s:o*}}", "role", k->name, "name", call->name,
+                  "arguments", door_body(m->body), "once", rest_once(key, &x->reply.arena), "extra",
+                  DOOR_CALL_EXACT, true, "certified", rest_option(x->route.certified), "one_member",
+                  rest_option(x->route.one_member), "proof", rest_option(x->route.proof));
     door_call(d, &x->request, "call", arguments);
     json_decref(arguments);
     return true;
@@ -244,27 +290,35 @@ static bool rest_select(struct door_rest *x, const struct door *d, const struct 
     return true;
 }
 
-static void rest_start_read(struct door_rest *x, struct door *d)
+static bool rest_run(struct door_rest *x, struct door *d, const struct door_tool *tool)
 {
-    struct door_call *c = door_call_new(d, &door_rest_read);
+    struct door_call *c = door_call_new(d, tool);
 
     c->request = &x->request;
     c->raw = true;
     c->limit_ms = c->timeout_ms = *x->request.timeout_ms;
     x->request.call = c;
+    return true;
+}
+
+static const char *rest_method(const struct door_rest *x)
+{
+    if (x->route.kind == DOOR_ROUTE_END)
+        return "DELETE";
+    return rest_is_call(x) || x->route.kind == DOOR_ROUTE_BEGIN ? "POST" : "GET";
 }
 
 static bool rest_admit(struct door_rest *x, struct mk_list *requests, const struct door_client *who,
                        struct mk_str method)
 {
-    const bool calls = x->route.kind == DOOR_ROUTE_CALL;
     unsigned alike = 0;
 
-    if (!mk_str_is(method, calls ? "POST" : "GET")) {
-        door_reply_field(&x->reply, "Allow", calls ? "POST" : "GET");
-        return rest_refuse(x, 405, "argument", calls ? "use POST" : "use GET");
+    if (!mk_str_is(method, rest_method(x))) {
+        door_reply_field(&x->reply, "Allow", rest_method(x));
+        return rest_refuse(x, 405, "argument",
+                           mk_arena_printf(&x->reply.arena, "use %s", rest_method(x)));
     }
-    if (calls && who->read_only)
+    if (rest_is_call(x) && who->read_only)
         return rest_refuse(x, 403, "refused", "a call needs a token with the scope write");
     mk_list_each_of (const struct door_rest, other, requests, node)
         alike += rest_is_watch(other) == rest_is_watch(x);
@@ -276,20 +330,22 @@ static bool rest_admit(struct door_rest *x, struct mk_list *requests, const stru
 
 static bool rest_start(struct door_rest *x, struct door *d, const struct mk_http_message *m)
 {
-    const struct door_component *k = door_component_named(&d->catalog, x->route.role);
+    struct door_component *k = door_component_named(&d->catalog, x->route.role);
 
     if (k == NULL)
         return rest_refuse(x, 404, "not_found", "there is no such role; see /openapi.json");
-    if (x->route.kind == DOOR_ROUTE_CALL)
+    x->component = k;
+    if (rest_is_call(x))
         return rest_call(x, d, k, m);
+    if (x->route.kind == DOOR_ROUTE_BEGIN || x->route.kind == DOOR_ROUTE_END)
+        return rest_run(x, d, &door_rest_transaction);
     if (!rest_select(x, d, k))
         return false;
     if (rest_is_watch(x))
         return door_rest_watch(d, x, mk_http_value(m, "Last-Event-ID")) ||
                rest_refuse(x, 400, "argument",
                            "Last-Event-ID: pass the id of an event from this URL, or leave it out");
-    rest_start_read(x, d);
-    return true;
+    return rest_run(x, d, &door_rest_read);
 }
 
 void door_rest_receive(struct mk_list *requests, const struct door_client *who,

@@ -13,6 +13,7 @@ struct door_rest {
     struct mk_list node;
     struct door_reply reply; /* `asked` is NULL once the client has left */
     struct door_route route; /* lent from the reply's arena, as the selection is */
+    struct door_component *component;
     struct door_surface *surface;
     struct door_selection selection;
     struct door_request request;
@@ -34,8 +35,8 @@ void door_rest_refuse(struct door_reply *r, unsigned status, const char *code, c
 json_t *door_rest_error(const json_t *error);
 /** Answers with a tool's error, and frees x. */
 void door_rest_fail(struct door_rest *x, const json_t *error);
-/** Sets `body` of the door_rest whose request it serves (rest_read.c). */
-extern const struct door_tool door_rest_read;
+/** These set `body` of the door_rest whose request they serve. */
+extern const struct door_tool door_rest_read, door_rest_transaction;
 /** Begins a watch, and sets `watcher` (rest_watch.c). False: that is no id of this watch. */
 bool door_rest_watch(struct door *d, struct door_rest *x, struct mk_str last_event_id);
 

@@ -1,7 +1,8 @@
 /* rest_read.c - an entry, a page of entries, or a page of items. Each answer is made from its proof
  * alone, whether or not the client asks for that. */
 #include "gateway/calls/lookups.h"
-#include "gateway/calls/ranges.h"
+#include "gateway/calls/scans.h"
+#include "gateway/calls/transactions.h"
 #include "gateway/data/exact.h"
 #include "gateway/protocols/rest.h"
 
@@ -17,6 +18,7 @@ struct rest_paging {
     const char *next; /* may be NULL */
     bool more;
     uint64_t lost; /* a stream's items that are gone before this page */
+    bool changed;  /* the map's page is of another version than the one before */
 };
 
 static void rest_read_answer(struct door_call *c, struct door_rest *x,
@@ -36,6 +38,10 @@ static void rest_read_answer(struct door_call *c, struct door_rest *x,
                          mk_arena_printf(&x->reply.arena, "%" PRIu64, paging.lost));
     if (paging.lost > 0 && !x->route.proof) /* released verifiers refuse any further key */
         mk_buf_printf(out, ",\"lost\":\"%" PRIu64 "\"", paging.lost);
+    if (paging.changed)
+        door_reply_field(&x->reply, "Index-Changed", "true");
+    if (paging.changed && !x->route.proof)
+        mk_buf_put_str(out, ",\"changed\":true");
     if (x->route.proof) {
         mk_buf_put_str(out, ",\"proof\":\"");
         mk_base64url_put(out, mk_encode_in(&c->arena, &mk_answer_proof_type, p));
@@ -45,15 +51,24 @@ static void rest_read_answer(struct door_call *c, struct door_rest *x,
     c->result = json_object();
 }
 
-static void rest_read_entry(struct door_call *c, struct door_rest *x)
+static bool rest_read_need_entry(struct door_call *c, struct door_range *ret, struct door_rest *x,
+                                 struct mk_read_transaction *t)
 {
     struct door_surface *s = x->surface;
+
+    if (t != NULL)
+        return door_need_entry_in(c, &ret->proof, s, x->selection.key, t);
+    if (s->spec.kind == MK_SURFACE_ORDERED)
+        return door_need_range_entry(c, ret, s, x->selection.key, 0);
+    return door_need_current_part(c, s, DOOR_HEAD) &&
+           door_lookup_proof(c, s, &ret->proof, x->selection.key);
+}
+
+static void rest_read_entry(struct door_call *c, struct door_rest *x, struct mk_read_transaction *t)
+{
     struct door_range page;
 
-    if (s->spec.kind == MK_SURFACE_ORDERED
-            ? !door_need_range_entry(c, &page, s, x->selection.key, 0)
-            : !door_need_current_part(c, s, DOOR_HEAD) ||
-                  !door_lookup_proof(c, s, &page.proof, x->selection.key))
+    if (!rest_read_need_entry(c, &page, x, t))
         return;
     if (door_entry_count(&page.proof) == 0 || !door_entry_at(&page.proof, 0).value.some)
         door_fail(c, "not_found", "the map has no such entry");
@@ -61,7 +76,8 @@ static void rest_read_entry(struct door_call *c, struct door_rest *x)
         rest_read_answer(c, x, &page.proof, (struct rest_paging){0});
 }
 
-static bool rest_read_copy(struct door_call *c, struct door_range *ret, struct door_rest *x)
+static bool rest_read_copy(struct door_call *c, struct door_range *ret, struct door_rest *x,
+                           const struct door_cursor *after)
 {
     struct door_surface *s = x->surface;
     struct mk_sort_key place = x->selection.after;
@@ -71,7 +87,7 @@ static bool rest_read_copy(struct door_call *c, struct door_range *ret, struct d
 
     if (!door_need_current(c, s))
         return false;
-    state = door_present(s);
+    state = door_scan_state(c, s, after);
     ret->more = false;
     while (mk_archive_entry_after(state, &place, &key, &value)) {
         if (!door_selection_has(&x->selection, &s->spec, key))
@@ -86,22 +102,38 @@ static bool rest_read_copy(struct door_call *c, struct door_range *ret, struct d
     return true;
 }
 
-static void rest_read_entries(struct door_call *c, struct door_rest *x)
+static bool rest_read_need_page(struct door_call *c, struct door_range *ret, struct door_rest *x,
+                                const struct door_cursor *after, struct mk_read_transaction *t)
 {
-    const char *next = NULL;
+    if (t != NULL)
+        return door_need_range_in(c, ret, x->surface, &x->selection.range, t, NULL);
+    if (x->surface->spec.kind == MK_SURFACE_ORDERED)
+        return door_scan_need_page(c, ret, x->surface, &x->selection.range, after);
+    return rest_read_copy(c, ret, x, after);
+}
+
+/* A cursor has only hex digits and hyphens, since released verifiers refuse any other. */
+static void rest_read_entries(struct door_call *c, struct door_rest *x,
+                              struct mk_read_transaction *t)
+{
+    const struct door_cursor after = {x->selection.version, x->selection.after};
+    struct rest_paging paging = {0};
+    struct door_cursor next = {0};
     struct door_range page;
 
-    if (x->surface->spec.kind == MK_SURFACE_ORDERED
-            ? !door_need_range(c, &page, x->surface, &x->selection.range, 0)
-            : !rest_read_copy(c, &page, x))
+    if (!rest_read_need_page(c, &page, x, &after, t))
         return;
+    next.version = mk_answer_certificate(&page.proof)->head.index;
+    paging.changed = after.version != UINT64_MAX && after.version != next.version;
     if (page.more) {
-        const struct mk_sort_key last = door_place_of(
+        next.place = door_place_of(
             &x->surface->spec, door_entry_at(&page.proof, door_entry_count(&page.proof) - 1).key);
-
-        next = mk_arena_hex(&c->arena, last.b, last.n);
+        paging.next =
+            mk_arena_printf(&c->arena, "%s-%" PRIu64,
+                            mk_arena_hex(&c->arena, next.place.b, next.place.n), next.version);
     }
-    rest_read_answer(c, x, &page.proof, (struct rest_paging){next, page.more});
+    if (t != NULL || door_scan_advance(c, x->surface, &after, page.more ? &next : NULL))
+        rest_read_answer(c, x, &page.proof, paging);
 }
 
 /* Indexes begin again when a deployment begins empty, so a cursor also names its commit. */
@@ -175,11 +207,15 @@ static void rest_read_items(struct door_call *c, struct door_rest *x)
 static void rest_read_step(struct door_call *c)
 {
     struct door_rest *x = mk_container_of(c->request, struct door_rest, request);
+    struct mk_read_transaction *t = NULL;
 
+    if (x->route.transaction.p != NULL &&
+        (t = door_need_transaction(c, x->component, x->route.transaction)) == NULL)
+        return;
     if (x->route.kind == DOOR_ROUTE_ENTRY)
-        rest_read_entry(c, x);
+        rest_read_entry(c, x, t);
     else if (x->route.kind == DOOR_ROUTE_ENTRIES)
-        rest_read_entries(c, x);
+        rest_read_entries(c, x, t);
     else
         rest_read_items(c, x);
 }

@@ -107,4 +107,5 @@ void door_notes_history(struct door_call *c, struct door_surface *s)
         door_fail_by(c, s->component, c->status, &c->fault);
     else
         notes_answer(c, &q);
+    door_add_vouching(c);
 }

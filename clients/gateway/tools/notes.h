@@ -4,7 +4,7 @@
 
 #include "gateway/calls/surfaces.h"
 
-/** The step of such a call. One host answers it, without a proof. */
+/** The step of such a call. A query answers it, so it has no proof. */
 void door_notes_history(struct door_call *c, struct door_surface *s);
 
 #endif

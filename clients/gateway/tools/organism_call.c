@@ -5,7 +5,8 @@
  *
  * Programs have more in `extra`. `layouts` lists a role's calls. With `encoded` the answer is hex,
  * and a repeat continues the first attempt. `direct` is for a program without an agent directory,
- * which has its own key and neither a mandate nor a journal. */
+ * which has its own key and neither a mandate nor a journal. A query takes `certified`,
+ * `one_member` and `proof` there. */
 #include "gateway/tools/organism_call.h"
 #include "gateway/calls/acts.h"
 #include "gateway/calls/attempts.h"
@@ -224,13 +225,44 @@ static bool call_can_continue(const struct door_call *c)
     return door_extra(c, "encoded") != NULL || door_extra(c, DOOR_CALL_EXACT) != NULL;
 }
 
+static bool call_has_option(const struct door_call *c, const char *name)
+{
+    return json_is_true(door_extra(c, name)) || json_is_true(json_object_get(c->arguments, name));
+}
+
+static bool call_check_options(struct door_call *c, const struct call_sent *sent)
+{
+    const bool certified = call_has_option(c, "certified");
+    const bool one_member = call_has_option(c, "one_member"), proof = call_has_option(c, "proof");
+
+    if (!sent->call.is_query && (one_member || proof))
+        return door_fail(c, "argument", "one_member, proof: these need a query");
+    if (one_member && (certified || proof))
+        return door_fail(c, "argument", "one_member: that answer is neither certified nor proven");
+    if (sent->call.is_query || !certified || mk_bond_tolerates_liars(sent->component->bond))
+        return true;
+    door_fail(c, "refused", "certified: a command's answer is that only under majority trust");
+    door_blame(c, MK_CAUSE_NOT_CERTIFIED);
+    return false;
+}
+
+static struct mk_query_request call_query_request(const struct door_call *c, struct mk_bytes query)
+{
+    return (struct mk_query_request){.query = query,
+                                     .mode = call_has_option(c, "certified") ? MK_QUERY_CERTIFIED
+                                             : call_has_option(c, "one_member")
+                                                 ? MK_QUERY_ONE_MEMBER
+                                                 : MK_QUERY_BY_TRUST,
+                                     .with_proof = call_has_option(c, "proof")};
+}
+
 static void call_transmit(struct door_call *c, struct mk_bytes bytes)
 {
     const struct call_sent *sent = call_sent(c);
 
     c->limit_ms = c->elapsed_ms + c->timeout_ms + GRACE_MS;
     if (sent->call.is_query)
-        door_query_bytes(c, sent->component, bytes);
+        door_query_as(c, sent->component, call_query_request(c, bytes));
     else if (call_can_continue(c))
         door_attempt_send(c, sent->component, bytes)->first_answer = sent->call.first_answer;
     else
@@ -314,7 +346,7 @@ static void call_send(struct door_call *c, json_t *entry)
     *sent = (struct call_sent){p.component, *p.call};
     sent->call.first_answer |= earlier != NULL && earlier->first_answer;
     if (!call_encode(c, &bytes, &sent->call) || !door_need_bond(c, p.component) ||
-        (!is_direct && !door_act_begin(c, json_object(), NULL)))
+        !call_check_options(c, sent) || (!is_direct && !door_act_begin(c, json_object(), NULL)))
         return;
     c->resumed = false; /* the refusal of a query or of a continued attempt is final */
     call_transmit(c, bytes);
@@ -353,6 +385,7 @@ static void call_step(struct door_call *c)
     } else if (c->sent || c->queried) {
         if ((c->queried || !call_can_continue(c) || call_settle_attempt(c)) && !call_send_again(c))
             call_conclude(c);
+        door_add_vouching(c);
     } else {
         json_t *entry = call_entry(c);
 

@@ -1,8 +1,9 @@
 /* read.c - the tools `read` and `verify`. They answer from the archives, or for an ordered map from
  * single proven pages. */
 #include "gateway/calls/names.h"
-#include "gateway/calls/ranges.h"
+#include "gateway/calls/scans.h"
 #include "gateway/data/bounds.h"
+#include "gateway/data/route.h"
 #include "gateway/tools/notes.h"
 #include "gateway/tools/private.h"
 #include "gateway/tools/table.h"
@@ -306,6 +307,7 @@ static void read_entries(struct door_call *c, struct door_surface *s, const stru
     struct mk_answer_proof proof;
 
     state = state != NULL && !mk_archive_state_is_partial(state) ? state : door_present(s);
+    c->changed = !mk_id_is_zero(&cursor) && mk_archive_head(state)->index != after->index;
     while (n <= limit && mk_archive_each(state, &cursor, &keys[n], &value))
         n += prefix.n == 0 || door_key_begins(s, keys[n], prefix);
     if (n == 0) {
@@ -364,7 +366,7 @@ static void read_surface(struct door_call *c, struct door_surface *s, const stru
 /* --- ordered maps ----------------------------------------------------------------------------- */
 
 static bool read_need_page(struct door_call *c, struct door_range *ret, struct door_surface *s,
-                           const struct door_ref *after)
+                           const struct door_ref *after, const struct door_cursor *cursor)
 {
     struct mk_range range;
     struct mk_bytes key;
@@ -374,21 +376,45 @@ static bool read_need_page(struct door_call *c, struct door_range *ret, struct d
         return read_key(c, &key, s) && door_need_range_entry(c, ret, s, key, 0);
     wrong = door_bounds_parse(&range, s, c->arguments, after, &c->arena);
     if (wrong == NULL)
-        return door_need_range(c, ret, s, &range, 0);
+        return door_scan_need_page(c, ret, s, &range, cursor);
     return door_fail(c, "argument", "%s: it does not fit the keys of %s; %s", wrong, s->name,
                      s->spec.key->kind == MK_KIND_STRUCT
                          ? "give a JSON object of their leading fields"
                          : "give `from` and `to` as its items show them");
 }
 
-static void read_put_next(struct door_call *c, const struct door_surface *s, struct mk_bytes key)
+static struct door_cursor read_cursor_of(const struct door_ref *after)
 {
-    struct mk_sort_key place = {0};
+    struct door_cursor cursor = {0};
 
-    mk_sort_key_of(&place, s->spec.key, key, NULL);
+    if (after != NULL && door_place_parse(&cursor.place, after->place))
+        cursor.version = after->index;
+    return cursor;
+}
+
+/* Only the answer tells whether the page was cut, so it is dropped if a transaction must begin. */
+static void read_advance(struct door_call *c, struct door_surface *s,
+                         const struct door_cursor *after, const struct door_range *page,
+                         size_t shown)
+{
+    const struct mk_answer_range *p = &page->proof.u.range;
+    const bool more = shown > 0 && (page->more || shown < p->page.entries.n);
+    const struct door_cursor next = {
+        p->certificate.head.index,
+        more ? door_place_of(&s->spec, p->page.entries.v[shown - 1].key) : (struct mk_sort_key){0}};
+
+    if (!door_scan_advance(c, s, after, more ? &next : NULL)) {
+        json_decref(c->result);
+        json_decref(c->proof);
+        c->result = c->proof = NULL;
+        return;
+    }
+    c->changed = after->place.n > 0 && after->version != next.version;
+    if (!more)
+        return;
     json_object_set_new(c->result, "next",
                         json_sprintf("%s@k%s", web_get_text(c->result, "next"),
-                                     mk_arena_hex(&c->arena, place.b, place.n)));
+                                     mk_arena_hex(&c->arena, next.place.b, next.place.n)));
     json_object_set_new(c->result, "more", json_true());
 }
 
@@ -397,17 +423,18 @@ static void read_ordered(struct door_call *c, struct door_surface *s, const stru
     struct door_range page;
     struct mk_answer_range *p = &page.proof.u.range;
     const struct mk_head *head = &p->certificate.head;
+    const struct door_cursor cursor = read_cursor_of(after);
     bool has_seen;
     size_t shown;
 
-    if (!read_need_page(c, &page, s, after))
+    if (!read_need_page(c, &page, s, after, &cursor))
         return;
     has_seen = after != NULL && after->place.n == 0 && after->index == head->index &&
                door_ref_names(after, &head->commit);
     if (has_seen)
         p->count = 0;
     if (p->count == 0 && door_before(c, read_wait_ms(c))) {
-        door_range_poll(c);
+        door_scan_poll(c, s, &cursor);
         return;
     }
     if (p->count == 0 && !has_seen && web_has(c->arguments, "key")) {
@@ -417,8 +444,8 @@ static void read_ordered(struct door_call *c, struct door_surface *s, const stru
     shown = read_answer(c, s, &page.proof, door_items(s, &page.proof, c->raw));
     if (p->count == 0)
         json_object_set_new(c->result, "next", door_ref(s->name, head->index, &head->commit));
-    else if (shown > 0 && (page.more || shown < p->page.entries.n))
-        read_put_next(c, s, p->page.entries.v[shown - 1].key);
+    if (c->result != NULL && !web_has(c->result, "error"))
+        read_advance(c, s, &cursor, &page, shown);
 }
 
 static bool read_asks_for_order(const json_t *arguments)
@@ -474,6 +501,8 @@ static void read_step(struct door_call *c)
                  ? door_need_part(c, s, read_part(c, s))
                  : door_need_current_part(c, s, read_part(c, s)) && door_board_has_caught_up(c, s))
         read_surface(c, s, text != NULL ? &after : NULL);
+    if (c->raw && c->changed && web_has(c->result, "items")) /* as for `lost` */
+        json_object_set_new(c->result, "changed", json_true());
     if (c->raw && json_object_get(c->result, "items") != NULL && s != NULL)
         json_object_set_new(c->result, "clock_ahead_ms",
                             json_integer(mk_bond_time(s->component->bond).ahead_ms));
