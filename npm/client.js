@@ -1,16 +1,20 @@
 // The methods of index.d.ts, as requests to the module.
-import {CoalitionError, checkOptions} from './error.js';
+import {BOUNDS, CoalitionError, checkOptions, checkRange} from './error.js';
 import {Instance} from './instance.js';
 import {loadHandshake, loadModule} from './load.js';
+import {ReadTransaction} from './transaction.js';
 import {fromJson, hex, keyLayout, parseLayout, toJson} from './values.js';
 import {Watch} from './watch.js';
 
-/** @import {Answer, ConnectOptions, Entry, Organism, RangeOptions, Timeout, WatchOptions} from './index.js' */
+/** @import {CallAnswer, CallOptions, ConnectOptions, Entry, Organism, RangeOptions, ReadOptions, Timeout, WatchOptions} from './index.js' */
 /** @import {Type} from './values.js' */
 
 /**
  * @typedef {{code: string, message: string} & import('./index.js').ErrorDetails} Problem
  * @typedef {{pairs: Record<string, string>, save: Instance['onStore']}} Store
+ *
+ * @typedef {{id: number, proofs: string[]}} Held A read transaction's request, and the proofs that it has collected.
+ * @typedef {{entries: Entry[], more: boolean}} Part Of a range.
  *
  * @typedef {object} Platform What differs between a page and Node.
  * @property {(place: string | URL) => URL} locate
@@ -21,9 +25,6 @@ import {Watch} from './watch.js';
  * @property {() => Promise<Uint8Array>} [key]
  * @property {(trusted: string) => Promise<Store>} [store]
  */
-
-const BOUNDS = /** @type {const} */ (['from', 'after', 'through', 'before']);
-const PAGE_MAX = 1000;
 
 /** The module keeps a command for retry() until nobody can call that. */
 const retries = new FinalizationRegistry((/** @type {[Instance, number]} */ [instance, id]) => instance.cancel(id));
@@ -53,6 +54,8 @@ export class Client {
   organisms = [];
   #instance;
   #timeoutMs;
+  /** @type {Set<string>} */
+  #warned = new Set();
 
   /** @param {Instance} instance @param {number | undefined} timeoutMs */
   constructor(instance, timeoutMs) {
@@ -85,45 +88,44 @@ export class Client {
     }
   }
 
-  /** @param {string} role @param {string} name @param {any} [args] @param {Timeout} [options] */
+  /** @param {string} role @param {string} name @param {any} [args] @param {CallOptions} [options] */
   async call(role, name, args, options = {}) {
-    checkOptions(options, []);
+    checkOptions(options, ['certified', 'oneMember', 'proof']);
     const organism = this.#organism(role), call = choose(organism.calls, (c) => c.name, name, 'call');
-    const request = {op: 'call', role: organism.role, name: call.name, arguments: toJson(parseLayout(call.arguments), args)};
-    return this.#call(request, parseLayout(call.answer), options);
+    const request = {op: 'call', role: organism.role, name: call.name, arguments: toJson(parseLayout(call.arguments), args),
+      certified: options.certified, one_member: options.oneMember, proof: options.proof};
+    return this.#call(request, {title: `${organism.role}.${call.name}`, answer: parseLayout(call.answer)}, options);
   }
 
-  /** @param {string} role @param {string} map @param {any} [key] @param {Timeout} [options] @returns {Promise<Entry>} */
-  async get(role, map, key, options = {}) {
-    checkOptions(options, []);
-    const {target, types} = this.#surface(role, map);
-    const {present, value} = await this.#ask({op: 'get', ...target, key: toJson(types.key, key)}, options);
-    return {key, value: present ? fromJson(types.value, value ?? null) : undefined, verified: true};
+  /** @param {string} role @param {string} map @param {any} [key] @param {Timeout} [options] */
+  get(role, map, key, options = {}) {
+    return this.#get(role, map, key, options);
   }
 
   /** @param {string} role @param {string} map @param {RangeOptions} [options] @returns {Promise<Entry[]>} */
   async range(role, map, options = {}) {
-    checkOptions(options, ['prefix', 'limit', 'reverse', ...BOUNDS]);
-    const {prefix, reverse, timeoutMs, limit = Infinity} = options;
-    if (limit < 0 || limit !== Math.floor(limit)) throw new CoalitionError('invalid', '`limit` must be a whole number');
-    const {target, types, kind} = this.#surface(role, map);
-    if (kind === 'stream') throw new CoalitionError('invalid', `"${map}" is a stream; read it with watch()`);
-    if (!kind.startsWith('ordered') && !reverse && BOUNDS.every((name) => options[name] === undefined)) {
+    const {prefix, reverse, timeoutMs, limit} = checkRange(options);
+    const {kind} = this.#surface(role, map);
+    if (kind !== 'stream' && !kind.startsWith('ordered') && !reverse && BOUNDS.every((name) => options[name] === undefined)) {
       return (await firstEntries(this.watch(role, map, {prefix, timeoutMs}))).slice(0, limit);
     }
-    const bounds = Object.fromEntries(BOUNDS.map((name) => [name, toJson(types.key, options[name])]));
-    /** @type {Entry[]} */
-    const entries = [];
-    while (entries.length < limit) {
-      const page = await this.#ask({op: 'range', ...target, ...bounds, prefix, reverse, limit: Math.min(limit - entries.length, PAGE_MAX)}, options);
-      for (const {key, value} of page.entries) {
-        entries.push({key: fromJson(types.key, key), value: fromJson(types.value, value), verified: true});
-      }
-      if (!page.more) break;
-      const last = page.entries.at(-1).key;
-      Object.assign(bounds, reverse ? {before: last, through: undefined} : {after: last, from: undefined});
+    return (await this.#range(role, map, options)).entries;
+  }
+
+  /**
+   * @param {string} role
+   * @param {ReadOptions | ((transaction: ReadTransaction) => any)} [first] the function that uses it, or the options
+   * @param {ReadOptions} [second] the options, after a function
+   * @returns {Promise<any>}
+   */
+  async read(role, first = {}, second = {}) {
+    if (typeof first !== 'function') return this.#begin(role, first);
+    const transaction = await this.#begin(role, second);
+    try {
+      return await first(transaction);
+    } finally {
+      transaction.end();
     }
-    return entries;
   }
 
   /** @param {string} role @param {string} surface @param {WatchOptions} [options] */
@@ -136,6 +138,47 @@ export class Client {
 
   close() {
     this.#instance.close();
+  }
+
+  /** @param {string} role @param {ReadOptions} options */
+  async #begin(role, options) {
+    checkOptions(options, ['proof']);
+    const {id, error, entry, time_ms: timeMs, proof} = await this.#send({op: 'read', role: this.#organism(role).role, proof: options.proof}, options);
+    if (error) throw this.#error(error);
+    const held = {id, proofs: proof ? [proof] : []};
+    return new ReadTransaction({entry: BigInt(entry), timeMs: BigInt(timeMs), proofs: held.proofs}, {
+      get: (map, key, own) => this.#get(role, map, key, own, held),
+      range: (map, own) => this.#range(role, map, own, held),
+      end: () => this.#instance.cancel(id),
+    });
+  }
+
+  /** @param {string} role @param {string} map @param {any} key @param {Timeout} options @param {Held} [held] @returns {Promise<Entry>} */
+  async #get(role, map, key, options, held) {
+    checkOptions(options, []);
+    const {target, types} = this.#surface(role, map);
+    const {present, value, proof} = await this.#ask({op: 'get', ...target, key: toJson(types.key, key), transaction: held?.id}, options);
+    if (proof) held?.proofs.push(proof);
+    return {key, value: present ? fromJson(types.value, value ?? null) : undefined, verified: true};
+  }
+
+  /** @param {string} role @param {string} map @param {RangeOptions} options @param {Held} [held] @returns {Promise<Part>} */
+  async #range(role, map, options, held) {
+    const {prefix, reverse, limit} = checkRange(options);
+    const {target, types, kind} = this.#surface(role, map);
+    if (kind === 'stream') throw new CoalitionError('invalid', `"${map}" is a stream; read it with watch()`);
+    const bounds = Object.fromEntries(BOUNDS.map((name) => [name, toJson(types.key, options[name])]));
+    if (limit === 0) return {entries: [], more: false};
+    /** @type {{entries: {key: any, value: any}[], changed?: string, proof?: string}[]} */
+    const pages = [];
+    const request = {op: 'range', ...target, ...bounds, prefix, reverse, limit: Math.min(limit, Number.MAX_SAFE_INTEGER), transaction: held?.id};
+    const {result, error} = await this.#send(request, options, (event) => event.type === 'page' && pages.push(event) > 0);
+    if (error) throw this.#error(error);
+    held?.proofs.push(...pages.flatMap(({proof}) => proof ?? []));
+    const why = pages.find(({changed}) => changed)?.changed;
+    if (why) console.warn(`coalition: ${target.role}.${target.surface} changed while it was read, so its entries are not of one moment: ${why}`);
+    return {more: result.more, entries: pages.flatMap(({entries}) => entries).map(({key, value}) => (
+      {key: fromJson(types.key, key), value: fromJson(types.value, value), verified: true}))};
   }
 
   /** @param {string} role */
@@ -153,9 +196,19 @@ export class Client {
     };
   }
 
-  /** @param {object} request @param {Timeout} options @returns {Promise<any>} its last event */
-  #send(request, {timeoutMs = this.#timeoutMs}) {
-    return new Promise((resolve) => this.#instance.send({...request, timeout_ms: timeoutMs}, resolve));
+  /**
+   * @param {object} request @param {Timeout} options
+   * @param {(event: any) => boolean} [take] gets each event first, and returns true if more are awaited
+   * @returns {Promise<any>} the first other event
+   */
+  #send(request, {timeoutMs = this.#timeoutMs}, take) {
+    return new Promise((resolve) => this.#instance.send({...request, timeout_ms: timeoutMs}, (event) => take?.(event) || resolve(event)));
+  }
+
+  /** Says it once, since a page may ask every second. @param {string} text */
+  #warn(text) {
+    if (!this.#warned.has(text)) console.warn(`coalition: ${text}`);
+    this.#warned.add(text);
   }
 
   /** @param {Problem} failure */
@@ -171,18 +224,20 @@ export class Client {
     return result;
   }
 
-  /** @param {object} request @param {Type} answer @param {Timeout} options @returns {Promise<Answer>} */
-  async #call(request, answer, options) {
+  /** @param {object} request @param {{title: string, answer: Type}} call @param {Timeout} options @returns {Promise<CallAnswer>} */
+  async #call(request, call, options) {
     const {id, result, error} = await this.#send(request, options);
-    if (!error) return {value: fromJson(answer, result.value), verified: result.certified === true};
+    const {value, warning, ...vouching} = result ?? error;
+    if (warning) this.#warn(`the answer to ${call.title} is one member's word: ${warning}. The option \`certified\` refuses such an answer.`);
+    if (!error) return {value: fromJson(call.answer, value), verified: vouching.certified, ...vouching};
     const failure = this.#error(error);
     if (error.retry) {
-      /** @type {Promise<Answer> | undefined} */
+      /** @type {Promise<CallAnswer> | undefined} */
       let attempt;
       // Calling it again gives the same answer, or continues from the last attempt.
       failure.retry = (next = options) => attempt = attempt
         ? attempt.catch((last) => last.retry?.(next) ?? Promise.reject(last))
-        : this.#call({op: 'retry', of: id}, answer, next);
+        : this.#call({op: 'retry', of: id}, call, next);
       retries.register(failure.retry, [this.#instance, id]);
     }
     throw failure;

@@ -23,6 +23,8 @@ export class CoalitionError extends Error {
     this.applied = options?.applied ?? (ENDINGS.includes(code) ? 'maybe' : 'no');
     if (options?.words !== undefined) this.words = options.words;
     if (options?.source !== undefined) this.source = options.source;
+    if (options?.vouched !== undefined) Object.assign(this, {certified: options.certified, vouched: options.vouched});
+    if (options?.proof !== undefined) this.proof = options.proof;
   }
 }
 
@@ -37,4 +39,14 @@ export function checkOptions(options, names) {
   }
   const unknown = Object.keys(options).find((name) => !known.includes(name));
   if (unknown !== undefined) throw new CoalitionError('invalid', `unknown option "${unknown}"; expected ${known.join(', ')}`);
+}
+
+export const BOUNDS = /** @type {const} */ (['from', 'after', 'through', 'before']);
+
+/** Returns the options with their limit, which may be Infinity. @param {import('./index.js').RangeOptions} options */
+export function checkRange(options) {
+  checkOptions(options, ['prefix', 'limit', 'reverse', ...BOUNDS]);
+  const {limit = Infinity} = options;
+  if (limit < 0 || limit !== Math.floor(limit)) throw new CoalitionError('invalid', '`limit` must be a whole number');
+  return {...options, limit};
 }

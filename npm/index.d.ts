@@ -33,8 +33,28 @@ export interface Call { kind: 'command' | 'query'; name: string; about?: string;
 export interface Surface { kind: string; name: string; about?: string; key?: string; value: string }
 export interface Organism { role: string; about?: string; calls: Call[]; surfaces: Surface[] }
 
-/** Unless it is `verified`, the value is one member's claim, as a query's answer always is. */
+/** Unless it is `verified`, the value is one member's claim. */
 export interface Answer<V = Value> { value: V; verified: boolean }
+/** Who vouches for the answer to a query. All but `certified` mean one member, and say why. */
+export type Vouched = 'certified' | 'trusted' | 'one_member' | 'older_members' | 'not_deterministic';
+export interface CallAnswer<V = Value> extends Answer<V> {
+  /** The same as `verified`. */
+  certified: boolean;
+  /** Present for a query. */
+  vouched?: Vouched;
+  /** With the option `proof`: hex digits that `coalition check proof` verifies. */
+  proof?: string;
+}
+
+/** These are for queries. Without them, a query is certified where the committee has majority trust. */
+export interface CallOptions extends Timeout {
+  /** Certify it under either trust, or fail with the cause `not_certified`. */
+  certified?: boolean;
+  /** Ask only one member, which is faster. */
+  oneMember?: boolean;
+  /** Certify it, and return the proof. A refusal has its proof in the error. */
+  proof?: boolean;
+}
 export interface Entry<K = Value, V = Value> { key: K; value: V; verified: true }
 
 export interface RangeOptions<K = Value> extends Timeout {
@@ -73,7 +93,28 @@ export interface Watch<K = Value, V = Value> extends AsyncIterable<WatchEvent<K,
 }
 
 type Name<T> = keyof T & string;
-type Rest<A> = undefined extends A ? [value?: A, options?: Timeout] : [value: A, options?: Timeout];
+type Rest<A, O = Timeout> = undefined extends A ? [value?: A, options?: O] : [value: A, options?: O];
+type Surfaces = Schema[string]['surfaces'];
+
+export interface ReadOptions extends Timeout {
+  /** Collect `proofs`. */
+  proof?: boolean;
+}
+
+/** Reads one organism's maps as they were at one entry of its log. Once it has ended, a read fails with the cause `transaction_ended`. */
+export interface ReadTransaction<M extends Surfaces = Surfaces> {
+  /** The entry of the log, and the organism's time then. */
+  readonly entry: bigint;
+  readonly timeMs: bigint;
+  /** With the option `proof`: that of the maps' versions, and then one for each key and page that was read. */
+  readonly proofs: readonly string[];
+  get<N extends Name<M>>(map: N, ...key: Rest<M[N]['key']>): Promise<Entry<M[N]['key'], M[N]['value'] | undefined>>;
+  /** This and `scan` need an ordered map. */
+  range<N extends Name<M>>(map: N, options?: RangeOptions<M[N]['key']>): Promise<Entry<M[N]['key'], M[N]['value']>[]>;
+  /** The same for `for await`. It holds one page at a time. */
+  scan<N extends Name<M>>(map: N, options?: RangeOptions<M[N]['key']>): AsyncIterable<Entry<M[N]['key'], M[N]['value']>>;
+  end(): void;
+}
 
 export interface Client<S extends Schema = Schema> {
   /** This client's public key, which rules see as the sender. */
@@ -82,8 +123,8 @@ export interface Client<S extends Schema = Schema> {
   readonly organisms: Organism[];
   /** Sends a command or a query, with its arguments as one object. */
   call<R extends Name<S>, N extends Name<S[R]['calls']>>(
-    role: R, name: N, ...args: Rest<S[R]['calls'][N]['arguments']>
-  ): Promise<Answer<S[R]['calls'][N]['answer']>>;
+    role: R, name: N, ...args: Rest<S[R]['calls'][N]['arguments'], CallOptions>
+  ): Promise<CallAnswer<S[R]['calls'][N]['answer']>>;
   /** The value is undefined if the key is proven to be absent. A cell takes no key. */
   get<R extends Name<S>, N extends Name<S[R]['surfaces']>>(
     role: R, map: N, ...key: Rest<S[R]['surfaces'][N]['key']>
@@ -92,6 +133,10 @@ export interface Client<S extends Schema = Schema> {
   range<R extends Name<S>, N extends Name<S[R]['surfaces']>>(
     role: R, map: N, options?: RangeOptions<S[R]['surfaces'][N]['key']>
   ): Promise<Entry<S[R]['surfaces'][N]['key'], S[R]['surfaces'][N]['value']>[]>;
+  /** Calls `use` with a read transaction, and ends that when its result is settled. */
+  read<R extends Name<S>, T>(role: R, use: (transaction: ReadTransaction<S[R]['surfaces']>) => T | PromiseLike<T>, options?: ReadOptions): Promise<T>;
+  /** Begins a read transaction, which you must end. */
+  read<R extends Name<S>>(role: R, options?: ReadOptions): Promise<ReadTransaction<S[R]['surfaces']>>;
   /** Gives a map's entries and then each change, or a stream's items. */
   watch<R extends Name<S>, N extends Name<S[R]['surfaces']>>(
     role: R, surface: N, options?: WatchOptions<S[R]['surfaces'][N]['key']>
@@ -102,7 +147,7 @@ export interface Client<S extends Schema = Schema> {
 
 /** Was the command applied? */
 export type Applied = 'no' | 'maybe' | 'yes';
-export interface ErrorDetails { cause?: unknown; applied?: Applied; words?: string; source?: unknown }
+export interface ErrorDetails { cause?: unknown; applied?: Applied; words?: string; source?: unknown; certified?: boolean; vouched?: Vouched; proof?: string }
 
 export class CoalitionError extends Error {
   constructor(code: string, message: string, options?: ErrorDetails);
@@ -111,6 +156,10 @@ export class CoalitionError extends Error {
   applied: Applied;
   /** If the cause is `rule`, exactly what the rule said. It is the author's text: never insert it as HTML. */
   words?: string;
+  /** If the organism refused a query, these three are as in its answer. */
+  certified?: boolean;
+  vouched?: Vouched;
+  proof?: string;
   /** With the code `io`, what the platform threw. */
   source?: unknown;
   /** Such as `refused`, `not_admitted`, `timedout` or `origin`. */

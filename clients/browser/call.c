@@ -10,7 +10,9 @@ struct browser_call {
     struct mk_str arguments;
     struct mk_bytes encoded;
     struct mk_retry attempt;
-    bool is_certified; /* the answer needs a certified receipt */
+    bool is_certified; /* a command's answer needs a certified receipt */
+    struct mk_query_request query;
+    struct mk_querying querying;
 };
 
 static int call_encode(struct browser_call *k)
@@ -31,8 +33,7 @@ static void call_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
     if (r->has_ended || (coa_call_fall_back(&k->call, status, fault) && call_encode(k) == 0))
         return;
     r->can_retry = status != 0 && k->attempt.is_open;
-    if (!k->call.is_query)
-        r->effect = r->can_retry ? MK_EFFECT_UNKNOWN : mk_effect_of(status, fault);
+    r->effect = r->can_retry ? MK_EFFECT_UNKNOWN : mk_effect_of(status, fault);
     if (status != 0) {
         browser_fail(r, status, fault);
         return;
@@ -41,6 +42,41 @@ static void call_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
                   coa_call_answer_exact(&k->call, outcome->answer, &r->arena).p,
                   k->is_certified ? "true" : "false");
     browser_finish(r, 0, &result);
+}
+
+static json_t *call_vouching(const struct mk_query_result *result)
+{
+    const bool fell_back = result->vouched == MK_VOUCHED_OLDER_MEMBERS ||
+                           result->vouched == MK_VOUCHED_NOT_DETERMINISTIC;
+
+    return json_pack("{s:b,s:s,s:s*,s:o*}", "certified", result->vouched == MK_VOUCHED_CERTIFIED,
+                     "vouched", mk_vouched_name(result->vouched), "warning",
+                     fell_back ? mk_vouched_reason(result->vouched) : NULL, "proof",
+                     result->proof.n > 0 ? web_json_hex(result->proof) : NULL);
+}
+
+static void call_query_cb(struct mk_querying *q, int status, const struct mk_query_result *result,
+                          const struct mk_fault *fault)
+{
+    struct browser_call *k = mk_container_of(q, struct browser_call, querying);
+    struct browser_request *r = &k->r;
+    struct mk_buf text = {0};
+
+    if (r->has_ended || (coa_call_fall_back(&k->call, status, fault) && call_encode(k) == 0))
+        return;
+    r->can_retry = false;
+    if (status != 0) {
+        const bool is_refusal =
+            result->vouched == MK_VOUCHED_CERTIFIED || mk_cause_of(status, fault) == MK_CAUSE_RULE;
+
+        browser_fail_with(r, status, fault, is_refusal ? call_vouching(result) : NULL);
+        return;
+    }
+    mk_json_write(&text, call_vouching(result));
+    text.n--; /* the last brace */
+    mk_buf_printf(&text, ",\"value\":%s}",
+                  coa_call_answer_exact(&k->call, result->answer, &r->arena).p);
+    browser_finish(r, 0, &text);
 }
 
 /* For an error before anything was sent this time. An earlier attempt may still have acted. */
@@ -63,20 +99,51 @@ static int call_advance(struct browser_request *r)
     const uint32_t ms = browser_left_ms(r);
     int rv;
 
-    if (r->is_executing)
+    if (r->is_executing || k->querying.impl != NULL)
         return 0;
     if (ms == 0 || browser_is_hopeless(r))
         return call_not_sent(k, browser_explain_wait(r));
     if (!browser_is_ready(r))
         return 0;
-    k->is_certified = !k->call.is_query && mk_bond_tolerates_liars(b);
-    rv = k->call.is_query
-             ? mk_query(b, &r->exec, k->encoded, MK_READ_LINEAR, ms)
-             : mk_execute_once(b, &r->exec, &k->attempt, k->encoded, MK_STEP_RELIABLE, ms);
-    r->is_executing = rv == 0;
-    if (r->is_executing && !k->call.is_query)
+    if (k->call.is_query) {
+        k->query.query = k->encoded;
+        k->query.timeout_ms = ms;
+        rv = mk_query_ask(b, &k->querying, &k->query);
+    } else {
+        k->is_certified = mk_bond_tolerates_liars(b);
+        rv = mk_execute_once(b, &r->exec, &k->attempt, k->encoded, MK_STEP_RELIABLE, ms);
+        r->is_executing = rv == 0;
+    }
+    if (r->is_executing)
         r->effect = MK_EFFECT_UNKNOWN;
     return rv == 0 ? 0 : call_not_sent(k, rv);
+}
+
+static void call_stop(struct browser_request *r)
+{
+    mk_querying_cancel(&mk_container_of(r, struct browser_call, r)->querying);
+}
+
+static int call_read_options(struct browser_call *k, const json_t *json)
+{
+    struct browser_request *r = &k->r;
+    bool certified = false, one_member = false;
+
+    if (browser_read_flag(r, &certified, json, "certified") != 0 ||
+        browser_read_flag(r, &one_member, json, "one_member") != 0 ||
+        browser_read_flag(r, &k->query.with_proof, json, "proof") != 0)
+        return MK_EINVALID;
+    if (!k->call.is_query && (certified || one_member || k->query.with_proof))
+        return mk_fault(&r->fault, MK_EINVALID,
+                        "%s is a command; only a query takes certified, oneMember and proof",
+                        k->call.name);
+    if (one_member && (certified || k->query.with_proof))
+        return mk_fault(&r->fault, MK_EINVALID,
+                        "one member's answer is neither certified nor proven; leave out oneMember");
+    k->query.mode = certified    ? MK_QUERY_CERTIFIED
+                    : one_member ? MK_QUERY_ONE_MEMBER
+                                 : MK_QUERY_BY_TRUST;
+    return 0;
 }
 
 static int call_start(struct browser_request *r, const json_t *json)
@@ -99,8 +166,14 @@ static int call_start(struct browser_request *r, const json_t *json)
     k->call = *found;
     k->arguments = browser_text_of(r, json_object_get(json, "arguments"));
     r->exec.cb = call_cb;
-    return call_encode(k);
+    k->querying.cb = call_query_cb;
+    return call_read_options(k, json) != 0 ? MK_EINVALID : call_encode(k);
 }
 
-const struct browser_op browser_call_op = {"call", BROWSER_FIELDS("role", "name", "arguments"),
-                                           sizeof(struct browser_call), call_start, call_advance};
+const struct browser_op browser_call_op = {
+    .name = "call",
+    .fields = BROWSER_FIELDS("role", "name", "arguments", "certified", "one_member", "proof"),
+    .size = sizeof(struct browser_call),
+    .start = call_start,
+    .advance = call_advance,
+    .stop = call_stop};

@@ -12,7 +12,7 @@
 #define CLIENT_ASLEEP_NS (5 * MK_S)
 #define CLIENT_RETRIES_MAX 1024u /* failed calls that are kept; the oldest go first */
 
-static struct browser_request *client_find(struct browser_client *c, uint64_t id)
+struct browser_request *browser_find_request(struct browser_client *c, uint64_t id)
 {
     mk_list_each_of (struct browser_request, r, &c->requests, node) {
         if (r->id == id && (!r->has_ended || r->can_retry))
@@ -61,7 +61,7 @@ static int client_close(struct browser_request *r, const json_t *json)
 
 static int client_cancel(struct browser_request *r, const json_t *json)
 {
-    struct browser_request *of = client_find(r->client, web_get_number(json, "of"));
+    struct browser_request *of = browser_find_request(r->client, web_get_number(json, "of"));
 
     if (of != NULL) {
         of->has_ended = true;
@@ -74,7 +74,7 @@ static int client_cancel(struct browser_request *r, const json_t *json)
 /* The failed call goes on under the new id. */
 static int client_retry(struct browser_request *r, const json_t *json)
 {
-    struct browser_request *of = client_find(r->client, web_get_number(json, "of"));
+    struct browser_request *of = browser_find_request(r->client, web_get_number(json, "of"));
 
     r->effect = MK_EFFECT_UNKNOWN;
     if (of == NULL || !of->has_ended)
@@ -97,6 +97,7 @@ static const struct browser_op *const client_ops[] = {
     &browser_get_op,
     &browser_range_op,
     &browser_watch_op,
+    &browser_read_op,
     &(const struct browser_op){"retry", BROWSER_FIELDS("of"), sizeof(struct browser_request),
                                client_retry},
     &(const struct browser_op){"cancel", BROWSER_FIELDS("of"), sizeof(struct browser_request),
@@ -118,7 +119,7 @@ static int client_read_head(struct browser_request *r, json_t *json)
     uint64_t ms = CLIENT_TIMEOUT_MS;
     const uint64_t id = web_get_number(json, "id");
 
-    if (id == 0 || id > INT64_MAX || client_find(r->client, id) != NULL)
+    if (id == 0 || id > INT64_MAX || browser_find_request(r->client, id) != NULL)
         return mk_fault(&r->fault, MK_EMALFORMED,
                         "expected a JSON object of at most 16 MiB, with an unused positive id");
     r->id = id;

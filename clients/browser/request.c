@@ -57,6 +57,16 @@ int browser_find_surface(struct browser_request *r, const json_t *json)
     return r->surface != NULL ? 0 : MK_ENOTFOUND;
 }
 
+int browser_read_flag(struct browser_request *r, bool *ret, const json_t *json, const char *name)
+{
+    const json_t *flag = json_object_get(json, name);
+
+    if (flag != NULL && !json_is_boolean(flag))
+        return mk_fault(&r->fault, MK_EINVALID, "%s: expected true or false", name);
+    *ret = json_is_true(flag);
+    return 0;
+}
+
 struct mk_str browser_text_of(struct browser_request *r, const json_t *value)
 {
     struct mk_buf text = {0};
@@ -105,6 +115,15 @@ int browser_put_value(struct browser_request *r, struct mk_buf *out, const char 
     return rv;
 }
 
+void browser_put_proof(struct mk_buf *out, struct mk_bytes proof)
+{
+    struct mk_arena a = {0};
+
+    if (proof.n > 0)
+        mk_buf_printf(out, "\"proof\":\"%s\",", mk_arena_hex(&a, proof.p, proof.n));
+    mk_arena_done(&a);
+}
+
 void browser_emit(struct browser_request *r, const char *format, ...)
 {
     struct mk_buf event = {0};
@@ -139,7 +158,8 @@ static const char *request_error_name(int status, const struct mk_fault *fault)
     }
 }
 
-void browser_fail(struct browser_request *r, int status, const struct mk_fault *fault)
+void browser_fail_with(struct browser_request *r, int status, const struct mk_fault *fault,
+                       json_t *more)
 {
     const char *message =
         fault != NULL && fault->text[0] != '\0' ? fault->text : mk_strerror(status);
@@ -147,18 +167,25 @@ void browser_fail(struct browser_request *r, int status, const struct mk_fault *
     const struct mk_str words = mk_fault_words(fault);
     struct mk_buf error = {0};
     char code[16];
+    json_t *members;
 
     snprintf(code, sizeof code, "%s", request_error_name(status, fault));
     for (char *c = code; *c != '\0'; c++)
         *c = (char)tolower(*c);
-    mk_json_write(&error,
-                  json_pack("{s:s,s:s,s:s,s:s,s:o*,s:b}", "code", code, "message", message, "cause",
-                            mk_cause_name(cause), "applied", mk_effect_name(r->effect), "words",
-                            cause == MK_CAUSE_RULE ? json_stringn(words.p, words.n) : NULL, "retry",
-                            r->can_retry));
+    members = json_pack("{s:s,s:s,s:s,s:s,s:o*,s:b}", "code", code, "message", message, "cause",
+                        mk_cause_name(cause), "applied", mk_effect_name(r->effect), "words",
+                        cause == MK_CAUSE_RULE ? json_stringn(words.p, words.n) : NULL, "retry",
+                        r->can_retry);
+    json_object_update_new(members, more);
+    mk_json_write(&error, members);
     browser_emit(r, "\"error\":%s", mk_buf_text(&error));
     mk_buf_done(&error);
     r->has_ended = true;
+}
+
+void browser_fail(struct browser_request *r, int status, const struct mk_fault *fault)
+{
+    browser_fail_with(r, status, fault, NULL);
 }
 
 void browser_finish(struct browser_request *r, int status, struct mk_buf *taken)

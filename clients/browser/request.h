@@ -11,6 +11,7 @@
 #include "web/json.h"
 
 #include <mosaik/cause.h>
+#include <mosaik/read_transaction.h>
 
 /** The committee's statement of a surface's newest version. */
 struct browser_confirmation {
@@ -35,6 +36,7 @@ struct browser_request {
     bool has_ended;
     bool can_retry;        /* it is kept after an error */
     enum mk_effect effect; /* of the command that it has sent, if any */
+    uint64_t transaction;  /* the id of the request that holds the one it reads in; 0: none */
     uint64_t asked_ns;     /* for a confirmation, the last time */
     struct browser_confirmation confirmed;
     struct mk_fault fault; /* the reason of an error that a function below returns */
@@ -53,8 +55,10 @@ struct browser_op {
 #define BROWSER_FIELDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 extern const struct browser_op browser_connect_op, browser_describe_op, browser_call_op,
-    browser_get_op, browser_range_op, browser_watch_op;
+    browser_get_op, browser_range_op, browser_watch_op, browser_read_op;
 
+/** The request of that id, unless it has ended and cannot be retried; or NULL. */
+struct browser_request *browser_find_request(struct browser_client *c, uint64_t id);
 /** Undoes `connect`. */
 void browser_disconnect(struct browser_client *c);
 
@@ -64,6 +68,8 @@ void browser_disconnect(struct browser_client *c);
 int browser_find_component(struct browser_request *r, const json_t *json);
 /** The same, and sets r->surface. */
 int browser_find_surface(struct browser_request *r, const json_t *json);
+/** Reads a field that is true, false or absent. */
+int browser_read_flag(struct browser_request *r, bool *ret, const json_t *json, const char *name);
 /** A value's JSON text, lent from r; empty for NULL. */
 struct mk_str browser_text_of(struct browser_request *r, const json_t *value);
 /** The encoding of the field `key`, lent from r. */
@@ -72,6 +78,8 @@ int browser_read_key(struct browser_request *r, struct mk_bytes *ret, const stru
 /** Appends `"name":VALUE,` of an encoded value. */
 int browser_put_value(struct browser_request *r, struct mk_buf *out, const char *name,
                       const struct mk_type *t, struct mk_bytes encoded);
+/** Appends `"proof":HEX,` unless it is empty. */
+void browser_put_proof(struct mk_buf *out, struct mk_bytes proof);
 
 /** Gives an event with these members besides `id`, unless r has ended. */
 void browser_emit(struct browser_request *r, const char *format, ...)
@@ -81,6 +89,9 @@ void browser_finish(struct browser_request *r, int status, struct mk_buf *taken)
 void browser_succeed(struct browser_request *r, json_t *taken);
 /** fault may be NULL. */
 void browser_fail(struct browser_request *r, int status, const struct mk_fault *fault);
+/** The same with further members for the error, which are taken. */
+void browser_fail_with(struct browser_request *r, int status, const struct mk_fault *fault,
+                       json_t *more);
 
 uint64_t browser_now(const struct browser_request *r);
 uint32_t browser_left_ms(const struct browser_request *r);
@@ -89,6 +100,17 @@ bool browser_is_ready(struct browser_request *r);
 bool browser_is_hopeless(struct browser_request *r);
 /** The error of a request that has waited in vain. */
 int browser_explain_wait(struct browser_request *r);
+
+/* --- transaction.c ---------------------------------------------------------------------------- */
+
+struct browser_held {
+    struct mk_read_transaction *transaction;
+    bool with_proofs;
+};
+/** Sets r->transaction by the field of that name, if there is one. r->component is set. */
+int browser_join_transaction(struct browser_request *r, const json_t *json);
+/** The transaction that r has joined, lent for this turn. MK_ESTALE: it was ended. */
+int browser_find_transaction(struct browser_request *r, struct browser_held *ret);
 
 /* --- confirm.c -------------------------------------------------------------------------------- */
 

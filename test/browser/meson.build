@@ -1,7 +1,7 @@
 test('live_origins', python, args: [apart, files('live_origins.py'), coalition_exe], protocol: 'tap', suite: 'live', timeout: 300)
 # The npm package. These are skipped without the module's compiler.
 if python_loads_library
-  foreach name : ['live_module', 'live_package', 'live_package_tools']
+  foreach name : ['live_module', 'live_package', 'live_package_bank', 'live_package_tools']
     test(name, python, args: [apart, files(name + '.py'), coalition_exe, meson.project_build_root() / 'client'],
          env: python_env + ['MOSAIK_LIBRARY=' + dishonest_ffi.full_path(), 'PYTHONPATH=' + root / 'python' + ':' + root / 'test/page'],
          depends: dishonest_ffi, protocol: 'tap', suite: ['live', 'heavy'], timeout: 1800)

@@ -128,9 +128,9 @@ def installed(p: Project) -> None:
     p.found()
 
 
-def play_in_project(*cases: object) -> int:
+def play_in_project(*cases: object, first: object = installed) -> int:
     with temporary_hosts() as hosts, Project(hosts) as project:
-        failed = int(play([installed, *cases], project, go_on=False))
+        failed = int(play([first, *cases], project, go_on=False))
         if failed:
             note(f'the last answer: {project.last}'[:1000])
         return failed

@@ -17,7 +17,8 @@
     "{\"kind\":\"ordered\",\"name\":\"m\",\"layout\":\"str>u8\"},"                              \
     "{\"kind\":\"set\",\"name\":\"o\",\"layout\":\"u64\"},"                                     \
     "{\"kind\":\"stream\",\"name\":\"s\",\"layout\":\"str\"}],"                                 \
-    "\"calls\":[{\"kind\":\"command\",\"name\":\"T\",\"tag\":1,\"arguments\":\"T{n:u64}\"}]}\n"
+    "\"calls\":[{\"kind\":\"command\",\"name\":\"T\",\"tag\":1,\"arguments\":\"T{n:u64}\"},"    \
+    "{\"kind\":\"query\",\"name\":\"Q\",\"tag\":1}]}\n"
 
 static struct {
     uint64_t now_ns;
@@ -107,6 +108,11 @@ void fuzz_make_browser_request(struct fuzz_random *r, struct mk_buf *out)
         "'watch','role':'a','surface':'m','prefix':'k'",
         "'watch','role':'a','surface':'m','key':'k'",
         "'watch','role':'a','surface':'s','from':'newest'",
+        "'call','role':'a','name':'q','certified':true,'proof':true",
+        "'call','role':'a','name':'q','one_member':true",
+        "'read','role':'a','proof':true",
+        "'get','role':'a','surface':'m','key':'k','transaction':1",
+        "'range','role':'a','surface':'m','transaction':1",
         "'retry','of':1",
         "'cancel','of':1",
         "'close'",

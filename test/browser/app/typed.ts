@@ -18,4 +18,11 @@ for await (const event of client.watch('poll', 'votes')) {
   // @ts-expect-error: a bigint
   if (event.type === 'set') event.value.toFixed();
 }
+export const proof: string | undefined = (await client.call('poll', 'echo', {sample: {narrow: 1, text: '', data: ''}}, {proof: true})).proof;
+export const held: bigint | undefined = await client.read('poll', async (read) => (await read.get('votes', 'tea')).value);
+const transaction = await client.read('poll', {proof: true});
+for await (const {value} of transaction.scan('notes', {prefix: 'a'})) value.trim();
+// @ts-expect-error: the map
+await transaction.range('nots');
+transaction.end();
 await (await connect({handshake: 'site'})).call('any', 'thing');

@@ -1,5 +1,9 @@
 // A user of the package, in a page or in Node. In its JSON, a bigint is written as "1n".
 import {CoalitionError, connect} from 'coalition-client';
+import {bank} from './bank.js';
+
+/** @param {import('coalition-client').Answer} [answer] */
+const brief = (answer) => answer && {value: answer.value, verified: answer.verified};
 
 export function visitor() {
   /** @type {import('coalition-client').Client} */
@@ -22,11 +26,12 @@ export function visitor() {
   /** @type {Record<string, (...args: any[]) => unknown>} */
   const steps = {
     connect: async (options) => ({peer: (client = await connect(options)).peer}),
-    call: (name, args, options) => client.call('poll', name, args, options),
+    call: async (name, args, options) => brief(await client.call('poll', name, args, options)),
     get: (map, key, options) => client.get('poll', map, key, options),
     range: (map, options) => client.range('poll', map, options),
-    retry: (options) => failure.retry?.(options),
+    retry: async (options) => brief(await failure.retry?.(options)),
     close: () => client.close(),
+    bank: (step, ...args) => bank(client)[step](...args),
     seen: (watch) => watches[watch],
     watch(surface, options) {
       const id = watches.push([]) - 1;
