@@ -21,7 +21,7 @@ def in_node(p: Project) -> None:
     assert me('range', 'ballots') == [verified('milk', key=me.peer)]
     me.sees(me('watch', 'log', {'from': 'oldest'}), type='item', value='milk')
     sample = {'wide': ['0n', f'{2**64 - 1}n'], 'maybe': '7n', 'narrow': 7, 'text': '7 é\n😀', 'data': '00ff'}
-    assert me('call', 'echo', {'sample': sample}) == {'value': sample, 'verified': False}
+    assert me('call', 'echo', {'sample': sample}) == verified(sample)
     assert 'bigint' in me('call', 'echo', {'sample': sample | {'maybe': 2**53 + 1}})['message']
     watch = me('watch', 'notes')
     me.sees(watch, type='current')
@@ -234,6 +234,11 @@ def pages(p: Project) -> None:
                               ({'from': keys[5], 'before': keys[-5]}, keys[5:-5])):
         entries = me('range', 'notes', options)
         assert entries == [verified('', key=key) for key in expected], (options, str(entries)[:200])
+    for i in range(8):  # their size ends a page before its limit
+        me('call', 'note', {'key': f'large/{i}', 'text': 'x' * 60_000})
+    for reverse, expected in (False, range(7)), (True, range(7, 0, -1)):
+        entries = me('range', 'notes', {'prefix': 'large/', 'limit': 7, 'reverse': reverse})
+        assert [entry['key'] for entry in entries] == [f'large/{i}' for i in expected]
     me('close')
 
 

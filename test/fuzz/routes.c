@@ -40,17 +40,18 @@ bool fuzz_route(const uint8_t *p, size_t n)
 
 void fuzz_make_route(struct fuzz_random *r, struct mk_buf *out)
 {
-    static const char *const routes[] = {"maps/m/entry/",
-                                         "maps/m/entry?proof&key=",
-                                         "maps/m/watch?prefix=",
-                                         "maps/m?limit=5&reverse=true&after=00&from=",
-                                         "streams/s?after=",
-                                         "calls/",
-                                         "queries/q?certified&one_member=false&proof=",
-                                         "transactions/",
-                                         "maps/m?after=00ff-7&transaction="};
+    static const char *const routes[] = {
+        "maps/m/entry/",        "maps/m/entry?proof&key=",
+        "maps/m/watch?prefix=", "maps/m?limit=5&reverse=true&after=00&from=",
+        "streams/s?after=",     "calls/",
+
+        "transactions/",        "maps/m?after=00ff-7&transaction="};
     static const char *const keys[] = {"a%2Fb+c", "00ff", "-12", "{\"a\":\"x\",\"b\":\"1\"}"};
 
+    if (fuzz_below(r, MK_COUNT(routes)) == 0) {
+        mk_buf_put_str(out, "/v1/role/queries/q?certified&one_member=false&proof=true");
+        return;
+    }
     mk_buf_printf(out, "/v1/role/%s", routes[fuzz_below(r, MK_COUNT(routes))]);
     mk_buf_put_str(out, keys[fuzz_below(r, MK_COUNT(keys))]);
 }

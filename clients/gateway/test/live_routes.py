@@ -92,6 +92,10 @@ def a_saved_answer_is_verified_offline() -> None:
             assert done.status == run('check', 'answer', 'saved.json', '--file', 'site').status == status, (path, done)
 
 
+def the_default_trust_certifies_a_query_on_demand() -> None:
+    assert [g.ask(path, ROBIN)[1]['vouched'] for path in ('calls/total', 'queries/total?certified=true')] == ['trusted', 'certified']
+
+
 def errors_have_statuses() -> None:
     assert g.ask('calls/add', b'{"name": "dodo"}') == (422, 'refused') and 'it is extinct' in g.error['message'], g.error
     assert cause(g) == ('rule', 'no') and g.error['words'] == 'it is extinct'
@@ -313,7 +317,7 @@ def it_stops_with_open_watches() -> None:
 with running:
     main([one_command_starts_it, every_key_is_addressable_and_values_are_exact, pages_leave_nothing_out, a_saved_answer_is_verified_offline,
           errors_have_statuses, the_token_origin_and_host_are_checked, a_mandate_binds_the_routes, an_idempotency_key_acts_once,
-          a_retry_may_be_spelt_differently,
+          a_retry_may_be_spelt_differently, the_default_trust_certifies_a_query_on_demand,
           a_watch_resumes_at_every_event, the_first_entries_resume_after_changes_and_a_restart, one_change_among_20000_keys_costs_under_5_kb,
           a_slow_reader_is_paced_and_lost_history_is_a_reset, an_outage_is_reported_and_a_retry_acts_once, watches_continue_across_rotations,
           the_openapi_document_is_the_handshakes, an_id_from_another_history_is_a_reset, other_collections_are_served_under_majority_trust,
