@@ -79,7 +79,7 @@ def http():
             request = f'/v1/shop/calls/{name}', json.dumps({'why': why}).encode(), {'Idempotency-Key': f'k{next(keys)}'}
             first, repeat = [{'status': gateway.ask(*request)[0], **gateway.error} for _ in range(2)]
             assert first == repeat
-            return {key: value for key, value in first.items() if key not in ('entry', 'time_ms')}
+            return first
         with Gateway(site, '--dir', new_agent(f'http-{site}', site), *WAIT) as gateway:
             yield call
     check(client, 422, EVERYTHING)

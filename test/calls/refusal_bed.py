@@ -85,6 +85,11 @@ def with_words(plain: Any, why: str) -> Any:
     return plain.replace(PLAIN, why) if isinstance(plain, str) else plain
 
 
+def timeless(report: Any) -> Any:
+    """Without the moment at which a query was answered."""
+    return {key: timeless(value) for key, value in report.items() if key not in ('entry', 'time_ms')} if isinstance(report, dict) else report
+
+
 def check(client: Client, status: Any, everything: bool, share: int = 1) -> None:
     """The report for any words is that for ordinary ones, in which only the words differ. So it has no advice.
 
@@ -95,10 +100,10 @@ def check(client: Client, status: Any, everything: bool, share: int = 1) -> None
         wrong = []
         with client(site) as call:
             for pair, name in enumerate(CALLS, first_pair):
-                plain = call(name, PLAIN)
+                plain = timeless(call(name, PLAIN))
                 assert [plain.get(key) for key in ('status', 'cause', 'applied', 'words')] == [status, 'rule', 'no', PLAIN], plain
                 wrong += [f'{site} {name} {why!r}: {json.dumps(got)}' for why in texts[(pair + SEED) % share::share]
-                          if (got := call(name, why)) != with_words(plain, why)]
+                          if (got := timeless(call(name, why))) != with_words(plain, why)]
         return wrong
     with ThreadPoolExecutor() as pool:
         wrong = [line for lines in pool.map(play, range(0, 2 * len(CALLS), len(CALLS)), TRUSTS) for line in lines]

@@ -67,7 +67,7 @@ def live(browser, shop):
 
 
 def forms(browser, _):
-    """each kind of argument reaches the rule, a wrong one is not sent, and a query's answer is not marked"""
+    """each kind of argument reaches the rule, a wrong one is not sent, and a query's answer is marked as verified"""
     for label, text in ('floor', '-129'), ('buyer', 'ab'), ('code', '0xFF00'):
         browser('fill', label, text)
     browser('submit', 'floor')
@@ -76,7 +76,7 @@ def forms(browser, _):
     browser('fill', 'floor', '-128')
     browser('fill', 'buyer', 'ab' * 32)
     browser('submit', 'floor')
-    browser('sees', form('Echo'), re.escape(r"without proof(-128, False, 'abab', b'\xff\x00', None, None, [], Pickup())"))
+    browser('sees', form('Echo'), re.escape(r"Verified answer(-128, False, 'abab', b'\xff\x00', None, None, [], Pickup())"))
     for box in 0, 1:
         browser('focus', f'{form("Echo")} [type=checkbox] >> nth={box}')
         browser('key', 'Space')
@@ -91,7 +91,7 @@ def forms(browser, _):
     browser('submit', 'street')
     browser('sees', form('Echo'), re.escape(rf"True, 'abab', b'\xff\x00', 'é', None, [1, {LARGEST}], Post(street='High'))"))
     browser('press', 'Ask', form('Size'))
-    browser('sees', form('Size'), 'without proof1')
+    browser('sees', form('Size'), 'Verified answer1')
 
 
 def outage(browser, shop):
@@ -106,7 +106,7 @@ def outage(browser, shop):
             browser('sees', card, 'May be out of date')
         note(f'the marks went after {time.monotonic() - start:.1f} s')
         browser('sees', form('Deliver'), 'No answer.+The command may still')  # with the cause between them
-        assert browser('count', '.good') == 0
+        assert browser('count', 'article .good') == 0
         browser('audit', 'explorer-outage')
     for card in STOCK, DELIVERIES:
         browser('sees', card, 'Verified')

@@ -6,6 +6,8 @@
 #include "gateway/calls/surfaces.h"
 #include "gateway/calls/transactions.h"
 
+#include <mosaik/crypto.h>
+
 #define SCANS_HOLDS_MAX 16u /* these two of each pool */
 #define SCANS_CURSORS_MAX 512u
 #define SCANS_SHARED_NS (10 * MK_S) /* an older transaction may end before a new scan does */
@@ -42,6 +44,7 @@ struct door_scans {
 
 struct scans_state {
     struct scans_hold *hold; /* in which the call reads */
+    uint32_t begin_ms;       /* that it allows a transaction to begin */
     bool has_looked, has_begun;
 };
 
@@ -193,21 +196,23 @@ static struct scans_hold *scans_find_hold(struct door_scans *all, const struct d
 static bool scans_begin(struct door_call *c, struct door_component *k)
 {
     const uint64_t now_ns = mk_now(c->door->loop);
-    const struct mk_read_request request = {
-        (uint32_t)mk_min(mk_sub_sat(c->limit_ms, c->elapsed_ms) / 2, SCANS_BEGIN_MS)};
     struct scans_state *own = scans_state(c);
     struct door_begun *begun;
 
     if (c->offline || now_ns < k->scans_paused_until_ns)
         return true;
-    begun = door_transaction_begin(c, k, &request);
+    if (own->begin_ms == 0)
+        own->begin_ms =
+            (uint32_t)mk_min(mk_sub_sat(c->limit_ms, c->elapsed_ms) / 2 + 1, SCANS_BEGIN_MS);
+    begun = door_transaction_begin(c, k, &(struct mk_read_request){own->begin_ms});
     if (begun == NULL)
         return false;
     own->has_begun = true;
-    if (begun->status != 0) {
+    /* A call that had little time left says nothing about the members. */
+    if (begun->status != 0 && own->begin_ms >= mk_min(c->timeout_ms / 4, SCANS_BEGIN_MS))
         k->scans_paused_until_ns = now_ns + SCANS_PAUSE_NS;
+    if (begun->status != 0)
         return true;
-    }
     own->hold = mk_alloc(sizeof *own->hold);
     *own->hold = (struct scans_hold){k, begun->transaction, now_ns, .users = 1};
     begun->transaction = NULL;
