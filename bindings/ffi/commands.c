@@ -14,6 +14,12 @@ void mkf_lend_encoded(struct mkf_agent *a, const struct mk_type *type, const voi
     *ret = mkf_bytes(mk_buf_bytes(&a->lent));
 }
 
+void mkf_put_sized(struct mk_buf *out, struct mk_bytes b)
+{
+    mk_put_varint(out, b.n);
+    mk_buf_put(out, b.p, b.n);
+}
+
 void mkf_hash(const uint8_t *p, size_t n, char hex[MK_ID_HEX])
 {
     struct mk_id hash = mk_hash(MK_BYTES(p, n));

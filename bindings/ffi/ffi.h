@@ -254,6 +254,7 @@ MKF int mkf_execute(struct mkf_agent *a, struct mk_bond *b, const uint8_t *comma
 MKF int mkf_execute_once(struct mkf_agent *a, struct mk_bond *b, void *io_attempt,
                          const uint8_t *command, size_t n, bool certified, uint32_t timeout_ms,
                          struct mkf_bytes *ret, char *err);
+/** Unless it is linear, one member answers from its own state, under either trust. */
 MKF int mkf_query(struct mkf_agent *a, struct mk_bond *b, const uint8_t *query, size_t n,
                   bool linear, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
 /** mk_file_fetch() of a piece, until it ends; file and piece are hashes of 32 bytes. ret is lent.
@@ -596,7 +597,7 @@ typedef void mkf_done(void *arg, int status, struct mkf_bytes result);
 /** result: the machine's answer, once it is certified. */
 MKF int mkf_execute_begin(struct mk_bond *b, const uint8_t *command, size_t n, uint32_t timeout_ms,
                           mkf_done *done, void *arg, char *err);
-/** A linearizable query; result: one member's answer. */
+/** A linearizable query; result: its answer. mkf_query_ask_begin() says who vouches for it. */
 MKF int mkf_query_begin(struct mk_bond *b, const uint8_t *query, size_t n, uint32_t timeout_ms,
                         mkf_done *done, void *arg, char *err);
 /** op: pc(Op); MK_EMALFORMED if what it appends or sets is not of the surface's types. result:
@@ -635,6 +636,70 @@ MKF int mkf_file_check_range(const struct mkf_file *f, const uint8_t *proof, siz
                              const char *component, const uint8_t *query, size_t n_query,
                              uint64_t max_age_ms, uint64_t now_ms, struct mkf_bytes *ret,
                              char *err);
+
+/* A scan keeps its pages in one read transaction where it can (mk_scan_open()). Its result is
+ * {page,why_not_held:str}. Close it before b and s, and not while it is being read. */
+struct mkf_scan;
+MKF struct mkf_scan *mkf_scan_new(struct mk_bond *b, const struct mkf_surface *s);
+MKF void mkf_scan_close(struct mkf_scan *s);
+MKF int mkf_scan_read(struct mkf_agent *a, struct mkf_scan *s, const uint8_t *query, size_t n,
+                      uint64_t max_age_ms, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+/** MK_EFULL also while another page is being read. */
+MKF int mkf_scan_begin(struct mkf_scan *s, const uint8_t *query, size_t n, uint32_t timeout_ms,
+                       mkf_done *done, void *arg, char *err);
+
+/* --- read transactions (read_transactions.c): as in mosaik/read_transaction.h ----------------- */
+
+struct mkf_read;
+/** Start it once, with mkf_read_wait() or mkf_read_begin(), and read only after that has succeeded.
+ * Close it before b, and not while a call on it is under way. */
+MKF struct mkf_read *mkf_read_new(struct mk_bond *b);
+MKF void mkf_read_close(struct mkf_read *r);
+/** Both give {entry:u64,time_ms:u64,proof:bytes,versions:*{surface:id,version:u64}}. */
+MKF int mkf_read_wait(struct mkf_agent *a, struct mkf_read *r, bool with_proof, uint32_t timeout_ms,
+                      struct mkf_bytes *ret, char *err);
+MKF int mkf_read_begin(struct mkf_read *r, bool with_proof, uint32_t timeout_ms, mkf_done *done,
+                       void *arg, char *err);
+MKF int mkf_read_version(const struct mkf_read *r, const struct mkf_surface *s, uint64_t *ret,
+                         char *err);
+/** Both give {proof:bytes,value:?bytes}. */
+MKF int mkf_read_lookup(struct mkf_agent *a, struct mkf_read *r, const struct mkf_surface *s,
+                        const uint8_t *key, size_t n, bool with_proof, uint32_t timeout_ms,
+                        struct mkf_bytes *ret, char *err);
+MKF int mkf_read_lookup_begin(struct mkf_read *r, const struct mkf_surface *s, const uint8_t *key,
+                              size_t n, bool with_proof, uint32_t timeout_ms, mkf_done *done,
+                              void *arg, char *err);
+/** Both give a page. */
+MKF int mkf_read_range(struct mkf_agent *a, struct mkf_read *r, const struct mkf_surface *s,
+                       const uint8_t *query, size_t n, bool with_proof, uint32_t timeout_ms,
+                       struct mkf_bytes *ret, char *err);
+MKF int mkf_read_range_begin(struct mkf_read *r, const struct mkf_surface *s, const uint8_t *query,
+                             size_t n, bool with_proof, uint32_t timeout_ms, mkf_done *done,
+                             void *arg, char *err);
+
+/* --- queries that say who vouches (queries.c): as in mosaik/query.h --------------------------- */
+/* A reply is {error:u32,data:bytes}. If error is 0, data is the answer. Otherwise error is the
+ * negated code, and data has the MK_FAULT_MAX bytes of its `err`. */
+
+enum mkf_query_option {
+    MKF_QUERY_CERTIFIED = 1,
+    MKF_QUERY_ONE_MEMBER = 2, /* MK_EINVALID beside another option */
+    MKF_QUERY_PROOF = 4,
+};
+/** Both give {reply,vouched:str,warning:str,entry:u64,time_ms:u64,proof:bytes}. A query's failure
+ * is in its reply, since a refusal has a proof too. vouched is empty if nobody has answered.
+ * warning is for the user, or empty. */
+MKF int mkf_query_ask(struct mkf_agent *a, struct mk_bond *b, const uint8_t *query, size_t n,
+                      unsigned options, uint32_t timeout_ms, struct mkf_bytes *ret, char *err);
+MKF int mkf_query_ask_begin(struct mk_bond *b, const uint8_t *query, size_t n, unsigned options,
+                            uint32_t timeout_ms, mkf_done *done, void *arg, char *err);
+/** coa_query_proof_check(); component may be NULL. ret: {stable_id:id,deployment:id,caller:peer,
+ * entry:u64,time_ms:u64,epoch:u64,query:bytes,reply,is_read:bool,versions:*{surface:id,name:str,
+ * version:u64},calls:str}; given: mkf_free(). A name is empty unless the file declares that
+ * surface. calls is as from mkf_bound_calls(). */
+MKF int mkf_file_check_answer(const struct mkf_file *f, const uint8_t *proof, size_t n,
+                              const char *component, uint64_t max_age_ms, uint64_t now_ms,
+                              struct mkf_bytes *ret, char *err);
 
 /* --- excerpts of streams (excerpt.c): as in mosaik/excerpt.h ---------------------------------- */
 

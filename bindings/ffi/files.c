@@ -154,6 +154,13 @@ static int files_pin(struct mk_reference *io, const struct mk_id *pin, struct mk
     return 0;
 }
 
+void mkf_put_calls(struct mk_buf *out, const struct coa_component *c, struct mk_arena *arena)
+{
+    mk_json_write(out, coa_calls_json(c->is_module
+                                          ? coa_module_calls(coa_known_services(), c->kind, arena)
+                                          : coa_organism_calls(c->organism, arena)));
+}
+
 static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coalition_file *f,
                       const char *component, const struct mk_id *pin, bool pins_keys,
                       struct mk_fault *fault)
@@ -187,10 +194,7 @@ static int files_bind(struct mkf_agent *a, struct mk_bond **ret, struct coa_coal
         mkf_put_grown(&a->grown, c.surfaces);
     mk_buf_clear(&a->calls);
     if (rv == 0)
-        mk_json_write(&a->calls,
-                      coa_calls_json(c.is_module
-                                         ? coa_module_calls(coa_known_services(), c.kind, &arena)
-                                         : coa_organism_calls(c.organism, &arena)));
+        mkf_put_calls(&a->calls, &c, &arena);
     mk_arena_done(&arena);
     return rv;
 }

@@ -39,15 +39,9 @@ const struct coa_coalition_file *mkf_parsed(const struct mkf_file *f)
 
 /* --- its components --------------------------------------------------------------------------- */
 
-static void parsed_put_sized(struct mk_buf *out, const void *p, size_t n)
-{
-    mk_put_varint(out, n);
-    mk_buf_put(out, p, n);
-}
-
 static void parsed_put_text(struct mk_buf *out, struct mk_str text)
 {
-    parsed_put_sized(out, text.p, text.n);
+    mkf_put_sized(out, mk_str_bytes(text));
 }
 
 /** The stable id of the lattice that has this organism. */
@@ -101,7 +95,7 @@ static void parsed_put_component(struct mk_buf *out, const struct coa_coalition_
     for (size_t i = 0; i < acl.clauses.n; i++) {
         struct mk_bytes clause = mk_encode_in(arena, &mk_acl_clause_type, &acl.clauses.v[i]);
 
-        parsed_put_sized(out, clause.p, clause.n);
+        mkf_put_sized(out, clause);
     }
     mk_put_varint(out, c->surfaces.n);
     for (size_t i = 0; i < c->surfaces.n; i++) {
@@ -162,7 +156,7 @@ int mkf_file_check_entry(const struct mkf_file *f, const uint8_t *proof, size_t 
         mk_encode(&out, &mk_id_type, &p.deployment);
         mk_put_varint(&out, p.version);
         mk_put_varint(&out, p.time_ms);
-        parsed_put_sized(&out, p.key.p, p.key.n);
+        mkf_put_sized(&out, p.key);
         mk_encode(&out, &mk_opt_blob_type, &(struct mk_opt_blob){p.present, p.value});
         *ret = mkf_bytes(mk_buf_bytes(&out));
     }

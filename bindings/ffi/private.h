@@ -9,6 +9,17 @@
 /** An error's line for a callback, in which mkf_error_cause() finds the cause; lent from room.
  * fault may be NULL. */
 struct mk_bytes mkf_error_line(struct mk_fault *room, int status, const struct mk_fault *fault);
+/** Returns the status of a _begin, and says in err that nothing was sent unless it is 0. */
+int mkf_begun(int status, char *err);
+/** Calls done with the result, which it frees, or with the error's line. */
+void mkf_finish(mkf_done *done, void *arg, int status, struct mk_buf *result,
+                const struct mk_fault *fault);
+/** Appends pc(bytes). */
+void mkf_put_sized(struct mk_buf *out, struct mk_bytes b);
+struct coa_component;
+/** Appends the JSON of mkf_bound_calls(). */
+void mkf_put_calls(struct mk_buf *out, const struct coa_component *c, struct mk_arena *arena);
+struct mk_read_transaction *mkf_read_transaction(const struct mkf_read *r);
 /** Makes the agent lend it. */
 void mkf_lend(struct mkf_agent *a, struct mk_bytes b, struct mkf_bytes *ret);
 /** Lends pc(*value). */

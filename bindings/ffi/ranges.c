@@ -4,7 +4,7 @@
 
 #include <coalition/signers.h>
 #include <coalition/bind.h>
-#include <mosaik/range_read.h>
+#include <mosaik/read_transaction.h>
 
 static void ranges_put_page(struct mk_buf *out, const struct mk_range_page *page)
 {
@@ -12,26 +12,45 @@ static void ranges_put_page(struct mk_buf *out, const struct mk_range_page *page
     mk_buf_put_u8(out, page->more);
     mk_put_varint(out, page->version);
     mk_put_varint(out, page->time_ms);
-    mk_put_varint(out, page->proof.n);
-    mk_buf_put(out, page->proof.p, page->proof.n);
+    mkf_put_sized(out, page->proof);
 }
 
-int mkf_range_read(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surface *s,
-                   const uint8_t *query, size_t n, bool with_proof, uint64_t max_age_ms,
-                   uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
+/* What a page is read through. Exactly one of the first three is set. */
+struct ranges_source {
+    struct mk_bond *bond;
+    struct mk_read_transaction *transaction;
+    struct mk_scan *scan;
+    const struct mk_surface_spec *spec;
+};
+
+static void ranges_put_result(struct mk_buf *out, const struct ranges_source *from,
+                              const struct mk_range_page *page)
 {
-    struct mk_range_request request = {
-        .max_age_ms = max_age_ms, .timeout_ms = timeout_ms, .with_proof = with_proof};
+    ranges_put_page(out, page);
+    if (from->scan != NULL) {
+        const struct mk_fault *why = mk_scan_why_not_held(from->scan);
+
+        mkf_put_sized(out, mk_str_bytes(mk_str_of(why != NULL ? why->text : "")));
+    }
+}
+
+static int ranges_wait(struct mkf_agent *a, struct ranges_source from, struct mk_bytes query,
+                       struct mk_range_request request, struct mkf_bytes *ret, char *err)
+{
+    struct mk_fault *fault = mkf_fault(err);
     struct mk_arena arena = {0};
     struct mk_buf out = {0};
     struct mk_range_page page;
-    int rv = organism_range_parse(&request.range, mkf_spec(s), MK_BYTES(query, n), &arena,
-                                  mkf_fault(err));
+    int rv = organism_range_parse(&request.range, from.spec, query, &arena, fault);
 
-    if (rv == 0)
-        rv = mk_range_read_wait(b, &page, mkf_spec(s), &request, &arena, mkf_fault(err));
+    if (rv == 0 && from.scan != NULL)
+        rv = mk_scan_read_wait(from.scan, &page, &request, &arena, fault);
+    else if (rv == 0 && from.transaction != NULL)
+        rv = mk_read_range_wait(from.transaction, &page, from.spec, &request, &arena, fault);
+    else if (rv == 0)
+        rv = mk_range_read_wait(from.bond, &page, from.spec, &request, &arena, fault);
     if (rv == 0) {
-        ranges_put_page(&out, &page);
+        ranges_put_result(&out, &from, &page);
         mkf_lend(a, mk_buf_bytes(&out), ret);
     }
     mk_buf_done(&out);
@@ -41,6 +60,7 @@ int mkf_range_read(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surf
 
 struct ranges_request {
     struct mk_range_reading reading;
+    struct ranges_source from;
     mkf_done *done;
     void *arg;
 };
@@ -50,33 +70,120 @@ static void ranges_read_cb(struct mk_range_reading *reading, int status,
 {
     struct ranges_request *r = mk_container_of(reading, struct ranges_request, reading);
     struct mk_buf result = {0};
-    struct mk_fault room;
 
     if (status == 0)
-        ranges_put_page(&result, page);
-    r->done(r->arg, status,
-            mkf_bytes(status == 0 ? mk_buf_bytes(&result) : mkf_error_line(&room, status, fault)));
-    mk_buf_done(&result);
+        ranges_put_result(&result, &r->from, page);
+    mkf_finish(r->done, r->arg, status, &result, fault);
     mk_free(r);
 }
 
-int mkf_range_begin(struct mk_bond *b, const struct mkf_surface *s, const uint8_t *query, size_t n,
-                    bool with_proof, uint32_t timeout_ms, mkf_done *done, void *arg, char *err)
+static int ranges_send(struct ranges_request *r, const struct mk_range_request *request, char *err)
 {
-    struct mk_range_request request = {.timeout_ms = timeout_ms, .with_proof = with_proof};
+    const struct ranges_source *from = &r->from;
+    int rv;
+
+    if (from->transaction != NULL)
+        return mk_read_range(from->transaction, &r->reading, from->spec, request, mkf_fault(err));
+    if (from->scan == NULL)
+        return mkf_begun(mk_range_read(from->bond, &r->reading, from->spec, request), err);
+    rv = mk_scan_read(from->scan, &r->reading, request);
+    return mkf_begun(rv == MK_EEXISTS ? MK_EFULL : rv, err);
+}
+
+static int ranges_begin(struct ranges_source from, struct mk_bytes query,
+                        struct mk_range_request request, mkf_done *done, void *arg, char *err)
+{
     struct ranges_request *r = mk_alloc(sizeof *r);
     struct mk_arena arena = {0};
-    int rv = organism_range_parse(&request.range, mkf_spec(s), MK_BYTES(query, n), &arena,
-                                  mkf_fault(err));
+    int rv = organism_range_parse(&request.range, from.spec, query, &arena, mkf_fault(err));
 
-    *r = (struct ranges_request){{ranges_read_cb}, done, arg};
-    if (rv == 0 && (rv = mk_range_read(b, &r->reading, mkf_spec(s), &request)) != 0)
-        mk_fault(mkf_fault(err), rv, "not sent: %s", mk_strerror(rv));
+    *r = (struct ranges_request){{ranges_read_cb}, from, done, arg};
+    if (rv == 0)
+        rv = ranges_send(r, &request, err);
     if (rv != 0)
         mk_free(r);
     mk_arena_done(&arena);
     return rv;
 }
+
+int mkf_range_read(struct mkf_agent *a, struct mk_bond *b, const struct mkf_surface *s,
+                   const uint8_t *query, size_t n, bool with_proof, uint64_t max_age_ms,
+                   uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
+{
+    const struct ranges_source from = {.bond = b, .spec = mkf_spec(s)};
+    const struct mk_range_request request = {
+        .max_age_ms = max_age_ms, .timeout_ms = timeout_ms, .with_proof = with_proof};
+
+    return ranges_wait(a, from, MK_BYTES(query, n), request, ret, err);
+}
+
+int mkf_range_begin(struct mk_bond *b, const struct mkf_surface *s, const uint8_t *query, size_t n,
+                    bool with_proof, uint32_t timeout_ms, mkf_done *done, void *arg, char *err)
+{
+    const struct ranges_source from = {.bond = b, .spec = mkf_spec(s)};
+    const struct mk_range_request request = {.timeout_ms = timeout_ms, .with_proof = with_proof};
+
+    return ranges_begin(from, MK_BYTES(query, n), request, done, arg, err);
+}
+
+int mkf_read_range(struct mkf_agent *a, struct mkf_read *r, const struct mkf_surface *s,
+                   const uint8_t *query, size_t n, bool with_proof, uint32_t timeout_ms,
+                   struct mkf_bytes *ret, char *err)
+{
+    const struct ranges_source from = {.transaction = mkf_read_transaction(r), .spec = mkf_spec(s)};
+    const struct mk_range_request request = {.timeout_ms = timeout_ms, .with_proof = with_proof};
+
+    return ranges_wait(a, from, MK_BYTES(query, n), request, ret, err);
+}
+
+int mkf_read_range_begin(struct mkf_read *r, const struct mkf_surface *s, const uint8_t *query,
+                         size_t n, bool with_proof, uint32_t timeout_ms, mkf_done *done, void *arg,
+                         char *err)
+{
+    const struct ranges_source from = {.transaction = mkf_read_transaction(r), .spec = mkf_spec(s)};
+    const struct mk_range_request request = {.timeout_ms = timeout_ms, .with_proof = with_proof};
+
+    return ranges_begin(from, MK_BYTES(query, n), request, done, arg, err);
+}
+
+/* --- scans ------------------------------------------------------------------------------------ */
+
+struct mkf_scan {
+    struct ranges_source from;
+};
+
+struct mkf_scan *mkf_scan_new(struct mk_bond *b, const struct mkf_surface *s)
+{
+    struct mkf_scan *scan = mk_alloc(sizeof *scan);
+
+    scan->from.spec = mkf_spec(s);
+    mk_scan_open(b, &scan->from.scan, scan->from.spec);
+    return scan;
+}
+
+void mkf_scan_close(struct mkf_scan *s)
+{
+    mk_scan_close(s->from.scan);
+    mk_free(s);
+}
+
+int mkf_scan_read(struct mkf_agent *a, struct mkf_scan *s, const uint8_t *query, size_t n,
+                  uint64_t max_age_ms, uint32_t timeout_ms, struct mkf_bytes *ret, char *err)
+{
+    const struct mk_range_request request = {.max_age_ms = max_age_ms, .timeout_ms = timeout_ms};
+
+    return ranges_wait(a, s->from, MK_BYTES(query, n), request, ret, err);
+}
+
+int mkf_scan_begin(struct mkf_scan *s, const uint8_t *query, size_t n, uint32_t timeout_ms,
+                   mkf_done *done, void *arg, char *err)
+{
+    const struct mk_range_request request = {.timeout_ms = timeout_ms};
+
+    return ranges_begin(s->from, MK_BYTES(query, n), request, done, arg, err);
+}
+
+/* --- proofs ----------------------------------------------------------------------------------- */
 
 static struct mkf_bytes ranges_proven(const struct mk_proven_page *p)
 {

@@ -30,14 +30,30 @@ static struct request *request_new(mkf_done *done, void *arg, size_t body_size)
     return r;
 }
 
+int mkf_begun(int status, char *err)
+{
+    if (status != 0) {
+        mk_fault(mkf_fault(err), status, "not sent: %s", mk_strerror(status));
+        mk_fault_set_effect(mkf_fault(err), MK_EFFECT_NONE);
+    }
+    return status;
+}
+
+void mkf_finish(mkf_done *done, void *arg, int status, struct mk_buf *result,
+                const struct mk_fault *fault)
+{
+    struct mk_fault room;
+
+    done(arg, status,
+         mkf_bytes(status != 0 ? mkf_error_line(&room, status, fault) : mk_buf_bytes(result)));
+    mk_buf_done(result);
+}
+
 static int request_begun(struct request *r, int rv, char *err)
 {
-    if (rv == 0)
-        return 0;
-    mk_free(r);
-    mk_fault(mkf_fault(err), rv, "not sent: %s", mk_strerror(rv));
-    mk_fault_set_effect(mkf_fault(err), MK_EFFECT_NONE);
-    return rv;
+    if (rv != 0)
+        mk_free(r);
+    return mkf_begun(rv, err);
 }
 
 static void request_end(struct request *r, int status, struct mk_bytes result,
@@ -185,8 +201,7 @@ static void request_proven(struct mk_proving *p, int status, struct mk_bytes pro
     if (status == 0)
         status = mk_proof_decode(&decoded, proof, &arena, NULL);
     if (status == 0) {
-        mk_put_varint(&result, proof.n);
-        mk_buf_put(&result, proof.p, proof.n);
+        mkf_put_sized(&result, proof);
         mk_encode(&result, &mk_opt_blob_type, &decoded.stored);
     }
     request_end(mk_container_of(p, struct request, u.proving), status, mk_buf_bytes(&result),
