@@ -111,35 +111,26 @@ impl Bond {
     /// Sends a command to its machine, and gives the answer once the command is certified.
     /// A command is executed once, however often it is retried within the timeout.
     pub async fn execute<C: Datum, A: Datum>(&self, command: &C) -> Result<A> {
-        self.ask(command.to_bytes()?, |command| self.execute_bytes(command)).await
+        let send = |command| async { Ok((self.execute_bytes(command).await?, ())) };
+        Ok(self.ask(command.to_bytes()?, send).await?.0)
     }
 
-    /// A linearizable query. The answer comes from one member, without a proof.
-    pub async fn query<Q: Datum, A: Datum>(&self, query: &Q) -> Result<A> {
-        self.ask(query.to_bytes()?, |query| self.query_bytes(query)).await
-    }
-
-    async fn ask<A: Datum, F: Future<Output = Result<Vec<u8>>>>(
+    /// `send` gives the encoded answer, and whatever else is known of it.
+    pub(crate) async fn ask<A: Datum, T, F: Future<Output = Result<(Vec<u8>, T)>>>(
         &self,
         call: Vec<u8>,
         send: impl Fn(Vec<u8>) -> F,
-    ) -> Result<A> {
+    ) -> Result<(A, T)> {
         if let Some(full) = A::has_added_fields().then(|| growth::ask_full_answer(&call)).flatten()
         {
             match send(full).await {
                 Err(why) if growth::lacks_full_answer(&why) => {}
-                answer => return A::from_newer_bytes(&answer?),
+                Err(why) => return Err(why),
+                Ok((answer, rest)) => return Ok((A::from_newer_bytes(&answer)?, rest)),
             }
         }
-        datum::read(&send(call).await?, self.can_grow)
-    }
-
-    async fn query_bytes(&self, query: Vec<u8>) -> Result<Vec<u8>> {
-        // SAFETY: request() gives an open bond, on its thread; the query is copied.
-        self.request(move |b, c| unsafe {
-            sys::mkf_query_begin(b, query.as_ptr(), query.len(), c.timeout_ms, c.done, c.arg, c.err)
-        })
-        .await
+        let (answer, rest) = send(call).await?;
+        Ok((datum::read(&answer, self.can_grow)?, rest))
     }
 
     pub(crate) async fn execute_bytes(&self, command: Vec<u8>) -> Result<Vec<u8>> {

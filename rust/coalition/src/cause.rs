@@ -4,7 +4,7 @@ use std::ffi::c_int;
 use std::fmt;
 
 use crate::sys::{self, mkf_error_applied, mkf_error_cause, mkf_error_words};
-use crate::{Error, ErrorKind};
+use crate::{Error, ErrorKind, Vouched};
 
 /// Whether the command that failed was applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +38,9 @@ pub(crate) struct Reason {
     cause: &'static str,
     applied: Applied,
     words: Option<String>,
+    /// Of a query's refusal.
+    vouched: Option<Vouched>,
+    proof: Option<Box<[u8]>>,
 }
 
 impl Reason {
@@ -55,7 +58,13 @@ impl Reason {
             (name(mkf_error_cause(code, line)), name(mkf_error_applied(code, line)), words)
         };
         let applied = [Applied::No, Applied::Yes].into_iter().find(|a| a.name() == applied);
-        Self { cause, applied: applied.unwrap_or(Applied::Maybe), words }
+        Self {
+            cause,
+            applied: applied.unwrap_or(Applied::Maybe),
+            words,
+            vouched: None,
+            proof: None,
+        }
     }
 
     /// For an error that this crate makes.
@@ -90,6 +99,17 @@ impl Error {
         self
     }
 
+    pub(crate) fn with_vouching(
+        mut self,
+        vouched: Option<Vouched>,
+        proof: Option<Vec<u8>>,
+    ) -> Self {
+        if let Some(reason) = &mut self.reason {
+            (reason.vouched, reason.proof) = (vouched, proof.map(Into::into));
+        }
+        self
+    }
+
     fn reason(&self) -> Option<&Reason> {
         self.reason.as_ref()
     }
@@ -110,12 +130,16 @@ impl Error {
         self
     }
 
+    pub(crate) fn with_vouching(self, _: Option<Vouched>, _: Option<Vec<u8>>) -> Self {
+        self
+    }
+
     fn reason(&self) -> Option<&Reason> {
         None
     }
 
     fn usual_reason(&self) -> Reason {
-        Reason { cause: "other", applied: Applied::Maybe, words: None }
+        Reason { cause: "other", applied: Applied::Maybe, words: None, vouched: None, proof: None }
     }
 }
 
@@ -133,5 +157,20 @@ impl Error {
     /// If the cause is `"rule"`, exactly what the rule said.
     pub fn words(&self) -> Option<&str> {
         self.reason()?.words.as_deref()
+    }
+
+    /// If it is the refusal of a query, who vouches for that.
+    pub fn vouched(&self) -> Option<Vouched> {
+        self.reason()?.vouched
+    }
+
+    /// Whether it is the refusal of a query by so many members that one of them is honest.
+    pub fn certified(&self) -> bool {
+        self.vouched() == Some(Vouched::Certified)
+    }
+
+    /// The proof of a query's refusal, if one was requested.
+    pub fn proof(&self) -> Option<&[u8]> {
+        self.reason()?.proof.as_deref()
     }
 }

@@ -2,14 +2,14 @@
 
 use std::ffi::CString;
 use std::fmt;
-use std::io::{self, Write};
 use std::path::Path;
 use std::ptr;
-use std::sync::{Arc, Once};
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use crate::datum::{decode, read};
+use crate::warning::warn_once;
 use crate::{CoalitionConfig, Datum, Error, ErrorKind, Hasher, Result, UniqueId, sys};
 
 /// The shape of a surface. The crate has handles for streams and maps.
@@ -204,16 +204,11 @@ pub struct File {
 }
 
 fn warn_of_plain_pin() {
-    static WARNED: Once = Once::new();
-    WARNED.call_once(|| {
-        // Unlike eprintln!, this does not panic where standard error is a closed pipe.
-        let _ = writeln!(
-            io::stderr(),
-            "warning: the expected fingerprint covers no keys, so a file with other hosts or \
-             operators has it too; ask the operator for the client fingerprint, which `coalition \
-             handshake` prints, and expect that, as with `File::open_pinned`"
-        );
-    });
+    warn_once(
+        "the expected fingerprint covers no keys, so a file with other hosts or operators has it \
+         too; ask the operator for the client fingerprint, which `coalition handshake` prints, and \
+         expect that, as with `File::open_pinned`",
+    );
 }
 
 impl File {

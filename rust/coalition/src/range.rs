@@ -85,7 +85,8 @@ impl Range {
 pub struct Page<K, V> {
     /// In the range's direction.
     pub entries: Vec<(K, V)>,
-    /// The rest of the range, if it has more entries. Its page may be of a later version.
+    /// The rest of the range, if it has more entries. Its page may be of a later version, unless
+    /// both are read in a [`ReadTransaction`](crate::ReadTransaction). [`Map::scan`] does that.
     pub next: Option<Range>,
     /// The map's version.
     pub version: u64,
@@ -108,16 +109,20 @@ pub struct ProvenPage<K, V> {
 }
 
 #[derive(Deserialize)]
-struct EncodedPage {
+pub(crate) struct EncodedPage {
     entries: Vec<(Vec<u8>, Vec<u8>)>,
     more: bool,
     version: u64,
     time_ms: u64,
-    proof: Vec<u8>,
+    pub(crate) proof: Vec<u8>,
 }
 
 impl EncodedPage {
-    fn decode<K: Datum, V: Datum>(&self, of: &Range, can_grow: bool) -> Result<Page<K, V>> {
+    pub(crate) fn decode<K: Datum, V: Datum>(
+        &self,
+        of: &Range,
+        can_grow: bool,
+    ) -> Result<Page<K, V>> {
         let entries = self.entries.iter().map(|(k, v)| Ok((K::from_bytes(k)?, read(v, can_grow)?)));
         let last = self.entries.last().map(|(key, _)| key.clone());
         Ok(Page {

@@ -12,7 +12,7 @@ macro_rules! opaque {
     )*};
 }
 pub(crate) use opaque;
-opaque!(Agent, Env, Bond, Surface, File, Follower, Signer, Zipnet, Producer, Consumer);
+opaque!(Agent, Env, Bond, Surface, File, Follower, Signer, Zipnet, Producer, Consumer, Read, Scan);
 
 /// `struct mkf_limits`
 #[repr(C)]
@@ -158,7 +158,8 @@ unsafe extern "C" {
     pub fn mkf_surface_free(s: *mut Surface);
 
     pub fn mkf_execute_begin(b: *mut Bond, command: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
-    pub fn mkf_query_begin(b: *mut Bond, query: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_query_ask_begin(b: *mut Bond, query: *const u8, n: usize, options: c_uint, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_file_check_answer(f: *const File, proof: *const u8, n: usize, component: Text, max_age_ms: u64, now_ms: u64, ret: *mut Bytes, err: Err) -> c_int;
     pub fn mkf_write_begin(b: *mut Bond, s: *const Surface, op: *const u8, n: usize, if_version: *const u64, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_newest_begin(b: *mut Bond, s: *const Surface, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_prove_begin(b: *mut Bond, s: *const Surface, key: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
@@ -166,6 +167,15 @@ unsafe extern "C" {
     pub fn mkf_file_check_range(f: *const File, proof: *const u8, n: usize, component: Text, query: *const u8, n_query: usize, max_age_ms: u64, now_ms: u64, ret: *mut Bytes, err: Err) -> c_int;
     pub fn mkf_excerpt_begin(b: *mut Bond, s: *const Surface, deployment: *const UniqueId, first: u64, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_file_check_excerpt(f: *const File, component: Text, stream: Text, excerpt: *const u8, n: usize, err: Err) -> c_int;
+
+    pub fn mkf_read_new(b: *mut Bond) -> *mut Read;
+    pub fn mkf_read_close(r: *mut Read);
+    pub fn mkf_read_begin(r: *mut Read, with_proof: bool, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_read_lookup_begin(r: *mut Read, s: *const Surface, key: *const u8, n: usize, with_proof: bool, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_read_range_begin(r: *mut Read, s: *const Surface, query: *const u8, n: usize, with_proof: bool, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_scan_new(b: *mut Bond, s: *const Surface) -> *mut Scan;
+    pub fn mkf_scan_close(s: *mut Scan);
+    pub fn mkf_scan_begin(s: *mut Scan, query: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
 
     pub fn mkf_follower_open(b: *mut Bond, ret: *mut *mut Follower, s: *const Surface, from: c_int, after: Text, event: Event, arg: Arg, err: Err) -> c_int;
     pub fn mkf_follower_placed(f: *const Follower) -> bool;

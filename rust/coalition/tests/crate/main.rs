@@ -10,6 +10,7 @@ mod layouts;
 mod organisms;
 mod producers;
 mod ranges;
+mod reads;
 mod rotations;
 mod rules;
 mod support;
