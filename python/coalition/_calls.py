@@ -4,7 +4,7 @@ from __future__ import annotations
 import json
 import re
 import warnings
-from typing import Any, Callable
+from typing import Any, Callable, Optional, Union
 
 from ._checked import named
 from ._datum import BYTES, varint
@@ -24,6 +24,18 @@ def find(calls: list[Call], name: str) -> Call:
     if not found:
         raise KeyError(f'no command or query "{name}" is published; there are: {", ".join(c["name"] for c in calls) or "none"}')
     return found[0]
+
+
+def find_query(calls: list[Call], query: Union[str, bytes], arguments: Any) -> Optional[Call]:
+    """None: the query is encoded already."""
+    if isinstance(query, bytes):
+        if arguments is not None:
+            raise TypeError('an encoded query contains its arguments')
+        return None
+    call = find(calls, query)
+    if call['kind'] != 'query':
+        raise ValueError(f'{call["name"]} is a command, not a query; send it with call()')
+    return call
 
 
 def _layout(call: Call, part: str) -> str:
@@ -83,15 +95,20 @@ def answer(call: Call, data: bytes) -> Any:
         return data or None
 
 
+def encodings(call: Call, arguments: Any) -> list[bytes]:
+    """The call. If revisions have added fields to its answer, the call that asks for those follows."""
+    plain = encode(call, arguments)
+    return [plain, encode(call, arguments, full_answer=True)] if has_added_fields(_layout(call, 'answer')) else [plain]
+
+
 def prepare(call: Call, arguments: Any) -> Callable[[Callable[[bytes], bytes]], Any]:
     """A function that makes the call with send(). It always sends the same bytes, even if the arguments change."""
-    plain = encode(call, arguments)
-    full = encode(call, arguments, full_answer=True) if has_added_fields(_layout(call, 'answer')) else None
+    plain, *full = encodings(call, arguments)
 
     def make(send: Callable[[bytes], bytes]) -> Any:
-        if full is not None:
+        if full:
             try:
-                return answer(call, send(full))
+                return answer(call, send(full[0]))
             except Refused as e:  # perhaps the revision that adds those fields is not in force yet
                 if e.cause != 'unknown_command':
                     raise

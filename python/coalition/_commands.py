@@ -7,18 +7,23 @@ import time
 from collections import OrderedDict
 from typing import Any, Optional
 
-from . import _calls
+from . import _calls, _vouching
 from ._client import Client
 from ._errors import MosaikError, TimedOut, Unanswered, with_cause, with_cause_of
 from ._retry import TIMED_OUT, outcome_unknown
+from ._vouching import QueryResult
 
 _ONCE_S = 24 * 3600  # as in the gateway
 _RETRY_S = _ONCE_S / 2
 
 
+def _too_old(method: str) -> MosaikError:
+    return MosaikError(-1, f'the running gateway is too old for {method}(); end it with `coalition agent stop`')
+
+
 class _Command:
-    def __init__(self, agent: Client, call: _calls.Call, request: dict[str, Any]) -> None:
-        self.agent, self.call, self.request = agent, call, request
+    def __init__(self, agent: Client, call: _calls.Call, request: dict[str, Any], says_who_vouches: bool = False) -> None:
+        self.agent, self.call, self.request, self.says_who_vouches = agent, call, request, says_who_vouches
         self.began, self.opening = time.time(), agent._openings
         self.timed_out = False
         self.task: Optional[asyncio.Task[Any]] = None
@@ -32,7 +37,21 @@ class _Command:
             error = TimedOut(TIMED_OUT, str(e)) if self.timed_out else e
             self.timed_out, error._retry, self.task = isinstance(error, TimedOut), self._retry, None
             raise error from None
-        return _calls.answer(self.call, bytes.fromhex(answer['answer']))
+        except MosaikError as e:
+            self._note(e, e.details or {})
+            raise
+        proof, value = self._note(None, answer), _calls.answer(self.call, bytes.fromhex(answer['answer']))
+        if not self.says_who_vouches:
+            return value
+        if 'vouched' not in answer:
+            raise _too_old('query_with')
+        return QueryResult(value, answer['vouched'], int(answer.get('entry', 0)), int(answer.get('time_ms', 0)), proof)
+
+    def _note(self, refusal: Optional[MosaikError], said: dict[str, Any]) -> Optional[bytes]:
+        """Returns the proof."""
+        proof = bytes.fromhex(said.get('proof', '')) or None
+        _vouching.note(self.call['name'], refusal, said.get('vouched'), said.get('warning'), proof)
+        return proof
 
     async def _retry(self, timeout: Optional[float]) -> Any:
         if timeout is not None:
@@ -57,14 +76,14 @@ class Commands:
         self._layouts: dict[tuple[int, str], list[_calls.Call]] = {}
         self._named: OrderedDict[str, _Command] = OrderedDict()
 
-    async def _find(self, role: str, name: str) -> _calls.Call:
+    async def _published(self, role: str) -> list[_calls.Call]:
         key = self._agent._openings, role
         if key not in self._layouts or not self._direct:  # a shared gateway may have read newer files
             listed = await self._agent._call('call', once='list', role=role, extra={'layouts': True})
             if 'calls' not in listed:
-                raise MosaikError(-1, 'the running gateway is too old for call(); end it with `coalition agent stop`')
+                raise _too_old('call')
             self._layouts[key] = listed['calls']
-        return _calls.find(self._layouts[key], name)
+        return self._layouts[key]
 
     def _remember(self, once: str, command: _Command) -> _Command:
         while self._named and time.time() - next(iter(self._named.values())).began > _ONCE_S:
@@ -76,9 +95,19 @@ class Commands:
         return first
 
     async def call(self, role: str, name: str, arguments: Any, fields: dict[str, Any], once: Optional[str]) -> Any:
-        call = await self._find(role, name)
+        call = _calls.find(await self._published(role), name)
         key = once if once and not self._direct else secrets.token_hex(16)  # so that only one side decides when `once` expires
         command = _Command(self._agent, call, {
             'role': role, 'name': call['name'], 'arguments': _calls.as_json(call, _calls.arguments_of(call, arguments, fields, 'once')),
             'once': key, 'extra': {'encoded': True, 'direct': self._direct}})
         return await (self._remember(once, command) if once and self._direct else command).run()
+
+    async def query_with(self, role: str, name: str, arguments: Any, **options: bool) -> QueryResult[Any]:
+        _vouching.options_of(**options)
+        call = _calls.find_query(await self._published(role), name, arguments)
+        assert call is not None
+        wanted = {option: True for option, is_set in options.items() if is_set}
+        request = {'role': role, 'name': call['name'], 'arguments': _calls.as_json(call, {} if arguments is None else arguments),
+                   'once': secrets.token_hex(16), 'extra': {'encoded': True, 'direct': self._direct, **wanted}}
+        result: QueryResult[Any] = await _Command(self._agent, call, request, says_who_vouches=True).run()
+        return result

@@ -27,11 +27,16 @@ class MosaikError(Exception):
     """What the library refused or could not do: a code of mosaik/error.h, and one line.
 
     cause: why, such as 'rule' or 'timeout' (docs/reference/errors.md). applied: whether the command
-    was applied: 'no', 'maybe' or 'yes'. words: if the cause is 'rule', exactly what the rule said."""
+    was applied: 'no', 'maybe' or 'yes'. words: if the cause is 'rule', exactly what the rule said.
+
+    The refusal of a query also has certified, vouched and proof, as a QueryResult does. Other errors have None."""
 
     code = 0
     cause, applied = 'other', 'maybe'
     words: Optional[str] = None
+    certified: Optional[bool] = None
+    vouched: Optional[str] = None
+    proof: Optional[bytes] = None
     details: Optional[dict[str, Any]] = None  # of an error of coalition.aio: all that the tool said
 
     def __init__(self, code: int, text: str) -> None:

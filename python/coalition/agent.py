@@ -4,29 +4,31 @@ from __future__ import annotations
 import ctypes
 import functools
 import json
-import logging
 import math
 import os
 import time
 import warnings
 from ctypes import byref
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Optional, Sequence, Union, cast
 
-from . import _calls, _growth
+from . import _calls, _growth, _vouching
 from ._background import Background
 from ._checked import F, checked, judge, named, whole
 from ._errors import with_cause_of
 from ._library import (ERR_ROOM, ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreachable, after_call, blobs, check, direct,
                        failure_in, handle, library, text, texts)
+from ._log import warn_once
 from ._process import hear_signals, new_guard, on_fork
 from ._retry import Command, retryable
+from ._vouching import QueryResult
 from .codec import BYTES, Type
 from .layout import type_of
 from .values import decode
 
 if TYPE_CHECKING:
     from .admission import Acl
+    from .read_transactions import Reading
 
 Path = Union[str, os.PathLike[str]]
 _SLICE_MS = 200
@@ -64,19 +66,13 @@ def fingerprint(path: Path) -> str:
     return out.value.decode()
 
 
-@functools.lru_cache(maxsize=None)
-def _log_once(warning: str) -> None:
-    """Not by warnings.warn(), which would end a program of an earlier release that runs with `-W error`."""
-    logging.getLogger('coalition').warning('warning: %s', warning)
-
-
 def warn_of_pin(path: Optional[Path], expect: Optional[str]) -> None:
     """Warns if the pin covers no keys. Whoever opens the file reports a wrong one."""
     if path is None or expect is None:
         return
     said = ctypes.create_string_buffer(ERR_ROOM)
     if library.file_expect(text(os.fspath(path)), text(expect), said) == 0 and said.value:
-        _log_once(said.value.decode())
+        warn_once(said.value.decode())
 
 
 def new_key() -> bytes:
@@ -589,9 +585,50 @@ class Bond(Part):
 
     @checked
     def query(self, query: bytes, timeout: float = 10, *, linear: bool = True) -> Outcome:
-        """Asks the machine. One member answers, without a certificate. linear: the answer reflects
-        every command that was answered before."""
-        return self.wait(timeout)._call(library.query, query, linear, timeout)
+        """Sends an encoded query. The answer reflects every command that was answered before, and is certified as
+        that of call() is. With linear=False one member answers from its own state, under either trust: that answer
+        may be old or false."""
+        if not linear:
+            return self.wait(timeout)._call(library.query, query, False, timeout)
+        return Outcome(self._ask('a query', query, 0, timeout).value, [])
+
+    def _ask(self, what: str, query: bytes, options: int, timeout: float) -> QueryResult[bytes]:
+        out = Bytes()
+        check(library.query_ask, self.agent.handle, self.wait(timeout).handle, query, len(query), options,
+              milliseconds(timeout), byref(out))
+        return _vouching.result_of(what, out.take())
+
+    @checked
+    def query_with(self, query: Union[str, bytes], arguments: Any = None, *, certified: bool = False,
+                   one_member: bool = False, proof: bool = False, timeout: float = 10) -> QueryResult[Any]:
+        """A query whose result says who vouches for it: query_with('balance', {'account': 'ann'}, proof=True).
+
+        query: a published name, or an encoded query, whose value is then bytes. certified: have several members
+        answer under either trust, or raise an error with the cause 'not_certified'. proof: the same, with a proof for
+        check_answer(). one_member: ask only one, which is faster. A refusal has `certified`, `vouched` and `proof` too."""
+        options, call = _vouching.options_of(certified, one_member, proof), _calls.find_query(self._calls, query, arguments)
+        if call is None:
+            return retryable(lambda seconds: self._ask('a query', cast(bytes, query), options, seconds), timeout)
+        name, make = call['name'], _calls.prepare(call, {} if arguments is None else arguments)
+
+        def run(seconds: float) -> QueryResult[Any]:
+            results = []
+
+            def send(data: bytes) -> bytes:
+                results.append(self._ask(name, data, options, seconds))
+                return results[-1].value
+            value = make(send)
+            return replace(results[-1], value=value)
+        return retryable(run, timeout)
+
+    @checked
+    def read(self, *, proof: bool = False, timeout: float = 10) -> Reading:
+        """`with bond.read() as r:`, or `async with`, reads several keys, ranges and maps at one entry of the log.
+        That entry includes every write that was acknowledged before.
+
+        proof: keep r.proof, for check_read(). timeout: seconds for the beginning, and for each read."""
+        from .read_transactions import Reading  # it is built on this module
+        return Reading(self, proof, timeout)
 
     def calls(self) -> list[dict[str, Any]]:
         """Its published commands and queries: kind, name, and the layouts `arguments` and `answer`."""
@@ -602,6 +639,7 @@ class Bond(Part):
         """Sends a command or query by name: call('add', amount=5), or call('add', {'amount': 5}).
 
         Values are as for layout.type_of(). An answer without a fitting layout is bytes, or None if empty.
+        Under majority trust a query's answer is certified. Where that is not possible, it logs a warning; see query_with().
         After KeyError, TypeError and ValueError nothing was sent; the other errors are those of execute()."""
         call = _calls.find(self._calls, operation)
         make = _calls.prepare(call, _calls.arguments_of(call, arguments, fields))
@@ -609,7 +647,7 @@ class Bond(Part):
 
         def run(seconds: float) -> Any:
             if call['kind'] == 'query':
-                return make(lambda data: self.query(data, seconds).answer)
+                return make(lambda data: self._ask(call['name'], data, 0, seconds).value)
             return make(lambda data: commands.setdefault(data, self._command(data)).run(seconds).answer)
         return retryable(run, timeout)
 

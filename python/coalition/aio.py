@@ -23,6 +23,7 @@ from ._policy import Item, Policy, Successor, _items
 from ._queued import Queued
 from ._sharing import News, NoteVersion, Sharing
 from ._tasks import HistoryEntry, Task, TaskInfo, Tasks
+from ._vouching import QueryResult as QueryResult
 from ._wallet import Wallet
 from ._watching import AsyncWatch as AsyncWatch
 from .agent import Path, warn_of_pin
@@ -74,6 +75,12 @@ class Agent(Client, Sharing, Tasks):
         After TimedOut, await its retry(). Cancelling ends only the wait: repeat the call with the same `once` to
         get the answer. Both apply the command at most once, or raise OutcomeUnknown."""
         return await self._organism_calls.call(role, name, arguments, fields, once)
+
+    @checked
+    async def query_with(self, role: str, name: str, arguments: Any = None, /, *, certified: bool = False,
+                         one_member: bool = False, proof: bool = False) -> QueryResult[Any]:
+        """An organism's query whose result says who vouches for it, as Bond.query_with()."""
+        return await self._organism_calls.query_with(role, name, arguments, certified=certified, one_member=one_member, proof=proof)
 
     def watch(self, surface: str, key: Any = None, *, prefix: Union[str, bytes] = '',
               stale_after: Optional[float] = 10) -> AsyncWatch:

@@ -35,7 +35,7 @@ class Bracket:
 
 
 class Almanac:
-    """ticks() are certified; the look-ups are answered by one member. They raise NotFound for a tick
+    """ticks() are certified; the look-ups are queries, as of Bond.query(). They raise NotFound for a tick
     that has not happened or is no longer retained."""
 
     @checked

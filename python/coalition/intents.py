@@ -65,7 +65,7 @@ class Intents:
         span.execute(self.bond, _COMMAND.encode({'Withdraw': {'id': intent}}), self.timeout)
 
     def open(self) -> Iterator[dict[str, Any]]:
-        """For solvers: id, intent and seen of each intent that waits, as one member tells it."""
+        """For solvers: id, intent and seen of each intent that waits, from a query."""
         after = '00' * 32
         while page := ask(self.bond, _QUERY.encode({'Open': {'id': after}}), _PAGE, self.timeout)['open']:
             yield from page

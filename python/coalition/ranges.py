@@ -11,23 +11,25 @@ previous page. These three may also give only a struct's leading fields.
 """
 from __future__ import annotations
 
+import asyncio
 import os
 import time
+import warnings
 from ctypes import byref
 from dataclasses import dataclass
-from typing import Any, Iterator, Optional, Union
+from typing import Any, AsyncIterator, Callable, Iterator, Optional, Union
 
 from . import _growth
 from ._checked import checked, whole
 from ._datum import _Reader
 from ._library import OUT, Bytes, MosaikError, check, fail, handle, library, text
 from ._range_query import _AFTER, _BEFORE, _FROM, _PREFIX, _query
-from .agent import Bond, Path, Surface, milliseconds
+from .agent import Bond, Part, Path, Surface, milliseconds, opening
 from .layout import type_of
 from .proofs import _REFUSED, _decode, _ms
 from .values import decode
 
-__all__ = ['Page', 'ProvenRange', 'read_range', 'scan', 'check_range']
+__all__ = ['Page', 'ProvenRange', 'read_range', 'scan', 'scan_async', 'check_range']
 
 
 @dataclass(frozen=True)
@@ -115,9 +117,10 @@ def _read(bond: Bond, surface: Surface, query: bytes, proof: bool, max_age: floa
     return _take_page(_Reader(out.take()))
 
 
-def _decoded(bond: Bond, surface: Surface, page: Page) -> list[tuple[Any, Any]]:
+def _decoded_page(bond: Bond, surface: Surface, page: Page) -> Page:
     values = bond._for_reading(surface).value
-    return [(decode(bond.agent, surface.key, key), decode(bond.agent, values, value)) for key, value in page.entries]
+    entries = [(decode(bond.agent, surface.key, key), decode(bond.agent, values, value)) for key, value in page.entries]
+    return Page(entries, page.more, page.version, page.time_ms, page.proof)
 
 
 @checked
@@ -129,29 +132,107 @@ def read_range(bond: Bond, surface: Union[Surface, str], *, prefix: Any = None, 
     if isinstance(surface, str):
         surface = bond.surface(surface)
     query = _query(_cuts(surface, prefix, start, stop, after, reverse), reverse, whole('read_range', 'limit', limit, 32))
-    page = _read(bond, surface, query, proof, max_age, timeout)
-    return Page(_decoded(bond, surface, page), page.more, page.version, page.time_ms, page.proof)
+    return _decoded_page(bond, surface, _read(bond, surface, query, proof, max_age, timeout))
+
+
+class _BondPart(Part):
+    """A scan or a read transaction of the library. The agent lists this object, and so keeps it alive. Programs
+    therefore hold another one, whose end closes this."""
+    _is_dropped = False
+
+    @opening
+    def __init__(self, bond: Bond, new: Callable[[int], int], free: Callable[[int], None]) -> None:
+        super().__init__(bond.agent, new(bond.handle))
+        self.bond, self._free_in_c = bond, free
+        self._new = new  # it holds what C borrows
+        for part in bond._on[:]:
+            if isinstance(part, _BondPart) and part._is_dropped:
+                part.close()
+        bond._on.append(self)
+
+    def drop(self) -> None:
+        """close() for the garbage collector. That can run inside any call, which a deferred close() would interrupt."""
+        guard = self.agent._guard
+        self._is_dropped = True
+        if self._handle and not guard.is_stranded() and not guard.is_in_call():
+            self.close()
+
+    def _free(self, value: int) -> None:
+        self.bond._on.remove(self)
+        self._free_in_c(value)
+
+
+def _pages(bond: Bond, surface: Surface, cuts: list[bytes], reverse: bool, size: int,
+           fetch: Callable[[bytes], Page]) -> Iterator[Page]:
+    rest: list[bytes] = []
+    while True:
+        page = fetch(_query(cuts + rest, reverse, size))
+        yield _decoded_page(bond, surface, page)
+        if not page.more:
+            return
+        rest = [(_BEFORE if reverse else _AFTER) + page.entries[-1][0]]
+
+
+def _entries(pages: Iterator[Page]) -> Iterator[tuple[Any, Any]]:
+    for page in pages:
+        yield from page.entries
+
+
+async def _entries_async(pages: Iterator[Page]) -> AsyncIterator[tuple[Any, Any]]:
+    while page := await asyncio.to_thread(lambda: next(pages, None)):
+        for entry in page.entries:
+            yield entry
+        if not page.more:
+            return
+
+
+def _scanned_pages(bond: Bond, surface: Surface, cuts: list[bytes], reverse: bool, size: int, max_age: float,
+                   timeout: float) -> Iterator[Page]:
+    versions: set[int] = set()
+
+    def fetch(query: bytes) -> Page:
+        out = Bytes()
+        check(library.scan_read, bond.agent.handle, part.handle, query, len(query), milliseconds(max_age),
+              milliseconds(timeout), byref(out))
+        said = _Reader(out.take())
+        page, why = _take_page(said), _take_sized(said).decode(errors='replace')
+        if len(versions) == 1 and page.version not in versions:
+            warnings.warn(f'"{surface.name}" changed from version {min(versions)} to {page.version} during the scan, so its '
+                          f'entries are not of one moment: {why}', RuntimeWarning, stacklevel=5)
+        if len(versions) < 2:
+            versions.add(page.version)
+        if not page.more:
+            part.close()
+        return page
+
+    part = _BondPart(bond, lambda b: int(library.scan_new(b, surface.handle)), library.scan_close)
+    try:
+        yield from _pages(bond, surface, cuts, reverse, size, fetch)
+    finally:
+        part.drop()
 
 
 @checked
 def scan(bond: Bond, surface: Union[Surface, str], *, prefix: Any = None, start: Any = None,
          stop: Any = None, reverse: bool = False, page_size: int = 1000, max_age: float = 0,
          timeout: float = 10) -> Iterator[tuple[Any, Any]]:
-    """Every (key, value) of a range, fetched page by page as the loop needs them. A later page may
-    be of a later version. timeout: seconds for each page."""
-    found = bond.surface(surface) if isinstance(surface, str) else surface
-    cuts = _cuts(found, prefix, start, stop, None, reverse)
-    whole('scan', 'page_size', page_size, 32)
+    """Every (key, value) of a range, fetched page by page as the loop needs them. timeout: seconds for each page.
 
-    def pages() -> Iterator[tuple[Any, Any]]:
-        rest: list[bytes] = []
-        while True:
-            page = _read(bond, found, _query(cuts + rest, reverse, page_size), False, max_age, timeout)
-            yield from _decoded(bond, found, page)
-            if not page.more:
-                return
-            rest = [(_BEFORE if reverse else _AFTER) + page.entries[-1][0]]
-    return pages()
+    The pages are read in one read transaction, which ends with the iterator. If the members cannot hold one, the scan
+    goes on without it, and gives a RuntimeWarning if the map then changes. In Bond.read() it would fail instead."""
+    found = bond.surface(surface) if isinstance(surface, str) else surface
+    return _entries(_scanned_pages(bond, found, _cuts(found, prefix, start, stop, None, reverse), reverse,
+                                   whole('scan', 'page_size', page_size, 32), max_age, timeout))
+
+
+@checked
+def scan_async(bond: Bond, surface: Union[Surface, str], *, prefix: Any = None, start: Any = None,
+               stop: Any = None, reverse: bool = False, page_size: int = 1000, max_age: float = 0,
+               timeout: float = 10) -> AsyncIterator[tuple[Any, Any]]:
+    """scan() for `async for`. It waits in the event loop's default executor."""
+    found = bond.surface(surface) if isinstance(surface, str) else surface
+    return _entries_async(_scanned_pages(bond, found, _cuts(found, prefix, start, stop, None, reverse), reverse,
+                                         whole('scan_async', 'page_size', page_size, 32), max_age, timeout))
 
 
 def _verify(proof: bytes, trust: str, component: Optional[str], query: Optional[bytes], max_age: float,

@@ -31,7 +31,7 @@ class Reputation:
         self.bond, self.timeout = bond, timeout
 
     def ranks(self) -> dict[str, Any]:
-        """The last round, as one member has it; seq 0 before the first. Feed(bond, RANKS) brings
+        """The last round, from a query; seq 0 before the first. Feed(bond, RANKS) brings
         every round with its certificate."""
         return dict(ask(self.bond, b'', RANKS.value, self.timeout))
 

@@ -5,6 +5,7 @@ import re
 from typing import Any, Iterator, Optional, Protocol, TypeVar
 
 from . import aio
+from ._vouching import QueryResult
 from .agent import Bond
 from .collections import lookup
 from .watches import Watch
@@ -97,6 +98,9 @@ class Client:
     def call(self, name: str, arguments: Any = None, /, *, timeout: float = 10, **fields: Any) -> Any:
         return self._bond.call(name, _arguments(arguments, fields), timeout)
 
+    def query_with(self, name: str, arguments: Any = None, /, **options: Any) -> QueryResult[Any]:
+        return self._bond.query_with(name, arguments, **options)
+
     def get(self, name: str, /, key: Any, timeout: float = 10) -> Any:
         return lookup(self._bond.wait(timeout), name, key, timeout=timeout)
 
@@ -113,6 +117,9 @@ class AsyncClient:
 
     async def call(self, name: str, arguments: Any = None, /, *, once: Optional[str] = None, **fields: Any) -> Any:
         return await self._agent.call(self.role, name, _arguments(arguments, fields), once=once)
+
+    async def query_with(self, name: str, arguments: Any = None, /, **options: Any) -> QueryResult[Any]:
+        return await self._agent.query_with(self.role, name, arguments, **options)
 
     async def get(self, name: str, /, key: Any) -> Any:
         return (await self._agent.read(_surface_name(self.role, name), key=key))[0].value

@@ -85,6 +85,7 @@ with coalition.Agent() as agent:
     birds = BirdsClient(agent.bind_file('site', 'birds'))
     assert birds.call('add', name='typed', timeout=60) + birds.get('counts', 'typed') == 2
     assert birds.call('echo_ring', {'ring': ring, 'timeout': 1}) == ring
+    assert birds.query_with('total', {'name': 'typed'}, certified=True, timeout=60).value + 1 == 2
     assert birds.watch('counts', 'typed').next().key.upper() == 'TYPED'
 
 async def main() -> None:
@@ -92,13 +93,15 @@ async def main() -> None:
         later = BirdsAsyncClient(me)
         assert await later.call('add', name='typed') + await later.get('counts', 'typed') == 4
         assert await later.call('echo_ring', {'ring': ring, 'timeout': 1}) == ring
+        assert (await later.query_with('total', {'name': 'typed'}, proof=True)).value + 1 == 3
         async for change in later.watch('counts', 'typed'):
             assert change.value == 2
             break
 asyncio.run(main())
 '''
 WRONG = ["birds.call('ad', name='x')", "birds.call('add', nme='x')", "birds.call('add', name=3)", "birds.call('add')",
-         "birds.call('add', {'nme': 'x'})", "birds.call('add', name='x').upper()", "birds.get('count', 'x')", "ring['size'] = 'Huge'"]
+         "birds.call('add', {'nme': 'x'})", "birds.call('add', name='x').upper()", "birds.get('count', 'x')", "ring['size'] = 'Huge'",
+         "birds.query_with('add', {'name': 'x'})", "birds.query_with('total', {'name': 'x'}).value.upper()"]
 
 
 def run(*words):

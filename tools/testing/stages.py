@@ -35,7 +35,7 @@ CRITICAL = (
     *(f'on_raft_{name}' for name in ON_RAFT),
     'live_large_run_c_native_ulimit_simplex', 'live_burst_ulimit_raft',
     'live_wasm_sandbox', 'live_wasm_bursts',
-    'python_threads', 'python_pauses',
+    'python_threads', 'python_pauses', 'python_reads_besidealiar',
     'live_package',
     'web_pages',
     'rust_lint',

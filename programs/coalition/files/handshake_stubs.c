@@ -296,20 +296,45 @@ static void stubs_add_call(struct stubs *s, struct stubs_method *m, const struct
     s->defaults = NULL;
 }
 
+static void stubs_add_query(struct stubs *s, struct stubs_method *m, const struct coa_call *c,
+                            const char *name)
+{
+    const char *answer = c->answer != NULL ? stubs_type(s, c->answer, "answer") : "bytes | None";
+    const char *arguments = "";
+
+    s->defaults = coa_defaults_of(c);
+    if (c->arguments != NULL)
+        arguments =
+            mk_arena_printf(&s->arena, "_arguments: %s, ", stubs_type(s, c->arguments, c->name));
+    stubs_overload(s, m, name,
+                   mk_arena_printf(&s->arena,
+                                   "%s/, *, certified: bool = ..., one_member: bool = ..., "
+                                   "proof: bool = ...%s",
+                                   arguments, m->is_async ? "" : ", timeout: float = ..."),
+                   mk_arena_printf(&s->arena, "_coalition.QueryResult[%s]", answer), c->about);
+    json_decref(s->defaults);
+    s->defaults = NULL;
+}
+
 static void stubs_put_calls(struct stubs *s, struct coa_calls calls, bool is_async)
 {
-    struct stubs_method m = {"call", is_async, json_array()};
+    struct stubs_method m = {"call", is_async, json_array()},
+                        queries = {"query_with", is_async, json_array()};
 
     for (size_t i = 0; i < calls.n; i++) {
         const struct coa_call *c = &calls.v[i];
-        const char *snake = stubs_snake_case(s, c->name);
+        const char *const names[] = {stubs_snake_case(s, c->name), c->name};
 
-        if (strcmp(snake, c->name) != 0 && coa_call_find(calls, snake, false) == c)
-            stubs_add_call(s, &m, c, snake);
-        if (coa_call_find(calls, c->name, false) == c)
-            stubs_add_call(s, &m, c, c->name);
+        for (size_t k = strcmp(names[0], names[1]) == 0; k < MK_COUNT(names); k++) {
+            if (coa_call_find(calls, names[k], false) != c)
+                continue;
+            stubs_add_call(s, &m, c, names[k]);
+            if (c->is_query)
+                stubs_add_query(s, &queries, c, names[k]);
+        }
     }
     stubs_put_method(s, &m);
+    stubs_put_method(s, &queries);
 }
 
 static void stubs_put_maps(struct stubs *s, const struct coa_interface *c, bool is_async)

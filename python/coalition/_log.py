@@ -1,0 +1,11 @@
+"""Warnings about calls that succeed in programs of earlier releases too."""
+from __future__ import annotations
+
+import functools
+import logging
+
+
+@functools.lru_cache(maxsize=None)
+def warn_once(warning: str) -> None:
+    """Not by warnings.warn(), which would end a program of an earlier release that runs with `-W error`."""
+    logging.getLogger('coalition').warning('warning: %s', warning)
