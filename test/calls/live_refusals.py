@@ -91,7 +91,8 @@ def mcp():
     def client(site):
         def call(name, why):
             error = door.value('call', role='shop', name=name, arguments=json.dumps({'why': why}), once=f'k{next(keys)}')['error']
-            return {'status': error['code'], **error}
+            assert 'words' not in error, error  # a model gets the rule's text under `untrusted` only
+            return {'status': error['code'], 'words': error.pop('untrusted'), **error}
         with Door(site, '--home', new_agent(f'mcp-{site}', site)) as door:
             yield call
     check(client, 'refused', EVERYTHING)

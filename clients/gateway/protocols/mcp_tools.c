@@ -144,12 +144,26 @@ static const char *tools_name(const struct door_exchange *x)
     return mk_str_skip(&name, DOOR_TOOL_PREFIX) ? name.p : "";
 }
 
+/* A model is told that other owners' text is under `untrusted` only, so an error must not repeat a
+ * rule's words beside it. */
+static json_t *tools_without_words(json_t *value)
+{
+    json_t *copy;
+
+    if (!web_has(json_object_get(value, "error"), "words"))
+        return value;
+    copy = json_deep_copy(value);
+    json_object_del(json_object_get(copy, "error"), "words");
+    json_decref(value);
+    return copy;
+}
+
 static void tools_reply(struct door_exchange *x, const struct door_answer *a)
 {
-    json_t *value =
+    json_t *value = tools_without_words(
         x->client->brief
             ? door_mcp_brief(tools_name(x), json_object_get(x->params, "arguments"), a->value)
-            : json_incref(a->value);
+            : json_incref(a->value));
     json_t *result = json_pack("{s:[{s:s,s:o}],s:o}", "content", "type", "text", "text",
                                door_mcp_text(value), "structuredContent", value);
 
