@@ -39,8 +39,9 @@ struct mk_query_request {
 struct mk_query_result {
     struct mk_bytes answer; /* empty after a refusal */
     enum mk_vouched vouched;
-    uint64_t entry,
-        time_ms;           /* of the log and the machine when it was answered; 0 unless certified */
+    /** Of the log and the machine when it was answered; 0 unless it is certified. Without a proof
+     * they are the lowest that those members name, so a liar can only make them too low. */
+    uint64_t entry, time_ms;
     struct mk_bytes proof; /* for mk_query_proof_check(), if it was requested */
 };
 

@@ -58,7 +58,7 @@ void mk_read_beginning_cancel(struct mk_read_beginning *x);
 void mk_read_end(struct mk_read_transaction *t);
 
 struct mk_read_moment {
-    uint64_t entry, time_ms; /* of the log and of the machine */
+    uint64_t entry, time_ms; /* as in struct mk_query_result */
     struct mk_read_versions versions;
     /** For mk_query_proof_check(), if it was requested. It shows that these versions are of one
      * moment, and a read's own proof shows its version. */

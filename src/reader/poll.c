@@ -126,11 +126,12 @@ static void poll_conclude(struct mk_poll *p)
     struct mk_certificate certificate;
     struct mk_arena arena = {0};
     struct mk_poll_result r = {mk_decode_in(&arena, &mk_outcome_type, mk_buf_bytes(&p->outcome)),
-                               MK_VOUCHED_CERTIFIED, p->winner.entry, p->winner.time_ms};
+                               MK_VOUCHED_CERTIFIED};
     struct mk_fault why;
     int status;
 
     MK_ASSERT(r.outcome != NULL && winners != 0);
+    mk_votes_date(p, &r);
     status = mk_outcome_fault(r.outcome, &why);
     if (status != 0 && mk_fault_is_carried(&why))
         mk_chooser_advise(&p->of->chooser, &why);

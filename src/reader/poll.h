@@ -12,7 +12,7 @@ struct mk_poll_result {
     const struct mk_outcome
         *outcome; /* also of a refusal by the machine; NULL if one member refused */
     enum mk_vouched vouched;
-    uint64_t entry, time_ms; /* of the state that gave it; 0 unless it is certified */
+    uint64_t entry, time_ms;                  /* as in struct mk_query_result */
     const struct mk_certificate *certificate; /* of mk_vouch_head(), if a proof was wanted */
     struct mk_held_ref held;                  /* of MK_QUERY_READ, without a version */
 };

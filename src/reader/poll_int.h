@@ -126,6 +126,9 @@ enum mk_poll_verdict mk_votes_add(struct mk_poll *p, const struct mk_poll_vote *
 size_t mk_votes_needed(const struct mk_poll *p);
 /** The members, as bits, whose votes count together with v. */
 unsigned mk_votes_like(const struct mk_poll *p, const struct mk_poll_vote *v);
+/** Sets the lowest entry and time among the winners, so that a liar cannot make an answer look
+ * newer than it is. */
+void mk_votes_date(const struct mk_poll *p, struct mk_poll_result *io);
 /** Has that member contradicted the winner at one entry, and signed nothing yet? */
 bool mk_votes_owes_signature(const struct mk_poll *p, unsigned member);
 /** Tells the members if two of them have signed different answers at v's entry. */

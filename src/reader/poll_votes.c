@@ -118,7 +118,8 @@ static bool votes_are_not_deterministic(const struct mk_poll *p, uint64_t entry)
            (MK_PLANTED(EASY_FALLBACK) ? 1 : outside);
 }
 
-static void votes_make_room(struct mk_poll *p, unsigned member)
+/* False: there is none. Once the answer is decided, a proof needs the votes that gave it. */
+static bool votes_make_room(struct mk_poll *p, unsigned member)
 {
     const struct mk_poll_vote *oldest = NULL;
     size_t n = 0, at;
@@ -128,16 +129,18 @@ static void votes_make_room(struct mk_poll *p, unsigned member)
         if (v->member == member && n++ == 0)
             oldest = v;
     }
-    if (n < VOTES_OF_MEMBER_MAX)
-        return;
+    if (n < VOTES_OF_MEMBER_MAX || p->is_decided)
+        return n < VOTES_OF_MEMBER_MAX;
     at = (size_t)((const uint8_t *)oldest - p->votes.p);
     p->votes.n -= sizeof *oldest;
     memmove(p->votes.p + at, p->votes.p + at + sizeof *oldest, p->votes.n - at);
+    return true;
 }
 
 enum mk_poll_verdict mk_votes_add(struct mk_poll *p, const struct mk_poll_vote *v)
 {
-    votes_make_room(p, v->member);
+    if (!votes_make_room(p, v->member))
+        return MK_POLL_UNDECIDED;
     mk_buf_put(&p->votes, v, sizeof *v);
     if (votes_agree(p, v))
         return MK_POLL_AGREED;
@@ -149,6 +152,18 @@ enum mk_poll_verdict mk_votes_add(struct mk_poll *p, const struct mk_poll_vote *
             return MK_POLL_DIFFERS;
     }
     return MK_POLL_UNDECIDED;
+}
+
+void mk_votes_date(const struct mk_poll *p, struct mk_poll_result *io)
+{
+    io->entry = io->time_ms = UINT64_MAX;
+    votes_each(v, p)
+    {
+        if (!votes_are_alike(p, &p->winner, v))
+            continue;
+        io->entry = mk_min(io->entry, v->entry);
+        io->time_ms = mk_min(io->time_ms, v->time_ms);
+    }
 }
 
 bool mk_votes_owes_signature(const struct mk_poll *p, unsigned member)
