@@ -28,6 +28,15 @@
                                       */
 #define POLL_OLDER_NS (2500 * MK_MS) /* that the newer members get, where older ones are many */
 
+/* Transactions with equal versions have one id. A member may have missed or ended an earlier one,
+ * whose release would then end a later one. So the client counts them, and releases only the last.
+ */
+struct poll_kept {
+    struct mk_list node;
+    struct mk_id id;
+    size_t n;
+};
+
 static uint64_t poll_now(const struct mk_poll *p)
 {
     return mk_now(p->of->client->env);
@@ -49,7 +58,9 @@ static bool poll_steer(struct mk_poll *p, unsigned member, enum mk_steer what)
 {
     const struct mk_exec_request r = {
         mk_exec_request_Steer,
-        .u.steer = {p->id, (uint8_t)what, {what == MK_STEER_KEEP, p->winner.outcome}}};
+        .u.steer = {p->id,
+                    (uint8_t)what,
+                    {what == MK_STEER_KEEP || what == MK_STEER_KEEP_AGAIN, p->winner.outcome}}};
 
     return mk_poll_member_send(&p->of->members[member], &r);
 }
@@ -106,15 +117,32 @@ static void poll_fail(struct mk_poll *p, int status, const struct mk_fault *faul
     poll_report(p, status, NULL, &why);
 }
 
+static struct poll_kept *polls_find_kept(const struct mk_polls *s, const struct mk_id *id)
+{
+    mk_list_each_of (struct poll_kept, k, &s->kept, node) {
+        if (mk_id_eq(&k->id, id))
+            return k;
+    }
+    return NULL;
+}
+
 /* Every member is told to keep a transaction, so that it outlasts those that vouched for it. */
 static void poll_keep(struct mk_poll *p, struct mk_held_ref *ret, unsigned winners)
 {
     struct mk_polls *s = p->of;
+    struct poll_kept *k = polls_find_kept(s, &p->winner.outcome);
 
+    if (k == NULL) {
+        k = mk_alloc(sizeof *k);
+        k->id = p->winner.outcome;
+        mk_list_add_tail(&s->kept, &k->node);
+    }
+    k->n++;
+    mk_lookups_release(s->client, &k->id); /* they remember who lacked an earlier one */
     *ret = (struct mk_held_ref){.id = p->winner.outcome,
                                 .holder = s->members[__builtin_ctz(winners)].peer};
     for (unsigned i = 0; i < s->n_members; i++) {
-        (void)poll_steer(p, i, MK_STEER_KEEP);
+        (void)poll_steer(p, i, k->n == 1 ? MK_STEER_KEEP : MK_STEER_KEEP_AGAIN);
         p->asks[i].state = MK_ASK_NONE;
     }
 }
@@ -676,6 +704,7 @@ static struct mk_polls *polls_of(struct mk_client *c)
     s->timer.cb = polls_timer_cb;
     mk_list_init(&s->all);
     mk_list_init(&s->due);
+    mk_list_init(&s->kept);
     polls_init_chooser(s);
     return s;
 }
@@ -727,9 +756,14 @@ void mk_client_release(struct mk_client *c, const struct mk_id *transaction)
 {
     const struct mk_exec_request r = {mk_exec_request_Steer,
                                       .u.steer = {0, MK_STEER_RELEASE, {true, *transaction}}};
+    struct poll_kept *k = c->polls != NULL ? polls_find_kept(c->polls, transaction) : NULL;
 
+    if (k == NULL || --k->n > 0)
+        return;
+    mk_list_del(&k->node);
+    mk_free(k);
     mk_lookups_release(c, transaction);
-    for (unsigned i = 0; c->polls != NULL && i < c->polls->n_members; i++)
+    for (unsigned i = 0; i < c->polls->n_members; i++)
         (void)mk_poll_member_send(&c->polls->members[i], &r);
 }
 
@@ -768,6 +802,8 @@ void mk_polls_close(struct mk_client *c)
     mk_chooser_done(&s->chooser);
     mk_later_cancel(&s->task);
     mk_timer_stop(&s->timer);
+    mk_list_each_of (struct poll_kept, k, &s->kept, node)
+        mk_free(k);
     c->polls = NULL;
     mk_free(s);
 }

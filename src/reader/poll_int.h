@@ -33,6 +33,7 @@ struct mk_polls {
     struct mk_list due;   /* in this turn */
     unsigned n;
     uint64_t ids;
+    struct mk_list kept; /* the read transactions that have begun and not ended */
 };
 
 /** What one member has been asked in one poll. */

@@ -28,8 +28,9 @@ MK_STRUCT_DECLARE(mk_exec_poll, MK_EXEC_POLL_TABLE)
 enum mk_steer {
     MK_STEER_RUN,
     MK_STEER_CANCEL,
-    MK_STEER_KEEP,    /* ends the poll too, and holds the transaction */
-    MK_STEER_RELEASE, /* undoes one KEEP of this peer; the id is not used */
+    MK_STEER_KEEP,       /* ends the poll too, and holds the transaction */
+    MK_STEER_RELEASE,    /* undoes one KEEP of this peer; the id is not used */
+    MK_STEER_KEEP_AGAIN, /* as KEEP, but it does not count if this peer keeps it already */
 };
 #define MK_EXEC_STEER_TABLE(F, S)         \
     F(S, mk_u64, id)                      \

@@ -239,23 +239,25 @@ static struct held_keeper *held_keeper_of(struct mk_held *t, const struct mk_pee
     return NULL;
 }
 
-void mk_held_keep(struct mk_serve *s, const struct mk_id *id, const struct mk_peer *client)
+bool mk_held_keep(struct mk_serve *s, const struct mk_id *id, const struct mk_peer *client,
+                  bool is_again)
 {
     struct mk_held *t = held_find(s, id);
     struct held_keeper *k;
 
     if (t == NULL)
-        return;
+        return false;
     if (!held_is_kept(t))
         held_make_room(s);
     t->used_ns = mk_now(s->env);
     k = held_keeper_of(t, client);
     if (k != NULL)
-        k->n++;
+        k->n += !is_again;
     else if (t->n_keepers < HELD_KEEPERS_MAX)
         t->keepers[t->n_keepers++] = (struct held_keeper){*client, 1};
     else
         t->has_unlisted_keeper = true;
+    return true;
 }
 
 void mk_held_release(struct mk_serve *s, const struct mk_id *id, const struct mk_peer *client)

@@ -317,14 +317,31 @@ static struct mk_query *polled_find(const struct mk_exec_conv *x, uint64_t id)
     return NULL;
 }
 
+/* The client may have heard enough members before this one has forked its maps. */
+static void polled_keep(struct mk_exec_conv *x, const struct mk_exec_steer *request, bool was_asked)
+{
+    struct mk_group *g = x->g;
+    const struct mk_peer *client = mk_link_peer(x->conv->link);
+    const bool is_again = request->what == MK_STEER_KEEP_AGAIN;
+    const struct mk_held_moment now = polled_now(g);
+
+    if (mk_held_keep(g->serve, &request->transaction.v, client, is_again) || !was_asked ||
+        !mk_group_may(g, MK_INSPECT) || mk_query_must_wait(g) ||
+        mk_query_check_retired(g, NULL) != 0)
+        return;
+    mk_held_fork(g->serve, &now);
+    (void)mk_held_keep(g->serve, &request->transaction.v, client, is_again);
+}
+
 void mk_polled_steer(struct mk_exec_conv *x, const struct mk_exec_steer *request)
 {
     struct mk_group *g = x->g;
     const struct mk_peer *client = mk_link_peer(x->conv->link);
     struct mk_query *q = request->what != MK_STEER_RELEASE ? polled_find(x, request->id) : NULL;
 
-    if (request->transaction.some && request->what == MK_STEER_KEEP)
-        mk_held_keep(g->serve, &request->transaction.v, client);
+    if (request->transaction.some && x->may_read &&
+        (request->what == MK_STEER_KEEP || request->what == MK_STEER_KEEP_AGAIN))
+        polled_keep(x, request, q != NULL && q->polled.begins);
     if (request->transaction.some && request->what == MK_STEER_RELEASE) {
         mk_held_release(g->serve, &request->transaction.v, client);
         mk_group_wake(g);
