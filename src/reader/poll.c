@@ -366,6 +366,9 @@ static void poll_on_vouch(struct mk_poll *p, struct mk_poll_member *m, struct mk
     }
     p->is_slow |= ask->begun_ns != 0 && poll_now(p) >= ask->begun_ns + POLL_SLOW_NS;
     ask->begun_ns = 0;
+    if (ask->is_missed) /* only its link was lost */
+        p->pause_ns = 0;
+    ask->is_missed = false;
     if (!mk_poll_members_count_for(p->of, vouch->epoch)) {
         poll_ask_again(p, member);
         return;
@@ -443,16 +446,18 @@ void mk_polls_receive(struct mk_poll_member *m, const struct mk_exec_answer *a)
     mk_arena_done(&arena);
 }
 
-/* The query may have crashed that member, and must not do so with all the others. */
+/* The query may have crashed that member, and must not do so with all the others. A liar could be
+ * lost again and again, so each member causes one pause. */
 static void poll_count_loss(struct mk_poll *p, unsigned member)
 {
     size_t lost = 0;
 
-    p->asks[member].was_lost = true;
-    p->pause_ns = poll_within_half(p, POLL_LOSS_PAUSE_NS);
+    if (!p->asks[member].was_lost)
+        p->pause_ns = poll_within_half(p, POLL_LOSS_PAUSE_NS);
+    p->asks[member].was_lost = p->asks[member].is_missed = true;
     for (unsigned i = 0; i < p->of->n_members; i++)
-        lost += p->asks[i].was_lost;
-    if (lost >= mk_max(p->of->to_forge, 2) && p->failure == 0)
+        lost += p->asks[i].is_missed;
+    if (lost >= mk_max(p->of->to_forge, 2) && p->failure == 0 && p->votes.n == 0)
         p->failure =
             mk_fault_for(&p->said, MK_EREFUSED, MK_CAUSE_RULE_FAILED, MK_QUERY_LOST_TEXT " %.16s",
                          MK_HEX(&p->of->members[member].peer));
@@ -465,7 +470,7 @@ void mk_polls_lose(struct mk_poll_member *m)
     mk_list_each_of (struct mk_poll, p, &m->of->all, node) {
         if (p->asks[member].state != MK_ASK_OPEN)
             continue;
-        if (p->asks[member].begun_ns != 0 && p->votes.n == 0)
+        if (p->asks[member].begun_ns != 0)
             poll_count_loss(p, member);
         p->asks[member].state = MK_ASK_NONE;
     }
@@ -505,7 +510,8 @@ static bool poll_ask(struct mk_poll *p, unsigned member)
         mk_exec_request_Poll,
         .u.poll = {p->id,
                    (uint8_t)((signs ? MK_POLL_SIGN : 0) | (p->follows ? MK_POLL_FOLLOW : 0) |
-                             (defers ? MK_POLL_DEFER : 0) | (p->is_slow ? MK_POLL_SLOW : 0)),
+                             (defers ? MK_POLL_DEFER : 0) | (p->is_slow ? MK_POLL_SLOW : 0) |
+                             (ask->is_missed ? MK_POLL_AGAIN : 0)),
                    mk_buf_bytes(&p->query)}};
 
     if (ask->state != MK_ASK_NONE || poll_now(p) < ask->again_ns || !mk_poll_member_connect(m) ||
@@ -547,6 +553,8 @@ static bool poll_ask_more(struct mk_poll *p)
     }
     for (unsigned i = 0; i < s->n_members && pending + voted < wanted; i++)
         pending += poll_ask(p, s->order[i]);
+    for (unsigned i = 0; i < s->n_members; i++)
+        pending += p->asks[i].is_missed && poll_ask(p, i);
     return pending > 0;
 }
 

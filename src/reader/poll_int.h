@@ -39,7 +39,9 @@ struct mk_polls {
 /** What one member has been asked in one poll. */
 struct mk_poll_ask {
     enum { MK_ASK_NONE, MK_ASK_OPEN, MK_ASK_VOTED, MK_ASK_FAILED } state;
-    bool is_deferred, was_lost;
+    bool is_deferred;
+    bool was_lost;  /* while it ran the query, */
+    bool is_missed; /* and it has not answered since */
     unsigned tries;
     uint64_t again_ns; /* NONE: not before */
     uint64_t until_ns; /* OPEN: when another member is asked too */

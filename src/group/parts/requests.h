@@ -99,6 +99,7 @@ struct mk_lanes_part {
         struct mk_peer sender;
         uint64_t id, arguments;
         struct mk_buf outcome; /* empty: none */
+        bool is_vouch;         /* it is a poll's pc(Vouch) */
     } kept;
 };
 

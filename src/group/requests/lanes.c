@@ -99,7 +99,7 @@ bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request
     const struct mk_paced paced = mk_pacing_describe(mk_link_peer(x->conv->link), request->query);
     struct mk_fault why;
 
-    if (lanes_is_kept(g, request->id, &paced)) {
+    if (lanes_is_kept(g, request->id, &paced) && !g->lanes.kept.is_vouch) {
         mk_exec_plain(x, request->id, 1, mk_buf_bytes(&g->lanes.kept.outcome));
         return true;
     }
@@ -236,9 +236,20 @@ void mk_lanes_keep(struct mk_group *g, const struct mk_query *q, struct mk_bytes
 {
     struct mk_kept_outcome *k = &g->lanes.kept;
 
-    *k = (struct mk_kept_outcome){q->paced.sender, q->id, q->paced.by_arguments, k->outcome};
+    *k = (struct mk_kept_outcome){q->paced.sender, q->id, q->paced.by_arguments, k->outcome,
+                                  q->polled.is_on};
     mk_buf_clear(&k->outcome);
     mk_buf_put(&k->outcome, outcome.p, outcome.n);
+}
+
+struct mk_bytes mk_lanes_kept_vouch(const struct mk_exec_conv *x,
+                                    const struct mk_exec_poll *request)
+{
+    const struct mk_kept_outcome *k = &x->g->lanes.kept;
+    const struct mk_paced paced = mk_pacing_describe(mk_link_peer(x->conv->link), request->query);
+
+    return k->is_vouch && lanes_is_kept(x->g, request->id, &paced) ? mk_buf_bytes(&k->outcome)
+                                                                   : MK_BYTES(NULL, 0);
 }
 
 void mk_lanes_init(struct mk_group *g)

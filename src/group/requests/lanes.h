@@ -8,8 +8,11 @@
 void mk_lanes_add(struct mk_group *g, struct mk_query *q);
 /** Before any query is freed: cancels its run, or takes it out of its lane. */
 void mk_lanes_remove(struct mk_group *g, struct mk_query *q);
-/** Keeps a copy of a slow query's outcome for mk_query_recall(). */
+/** Keeps a copy of a slow query's outcome for mk_query_recall(), or of a poll's pc(Vouch). */
 void mk_lanes_keep(struct mk_group *g, const struct mk_query *q, struct mk_bytes outcome);
+/** That pc(Vouch), lent; empty if none is kept for this poll. */
+struct mk_bytes mk_lanes_kept_vouch(const struct mk_exec_conv *x,
+                                    const struct mk_exec_poll *request);
 void mk_lanes_init(struct mk_group *g);
 void mk_lanes_close(struct mk_group *g);
 

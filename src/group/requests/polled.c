@@ -50,17 +50,22 @@ static void polled_sign(const struct mk_group *g, struct mk_vouch *io, const str
     mk_head_sign(g->key, &head, &io->signature.v);
 }
 
-static void polled_send(struct mk_group *g, const struct mk_query *q,
-                        const struct mk_held_moment *at, struct mk_bytes outcome)
+static struct mk_vouch polled_vouch(const struct mk_query *q, struct mk_bytes outcome)
 {
-    struct mk_vouch vouch = {at->epoch, at->entry, at->time_ms, q->polled.needs_quorum,
+    const struct mk_held_moment *at = &q->polled.ran;
+
+    return (struct mk_vouch){at->epoch, at->entry, at->time_ms, q->polled.needs_quorum,
                              .outcome = outcome};
+}
+
+static void polled_send(struct mk_group *g, const struct mk_query *q, struct mk_vouch vouch)
+{
     struct mk_buf pc = {0}, step = {0};
 
     mk_exec_send_chain(q->x, q->id);
     if (q->x->conv == NULL)
         return;
-    if (polled_has(q, MK_POLL_SIGN) && at->epoch == g->reseat.roster.epoch &&
+    if (polled_has(q, MK_POLL_SIGN) && vouch.epoch == g->reseat.roster.epoch &&
         mk_group_may(g, MK_SIGN_HEAD))
         polled_sign(g, &vouch, q);
     mk_encode(&pc, &mk_vouch_type, &vouch);
@@ -80,8 +85,16 @@ void mk_polled_note_run(struct mk_group *g, struct mk_query *q)
 
 bool mk_polled_answer(struct mk_group *g, struct mk_query *q, struct mk_bytes outcome)
 {
+    const struct mk_vouch vouch = polled_vouch(q, outcome);
+    struct mk_buf pc = {0};
+
     MK_ASSERT_RULE(q->polled.ran.entry >= q->index);
-    polled_send(g, q, &q->polled.ran, outcome);
+    if (q->was_slow) {
+        mk_encode(&pc, &mk_vouch_type, &vouch);
+        mk_lanes_keep(g, q, mk_buf_bytes(&pc));
+        mk_buf_done(&pc);
+    }
+    polled_send(g, q, vouch);
     q->where = MK_QUERY_FOLLOWING;
     return polled_has(q, MK_POLL_FOLLOW);
 }
@@ -99,7 +112,7 @@ static void polled_offer(struct mk_group *g, struct mk_query *q)
     while (!polled_is_congested(q) &&
            mk_held_next(g->serve, &q->polled.ran, &outcome,
                         mk_max(q->polled.ran.entry, mk_sub_sat(q->index, 1))))
-        polled_send(g, q, &q->polled.ran, outcome);
+        polled_send(g, q, polled_vouch(q, outcome));
 }
 
 /* --- following -------------------------------------------------------------------------------- */
@@ -270,6 +283,19 @@ static void polled_say_defers(struct mk_exec_conv *x)
     mk_buf_done(&step);
 }
 
+/* A client replaces its link to a member that a query keeps silent. True: it has its answer. */
+static bool polled_recall(struct mk_group *g, const struct mk_query *q,
+                          const struct mk_exec_poll *request)
+{
+    struct mk_vouch vouch;
+
+    if (!polled_has(q, MK_POLL_AGAIN) ||
+        mk_decode(&vouch, &mk_vouch_type, mk_lanes_kept_vouch(q->x, request), NULL, NULL) != 0)
+        return false;
+    polled_send(g, q, vouch);
+    return true;
+}
+
 void mk_polled_start(struct mk_exec_conv *x, const struct mk_exec_poll *request)
 {
     struct mk_group *g = x->g;
@@ -291,6 +317,10 @@ void mk_polled_start(struct mk_exec_conv *x, const struct mk_exec_poll *request)
     mk_list_add_tail(&x->polled, &q->polled.of_client);
     g->polled.n_following += follows;
     x->n_following += follows;
+    if ((polled_recall(g, q, request) && !follows) || x->conv == NULL) {
+        mk_query_drop(g, q);
+        return;
+    }
     mk_query_begin(g, q, mk_link_peer(x->conv->link));
     if (mk_pacing_hooks(g) != NULL && !x->knows_of_deferring)
         polled_say_defers(x);
