@@ -316,7 +316,8 @@ static void poll_begin_following(struct mk_poll *p)
     p->id = ++p->of->ids;
     for (struct mk_poll_ask *a = p->asks; a < p->asks + p->of->n_members; a++) {
         if (a->state != MK_ASK_FAILED)
-            *a = (struct mk_poll_ask){.was_lost = a->was_lost};
+            *a = (struct mk_poll_ask){
+                .was_lost = a->was_lost, .is_recent = a->is_recent, .least_entry = a->least_entry};
     }
 }
 
@@ -369,7 +370,7 @@ static void poll_on_vouch(struct mk_poll *p, struct mk_poll_member *m, struct mk
     if (ask->is_missed) /* only its link was lost */
         p->pause_ns = 0;
     ask->is_missed = false;
-    if (!mk_poll_members_count_for(p->of, vouch->epoch)) {
+    if (!mk_poll_members_count_for(p->of, vouch->epoch) || vouch->entry < ask->least_entry) {
         poll_ask_again(p, member);
         return;
     }
@@ -383,8 +384,11 @@ static void poll_on_vouch(struct mk_poll *p, struct mk_poll_member *m, struct mk
         return;
     }
     mk_chooser_served(&p->of->chooser, &m->peer);
-    if (!p->follows)
+    if (!p->follows) {
         ask->state = MK_ASK_VOTED;
+        ask->is_recent = !v.needs_quorum;
+        ask->least_entry = v.needs_quorum ? 0 : v.entry;
+    }
     poll_count(p, &v, vouch->outcome);
 }
 
@@ -511,7 +515,8 @@ static bool poll_ask(struct mk_poll *p, unsigned member)
         .u.poll = {p->id,
                    (uint8_t)((signs ? MK_POLL_SIGN : 0) | (p->follows ? MK_POLL_FOLLOW : 0) |
                              (defers ? MK_POLL_DEFER : 0) | (p->is_slow ? MK_POLL_SLOW : 0) |
-                             (ask->is_missed ? MK_POLL_AGAIN : 0)),
+                             (ask->is_missed ? MK_POLL_AGAIN : 0) |
+                             (ask->is_recent ? MK_POLL_RECENT : 0)),
                    mk_buf_bytes(&p->query)}};
 
     if (ask->state != MK_ASK_NONE || poll_now(p) < ask->again_ns || !mk_poll_member_connect(m) ||
@@ -519,6 +524,7 @@ static bool poll_ask(struct mk_poll *p, unsigned member)
         return false;
     ask->state = MK_ASK_OPEN;
     ask->is_deferred = defers;
+    ask->is_recent = false;
     ask->begun_ns = 0;
     ask->until_ns = poll_within_half(p, p->of->patience_ns);
     p->was_sent = true;

@@ -40,8 +40,10 @@ struct mk_polls {
 struct mk_poll_ask {
     enum { MK_ASK_NONE, MK_ASK_OPEN, MK_ASK_VOTED, MK_ASK_FAILED } state;
     bool is_deferred;
-    bool was_lost;  /* while it ran the query, */
-    bool is_missed; /* and it has not answered since */
+    bool was_lost;        /* while it ran the query, */
+    bool is_missed;       /* and it has not answered since */
+    bool is_recent;       /* it has voted, and is asked with MK_POLL_RECENT once */
+    uint64_t least_entry; /* that of this vote: an earlier one may be stale */
     unsigned tries;
     uint64_t again_ns; /* NONE: not before */
     uint64_t until_ns; /* OPEN: when another member is asked too */

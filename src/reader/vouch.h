@@ -18,6 +18,7 @@ enum mk_poll_flag {
     MK_POLL_SLOW = 1 << 3,   /* with FOLLOW: run only where the other members probably do */
     MK_POLL_AGAIN =
         1 << 4, /* the member had begun it on a link that was lost, and may have the answer */
+    MK_POLL_RECENT = 1 << 5, /* it has answered already, so its present state is recent enough */
 };
 
 /* A linearizable query, which the member answers from its own state. */

@@ -258,6 +258,13 @@ static void polled_begin_following(struct mk_group *g, struct mk_query *q)
     polled_run_here(g, q);
 }
 
+/* The client checks that the entry is not before that of this member's first answer. */
+bool mk_polled_is_recent(const struct mk_group *g, const struct mk_query *q)
+{
+    return polled_has(q, MK_POLL_RECENT) && !g->restored.listens && mk_group_may(g, MK_INSPECT) &&
+           (g->life.state == MK_GROUP_LEADING || g->life.state == MK_GROUP_FOLLOWING);
+}
+
 bool mk_polled_takes_over(struct mk_group *g, struct mk_query *q)
 {
     if (mk_group_is(g, MK_RESTRAINT_EPOCH_ENDED))

@@ -28,6 +28,8 @@ void mk_polled_init(struct mk_group *g);
 
 /* --- for query.c ------------------------------------------------------------------------------ */
 
+/** May q run on the present state, without asking the other members for an index? */
+bool mk_polled_is_recent(const struct mk_group *g, const struct mk_query *q);
 /** q has reached its index. False: it runs now. Otherwise it waits, or has been freed. */
 bool mk_polled_takes_over(struct mk_group *g, struct mk_query *q);
 /** q has just run on the present state. */

@@ -330,6 +330,8 @@ static void query_route(struct mk_group *g, struct mk_query *q)
     q->where = MK_QUERY_WAITS;
     if (q->read == MK_READ_WEAK)
         query_reached(g, q);
+    else if (mk_polled_is_recent(g, q))
+        mk_query_readable(g, q, mk_state_index(g->st));
     else
         g->ordering->read(g, q);
 }
