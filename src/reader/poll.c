@@ -1,8 +1,9 @@
 /* poll.c - see poll.h. It decides whom to ask, and when a poll ends.
  *
  * At first only as many members are asked as must agree, and another for each that fails or is
- * late. An author's query may block or crash a member, so those run it one after the other. If the
- * answers differ, all members are asked to follow the log and to sign (group/requests/polled.h).
+ * late. An author's query may block or crash a member, so those run it one after the other, unless
+ * they know its arguments as harmless. If the answers differ, all members are asked to follow the
+ * log and to sign (group/requests/polled.h).
  *
  * One member's answer takes the place of a poll only on evidence that includes an honest member:
  * the protocols of their links, or their different answers at one entry. A timeout never causes it.
@@ -367,6 +368,7 @@ static void poll_on_vouch(struct mk_poll *p, struct mk_poll_member *m, struct mk
     }
     p->is_slow |= ask->begun_ns != 0 && poll_now(p) >= ask->begun_ns + POLL_SLOW_NS;
     ask->begun_ns = 0;
+    ask->has_begun = false;
     if (ask->is_missed) /* only its link was lost */
         p->pause_ns = 0;
     ask->is_missed = false;
@@ -401,6 +403,7 @@ static void poll_on_begun(struct mk_poll *p, struct mk_poll_ask *ask, struct mk_
     const bool was_quick = mk_read_u8(&in) != 0;
     size_t running = 1;
 
+    ask->has_begun = true;
     if (ask->begun_ns != 0 || ask->is_deferred)
         return;
     for (const struct mk_poll_ask *a = p->asks; a < p->asks + p->of->n_members; a++)
@@ -474,7 +477,7 @@ void mk_polls_lose(struct mk_poll_member *m)
     mk_list_each_of (struct mk_poll, p, &m->of->all, node) {
         if (p->asks[member].state != MK_ASK_OPEN)
             continue;
-        if (p->asks[member].begun_ns != 0)
+        if (p->asks[member].has_begun)
             poll_count_loss(p, member);
         p->asks[member].state = MK_ASK_NONE;
     }
@@ -524,7 +527,7 @@ static bool poll_ask(struct mk_poll *p, unsigned member)
         return false;
     ask->state = MK_ASK_OPEN;
     ask->is_deferred = defers;
-    ask->is_recent = false;
+    ask->is_recent = ask->has_begun = false;
     ask->begun_ns = 0;
     ask->until_ns = poll_within_half(p, p->of->patience_ns);
     p->was_sent = true;

@@ -40,6 +40,7 @@ struct mk_polls {
 struct mk_poll_ask {
     enum { MK_ASK_NONE, MK_ASK_OPEN, MK_ASK_VOTED, MK_ASK_FAILED } state;
     bool is_deferred;
+    bool has_begun;       /* OPEN: it has said that the query runs, perhaps before its turn */
     bool was_lost;        /* while it ran the query, */
     bool is_missed;       /* and it has not answered since */
     bool is_recent;       /* it has voted, and is asked with MK_POLL_RECENT once */

@@ -14,7 +14,7 @@
 enum mk_poll_flag {
     MK_POLL_SIGN = 1 << 0,
     MK_POLL_FOLLOW = 1 << 1, /* answer again at later entries, until a Steer ends the poll */
-    MK_POLL_DEFER = 1 << 2,  /* an author's query does not run before MK_STEER_RUN */
+    MK_POLL_DEFER = 1 << 2,  /* an author's query with new arguments waits for MK_STEER_RUN */
     MK_POLL_SLOW = 1 << 3,   /* with FOLLOW: run only where the other members probably do */
     MK_POLL_AGAIN =
         1 << 4, /* the member had begun it on a link that was lost, and may have the answer */

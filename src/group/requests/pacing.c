@@ -54,12 +54,21 @@ struct mk_paced mk_pacing_describe(const struct mk_peer *sender, struct mk_bytes
                              pacing_fingerprint(UINT64_MAX, query), *sender};
 }
 
-bool mk_pacing_was_quick(const struct mk_group *g, const struct mk_paced *q)
+static bool pacing_is_quick(const struct mk_group *g, uint64_t fingerprint)
 {
     const uint64_t *quick = g->pacing.quick;
 
-    return quick != NULL && (quick[q->by_sender % PACING_QUICK_SLOTS] == q->by_sender ||
-                             quick[q->by_arguments % PACING_QUICK_SLOTS] == q->by_arguments);
+    return quick != NULL && quick[fingerprint % PACING_QUICK_SLOTS] == fingerprint;
+}
+
+bool mk_pacing_knows_arguments(const struct mk_group *g, const struct mk_paced *q)
+{
+    return pacing_is_quick(g, q->by_arguments);
+}
+
+bool mk_pacing_was_quick(const struct mk_group *g, const struct mk_paced *q)
+{
+    return pacing_is_quick(g, q->by_sender) || mk_pacing_knows_arguments(g, q);
 }
 
 static void pacing_remember(struct mk_group *g, const struct mk_paced *q, bool was_quick)
@@ -145,7 +154,7 @@ void mk_pacing_member_down(struct mk_member *m)
 /* A client of release 0.4 leaves a silent member before that counts as blocked. */
 bool mk_pacing_is_risky(const struct mk_group *g, const struct mk_paced *q)
 {
-    const uint64_t now = mk_now(g->env), *quick = g->pacing.quick;
+    const uint64_t now = mk_now(g->env);
     bool risky = now < g->pacing.risky_ns;
 
     for (unsigned i = 0; i < g->members.n; i++) {
@@ -153,8 +162,7 @@ bool mk_pacing_is_risky(const struct mk_group *g, const struct mk_paced *q)
 
         risky |= m->up && m->querying_ns != 0 && now > m->querying_ns + 2 * PACING_TELL_NS;
     }
-    return risky &&
-           (quick == NULL || quick[q->by_arguments % PACING_QUICK_SLOTS] != q->by_arguments);
+    return risky && !mk_pacing_knows_arguments(g, q);
 }
 
 static void pacing_tell(struct mk_group *g, bool querying)

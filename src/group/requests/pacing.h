@@ -42,6 +42,9 @@ struct mk_paced mk_pacing_describe(const struct mk_peer *sender, struct mk_bytes
 uint64_t mk_pacing_next_ns(const struct mk_group *g);
 /** For how much longer this query is not run here; 0: it may begin. */
 uint64_t mk_pacing_rest_ns(struct mk_group *g, const struct mk_paced *q);
+/** Was the last run here with these very arguments quick? */
+bool mk_pacing_knows_arguments(const struct mk_group *g, const struct mk_paced *q);
+/** That, or the last run of this rule for this sender. */
 bool mk_pacing_was_quick(const struct mk_group *g, const struct mk_paced *q);
 bool mk_pacing_is_risky(const struct mk_group *g, const struct mk_paced *q);
 /** A query will run in the next turn of the loop, after what is sent now has left. */

@@ -269,7 +269,8 @@ bool mk_polled_takes_over(struct mk_group *g, struct mk_query *q)
 {
     if (mk_group_is(g, MK_RESTRAINT_EPOCH_ENDED))
         mk_query_fail(g, q, MK_ENOTLEADER, "this member has not reached the newest roster");
-    else if (q->is_paced && polled_has(q, MK_POLL_DEFER))
+    else if (q->is_paced && polled_has(q, MK_POLL_DEFER) &&
+             !mk_pacing_knows_arguments(g, &q->paced))
         q->where = MK_QUERY_DEFERRED;
     else if (polled_has(q, MK_POLL_FOLLOW))
         polled_begin_following(g, q);
