@@ -29,9 +29,10 @@ struct mk_lookups {
     unsigned silences; /* the last of them that gave no answer at all, as on a slow line */
     bool of_ranges;
     bool is_released; /* its transaction has ended, so it is freed once it is idle */
-    /* Of ranges, on the present conversation: */
-    unsigned unanswered;               /* also those that have ended here */
-    struct mk_certificate certificate; /* the last that came; all zero: none */
+    /* On the present conversation: */
+    unsigned unanswered;               /* ranges; also those that have ended here */
+    struct mk_certificate certificate; /* the last of ranges or of a transaction; all zero: none */
+    uint64_t believed_in;              /* the newest epoch when a transaction verified it; or 0 */
     struct mk_arena certificate_mem;
     struct mk_task task;
     struct mk_timer timer;

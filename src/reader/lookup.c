@@ -210,12 +210,43 @@ static struct get *lookups_answered(struct mk_lookups *l, uint64_t id)
     return NULL;
 }
 
+/* It is verified with the first answer that needs it. */
+static void lookups_keep_certificate(struct mk_lookups *l, const struct mk_certificate *c)
+{
+    mk_arena_done(&l->certificate_mem);
+    mk_datum_copy(&l->certificate, &mk_certificate_type, c, &l->certificate_mem);
+    l->believed_in = 0;
+}
+
+static bool lookups_has_believed(const struct mk_lookups *l, const struct mk_certificate *c)
+{
+    const struct mk_certificate *kept = &l->certificate, *a, *b;
+    struct mk_peers guilty;
+
+    return l->believed_in == mk_reader_epoch(l->client->memory) &&
+           !mk_reader_conflict(l->client->memory, &a, &b, &guilty) &&
+           mk_head_eq(&kept->head, &c->head) && kept->signatures.n == c->signatures.n &&
+           memcmp(kept->signatures.v, c->signatures.v, c->signatures.n * sizeof *c->signatures.v) ==
+               0;
+}
+
+/* The memory recognises only the newest certificate, so a transaction remembers its own. */
 static int lookups_believe(struct mk_lookups *l, const struct mk_certificate *c,
                            struct mk_fault *reterr)
 {
+    int rv;
+
     if (!mk_id_eq(&c->head.surface, &l->surface))
         return mk_fault(reterr, MK_ESIGNATURE, "a certificate of another surface");
-    return mk_reader_believes(l->client->memory, c, reterr);
+    if (lookups_has_believed(l, c))
+        return 0;
+    rv = mk_reader_believes(l->client->memory, c, reterr);
+    if (rv != 0 || !lookups_is_held(l))
+        return rv;
+    if (c != &l->certificate)
+        lookups_keep_certificate(l, c);
+    l->believed_in = mk_reader_epoch(l->client->memory);
+    return 0;
 }
 
 /** An answer gave no value: another member is asked, or the get ends. */
@@ -318,13 +349,6 @@ static void lookup_on_found(struct mk_lookups *l, const struct mk_found *m)
                    m->value.some ? m->value.v : MK_BYTES(NULL, 0), &m->certificate, NULL);
 }
 
-/* It is verified with the first page that needs it. */
-static void lookups_keep_certificate(struct mk_lookups *l, const struct mk_certificate *c)
-{
-    mk_arena_done(&l->certificate_mem);
-    mk_datum_copy(&l->certificate, &mk_certificate_type, c, &l->certificate_mem);
-}
-
 static void lookup_on_found_range(struct mk_lookups *l, const struct mk_found_range *m)
 {
     struct get *g = lookups_answered(l, m->id);
@@ -425,6 +449,7 @@ static void lookups_open_conv(struct mk_lookups *l, struct mk_link *link)
     l->peer = *mk_link_peer(link);
     l->unanswered = 0;
     l->certificate = (struct mk_certificate){0};
+    l->believed_in = 0;
     if (lookups_is_held(l) && !mk_link_speaks(link, MK_PROTOCOL_POLLS)) {
         lookup_lose_member(l, MK_CLOSE_NOT_FOUND, &(struct mk_fault){"it runs an older release"},
                            /* lied= */ false);
