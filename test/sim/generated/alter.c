@@ -232,6 +232,8 @@ static const struct alter_signer {
     {&mk_change_signature_type},
     {&mk_sx_restart_type},
     {&mk_sx_wish_type},
+    /* In a client's report. */
+    {&mk_signed_answer_type},
     /* An operator's. */
     {&mk_deployment_type},
 };

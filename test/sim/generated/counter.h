@@ -17,7 +17,15 @@ MK_STRUCT_DECLARE(counter_command, COUNTER_COMMAND_TABLE)
 /** Maps a serial number to bytes, of which the first is its count. */
 extern const struct mk_surface_spec counter_surface;
 
-struct mk_machine *counter_new(void);
+/** Has the number of all commands under the key 0. */
+extern const struct mk_surface_spec counter_total_surface;
+#define COUNTER_TOTAL "total" /* the query for that number */
+
+/** has_total: it has the second map. is_paced: its queries count as an author's. */
+struct mk_machine *counter_new(bool has_total, bool is_paced);
+uint64_t counter_total(const struct mk_surfaces *s);
+/** Of that map's value, or that query's answer. UINT64_MAX: it is no number. */
+uint64_t counter_total_of(struct mk_bytes pc);
 unsigned counter_of_value(struct mk_bytes pc);
 unsigned counter_get(const struct mk_surfaces *s, uint64_t serial);
 

@@ -10,6 +10,7 @@
 
 MK_CHOICE_DEFINE(answer_step, ANSWER_STEP_TABLE)
 MK_CHOICE_DEFINE(own_request, OWN_REQUEST_TABLE)
+MK_CHOICE_DEFINE(held_request, HELD_REQUEST_TABLE)
 
 static const struct {
     const char *name;
@@ -25,6 +26,7 @@ static const struct {
     [FAMILY_SURFACE] = {"surface", &mk_surface_message_type},
     [FAMILY_REQUEST] = {"request", &mk_exec_request_type},
     [FAMILY_OWN] = {"own", &own_request_type},
+    [FAMILY_HELD] = {"held", &held_request_type},
 };
 
 static struct kind kinds[KINDS_MAX];

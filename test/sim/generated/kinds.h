@@ -19,7 +19,9 @@
     F(S, Shared, MK_EXEC_STEP_SHARED)          \
     F(S, Piece, MK_EXEC_STEP_PIECE)            \
     F(S, Begun, MK_EXEC_STEP_BEGUN)            \
-    F(S, Absent, MK_EXEC_STEP_ABSENT)
+    F(S, Absent, MK_EXEC_STEP_ABSENT)          \
+    F(S, Vouch, MK_EXEC_STEP_VOUCH)            \
+    F(S, Defers, MK_EXEC_STEP_DEFERS)
 MK_CHOICE_DECLARE(answer_step, ANSWER_STEP_TABLE)
 
 /* The valid requests that a member may make itself. */
@@ -28,6 +30,10 @@ MK_CHOICE_DECLARE(answer_step, ANSWER_STEP_TABLE)
     F(S, Read, 1)               \
     F(S, Check, 2)
 MK_CHOICE_DECLARE(own_request, OWN_REQUEST_TABLE)
+
+/* A reader's hello in a read transaction. */
+#define HELD_REQUEST_TABLE(F, S) F(S, Hello, 0)
+MK_CHOICE_DECLARE(held_request, HELD_REQUEST_TABLE)
 
 enum family {
     FAMILY_MEMBER, /* between members, including the chunks of snapshots */
@@ -40,6 +46,7 @@ enum family {
     FAMILY_SURFACE,
     FAMILY_REQUEST, /* of clients */
     FAMILY_OWN,
+    FAMILY_HELD,
     FAMILIES
 };
 

@@ -1,6 +1,7 @@
 /* liar.h - the real member, with a plan's rules between it and its conversations.
  *
- * sending.c changes what it sends, floods.c adds to that, and serving.c takes clients' requests. */
+ * sending.c changes what it sends, floods.c adds to that, serving.c takes clients' requests, and
+ * vouching.c has the lies about polls and read transactions. */
 #ifndef SIM_GENERATED_LIAR_H
 #define SIM_GENERATED_LIAR_H
 
@@ -35,7 +36,8 @@ struct samples *liar_samples(struct liar *l, const struct kind *kind);
 
 /** Sends it as it is, or drops it if the conversation has no room. */
 void liar_send(struct mk_conv *c, struct mk_bytes bytes);
-/** The same, on each conversation of its channel. */
+void liar_send_later(struct mk_conv *c, struct mk_bytes bytes, uint64_t ms);
+/** As liar_send(), on each conversation of its channel. */
 void liar_send_all(struct liar *l, enum channel channel, struct mk_bytes bytes);
 /** Relays a pc(Logged), and proposes it if its own queue takes it. */
 void liar_relay(struct liar *l, struct mk_bytes input);
@@ -43,5 +45,13 @@ void liar_relay(struct liar *l, struct mk_bytes input);
 void floods_start(struct liar *l);
 /** Relays every write that any liar was ever given, once more. */
 void serving_relay_all(void);
+
+/** A liar is given that poll. */
+void vouching_note(const struct mk_conv *c, const struct mk_exec_poll *poll);
+/** Sends a lie in the place of that true answer to a poll. */
+void vouching_forge(struct liar *l, struct mk_conv *c, const struct rule *r,
+                    const struct mk_exec_answer *a, struct mk_arena *arena);
+/** Says that the query has begun, and may run for an hour. */
+void vouching_pretend(struct mk_conv *c, uint64_t id);
 
 #endif

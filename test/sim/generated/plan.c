@@ -131,6 +131,8 @@ static void plan_draw_kind(struct plan *p, const struct kind *kind, unsigned odd
 {
     struct prng r = plan_prng(p, kind->name);
 
+    if (kind->family == FAMILY_HELD)
+        return;
     if (kind->family != FAMILY_OWN && prng_one_in(&r, kind->family == FAMILY_REQUEST ? 2 : odds)) {
         plan_add(p, &r, kind, plan_draw_action(kind, &r), /* is_late= */ false);
         if (prng_one_in(&r, 6))
@@ -139,6 +141,25 @@ static void plan_draw_kind(struct plan *p, const struct kind *kind, unsigned odd
     if (kind->family != FAMILY_REQUEST &&
         prng_one_in(&r, kind->family == FAMILY_OWN ? 3 : flood_odds))
         plan_add(p, &r, kind, ACTION_flood, /* is_late= */ false);
+}
+
+/* These rules come last, so they count. Few lies about polls would otherwise be told. */
+static void plan_draw_askers(struct plan *p)
+{
+    struct prng r = plan_prng(p, "polls");
+
+    p->has_askers = true;
+    p->is_paced = prng_one_in(&r, 2);
+    if (prng_one_in(&r, 8))
+        p->older = p->liars;
+    if (!prng_one_in(&r, 4)) {
+        plan_add(p, &r, kinds_named("request.Poll"), ACTION_serve, /* is_late= */ false);
+        if (!prng_one_in(&r, 4))
+            plan_add(p, &r, kinds_named("answer.Vouch"), ACTION_forge, /* is_late= */ false);
+    }
+    if (!prng_one_in(&r, 4))
+        plan_add(p, &r, kinds_named("held.Hello"), PICK(&r, ACTION_refuse, ACTION_pretend),
+                 /* is_late= */ false);
 }
 
 void plan_draw(struct plan *ret, unsigned n, unsigned seed)
@@ -153,6 +174,8 @@ void plan_draw(struct plan *ret, unsigned n, unsigned seed)
     flood_odds = PICK(&r, 32, 128, 512);
     for (size_t i = 0; i < kinds_count(); i++)
         plan_draw_kind(ret, kinds_at(i), odds, flood_odds);
+    if ((seed + 1) % 4 < 2)
+        plan_draw_askers(ret);
 }
 
 /* --- as text ---------------------------------------------------------------------------------- */
@@ -172,6 +195,9 @@ static const struct plan_number plan_numbers[] = {
     {"returning", offsetof(struct plan, returning), PLAN_NOBODY},
     {"state_kb", offsetof(struct plan, state_kb)},
     {"stopping", offsetof(struct plan, stopping), PLAN_NOBODY},
+    {"askers", offsetof(struct plan, has_askers)},
+    {"paced", offsetof(struct plan, is_paced)},
+    {"older", offsetof(struct plan, older)},
     {NULL},
 };
 static const struct plan_number host_numbers[] = {

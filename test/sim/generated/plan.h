@@ -17,10 +17,11 @@
     F(some)    /* only to the members and users in `variant`, as bits */          \
     F(old)     /* an earlier one instead */                                       \
     F(alter)   /* one field, and sign again */                                    \
+    F(forge)   /* an answer to a poll; `variant` chooses how (vouching.c) */      \
     F(flood)   /* `n` each `ms`; `variant` chooses copies, altered or invented */ \
     F(serve)   /* these also relay a write `n` times, `ms` apart */               \
     F(refuse)  /* `variant` chooses the status */                                 \
-    F(pretend) /* that it is committed */                                         \
+    F(pretend) /* that it is committed, runs, or is held */                       \
     F(ignore)                                                                     \
     F(close) /* `variant` chooses the reason */
 #define ACTION_ENUM(name) ACTION_##name,
@@ -45,12 +46,15 @@ struct host {
 
 struct plan {
     unsigned seed, n;
-    unsigned liars;     /* as bits */
-    unsigned has_acl;   /* so each writer needs an admission */
-    unsigned entries;   /* between snapshots; 0: the default */
-    unsigned returning; /* the host that starts, far behind, when the lies begin; or PLAN_NOBODY */
-    unsigned state_kb;  /* that it has to fetch */
-    unsigned stopping;  /* the honest host that stops at the end; or PLAN_NOBODY */
+    unsigned liars;      /* as bits */
+    unsigned has_acl;    /* so each writer needs an admission */
+    unsigned entries;    /* between snapshots; 0: the default */
+    unsigned returning;  /* the host that starts, far behind, when the lies begin; or PLAN_NOBODY */
+    unsigned state_kb;   /* that it has to fetch */
+    unsigned stopping;   /* the honest host that stops at the end; or PLAN_NOBODY */
+    unsigned has_askers; /* askers.h */
+    unsigned is_paced;   /* the queries count as an author's */
+    unsigned older;      /* the liars that claim an older protocol to the askers, as bits */
     struct host hosts[CLUSTER_MEMBERS_MAX];
     struct rule rules[PLAN_RULES_MAX];
     size_t n_rules;

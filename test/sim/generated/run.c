@@ -6,6 +6,7 @@
 #include "run.h"
 
 #include "../promise.h"
+#include "askers.h"
 #include "counter.h"
 #include "group/group_int.h"
 #include "group/snapshots/snapshots.h"
@@ -84,6 +85,8 @@ static void run_applied(void *process, uint64_t index)
         run_fail(FAILURE_fork, "member %u has another log at %llu", p->i,
                  (unsigned long long)index);
     *known = point.log;
+    if (run.plan->has_askers)
+        askers_note_entry(p->group, index);
 }
 
 static void run_link(unsigned a, const struct host *x, unsigned b, const struct host *y)
@@ -106,7 +109,7 @@ static void run_shape_hosts(void)
         world_disk_speed(run.c->w, i, hosts[i].sync_us * 9 / 10, hosts[i].sync_us);
         for (unsigned k = 0; k < i; k++)
             run_link(i, &hosts[i], k, &hosts[k]);
-        for (unsigned k = 0; k < USERS; k++)
+        for (unsigned k = 0; k < USERS + ASKERS; k++)
             run_link(i, &hosts[i], RUN_USERS_NODE + k, &plan_plain_host);
     }
 }
@@ -172,7 +175,7 @@ static void run_tick(void)
 
 static void run_until_idle_or(uint64_t until_ms)
 {
-    while (!users_are_idle() && world_time(run.c->w) < until_ms)
+    while (!(users_are_idle() && askers_are_idle()) && world_time(run.c->w) < until_ms)
         run_tick();
 }
 
@@ -217,6 +220,17 @@ static void run_until_caught_up(unsigned host)
 
 /* --- the phases ------------------------------------------------------------------------------- */
 
+static struct mk_machine *run_new_machine(void)
+{
+    return counter_new(run.plan->has_askers, run.plan->is_paced);
+}
+
+static void run_work(uint64_t ms)
+{
+    users_work(ms);
+    askers_work(ms);
+}
+
 static void run_found(void)
 {
     const struct plan *p = run.plan;
@@ -228,7 +242,7 @@ static void run_found(void)
                                   .snapshot_entries = p->entries,
                                   .trust = p->n > 4 ? MK_TRUST_TWO_THIRDS : MK_TRUST_MAJORITY,
                                   .acl = p->has_acl ? users_acl(p->n) : NULL,
-                                  .machine = counter_new,
+                                  .machine = run_new_machine,
                                   .applied = run_applied});
     world_hash_bytes(run.c->w, false);
     run_shape_hosts();
@@ -323,10 +337,10 @@ void run_play(const struct plan *p, struct outcome *ret, bool is_verbose)
     run_begin_lies();
     if (p->returning != PLAN_NOBODY) {
         run.whole_ms = UINT64_MAX;
-        users_work(RUN_WORK_MS);
+        run_work(RUN_WORK_MS);
         run_until_caught_up(p->returning);
     }
-    users_work(p->returning != PLAN_NOBODY ? RUN_WORK_MS / 3 : RUN_WORK_MS);
+    run_work(p->returning != PLAN_NOBODY ? RUN_WORK_MS / 3 : RUN_WORK_MS);
     run_until_idle();
     if (p->stopping != PLAN_NOBODY)
         run_without(p->stopping);

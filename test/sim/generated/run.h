@@ -6,19 +6,23 @@
 
 #define RUN_USERS_NODE 30u /* of the first */
 
-#define FAILURES(F)                                                        \
-    F(none)                                                                \
-    F(crash)   /* an assertion, a signal or the limit on processor time */ \
-    F(setup)   /* before the first lie */                                  \
-    F(late)    /* a call exceeds the bound */                              \
-    F(error)   /* a call that must succeed has failed */                   \
-    F(effect)  /* a command's effects contradict its answer */             \
-    F(fork)    /* of honest members' logs */                               \
-    F(stopped) /* an honest member has */                                  \
-    F(behind)  /* the returning host does not catch up */                  \
-    F(accusal) /* an honest member accuses another */                      \
-    F(missed)  /* it does not report a stall */                            \
-    F(blame)   /* it names only honest hosts for one */
+#define FAILURES(F)                                                         \
+    F(none)                                                                 \
+    F(crash)    /* an assertion, a signal or the limit on processor time */ \
+    F(setup)    /* before the first lie */                                  \
+    F(late)     /* a call exceeds the bound */                              \
+    F(error)    /* a call that must succeed has failed */                   \
+    F(effect)   /* a command's effects contradict its answer */             \
+    F(untrue)   /* a certified answer is false or stale */                  \
+    F(unproven) /* its proof is invalid */                                  \
+    F(fallback) /* a query is not certified */                              \
+    F(moment)   /* a transaction's read is of another */                    \
+    F(fork)     /* of honest members' logs */                               \
+    F(stopped)  /* an honest member has */                                  \
+    F(behind)   /* the returning host does not catch up */                  \
+    F(accusal)  /* an honest member accuses another */                      \
+    F(missed)   /* it does not report a stall */                            \
+    F(blame)    /* it names only honest hosts for one */
 #define FAILURE_ENUM(name) FAILURE_##name,
 enum failure { FAILURES(FAILURE_ENUM) };
 
@@ -28,6 +32,7 @@ struct outcome {
     char text[1024];
     bool was_used[PLAN_RULES_MAX];
     unsigned calls;
+    unsigned answers;         /* that the askers have checked */
     unsigned slowest_percent; /* of the bound */
     bool has_stalled;         /* while an honest host was down, so the verdict was checked */
 };

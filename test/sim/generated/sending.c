@@ -136,7 +136,7 @@ static void sending_release(struct mk_timer *t)
     mk_free(h);
 }
 
-static void sending_hold(struct mk_conv *c, struct mk_bytes bytes, uint64_t ms)
+void liar_send_later(struct mk_conv *c, struct mk_bytes bytes, uint64_t ms)
 {
     struct held *h = mk_alloc(sizeof *h + bytes.n);
     struct mk_net *net = c->link->net;
@@ -185,6 +185,8 @@ static void sending_old(struct mk_conv *c, const struct samples *s, const struct
         !message_decode(&old, s->channel, mk_buf_bytes(&s->old), arena))
         return;
     old.answer.id = present->answer.id;
+    if (old.channel == CHANNEL_SURFACE && old.surface.tag == mk_surface_message_Found)
+        old.surface.u.found.id = present->surface.u.found.id;
     liar_send(c, message_encode(&old, arena));
 }
 
@@ -197,11 +199,13 @@ static void sending_apply(struct liar *l, struct mk_conv *c, const struct rule *
         (r->action == ACTION_some && (r->variant >> sending_receiver(c) & 1) != 0))
         liar_send(c, bytes);
     for (unsigned i = 1; r->action == ACTION_repeat && i <= r->n; i++)
-        sending_hold(c, bytes, (uint64_t)i * r->ms);
+        liar_send_later(c, bytes, (uint64_t)i * r->ms);
     if (r->action == ACTION_delay)
-        sending_hold(c, bytes, r->ms);
+        liar_send_later(c, bytes, r->ms);
     if (r->action == ACTION_old)
         sending_old(c, liar_samples(l, r->kind), part, arena);
+    if (r->action == ACTION_forge)
+        vouching_forge(l, c, r, &part->answer, arena);
     if (r->action == ACTION_alter)
         liar_send(c, message_alter(part, &a) ? message_encode(part, arena) : bytes);
 }

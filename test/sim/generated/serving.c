@@ -95,7 +95,17 @@ static void serving_answer_all(struct mk_conv *c, const struct rule *r,
         serving_answer(c, r, request->u.execute.id, answer_step_Committed);
         break;
     case mk_exec_request_Poll:
+        if (r->action == ACTION_pretend)
+            vouching_pretend(c, request->u.poll.id);
+        else
+            serving_answer(c, r, request->u.poll.id, answer_step_Committed);
+        break;
     case mk_exec_request_Steer:
+        if (r->action == ACTION_pretend)
+            vouching_pretend(c, request->u.steer.id);
+        else
+            serving_answer(c, r, request->u.steer.id, answer_step_Committed);
+        break;
     case mk_exec_request_Dissent:
         break;
     case mk_exec_request_Query:
@@ -122,9 +132,13 @@ static void serving_message(struct mk_conv *c, struct mk_bytes bytes)
     r = liar_rule(l, kinds_find(FAMILY_REQUEST, request.tag));
     if (r != NULL && request.tag == mk_exec_request_Write)
         serving_keep(l, &request.u.write.write, r);
+    if (request.tag == mk_exec_request_Poll)
+        vouching_note(c, &request.u.poll);
     if (r == NULL || r->action == ACTION_serve) {
         real_cbs.message(c, bytes);
     } else if (r->action == ACTION_close) {
+        if (request.tag == mk_exec_request_Poll && r->variant % 2 == 0) /* as if it crashed */
+            vouching_pretend(c, request.u.poll.id);
         real_cbs.closed(c, MK_CLOSE_NONE, "");
         mk_conv_close(c, serving_close_code(r), "");
     } else {

@@ -30,8 +30,11 @@ static const struct bug {
 } bugs[] = {
     {"none", MK_PLANTED_NONE},
     {"unpaced-order", MK_PLANTED_UNPACED_ORDER, FAILURE_late, 253},
-    {"early-refusal", MK_PLANTED_EARLY_REFUSAL, FAILURE_error, 330},
+    {"early-refusal", MK_PLANTED_EARLY_REFUSAL, FAILURE_error, 803},
     {"cut-under-fetch", MK_PLANTED_CUT_UNDER_FETCH, FAILURE_behind, 22},
+    {"one-vote", MK_PLANTED_ONE_VOTE, FAILURE_untrue, 64},
+    {"easy-fallback", MK_PLANTED_EASY_FALLBACK, FAILURE_fallback, 3},
+    {"any-version", MK_PLANTED_ANY_VERSION, FAILURE_moment, 20},
 };
 
 static struct {
@@ -42,7 +45,7 @@ static struct {
 
 static struct {
     unsigned tests, failures;
-    unsigned calls, stalls, slowest_percent, slowest_seed;
+    unsigned calls, answers, stalls, slowest_percent, slowest_seed;
     bool was_used[KINDS_MAX];
 } totals;
 
@@ -80,6 +83,7 @@ static void swarm_check_signers(void)
 static void swarm_count(const struct plan *p, const struct outcome *o)
 {
     totals.calls += o->calls;
+    totals.answers += o->answers;
     totals.stalls += o->has_stalled;
     if (o->failure == FAILURE_none && o->slowest_percent > totals.slowest_percent) {
         totals.slowest_percent = o->slowest_percent;
@@ -97,10 +101,12 @@ static void swarm_print_progress(unsigned seeds, unsigned failed)
     (void)getrusage(RUSAGE_CHILDREN, &r);
     for (size_t i = 0; i < kinds_count(); i++)
         used += totals.was_used[i];
-    printf("# %u seeds, %u failed, %ld s of CPU; %u of %zu kinds, %u stalls, %u calls, the slowest "
+    printf("# %u seeds, %u failed, %ld s of CPU; %u of %zu kinds, %u stalls, %u answers, %u calls, "
+           "the slowest "
            "at %u%% of its bound (seed %u)\n",
            seeds, failed, (long)(r.ru_utime.tv_sec + r.ru_stime.tv_sec), used, kinds_count(),
-           totals.stalls, totals.calls, totals.slowest_percent, totals.slowest_seed);
+           totals.stalls, totals.answers, totals.calls, totals.slowest_percent,
+           totals.slowest_seed);
 }
 
 static bool swarm_play_seed(unsigned n, unsigned seed)

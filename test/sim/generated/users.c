@@ -1,6 +1,7 @@
 /* users.c - see users.h. */
 #include "users.h"
 
+#include "askers.h"
 #include "base/assert.h"
 #include "collections/surface.h"
 #include "counter.h"
@@ -26,14 +27,7 @@ static const char *const doing_names[] = {"pause", "write", "barrier", "look-up"
 struct user {
     unsigned i;
     struct prng random;
-    struct mk_env *env;
-    struct mk_key key;
-    struct mk_net *net; /* NULL until its first call */
-    struct mk_dial dials[CLUSTER_MEMBERS_MAX];
-    struct mk_reader_memory *memory;
-    struct mk_acks acks;
-    struct mk_client *client;
-    struct mk_client_report report;
+    struct user_line line;
     struct mk_timer timer;
     struct mk_call call;
     struct mk_get get;
@@ -83,7 +77,7 @@ unsigned users_number(const struct mk_peer *peer)
 {
     unsigned i = 0;
 
-    while (i < USERS && !mk_peer_eq(&users.v[i].key.peer, peer))
+    while (i < USERS && !mk_peer_eq(&users.v[i].line.key.peer, peer))
         i++;
     return i;
 }
@@ -122,7 +116,8 @@ static uint64_t user_bound_ms(const struct user *u)
 
 static void user_pause(struct user *u, uint64_t most_ms)
 {
-    mk_timer_start(u->env, &u->timer, mk_now(u->env) + prng_below(&u->random, most_ms) * MK_MS);
+    mk_timer_start(u->line.env, &u->timer,
+                   mk_now(u->line.env) + prng_below(&u->random, most_ms) * MK_MS);
 }
 
 static void user_end(struct user *u)
@@ -173,7 +168,7 @@ static void user_look_up(struct user *u)
     struct mk_arena arena = {0};
 
     u->doing = DOING_LOOKUP;
-    MK_ASSERT(mk_client_get(u->client, &u->get, &map,
+    MK_ASSERT(mk_client_get(u->line.client, &u->get, &map,
                             mk_encode_in(&arena, &mk_u64_type, &u->serial), 0,
                             USERS_TIMEOUT_MS) == 0);
     mk_arena_done(&arena);
@@ -189,12 +184,14 @@ static void user_answered(struct mk_call *call, int status, const struct mk_outc
             run_fail(FAILURE_effect, "a stranger's write is acknowledged");
     } else if (u->doing != DOING_QUERY) {
         user_demand_success(u, status, fault);
-    } else if (!plan_is_liar(run.plan, user_member(&u->client->peer))) { /* it is one's word */
+    } else if (!plan_is_liar(run.plan, user_member(&u->line.client->peer))) { /* it is one's word */
         user_demand_success(u, status, fault);
         user_demand_count(u, o->answer.n == 1 ? o->answer.p[0] : 0);
     }
-    if (u->doing == DOING_WRITE && status == 0)
+    if (u->doing == DOING_WRITE && status == 0) {
         users.is_acknowledged[users.last_acknowledged = u->serial] = true;
+        askers_note_write(u->serial, o->commits.v[0].index);
+    }
     if (u->doing == DOING_BARRIER)
         user_look_up(u);
     else
@@ -204,42 +201,43 @@ static void user_answered(struct mk_call *call, int status, const struct mk_outc
 static void user_told(struct mk_client_report *r, const struct mk_peer *peer, unsigned close,
                       const struct mk_fault *why)
 {
-    run_note("user %u leaves member %u: %s: %s", mk_container_of(r, struct user, report)->i,
+    run_note("user %u leaves member %u: %s: %s", mk_container_of(r, struct user_line, report)->i,
              user_member(peer), mk_close_name(close), why->text);
 }
 
 /* --- calls ------------------------------------------------------------------------------------ */
 
-static void user_open_client(struct user *u)
+void user_line_reopen(struct user_line *l)
 {
     const struct cluster *c = run.c;
     const struct mk_component component = {.deployment = c->deployment,
                                            .stable_id = c->stable_id,
                                            .roster = c->roster,
                                            .trust = cluster_trust(c),
-                                           .acks = &u->acks};
+                                           .acks = &l->acks};
 
-    mk_client_close(u->client);
-    mk_reader_raise_trust(u->memory, &component.trust);
-    MK_ASSERT(mk_client_open(u->env, u->net, &u->client, &component, u->memory, &u->report) == 0);
+    mk_client_close(l->client);
+    mk_reader_raise_trust(l->memory, &component.trust);
+    MK_ASSERT(mk_client_open(l->env, l->net, &l->client, &component, l->memory, &l->report) == 0);
 }
 
-static void user_connect(struct user *u)
+void user_line_open(struct user_line *ret, unsigned i)
 {
     struct cluster *c = run.c;
 
-    users_key(&u->key, u->i);
-    mk_env_vouch(u->env, &u->key.peer);
-    MK_ASSERT(mk_net_open(u->env, &u->net,
-                          &(struct mk_net_options){&u->key, MK_UNIVERSE, .vouched = true}) == 0);
-    for (unsigned i = 0; i < c->n; i++) {
+    *ret = (struct user_line){i, world_node(c->w, RUN_USERS_NODE + i), .report.said = user_told};
+    users_key(&ret->key, i);
+    mk_env_vouch(ret->env, &ret->key.peer);
+    MK_ASSERT(mk_net_open(ret->env, &ret->net,
+                          &(struct mk_net_options){&ret->key, MK_UNIVERSE, .vouched = true}) == 0);
+    for (unsigned k = 0; k < c->n; k++) {
         char address[32];
 
-        (void)snprintf(address, sizeof address, "n%u:7000", i);
-        mk_net_dial(u->net, &u->dials[i], &c->peers[i], address);
+        (void)snprintf(address, sizeof address, "n%u:7000", k);
+        mk_net_dial(ret->net, &ret->dials[k], &c->peers[k], address);
     }
-    u->memory = mk_reader_memory_new(&c->roster);
-    user_open_client(u);
+    ret->memory = mk_reader_memory_new(&c->roster);
+    user_line_reopen(ret);
 }
 
 /* A client stays with a member that serves it, and so would meet a liar only once. */
@@ -250,8 +248,8 @@ static void user_begin_anew(struct user *u)
     if (prng_one_in(&u->random, 2))
         while (!plan_is_liar(run.plan, first) && run.plan->liars != 0)
             first = (first + 1) % run.c->n;
-    user_open_client(u);
-    (void)mk_chooser_prefer(&u->client->chooser, &run.c->peers[first]);
+    user_line_reopen(&u->line);
+    (void)mk_chooser_prefer(&u->line.client->chooser, &run.c->peers[first]);
 }
 
 static void user_begin(struct user *u, enum doing doing, unsigned ballast_kb)
@@ -265,20 +263,21 @@ static void user_begin(struct user *u, enum doing doing, unsigned ballast_kb)
     u->began_ms = world_time(run.c->w);
     u->serial = doing == DOING_WRITE ? ++users.n_commands : users.last_acknowledged;
     MK_ASSERT(u->serial < USERS_COMMANDS_MAX);
-    command = mk_encode_in(&arena, &counter_command_type,
-                           &(struct counter_command){u->key.peer, u->serial, (uint8_t)ballast_kb});
+    command =
+        mk_encode_in(&arena, &counter_command_type,
+                     &(struct counter_command){u->line.key.peer, u->serial, (uint8_t)ballast_kb});
     MK_ASSERT((doing == DOING_WRITE
-                   ? mk_client_execute(u->client, &u->call, command, MK_WANT_CERTIFIED, ms)
+                   ? mk_client_execute(u->line.client, &u->call, command, MK_WANT_CERTIFIED, ms)
                : doing == DOING_BARRIER
-                   ? mk_client_barrier(u->client, &u->call, &map, ms)
-                   : mk_client_query(u->client, &u->call, command, MK_READ_LINEAR, ms)) == 0);
+                   ? mk_client_barrier(u->line.client, &u->call, &map, ms)
+                   : mk_client_query(u->line.client, &u->call, command, MK_READ_LINEAR, ms)) == 0);
     mk_arena_done(&arena);
 }
 
 static bool user_is_linked(const struct user *u)
 {
     for (unsigned i = 0; i < run.c->n; i++)
-        if (world_is_up(run.c->w, i) && mk_net_link(u->net, &run.c->peers[i]) == NULL)
+        if (world_is_up(run.c->w, i) && mk_net_link(u->line.net, &run.c->peers[i]) == NULL)
             return false;
     return true;
 }
@@ -291,10 +290,10 @@ static void user_wake(struct mk_timer *t)
 
     if (world_time(run.c->w) >= users.until_ms || u->doing != DOING_NOTHING)
         return;
-    if (u->net == NULL)
-        user_connect(u);
+    if (u->line.net == NULL)
+        user_line_open(&u->line, u->i);
     if (!is_regular && !user_is_linked(u)) {
-        mk_timer_start(u->env, t, mk_now(u->env) + USERS_LINK_MS * MK_MS);
+        mk_timer_start(u->line.env, t, mk_now(u->line.env) + USERS_LINK_MS * MK_MS);
         return;
     }
     if (!is_regular || prng_one_in(&u->random, 2))
@@ -306,11 +305,10 @@ static struct user *users_at(unsigned i)
 {
     struct user *u = &users.v[i];
 
-    if (u->env == NULL)
+    if (u->line.env == NULL)
         *u = (struct user){i,
                            prng_of(plan_prng(run.plan, "users").s, i),
-                           world_node(run.c->w, RUN_USERS_NODE + i),
-                           .report.said = user_told,
+                           .line.env = world_node(run.c->w, RUN_USERS_NODE + i),
                            .timer.cb = user_wake,
                            .call.cb = user_answered,
                            .get.cb = user_found};
@@ -320,8 +318,8 @@ static struct user *users_at(unsigned i)
 void users_write(unsigned ballast_kb)
 {
     for (unsigned i = 0; i < USERS_REGULAR; i++) {
-        if (users_at(i)->net == NULL)
-            user_connect(users_at(i));
+        if (users_at(i)->line.net == NULL)
+            user_line_open(&users_at(i)->line, i);
         user_begin(users_at(i), DOING_WRITE, ballast_kb);
     }
 }

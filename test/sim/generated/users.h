@@ -5,9 +5,27 @@
 #ifndef SIM_GENERATED_USERS_H
 #define SIM_GENERATED_USERS_H
 
+#include "reader/client.h"
 #include "run.h"
 
 #define USERS 6u
+
+/** A client with its key and links. */
+struct user_line {
+    unsigned i;
+    struct mk_env *env;
+    struct mk_key key;
+    struct mk_net *net; /* NULL until it is opened */
+    struct mk_dial dials[CLUSTER_MEMBERS_MAX];
+    struct mk_reader_memory *memory;
+    struct mk_acks acks;
+    struct mk_client *client;
+    struct mk_client_report report;
+};
+/** As the ith user. */
+void user_line_open(struct user_line *ret, unsigned i);
+/** Replaces the client by one that knows nothing of the members' conduct. */
+void user_line_reopen(struct user_line *l);
 
 /** Lists the members and all users but the stranger. */
 const struct mk_acl_composition *users_acl(unsigned n_members);
