@@ -3,8 +3,9 @@
  *
  * Four nodes found a committee in which a minority may lie. The input then speaks in the place of
  * the last one, with its key or with a stranger's: seals, evidence, removals, signed commands, an
- * operator's requests, proposals, relays and call backs. A liar may stop the committee while it is
- * there. Once it has gone, none of the other three may have failed, and they must commit again.
+ * operator's requests, proposals, polls, read transactions, relays and call backs. A liar may stop
+ * the committee while it is there. Once it has gone, none of the other three may have failed, and
+ * they must commit again.
  *
  * The first byte chooses the key and the listener. Each step is a byte that names a protocol, or a
  * pause, and a message with its length before it. Raft's messages have targets of their own. */
@@ -19,6 +20,8 @@
 #include "toy.h"
 
 #include <mosaik/describe.h>
+#include <mosaik/read_versions.h>
+#include <mosaik/values.h>
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,7 +36,15 @@
 #define AS_STRANGER 1u /* bits of the first byte */
 #define TO_SECOND 2u   /* else to the founder, who leads at first */
 
-enum opening { OPEN_MESSAGE, OPEN_HELLO, OPEN_DEPLOYMENT, OPEN_CLIENT, OPEN_RELAY, OPEN_PEER };
+enum opening {
+    OPEN_MESSAGE,
+    OPEN_HELLO,
+    OPEN_DEPLOYMENT,
+    OPEN_CLIENT,
+    OPEN_RELAY,
+    OPEN_PEER,
+    OPEN_HELD
+};
 static const struct protocol {
     const char *name;
     enum opening opening;       /* with OPEN_MESSAGE, each message is a conversation */
@@ -52,8 +63,12 @@ static const struct protocol {
     {"relayed", OPEN_PEER, NULL},
     {MK_PROPOSALS_PROTOCOL, OPEN_MESSAGE, &mk_proposal_request_type},
     {"signatures", OPEN_MESSAGE, &mk_gathered_type},
+    {"surface", OPEN_MESSAGE, &mk_surface_hello_type},
+    {"surface", OPEN_HELD, &mk_lookup_type},
 };
 #define PROTOCOLS MK_COUNT(protocols)
+#define EXEC 3u /* its place there */
+#define POLL_IDS 3u
 
 /* --- the committee ---------------------------------------------------------------------------- */
 
@@ -62,7 +77,7 @@ struct committee {
     struct mk_peer peers[MEMBERS];
     char texts[MEMBERS][80];
     struct mk_str addresses[MEMBERS];
-    struct mk_id ids[4]; /* the deployment, the stable id, the map, the roster */
+    struct mk_id ids[5]; /* the deployment, the stable id, the map, the roster, a transaction */
     struct mk_roster roster;
 };
 static const struct mk_trust trust = {MK_TRUST_MAJORITY, 1};
@@ -70,6 +85,18 @@ static const struct mk_trust trust = {MK_TRUST_MAJORITY, 1};
 static int committee_order(const void *a, const void *b)
 {
     return mk_peer_cmp(&((const struct mk_key *)a)->peer, &((const struct mk_key *)b)->peer);
+}
+
+/* The read transaction after the first write. */
+static struct mk_id committee_transaction(const struct mk_id *map)
+{
+    const struct mk_read_versions versions = {&(struct mk_read_version){*map, 1}, 1};
+    struct mk_arena a = {0};
+    const struct mk_outcome o = {.answer = mk_encode_in(&a, &mk_read_versions_type, &versions)};
+    const struct mk_id id = mk_hash(mk_encode_in(&a, &mk_outcome_type, &o));
+
+    mk_arena_done(&a);
+    return id;
 }
 
 static const struct committee *committee(void)
@@ -92,6 +119,7 @@ static const struct committee *committee(void)
     c.roster = (struct mk_roster){c.ids[0], 1, .peers = {c.peers, MEMBERS}};
     c.ids[2] = mk_surface_id(&cluster_surfaces[CLUSTER_MAP], &c.ids[1]);
     c.ids[3] = mk_roster_id(&c.roster);
+    c.ids[4] = committee_transaction(&c.ids[2]);
     return &c;
 }
 
@@ -264,6 +292,11 @@ static struct mk_bytes speaker_opening(const struct speaker *s, enum opening ope
         mk_buf_put(&first, c->peers[2].b, sizeof c->peers[2].b);
         mk_encode(&first, &mk_wire_tickets_type, &(struct mk_wire_tickets){0});
         return mk_arena_keep_bytes(a, &first);
+    case OPEN_HELD:
+        return mk_encode_in(
+            a, &mk_surface_hello_type,
+            &(struct mk_surface_hello){
+                c->ids[0], c->ids[1], c->ids[2], 1, {mk_from_Held, .u.held = {c->ids[4]}}});
     case OPEN_PEER:
         break;
     }
@@ -321,6 +354,39 @@ static struct mk_bytes speaker_propose(const struct speaker *s, struct mk_bytes 
     return mk_encode_in(a, &mk_proposal_request_type, &q);
 }
 
+/** Polls and steers get few ids, so that they meet, and mostly a query or a transaction that
+ * exists. A report gets the signatures that this key can make. */
+static struct mk_bytes speaker_poll(const struct speaker *s, struct mk_bytes message,
+                                    struct mk_arena *a)
+{
+    static const char *const queries[] = {MK_QUERY_READ, MK_QUERY_READ, "get before"};
+    struct mk_exec_request *r = mk_decode_in(a, &mk_exec_request_type, message);
+
+    if (r == NULL)
+        return message;
+    if (r->tag == mk_exec_request_Poll) {
+        if (r->u.poll.id % 4 < MK_COUNT(queries))
+            r->u.poll.query = mk_str_bytes(mk_str_of(queries[r->u.poll.id % 4]));
+        r->u.poll.id %= POLL_IDS;
+    }
+    if (r->tag == mk_exec_request_Steer) {
+        if (r->u.steer.id % 4 != 0)
+            r->u.steer.transaction = (struct mk_opt_id){true, committee()->ids[4]};
+        r->u.steer.id %= POLL_IDS;
+        r->u.steer.what %= MK_STEER_KEEP_AGAIN + 2;
+    }
+    for (size_t i = 0; r->tag == mk_exec_request_Dissent && i < r->u.dissent.answers.n; i++) {
+        const struct mk_exec_dissent *d = &r->u.dissent;
+        struct mk_signed_answer *x = (struct mk_signed_answer *)&d->answers.v[i];
+        const struct mk_vouch_subject subject = {committee()->ids[0], s->key->peer, d->query,
+                                                 x->outcome};
+        const struct mk_head head = mk_vouch_head(&subject, d->epoch, d->entry, x->time_ms);
+
+        mk_head_sign(s->key, &head, &x->signature);
+    }
+    return mk_encode_in(a, &mk_exec_request_type, r);
+}
+
 static void speaker_say(struct speaker *s, size_t which, struct mk_bytes message)
 {
     static const struct mk_conv_cbs cbs = {.message = speaker_heard, .closed = speaker_closed};
@@ -330,6 +396,8 @@ static void speaker_say(struct speaker *s, size_t which, struct mk_bytes message
 
     if (p->opening == OPEN_HELLO)
         message = speaker_sign(s, message, &arena);
+    if (p->opening == OPEN_CLIENT)
+        message = speaker_poll(s, message, &arena);
     if (p->type == &mk_proposal_request_type)
         message = speaker_propose(s, message, &arena);
     if (speaker_is_linked(s) && (*conv == NULL || p->opening == OPEN_MESSAGE))
@@ -413,12 +481,15 @@ static void conversations_make_message(struct fuzz_random *r, struct mk_buf *out
 
 void fuzz_make_conversations(struct fuzz_random *r, struct mk_buf *out)
 {
+    const bool reads = fuzz_below(r, 3) == 0;
     struct mk_buf message = {0};
 
     mk_buf_put_u8(out, (fuzz_below(r, 4) == 0 ? AS_STRANGER : 0) |
                            (fuzz_below(r, 2) == 0 ? TO_SECOND : 0));
     for (uint64_t left = STEPS_MAX / 2; left > 0; left--) {
-        const size_t which = fuzz_below(r, 2) == 0 ? 0 : fuzz_below(r, PROTOCOLS + 1);
+        const size_t usual = !reads ? 0 : fuzz_below(r, 4) != 0 ? EXEC : PROTOCOLS - 1;
+        const size_t which =
+            fuzz_below(r, reads ? 8 : 2) != 0 ? usual : fuzz_below(r, PROTOCOLS + 1);
 
         mk_buf_clear(&message);
         if (which < PROTOCOLS)

@@ -77,6 +77,7 @@ fuzz_src = files(
   'tlog.c',
   'trial_record.c',
   'code_key.c', 'wasm_file.c', 'wasm_host.c',
+  'vouches.c',
   'ws_stream.c',
   'transactions.c', '../unit/log_bed.c',
 )

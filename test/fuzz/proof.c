@@ -1,11 +1,14 @@
-/* proof.c - the judges of look-up proofs, pages and excerpts: whatever they accept is true of the
- * map or the stream that was signed. */
+/* proof.c - the judges of look-up proofs, pages, answers and excerpts: whatever they accept is what
+ * was signed. */
 #include "targets.h"
 
 #include "../unit/proof_bed.h"
 #include "collections/surface.h"
+#include "reader/vouch.h"
 
 #include <mosaik/excerpt.h>
+#include <mosaik/query.h>
+#include <mosaik/values.h>
 
 static struct proof_bed *proof_bed(void)
 {
@@ -70,6 +73,53 @@ void fuzz_make_page_proof(struct fuzz_random *r, struct mk_buf *out)
     range.limit = (uint32_t)fuzz_below(r, PROOF_KEYS);
     p = proof_bed_prove_page(proof_bed(), &range, 1 + (unsigned)fuzz_below(r, PROOF_EPOCHS));
     mk_page_proof_encode(out, &p);
+}
+
+/* The members sign only this: a query is one byte, and its answer the square, at the entry of that
+ * number. They refuse a number that the map lacks. */
+bool fuzz_query_proof(const uint8_t *p, size_t n)
+{
+    struct proof_bed *b = proof_bed();
+    struct mk_arena arena = {0};
+    struct mk_fault fault = {{0}};
+    struct mk_proven_answer a;
+    const int rv = mk_query_proof_check(&a, MK_BYTES(p, n), &b->by_roster, NULL, &arena, &fault);
+
+    FUZZ_CHECK(rv == 0 ? mk_is_query_proof(MK_BYTES(p, n)) : fault.text[0] != '\0');
+    if (rv == 0) {
+        FUZZ_CHECK(a.query.n == 1 && a.entry == a.query.p[0] && a.time_ms == PROOF_TIME_MS);
+        FUZZ_CHECK(mk_peer_eq(&a.caller, &b->operator_.peer) && !a.is_read);
+        FUZZ_CHECK(a.entry < PROOF_KEYS
+                       ? a.status == 0 && a.answer.n == 1 && a.answer.p[0] == a.entry * a.entry
+                       : a.status == MK_EREFUSED && a.answer.n == 0);
+    }
+    mk_arena_done(&arena);
+    return rv == 0;
+}
+
+void fuzz_make_query_proof(struct fuzz_random *r, struct mk_buf *out)
+{
+    struct proof_bed *b = proof_bed();
+    const unsigned epoch = 1 + (unsigned)fuzz_below(r, PROOF_EPOCHS);
+    const uint8_t number = (uint8_t)fuzz_below(r, 2 * PROOF_KEYS),
+                  square = (uint8_t)(number * number);
+    const struct mk_outcome outcome =
+        number < PROOF_KEYS ? (struct mk_outcome){.answer = {&square, 1}}
+                            : (struct mk_outcome){(uint32_t)-MK_EREFUSED, MK_STR("too large")};
+    const struct mk_vouch_subject subject = {
+        b->record.deployment, b->operator_.peer, mk_hash(MK_BYTES(&number, 1)),
+        mk_hash(mk_encode_in(&b->arena, &mk_outcome_type, &outcome))};
+    struct mk_proof certified = {.certificate.head =
+                                     mk_vouch_head(&subject, epoch, number, PROOF_TIME_MS)};
+
+    proof_bed_certify(b, &certified, epoch - 1, 2);
+    mk_query_proof_encode(out, &(struct mk_query_proof){b->record.stable_id,
+                                                        {fuzz_below(r, 2) == 0, b->record},
+                                                        {b->chain, epoch - 1},
+                                                        certified.certificate,
+                                                        subject.caller,
+                                                        {&number, 1},
+                                                        outcome});
 }
 
 /* Item i of this stream is the byte i. */
