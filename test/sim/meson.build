@@ -46,6 +46,12 @@ foreach name : ['scenario_proposals', 'scenario_proposals_consent']
                link_args: blocking_calls),
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 endforeach
+foreach name : ['scenario_held', 'scenario_vouching']
+  test(name,
+    executable(name, name + '.c', 'vouching_bed.c', 'liars/signatures.c', include_directories: inc,
+               dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: blocking_calls + cheap_signatures),
+    protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+endforeach
 counted_calls = []
 foreach name : ['mk_alloc', 'mk_realloc', 'mk_memdup', 'mk_strdup', 'mk_sign', 'mk_verified_find', 'mk_verified_add',
                 'mk_conv_open', 'mk_conv_open_datum', 'mk_conv_send', 'mk_conv_sendv', 'mk_conv_send_datum',
