@@ -7,12 +7,14 @@
  * in the environment the members run the machine of collections, and this client sends what the
  * variable says: "write" or "transaction". With KV_CERTIFIED a write waits for its certificate, and
  * a read brings a proof instead of being linearizable. A watcher keeps a verified copy. With
- * KV_ORDERED the writes go to an ordered map, whose ranges are verified. */
+ * KV_ORDERED the writes go to an ordered map, whose ranges are verified. queries.h and pages.h have
+ * further variables. */
 #include "kv.h"
+#include "pages.h"
+#include "queries.h"
 #include "workload.h"
 
 #include <mosaik/map.h>
-#include <mosaik/range_read.h>
 #include <mosaik/transaction.h>
 
 #include <stdio.h>
@@ -24,7 +26,6 @@
 static struct workload workload;
 static struct mk_exec execs[WORKLOAD_SLOTS];
 static struct mk_proving provings[WORKLOAD_SLOTS];
-static struct mk_range_reading readings[WORKLOAD_SLOTS];
 static const struct mk_surface_spec *surface;
 static struct mk_map *watchers[WORKLOAD_SLOTS];
 static struct mk_env *loop;
@@ -102,40 +103,18 @@ static bool load_read(unsigned slot, const char *key)
     const struct mk_bytes bytes = MK_BYTES(key, WORKLOAD_KEY_BYTES);
     struct mk_bond *bond = bonds[slot % n_bonds];
 
-    execs[slot].cb = load_answered_cb;
     provings[slot].cb = load_proven_cb;
     if (step == MK_STEP_CERTIFIED)
         return mk_collection_prove(bond, &provings[slot], kv_surfaces, bytes, 0, TIMEOUT_MS) == 0;
-    return mk_query(bond, &execs[slot], bytes, MK_READ_LINEAR, TIMEOUT_MS) == 0;
-}
-
-static void load_page_cb(struct mk_range_reading *r, int status, const struct mk_range_page *page,
-                         const struct mk_fault *fault)
-{
-    const char *error = status != 0 ? fault->text : NULL;
-
-    if (status == 0 && (page->entries.n != WORKLOAD_RANGE_KEYS || page->more))
-        error = "a range does not have ten keys";
-    workload_answered(&workload, (unsigned)(r - readings), error);
+    return queries_ask(slot, bond, bytes, TIMEOUT_MS);
 }
 
 static bool load_range(unsigned slot, const char *prefix)
 {
-    struct mk_range_request request = {.timeout_ms = TIMEOUT_MS};
     uint8_t encoded[1 + WORKLOAD_KEY_BYTES];
-    struct mk_arena arena = {0};
-    struct mk_sort_key start;
-    int rv = mk_sort_key_prefix(&start, surface->key,
-                                encode_key(encoded, MK_BYTES(prefix, WORKLOAD_PREFIX_BYTES)),
-                                /* partial= */ true, NULL);
 
-    readings[slot].cb = load_page_cb;
-    if (rv == 0) {
-        mk_range_narrow(&request.range, MK_RANGE_PREFIX, &start, &arena);
-        rv = mk_range_read(bonds[slot % n_bonds], &readings[slot], surface, &request);
-    }
-    mk_arena_done(&arena);
-    return rv == 0;
+    return pages_read(slot, bonds[slot % n_bonds],
+                      encode_key(encoded, MK_BYTES(prefix, WORKLOAD_PREFIX_BYTES)), TIMEOUT_MS);
 }
 
 static void load_synced_cb(struct mk_map *m)
@@ -226,6 +205,8 @@ int main(int argc, char **argv)
                                  .turn = load_turn,
                                  .keys = (workload_keys() + n_groups - 1) / n_groups};
     surface = kv_surface();
+    queries_init(&workload);
+    pages_init(&workload, surface);
     if (collections != NULL) {
         encode = strcmp(collections, "transaction") == 0 ? encode_transaction : encode_write;
         workload.sequence = measure_ns(); /* runs share a committee, and must write new values */
@@ -249,6 +230,7 @@ int main(int argc, char **argv)
         mk_map_close(watchers[i]);
     for (unsigned i = 0; i < n_clients; i++)
         mk_network_close(nets[i]);
+    pages_done();
     mk_loop_free(loop);
     return status;
 }

@@ -7,6 +7,10 @@
 #define PUT_FIELDS(F, S) F(S, mk_blob, key) F(S, mk_blob, value)
 COA_STRUCT(kv_put, "Put", PUT_FIELDS)
 
+/* The nonce only makes the arguments differ from those of earlier queries. */
+#define GET_FIELDS(F, S) F(S, mk_blob, key) F(S, mk_u64, nonce)
+COA_STRUCT(kv_get, "Get", GET_FIELDS)
+
 static const struct mk_surface_spec kv_surfaces[] = {
     {.kind = MK_SURFACE_MAP, .name = "kv", .key = &mk_blob_type, .value = &mk_blob_type}};
 
@@ -18,12 +22,22 @@ static int kv_organism_put(struct coa_context *c, const void *input)
     return 0;
 }
 
+static int kv_organism_get(struct coa_context *c, const void *input)
+{
+    const struct kv_get *get = input;
+    struct mk_bytes value;
+
+    return coa_get(c, 0, &get->key, &value) ? coa_answer(c, &value) : coa_refuse(c, "no such key");
+}
+
 int main(int argc, char **argv)
 {
     static const struct coa_handler commands[] = {
         {.name = "Put", .input = &kv_put_type, .rule = kv_organism_put}};
+    static const struct coa_handler queries[] = {
+        {.name = "Get", .input = &kv_get_type, .answer = &mk_blob_type, .rule = kv_organism_get}};
     static const struct coa_organism organism = {
-        .type = "kv", COA_SURFACES(kv_surfaces), COA_COMMANDS(commands)};
+        .type = "kv", COA_SURFACES(kv_surfaces), COA_COMMANDS(commands), COA_QUERIES(queries)};
     static const struct coa_service *services[2];
     struct mk_fault fault;
 

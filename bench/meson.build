@@ -1,7 +1,7 @@
 # The programs behind `make bench` (README.md). Live tests use kv_node and kv_load too.
 measure_dep = declare_dependency(include_directories: '.', dependencies: mosaik_dep,
-  link_with: static_library('measure', 'kv.c', 'loopback.c', 'measure.c', 'workload.c',
-                            dependencies: mosaik_dep))
+  link_with: static_library('measure', 'kv.c', 'loopback.c', 'measure.c', 'pages.c', 'queries.c',
+                            'workload.c', dependencies: mosaik_dep))
 kv_node = executable('kv_node', 'kv_node.c', dependencies: measure_dep)
 kv_load = executable('kv_load', 'kv_load.c', dependencies: measure_dep)
 kv_faulty = executable('kv_faulty', 'kv_node.c', 'kv_faults.c', dependencies: measure_dep,

@@ -99,6 +99,11 @@ class Committee(Servers):
     def client(self, mode: str, *args: object, **env: str) -> Figures:
         return self.bench.run('kv_load', mode, self.members, BASE_PORT, *args, PIDS=self.pids(), **self.env | env)
 
+    def start_client(self, mode: str, *args: object, **env: str) -> subprocess.Popen[str]:
+        """The same without waiting, and without its figures."""
+        return subprocess.Popen(self.bench.command('kv_load', mode, self.members, BASE_PORT, *args),
+                                env=os.environ | self.env | env, stdout=subprocess.DEVNULL, text=True)
+
     def load(self, outstanding: int, value_bytes: int = 128) -> Figures:
         """rate, p50_us, p99_us and srv_cpu_us_per_op of a closed loop."""
         return self.client('load', outstanding, WARM_S, self.bench.seconds, value_bytes, self.groups)

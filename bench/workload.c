@@ -199,7 +199,7 @@ static unsigned workload_number(const char *text, unsigned least, unsigned most)
     return (unsigned)n;
 }
 
-static unsigned workload_setting(const char *name, unsigned otherwise, unsigned most)
+unsigned workload_setting(const char *name, unsigned otherwise, unsigned most)
 {
     const char *text = getenv(name);
 

@@ -63,7 +63,9 @@ struct workload {
     struct samples latencies;
 };
 
-/** KV_KEYS and KV_CLIENTS. A wrong value ends the process. */
+/** A number from 1 to `most` in the environment. A wrong value ends the process. */
+unsigned workload_setting(const char *name, unsigned otherwise, unsigned most);
+/** KV_KEYS and KV_CLIENTS. */
 unsigned workload_keys(void);
 unsigned workload_clients(void);
 
