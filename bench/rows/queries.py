@@ -134,7 +134,7 @@ def query_trips(client: FarClient, kinds: dict[str, dict[str, str]]) -> None:
     for state in client.states():
         one = client.round_trips('read', KV_QUERY='one_member')
         for kind, env in kinds.items():
-            client.b.row(f"{RTT_MS} ms, {kind} query, {state}: round trips, against one member's + 1",
+            client.b.row(f"{RTT_MS} ms, {kind} query, {state}: trips, against one member's + 1",
                          [(client.round_trips('read', KV_QUERY='certified', **env), one + 1)], '<= 1.02')
 
 
