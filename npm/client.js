@@ -229,7 +229,8 @@ export class Client {
     const {id, result, error} = await this.#send(request, options);
     const {value, warning, ...vouching} = result ?? error;
     if (warning) this.#warn(`the answer to ${call.title} is one member's word: ${warning}. The option \`certified\` refuses such an answer.`);
-    if (!error) return {value: fromJson(call.answer, value), verified: vouching.certified, ...vouching};
+    // Released programs expect that a query's answer is never `verified`.
+    if (!error) return {value: fromJson(call.answer, value), verified: vouching.certified && !vouching.vouched, ...vouching};
     const failure = this.#error(error);
     if (error.retry) {
       /** @type {Promise<CallAnswer> | undefined} */

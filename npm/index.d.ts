@@ -33,12 +33,12 @@ export interface Call { kind: 'command' | 'query'; name: string; about?: string;
 export interface Surface { kind: string; name: string; about?: string; key?: string; value: string }
 export interface Organism { role: string; about?: string; calls: Call[]; surfaces: Surface[] }
 
-/** Unless it is `verified`, the value is one member's claim. */
+/** `verified` is true only for a command's certified answer. Use `certified`, which covers queries too. */
 export interface Answer<V = Value> { value: V; verified: boolean }
 /** Who vouches for the answer to a query. All but `certified` mean one member, and say why. */
 export type Vouched = 'certified' | 'trusted' | 'one_member' | 'older_members' | 'not_deterministic';
 export interface CallAnswer<V = Value> extends Answer<V> {
-  /** The same as `verified`. */
+  /** Otherwise the value is one member's claim. */
   certified: boolean;
   /** Present for a query. */
   vouched?: Vouched;
@@ -165,7 +165,7 @@ export class CoalitionError extends Error {
   /** Such as `refused`, `not_admitted`, `timedout` or `origin`. */
   code: string;
   /** Present if a command's outcome is unknown. Sends the same command again; it acts at most once. */
-  retry?: (options?: Timeout) => Promise<Answer>;
+  retry?: (options?: Timeout) => Promise<CallAnswer>;
 }
 
 /** Loads and checks the handshake. Members are dialed by the first request. */

@@ -21,7 +21,7 @@ def in_node(p: Project) -> None:
     assert me('range', 'ballots') == [verified('milk', key=me.peer)]
     me.sees(me('watch', 'log', {'from': 'oldest'}), type='item', value='milk')
     sample = {'wide': ['0n', f'{2**64 - 1}n'], 'maybe': '7n', 'narrow': 7, 'text': '7 é\n😀', 'data': '00ff'}
-    assert me('call', 'echo', {'sample': sample}) == verified(sample)
+    assert me('call', 'echo', {'sample': sample}) == {'value': sample, 'verified': False}
     assert 'bigint' in me('call', 'echo', {'sample': sample | {'maybe': 2**53 + 1}})['message']
     watch = me('watch', 'notes')
     me.sees(watch, type='current')

@@ -32,7 +32,7 @@ def forgeries(p: Project) -> None:
 
     def ask(query: str) -> None:
         answer = page.connect()('bank', 'call', query)
-        truth = {'balance': {'value': f'{EACH}n', 'verified': True}, 'audit': {'value': 'in order'}, 'loan': {'words': 'no credit'}}[query]
+        truth = {'balance': {'value': f'{EACH}n'}, 'audit': {'value': 'in order'}, 'loan': {'words': 'no credit'}}[query]
         assert (truth | CERTIFIED).items() <= answer.items(), answer
         page('close')
 
@@ -44,7 +44,7 @@ def one_members_word(p: Project) -> None:
     """an answer that cannot be certified says so and warns once, and `certified` refuses it"""
     page = p.tab('ann').connect()
     first, again = (page('bank', 'call', 'process') for _ in range(2))
-    assert (first['verified'], first['certified'], first['vouched']) == (False, False, 'not_deterministic'), first
+    assert (first['certified'], first['vouched']) == (False, 'not_deterministic'), first
     assert 'clock' in first['warnings'][0] and not again['warnings']
     for option in 'certified', 'proof':
         assert page('bank', 'call', 'process', None, {option: True})['cause'] == 'not_certified'

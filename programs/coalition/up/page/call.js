@@ -5,13 +5,13 @@ import {badge, button, displayText, h, hint, quote, valueView} from './dom.js';
 import {fieldOf} from './fields.js';
 import {problemView} from './problem.js';
 
-/** @typedef {import('/_coalition/client/index.js').Answer} Answer */
+/** @typedef {import('/_coalition/client/index.js').CallAnswer} Answer */
 
 const NOT_SENT = new Set(['not_admitted', 'invalid', 'malformed']);
 
 /** @param {Answer} answer */
-const answerView = ({value, verified}) => [
-  verified ? badge('good', 'Verified answer') : badge('neutral', 'One host’s answer, without proof'),
+const answerView = ({value, certified}) => [
+  certified ? badge('good', 'Verified answer') : badge('neutral', 'One host’s answer, without proof'),
   valueView(value === undefined || value === null ? 'Done, with no value.' : displayText(value)),
 ];
 
