@@ -35,6 +35,8 @@ int mk_fault(struct mk_fault *f, int err, const char *fmt, ...)
     va_start(ap, fmt);
     vsnprintf(f->text, sizeof f->text, fmt, ap);
     va_end(ap);
+    /* The last bytes may hold a cause (cause.c), which must be neither undefined nor left over. */
+    memset(f->text + strlen(f->text), 0, sizeof f->text - strlen(f->text));
     /* The line goes into JSON and to Python, so it must be UTF-8, also where it was cut. */
     for (size_t i = 0, n = strlen(f->text); i < n;) {
         const uint8_t *p = (const uint8_t *)f->text + i;

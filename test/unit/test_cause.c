@@ -71,6 +71,9 @@ static void test_another_text_has_no_cause(void **state)
     mk_fault_for(&f, MK_EREFUSED, MK_CAUSE_NO_ROOM, "first");
     mk_fault_from(&f, MK_EREFUSED, NULL, "first");
     assert_int_equal(mk_fault_cause(&f), MK_CAUSE_NONE);
+    mk_fault_for(&f, MK_EREFUSED, MK_CAUSE_NO_ROOM, "first");
+    mk_fault(&f, MK_EREFUSED, "first");
+    assert_int_equal(mk_fault_cause(&f), MK_CAUSE_NONE);
 }
 
 static void test_a_long_text_is_cut_between_characters(void **state)
