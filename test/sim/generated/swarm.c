@@ -34,7 +34,7 @@ static const struct bug {
     {"cut-under-fetch", MK_PLANTED_CUT_UNDER_FETCH, FAILURE_behind, 22},
     {"one-vote", MK_PLANTED_ONE_VOTE, FAILURE_untrue, 64},
     {"easy-fallback", MK_PLANTED_EASY_FALLBACK, FAILURE_fallback, 3},
-    {"any-version", MK_PLANTED_ANY_VERSION, FAILURE_moment, 20},
+    {"any-version", MK_PLANTED_ANY_VERSION, FAILURE_moment, 23},
 };
 
 static struct {
