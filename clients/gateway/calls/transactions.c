@@ -10,6 +10,8 @@
 struct transactions_slot {
     struct mk_read_transaction *transaction; /* NULL: the slot is free */
     struct mk_id name;                       /* of transactions_name() */
+    struct mk_id holder;                     /* of transactions_holder() */
+    uint64_t used_ns;
     struct mk_timer idle;
 };
 
@@ -73,19 +75,57 @@ static struct mk_id transactions_name(const struct door_call *c, const struct do
     return mk_derive(&scope, id);
 }
 
-/* With name NULL, a free slot. */
-static struct transactions_slot *transactions_find(struct door *d, const struct mk_id *name)
+static struct mk_id transactions_holder(const struct door_call *c)
+{
+    return mk_id_of_text(mk_str_of(c->request->caller));
+}
+
+static struct transactions_slot *transactions_slots(struct door *d)
 {
     if (d->transactions == NULL)
         d->transactions = mk_alloc(sizeof *d->transactions);
-    for (size_t i = 0; i < DOOR_TRANSACTIONS_MAX; i++) {
-        struct transactions_slot *slot = &d->transactions->slots[i];
+    return d->transactions->slots;
+}
 
-        if (name == NULL ? slot->transaction == NULL
-                         : slot->transaction != NULL && mk_id_eq(&slot->name, name))
-            return slot;
+static struct transactions_slot *transactions_find(struct door *d, const struct mk_id *name)
+{
+    struct transactions_slot *slots = transactions_slots(d);
+
+    for (size_t i = 0; i < DOOR_TRANSACTIONS_MAX; i++) {
+        if (slots[i].transaction != NULL && mk_id_eq(&slots[i].name, name))
+            return &slots[i];
     }
     return NULL;
+}
+
+static size_t transactions_count(const struct transactions_slot *slots, const struct mk_id *holder)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < DOOR_TRANSACTIONS_MAX; i++)
+        n += slots[i].transaction != NULL && mk_id_eq(&slots[i].holder, holder);
+    return n;
+}
+
+/* A free slot, or else one of the caller that has most, so that no caller can shut the others out.
+ * NULL: nobody has more than this caller would. */
+static struct transactions_slot *transactions_room_for(const struct door_call *c)
+{
+    struct transactions_slot *slots = transactions_slots(c->door), *chosen = NULL;
+    const struct mk_id holder = transactions_holder(c);
+    size_t most = transactions_count(slots, &holder) + 1;
+
+    for (size_t i = 0; i < DOOR_TRANSACTIONS_MAX; i++) {
+        const size_t n = transactions_count(slots, &slots[i].holder);
+
+        if (slots[i].transaction == NULL)
+            return &slots[i];
+        if (n > most || (n == most && chosen != NULL && slots[i].used_ns < chosen->used_ns)) {
+            chosen = &slots[i];
+            most = n;
+        }
+    }
+    return chosen;
 }
 
 static void transactions_free(struct transactions_slot *slot)
@@ -102,8 +142,9 @@ static void transactions_idle_cb(struct mk_timer *t)
 
 static struct mk_read_transaction *transactions_use(struct door *d, struct transactions_slot *slot)
 {
+    slot->used_ns = mk_now(d->loop);
     slot->idle.cb = transactions_idle_cb;
-    mk_timer_start(d->loop, &slot->idle, mk_now(d->loop) + DOOR_TRANSACTION_IDLE_NS);
+    mk_timer_start(d->loop, &slot->idle, slot->used_ns + DOOR_TRANSACTION_IDLE_NS);
     return slot->transaction;
 }
 
@@ -120,7 +161,7 @@ static void transactions_fail_full(struct door_call *c)
 struct mk_read_transaction *door_transaction_open(struct door_call *c, const char **ret_id,
                                                   struct door_component *k, bool with_proof)
 {
-    struct transactions_slot *slot = transactions_find(c->door, NULL);
+    struct transactions_slot *slot = transactions_room_for(c);
     uint8_t id[TRANSACTIONS_ID_BYTES];
     struct door_begun *begun;
 
@@ -136,7 +177,9 @@ struct mk_read_transaction *door_transaction_open(struct door_call *c, const cha
         return NULL;
     mk_entropy(c->door->loop, id, sizeof id);
     *ret_id = mk_arena_hex(&c->arena, id, sizeof id);
+    transactions_free(slot);
     slot->name = transactions_name(c, k, mk_str_of(*ret_id));
+    slot->holder = transactions_holder(c);
     slot->transaction = begun->transaction;
     begun->transaction = NULL;
     return transactions_use(c->door, slot);

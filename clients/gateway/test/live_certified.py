@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """Certified queries and read transactions over HTTP and MCP, beside a host that lies. $SUMS is the number of sums."""
+import base64
 import contextlib
 import http.client
 import json
@@ -11,6 +12,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
+import mosaik
 from bank_bed import QUERIES, SUMS, found, transfers, until_the_liar_is_asked
 from bank_organism import ACCOUNTS, EACH, FEW, MANY
 from door_bed import Door
@@ -86,7 +88,7 @@ def forgeries_over_mcp(_: Hosts) -> None:
     def ask(query: str) -> None:
         with Door('site', '--home', 'alice') as door:
             value = door.value('call', role='bank', name=query)
-            truth = {'balance': {'untrusted': EACH}, 'audit': {'untrusted': 'in order'}, 'loan': {'words': 'no credit'}}[query] | CERTIFIED
+            truth = {'balance': {'untrusted': EACH}, 'audit': {'untrusted': 'in order'}, 'loan': {'untrusted': 'no credit'}}[query] | CERTIFIED
             assert truth.items() <= value.get('error', value).items(), value
 
     for query in QUERIES:
@@ -210,6 +212,26 @@ def bounds(h: Hosts) -> None:
     end(opened[0]['transaction'])
 
 
+def callers(_: Hosts) -> None:
+    """a caller can neither use another's transaction nor take all of them"""
+    key = mosaik.new_key()
+    public = base64.urlsafe_b64encode(bytes.fromhex(mosaik.peer_of(key))).decode().rstrip('=')
+    Path('issuer.jwk').write_text(json.dumps({'kty': 'OKP', 'crv': 'Ed25519', 'x': public}), encoding='utf-8')
+    with Gateway(*g.words, '--dir', 'shared', '--issuer', 'issuer.jwk', '--auth-server', 'https://id.example') as shared, mosaik.Agent() as agent:
+        def ask(subject: str, path: str, body: bytes | None = None) -> tuple[int, Any]:
+            claims = {'aud': shared.said['url'], 'exp': int(time.time()) + 3600, 'scope': 'read', 'sub': subject}
+            shared.token = mosaik.issue_jwt(agent, key, claims)
+            return shared.ask(f'{BANK}/{path}', body)
+
+        def reads(subject: str, transaction: str) -> bool:
+            return ask(subject, f'maps/savings/entry/0?transaction={transaction}')[0] == 200
+
+        anns = [ask('ann', 'transactions', b'')[1]['transaction'] for _ in range(OPEN_MAX)]
+        assert reads('ann', anns[0]) and not reads('bob', anns[0]) and shared.error['cause'] == 'transaction_ended'
+        assert [ask('bob', 'transactions', b'')[0] for _ in range(OPEN_MAX)] == [200] * (OPEN_MAX // 2) + [503] * (OPEN_MAX // 2)
+        assert [reads('ann', transaction) for transaction in anns] == [True] + [False] * (OPEN_MAX // 2) + [True] * (OPEN_MAX // 2 - 1)
+
+
 def members_restart(h: Hosts) -> None:
     """once the members have lost it, a transaction fails, and a scan goes on and says so"""
     begun, first = begin(), g.get(f'{BANK}/maps/ledger')
@@ -224,4 +246,4 @@ def members_restart(h: Hosts) -> None:
 
 with running:
     sys.exit(play_on_hosts([they_start, forgeries_over_http, forgeries_over_mcp, one_members_word, one_moment, sums, cursors,
-                            a_change_is_flagged, bounds, members_restart, proofs]))
+                            a_change_is_flagged, bounds, callers, members_restart, proofs]))
