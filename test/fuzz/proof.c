@@ -38,7 +38,7 @@ bool fuzz_proof(const uint8_t *p, size_t n)
 
 void fuzz_make_proof(struct fuzz_random *r, struct mk_buf *out)
 {
-    uint8_t key = (uint8_t)fuzz_below(r, 2 * PROOF_KEYS);
+    uint8_t key = (uint8_t)fuzz_below(r, UINT64_C(2) * PROOF_KEYS);
     struct mk_proof p =
         proof_bed_prove(proof_bed(), key, 1 + (unsigned)fuzz_below(r, PROOF_EPOCHS));
 
@@ -101,7 +101,7 @@ void fuzz_make_query_proof(struct fuzz_random *r, struct mk_buf *out)
 {
     struct proof_bed *b = proof_bed();
     const unsigned epoch = 1 + (unsigned)fuzz_below(r, PROOF_EPOCHS);
-    const uint8_t number = (uint8_t)fuzz_below(r, 2 * PROOF_KEYS),
+    const uint8_t number = (uint8_t)fuzz_below(r, UINT64_C(2) * PROOF_KEYS),
                   square = (uint8_t)(number * number);
     const struct mk_outcome outcome =
         number < PROOF_KEYS ? (struct mk_outcome){.answer = {&square, 1}}

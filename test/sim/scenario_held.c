@@ -7,7 +7,7 @@
 
 #include <mosaik/values.h>
 
-#define BULK_BYTES (64u * 4000u) /* that the toy's "bulk" stores */
+#define BULK_BYTES (UINT64_C(64) * 4000u) /* that the toy's "bulk" stores */
 
 static void open_committee(bool doubts, uint64_t seed)
 {
@@ -199,7 +199,7 @@ static void test_transactions_go_on_through_a_roster_change(void **state)
             .seed = 40, .n = 4, .spares = 1, .trust = doubts ? MK_TRUST_MAJORITY : MK_TRUST_ALL});
         before = begin(0);
         assert_int_equal(cluster_propose(bed.c, 0x1d), 0);
-        assert_true(cluster_until_settled(bed.c, 6 * BED_MS));
+        assert_true(cluster_until_settled(bed.c, UINT64_C(6) * BED_MS));
         after = begin(1);
         expect(after, "a", "1");
         mk_read_end(after);

@@ -558,7 +558,7 @@ static void test_queries_and_proofs_go_on_through_a_roster_change(void **state)
             bed_write("set a %s", value);
             (void)expect("get a", MK_QUERY_CERTIFIED, value, MK_VOUCHED_CERTIFIED);
             later += expect_proof(NULL, "get a", 0).epoch == 2;
-            world_run(bed.w, i * (run / 2));
+            world_run(bed.w, (uint64_t)i * (run / 2));
         }
         (void)bed_close(state);
     }
