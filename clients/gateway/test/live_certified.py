@@ -15,7 +15,7 @@ from typing import Any
 import mosaik
 from bank_bed import QUERIES, SUMS, found, transfers, until_the_liar_is_asked
 from bank_organism import ACCOUNTS, EACH, FEW, MANY
-from door_bed import Door
+from door_bed import Door, WebDoor
 from hosts_bed import Hosts, must, play_on_hosts
 from program import run
 from routes_bed import Gateway
@@ -217,9 +217,12 @@ def callers(_: Hosts) -> None:
     key = mosaik.new_key()
     public = base64.urlsafe_b64encode(bytes.fromhex(mosaik.peer_of(key))).decode().rstrip('=')
     Path('issuer.jwk').write_text(json.dumps({'kty': 'OKP', 'crv': 'Ed25519', 'x': public}), encoding='utf-8')
-    with Gateway(*g.words, '--dir', 'shared', '--issuer', 'issuer.jwk', '--auth-server', 'https://id.example') as shared, mosaik.Agent() as agent:
+    with WebDoor('site', '--home', 'alice', '--issuer', 'issuer.jwk', '--auth-server', 'https://id.example') as door, mosaik.Agent() as agent:
+        shared = Gateway()
+        shared.said = {'url': door.url}
+
         def ask(subject: str, path: str, body: bytes | None = None) -> tuple[int, Any]:
-            claims = {'aud': shared.said['url'], 'exp': int(time.time()) + 3600, 'scope': 'read', 'sub': subject}
+            claims = {'aud': door.url, 'exp': int(time.time()) + 3600, 'scope': 'read', 'sub': subject}
             shared.token = mosaik.issue_jwt(agent, key, claims)
             return shared.ask(f'{BANK}/{path}', body)
 

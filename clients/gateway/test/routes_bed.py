@@ -61,7 +61,7 @@ class Gateway:
                                         stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
         assert self.process.stdout
         self.said = json.loads(self.process.stdout.readline())
-        self.token = '' if '--issuer' in self.words else Path(self.said['token_file']).read_text(encoding='utf-8').strip()
+        self.token = Path(self.said['token_file']).read_text(encoding='utf-8').strip()
         return self
 
     def __exit__(self, *_: object) -> None:
