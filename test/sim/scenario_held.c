@@ -3,7 +3,9 @@
 #include "vouching_bed.h"
 
 #include "group/readers/held.h"
+#include "group/requests/polled.h"
 #include "group/upkeep/headroom.h"
+#include "node/client/read_transaction.h"
 
 #include <mosaik/values.h>
 
@@ -520,6 +522,40 @@ static void test_older_members_serve_a_scan_but_no_transaction(void **state)
     assert_false(scan_is_of_one_version(write_again, MK_CAUSE_NOT_CERTIFIED));
 }
 
+/* Sends KEEP to every member that the writer talks to, as if its ticket allowed only that. */
+static void keep_as_writer(const struct mk_id *transaction, bool may_read)
+{
+    const struct mk_exec_steer keep = {0, MK_STEER_KEEP, {true, *transaction}};
+
+    for (unsigned i = 0; i < bed.c->n; i++) {
+        mk_list_each_of (struct mk_exec_conv, x, &cluster_group(bed.c, i)->exec.clients, node) {
+            if (!mk_peer_eq(mk_link_peer(x->conv->link), &bed.clients[BED_CLIENTS - 1].key.peer))
+                continue;
+            x->may_read = may_read;
+            mk_polled_steer(x, &keep);
+        }
+    }
+}
+
+static void test_only_a_reader_can_keep_a_transaction(void **state)
+{
+    for (unsigned may_read = 0; may_read < 2; may_read++) {
+        struct mk_read_transaction *t;
+        struct mk_held_ref ref;
+        struct mk_bond *bond;
+
+        open_committee(true, 150);
+        t = begin(0);
+        assert_succeeds(mk_read_locate(t, &bond, &ref, &bed_map, &bed.fault));
+        assert_int_equal(held().transactions, 1);
+        keep_as_writer(&ref.id, may_read);
+        mk_read_end(t);
+        world_run(bed.w, 15000);
+        assert_int_equal(held().transactions, may_read);
+        (void)bed_close(state);
+    }
+}
+
 static void test_a_scan_needs_no_majority(void **state)
 {
     struct mk_range_page page;
@@ -560,6 +596,7 @@ int main(int argc, char **argv)
         BED_TEST(test_a_scan_stays_in_one_transaction),
         BED_TEST(test_a_scan_goes_on_when_its_transaction_ends),
         BED_TEST(test_older_members_serve_a_scan_but_no_transaction),
+        BED_TEST(test_only_a_reader_can_keep_a_transaction),
         BED_TEST(test_a_scan_needs_no_majority),
     };
 
