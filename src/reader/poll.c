@@ -24,10 +24,11 @@
 #define POLL_SLOW_NS (100 * MK_MS) /* as in group/requests/pacing.h */
 #define POLL_RUN_GRACE_MS 4000u    /* after a query's deadline, for the member to end it */
 #define POLL_RUN_MAX_MS 3600000u
-#define POLL_LOSS_PAUSE_NS                                                                  \
-    (1500 * MK_MS)                   /* until the others isolate queries (pacing.h, "risk") \
-                                      */
-#define POLL_OLDER_NS (2500 * MK_MS) /* that the newer members get, where older ones are many */
+#define POLL_LOSS_PAUSE_NS                                                                      \
+    (1500 * MK_MS)                       /* until the others isolate queries (pacing.h, "risk") \
+                                          */
+#define POLL_CHANGING_NS (10000 * MK_MS) /* after members have last answered differently */
+#define POLL_OLDER_NS (2500 * MK_MS)     /* that the newer members get, where older ones are many */
 
 /* Transactions with equal versions have one id. A member may have missed or ended an earlier one,
  * whose release would then end a later one. So the client counts them, and releases only the last.
@@ -332,6 +333,21 @@ static bool poll_lingers(const struct mk_poll *p)
     return false;
 }
 
+static size_t poll_count_voted(const struct mk_poll *p)
+{
+    size_t n = 0;
+
+    for (unsigned i = 0; i < p->of->n_members; i++)
+        n += p->asks[i].state == MK_ASK_VOTED;
+    return n;
+}
+
+/* Earlier answers may differ from the new ones, which can still agree. */
+static bool poll_awaits_repeat(const struct mk_poll *p)
+{
+    return p->has_repeated && poll_count_voted(p) < mk_votes_needed(p);
+}
+
 static void poll_count(struct mk_poll *p, const struct mk_poll_vote *v, struct mk_bytes outcome)
 {
     const enum mk_poll_verdict verdict = mk_votes_add(p, v);
@@ -342,13 +358,15 @@ static void poll_count(struct mk_poll *p, const struct mk_poll_vote *v, struct m
         p->linger_ns = poll_within_half(p, p->of->patience_ns);
         mk_buf_put(&p->outcome, outcome.p, outcome.n);
     }
+    if (verdict == MK_POLL_DIFFERS)
+        p->of->changing_ns = poll_now(p) + POLL_CHANGING_NS;
     if (p->is_decided || verdict == MK_POLL_NOT_DETERMINISTIC)
         mk_votes_report_dissent(p, v);
     if (p->is_decided && !poll_lingers(p))
         poll_conclude(p);
     else if (!p->is_decided && verdict == MK_POLL_NOT_DETERMINISTIC)
         poll_fall_back(p, MK_VOUCHED_NOT_DETERMINISTIC);
-    else if (verdict == MK_POLL_DIFFERS && !p->follows)
+    else if (verdict == MK_POLL_DIFFERS && !p->follows && !poll_awaits_repeat(p))
         poll_begin_following(p);
 }
 
@@ -511,7 +529,7 @@ static bool poll_ask(struct mk_poll *p, unsigned member)
 {
     struct mk_poll_member *m = &p->of->members[member];
     struct mk_poll_ask *ask = &p->asks[member];
-    const bool defers = !p->follows && poll_may_be_running(p);
+    const bool defers = !p->follows && !ask->is_recent && poll_may_be_running(p);
     const bool signs = p->o.with_proof || (p->follows && !p->o.begins_read);
     const struct mk_exec_request r = {
         mk_exec_request_Poll,
@@ -534,6 +552,24 @@ static bool poll_ask(struct mk_poll *p, unsigned member)
     return true;
 }
 
+/* The last member runs the query a round trip after the others, and a changing answer is another
+ * one by then. So they run it again at the same time, which has not harmed them before. */
+static void poll_repeat_with_last(struct mk_poll *p)
+{
+    if (p->has_repeated || p->is_slow || poll_now(p) >= p->of->changing_ns ||
+        poll_count_voted(p) + 1 != mk_votes_needed(p))
+        return;
+    for (unsigned i = 0; i < p->of->n_members; i++) {
+        if (p->asks[i].state != MK_ASK_VOTED || !p->asks[i].is_recent)
+            continue;
+        p->asks[i].state = MK_ASK_NONE;
+        if (poll_ask(p, i))
+            p->has_repeated = true;
+        else
+            p->asks[i].state = MK_ASK_VOTED;
+    }
+}
+
 static void poll_give_turn(struct mk_poll *p)
 {
     for (unsigned i = 0; i < p->of->n_members && !poll_may_be_running(p); i++) {
@@ -545,6 +581,7 @@ static void poll_give_turn(struct mk_poll *p)
             continue;
         ask->is_deferred = false;
         ask->until_ns = poll_within_half(p, p->of->patience_ns);
+        poll_repeat_with_last(p);
     }
 }
 
@@ -553,13 +590,12 @@ static bool poll_ask_more(struct mk_poll *p)
 {
     const struct mk_polls *s = p->of;
     const size_t wanted = p->follows ? s->n_members : mk_votes_needed(p);
-    size_t pending = 0, voted = 0;
+    size_t pending = 0, voted;
 
     poll_give_turn(p);
-    for (unsigned i = 0; i < s->n_members; i++) {
+    voted = poll_count_voted(p);
+    for (unsigned i = 0; i < s->n_members; i++)
         pending += poll_is_pending(p, i);
-        voted += p->asks[i].state == MK_ASK_VOTED;
-    }
     for (unsigned i = 0; i < s->n_members && pending + voted < wanted; i++)
         pending += poll_ask(p, s->order[i]);
     for (unsigned i = 0; i < s->n_members; i++)
@@ -623,7 +659,7 @@ static void polls_restart(struct mk_polls *s)
     mk_list_each_of (struct mk_poll, p, &s->all, node) {
         p->id = ++s->ids;
         p->follows = p->o.begins_read;
-        p->is_decided = false;
+        p->is_decided = p->has_repeated = false;
         p->failure = 0;
         p->said = (struct mk_fault){""};
         memset(p->asks, 0, sizeof p->asks);

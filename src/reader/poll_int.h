@@ -29,6 +29,7 @@ struct mk_polls {
     bool tolerates_liars;
     size_t to_forge, quorum;
     uint64_t patience_ns; /* after which a further member is asked */
+    uint64_t changing_ns; /* until when answers are expected to change while a poll runs */
     struct mk_list all;   /* oldest first */
     struct mk_list due;   /* in this turn */
     unsigned n;
@@ -71,6 +72,7 @@ struct mk_poll {
     bool follows;      /* the first answers differed, or it begins a read transaction */
     bool is_slow;      /* a member took long to run it */
     bool was_sent;     /* to any member */
+    bool has_repeated; /* those who had voted were asked again, beside the last member */
     uint64_t pause_ns; /* a member was lost while it ran the query: no other runs it before */
     struct mk_poll_ask asks[MK_ROSTER_MAX];
     struct mk_buf votes;
