@@ -400,6 +400,8 @@ static void call_end(struct door_call *c)
     call_set_effect(c);
     if (c->record != NULL && c->delivery == NULL)
         door_act_end(c);
+    if (c->only_reads && web_has(c->result, "error"))
+        door_error_set_harmless(json_object_get(c->result, "error"));
     if (r != NULL) {
         c->request = NULL;
         r->call = NULL;

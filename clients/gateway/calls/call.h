@@ -86,6 +86,7 @@ struct door_call {
     bool querying, queried; /* the last that was sent is a query; and its answer has come */
     int status;             /* of what was sent */
     struct mk_fault fault;
+    bool only_reads;     /* it is a query, although it has an act's record */
     bool may_have_acted; /* a command that it has sent was applied, or may have been */
     struct mk_buf answer;
     json_t *vouching;      /* of the last query: see door_add_vouching(); may be NULL */

@@ -294,7 +294,7 @@ static int answer_check(struct answer *a, json_t **ret, json_t *answer, struct m
         web_has(json_object_get(answer, "error"), "vouched"))
         return mk_fault(reterr, MK_EMALFORMED,
                         "this answers a query; save the text of its `proof`, and verify that with "
-                        "`coalition check proof`");
+                        "`coalition check proof` and the organism's handshake");
     return (plain ? answer_check_plain : answer_check_mcp)(a, ret, answer, reterr);
 }
 

@@ -84,6 +84,11 @@ void door_error_set_fault(json_t *error, int err, const struct mk_fault *fault, 
     json_decref(said);
 }
 
+void door_error_set_harmless(json_t *error)
+{
+    errors_set_effect(error, MK_EFFECT_NONE);
+}
+
 void door_error_set_uncertain(json_t *error)
 {
     if (web_is(error, "applied", mk_effect_name(MK_EFFECT_APPLIED)))

@@ -23,6 +23,8 @@ void door_error_set_cause(json_t *error, enum mk_cause cause);
 /** Takes the cause of a library's error, and a rule's words. Unless `exact`, those are escaped like
  * the text under `untrusted`. */
 void door_error_set_fault(json_t *error, int err, const struct mk_fault *fault, bool exact);
+/** The action only reads, so nothing was applied, whatever its code. */
+void door_error_set_harmless(json_t *error);
 /** The action, or a part of it, may have been applied or may still be. */
 void door_error_set_uncertain(json_t *error);
 

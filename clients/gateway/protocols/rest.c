@@ -77,7 +77,8 @@ static const char *rest_message(const json_t *error)
     if (rest_is_reused_key(error))
         return "this Idempotency-Key was used for another request, which may have acted; a new key "
                "would act again, so first repeat that request for its outcome";
-    if (web_is(error, "code", "unknown"))
+    if (web_is(error, "code", "unknown") &&
+        !web_is(error, "applied", mk_effect_name(MK_EFFECT_NONE)))
         return web_has(error, "final")
                    ? "the command may have been applied, and is not sent again; read the state to "
                      "find out"

@@ -239,7 +239,11 @@ def members_restart(h: Hosts) -> None:
     """once the members have lost it, a transaction fails, and a scan goes on and says so"""
     begun, first = begin(), g.get(f'{BANK}/maps/ledger')
     transfer()
-    h.kill(*h.port)
+    h.kill('c', 'd')
+    with Gateway('site', '--dir', 'hasty', '--timeout', '2') as hasty:
+        assert hasty.ask(f'{BANK}/queries/balance', b'')[0] >= 500
+        assert hasty.error['applied'] == 'no' and 'Idempotency' not in hasty.error['message'], hasty.error
+    h.kill('a', 'b')
     h.start(*h.port)
     until(lambda: g.ask(f'{BANK}/calls/balance', b'')[0] == 200, 'the committee')
     for path in 'checking?', 'plain/entry/0?':

@@ -344,6 +344,7 @@ static void call_send(struct door_call *c, json_t *entry)
         return;
     }
     *sent = (struct call_sent){p.component, *p.call};
+    c->only_reads = p.call->is_query;
     sent->call.first_answer |= earlier != NULL && earlier->first_answer;
     if (!call_encode(c, &bytes, &sent->call) || !door_need_bond(c, p.component) ||
         !call_check_options(c, sent) || (!is_direct && !door_act_begin(c, json_object(), NULL)))
