@@ -29,6 +29,9 @@ int complain_for(int err, const struct mk_fault *fault, const char *fmt, ...)
  * STATUS_DONE. */
 int complain_of(int err, const struct mk_fault *f);
 
+/** A check has failed, and its output says why. This gives --json=errors the cause. */
+void complain_in_output(int err, const struct mk_fault *fault);
+
 /** Complaints and warnings about files go to this function from now on, not to standard error. */
 void complain_through(void (*print)(const char *event, const char *text, enum mk_cause cause));
 /** Notes the key with which this command calls committees, for the advice after a refusal. NULL: a

@@ -549,7 +549,7 @@ static void lookup_end_hopeless(struct mk_lookups *l)
     if (lookups_is_held(l) && mk_chooser_found_nowhere(&l->chooser))
         status = mk_fault_for(&fault, MK_ESTALE, MK_CAUSE_TRANSACTION_ENDED,
                               "the members no longer hold this read transaction: it was idle for a "
-                              "minute, or they needed the room; begin another");
+                              "minute, they restarted, or they needed the room; begin another");
     for (unsigned n = l->n_gets; n > 0 && !c->closed && !mk_list_empty(&l->gets); n--)
         lookup_get_fail(mk_container_of(l->gets.next, struct get, node), status, &fault);
 }

@@ -239,7 +239,12 @@ static void poll_expire(struct mk_poll *p)
         mk_fault_from(
             &why, 0, mk_cause_denies_access(said) || said == MK_CAUSE_NO_MAJORITY ? &p->said : NULL,
             "%.16s says: %.199s", MK_HEX(&p->said_by), p->said.text);
-    if (p->votes.n > 0)
+    if (mk_votes_contradict(p))
+        mk_fault(&why, 0,
+                 "%zu members must answer alike, and some have given different answers at one "
+                 "entry; `coalition status` names them",
+                 mk_votes_needed(p));
+    else if (p->votes.n > 0)
         mk_fault_from(&why, 0, &why,
                       "%zu members must answer alike, so allow more time or reach more of them; %s",
                       mk_votes_needed(p), why.text);

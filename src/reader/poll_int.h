@@ -134,6 +134,8 @@ enum mk_poll_verdict mk_votes_add(struct mk_poll *p, const struct mk_poll_vote *
 size_t mk_votes_needed(const struct mk_poll *p);
 /** The members, as bits, whose votes count together with v. */
 unsigned mk_votes_like(const struct mk_poll *p, const struct mk_poll_vote *v);
+/** Have two members given different answers at one entry? */
+bool mk_votes_contradict(const struct mk_poll *p);
 /** Sets the lowest entry and time among the winners, so that a liar cannot make an answer look
  * newer than it is. */
 void mk_votes_date(const struct mk_poll *p, struct mk_poll_result *io);

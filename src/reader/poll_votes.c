@@ -11,9 +11,11 @@
 
 #define VOTES_OF_MEMBER_MAX 32u
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): v is declared here */
 #define votes_each(v, p)                                            \
     for (const struct mk_poll_vote *v = (const void *)(p)->votes.p; \
          v != NULL && (const uint8_t *)v < (p)->votes.p + (p)->votes.n; v++)
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 static size_t votes_count(unsigned members)
 {
@@ -100,6 +102,16 @@ static unsigned votes_at(const struct mk_poll *p, uint64_t entry, const struct m
             members |= 1u << v->member;
     }
     return members;
+}
+
+bool mk_votes_contradict(const struct mk_poll *p)
+{
+    votes_each(v, p)
+    {
+        if (votes_at(p, v->entry, NULL) != votes_at(p, v->entry, &v->outcome))
+            return true;
+    }
+    return false;
 }
 
 /* If all honest members agreed, no more than the liars would be outside the largest group. */

@@ -41,6 +41,8 @@ def checked(proof: str, *options: object, trust: str = 'site', status: int = 0) 
 def refused(reason: str, proof: str, *options: object, trust: str = 'site') -> None:
     verdict = checked(proof, *options, trust=trust, status=1)
     assert verdict['verdict'] == 'refused' and reason in verdict['reason'], verdict
+    error = json.loads(run('check', 'proof', proof, '--trust', trust, *options, '--json=errors').out.splitlines()[-1])['error']
+    assert error['message'] == verdict['reason'] and error['cause'] != 'other' and error['applied'] == 'no', error
 
 
 def liar_of(h: FourHosts) -> str:
@@ -84,7 +86,7 @@ def outvoted(h: FourHosts) -> None:
 
     until(heard_both, 'the edited program to answer')
     for _ in range(12):
-        assert answer('balance', IDLE) == CERTIFIED
+        assert answer('balance', IDLE) == CERTIFIED | {'certified': False} and answer('balance', IDLE, '--certified') == CERTIFIED
         assert (ran := call('balance', MISSING)).status == 1 and 'no such account' in ran.err and CLAIM not in ran.err, ran
     assert answer('move', '{"payer": 1, "payee": 2}', *OPERATOR) == CERTIFIED | {'answer': None}
 

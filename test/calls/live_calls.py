@@ -75,7 +75,7 @@ def reads(bed):
     assert call().splitlines()[:2] == ['command  PayIn {account:str,amount:u64} -> u64', 'command  Ping']
     assert call('pay-in', deposit('ann', 5)) == '5'
     assert json.loads(call(f'{{"PayIn": {deposit("ann", 2)}}}', '--json')) == {'answer': 7, 'certified': True, 'vouched': 'certified'}
-    assert json.loads(call('balance', '{"account": "ann"}', '--json')) == {'answer': 7, 'certified': True, 'vouched': 'certified'}
+    assert json.loads(call('balance', '{"account": "ann"}', '--json')) == {'answer': 7, 'certified': False, 'vouched': 'certified'}
     assert does('call', 'run/example.bank.toml', 'ping', *WAIT) == 'ok'
     assert does('get', 'site', 'ann', '--map', 'balances', '--proof', 'ann.proof', *WAIT) == '7'
     does('check', 'proof', 'ann.proof', '--trust', 'site')

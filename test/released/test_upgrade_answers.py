@@ -55,7 +55,7 @@ def vouched() -> str:
     """Of an answer to this build, which warns exactly if it is not certified."""
     assert (ran := call('balance', IDLE, '--json')).status == 0, ran
     said = json.loads(ran.out)
-    assert said['answer'] == OPENING and said['certified'] == (not ran.err) == (OLDER not in ran.err), ran
+    assert said['answer'] == OPENING and (said['vouched'] == 'certified') == (not ran.err) == (OLDER not in ran.err), ran
     refusal = call('balance', '{"account": 20000}')
     assert refusal.status == 1 and 'no such account' in refusal.err, refusal
     return str(said['vouched'])

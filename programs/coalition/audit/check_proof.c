@@ -7,6 +7,7 @@
 #include "key_range.h"
 #include "proven_answer.h"
 
+#include <internal/pin.h>
 #include <coalition/signers.h>
 #include <coalition/bind.h>
 #include <mosaik/range_read.h>
@@ -294,6 +295,18 @@ static void proof_print(const struct proof_content *p, bool json, struct mk_aren
         print_item(proof_item(&p->item, json), json);
 }
 
+static int proof_refuse(const struct proof_input *in, int err, struct mk_fault *fault,
+                        struct mk_bytes proof)
+{
+    if (err == MK_EMALFORMED && proof.n > 0 && proof.p[0] == '{')
+        mk_fault(fault, err,
+                 "not a proof: it is JSON; of a gateway's answer, save only the text of `proof`");
+    print_item(json_pack("{s:s, s:o?}", "verdict", "refused", "reason", json_string(fault->text)),
+               in->words.json);
+    complain_in_output(err, fault);
+    return STATUS_CHECK;
+}
+
 static int proof_verify(const struct proof_input *in, const struct coa_coalition_file *trusted,
                         struct mk_arena *arena)
 {
@@ -322,23 +335,37 @@ static int proof_verify(const struct proof_input *in, const struct coa_coalition
     if (rv == MK_EINVALID)
         return STATUS_USAGE;
     if (rv != 0)
-        print_item(
-            json_pack("{s:s, s:o?}", "verdict", "refused", "reason", json_string(fault.text)),
-            in->words.json);
-    else
-        proof_print(&content, in->words.json, arena);
-    return rv == 0 ? STATUS_DONE : STATUS_CHECK;
+        return proof_refuse(in, rv, &fault, bytes);
+    proof_print(&content, in->words.json, arena);
+    return STATUS_DONE;
+}
+
+static bool proof_is_trust_file(const char *path)
+{
+    struct mk_buf text = {0};
+    struct mk_fault unused;
+    const bool is = strcmp(path, "-") != 0 && read_file(path, &text, &unused) == 0 &&
+                    strncmp(mk_buf_text(&text), COA_TRUST_DOMAIN, strlen(COA_TRUST_DOMAIN)) == 0;
+
+    mk_buf_done(&text);
+    return is;
 }
 
 int check_proof(int argc, char **argv)
 {
     struct proof_input in = {0};
-    struct coa_coalition_file trusted;
+    struct coa_coalition_file trusted = {0};
     struct mk_arena arena = {0};
     int status;
 
+    complain_at_stage(WRITE_UNSENT);
     proof_parse(&in, argc, argv);
     status = load_bindable(&trusted, in.trust);
+    if (status != 0 && proof_is_trust_file(in.trust))
+        (void)complain(STATUS_USAGE,
+                       "%s is a trust file, which only `coalition trust check` reads; "
+                       "give the handshake from which it was exported",
+                       in.trust);
     if (status == 0 && in.reach.expect != NULL)
         status = agent_take_pin(&in.pin, &trusted, in.trust, &in.reach);
     if (status == 0 && in.pin == COA_PIN_TRUST && in.answer.query != NULL)

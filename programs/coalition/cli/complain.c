@@ -232,6 +232,15 @@ void complain_at_stage(enum write_stage stage)
     complain_stage = stage;
 }
 
+void complain_in_output(int err, const struct mk_fault *fault)
+{
+    struct complaint *c = &complain_last[STATUS_CHECK];
+
+    mk_buf_done(&c->line);
+    *c = (struct complaint){STATUS_CHECK, err, *fault};
+    mk_buf_put_str(&c->line, fault->text);
+}
+
 void complain_as_json(void)
 {
     complain_wants_json = true;

@@ -281,6 +281,8 @@ static void options_report_mistake(const struct syntax *s, const struct argument
                            ? mk_arena_printf(&options_arena, "--%s", a->option->name)
                            : a->typed;
 
+    if (a->kind == ARGUMENT_UNWANTED_VALUE && strcmp(name, "--json") == 0)
+        wrong_usage("--json takes no value, except as " ARGUMENT_JSON_ERRORS_TEXT);
     if (a->option != NULL)
         wrong_usage("%s %s", name,
                     a->kind == ARGUMENT_MISSING_VALUE ? "needs a value" : "takes no value");

@@ -77,6 +77,8 @@ static void call_parse(struct calling *c, int argc, char **argv)
         wrong_usage("--mandate prints TOML; leave out --json");
     if (c->rate != NULL && call_query_option(c) != NULL)
         wrong_usage("--mandate sends nothing; leave out %s", call_query_option(c));
+    if (c->proof != NULL && strncmp(c->proof, "--", 2) == 0)
+        wrong_usage("--proof needs the name of a file, and %s looks like an option", c->proof);
     if (c->one_member && (c->certified || c->proof != NULL))
         wrong_usage("%s needs several members; leave out --one-member", call_query_option(c));
 }
@@ -256,10 +258,13 @@ static int call_encode(struct calling *c, struct mk_bytes *ret)
 static void call_print_answer(struct calling *c, struct mk_bytes answer, enum mk_vouched vouched)
 {
     const char *text = coa_call_answer(c->calls.v, answer, &c->agent.arena).p;
+    /* Released scripts compare this key, which was false for every query. */
+    const bool is_claimed = !c->one.is_query || c->certified || c->proof != NULL;
 
     if (c->words.json)
         printf("{\"answer\":%s,\"certified\":%s,\"vouched\":\"%s\"}\n", text,
-               vouched == MK_VOUCHED_CERTIFIED ? "true" : "false", mk_vouched_name(vouched));
+               is_claimed && vouched == MK_VOUCHED_CERTIFIED ? "true" : "false",
+               mk_vouched_name(vouched));
     else
         printf("%s\n", answer.n == 0 && !c->calls.v->is_query ? "ok" : text);
 }
@@ -309,11 +314,15 @@ static int call_complain_of_query(const struct calling *c, const struct mk_bond 
                                   const struct mk_fault *fault)
 {
     const enum mk_cause cause = mk_cause_of(rv, fault);
-    const bool needs_several =
-        c->certified || c->proof != NULL || (!c->one_member && mk_bond_tolerates_liars(bond));
+    const bool needs_several = c->certified || (!c->one_member && mk_bond_tolerates_liars(bond));
 
     if (cause == MK_CAUSE_NOT_CERTIFIED)
         return complain_for(rv, fault, "%s; --one-member accepts one member's claim instead",
+                            fault->text);
+    if (c->proof != NULL && status_of(rv) == STATUS_TIMEOUT && cause != MK_CAUSE_NO_MAJORITY)
+        return complain_for(rv, fault,
+                            "%s; a proof needs a quorum that answers alike, and without --proof "
+                            "fewer members are enough",
                             fault->text);
     /* Without a majority, no single member answers either. */
     if (needs_several && status_of(rv) == STATUS_TIMEOUT && cause != MK_CAUSE_NO_MAJORITY)
@@ -343,6 +352,9 @@ static int call_send(struct calling *c)
         rv = call_exchange(c, bond, bytes, deadline, &result, &fault);
     if (result.proof.n > 0)
         status = proof_file_keep(c->proof, result.proof, &c->component.reference, &a->arena);
+    else if (c->proof != NULL && status_of(rv) == STATUS_CHECK)
+        (void)complain(STATUS_DONE, "warning: this outcome has no proof, so %s is not written",
+                       c->proof);
     if (status != 0)
         return status;
     if (!is_query && status_of(rv) == STATUS_TIMEOUT && mk_effect_of(rv, &fault) != MK_EFFECT_NONE)
