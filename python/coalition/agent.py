@@ -10,7 +10,7 @@ import time
 import warnings
 from ctypes import byref
 from dataclasses import dataclass, replace
-from typing import TYPE_CHECKING, Any, Callable, Iterable, Iterator, Optional, Sequence, Union, cast
+from typing import TYPE_CHECKING, Any, Callable, ClassVar, Iterable, Iterator, Optional, Sequence, Union, cast
 
 from . import _calls, _growth, _vouching
 from ._background import Background
@@ -525,6 +525,8 @@ class Outcome:
 class Bond(Part):
     """A component, bound: what surfaces are opened on, and written through."""
 
+    _reading: ClassVar[type[Reading]]  # read_transactions.py sets it, because it is built on this module
+
     def __init__(self, agent: Agent, value: int) -> None:
         super().__init__(agent, value)
         self._on: list[Part] = []
@@ -627,8 +629,7 @@ class Bond(Part):
         That entry includes every write that was acknowledged before.
 
         proof: keep r.proof, for check_read(). timeout: seconds for the beginning, and for each read."""
-        from .read_transactions import Reading  # it is built on this module
-        return Reading(self, proof, timeout)
+        return self._reading(self, proof, timeout)
 
     def calls(self) -> list[dict[str, Any]]:
         """Its published commands and queries: kind, name, and the layouts `arguments` and `answer`."""

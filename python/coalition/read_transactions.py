@@ -190,3 +190,6 @@ class Reading:
         closed = closer.submit(self._part.close)
         closer.shutdown(wait=False)
         await asyncio.shield(asyncio.wrap_future(closed))
+
+
+Bond._reading = Reading

@@ -37,6 +37,7 @@ def case_of(words: str) -> Callable[[], None]:
             mix.call('delete', mix.accepted.popitem()[1])
             why = refusal(mix, '1000 5000000 200')
             assert 'full:' in why or language != 'c' or form == 'module', why  # others may lack time or fuel first
+            hosts.wait_for_all()  # a host that is killed during that run would log it
             mix.restart()
             hosts.wait_for_all()
             for batch in mix.accepted.values():

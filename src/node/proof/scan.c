@@ -41,7 +41,8 @@ static void scan_deliver(struct mk_scan *s, int status, const struct mk_range_pa
 {
     struct mk_range_reading *user = s->user;
     struct mk_arena arena = s->arena;
-    const struct mk_range_page copy = status == 0 ? *page : (struct mk_range_page){0};
+    const struct mk_range_page copy =
+        status == 0 && page != NULL ? *page : (struct mk_range_page){0};
 
     s->user = NULL;
     s->arena = (struct mk_arena){0};
