@@ -58,7 +58,7 @@ inc = include_directories('include', 'src')
 mosaik_src = []
 mosaik_generated = []
 foreach layer : ['base', 'codec', 'crypto', 'env', 'os', 'uv', 'net', 'attest', 'emulator', 'discovery',
-                 'tickets', 'witness', 'store', 'consensus', 'simplex', 'collections', 'state', 'reader',
+                 'tickets', 'witness', 'store', 'consensus', 'simplex', 'collections', 'state', 'journal', 'reader',
                  'group', 'streams',
                  'http', 'node', 'issuance', 'coalition', 'linear']
   subdir('src' / layer)

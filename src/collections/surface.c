@@ -310,6 +310,8 @@ void mk_surface_commit(struct mk_surface *s, const struct mk_id *digest, struct 
     bool marker = !mk_id_eq(digest, &s->schema);
 
     MK_ASSERT(!s->retired);
+    if (s->sink != NULL)
+        s->sink->commit(s->sink, s, payload, marker);
     s->index++;
     s->commit = mk_commit_hash(&s->commit, s->index, digest, &payload_hash);
     s->retired = marker;

@@ -22,6 +22,13 @@ struct mk_commit {
     size_t size;
 };
 
+struct mk_surface;
+struct mk_commit_sink {
+    /** Before the commit, so the surface still has the previous index and hash. */
+    void (*commit)(struct mk_commit_sink *sink, const struct mk_surface *s, struct mk_bytes payload,
+                   bool is_marker);
+};
+
 struct mk_surface {
     const struct mk_surface_spec *spec;
     struct mk_id id;
@@ -39,6 +46,7 @@ struct mk_surface {
     /* For heads: index and machine time at the last head that was signed here. */
     uint64_t head_index;
     uint64_t head_time_ms;
+    struct mk_commit_sink *sink; /* NULL: no journal is kept */
 };
 
 struct mk_surfaces {

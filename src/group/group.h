@@ -448,6 +448,12 @@ void mk_group_tick_reached(struct mk_group *g);
 /** Has the members sign their heads again with the present time, as a reader would. */
 void mk_group_renew_heads(struct mk_group *g);
 
+struct mk_journal;
+/** Records the entries that are applied from now on in j, which is borrowed. NULL ends that. */
+void mk_group_record(struct mk_group *g, struct mk_journal *j);
+/** The free disk space that a journal must leave. */
+uint64_t mk_group_journal_reserve(struct mk_group *g);
+
 /* --- pieces shared with replay: apply a committed log without a group ----------------------- */
 struct mk_state; /* see state.h: machine + surfaces + sessions + time, from the log alone */
 

@@ -124,6 +124,7 @@ struct mk_node {
     struct mk_service describe; /* protocol "config" */
     struct mk_service carried;  /* host/carry.c */
     struct mk_history *past;    /* host/history.c */
+    struct mk_keeper *keeper;   /* journal/keeper.c; NULL: it keeps no journal */
     bool has_successors;        /* a member has inherited its state */
     struct mk_store_wait purge; /* host/freed.c */
     struct mk_relaying *relaying;

@@ -508,6 +508,7 @@ void mk_group_close(struct mk_group *g)
     if (g == NULL)
         return;
     mk_state_cancel(g->st);
+    mk_group_record(g, NULL);
     mk_filestore_close(g->files);
     g->files = NULL;
     mk_net_unwatch(&g->net_watch);

@@ -29,6 +29,7 @@ struct mk_filestore;
 struct mk_group_event;
 struct mk_order_ops;
 struct mk_process;
+struct mk_recorder;
 struct mk_removal;
 struct mk_sx;
 
@@ -170,6 +171,7 @@ struct mk_group {
     struct mk_diverged_part diverged;
     struct mk_consent_part consent;
     struct mk_filestore *files; /* NULL: the machine names no files */
+    struct mk_recorder *recorder; /* NULL: it keeps no journal */
     struct mk_carrying *carry;  /* NULL: it neither continues a deployment nor is continued */
     /* mk_group_reopen() begins all of these afresh. */
     struct mk_members_part members;

@@ -35,6 +35,7 @@
 #include "group/skips/doubts.h"
 #include "group/snapshots/snapshots.h"
 #include "group/upkeep/headroom.h"
+#include "journal/recorder.h"
 #include "state/requests.h"
 
 #define APPLY_SLICE 2048u       /* entries of one turn */
@@ -73,6 +74,8 @@ static void apply_conclude(struct mk_group *g, uint64_t index, const struct mk_o
         apply_stop(g, a->beyond);
         return;
     }
+    if (g->recorder != NULL)
+        mk_recorder_applied(g->recorder, e->bytes, a);
     g->apply.yielded = mk_doubts_applied(g); /* the others may be waiting for its vote */
     mk_results_applied(g, e, a);
     if (g->recorded.stops && g->life.state == MK_GROUP_FAILED)
@@ -143,6 +146,8 @@ static void apply_entry(struct mk_group *g, uint64_t index, const struct mk_orde
     mk_snap_applied(g, e->bytes.n);
     mk_headroom_applied(g, e->bytes.n);
     MK_ORDER_NOTIFY(g, MK_ORDER_APPLYING, .n = index);
+    if (g->recorder != NULL)
+        mk_recorder_applying(g->recorder, index);
     if (!e->is_input) {
         mk_state_skip(g->st, index);
         mk_doubts_applied(g);

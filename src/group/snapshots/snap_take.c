@@ -33,6 +33,7 @@
 #include "group/core/wake.h"
 #include "group/snapshots/snapshots.h"
 #include "state/image.h"
+#include "journal/recorder.h"
 #include "store/snap_block.h"
 
 #include <string.h>
@@ -143,6 +144,8 @@ void mk_snap_release(struct mk_group *g)
         return;
     s->held = false;
     s->cut.spare_bytes = take_spare_bytes(g, s);
+    if (g->recorder != NULL)
+        mk_recorder_save(g->recorder, s->cut.index);
     rv = g->ordering->snapshot(g, MK_SNAPSHOT_WRITTEN, &s->cut);
     if (rv != 0) {
         if (rv != MK_ESTALE)

@@ -99,20 +99,26 @@ static bool history_handshake(struct mk_node *n, struct mk_bytes *ret,
 
 /* --- answering -------------------------------------------------------------------------------- */
 
+bool mk_history_ancestors(const struct mk_host *h, struct mk_ancestors *ret, struct mk_arena *arena)
+{
+    *ret = (struct mk_ancestors){.steps = mk_group_ancestry(h->group)};
+    if (ret->steps.n == 0)
+        return true;
+    ret->first = history_first(h->of, &ret->steps.v[0].from, arena);
+    return ret->steps.v[ret->steps.n - 1].carried.some;
+}
+
 static bool history_ancestry(struct mk_node *n, struct mk_bytes *ret,
                              const struct mk_id *deployment, struct mk_arena *arena)
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
     struct mk_ancestors a;
 
-    if (h == NULL || !mk_host_founded(h))
+    if (h == NULL || !mk_host_founded(h) || !mk_history_ancestors(h, &a, arena))
         return false;
-    a.steps = mk_group_ancestry(h->group);
-    if (a.steps.n == 0)
-        return true;
-    a.first = history_first(n, &a.steps.v[0].from, arena);
-    *ret = mk_encode_in(arena, &mk_ancestors_type, &a);
-    return a.steps.v[a.steps.n - 1].carried.some;
+    if (a.steps.n > 0)
+        *ret = mk_encode_in(arena, &mk_ancestors_type, &a);
+    return true;
 }
 
 /* False: ask again later. */

@@ -6,6 +6,7 @@
 #include "group/transport/hub.h"
 #include "node/client/history.h"
 #include "node/node.h"
+#include "node/proof/ancestry.h"
 
 #define MK_FACT_FIRST_ROSTER "first-roster" /* pc(Roster), of a deployment that is not run here */
 
@@ -29,6 +30,9 @@ void mk_history_close(struct mk_node *n);
 void mk_history_serve_freed(struct mk_node *n);
 /** Asks a fellow member for the next thing that may be missing here. */
 void mk_history_sync(struct mk_node *n);
+/** A running deployment's, lent from its member and the arena. False: it is not certified yet. */
+bool mk_history_ancestors(const struct mk_host *h, struct mk_ancestors *ret,
+                          struct mk_arena *arena);
 /** Lent until the fact is put again. Empty: there is none. */
 struct mk_bytes mk_history_fact(struct mk_store *s, const struct mk_id *deployment,
                                 const char *key);

@@ -11,6 +11,7 @@
 #include "node/host/carry.h"
 #include "node/host/freed.h"
 #include "node/host/history.h"
+#include "node/journal/keeper.h"
 #include "node/host/lost.h"
 #include "node/status.h"
 
@@ -257,6 +258,7 @@ void mk_node_close(struct mk_node *n)
     mk_signature_pool_close(n);
     mk_relaying_close(n);
     mk_history_close(n);
+    mk_keeper_close(n);
     mk_network_close(n->network);
     mk_store_close(n->store, NULL, NULL);
     mk_env_node_end(n->env);

@@ -27,6 +27,13 @@ MK_STRUCT_DECLARE(mk_ancestors, MK_ANCESTORS_TABLE)
  * MK_EMALFORMED, MK_ESIGNATURE. */
 int mk_ancestry_read(struct mk_ancestors *ret, struct mk_bytes pc, const struct mk_roster *roster,
                      const struct mk_trust *trust, struct mk_arena *arena, struct mk_fault *reterr);
+/** The first roster of the ith step's deployment, and its trust. Only mk_ancestry_read() verifies
+ * them. */
+struct mk_roster mk_ancestry_first_of(const struct mk_ancestors *a, size_t i,
+                                      struct mk_trust *ret_trust);
+/** May the holder of that anchor go on to the successor that c founds? MK_EREFUSED. */
+int mk_ancestry_check_successor(const struct mk_reference *anchor, const struct mk_carry *c,
+                                struct mk_fault *reterr);
 /** Moves an anchor to the deployment of p's certificate, if a chain links the two. Lent from both
  * and arena. MK_ENOTFOUND, and reterr is unchanged: none does. MK_EREFUSED, MK_ESIGNATURE. */
 int mk_ancestry_move_anchor(struct mk_reference *io, const struct mk_proof *p,

@@ -76,6 +76,15 @@ static struct ancestry_place ancestry_start(const struct mk_ancestors *a, size_t
     return start;
 }
 
+struct mk_roster mk_ancestry_first_of(const struct mk_ancestors *a, size_t i,
+                                      struct mk_trust *ret_trust)
+{
+    const struct ancestry_place start = ancestry_start(a, i);
+
+    *ret_trust = start.trust;
+    return start.roster;
+}
+
 static bool ancestry_is_gapless(const struct mk_carry_step *step, const struct mk_roster *start)
 {
     bool is = mk_id_eq(&step->from, &start->deployment) && start->epoch <= 2 &&
@@ -197,7 +206,7 @@ static int ancestry_go_back(struct ancestry_place *ret, const struct mk_referenc
 /* --- forward to a proof ----------------------------------------------------------------------- */
 
 /* A trust file has no ACL, so its holder may rely on quotes too. */
-static int ancestry_check_successor(const struct mk_reference *anchor, const struct mk_carry *c,
+int mk_ancestry_check_successor(const struct mk_reference *anchor, const struct mk_carry *c,
                                     struct mk_fault *reterr)
 {
     if (c->other_attestation && (anchor->acl == NULL || mk_reference_relies_on_quotes(anchor)))
@@ -221,7 +230,7 @@ static int ancestry_go_forward(struct ancestry_place *io, const struct mk_refere
             continue; /* it is for a verifier with an older file */
         rv = ancestry_check_step(io, &steps.v[i], reterr);
         if (rv == 0)
-            rv = ancestry_check_successor(anchor, c, reterr);
+            rv = mk_ancestry_check_successor(anchor, c, reterr);
         if (rv != 0)
             return rv;
         io->roster = c->founding.roster;

@@ -18,6 +18,7 @@
 #include "node/caps.h"
 #include "node/code.h"
 #include "node/code/report.h"
+#include "node/journal/keeper.h"
 #include "node/node.h"
 #include "node/skips.h"
 #include "node/status.h"
@@ -418,6 +419,7 @@ static json_t *status_component_of(const struct mk_host *h)
     status_put_differences(o, h);
     mk_skips_put_status(o, h);
     mk_files_put_status(o, h);
+    mk_keeper_put_status(o, h);
     json_object_set_new(o, "bonds", status_bonds_of(h, &st));
     roster = mk_roster_id(mk_group_roster(h->group));
     json_object_set_new(o, "roster", status_roster_of(mk_group_roster(h->group)));

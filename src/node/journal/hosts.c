@@ -1,0 +1,247 @@
+/* hosts.c - whom a journal's reader asks (reader.h).
+ *
+ * It stays with a host while that has the next blocks. Otherwise it asks each other one, and only
+ * then accepts the smallest gap, or an end that lies before the present. */
+#include "node/journal/reader.h"
+
+#include <string.h>
+
+#define HOSTS_LINK_NS (1500 * MK_MS) /* in which a new reader's links come up */
+#define HOSTS_POLL_NS (10 * MK_MS)
+#define HOSTS_PATIENCE_MS 3000u /* beyond what a host may wait */
+
+void mk_journal_list_hosts(struct mk_journal_reader *r, struct mk_peers peers)
+{
+    bool is_same;
+
+    if (r->only.some)
+        peers = (struct mk_peers){&r->only.v, 1};
+    is_same = peers.n == r->n_hosts;
+    for (size_t i = 0; is_same && i < peers.n; i++)
+        is_same = mk_peer_eq(&peers.v[i], &r->hosts[i].peer);
+    if (is_same)
+        return;
+    mk_journal_hang_up(r);
+    r->n_hosts = (unsigned)peers.n;
+    for (size_t i = 0; i < peers.n; i++)
+        r->hosts[i] = (struct mk_journal_host){peers.v[i]};
+    mk_entropy(r->env, &r->current, sizeof r->current);
+    r->current %= mk_max(r->n_hosts, 1);
+}
+
+void mk_journal_begin_round(struct mk_journal_reader *r)
+{
+    for (struct mk_journal_host *h = r->hosts; h < r->hosts + r->n_hosts; h++) {
+        if (h->state != MK_HOST_FAILED || h->status != MK_ESIGNATURE)
+            h->state = MK_HOST_UNASKED;
+    }
+    r->accepts_gap = false;
+}
+
+void mk_journal_hang_up(struct mk_journal_reader *r)
+{
+    if (r->conv != NULL)
+        mk_conv_close(r->conv, MK_CLOSE_NONE, NULL);
+    r->conv = NULL;
+    mk_buf_done(&r->incoming);
+}
+
+void mk_journal_fail_host(struct mk_journal_reader *r, int status, const char *why)
+{
+    struct mk_journal_host *h = &r->hosts[r->current];
+
+    h->state = MK_HOST_FAILED;
+    h->status = status;
+    if (r->read_folder != NULL)
+        mk_fault(&h->why, status, "%s%.300s",
+                 status == MK_ESIGNATURE ? "the journal is false: " : "the journal: ", why);
+    else
+        mk_fault(&h->why, status, "%s %.16s%s: %.300s",
+                 status == MK_ESIGNATURE ? "the journal of host" : "host", MK_HEX(&h->peer),
+                 status == MK_ESIGNATURE ? " is false" : "", why);
+    if (status == MK_ESIGNATURE)
+        r->warning = h->why;
+}
+
+/* --- one question ----------------------------------------------------------------------------- */
+
+static void hosts_expect(struct mk_journal_reader *r, uint32_t ms)
+{
+    r->silent_ns = mk_now(r->env) + ((uint64_t)ms + HOSTS_PATIENCE_MS) * MK_MS;
+}
+
+/* Each message has a byte that says whether it is the last. */
+static void hosts_on_message(struct mk_conv *c, struct mk_bytes m)
+{
+    struct mk_journal_reader *r = c->owner;
+
+    if (m.n < 2 || r->incoming.n + m.n > MK_JOURNAL_PAGE_MAX) {
+        mk_journal_fail_host(r, MK_ESIGNATURE, "its answer is malformed");
+    } else if (m.p[0] == 0) {
+        mk_buf_put(&r->incoming, m.p + 1, m.n - 1);
+        mk_conv_consumed(c, m.n);
+        hosts_expect(r, 0);
+        return;
+    } else {
+        mk_buf_put(&r->incoming, m.p + 1, m.n - 1);
+        mk_journal_take(r);
+    }
+    mk_journal_hang_up(r);
+    mk_journal_wake(r);
+}
+
+static void hosts_on_closed(struct mk_conv *c, unsigned close, const char *detail)
+{
+    struct mk_journal_reader *r = c->owner;
+
+    (void)detail; /* it is a stranger's text */
+    r->conv = NULL;
+    mk_buf_done(&r->incoming);
+    if (close == MK_CLOSE_NO_PROTOCOL || close == MK_CLOSE_NOT_FOUND)
+        mk_journal_fail_host(r, MK_ENOTFOUND, "it keeps no journal");
+    else if (close == MK_CLOSE_REFUSED)
+        mk_journal_fail_host(r, MK_EREFUSED, "its owner has not named this key as a reader");
+    else if (close == MK_CLOSE_OTHER_DEPLOYMENT)
+        mk_journal_fail_host(r, MK_ECONFLICT, "the cursor is of another service or deployment");
+    else
+        mk_journal_fail_host(r, MK_EUNREACHABLE, mk_close_text(close));
+    mk_journal_wake(r);
+}
+
+static struct mk_journal_question hosts_question(const struct mk_journal_reader *r)
+{
+    const uint64_t left_ms = mk_sub_sat(r->deadline_ns, mk_now(r->env)) / MK_MS;
+    const uint64_t wanted_ms = mk_journal_shortfall(r) > 0 ? MK_JOURNAL_HOLD_MS : r->step.wait_ms;
+    struct mk_journal_question q = {
+        r->anchor.deployment,
+        r->lineage,
+        r->place,
+        .inclusive = !r->check.knows_ends && !r->check.is_selection,
+        .wait_ms = (uint32_t)mk_min(mk_min(wanted_ms, MK_JOURNAL_WAIT_MAX_MS), left_ms * 3 / 4)};
+
+    if (r->check.is_selection) {
+        q.surface = r->surface;
+        q.key = r->key;
+    }
+    return q;
+}
+
+static void hosts_ask(struct mk_journal_reader *r, unsigned host)
+{
+    static const struct mk_conv_cbs cbs = {.message = hosts_on_message, .closed = hosts_on_closed};
+    struct mk_journal_opening opening = {mk_journal_opening_Read};
+    struct mk_link *link = r->net != NULL ? mk_net_link(r->net, &r->hosts[host].peer) : NULL;
+
+    if (host != r->current && !r->check.is_selection)
+        r->place = r->check.at.place; /* the last host may have passed over damaged blocks */
+    r->current = host;
+    opening.u.read = hosts_question(r);
+    hosts_expect(r, (uint32_t)mk_max(opening.u.read.wait_ms, MK_JOURNAL_HOLD_MS));
+    if (r->read_folder != NULL && r->read_folder(r, &opening.u.read) != 0)
+        mk_journal_fail_host(r, MK_ECONFLICT, "the cursor is of another service or deployment");
+    else if (r->read_folder != NULL)
+        mk_journal_take(r);
+    else if (link == NULL || mk_conv_open_datum(link, &r->conv, MK_JOURNAL_PROTO,
+                                                &mk_journal_opening_type, &opening, &cbs, r) != 0)
+        mk_journal_fail_host(r, MK_EUNREACHABLE, "there is no link to it");
+}
+
+/* --- choosing --------------------------------------------------------------------------------- */
+
+/* UINT32_MAX: there is none. *ret_awaits_link: one might still come. */
+static unsigned hosts_next_unasked(const struct mk_journal_reader *r, bool *ret_awaits_link)
+{
+    for (unsigned k = 0; k < r->n_hosts; k++) {
+        const unsigned i = (r->current + k) % r->n_hosts;
+
+        if (r->hosts[i].state != MK_HOST_UNASKED)
+            continue;
+        if (r->read_folder != NULL || mk_net_link(r->net, &r->hosts[i].peer) != NULL)
+            return i;
+        *ret_awaits_link = true;
+    }
+    return UINT32_MAX;
+}
+
+static const struct mk_journal_host *hosts_least_lacking(const struct mk_journal_reader *r,
+                                                         unsigned state)
+{
+    const struct mk_journal_host *best = NULL;
+
+    for (const struct mk_journal_host *h = r->hosts; h < r->hosts + r->n_hosts; h++) {
+        if (h->state == state && (best == NULL || h->lacks < best->lacks))
+            best = h;
+    }
+    return best;
+}
+
+static int hosts_explain(const struct mk_journal_reader *r, struct mk_fault *reterr)
+{
+    static const int weightiest_first[] = {MK_ESIGNATURE, MK_ECONFLICT, MK_EREFUSED, MK_ETIMEDOUT,
+                                           MK_EUNREACHABLE};
+    unsigned unasked = 0;
+
+    for (size_t k = 0; k < MK_COUNT(weightiest_first); k++) {
+        for (const struct mk_journal_host *h = r->hosts; h < r->hosts + r->n_hosts; h++) {
+            if (h->state == MK_HOST_FAILED && h->status == weightiest_first[k])
+                return mk_fault(reterr, h->status, "%s", h->why.text);
+        }
+    }
+    for (unsigned i = 0; i < r->n_hosts; i++)
+        unasked += r->hosts[i].state == MK_HOST_UNASKED;
+    if (unasked == r->n_hosts)
+        return mk_fault(reterr, MK_EUNREACHABLE, "%s cannot be reached",
+                        r->only.some ? "that host" : "the hosts");
+    if (unasked > 0)
+        return mk_fault(reterr, MK_EUNREACHABLE,
+                        "%u of %u hosts cannot be reached, and the others keep no journal", unasked,
+                        r->n_hosts);
+    return mk_fault(reterr, MK_ENOTFOUND, "%s journal",
+                    r->only.some ? "that host keeps no" : "no host keeps a");
+}
+
+/* A host that was never reached may have the only journal, so it gets the whole timeout. */
+static bool hosts_await_link(const struct mk_journal_reader *r)
+{
+    for (unsigned i = 0; i < r->n_hosts; i++) {
+        if (r->hosts[i].state != MK_HOST_UNASKED &&
+            (r->hosts[i].state != MK_HOST_FAILED || r->hosts[i].status != MK_ENOTFOUND))
+            return mk_now(r->env) < r->opened_ns + HOSTS_LINK_NS;
+    }
+    return true;
+}
+
+int mk_journal_ask_on(struct mk_journal_reader *r, uint64_t *ret_ns, struct mk_fault *reterr)
+{
+    const bool is_late = mk_now(r->env) >= r->deadline_ns && r->read_folder == NULL;
+
+    if (r->conv != NULL && (is_late || mk_now(r->env) >= r->silent_ns)) {
+        mk_journal_hang_up(r);
+        mk_journal_fail_host(r, MK_ETIMEDOUT, "it has not answered in time");
+        r->current = (r->current + is_late) % r->n_hosts; /* the next read begins with another */
+    }
+    while (r->conv == NULL && !r->has_page) {
+        const struct mk_journal_host *gap = hosts_least_lacking(r, MK_HOST_HAS_GAP);
+        const struct mk_journal_host *behind = hosts_least_lacking(r, MK_HOST_IS_BEHIND);
+        bool awaits_link = false;
+        const unsigned next = hosts_next_unasked(r, &awaits_link);
+
+        if (is_late && gap != NULL)
+            return mk_fault(reterr, MK_ETIMEDOUT, "the hosts have not answered in time");
+        if (!is_late && next != UINT32_MAX) {
+            hosts_ask(r, next);
+        } else if (!is_late && awaits_link && hosts_await_link(r)) {
+            *ret_ns = mk_now(r->env) + HOSTS_POLL_NS;
+            return 0;
+        } else if (gap != NULL) {
+            r->accepts_gap = true;
+            hosts_ask(r, (unsigned)(gap - r->hosts));
+        } else if (behind != NULL) {
+            mk_journal_take_end(r, behind->lacks);
+        } else {
+            return hosts_explain(r, reterr);
+        }
+    }
+    *ret_ns = mk_min(r->silent_ns, r->deadline_ns);
+    return 0;
+}
