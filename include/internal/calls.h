@@ -95,10 +95,11 @@ struct mk_str coa_call_answer(const struct coa_call *c, struct mk_bytes answer, 
 struct mk_str coa_call_answer_exact(const struct coa_call *c, struct mk_bytes answer,
                                     struct mk_arena *a);
 
-/** The reverse of coa_call_encode(), for the query in a proof. *ret suits coa_call_answer(), and
- * the arguments are JSON text, lent from a. False: the bytes are not exactly one of the queries. */
-bool coa_call_of_query(struct coa_call *ret, struct mk_str *ret_arguments, struct coa_calls calls,
-                       struct mk_bytes query, struct mk_arena *a);
+/** The reverse of coa_call_encode(), for a command or query in a proof. *ret suits
+ * coa_call_answer(), and the arguments are JSON text, lent from a. The exhibits of an Evidenced are
+ * skipped. False: the bytes are not exactly one of the calls of that kind. */
+bool coa_call_of_bytes(struct coa_call *ret, struct mk_str *ret_arguments, struct coa_calls calls,
+                       struct mk_bytes bytes, bool is_query, struct mk_arena *a);
 
 /* --- the neutral form of an organism file (neutral.c) ----------------------------------------- */
 

@@ -156,44 +156,73 @@ struct mk_str coa_call_answer_exact(const struct coa_call *c, struct mk_bytes an
     return call_print_answer(c, answer, true, a);
 }
 
-static bool call_read_query(struct coa_call *io, struct mk_str *ret_arguments,
-                            struct mk_bytes query, struct mk_arena *a)
+/* The reverse of call_wrap(). What follows the field stays in r. */
+static struct mk_bytes call_unwrap(struct mk_reader *r, int64_t tag)
 {
+    uint64_t n;
+
+    if (tag >= 0 && mk_read_varint(r) != (uint64_t)tag)
+        r->failed = true;
+    n = mk_read_varint(r);
+    r->failed = r->failed || n > r->n;
+    return mk_read_bytes(r, (size_t)n);
+}
+
+/* Exhibits are not arguments, so they are skipped. */
+static bool call_strip_wrappers(const struct coa_call *c, struct mk_bytes *io)
+{
+    struct mk_reader r = {io->p, io->n};
+
+    if (c->evidenced) {
+        *io = call_unwrap(&r, -1);
+        if ((mk_read_varint(&r) == 0) != (r.n == 0) || r.failed)
+            return false;
+    }
+    if (c->outer_tag < 0)
+        return true;
+    r = (struct mk_reader){io->p, io->n};
+    *io = call_unwrap(&r, c->outer_tag);
+    return !r.failed && r.n == 0;
+}
+
+static bool call_read_bytes(const struct coa_call *c, struct mk_str *ret_arguments,
+                            struct mk_bytes bytes, struct mk_arena *a)
+{
+    struct mk_reader r = {bytes.p, bytes.n};
     struct mk_buf text = {0};
-    bool fits = true;
     void *value;
 
-    if (io->tag >= 0) {
-        mk_put_varint(&text,
-                      (uint64_t)io->tag + (call_asks_full_answer(io) ? MK_FULL_ANSWER_TAG : 0));
-        fits = query.n >= text.n && memcmp(query.p, text.p, text.n) == 0;
-        query = fits ? MK_BYTES(query.p + text.n, query.n - text.n) : query;
-        mk_buf_done(&text);
-    }
-    *ret_arguments = MK_STR("{}");
-    if (!fits || io->arguments == NULL)
-        return fits && query.n == 0;
-    value = mk_arena_take(a, io->arguments->size);
-    if (mk_decode_at(value, io->arguments, query, MK_REVISION_ANY, /* open= */ false, a, NULL) !=
-            0 ||
-        call_names_size(io->arguments, value) > NAMES_MAX)
+    if (c->tag >= 0 &&
+        (mk_read_varint(&r) !=
+             (uint64_t)c->tag + (call_asks_full_answer(c) ? MK_FULL_ANSWER_TAG : 0) ||
+         r.failed))
         return false;
-    mk_print_json(&text, io->arguments, value);
+    *ret_arguments = MK_STR("{}");
+    if (c->arguments == NULL)
+        return r.n == 0;
+    value = mk_arena_take(a, c->arguments->size);
+    if (mk_decode_at(value, c->arguments, MK_BYTES(r.p, r.n), MK_REVISION_ANY, /* open= */ false, a,
+                     NULL) != 0 ||
+        call_names_size(c->arguments, value) > NAMES_MAX)
+        return false;
+    mk_print_json(&text, c->arguments, value);
     *ret_arguments = mk_arena_keep(a, &text);
     return true;
 }
 
-bool coa_call_of_query(struct coa_call *ret, struct mk_str *ret_arguments, struct coa_calls calls,
-                       struct mk_bytes query, struct mk_arena *a)
+bool coa_call_of_bytes(struct coa_call *ret, struct mk_str *ret_arguments, struct coa_calls calls,
+                       struct mk_bytes bytes, bool is_query, struct mk_arena *a)
 {
     for (size_t i = 0; i < calls.n; i++) {
+        struct mk_bytes inner = bytes;
+
         *ret = calls.v[i];
-        if (!ret->is_query || ret->outer_tag >= 0 || ret->evidenced)
+        if (ret->is_query != is_query || !call_strip_wrappers(ret, &inner))
             continue;
-        if (call_read_query(ret, ret_arguments, query, a))
+        if (call_read_bytes(ret, ret_arguments, inner, a))
             return true;
         ret->first_answer = true;
-        if (call_asks_full_answer(&calls.v[i]) && call_read_query(ret, ret_arguments, query, a))
+        if (call_asks_full_answer(&calls.v[i]) && call_read_bytes(ret, ret_arguments, inner, a))
             return true;
     }
     return false;

@@ -13,26 +13,24 @@
     "# neutral-form: {\"content\":\"\",\"check\":" \
     "\"14dc18d7f82ecf11386c1530563451230e5face3d8b2fe81e7d5250016d48dbd\","
 
-/* Bytes from a proof get a name only if they print as JSON, and an encoded query always gets one.
+/* Bytes from a proof get a name only if they print as JSON, and an encoded call always gets one.
  */
-static void neutral_name_query(struct coa_call c, struct mk_str arguments, struct mk_bytes bytes,
-                               struct mk_arena *arena)
+static void neutral_name_call(struct coa_call c, struct mk_str arguments, struct mk_bytes bytes,
+                              struct mk_arena *arena)
 {
     const struct coa_calls calls = {&c, 1};
     struct mk_fault fault = {{0}};
     struct coa_call named;
     struct mk_str printed;
 
-    c = (struct coa_call){c.name,          .is_query = true, .tag = c.tag,
-                          .outer_tag = -1, c.arguments,      c.answer};
-    if (coa_call_of_query(&named, &printed, calls, bytes, arena)) {
+    if (coa_call_of_bytes(&named, &printed, calls, bytes, c.is_query, arena)) {
         json_t *value = json_loadb(printed.p, printed.n, JSON_DECODE_ANY | JSON_ALLOW_NUL, NULL);
 
         FUZZ_CHECK(value != NULL);
         json_decref(value);
     }
     if (coa_call_encode(&c, &bytes, arguments, arena, &fault) == 0)
-        FUZZ_CHECK(coa_call_of_query(&named, &printed, calls, bytes, arena));
+        FUZZ_CHECK(coa_call_of_bytes(&named, &printed, calls, bytes, c.is_query, arena));
 }
 
 static void neutral_try(const struct coa_call *c, struct mk_str arguments, struct mk_bytes answer)
@@ -54,7 +52,7 @@ static void neutral_try(const struct coa_call *c, struct mk_str arguments, struc
 
         FUZZ_CHECK(mk_id_eq(&before, &after));
     }
-    neutral_name_query(*c, arguments, answer, &arena);
+    neutral_name_call(*c, arguments, answer, &arena);
     json_decref(list);
     json_decref(value);
     mk_arena_done(&arena);

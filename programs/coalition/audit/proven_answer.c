@@ -35,8 +35,9 @@ void proven_answer_name(struct proven_answer *io, struct mk_arena *arena)
 
     io->calls = k->is_module ? coa_module_calls(coa_known_services(), k->kind, arena)
                              : coa_organism_calls(k->organism, arena);
-    io->is_named = !io->said.is_read &&
-                   coa_call_of_query(&io->call, &io->arguments, io->calls, io->said.query, arena);
+    io->is_named =
+        !io->said.is_read && coa_call_of_bytes(&io->call, &io->arguments, io->calls, io->said.query,
+                                               /* is_query= */ true, arena);
 }
 
 /* --- what the user expects -------------------------------------------------------------------- */
