@@ -46,13 +46,13 @@ export interface CallAnswer<V = Value> extends Answer<V> {
   proof?: string;
 }
 
-/** These are for queries. Without them, a query is certified where the committee has majority trust. */
+/** A command takes only `proof`. Without these, a query is certified where the committee has majority trust. */
 export interface CallOptions extends Timeout {
   /** Certify it under either trust, or fail with the cause `not_certified`. */
   certified?: boolean;
   /** Ask only one member, which is faster. */
   oneMember?: boolean;
-  /** Certify it, and return the proof. A refusal has its proof in the error. */
+  /** Certify it, and return the proof. A refusal has its proof in the error. For a command, this needs majority trust. */
   proof?: boolean;
 }
 export interface Entry<K = Value, V = Value> { key: K; value: V; verified: true }

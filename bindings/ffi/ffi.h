@@ -701,6 +701,20 @@ MKF int mkf_file_check_answer(const struct mkf_file *f, const uint8_t *proof, si
                               const char *component, uint64_t max_age_ms, uint64_t now_ms,
                               struct mkf_bytes *ret, char *err);
 
+/* --- commands with a proof (receipts.c): as in mosaik/receipt.h ------------------------------- */
+
+/** mkf_execute_once() with a proof. ret: {reply,proof:bytes}; lent. It returns an error only for an
+ * outcome without a proof. */
+MKF int mkf_execute_proven(struct mkf_agent *a, struct mk_bond *b, void *io_attempt,
+                           const uint8_t *command, size_t n, uint32_t timeout_ms,
+                           struct mkf_bytes *ret, char *err);
+/** coa_receipt_proof_check(); component may be NULL. ret: {stable_id:id,deployment:id,sender:peer,
+ * session:u64,number:u64,time_ms:u64,epoch:u64,command:bytes,reply,calls:str}; given: mkf_free().
+ */
+MKF int mkf_file_check_receipt(const struct mkf_file *f, const uint8_t *proof, size_t n,
+                               const char *component, uint64_t max_age_ms, uint64_t now_ms,
+                               struct mkf_bytes *ret, char *err);
+
 /* --- excerpts of streams (excerpt.c): as in mosaik/excerpt.h ---------------------------------- */
 
 /** A request as above; result: pc(Excerpt). */

@@ -16,6 +16,9 @@ void mkf_finish(mkf_done *done, void *arg, int status, struct mk_buf *result,
                 const struct mk_fault *fault);
 /** Appends pc(bytes). */
 void mkf_put_sized(struct mk_buf *out, struct mk_bytes b);
+/** Appends a `reply` of ffi.h: the answer, or the error. */
+void mkf_put_reply(struct mk_buf *out, int status, struct mk_bytes answer,
+                   const struct mk_fault *fault);
 struct coa_component;
 /** Appends the JSON of mkf_bound_calls(). */
 void mkf_put_calls(struct mk_buf *out, const struct coa_component *c, struct mk_arena *arena);

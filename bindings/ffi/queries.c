@@ -13,8 +13,8 @@ static void queries_put_text(struct mk_buf *out, const char *text)
 }
 
 /* The whole room of the line is sent, because the cause lies behind its text. */
-static void queries_put_reply(struct mk_buf *out, int status, struct mk_bytes answer,
-                              const struct mk_fault *fault)
+void mkf_put_reply(struct mk_buf *out, int status, struct mk_bytes answer,
+                   const struct mk_fault *fault)
 {
     struct mk_fault line;
 
@@ -43,7 +43,7 @@ static void queries_put_result(struct mk_buf *out, int status, const struct mk_q
     const bool fell_back =
         r->vouched == MK_VOUCHED_OLDER_MEMBERS || r->vouched == MK_VOUCHED_NOT_DETERMINISTIC;
 
-    queries_put_reply(out, status, r->answer, fault);
+    mkf_put_reply(out, status, r->answer, fault);
     queries_put_text(out, answered ? mk_vouched_name(r->vouched) : "");
     queries_put_text(out, answered && fell_back ? mk_vouched_reason(r->vouched) : "");
     mk_put_varint(out, r->entry);
@@ -158,7 +158,7 @@ static int queries_put_proven(struct mk_buf *out, const struct mk_proven_answer 
     mk_put_varint(out, p->time_ms);
     mk_put_varint(out, p->epoch);
     mkf_put_sized(out, p->query);
-    queries_put_reply(out, p->status, p->answer, &p->refusal);
+    mkf_put_reply(out, p->status, p->answer, &p->refusal);
     mk_buf_put_u8(out, p->is_read);
     mk_put_varint(out, versions.n);
     for (size_t i = 0; i < versions.n; i++) {

@@ -10,8 +10,9 @@ struct browser_call {
     struct mk_str arguments;
     struct mk_bytes encoded;
     struct mk_retry attempt;
-    bool is_certified; /* a command's answer needs a certified receipt */
-    struct mk_query_request query;
+    bool is_certified;             /* a command's answer needs a certified receipt */
+    struct mk_buf receipt;         /* its proof, until the callback */
+    struct mk_query_request query; /* a command uses only with_proof */
     struct mk_querying querying;
 };
 
@@ -27,6 +28,7 @@ static void call_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
 {
     struct browser_call *k = mk_container_of(x, struct browser_call, r.exec);
     struct browser_request *r = &k->r;
+    const struct mk_bytes proof = mk_arena_keep_bytes(&r->arena, &k->receipt);
     struct mk_buf result = {0};
 
     r->is_executing = false;
@@ -35,12 +37,16 @@ static void call_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
     r->can_retry = status != 0 && k->attempt.is_open;
     r->effect = r->can_retry ? MK_EFFECT_UNKNOWN : mk_effect_of(status, fault);
     if (status != 0) {
-        browser_fail(r, status, fault);
+        browser_fail_with(r, status, fault,
+                          proof.n > 0 ? json_pack("{s:o}", "proof", web_json_hex(proof)) : NULL);
         return;
     }
-    mk_buf_printf(&result, "{\"value\":%s,\"certified\":%s}",
+    mk_buf_printf(&result, "{\"value\":%s,\"certified\":%s",
                   coa_call_answer_exact(&k->call, outcome->answer, &r->arena).p,
                   k->is_certified ? "true" : "false");
+    if (proof.n > 0)
+        mk_buf_printf(&result, ",\"proof\":\"%s\"", mk_arena_hex(&r->arena, proof.p, proof.n));
+    mk_buf_put_u8(&result, '}');
     browser_finish(r, 0, &result);
 }
 
@@ -109,6 +115,12 @@ static int call_advance(struct browser_request *r)
         k->query.query = k->encoded;
         k->query.timeout_ms = ms;
         rv = mk_query_ask(b, &k->querying, &k->query);
+    } else if (k->query.with_proof) {
+        k->is_certified = true;
+        rv = mk_bond_check_receipts(b, &r->fault);
+        if (rv == 0)
+            rv = mk_execute_once_proven(b, &r->exec, &k->attempt, &k->receipt, k->encoded, ms);
+        r->is_executing = rv == 0;
     } else {
         k->is_certified = mk_bond_tolerates_liars(b);
         rv = mk_execute_once(b, &r->exec, &k->attempt, k->encoded, MK_STEP_RELIABLE, ms);
@@ -133,9 +145,9 @@ static int call_read_options(struct browser_call *k, const json_t *json)
         browser_read_flag(r, &one_member, json, "one_member") != 0 ||
         browser_read_flag(r, &k->query.with_proof, json, "proof") != 0)
         return MK_EINVALID;
-    if (!k->call.is_query && (certified || one_member || k->query.with_proof))
+    if (!k->call.is_query && (certified || one_member))
         return mk_fault(&r->fault, MK_EINVALID,
-                        "%s is a command; only a query takes certified, oneMember and proof",
+                        "%s is a command; only a query takes certified and oneMember",
                         k->call.name);
     if (one_member && (certified || k->query.with_proof))
         return mk_fault(&r->fault, MK_EINVALID,

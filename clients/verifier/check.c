@@ -7,6 +7,7 @@
 #include <internal/growth.h>
 #include <internal/proof_types.h>
 #include <mosaik/query.h>
+#include <mosaik/receipt.h>
 #include <mosaik/range_read.h>
 #include <mosaik/read_versions.h>
 #include <mosaik/cause.h>
@@ -194,6 +195,12 @@ static json_t *check_versions(const struct door_catalog *c, struct mk_bytes answ
     return list;
 }
 
+static json_t *check_refusal(int status, const struct mk_fault *refusal)
+{
+    return json_pack("{s:o,s:s}", "refusal", json_text(mk_str_of(refusal->text)), "cause",
+                     mk_cause_name(mk_cause_of(status, refusal)));
+}
+
 /* The trust fingerprint covers no calls, so the query and its answer stay bytes. */
 static json_t *check_outcome(struct door_catalog *c, const struct mk_proven_answer *p)
 {
@@ -226,6 +233,30 @@ static json_t *check_answer(struct door_catalog *c, struct mk_bytes bytes, struc
     json_object_update_new(answer, check_outcome(c, &p));
     verdict = check_verdict(component, "", &proof.certificate, json_array());
     json_object_update_new(verdict, json_pack("{s:i,s:o}", "version", 0, "answer", answer));
+    return verdict;
+}
+
+/* As an answer: the command stays bytes, and there are no items. */
+static json_t *check_receipt(struct door_catalog *c, struct mk_bytes bytes, struct mk_fault *reterr)
+{
+    const struct door_component *component;
+    struct mk_receipt_proof proof;
+    struct mk_proven_receipt p;
+    json_t *verdict, *receipt;
+
+    if (mk_receipt_proof_decode(&proof, bytes, &c->arena, reterr) != 0)
+        return NULL;
+    component = check_component(c, &proof.stable_id, reterr);
+    if (component == NULL ||
+        mk_receipt_proof_check(&p, bytes, &component->reference, NULL, &c->arena, reterr) != 0)
+        return NULL;
+    receipt =
+        json_pack("{s:s,s:o}", "sender", MK_HEX(&p.sender), "command_hex", web_json_hex(p.command));
+    json_object_update_new(receipt, p.status == 0
+                                        ? json_pack("{s:o}", "answer_hex", web_json_hex(p.answer))
+                                        : check_refusal(p.status, &p.refusal));
+    verdict = check_verdict(component, "", &proof.certificate, json_array());
+    json_object_update_new(verdict, json_pack("{s:i,s:o}", "version", 0, "receipt", receipt));
     return verdict;
 }
 
@@ -331,6 +362,8 @@ json_t *verifier_check(struct mk_bytes proof, struct mk_bytes trust_file, struct
             proven = check_page(&c, proof, &fault);
         else if (mk_is_query_proof(proof))
             proven = check_answer(&c, proof, &fault);
+        else if (mk_is_receipt_proof(proof))
+            proven = check_receipt(&c, proof, &fault);
         else
             proven = check_lookup(&c, proof, &fault);
     }

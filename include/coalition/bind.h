@@ -72,6 +72,13 @@ int coa_query_proof_check(struct mk_proven_answer *ret, struct mk_bytes proof,
                           const struct coa_coalition_file *f, const char *component,
                           const struct mk_query_rules *rules, struct mk_arena *arena,
                           struct mk_fault *reterr);
+struct mk_receipt_rules;
+struct mk_proven_receipt;
+/** The same for mk_receipt_proof_check() of <mosaik/receipt.h>. */
+int coa_receipt_proof_check(struct mk_proven_receipt *ret, struct mk_bytes proof,
+                            const struct coa_coalition_file *f, const char *component,
+                            const struct mk_receipt_rules *rules, struct mk_arena *arena,
+                            struct mk_fault *reterr);
 
 /** The reference to a module that the file ships: version 0 when the file states its committee,
  * else by the file's operator. Lent from f and arena. MK_ENOTFOUND: not shipped. */

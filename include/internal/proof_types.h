@@ -16,8 +16,8 @@ int mk_proof_check_as(struct mk_proven *ret, struct mk_bytes proof,
 int mk_proof_check_any_revision(struct mk_proven *ret, struct mk_bytes proof,
                                 const struct mk_reference *anchor, struct mk_arena *arena,
                                 struct mk_fault *reterr);
-/** mk_proof_decode() for a look-up's proof , a page's (range_read.h) or an answer's (query.h). Of
- * the last two, only the fields up to the certificate are set. */
+/** mk_proof_decode() for a look-up's proof, a page's (range_read.h), an answer's (query.h) or a
+ * receipt's (receipt.h). Of the last three, only the fields up to the certificate are set. */
 int mk_proof_decode_origin(struct mk_proof *ret, struct mk_bytes proof, struct mk_arena *arena,
                            struct mk_fault *reterr);
 /** Takes the magic line off a proof of any kind, after decoding hex. MK_EMALFORMED, MK_ELIMIT. */

@@ -21,4 +21,15 @@ int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_re
                          struct mk_bytes command, enum mk_step step, uint32_t timeout_ms,
                          struct mk_arena *arena, struct mk_fault *reterr);
 
+/** These two with a proof, as mk_execute_proven() of mosaik/receipt.h. A retry gets a new receipt
+ * of the first outcome. */
+int mk_execute_once_proven(struct mk_bond *b, struct mk_exec *x, struct mk_retry *io,
+                           struct mk_buf *out_proof, struct mk_bytes command, uint32_t timeout_ms);
+int mk_execute_once_proven_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_retry *io,
+                                struct mk_buf *out_proof, struct mk_bytes command,
+                                uint32_t timeout_ms, struct mk_arena *arena,
+                                struct mk_fault *reterr);
+/** Does the committee give receipts? Else MK_ENOTSUP, with the reason. The bond is bound. */
+int mk_bond_check_receipts(const struct mk_bond *b, struct mk_fault *reterr);
+
 #endif

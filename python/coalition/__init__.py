@@ -16,7 +16,7 @@ from . import reports as reports  # noqa: F401
 from ._errors import OutcomeUnknown as OutcomeUnknown  # noqa: F401
 from ._library import (BadSignature, Closed, Malformed, MosaikError, NotFound, Refused, Stale,
                        TimedOut, Unreachable, library)
-from ._vouching import QueryResult as QueryResult  # noqa: F401
+from ._vouching import QueryResult as QueryResult, Receipt as Receipt  # noqa: F401
 from .admission import Acl, JwtKeys, issue_jwt, issue_jwt_secret, jwt_ticket
 from .agent import Agent, Bond, Surface, Trace, fingerprint, id_of, new_key, peer_of, read_key
 from .answers import (ProvenAnswer as ProvenAnswer, ProvenRead as ProvenRead,  # noqa: F401
@@ -29,6 +29,7 @@ from .ranges import (Page as Page, ProvenRange as ProvenRange, check_range as ch
                      read_range as read_range, scan as scan, scan_async as scan_async)
 from .read_transactions import (AsyncReadTransaction as AsyncReadTransaction, Reading as Reading,  # noqa: F401
                                 ReadTransaction as ReadTransaction)
+from .receipts import ProvenReceipt as ProvenReceipt, check_receipt as check_receipt  # noqa: F401
 from .streams import Consumer, Feed, Item, Producer, append
 from .transactions import Entry as Entry, Result as Result, Transaction, read as read  # noqa: F401
 from .watches import Change as Change, Watch as Watch  # noqa: F401

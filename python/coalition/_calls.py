@@ -38,6 +38,18 @@ def find_query(calls: list[Call], query: Union[str, bytes], arguments: Any) -> O
     return call
 
 
+def find_command(calls: list[Call], command: Union[str, bytes], arguments: Any) -> Optional[Call]:
+    """None: the command is encoded already."""
+    if isinstance(command, bytes):
+        if arguments is not None:
+            raise TypeError('an encoded command contains its arguments')
+        return None
+    call = find(calls, command)
+    if call['kind'] == 'query':
+        raise ValueError(f'{call["name"]} is a query, not a command; query_with() and check_answer() give and verify its proof')
+    return call
+
+
 def _layout(call: Call, part: str) -> str:
     return str(call.get('grown_' + part, call.get(part, '')))
 

@@ -11,7 +11,7 @@ from . import _calls, _vouching
 from ._client import Client
 from ._errors import MosaikError, TimedOut, Unanswered, with_cause, with_cause_of
 from ._retry import TIMED_OUT, outcome_unknown
-from ._vouching import QueryResult
+from ._vouching import QueryResult, Receipt
 
 _ONCE_S = 24 * 3600  # as in the gateway
 _RETRY_S = _ONCE_S / 2
@@ -41,6 +41,8 @@ class _Command:
             self._note(e, e.details or {})
             raise
         proof, value = self._note(None, answer), _calls.answer(self.call, bytes.fromhex(answer['answer']))
+        if self.call['kind'] != 'query' and self.request['extra'].get('proof'):
+            return Receipt(value, proof or b'')
         if not self.says_who_vouches:
             return value
         if 'vouched' not in answer:
@@ -51,6 +53,8 @@ class _Command:
         """Returns the proof."""
         proof = bytes.fromhex(said.get('proof', '')) or None
         _vouching.note(self.call['name'], refusal, said.get('vouched'), said.get('warning'), proof)
+        if refusal is not None and proof:
+            vars(refusal).update(proof=proof)
         return proof
 
     async def _retry(self, timeout: Optional[float]) -> Any:
@@ -94,12 +98,14 @@ class Commands:
                                         'and another key would act again'), 'key_reused', 'maybe')
         return first
 
-    async def call(self, role: str, name: str, arguments: Any, fields: dict[str, Any], once: Optional[str]) -> Any:
-        call = _calls.find(await self._published(role), name)
+    async def call(self, role: str, name: str, arguments: Any, fields: dict[str, Any], once: Optional[str], proof: bool = False) -> Any:
+        calls = await self._published(role)
+        call = _calls.find_command(calls, name, arguments) if proof else _calls.find(calls, name)
+        assert call is not None
         key = once if once and not self._direct else secrets.token_hex(16)  # so that only one side decides when `once` expires
         command = _Command(self._agent, call, {
             'role': role, 'name': call['name'], 'arguments': _calls.as_json(call, _calls.arguments_of(call, arguments, fields, 'once')),
-            'once': key, 'extra': {'encoded': True, 'direct': self._direct}})
+            'once': key, 'extra': {'encoded': True, 'direct': self._direct, **({'proof': True} if proof else {})}})
         return await (self._remember(once, command) if once and self._direct else command).run()
 
     async def query_with(self, role: str, name: str, arguments: Any, **options: bool) -> QueryResult[Any]:

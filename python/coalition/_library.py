@@ -192,6 +192,8 @@ _SIGNATURES = {
     'read_lookup': (c_int, [_A, _A, _A, _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
     'read_range': (c_int, [_A, _A, _A, _S, c_size_t, c_bool, c_uint32, POINTER(Bytes), _S]),
     'query_ask': (c_int, [_A, _A, _S, c_size_t, c_uint, c_uint32, POINTER(Bytes), _S]),
+    'execute_proven': (c_int, [_A, _A, POINTER(c_uint64), _S, c_size_t, c_uint32, POINTER(Bytes), _S]),
+    'file_check_receipt': (c_int, [_A, _S, c_size_t, _S, c_uint64, c_uint64, POINTER(Bytes), _S]),
     'file_check_answer': (c_int, [_A, _S, c_size_t, _S, c_uint64, c_uint64, POINTER(Bytes), _S]),
     'free': (None, [_A]),
     'surface_new': (c_int, [POINTER(_A), _S, _S, _S, _S, c_uint64, c_uint32, c_uint32, _S]),

@@ -1,4 +1,4 @@
-"""A query's answer together with who vouches for it (mosaik/query.h)."""
+"""An answer together with who vouches for it (mosaik/query.h, mosaik/receipt.h)."""
 from __future__ import annotations
 
 import ctypes
@@ -28,6 +28,13 @@ class QueryResult(Generic[T]):
     def certified(self) -> bool:
         """Have so many members given this answer that one of them is honest?"""
         return self.vouched == 'certified'
+
+
+@dataclass(frozen=True)
+class Receipt(Generic[T]):
+    """A command's answer. proof: for check_receipt(). It is empty only if it would exceed the limits of a proof."""
+    value: T
+    proof: bytes
 
 
 def options_of(certified: bool, one_member: bool, proof: bool) -> int:
@@ -60,3 +67,13 @@ def result_of(what: str, data: bytes) -> QueryResult[bytes]:
     if isinstance(reply, MosaikError):
         raise reply
     return QueryResult(reply, vouched, entry, time_ms, proof)
+
+
+def receipt_of(data: bytes) -> Receipt[bytes]:
+    """Of what mkf_execute_proven() gave. It raises a refusal, which has the proof."""
+    said = _Reader(data)
+    reply, proof = take_reply(said), said.take(said.varint())
+    if isinstance(reply, MosaikError):
+        vars(reply).update(proof=proof)
+        raise reply
+    return Receipt(reply, proof)

@@ -21,7 +21,7 @@ from ._library import (ERR_ROOM, ID_ROOM, OUT, Bytes, Guarded, TimedOut, Unreach
 from ._log import warn_once
 from ._process import hear_signals, new_guard, on_fork
 from ._retry import Command, retryable
-from ._vouching import QueryResult
+from ._vouching import QueryResult, Receipt
 from .codec import BYTES, Type
 from .layout import type_of
 from .values import decode
@@ -651,6 +651,35 @@ class Bond(Part):
                 return make(lambda data: self._ask(call['name'], data, 0, seconds).value)
             return make(lambda data: commands.setdefault(data, self._command(data)).run(seconds).answer)
         return retryable(run, timeout)
+
+    @checked
+    def call_with_receipt(self, command: Union[str, bytes], arguments: Any = None, *, timeout: float = 10) -> Receipt[Any]:
+        """A command whose result has a proof for check_receipt(): call_with_receipt('pay', {'amount': 5}).
+
+        command: a published name, or an encoded command, whose value is then bytes. A rule's refusal has `proof` too, and
+        so has the result of TimedOut.retry(). Without majority trust nothing is sent, and the cause is 'not_certified'."""
+        call = _calls.find_command(self._calls, command, arguments)
+        if call is None:
+            return retryable(self._proven_command(cast(bytes, command)).run, timeout)
+        make = _calls.prepare(call, {} if arguments is None else arguments)
+        commands: dict[bytes, Command[Receipt[bytes]]] = {}
+
+        def run(seconds: float) -> Receipt[Any]:
+            receipts = []
+
+            def send(data: bytes) -> bytes:
+                receipts.append(commands.setdefault(data, self._proven_command(data)).run(seconds))
+                return receipts[-1].value
+            value = make(send)
+            return Receipt(value, receipts[-1].proof)
+        return retryable(run, timeout)
+
+    def _proven_command(self, data: bytes) -> Command[Receipt[bytes]]:
+        def send(attempt: Any, timeout: float) -> Receipt[bytes]:
+            out = Bytes()
+            check(library.execute_proven, self.agent.handle, self.handle, attempt, data, len(data), milliseconds(timeout), byref(out))
+            return _vouching.receipt_of(out.take())
+        return Command(self.wait, send)
 
     def _call(self, function: Callable[..., int], data: bytes, strong: bool, timeout: float, *attempt: Any) -> Outcome:
         out = Bytes()

@@ -23,7 +23,7 @@ from ._policy import Item, Policy, Successor, _items
 from ._queued import Queued
 from ._sharing import News, NoteVersion, Sharing
 from ._tasks import HistoryEntry, Task, TaskInfo, Tasks
-from ._vouching import QueryResult as QueryResult
+from ._vouching import QueryResult as QueryResult, Receipt as Receipt
 from ._wallet import Wallet
 from ._watching import AsyncWatch as AsyncWatch
 from .agent import Path, warn_of_pin
@@ -75,6 +75,12 @@ class Agent(Client, Sharing, Tasks):
         After TimedOut, await its retry(). Cancelling ends only the wait: repeat the call with the same `once` to
         get the answer. Both apply the command at most once, or raise OutcomeUnknown."""
         return await self._organism_calls.call(role, name, arguments, fields, once)
+
+    @checked
+    async def call_with_receipt(self, role: str, name: str, arguments: Any = None, /, *, once: Optional[str] = None) -> Receipt[Any]:
+        """An organism's command whose result has a proof, as Bond.call_with_receipt(). once: as for call()."""
+        receipt: Receipt[Any] = await self._organism_calls.call(role, name, {} if arguments is None else arguments, {}, once, proof=True)
+        return receipt
 
     @checked
     async def query_with(self, role: str, name: str, arguments: Any = None, /, *, certified: bool = False,

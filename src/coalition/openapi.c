@@ -116,7 +116,7 @@ struct openapi_route {
 #define OPENAPI_STATUS_EVENTS "synced (SyncedEvent), reset (ResetEvent) and unavailable (Failure)."
 
 static const struct openapi_route
-    openapi_command = {"post", "", "Call", "Send a command", "Idempotency-Key"},
+    openapi_command = {"post", "", "Call", "Send a command", "Idempotency-Key proof"},
     openapi_query = {"post", "", "Call", "Send a query", ""},
     openapi_ask = {"post", "", "Query", "Send a query with options", "certified one_member proof"},
     openapi_begin = {"post", "", "Begin", "Begin a read transaction", "proof"},
@@ -249,6 +249,8 @@ static void openapi_add_call(struct openapi *o, const struct coa_call *c)
         return;
     properties = json_pack("{s:o,s:o}", "answer", openapi_answer(o, s.stem, c->answer), "certified",
                            openapi_plain("boolean"));
+    if (!c->is_query)
+        json_object_set_new(properties, "proof", openapi_plain("string"));
     result = openapi_record(o, s.stem, "Result", 2,
                             c->is_query ? openapi_add_vouching(properties) : properties);
     operation = openapi_add(o, s, c->is_query ? &openapi_query : &openapi_command, result);

@@ -1,10 +1,11 @@
-/* proof.c - the proof of a look-up, a page or a query's answer, verified by what a file states
- * (coalition/bind.h). */
+/* proof.c - the proof of a look-up, a page, an answer or a receipt, verified by what a file
+ * states (coalition/bind.h). */
 #include <coalition/bind.h>
 #include <coalition/service.h>
 #include <internal/proof_types.h>
 #include <mosaik/query.h>
 #include <mosaik/range_read.h>
+#include <mosaik/receipt.h>
 
 static int proof_component(struct coa_component *ret, struct mk_bytes proof,
                            const struct coa_coalition_file *f, struct mk_arena *arena,
@@ -109,4 +110,16 @@ int coa_query_proof_check(struct mk_proven_answer *ret, struct mk_bytes proof,
                                      : proof_component(&c, proof, f, arena, reterr);
 
     return rv != 0 ? rv : mk_query_proof_check(ret, proof, &c.reference, rules, arena, reterr);
+}
+
+int coa_receipt_proof_check(struct mk_proven_receipt *ret, struct mk_bytes proof,
+                            const struct coa_coalition_file *f, const char *component,
+                            const struct mk_receipt_rules *rules, struct mk_arena *arena,
+                            struct mk_fault *reterr)
+{
+    struct coa_component c;
+    const int rv = component != NULL ? coa_file_component(&c, f, component, arena, reterr)
+                                     : proof_component(&c, proof, f, arena, reterr);
+
+    return rv != 0 ? rv : mk_receipt_proof_check(ret, proof, &c.reference, rules, arena, reterr);
 }

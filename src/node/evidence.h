@@ -6,6 +6,7 @@
 #include <internal/proof_types.h>
 #include <mosaik/handover.h>
 #include <mosaik/query.h>
+#include <mosaik/receipt.h>
 
 /** Fills in whose commit it is, and what leads from the operator to the certificate. Lent from the
  * bond, c and arena. */
@@ -28,6 +29,10 @@ struct mk_roster_changes mk_handovers_prepend(struct mk_discovery *d, const stru
  * more or less than it does. */
 int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
                        const struct mk_reference *anchor, struct mk_fault *reterr);
+/** The same, and gives the trust of the certificate's deployment as far as the chain shows it. */
+int mk_proof_certified_under(unsigned *ret_members, struct mk_trust *ret_trust,
+                             const struct mk_proof *p, const struct mk_reference *anchor,
+                             struct mk_fault *reterr);
 
 /** The steps of mk_proof_check() that a range's proof shares. mk_proof_check_surface() compares the
  * component and the surface with the anchor, the rules and the certificate, and builds the
@@ -43,11 +48,13 @@ struct mk_proof mk_proof_origin(struct mk_bond *b, const struct mk_surface_spec 
 /** The same without a surface: what leads from an anchor to the signers of c. */
 struct mk_proof mk_proof_signers(struct mk_bond *b, const struct mk_certificate *c,
                                  struct mk_arena *arena);
-/* The `kind` of an answer's origin. No surface has it, so a look-up's proof that claims it fails.
- */
+/* The `kind` of an answer's or a receipt's origin. No surface has it, so a look-up's proof that
+ * claims it fails. */
 #define MK_PROOF_KIND_ANSWER UINT8_MAX
 /** Those fields of an answer's proof (query_check.c); lent from p. */
 struct mk_proof mk_query_proof_origin(const struct mk_query_proof *p);
+/** The same of a receipt's (receipt_check.c). */
+struct mk_proof mk_receipt_proof_origin(const struct mk_receipt_proof *p);
 /** Appends the proof of a look-up that the client has verified. MK_ELIMIT. */
 int mk_lookup_put_proof(struct mk_buf *out, struct mk_bond *b, const struct mk_surface_spec *spec,
                         struct mk_bytes key, struct mk_opt_blob stored,

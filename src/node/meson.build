@@ -22,6 +22,7 @@ mosaik_src += files('proof/anchor.c', 'proof/answer_check.c', 'proof/archive.c',
   'proof/evidence_page.c', 'proof/excerpt_check.c', 'proof/excerpt_fetch.c', 'proof/handovers.c', 'proof/inquiry.c',
   'proof/proof_check.c', 'proof/prove.c', 'proof/range_check.c', 'proof/range_read.c')
 mosaik_src += files('client/query.c', 'client/read_transaction.c', 'proof/key_read.c', 'proof/query_check.c', 'proof/scan.c')
+mosaik_src += files('client/receipt.c', 'proof/receipt_check.c')
 mosaik_src += files('proposals/client.c', 'proposals/disk.c', 'proposals/gather.c', 'proposals/intake.c',
   'proposals/record.c', 'proposals/seating.c', 'proposals/serve.c', 'proposals/spread.c', 'proposals/table.c',
   'proposals/survey.c', 'proposals/wire.c')

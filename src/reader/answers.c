@@ -31,6 +31,8 @@ static void answers_call_again(struct mk_client_call *k, int status, const struc
 {
     uint64_t wait = ANSWERS_AGAIN_MS << (k->tries < 5 ? k->tries : 5);
 
+    if (k->receipt != NULL) /* of an outcome that does not end the call */
+        k->receipt->is_set = false;
     k->last = status;
     k->tries++;
     k->put_off++;
@@ -196,6 +198,8 @@ static void answers_on_certified(struct mk_client *c, struct mk_client_call *k,
     if (rv == 0)
         rv = k->is_signed ? mk_signing_check_heads(c, &a->outcome, &fault)
                           : answers_check_commits(c, a, &fault);
+    if (rv != 0 && k->receipt != NULL)
+        k->receipt->is_set = false;
     if (rv != 0)
         answers_on_bad_proof(c, k, rv, &fault);
     else if (k->is_signed)

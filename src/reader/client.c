@@ -595,6 +595,7 @@ void mk_client_inherit(struct mk_client *c, const struct mk_component *component
         mk_buf_clear(&k->turned);
     }
     mk_buf_clear(&c->receipts);
+    mk_buf_clear(&c->receipts_proof);
     mk_buf_clear(&c->proven);
     if (c->time.is_fast) /* it went by the certificates of the old memory */
         mk_writer_time_forget(c);
@@ -656,6 +657,7 @@ void mk_client_close(struct mk_client *c)
     while ((at = mk_list_pop(&c->sessions)) != NULL)
         mk_free(mk_container_of(at, struct mk_client_session, node));
     mk_buf_done(&c->receipts);
+    mk_buf_done(&c->receipts_proof);
     mk_buf_done(&c->proven);
     mk_proof_pieces_done(&c->pieces);
     mk_arena_done(&c->arena);

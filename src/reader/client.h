@@ -14,6 +14,7 @@
 #include "reader/acks.h"
 #include "reader/wire.h"
 #include "net/net.h"
+#include "state/entry.h"
 #include "tickets/wallet.h"
 #include "witness/witness.h"
 
@@ -95,6 +96,21 @@ struct mk_call {
 #define MK_CALLS_MAX 4096u
 int mk_client_execute(struct mk_client *c, struct mk_call *call, struct mk_bytes command,
                       enum mk_want want, uint32_t timeout_ms);
+/** What proves a command's outcome. All zero is empty; the rest is lent from its arena. */
+struct mk_kept_receipt {
+    bool is_set;
+    struct mk_certificate certificate;
+    struct mk_id before; /* the commit hash that the receipt continues */
+    struct mk_receipt receipt;
+    struct mk_bytes command;
+    struct mk_outcome outcome;
+    struct mk_ids later; /* the hashes of the receipts up to the certificate */
+    struct mk_arena arena;
+};
+/** Directly after a certified command has started: it ends with the cb of `instead`. By then *out,
+ * which is borrowed, is set if the last outcome had a receipt. Its arena is given. */
+void mk_client_keep_receipt(struct mk_call *call, struct mk_call *instead,
+                            struct mk_kept_receipt *out);
 /** Only where a minority may lie, else MK_ENOTSUP. A certified no-op whose outcome has one commit:
  * the surface's last. Look-ups that begin afterwards are of that index or a later one. */
 int mk_client_barrier(struct mk_client *c, struct mk_call *call, const struct mk_id *surface,

@@ -72,6 +72,8 @@ struct mk_client {
     char turned_away[MK_CALL_SAID_MAX]; /* if not empty, why the member is to be left */
     struct mk_id receipts_id;           /* costly to derive for each proof */
     struct mk_buf receipts;             /* the hashes of those that were proven last */
+    struct mk_buf receipts_proof;       /* their pc(CommitProof), if a call wanted it then */
+    unsigned n_keeping;                 /* calls that keep their receipt */
     struct mk_buf proven;               /* the commits that the last step 2 covered (proof.h) */
     struct mk_proof_pieces pieces;      /* of the proof of the next step 2 */
     struct mk_writer_time time;
@@ -139,9 +141,10 @@ struct mk_client_call {
     bool is_signed; /* when it was last sent */
     bool asks_time; /* a Time request was sent in its place */
     uint64_t end_ms;
-    uint64_t alone_ns;    /* since when it finds no further member to ask for the time */
-    struct mk_buf turned; /* the members that turned it away, */
-    int turned_status;    /* all with this */
+    struct mk_kept_receipt *receipt; /* of mk_client_keep_receipt(); or NULL */
+    uint64_t alone_ns;               /* since when it finds no further member to ask for the time */
+    struct mk_buf turned;            /* the members that turned it away, */
+    int turned_status;               /* all with this */
     /* refusals.c */
     bool may_be_held;         /* by a member that has not refused it */
     bool cancels;             /* its cancellation is sent in its place */
@@ -175,7 +178,8 @@ bool mk_signing_can_send(struct mk_client_call *k);
  */
 int mk_signing_learn(struct mk_client *c, const struct mk_commit_proofs *proofs,
                      struct mk_fault *reterr);
-/** Does a receipt of the last proof give the call this outcome? 0; MK_ESIGNATURE. */
+/** Does a receipt of the last proof give the call this outcome? If so, fills k->receipt. 0;
+ * MK_ESIGNATURE; MK_ENOTFOUND: that proof came before the call, and was not kept. */
 int mk_signing_check(struct mk_client_call *k, const struct mk_outcome *o, struct mk_fault *reterr);
 /** Does the client's memory hold a certificate at or after each commit? 0; MK_ENOTFOUND. */
 int mk_signing_check_heads(const struct mk_client *c, const struct mk_outcome *o,

@@ -86,6 +86,7 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
     mk_begun_release(k);
     mk_list_del(&k->node);
     c->n_calls--;
+    c->n_keeping -= k->receipt != NULL;
     mk_client_session_give(c, k->session, known);
     mk_buf_done(&k->request);
     mk_buf_done(&k->turned);

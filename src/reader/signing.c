@@ -3,6 +3,7 @@
  *
  * A member proves a run of receipts once, by a certificate and the hashes of the items up to it.
  * The answers that follow are believed if the receipt that they make is one of those. */
+#include "collections/surface.h"
 #include "reader/client_int.h"
 #include "reader/proof.h"
 #include "state/cancellations.h"
@@ -124,6 +125,49 @@ int mk_signing_learn(struct mk_client *c, const struct mk_commit_proofs *proofs,
     mk_buf_clear(&c->receipts);
     for (size_t i = 0; i < p->between.n; i++)
         mk_buf_put(&c->receipts, p->between.v[i].payload.b, sizeof(struct mk_id));
+    mk_buf_clear(&c->receipts_proof);
+    if (c->n_keeping > 0)
+        mk_encode(&c->receipts_proof, &mk_commit_proof_type, p);
+    return 0;
+}
+
+void mk_client_keep_receipt(struct mk_call *call, struct mk_call *instead,
+                            struct mk_kept_receipt *out)
+{
+    struct mk_client_call *k = call->impl;
+
+    call->impl = NULL;
+    instead->impl = k;
+    k->user = instead;
+    k->receipt = out;
+    k->client->n_keeping++;
+}
+
+/* r is the ith of those that were proven last. */
+static int signing_keep(struct mk_client_call *k, const struct mk_receipt *r,
+                        const struct mk_outcome *o, size_t i, struct mk_fault *reterr)
+{
+    const struct mk_client *c = k->client;
+    const struct mk_id *hashes = (const void *)c->receipts.p;
+    struct mk_kept_receipt *out = k->receipt;
+    const struct mk_commit_proof *p;
+
+    mk_arena_done(&out->arena);
+    *out = (struct mk_kept_receipt){.receipt = *r};
+    p = mk_decode_in(&out->arena, &mk_commit_proof_type,
+                     mk_arena_bytes(&out->arena, mk_buf_bytes(&c->receipts_proof)));
+    if (p == NULL)
+        return mk_fault(reterr, MK_ENOTFOUND, "an answer that rests on an earlier call's proof");
+    out->is_set = true;
+    out->certificate = p->certificate;
+    out->before = p->commit.commit;
+    for (size_t j = 0; j < i; j++)
+        out->before = mk_commit_hash(&out->before, p->commit.index + j + 1, &p->between.v[j].digest,
+                                     &hashes[j]);
+    out->command = mk_arena_bytes(&out->arena, signing_bytes(k));
+    mk_datum_copy(&out->outcome, &mk_outcome_type, o, &out->arena);
+    mk_datum_copy(&out->later, &mk_ids_type, &(struct mk_ids){hashes + i + 1, p->between.n - i - 1},
+                  &out->arena);
     return 0;
 }
 
@@ -146,7 +190,7 @@ int mk_signing_check(struct mk_client_call *k, const struct mk_outcome *o, struc
     hash = mk_receipt_hash(&r);
     for (size_t i = 0; i < c->receipts.n / sizeof *proven; i++)
         if (mk_id_eq(&proven[i], &hash))
-            return 0;
+            return k->receipt != NULL && !r.barrier ? signing_keep(k, &r, o, i, reterr) : 0;
     return mk_fault(reterr, MK_ESIGNATURE, "an answer that has no certified receipt");
 }
 

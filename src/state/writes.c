@@ -118,6 +118,11 @@ struct mk_id mk_receipts_id(const struct mk_id *stable_id)
     return mk_surface_id(&receipts_spec, stable_id);
 }
 
+struct mk_id mk_receipt_schema(void)
+{
+    return mk_surface_schema(&receipts_spec);
+}
+
 struct mk_id mk_receipt_hash(const struct mk_receipt *r)
 {
     struct mk_buf pc = {0};

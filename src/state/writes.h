@@ -38,6 +38,8 @@ void mk_write_name(const struct mk_signed_write *w, uint64_t *ret_session, uint6
 unsigned mk_entry_weight(struct mk_bytes entry);
 
 struct mk_id mk_receipts_id(const struct mk_id *stable_id);
+/** The digest in each of their commits. */
+struct mk_id mk_receipt_schema(void);
 /** H(pc(Receipt)), as a proof's links have it. */
 struct mk_id mk_receipt_hash(const struct mk_receipt *r);
 

@@ -1,4 +1,5 @@
 """Certified queries and read transactions in Chromium, beside a host that lies. $SUMS is the number of sums."""
+import json
 import sys
 import time
 from pathlib import Path
@@ -51,7 +52,7 @@ def one_members_word(p: Project) -> None:
     answer = page('bank', 'call', 'process', None, {'oneMember': True})
     assert (answer['certified'], answer['vouched'], answer['warnings']) == (False, 'one_member', [])
     for name, arguments, options in (('balance', None, {'oneMember': True, 'proof': True}), ('balance', None, {'certified': 'yes'}),
-                                     ('transfer', {'n': 0}, {'proof': True})):
+                                     ('transfer', {'n': 0}, {'certified': True})):
         assert page('bank', 'call', name, arguments, options)['code'] == 'invalid'
     page('close')
 
@@ -103,6 +104,17 @@ def proofs(p: Project) -> None:
     page('close')
 
 
+def receipts(p: Project) -> None:
+    """the proofs of a command's acceptance and of its refusal are verified offline"""
+    me = p.node().connect()
+    for name, arguments, verdict in ('transfer', {'n': 3}, 'accepted'), ('borrow', None, 'declined'):
+        Path('saved.proof').write_text(me('bank', 'call', name, arguments, {'proof': True})['proof'], encoding='utf-8')
+        shown = json.loads(must('check', 'proof', 'saved.proof', '--trust', 'site', '--command', name, '--caller', me.peer, '--json'))
+        assert (shown['verdict'], shown['arguments']) == (verdict, arguments or {}), shown
+    assert 'proof' not in me('bank', 'call', 'transfer', {'n': 3})
+    me('close')
+
+
 def one_host_admits(p: Project) -> None:
     """a page that reaches only one host is told what the others must do, and can still ask that one"""
     port = free_port()
@@ -120,4 +132,4 @@ def one_host_admits(p: Project) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(play_in_project(forgeries, one_members_word, one_moment, sums, one_host_admits, proofs, first=started))
+    sys.exit(play_in_project(forgeries, one_members_word, one_moment, sums, receipts, one_host_admits, proofs, first=started))

@@ -133,9 +133,10 @@ def slow(h: FourHosts) -> None:
 def misuse(h: FourHosts) -> None:
     """the options of queries send no command, exclude each other, and overwrite no source"""
     before = answer('balance', '{"account": 1}')
-    for option in ['--certified'], ['--one-member'], ['--proof', 'move.proof']:
+    for option in ['--certified'], ['--one-member']:
         ran = call('move', '{"payer": 1, "payee": 2}', *OPERATOR, *option)
         assert ran.status == 2 and 'applies only to queries' in ran.err, ran
+    for option in ['--certified'], ['--one-member'], ['--proof', 'move.proof']:
         assert call(*option).status == call('balance', '--mandate', '5/m', *option).status == 2
     assert answer('balance', '{"account": 1}') == before
     assert call('balance', IDLE, '--one-member', '--certified').status == call('balance', IDLE, '--one-member', '--proof', 'p').status == 2

@@ -41,3 +41,7 @@ if python_loads_library
   test('live_answers', python, args: [apart, files('live_answers.py'), coalition_exe, read_proof_exe], depends: mosaik_ffi,
        env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
 endif
+if python_loads_library
+  test('live_receipts', python, args: [apart, files('live_receipts.py'), coalition_exe], depends: mosaik_ffi,
+       env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
+endif

@@ -1,13 +1,15 @@
-/* proof.c - the judges of look-up proofs, pages, answers and excerpts: whatever they accept is what
- * was signed. */
+/* proof.c - the judges of look-up proofs, pages, answers, receipts and excerpts: whatever they
+ * accept is what was signed. */
 #include "targets.h"
 
 #include "../unit/proof_bed.h"
 #include "collections/surface.h"
 #include "reader/vouch.h"
+#include "state/writes.h"
 
 #include <mosaik/excerpt.h>
 #include <mosaik/query.h>
+#include <mosaik/receipt.h>
 #include <mosaik/values.h>
 
 static struct proof_bed *proof_bed(void)
@@ -120,6 +122,66 @@ void fuzz_make_query_proof(struct fuzz_random *r, struct mk_buf *out)
                                                         subject.caller,
                                                         {&number, 1},
                                                         outcome});
+}
+
+/* As for queries: a command is one byte, which is also its number, and its answer the square. */
+bool fuzz_receipt_proof(const uint8_t *p, size_t n)
+{
+    struct proof_bed *b = proof_bed();
+    struct mk_reference anchor = b->by_roster;
+    struct mk_arena arena = {0};
+    struct mk_fault fault = {{0}};
+    struct mk_proven_receipt r;
+    int rv;
+
+    anchor.trust.rule = MK_TRUST_MAJORITY;
+    rv = mk_receipt_proof_check(&r, MK_BYTES(p, n), &anchor, NULL, &arena, &fault);
+    FUZZ_CHECK(rv == 0 ? mk_is_receipt_proof(MK_BYTES(p, n)) : fault.text[0] != '\0');
+    if (rv == 0) {
+        FUZZ_CHECK(r.command.n == 1 && r.number == r.command.p[0] && r.time_ms == PROOF_TIME_MS);
+        FUZZ_CHECK(mk_peer_eq(&r.sender, &b->operator_.peer));
+        FUZZ_CHECK(r.number < PROOF_KEYS
+                       ? r.status == 0 && r.answer.n == 1 && r.answer.p[0] == r.number * r.number
+                       : r.status == MK_EREFUSED && r.answer.n == 0);
+    }
+    mk_arena_done(&arena);
+    return rv == 0;
+}
+
+void fuzz_make_receipt_proof(struct fuzz_random *r, struct mk_buf *out)
+{
+    static const struct mk_id later[] = {{{1}}, {{2}}, {{3}}};
+    struct proof_bed *b = proof_bed();
+    const struct mk_id schema = mk_receipt_schema();
+    const unsigned epoch = 1 + (unsigned)fuzz_below(r, PROOF_EPOCHS);
+    const uint8_t number = (uint8_t)fuzz_below(r, UINT64_C(2) * PROOF_KEYS),
+                  square = (uint8_t)(number * number);
+    struct mk_receipt_proof p = {
+        .stable_id = b->record.stable_id,
+        .chain = {b->chain, epoch - 1},
+        .sender = b->operator_.peer,
+        .number = number,
+        .command = {&number, 1},
+        .outcome = number < PROOF_KEYS
+                       ? (struct mk_outcome){.answer = {&square, 1}}
+                       : (struct mk_outcome){(uint32_t)-MK_EREFUSED, MK_STR("too large")},
+        .later = {later, fuzz_below(r, MK_COUNT(later) + 1)}};
+    const struct mk_id hash = mk_receipt_hash(&(struct mk_receipt){
+        .sender = p.sender,
+        .number = number,
+        .command = mk_hash(p.command),
+        .outcome = mk_hash(mk_encode_in(&b->arena, &mk_outcome_type, &p.outcome))});
+    struct mk_proof certified = {.certificate.head = {b->record.deployment, epoch,
+                                                      mk_receipts_id(&p.stable_id),
+                                                      .time_ms = PROOF_TIME_MS}};
+    struct mk_head *head = &certified.certificate.head;
+
+    for (size_t i = 0; i <= p.later.n; i++)
+        head->commit =
+            mk_commit_hash(&head->commit, ++head->index, &schema, i == 0 ? &hash : &later[i - 1]);
+    proof_bed_certify(b, &certified, epoch - 1, 2);
+    p.certificate = certified.certificate;
+    mk_receipt_proof_encode(out, &p);
 }
 
 /* Item i of this stream is the byte i. */

@@ -18,7 +18,7 @@ struct door_attempt *door_attempt_find(const struct door_call *c)
 }
 
 struct door_attempt *door_attempt_send(struct door_call *c, struct door_component *to,
-                                       struct mk_bytes command)
+                                       struct mk_bytes command, bool with_proof)
 {
     struct door_attempt *a = door_attempt_find(c);
     int rv;
@@ -34,7 +34,13 @@ struct door_attempt *door_attempt_send(struct door_call *c, struct door_componen
     c->sending = true;
     c->sent = false;
     c->sent_to = to;
-    rv = mk_execute_once(to->bond, &c->exec, &a->attempt, command, MK_STEP_RELIABLE, c->timeout_ms);
+    mk_buf_clear(&c->receipt);
+    if (with_proof)
+        rv = mk_execute_once_proven(to->bond, &c->exec, &a->attempt, &c->receipt, command,
+                                    c->timeout_ms);
+    else
+        rv = mk_execute_once(to->bond, &c->exec, &a->attempt, command, MK_STEP_RELIABLE,
+                             c->timeout_ms);
     if (rv != 0)
         c->exec.cb(&c->exec, rv, NULL, NULL);
     return a;

@@ -19,9 +19,10 @@ struct door_attempt {
 void door_attempts_expire(struct door *d);
 /** That of the call's `once`; or NULL. */
 struct door_attempt *door_attempt_find(const struct door_call *c);
-/** door_send_bytes() to another owner's component, as that attempt, which it adds if need be. */
+/** door_send_bytes() to another owner's component, as that attempt, which it adds if need be.
+ * with_proof: c->receipt gets the proof. */
 struct door_attempt *door_attempt_send(struct door_call *c, struct door_component *to,
-                                       struct mk_bytes command);
+                                       struct mk_bytes command, bool with_proof);
 /** The command that the call has sent has its outcome. */
 void door_attempt_forget(const struct door_call *c);
 /** After the bonds have closed. */

@@ -294,6 +294,9 @@ void door_add_vouching(struct door_call *c)
 
     if (c->queried && c->vouching != NULL)
         json_object_update(error != NULL ? error : c->result, c->vouching);
+    if (!c->queried && c->receipt.n > 0)
+        json_object_set_new(error != NULL ? error : c->result, "proof",
+                            web_json_hex(mk_buf_bytes(&c->receipt)));
 }
 
 bool door_was_sent(struct door_call *c, const struct door_component *to)
@@ -354,6 +357,7 @@ void door_call_free(struct door_call *c)
     json_decref(c->delivery);
     json_decref(c->vouching);
     mk_buf_done(&c->answer);
+    mk_buf_done(&c->receipt);
     mk_buf_done(&c->commits);
     call_free_states(c);
     mk_free(c);

@@ -90,6 +90,7 @@ struct door_call {
     bool may_have_acted; /* a command that it has sent was applied, or may have been */
     struct mk_buf answer;
     json_t *vouching;      /* of the last query: see door_add_vouching(); may be NULL */
+    struct mk_buf receipt; /* the proof of the last command, if that was requested */
     struct mk_buf commits; /* that it made: an array of struct mk_commit_ref */
 };
 
@@ -152,7 +153,7 @@ void door_query_any(struct door_call *c, struct door_component *to, const struct
                     const void *query);
 /** Says in c->result, or in its error if the machine refused, who vouches for the last query:
  * `certified`, `vouched`, and where they apply `warning` and `proof`. Programs also get `entry` and
- * `time_ms`. */
+ * `time_ms`. After a command it adds only the `proof`, if there is one. */
 void door_add_vouching(struct door_call *c);
 /** Has door_send() ended? Then so has the call, with {} or the error. */
 bool door_was_sent(struct door_call *c, const struct door_component *to);

@@ -113,7 +113,8 @@ static int route_parse_query(struct door_route *io, struct mk_str query, struct 
         {"transaction", &io->transaction, ROUTE_BIT(ENTRIES) | ROUTE_BIT(ENTRY)},
         {"certified", &certified, ROUTE_BIT(QUERY)},
         {"one_member", &one_member, ROUTE_BIT(QUERY)},
-        {"proof", &proof, ROUTE_PAGES | ROUTE_BIT(ENTRY) | ROUTE_BIT(QUERY) | ROUTE_BIT(BEGIN)}};
+        {"proof", &proof,
+         ROUTE_PAGES | ROUTE_BIT(ENTRY) | ROUTE_BIT(CALL) | ROUTE_BIT(QUERY) | ROUTE_BIT(BEGIN)}};
     uint64_t n = ROUTE_LIMIT_DEFAULT;
 
     while (query.n > 0) {

@@ -34,6 +34,10 @@ class Bank(Organism):
             accounts[payer] -= 1
             accounts[payee] += 1
 
+    @command
+    def borrow(self) -> None:
+        raise Refusal('no credit')
+
     @query
     def balance(self) -> u64:
         return self.ledger[1] + 7 * forges('balance')

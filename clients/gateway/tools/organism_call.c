@@ -6,7 +6,7 @@
  * Programs have more in `extra`. `layouts` lists a role's calls. With `encoded` the answer is hex,
  * and a repeat continues the first attempt. `direct` is for a program without an agent directory,
  * which has its own key and neither a mandate nor a journal. A query takes `certified`,
- * `one_member` and `proof` there. */
+ * `one_member` and `proof` there, and a command that a repeat can continue takes `proof`. */
 #include "gateway/tools/organism_call.h"
 #include "gateway/calls/acts.h"
 #include "gateway/calls/attempts.h"
@@ -235,13 +235,18 @@ static bool call_check_options(struct door_call *c, const struct call_sent *sent
     const bool certified = call_has_option(c, "certified");
     const bool one_member = call_has_option(c, "one_member"), proof = call_has_option(c, "proof");
 
-    if (!sent->call.is_query && (one_member || proof))
-        return door_fail(c, "argument", "one_member, proof: these need a query");
+    if (!sent->call.is_query && (one_member || (proof && !call_can_continue(c))))
+        return door_fail(c, "argument", "%s: this needs a query",
+                         one_member ? "one_member" : "proof");
     if (one_member && (certified || proof))
         return door_fail(c, "argument", "one_member: that answer is neither certified nor proven");
-    if (sent->call.is_query || !certified || mk_bond_tolerates_liars(sent->component->bond))
+    if (sent->call.is_query || !(certified || proof) ||
+        mk_bond_tolerates_liars(sent->component->bond))
         return true;
-    door_fail(c, "refused", "certified: a command's answer is that only under majority trust");
+    door_fail(
+        c, "refused", "%s",
+        proof ? "proof: commands get receipts only under majority trust, so this one was not sent"
+              : "certified: a command's answer is that only under majority trust");
     door_blame(c, MK_CAUSE_NOT_CERTIFIED);
     return false;
 }
@@ -264,7 +269,8 @@ static void call_transmit(struct door_call *c, struct mk_bytes bytes)
     if (sent->call.is_query)
         door_query_as(c, sent->component, call_query_request(c, bytes));
     else if (call_can_continue(c))
-        door_attempt_send(c, sent->component, bytes)->first_answer = sent->call.first_answer;
+        door_attempt_send(c, sent->component, bytes, call_has_option(c, "proof"))->first_answer =
+            sent->call.first_answer;
     else
         door_send_bytes(c, sent->component, bytes);
 }

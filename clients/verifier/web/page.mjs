@@ -47,7 +47,14 @@ function renderAnswer({caller, versions, query_hex: query, answer_hex: answer, r
       element('code', 'coalition check proof PROOF --trust HANDSHAKE --expect CLIENT_FINGERPRINT'), '.'));
 }
 
-function summary({items, range, answer}) {
+function renderReceipt({sender, command_hex: command, answer_hex: answer, refusal}) {
+  return element('section', render({sender, command, ...refusal === undefined ? {answer} : {refusal}}),
+    element('p', 'A trust file cannot name commands or decode answers, so they are shown as hex. To read them, run ',
+      element('code', 'coalition check proof PROOF --trust HANDSHAKE --expect CLIENT_FINGERPRINT'), '.'));
+}
+
+function summary({items, range, answer, receipt}) {
+  if (receipt) return `The hosts certified that this command was ${receipt.refusal === undefined ? 'accepted' : 'refused'}. Check that it is the command you mean.`;
   if (answer?.versions) return 'The hosts certified that the collections had these versions at one moment.';
   if (answer) return `The hosts certified this ${answer.refusal === undefined ? 'answer to' : 'refusal of'} a query. Check that it is the query you mean.`;
   if (range) return `The hosts certified ${items.length} record${items.length === 1 ? '' : 's'} in this range. The map may have changed since.`;
@@ -68,11 +75,13 @@ function show(verdict) {
     element('p', summary(verdict)),
     ...verdict.range ? [renderRange(verdict.range)] : [],
     ...verdict.answer ? [renderAnswer(verdict.answer)] : [],
+    ...verdict.receipt ? [renderReceipt(verdict.receipt)] : [],
     ...verdict.items.map(renderItem),
     element('h3', 'Certificate'),
     render({
       coalition: verdict.coalition,
-      source: verdict.answer ? `${verdict.component}, entry ${verdict.answer.entry}` : `${verdict.component}:${verdict.surface}, version ${verdict.version}`,
+      source: verdict.receipt ? verdict.component
+        : verdict.answer ? `${verdict.component}, entry ${verdict.answer.entry}` : `${verdict.component}:${verdict.surface}, version ${verdict.version}`,
       'signed at': verdict.time_ms ? new Date(Number(verdict.time_ms)).toUTCString() : 'not stated',
       'signed by': verdict.signers,
     }));

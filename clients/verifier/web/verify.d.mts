@@ -27,6 +27,15 @@ export interface Answer {
   versions?: {surface: string | null; id: string; version: number | string}[];
 }
 
+/** The outcome of a command: either `answer_hex`, or `refusal` and `cause`. The fields are as in `Answer`. */
+export interface Receipt {
+  sender: string;
+  command_hex: string;
+  answer_hex?: string;
+  refusal?: string;
+  cause?: string;
+}
+
 export interface Valid {
   valid: true;
   coalition: string;
@@ -41,6 +50,8 @@ export interface Valid {
   range?: {lower?: unknown; higher?: unknown};
   /** Of a query or a read transaction. `surface` and `items` are then empty, and `version` is 0. */
   answer?: Answer;
+  /** Of a command. The same fields are empty. */
+  receipt?: Receipt;
 }
 
 export interface Refused {

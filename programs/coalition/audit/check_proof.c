@@ -1,5 +1,5 @@
-/* check_proof.c - `coalition check proof PROOF --trust FILE`: the proof of a look-up, a range or
- * an answer, verified by the committee or the operator that a file states (mosaik/proof.h). */
+/* check_proof.c - `coalition check proof PROOF --trust FILE`: the proof of a look-up, a range, an
+ * answer or a receipt, verified by the committee or the operator that a file states. */
 #include "agent.h"
 #include "check.h"
 #include "code_origin.h"
@@ -31,6 +31,11 @@ struct proof_input {
     enum coa_pin pin;
 };
 
+static bool proof_names_call(const struct proof_input *in)
+{
+    return in->answer.query != NULL || in->answer.command != NULL;
+}
+
 static void proof_parse(struct proof_input *in, int argc, char **argv)
 {
     uint64_t age_s = 0, now_s = unix_now();
@@ -45,9 +50,12 @@ static void proof_parse(struct proof_input *in, int argc, char **argv)
         OPTIONS_KEY_RANGE(&in->keys),
         {"query", 0, "NAME", "Refuse anything but the proof of this query's answer or refusal",
          .text = &in->answer.query},
-        {"arguments", 0, "JSON", "With --query, refuse a proof for other arguments",
+        {"command", 0, "NAME",
+         "Refuse anything but the proof that this command was accepted or refused",
+         .text = &in->answer.command},
+        {"arguments", 0, "JSON", "With --query or --command, refuse a proof for other arguments",
          .text = &in->answer.arguments},
-        {"caller", 0, "PEER", "Refuse anything but the proof of an answer to this peer",
+        {"caller", 0, "PEER", "Refuse anything but the proof of this peer's query or command",
          .text = &in->caller},
         OPTION_EXPECT_KEYS(&in->reach, "client or trust"),
         {"max-age", 0, "S", "Refuse a certificate older than this", .number = &age_s, .min = 1,
@@ -65,8 +73,10 @@ static void proof_parse(struct proof_input *in, int argc, char **argv)
     };
 
     parse_command(&in->words, &syntax, argc, argv);
-    if (in->answer.arguments != NULL && in->answer.query == NULL)
-        wrong_usage("--arguments needs --query");
+    if (in->answer.query != NULL && in->answer.command != NULL)
+        wrong_usage("a proof is of one call; leave out --query or --command");
+    if (in->answer.arguments != NULL && !proof_names_call(in))
+        wrong_usage("--arguments needs --query or --command");
     if (in->caller != NULL && mk_peer_unhex(&in->caller_peer, mk_str_of(in->caller)) != 0)
         wrong_usage("--caller: expected a peer id, which `coalition key show` prints");
     in->reach.refuses_plain_pin = true;
@@ -223,7 +233,7 @@ enum proof_kind {
     PROOF_LOOKUP,
     PROOF_PAGE,
     PROOF_CODE,
-    PROOF_ANSWER,
+    PROOF_ANSWER, /* or a receipt */
 };
 
 /* Only the fields of its kind are set. */
@@ -247,10 +257,10 @@ static int proof_check(struct proof_content *ret, struct mk_bytes bytes,
                                                .now_ms = in->rules.now_ms};
     int rv;
 
-    ret->kind = organism_is_code_proof(bytes) ? PROOF_CODE
-                : mk_is_page_proof(bytes)     ? PROOF_PAGE
-                : mk_is_query_proof(bytes)    ? PROOF_ANSWER
-                                              : PROOF_LOOKUP;
+    ret->kind = organism_is_code_proof(bytes)                            ? PROOF_CODE
+                : mk_is_page_proof(bytes)                                ? PROOF_PAGE
+                : mk_is_query_proof(bytes) || mk_is_receipt_proof(bytes) ? PROOF_ANSWER
+                                                                         : PROOF_LOOKUP;
     if (ret->kind == PROOF_CODE)
         return proof_check_code(&ret->item, &ret->origin, bytes, in, trusted, arena, reterr);
     if (ret->kind == PROOF_PAGE)
@@ -274,11 +284,14 @@ static int proof_content_is_wanted(const struct proof_input *in, const struct pr
     if (p->kind == PROOF_ANSWER &&
         (in->surface != NULL || in->key != NULL || key_range_is_given(&in->keys)))
         return mk_fault(reterr, MK_EREFUSED, "it is for %s, not for a key or a range",
-                        p->answer.said.is_read ? "a read transaction" : "a query");
+                        p->answer.said.is_read ? "a read transaction"
+                        : p->answer.is_receipt ? "a command"
+                                               : "a query");
     if (p->kind == PROOF_ANSWER)
         return proven_answer_is_wanted(&p->answer, &in->answer, arena, reterr);
-    if (in->answer.query != NULL || in->caller != NULL)
-        return mk_fault(reterr, MK_EREFUSED, "it is for a key or a range, not for a query");
+    if (proof_names_call(in) || in->caller != NULL)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "it is for a key or a range, not for a query or a command");
     return p->kind == PROOF_PAGE ? proof_page_is_wanted(in, &p->page, arena, reterr)
                                  : proof_is_wanted(in, &p->item, arena, reterr);
 }
@@ -368,9 +381,9 @@ int check_proof(int argc, char **argv)
                        in.trust);
     if (status == 0 && in.reach.expect != NULL)
         status = agent_take_pin(&in.pin, &trusted, in.trust, &in.reach);
-    if (status == 0 && in.pin == COA_PIN_TRUST && in.answer.query != NULL)
+    if (status == 0 && in.pin == COA_PIN_TRUST && proof_names_call(&in))
         status = complain(STATUS_USAGE, "--expect: that is the trust fingerprint, which covers no "
-                                        "calls; --query needs the client fingerprint");
+                                        "calls; --query and --command need the client fingerprint");
     if (status == 0)
         status = proof_verify(&in, &trusted, &arena);
     coa_coalition_file_done(&trusted);

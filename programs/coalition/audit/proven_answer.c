@@ -5,24 +5,55 @@
 #include "known_services.h"
 
 #include <internal/growth.h>
+#include <internal/proof_types.h>
 #include <mosaik/read_versions.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <string.h>
 
+static int answer_check_receipt(struct proven_answer *ret, struct mk_bytes proof,
+                                const struct coa_coalition_file *f, const char *component,
+                                const struct mk_query_rules *rules, struct mk_arena *arena,
+                                struct mk_fault *reterr)
+{
+    const struct mk_receipt_rules same = {rules->query, rules->caller, rules->max_age_ms,
+                                          rules->now_ms};
+    struct mk_proven_receipt r;
+    const int rv = coa_receipt_proof_check(&r, proof, f, component, &same, arena, reterr);
+
+    if (rv != 0)
+        return rv;
+    ret->session = r.session;
+    ret->number = r.number;
+    ret->said = (struct mk_proven_answer){.stable_id = r.stable_id,
+                                          .deployment = r.deployment,
+                                          .caller = r.sender,
+                                          .query = r.command,
+                                          .answer = r.answer,
+                                          .status = r.status,
+                                          .refusal = r.refusal,
+                                          .time_ms = r.time_ms,
+                                          .epoch = r.epoch,
+                                          .signers = r.signers,
+                                          .members = r.members};
+    return 0;
+}
+
 int proven_answer_check(struct proven_answer *ret, struct mk_bytes proof,
                         const struct coa_coalition_file *f, const char *component,
                         const struct mk_query_rules *rules, struct mk_arena *arena,
                         struct mk_fault *reterr)
 {
-    struct mk_query_proof decoded;
+    struct mk_proof decoded;
     int rv;
 
-    *ret = (struct proven_answer){0};
-    rv = coa_query_proof_check(&ret->said, proof, f, component, rules, arena, reterr);
+    *ret = (struct proven_answer){.is_receipt = mk_is_receipt_proof(proof)};
+    rv = ret->is_receipt
+             ? answer_check_receipt(ret, proof, f, component, rules, arena, reterr)
+             : coa_query_proof_check(&ret->said, proof, f, component, rules, arena, reterr);
     if (rv == 0)
-        rv = mk_query_proof_decode(&decoded, proof, arena, reterr);
+        rv = mk_proof_decode_origin(&decoded, proof, arena, reterr);
     if (rv != 0)
         return rv;
     ret->certificate = decoded.certificate;
@@ -35,24 +66,31 @@ void proven_answer_name(struct proven_answer *io, struct mk_arena *arena)
 
     io->calls = k->is_module ? coa_module_calls(coa_known_services(), k->kind, arena)
                              : coa_organism_calls(k->organism, arena);
-    io->is_named =
-        !io->said.is_read && coa_call_of_bytes(&io->call, &io->arguments, io->calls, io->said.query,
-                                               /* is_query= */ true, arena);
+    io->is_named = !io->said.is_read && coa_call_of_bytes(&io->call, &io->arguments, io->calls,
+                                                          io->said.query, !io->is_receipt, arena);
 }
 
 /* --- what the user expects -------------------------------------------------------------------- */
 
+static const char *answer_kind(const struct proven_answer *p)
+{
+    return p->is_receipt ? "command" : "query";
+}
+
 static int answer_has_arguments(const struct proven_answer *p, const char *arguments,
                                 struct mk_arena *arena, struct mk_fault *reterr)
 {
-    struct mk_bytes wanted;
+    struct mk_bytes wanted, proven = p->said.query;
 
     if (coa_call_encode(&p->call, &wanted, mk_str_of(arguments), arena, reterr) != 0) {
-        complain_from(STATUS_USAGE, reterr, "--arguments: %s; the query is: %s", reterr->text,
-                      coa_call_signature(&p->call, arena));
+        complain_from(STATUS_USAGE, reterr, "--arguments: %s; the %s is: %s", reterr->text,
+                      answer_kind(p), coa_call_signature(&p->call, arena));
         return MK_EINVALID;
     }
-    return mk_bytes_eq(wanted, p->said.query)
+    /* Exhibits are not arguments. They follow the command, which begins with its length. */
+    if (p->call.evidenced && proven.n >= wanted.n)
+        proven.n = --wanted.n;
+    return mk_bytes_eq(wanted, proven)
                ? 0
                : mk_fault(reterr, MK_EREFUSED, "it is for other arguments, %.*s",
                           (int)p->arguments.n, p->arguments.p);
@@ -61,23 +99,28 @@ static int answer_has_arguments(const struct proven_answer *p, const char *argum
 int proven_answer_is_wanted(const struct proven_answer *p, const struct answer_wanted *wanted,
                             struct mk_arena *arena, struct mk_fault *reterr)
 {
+    const bool is_query = wanted->query != NULL;
+    const char *name = is_query ? wanted->query : wanted->command;
+    const char *kind = is_query ? "query" : "command";
     const struct coa_call *call;
 
-    if (wanted->query == NULL)
+    if (name == NULL)
         return 0;
-    call = coa_call_find(p->calls, wanted->query, /* only_queries= */ true);
-    if (call == NULL) {
-        complain(STATUS_USAGE, "--query: the trusted file states no query \"%s\" of %.*s",
-                 wanted->query, (int)p->component.reference.label.n,
-                 p->component.reference.label.p);
+    call = coa_call_find(p->calls, name, is_query);
+    if (call == NULL || call->is_query != is_query) {
+        complain(STATUS_USAGE, "--%s: the trusted file states no %s \"%s\" of %.*s", kind, kind,
+                 name, (int)p->component.reference.label.n, p->component.reference.label.p);
         return MK_EINVALID;
     }
+    if (p->said.is_read)
+        return mk_fault(reterr, MK_EREFUSED, "it is for a read transaction");
+    if (p->is_receipt == is_query)
+        return mk_fault(reterr, MK_EREFUSED, "it is for a %s, not for a %s", answer_kind(p), kind);
     if (!p->is_named)
-        return mk_fault(reterr, MK_EREFUSED, "it is for %s",
-                        p->said.is_read ? "a read transaction"
-                                        : "a query that the trusted file does not describe");
+        return mk_fault(reterr, MK_EREFUSED,
+                        "it is for a %s that the trusted file does not describe", kind);
     if (strcmp(call->name, p->call.name) != 0)
-        return mk_fault(reterr, MK_EREFUSED, "it is for another query, %s", p->call.name);
+        return mk_fault(reterr, MK_EREFUSED, "it is for another %s, %s", kind, p->call.name);
     return wanted->arguments != NULL ? answer_has_arguments(p, wanted->arguments, arena, reterr)
                                      : 0;
 }
@@ -97,8 +140,11 @@ static const char *answer_note(const struct proven_answer *p, struct mk_arena *a
     const struct mk_type *t = p->is_named ? p->call.answer : NULL;
 
     if (!p->is_named)
-        return "no trusted call describes this query; a recent handshake with its client "
-               "fingerprint decodes it";
+        return mk_arena_printf(
+            arena,
+            "no trusted call describes this %s; a recent handshake with its client "
+            "fingerprint decodes it",
+            answer_kind(p));
     if (t == NULL || p->said.answer.n == 0)
         return NULL;
     if (p->call.first_answer)
@@ -119,16 +165,20 @@ static json_t *answer_refusal(const struct mk_proven_answer *a, bool json, struc
                      "cause", mk_cause_name(mk_cause_of(a->status, &a->refusal)));
 }
 
-static json_t *answer_of_query(const struct proven_answer *p, bool json, struct mk_arena *arena)
+static json_t *answer_of_call(const struct proven_answer *p, bool json, struct mk_arena *arena)
 {
     const struct mk_proven_answer *a = &p->said;
-    json_t *o = json_pack("{s:s}", "verdict", a->status == 0 ? "answered" : "declined");
+    json_t *o = json_pack("{s:s}", "verdict",
+                          a->status != 0  ? "declined"
+                          : p->is_receipt ? "accepted"
+                                          : "answered");
 
     if (p->is_named)
-        json_object_update_new(o, json_pack("{s:s, s:o*}", "query", p->call.name, "arguments",
-                                            answer_datum(p->arguments, json)));
+        json_object_update_new(o, json_pack("{s:s, s:o*}", answer_kind(p), p->call.name,
+                                            "arguments", answer_datum(p->arguments, json)));
     if (json || !p->is_named)
-        json_object_set_new(o, "query_hex", json_hex(a->query.p, a->query.n));
+        json_object_set_new(o, p->is_receipt ? "command_hex" : "query_hex",
+                            json_hex(a->query.p, a->query.n));
     if (a->status != 0)
         json_object_update_new(o, answer_refusal(a, json, arena));
     else if (p->is_named)
@@ -174,16 +224,28 @@ static json_t *answer_of_read(const struct proven_answer *p, bool json, struct m
     return json_pack("{s:s, s:o}", "verdict", "transaction", "versions", list);
 }
 
+/* A session's id has 64 random bits, which not every reader of JSON keeps in a number. */
+static json_t *answer_origin(const struct proven_answer *p)
+{
+    const struct mk_proven_answer *a = &p->said;
+
+    if (!p->is_receipt)
+        return json_pack("{s:o, s:I}", "caller", json_id(&a->caller), "entry",
+                         (json_int_t)a->entry);
+    return json_pack("{s:o, s:o}", "sender", json_id(&a->caller), "command_id",
+                     json_sprintf("%016" PRIx64 "-%" PRIu64, p->session, p->number));
+}
+
 void proven_answer_print(const struct proven_answer *p, bool json, struct mk_arena *arena)
 {
     const struct mk_proven_answer *a = &p->said;
-    json_t *o = a->is_read ? answer_of_read(p, json, arena) : answer_of_query(p, json, arena);
+    json_t *o = a->is_read ? answer_of_read(p, json, arena) : answer_of_call(p, json, arena);
     json_t *signers = json_array();
 
     for (size_t i = 0; i < p->certificate.signatures.n; i++)
         json_array_append_new(signers, json_id(&p->certificate.signatures.v[i].peer));
-    json_object_update_new(o, json_pack("{s:o, s:I, s:o, s:I, s:o, s:i, s:I, s:o, s:o}", "caller",
-                                        json_id(&a->caller), "entry", (json_int_t)a->entry, "time",
+    json_object_update_new(o, answer_origin(p));
+    json_object_update_new(o, json_pack("{s:o, s:I, s:o, s:i, s:I, s:o, s:o}", "time",
                                         json_of_time(a->time_ms), "time_ms", (json_int_t)a->time_ms,
                                         "signers", signers, "members", (int)a->members, "epoch",
                                         (json_int_t)a->epoch, "stable_id", json_id(&a->stable_id),

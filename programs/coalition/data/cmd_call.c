@@ -11,6 +11,7 @@
 #include <internal/calls.h>
 #include <internal/cause.h>
 #include <mosaik/query.h>
+#include <mosaik/receipt.h>
 #include <mosaik/text.h>
 
 #include <signal.h>
@@ -37,7 +38,7 @@ struct calling {
     struct coa_call one;    /* the one that NAME selects */
 };
 
-/* One of the given options that apply only to a query; NULL: there is none. */
+/* One of the given options that apply to one call; NULL: there is none. */
 static const char *call_query_option(const struct calling *c)
 {
     return c->proof != NULL ? "--proof"
@@ -62,7 +63,7 @@ static void call_parse(struct calling *c, int argc, char **argv)
         {"one-member", 0, NULL, "Send a query to one member only, and trust its answer",
          .given = &c->one_member},
         {"proof", 0, "OUT",
-         "Write the proof of a query's answer or refusal to this file, for `coalition check proof`",
+         "Write the proof of the answer or refusal to this file, for `coalition check proof`",
          .text = &c->proof},
         OPTION_EXPECT_KEYS(&c->reach, "client"),
         OPTIONS_IDENTITY(&c->reach),
@@ -124,7 +125,8 @@ static int call_take_words(struct calling *c)
     if (c->name == NULL && c->only_queries)
         wrong_usage("--query needs NAME");
     if (c->name == NULL && call_query_option(c) != NULL)
-        wrong_usage("%s needs the NAME of a query", call_query_option(c));
+        wrong_usage("%s needs the NAME of a %s", call_query_option(c),
+                    c->proof != NULL ? "command or query" : "query");
     return 0;
 }
 
@@ -146,11 +148,10 @@ static int call_refuse_query_option(const struct calling *c)
 {
     return complain(STATUS_USAGE,
                     "%s applies only to queries, and %s is a command, which was not sent; %s",
-                    call_query_option(c), c->one.name,
+                    c->certified ? "--certified" : "--one-member", c->one.name,
                     coa_call_find(c->calls, c->name, /* only_queries= */ true) != NULL
                         ? "add --query for the query of that name"
-                    : c->proof != NULL ? "prove what it writes with `coalition get --proof`"
-                                       : "leave out that option");
+                        : "leave out that option");
 }
 
 static int call_select(struct calling *c)
@@ -172,7 +173,7 @@ static int call_select(struct calling *c)
     one = coa_call_find(c->calls, c->name, c->only_queries);
     if (one != NULL) {
         c->one = *one;
-        if (!one->is_query && call_query_option(c) != NULL)
+        if (!one->is_query && (c->certified || c->one_member))
             return call_refuse_query_option(c);
         c->calls = (struct coa_calls){&c->one, 1};
         return 0;
@@ -280,6 +281,7 @@ static int call_execute(struct calling *c, struct mk_bond *bond, struct mk_bytes
 {
     const struct sigaction warn = {.sa_handler = call_on_interrupt, .sa_flags = (int)SA_RESETHAND};
     struct mk_outcome outcome = {0};
+    struct mk_buf proof = {0};
     struct sigaction before;
     int rv;
 
@@ -287,11 +289,16 @@ static int call_execute(struct calling *c, struct mk_bond *bond, struct mk_bytes
     if (before.sa_handler == SIG_DFL)
         sigaction(SIGINT, &warn, NULL);
     complain_at_stage(WRITE_SENT);
-    rv = mk_execute_wait(bond, &outcome, bytes, MK_STEP_CERTIFIED, left_until(deadline),
-                         &c->agent.arena, reterr);
+    if (c->proof != NULL)
+        rv = mk_execute_proven_wait(bond, &outcome, &proof, bytes, left_until(deadline),
+                                    &c->agent.arena, reterr);
+    else
+        rv = mk_execute_wait(bond, &outcome, bytes, MK_STEP_CERTIFIED, left_until(deadline),
+                             &c->agent.arena, reterr);
     sigaction(SIGINT, &before, NULL);
     *ret = (struct mk_query_result){
-        outcome.answer, mk_bond_tolerates_liars(bond) ? MK_VOUCHED_CERTIFIED : MK_VOUCHED_TRUSTED};
+        outcome.answer, mk_bond_tolerates_liars(bond) ? MK_VOUCHED_CERTIFIED : MK_VOUCHED_TRUSTED,
+        .proof = mk_arena_keep_bytes(&c->agent.arena, &proof)};
     return rv;
 }
 
@@ -331,6 +338,29 @@ static int call_complain_of_query(const struct calling *c, const struct mk_bond 
     return complain_of(rv, fault);
 }
 
+/* rv is the call's. A receipt cannot be fetched again, so one that cannot be saved is printed. */
+static int call_keep_proof(struct calling *c, struct mk_bytes proof, int rv)
+{
+    struct mk_arena *arena = &c->agent.arena;
+    int status;
+
+    if (proof.n == 0) {
+        if (c->proof != NULL && (!c->one.is_query || status_of(rv) == STATUS_CHECK))
+            (void)complain(STATUS_DONE, "warning: this outcome has no proof, so %s is not written",
+                           c->proof);
+        return 0;
+    }
+    if (!c->one.is_query)
+        complain_at_stage(rv == 0 ? WRITE_APPLIED : WRITE_UNSENT);
+    status = proof_file_keep(c->proof, proof, &c->component.reference, arena);
+    if (status == 0 || c->one.is_query)
+        return status;
+    (void)complain(STATUS_DONE, "the command was %s; save the next line, which is its proof",
+                   rv == 0 ? "applied, so do not repeat it" : "refused");
+    fprintf(stderr, "%s\n", mk_arena_hex(arena, proof.p, proof.n));
+    return status;
+}
+
 static int call_send(struct calling *c)
 {
     const bool is_query = c->calls.v->is_query;
@@ -339,10 +369,12 @@ static int call_send(struct calling *c)
     struct mk_bytes bytes = {0};
     struct mk_query_result result;
     struct mk_bond *bond = NULL;
-    int status = 0;
+    int status;
     int rv = call_encode(c, &bytes);
     uint64_t deadline = deadline_in(c->reach.timeout_ms);
 
+    if (rv == 0 && !is_query && c->proof != NULL)
+        rv = proof_file_check_for_receipt(c->proof, &a->arena);
     if (rv == 0)
         rv = agent_bond_by(a, c->role, &deadline, &c->component, &bond);
     if (rv != 0)
@@ -350,11 +382,7 @@ static int call_send(struct calling *c)
     rv = call_exchange(c, bond, bytes, deadline, &result, &fault);
     if (coa_call_fall_back(&c->one, rv, &fault) && call_encode(c, &bytes) == 0)
         rv = call_exchange(c, bond, bytes, deadline, &result, &fault);
-    if (result.proof.n > 0)
-        status = proof_file_keep(c->proof, result.proof, &c->component.reference, &a->arena);
-    else if (c->proof != NULL && status_of(rv) == STATUS_CHECK)
-        (void)complain(STATUS_DONE, "warning: this outcome has no proof, so %s is not written",
-                       c->proof);
+    status = call_keep_proof(c, result.proof, rv);
     if (status != 0)
         return status;
     if (!is_query && status_of(rv) == STATUS_TIMEOUT && mk_effect_of(rv, &fault) != MK_EFFECT_NONE)

@@ -5,10 +5,12 @@
 
 #include <internal/ancestry.h>
 #include <internal/proof_types.h>
+#include <mosaik/receipt.h>
 
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 /* Scripts replace earlier proofs and temporary files of any name, so only these are protected. */
 static bool proof_file_is_source(const char *path)
@@ -33,6 +35,44 @@ static bool proof_file_is_source(const char *path)
     return is;
 }
 
+static int proof_file_refuse_source(const char *path)
+{
+    return complain(STATUS_USAGE,
+                    "--proof would overwrite %s, which is not a proof; choose another name, "
+                    "such as value.proof",
+                    path);
+}
+
+/* Only a write shows that a write works. A file that exists gets its own content again. */
+int proof_file_check_for_receipt(const char *path, struct mk_arena *arena)
+{
+    struct mk_fault fault = {{0}};
+    struct mk_bytes old = {0};
+    struct stat st;
+    const bool exists = lstat(path, &st) == 0;
+    int rv = 0;
+
+    if (strcmp(path, "-") == 0)
+        return 0;
+    if (proof_file_is_source(path))
+        return proof_file_refuse_source(path);
+    if (exists && S_ISREG(st.st_mode))
+        rv = load_kept(arena, path, &old, &fault);
+    if (rv == 0 && mk_is_receipt_proof(old))
+        return complain(STATUS_USAGE,
+                        "--proof would overwrite %s, a receipt that cannot be fetched again; the "
+                        "command was not sent, so choose another name",
+                        path);
+    if (rv == 0)
+        rv = write_file(path, old, exists ? st.st_mode & 0777 : 0644, &fault);
+    if (rv != 0)
+        return complain_from(STATUS_USAGE, &fault, "--proof: %s; the command was not sent",
+                             fault.text);
+    if (!exists)
+        (void)unlink(path);
+    return 0;
+}
+
 int proof_file_write(const char *path, struct mk_bytes proof, struct mk_arena *arena)
 {
     char *line = mk_arena_hex(arena, proof.p, proof.n);
@@ -42,10 +82,7 @@ int proof_file_write(const char *path, struct mk_bytes proof, struct mk_arena *a
         return 0;
     }
     if (proof_file_is_source(path))
-        return complain(STATUS_USAGE,
-                        "--proof would overwrite %s, which is not a proof; choose another name, "
-                        "such as value.proof",
-                        path);
+        return proof_file_refuse_source(path);
     line[2 * proof.n] = '\n';
     return save_file(path, MK_BYTES(line, 2 * proof.n + 1), 0644);
 }

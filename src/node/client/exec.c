@@ -3,6 +3,8 @@
 #include "node/client/exec.h"
 
 #include "node/client/interrupt.h"
+#include "node/client/receipt.h"
+#include "node/evidence.h"
 #include "reader/attempt.h"
 #include "reader/poll.h"
 
@@ -21,6 +23,7 @@ struct exec_call {
     struct mk_exec *x;         /* NULL: its caller stopped waiting */
     struct mk_bond *bond;
     struct mk_retry attempt, *io_attempt; /* a copy, since the caller may stop waiting */
+    struct mk_buf proof, *out_proof;      /* likewise */
 };
 
 /* Released machines refuse what a later revision added as malformed, and their words cannot change.
@@ -48,6 +51,10 @@ static void exec_call_cb(struct mk_call *call, int status, const struct mk_outco
         mk_bond_remember(c->bond, false);
     if (x != NULL && c->io_attempt != NULL)
         *c->io_attempt = c->attempt;
+    if (c->proof.n > 0 && x != NULL)
+        mk_buf_put(c->out_proof, c->proof.p, c->proof.n);
+    if (c->out_proof != NULL)
+        mk_buf_done(&c->proof);
     mk_free(c);
     if (x != NULL)
         x->cb(x, status, outcome, status != 0 ? mk_exec_advise(&advised, fault) : fault);
@@ -125,6 +132,42 @@ int mk_execute_once(struct mk_bond *b, struct mk_exec *x, struct mk_retry *io,
     if (rv != 0)
         mk_free(c);
     return rv;
+}
+
+int mk_bond_check_receipts(const struct mk_bond *b, struct mk_fault *reterr)
+{
+    if (mk_bond_tolerates_liars(b))
+        return 0;
+    mk_fault_for(
+        reterr, MK_ENOTSUP, MK_CAUSE_NOT_CERTIFIED,
+        "%.*s has the default trust, under which commands get no receipts, so the command was not "
+        "sent; send it without a proof, or get a new handshake once the committee has majority "
+        "trust",
+        (int)b->reference.label.n, b->reference.label.p);
+    mk_fault_set_effect(reterr, MK_EFFECT_NONE);
+    return MK_ENOTSUP;
+}
+
+int mk_execute_once_proven(struct mk_bond *b, struct mk_exec *x, struct mk_retry *io,
+                           struct mk_buf *out_proof, struct mk_bytes command, uint32_t timeout_ms)
+{
+    int rv = b->bound ? mk_bond_check_receipts(b, NULL) : MK_EUNREACHABLE;
+    struct exec_call *c;
+
+    if (rv == 0)
+        rv = mk_execute_once(b, x, io, command, MK_STEP_CERTIFIED, timeout_ms);
+    if (rv != 0)
+        return rv;
+    c = x->impl;
+    c->out_proof = out_proof;
+    mk_receipt_prove(b, &c->call, &c->proof, timeout_ms);
+    return 0;
+}
+
+int mk_execute_proven(struct mk_bond *b, struct mk_exec *x, struct mk_buf *out_proof,
+                      struct mk_bytes command, uint32_t timeout_ms)
+{
+    return mk_execute_once_proven(b, x, NULL, out_proof, command, timeout_ms);
 }
 
 int mk_execute(struct mk_bond *b, struct mk_exec *x, struct mk_bytes command, enum mk_step step,
@@ -281,19 +324,51 @@ int mk_execute_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes c
     return mk_execute_once_wait(b, ret, NULL, command, step, timeout_ms, arena, reterr);
 }
 
+static int exec_explain_unsent(const struct mk_bond *b, int rv, const struct mk_retry *io,
+                               struct mk_fault *reterr)
+{
+    if (rv == MK_EUNKNOWN)
+        return mk_fault(reterr, rv,
+                        "the command is not sent again, because it could be applied twice");
+    return mk_exec_not_started(b, rv, io != NULL && io->has_left, reterr);
+}
+
 int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_retry *io,
                          struct mk_bytes command, enum mk_step step, uint32_t timeout_ms,
                          struct mk_arena *arena, struct mk_fault *reterr)
 {
     struct exec_wait w = {.x = {.cb = exec_wait_cb}, .ret = ret, .arena = arena};
-    int rv = mk_execute_once(b, &w.x, io, command, step, timeout_ms);
+    const int rv = mk_execute_once(b, &w.x, io, command, step, timeout_ms);
 
-    if (rv == MK_EUNKNOWN)
-        return mk_fault(reterr, rv,
-                        "the command is not sent again, because it could be applied twice");
-    if (rv != 0)
-        return mk_exec_not_started(b, rv, io != NULL && io->has_left, reterr);
-    return exec_wait_for(b, &w, timeout_ms, reterr);
+    return rv != 0 ? exec_explain_unsent(b, rv, io, reterr)
+                   : exec_wait_for(b, &w, timeout_ms, reterr);
+}
+
+int mk_execute_once_proven_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_retry *io,
+                                struct mk_buf *out_proof, struct mk_bytes command,
+                                uint32_t timeout_ms, struct mk_arena *arena,
+                                struct mk_fault *reterr)
+{
+    struct exec_wait w = {.x = {.cb = exec_wait_cb}, .ret = ret, .arena = arena};
+    int rv = mk_bond_wait_to_prove(b, &timeout_ms, reterr);
+
+    if (rv == 0)
+        rv = mk_bond_check_receipts(b, reterr);
+    if (rv != 0) {
+        mk_fault_set_effect(reterr,
+                            io != NULL && io->has_left ? MK_EFFECT_UNKNOWN : MK_EFFECT_NONE);
+        return rv;
+    }
+    rv = mk_execute_once_proven(b, &w.x, io, out_proof, command, timeout_ms);
+    return rv != 0 ? exec_explain_unsent(b, rv, io, reterr)
+                   : exec_wait_for(b, &w, timeout_ms, reterr);
+}
+
+int mk_execute_proven_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_buf *out_proof,
+                           struct mk_bytes command, uint32_t timeout_ms, struct mk_arena *arena,
+                           struct mk_fault *reterr)
+{
+    return mk_execute_once_proven_wait(b, ret, NULL, out_proof, command, timeout_ms, arena, reterr);
 }
 
 int mk_query_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes query,

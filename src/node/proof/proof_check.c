@@ -272,8 +272,9 @@ static int proof_first_roster(const struct mk_roster **ret, struct mk_trust *ret
     return 0;
 }
 
-static int proof_certified_in_place(unsigned *ret_members, const struct mk_proof *p,
-                                    const struct mk_reference *anchor, struct mk_fault *reterr)
+static int proof_certified_in_place(unsigned *ret_members, struct mk_trust *ret_trust,
+                                    const struct mk_proof *p, const struct mk_reference *anchor,
+                                    struct mk_fault *reterr)
 {
     const struct mk_roster *first, *roster;
     struct mk_trust trust;
@@ -290,23 +291,33 @@ static int proof_certified_in_place(unsigned *ret_members, const struct mk_proof
         roster = &p->chain.v[i].roster;
     }
     *ret_members = (unsigned)roster->peers.n;
+    *ret_trust = trust;
     return mk_trust_check_certificate(&trust, &p->certificate, roster, reterr);
 }
 
-int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
-                       const struct mk_reference *anchor, struct mk_fault *reterr)
+int mk_proof_certified_under(unsigned *ret_members, struct mk_trust *ret_trust,
+                             const struct mk_proof *p, const struct mk_reference *anchor,
+                             struct mk_fault *reterr)
 {
     struct mk_reference moved = *anchor;
     struct mk_arena arena = {0};
-    int rv = proof_certified_in_place(ret_members, p, anchor, reterr);
+    int rv = proof_certified_in_place(ret_members, ret_trust, p, anchor, reterr);
 
     if (rv != MK_EREFUSED)
         return rv;
     rv = mk_ancestry_move_anchor(&moved, p, &arena, reterr);
     if (rv == 0)
-        rv = proof_certified_in_place(ret_members, p, &moved, reterr);
+        rv = proof_certified_in_place(ret_members, ret_trust, p, &moved, reterr);
     mk_arena_done(&arena);
     return rv == MK_ENOTFOUND ? MK_EREFUSED : rv;
+}
+
+int mk_proof_certified(unsigned *ret_members, const struct mk_proof *p,
+                       const struct mk_reference *anchor, struct mk_fault *reterr)
+{
+    struct mk_trust trust;
+
+    return mk_proof_certified_under(ret_members, &trust, p, anchor, reterr);
 }
 
 bool mk_proof_is_anchored(const struct mk_proof *p, const struct mk_reference *anchor)

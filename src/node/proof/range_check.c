@@ -52,10 +52,17 @@ static struct mk_proof range_origin(const struct mk_page_proof *p)
 int mk_proof_decode_origin(struct mk_proof *ret, struct mk_bytes proof, struct mk_arena *arena,
                            struct mk_fault *reterr)
 {
+    struct mk_receipt_proof receipt;
     struct mk_query_proof answer;
     struct mk_page_proof p;
     int rv;
 
+    if (mk_is_receipt_proof(proof)) {
+        rv = mk_receipt_proof_decode(&receipt, proof, arena, reterr);
+        if (rv == 0)
+            *ret = mk_receipt_proof_origin(&receipt);
+        return rv;
+    }
     if (mk_is_query_proof(proof)) {
         rv = mk_query_proof_decode(&answer, proof, arena, reterr);
         if (rv == 0)
