@@ -68,7 +68,8 @@ def check_receipt(proof: Union[bytes, str], trust: Path, command: Union[str, byt
     session, number, time_ms, epoch = (said.varint() for _ in range(4))
     sent, reply = _take_sized(said), _vouching.take_reply(said)
     call = _calls.find_command(json.loads(_take_sized(said)), command, arguments)
-    if sent not in (_calls.encodings(call, {} if arguments is None else arguments) if call else [command]):
+    is_sent = sent in _calls.encodings(call, {} if arguments is None else arguments) if call else sent == command
+    if not is_sent:
         raise fail(_REFUSED, 'it is for another command, or for other arguments')
     if sender is not None and sender.lower() != peer:
         raise fail(_REFUSED, f'it is for another sender, {peer}')

@@ -43,5 +43,5 @@ if python_loads_library
 endif
 if python_loads_library
   test('live_receipts', python, args: [apart, files('live_receipts.py'), coalition_exe], depends: mosaik_ffi,
-       env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
+       env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: 'live', timeout: 900)
 endif

@@ -2,6 +2,7 @@
 #include "vouching_bed.h"
 
 #include "collections/surface.h"
+#include "node/client/history.h"
 #include "node/network.h"
 #include "state/writes.h"
 
@@ -261,6 +262,55 @@ static void test_proofs_go_on_through_a_roster_change(void **state)
     }
 }
 
+static void silent_message_cb(struct mk_conv *c, struct mk_bytes m)
+{
+    mk_conv_consumed(c, m.n);
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): the callback's signature */
+static unsigned silent_accept_cb(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                                 char detail[MK_REASON_MAX])
+{
+    static const struct mk_conv_cbs cbs = {.message = silent_message_cb};
+
+    (void)s, (void)first, (void)detail;
+    c->cbs = &cbs;
+    return 0;
+}
+
+static void test_an_outcome_waits_for_the_ancestry_and_survives_the_bond(void **state)
+{
+    for (unsigned closes = 0; closes < 2; closes++) {
+        static struct mk_service silent[4];
+        struct pending *p = batch;
+        struct mk_query_result r;
+
+        open_committee(8);
+        for (unsigned i = 0; i < MK_COUNT(silent); i++) {
+            silent[i] = (struct mk_service){MK_HISTORY_PROTO, silent_accept_cb};
+            assert_succeeds(mk_net_serve(cluster_group(bed.c, i)->net, &silent[i]));
+        }
+        *p = (struct pending){.x.cb = batch_cb};
+        assert_succeeds(mk_execute_proven(bed_bond(0), &p->x, &p->proof, TEXT("add 1"), BED_MS));
+        world_run(bed.w, 1000);
+        assert_succeeds(bed_ask(&r, "count 1", MK_QUERY_BY_TRUST, /* with_proof= */ false));
+        assert_true(bed_number(r.answer) == 1 && !p->is_done);
+        if (closes) {
+            mk_bond_close(bed.clients[0].bond);
+            bed.clients[0].bond = NULL;
+        }
+        world_run(bed.w, 5000);
+        assert_true(p->is_done && p->status == 0);
+        assert_int_equal(bed_number(verified(mk_arena_keep_bytes(&bed.arena, &p->proof)).answer),
+                         1);
+        assert_succeeds(bed_ask(&r, "count 1", MK_QUERY_BY_TRUST, /* with_proof= */ false));
+        assert_int_equal(bed_number(r.answer), 1);
+        for (unsigned i = 0; i < MK_COUNT(silent); i++)
+            mk_net_unserve(&silent[i]);
+        (void)bed_close(state);
+    }
+}
+
 static void test_the_default_trust_sends_nothing(void **state)
 {
     struct mk_query_result r;
@@ -287,6 +337,7 @@ int main(int argc, char **argv)
         BED_TEST(test_a_verifier_can_demand_the_command_the_sender_and_an_age),
         BED_TEST(test_retries_give_the_receipt_of_one_application),
         BED_TEST(test_proofs_go_on_through_a_roster_change),
+        BED_TEST(test_an_outcome_waits_for_the_ancestry_and_survives_the_bond),
         BED_TEST(test_the_default_trust_sends_nothing),
     };
 
