@@ -235,7 +235,7 @@ static void test_retries_give_the_receipt_of_one_application(void **state)
 
         if (execute(&proof, &attempt, "add 1", n) != 0) {
             assert_true(attempt.is_open && proof.n == 0);
-            world_run(bed.w, 100 * (n % 2));
+            world_run(bed.w, UINT64_C(100) * (n % 2));
             assert_succeeds(execute(&proof, &attempt, "add 1", BED_MS));
             retries++;
         }
