@@ -57,6 +57,16 @@ static void running_warn_of_mismatches(struct running *r, const struct mk_compon
     }
 }
 
+/* The committee needs this member more than anybody needs its journal, so it runs without one. */
+static void running_keep_journal(struct running *r, const struct mk_component_options *o)
+{
+    struct mk_fault why = {{0}};
+
+    if (mk_node_keep_journal(r->node, &o->deployment, &r->journal.readers, &why) != 0)
+        io_log_warning(r->io, "journal", "no journal is kept until you fix this and restart",
+                       why.text);
+}
+
 static int running_add_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     /* A driver that never started cannot be stopped. The process ends after such a refusal, and
@@ -75,6 +85,8 @@ static int running_add_component(void *arg, struct mk_component_options *o, stru
         rv = mk_node_add(r->node, o, fault);
     if (rv == 0 && !o->replica && r->budgets.n > 0)
         mk_hosted_set_budget(r->node, &o->deployment, coa_budget_of(r->budgets, o->label));
+    if (rv == 0 && !o->replica && r->journal.is_kept)
+        running_keep_journal(r, o);
     if (rv != 0)
         unstarted = o->driver;
     else
@@ -154,8 +166,10 @@ static int running_start_entries(struct running *r, struct mk_fault *fault)
     struct mk_fault unused; /* a node that another program sets up need not have a file */
     int rv = 0;
 
-    if (io_load(r->io, &r->arena, r->config, &text, &unused) == 0)
+    if (io_load(r->io, &r->arena, r->config, &text, &unused) == 0) {
         r->budgets = coa_budgets_read(text, &r->arena);
+        r->journal = coa_journal_settings_read(text, &r->arena);
+    }
     for (size_t i = 0; rv == 0 && i < r->file->n_components; i++) {
         if (node_code_is_ready(r->code, &r->file->components[i], /* of_release= */ false))
             rv = running_start_entry(r, &r->file->components[i], fault);

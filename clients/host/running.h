@@ -15,6 +15,7 @@
 #include "host/successors.h"
 
 #include <internal/budgets.h>
+#include <internal/journaling.h>
 
 #define RUNNING_ROUND_MS 2000u
 
@@ -49,6 +50,7 @@ struct running {
     const char *found_mark; /* NULL: there is none */
     struct mk_arena arena;
     struct coa_budgets budgets;
+    struct coa_journal_settings journal;
 };
 
 /** Starts the components of the node file. Fails as each_component() and mk_node_add() do; close it

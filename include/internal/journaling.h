@@ -13,6 +13,14 @@ struct mk_journal_readers {
     size_t n;
 };
 
+/** What a node file says of journals. */
+struct coa_journal_settings {
+    bool is_kept;
+    struct mk_journal_readers readers;
+};
+/** From the file's text, in a; nothing of a key that is invalid. */
+struct coa_journal_settings coa_journal_settings_read(struct mk_bytes text, struct mk_arena *a);
+
 /** Keeps a journal of a member. Call it in the turn of mk_node_add(), or entries are missed.
  * readers is copied, and holds for the whole node. MK_ENOTFOUND: no such member runs; MK_EIO. */
 int mk_node_keep_journal(struct mk_node *n, const struct mk_id *deployment,
@@ -24,7 +32,8 @@ int mk_node_keep_journal(struct mk_node *n, const struct mk_id *deployment,
 MK_STRUCT_DECLARE(mk_journal_dropped, MK_JOURNAL_DROPPED_TABLE)
 /** Has the node at "<peer hex>@host:port" delete the oldest segments of its journals, as far as
  * they end before that time. n must have the node's own key. Blocks. */
-int mk_node_drop_journal(struct mk_network *n, struct mk_journal_dropped *ret, struct mk_str address,
-                         uint64_t before_ms, uint32_t timeout_ms, struct mk_fault *reterr);
+int mk_node_drop_journal(struct mk_network *n, struct mk_journal_dropped *ret,
+                         struct mk_str address, uint64_t before_ms, uint32_t timeout_ms,
+                         struct mk_fault *reterr);
 
 #endif

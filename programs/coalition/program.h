@@ -61,6 +61,7 @@ int cmd_stream(int argc, char **argv);
 int cmd_put(int argc, char **argv);
 int cmd_code(int argc, char **argv);
 int cmd_get(int argc, char **argv);
+int cmd_history(int argc, char **argv);
 int cmd_del(int argc, char **argv);
 int cmd_map(int argc, char **argv);
 int cmd_collection(int argc, char **argv);

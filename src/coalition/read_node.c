@@ -1,6 +1,7 @@
 /* read_node.c - the node file: what runs in one process; and which kind a file is. */
 #include <coalition/file.h>
 #include <internal/budgets.h>
+#include <internal/journaling.h>
 #include <internal/node_program.h>
 #include <internal/origins.h>
 #include <mosaik/reach.h>
@@ -365,6 +366,43 @@ static int node_check_origins(struct reader *r, const struct coa_tree *n, const 
     return node_read_origins(r, &(struct mk_origins){0}, n);
 }
 
+static int node_check_journal(struct reader *r, const struct coa_tree *n, const struct field *f,
+                              void *ret)
+{
+    (void)ret;
+    return coa_read_bool(r, n, f, &(bool){false});
+}
+
+static int node_read_journal_readers(struct reader *r, struct mk_journal_readers *ret,
+                                     const struct coa_tree *n)
+{
+    struct mk_peer *v;
+    int rv = 0;
+
+    if (n->kind == TOML_TEXT && mk_str_eq(n->text, MK_STR("everyone"))) {
+        *ret = (struct mk_journal_readers){.is_public = true};
+        return 0;
+    }
+    if (n->kind != TOML_ARRAY || n->n > MK_JOURNAL_READERS_MAX)
+        return coa_reader_fail(r, n->at,
+                               "journal_readers is \"everyone\", or a list of at most %u peers",
+                               MK_JOURNAL_READERS_MAX);
+    v = mk_arena_take(r->arena, (n->n + 1) * sizeof *v);
+    for (size_t i = 0; rv == 0 && i < n->n; i++)
+        rv = coa_read_peer(r, &n->children[i], NULL, &v[i]);
+    if (rv == 0)
+        *ret = (struct mk_journal_readers){.v = v, .n = n->n};
+    return rv;
+}
+
+static int node_check_journal_readers(struct reader *r, const struct coa_tree *n,
+                                      const struct field *f, void *ret)
+{
+    (void)f;
+    (void)ret;
+    return node_read_journal_readers(r, &(struct mk_journal_readers){0}, n);
+}
+
 static const struct field node_fields[] = {
     TEXT(struct coa_node_file, "key", key, true),
     TEXT(struct coa_node_file, "store_key", store_key, false),
@@ -387,6 +425,8 @@ static const struct field node_fields[] = {
     TEXT(struct coa_node_file, "releases", releases, false),
     {"budgets", node_check_budgets, 0, false},
     {"origins", node_check_origins, 0, false},
+    {"journal", node_check_journal, 0, false},
+    {"journal_readers", node_check_journal_readers, 0, false},
     {"program", node_check_program, 0, false},
     {"wasmtime", node_check_engine, 0, false, 1, 4096},
 };
@@ -481,6 +521,21 @@ struct mk_origins coa_origins_read(struct mk_bytes text, struct mk_arena *a)
 
     if (n != NULL)
         (void)node_read_origins(&r, &all, n);
+    coa_reader_done(&r, &(struct coa_warnings){0}, NULL);
+    return all;
+}
+
+struct coa_journal_settings coa_journal_settings_read(struct mk_bytes text, struct mk_arena *a)
+{
+    struct reader r = {.file = "", .arena = a};
+    struct coa_journal_settings all = {0};
+    const struct coa_tree *kept = node_find_key(text, "journal", a);
+    const struct coa_tree *readers = node_find_key(text, "journal_readers", a);
+
+    if (kept != NULL)
+        (void)coa_read_bool(&r, kept, NULL, &all.is_kept);
+    if (readers != NULL)
+        (void)node_read_journal_readers(&r, &all.readers, readers);
     coa_reader_done(&r, &(struct coa_warnings){0}, NULL);
     return all;
 }

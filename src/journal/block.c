@@ -216,7 +216,8 @@ bool mk_block_record_next(struct mk_reader *in, struct mk_block_record *ret)
     return !in->failed;
 }
 
-struct mk_block_point mk_block_record_end(struct mk_block_point before, const struct mk_block_record *r)
+struct mk_block_point mk_block_record_end(struct mk_block_point before,
+                                          const struct mk_block_record *r)
 {
     const uint64_t added =
         r->n_commits + (r->kind == MK_RECORD_SIGNED || r->kind == MK_RECORD_BARRIER);

@@ -99,7 +99,8 @@ void mk_block_record_put_commit(struct mk_buf *out, const struct mk_block_record
 bool mk_block_record_next(struct mk_reader *in, struct mk_block_record *ret);
 bool mk_block_record_next_commit(struct mk_reader *in, struct mk_block_record_commit *ret);
 /** The point after a record. */
-struct mk_block_point mk_block_record_end(struct mk_block_point before, const struct mk_block_record *r);
+struct mk_block_point mk_block_record_end(struct mk_block_point before,
+                                          const struct mk_block_record *r);
 
 /** Calls visit() for each key that a map's commit names, or with NULL if it clears the map. */
 void mk_commit_each_key(struct mk_bytes payload,

@@ -101,7 +101,8 @@ static uint64_t check_gap_across(const struct mk_journal_check *c, const struct 
     for (unsigned i = 0; i < next.n; i++) {
         const struct mk_block_chain *last = mk_chain_find(&c->ends, &next.v[i].surface);
         const uint64_t had = last != NULL ? last->index : 0, has = next.v[i].index;
-        const bool continues = had == has && (has == 0 || mk_id_eq(&last->commit, &next.v[i].commit));
+        const bool continues =
+            had == has && (has == 0 || mk_id_eq(&last->commit, &next.v[i].commit));
 
         if (!continues && had != has + 1)
             missing = mk_add_sat(missing, mk_max(mk_sub_sat(has, had), 1));
@@ -194,8 +195,9 @@ static int check_commits(struct check_pass *p, struct mk_journal_record *io,
             return check_false(p, "a change is of no surface");
         chain = &p->ends.v[commit.chain];
         chain->index++;
-        chain->commit = mk_commit_hash(&chain->commit, chain->index,
-                                       commit.is_marker ? &p->marker_digest : &chain->digest, &hash);
+        chain->commit =
+            mk_commit_hash(&chain->commit, chain->index,
+                           commit.is_marker ? &p->marker_digest : &chain->digest, &hash);
         p->markers |= (uint64_t)commit.is_marker << commit.chain;
         v[io->n_changes++] = (struct mk_journal_change){chain->surface, chain->index,
                                                         commit.payload, commit.is_marker};
@@ -242,17 +244,16 @@ static int check_command(struct check_pass *p, struct mk_journal_record *io,
                          struct check_note *io_note, const struct mk_block_record *r)
 {
     const struct mk_trust *trust = &p->committee->trust;
-    const struct mk_receipt receipt = {r->sender,           r->kind == MK_RECORD_BARRIER,
-                                       r->session,          r->number,
-                                       r->end_ms,           mk_hash(r->command),
-                                       mk_hash(r->outcome)};
+    const struct mk_receipt receipt = {
+        r->sender, r->kind == MK_RECORD_BARRIER, r->session,         r->number,
+        r->end_ms, mk_hash(r->command),          mk_hash(r->outcome)};
 
     if (mk_decode(&io->outcome, &mk_outcome_type, r->outcome, p->arena, NULL) != 0)
         return check_false(p, "an outcome is malformed");
     io_note->name = mk_receipt_hash(&receipt);
     if (r->kind != MK_RECORD_UNSIGNED) {
-        p->ends.receipt =
-            mk_commit_hash(&p->ends.receipt, ++p->ends.receipts, &p->receipt_digest, &io_note->name);
+        p->ends.receipt = mk_commit_hash(&p->ends.receipt, ++p->ends.receipts, &p->receipt_digest,
+                                         &io_note->name);
         io_note->timed_by = CHECK_RECEIPTS;
     } else if (p->ends.receipts > 0 || mk_trust_tolerates_liars(trust, 1)) {
         return check_false(p, "a command has no receipt");
@@ -446,8 +447,13 @@ int mk_check_block(struct mk_journal_check *c, struct mk_buf *out, const struct 
     if (mk_place_precedes(c->committees, end, c->at.place))
         return mk_fault(reterr, MK_ESIGNATURE, "a block is out of order");
     p = mk_alloc(sizeof *p);
-    *p = (struct check_pass){c, b, &c->committees.v[rank - 1], arena, reterr,
-                             mk_schema_digest(&mk_receipt_type), mk_marker_digest()};
+    *p = (struct check_pass){c,
+                             b,
+                             &c->committees.v[rank - 1],
+                             arena,
+                             reterr,
+                             mk_schema_digest(&mk_receipt_type),
+                             mk_marker_digest()};
     p->must_meet = !c->is_selection && !has_gap && end.deployment == c->at.place.deployment;
     mk_block_before(&p->before, &b->head);
     p->ends = p->before;

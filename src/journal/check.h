@@ -24,7 +24,7 @@ struct mk_committees {
 };
 
 /* A point in such a line of deployments. Deployment 0 stands for the beginning of all. */
-#define MK_JOURNAL_PLACE_TABLE(F, S)                  \
+#define MK_JOURNAL_PLACE_TABLE(F, S)                   \
     F(S, mk_u64, deployment) /* mk_short_id() of it */ \
     F(S, mk_block_point, point)
 MK_STRUCT_DECLARE(mk_journal_place, MK_JOURNAL_PLACE_TABLE)

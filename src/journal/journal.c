@@ -292,8 +292,8 @@ int mk_journal_store_file(struct mk_journal *j, const char *name, struct mk_byte
 
     mk_journal_put_frame(j->env, &frame, content);
     if (rv == 0)
-        rv = mk_file_store_raw(j->env, mk_journal_file(&j->folder, name).text,
-                               mk_buf_bytes(&frame));
+        rv =
+            mk_file_store_raw(j->env, mk_journal_file(&j->folder, name).text, mk_buf_bytes(&frame));
     mk_buf_done(&frame);
     return rv;
 }
@@ -314,7 +314,8 @@ static int journal_read_frame(struct mk_env *e, const char *path, struct mk_buf 
     return rv;
 }
 
-int mk_journal_load_file(struct mk_env *e, const struct mk_journal_path *folder, const char *name, struct mk_buf *out)
+int mk_journal_load_file(struct mk_env *e, const struct mk_journal_path *folder, const char *name,
+                         struct mk_buf *out)
 {
     return journal_read_frame(e, mk_journal_file(folder, name).text, out, 0);
 }
@@ -324,7 +325,8 @@ int mk_journal_last_block(const struct mk_journal *j, struct mk_buf *out)
     size_t n;
     const struct mk_segment *v = mk_journal_segments(j, &n);
 
-    return n > 0 ? journal_read_frame(j->env, journal_path(j, &v[n - 1], "seg").text, out, v[n - 1].last)
+    return n > 0 ? journal_read_frame(j->env, journal_path(j, &v[n - 1], "seg").text, out,
+                                      v[n - 1].last)
                  : MK_ENOTFOUND;
 }
 
@@ -406,7 +408,8 @@ int mk_journal_load(struct mk_env *e, struct mk_journal **ret, const struct mk_j
     mk_list_init(&j->jobs);
     rv = rv == MK_ENOTFOUND ? 0 : rv;
     for (size_t i = 0; rv == 0 && i < starts.n / sizeof(struct mk_block_point); i++)
-        rv = journal_load_segment(j, ((const struct mk_block_point *)(void *)starts.p)[i], read_only);
+        rv = journal_load_segment(j, ((const struct mk_block_point *)(void *)starts.p)[i],
+                                  read_only);
     mk_buf_done(&starts);
     if (rv != 0)
         mk_journal_free(j);

@@ -13,28 +13,28 @@
 #define MK_JOURNAL_WAIT_MAX_MS 10000u
 #define MK_JOURNAL_HOLD_MS 2000u /* that a host waits for its own newest records */
 
-#define MK_JOURNAL_QUESTION_TABLE(F, S)                                       \
-    F(S, mk_id, deployment) /* the present one */                             \
-    F(S, mk_id, lineage)    /* the hash of the one that the asker has */      \
-    F(S, mk_journal_place, after)                                             \
-    F(S, mk_bool, inclusive) /* a block that ends there counts too */         \
-    F(S, mk_opt_id, surface) /* only blocks that change it, */                \
-    F(S, mk_opt_blob, key)   /* or this key of it */                          \
+#define MK_JOURNAL_QUESTION_TABLE(F, S)                                  \
+    F(S, mk_id, deployment) /* the present one */                        \
+    F(S, mk_id, lineage)    /* the hash of the one that the asker has */ \
+    F(S, mk_journal_place, after)                                        \
+    F(S, mk_bool, inclusive) /* a block that ends there counts too */    \
+    F(S, mk_opt_id, surface) /* only blocks that change it, */           \
+    F(S, mk_opt_blob, key)   /* or this key of it */                     \
     F(S, mk_u32, wait_ms)
 MK_STRUCT_DECLARE(mk_journal_question, MK_JOURNAL_QUESTION_TABLE)
 
-#define MK_JOURNAL_OPENING_TABLE(F, S)         \
-    F(S, Read, 0, mk_journal_question, read)   \
+#define MK_JOURNAL_OPENING_TABLE(F, S)       \
+    F(S, Read, 0, mk_journal_question, read) \
     F(S, Drop, 1, mk_u64, drop) /* the segments that end before this time, in unix ms */
 MK_ENUM_DECLARE(mk_journal_opening, MK_JOURNAL_OPENING_TABLE)
 
 /* All of it is the host's word. The blocks follow it, each with its length. */
 MK_BLOB_DECLARE(mk_lineage_bytes)
-#define MK_JOURNAL_ANSWER_TABLE(F, S)                                       \
-    F(S, mk_lineage_bytes, lineage) /* empty: the asker has it */           \
-    F(S, mk_u64, missing)           /* before the first block */            \
-    F(S, mk_u64, resumes_ms)                                                \
-    F(S, mk_journal_place, next)  /* up to which it has searched */         \
+#define MK_JOURNAL_ANSWER_TABLE(F, S)                               \
+    F(S, mk_lineage_bytes, lineage) /* empty: the asker has it */   \
+    F(S, mk_u64, missing)           /* before the first block */    \
+    F(S, mk_u64, resumes_ms)                                        \
+    F(S, mk_journal_place, next)  /* up to which it has searched */ \
     F(S, mk_block_point, present) /* of the member's state */
 MK_STRUCT_DECLARE(mk_journal_answer, MK_JOURNAL_ANSWER_TABLE)
 

@@ -90,16 +90,17 @@ static struct recorder_stop recorder_last(const struct mk_recorder *r)
     return r->stops.n > 0 ? recorder_stops(r)[recorder_n_stops(r) - 1] : r->base;
 }
 
-static struct mk_journal_block recorder_block(const struct mk_recorder *r, const struct recorder_stop *end)
+static struct mk_journal_block recorder_block(const struct mk_recorder *r,
+                                              const struct recorder_stop *end)
 {
     return (struct mk_journal_block){{r->deployment,
-                              r->ends.receipts,
-                              r->ends.receipt,
-                              {r->ends.v, r->ends.n},
-                              r->base.point.entry,
-                              end->point,
-                              end->entry},
-                             MK_BYTES(r->pending.p, end->offset)};
+                                      r->ends.receipts,
+                                      r->ends.receipt,
+                                      {r->ends.v, r->ends.n},
+                                      r->base.point.entry,
+                                      end->point,
+                                      end->entry},
+                                     MK_BYTES(r->pending.p, end->offset)};
 }
 
 /* --- closing a block -------------------------------------------------------------------------- */
@@ -250,9 +251,9 @@ static void recorder_timer_cb(struct mk_timer *t)
     waited_ns = mk_now(r->env) - r->since_ns;
     if (waited_ns >= RECORDER_RENEW_NS)
         recorder_renew(r);
-    recorder_try_in(r, waited_ns == 0 ? RECORDER_GATHER_NS
-                                      : mk_min(mk_max(waited_ns / 8, RECORDER_POLL_NS),
-                                               RECORDER_POLL_MAX_NS));
+    recorder_try_in(r, waited_ns == 0
+                           ? RECORDER_GATHER_NS
+                           : mk_min(mk_max(waited_ns / 8, RECORDER_POLL_NS), RECORDER_POLL_MAX_NS));
 }
 
 void mk_recorder_hurry(struct mk_recorder *r)
@@ -409,8 +410,8 @@ static void recorder_commit_cb(struct mk_commit_sink *sink, const struct mk_surf
         r->ends.v[r->ends.n] = (struct mk_block_chain){s->id, s->schema, s->index, s->commit};
         chain = &r->ends.v[r->ends.n++];
     }
-    mk_block_record_put_commit(&r->commits, &(struct mk_block_record_commit){(unsigned)(chain - r->ends.v),
-                                                                 is_marker, payload});
+    mk_block_record_put_commit(&r->commits, &(struct mk_block_record_commit){
+                                                (unsigned)(chain - r->ends.v), is_marker, payload});
     r->n_commits++;
 }
 
@@ -419,8 +420,8 @@ struct recorder_entry {
     struct mk_block_point point;
 };
 
-static void recorder_put(struct mk_recorder *r, struct recorder_entry *io, struct mk_block_record record,
-                         struct recorder_cut until)
+static void recorder_put(struct mk_recorder *r, struct recorder_entry *io,
+                         struct mk_block_record record, struct recorder_cut until)
 {
     record.time_ms = mk_state_time_ms(recorder_state(r));
     record.n_commits = until.n - io->taken.n;
@@ -440,8 +441,9 @@ static void recorder_put_write(struct mk_recorder *r, struct recorder_entry *io,
         if (a->commands[i].receipt != 0)
             recorder_put(r, io,
                          (struct mk_block_record){w->barrier ? MK_RECORD_BARRIER : MK_RECORD_SIGNED,
-                                            .sender = w->sender, c->session, c->number, c->end_ms,
-                                            .command = c->command, a->commands[i].outcome},
+                                                  .sender = w->sender, c->session, c->number,
+                                                  c->end_ms, .command = c->command,
+                                                  a->commands[i].outcome},
                          r->cuts[cut++]);
     }
 }
@@ -458,9 +460,9 @@ static void recorder_put_entry(struct mk_recorder *r, struct recorder_entry *io,
         mk_decode(&e, &mk_logged_type, MK_BYTES(entry.p + 1, entry.n - 1), &arena, NULL) == 0) {
         if (is_unsigned)
             recorder_put(r, io,
-                         (struct mk_block_record){MK_RECORD_UNSIGNED, .sender = a->sender, a->session,
-                                            a->number, .entry = r->entry, e.u.execute.command,
-                                            a->outcome},
+                         (struct mk_block_record){MK_RECORD_UNSIGNED, .sender = a->sender,
+                                                  a->session, a->number, .entry = r->entry,
+                                                  e.u.execute.command, a->outcome},
                          all);
         else
             recorder_put_write(r, io, &e.u.write, a);
@@ -570,8 +572,14 @@ struct mk_recorder *mk_recorder_new(struct mk_env *e, struct mk_journal *j,
     struct mk_arena arena = {0};
     struct mk_buf room = {0};
 
-    *r = (struct mk_recorder){e,   j, *deployment, ops, arg, {recorder_timer_cb},
-                              .replay_count = UINT64_MAX, .sink = {recorder_commit_cb}};
+    *r = (struct mk_recorder){e,
+                              j,
+                              *deployment,
+                              ops,
+                              arg,
+                              {recorder_timer_cb},
+                              .replay_count = UINT64_MAX,
+                              .sink = {recorder_commit_cb}};
     recorder_load_end(r, &room, &arena);
     recorder_load_tail(r, &room, &arena);
     mk_buf_done(&room);

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #define REPEATS_SLOTS ((size_t)1 << 16)
-#define REPEATS_FULL (REPEATS_SLOTS / 4)     /* a generation ends with the block that passes it */
+#define REPEATS_FULL (REPEATS_SLOTS / 4)    /* a generation ends with the block that passes it */
 #define REPEATS_MAX (REPEATS_SLOTS / 4 * 3) /* or at once, here */
 
 void mk_repeats_done(struct mk_repeats *s)

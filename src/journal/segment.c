@@ -211,7 +211,8 @@ void mk_segment_index_done(struct mk_segment_index *x)
     *x = (struct mk_segment_index){0};
 }
 
-void mk_segment_index_add(struct mk_segment_index *x, const struct mk_journal_block *b, uint64_t bytes)
+void mk_segment_index_add(struct mk_segment_index *x, const struct mk_journal_block *b,
+                          uint64_t bytes)
 {
     const struct mk_segment_stop stop = {mk_block_start(&b->head), x->segment.size};
     const struct mk_segment_stop *stops = (const void *)x->stops.p;
@@ -309,9 +310,9 @@ static int segment_load_from(struct mk_env *e, struct mk_file *f, struct mk_segm
         mk_buf_put(&ret->stops, head.stops.v, head.stops.n * sizeof *head.stops.v);
     }
     for (unsigned i = 0; rv == 0 && i < search->n; i++) {
-        struct mk_reader at = {
-            head.buckets.p + search->terms[i] % SEGMENT_BUCKETS * sizeof(uint32_t),
-            sizeof(uint32_t)};
+        struct mk_reader at = {head.buckets.p +
+                                   search->terms[i] % SEGMENT_BUCKETS * sizeof(uint32_t),
+                               sizeof(uint32_t)};
 
         rv = segment_load_terms(e, f, &ret->terms, offset + mk_read_u32le(&at), size,
                                 search->terms[i]);

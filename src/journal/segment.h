@@ -18,15 +18,15 @@ struct mk_journal_path {
 };
 
 /* One side of a segment. */
-#define MK_SEGMENT_EDGE_TABLE(F, S)             \
-    F(S, mk_block_point, point)                 \
-    F(S, mk_u64, receipts)                      \
-    F(S, mk_id, hash) /* mk_chain_ends_hash() */ \
+#define MK_SEGMENT_EDGE_TABLE(F, S)                  \
+    F(S, mk_block_point, point)                      \
+    F(S, mk_u64, receipts)                           \
+    F(S, mk_id, hash)     /* mk_chain_ends_hash() */ \
     F(S, mk_u64, time_ms) /* of its first or last certificate; 0: it has none */
 MK_STRUCT_DECLARE(mk_segment_edge, MK_SEGMENT_EDGE_TABLE)
-#define MK_SEGMENT_TABLE(F, S)                 \
-    F(S, mk_segment_edge, start)               \
-    F(S, mk_segment_edge, end)                 \
+#define MK_SEGMENT_TABLE(F, S)                   \
+    F(S, mk_segment_edge, start)                 \
+    F(S, mk_segment_edge, end)                   \
     F(S, mk_u64, size) /* of its whole blocks */ \
     F(S, mk_u64, last) /* the offset of the last one */
 MK_STRUCT_DECLARE(mk_segment, MK_SEGMENT_TABLE)
@@ -70,7 +70,8 @@ int mk_journal_get_frame(struct mk_env *e, struct mk_file *f, struct mk_buf *out
 
 void mk_segment_index_done(struct mk_segment_index *x);
 /** The block was appended as a frame of that many bytes. */
-void mk_segment_index_add(struct mk_segment_index *x, const struct mk_journal_block *b, uint64_t bytes);
+void mk_segment_index_add(struct mk_segment_index *x, const struct mk_journal_block *b,
+                          uint64_t bytes);
 /** Appends the index's file. */
 void mk_segment_index_put(struct mk_env *e, struct mk_buf *out, const struct mk_segment_index *x);
 /** Reads such a file, with only the terms of the search. MK_ENOTFOUND, MK_ECORRUPT, MK_EIO. */

@@ -50,6 +50,7 @@ const struct command builtin_commands[] = {
     {"handover", cmd_handover},
     {"handshake", cmd_handshake},
     {"help", cmd_help},
+    {"history", cmd_history},
     {"host", cmd_host},
     {"host agree", cmd_host_agree},
     {"host configure", cmd_host_configure},

@@ -6,6 +6,8 @@
 #include "node/journal/keeper.h"
 #include "node/journal/reader.h"
 
+#include <mosaik/member.h>
+
 #include <stdio.h>
 
 #define FILL_TIMEOUT_MS 60000u
@@ -122,8 +124,9 @@ static void fill_conclude(struct mk_fill *f, const struct mk_host *h)
         mk_node_log(h->of, h, "journal", /* warning= */ true, "%s",
                     mk_journal_warning(f->reader)->text);
     own->fill_tries++;
-    own->fill_ns = mk_now(h->of->env) +
-                   (FILL_RETRY_NS << mk_min(own->fill_tries / mk_max(own->n_gaps, 1), FILL_DOUBLINGS_MAX));
+    own->fill_ns =
+        mk_now(h->of->env) +
+        (FILL_RETRY_NS << mk_min(own->fill_tries / mk_max(own->n_gaps, 1), FILL_DOUBLINGS_MAX));
     mk_fill_cancel(f->keeper);
 }
 
@@ -163,7 +166,8 @@ static void fill_open_reader(struct mk_fill *f, const struct mk_host *h)
     struct mk_journal_reader *r = NULL;
     size_t n = 0;
 
-    (void)mk_reader_of_journal(h->of->env, &r, &h->stable_id, &(struct mk_journal_request){0}, NULL);
+    (void)mk_reader_of_journal(h->of->env, &r, &h->stable_id, &(struct mk_journal_request){0},
+                               NULL);
     MK_ASSERT(r != NULL);
     f->reader = r;
     r->net = h->of->network->net;
@@ -186,8 +190,12 @@ static void fill_begin(const struct mk_host *h, const struct mk_journal_gap *gap
 {
     struct mk_fill *f = h->of->keeper->fill = mk_alloc(sizeof *f);
 
-    *f = (struct mk_fill){h->of->keeper, h->deployment, *gap, .reading = {fill_read_cb},
-                          .timer.cb = fill_timer_cb, .reserve = mk_group_journal_reserve(h->group)};
+    *f = (struct mk_fill){h->of->keeper,
+                          h->deployment,
+                          *gap,
+                          .reading = {fill_read_cb},
+                          .timer.cb = fill_timer_cb,
+                          .reserve = mk_group_journal_reserve(h->group)};
     mk_list_init(&f->parts);
     fill_open_reader(f, h);
     fill_timer_cb(&f->timer);

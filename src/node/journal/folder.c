@@ -47,10 +47,12 @@ static struct mk_journal_lineage folder_find_lineage(struct mk_journal_reader *r
     struct mk_buf names = {0}, file = {0};
 
     if (anchor->ancestry.n > 0)
-        (void)mk_decode(&best.ancestors, &mk_ancestors_type, anchor->ancestry, &r->arena, NULL);
+        (void)mk_decode(&best.ancestors, &mk_lineage_ancestors_type, anchor->ancestry, &r->arena,
+                        NULL);
     (void)mk_dir_list(r->env, MK_JOURNAL_FOLDER, folder_note_name, &names);
     for (size_t i = 0; i < names.n / sizeof(struct mk_id); i++) {
-        const struct mk_journal_path folder = mk_journal_folder((const struct mk_id *)(const void *)names.p + i);
+        const struct mk_journal_path folder =
+            mk_journal_folder((const struct mk_id *)(const void *)names.p + i);
         const struct mk_journal_lineage *l;
 
         if (mk_journal_load_file(r->env, &folder, MK_LINEAGE_FILE, &file) != 0)

@@ -113,9 +113,7 @@ static struct mk_journal_question hosts_question(const struct mk_journal_reader 
     const uint64_t left_ms = mk_sub_sat(r->deadline_ns, mk_now(r->env)) / MK_MS;
     const uint64_t wanted_ms = mk_journal_shortfall(r) > 0 ? MK_JOURNAL_HOLD_MS : r->step.wait_ms;
     struct mk_journal_question q = {
-        r->anchor.deployment,
-        r->lineage,
-        r->place,
+        r->anchor.deployment, r->lineage, r->place,
         .inclusive = !r->check.knows_ends && !r->check.is_selection,
         .wait_ms = (uint32_t)mk_min(mk_min(wanted_ms, MK_JOURNAL_WAIT_MAX_MS), left_ms * 3 / 4)};
 

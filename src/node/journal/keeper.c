@@ -34,8 +34,9 @@ struct mk_kept_journal *mk_keeper_journal(struct mk_keeper *k, const struct mk_i
 
 struct mk_kept_journal *mk_keeper_of_host(const struct mk_host *h)
 {
-    return h != NULL && h->group->recorder != NULL ? mk_keeper_journal(h->of->keeper, &h->deployment)
-                                                   : NULL;
+    return h != NULL && h->group->recorder != NULL
+               ? mk_keeper_journal(h->of->keeper, &h->deployment)
+               : NULL;
 }
 
 /* --- the line of deployments ------------------------------------------------------------------ */
@@ -46,12 +47,15 @@ static bool keeper_update_lineage(const struct mk_host *h, struct mk_kept_journa
     struct mk_journal_lineage l = {h->deployment};
     struct mk_arena arena = {0};
     struct mk_buf changes = {0};
+    struct mk_ancestors earlier;
     uint64_t epoch = h->roster.epoch;
 
     if (io->lineage.n > 0 && io->lineage_has_first &&
         mk_group_change(h->group, io->lineage_epoch + 1) == NULL)
         return true;
-    if (mk_state_founding(h->group->st) != NULL && mk_history_ancestors(h, &l.ancestors, &arena)) {
+    if (mk_state_founding(h->group->st) != NULL && mk_history_ancestors(h, &earlier, &arena)) {
+        l.ancestors =
+            (struct mk_lineage_ancestors){earlier.first, {earlier.steps.v, earlier.steps.n}};
         for (; mk_group_change(h->group, epoch + 1) != NULL; epoch++)
             mk_buf_put(&changes, mk_group_change(h->group, epoch + 1), sizeof *l.changes.v);
         l.changes = (struct mk_carry_changes){(const void *)changes.p, epoch - h->roster.epoch};

@@ -1,6 +1,8 @@
 /* lineage.c - see lineage.h. */
 #include "node/journal/lineage.h"
 
+MK_SEQ_DEFINE(mk_lineage_steps, mk_carry_step, MK_CARRY_STEPS_MAX, 0)
+MK_STRUCT_DEFINE(mk_lineage_ancestors, "JournalAncestors", MK_LINEAGE_ANCESTORS_TABLE)
 MK_STRUCT_DEFINE(mk_journal_lineage, "JournalLineage", MK_JOURNAL_LINEAGE_TABLE)
 
 const struct mk_id *mk_lineage_deployment(const struct mk_journal_lineage *l, size_t i)
@@ -58,8 +60,7 @@ static int lineage_go_forward(struct mk_committee *ret, const struct mk_committe
                               const struct mk_opt_carried *c, const struct mk_reference *anchor,
                               struct mk_fault *reterr)
 {
-    if (!c->some ||
-        mk_carried_follows(&c->v, lineage_last_roster(from), &from->trust, reterr) != 0)
+    if (!c->some || mk_carried_follows(&c->v, lineage_last_roster(from), &from->trust, reterr) != 0)
         return mk_fault(reterr, MK_ESIGNATURE, "a rotation lacks the signatures of a quorum");
     if (anchor->content_hash.some)
         return mk_fault(reterr, MK_EREFUSED, "it goes on with another content than the pinned one");

@@ -7,9 +7,16 @@
 
 #define MK_LINEAGE_FILE "lineage" /* in the folder of its deployment */
 
-#define MK_JOURNAL_LINEAGE_TABLE(F, S) \
-    F(S, mk_id, deployment)            \
-    F(S, mk_ancestors, ancestors)      \
+/* As an Ancestry, but it may have no step. */
+MK_SEQ_DECLARE(mk_lineage_steps, mk_carry_step)
+#define MK_LINEAGE_ANCESTORS_TABLE(F, S) \
+    F(S, mk_ancestry_first, first)       \
+    F(S, mk_lineage_steps, steps)
+MK_STRUCT_DECLARE(mk_lineage_ancestors, MK_LINEAGE_ANCESTORS_TABLE)
+
+#define MK_JOURNAL_LINEAGE_TABLE(F, S)    \
+    F(S, mk_id, deployment)               \
+    F(S, mk_lineage_ancestors, ancestors) \
     F(S, mk_carry_changes, changes) /* of that deployment */
 MK_STRUCT_DECLARE(mk_journal_lineage, MK_JOURNAL_LINEAGE_TABLE)
 

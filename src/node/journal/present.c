@@ -8,7 +8,7 @@
 #include "reader/newest.h"
 
 #include <internal/cause.h>
-#include <mosaik/embed.h>
+#include <mosaik/consistency.h>
 
 static bool present_is_asked(const struct mk_journal_reader *r)
 {
@@ -99,7 +99,8 @@ uint64_t mk_journal_shortfall(const struct mk_journal_reader *r)
     lacks = mk_sub_sat(r->target_receipts, is_there ? c->ends.receipts : 0);
     for (size_t i = 0; i < r->n_targets; i++) {
         const struct mk_block_chain *chain = mk_chain_find(&c->ends, &r->targets[i].surface);
-        const uint64_t marker = chain != NULL && !is_there ? c->markers >> (chain - c->ends.v) & 1 : 0;
+        const uint64_t marker =
+            chain != NULL && !is_there ? c->markers >> (chain - c->ends.v) & 1 : 0;
 
         lacks += mk_sub_sat(r->targets[i].index, chain != NULL ? chain->index - marker : 0);
     }

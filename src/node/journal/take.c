@@ -22,7 +22,8 @@ static int take_join_rosters(const struct mk_bond *b, struct mk_journal_lineage 
             return MK_ESIGNATURE;
     }
     v = mk_arena_take(arena, mk_reader_epoch(b->memory) * sizeof *v);
-    for (uint64_t epoch = b->component.roster.epoch + 1; epoch <= mk_reader_epoch(b->memory); epoch++)
+    for (uint64_t epoch = b->component.roster.epoch + 1; epoch <= mk_reader_epoch(b->memory);
+         epoch++)
         mk_datum_copy(&v[n++], &mk_roster_change_type, mk_reader_change(b->memory, epoch), arena);
     io->changes = (struct mk_carry_changes){v, n};
     return 0;

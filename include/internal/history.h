@@ -1,0 +1,46 @@
+/* history.h - a journal's records (mosaik/journal.h) as JSON, for the command line, the gateway and
+ * the bindings. docs/reference/history.md lists the keys. It is not installed. */
+#ifndef INTERNAL_HISTORY_H
+#define INTERNAL_HISTORY_H
+
+#include <internal/calls.h>
+#include <mosaik/journal.h>
+
+/** What the reader's trusted file says of the component. Anything else is printed in hex. */
+struct coa_history_view {
+    struct mk_id stable_id;
+    struct coa_calls calls;
+    const struct mk_surface_spec *surfaces;
+    size_t n_surfaces;
+    const struct mk_bytes *key; /* leaves out the other keys of a commit; may be NULL */
+    bool exact;                 /* the form of exact_json.h */
+};
+
+/** Appends one object. */
+void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v,
+                            const struct mk_journal_record *r);
+/** Appends one object with all of them. warning is that of mk_journal_warning(), or NULL. */
+void coa_history_put_page(struct mk_buf *out, const struct coa_history_view *v,
+                          const struct mk_journal_page *p, const struct mk_fault *warning);
+
+/** One key or item of a commit. The texts are JSON, and empty where there is none. */
+struct coa_history_change {
+    const char *surface; /* its name, or its id in hex */
+    const char *op;      /* "put", "del", "clear", "item" or "retire" */
+    uint64_t version;
+    struct mk_str key, value;
+    bool is_attributed;
+};
+/** A record with its values as JSON. The texts are empty where there is none. */
+struct coa_history_entry {
+    const char *command; /* its name; NULL: there is none, or the file does not describe it */
+    struct mk_str arguments, answer, refusal;
+    enum mk_cause cause;
+    const struct coa_history_change *changes;
+    size_t n_changes;
+};
+/** Lent from v and a. */
+struct coa_history_entry coa_history_decode(const struct coa_history_view *v,
+                                            const struct mk_journal_record *r, struct mk_arena *a);
+
+#endif

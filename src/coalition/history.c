@@ -1,0 +1,252 @@
+/* history.c - see internal/history.h. */
+#include <internal/history.h>
+
+#include <internal/outcome.h>
+#include <mosaik/cause.h>
+#include <mosaik/records.h>
+#include <mosaik/text.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+/* t NULL: the bytes are shown in hex. */
+static struct mk_str history_datum(const struct coa_history_view *v, const struct mk_type *t,
+                                   struct mk_bytes b, struct mk_arena *a)
+{
+    struct mk_type wide;
+
+    if (t == &mk_text_type) { /* the layout `str` has no limit but that of a value */
+        wide = *t;
+        wide.limit = MK_VALUE_MAX;
+        t = &wide;
+    }
+    return (v->exact ? coa_call_answer_exact : coa_call_answer)(&(struct coa_call){.answer = t}, b,
+                                                                a);
+}
+
+static const struct mk_surface_spec *history_surface(const struct coa_history_view *v,
+                                                     const struct mk_id *id)
+{
+    for (size_t i = 0; i < v->n_surfaces; i++) {
+        const struct mk_id declared = mk_surface_id(&v->surfaces[i], &v->stable_id);
+
+        if (mk_id_eq(&declared, id))
+            return &v->surfaces[i];
+    }
+    return NULL;
+}
+
+/** One commit while it becomes changes. */
+struct history_commit {
+    const struct coa_history_view *view;
+    const struct mk_type *key, *value;
+    struct coa_history_change change;
+    struct mk_buf *out;
+    struct mk_arena *arena;
+};
+
+/* value NULL: the key was removed. */
+static void history_add_key(const struct history_commit *c, struct mk_bytes key,
+                            const struct mk_bytes *value)
+{
+    struct coa_history_change change = c->change;
+
+    if (c->view->key != NULL && !mk_bytes_eq(*c->view->key, key))
+        return;
+    change.op = value != NULL ? "put" : "del";
+    change.key = history_datum(c->view, c->key, key, c->arena);
+    if (value != NULL)
+        change.value = history_datum(c->view, c->value, *value, c->arena);
+    mk_buf_put(c->out, &change, sizeof change);
+}
+
+static void history_add_whole(struct history_commit *c, const char *op, const struct mk_bytes *item)
+{
+    c->change.op = op;
+    if (item != NULL)
+        c->change.value = history_datum(c->view, c->value, *item, c->arena);
+    mk_buf_put(c->out, &c->change, sizeof c->change);
+}
+
+static void history_add_op(struct history_commit *c, const struct mk_map_op *op)
+{
+    switch ((enum mk_map_op_tag)op->tag) {
+    case mk_map_op_Insert:
+        history_add_key(c, op->u.insert.key, &op->u.insert.value);
+        break;
+    case mk_map_op_Remove:
+        history_add_key(c, op->u.remove.key, NULL);
+        break;
+    case mk_map_op_CompareSet:
+        history_add_key(c, op->u.compare_set.key, &op->u.compare_set.value);
+        break;
+    case mk_map_op_Clear:
+        history_add_whole(c, "clear", NULL);
+        break;
+    case mk_map_op_Many:
+        for (size_t i = 0; i < op->u.many.changes.n; i++) {
+            const struct mk_map_change *x = &op->u.many.changes.v[i];
+
+            history_add_key(c, x->key, x->value.some ? &x->value.v : NULL);
+        }
+        break;
+    }
+}
+
+static void history_add_commit(struct mk_buf *out, const struct coa_history_view *v,
+                               const struct mk_journal_change *x, struct mk_arena *a)
+{
+    const struct mk_surface_spec *s = history_surface(v, &x->surface);
+    struct history_commit c = {
+        .view = v,
+        .change = {.surface =
+                       s != NULL ? s->name : mk_arena_hex(a, x->surface.b, sizeof x->surface.b),
+                   .version = x->index,
+                   .is_attributed = x->is_attributed},
+        .out = out,
+        .arena = a};
+    const struct mk_map_op *op = NULL;
+
+    /* The other collections store their items under keys of their own, so those stay in hex. */
+    if (s != NULL && (mk_surface_is_map(s->kind) || s->kind == MK_SURFACE_STREAM)) {
+        c.key = s->key;
+        c.value = s->value;
+    }
+    if (s != NULL && mk_surface_keyed(s->kind) && !x->is_marker)
+        op = mk_decode_in(a, &mk_map_op_type, x->payload);
+    if (x->is_marker)
+        history_add_whole(&c, "retire", NULL);
+    else if (op != NULL)
+        history_add_op(&c, op);
+    else
+        history_add_whole(&c, "item", &x->payload);
+}
+
+static void history_decode_command(struct coa_history_entry *io, const struct coa_history_view *v,
+                                   const struct mk_journal_record *r, struct mk_arena *a)
+{
+    struct coa_call call = {0};
+    struct mk_fault fault = {{0}};
+    struct mk_buf quoted = {0};
+    const int status = mk_outcome_fault(&r->outcome, &fault);
+
+    if (coa_call_of_bytes(&call, &io->arguments, v->calls, r->command, /* is_query= */ false, a))
+        io->command = call.name;
+    else
+        call = (struct coa_call){0};
+    if (status == 0) {
+        io->answer =
+            (v->exact ? coa_call_answer_exact : coa_call_answer)(&call, r->outcome.answer, a);
+        return;
+    }
+    io->cause = mk_cause_of(status, &fault);
+    mk_print_json_str(&quoted, mk_str_of(fault.text));
+    io->refusal = mk_arena_keep(a, &quoted);
+}
+
+struct coa_history_entry coa_history_decode(const struct coa_history_view *v,
+                                            const struct mk_journal_record *r, struct mk_arena *a)
+{
+    struct coa_history_entry e = {0};
+    struct mk_buf changes = {0};
+
+    if (r->origin != MK_JOURNAL_NO_COMMAND)
+        history_decode_command(&e, v, r, a);
+    for (size_t i = 0; i < r->n_changes; i++)
+        history_add_commit(&changes, v, &r->changes[i], a);
+    e.n_changes = changes.n / sizeof *e.changes;
+    if (changes.n > 0)
+        e.changes = memcpy(mk_arena_take(a, changes.n), changes.p, changes.n);
+    mk_buf_done(&changes);
+    return e;
+}
+
+/* --- JSON ------------------------------------------------------------------------------------- */
+
+static void history_put_json(struct mk_buf *out, const char *key, struct mk_str json)
+{
+    if (json.n == 0)
+        return;
+    mk_buf_printf(out, ",\"%s\":", key);
+    mk_buf_put(out, json.p, json.n);
+}
+
+static void history_put_text(struct mk_buf *out, const char *key, const char *text)
+{
+    mk_buf_printf(out, ",\"%s\":", key);
+    mk_print_json_str(out, mk_str_of(text));
+}
+
+static const char *history_bool(bool b)
+{
+    return b ? "true" : "false";
+}
+
+static void history_put_command(struct mk_buf *out, const struct mk_journal_record *r,
+                                const struct coa_history_entry *e, struct mk_arena *a)
+{
+    mk_buf_printf(out, ",\"sender\":\"%s\",\"command_id\":\"%016" PRIx64 "-%" PRIu64 "\"",
+                  MK_HEX(&r->sender), r->session, r->number);
+    if (e->command != NULL) {
+        history_put_text(out, "command", e->command);
+        history_put_json(out, "arguments", e->arguments);
+    } else {
+        history_put_text(out, "command_hex", mk_arena_hex(a, r->command.p, r->command.n));
+    }
+    history_put_text(out, "outcome", e->refusal.n > 0 ? "declined" : "accepted");
+    history_put_json(out, "answer", e->answer);
+    history_put_json(out, "refusal", e->refusal);
+    if (e->refusal.n > 0)
+        history_put_text(out, "cause", mk_cause_name(e->cause));
+    mk_buf_printf(out, ",\"repeat\":%s", history_bool(r->is_repeat));
+}
+
+void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v,
+                            const struct mk_journal_record *r)
+{
+    static const char *const origins[] = {[MK_JOURNAL_NO_COMMAND] = "none",
+                                          [MK_JOURNAL_CERTIFIED] = "certified",
+                                          [MK_JOURNAL_TRUSTED] = "trusted"};
+    struct mk_arena a = {0};
+    const struct coa_history_entry e = coa_history_decode(v, r, &a);
+    char date[MK_DATE_TEXT];
+
+    mk_buf_printf(
+        out,
+        "{\"time\":\"%s\",\"time_ms\":%" PRIu64 ",\"applied_ms\":%" PRIu64 ",\"origin\":\"%s\"",
+        mk_date_text(r->time_ms / 1000, date), r->time_ms, r->applied_ms, origins[r->origin]);
+    if (r->origin != MK_JOURNAL_NO_COMMAND)
+        history_put_command(out, r, &e, &a);
+    mk_buf_put_str(out, ",\"changes\":[");
+    for (size_t i = 0; i < e.n_changes; i++) {
+        const struct coa_history_change *c = &e.changes[i];
+
+        mk_buf_printf(out, "%s{\"op\":\"%s\"", i > 0 ? "," : "", c->op);
+        history_put_text(out, "surface", c->surface);
+        history_put_json(out, "key", c->key);
+        history_put_json(out, "value", c->value);
+        mk_buf_printf(out, ",\"version\":%" PRIu64 ",\"attributed\":%s}", c->version,
+                      history_bool(c->is_attributed));
+    }
+    mk_buf_printf(out, "],\"deployment\":\"%s\",\"cursor\":\"%s\"}", MK_HEX(&r->deployment),
+                  r->cursor);
+    mk_arena_done(&a);
+}
+
+void coa_history_put_page(struct mk_buf *out, const struct coa_history_view *v,
+                          const struct mk_journal_page *p, const struct mk_fault *warning)
+{
+    mk_buf_put_str(out, "{\"records\":[");
+    for (size_t i = 0; i < p->n; i++) {
+        mk_buf_put_str(out, i > 0 ? "," : "");
+        coa_history_put_record(out, v, &p->records[i]);
+    }
+    mk_buf_printf(out,
+                  "],\"missing\":%" PRIu64 ",\"resumes_ms\":%" PRIu64 ",\"behind\":%" PRIu64
+                  ",\"more\":%s,\"complete\":%s,\"cursor\":\"%s\",\"host\":\"%s\"",
+                  p->missing, p->resumes_ms, p->behind, history_bool(p->more),
+                  history_bool(p->is_complete), p->cursor, MK_HEX(&p->host));
+    if (warning != NULL)
+        history_put_text(out, "warning", warning->text);
+    mk_buf_put_str(out, "}");
+}
