@@ -4,6 +4,7 @@
 
 #include "span/span.h"
 
+#include <internal/reserved_commands.h>
 #include <coalition/organism.h>
 
 enum organism_kind {
@@ -15,14 +16,6 @@ enum organism_kind {
     ORGANISM_UPGRADE,
     ORGANISM_GAP, /* its input is the first and the last index, as varints */
 };
-
-/* Reserved numbers of commands. They are above MK_COMMAND_MAX to pass the observer framework. */
-#define ORGANISM_TAG_APPROVE 999995u
-#define ORGANISM_TAG_TEST_GAP 999996u
-#define ORGANISM_TAG_TEST_SOURCE 999997u
-#define ORGANISM_TAG_POLL 999998u
-#define ORGANISM_TAG_REPORT 999999u
-#define ORGANISM_TAG_COMPOSITE 1000000u /* a composite's first command */
 
 struct organism_guest;
 struct coa_code_module;

@@ -2,6 +2,7 @@
 #include <internal/history.h>
 
 #include <internal/outcome.h>
+#include <internal/reserved_commands.h>
 #include <mosaik/cause.h>
 #include <mosaik/records.h>
 #include <mosaik/text.h>
@@ -122,6 +123,19 @@ static void history_add_commit(struct mk_buf *out, const struct coa_history_view
         history_add_whole(&c, "item", &x->payload);
 }
 
+/* Only members may send a poll or a report, so a declined one is listed as any command is. */
+static void history_name_reserved(struct coa_history_entry *io, const struct mk_journal_record *r,
+                                  int status)
+{
+    const uint64_t tag = mk_read_varint(&(struct mk_reader){r->command.p, r->command.n});
+
+    if (tag != ORGANISM_TAG_POLL && tag != ORGANISM_TAG_REPORT)
+        return;
+    io->command = tag == ORGANISM_TAG_POLL ? "runtime.PollFailures" : "runtime.ReportFailures";
+    io->arguments = MK_STR("{}");
+    io->is_runtime = status == 0 && r->n_changes == 0;
+}
+
 static void history_decode_command(struct coa_history_entry *io, const struct coa_history_view *v,
                                    const struct mk_journal_record *r, struct mk_arena *a)
 {
@@ -134,6 +148,8 @@ static void history_decode_command(struct coa_history_entry *io, const struct co
         io->command = call.name;
     else
         call = (struct coa_call){0};
+    if (io->command == NULL)
+        history_name_reserved(io, r, status);
     if (status == 0) {
         io->answer =
             (v->exact ? coa_call_answer_exact : coa_call_answer)(&call, r->outcome.answer, a);
@@ -198,7 +214,8 @@ static void history_put_command(struct mk_buf *out, const struct mk_journal_reco
     history_put_json(out, "refusal", e->refusal);
     if (e->refusal.n > 0)
         history_put_text(out, "cause", mk_cause_name(e->cause));
-    mk_buf_printf(out, ",\"repeat\":%s", history_bool(r->is_repeat));
+    mk_buf_printf(out, ",\"repeat\":%s,\"runtime\":%s", history_bool(r->is_repeat),
+                  history_bool(e->is_runtime));
 }
 
 void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v,

@@ -23,7 +23,7 @@ struct history {
     struct words words;
     struct reach reach;
     const char *map, *stream, *component, *after, *host, *folder;
-    bool watch, complete;
+    bool watch, complete, all;
     uint64_t count;
     struct agent agent;
     struct component of;
@@ -259,6 +259,15 @@ static void history_print_record(const struct history *h, const struct mk_journa
     mk_arena_done(&a);
 }
 
+static bool history_is_runtime(const struct history *h, const struct mk_journal_record *r)
+{
+    struct mk_arena a = {0};
+    const bool is = r->n_changes == 0 && coa_history_decode(&h->view, r, &a).is_runtime;
+
+    mk_arena_done(&a);
+    return is;
+}
+
 static void history_print_page(struct history *h, const struct mk_journal_page *p)
 {
     const struct mk_fault *warning = mk_journal_warning(h->reader);
@@ -274,9 +283,12 @@ static void history_print_page(struct history *h, const struct mk_journal_page *
                  p->missing,
                  p->resumes_ms > 0 ? mk_date_text(p->resumes_ms / 1000, date) : "the next one");
     h->missing += p->missing;
-    for (size_t i = 0; i < p->n; i++)
+    for (size_t i = 0; i < p->n; i++) {
+        if (!h->all && history_is_runtime(h, &p->records[i]))
+            continue;
         history_print_record(h, &p->records[i]);
-    h->printed += p->n;
+        h->printed++;
+    }
     flush_output();
     if (p->n > 0 || h->progress_due == 0) {
         h->progress_due = deadline_in(HISTORY_PROGRESS_MS);
@@ -369,6 +381,8 @@ int cmd_history(int argc, char **argv)
         {"watch", 'w', NULL, "Go on with each new record", .given = &h.watch},
         {"complete", 0, NULL, "Prove that nothing is missing, or exit with status 1",
          .given = &h.complete},
+        {"all", 0, NULL, "Also list the members' own commands, which change nothing",
+         .given = &h.all},
         {"host", 0, "PEER", "Ask only this member", .text = &h.host},
         {"journal", 0, "DIR", "Read the journal in this directory, and ask no host",
          .text = &h.folder},
