@@ -72,6 +72,7 @@
 #define MK_PROTOCOL_ABSENT 8u   /* a member tells a refused writer who is absent */
 #define MK_PROTOCOL_CAUSES 8u   /* an error travels with its cause, also in a stored outcome */
 #define MK_PROTOCOL_POLLS 8u    /* several members answer a query, and hold a read transaction */
+#define MK_PROTOCOL_RECEIPTS 8u /* no receipt may pair an outcome with another command */
 #define MK_PROTOCOL_DESCENT 8u  /* evidence must continue the verified rosters of its source */
 
 #endif

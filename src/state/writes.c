@@ -11,6 +11,8 @@
 #include "state/state_int.h"
 #include "state/write_check.h"
 
+#include <mosaik/values.h>
+
 #include <string.h>
 
 /* A machine's surfaces have names, so none of them has this id. */
@@ -213,10 +215,24 @@ static bool writes_cancel(struct mk_state *s, const struct mk_peer *sender,
     return true;
 }
 
+/* A session from before the committee took the trust has no hash, so its retry may have any bytes.
+ * A verifier can tell such a receipt only by commits from before this deployment's roster change.
+ */
+static bool writes_can_prove_repeat(const struct mk_state *s, const struct mk_session *x)
+{
+    struct mk_arena arena = {0};
+    const struct mk_outcome *o = mk_decode_in(&arena, &mk_outcome_type, MK_BYTES(x->outcome, x->n));
+    const bool has_commits = o != NULL && o->commits.n > 0;
+
+    mk_arena_done(&arena);
+    return has_commits && !mk_trust_tolerates_liars(&s->trust, s->first.epoch);
+}
+
 static bool writes_repeat(struct mk_state *s, struct mk_session *x,
                           const struct mk_write_command *c, const struct mk_id *command)
 {
-    /* A session from before the committee took the trust has no hash. */
+    if (x->end_ms == 0 && s->level >= MK_PROTOCOL_RECEIPTS && !writes_can_prove_repeat(s, x))
+        return writes_turn_away(s, MK_EUNKNOWN, "this session's answer is not kept any more");
     if (x->end_ms != 0 && !mk_id_eq(&x->command, command))
         return writes_turn_away(s, MK_EREFUSED, "this session has another command of that number");
     mk_session_bind(x, c->end_ms, command);

@@ -311,6 +311,45 @@ static void test_an_outcome_waits_for_the_ancestry_and_survives_the_bond(void **
     }
 }
 
+/* A writer that lies repeats its last number from the default trust with other bytes. */
+static int repeat_otherwise(struct mk_bytes *ret, const char *first, int status)
+{
+    static const char other[] = "set a 1000";
+    struct mk_retry attempt = {0};
+    struct mk_id sender;
+
+    bed_open((struct cluster_options){.seed = 8, .n = 4});
+    assert_int_equal(mk_execute_once_wait(bed_bond(0), NULL, &attempt, TEXT(first),
+                                          MK_STEP_CERTIFIED, BED_MS, &bed.arena, &bed.fault),
+                     status);
+    assert_int_equal(cluster_propose_taking(bed.c, 0xf, MK_TRUST_MAJORITY), 0);
+    world_run(bed.w, BED_MS);
+    mk_network_close(bed.clients[0].network);
+    bed.clients[0] = (struct bed_client){0}; /* so that the next command has another session */
+    assert_succeeds(mk_execute_wait(bed_bond(0), NULL, TEXT("set b 1"), MK_STEP_CERTIFIED, BED_MS,
+                                    &bed.arena, &bed.fault));
+    sender = mk_hash(MK_BYTES(bed.clients[0].key.peer.b, sizeof(struct mk_peer)));
+    attempt.digest = mk_derive(&sender, MK_STR(other));
+    attempt.is_open = attempt.has_left = true;
+    return execute(ret, &attempt, other, BED_MS);
+}
+
+static void test_an_outcome_from_the_default_trust_proves_no_command(void **state)
+{
+    struct mk_proven_receipt proven;
+    struct mk_bytes proof;
+
+    assert_succeeds(repeat_otherwise(&proof, "set a 2", 0));
+    assert_int_equal(
+        mk_receipt_proof_check(&proven, proof, &bed.reference, NULL, &bed.arena, &bed.fault),
+        MK_EREFUSED);
+    assert_succeeds(execute(&proof, NULL, "set a 3", BED_MS));
+    assert_int_equal(verified(proof).status, 0);
+    bed_close(state);
+    assert_int_equal(repeat_otherwise(&proof, "set a 1", 0), MK_EUNKNOWN); /* it changes nothing */
+    assert_int_equal(proof.n, 0);
+}
+
 static void test_the_default_trust_sends_nothing(void **state)
 {
     struct mk_query_result r;
@@ -338,6 +377,7 @@ int main(int argc, char **argv)
         BED_TEST(test_retries_give_the_receipt_of_one_application),
         BED_TEST(test_proofs_go_on_through_a_roster_change),
         BED_TEST(test_an_outcome_waits_for_the_ancestry_and_survives_the_bond),
+        BED_TEST(test_an_outcome_from_the_default_trust_proves_no_command),
         BED_TEST(test_the_default_trust_sends_nothing),
     };
 

@@ -89,6 +89,25 @@ static int receipt_check_links(const struct mk_receipt_proof *p, struct mk_arena
     return 0;
 }
 
+/* Such an outcome was repeated for a session that had no hash of its command. */
+static bool receipt_is_from_before(const struct mk_receipt_proof *p, const struct mk_trust *trust)
+{
+    for (size_t i = 0; i < p->chain.n && p->outcome.commits.n > 0; i++) {
+        const struct mk_roster_change *c = &p->chain.v[i];
+        const struct mk_commit_ref *first = &p->outcome.commits.v[0];
+
+        if (!mk_id_eq(&c->roster.deployment, &p->certificate.head.deployment) ||
+            mk_trust_tolerates_liars(trust, c->roster.epoch - 1))
+            continue;
+        for (size_t k = 0; k < c->heads.n; k++) {
+            if (mk_id_eq(&c->heads.v[k].surface, &first->surface) &&
+                first->index <= c->heads.v[k].index)
+                return true;
+        }
+    }
+    return false;
+}
+
 static int receipt_check_signers(unsigned *ret_members, const struct mk_receipt_proof *p,
                                  const struct mk_reference *anchor, struct mk_fault *reterr)
 {
@@ -96,10 +115,16 @@ static int receipt_check_signers(unsigned *ret_members, const struct mk_receipt_
     struct mk_trust trust;
     const int rv = mk_proof_certified_under(ret_members, &trust, &origin, anchor, reterr);
 
-    if (rv != 0 || mk_trust_tolerates_liars(&trust, p->certificate.head.epoch))
+    if (rv != 0)
         return rv;
-    return mk_fault(reterr, MK_EREFUSED,
-                    "its signers had the default trust, under which there are no receipts");
+    if (!mk_trust_tolerates_liars(&trust, p->certificate.head.epoch))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "its signers had the default trust, under which there are no receipts");
+    if (receipt_is_from_before(p, &trust))
+        return mk_fault(reterr, MK_EREFUSED,
+                        "its outcome is from before the committee took majority trust, so nothing "
+                        "ties it to the command");
+    return 0;
 }
 
 int mk_receipt_proof_check(struct mk_proven_receipt *ret, struct mk_bytes proof,
