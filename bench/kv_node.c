@@ -4,8 +4,11 @@
  *     kv_node peers MEMBERS                         peer ids, in the order of INDEX
  *
  * With KV_LEASES in the environment the groups have read leases.
+ * KV_JOURNAL has the INDEX of each member that keeps a journal, such as "02".
  * Built with another KV_MACHINE it is a member of tests (test/live/ledger.h). */
 #include "kv.h"
+
+#include <internal/journaling.h>
 
 #ifndef KV_MACHINE
 #define KV_MACHINE kv_machine_new
@@ -67,6 +70,19 @@ static int peers_main(unsigned n)
     return 0;
 }
 
+static int keep_journal(struct mk_node *node, const struct kv_committee *c, unsigned index,
+                        struct mk_fault *reterr)
+{
+    const char *keepers = getenv("KV_JOURNAL");
+    struct kv_group g;
+
+    if (keepers == NULL || strchr(keepers, '0' + (int)index) == NULL)
+        return 0;
+    kv_group_init(&g, c, 0);
+    return mk_node_keep_journal(node, &g.deployment,
+                                &(struct mk_journal_readers){.is_public = true}, reterr);
+}
+
 int main(int argc, char **argv)
 {
     struct kv_committee c;
@@ -104,6 +120,8 @@ int main(int argc, char **argv)
     for (unsigned i = 0; i < groups; i++)
         if (kv_node_add(node, &c, i, KV_MACHINE(), argc > 5, &fault) != 0)
             return fail(&fault);
+    if (keep_journal(node, &c, index, &fault) != 0)
+        return fail(&fault);
     mk_loop_run(self.loop);
     if (!self.failed)
         mk_node_yield(node, YIELD_MS);

@@ -7,7 +7,7 @@ kv_load = executable('kv_load', 'kv_load.c', dependencies: measure_dep)
 kv_faulty = executable('kv_faulty', 'kv_node.c', 'kv_faults.c', dependencies: measure_dep,
                        link_args: '-Wl,--wrap=fsync,--wrap=fdatasync,--wrap=mk_pending_take')
 benchmarks = [kv_node, kv_load, kv_faulty]
-foreach name : ['cometbft_load', 'copy', 'echo', 'fan', 'floor', 'freeze_bench', 'jetstream_load', 'kv_member',
+foreach name : ['cometbft_load', 'copy', 'echo', 'fan', 'floor', 'freeze_bench', 'jetstream_load', 'kv_history', 'kv_member',
                 'link_bench', 'nats_fan', 'neighbour_load', 'organism_load', 'quote_bench', 'reader', 'sign_bench', 'wake']
   benchmarks += executable(name, name + '.c', dependencies: measure_dep)
 endforeach
