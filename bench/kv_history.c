@@ -7,7 +7,6 @@
 #include "measure.h"
 
 #include <mosaik/journal.h>
-#include <mosaik/values.h>
 #include <mosaik/world.h>
 
 #include <inttypes.h>
@@ -40,7 +39,6 @@ static int history_read(struct mk_bond *bond, uint64_t *ret_records, const struc
 int main(int argc, char **argv)
 {
     struct mk_fault fault = {{0}};
-    struct mk_arena arena = {0};
     struct mk_network *network = NULL;
     struct mk_reference reference;
     struct mk_bond *bond = NULL;
@@ -60,11 +58,8 @@ int main(int argc, char **argv)
     kv_group_init(&g, &c, 0);
     reference = kv_reference(&c, &g);
     times = strtoul(argv[3], NULL, 10);
-    if (argc > 4) {
-        const struct mk_bytes word = mk_str_bytes(mk_str_of(argv[4]));
-
-        key = mk_encode_in(&arena, kv_surfaces->key, &word);
-    }
+    if (argc > 4)
+        key = mk_str_bytes(mk_str_of(argv[4]));
     rv = mk_loop_open(&loop, NULL, &fault);
     if (rv == 0)
         rv = mk_network_open(loop, &network, &(struct mk_network_options){0}, &fault);
@@ -82,6 +77,5 @@ int main(int argc, char **argv)
         fprintf(stderr, "kv_history: %s\n", fault.text);
     mk_network_close(network);
     mk_loop_free(loop);
-    mk_arena_done(&arena);
     return rv != 0;
 }
