@@ -13,6 +13,7 @@
 #define JOURNAL_SEGMENT_BYTES (64u << 20)
 #define JOURNAL_TERMS_BYTES (900u << 10) /* the open segment's terms are in memory */
 #define JOURNAL_JOB_BYTES (512u << 10)
+#define JOURNAL_PAGE 4096u
 #define JOURNAL_GATHER_NS (100 * MK_MS)
 #define JOURNAL_RETRY_NS (10 * MK_S)
 
@@ -118,6 +119,16 @@ static struct journal_job *journal_first_job(const struct mk_journal *j)
     return mk_container_of(j->jobs.next, struct journal_job, node);
 }
 
+/* History is seldom read, and only what begins at a page can bypass the system's cache. */
+static int journal_write(struct mk_file *f, struct mk_bytes b, uint64_t offset)
+{
+    const size_t head = (size_t)mk_min(b.n, -offset % JOURNAL_PAGE);
+    const int rv = head > 0 ? mk_file_write(f, b.p, head, offset) : 0;
+
+    mk_file_bulk(f);
+    return rv != 0 || head == b.n ? rv : mk_file_write(f, b.p + head, b.n - head, offset + head);
+}
+
 static void journal_run(struct mk_work *w)
 {
     struct mk_journal *j = mk_container_of(w, struct mk_journal, work);
@@ -126,7 +137,7 @@ static void journal_run(struct mk_work *w)
     int rv = offset == 0 ? journal_create(j, &job->segment) : 0;
 
     if (rv == 0 && job->frames.n > 0)
-        rv = mk_file_write(j->file, job->frames.p, job->frames.n, offset);
+        rv = journal_write(j->file, mk_buf_bytes(&job->frames), offset);
     if (rv == 0 && job->frames.n > 0)
         rv = mk_file_sync(j->file);
     if (rv != 0 && j->file != NULL)

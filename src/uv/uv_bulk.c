@@ -1,4 +1,4 @@
-/* Files that are large and not soon needed again: snapshots.
+/* Files that are large and not soon needed again: snapshots and journals.
  *
  * Through the system's cache a gigabyte of a snapshot costs a page of memory for every page of it,
  * which pushes out what is needed; filling those pages cannot be interrupted (on a virtual machine

@@ -183,7 +183,10 @@ static int disk_fd_write(int fd, const uint8_t *p, size_t n, uint64_t off)
 
 int mk_uv_file_write(struct mk_file *f, const void *p, size_t n, uint64_t off)
 {
-    return disk_fd_write(disk_file_of(f)->fd, p, n, off);
+    struct mk_uv_file *file = disk_file_of(f);
+    const size_t done = f->bulk ? mk_uv_bulk_write(&file->writes, file->fd, p, n, off) : 0;
+
+    return disk_fd_write(file->fd, (const uint8_t *)p + done, n - done, off + done);
 }
 
 int mk_uv_file_truncate(struct mk_file *f, uint64_t size)
