@@ -4,10 +4,13 @@
  * then accepts the smallest gap, or an end that lies before the present. */
 #include "node/journal/reader.h"
 
+#include "node/client/carried.h"
+
 #include <string.h>
 
 #define HOSTS_LINK_NS (1500 * MK_MS) /* in which a new reader's links come up */
 #define HOSTS_POLL_NS (10 * MK_MS)
+#define HOSTS_RETRY_NS (200 * MK_MS)
 #define HOSTS_PATIENCE_MS 3000u /* beyond what a host may wait */
 
 void mk_journal_list_hosts(struct mk_journal_reader *r, struct mk_peers peers)
@@ -52,6 +55,7 @@ void mk_journal_fail_host(struct mk_journal_reader *r, int status, const char *w
 
     h->state = MK_HOST_FAILED;
     h->status = status;
+    h->is_unready = false;
     if (r->read_folder != NULL)
         mk_fault(&h->why, status, "%s%.300s",
                  status == MK_ESIGNATURE ? "the journal is false: " : "the journal: ", why);
@@ -105,6 +109,7 @@ static void hosts_on_closed(struct mk_conv *c, unsigned close, const char *detai
         mk_journal_fail_host(r, MK_ECONFLICT, "the cursor is of another service or deployment");
     else
         mk_journal_fail_host(r, MK_EUNREACHABLE, mk_close_text(close));
+    r->hosts[r->current].is_unready = close == MK_CLOSE_NOT_READY;
     mk_journal_wake(r);
 }
 
@@ -209,6 +214,16 @@ static bool hosts_await_link(const struct mk_journal_reader *r)
     return true;
 }
 
+/* It has just started, or has deleted the deployment whose successor the bond does not know yet. */
+static bool hosts_have_unready(const struct mk_journal_reader *r)
+{
+    for (unsigned i = 0; r->bond != NULL && i < r->n_hosts; i++) {
+        if (r->hosts[i].state == MK_HOST_FAILED && r->hosts[i].is_unready)
+            return true;
+    }
+    return false;
+}
+
 int mk_journal_ask_on(struct mk_journal_reader *r, uint64_t *ret_ns, struct mk_fault *reterr)
 {
     const bool is_late = mk_now(r->env) >= r->deadline_ns && r->read_folder == NULL;
@@ -236,6 +251,11 @@ int mk_journal_ask_on(struct mk_journal_reader *r, uint64_t *ret_ns, struct mk_f
             hosts_ask(r, (unsigned)(gap - r->hosts));
         } else if (behind != NULL) {
             mk_journal_take_end(r, behind->lacks);
+        } else if (mk_now(r->env) + 2 * HOSTS_RETRY_NS < r->deadline_ns && hosts_have_unready(r)) {
+            mk_carried_doubt(r->bond);
+            mk_journal_begin_round(r);
+            *ret_ns = mk_now(r->env) + HOSTS_RETRY_NS;
+            return 0;
         } else {
             return hosts_explain(r, reterr);
         }

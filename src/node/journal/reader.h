@@ -13,6 +13,7 @@ struct mk_journal_host {
     uint64_t lacks; /* HAS_GAP, IS_BEHIND */
     int status;     /* FAILED; MK_ESIGNATURE lasts */
     struct mk_fault why;
+    bool is_unready; /* FAILED, but it may answer soon */
 };
 
 /** The newest version of one surface. */
