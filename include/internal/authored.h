@@ -112,5 +112,7 @@ struct mk_bytes mk_authored_text(struct mk_bytes encoded);
 
 /** Gives those revisions to a new mk_collections_machine_new() whose only surface is a map. */
 void mk_collections_keep_authors(struct mk_machine *m);
+/** Was that called for m, which may be any machine? Then it erases, in whichever revision it is. */
+bool mk_collections_will_erase(const struct mk_machine *m);
 
 #endif

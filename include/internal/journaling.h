@@ -26,14 +26,18 @@ struct coa_journal_settings coa_journal_settings_read(struct mk_bytes text, stru
 int mk_node_keep_journal(struct mk_node *n, const struct mk_id *deployment,
                          const struct mk_journal_readers *readers, struct mk_fault *reterr);
 
+/** Replaces the readers, and ends the reads of those who are none any more. Copied. */
+void mk_node_set_journal_readers(struct mk_node *n, const struct mk_journal_readers *readers);
+
 #define MK_JOURNAL_DROPPED_TABLE(F, S) \
     F(S, mk_u64, segments)             \
     F(S, mk_u64, bytes)
 MK_STRUCT_DECLARE(mk_journal_dropped, MK_JOURNAL_DROPPED_TABLE)
 /** Has the node at "<peer hex>@host:port" delete the oldest segments of its journals, as far as
- * they end before that time. n must have the node's own key. Blocks. */
+ * they end before that time. owner is the node's own key, which only signs. Blocks. MK_ETIMEDOUT;
+ * MK_EUNREACHABLE, also if the node refuses. */
 int mk_node_drop_journal(struct mk_network *n, struct mk_journal_dropped *ret,
-                         struct mk_str address, uint64_t before_ms, uint32_t timeout_ms,
-                         struct mk_fault *reterr);
+                         const struct mk_key *owner, struct mk_str address, uint64_t before_ms,
+                         uint32_t timeout_ms, struct mk_fault *reterr);
 
 #endif

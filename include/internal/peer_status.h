@@ -70,6 +70,12 @@ struct mk_reported_trust {
     uint64_t members, quorum;
 };
 
+struct mk_reported_journal {
+    bool is_kept, is_served, is_from_the_start, was_dropped, is_public;
+    uint64_t bytes, begins_ms, gaps, readers;
+    const char *problem, *advice; /* static; NULL: it is being written */
+};
+
 struct mk_component_status {
     const json_t *json;
     const char *label, *state_name;
@@ -124,6 +130,7 @@ struct mk_component_status {
     uint64_t files_named, files_missing, files_lost;
     bool files_are_incomplete;
     const struct mk_files_problem *files_problem; /* NULL: none */
+    struct mk_reported_journal journal;
 };
 
 /** An organism whose code is a WebAssembly module. */
@@ -174,6 +181,8 @@ int mk_peer_status_ask(struct mk_network *n, struct mk_peer_status **ret, struct
 struct mk_peer_status *mk_survey_status(const struct mk_survey *s, size_t committee, size_t i);
 /** The key `trust` of a component, or of an output that has copied it. */
 struct mk_reported_trust mk_reported_trust_of(const json_t *trust);
+/** The key `journal` of a component. */
+struct mk_reported_journal mk_reported_journal_of(const json_t *journal);
 
 /* In all of these, s may be NULL. Results are lent from it. */
 

@@ -23,9 +23,14 @@
     F(S, mk_u32, wait_ms)
 MK_STRUCT_DECLARE(mk_journal_question, MK_JOURNAL_QUESTION_TABLE)
 
+#define MK_JOURNAL_DROP_REQUEST_TABLE(F, S)                                    \
+    F(S, mk_u64, before_ms)       /* the segments that end before this time */ \
+    F(S, mk_signature, signature) /* by the node's own key */
+MK_STRUCT_DECLARE(mk_journal_drop_request, MK_JOURNAL_DROP_REQUEST_TABLE)
+
 #define MK_JOURNAL_OPENING_TABLE(F, S)       \
     F(S, Read, 0, mk_journal_question, read) \
-    F(S, Drop, 1, mk_u64, drop) /* the segments that end before this time, in unix ms */
+    F(S, Drop, 1, mk_journal_drop_request, drop)
 MK_ENUM_DECLARE(mk_journal_opening, MK_JOURNAL_OPENING_TABLE)
 
 /* All of it is the host's word. The blocks follow it, each with its length. */

@@ -236,6 +236,11 @@ const struct mk_authored *mk_collections_versions(const struct mk_machine *m)
                : NULL;
 }
 
+bool mk_collections_will_erase(const struct mk_machine *m)
+{
+    return m->ops->query == collections_query;
+}
+
 void mk_collections_keep_authors(struct mk_machine *m)
 {
     struct mk_machine_ops *ops = &collections_of(m)->ops;

@@ -39,6 +39,11 @@ struct mk_kept_journal *mk_keeper_of_host(const struct mk_host *h)
                : NULL;
 }
 
+bool mk_keeper_sees_erasure(const struct mk_host *h)
+{
+    return mk_state_surfaces(h->group->st)->erased_at != 0;
+}
+
 /* --- the line of deployments ------------------------------------------------------------------ */
 
 /* It is stored too, so that a copy of the folder verifies by itself. */
@@ -99,81 +104,31 @@ bool mk_keeper_line(const struct mk_host *h, struct mk_journals *ret, struct mk_
     return true;
 }
 
-/* --- dropping --------------------------------------------------------------------------------- */
-
-bool mk_keeper_was_dropped(struct mk_keeper *k, struct mk_journals line)
-{
-    for (size_t i = 0; i < line.n; i++) {
-        if (mk_keeper_journal(k, &line.deployments[i])->was_dropped)
-            return true;
-    }
-    return false;
-}
-
-/* A segment without a certificate has no time, so it goes only with a later one. The newest of a
- * running member stays, since that says where the journal goes on. */
-static size_t keeper_count_old(const struct mk_journal *j, uint64_t before_ms, bool is_running)
-{
-    size_t n, old = 0;
-    const struct mk_segment *v = mk_journal_segments(j, &n);
-
-    for (size_t i = 0; i + is_running < n && v[i].end.time_ms < before_ms; i++) {
-        if (v[i].end.time_ms != 0 || (!is_running && i + 1 == n))
-            old = i + 1;
-    }
-    return old;
-}
-
-static int keeper_drop_line(struct mk_keeper *k, struct mk_journal_dropped *io,
-                            struct mk_journals line, uint64_t before_ms)
-{
-    size_t n = 0, old = 0;
-    int rv = 0;
-
-    for (size_t i = 0; i < line.n && old == n && rv == 0; i++) {
-        const struct mk_host *h = mk_node_host_of(k->node, &line.deployments[i]);
-        const bool is_running = mk_keeper_of_host(h) != NULL;
-        const struct mk_segment *v;
-
-        if (is_running)
-            mk_recorder_end_segment(h->group->recorder, before_ms);
-        old = keeper_count_old(line.v[i], before_ms, is_running);
-        v = mk_journal_segments(line.v[i], &n);
-        if (old == 0)
-            continue;
-        for (size_t s = 0; s < old; s++)
-            io->bytes += v[s].size;
-        io->segments += old;
-        mk_keeper_journal(k, &line.deployments[i])->was_dropped = true;
-        /* A full disk is the usual reason to drop, and may refuse the note before that. */
-        rv = mk_journal_drop(line.v[i], old);
-        if (rv == 0)
-            rv = mk_journal_store_file(line.v[i], MK_DROPPED_FILE, MK_BYTES("", 0));
-    }
-    return rv;
-}
-
-int mk_keeper_drop(struct mk_keeper *k, struct mk_journal_dropped *ret, uint64_t before_ms)
-{
-    struct mk_arena arena = {0};
-    struct mk_journals line;
-    int rv = 0;
-
-    *ret = (struct mk_journal_dropped){0};
-    mk_fill_cancel(k);
-    mk_list_each_of (const struct mk_host, h, &k->node->hosts, node) {
-        if (rv == 0 && mk_keeper_line(h, &line, &arena))
-            rv = keeper_drop_line(k, ret, line, before_ms);
-    }
-    mk_arena_done(&arena);
-    return rv;
-}
-
 /* --- reporting -------------------------------------------------------------------------------- */
 
 static const char *keeper_error_name(int error)
 {
     return error == MK_ENOSPACE ? "full" : error == MK_EFULL ? "slow" : "io";
+}
+
+/* It is reported until the owner has dropped it. */
+static void keeper_put_withheld(json_t *io, const struct mk_host *h)
+{
+    mk_list_each_of (const struct mk_kept_journal, x, &h->of->keeper->kept, node) {
+        size_t n;
+        const struct mk_segment *v = mk_journal_segments(x->journal, &n);
+        uint64_t bytes = 0;
+        json_t *o;
+
+        if (!x->is_withheld || n == 0 || !mk_id_eq(&x->deployment, &h->deployment))
+            continue;
+        for (size_t i = 0; i < n; i++)
+            bytes += v[i].size;
+        o = json_pack("{s:s}", "error", "erased");
+        mk_json_u64(o, "bytes", bytes);
+        mk_json_u64(o, "segments", n);
+        json_object_set_new(io, "journal", o);
+    }
 }
 
 void mk_keeper_put_status(json_t *io, const struct mk_host *h)
@@ -187,6 +142,8 @@ void mk_keeper_put_status(json_t *io, const struct mk_host *h)
     bool is_whole;
     json_t *o;
 
+    if (own == NULL && h->of->keeper != NULL)
+        keeper_put_withheld(io, h);
     if (own == NULL)
         return;
     if (!mk_keeper_line(h, &line, &arena))
@@ -203,7 +160,10 @@ void mk_keeper_put_status(json_t *io, const struct mk_host *h)
     mk_journals_gaps(line, &gaps);
     gap = (const void *)gaps.p;
     is_whole = gaps.n == 0 || gap->from.place.deployment != 0;
-    o = json_pack("{s:b}", "from_the_start", is_whole);
+    o = json_pack("{s:b, s:b, s:b}", "from_the_start", is_whole, "dropped",
+                  mk_keeper_was_dropped(h->of->keeper, line), "public",
+                  h->of->keeper->readers.is_public);
+    mk_json_u64(o, "readers", h->of->keeper->readers.n);
     mk_json_u64(o, "bytes", bytes);
     mk_json_u64(o, "segments", segments);
     mk_json_u64(o, "begins_ms", begins_ms);
@@ -238,6 +198,19 @@ static void keeper_log_changes(const struct mk_host *h, struct mk_kept_journal *
     io->logged_divergences = divergences;
 }
 
+/* Only the owner deletes a journal: otherwise whoever may erase one item could destroy it all. */
+static void keeper_withhold(const struct mk_host *h, struct mk_kept_journal *io)
+{
+    io->is_withheld = true;
+    mk_fill_cancel(h->of->keeper);
+    mk_group_record(h->group, NULL);
+    mk_journal_end_segment(io->journal);
+    mk_journal_flush(io->journal);
+    mk_node_log(h->of, h, "journal", /* warning= */ true,
+                "this service erases data, so its journal is no longer written or served; "
+                "`coalition host journal NODE --drop-before now` deletes what it still holds");
+}
+
 static void keeper_timer_cb(struct mk_timer *t)
 {
     struct mk_keeper *k = mk_container_of(t, struct mk_keeper, timer);
@@ -247,6 +220,10 @@ static void keeper_timer_cb(struct mk_timer *t)
 
         if (own == NULL)
             continue;
+        if (mk_keeper_sees_erasure(h)) {
+            keeper_withhold(h, own);
+            continue;
+        }
         keeper_log_changes(h, own);
         if (keeper_update_lineage(h, own) && !own->is_lineage_stored && mk_host_founded(h))
             own->is_lineage_stored = mk_journal_store_file(own->journal, MK_LINEAGE_FILE,
@@ -273,20 +250,20 @@ int mk_node_keep_journal(struct mk_node *n, const struct mk_id *deployment,
                          const struct mk_journal_readers *readers, struct mk_fault *reterr)
 {
     const struct mk_host *h = mk_node_host_of(n, deployment);
-    const struct mk_kept_journal *kept;
+    struct mk_kept_journal *kept;
 
     if (h == NULL)
         return mk_fault(reterr, MK_ENOTFOUND, "no member of that deployment runs here");
     if (n->keeper == NULL)
         keeper_open(n);
-    mk_free((void *)n->keeper->readers.v);
-    n->keeper->readers = *readers;
-    n->keeper->readers.v =
-        readers->n > 0 ? mk_memdup(readers->v, readers->n * sizeof *readers->v) : NULL;
+    mk_node_set_journal_readers(n, readers);
     kept = mk_keeper_journal(n->keeper, deployment);
     if (kept == NULL)
         return mk_fault(reterr, MK_EIO, "%s cannot be read", mk_journal_folder(deployment).text);
-    mk_group_record(h->group, kept->journal);
+    if (mk_keeper_sees_erasure(h))
+        keeper_withhold(h, kept);
+    else
+        mk_group_record(h->group, kept->journal);
     return 0;
 }
 

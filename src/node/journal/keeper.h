@@ -1,5 +1,5 @@
 /* keeper.h - the journals of one node (internal/journaling.h): which it keeps (keeper.c), serving
- * them (serve.c), and fetching what they lack from other members (fill.c). */
+ * them (serve.c), dropping (drop.c), and fetching what they lack from other members (fill.c). */
 #ifndef NODE_JOURNAL_KEEPER_H
 #define NODE_JOURNAL_KEEPER_H
 
@@ -16,6 +16,7 @@ struct mk_kept_journal {
     struct mk_id deployment;
     struct mk_journal *journal;
     bool was_dropped;
+    bool is_withheld; /* its machine has erased something, so it is neither written nor served */
     /* The rest is for one whose member runs. */
     struct mk_buf lineage;
     uint64_t lineage_epoch; /* of the newest roster in it */
@@ -46,9 +47,8 @@ struct mk_kept_journal *mk_keeper_journal(struct mk_keeper *k, const struct mk_i
 struct mk_kept_journal *mk_keeper_of_host(const struct mk_host *h);
 /** With those of its predecessors, lent from the arena. False: they are not known yet. */
 bool mk_keeper_line(const struct mk_host *h, struct mk_journals *ret, struct mk_arena *arena);
-/** Has the owner dropped the beginning of that line? */
-bool mk_keeper_was_dropped(struct mk_keeper *k, struct mk_journals line);
-int mk_keeper_drop(struct mk_keeper *k, struct mk_journal_dropped *ret, uint64_t before_ms);
+/** Has that member's state machine ever erased anything (mosaik/erasure.h)? */
+bool mk_keeper_sees_erasure(const struct mk_host *h);
 struct json_t;
 void mk_keeper_put_status(struct json_t *io, const struct mk_host *h);
 
@@ -56,6 +56,16 @@ void mk_keeper_put_status(struct json_t *io, const struct mk_host *h);
 
 void mk_keeper_serve(struct mk_keeper *k);
 void mk_keeper_unserve(struct mk_keeper *k);
+/** Their readers ask again. */
+void mk_keeper_end_reads(struct mk_keeper *k);
+
+/* --- drop.c ----------------------------------------------------------------------------------- */
+
+/** Has the owner dropped the beginning of that line? */
+bool mk_keeper_was_dropped(struct mk_keeper *k, struct mk_journals line);
+/** As a service's accept. It blocks while it deletes. */
+unsigned mk_keeper_accept_drop(struct mk_keeper *k, struct mk_conv *c,
+                               const struct mk_journal_drop_request *r, char detail[MK_REASON_MAX]);
 
 /* --- fill.c ----------------------------------------------------------------------------------- */
 

@@ -1,9 +1,11 @@
-/* serve.c - a node's side of the protocol "journal" (journal/page.h), and the owner's request.
+/* serve.c - a node's side of the protocol "journal" (journal/page.h).
  *
  * Each conversation is one question. Its page is read off the loop, and sent as credit allows. */
 #include "node/journal/keeper.h"
 
 #include "journal/recorder.h"
+
+#include <internal/freed.h>
 
 #include <stdio.h>
 #include <string.h>
@@ -15,8 +17,6 @@
 #define SERVE_PIECE (256u << 10)
 #define SERVE_POLL_NS (10 * MK_MS)
 #define SERVE_STALLED_NS (10 * MK_S)
-
-MK_STRUCT_DEFINE(mk_journal_dropped, "JournalDropped", MK_JOURNAL_DROPPED_TABLE)
 
 struct serve_session {
     struct mk_list node;
@@ -202,7 +202,9 @@ static unsigned serve_accept_reader(struct mk_keeper *k, struct mk_conv *c,
     struct serve_session *s;
     unsigned sessions;
 
-    if (mk_keeper_of_host(h) == NULL)
+    if (h == NULL && mk_node_has_freed(k->node, &q->deployment))
+        return MK_CLOSE_NOT_READY; /* the reader then asks for the successor */
+    if (mk_keeper_of_host(h) == NULL || mk_keeper_sees_erasure(h))
         return MK_CLOSE_NOT_FOUND;
     if (!serve_admits(k, h, mk_link_peer(c->link)))
         return MK_CLOSE_REFUSED;
@@ -225,34 +227,6 @@ static unsigned serve_accept_reader(struct mk_keeper *k, struct mk_conv *c,
     return 0;
 }
 
-static void serve_ignore_message(struct mk_conv *c, struct mk_bytes m)
-{
-    (void)m;
-    mk_conv_close(c, MK_CLOSE_MALFORMED, NULL);
-}
-
-static unsigned serve_accept_owner(struct mk_keeper *k, struct mk_conv *c, uint64_t before_ms,
-                                   char detail[MK_REASON_MAX])
-{
-    static const struct mk_conv_cbs cbs = {.message = serve_ignore_message};
-    struct mk_journal_dropped dropped;
-
-    if (!mk_peer_eq(mk_link_peer(c->link), mk_net_self(k->node->network->net))) {
-        (void)snprintf(detail, MK_REASON_MAX, "only the node's own key can drop its journal");
-        return MK_CLOSE_REFUSED;
-    }
-    if (mk_keeper_drop(k, &dropped, before_ms) != 0) {
-        (void)snprintf(detail, MK_REASON_MAX, "the disk has failed; see the node's log");
-        return MK_CLOSE_NOT_READY;
-    }
-    if (dropped.segments > 0)
-        mk_node_log(k->node, NULL, "journal", /* warning= */ false,
-                    "the owner has dropped %llu segments of the journal",
-                    (unsigned long long)dropped.segments);
-    c->cbs = &cbs;
-    return mk_conv_send_datum(c, &mk_journal_dropped_type, &dropped) == 0 ? 0 : MK_CLOSE_BUSY;
-}
-
 static unsigned serve_accept(struct mk_service *service, struct mk_conv *c, struct mk_bytes first,
                              char detail[MK_REASON_MAX])
 {
@@ -264,7 +238,7 @@ static unsigned serve_accept(struct mk_service *service, struct mk_conv *c, stru
         return MK_CLOSE_MALFORMED;
     return opening.tag == mk_journal_opening_Read
                ? serve_accept_reader(k, c, &opening.u.read)
-               : serve_accept_owner(k, c, opening.u.drop, detail);
+               : mk_keeper_accept_drop(k, c, &opening.u.drop, detail);
 }
 
 void mk_keeper_serve(struct mk_keeper *k)
@@ -275,6 +249,29 @@ void mk_keeper_serve(struct mk_keeper *k)
     k->service = (struct mk_service){.proto = MK_JOURNAL_PROTO, .accept = serve_accept};
     rv = mk_net_serve(k->node->network->net, &k->service);
     MK_ASSERT(rv == 0);
+}
+
+void mk_keeper_end_reads(struct mk_keeper *k)
+{
+    mk_list_each_of (struct serve_session, s, &k->sessions, node)
+        serve_end(s, MK_CLOSE_BUSY);
+}
+
+void mk_node_set_journal_readers(struct mk_node *n, const struct mk_journal_readers *readers)
+{
+    struct mk_keeper *k = n->keeper;
+
+    if (k == NULL)
+        return;
+    mk_free((void *)k->readers.v);
+    k->readers = *readers;
+    k->readers.v = readers->n > 0 ? mk_memdup(readers->v, readers->n * sizeof *readers->v) : NULL;
+    mk_list_each_of (struct serve_session, s, &k->sessions, node) {
+        const struct mk_host *h = mk_node_host_of(n, &s->question.deployment);
+
+        if (h != NULL && !serve_admits(k, h, mk_link_peer(s->conv->link)))
+            serve_end(s, MK_CLOSE_REFUSED);
+    }
 }
 
 void mk_keeper_unserve(struct mk_keeper *k)

@@ -347,6 +347,34 @@ static void peer_read_problems(struct mk_component_status *io, struct mk_arena *
         io->files_problem = mk_arena_copy(a, &problem, sizeof problem);
 }
 
+struct mk_reported_journal mk_reported_journal_of(const json_t *journal)
+{
+    struct mk_reported_journal j = {.is_kept = json_is_object(journal),
+                                    .is_served = json_object_get(journal, "readers") != NULL,
+                                    .is_from_the_start = peer_flag(journal, "from_the_start"),
+                                    .was_dropped = peer_flag(journal, "dropped"),
+                                    .is_public = peer_flag(journal, "public"),
+                                    .bytes = peer_number(journal, "bytes"),
+                                    .begins_ms = peer_number(journal, "begins_ms"),
+                                    .gaps = peer_number(journal, "gaps"),
+                                    .readers = peer_number(journal, "readers")};
+
+    if (peer_says(journal, "error", "full")) {
+        j.problem = "is not written, because the log needs the remaining disk space";
+        j.advice = "free some space, or run `coalition host journal NODE --drop-before TIME`";
+    } else if (peer_says(journal, "error", "slow")) {
+        j.problem = "is not written, because the disk is too slow";
+        j.advice = "reduce the load on that disk, or move the node to a faster one";
+    } else if (peer_says(journal, "error", "erased")) {
+        j.problem = "may hold data that the service has erased, and is no longer written or served";
+        j.advice = "delete it with `coalition host journal NODE --drop-before now`";
+    } else if (peer_text(journal, "error")[0] != '\0') {
+        j.problem = "is not written, because the disk fails";
+        j.advice = "see the node's log, and check that disk";
+    }
+    return j;
+}
+
 static void peer_read_component(struct mk_component_status *ret, const json_t *c,
                                 struct mk_arena *a)
 {
@@ -366,6 +394,7 @@ static void peer_read_component(struct mk_component_status *ret, const json_t *c
     peer_read_roster(ret, a);
     peer_read_succession(ret, a);
     peer_read_problems(ret, a);
+    ret->journal = mk_reported_journal_of(json_object_get(c, "journal"));
     peer_read_links(ret, a);
     peer_read_conduct(ret, a);
     peer_read_surfaces(ret, a);

@@ -19,5 +19,8 @@ struct mk_question {
 bool mk_question_poll(struct mk_question *q, const char *proto, struct mk_bytes first);
 /** Ends it; a question without an answer gets the reason. */
 void mk_question_finish(struct mk_question *q, uint32_t timeout_ms);
+/** Asks the node at io->address, and blocks. */
+void mk_question_ask(struct mk_network *n, struct mk_status_answer *io, const char *proto,
+                     struct mk_bytes first, uint32_t timeout_ms);
 
 #endif

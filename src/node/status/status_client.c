@@ -130,6 +130,15 @@ void mk_network_ask(struct mk_network *n, const char *proto, struct mk_bytes fir
     status_ask(n, &all, timeout_ms);
 }
 
+void mk_question_ask(struct mk_network *n, struct mk_status_answer *io, const char *proto,
+                     struct mk_bytes first, uint32_t timeout_ms)
+{
+    struct questions all = {proto, first, mk_alloc(sizeof *all.v), 1};
+
+    status_question_begin(all.v, n, io);
+    status_ask(n, &all, timeout_ms);
+}
+
 void mk_node_ask_all(struct mk_network *n, struct mk_status_answer *answers, size_t n_answers,
                      uint32_t timeout_ms)
 {
