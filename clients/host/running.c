@@ -57,16 +57,6 @@ static void running_warn_of_mismatches(struct running *r, const struct mk_compon
     }
 }
 
-/* The committee needs this member more than anybody needs its journal, so it runs without one. */
-static void running_keep_journal(struct running *r, const struct mk_component_options *o)
-{
-    struct mk_fault why = {{0}};
-
-    if (mk_node_keep_journal(r->node, &o->deployment, &r->journal.readers, &why) != 0)
-        io_log_warning(r->io, "journal", "no journal is kept until you fix this and restart",
-                       why.text);
-}
-
 static int running_add_component(void *arg, struct mk_component_options *o, struct mk_fault *fault)
 {
     /* A driver that never started cannot be stopped. The process ends after such a refusal, and
@@ -85,8 +75,8 @@ static int running_add_component(void *arg, struct mk_component_options *o, stru
         rv = mk_node_add(r->node, o, fault);
     if (rv == 0 && !o->replica && r->budgets.n > 0)
         mk_hosted_set_budget(r->node, &o->deployment, coa_budget_of(r->budgets, o->label));
-    if (rv == 0 && !o->replica && r->journal.is_kept)
-        running_keep_journal(r, o);
+    if (rv == 0)
+        node_journal_keep(&r->journal, r->node, o);
     if (rv != 0)
         unstarted = o->driver;
     else
@@ -168,7 +158,7 @@ static int running_start_entries(struct running *r, struct mk_fault *fault)
 
     if (io_load(r->io, &r->arena, r->config, &text, &unused) == 0) {
         r->budgets = coa_budgets_read(text, &r->arena);
-        r->journal = coa_journal_settings_read(text, &r->arena);
+        node_journal_open(&r->journal, r->io, r->config, text);
     }
     for (size_t i = 0; rv == 0 && i < r->file->n_components; i++) {
         if (node_code_is_ready(r->code, &r->file->components[i], /* of_release= */ false))
@@ -314,6 +304,7 @@ void running_work(struct running *r)
     running_take_code(r);
     running_take_releases(r);
     node_tickets_follow(r->tickets, mk_node_network(r->node));
+    node_journal_follow(&r->journal, r->node);
     running_end_founding(r);
 }
 
@@ -329,6 +320,7 @@ void running_close(struct running *r)
 void running_done(struct running *r)
 {
     releases_free(r->releases);
+    node_journal_done(&r->journal);
     successors_done(&r->successors);
     mk_arena_done(&r->arena);
     *r = (struct running){0};

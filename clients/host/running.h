@@ -10,12 +10,12 @@
 #define HOST_RUNNING_H
 
 #include "host/components.h"
+#include "host/node_journal.h"
 #include "host/node_proposals.h"
 #include "host/node_tickets.h"
 #include "host/successors.h"
 
 #include <internal/budgets.h>
-#include <internal/journaling.h>
 
 #define RUNNING_ROUND_MS 2000u
 
@@ -50,7 +50,7 @@ struct running {
     const char *found_mark; /* NULL: there is none */
     struct mk_arena arena;
     struct coa_budgets budgets;
-    struct coa_journal_settings journal;
+    struct node_journal journal;
 };
 
 /** Starts the components of the node file. Fails as each_component() and mk_node_add() do; close it

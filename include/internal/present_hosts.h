@@ -37,6 +37,7 @@ struct coa_present_hosts {
     size_t n;
     struct mk_bytes ancestry;        /* of its deployment (internal/ancestry.h), or empty */
     const struct mk_peer *operator_; /* that most of them obey; NULL if unknown */
+    const bool *keeps_journal;       /* for each of v, by its own word; may be NULL */
 };
 /** coa_handshake_make(), with these hosts in the roll call instead of the first rosters. */
 int coa_handshake_make_present(struct coa_handshake *ret, const char *path,

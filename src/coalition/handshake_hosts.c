@@ -33,14 +33,25 @@ void coa_handshake_enlist_hosts(struct handshake *h, const struct mk_id *stable_
                                 struct coa_contacts first_roster, const char *role)
 {
     struct coa_contacts hosts = first_roster;
+    const bool *keeps_journal = NULL;
     bool is_present = false;
 
     for (size_t i = 0; i < h->n_present && !is_present; i++) {
         is_present = mk_id_eq(&h->present[i].stable_id, stable_id);
-        if (is_present)
+        if (is_present) {
             hosts = (struct coa_contacts){h->present[i].v, h->present[i].n};
+            keeps_journal = h->present[i].keeps_journal;
+        }
     }
-    for (size_t i = 0; i < hosts.n; i++)
-        json_array_append_new(json_object_get(handshake_host_entry(h, &hosts.v[i]), "roles"),
+    for (size_t i = 0; i < hosts.n; i++) {
+        json_t *entry = handshake_host_entry(h, &hosts.v[i]);
+
+        json_array_append_new(json_object_get(entry, "roles"),
                               json_sprintf("%s%s", role, is_present ? "" : " (first roster)"));
+        if (keeps_journal == NULL || !keeps_journal[i])
+            continue;
+        if (json_object_get(entry, "journals") == NULL)
+            json_object_set_new(entry, "journals", json_array());
+        json_array_append_new(json_object_get(entry, "journals"), json_string(role));
+    }
 }

@@ -361,6 +361,10 @@ static void page_put_hosts(struct mk_buf *out, const json_t *hosts)
         page_put_value(out, json_object_get(row, "peer"));
         mk_buf_put_str(out, "</div></td><td>");
         page_put_list(out, json_object_get(row, "roles"));
+        if (json_object_get(row, "journals") != NULL) {
+            mk_buf_put_str(out, "<div>Keeps a journal of:</div>");
+            page_put_list(out, json_object_get(row, "journals"));
+        }
         mk_buf_put_str(out, "</td></tr>\n");
     }
     mk_buf_put_str(out, "</table></section>\n");

@@ -38,6 +38,7 @@ live_tests = {
   'handover': [],
   'host_changes': [],
   'install': [kv_node, kv_load],
+  'journal': [],
   'kills': [],
   'lan': [],
   'leases': [kv_node, history_clients, wire, clock_shift],
@@ -65,7 +66,7 @@ live_tests = {
   'withdrawal': [],
 }
 # These search schedules under constant load, or judge memory. The longest start first.
-heavy_live = ['addresses', 'damage', 'disks', 'distance', 'forks', 'install', 'kills', 'lan', 'leases', 'ledger', 'members',
+heavy_live = ['addresses', 'damage', 'disks', 'distance', 'forks', 'install', 'journal', 'kills', 'lan', 'leases', 'ledger', 'members',
               'newcomer', 'replicas', 'stalls', 'tdx', 'tickets', 'upgrade_edges', 'upgrades', 'versions', 'wire',
               'withdrawal']
 long_live = ['disks', 'leases', 'members', 'wire']

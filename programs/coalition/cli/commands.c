@@ -59,6 +59,7 @@ const struct command builtin_commands[] = {
     {"host operator", cmd_host_operator},
     {"host quorum", cmd_host_quorum},
     {"host budget", cmd_host_budget},
+    {"host journal", cmd_host_journal},
     {"host origins", cmd_host_origins},
     {"host remove", cmd_host_remove},
     {"host start", cmd_host_start},

@@ -285,6 +285,15 @@ static void network_check_files(struct doctor *d, const json_t *node,
                     problem->text);
 }
 
+static void network_check_journal(struct doctor *d, const json_t *node,
+                                  const struct mk_component_status *c)
+{
+    if (c->journal.problem != NULL)
+        doctor_note(d, DOCTOR_DISK, DOCTOR_WARNING, c->journal.advice,
+                    "%s: the journal of the node at %s %s", c->label, network_host(d, node),
+                    c->journal.problem);
+}
+
 /* --- asking ----------------------------------------------------------------------------------- */
 
 /* The hosts of a retired committee may have left for good. */
@@ -430,6 +439,7 @@ static void network_check_node(struct doctor *d, const struct doctor_round *r, c
     for (size_t i = 0; (c = mk_peer_component_at(status, i)) != NULL; i++) {
         network_check_disk(d, node, c);
         network_check_files(d, node, c);
+        network_check_journal(d, node, c);
     }
     if (status != NULL && network_is_peer(node, d->own_address)) {
         doctor_check_unlisted(d, r, status);

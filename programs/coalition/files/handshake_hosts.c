@@ -134,7 +134,8 @@ static void handshake_add_committee(struct handshake_census *c, const struct mk_
                                     size_t index)
 {
     struct coa_contact *hosts = mk_arena_take(&c->agent.arena, MK_ROSTER_MAX * sizeof *hosts);
-    struct coa_present_hosts found = {r->stable_id, hosts, 0};
+    bool *journals = mk_arena_take(&c->agent.arena, MK_ROSTER_MAX * sizeof *journals);
+    struct coa_present_hosts found = {r->stable_id, hosts, .keeps_journal = journals};
     unsigned answered = 0;
     struct health h;
 
@@ -146,7 +147,7 @@ static void handshake_add_committee(struct handshake_census *c, const struct mk_
         if (mk_peer_unhex(&host->peer, (struct mk_str){m->address.p, MK_ID_HEX - 1}) != 0)
             continue;
         host->address = mk_arena_str(&c->agent.arena, m->address);
-        found.n++;
+        journals[found.n++] = m->said->journal.is_served;
         answered += m->component != NULL;
         handshake_add_member(c, &host->peer, m->address);
     }

@@ -273,6 +273,7 @@ int fork_write_node(struct fork *f)
 {
     const struct coa_node_file *old = &f->generations.node;
     const char *path = fork_path(f, HOST_CONFIG);
+    const struct coa_journal_settings journal = journal_load(f->config, &f->arena);
     struct coa_node_file check = {0};
     struct mk_fault fault = {{0}};
     struct mk_buf text = {0};
@@ -281,6 +282,8 @@ int fork_write_node(struct fork *f)
     new_put_node(f, &text);
     if (status == 0)
         status = new_put_components(f, &text);
+    if (status == 0)
+        status = journal_put(&text, &journal);
     new_put_rules(&text, &old->rules);
     if (old->relay != NULL)
         new_put_relay(&text, old->relay);

@@ -3,6 +3,7 @@
 #define PROGRAMS_HOST_H
 
 #include "budgets.h"
+#include "journal_settings.h"
 #include "origins.h"
 #include "program.h"
 #include "host/running.h"
@@ -27,6 +28,7 @@ int cmd_host_remove(int argc, char **argv);
 int cmd_host_operator(int argc, char **argv);
 int cmd_host_quorum(int argc, char **argv);
 int cmd_host_budget(int argc, char **argv);
+int cmd_host_journal(int argc, char **argv);
 int cmd_host_origins(int argc, char **argv);
 int cmd_host_start(int argc, char **argv);
 int cmd_host_stop(int argc, char **argv);
@@ -83,9 +85,11 @@ bool host_is_loopback(const char *address);
  */
 const char *host_choose_http(struct mk_arena *arena, const char *dir, const char *listen);
 
-/** Sets a key in a node file's text to a TOML value. Both functions return an exit status. */
+/** Sets a key in a node file's text to a TOML value. These functions return an exit status. */
 int host_set_key(struct mk_buf *io, const char *key, const char *value);
-/** Saves a node file with its present mode, and restarts a node that `host start` runs. */
+/** Saves a node file with its present mode. */
+int host_rewrite_file(const char *config, struct mk_bytes text);
+/** The same, and restarts a node that `host start` runs. */
 int host_replace_file(const char *config, struct mk_bytes text);
 
 /** The `http` of the node file in dir; NULL: there is none. */
@@ -118,6 +122,7 @@ struct host_plan {
     struct mk_buf *code_files;
     struct budget_words budgets; /* they change those of the node file in dir */
     struct origin_words origins; /* they are added to those of that file */
+    bool journal;                /* false: as in that file */
 };
 /** wrong_usage() unless each source is NAME=SOURCE. */
 void host_check_sources(const struct host_plan *plan);

@@ -114,6 +114,7 @@ static void host_parse(struct input *in, int argc, char **argv)
          .text = &p->http},
         HOST_OPTION_ACCEPT_CODE(&in->consent, "Run"),
         ORIGIN_OPTION(&p->origins, "Let"),
+        JOURNAL_OPTION(&p->journal),
         BUDGET_OPTION(&p->budgets, "Limit"),
         {"force", 0, NULL, "Replace a node.toml that differs", .given = &in->force},
         {0},

@@ -22,7 +22,7 @@ int host_set_key(struct mk_buf *io, const char *key, const char *value)
     return 0;
 }
 
-int host_replace_file(const char *config, struct mk_bytes text)
+int host_rewrite_file(const char *config, struct mk_bytes text)
 {
     const char *dir = target_directory(config);
     struct stat mode; /* the file may hold a proxy's password */
@@ -32,5 +32,12 @@ int host_replace_file(const char *config, struct mk_bytes text)
         status = host_check_owner(dir, config);
     if (status == 0)
         status = save_file(config, text, stat(config, &mode) == 0 ? mode.st_mode & 0777 : 0600);
-    return status == 0 ? host_restart(dir) : status;
+    return status;
+}
+
+int host_replace_file(const char *config, struct mk_bytes text)
+{
+    const int status = host_rewrite_file(config, text);
+
+    return status == 0 ? host_restart(target_directory(config)) : status;
 }

@@ -469,6 +469,16 @@ static int file_put_origins(struct draft *d, struct mk_buf *io)
     return all.n > 0 ? origins_put(io, all) : 0;
 }
 
+static int file_put_journal(struct draft *d, struct mk_buf *io)
+{
+    const char *config = host_path(&d->arena, d->plan->dir, HOST_CONFIG);
+    struct coa_journal_settings s = journal_load(config, &d->arena);
+    const int status = d->plan->journal ? journal_check_allowed(config) : 0;
+
+    s.is_kept |= d->plan->journal;
+    return status == 0 ? journal_put(io, &s) : status;
+}
+
 int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, struct mk_buf *text,
                    json_t *names)
 {
@@ -491,6 +501,8 @@ int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, str
     }
     if (status == 0)
         status = file_put_origins(&d, text);
+    if (status == 0)
+        status = file_put_journal(&d, text);
     json_decref(d.peers);
     mk_buf_done(&d.added);
     mk_buf_done(&d.contents);

@@ -301,6 +301,7 @@ static void join_parse(struct joining *j, int argc, char **argv)
          .text = &p->http},
         HOST_OPTION_ACCEPT_CODE(&j->consent, "Run"),
         ORIGIN_OPTION(&p->origins, "Let"),
+        JOURNAL_OPTION(&p->journal),
         BUDGET_OPTION(&j->plan.budgets, "Limit"),
         {"force", 0, NULL, "Replace the directory's node file and proposal", .given = &j->force},
         {"timeout", 't', "S", "How long to wait for the members (default: 10s)",

@@ -27,6 +27,7 @@ static bool backup_leaves_out(const char *name)
                                            "found-once",
                                            "*.tmp",
                                            "*.part",
+                                           "journal/*.part/*",
                                            "notes/*.nobackup",
                                            (BACKUP_STAGE "/*"),
                                            ORGANISM_NOTE_FILE,
@@ -43,7 +44,7 @@ static int backup_data_file(struct backup *b, struct backup_store *s, const char
     return backup_copy(backup_join(&b->arena, s->dir, name), backup_join(&b->arena, s->copy, name));
 }
 
-/** part: "log/", "snap/", "history/", "files/", or "" for all the rest. */
+/** part: "log/", "snap/", "history/", "files/", "journal/", or "" for all the rest. */
 static int backup_data_part(struct backup *b, struct backup_store *s, const char *part)
 {
     const char *key = s->node->key != NULL ? backup_inside(b, s->dir, s->node->key) : NULL;
@@ -67,11 +68,14 @@ static int backup_data_part(struct backup *b, struct backup_store *s, const char
 }
 
 /* `top` names the newest segment, so it must not be newer than the segments. The log may refer to
- * a snapshot that was there before it was copied, or to one that came meanwhile. */
+ * a snapshot that was there before it was copied, or to one that came meanwhile. A journal
+ * is continued from the log, so it must be neither ahead of it nor older than its snapshot. */
 static int backup_pass(struct backup *b, struct backup_store *s)
 {
     int status = backup_data_part(b, s, "snap/");
 
+    if (status == 0)
+        status = backup_data_part(b, s, "journal/");
     if (status == 0)
         status = backup_data_file(b, s, "log/top");
     if (status == 0)

@@ -2,6 +2,7 @@
 #include "status_print.h"
 #include "status_health.h"
 #include "host_names.h"
+#include "journal_settings.h"
 #include "owners.h"
 #include "status_driver.h"
 #include "status_upgrade.h"
@@ -258,6 +259,7 @@ static void status_print_component(const json_t *c, const json_t *all)
         printf("    warning: acl: %s\n", shown_at(c, "unpinned"));
     status_print_skips(c);
     status_print_files(c);
+    journal_print("    journal: ", mk_reported_journal_of(json_object_get(c, "journal")));
     status_print_damage(c);
     status_print_erasure(c);
     status_print_bonds(c);

@@ -16,6 +16,7 @@
 #define PROGRAMS_UP_H
 
 #include "agent.h"
+#include "journal_settings.h"
 #include "origins.h"
 #include "supervise.h"
 
@@ -38,7 +39,7 @@ struct up_input {
     uint64_t ticket_s;    /* the life of the tickets that it issues */
     const char *site;     /* a folder of web pages; NULL: none */
     uint64_t web_port;
-    bool json, http, web;
+    bool json, http, web, journal;
 };
 
 /** A component to run: a module (organism NULL), or an organism. */

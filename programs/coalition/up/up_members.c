@@ -357,6 +357,8 @@ static int member_add_child(struct up *u, const char *node, const struct part *p
         if (strcmp(member_argument(&u->children.v[i], ARG_CONFIG), config) == 0)
             c = &u->children.v[i];
     }
+    if (c == NULL && u->in.journal && journal_turn_on(config, &u->operator_.peer) != 0)
+        return STATUS_CHECK;
     if (c == NULL && u->in.http && member_choose_http(u, http, sizeof http) != 0)
         return STATUS_CHECK;
     if (c == NULL)
