@@ -299,6 +299,7 @@ static void journal_print_text(struct journal_command *c)
 {
     const struct mk_journal_readers *readers = &c->settings.readers;
     const struct mk_component_status *x;
+    bool has_any = false;
 
     if (c->drop_before != NULL && c->dropped.segments == 0)
         puts("dropped nothing: no segment ends before that time");
@@ -314,7 +315,10 @@ static void journal_print_text(struct journal_command *c)
             continue;
         printf("%s: %s", shown_at(x->json, "component"), x->journal.is_kept ? "" : "no journal\n");
         journal_print("", x->journal);
+        has_any |= x->journal.is_kept;
     }
+    if (!has_any && c->owner.site.status != NULL)
+        puts("the node file asks for a journal; restart the node, or see its log for the reason");
     printf("readers: %s\n", readers->is_public ? "everyone"
                             : readers->n > 0   ? "the members, the operator, and"
                                                : "the members and the operator");
