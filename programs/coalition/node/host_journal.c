@@ -15,7 +15,7 @@
 
 #define JOURNAL_WORDS_MAX 64u
 #define JOURNAL_ASK_MS 2000u
-#define JOURNAL_APPLY_MS (5 * RUNNING_ROUND_MS)
+#define JOURNAL_APPLY_MS (UINT64_C(5) * RUNNING_ROUND_MS)
 #define JOURNAL_DROP_MS 60000u
 
 struct journal_command {

@@ -204,7 +204,7 @@ static unsigned serve_accept_reader(struct mk_keeper *k, struct mk_conv *c,
 
     if (h == NULL && mk_node_has_freed(k->node, &q->deployment))
         return MK_CLOSE_NOT_READY; /* the reader then asks for the successor */
-    if (mk_keeper_of_host(h) == NULL || mk_keeper_sees_erasure(h))
+    if (h == NULL || mk_keeper_of_host(h) == NULL || mk_keeper_sees_erasure(h))
         return MK_CLOSE_NOT_FOUND;
     if (!serve_admits(k, h, mk_link_peer(c->link)))
         return MK_CLOSE_REFUSED;
