@@ -378,7 +378,7 @@ int cmd_history(int argc, char **argv)
         {"after", 0, "CURSOR", "Begin after the record that has this cursor", .text = &h.after},
         {"count", 'n', "N", "Exit after N records", .number = &h.count, .min = 1,
          .max = UINT32_MAX},
-        {"watch", 'w', NULL, "Go on with each new record", .given = &h.watch},
+        {"watch", 'w', NULL, "Keep printing new records", .given = &h.watch},
         {"complete", 0, NULL, "Prove that nothing is missing, or exit with status 1",
          .given = &h.complete},
         {"all", 0, NULL, "Also list the members' own commands, which change nothing",
@@ -401,6 +401,8 @@ int cmd_history(int argc, char **argv)
     parse_command(&h.words, &syntax, argc, argv);
     history_check_usage(&h);
     target_lend_credentials(&h.reach, h.words.v[0], /* reads= */ true);
+    if (h.reach.key == NULL && target_kind_of(h.words.v[0]) == TARGET_UP)
+        h.reach.key = file_in_folder(h.words.v[0], "operator.key");
     h.reach.refuses_plain_pin = true;
     status = agent_open(&h.agent, h.words.v[0], &h.reach);
     if (h.folder != NULL)

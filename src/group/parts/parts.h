@@ -170,9 +170,9 @@ struct mk_group {
     struct mk_rosters_part rosters;
     struct mk_diverged_part diverged;
     struct mk_consent_part consent;
-    struct mk_filestore *files; /* NULL: the machine names no files */
+    struct mk_filestore *files;   /* NULL: the machine names no files */
     struct mk_recorder *recorder; /* NULL: it keeps no journal */
-    struct mk_carrying *carry;  /* NULL: it neither continues a deployment nor is continued */
+    struct mk_carrying *carry;    /* NULL: it neither continues a deployment nor is continued */
     /* mk_group_reopen() begins all of these afresh. */
     struct mk_members_part members;
     struct mk_admission_part admission;

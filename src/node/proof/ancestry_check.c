@@ -207,7 +207,7 @@ static int ancestry_go_back(struct ancestry_place *ret, const struct mk_referenc
 
 /* A trust file has no ACL, so its holder may rely on quotes too. */
 int mk_ancestry_check_successor(const struct mk_reference *anchor, const struct mk_carry *c,
-                                    struct mk_fault *reterr)
+                                struct mk_fault *reterr)
 {
     if (c->other_attestation && (anchor->acl == NULL || mk_reference_relies_on_quotes(anchor)))
         return mk_fault(reterr, MK_EREFUSED,
