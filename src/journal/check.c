@@ -112,6 +112,15 @@ static uint64_t check_gap_across(const struct mk_journal_check *c, const struct 
     return missing;
 }
 
+bool mk_check_is_retired(const struct mk_journal_check *c)
+{
+    for (unsigned i = 0; i < c->ends.n; i++) {
+        if (c->ends.v[i].index > 0 && (c->markers >> i & 1) == 0)
+            return false;
+    }
+    return c->markers != 0;
+}
+
 uint64_t mk_check_gap(const struct mk_journal_check *c, const struct mk_block_head *h)
 {
     const uint64_t start = mk_block_start(h).count;
@@ -238,12 +247,44 @@ static int check_attribute(struct check_pass *p, struct mk_journal_record *io, b
     return 0;
 }
 
+/* NULL: the change has none of that surface. */
+static const struct mk_head *check_last_head(const struct mk_roster_change *change,
+                                             const struct mk_id *surface)
+{
+    for (size_t i = 0; i < change->heads.n; i++) {
+        if (mk_id_eq(&change->heads.v[i].surface, surface))
+            return &change->heads.v[i];
+    }
+    return NULL;
+}
+
+/* A host could otherwise put its own word in place of the first receipts after a change of trust.
+ */
+static bool check_precedes_trust(const struct check_pass *p, const struct mk_journal_record *r)
+{
+    const struct mk_committee *k = p->committee;
+
+    if (p->ends.receipts > 0 || mk_trust_tolerates_liars(&k->trust, k->first.epoch))
+        return false;
+    for (size_t i = 0; i < k->n_changes; i++) {
+        if (!mk_trust_tolerates_liars(&k->trust, k->changes[i].roster.epoch))
+            continue;
+        for (const struct mk_journal_change *c = r->changes; c < r->changes + r->n_changes; c++) {
+            const struct mk_head *last = check_last_head(&k->changes[i], &c->surface);
+
+            if (last == NULL || c->index > last->index)
+                return false;
+        }
+        break;
+    }
+    return true;
+}
+
 /* A retry may have another end, and from before the trust even other bytes. So a command that has
- * made commits is known by its number alone. */
+ * made commits is known by its number and its outcome. */
 static int check_command(struct check_pass *p, struct mk_journal_record *io,
                          struct check_note *io_note, const struct mk_block_record *r)
 {
-    const struct mk_trust *trust = &p->committee->trust;
     const struct mk_receipt receipt = {
         r->sender, r->kind == MK_RECORD_BARRIER, r->session,         r->number,
         r->end_ms, mk_hash(r->command),          mk_hash(r->outcome)};
@@ -255,14 +296,14 @@ static int check_command(struct check_pass *p, struct mk_journal_record *io,
         p->ends.receipt = mk_commit_hash(&p->ends.receipt, ++p->ends.receipts, &p->receipt_digest,
                                          &io_note->name);
         io_note->timed_by = CHECK_RECEIPTS;
-    } else if (p->ends.receipts > 0 || mk_trust_tolerates_liars(trust, 1)) {
+    } else if (!check_precedes_trust(p, io)) {
         return check_false(p, "a command has no receipt");
     }
     if (r->kind == MK_RECORD_BARRIER)
         return r->n_commits == 0 ? 0 : check_false(p, "a read has changes");
     if (io->outcome.commits.n > 0)
-        io_note->name = mk_receipt_hash(
-            &(struct mk_receipt){r->sender, .session = r->session, .number = r->number});
+        io_note->name = mk_receipt_hash(&(struct mk_receipt){
+            r->sender, .session = r->session, .number = r->number, .outcome = receipt.outcome});
     io->origin = r->kind == MK_RECORD_SIGNED ? MK_JOURNAL_CERTIFIED : MK_JOURNAL_TRUSTED;
     return check_attribute(p, io, r->kind == MK_RECORD_SIGNED);
 }
@@ -299,14 +340,10 @@ static int check_record(struct check_pass *p, const struct mk_block_record *r)
 /* Former members must not sign anything beyond the change that replaced them. */
 static bool check_precedes_change(const struct mk_head *h, const struct mk_roster_change *change)
 {
-    for (size_t i = 0; i < change->heads.n; i++) {
-        const struct mk_head *last = &change->heads.v[i];
+    const struct mk_head *last = check_last_head(change, &h->surface);
 
-        if (mk_id_eq(&last->surface, &h->surface))
-            return h->index <= last->index && h->time_ms <= last->time_ms &&
-                   !mk_heads_conflict(h, last);
-    }
-    return false;
+    return last != NULL && h->index <= last->index && h->time_ms <= last->time_ms &&
+           !mk_heads_conflict(h, last);
 }
 
 static int check_signers(struct check_pass *p, const struct mk_certificate *c)
@@ -385,8 +422,6 @@ static int check_list(struct check_pass *p, struct mk_buf *out)
         const bool is_new = r->origin == MK_JOURNAL_NO_COMMAND || p->c->is_selection ||
                             mk_repeats_add(seen, &notes[i].name);
 
-        r->time_ms =
-            notes[i].timed_by != UINT32_MAX ? p->time_ms[notes[i].timed_by] : r->applied_ms;
         if (is_new && !p->c->is_selection && check_hides_command(seen, r)) {
             mk_repeats_done(seen); /* or it would leave out an honest host's copy of this block */
             out->n = had;
@@ -394,6 +429,22 @@ static int check_list(struct check_pass *p, struct mk_buf *out)
         }
         if (notes[i].is_listed && (is_new || r->n_changes > 0))
             mk_buf_put(out, r, sizeof *r);
+    }
+    return 0;
+}
+
+static int check_times(struct check_pass *p)
+{
+    struct mk_journal_record *records = (void *)p->records.p;
+    const struct check_note *notes = (const void *)p->notes.p;
+
+    for (size_t i = 0; i < p->notes.n / sizeof *notes; i++) {
+        struct mk_journal_record *r = &records[i];
+
+        r->time_ms =
+            notes[i].timed_by != UINT32_MAX ? p->time_ms[notes[i].timed_by] : r->applied_ms;
+        if (r->applied_ms > r->time_ms)
+            return check_false(p, "a record is later than its certificate");
     }
     return 0;
 }
@@ -411,6 +462,8 @@ static int check_walk(struct check_pass *p)
         return mk_fault(p->reterr, MK_EMALFORMED, "a record is malformed");
     if (rv == 0)
         rv = check_certificates(p);
+    if (rv == 0)
+        rv = check_times(p);
     if (rv == 0 && p->must_meet && !p->has_met)
         return mk_fault(p->reterr, MK_ECONFLICT, "it does not continue what was read before");
     return rv;
@@ -458,8 +511,10 @@ int mk_check_block(struct mk_journal_check *c, struct mk_buf *out, const struct 
     mk_block_before(&p->before, &b->head);
     p->ends = p->before;
     rv = check_walk(p);
-    if (rv == 0 && has_gap)
+    if (rv == 0 && has_gap) {
         mk_repeats_done(&c->repeats);
+        c->markers = 0;
+    }
     if (rv == 0)
         rv = check_list(p, out);
     if (rv == 0)

@@ -61,6 +61,9 @@ struct mk_journal_check {
 };
 void mk_check_done(struct mk_journal_check *c);
 
+/** Has it seen a retirement marker end each chain? */
+bool mk_check_is_retired(const struct mk_journal_check *c);
+
 /** About how many commands and changes lie between the cursor and the block, as it claims. */
 uint64_t mk_check_gap(const struct mk_journal_check *c, const struct mk_block_head *h);
 

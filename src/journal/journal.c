@@ -235,6 +235,11 @@ void mk_journal_end_segment(struct mk_journal *j)
     journal_schedule(j);
 }
 
+bool mk_journal_segment_is_full(const struct mk_journal *j)
+{
+    return j->open.segment.size >= JOURNAL_SEGMENT_BYTES || j->open.terms.n >= JOURNAL_TERMS_BYTES;
+}
+
 static int journal_check_room(const struct mk_journal *j, size_t bytes, uint64_t reserve)
 {
     if (j->error != 0 && mk_now(j->env) < j->retry_ns)
@@ -260,7 +265,7 @@ int mk_journal_append(struct mk_journal *j, const struct mk_journal_block *b, ui
         return rv;
     }
     if (mk_block_start(&b->head).count != j->open.segment.end.point.count ||
-        j->open.segment.size >= JOURNAL_SEGMENT_BYTES || j->open.terms.n >= JOURNAL_TERMS_BYTES)
+        mk_journal_segment_is_full(j))
         mk_journal_end_segment(j);
     job = journal_open_job(j);
     had = job->frames.n;

@@ -49,6 +49,8 @@ int mk_journal_adopt(struct mk_journal *j, struct mk_journal *from);
 int mk_journal_drop(struct mk_journal *j, size_t n);
 /** Renames the segments that end after that count, so that they are kept but not read. */
 void mk_journal_abandon(struct mk_journal *j, uint64_t count);
+/** Would even a block without a gap begin another segment? */
+bool mk_journal_segment_is_full(const struct mk_journal *j);
 /** Closes the open segment, so that the next block begins another. */
 void mk_journal_end_segment(struct mk_journal *j);
 

@@ -32,7 +32,10 @@ struct mk_fill {
     struct mk_timer timer;
     struct mk_list parts; /* oldest first */
     uint64_t reserve;
+    struct mk_cursor end; /* of the last block in them */
+    bool has_passed;      /* the end of the gap */
     bool has_arrived, is_spoiled;
+    bool doubts_chains, doubts_receipts;
 };
 
 static void fill_discard(struct mk_fill *f)
@@ -85,6 +88,36 @@ static struct mk_journal *fill_journal_of(struct mk_fill *f, const struct mk_id 
     return mk_journal_drop(j, n) == 0 ? j : NULL;
 }
 
+static struct fill_part *fill_last_part(const struct mk_fill *f)
+{
+    return mk_list_empty(&f->parts) ? NULL : mk_container_of(f->parts.prev, struct fill_part, node);
+}
+
+/* Unsigned commands without a change add nothing to a point's count, so the gap may have some at
+ * the very count where it ends. They must not begin a segment: this node's own begins there. */
+static bool fill_may_extend(const struct mk_fill *f, const struct mk_block_head *h)
+{
+    const struct fill_part *last = fill_last_part(f);
+
+    return last != NULL && mk_id_eq(&last->deployment, &h->deployment) && h->receipts == 0 &&
+           mk_block_start(h).count == f->gap.to.place.point.count &&
+           !mk_journal_segment_is_full(last->journal);
+}
+
+/* A successor's blocks vouch neither for its predecessor's receipts nor for the markers. So after
+ * a gap, the predecessor's own certificates must show where all of its chains stand. */
+static void fill_note_certainty(struct mk_fill *f, const struct mk_block_head *h, bool follows_gap)
+{
+    const struct mk_journal_check *c = &f->reader->check;
+    const size_t rank = mk_committees_rank(c->committees, c->at.place.deployment);
+
+    if (follows_gap)
+        f->doubts_chains = f->doubts_receipts =
+            c->committees.v[rank - 1].trust.rule != MK_TRUST_ALL;
+    f->doubts_receipts &= c->ends.receipts == h->receipts;
+    f->doubts_chains &= !mk_check_is_retired(c);
+}
+
 static void fill_took(void *arg, const struct mk_journal_block *b, bool follows_gap)
 {
     struct mk_fill *f = arg;
@@ -92,24 +125,77 @@ static void fill_took(void *arg, const struct mk_journal_block *b, bool follows_
     const struct mk_journal_place start = {mk_short_id(&b->head.deployment),
                                            {mk_block_start(&b->head).count}};
     const struct mk_journal_place end = {f->gap.to.place.deployment, {f->gap.to.place.point.count}};
+    const bool crosses = f->end.place.deployment != start.deployment;
     struct mk_journal *j;
 
+    f->has_arrived |= f->has_passed && (follows_gap || crosses);
     if (f->has_arrived)
         return;
-    if (follows_gap)
+    if (follows_gap || (crosses && (f->doubts_chains || f->doubts_receipts)))
         fill_discard(f);
-    f->has_arrived = c->has_passed || !mk_place_precedes(c->committees, c->at.place, end);
-    if (!mk_place_precedes(c->committees, start, end) ||
-        !mk_place_precedes(c->committees, f->gap.from.place, c->at.place))
+    fill_note_certainty(f, &b->head, follows_gap);
+    f->has_passed = c->has_passed;
+    f->has_arrived = !mk_place_precedes(c->committees, start, end) && !fill_may_extend(f, &b->head);
+    if (f->has_arrived || !mk_place_precedes(c->committees, f->gap.from.place, c->at.place))
         return;
     j = fill_journal_of(f, &b->head.deployment);
     f->is_spoiled |= j == NULL || mk_journal_append(j, b, f->reserve) != 0;
+    f->end = c->at;
+}
+
+/* False: it has not moved the cursor. */
+static bool fill_check_own_page(struct mk_env *e, struct mk_journal_check *io,
+                                struct mk_journals line)
+{
+    const struct mk_journal_question q = {.after = io->at.place};
+    struct mk_page_plan *plan = mk_page_plan_new(e, line, &q);
+    struct mk_buf page = {0}, records = {0};
+    struct mk_arena arena = {0};
+    struct mk_journal_block b;
+    struct mk_reader in;
+
+    if (plan != NULL)
+        mk_page_plan_read(plan, &page, &(struct mk_journal_answer){0});
+    in = (struct mk_reader){page.p, page.n};
+    (void)mk_read_sized(&in);
+    while (!io->has_passed && mk_block_open(&b, mk_read_sized(&in), &arena) == 0 &&
+           mk_check_block(io, &records, &b, &arena, NULL) == 0)
+        continue;
+    mk_page_plan_free(plan);
+    mk_arena_done(&arena);
+    mk_buf_done(&records);
+    mk_buf_done(&page);
+    return mk_place_precedes(io->committees, q.after, io->at.place);
+}
+
+/* The last block may reach beyond the gap. A liar could end it with changes whose commands it
+ * withholds, and readers could then not go on with this node's own blocks. */
+static bool fill_meets_own(const struct mk_fill *f, const struct mk_host *h)
+{
+    const struct mk_journal_check *theirs = &f->reader->check;
+    struct mk_journal_check own = {theirs->receipts, theirs->committees, .at = f->gap.to,
+                                   .until = &f->end};
+    struct mk_arena arena = {0};
+    struct mk_journals line;
+
+    if (f->end.place.deployment != f->gap.to.place.deployment ||
+        f->end.place.point.count == f->gap.to.place.point.count)
+        return true;
+    if (mk_keeper_line(h, &line, &arena)) {
+        while (!own.has_passed && mk_place_precedes(own.committees, own.at.place, f->end.place) &&
+               fill_check_own_page(h->of->env, &own, line))
+            continue;
+    }
+    mk_arena_done(&arena);
+    mk_check_done(&own);
+    return own.has_passed;
 }
 
 static void fill_conclude(struct mk_fill *f, const struct mk_host *h)
 {
     struct mk_kept_journal *own = mk_keeper_of_host(h);
-    bool is_filled = f->reader->check.has_passed && !f->is_spoiled && !mk_list_empty(&f->parts);
+    bool is_filled =
+        f->has_passed && !f->is_spoiled && !mk_list_empty(&f->parts) && fill_meets_own(f, h);
 
     for (struct mk_list *at = f->parts.prev; is_filled && at != &f->parts; at = at->prev) {
         const struct fill_part *p = mk_container_of(at, struct fill_part, node);
@@ -133,10 +219,10 @@ static void fill_conclude(struct mk_fill *f, const struct mk_host *h)
 static void fill_timer_cb(struct mk_timer *t)
 {
     struct mk_fill *f = mk_container_of(t, struct mk_fill, timer);
-    const struct fill_part *last = mk_container_of(f->parts.prev, struct fill_part, node);
+    const struct fill_part *last = fill_last_part(f);
     struct mk_env *e = f->keeper->node->env;
 
-    if (!mk_list_empty(&f->parts) && mk_journal_backlog(last->journal) > FILL_BACKLOG_MAX)
+    if (last != NULL && mk_journal_backlog(last->journal) > FILL_BACKLOG_MAX)
         mk_timer_start(e, t, mk_now(e) + FILL_PAUSE_NS);
     else
         (void)mk_journal_read(f->reader, &f->reading,

@@ -130,8 +130,9 @@ static void hosts_ask(struct mk_journal_reader *r, unsigned host)
     struct mk_journal_opening opening = {mk_journal_opening_Read};
     struct mk_link *link = r->net != NULL ? mk_net_link(r->net, &r->hosts[host].peer) : NULL;
 
-    if (host != r->current && !r->check.is_selection)
+    if (!mk_peer_eq(&r->searcher, &r->hosts[host].peer) && !r->check.is_selection)
         r->place = r->check.at.place; /* the last host may have passed over damaged blocks */
+    r->searcher = r->hosts[host].peer;
     r->current = host;
     opening.u.read = hosts_question(r);
     hosts_expect(r, (uint32_t)mk_max(opening.u.read.wait_ms, MK_JOURNAL_HOLD_MS));

@@ -27,6 +27,7 @@ static void present_conclude(struct mk_journal_reader *r)
     r->target_deployment = r->bond->component.deployment;
     if (mk_reader_newest(r->bond->memory, &r->check.receipts, &receipts) == 0)
         r->target_receipts = receipts->head.index;
+    mk_journal_note_progress(r);
     mk_journal_wake(r);
 }
 
@@ -85,22 +86,27 @@ void mk_journal_abandon_present(struct mk_journal_reader *r)
     }
 }
 
+void mk_journal_note_progress(struct mk_journal_reader *r)
+{
+    if (r->check.at.place.deployment == mk_short_id(&r->target_deployment))
+        r->unread_receipts = mk_sub_sat(r->target_receipts, r->check.ends.receipts);
+}
+
 /* A predecessor's marker is a commit that its successor does not have. */
 uint64_t mk_journal_shortfall(const struct mk_journal_reader *r)
 {
     const struct mk_journal_check *c = &r->check;
     const struct mk_journal_place target = {mk_short_id(&r->target_deployment)};
-    const bool is_there = c->at.place.deployment == target.deployment;
+    const bool is_before = mk_place_precedes(c->committees, c->at.place, target);
     uint64_t lacks;
 
-    if (!r->is_complete || r->read_folder != NULL ||
-        (!is_there && c->knows_ends && mk_place_precedes(c->committees, target, c->at.place)))
+    if (!r->is_complete || r->read_folder != NULL)
         return 0;
-    lacks = mk_sub_sat(r->target_receipts, is_there ? c->ends.receipts : 0);
+    lacks = is_before ? r->target_receipts : r->unread_receipts;
     for (size_t i = 0; i < r->n_targets; i++) {
         const struct mk_block_chain *chain = mk_chain_find(&c->ends, &r->targets[i].surface);
         const uint64_t marker =
-            chain != NULL && !is_there ? c->markers >> (chain - c->ends.v) & 1 : 0;
+            chain != NULL && is_before ? c->markers >> (chain - c->ends.v) & 1 : 0;
 
         lacks += mk_sub_sat(r->targets[i].index, chain != NULL ? chain->index - marker : 0);
     }

@@ -52,6 +52,7 @@ struct mk_journal_reader {
     struct mk_id lineage; /* its hash */
     struct mk_arena lineage_mem;
     struct mk_journal_place place; /* up to which it has searched; not before the cursor */
+    struct mk_peer searcher;       /* the host whose word that is */
     struct mk_journal_place end;   /* the present, as a host gave it; deployment 0: unknown */
     unsigned idle_pages;           /* in a row, without a block */
     bool had_gap;
@@ -62,7 +63,7 @@ struct mk_journal_reader {
     size_t n_targets;
     bool knows_present;
     struct mk_id target_deployment;
-    uint64_t target_receipts;
+    uint64_t target_receipts, unread_receipts;
     int target_status;
     struct mk_fault target_fault;
 
@@ -120,6 +121,8 @@ void mk_journal_take_end(struct mk_journal_reader *r, uint64_t behind);
 /** Asks the committee until r->knows_present. Returns an error of the read. */
 int mk_journal_find_present(struct mk_journal_reader *r, struct mk_fault *reterr);
 void mk_journal_abandon_present(struct mk_journal_reader *r);
+/** The cursor has moved. */
+void mk_journal_note_progress(struct mk_journal_reader *r);
 /** How many commands and changes of that present have not been read. */
 uint64_t mk_journal_shortfall(const struct mk_journal_reader *r);
 

@@ -115,11 +115,19 @@ static void take_select(struct mk_journal_reader *r)
 
 static bool take_refuses_gap(struct mk_journal_reader *r, uint64_t missing)
 {
-    if (missing == 0 || r->accepts_gap)
+    if (r->accepts_gap)
         return false;
     r->hosts[r->current].state = MK_HOST_HAS_GAP;
     r->hosts[r->current].lacks = missing;
     return true;
+}
+
+/* Nothing shows what is missing if a deployment ends before its markers, and the reader cannot go
+ * back to it. So it first asks whether another host has more of it. */
+static bool take_leaves_early(const struct mk_journal_check *c, const struct mk_block_head *h)
+{
+    return !c->is_selection && c->knows_ends && !mk_check_is_retired(c) &&
+           c->at.place.deployment != mk_short_id(&h->deployment);
 }
 
 /* Returns how many it has taken. It stops before a later gap, which other hosts may not have. */
@@ -138,12 +146,14 @@ static size_t take_blocks(struct mk_journal_reader *r, struct mk_reader *in)
         if (rv != 0)
             break;
         missing = r->check.is_selection ? 0 : mk_check_gap(&r->check, &b.head);
-        if (missing > 0 && (n > 0 || take_refuses_gap(r, missing)))
+        if ((missing > 0 || take_leaves_early(&r->check, &b.head)) &&
+            (n > 0 || take_refuses_gap(r, missing)))
             break;
         rv = mk_check_block(&r->check, &r->records, &b, &r->answer_mem, &why);
         if (rv != 0)
             break;
         n++;
+        mk_journal_note_progress(r);
         r->page.missing += missing;
         if (r->took != NULL)
             r->took(r->took_arg, &b, missing > 0);
@@ -194,12 +204,12 @@ static bool take_has_more(const struct mk_journal_reader *r)
 /* The host has nothing after the reader's place. */
 static void take_nothing(struct mk_journal_reader *r, const struct mk_journal_answer *a)
 {
-    const bool is_present = r->place.deployment == mk_short_id(&r->anchor.deployment);
-    const uint64_t read = is_present ? r->place.point.count : 0;
-    const uint64_t behind = r->is_complete        ? mk_journal_shortfall(r)
-                            : r->step.wait_ms > 0 ? 0
-                                                  : mk_sub_sat(a->present.count, read);
+    const struct mk_journal_place at = r->check.is_selection ? r->place : r->check.at.place;
+    const uint64_t read = at.deployment == mk_short_id(&r->anchor.deployment) ? at.point.count : 0;
+    uint64_t behind = mk_sub_sat(a->present.count, read);
 
+    if (r->read_folder == NULL && (r->is_complete || r->step.wait_ms > 0))
+        behind = mk_journal_shortfall(r);
     if (!r->check.knows_ends && !r->check.is_selection && read > a->present.count) {
         mk_journal_fail_host(r, MK_ECONFLICT, "it ends before the cursor");
     } else if (behind > 0) {
@@ -222,7 +232,7 @@ static void take_answer(struct mk_journal_reader *r, const struct mk_journal_ans
 
     if (r->end.deployment == 0)
         r->end = (struct mk_journal_place){mk_short_id(&r->anchor.deployment), a->present};
-    if (r->check.is_selection && take_refuses_gap(r, a->missing))
+    if (r->check.is_selection && a->missing > 0 && take_refuses_gap(r, a->missing))
         return;
     n = take_blocks(r, blocks);
     if (has_blocks && n == 0)
@@ -236,7 +246,8 @@ static void take_answer(struct mk_journal_reader *r, const struct mk_journal_ans
     r->idle_pages = n > 0 ? 0 : r->idle_pages + 1;
     if (!mk_place_precedes(all, was, r->place) && knew_ends == r->check.knows_ends) {
         r->idle_pages = 0;
-        take_nothing(r, a);
+        if (r->hosts[r->current].state != MK_HOST_FAILED)
+            take_nothing(r, a);
         return;
     }
     if (r->idle_pages > TAKE_IDLE_PAGES_MAX) {
