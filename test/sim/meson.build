@@ -52,6 +52,14 @@ foreach name : ['scenario_held', 'scenario_receipts', 'scenario_vouching']
                dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: blocking_calls + cheap_signatures),
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 endforeach
+foreach name : ['scenario_journal']
+  scenarios += {name:
+    executable(name, name + '.c', 'journal_bed.c', 'liars/signatures.c', include_directories: inc,
+               dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: blocking_calls + cheap_signatures)}
+  test(name, scenarios[name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
+endforeach
+test('scenario_journal_300', scenarios['scenario_journal'], args: ['*every_journal*'], protocol: 'tap',
+     env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'JOURNAL_SEEDS=300'], suite: ['sim', 'nightly'], timeout: 3600)
 counted_calls = []
 foreach name : ['mk_alloc', 'mk_realloc', 'mk_memdup', 'mk_strdup', 'mk_sign', 'mk_verified_find', 'mk_verified_add',
                 'mk_conv_open', 'mk_conv_open_datum', 'mk_conv_send', 'mk_conv_sendv', 'mk_conv_send_datum',
