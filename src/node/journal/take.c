@@ -193,12 +193,14 @@ void mk_journal_take_end(struct mk_journal_reader *r, uint64_t behind)
     take_end_page(r, /* more= */ false);
 }
 
+/* The committee's answers say nothing of unsigned commands that have made no change. */
 static bool take_has_more(const struct mk_journal_reader *r)
 {
     if (r->read_folder != NULL)
         return true;
     return mk_journal_shortfall(r) > 0 ||
-           (!r->is_complete && mk_place_precedes(r->check.committees, r->place, r->end));
+           ((!r->is_complete || r->check.ends.receipts == 0) &&
+            mk_place_precedes(r->check.committees, r->place, r->end));
 }
 
 /* The host has nothing after the reader's place. */
