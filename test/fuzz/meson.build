@@ -48,6 +48,7 @@ fuzz_src = files(
   'invitation.c',
   'intent.c',
   'member_rules.c',
+  'journal.c',
   'jws.c', 'jwt.c',
   'key.c',
   'lan.c',

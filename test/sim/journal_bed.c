@@ -561,6 +561,9 @@ bool bed_histories_equal(const struct bed_history *a, const struct bed_history *
                        a->v[i].cursor, a->v[i].origin, b->v[i].cursor, b->v[i].origin);
         return false;
     }
+    if (a->n != b->n && a->n > 0 && b->n > 0)
+        (void)mk_fault(&bed.fault, 0, "it ends at %s, not at %s", a->v[a->n - 1].cursor,
+                       b->v[b->n - 1].cursor);
     return is_equal;
 }
 

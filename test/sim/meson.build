@@ -52,7 +52,7 @@ foreach name : ['scenario_held', 'scenario_receipts', 'scenario_vouching']
                dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: blocking_calls + cheap_signatures),
     protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 endforeach
-foreach name : ['scenario_journal']
+foreach name : ['scenario_journal', 'scenario_journal_liars']
   scenarios += {name:
     executable(name, name + '.c', 'journal_bed.c', 'liars/signatures.c', include_directories: inc,
                dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: blocking_calls + cheap_signatures)}

@@ -1,0 +1,788 @@
+/* Forged journals, in a file with valid frames and from a host that lies (mosaik/journal.h).
+ *
+ * Each forgery names the reason that it must be refused for, so that every check has its own. */
+#include "journal_bed.h"
+
+#include "collections/certificate.h"
+#include "collections/surface.h"
+#include "node/journal/reader.h"
+#include "state/writes.h"
+
+#include <mosaik/values.h>
+
+#define LIAR 1u
+#define BLOCKS_MAX 256u
+#define RECORDS_MAX 512u
+
+struct block {
+    struct mk_block_head head;
+    struct mk_block_chain *chains;
+    struct mk_certificate *certificates;
+    struct mk_block_record *v;
+    size_t n, cut; /* cut: bytes that its end lacks */
+};
+
+/** What the liar serves. */
+static struct {
+    struct mk_journal_lineage lineage;
+    struct block v[BLOCKS_MAX];
+    size_t n;
+    bool is_endless;
+} told;
+
+static const struct mk_journal_request everything = {.complete = true};
+
+/* --- taking a journal apart ------------------------------------------------------------------- */
+
+static void *copy_into(size_t room, const void *p, size_t n)
+{
+    void *copy = mk_arena_take(&bed.arena, room);
+
+    return n > 0 ? memcpy(copy, p, n) : copy;
+}
+
+static struct block block_of(struct mk_block_head h)
+{
+    struct block b = {h};
+
+    b.head.chains.v = b.chains =
+        copy_into(8 * sizeof *b.chains, h.chains.v, h.chains.n * sizeof *b.chains);
+    b.head.certificates.v = b.certificates = copy_into(8 * sizeof *b.certificates, h.certificates.v,
+                                                       h.certificates.n * sizeof *b.certificates);
+    b.v = mk_arena_take(&bed.arena, RECORDS_MAX * sizeof *b.v);
+    return b;
+}
+
+static void load_block(struct mk_bytes bytes)
+{
+    struct block *b = &told.v[told.n++];
+    struct mk_journal_block opened;
+    struct mk_reader in;
+
+    assert_true(told.n < BLOCKS_MAX);
+    assert_int_equal(mk_block_open(&opened, mk_arena_bytes(&bed.arena, bytes), &bed.arena), 0);
+    *b = block_of(opened.head);
+    in = (struct mk_reader){opened.records.p, opened.records.n};
+    while (mk_block_record_next(&in, &b->v[b->n]))
+        assert_true(++b->n < RECORDS_MAX / 2);
+}
+
+static struct mk_kept_journal *kept_by(unsigned host, unsigned deployment)
+{
+    return mk_keeper_journal(bed.nodes[host]->keeper, &bed.references[deployment].deployment);
+}
+
+static void load_truth(void)
+{
+    struct mk_env *e = world_node(bed.w, LIAR);
+    const struct mk_buf *lineage = &kept_by(LIAR, bed.deployment)->lineage;
+    struct mk_buf frame = {0};
+
+    memset(&told, 0, sizeof told);
+    assert_int_equal(mk_decode(&told.lineage, &mk_journal_lineage_type,
+                               mk_arena_bytes(&bed.arena, mk_buf_bytes(lineage)), &bed.arena, NULL),
+                     0);
+    for (unsigned d = 0; d <= bed.deployment; d++) {
+        const struct mk_journal *j = kept_by(LIAR, d)->journal;
+        size_t n;
+        const struct mk_segment *s = mk_journal_segments(j, &n);
+        const struct mk_journal_path path =
+            mk_segment_path(mk_journal_folder_of(j), s->start.point, "seg");
+        struct mk_file *f;
+
+        assert_int_equal(n, 1);
+        assert_int_equal(mk_file_open(e, &f, path.text, MK_OPEN_READ), 0);
+        for (uint64_t offset = 0; mk_journal_get_frame(e, f, &frame, &offset, s->size) == 0;)
+            load_block(mk_buf_bytes(&frame));
+        mk_file_close(f);
+    }
+    mk_buf_done(&frame);
+}
+
+static struct mk_bytes encoded(const struct block *b)
+{
+    struct mk_buf records = {0}, out = {0};
+
+    for (size_t i = 0; i < b->n; i++)
+        mk_block_record_put(&records, &b->v[i]);
+    mk_block_put(&out, &(struct mk_journal_block){b->head, {records.p, records.n - b->cut}});
+    mk_buf_done(&records);
+    return mk_arena_keep_bytes(&bed.arena, &out);
+}
+
+static unsigned deployment_of(const struct block *b)
+{
+    return b->head.deployment.b[1];
+}
+
+/* --- telling ---------------------------------------------------------------------------------- */
+
+static void write_folder(void)
+{
+    struct mk_env *e = bed_copy_disk(BED_HOSTS);
+
+    for (unsigned d = 0; d <= bed.deployment; d++) {
+        const struct mk_journal_path folder = mk_journal_folder(&bed.references[d].deployment);
+        struct mk_journal *j;
+
+        assert_int_equal(mk_journal_load(e, &j, &folder, /* read_only= */ false), 0);
+        for (const struct block *b = told.v; b < told.v + told.n; b++) {
+            struct mk_journal_block opened;
+
+            assert_int_equal(mk_block_open(&opened, encoded(b), &bed.arena), 0);
+            if (deployment_of(b) == d)
+                assert_int_equal(mk_journal_append(j, &opened, 0), 0);
+        }
+        assert_int_equal(mk_journal_store_file(
+                             j, MK_LINEAGE_FILE,
+                             mk_encode_in(&bed.arena, &mk_journal_lineage_type, &told.lineage)),
+                         0);
+        mk_journal_free(j);
+    }
+}
+
+static bool is_new(const struct block *b, const struct mk_journal_question *q)
+{
+    const uint64_t deployment = mk_short_id(&b->head.deployment);
+
+    return deployment != q->after.deployment
+               ? deployment > q->after.deployment
+               : mk_block_point_cmp(b->head.end, q->after.point) + q->inclusive > 0;
+}
+
+static void liar_message_cb(struct mk_conv *c, struct mk_bytes m)
+{
+    mk_conv_consumed(c, m.n);
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): the callback's signature */
+static unsigned liar_accept_cb(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
+                               char detail[MK_REASON_MAX])
+{
+    static const struct mk_conv_cbs cbs = {.message = liar_message_cb};
+    struct mk_journal_opening opening;
+    struct mk_journal_answer a = {0};
+    struct mk_buf page = {0};
+    size_t i = 0;
+
+    (void)s, (void)detail;
+    if (told.n == 0)
+        return MK_CLOSE_NOT_FOUND;
+    assert_int_equal(mk_decode(&opening, &mk_journal_opening_type, first, NULL, NULL), 0);
+    a.lineage = mk_encode_in(&bed.arena, &mk_journal_lineage_type, &told.lineage);
+    if (told.is_endless)
+        a.next = (struct mk_journal_place){mk_short_id(&told.lineage.deployment),
+                                           {opening.u.read.after.point.count + 1000}};
+    mk_buf_put_u8(&page, 1);
+    mk_put_sized(&page, mk_encode_in(&bed.arena, &mk_journal_answer_type, &a));
+    while (i < told.n && (told.is_endless || !is_new(&told.v[i], &opening.u.read)))
+        i++;
+    for (; i < told.n; i++)
+        mk_put_sized(&page, encoded(&told.v[i]));
+    c->cbs = &cbs;
+    assert_int_equal(mk_conv_send(c, mk_arena_keep_bytes(&bed.arena, &page)), 0);
+    return 0;
+}
+
+static void begin_lying(void)
+{
+    told.n = 0;
+    bed.nodes[LIAR]->keeper->service.accept = liar_accept_cb;
+}
+
+static struct bed_history read_liar(struct mk_journal_request request)
+{
+    request.host = &bed.peers[LIAR];
+    return bed_read(request);
+}
+
+static struct mk_journal_reader *reader_beginning_at_liar(struct mk_journal_request request)
+{
+    struct mk_journal_reader *r = bed_reader(request);
+
+    mk_journal_list_hosts(r, mk_group_roster(bed_group(LIAR))->peers);
+    r->current = LIAR;
+    return r;
+}
+
+/* --- forging ---------------------------------------------------------------------------------- */
+
+struct spot {
+    struct block *b;
+    struct mk_block_record *r;
+};
+
+/* The first signed command of that deployment with so many changes. */
+static struct spot find(unsigned deployment, size_t n_commits)
+{
+    for (struct block *b = told.v; b < told.v + told.n; b++) {
+        for (struct mk_block_record *r = b->v; r < b->v + b->n; r++) {
+            if (deployment_of(b) == deployment && r->kind == MK_RECORD_SIGNED &&
+                r->n_commits == n_commits && (n_commits > 0 || (r->outcome.p[0] != 0 && b->n > 1)))
+                return (struct spot){b, r};
+        }
+    }
+    fail_msg("the history has no such command");
+    return (struct spot){told.v, told.v->v};
+}
+
+static struct block *first_of_successor(void)
+{
+    struct block *b = told.v;
+
+    while (deployment_of(b) == 0)
+        b++;
+    return b;
+}
+
+static void flip_last(struct mk_bytes b)
+{
+    ((uint8_t *)b.p)[b.n - 1] ^= 1;
+}
+
+static void insert_record(struct block *b, struct mk_block_record *at, struct mk_block_record r)
+{
+    memmove(at + 1, at, (size_t)(b->v + b->n++ - at) * sizeof r);
+    *at = r;
+}
+
+static void insert_block(struct block *at, struct block b)
+{
+    memmove(at + 1, at, (size_t)(told.v + told.n++ - at) * sizeof b);
+    *at = b;
+}
+
+static void remove_blocks(struct block *from, struct block *to)
+{
+    memmove(from, to, (size_t)(told.v + told.n - to) * sizeof *to);
+    told.n -= (size_t)(to - from);
+}
+
+/* An empty block where that one begins. */
+static struct block empty_at(const struct block *b)
+{
+    struct block empty = block_of(b->head);
+
+    empty.head.certificates.n = 0;
+    empty.head.end = mk_block_start(&b->head);
+    return empty;
+}
+
+/* The same point, as the beginning of the successor. */
+static struct block empty_successor_at(const struct block *b)
+{
+    struct block empty = empty_at(b);
+
+    empty.head.deployment = bed.references[1].deployment;
+    empty.head.receipts = empty.head.after_entry = 0;
+    empty.head.end = mk_block_start(&empty.head);
+    return empty;
+}
+
+static struct mk_block_record changes_of(const struct mk_block_record *r)
+{
+    return (struct mk_block_record){.n_commits = r->n_commits, .commits = r->commits};
+}
+
+static size_t first_commit_size(const struct mk_block_record *r)
+{
+    struct mk_reader in = {r->commits.p, r->commits.n};
+
+    assert_true(mk_block_record_next_commit(&in, &(struct mk_block_record_commit){0}));
+    return r->commits.n - in.n;
+}
+
+static void sign_as_first_roster(struct mk_certificate *io)
+{
+    const struct mk_peers peers = bed.references[0].roster.peers;
+    struct mk_peer_signature *v = mk_arena_take(&bed.arena, peers.n * sizeof *v);
+
+    io->head.epoch = 1;
+    for (size_t i = 0; i < peers.n; i++) {
+        v[i].peer = peers.v[i];
+        mk_head_sign(&bed.keys[i], &io->head, &v[i].signature);
+    }
+    io->signatures = (struct mk_peer_signatures){v, peers.n};
+}
+
+#define COMMANDS "its commands do not add up"
+#define CHANGES "its changes do not add up"
+#define FORGERIES(X)                                        \
+    X(ALTERED_COMMAND, COMMANDS)                            \
+    X(ALTERED_SENDER, COMMANDS)                             \
+    X(ALTERED_NUMBER, COMMANDS)                             \
+    X(ALTERED_OUTCOME, COMMANDS)                            \
+    X(OMITTED_REFUSAL, COMMANDS)                            \
+    X(MOVED_REFUSAL, COMMANDS)                              \
+    X(INVENTED_REFUSAL, COMMANDS)                           \
+    X(ALTERED_CHANGE, CHANGES)                              \
+    X(INVENTED_CHANGE, CHANGES)                             \
+    X(CHANGE_AS_MARKER, CHANGES)                            \
+    X(CHANGE_OF_NO_SURFACE, "of no surface")                \
+    X(MALFORMED_OUTCOME, "an outcome is malformed")         \
+    X(MALFORMED_RECORD, "a record is malformed")            \
+    X(EMPTY_RECORD, "empty or out of order")                \
+    X(LATER_RECORD, "later than its certificate")           \
+    X(DETACHED_CHANGES, "separated from its changes")       \
+    X(DETACHED_FROM_A_DOUBLE, "separated from its changes") \
+    X(CHANGES_AFTER_COMMAND, "lacks a change")              \
+    X(HALF_A_COMMAND, "lacks a change")                     \
+    X(UNNAMED_CHANGE, "does not name")                      \
+    X(COMMAND_AS_READ, "a read has changes")                \
+    X(UNSIGNED_UNDER_TRUST, "has no receipt")               \
+    X(UNSIGNED_AFTER_RECEIPTS, "has no receipt")            \
+    X(UNSIGNED_FOR_FIRST_RECEIPTS, "has no receipt")        \
+    X(CHAIN_TWICE, "surfaces wrongly")                      \
+    X(CHAIN_OF_RECEIPTS, "surfaces wrongly")                \
+    X(CHAIN_OF_MARKERS, "surfaces wrongly")                 \
+    X(ALTERED_END, "does not fit")                          \
+    X(SPARE_CERTIFICATE, "does not fit")                    \
+    X(OMITTED_CERTIFICATE, "do not add up")                 \
+    X(ALTERED_TIME, "certificate: ")                        \
+    X(TOO_FEW_SIGNERS, "certificate: ")                     \
+    X(UNKNOWN_EPOCH, "unknown roster")                      \
+    X(FORMER_SIGNERS, "later than the change")              \
+    X(RECEIPTS_BEFORE_TRUST, "makes none")                  \
+    X(UNKNOWN_DEPLOYMENT, "unknown deployment")             \
+    X(BLOCK_AGAIN, "a block is out of order")               \
+    X(OTHER_HISTORY, "does not continue")                   \
+    X(UNSIGNED_ROSTER, "roster")                            \
+    X(INVENTED_ROSTER, "roster")                            \
+    X(UNSIGNED_ROTATION, "")
+#define NAME(name, reason) name,
+#define ROW(name, reason) {#name, reason},
+enum forgery { FORGERIES(NAME) };
+static const struct {
+    const char *name, *reason;
+} forgeries[] = {FORGERIES(ROW)};
+
+static void forge_record(unsigned f)
+{
+    const struct spot put = find(1, 3), refusal = find(1, 0);
+    struct mk_block_record *r = put.r, other = *refusal.r;
+    struct mk_block_record *neighbour = refusal.r + (refusal.r == refusal.b->v ? 1 : -1);
+
+    r->sender.b[0] ^= f == ALTERED_SENDER;
+    r->number += f == ALTERED_NUMBER;
+    r->outcome.n -= f == MALFORMED_OUTCOME;
+    r->time_ms += f == LATER_RECORD ? BED_MS : 0;
+    r->kind = f == COMMAND_AS_READ ? MK_RECORD_BARRIER : r->kind;
+    ((uint8_t *)r->commits.p)[0] += f == CHANGE_OF_NO_SURFACE ? BED_SURFACES : 0;
+    ((uint8_t *)r->commits.p)[1] ^= f == CHANGE_AS_MARKER;
+    put.b->cut = f == MALFORMED_RECORD;
+    if (f == ALTERED_COMMAND || f == ALTERED_OUTCOME || f == ALTERED_CHANGE)
+        flip_last(f == ALTERED_COMMAND   ? r->command
+                  : f == ALTERED_OUTCOME ? r->outcome
+                                         : r->commits);
+    if (f == OMITTED_REFUSAL)
+        memmove(refusal.r, refusal.r + 1,
+                (size_t)(refusal.b->v + --refusal.b->n - refusal.r) * sizeof *r);
+    if (f == MOVED_REFUSAL) {
+        *refusal.r = *neighbour;
+        *neighbour = other;
+    }
+    if (f == INVENTED_REFUSAL)
+        insert_record(put.b, r, other);
+    if (f == INVENTED_CHANGE)
+        put.b->v[put.b->n++] = changes_of(r);
+    if (f == EMPTY_RECORD)
+        insert_record(put.b, r, (struct mk_block_record){0});
+}
+
+static void forge_attribution(unsigned f)
+{
+    const struct spot put = find(f != DETACHED_FROM_A_DOUBLE, 3);
+    struct mk_block_record *r = put.r, changes = changes_of(r);
+    struct mk_buf twice = {0};
+
+    if (f == HALF_A_COMMAND) {
+        changes.n_commits = 1;
+        changes.commits.n = first_commit_size(r);
+    }
+    if (f == UNNAMED_CHANGE) {
+        mk_buf_put(&twice, r->commits.p, r->commits.n);
+        mk_buf_put(&twice, r->commits.p, first_commit_size(r));
+        r->commits = mk_arena_keep_bytes(&bed.arena, &twice);
+        r->n_commits++;
+        return;
+    }
+    for (size_t i = 0; f == DETACHED_FROM_A_DOUBLE && i < told.v->n; i++) {
+        told.v->v[i].sender = r->sender;
+        told.v->v[i].session = r->session;
+        told.v->v[i].number = r->number;
+    }
+    r->n_commits -= changes.n_commits;
+    r->commits = MK_BYTES(r->commits.p + changes.commits.n, r->commits.n - changes.commits.n);
+    insert_record(put.b, r + (f == CHANGES_AFTER_COMMAND), changes);
+}
+
+static void forge_origin(unsigned f)
+{
+    struct mk_block_record refusal = *find(1, 0).r;
+    struct block *b = f == UNSIGNED_UNDER_TRUST ? first_of_successor() : first_of_successor() - 1;
+
+    refusal.kind = MK_RECORD_UNSIGNED;
+    refusal.entry = 1;
+    if (f != UNSIGNED_FOR_FIRST_RECEIPTS) {
+        insert_record(b, b->v, refusal);
+        return;
+    }
+    for (b = told.v; deployment_of(b) == 0; b++) {
+        for (struct mk_block_record *r = b->v; r < b->v + b->n; r++) {
+            if (r->kind != MK_RECORD_SIGNED && r->kind != MK_RECORD_BARRIER)
+                continue;
+            r->kind = MK_RECORD_UNSIGNED;
+            r->entry = 1000000 + (uint64_t)(r - b->v);
+        }
+    }
+}
+
+static void forge_head(unsigned f)
+{
+    const struct mk_id receipts = mk_receipts_id(&bed.references[0].stable_id);
+    struct block *b = find(f != FORMER_SIGNERS && f != RECEIPTS_BEFORE_TRUST, 3).b;
+    struct mk_certificate *c = b->certificates;
+
+    if (f == CHAIN_TWICE || f == CHAIN_OF_RECEIPTS || f == CHAIN_OF_MARKERS)
+        b->chains[b->head.chains.n++] =
+            (struct mk_block_chain){f == CHAIN_TWICE         ? b->chains->surface
+                                    : f == CHAIN_OF_RECEIPTS ? receipts
+                                                             : MK_ZERO_ID,
+                                    f == CHAIN_OF_MARKERS ? mk_marker_digest() : MK_ZERO_ID};
+    b->head.end.entry += f == ALTERED_END;
+    b->head.certificates.n -= f == OMITTED_CERTIFICATE;
+    b->head.deployment.b[31] ^= f == UNKNOWN_DEPLOYMENT;
+    c->head.time_ms += f == ALTERED_TIME;
+    c->head.epoch += f == UNKNOWN_EPOCH;
+    c->signatures.n = f == TOO_FEW_SIGNERS ? 2 : c->signatures.n;
+    if (f == SPARE_CERTIFICATE)
+        c[b->head.certificates.n++] = *c;
+    if (f == FORMER_SIGNERS || f == RECEIPTS_BEFORE_TRUST)
+        sign_as_first_roster(&c[f == FORMER_SIGNERS]);
+    if (f == BLOCK_AGAIN)
+        insert_block(b + 2, *b);
+    if (f == OTHER_HISTORY) {
+        insert_block(b + 1, empty_at(b + 1));
+        b[1].chains->commit.b[0] ^= 1;
+        b[1].head.after_entry = b[1].head.end.entry = 1;
+    }
+}
+
+static void forge_lineage(unsigned f)
+{
+    struct mk_carry_step *step = (struct mk_carry_step *)told.lineage.ancestors.steps.v;
+    struct mk_roster_change *change = (struct mk_roster_change *)step->changes.v;
+    const struct mk_roster *first = &bed.references[1].roster;
+
+    if (f == UNSIGNED_ROSTER)
+        change->old.n = 1;
+    if (f == UNSIGNED_ROTATION)
+        step->carried.v.signatures.n = 2;
+    if (f != INVENTED_ROSTER)
+        return;
+    change = mk_arena_copy(&bed.arena, change, sizeof *change);
+    change->roster = (struct mk_roster){first->deployment, 2, mk_roster_id(first), first->peers};
+    change->heads.n = 0;
+    told.lineage.changes = (struct mk_carry_changes){change, 1};
+}
+
+static void forge(unsigned f)
+{
+    load_truth();
+    if (f >= UNSIGNED_ROSTER)
+        forge_lineage(f);
+    else if (f >= CHAIN_TWICE)
+        forge_head(f);
+    else if (f >= UNSIGNED_UNDER_TRUST)
+        forge_origin(f);
+    else if (f >= DETACHED_CHANGES && f <= UNNAMED_CHANGE)
+        forge_attribution(f);
+    else
+        forge_record(f);
+}
+
+/* --- tests ------------------------------------------------------------------------------------ */
+
+/* It begins with the default trust, replaces a host, takes majority trust, and rotates. */
+static struct bed_history make_history(void)
+{
+    struct bed_history truth;
+
+    bed_open((struct bed_options){1, .keepers = BED_ALL_HOSTS});
+    bed_write(10);
+    bed_change_roster(BED_ALL_HOSTS & ~8u, MK_TRUST_ALL);
+    bed_write(10);
+    bed_change_roster(bed.members, MK_TRUST_MAJORITY);
+    bed_write(30);
+    bed_rotate();
+    bed_write(50);
+    world_run(bed.w, 10000);
+    truth = bed_read(everything);
+    bed_assert(truth.status == 0 && truth.is_complete);
+    world_run(bed.w, 2000);
+    begin_lying();
+    return truth;
+}
+
+/* Each read with `complete` adds receipts, which the liar must have too. */
+static void load_present(void)
+{
+    world_run(bed.w, 2000);
+    load_truth();
+}
+
+static void expect_refusal(unsigned f, const char *source, struct bed_history h)
+{
+    if (h.status != (f == OTHER_HISTORY ? MK_ECONFLICT : MK_ESIGNATURE) ||
+        strstr(bed.fault.text, forgeries[f].reason) == NULL)
+        fail_msg("%s from a %s: %s (%s)", forgeries[f].name, source, mk_strerror(h.status),
+                 bed.fault.text);
+}
+
+static void test_each_forgery_is_refused_and_the_reader_goes_to_an_honest_host(void **state)
+{
+    const struct bed_history truth = make_history();
+    struct bed_history h;
+
+    (void)state;
+    load_truth();
+    write_folder();
+    h = bed_read_copy(0, everything);
+    bed_assert(h.is_complete && bed_histories_equal(&h, &truth));
+    h = read_liar((struct mk_journal_request){0});
+    bed_assert(h.status == 0 && h.n > 0);
+    for (unsigned f = 0; f < MK_COUNT(forgeries); f++) {
+        forge(f);
+        write_folder();
+        if (f != BLOCK_AGAIN && f != OTHER_HISTORY) { /* a folder's reader skips these */
+            expect_refusal(f, "file", bed_read_copy(0, everything));
+            expect_refusal(f, "file", bed_read_copy(1, everything));
+        }
+        expect_refusal(f, "host", read_liar(everything));
+        h = bed_drain(reader_beginning_at_liar(everything), 0);
+        bed_assert(h.is_complete && (h.warning.text[0] != '\0' || f == OTHER_HISTORY));
+        bed_assert(f == DETACHED_FROM_A_DOUBLE || bed_histories_equal(&h, &truth));
+    }
+}
+
+static void test_omitted_blocks_are_a_gap(void **state)
+{
+    const struct bed_history truth = make_history();
+    const struct mk_bytes key = bed_key(0);
+    struct mk_journal_request search = {.surface = &bed_surfaces[BED_LEFT], &key, true};
+
+    (void)state;
+    for (unsigned where = 0; where < 4; where++) {
+        struct block *b;
+        struct bed_history h;
+
+        load_present();
+        b = where == 0 ? told.v : where == 1 ? find(1, 3).b : find(0, 3).b;
+        remove_blocks(b, where == 3 ? first_of_successor() : b + 1);
+        write_folder();
+        h = bed_read_copy(0, everything);
+        bed_assert(h.status == 0 && h.missing > 0 && !h.is_complete);
+        h = read_liar(search);
+        bed_assert(h.status == 0 && h.missing > 0 && !h.is_complete);
+        h = bed_drain(reader_beginning_at_liar(everything), 0);
+        bed_assert(h.is_complete && bed_histories_equal(&h, &truth));
+    }
+}
+
+static void test_a_withheld_end_is_not_complete(void **state)
+{
+    for (unsigned majority = 0; majority < 2; majority++) {
+        struct bed_history h, truth;
+        struct mk_journal_reader *r;
+        struct mk_journal_page page;
+
+        bed_open((struct bed_options){2, majority, .keepers = 3});
+        bed_write(30);
+        begin_lying();
+        load_present();
+        /* Under majority trust only the receipts of the reader's own questions are withheld. */
+        if (!majority)
+            bed_write(10);
+        h = read_liar(everything);
+        bed_assert(h.status == 0 && h.missing == 0 && h.behind > 0 && !h.is_complete);
+        truth = bed_drain(reader_beginning_at_liar(everything), 0);
+        bed_assert(truth.is_complete && truth.n >= h.n + (majority ? 0 : 10));
+
+        /* Nor does it help to pass on to a successor that came during the read. */
+        r = bed_reader((struct mk_journal_request){.complete = true, .host = &bed.peers[LIAR]});
+        bed_assert(mk_journal_read_wait(r, &page, &(struct mk_journal_step){1, BED_MS}, NULL) == 0);
+        h.n = told.n;
+        bed_rotate();
+        bed_write(10);
+        load_present();
+        told.v[h.n] = empty_successor_at(&told.v[h.n]);
+        told.n = h.n + 1;
+        h = bed_drain(r, 0);
+        bed_assert(h.status == 0 && h.missing == 0 && h.behind > 0 && !h.is_complete);
+        (void)bed_close(state);
+    }
+}
+
+static void test_a_liar_cannot_lead_a_reader_past_an_honest_journal(void **state)
+{
+    const struct bed_history truth = make_history();
+    struct mk_journal_reader *r;
+    struct mk_journal_page page;
+    struct bed_history h;
+    struct block *b;
+
+    (void)state;
+    load_present();
+    b = find(0, 3).b;
+    *b = empty_successor_at(b);
+    told.n = (size_t)(b - told.v) + 1;
+    h = bed_drain(reader_beginning_at_liar(everything), 0);
+    bed_assert(h.is_complete && bed_histories_equal(&h, &truth));
+
+    told.is_endless = true;
+    h = bed_drain(reader_beginning_at_liar(everything), 0);
+    bed_assert(h.is_complete && h.warning.text[0] != '\0' && bed_histories_equal(&h, &truth));
+
+    /* A follower goes on to the next host when one has nothing. */
+    r = reader_beginning_at_liar((struct mk_journal_request){0});
+    for (page.n = 0; page.n == 0; told.is_endless = false, told.n = 1) {
+        bed_assert(mk_journal_read_wait(r, &page, &(struct mk_journal_step){0, BED_MS, 10}, NULL) ==
+                   0);
+        bed_assert(world_time(bed.w) < 10 * (uint64_t)BED_MS);
+    }
+    mk_journal_close(r);
+}
+
+static void expect_no_poison_and_then_a_fill(void)
+{
+    const struct mk_journal_request own = {.complete = true, .host = &bed.peers[0]};
+    const uint64_t used = world_disk_used(bed.w, 0, MK_JOURNAL_FOLDER);
+    struct bed_history h;
+
+    world_run(bed.w, 60000);
+    bed_assert(world_disk_used(bed.w, 0, MK_JOURNAL_FOLDER) == used);
+    h = bed_read(own);
+    bed_assert(h.status == 0 && h.missing > 0);
+    load_present();
+    world_run(bed.w, 300000);
+    bed_assert(bed_read(own).is_complete);
+}
+
+/* Adds the next block's changes to b, without their commands. */
+static void absorb_changes(struct block *b, const struct block *next)
+{
+    const struct mk_id receipts = mk_receipts_id(&bed.references[0].stable_id);
+
+    for (const struct mk_block_record *r = next->v; r < next->v + next->n; r++) {
+        if (r->n_commits > 0)
+            b->v[b->n++] = changes_of(r);
+        b->head.end.count += r->n_commits;
+    }
+    for (size_t i = 0; i < next->head.certificates.n; i++) {
+        const struct mk_certificate *c = &next->certificates[i];
+        size_t at = 0;
+
+        if (mk_id_eq(&c->head.surface, &receipts))
+            continue;
+        while (at < b->head.certificates.n &&
+               !mk_id_eq(&b->certificates[at].head.surface, &c->head.surface))
+            at++;
+        b->certificates[at] = *c;
+        b->head.certificates.n += at == b->head.certificates.n;
+    }
+}
+
+static void test_a_liar_cannot_poison_a_fill(void **state)
+{
+    for (unsigned overreaches = 0; overreaches < 2; overreaches++) {
+        const struct mk_segment *own;
+        struct block *b = told.v;
+        size_t n;
+
+        bed_open((struct bed_options){3, true, .keepers = 3, .snapshot_entries = 24});
+        bed_write(10);
+        begin_lying();
+        world_crash(bed.w, 0);
+        bed_write(100);
+        world_restart(bed.w, 0);
+        world_run(bed.w, 5000);
+        bed_write(30);
+        load_present();
+        own = mk_journal_segments(kept_by(0, 0)->journal, &n);
+        while (b->head.end.count < own[n - 1].start.point.count)
+            b++;
+        for (size_t i = 1; overreaches && i <= 4; i++)
+            absorb_changes(b, b + i);
+        for (struct mk_block_record *r = b[-1].v; !overreaches && r < b[-1].v + b[-1].n; r++)
+            r->sender.b[0] ^= 1;
+        expect_no_poison_and_then_a_fill();
+        (void)bed_close(state);
+    }
+}
+
+static void test_a_liar_cannot_invent_the_end_of_a_predecessor(void **state)
+{
+    struct mk_journal *lost;
+    struct block *b;
+    size_t n;
+
+    (void)state;
+    bed_open((struct bed_options){4, true, .keepers = 3});
+    bed_write(20);
+    bed_rotate();
+    bed_write(20);
+    begin_lying();
+    load_present();
+    lost = kept_by(0, 0)->journal;
+    mk_journal_end_segment(lost);
+    mk_journal_flush(lost);
+    (void)mk_journal_segments(lost, &n);
+    assert_int_equal(mk_journal_drop(lost, n), 0);
+    b = first_of_successor() - 1;
+    *b = empty_at(b + 1);
+    b->head.deployment = bed.references[0].deployment;
+    b->head.receipts = 1000000;
+    b->head.end = mk_block_start(&b->head);
+    remove_blocks(told.v, b);
+    expect_no_poison_and_then_a_fill();
+}
+
+static void test_a_folder_whose_last_block_is_damaged_is_not_complete(void **state)
+{
+    const struct mk_segment *s;
+    struct mk_journal_path folder;
+    struct mk_journal *j;
+    struct bed_history h;
+    size_t n;
+
+    (void)state;
+    bed_open((struct bed_options){5, true, .keepers = 3});
+    bed_write(20);
+    load_present();
+    write_folder();
+    folder = mk_journal_folder(&bed.references[0].deployment);
+    assert_int_equal(mk_journal_load(world_node(bed.w, BED_COPY), &j, &folder, true), 0);
+    s = mk_journal_segments(j, &n);
+    world_disk_rot(bed.w, BED_COPY, mk_segment_path(&folder, s->start.point, "seg").text,
+                   s->size - 1);
+    mk_journal_free(j);
+    h = bed_read_copy(0, everything);
+    bed_assert(h.status == 0 && h.behind > 0 && !h.is_complete);
+}
+
+int main(int argc, char **argv)
+{
+    const struct CMUnitTest tests[] = {
+        BED_TEST(test_each_forgery_is_refused_and_the_reader_goes_to_an_honest_host),
+        BED_TEST(test_omitted_blocks_are_a_gap),
+        BED_TEST(test_a_withheld_end_is_not_complete),
+        BED_TEST(test_a_liar_cannot_lead_a_reader_past_an_honest_journal),
+        BED_TEST(test_a_liar_cannot_poison_a_fill),
+        BED_TEST(test_a_liar_cannot_invent_the_end_of_a_predecessor),
+        BED_TEST(test_a_folder_whose_last_block_is_damaged_is_not_complete),
+    };
+
+    if (argc > 1)
+        cmocka_set_test_filter(argv[1]);
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
