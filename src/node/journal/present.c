@@ -41,6 +41,8 @@ static void present_cb(struct mk_exec *x, int status, const struct mk_outcome *o
     t->is_asked = false;
     if (status == 0 && outcome->commits.n == 1) {
         t->index = outcome->commits.v[0].index;
+        t->commit =
+            (struct mk_opt_id){mk_bond_tolerates_liars(r->bond), outcome->commits.v[0].commit};
     } else if (status == 0) {
         r->target_status = mk_fault(&r->target_fault, MK_ENOTSUP, "the members are too old");
     } else if (status != MK_EREFUSED || mk_is_acl_refusal(status, fault)) {
@@ -92,7 +94,8 @@ void mk_journal_note_progress(struct mk_journal_reader *r)
         r->unread_receipts = mk_sub_sat(r->target_receipts, r->check.ends.receipts);
 }
 
-/* A predecessor's marker is a commit that its successor does not have. */
+/* A predecessor's marker is a commit that its successor does not have, so a host could pass it off
+ * as the successor's first. */
 uint64_t mk_journal_shortfall(const struct mk_journal_reader *r)
 {
     const struct mk_journal_check *c = &r->check;
@@ -109,6 +112,9 @@ uint64_t mk_journal_shortfall(const struct mk_journal_reader *r)
             chain != NULL && is_before ? c->markers >> (chain - c->ends.v) & 1 : 0;
 
         lacks += mk_sub_sat(r->targets[i].index, chain != NULL ? chain->index - marker : 0);
+        lacks += chain != NULL && r->targets[i].commit.some && marker == 0 && chain->index > 0 &&
+                 chain->index == r->targets[i].index &&
+                 !mk_id_eq(&chain->commit, &r->targets[i].commit.v);
     }
     return lacks;
 }

@@ -22,6 +22,7 @@ struct mk_journal_target {
     struct mk_surface_spec spec;
     struct mk_id surface;
     uint64_t index;
+    struct mk_opt_id commit; /* only a barrier names it */
     bool is_asked;
 };
 
