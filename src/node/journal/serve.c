@@ -121,6 +121,28 @@ static bool serve_should_wait(const struct serve_session *s, const struct mk_hos
             mk_journal_error(mk_keeper_of_host(h)->journal) == 0);
 }
 
+/* A reader cannot go back from a successor, so its predecessor's last records get that moment too.
+ */
+static bool serve_awaits_predecessor(const struct serve_session *s, struct mk_journals line)
+{
+    const struct mk_journal_place after = s->question.after;
+    struct mk_node *n = s->keeper->node;
+
+    for (size_t i = 0; i + 1 < line.n; i++) {
+        const struct mk_host *h = mk_node_host_of(n, &line.deployments[i]);
+        size_t count;
+        const struct mk_segment *v = mk_journal_segments(line.v[i], &count);
+
+        if (mk_short_id(&line.deployments[i]) != after.deployment || mk_keeper_of_host(h) == NULL ||
+            (count > 0 && mk_block_point_cmp(after.point, v[count - 1].end.point) < 0) ||
+            mk_block_point_cmp(after.point, mk_recorder_end(h->group->recorder)) >= 0)
+            continue;
+        mk_recorder_hurry(h->group->recorder);
+        return mk_now(n->env) < s->began_ns + MK_JOURNAL_HOLD_MS * MK_MS;
+    }
+    return false;
+}
+
 static void serve_begin_reading(struct serve_session *s, const struct mk_host *h,
                                 struct mk_page_plan *plan)
 {
@@ -150,6 +172,7 @@ static void serve_timer_cb(struct mk_timer *t)
     } else if ((plan = mk_page_plan_new(n->env, line, &s->question)) == NULL) {
         serve_end(s, MK_CLOSE_OTHER_DEPLOYMENT);
     } else if ((mk_page_plan_is_empty(plan) && serve_should_wait(s, h)) ||
+               serve_awaits_predecessor(s, line) ||
                serve_count(s->keeper, mk_link_peer(s->conv->link), /* with_page= */ true, &pages) >=
                    SERVE_PAGES_OF_PEER_MAX ||
                pages >= SERVE_PAGES_MAX) {
