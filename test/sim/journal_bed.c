@@ -32,7 +32,16 @@ struct mk_bytes bed_key(unsigned key)
 
 /* --- the machine: a command is a verb, a key and a value -------------------------------------- */
 
-enum verb { REFUSE, NOTHING, CLEAR, REMOVE, SET_TIMER, BURST, PUT, VERBS = PUT + 4 };
+enum verb {
+    REFUSE,
+    NOTHING,
+    CLEAR,
+    REMOVE,
+    SET_TIMER = BED_SET_TIMER,
+    BURST,
+    PUT,
+    VERBS = PUT + 4
+};
 
 struct ledger {
     struct mk_machine machine;
@@ -472,6 +481,15 @@ static struct mk_journal_record copy_record(const struct mk_journal_record *from
     return r;
 }
 
+void bed_keep_page(struct mk_buf *out, const struct mk_journal_page *page)
+{
+    for (size_t i = 0; i < page->n; i++) {
+        const struct mk_journal_record copy = copy_record(&page->records[i]);
+
+        mk_buf_put(out, &copy, sizeof copy);
+    }
+}
+
 struct bed_history bed_drain(struct mk_journal_reader *r, uint32_t limit)
 {
     struct mk_journal_page page = {.more = true};
@@ -481,11 +499,7 @@ struct bed_history bed_drain(struct mk_journal_reader *r, uint32_t limit)
     bed.fault.text[0] = '\0';
     while (page.more && (h.status = mk_journal_read_wait(
                              r, &page, &(struct mk_journal_step){limit, 30000}, &bed.fault)) == 0) {
-        for (size_t i = 0; i < page.n; i++) {
-            const struct mk_journal_record copy = copy_record(&page.records[i]);
-
-            mk_buf_put(&records, &copy, sizeof copy);
-        }
+        bed_keep_page(&records, &page);
         h.missing += page.missing;
         h.behind = page.behind;
         h.is_complete = page.is_complete;

@@ -22,7 +22,8 @@
 #define BED_WRITERS 4u
 #define BED_KEYS 6u
 #define BED_COMMANDS_MAX 4096u
-#define BED_COPY 20u /* the node on which folders are read */
+#define BED_COPY 20u     /* the node on which folders are read */
+#define BED_SET_TIMER 4u /* a command's first byte; the timer changes each surface once */
 #define BED_MS 120000u
 
 enum bed_surface { BED_LEFT, BED_RIGHT, BED_STREAM, BED_SURFACES };
@@ -107,6 +108,8 @@ struct bed_history {
     bool is_complete;
     struct mk_fault warning;
 };
+/** Appends copies of its records to a list of struct mk_journal_record. */
+void bed_keep_page(struct mk_buf *out, const struct mk_journal_page *page);
 /** Reads to the end, with pages of at most `limit` records, and closes the reader. */
 struct bed_history bed_drain(struct mk_journal_reader *r, uint32_t limit);
 /** By the first client; the bed fills in `surfaces`. */

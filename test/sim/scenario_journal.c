@@ -10,7 +10,7 @@
 #define REPLACED 3u /* the host that the spare replaces */
 
 static struct {
-    size_t refused, uncommanded, many, clears, unattributed, retries;
+    size_t refused, uncommanded, many, clears, unattributed, retries, followed;
 } seen;
 
 static unsigned chaos(unsigned below)
@@ -99,6 +99,79 @@ static void play(bool raises_trust)
     }
     bed_await_outcomes();
     world_run(bed.w, 60000); /* leases end, and gaps are fetched */
+}
+
+/* --- a reader that follows through all of it ---------------------------------------------------
+ */
+
+static struct {
+    struct mk_journal_reader *reader;
+    struct mk_journal_reading reading;
+    struct mk_timer timer;
+    struct mk_buf records;
+    uint64_t missing;
+} follower;
+
+static void follower_timer_cb(struct mk_timer *t)
+{
+    (void)t;
+    assert_int_equal(mk_journal_read(follower.reader, &follower.reading,
+                                     &(struct mk_journal_step){5, 10000, 3000}),
+                     0);
+}
+
+static void follower_cb(struct mk_journal_reading *x, int status,
+                        const struct mk_journal_page *page, const struct mk_fault *fault)
+{
+    struct mk_env *e = bed.clients[0].network->env;
+
+    (void)x;
+    if (status != 0) {
+        bed.fault = *fault;
+        bed_assert(status != MK_ESIGNATURE && status != MK_ECONFLICT && status != MK_EREFUSED);
+    } else {
+        bed_keep_page(&follower.records, page);
+        follower.missing += page->missing;
+    }
+    mk_timer_start(e, &follower.timer, mk_now(e) + 20 * MK_MS);
+}
+
+static void follow(void)
+{
+    memset(&follower, 0, sizeof follower);
+    follower.reader = bed_reader((struct mk_journal_request){0});
+    follower.reading.cb = follower_cb;
+    follower.timer.cb = follower_timer_cb;
+    follower_timer_cb(&follower.timer);
+}
+
+/* A retired deployment may still refuse commands after a follower has left it. */
+static struct bed_history without_late_refusals(const struct mk_journal_record *v, size_t n)
+{
+    struct bed_history h = {.v = mk_arena_take(&bed.arena, (n + 1) * sizeof *v)};
+
+    for (size_t i = 0; i < n; i++) {
+        if (v[i].outcome.status != (uint32_t)-MK_ERETIRED)
+            h.v[h.n++] = v[i];
+    }
+    return h;
+}
+
+/* It accepts a gap when the hosts that have those records are down. */
+static void check_follower(const struct bed_history *whole)
+{
+    const struct bed_history expected = without_late_refusals(whole->v, whole->n);
+    const struct bed_history h =
+        without_late_refusals((const void *)follower.records.p, follower.records.n / sizeof *h.v);
+
+    if (mk_journal_warning(follower.reader) != NULL)
+        bed.fault = *mk_journal_warning(follower.reader);
+    bed_assert(mk_journal_warning(follower.reader) == NULL);
+    bed_assert(follower.missing > 0 || bed_histories_equal(&h, &expected));
+    seen.followed += follower.missing == 0;
+    mk_timer_stop(&follower.timer);
+    mk_journal_close(follower.reader);
+    mk_buf_done(&follower.records);
 }
 
 /* --- checks ----------------------------------------------------------------------------------- */
@@ -282,6 +355,7 @@ static void check_all(void)
     bed_assert(whole.status == 0 && whole.missing == 0 && whole.behind == 0);
     bed_assert(whole.is_complete && whole.warning.text[0] == '\0');
     check_commands(&whole);
+    check_follower(&whole);
     for (unsigned surface = 0; surface < bed.n_surfaces; surface++)
         check_surface(&whole, surface);
     for (unsigned host = 0; host < BED_HOSTS; host++) {
@@ -306,13 +380,14 @@ static void test_every_journal_equals_what_the_clients_recorded(void **state)
 
     for (uint64_t seed = first; seed < first + n; seed++) {
         bed_open((struct bed_options){seed, seed % 3 == 0, seed % 2 == 0, BED_ALL_HOSTS, 24});
+        follow();
         play(/* raises_trust= */ seed % 3 == 1);
         check_all();
         (void)bed_close(state);
     }
     if (n >= SEEDS)
         assert_true(seen.refused > 0 && seen.uncommanded > 0 && seen.many > 0 && seen.clears > 0 &&
-                    seen.unattributed > 0 && seen.retries > 0);
+                    seen.unattributed > 0 && seen.retries > 0 && seen.followed > 0);
 }
 
 static void test_the_only_journal_survives_power_loss_and_reports_a_gap(void **state)

@@ -627,6 +627,7 @@ static void test_a_liar_cannot_lead_a_reader_past_an_honest_journal(void **state
 {
     const struct bed_history truth = make_history();
     struct mk_journal_reader *r;
+    const struct mk_journal_step follows = {0, BED_MS, 10};
     struct mk_journal_page page;
     struct bed_history h;
     struct block *b;
@@ -643,14 +644,55 @@ static void test_a_liar_cannot_lead_a_reader_past_an_honest_journal(void **state
     h = bed_drain(reader_beginning_at_liar(everything), 0);
     bed_assert(h.is_complete && h.warning.text[0] != '\0' && bed_histories_equal(&h, &truth));
 
-    /* A follower goes on to the next host when one has nothing. */
+    /* A follower leaves a host that has nothing, and must forget how far that has searched. */
     r = reader_beginning_at_liar((struct mk_journal_request){0});
-    for (page.n = 0; page.n == 0; told.is_endless = false, told.n = 1) {
-        bed_assert(mk_journal_read_wait(r, &page, &(struct mk_journal_step){0, BED_MS, 10}, NULL) ==
-                   0);
-        bed_assert(world_time(bed.w) < 10 * (uint64_t)BED_MS);
-    }
+    bed_assert(mk_journal_read_wait(r, &page, &follows, NULL) == 0 && page.n == 0);
+    told.is_endless = false;
+    told.n = 1;
+    told.v->head = (struct mk_block_head){bed.references[1].deployment};
+    bed_assert(mk_journal_read_wait(r, &page, &follows, NULL) == 0 && page.n == 0);
+    bed_assert(mk_journal_read_wait(r, &page, &follows, NULL) == 0 && page.n > 0);
+    bed_assert(bed_records_equal(page.records, truth.v));
     mk_journal_close(r);
+}
+
+/* The liar shows all receipts of the successor, but not the one change that a timer has made. */
+static void test_a_marker_does_not_count_as_the_successors_first_change(void **state)
+{
+    const uint8_t sets_timer[] = {BED_SET_TIMER, 0, 0};
+    struct mk_journal_reader *r;
+    struct mk_journal_page page;
+    struct mk_chain_ends ends;
+    struct bed_history h;
+    struct block *b;
+
+    (void)state;
+    bed_open((struct bed_options){6, true, .keepers = 3});
+    bed_write(20);
+    bed_rotate();
+    bed_assert(mk_execute_wait(bed.clients[0].bond, NULL, MK_BYTES(sets_timer, sizeof sets_timer),
+                               MK_STEP_CERTIFIED, BED_MS, &bed.arena, &bed.fault) == 0);
+    world_run(bed.w, 5000);
+    begin_lying();
+    r = bed_reader((struct mk_journal_request){.complete = true, .host = &bed.peers[LIAR]});
+    bed_assert(mk_journal_read_wait(r, &page, &(struct mk_journal_step){0, BED_MS}, NULL) != 0);
+    load_present();
+    b = first_of_successor();
+    mk_block_after(&ends, &b[-1].head);
+    for (; b < told.v + told.n; b++) {
+        size_t n = 0;
+
+        for (size_t i = 0; i < b->n; i++) {
+            if (b->v[i].kind != MK_RECORD_NO_COMMAND)
+                b->v[n++] = b->v[i];
+        }
+        b->n = n;
+        b->head.certificates.n = n > 0; /* that of the receipts comes first */
+        b->head.chains = (struct mk_block_chains){ends.v, ends.n};
+        b->head.end.count = mk_block_start(&b->head).count + n;
+    }
+    h = bed_drain(r, 0);
+    bed_assert(h.status == 0 && h.missing == 0 && h.behind > 0 && !h.is_complete);
 }
 
 static void expect_no_poison_and_then_a_fill(void)
@@ -777,6 +819,7 @@ int main(int argc, char **argv)
         BED_TEST(test_omitted_blocks_are_a_gap),
         BED_TEST(test_a_withheld_end_is_not_complete),
         BED_TEST(test_a_liar_cannot_lead_a_reader_past_an_honest_journal),
+        BED_TEST(test_a_marker_does_not_count_as_the_successors_first_change),
         BED_TEST(test_a_liar_cannot_poison_a_fill),
         BED_TEST(test_a_liar_cannot_invent_the_end_of_a_predecessor),
         BED_TEST(test_a_folder_whose_last_block_is_damaged_is_not_complete),
