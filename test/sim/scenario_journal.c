@@ -425,6 +425,28 @@ static void test_the_only_journal_survives_power_loss_and_reports_a_gap(void **s
     }
 }
 
+static void test_a_search_prefers_a_journal_without_a_gap(void **state)
+{
+    (void)state;
+    bed_open((struct bed_options){1, .keepers = 3});
+    bed_write(20);
+    world_run(bed.w, 2000);
+    mk_timer_stop(&bed.nodes[0]->keeper->timer); /* or it would fetch the gap */
+    end_segment(0);
+    bed_write(20);
+    world_run(bed.w, 2000);
+    assert_int_equal(
+        mk_journal_drop(
+            mk_keeper_journal(bed.nodes[0]->keeper, &bed.references[0].deployment)->journal, 1),
+        0);
+    for (unsigned i = 0; i < 10; i++) {
+        const struct bed_history h = bed_read((struct mk_journal_request){
+            .surface = &bed_surfaces[BED_STREAM], .host = i == 0 ? &bed.peers[0] : NULL});
+
+        bed_assert(h.status == 0 && (h.missing > 0) == (i == 0));
+    }
+}
+
 static void test_a_reader_must_be_named(void **state)
 {
     struct mk_journal_reader *r;
@@ -444,6 +466,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         BED_TEST(test_every_journal_equals_what_the_clients_recorded),
         BED_TEST(test_the_only_journal_survives_power_loss_and_reports_a_gap),
+        BED_TEST(test_a_search_prefers_a_journal_without_a_gap),
         BED_TEST(test_a_reader_must_be_named),
     };
 

@@ -27,7 +27,7 @@ static struct {
     struct mk_journal_lineage lineage;
     struct block v[BLOCKS_MAX];
     size_t n;
-    bool is_endless;
+    bool is_endless, omits_lineage;
 } told;
 
 static const struct mk_journal_request everything = {.complete = true};
@@ -169,7 +169,8 @@ static unsigned liar_accept_cb(struct mk_service *s, struct mk_conv *c, struct m
     if (told.n == 0)
         return MK_CLOSE_NOT_FOUND;
     assert_int_equal(mk_decode(&opening, &mk_journal_opening_type, first, NULL, NULL), 0);
-    a.lineage = mk_encode_in(&bed.arena, &mk_journal_lineage_type, &told.lineage);
+    if (!told.omits_lineage)
+        a.lineage = mk_encode_in(&bed.arena, &mk_journal_lineage_type, &told.lineage);
     if (told.is_endless)
         a.next = (struct mk_journal_place){mk_short_id(&told.lineage.deployment),
                                            {opening.u.read.after.point.count + 1000}};
@@ -344,6 +345,8 @@ static void sign_as_first_roster(struct mk_certificate *io)
     X(FORMER_SIGNERS, "later than the change")              \
     X(RECEIPTS_BEFORE_TRUST, "makes none")                  \
     X(UNKNOWN_DEPLOYMENT, "unknown deployment")             \
+    X(FOREIGN_DEPLOYMENT, "unknown deployment")             \
+    X(OUTCOME_OF_NO_SURFACE, "lacks a change")              \
     X(BLOCK_AGAIN, "a block is out of order")               \
     X(OTHER_HISTORY, "does not continue")                   \
     X(UNSIGNED_ROSTER, "roster")                            \
@@ -452,6 +455,8 @@ static void forge_head(unsigned f)
     b->head.end.entry += f == ALTERED_END;
     b->head.certificates.n -= f == OMITTED_CERTIFICATE;
     b->head.deployment.b[31] ^= f == UNKNOWN_DEPLOYMENT;
+    b->head.deployment.b[7] ^= f == FOREIGN_DEPLOYMENT;
+    b->chains->surface.b[0] ^= f == OUTCOME_OF_NO_SURFACE;
     c->head.time_ms += f == ALTERED_TIME;
     c->head.epoch += f == UNKNOWN_EPOCH;
     c->signatures.n = f == TOO_FEW_SIGNERS ? 2 : c->signatures.n;
@@ -560,7 +565,9 @@ static void test_each_forgery_is_refused_and_the_reader_goes_to_an_honest_host(v
         }
         expect_refusal(f, "host", read_liar(everything));
         h = bed_drain(reader_beginning_at_liar(everything), 0);
-        bed_assert(h.is_complete && (h.warning.text[0] != '\0' || f == OTHER_HISTORY));
+        bed_assert(h.is_complete);
+        /* These two look like a restored host, and like a gap. */
+        bed_assert(h.warning.text[0] != '\0' || f == OTHER_HISTORY || f == FOREIGN_DEPLOYMENT);
         bed_assert(f == DETACHED_FROM_A_DOUBLE || bed_histories_equal(&h, &truth));
     }
 }
@@ -587,6 +594,58 @@ static void test_omitted_blocks_are_a_gap(void **state)
         h = bed_drain(reader_beginning_at_liar(everything), 0);
         bed_assert(h.is_complete && bed_histories_equal(&h, &truth));
     }
+}
+
+static void test_a_host_must_give_the_rosters_of_the_present_deployment(void **state)
+{
+    (void)state;
+    (void)make_history();
+    load_truth();
+    told.lineage.deployment.b[31] ^= 1;
+    bed_assert(read_liar(everything).status == MK_ESIGNATURE);
+    told.omits_lineage = true;
+    bed_assert(read_liar(everything).status == MK_ESIGNATURE);
+}
+
+static void test_an_anchor_that_pins_its_content_stays_in_its_deployment(void **state)
+{
+    const struct bed_history truth = make_history();
+    struct bed_history h;
+
+    (void)state;
+    (void)bed_copy_disk(0);
+    for (unsigned i = 0; i < 2; i++)
+        bed.references[i].content_hash =
+            (struct mk_opt_id){true, bed.references[i].deployed_content};
+    bed_assert(bed_read_copy(0, everything).status == MK_ECONFLICT);
+    h = bed_read_copy(1, everything);
+    bed_assert(h.status == 0 && h.n > 0 && h.missing > 0);
+    bed_assert(mk_id_eq(&h.v->deployment, &bed.references[1].deployment));
+    bed_assert(bed_records_equal(&h.v[h.n - 1], &truth.v[truth.n - 1]));
+}
+
+static void test_a_cursor_of_another_history_is_refused(void **state)
+{
+    const struct bed_history truth = make_history();
+    char text[MK_JOURNAL_CURSOR_MAX];
+    struct mk_journal_reader *r;
+    struct mk_cursor c;
+
+    (void)state;
+    (void)bed_copy_disk(0);
+    for (unsigned how = 0; how < 3; how++) {
+        assert_true(mk_cursor_parse(&c, mk_str_of(truth.v[truth.n - 2].cursor)));
+        c.hash[0] ^= how == 0;
+        c.place.point.count += how == 1 ? 100000 : 0;
+        c.place.deployment ^= how == 2;
+        mk_cursor_print(text, &c);
+        bed_assert(bed_read((struct mk_journal_request){text}).status == MK_ECONFLICT);
+        bed_assert(bed_read_copy(0, (struct mk_journal_request){text}).status == MK_ECONFLICT);
+    }
+    text[0] = 'x';
+    assert_int_equal(
+        mk_journal_open(bed.clients[0].bond, &r, &(struct mk_journal_request){text}, NULL),
+        MK_EINVALID);
 }
 
 static void test_a_withheld_end_is_not_complete(void **state)
@@ -817,6 +876,9 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         BED_TEST(test_each_forgery_is_refused_and_the_reader_goes_to_an_honest_host),
         BED_TEST(test_omitted_blocks_are_a_gap),
+        BED_TEST(test_a_host_must_give_the_rosters_of_the_present_deployment),
+        BED_TEST(test_an_anchor_that_pins_its_content_stays_in_its_deployment),
+        BED_TEST(test_a_cursor_of_another_history_is_refused),
         BED_TEST(test_a_withheld_end_is_not_complete),
         BED_TEST(test_a_liar_cannot_lead_a_reader_past_an_honest_journal),
         BED_TEST(test_a_marker_does_not_count_as_the_successors_first_change),
