@@ -2,7 +2,8 @@
  */
 #include "journal/block.h"
 
-#include <stdlib.h>
+#include <internal/libc.h>
+
 #include <string.h>
 
 MK_STRUCT_DEFINE(mk_block_point, "JournalPoint", MK_BLOCK_POINT_TABLE)
@@ -130,7 +131,7 @@ struct mk_id mk_chain_ends_hash(const struct mk_chain_ends *e)
         if (e->v[i].index > 0)
             sorted[n++] = &e->v[i];
     }
-    qsort(sorted, n, sizeof(const struct mk_block_chain *), block_compare_chains);
+    mk_sort(sorted, n, sizeof(const struct mk_block_chain *), block_compare_chains);
     mk_hasher_init(&h);
     mk_hasher_put_u64le(&h, e->receipts);
     mk_hasher_put(&h, e->receipts > 0 ? e->receipt.b : MK_ZERO_ID.b, sizeof e->receipt.b);

@@ -6,11 +6,11 @@
 
 #include "env/cipher.h"
 
+#include <internal/libc.h>
 #include <mosaik/text.h>
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #define SEGMENT_CHECKSUM 16u
@@ -336,8 +336,8 @@ int mk_segment_index_load(struct mk_env *e, struct mk_segment_index *ret, const 
     if (rv != 0)
         mk_segment_index_done(ret);
     else if (ret->terms.n > 0)
-        qsort(ret->terms.p, ret->terms.n / sizeof(struct mk_segment_term),
-              sizeof(struct mk_segment_term), segment_compare_offsets);
+        mk_sort(ret->terms.p, ret->terms.n / sizeof(struct mk_segment_term),
+                sizeof(struct mk_segment_term), segment_compare_offsets);
     return rv;
 }
 
