@@ -33,7 +33,6 @@ struct mk_journal_reader {
     /* Its source is a bond, a node's fellow members, or a folder. */
     struct mk_bond_part part;
     struct mk_bond *bond;
-    bool is_unbound; /* the bond has closed */
     struct mk_net *net;
     struct mk_reference anchor;
     struct mk_journals folder;
@@ -62,7 +61,6 @@ struct mk_journal_reader {
     /* present.c */
     struct mk_journal_target *targets;
     size_t n_targets;
-    bool knows_present;
     struct mk_id target_deployment;
     uint64_t target_receipts, unread_receipts;
     int target_status;
@@ -73,7 +71,6 @@ struct mk_journal_reader {
     unsigned n_hosts, current;
     uint64_t opened_ns, silent_ns;
     struct mk_conv *conv;
-    bool accepts_gap;
     struct mk_buf incoming;
 
     /* The last answer, and what of it the caller has not had yet. */
@@ -81,10 +78,13 @@ struct mk_journal_reader {
     struct mk_arena answer_mem;
     size_t n_given;
     struct mk_journal_page page;
-    bool has_page;
 
     struct mk_journal_reading *user;
     struct mk_journal_step step;
+    bool has_page;
+    bool accepts_gap; /* no host has a smaller one */
+    bool is_unbound;  /* the bond has closed */
+    bool knows_present;
     uint64_t deadline_ns;
     struct mk_timer timer;
 };
