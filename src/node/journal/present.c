@@ -9,6 +9,7 @@
 
 #include <internal/cause.h>
 #include <mosaik/consistency.h>
+#include <mosaik/values.h>
 
 static bool present_is_asked(const struct mk_journal_reader *r)
 {
