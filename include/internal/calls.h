@@ -100,6 +100,8 @@ struct mk_str coa_call_answer_exact(const struct coa_call *c, struct mk_bytes an
  * skipped. False: the bytes are not exactly one of the calls of that kind. */
 bool coa_call_of_bytes(struct coa_call *ret, struct mk_str *ret_arguments, struct coa_calls calls,
                        struct mk_bytes bytes, bool is_query, struct mk_arena *a);
+/** The encoded arguments within bytes, for which coa_call_of_bytes() has found c. */
+struct mk_bytes coa_call_argument_bytes(const struct coa_call *c, struct mk_bytes bytes);
 
 /* --- the neutral form of an organism file (neutral.c) ----------------------------------------- */
 

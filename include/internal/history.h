@@ -14,6 +14,7 @@ struct coa_history_view {
     size_t n_surfaces;
     const struct mk_bytes *key; /* leaves out the other keys of a commit; may be NULL */
     bool exact;                 /* the form of exact_json.h */
+    bool hides_runtime;         /* a page leaves out the members' own commands */
 };
 
 /** Appends one object. */
@@ -30,6 +31,7 @@ struct coa_history_change {
     uint64_t version;
     struct mk_str key, value;
     bool is_attributed;
+    struct mk_bytes encoded_key, encoded_value;
 };
 /** A record with its values as JSON. The texts are empty where there is none. */
 struct coa_history_entry {
@@ -39,6 +41,7 @@ struct coa_history_entry {
     enum mk_cause cause;
     const struct coa_history_change *changes;
     size_t n_changes;
+    struct mk_bytes encoded_arguments;
 };
 /** Lent from v and a. */
 struct coa_history_entry coa_history_decode(const struct coa_history_view *v,

@@ -227,3 +227,14 @@ bool coa_call_of_bytes(struct coa_call *ret, struct mk_str *ret_arguments, struc
     }
     return false;
 }
+
+struct mk_bytes coa_call_argument_bytes(const struct coa_call *c, struct mk_bytes bytes)
+{
+    struct mk_reader r;
+
+    (void)call_strip_wrappers(c, &bytes);
+    r = (struct mk_reader){bytes.p, bytes.n};
+    if (c->tag >= 0)
+        (void)mk_read_varint(&r);
+    return MK_BYTES(r.p, r.n);
+}

@@ -55,6 +55,8 @@ static void history_add_key(const struct history_commit *c, struct mk_bytes key,
     if (c->view->key != NULL && !mk_bytes_eq(*c->view->key, key))
         return;
     change.op = value != NULL ? "put" : "del";
+    change.encoded_key = key;
+    change.encoded_value = value != NULL ? *value : (struct mk_bytes){0};
     change.key = history_datum(c->view, c->key, key, c->arena);
     if (value != NULL)
         change.value = history_datum(c->view, c->value, *value, c->arena);
@@ -64,6 +66,7 @@ static void history_add_key(const struct history_commit *c, struct mk_bytes key,
 static void history_add_whole(struct history_commit *c, const char *op, const struct mk_bytes *item)
 {
     c->change.op = op;
+    c->change.encoded_value = item != NULL ? *item : (struct mk_bytes){0};
     if (item != NULL)
         c->change.value = history_datum(c->view, c->value, *item, c->arena);
     mk_buf_put(c->out, &c->change, sizeof c->change);
@@ -150,6 +153,10 @@ static void history_decode_command(struct coa_history_entry *io, const struct co
         call = (struct coa_call){0};
     if (io->command == NULL)
         history_name_reserved(io, r, status);
+    else
+        io->encoded_arguments = coa_call_argument_bytes(&call, r->command);
+    if (v->exact && call.arguments != NULL)
+        io->arguments = history_datum(v, call.arguments, io->encoded_arguments, a);
     if (status == 0) {
         io->answer =
             (v->exact ? coa_call_answer_exact : coa_call_answer)(&call, r->outcome.answer, a);
@@ -193,6 +200,14 @@ static void history_put_text(struct mk_buf *out, const char *key, const char *te
     mk_print_json_str(out, mk_str_of(text));
 }
 
+static void history_put_u64(struct mk_buf *out, const struct coa_history_view *v, const char *key,
+                            uint64_t n)
+{
+    const char *quote = v->exact ? "\"" : "";
+
+    mk_buf_printf(out, ",\"%s\":%s%" PRIu64 "%s", key, quote, n, quote);
+}
+
 static const char *history_bool(bool b)
 {
     return b ? "true" : "false";
@@ -228,10 +243,10 @@ void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v
     const struct coa_history_entry e = coa_history_decode(v, r, &a);
     char date[MK_DATE_TEXT];
 
-    mk_buf_printf(
-        out,
-        "{\"time\":\"%s\",\"time_ms\":%" PRIu64 ",\"applied_ms\":%" PRIu64 ",\"origin\":\"%s\"",
-        mk_date_text(r->time_ms / 1000, date), r->time_ms, r->applied_ms, origins[r->origin]);
+    mk_buf_printf(out, "{\"time\":\"%s\"", mk_date_text(r->time_ms / 1000, date));
+    history_put_u64(out, v, "time_ms", r->time_ms);
+    history_put_u64(out, v, "applied_ms", r->applied_ms);
+    history_put_text(out, "origin", origins[r->origin]);
     if (r->origin != MK_JOURNAL_NO_COMMAND)
         history_put_command(out, r, &e, &a);
     mk_buf_put_str(out, ",\"changes\":[");
@@ -242,27 +257,40 @@ void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v
         history_put_text(out, "surface", c->surface);
         history_put_json(out, "key", c->key);
         history_put_json(out, "value", c->value);
-        mk_buf_printf(out, ",\"version\":%" PRIu64 ",\"attributed\":%s}", c->version,
-                      history_bool(c->is_attributed));
+        history_put_u64(out, v, "version", c->version);
+        mk_buf_printf(out, ",\"attributed\":%s}", history_bool(c->is_attributed));
     }
     mk_buf_printf(out, "],\"deployment\":\"%s\",\"cursor\":\"%s\"}", MK_HEX(&r->deployment),
                   r->cursor);
     mk_arena_done(&a);
 }
 
+static bool history_is_hidden(const struct coa_history_view *v, const struct mk_journal_record *r)
+{
+    struct mk_arena a = {0};
+    const bool is_hidden =
+        v->hides_runtime && r->n_changes == 0 && coa_history_decode(v, r, &a).is_runtime;
+
+    mk_arena_done(&a);
+    return is_hidden;
+}
+
 void coa_history_put_page(struct mk_buf *out, const struct coa_history_view *v,
                           const struct mk_journal_page *p, const struct mk_fault *warning)
 {
     mk_buf_put_str(out, "{\"records\":[");
-    for (size_t i = 0; i < p->n; i++) {
-        mk_buf_put_str(out, i > 0 ? "," : "");
+    for (size_t i = 0, shown = 0; i < p->n; i++) {
+        if (history_is_hidden(v, &p->records[i]))
+            continue;
+        mk_buf_put_str(out, shown++ > 0 ? "," : "");
         coa_history_put_record(out, v, &p->records[i]);
     }
-    mk_buf_printf(out,
-                  "],\"missing\":%" PRIu64 ",\"resumes_ms\":%" PRIu64 ",\"behind\":%" PRIu64
-                  ",\"more\":%s,\"complete\":%s,\"cursor\":\"%s\",\"host\":\"%s\"",
-                  p->missing, p->resumes_ms, p->behind, history_bool(p->more),
-                  history_bool(p->is_complete), p->cursor, MK_HEX(&p->host));
+    mk_buf_put_str(out, "]");
+    history_put_u64(out, v, "missing", p->missing);
+    history_put_u64(out, v, "resumes_ms", p->resumes_ms);
+    history_put_u64(out, v, "behind", p->behind);
+    mk_buf_printf(out, ",\"more\":%s,\"complete\":%s,\"cursor\":\"%s\",\"host\":\"%s\"",
+                  history_bool(p->more), history_bool(p->is_complete), p->cursor, MK_HEX(&p->host));
     if (warning != NULL)
         history_put_text(out, "warning", warning->text);
     mk_buf_put_str(out, "}");
