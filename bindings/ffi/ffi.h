@@ -708,12 +708,46 @@ MKF int mkf_file_check_answer(const struct mkf_file *f, const uint8_t *proof, si
 MKF int mkf_execute_proven(struct mkf_agent *a, struct mk_bond *b, void *io_attempt,
                            const uint8_t *command, size_t n, uint32_t timeout_ms,
                            struct mkf_bytes *ret, char *err);
+/** The same as a request, whose result is that ret. */
+MKF int mkf_execute_proven_begin(struct mk_bond *b, const uint8_t *command, size_t n,
+                                 uint32_t timeout_ms, mkf_done *done, void *arg, char *err);
 /** coa_receipt_proof_check(); component may be NULL. ret: {stable_id:id,deployment:id,sender:peer,
  * session:u64,number:u64,time_ms:u64,epoch:u64,command:bytes,reply,calls:str}; given: mkf_free().
  */
 MKF int mkf_file_check_receipt(const struct mkf_file *f, const uint8_t *proof, size_t n,
                                const char *component, uint64_t max_age_ms, uint64_t now_ms,
                                struct mkf_bytes *ret, char *err);
+
+/* --- past commands and changes (history.c): as in mosaik/journal.h ---------------------------- */
+
+struct mkf_history;
+/** surfaces: the lines of mkf_bound_surfaces(). calls: the text of mkf_bound_calls(), or NULL. Both
+ * are copied. It belongs to the bond's agent. */
+MKF struct mkf_history *mkf_history_new(struct mk_bond *b, const char *surfaces, const char *calls);
+/** The same for a copy, without an agent. folder is named `journal`, or contains that. trust is a
+ * file as for mkf_file_new_pinned(). expect and component may be NULL. */
+MKF int mkf_history_new_folder(struct mkf_history **ret, const char *folder, const char *trust,
+                               const char *expect, const char *component, char *err);
+/** ret: {calls:str,surfaces:*{kind:str,name:str,layout:str}} of a copy's component, with the newest
+ * layouts; lent until the next call with h. */
+MKF void mkf_history_describe(struct mkf_history *h, struct mkf_bytes *ret);
+/** Says what to read; once. after, surface (a name) and key may each be NULL. */
+MKF int mkf_history_select(struct mkf_history *h, const char *after, const char *surface,
+                           const uint8_t *key, size_t n, bool complete, char *err);
+/** The next page. At the end it waits up to wait_ms for a record, in addition to timeout_ms.
+ * ret, lent until the next call with h:
+ *   {missing:u64,resumes_ms:u64,behind:u64,more:bool,complete:bool,cursor:str,warning:str,
+ *    records:*{cursor:str,time_ms:u64,applied_ms:u64,deployment:id,
+ *      command:?{certified:bool,repeat:bool,runtime:bool,sender:peer,session:u64,number:u64,
+ *                encoded:bytes,name:str,arguments:bytes,reply},
+ *      changes:*{op:str,surface:str,version:u64,attributed:bool,key:bytes,value:bytes}}} */
+MKF int mkf_history_wait(struct mkf_history *h, uint32_t timeout_ms, uint32_t wait_ms,
+                         struct mkf_bytes *ret, char *err);
+/** The same as a request; not for a copy. MK_EEXISTS: one is under way. */
+MKF int mkf_history_begin(struct mkf_history *h, uint32_t timeout_ms, uint32_t wait_ms,
+                          mkf_done *done, void *arg, char *err);
+/** No request may be under way, unless its bond has closed. */
+MKF void mkf_history_close(struct mkf_history *h);
 
 /* --- excerpts of streams (excerpt.c): as in mosaik/excerpt.h ---------------------------------- */
 

@@ -1,6 +1,6 @@
 # The library for other languages. It reads any service's files, so it holds all services.
 ffi_src = files('admission.c', 'atlas.c', 'chronicle.c', 'collections.c', 'commands.c', 'compute.c', 'crypto.c', 'door.c',
-  'embed.c', 'errors.c', 'excerpt.c', 'fabric.c', 'files.c', 'follower.c', 'growth.c', 'main.c', 'network.c', 'organism.c', 'parsed.c',
+  'embed.c', 'errors.c', 'excerpt.c', 'fabric.c', 'files.c', 'follower.c', 'growth.c', 'history.c', 'main.c', 'network.c', 'organism.c', 'parsed.c',
   'queries.c', 'ranges.c', 'read_transactions.c', 'receipts.c', 'requests.c', 'signed.c', 'signer.c', 'streams.c', 'tickets.c', 'transactions.c',
   'voice.c', 'watch.c', 'when.c', 'provenance.c', 'sharing.c', 'zipnet.c')
 if get_option('units')

@@ -28,6 +28,41 @@ int mkf_execute_proven(struct mkf_agent *a, struct mk_bond *b, void *io_attempt,
     return rv;
 }
 
+struct receipts_request {
+    struct mk_exec exec;
+    struct mk_buf proof;
+    mkf_done *done;
+    void *arg;
+};
+
+static void receipts_answered(struct mk_exec *x, int status, const struct mk_outcome *outcome,
+                              const struct mk_fault *fault)
+{
+    struct receipts_request *r = mk_container_of(x, struct receipts_request, exec);
+    struct mk_buf out = {0};
+
+    mkf_put_reply(&out, status, status == 0 ? outcome->answer : (struct mk_bytes){0}, fault);
+    mkf_put_sized(&out, mk_buf_bytes(&r->proof));
+    mkf_finish(r->done, r->arg, r->proof.n > 0 ? 0 : status, &out, fault);
+    mk_buf_done(&r->proof);
+    mk_free(r);
+}
+
+int mkf_execute_proven_begin(struct mk_bond *b, const uint8_t *command, size_t n,
+                             uint32_t timeout_ms, mkf_done *done, void *arg, char *err)
+{
+    struct receipts_request *r = mk_alloc(sizeof *r);
+    int rv;
+
+    *r = (struct receipts_request){.exec.cb = receipts_answered, .done = done, .arg = arg};
+    rv = mk_execute_proven(b, &r->exec, &r->proof, MK_BYTES(command, n), timeout_ms);
+    if (rv != 0)
+        mk_free(r);
+    if (rv == MK_ENOTSUP && mk_bond_check_receipts(b, mkf_fault(err)) != 0)
+        return rv;
+    return mkf_begun(rv, err);
+}
+
 static void receipts_put_proven(struct mk_buf *out, const struct mk_proven_receipt *p,
                                 const struct coa_component *c, struct mk_arena *arena)
 {

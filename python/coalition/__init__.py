@@ -22,6 +22,8 @@ from .agent import Agent, Bond, Surface, Trace, fingerprint, id_of, new_key, pee
 from .answers import (ProvenAnswer as ProvenAnswer, ProvenRead as ProvenRead,  # noqa: F401
                       check_answer as check_answer, check_read as check_read)
 from .collections import (Cell, Collection, Map, Once, PriorityQueue, Set, Vec, Written, lookup)
+from .history import (History as History, Incomplete as Incomplete, PastChange as PastChange,  # noqa: F401
+                      Record as Record, read_journal as read_journal)
 from .layout import type_of
 from .leases import Lease, LeaseInfo, Lock as Lock, lease_info, revoke_lease  # noqa: F401
 from .proofs import Proven, check_proof, prove

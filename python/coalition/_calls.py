@@ -107,6 +107,12 @@ def answer(call: Call, data: bytes) -> Any:
         return data or None
 
 
+def decode_arguments(call: Call, data: bytes) -> Any:
+    """Of a past command. Bytes that do not fit the layout are returned as they are."""
+    layout = _layout(call, 'arguments')
+    return answer({'name': call['name'], 'answer': layout}, data) if layout else {}
+
+
 def encodings(call: Call, arguments: Any) -> list[bytes]:
     """The call. If revisions have added fields to its answer, the call that asks for those follows."""
     plain = encode(call, arguments)

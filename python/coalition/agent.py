@@ -28,6 +28,7 @@ from .values import decode
 
 if TYPE_CHECKING:
     from .admission import Acl
+    from .history import History
     from .read_transactions import Reading
 
 Path = Union[str, os.PathLike[str]]
@@ -526,6 +527,7 @@ class Bond(Part):
     """A component, bound: what surfaces are opened on, and written through."""
 
     _reading: ClassVar[type[Reading]]  # read_transactions.py sets it, because it is built on this module
+    _history: ClassVar[Callable[..., History]]  # likewise history.py
 
     def __init__(self, agent: Agent, value: int) -> None:
         super().__init__(agent, value)
@@ -630,6 +632,16 @@ class Bond(Part):
 
         proof: keep r.proof, for check_read(). timeout: seconds for the beginning, and for each read."""
         return self._reading(self, proof, timeout)
+
+    @checked
+    def history(self, surface: Optional[str] = None, key: Any = None, *, after: Optional[str] = None, follow: bool = False,
+                complete: bool = False, runtime: bool = False, timeout: float = 10) -> History:
+        """Its past commands with their changes, oldest first, for `for` or `async for`. A host must keep a journal.
+
+        surface, key: only the changes of this map or stream, or of this key. after: a cursor. follow: wait for new
+        records, also through outages. complete: prove that nothing is missing up to now, or raise Incomplete.
+        runtime: include the members' own commands. timeout: seconds for each page."""
+        return Bond._history(self, surface, key, after, follow, complete, runtime, timeout)
 
     def calls(self) -> list[dict[str, Any]]:
         """Its published commands and queries: kind, name, and the layouts `arguments` and `answer`."""
