@@ -98,7 +98,7 @@ organisms_live += {'gateway_ranges': files('test/live_ranges.py')}
 organisms_live += {'gateway_claims': files('test/live_claims.py')}
 organisms_live += {'gateway_absence': files('test/live_absence.py')}
 organisms_src += files('commands/serve.c', 'data/exact.c', 'data/route.c', 'protocols/rest.c', 'protocols/rest_read.c',
-  'protocols/rest_transaction.c', 'protocols/rest_watch.c')
+  'protocols/rest_history.c', 'protocols/rest_transaction.c', 'protocols/rest_watch.c')
 if get_option('b_sanitize') == 'none' # its organism loads the library into a plain Python
   organisms_live += {'gateway_routes': files('test/live_routes.py'), 'gateway_certified': files('test/live_certified.py')}
 endif

@@ -18,6 +18,7 @@ struct openapi {
     struct openapi_schemas schemas;
     json_t *paths;
     json_t *failure;        /* the schema of any error */
+    json_t *history;        /* and that of any history's page */
     const char *role, *tag; /* of the present component */
 };
 
@@ -66,7 +67,7 @@ static const char *openapi_text(struct openapi *o, const char *text)
     return mk_arena_keep(&o->schemas.arena, &out).p;
 }
 
-/* name is NULL for the component's read transactions. */
+/* name is NULL for a route of the whole component. */
 static struct openapi_subject openapi_subject_of(struct openapi *o, const char *group,
                                                  const char *name, const char *about)
 {
@@ -94,11 +95,14 @@ static const struct openapi_parameter {
     {"to", "query", "string", "Only lower keys."},
     {"reverse", "query", "boolean", "The highest key first."},
     {"limit", "query", "integer", "The size of a page, from 1 to 1000. The default is 100."},
-    {"after", "query", "string", "The value of next in the previous page."},
+    {"after", "query", "string", "The value of next in the previous page, or a history's cursor."},
     {"proof", "query", "boolean", "Also return the proof."},
     {"certified", "query", "boolean", "Fail unless the answer is certified, under either trust."},
     {"one_member", "query", "boolean", "Ask only one member, which is faster."},
     {"transaction", "query", "string", "Read in the read transaction with this id."},
+    {"wait", "query", "integer", "At the end, wait up to so many seconds (30) for a record."},
+    {"complete", "query", "boolean", "Prove that nothing is missing up to the present."},
+    {"runtime", "query", "boolean", "Include the commands of the members themselves."},
     {"id", "path", "string", "The id of the read transaction."},
     {"Last-Event-ID", "header", "string", "Resume after the event with this id."},
     {"Idempotency-Key", "header", "string",
@@ -126,6 +130,12 @@ static const struct openapi_route
     openapi_range = {"get", "", "List", "Read a range of entries",
                      "prefix from to reverse limit after proof transaction"},
     openapi_items = {"get", "", "List", "Read a page of items", "limit after proof"},
+    openapi_history = {"get", "", "List", "Read past commands and their changes",
+                       "after limit wait complete runtime"},
+    openapi_map_history = {"get", "/history", "History", "Read past changes of the map or one key",
+                           "key after limit wait complete"},
+    openapi_stream_history = {"get", "/history", "History", "Read past items with their commands",
+                              "after limit wait complete"},
     openapi_changes = {"get",
                        "/watch",
                        "Watch",
@@ -153,8 +163,9 @@ static json_t *openapi_array(json_t *item)
     return json_pack("{s:s,s:o}", "type", "array", "items", item);
 }
 
-static json_t *openapi_parameter_list(struct mk_str names)
+static json_t *openapi_parameter_list(const struct openapi_route *r)
 {
+    struct mk_str names = mk_str_of(r->parameters);
     json_t *list = json_array();
 
     while (names.n > 0) {
@@ -163,10 +174,11 @@ static json_t *openapi_parameter_list(struct mk_str names)
 
         while (!mk_str_is(name, p->name))
             p++;
-        json_array_append_new(list, json_pack("{s:s,s:s,s:s,s:b,s:o}", "name", p->name, "in", p->in,
-                                              "description", p->description, "required",
-                                              mk_str_is(name, "key") || mk_str_is(name, "id"),
-                                              "schema", openapi_plain(p->type)));
+        json_array_append_new(
+            list, json_pack("{s:s,s:s,s:s,s:b,s:o}", "name", p->name, "in", p->in, "description",
+                            p->description, "required",
+                            (r == &openapi_get && mk_str_is(name, "key")) || mk_str_is(name, "id"),
+                            "schema", openapi_plain(p->type)));
     }
     return list;
 }
@@ -186,11 +198,11 @@ static json_t *openapi_add(struct openapi *o, struct openapi_subject s,
     json_t *failure = openapi_response(
         "An error. The status is 404 for an absent key, and 422 if the organism refuses.",
         "application/json", json_incref(o->failure));
-    json_t *operation = json_pack("{s:s,s:[s],s:s,s:s*,s:o,s:{s:o,s:o}}", "operationId",
-                                  coa_openapi_unique(&o->schemas, r->verb, s.stem), "tags", o->tag,
-                                  "summary", r->summary, "description", s.about, "parameters",
-                                  openapi_parameter_list(mk_str_of(r->parameters)), "responses",
-                                  "200", success, "default", failure);
+    json_t *operation =
+        json_pack("{s:s,s:[s],s:s,s:s*,s:o,s:{s:o,s:o}}", "operationId",
+                  coa_openapi_unique(&o->schemas, r->verb, s.stem), "tags", o->tag, "summary",
+                  r->summary, "description", s.about, "parameters", openapi_parameter_list(r),
+                  "responses", "200", success, "default", failure);
 
     json_object_set_new(o->paths, mk_arena_printf(&o->schemas.arena, "%s%s", s.path, r->suffix),
                         json_pack("{s:o}", r->method, operation));
@@ -286,6 +298,7 @@ static void openapi_add_map(struct openapi *o, const struct coa_interface_surfac
     openapi_add(o, s, &openapi_get, openapi_record(o, s.stem, "Lookup", 3, lookup));
     openapi_add(o, s, spec->kind == MK_SURFACE_ORDERED ? &openapi_range_changes : &openapi_changes,
                 text);
+    openapi_add(o, s, &openapi_map_history, json_incref(o->history));
     json_decref(openapi_record(o, s.stem, "Removal", 1, json_pack("{s:O}", "key", key)));
 }
 
@@ -304,6 +317,7 @@ static void openapi_add_stream(struct openapi *o, const struct coa_interface_sur
 
     openapi_add(o, s, &openapi_items, openapi_record(o, s.stem, "Page", 3, page));
     openapi_add(o, s, &openapi_tail, text);
+    openapi_add(o, s, &openapi_stream_history, json_incref(o->history));
 }
 
 static void openapi_add_transactions(struct openapi *o)
@@ -316,6 +330,49 @@ static void openapi_add_transactions(struct openapi *o)
 
     openapi_add(o, s, &openapi_begin, openapi_record(o, s.stem, "Begun", 4, begun));
     openapi_add(o, s, &openapi_end, openapi_plain("object"));
+}
+
+static void openapi_add_history(struct openapi *o)
+{
+    struct openapi_subject s = openapi_subject_of(o, "history", NULL, NULL);
+
+    s.stem = coa_openapi_join(&o->schemas, o->tag, "JournalRecords");
+    openapi_add(o, s, &openapi_history, json_incref(o->history));
+}
+
+/* Adds properties of one type. type NULL: any value. names has spaces between them. Returns io. */
+static json_t *openapi_add_properties(json_t *io, const char *type, struct mk_str names)
+{
+    while (names.n > 0) {
+        const struct mk_str name = mk_str_cut(&names, ' ');
+
+        json_object_setn_new(io, name.p, name.n,
+                             type != NULL ? openapi_plain(type)
+                                          : json_pack("{s:b}", "nullable", true));
+    }
+    return io;
+}
+
+/* A record may be of any command and map, so its values have no type. Given. */
+static json_t *openapi_history_page(struct openapi *o)
+{
+    json_t *change = json_pack("{s:o}", "attributed", openapi_plain("boolean")), *record, *page;
+
+    openapi_add_properties(change, "string", MK_STR("op surface version"));
+    openapi_add_properties(change, NULL, MK_STR("key value"));
+    record = json_pack("{s:o}", "changes",
+                       openapi_array(openapi_record(o, "Journal", "Change", 4, change)));
+    openapi_add_properties(
+        record, "string",
+        MK_STR("time time_ms applied_ms origin deployment cursor sender command_id command "
+               "command_hex outcome refusal cause"));
+    openapi_add_properties(record, "boolean", MK_STR("repeat runtime"));
+    openapi_add_properties(record, NULL, MK_STR("arguments answer"));
+    page = json_pack("{s:o}", "records",
+                     openapi_array(openapi_record(o, "Journal", "Record", 7, record)));
+    openapi_add_properties(page, "boolean", MK_STR("more complete"));
+    openapi_add_properties(page, "string", MK_STR("cursor missing resumes_ms behind host warning"));
+    return openapi_record(o, "Journal", "Excerpt", 8, page);
 }
 
 /* --- the document ----------------------------------------------------------------------------- */
@@ -334,6 +391,7 @@ static json_t *openapi_add_component(struct openapi *o, const struct coa_interfa
             openapi_add_map(o, &x->surfaces[i]);
     }
     openapi_add_transactions(o);
+    openapi_add_history(o);
     return json_pack("{s:s,s:s*}", "name", o->tag, "description", openapi_text(o, x->about));
 }
 
@@ -346,6 +404,7 @@ static void openapi_add_shared(struct openapi *o)
                                        "cause", text, "applied", text, "words", text)));
 
     o->failure = openapi_record(o, "Error", "Body", 1, json_pack("{s:o}", "error", failure));
+    o->history = openapi_history_page(o);
     json_decref(openapi_record(o, "Synced", "Event", 1, json_pack("{s:O}", "index", text)));
     json_decref(openapi_record(o, "Reset", "Event", 1, json_pack("{s:O}", "reason", text)));
 }
@@ -382,6 +441,7 @@ void coa_openapi_put(struct mk_buf *out, const struct coa_coalition_file *f,
     mk_buf_put_u8(out, '\n');
     json_decref(document);
     json_decref(o.failure);
+    json_decref(o.history);
     json_decref(o.schemas.uses);
     mk_arena_done(&o.schemas.arena);
 }

@@ -11,6 +11,7 @@
 #define ROUTE_LIMIT_DEFAULT 100u
 #define ROUTE_BIT(kind) (1u << DOOR_ROUTE_##kind)
 #define ROUTE_PAGES (ROUTE_BIT(ENTRIES) | ROUTE_BIT(ITEMS))
+#define ROUTE_HISTORIES (ROUTE_BIT(HISTORY) | ROUTE_BIT(MAP_HISTORY) | ROUTE_BIT(STREAM_HISTORY))
 #define ROUTE_RANGES (ROUTE_BIT(ENTRIES) | ROUTE_BIT(WATCH_MAP))
 
 /* --- targets ---------------------------------------------------------------------------------- */
@@ -42,10 +43,17 @@ static bool route_classify(enum door_route_kind *ret, struct mk_str family, stru
     static const struct {
         const char *family, *verb;
         enum door_route_kind kind;
-    } all[] = {{"calls", "", DOOR_ROUTE_CALL},       {"queries", "", DOOR_ROUTE_QUERY},
-               {"transactions", "", DOOR_ROUTE_END}, {"maps", "", DOOR_ROUTE_ENTRIES},
-               {"maps", "entry", DOOR_ROUTE_ENTRY},  {"maps", "watch", DOOR_ROUTE_WATCH_MAP},
-               {"streams", "", DOOR_ROUTE_ITEMS},    {"streams", "watch", DOOR_ROUTE_WATCH_STREAM}};
+    } all[] = {{"calls", "", DOOR_ROUTE_CALL},
+               {"queries", "", DOOR_ROUTE_QUERY},
+               {"transactions", "", DOOR_ROUTE_END},
+               {"maps", "", DOOR_ROUTE_ENTRIES},
+               {"maps", "entry", DOOR_ROUTE_ENTRY},
+               {"maps", "watch", DOOR_ROUTE_WATCH_MAP},
+               {"streams", "", DOOR_ROUTE_ITEMS},
+               {"streams", "watch", DOOR_ROUTE_WATCH_STREAM},
+               {"history", "", DOOR_ROUTE_HISTORY},
+               {"maps", "history", DOOR_ROUTE_MAP_HISTORY},
+               {"streams", "history", DOOR_ROUTE_STREAM_HISTORY}};
 
     for (size_t i = 0; i < MK_COUNT(all); i++) {
         if (mk_str_is(family, all[i].family) && mk_str_is(verb, all[i].verb)) {
@@ -67,12 +75,13 @@ static int route_parse_path(struct door_route *io, struct mk_str path, struct mk
     int rv;
 
     if (!versioned || !route_classify(&io->kind, family, has_key ? MK_STR("entry") : path) ||
-        (name.n == 0 && io->kind != DOOR_ROUTE_END))
+        (io->kind != DOOR_ROUTE_END && (name.n == 0) != (io->kind == DOOR_ROUTE_HISTORY)))
         return mk_fault(reterr, MK_ENOTFOUND,
                         "the routes are /v1/ROLE/ and calls/NAME, queries/NAME, "
-                        "maps/NAME[/entry/KEY|/watch], streams/NAME[/watch] or transactions[/ID]; "
+                        "maps/NAME[/entry/KEY|/watch|/history], streams/NAME[/watch|/history], "
+                        "history or transactions[/ID]; "
                         "/openapi.json lists them");
-    if (name.n == 0)
+    if (name.n == 0 && io->kind == DOOR_ROUTE_END)
         io->kind = DOOR_ROUTE_BEGIN;
     rv = route_decode(&io->role, role, false, a, reterr);
     if (rv == 0)
@@ -98,24 +107,28 @@ static int route_parse_query(struct door_route *io, struct mk_str query, struct 
                              struct mk_fault *reterr)
 {
     struct mk_str limit = {0}, reverse = {0}, proof = {0}, certified = {0}, one_member = {0};
+    struct mk_str wait = {0}, complete = {0}, runtime = {0};
     const struct {
         const char *name;
         struct mk_str *value;
         unsigned kinds;
     } all[] = {
-        {"key", &io->key, ROUTE_BIT(ENTRY)},
+        {"key", &io->key, ROUTE_BIT(ENTRY) | ROUTE_BIT(MAP_HISTORY)},
         {"prefix", &io->prefix, ROUTE_RANGES},
         {"from", &io->from, ROUTE_RANGES},
         {"to", &io->to, ROUTE_RANGES},
-        {"after", &io->after, ROUTE_PAGES},
-        {"limit", &limit, ROUTE_PAGES},
+        {"after", &io->after, ROUTE_PAGES | ROUTE_HISTORIES},
+        {"limit", &limit, ROUTE_PAGES | ROUTE_HISTORIES},
+        {"wait", &wait, ROUTE_HISTORIES},
+        {"complete", &complete, ROUTE_HISTORIES},
+        {"runtime", &runtime, ROUTE_BIT(HISTORY)},
         {"reverse", &reverse, ROUTE_BIT(ENTRIES)},
         {"transaction", &io->transaction, ROUTE_BIT(ENTRIES) | ROUTE_BIT(ENTRY)},
         {"certified", &certified, ROUTE_BIT(QUERY)},
         {"one_member", &one_member, ROUTE_BIT(QUERY)},
         {"proof", &proof,
          ROUTE_PAGES | ROUTE_BIT(ENTRY) | ROUTE_BIT(CALL) | ROUTE_BIT(QUERY) | ROUTE_BIT(BEGIN)}};
-    uint64_t n = ROUTE_LIMIT_DEFAULT;
+    uint64_t n = ROUTE_LIMIT_DEFAULT, seconds = 0;
 
     while (query.n > 0) {
         struct mk_str value = mk_str_cut(&query, '&');
@@ -134,7 +147,13 @@ static int route_parse_query(struct door_route *io, struct mk_str query, struct 
     }
     if (limit.p != NULL && (mk_str_u64(&n, limit, DOOR_ROUTE_LIMIT_MAX) != 0 || n == 0))
         return mk_fault(reterr, MK_EMALFORMED, "limit: expected 1 to %u", DOOR_ROUTE_LIMIT_MAX);
+    if (wait.p != NULL && mk_str_u64(&seconds, wait, DOOR_ROUTE_WAIT_MAX_S) != 0)
+        return mk_fault(reterr, MK_EMALFORMED, "wait: expected 0 to %u seconds",
+                        DOOR_ROUTE_WAIT_MAX_S);
     io->limit = (uint32_t)n;
+    io->wait_s = (uint32_t)seconds;
+    if (!route_parse_flag(&io->complete, complete) || !route_parse_flag(&io->runtime, runtime))
+        return mk_fault(reterr, MK_EMALFORMED, "complete, runtime: expected true or false");
     if (!route_parse_flag(&io->reverse, reverse) || !route_parse_flag(&io->proof, proof))
         return mk_fault(reterr, MK_EMALFORMED, "reverse, proof: expected true or false");
     if (!route_parse_flag(&io->certified, certified) ||
@@ -302,6 +321,8 @@ int door_route_select(struct door_selection *ret, const struct door_route *r,
         return MK_EMALFORMED;
     if (r->key.p != NULL)
         return route_parse_key(&ret->key, spec->key, r->key, a, reterr);
+    if (r->kind == DOOR_ROUTE_MAP_HISTORY) /* its cursor is the journal's */
+        return 0;
     if (r->after.n > 0 &&
         (!route_parse_cursor(ret, r->after) || (!ordered && ret->after.n != sizeof(struct mk_id))))
         return mk_fault(reterr, MK_EMALFORMED, "after: pass the `next` of the previous page");

@@ -6,6 +6,7 @@
 #include <mosaik/range.h>
 
 #define DOOR_ROUTE_LIMIT_MAX 1000u
+#define DOOR_ROUTE_WAIT_MAX_S 30u
 
 enum door_route_kind {
     DOOR_ROUTE_CALL,
@@ -17,6 +18,9 @@ enum door_route_kind {
     DOOR_ROUTE_ITEMS,
     DOOR_ROUTE_WATCH_MAP,
     DOOR_ROUTE_WATCH_STREAM,
+    DOOR_ROUTE_HISTORY, /* it has no name */
+    DOOR_ROUTE_MAP_HISTORY,
+    DOOR_ROUTE_STREAM_HISTORY,
 };
 
 /** Texts are decoded, terminated, and UTF-8. p is NULL for a parameter that was not given. */
@@ -24,8 +28,8 @@ struct door_route {
     enum door_route_kind kind;
     struct mk_str role, name;
     struct mk_str key, prefix, from, to, after, transaction;
-    uint32_t limit;
-    bool reverse, proof, certified, one_member;
+    uint32_t limit, wait_s;
+    bool reverse, proof, certified, one_member, complete, runtime;
 };
 /** MK_ENOTFOUND: there is no such route. MK_EMALFORMED: a bad escape or parameter. */
 int door_route_parse(struct door_route *ret, struct mk_str target, struct mk_arena *a,

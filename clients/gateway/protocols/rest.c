@@ -270,10 +270,17 @@ static bool rest_is_watch(const struct door_rest *x)
     return x->route.kind == DOOR_ROUTE_WATCH_MAP || x->route.kind == DOOR_ROUTE_WATCH_STREAM;
 }
 
+static bool rest_is_history(const struct door_rest *x)
+{
+    return x->route.kind == DOOR_ROUTE_HISTORY || x->route.kind == DOOR_ROUTE_MAP_HISTORY ||
+           x->route.kind == DOOR_ROUTE_STREAM_HISTORY;
+}
+
 static bool rest_select(struct door_rest *x, const struct door *d, const struct door_component *k)
 {
-    const bool keyed =
-        x->route.kind != DOOR_ROUTE_ITEMS && x->route.kind != DOOR_ROUTE_WATCH_STREAM;
+    const bool keyed = x->route.kind != DOOR_ROUTE_ITEMS &&
+                       x->route.kind != DOOR_ROUTE_WATCH_STREAM &&
+                       x->route.kind != DOOR_ROUTE_STREAM_HISTORY;
     struct door_surface *s = d->catalog.surfaces;
     struct mk_fault fault;
 
@@ -340,8 +347,10 @@ static bool rest_start(struct door_rest *x, struct door *d, const struct mk_http
         return rest_call(x, d, k, m);
     if (x->route.kind == DOOR_ROUTE_BEGIN || x->route.kind == DOOR_ROUTE_END)
         return rest_run(x, d, &door_rest_transaction);
-    if (!rest_select(x, d, k))
+    if (x->route.kind != DOOR_ROUTE_HISTORY && !rest_select(x, d, k))
         return false;
+    if (rest_is_history(x))
+        return rest_run(x, d, &door_rest_history);
     if (rest_is_watch(x))
         return door_rest_watch(d, x, mk_http_value(m, "Last-Event-ID")) ||
                rest_refuse(x, 400, "argument",

@@ -36,7 +36,7 @@ json_t *door_rest_error(const json_t *error);
 /** Answers with a tool's error, and frees x. */
 void door_rest_fail(struct door_rest *x, const json_t *error);
 /** These set `body` of the door_rest whose request they serve. */
-extern const struct door_tool door_rest_read, door_rest_transaction;
+extern const struct door_tool door_rest_read, door_rest_transaction, door_rest_history;
 /** Begins a watch, and sets `watcher` (rest_watch.c). False: that is no id of this watch. */
 bool door_rest_watch(struct door *d, struct door_rest *x, struct mk_str last_event_id);
 

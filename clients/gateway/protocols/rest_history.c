@@ -1,0 +1,122 @@
+/* rest_history.c - one page of a component's past commands and changes. Each request has its own
+ * reader, since a cursor is all that the next one needs. */
+#include "gateway/calls/surfaces.h"
+#include "gateway/protocols/rest.h"
+#include "gateway/tools/organism_call.h"
+
+#include <internal/history.h>
+
+#include <string.h>
+
+struct rest_history {
+    struct mk_journal_reading reading;
+    struct mk_journal_reader *reader;
+    struct door_call *call; /* NULL until it has begun */
+    struct coa_history_view view;
+    bool has_ended;
+    int status;
+    struct mk_fault fault;
+    struct mk_arena arena;
+};
+
+static void rest_history_done(void *arg)
+{
+    struct rest_history *h = arg;
+
+    mk_journal_close(h->reader);
+    mk_arena_done(&h->arena);
+}
+
+DOOR_CALL_STATE(rest_history, rest_history_done)
+
+static void rest_history_cb(struct mk_journal_reading *reading, int status,
+                            const struct mk_journal_page *page, const struct mk_fault *fault)
+{
+    struct rest_history *h = mk_container_of(reading, struct rest_history, reading);
+    struct door_request *r = h->call->request;
+
+    h->has_ended = true;
+    h->status = status;
+    if (status != 0) {
+        h->fault = *fault;
+    } else if (r != NULL) {
+        struct mk_buf *body = &mk_container_of(r, struct door_rest, request)->body;
+
+        coa_history_put_page(body, &h->view, page, mk_journal_warning(h->reader));
+        mk_buf_put_u8(body, '\n');
+    }
+    mk_later(h->call->door->loop, &h->call->task);
+}
+
+static struct coa_history_view rest_history_view(const struct door_catalog *catalog,
+                                                 const struct door_rest *x, struct mk_arena *a)
+{
+    struct mk_buf specs = {0};
+    struct coa_history_view v = {.stable_id = x->component->reference.stable_id,
+                                 .calls = door_calls_of(catalog, x->component, a),
+                                 .key = x->route.key.p != NULL ? &x->selection.key : NULL,
+                                 .exact = true,
+                                 .hides_runtime = !x->route.runtime};
+
+    for (const struct door_surface *s = catalog->surfaces; s != NULL; s = s->next) {
+        if (s->component == x->component)
+            mk_buf_put(&specs, &s->spec, sizeof s->spec);
+    }
+    v.n_surfaces = specs.n / sizeof *v.surfaces;
+    v.surfaces = specs.n > 0 ? mk_arena_copy(a, specs.p, specs.n) : NULL;
+    mk_buf_done(&specs);
+    return v;
+}
+
+static int rest_history_begin(struct rest_history *h, struct door_call *c,
+                              const struct door_rest *x)
+{
+    const uint32_t wait_ms = x->route.wait_s * 1000;
+    const struct mk_str after = x->route.after;
+    int rv;
+
+    if (after.p != NULL && strlen(after.p) != after.n)
+        return mk_fault(&h->fault, MK_EINVALID, "after: pass the `cursor` of a page or record");
+    h->view = rest_history_view(&c->door->catalog, x, &h->arena);
+    rv = mk_journal_open(
+        x->component->bond, &h->reader,
+        &(struct mk_journal_request){.after = after.p,
+                                     .surface = x->surface != NULL ? &x->surface->spec : NULL,
+                                     .key = h->view.key,
+                                     .complete = x->route.complete,
+                                     .surfaces = h->view.surfaces,
+                                     .n_surfaces = h->view.n_surfaces},
+        &h->fault);
+    if (rv != 0)
+        return rv;
+    h->reading.cb = rest_history_cb;
+    /* The reader times out first, because it knows what each host said. */
+    c->limit_ms = c->elapsed_ms + 2 * (uint64_t)c->timeout_ms + wait_ms;
+    return mk_journal_read(
+        h->reader, &h->reading,
+        &(struct mk_journal_step){x->route.limit, c->timeout_ms + wait_ms, wait_ms});
+}
+
+static void rest_history_step(struct door_call *c)
+{
+    struct door_rest *x = mk_container_of(c->request, struct door_rest, request);
+    struct rest_history *h = rest_history(c);
+
+    if (h->call == NULL) {
+        if (!door_need_bond(c, x->component))
+            return;
+        h->call = c;
+        h->status = rest_history_begin(h, c, x);
+        h->has_ended = h->status != 0;
+    }
+    if (!h->has_ended)
+        return;
+    if (h->status == 0)
+        c->result = json_object();
+    else if (h->status == MK_EINVALID)
+        door_fail(c, "argument", "%s", h->fault.text);
+    else
+        door_fail_by(c, x->component, h->status == MK_ECONFLICT ? MK_ESTALE : h->status, &h->fault);
+}
+
+const struct door_tool door_rest_history = {"history", rest_history_step};
