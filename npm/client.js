@@ -1,12 +1,13 @@
 // The methods of index.d.ts, as requests to the module.
 import {BOUNDS, CoalitionError, checkOptions, checkRange} from './error.js';
+import {History} from './history.js';
 import {Instance} from './instance.js';
 import {loadHandshake, loadModule} from './load.js';
 import {ReadTransaction} from './transaction.js';
 import {fromJson, hex, keyLayout, parseLayout, toJson} from './values.js';
 import {Watch} from './watch.js';
 
-/** @import {CallAnswer, CallOptions, ConnectOptions, Entry, Organism, RangeOptions, ReadOptions, Timeout, WatchOptions} from './index.js' */
+/** @import {CallAnswer, CallOptions, ConnectOptions, Entry, HistoryOptions, Organism, RangeOptions, ReadOptions, Timeout, WatchOptions} from './index.js' */
 /** @import {Type} from './values.js' */
 
 /**
@@ -134,6 +135,15 @@ export class Client {
     const {key, prefix, from, timeoutMs = this.#timeoutMs} = options;
     const {target, types} = this.#surface(role, surface);
     return new Watch(this.#instance, {op: 'watch', ...target, key: toJson(types.key, key), prefix, from, timeout_ms: timeoutMs}, types);
+  }
+
+  /** @param {string} role @param {HistoryOptions} [options] */
+  history(role, options = {}) {
+    checkOptions(options, ['surface', 'key', 'after', 'follow', 'complete', 'runtime', 'onGap']);
+    const organism = this.#organism(role), {surface, key} = options;
+    const found = surface === undefined ? undefined : this.#surface(role, surface);
+    const request = {op: 'history', role: organism.role, ...found?.target, key: found ? toJson(found.types.key, key) : key};
+    return new History(organism, options, {fetch: (fields) => this.#ask({...request, ...fields}, options), warn: (text) => this.#warn(text)});
   }
 
   close() {

@@ -92,6 +92,58 @@ export interface Watch<K = Value, V = Value> extends AsyncIterable<WatchEvent<K,
   close(): void;
 }
 
+export interface HistoryOptions extends Timeout {
+  /** Only the changes of this map or stream, or of this key of the map. */
+  surface?: string;
+  key?: Value;
+  /** The cursor of a record. */
+  after?: string;
+  /** Wait for new records, also through outages. */
+  follow?: boolean;
+  /** Prove that nothing is missing up to now, or fail with the code `stale`. */
+  complete?: boolean;
+  /** Include the members' own commands. */
+  runtime?: boolean;
+  /** Called where no journal has a part of the history. Without it, a gap fails with the code `stale`. */
+  onGap?: (gap: { missing: bigint; resumesMs: bigint }) => void;
+}
+
+/** `attributed`: a receipt ties it to its record's command. */
+export interface PastChange { op: 'put' | 'del' | 'clear' | 'item' | 'retire'; surface: string; key?: Value; value?: Value; version: bigint; attributed: boolean }
+
+/** One command with its changes, which are always certified. docs/reference/history.md explains the fields. */
+export interface HistoryRecord {
+  cursor: string;
+  time: string;
+  timeMs: bigint;
+  appliedMs: bigint;
+  deployment: string;
+  changes: PastChange[];
+  /** Who vouches for the fields below: the committee, or the host. With `none` they are absent. */
+  origin: 'certified' | 'trusted' | 'none';
+  sender?: string;
+  commandId?: string;
+  command?: string;
+  arguments?: Value;
+  /** In place of the last two, if the handshake does not describe the command. */
+  commandHex?: string;
+  outcome?: 'accepted' | 'declined';
+  answer?: Value;
+  refusal?: string;
+  cause?: string;
+  repeat?: boolean;
+  runtime?: boolean;
+}
+
+export interface History extends AsyncIterable<HistoryRecord> {
+  /** After the last record that was given. Another loop continues there. */
+  readonly cursor: string;
+  /** About so many of the newest commands and changes are in no journal yet. */
+  readonly behind: bigint;
+  /** With that option: the loop has ended, and nothing is missing. */
+  readonly complete: boolean;
+}
+
 type Name<T> = keyof T & string;
 type Rest<A, O = Timeout> = undefined extends A ? [value?: A, options?: O] : [value: A, options?: O];
 type Surfaces = Schema[string]['surfaces'];
@@ -141,6 +193,8 @@ export interface Client<S extends Schema = Schema> {
   watch<R extends Name<S>, N extends Name<S[R]['surfaces']>>(
     role: R, surface: N, options?: WatchOptions<S[R]['surfaces'][N]['key']>
   ): Watch<S[R]['surfaces'][N]['key'], S[R]['surfaces'][N]['value']>;
+  /** Past commands with their changes, oldest first. A host must keep a journal, and let this key read it. */
+  history(role: Name<S>, options?: HistoryOptions): History;
   /** Ends the watches and connections. Open requests fail with the code `canceled`. */
   close(): void;
 }

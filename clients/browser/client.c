@@ -98,6 +98,7 @@ static const struct browser_op *const client_ops[] = {
     &browser_range_op,
     &browser_watch_op,
     &browser_read_op,
+    &browser_history_op,
     &(const struct browser_op){"retry", BROWSER_FIELDS("of"), sizeof(struct browser_request),
                                client_retry},
     &(const struct browser_op){"cancel", BROWSER_FIELDS("of"), sizeof(struct browser_request),

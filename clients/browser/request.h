@@ -55,7 +55,7 @@ struct browser_op {
 #define BROWSER_FIELDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 extern const struct browser_op browser_connect_op, browser_describe_op, browser_call_op,
-    browser_get_op, browser_range_op, browser_watch_op, browser_read_op;
+    browser_get_op, browser_range_op, browser_watch_op, browser_read_op, browser_history_op;
 
 /** The request of that id, unless it has ended and cannot be retried; or NULL. */
 struct browser_request *browser_find_request(struct browser_client *c, uint64_t id);

@@ -2,6 +2,7 @@
 import {connect} from '/_coalition/client/index.js';
 import {callCard} from './call.js';
 import {badge, h, hint, quote, valueView} from './dom.js';
+import {HistoryCard} from './history.js';
 import {messageOf} from './problem.js';
 import {SurfaceCard} from './surface.js';
 
@@ -26,7 +27,8 @@ async function show() {
   document.title = `${organism.role} · Explorer`;
   byId('organism').append(quote(organism.about),
     column('Calls', organism.calls.map((call) => callCard(target, call))),
-    column('Live data', organism.surfaces.map((surface) => new SurfaceCard(target, surface).element)));
+    column('Live data', organism.surfaces.map((surface) => new SurfaceCard(target, surface).element)),
+    column('History', [new HistoryCard(target, organism).element]));
 }
 
 show().then(() => byId('status').replaceChildren(),
