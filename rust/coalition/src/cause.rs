@@ -169,7 +169,7 @@ impl Error {
         self.vouched() == Some(Vouched::Certified)
     }
 
-    /// The proof of a query's refusal, if one was requested.
+    /// The proof of a refusal, if one was requested.
     pub fn proof(&self) -> Option<&[u8]> {
         self.reason()?.proof.as_deref()
     }

@@ -111,6 +111,14 @@ pub(crate) fn ask_full_answer(call: &[u8]) -> Option<Vec<u8>> {
     Some([&datum::encode(&tag.checked_add(FULL_ANSWER_TAG)?).ok()?, arguments].concat())
 }
 
+/// The reverse, for a past command. Any other is returned as it is.
+pub(crate) fn plain_call(call: &[u8]) -> Vec<u8> {
+    let plain = postcard::take_from_bytes::<u32>(call).ok().and_then(|(tag, arguments)| {
+        Some([&datum::encode(&tag.checked_sub(FULL_ANSWER_TAG)?).ok()?, arguments].concat())
+    });
+    plain.unwrap_or_else(|| call.to_vec())
+}
+
 /// Whether that was refused because the revision which adds those fields is not in force.
 pub(crate) fn lacks_full_answer(why: &Error) -> bool {
     why.kind() == ErrorKind::Refused && why.cause() == "unknown_command"

@@ -115,14 +115,14 @@ pub struct ProvenAnswer<A> {
 }
 
 /// A reply of mosaik/ffi.h.
-#[derive(Deserialize)]
-struct Reply {
+#[derive(Clone, Debug, Deserialize)]
+pub(crate) struct Reply {
     error: u32,
     data: Vec<u8>,
 }
 
 impl Reply {
-    fn into_result(self) -> Result<Vec<u8>> {
+    pub(crate) fn into_result(self) -> Result<Vec<u8>> {
         let Self { error, mut data } = self;
         if error == 0 {
             return Ok(data);

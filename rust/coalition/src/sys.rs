@@ -13,6 +13,7 @@ macro_rules! opaque {
 }
 pub(crate) use opaque;
 opaque!(Agent, Env, Bond, Surface, File, Follower, Signer, Zipnet, Producer, Consumer, Read, Scan);
+opaque!(History);
 
 /// `struct mkf_limits`
 #[repr(C)]
@@ -173,6 +174,14 @@ unsafe extern "C" {
     pub fn mkf_read_begin(r: *mut Read, with_proof: bool, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_read_lookup_begin(r: *mut Read, s: *const Surface, key: *const u8, n: usize, with_proof: bool, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
     pub fn mkf_read_range_begin(r: *mut Read, s: *const Surface, query: *const u8, n: usize, with_proof: bool, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_execute_proven_begin(b: *mut Bond, command: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_file_check_receipt(f: *const File, proof: *const u8, n: usize, component: Text, max_age_ms: u64, now_ms: u64, ret: *mut Bytes, err: Err) -> c_int;
+    pub fn mkf_history_new(b: *mut Bond, surfaces: Text, calls: Text) -> *mut History;
+    pub fn mkf_history_new_folder(ret: *mut *mut History, folder: Text, trust: Text, expect: Text, component: Text, err: Err) -> c_int;
+    pub fn mkf_history_select(h: *mut History, after: Text, surface: Text, key: *const u8, n: usize, complete: bool, err: Err) -> c_int;
+    pub fn mkf_history_wait(h: *mut History, timeout_ms: u32, wait_ms: u32, ret: *mut Bytes, err: Err) -> c_int;
+    pub fn mkf_history_begin(h: *mut History, timeout_ms: u32, wait_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
+    pub fn mkf_history_close(h: *mut History);
     pub fn mkf_scan_new(b: *mut Bond, s: *const Surface) -> *mut Scan;
     pub fn mkf_scan_close(s: *mut Scan);
     pub fn mkf_scan_begin(s: *mut Scan, query: *const u8, n: usize, timeout_ms: u32, done: Done, arg: Arg, err: Err) -> c_int;
