@@ -42,6 +42,8 @@ if python_loads_library
        env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
 endif
 if python_loads_library
-  test('live_receipts', python, args: [apart, files('live_receipts.py'), coalition_exe], depends: mosaik_ffi,
-       env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: 'live', timeout: 900)
+  foreach name : ['live_receipts', 'live_past', 'live_mirror']
+    test(name, python, args: [apart, files(name + '.py'), coalition_exe], depends: mosaik_ffi,
+         env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: 'live', timeout: 900)
+  endforeach
 endif

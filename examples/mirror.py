@@ -1,0 +1,64 @@
+#!/usr/bin/env python3
+"""Mirrors an organism into SQLite, from a host's journal (docs/how-to/audit.md).
+
+    python3 mirror.py site bank auditor.key mirror.db --follow
+
+Each command is one SQL transaction, together with its cursor. So the mirror never has half a command, and resumes after
+a kill. Keys and values are JSON. At a gap in the history it stops with an error, because its maps would be wrong.
+"""
+import argparse
+import json
+import sqlite3
+from contextlib import closing
+from typing import Any
+
+from coalition import Agent, Record, read_key
+
+SCHEMA = '''
+PRAGMA journal_mode = WAL;
+CREATE TABLE IF NOT EXISTS entries (map, key, value, PRIMARY KEY (map, key));
+CREATE TABLE IF NOT EXISTS items (stream, position, value, PRIMARY KEY (stream, position));
+CREATE TABLE IF NOT EXISTS commands (sender, id, time_ms, origin, name, arguments, answer, refusal, PRIMARY KEY (sender, id));
+CREATE TABLE IF NOT EXISTS progress (cursor);
+INSERT INTO progress SELECT NULL WHERE NOT EXISTS (SELECT * FROM progress);
+'''
+
+
+def as_json(value: Any) -> str:
+    return json.dumps(value, default=bytes.hex)
+
+
+def apply(db: sqlite3.Connection, record: Record) -> None:
+    for change in record.changes:
+        if change.op == 'put':
+            db.execute('REPLACE INTO entries VALUES (?, ?, ?)', (change.surface, as_json(change.key), as_json(change.value)))
+        elif change.op == 'del':
+            db.execute('DELETE FROM entries WHERE map = ? AND key = ?', (change.surface, as_json(change.key)))
+        elif change.op == 'clear':
+            db.execute('DELETE FROM entries WHERE map = ?', (change.surface,))
+        elif change.op == 'item':
+            db.execute('INSERT INTO items VALUES (?, ?, ?)', (change.surface, change.version, as_json(change.value)))
+    if record.sender and not record.repeat:
+        db.execute('INSERT INTO commands VALUES (?, ?, ?, ?, ?, ?, ?, ?)',
+                   (record.sender, record.command_id, record.time_ms, record.origin, record.command, as_json(record.arguments),
+                    as_json(record.answer), record.refusal and str(record.refusal)))
+    db.execute('UPDATE progress SET cursor = ?', (record.cursor,))
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description='Mirrors an organism into SQLite.')
+    for name in 'handshake', 'role', 'key', 'database':
+        parser.add_argument(name)
+    parser.add_argument('--follow', action='store_true', help='keep running; otherwise it ends once the mirror is proven complete')
+    options = parser.parse_args()
+    with closing(sqlite3.connect(options.database)) as db, Agent(key=read_key(options.key)) as agent:
+        db.executescript(SCHEMA)
+        [(cursor,)] = db.execute('SELECT cursor FROM progress')
+        bond = agent.bind_file(options.handshake, options.role)
+        for record in bond.history(after=cursor, follow=options.follow, complete=not options.follow):
+            with db:
+                apply(db, record)
+
+
+if __name__ == '__main__':
+    main()
