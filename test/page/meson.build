@@ -13,7 +13,9 @@ test('monitor_unit', executable('test_page', 'test_page.c', dependencies: [mosai
 # `up --web`: its server, and its pages in Chromium.
 test('web_server', python, args: [apart, files('test_web_server.py'), coalition_exe], protocol: 'tap', suite: 'page', timeout: 300)
 if get_option('b_sanitize') == 'none'  # its Python loads the library
-  test('web_pages', python, args: [apart, files('test_web_pages.py'), coalition_exe, meson.project_build_root() / 'client'],
-       env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONDONTWRITEBYTECODE=1'],
-       depends: mosaik_ffi, protocol: 'tap', suite: ['page', 'heavy'], timeout: 1800)
+  foreach name : ['web_pages', 'history_page']
+    test(name, python, args: [apart, files('test_' + name + '.py'), coalition_exe, meson.project_build_root() / 'client'],
+         env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONDONTWRITEBYTECODE=1'],
+         depends: mosaik_ffi, protocol: 'tap', suite: ['page', 'heavy'], timeout: 1800)
+  endforeach
 endif

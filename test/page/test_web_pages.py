@@ -16,7 +16,7 @@ from browser_bed import chromium, need_chromium
 from program import ROOT
 from readme_bed import README
 from tap import note, play, skip_all, until
-from web_bed import POLL, POLL_PAGE, call, served, suspended, url_of
+from web_bed import POLL, POLL_PAGE, call, need_module, served, suspended, url_of
 
 MARKUP = '<img src=x onerror=alert(1)>'
 LARGEST = str(2 ** 64 - 1)
@@ -176,15 +176,6 @@ def not_admitted(browser, shop):
         browser('open', url_of(up, 'explorer'))
         browser('sees', 'article', 'You are not admitted.*--admit')
         assert browser('count', '.good') == 0
-
-
-def need_module(cases):
-    if os.environ.get('COALITION_CLIENT_WASM'):
-        return
-    built = subprocess.run([Path(ROOT, 'tools/client-wasm'), '--if-installed', sys.argv[2]], capture_output=True, text=True, check=False)
-    if built.returncode == 77:
-        skip_all(cases, (built.stdout + built.stderr).strip())
-    assert built.returncode == 0, built
 
 
 CASES = live, forms, outage, large, poll, not_admitted

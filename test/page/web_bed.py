@@ -2,11 +2,14 @@
 import contextlib
 import os
 import signal
+import subprocess
+import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from program import ROOT, Up, run
+from tap import skip_all
 
 POLL = Path(ROOT, 'examples/poll.py')
 POLL_PAGE = Path(ROOT, 'examples/poll-page')
@@ -43,3 +46,12 @@ def call(up: Up, role: str, name: str, arguments: str) -> str:
     done = run('call', up.dir, role, name, arguments, '--timeout', 60)
     assert done.status == 0, done
     return done.out.strip()
+
+
+def need_module(cases: Sequence[object]) -> None:
+    if os.environ.get('COALITION_CLIENT_WASM'):
+        return
+    built = subprocess.run([Path(ROOT, 'tools/client-wasm'), '--if-installed', sys.argv[2]], capture_output=True, text=True, check=False)
+    if built.returncode == 77:
+        skip_all(cases, (built.stdout + built.stderr).strip())
+    assert built.returncode == 0, built

@@ -14,6 +14,9 @@ test('rust_tutorial', python, env: rust_env, protocol: 'tap', suite: 'rust', tim
      depends: installed_targets)
 test('rust_modules', python, env: rust_env, protocol: 'tap', suite: 'rust', timeout: 900,
      args: [files('test_modules.py'), coalition_exe], depends: mosaik_ffi)
+test('rust_history', python, protocol: 'tap', suite: 'rust', timeout: 900,
+     env: rust_env + python_env + ['PYTHONPATH=' + ':'.join([harness, root / 'python'])],
+     args: [files('test_history.py'), coalition_exe], depends: mosaik_ffi)
 test('rust_refusals', python, protocol: 'tap', suite: 'rust', timeout: 900,
      env: rust_env + python_env + ['PYTHONPATH=' + ':'.join([harness, root / 'python'])],
      args: [files('test_refusals.py'), coalition_exe, 'all'], depends: mosaik_ffi)
