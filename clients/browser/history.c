@@ -13,6 +13,7 @@ struct browser_history {
     struct mk_journal_reading reading;
     bool is_reading;
     struct coa_history_view view;
+    struct coa_history_excerpt excerpt;
     struct mk_bytes key;
     uint64_t limit, wait_ms;
 };
@@ -27,12 +28,17 @@ static void history_page_cb(struct mk_journal_reading *x, int status,
 {
     struct browser_history *h = mk_container_of(x, struct browser_history, reading);
     struct mk_buf result = {0};
+    uint32_t wanted;
 
     if (status != 0) {
         browser_fail(&h->r, status, fault);
         return;
     }
-    coa_history_put_page(&result, &h->view, page, mk_journal_warning(h->reader));
+    wanted = coa_history_gather(&h->excerpt, &h->view, page, (uint32_t)h->limit);
+    if (wanted > 0 && browser_left_ms(&h->r) > 0 &&
+        mk_journal_read(h->reader, x, &(struct mk_journal_step){wanted, h->r.timeout_ms}) == 0)
+        return;
+    coa_history_put_excerpt(&result, &h->view, &h->excerpt, mk_journal_warning(h->reader));
     browser_finish(&h->r, 0, &result);
 }
 
@@ -58,6 +64,7 @@ static void history_stop(struct browser_request *r)
 {
     mk_journal_close(history_of(r)->reader);
     history_of(r)->reader = NULL;
+    mk_buf_done(&history_of(r)->excerpt.records);
 }
 
 static int history_read_options(struct browser_history *h, struct mk_journal_request *io,

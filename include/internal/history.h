@@ -20,9 +20,21 @@ struct coa_history_view {
 /** Appends one object. */
 void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v,
                             const struct mk_journal_record *r);
-/** Appends one object with all of them. warning is that of mk_journal_warning(), or NULL. */
-void coa_history_put_page(struct mk_buf *out, const struct coa_history_view *v,
-                          const struct mk_journal_page *p, const struct mk_fault *warning);
+
+/** The answer to a client that has a new reader for each request. With `complete`, each reader has
+ * a later present to reach, so one must read on to its end, or the client might never get there. */
+struct coa_history_excerpt {
+    struct mk_buf records;       /* JSON, with commas between */
+    struct mk_journal_page page; /* n counts the hidden records too */
+    bool has_begun;
+};
+/** Adds a page, unless a gap precedes it and it is not the first. Returns how many further records
+ * to read, of `limit` in all; 0: it is finished. */
+uint32_t coa_history_gather(struct coa_history_excerpt *io, const struct coa_history_view *v,
+                            const struct mk_journal_page *p, uint32_t limit);
+/** Appends one object. warning is that of mk_journal_warning(), or NULL. */
+void coa_history_put_excerpt(struct mk_buf *out, const struct coa_history_view *v,
+                             const struct coa_history_excerpt *x, const struct mk_fault *warning);
 
 /** One key or item of a commit. The texts are JSON, and empty where there is none. */
 struct coa_history_change {

@@ -10,6 +10,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define HISTORY_EXCERPT_BYTES (1u << 20) /* after so much JSON, no further page is added */
+
 /* t NULL: the bytes are shown in hex. */
 static struct mk_str history_datum(const struct coa_history_view *v, const struct mk_type *t,
                                    struct mk_bytes b, struct mk_arena *a)
@@ -275,16 +277,39 @@ static bool history_is_hidden(const struct coa_history_view *v, const struct mk_
     return is_hidden;
 }
 
-void coa_history_put_page(struct mk_buf *out, const struct coa_history_view *v,
-                          const struct mk_journal_page *p, const struct mk_fault *warning)
+uint32_t coa_history_gather(struct coa_history_excerpt *io, const struct coa_history_view *v,
+                            const struct mk_journal_page *p, uint32_t limit)
 {
-    mk_buf_put_str(out, "{\"records\":[");
-    for (size_t i = 0, shown = 0; i < p->n; i++) {
+    const struct mk_journal_page before = io->page;
+
+    if (io->has_begun && p->missing > 0)
+        return 0;
+    for (size_t i = 0; i < p->n; i++) {
         if (history_is_hidden(v, &p->records[i]))
             continue;
-        mk_buf_put_str(out, shown++ > 0 ? "," : "");
-        coa_history_put_record(out, v, &p->records[i]);
+        mk_buf_put_str(&io->records, io->records.n > 0 ? "," : "");
+        coa_history_put_record(&io->records, v, &p->records[i]);
     }
+    io->page = *p;
+    io->page.records = NULL;
+    if (io->has_begun) {
+        io->page.n += before.n;
+        io->page.missing = before.missing;
+        io->page.resumes_ms = before.resumes_ms;
+    }
+    io->has_begun = true;
+    return p->more && io->records.n < HISTORY_EXCERPT_BYTES
+               ? (uint32_t)mk_sub_sat(limit, io->page.n)
+               : 0;
+}
+
+void coa_history_put_excerpt(struct mk_buf *out, const struct coa_history_view *v,
+                             const struct coa_history_excerpt *x, const struct mk_fault *warning)
+{
+    const struct mk_journal_page *p = &x->page;
+
+    mk_buf_put_str(out, "{\"records\":[");
+    mk_buf_put(out, x->records.p, x->records.n);
     mk_buf_put_str(out, "]");
     history_put_u64(out, v, "missing", p->missing);
     history_put_u64(out, v, "resumes_ms", p->resumes_ms);

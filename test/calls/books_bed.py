@@ -13,9 +13,9 @@ KEEPERS = OWNERS[:2]
 LARGE = 2**62 + 1
 
 
-def keep_journal(host: str, readers: str) -> None:
-    path = Path(host, 'node.toml')
-    path.write_text(f'journal = true\njournal_readers = {readers}\n' + path.read_text(encoding='utf-8'), encoding='utf-8')
+def keep_journal(host: str, reader: str) -> None:
+    must('host', 'journal', host, '--on')
+    must('host', 'journal', host, reader)
 
 
 def journal_of(host: str) -> Path:
@@ -32,7 +32,7 @@ def found(h: FourHosts, *, tolerates_liars: bool = True, keepers: tuple[str, ...
     for host in owners:
         must('host', 'configure', 'books.toml', '--found', *RULES, *h.place(host))
         if host in keepers:
-            keep_journal(host, f'["{auditor}"]')
+            keep_journal(host, auditor)
     h.start(*owners)
     must('committee', 'books.toml', '--wait', *WAIT)
     h.publish()

@@ -103,6 +103,18 @@ def followed(_: FourHosts) -> None:
         assert type(waiting.exception(PATIENCE)).__name__ in ('Closed', 'ValueError')
 
 
+def waits_at(gateway: Gateway, cursor: str) -> bool:
+    """Does a request at the end wait? The members' own commands can end that early."""
+    cursor, began = gateway.get(HISTORY, after=cursor)['cursor'], time.monotonic()
+    return not gateway.get(HISTORY, after=cursor, wait=1)['records'] and time.monotonic() - began > 0.9
+
+
+def await_records(gateway: Gateway, path: str, **query: object) -> Any:
+    while not (page := gateway.get(path, wait=30, **query))['records']:
+        query['after'] = page['cursor']
+    return page['records']
+
+
 def over_http(h: FourHosts) -> None:
     """the gateway gives pages with exact integers, and only with its token"""
     with Gateway('site', '--key', 'auditor.key') as gateway, ThreadPoolExecutor() as pool:
@@ -113,15 +125,16 @@ def over_http(h: FourHosts) -> None:
         assert len(pages) > 2 and pages[-1]['complete'] and {page['missing'] for page in pages} == {'0'}, pages
         assert [r['arguments']['amount'] for r in records] == [str(n) for n in (LARGE, 13, LARGE, 2, 3)], records
         assert (records[0]['sender'], records[0]['answer'], records[1]['cause']) == (h.operator, str(LARGE), 'rule')
+        assert gateway.get(HISTORY, complete='true')['complete'], 'a reader must reach the present that it has asked for'
         of_ann = gateway.get('/v1/books/maps/balances/history', key='ann')['records']
         assert [[(c['key'], c.get('value')) for c in r['changes']] for r in of_ann] == [[('ann', str(-LARGE))], [('ann', None)]]
         assert len(gateway.get('/v1/books/maps/counts/history', key=2**64 - 1, after=records[0]['cursor'])['records']) == 3
         assert gateway.get('/v1/books/streams/memos/history', limit=1)['records'][0]['changes'][0]['value'] == 'first'
-        waiting = pool.submit(gateway.get, '/v1/books/maps/balances/history', key='dee', after=pages[-1]['cursor'], wait=30)
-        gateway.get(HISTORY)
-        assert not waiting.done()
+        end = gateway.get(HISTORY, complete='true')['cursor']
+        until(lambda: waits_at(gateway, end), 'a request that waits')
+        waiting = pool.submit(await_records, gateway, '/v1/books/maps/balances/history', key='dee', after=end)
         transfer('cy', 'dee', 4)
-        assert waiting.result(PATIENCE)['records'][0]['arguments']['amount'] == '4'
+        assert waiting.result(PATIENCE)[0]['arguments']['amount'] == '4'
         for wrong in '?after=x', '?after=%00', '?key=ann', '?wait=31', '?proof=true':
             assert gateway.ask(HISTORY + wrong) == (400, 'argument'), wrong
         assert gateway.ask(HISTORY + '/x')[0] == gateway.ask('/v1/books/maps/none/history')[0] == 404
@@ -161,7 +174,7 @@ def read_cut_journal(h: FourHosts) -> None:
     with bound() as books:
         assert isinstance(raised(lambda: next(books.history())), NotFound)
     h.kill(KEEPERS[0])
-    keep_journal(KEEPERS[0], '"everyone"')
+    keep_journal(KEEPERS[0], '--everyone')
     for amount in 2, 3:  # each start begins a segment
         h.start(KEEPERS[0])
         transfer('ann', 'bob', amount)

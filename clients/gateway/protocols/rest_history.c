@@ -13,6 +13,9 @@ struct rest_history {
     struct mk_journal_reader *reader;
     struct door_call *call; /* NULL until it has begun */
     struct coa_history_view view;
+    struct coa_history_excerpt excerpt;
+    uint32_t limit, wait_ms;
+    uint64_t gathers_until_ns;
     bool has_ended;
     int status;
     struct mk_fault fault;
@@ -24,6 +27,7 @@ static void rest_history_done(void *arg)
     struct rest_history *h = arg;
 
     mk_journal_close(h->reader);
+    mk_buf_done(&h->excerpt.records);
     mk_arena_done(&h->arena);
 }
 
@@ -33,19 +37,20 @@ static void rest_history_cb(struct mk_journal_reading *reading, int status,
                             const struct mk_journal_page *page, const struct mk_fault *fault)
 {
     struct rest_history *h = mk_container_of(reading, struct rest_history, reading);
-    struct door_request *r = h->call->request;
+    struct door_call *c = h->call;
+    const uint32_t wanted =
+        status == 0 ? coa_history_gather(&h->excerpt, &h->view, page, h->limit) : 0;
+    const uint32_t wait_ms = h->excerpt.records.n == 0 ? h->wait_ms : 0;
 
+    if (wanted > 0 && mk_now(c->door->loop) < h->gathers_until_ns &&
+        mk_journal_read(h->reader, reading,
+                        &(struct mk_journal_step){wanted, c->timeout_ms + wait_ms, wait_ms}) == 0)
+        return;
     h->has_ended = true;
     h->status = status;
-    if (status != 0) {
+    if (status != 0)
         h->fault = *fault;
-    } else if (r != NULL) {
-        struct mk_buf *body = &mk_container_of(r, struct door_rest, request)->body;
-
-        coa_history_put_page(body, &h->view, page, mk_journal_warning(h->reader));
-        mk_buf_put_u8(body, '\n');
-    }
-    mk_later(h->call->door->loop, &h->call->task);
+    mk_later(c->door->loop, &c->task);
 }
 
 static struct coa_history_view rest_history_view(const struct door_catalog *catalog,
@@ -90,6 +95,9 @@ static int rest_history_begin(struct rest_history *h, struct door_call *c,
     if (rv != 0)
         return rv;
     h->reading.cb = rest_history_cb;
+    h->wait_ms = wait_ms;
+    h->limit = x->route.limit;
+    h->gathers_until_ns = mk_now(c->door->loop) + c->timeout_ms / 2 * MK_MS;
     /* The reader times out first, because it knows what each host said. */
     c->limit_ms = c->elapsed_ms + 2 * (uint64_t)c->timeout_ms + wait_ms;
     return mk_journal_read(
@@ -111,12 +119,15 @@ static void rest_history_step(struct door_call *c)
     }
     if (!h->has_ended)
         return;
-    if (h->status == 0)
+    if (h->status == 0) {
+        coa_history_put_excerpt(&x->body, &h->view, &h->excerpt, mk_journal_warning(h->reader));
+        mk_buf_put_u8(&x->body, '\n');
         c->result = json_object();
-    else if (h->status == MK_EINVALID)
+    } else if (h->status == MK_EINVALID) {
         door_fail(c, "argument", "%s", h->fault.text);
-    else
+    } else {
         door_fail_by(c, x->component, h->status == MK_ECONFLICT ? MK_ESTALE : h->status, &h->fault);
+    }
 }
 
 const struct door_tool door_rest_history = {"history", rest_history_step};

@@ -83,7 +83,7 @@ export class HistoryCard {
       this.#begin();
     });
     this.#more.hidden = true;
-    this.element = h('section', {class: 'card', id: 'history', 'aria-label': 'History'}, form, this.#list, this.#status, this.#more);
+    this.element = h('div', {class: 'card', id: 'history', role: 'region', 'aria-label': 'History'}, form, this.#list, this.#status, this.#more);
   }
 
   /** @returns {Surface | undefined} */
