@@ -7,8 +7,8 @@
 #include <internal/history.h>
 #include <internal/outcome.h>
 
+#include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #define HISTORY_RECORDS_MAX 1000u /* of a page */
 
@@ -72,10 +72,12 @@ static int history_open_folder(struct mkf_history *h, const char *folder, struct
 
     for (size_t i = 0; i < MK_COUNT(places); i++) {
         const char *dir = mk_arena_printf(&h->arena, "%s/%s", folder, places[i]);
-        struct stat st;
+        FILE *found = fopen(mk_arena_printf(&h->arena, "%s/journal/.", dir), "r");
 
-        if (stat(mk_arena_printf(&h->arena, "%s/journal", dir), &st) == 0 && S_ISDIR(st.st_mode))
+        if (found != NULL) {
+            (void)fclose(found);
             return mk_loop_open(&h->folder, dir, reterr);
+        }
     }
     return mk_fault(reterr, MK_ENOTFOUND,
                     "%s: give a folder that contains a copy of a node's `journal`", folder);

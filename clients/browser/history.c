@@ -28,15 +28,15 @@ static void history_page_cb(struct mk_journal_reading *x, int status,
 {
     struct browser_history *h = mk_container_of(x, struct browser_history, reading);
     struct mk_buf result = {0};
-    uint32_t wanted;
+    struct mk_journal_step step;
 
     if (status != 0) {
         browser_fail(&h->r, status, fault);
         return;
     }
-    wanted = coa_history_gather(&h->excerpt, &h->view, page, (uint32_t)h->limit);
-    if (wanted > 0 && browser_left_ms(&h->r) > 0 &&
-        mk_journal_read(h->reader, x, &(struct mk_journal_step){wanted, h->r.timeout_ms}) == 0)
+    coa_history_gather(&h->excerpt, &h->view, page);
+    if (coa_history_next_step(&h->excerpt, &step, browser_now(&h->r)) &&
+        mk_journal_read(h->reader, x, &step) == 0)
         return;
     coa_history_put_excerpt(&result, &h->view, &h->excerpt, mk_journal_warning(h->reader));
     browser_finish(&h->r, 0, &result);
@@ -46,6 +46,7 @@ static int history_advance(struct browser_request *r)
 {
     struct browser_history *h = history_of(r);
     const uint32_t ms = browser_left_ms(r);
+    struct mk_journal_step step;
 
     if (h->is_reading)
         return 0;
@@ -54,10 +55,10 @@ static int history_advance(struct browser_request *r)
     if (!browser_is_ready(r))
         return 0;
     h->is_reading = true;
-    return mk_journal_read(h->reader, &h->reading,
-                           &(struct mk_journal_step){(uint32_t)h->limit,
-                                                     (uint32_t)mk_min(ms + h->wait_ms, UINT32_MAX),
-                                                     (uint32_t)h->wait_ms});
+    h->excerpt.asked = (struct mk_journal_step){(uint32_t)h->limit, ms, (uint32_t)h->wait_ms};
+    h->excerpt.began_ns = browser_now(r);
+    (void)coa_history_next_step(&h->excerpt, &step, h->excerpt.began_ns);
+    return mk_journal_read(h->reader, &h->reading, &step);
 }
 
 static void history_stop(struct browser_request *r)

@@ -24,14 +24,18 @@ void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v
 /** The answer to a client that has a new reader for each request. With `complete`, each reader has
  * a later present to reach, so one must read on to its end, or the client might never get there. */
 struct coa_history_excerpt {
-    struct mk_buf records;       /* JSON, with commas between */
+    struct mk_journal_step asked; /* the caller sets these two; the timeout is besides the wait */
+    uint64_t began_ns;
+    struct mk_buf records;       /* JSON, with commas between; the caller frees it */
     struct mk_journal_page page; /* n counts the hidden records too */
-    bool has_begun;
+    bool has_begun, meets_gap;
 };
-/** Adds a page, unless a gap precedes it and it is not the first. Returns how many further records
- * to read, of `limit` in all; 0: it is finished. */
-uint32_t coa_history_gather(struct coa_history_excerpt *io, const struct coa_history_view *v,
-                            const struct mk_journal_page *p, uint32_t limit);
+/** The next read. False: the excerpt is finished. */
+bool coa_history_next_step(const struct coa_history_excerpt *x, struct mk_journal_step *ret,
+                           uint64_t now_ns);
+/** Adds a page, unless a gap precedes it and it is not the first. */
+void coa_history_gather(struct coa_history_excerpt *io, const struct coa_history_view *v,
+                        const struct mk_journal_page *p);
 /** Appends one object. warning is that of mk_journal_warning(), or NULL. */
 void coa_history_put_excerpt(struct mk_buf *out, const struct coa_history_view *v,
                              const struct coa_history_excerpt *x, const struct mk_fault *warning);

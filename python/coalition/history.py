@@ -269,7 +269,7 @@ def _of_bond(bond: Bond, surface: Optional[str], key: Any, after: Optional[str],
         raise ValueError('history(): complete reads to the end, so leave follow out, or follow from its cursor afterwards')
     lines = text(''.join(f'{kind}|{name}|{layout}\n' for name, (kind, layout) in bond._declared.items()))
     interface = _Interface(bond._calls, {name: (kind, bond._grown.get(name, layout)) for name, (kind, layout) in bond._declared.items()})
-    part = _BondPart(bond, lambda b: library.history_new(b, lines, text(json.dumps(bond._calls))), library.history_close)
+    part = _BondPart(bond, lambda b: int(library.history_new(b, lines, text(json.dumps(bond._calls)))), library.history_close)
     history = History(part, interface, after, follow=follow, complete=complete, runtime=runtime, timeout=timeout)
     interface.select(part.handle, surface, key, after, complete)
     return history

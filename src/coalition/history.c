@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define HISTORY_WAIT_MIN_MS 50u          /* a shorter rest is not worth a round trip */
 #define HISTORY_EXCERPT_BYTES (1u << 20) /* after so much JSON, no further page is added */
 
 /* t NULL: the bytes are shown in hex. */
@@ -277,13 +278,35 @@ static bool history_is_hidden(const struct coa_history_view *v, const struct mk_
     return is_hidden;
 }
 
-uint32_t coa_history_gather(struct coa_history_excerpt *io, const struct coa_history_view *v,
-                            const struct mk_journal_page *p, uint32_t limit)
+/* A new reader's first page may only confirm the cursor, so the wait goes on after it. */
+bool coa_history_next_step(const struct coa_history_excerpt *x, struct mk_journal_step *ret,
+                           uint64_t now_ns)
+{
+    const uint64_t spent_ms = (now_ns - x->began_ns) / MK_MS;
+    const bool is_empty = x->records.n == 0 && x->page.missing == 0;
+    const uint64_t wait_ms = is_empty ? mk_sub_sat(x->asked.wait_ms, spent_ms) : 0;
+    const bool has_more = x->page.more && spent_ms < x->asked.timeout_ms / 2;
+
+    *ret = (struct mk_journal_step){(uint32_t)mk_sub_sat(x->asked.limit, x->page.n),
+                                    (uint32_t)mk_min(x->asked.timeout_ms + wait_ms, UINT32_MAX),
+                                    (uint32_t)wait_ms};
+    if (!x->has_begun)
+        return true;
+    return !x->meets_gap && ret->limit > 0 && x->records.n < HISTORY_EXCERPT_BYTES &&
+           (has_more || (wait_ms >= HISTORY_WAIT_MIN_MS && x->page.behind == 0));
+}
+
+void coa_history_gather(struct coa_history_excerpt *io, const struct coa_history_view *v,
+                        const struct mk_journal_page *p)
 {
     const struct mk_journal_page before = io->page;
 
-    if (io->has_begun && p->missing > 0)
-        return 0;
+    io->meets_gap = io->has_begun && p->missing > 0;
+    if (io->meets_gap) {
+        io->page.more = true;
+        io->page.is_complete = false;
+        return;
+    }
     for (size_t i = 0; i < p->n; i++) {
         if (history_is_hidden(v, &p->records[i]))
             continue;
@@ -298,9 +321,6 @@ uint32_t coa_history_gather(struct coa_history_excerpt *io, const struct coa_his
         io->page.resumes_ms = before.resumes_ms;
     }
     io->has_begun = true;
-    return p->more && io->records.n < HISTORY_EXCERPT_BYTES
-               ? (uint32_t)mk_sub_sat(limit, io->page.n)
-               : 0;
 }
 
 void coa_history_put_excerpt(struct mk_buf *out, const struct coa_history_view *v,

@@ -103,18 +103,6 @@ def followed(_: FourHosts) -> None:
         assert type(waiting.exception(PATIENCE)).__name__ in ('Closed', 'ValueError')
 
 
-def waits_at(gateway: Gateway, cursor: str) -> bool:
-    """Does a request at the end wait? The members' own commands can end that early."""
-    cursor, began = gateway.get(HISTORY, after=cursor)['cursor'], time.monotonic()
-    return not gateway.get(HISTORY, after=cursor, wait=1)['records'] and time.monotonic() - began > 0.9
-
-
-def await_records(gateway: Gateway, path: str, **query: object) -> Any:
-    while not (page := gateway.get(path, wait=30, **query))['records']:
-        query['after'] = page['cursor']
-    return page['records']
-
-
 def over_http(h: FourHosts) -> None:
     """the gateway gives pages with exact integers, and only with its token"""
     with Gateway('site', '--key', 'auditor.key') as gateway, ThreadPoolExecutor() as pool:
@@ -130,11 +118,11 @@ def over_http(h: FourHosts) -> None:
         assert [[(c['key'], c.get('value')) for c in r['changes']] for r in of_ann] == [[('ann', str(-LARGE))], [('ann', None)]]
         assert len(gateway.get('/v1/books/maps/counts/history', key=2**64 - 1, after=records[0]['cursor'])['records']) == 3
         assert gateway.get('/v1/books/streams/memos/history', limit=1)['records'][0]['changes'][0]['value'] == 'first'
-        end = gateway.get(HISTORY, complete='true')['cursor']
-        until(lambda: waits_at(gateway, end), 'a request that waits')
-        waiting = pool.submit(await_records, gateway, '/v1/books/maps/balances/history', key='dee', after=end)
+        end, began = pages[-1]['cursor'], time.monotonic()
+        assert not gateway.get(HISTORY, after=end, wait=1)['records'] and time.monotonic() - began > 0.9
+        waiting = pool.submit(gateway.get, '/v1/books/maps/balances/history', key='dee', after=end, wait=30)
         transfer('cy', 'dee', 4)
-        assert waiting.result(PATIENCE)[0]['arguments']['amount'] == '4'
+        assert waiting.result(PATIENCE)['records'][0]['arguments']['amount'] == '4'
         for wrong in '?after=x', '?after=%00', '?key=ann', '?wait=31', '?proof=true':
             assert gateway.ask(HISTORY + wrong) == (400, 'argument'), wrong
         assert gateway.ask(HISTORY + '/x')[0] == gateway.ask('/v1/books/maps/none/history')[0] == 404

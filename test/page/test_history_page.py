@@ -36,6 +36,10 @@ def keep_journal(up: Up, readers: str) -> None:
     up.event(lambda event: event['event'] == 'started' and event['member'] == member, 'the restart', since)
 
 
+def await_complete(up: Up) -> None:
+    until(lambda: run('history', up.dir, '--key', up.key, '--complete').status == 0, 'the records')
+
+
 def show_until(browser: Browser, words: str) -> None:
     def is_shown() -> bool:
         browser('press', 'Show history')
@@ -62,11 +66,12 @@ def not_readable(browser: Browser, up: Up) -> None:
 
 def commands(browser: Browser, up: Up) -> None:
     """it lists commands page by page after a gap; integers stay exact, and all text stays text"""
+    await_complete(up)  # so that the restart begins a second segment
     keep_journal(up, '"everyone"')
     show_until(browser, 'nothing newer')
     for target, amount in (MARKUP, LARGE), ('bob', 13), ('bob', 2), *[('cy', 1)] * 20:
         transfer(up, target, amount)
-    until(lambda: run('history', up.dir, '--complete').status == 0, 'the records')
+    await_complete(up)
     for path in list(Path(up.dir).rglob('journal/*/' + '0' * 20 + '-*')):  # the segment from before the restart
         path.unlink()
     keep_journal(up, '"everyone"')

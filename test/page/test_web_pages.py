@@ -3,19 +3,16 @@
   test_web_pages.py PROGRAM BUILD/client
 """
 import json
-import os
 import re
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
 
 from browser_bed import chromium, need_chromium
-from program import ROOT
 from readme_bed import README
-from tap import note, play, skip_all, until
+from tap import note, play, until
 from web_bed import POLL, POLL_PAGE, call, need_module, served, suspended, url_of
 
 MARKUP = '<img src=x onerror=alert(1)>'

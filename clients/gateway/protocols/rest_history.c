@@ -14,8 +14,6 @@ struct rest_history {
     struct door_call *call; /* NULL until it has begun */
     struct coa_history_view view;
     struct coa_history_excerpt excerpt;
-    uint32_t limit, wait_ms;
-    uint64_t gathers_until_ns;
     bool has_ended;
     int status;
     struct mk_fault fault;
@@ -38,13 +36,12 @@ static void rest_history_cb(struct mk_journal_reading *reading, int status,
 {
     struct rest_history *h = mk_container_of(reading, struct rest_history, reading);
     struct door_call *c = h->call;
-    const uint32_t wanted =
-        status == 0 ? coa_history_gather(&h->excerpt, &h->view, page, h->limit) : 0;
-    const uint32_t wait_ms = h->excerpt.records.n == 0 ? h->wait_ms : 0;
+    struct mk_journal_step step;
 
-    if (wanted > 0 && mk_now(c->door->loop) < h->gathers_until_ns &&
-        mk_journal_read(h->reader, reading,
-                        &(struct mk_journal_step){wanted, c->timeout_ms + wait_ms, wait_ms}) == 0)
+    if (status == 0)
+        coa_history_gather(&h->excerpt, &h->view, page);
+    if (status == 0 && coa_history_next_step(&h->excerpt, &step, mk_now(c->door->loop)) &&
+        mk_journal_read(h->reader, reading, &step) == 0)
         return;
     h->has_ended = true;
     h->status = status;
@@ -78,6 +75,7 @@ static int rest_history_begin(struct rest_history *h, struct door_call *c,
 {
     const uint32_t wait_ms = x->route.wait_s * 1000;
     const struct mk_str after = x->route.after;
+    struct mk_journal_step step;
     int rv;
 
     if (after.p != NULL && strlen(after.p) != after.n)
@@ -95,14 +93,12 @@ static int rest_history_begin(struct rest_history *h, struct door_call *c,
     if (rv != 0)
         return rv;
     h->reading.cb = rest_history_cb;
-    h->wait_ms = wait_ms;
-    h->limit = x->route.limit;
-    h->gathers_until_ns = mk_now(c->door->loop) + c->timeout_ms / 2 * MK_MS;
+    h->excerpt.asked = (struct mk_journal_step){x->route.limit, c->timeout_ms, wait_ms};
+    h->excerpt.began_ns = mk_now(c->door->loop);
+    (void)coa_history_next_step(&h->excerpt, &step, h->excerpt.began_ns);
     /* The reader times out first, because it knows what each host said. */
     c->limit_ms = c->elapsed_ms + 2 * (uint64_t)c->timeout_ms + wait_ms;
-    return mk_journal_read(
-        h->reader, &h->reading,
-        &(struct mk_journal_step){x->route.limit, c->timeout_ms + wait_ms, wait_ms});
+    return mk_journal_read(h->reader, &h->reading, &step);
 }
 
 static void rest_history_step(struct door_call *c)
