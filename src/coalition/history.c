@@ -10,6 +10,9 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define HISTORY_WAIT_MIN_MS 50u          /* a shorter rest is not worth a round trip */
+#define HISTORY_EXCERPT_BYTES (1u << 20) /* after so much JSON, no further page is added */
+
 /* t NULL: the bytes are shown in hex. */
 static struct mk_str history_datum(const struct coa_history_view *v, const struct mk_type *t,
                                    struct mk_bytes b, struct mk_arena *a)
@@ -55,6 +58,8 @@ static void history_add_key(const struct history_commit *c, struct mk_bytes key,
     if (c->view->key != NULL && !mk_bytes_eq(*c->view->key, key))
         return;
     change.op = value != NULL ? "put" : "del";
+    change.encoded_key = key;
+    change.encoded_value = value != NULL ? *value : (struct mk_bytes){0};
     change.key = history_datum(c->view, c->key, key, c->arena);
     if (value != NULL)
         change.value = history_datum(c->view, c->value, *value, c->arena);
@@ -64,6 +69,7 @@ static void history_add_key(const struct history_commit *c, struct mk_bytes key,
 static void history_add_whole(struct history_commit *c, const char *op, const struct mk_bytes *item)
 {
     c->change.op = op;
+    c->change.encoded_value = item != NULL ? *item : (struct mk_bytes){0};
     if (item != NULL)
         c->change.value = history_datum(c->view, c->value, *item, c->arena);
     mk_buf_put(c->out, &c->change, sizeof c->change);
@@ -150,6 +156,10 @@ static void history_decode_command(struct coa_history_entry *io, const struct co
         call = (struct coa_call){0};
     if (io->command == NULL)
         history_name_reserved(io, r, status);
+    else
+        io->encoded_arguments = coa_call_argument_bytes(&call, r->command);
+    if (v->exact && call.arguments != NULL)
+        io->arguments = history_datum(v, call.arguments, io->encoded_arguments, a);
     if (status == 0) {
         io->answer =
             (v->exact ? coa_call_answer_exact : coa_call_answer)(&call, r->outcome.answer, a);
@@ -193,6 +203,14 @@ static void history_put_text(struct mk_buf *out, const char *key, const char *te
     mk_print_json_str(out, mk_str_of(text));
 }
 
+static void history_put_u64(struct mk_buf *out, const struct coa_history_view *v, const char *key,
+                            uint64_t n)
+{
+    const char *quote = v->exact ? "\"" : "";
+
+    mk_buf_printf(out, ",\"%s\":%s%" PRIu64 "%s", key, quote, n, quote);
+}
+
 static const char *history_bool(bool b)
 {
     return b ? "true" : "false";
@@ -228,10 +246,10 @@ void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v
     const struct coa_history_entry e = coa_history_decode(v, r, &a);
     char date[MK_DATE_TEXT];
 
-    mk_buf_printf(
-        out,
-        "{\"time\":\"%s\",\"time_ms\":%" PRIu64 ",\"applied_ms\":%" PRIu64 ",\"origin\":\"%s\"",
-        mk_date_text(r->time_ms / 1000, date), r->time_ms, r->applied_ms, origins[r->origin]);
+    mk_buf_printf(out, "{\"time\":\"%s\"", mk_date_text(r->time_ms / 1000, date));
+    history_put_u64(out, v, "time_ms", r->time_ms);
+    history_put_u64(out, v, "applied_ms", r->applied_ms);
+    history_put_text(out, "origin", origins[r->origin]);
     if (r->origin != MK_JOURNAL_NO_COMMAND)
         history_put_command(out, r, &e, &a);
     mk_buf_put_str(out, ",\"changes\":[");
@@ -242,27 +260,82 @@ void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v
         history_put_text(out, "surface", c->surface);
         history_put_json(out, "key", c->key);
         history_put_json(out, "value", c->value);
-        mk_buf_printf(out, ",\"version\":%" PRIu64 ",\"attributed\":%s}", c->version,
-                      history_bool(c->is_attributed));
+        history_put_u64(out, v, "version", c->version);
+        mk_buf_printf(out, ",\"attributed\":%s}", history_bool(c->is_attributed));
     }
     mk_buf_printf(out, "],\"deployment\":\"%s\",\"cursor\":\"%s\"}", MK_HEX(&r->deployment),
                   r->cursor);
     mk_arena_done(&a);
 }
 
-void coa_history_put_page(struct mk_buf *out, const struct coa_history_view *v,
-                          const struct mk_journal_page *p, const struct mk_fault *warning)
+static bool history_is_hidden(const struct coa_history_view *v, const struct mk_journal_record *r)
 {
-    mk_buf_put_str(out, "{\"records\":[");
-    for (size_t i = 0; i < p->n; i++) {
-        mk_buf_put_str(out, i > 0 ? "," : "");
-        coa_history_put_record(out, v, &p->records[i]);
+    struct mk_arena a = {0};
+    const bool is_hidden =
+        v->hides_runtime && r->n_changes == 0 && coa_history_decode(v, r, &a).is_runtime;
+
+    mk_arena_done(&a);
+    return is_hidden;
+}
+
+/* A new reader's first page may only confirm the cursor, so the wait goes on after it. */
+bool coa_history_next_step(const struct coa_history_excerpt *x, struct mk_journal_step *ret,
+                           uint64_t now_ns)
+{
+    const uint64_t spent_ms = (now_ns - x->began_ns) / MK_MS;
+    const bool is_empty = x->records.n == 0 && x->page.missing == 0;
+    const uint64_t wait_ms = is_empty ? mk_sub_sat(x->asked.wait_ms, spent_ms) : 0;
+    const bool has_more = x->page.more && spent_ms < x->asked.timeout_ms / 2;
+
+    *ret = (struct mk_journal_step){(uint32_t)mk_sub_sat(x->asked.limit, x->page.n),
+                                    (uint32_t)mk_min(x->asked.timeout_ms + wait_ms, UINT32_MAX),
+                                    (uint32_t)wait_ms};
+    if (!x->has_begun)
+        return true;
+    return !x->meets_gap && ret->limit > 0 && x->records.n < HISTORY_EXCERPT_BYTES &&
+           (has_more || (wait_ms >= HISTORY_WAIT_MIN_MS && x->page.behind == 0));
+}
+
+void coa_history_gather(struct coa_history_excerpt *io, const struct coa_history_view *v,
+                        const struct mk_journal_page *p)
+{
+    const struct mk_journal_page before = io->page;
+
+    io->meets_gap = io->has_begun && p->missing > 0;
+    if (io->meets_gap) {
+        io->page.more = true;
+        io->page.is_complete = false;
+        return;
     }
-    mk_buf_printf(out,
-                  "],\"missing\":%" PRIu64 ",\"resumes_ms\":%" PRIu64 ",\"behind\":%" PRIu64
-                  ",\"more\":%s,\"complete\":%s,\"cursor\":\"%s\",\"host\":\"%s\"",
-                  p->missing, p->resumes_ms, p->behind, history_bool(p->more),
-                  history_bool(p->is_complete), p->cursor, MK_HEX(&p->host));
+    for (size_t i = 0; i < p->n; i++) {
+        if (history_is_hidden(v, &p->records[i]))
+            continue;
+        mk_buf_put_str(&io->records, io->records.n > 0 ? "," : "");
+        coa_history_put_record(&io->records, v, &p->records[i]);
+    }
+    io->page = *p;
+    io->page.records = NULL;
+    if (io->has_begun) {
+        io->page.n += before.n;
+        io->page.missing = before.missing;
+        io->page.resumes_ms = before.resumes_ms;
+    }
+    io->has_begun = true;
+}
+
+void coa_history_put_excerpt(struct mk_buf *out, const struct coa_history_view *v,
+                             const struct coa_history_excerpt *x, const struct mk_fault *warning)
+{
+    const struct mk_journal_page *p = &x->page;
+
+    mk_buf_put_str(out, "{\"records\":[");
+    mk_buf_put(out, x->records.p, x->records.n);
+    mk_buf_put_str(out, "]");
+    history_put_u64(out, v, "missing", p->missing);
+    history_put_u64(out, v, "resumes_ms", p->resumes_ms);
+    history_put_u64(out, v, "behind", p->behind);
+    mk_buf_printf(out, ",\"more\":%s,\"complete\":%s,\"cursor\":\"%s\",\"host\":\"%s\"",
+                  history_bool(p->more), history_bool(p->is_complete), p->cursor, MK_HEX(&p->host));
     if (warning != NULL)
         history_put_text(out, "warning", warning->text);
     mk_buf_put_str(out, "}");
