@@ -34,6 +34,7 @@ struct mk_journal {
     struct mk_timer timer;
     int error;
     uint64_t retry_ns;
+    uint64_t unreadable;
     /* The worker owns these, and the first job, while is_running. */
     struct mk_work work;
     bool is_running, has_run;
@@ -376,30 +377,38 @@ static int journal_recover(struct mk_journal *j, const struct mk_segment_index *
 }
 
 /* A backup of a running node may have an index that is newer than its segment. */
-static bool journal_has_all(const struct mk_journal *j, const struct mk_segment *s)
+/* 0 if it cannot be read. */
+static uint64_t journal_file_size(const struct mk_journal *j, const struct mk_journal_path *path)
 {
     struct mk_file *f;
     uint64_t size = 0;
 
-    if (mk_file_open(j->env, &f, journal_path(j, s, "seg").text, MK_OPEN_READ) != 0)
-        return false;
+    if (mk_file_open(j->env, &f, path->text, MK_OPEN_READ) != 0)
+        return 0;
     (void)mk_file_size(f, &size);
     mk_file_close(f);
-    return size >= s->size;
+    return size;
+}
+
+uint64_t mk_journal_unreadable(const struct mk_journal *j)
+{
+    return j->unreadable;
 }
 
 static int journal_load_segment(struct mk_journal *j, struct mk_block_point start, bool read_only)
 {
     const struct mk_journal_path path = mk_segment_path(&j->folder, start, "seg");
+    const uint64_t size = journal_file_size(j, &path);
     struct mk_segment_index x;
     int rv = mk_segment_index_load(j->env, &x, mk_segment_path(&j->folder, start, "idx").text,
                                    &(struct mk_search){.n = 0});
-    const bool is_indexed = rv == 0 && mk_block_point_cmp(x.segment.start.point, start) == 0 &&
-                            journal_has_all(j, &x.segment);
+    const bool is_indexed =
+        rv == 0 && mk_block_point_cmp(x.segment.start.point, start) == 0 && size >= x.segment.size;
 
     if (!is_indexed) {
         mk_segment_index_done(&x);
         rv = mk_segment_scan(j->env, &x, path.text);
+        j->unreadable += mk_sub_sat(size, x.segment.size);
     }
     if (rv == 0 && (x.segment.size == 0 || mk_block_point_cmp(x.segment.start.point, start) != 0)) {
         if (!read_only)

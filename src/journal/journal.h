@@ -33,6 +33,8 @@ int mk_journal_error(const struct mk_journal *j);
 /** What is durable, ordered by start. Segments may overlap. Lent until the loop is entered again.
  */
 const struct mk_segment *mk_journal_segments(const struct mk_journal *j, size_t *ret_n);
+/** The bytes that mk_journal_load() found after a torn or damaged frame of an unindexed segment. */
+uint64_t mk_journal_unreadable(const struct mk_journal *j);
 /** The index of the segment that is being written, or NULL. It may be ahead of the disk. */
 const struct mk_segment_index *mk_journal_open_index(const struct mk_journal *j);
 /** Reads the last block of the last segment. Blocks. MK_ENOTFOUND, MK_ECORRUPT, MK_EIO. */

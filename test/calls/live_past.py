@@ -139,8 +139,6 @@ def over_http(h: FourHosts) -> None:
 def from_a_copy(h: FourHosts) -> None:
     """a copy of the folder verifies with every host off, and an altered one does not"""
     from coalition import MosaikError, NotFound, read_journal
-    h.kill(KEEPERS[0])  # damage in the newest segment would pass for its end, and a restart begins another
-    h.start(KEEPERS[0])
     transfer('ann', 'bob', 5)
     with bound() as books:
         served = [r.changes for r in books.history(complete=True)]
@@ -150,9 +148,11 @@ def from_a_copy(h: FourHosts) -> None:
     assert [r.changes for r in read_journal('copy', 'site', complete=True)] == served
     assert amounts(read_journal('copy/journal', 'site', 'balances', 'dee')) == [4]
     assert isinstance(raised(lambda: read_journal('absent', 'site')), NotFound) and not Path('absent').exists()
-    for path in [path for path in Path('copy').rglob('*') if path.is_file() and b'first' in path.read_bytes()]:
-        path.write_bytes(path.read_bytes().replace(b'first', b'forst'))
-    assert isinstance(raised(lambda: list(read_journal('copy', 'site', complete=True))), MosaikError)
+    newest = max(Path('copy').rglob('*.seg'))
+    whole = newest.read_bytes()
+    for at in 200, len(whole) // 2, len(whole) - 1:
+        newest.write_bytes(whole[:at] + bytes([whole[at] ^ 1]) + whole[at + 1:])
+        assert isinstance(raised(lambda: list(read_journal('copy', 'site', complete=True))), MosaikError), at
 
 
 def read_cut_journal(h: FourHosts) -> None:

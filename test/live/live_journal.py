@@ -235,7 +235,7 @@ def with_up(_: Hosts) -> None:
     """`up --journal` lets its operator read"""
     with Up('.', 'author.toml', ['--journal'], name='run') as up:
         must('put', 'run', 'k', 'local', '--key', up.key)
-        assert values('k', '--key', up.key, '--complete', file='run') == ['local']
+        assert values('k', '--complete', file='run') == ['local']
 
 
 def society(_: Hosts) -> None:

@@ -300,6 +300,9 @@ static void history_print_page(struct history *h, const struct mk_journal_page *
 
 static int history_conclude(const struct history *h, const struct mk_journal_page *p)
 {
+    if (p->behind > 0 && h->folder != NULL)
+        return complain(STATUS_CHECK,
+                        "%s: the end of this journal cannot be read; get another copy", h->folder);
     if (p->behind > 0)
         complain(STATUS_DONE,
                  "warning: about %" PRIu64

@@ -19,6 +19,8 @@ static int folder_read(struct mk_journal_reader *r, const struct mk_journal_ques
         known.lineage = r->folder_lineage;
     if (n > 0)
         known.present = v[n - 1].end.point;
+    /* Damage must not pass for the end, so it counts as a record that cannot be reached. */
+    known.present.count += mk_journal_unreadable(r->folder.v[r->folder.n - 1]) > 0;
     mk_page_plan_read(plan, &r->incoming, &known);
     mk_page_plan_free(plan);
     return 0;
@@ -87,10 +89,16 @@ static int folder_load(struct mk_journal_reader *r, const struct mk_journal_line
         r->folder.deployments[r->folder.n] = *deployment;
         (void)mk_journal_segments(r->folder.v[r->folder.n], &more);
         segments += more;
+        if (mk_journal_unreadable(r->folder.v[r->folder.n]) > 0)
+            (void)mk_fault(&r->warning, MK_ECORRUPT,
+                           "a segment in %s is damaged, or was copied while it was written; get "
+                           "another copy",
+                           path.text);
     }
     if (segments == 0)
         return mk_fault(reterr, MK_ENOTFOUND,
-                        "it has no journal of this component, or one that a store key encrypts");
+                        "it has no journal of this component, or one that is damaged, or that a "
+                        "store key encrypts");
     return 0;
 }
 
