@@ -49,12 +49,13 @@ def main() -> None:
     parser = argparse.ArgumentParser(description='Mirrors an organism into SQLite.')
     for name in 'handshake', 'role', 'key', 'database':
         parser.add_argument(name)
+    parser.add_argument('--expect', metavar='FINGERPRINT', help="the handshake's client fingerprint")
     parser.add_argument('--follow', action='store_true', help='keep running; otherwise it ends once the mirror is proven complete')
     options = parser.parse_args()
     with closing(sqlite3.connect(options.database)) as db, Agent(key=read_key(options.key)) as agent:
         db.executescript(SCHEMA)
         [(cursor,)] = db.execute('SELECT cursor FROM progress')
-        bond = agent.bind_file(options.handshake, options.role)
+        bond = agent.bind_file(options.handshake, options.role, expect=options.expect)
         for record in bond.history(after=cursor, follow=options.follow, complete=not options.follow):
             with db:
                 apply(db, record)

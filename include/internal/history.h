@@ -4,6 +4,7 @@
 #define INTERNAL_HISTORY_H
 
 #include <internal/calls.h>
+#include <mosaik/cause.h>
 #include <mosaik/journal.h>
 
 /** What the reader's trusted file says of the component. Anything else is printed in hex. */

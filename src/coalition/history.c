@@ -4,8 +4,10 @@
 #include <internal/outcome.h>
 #include <internal/reserved_commands.h>
 #include <mosaik/cause.h>
+#include <mosaik/machine.h>
 #include <mosaik/records.h>
 #include <mosaik/text.h>
+#include <mosaik/world.h>
 
 #include <inttypes.h>
 #include <string.h>
