@@ -28,6 +28,7 @@ static void present_conclude(struct mk_journal_reader *r)
     r->target_deployment = r->bond->component.deployment;
     if (mk_reader_newest(r->bond->memory, &r->check.receipts, &receipts) == 0)
         r->target_receipts = receipts->head.index;
+    mk_journal_note_progress(r);
     mk_journal_wake(r);
 }
 
@@ -41,6 +42,8 @@ static void present_cb(struct mk_exec *x, int status, const struct mk_outcome *o
     t->is_asked = false;
     if (status == 0 && outcome->commits.n == 1) {
         t->index = outcome->commits.v[0].index;
+        t->commit =
+            (struct mk_opt_id){mk_bond_tolerates_liars(r->bond), outcome->commits.v[0].commit};
     } else if (status == 0) {
         r->target_status = mk_fault(&r->target_fault, MK_ENOTSUP, "the members are too old");
     } else if (status != MK_EREFUSED || mk_is_acl_refusal(status, fault)) {
@@ -86,24 +89,33 @@ void mk_journal_abandon_present(struct mk_journal_reader *r)
     }
 }
 
-/* A predecessor's marker is a commit that its successor does not have. */
+void mk_journal_note_progress(struct mk_journal_reader *r)
+{
+    if (r->check.at.place.deployment == mk_short_id(&r->target_deployment))
+        r->unread_receipts = mk_sub_sat(r->target_receipts, r->check.ends.receipts);
+}
+
+/* A predecessor's marker is a commit that its successor does not have, so a host could pass it off
+ * as the successor's first. */
 uint64_t mk_journal_shortfall(const struct mk_journal_reader *r)
 {
     const struct mk_journal_check *c = &r->check;
     const struct mk_journal_place target = {mk_short_id(&r->target_deployment)};
-    const bool is_there = c->at.place.deployment == target.deployment;
+    const bool is_before = mk_place_precedes(c->committees, c->at.place, target);
     uint64_t lacks;
 
-    if (!r->is_complete || r->read_folder != NULL ||
-        (!is_there && c->knows_ends && mk_place_precedes(c->committees, target, c->at.place)))
+    if (!r->is_complete || r->read_folder != NULL)
         return 0;
-    lacks = mk_sub_sat(r->target_receipts, is_there ? c->ends.receipts : 0);
+    lacks = is_before ? r->target_receipts : r->unread_receipts;
     for (size_t i = 0; i < r->n_targets; i++) {
         const struct mk_block_chain *chain = mk_chain_find(&c->ends, &r->targets[i].surface);
         const uint64_t marker =
-            chain != NULL && !is_there ? c->markers >> (chain - c->ends.v) & 1 : 0;
+            chain != NULL && is_before ? c->markers >> (chain - c->ends.v) & 1 : 0;
 
         lacks += mk_sub_sat(r->targets[i].index, chain != NULL ? chain->index - marker : 0);
+        lacks += chain != NULL && r->targets[i].commit.some && marker == 0 && chain->index > 0 &&
+                 chain->index == r->targets[i].index &&
+                 !mk_id_eq(&chain->commit, &r->targets[i].commit.v);
     }
     return lacks;
 }

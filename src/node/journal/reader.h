@@ -23,6 +23,7 @@ struct mk_journal_target {
     struct mk_surface_spec spec;
     struct mk_id surface;
     uint64_t index;
+    struct mk_opt_id commit; /* only a barrier names it */
     bool is_asked;
 };
 
@@ -33,7 +34,6 @@ struct mk_journal_reader {
     /* Its source is a bond, a node's fellow members, or a folder. */
     struct mk_bond_part part;
     struct mk_bond *bond;
-    bool is_unbound; /* the bond has closed */
     struct mk_net *net;
     struct mk_reference anchor;
     struct mk_journals folder;
@@ -53,6 +53,7 @@ struct mk_journal_reader {
     struct mk_id lineage; /* its hash */
     struct mk_arena lineage_mem;
     struct mk_journal_place place; /* up to which it has searched; not before the cursor */
+    struct mk_peer searcher;       /* the host whose word that is */
     struct mk_journal_place end;   /* the present, as a host gave it; deployment 0: unknown */
     unsigned idle_pages;           /* in a row, without a block */
     bool had_gap;
@@ -61,9 +62,8 @@ struct mk_journal_reader {
     /* present.c */
     struct mk_journal_target *targets;
     size_t n_targets;
-    bool knows_present;
     struct mk_id target_deployment;
-    uint64_t target_receipts;
+    uint64_t target_receipts, unread_receipts;
     int target_status;
     struct mk_fault target_fault;
 
@@ -72,7 +72,6 @@ struct mk_journal_reader {
     unsigned n_hosts, current;
     uint64_t opened_ns, silent_ns;
     struct mk_conv *conv;
-    bool accepts_gap;
     struct mk_buf incoming;
 
     /* The last answer, and what of it the caller has not had yet. */
@@ -80,10 +79,13 @@ struct mk_journal_reader {
     struct mk_arena answer_mem;
     size_t n_given;
     struct mk_journal_page page;
-    bool has_page;
 
     struct mk_journal_reading *user;
     struct mk_journal_step step;
+    bool has_page;
+    bool accepts_gap; /* no host has a smaller one */
+    bool is_unbound;  /* the bond has closed */
+    bool knows_present;
     uint64_t deadline_ns;
     struct mk_timer timer;
 };
@@ -121,6 +123,8 @@ void mk_journal_take_end(struct mk_journal_reader *r, uint64_t behind);
 /** Asks the committee until r->knows_present. Returns an error of the read. */
 int mk_journal_find_present(struct mk_journal_reader *r, struct mk_fault *reterr);
 void mk_journal_abandon_present(struct mk_journal_reader *r);
+/** The cursor has moved. */
+void mk_journal_note_progress(struct mk_journal_reader *r);
 /** How many commands and changes of that present have not been read. */
 uint64_t mk_journal_shortfall(const struct mk_journal_reader *r);
 
