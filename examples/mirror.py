@@ -9,10 +9,11 @@ a kill. Keys and values are JSON. At a gap in the history it stops with an error
 import argparse
 import json
 import sqlite3
+import sys
 from contextlib import closing
 from typing import Any
 
-from coalition import Agent, Record, read_key
+from coalition import Agent, Incomplete, MosaikError, Record, read_key
 
 SCHEMA = '''
 PRAGMA journal_mode = WAL;
@@ -62,4 +63,11 @@ def main() -> None:
 
 
 if __name__ == '__main__':
-    main()
+    try:
+        main()
+    except Incomplete:
+        sys.exit('a part of the history is in no journal, so the mirror would be wrong; ask an owner who has all of it')
+    except (MosaikError, OSError, sqlite3.Error) as error:
+        sys.exit(str(error))
+    except KeyboardInterrupt:
+        sys.exit(130)

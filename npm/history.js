@@ -80,7 +80,7 @@ export class History {
   /** @param {any} page */
   #passGap({missing, resumes_ms: resumesMs}) {
     if (!this.#options.onGap) {
-      throw new CoalitionError('stale', `about ${missing} commands and changes are in no journal; to read on, give the option \`onGap\``);
+      throw new CoalitionError('stale', `about ${missing} commands, changes and reads are in no journal; to read on, give the option \`onGap\``);
     }
     this.#hadGap = true;
     this.#options.onGap({missing: BigInt(missing), resumesMs: BigInt(resumesMs)});

@@ -185,7 +185,7 @@ class History:
         cursor, warning = _take_text(said), _take_text(said)
         if missing:
             self._had_gap = True
-            self._ready.append(_incomplete(f'about {missing} commands and changes before the next record are in no journal; '
+            self._ready.append(_incomplete(f'about {missing} commands, changes and reads before the next record are in no journal; '
                                            'to accept that, go on reading', missing, resumes_ms))
         self._ready.extend([*(self._interface.take_record(said) for _ in range(said.varint())), cursor])
         self._warn(warning)

@@ -165,6 +165,8 @@ def copies(hosts: Hosts) -> None:
     assert values('k', '--journal', 'copy', '--complete') == WRITTEN
     assert b'first value' in stored('north') and stored('east') and b'first value' not in stored('east')
     assert values('k', '--journal', 'east', '--complete') == WRITTEN
+    shutil.copytree('copy/journal', 'archive/renamed')
+    refused('history', 'site', '--journal', 'archive/renamed', saying='keep that name')
     refused('history', 'site', '--journal', 'east/state', saying='store key')
     assert ask('host', 'journal', 'north')['components'] is None
     refused('host', 'journal', 'north', '--drop-before', 'now', saying='does not answer')

@@ -1,9 +1,9 @@
 /* cmd_history.c - `coalition history`: past commands and changes, from a host or a copied folder.
  */
 #include "agent.h"
+#include "code_origin.h"
 #include "collection.h"
 #include "known_services.h"
-#include "names.h"
 #include "node_keys.h"
 #include "target.h"
 
@@ -34,6 +34,7 @@ struct history {
     struct mk_env *stored; /* the folder's loop */
     struct mk_journal_reader *reader;
     uint64_t printed, missing, progress_due;
+    char after_gap[MK_JOURNAL_CURSOR_MAX];
     struct mk_fault warned;
 };
 
@@ -152,6 +153,8 @@ static int history_open_store(struct history *h, struct mk_fault *reterr)
     const char *data;
     int rv;
 
+    if (!history_is_folder(h->folder))
+        return mk_fault(reterr, MK_ENOTFOUND, "there is no such folder");
     if (target_kind_of(config) == TARGET_FILE) {
         rv = load_node(&file, config, reterr);
         if (rv != 0)
@@ -168,8 +171,9 @@ static int history_open_store(struct history *h, struct mk_fault *reterr)
     if (history_is_folder(h->folder) &&
         history_is_folder(mk_arena_printf(a, "%s/../journal", h->folder)))
         return mk_loop_open(&h->stored, mk_arena_printf(a, "%s/..", h->folder), reterr);
-    return mk_fault(reterr, MK_ENOTFOUND,
-                    "give a node's directory, or a folder that contains a copy of its `journal`");
+    return mk_fault(
+        reterr, MK_ENOTFOUND,
+        "give a node's directory, or a copy of its folder `journal`, which must keep that name");
 }
 
 static int history_open(struct history *h)
@@ -279,10 +283,15 @@ static void history_print_page(struct history *h, const struct mk_journal_page *
     }
     if (p->missing > 0)
         complain(STATUS_DONE,
-                 "warning: about %" PRIu64 " commands and changes before %s are in no journal",
+                 "warning: about %" PRIu64
+                 " commands, changes and reads before %s are in no journal",
                  p->missing,
                  p->resumes_ms > 0 ? mk_date_text(p->resumes_ms / 1000, date) : "the next one");
     h->missing += p->missing;
+    if (p->missing > 0)
+        h->after_gap[0] = '\0';
+    if (h->missing > 0 && h->after_gap[0] == '\0' && p->n > 0)
+        memcpy(h->after_gap, p->records[0].cursor, sizeof h->after_gap);
     for (size_t i = 0; i < p->n; i++) {
         if (!h->all && history_is_runtime(h, &p->records[i]))
             continue;
@@ -298,23 +307,41 @@ static void history_print_page(struct history *h, const struct mk_journal_page *
     }
 }
 
+static void history_say_nothing(const struct history *h)
+{
+    const char *since = h->after != NULL ? " after that cursor" : "";
+
+    if (h->view.key != NULL)
+        complain(STATUS_DONE, "the key %s of the map %s has no changes%s", h->words.v[1],
+                 h->surface->name, since);
+    else
+        complain(STATUS_DONE, "%s has no %s%s",
+                 h->surface != NULL ? h->surface->name : "the history",
+                 h->surface != NULL ? "changes" : "records", since);
+}
+
 static int history_conclude(const struct history *h, const struct mk_journal_page *p)
 {
     if (p->behind > 0 && h->folder != NULL)
-        return complain(STATUS_CHECK,
-                        "%s: the end of this journal cannot be read; get another copy", h->folder);
+        return complain(STATUS_CHECK, "%s: a part of this journal cannot be read; get another copy",
+                        h->folder);
     if (p->behind > 0)
         complain(STATUS_DONE,
                  "warning: about %" PRIu64
                  " of the newest commands and changes are in no journal yet",
                  p->behind);
     if (h->printed == 0)
-        complain(STATUS_DONE, "the journal has no such record");
+        history_say_nothing(h);
     if (!h->complete)
         return 0;
+    if (!p->is_complete && h->after_gap[0] != '\0')
+        return complain(STATUS_CHECK,
+                        "the history is not complete; `--after %s` proves what follows the first "
+                        "record after the gap",
+                        h->after_gap);
     if (!p->is_complete)
         return complain(STATUS_CHECK, "the history is not complete; %s",
-                        h->missing > 0 ? "--after a later cursor proves the rest"
+                        h->missing > 0 ? "no record follows the gap"
                                        : "try again, or ask an owner about `coalition status`");
     return complain(STATUS_DONE, "complete: nothing is missing from %s to %s",
                     h->after != NULL ? "the cursor" : "the beginning",
@@ -326,6 +353,21 @@ static int history_conclude(const struct history *h, const struct mk_journal_pag
 static bool history_is_passing(int err)
 {
     return err == MK_ETIMEDOUT || err == MK_EUNREACHABLE;
+}
+
+static int history_complain(const struct history *h, int err, const struct mk_fault *fault)
+{
+    if (err == MK_ECONFLICT && h->after != NULL)
+        return complain_for(
+            err, fault, "%s; check that --after has the whole cursor of a record of this component",
+            fault->text);
+    if (err != MK_EREFUSED || h->bond == NULL)
+        return complain_of(err, fault);
+    if (!h->agent.has_key)
+        return complain_for(err, fault, "%s; you gave no --key, so a temporary one was used",
+                            fault->text);
+    return complain_for(err, fault, "%s; that owner can run `coalition host journal NODE %s`",
+                        fault->text, MK_HEX(&h->agent.key.peer));
 }
 
 static int history_read_all(struct history *h)
@@ -343,7 +385,7 @@ static int history_read_all(struct history *h)
         const int rv = mk_journal_read_wait(h->reader, &page, &step, &fault);
 
         if (rv != 0 && !(h->watch && has_begun && history_is_passing(rv)))
-            return complain_of(rv, &fault);
+            return history_complain(h, rv, &fault);
         if (rv != 0) {
             if (!is_cut_off)
                 complain_from(STATUS_DONE, &fault, "still trying: %s", fault.text);
@@ -387,7 +429,8 @@ int cmd_history(int argc, char **argv)
         {"all", 0, NULL, "Also list the members' own commands, which change nothing",
          .given = &h.all},
         {"host", 0, "PEER", "Ask only this member", .text = &h.host},
-        {"journal", 0, "DIR", "Read the journal in this directory, and ask no host",
+        {"journal", 0, "DIR",
+         "Ask no host, and read a node's directory or a copied folder named `journal`",
          .text = &h.folder},
         OPTION_EXPECT_KEYS(&h.reach, "client or trust"),
         OPTIONS_IDENTITY(&h.reach),

@@ -215,7 +215,7 @@ impl Progress {
         if missing > 0 {
             self.had_gap = true;
             self.ready.push_back(gap(format!(
-                "about {missing} commands and changes are in no journal; to accept that, read on"
+                "about {missing} commands, changes and reads are in no journal; to accept that, read on"
             )));
         }
         self.ready.extend(records.into_iter().filter(is_wanted).map(Ok));

@@ -198,8 +198,9 @@ static int hosts_explain(const struct mk_journal_reader *r, struct mk_fault *ret
                         r->only.some ? "that host" : "the hosts");
     if (unasked > 0)
         return mk_fault(reterr, MK_EUNREACHABLE,
-                        "%u of %u hosts cannot be reached, and the others keep no journal", unasked,
-                        r->n_hosts);
+                        "%u of %u hosts cannot be reached, and the others keep no journal; "
+                        "`coalition status` names them",
+                        unasked, r->n_hosts);
     return mk_fault(reterr, MK_ENOTFOUND, "%s journal",
                     r->only.some ? "that host keeps no" : "no host keeps a");
 }

@@ -119,7 +119,7 @@ export class HistoryCard {
     /** @type {HTMLElement[]} */
     const rows = [];
     const history = this.#target.client.history(this.#target.role, {...options, after, onGap: ({missing}) =>
-      rows.push(h('li', {}, badge('warning', 'Gap'), hint(`About ${missing} commands and changes are in no journal.`)))});
+      rows.push(h('li', {}, badge('warning', 'Gap'), hint(`About ${missing} commands, changes and reads are in no journal.`)))});
     for await (const record of history) {
       if (rows.push(recordView(record)) >= PAGE_RECORDS) return {rows, after: history.cursor, notice: []};
     }
