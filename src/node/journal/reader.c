@@ -68,6 +68,13 @@ static int reader_proceed(struct mk_journal_reader *r, uint64_t *ret_ns, struct 
         mk_bond_why_unserved(r->bond, reterr);
         return mk_now(r->env) < r->deadline_ns ? 0 : MK_EUNREACHABLE;
     }
+    if (r->awaits_successor) {
+        *ret_ns = mk_now(r->env) + 20 * MK_MS;
+        r->awaits_successor = mk_now(r->env) < r->deadline_ns;
+        return r->awaits_successor
+                   ? 0
+                   : mk_fault(reterr, MK_ETIMEDOUT, "its successor has not begun yet; read again");
+    }
     if (r->bond != NULL)
         reader_follow_bond(r);
     rv = mk_journal_find_present(r, reterr);
@@ -226,6 +233,7 @@ static void reader_bond_moved(struct mk_bond_part *p)
 
     mk_journal_hang_up(r);
     mk_journal_begin_round(r);
+    r->awaits_successor = false;
     r->opened_ns = mk_now(r->env);
     r->end = (struct mk_journal_place){0};
     mk_journal_wake(r);

@@ -56,6 +56,7 @@ struct mk_journal_reader {
     struct mk_journal_place end;   /* the present, as a host gave it; deployment 0: unknown */
     unsigned idle_pages;           /* in a row, without a block */
     bool had_gap;
+    bool awaits_successor; /* a marker has announced one, and the bond has not moved yet */
     struct mk_fault warning;
 
     /* present.c */

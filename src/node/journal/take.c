@@ -1,6 +1,8 @@
 /* take.c - what a journal's reader makes of a host's answer (reader.h). */
 #include "node/journal/reader.h"
 
+#include "node/client/carried.h"
+
 #include <mosaik/values.h>
 
 #include <string.h>
@@ -65,6 +67,8 @@ static int take_lineage(struct mk_journal_reader *r, struct mk_bytes pc, struct 
     r->lineage = mk_hash(pc);
     r->check.committees = committees;
     take_skip_ancestors(r, l);
+    if (r->bond != NULL) /* a cursor or a search may pass over the markers */
+        mk_carried_doubt(r->bond);
     return 0;
 }
 
@@ -111,6 +115,19 @@ static void take_select(struct mk_journal_reader *r)
             v[kept++] = v[i];
     }
     r->records.n = kept * sizeof *v;
+}
+
+/* A bond that sends no commands hears of a rotation in no other way. */
+static void take_note_rotation(struct mk_journal_reader *r)
+{
+    const struct mk_journal_record *v = (const void *)r->records.p;
+
+    for (size_t i = 0; r->bond != NULL && i < r->records.n / sizeof *v; i++) {
+        if (v[i].n_changes > 0 && v[i].changes->is_marker &&
+            mk_id_eq(&v[i].deployment, &r->anchor.deployment) &&
+            mk_marker_carries(v[i].changes->payload))
+            r->awaits_successor = mk_carried_expect(r->bond);
+    }
 }
 
 static bool take_refuses_gap(struct mk_journal_reader *r, uint64_t missing)
@@ -196,7 +213,7 @@ void mk_journal_take_end(struct mk_journal_reader *r, uint64_t behind)
 /* The committee's answers say nothing of unsigned commands that have made no change. */
 static bool take_has_more(const struct mk_journal_reader *r)
 {
-    if (r->read_folder != NULL)
+    if (r->read_folder != NULL || r->awaits_successor)
         return true;
     return mk_journal_shortfall(r) > 0 ||
            ((!r->is_complete || r->check.ends.receipts == 0) &&
@@ -261,6 +278,7 @@ static void take_answer(struct mk_journal_reader *r, const struct mk_journal_ans
     if (r->check.is_selection)
         r->page.missing = a->missing;
     r->page.resumes_ms = a->resumes_ms;
+    take_note_rotation(r);
     if (r->surface.some)
         take_select(r);
     take_end_page(r, take_has_more(r));
