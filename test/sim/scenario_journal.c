@@ -447,6 +447,26 @@ static void test_a_search_prefers_a_journal_without_a_gap(void **state)
     }
 }
 
+static void test_an_idle_follower_goes_on_after_a_rotation(void **state)
+{
+    const uint8_t command[] = {BED_SET_TIMER, 0, 0};
+    const struct mk_journal_record *last;
+    struct bed_history whole;
+
+    (void)state;
+    bed_open((struct bed_options){1, true, .keepers = 3});
+    follow();
+    bed_write(5);
+    bed_rotate();
+    bed_assert(mk_execute_wait(bed.clients[1].bond, NULL, MK_BYTES(command, sizeof command),
+                               MK_STEP_CERTIFIED, BED_MS, &bed.arena, &bed.fault) == 0);
+    world_run(bed.w, 10000);
+    last = (const struct mk_journal_record *)(void *)(follower.records.p + follower.records.n) - 1;
+    bed_assert(mk_id_eq(&last->deployment, &bed.references[1].deployment));
+    whole = bed_read((struct mk_journal_request){0});
+    check_follower(&whole);
+}
+
 static void test_a_reader_must_be_named(void **state)
 {
     struct mk_journal_reader *r;
@@ -467,6 +487,7 @@ int main(int argc, char **argv)
         BED_TEST(test_every_journal_equals_what_the_clients_recorded),
         BED_TEST(test_the_only_journal_survives_power_loss_and_reports_a_gap),
         BED_TEST(test_a_search_prefers_a_journal_without_a_gap),
+        BED_TEST(test_an_idle_follower_goes_on_after_a_rotation),
         BED_TEST(test_a_reader_must_be_named),
     };
 
