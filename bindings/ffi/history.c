@@ -6,6 +6,7 @@
 #include <coalition/service.h>
 #include <internal/history.h>
 #include <internal/outcome.h>
+#include <mosaik/text.h>
 
 #include <stdio.h>
 #include <string.h>

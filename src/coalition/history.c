@@ -7,6 +7,7 @@
 #include <mosaik/machine.h>
 #include <mosaik/records.h>
 #include <mosaik/text.h>
+#include <mosaik/values.h>
 #include <mosaik/world.h>
 
 #include <inttypes.h>

@@ -9,6 +9,8 @@
 #include "state/cancellations.h"
 #include "state/writes.h"
 
+#include <mosaik/values.h>
+
 static bool signing_is_barrier(const struct mk_client_call *k)
 {
     return k->barrier || k->cancels;
