@@ -6,13 +6,14 @@ from harness import Bench, Figures
 from servers import BASE_PORT, Committee
 
 MEMBERS = 4
-EVEN, EVERY = '02', '0123'  # the members that keep a journal
+FIRST, EVEN, EVERY = '0', '02', '0123'  # the members that keep a journal
 CHANGES = 5  # of the key whose history is read
 FILLED = 20_000  # keys; the loads write only the first half
 KEY = f'k{FILLED - 1:08}'
 VALUE_BYTES = 16
 OUTSTANDING = 1024
 READS = 50
+LOAD_S = 5
 
 
 def resident_mb(pid: int) -> float:
@@ -26,7 +27,7 @@ def grow(committee: Committee, commands: int) -> int:
         committee.client('fill', OUTSTANDING, FILLED, VALUE_BYTES + change)
         done += FILLED
         while done < commands * change // CHANGES:
-            done += int(committee.client('load', OUTSTANDING, 0, 1, VALUE_BYTES, KV_KEYS=str(FILLED // 2))['done'])
+            done += int(committee.client('load', OUTSTANDING, 0, LOAD_S, VALUE_BYTES, KV_KEYS=str(FILLED // 2))['done'])
     return done
 
 
@@ -59,11 +60,11 @@ def rows_journal_writes(b: Bench) -> None:
         with Committee(b, 1, MEMBERS, **env) as committee:
             return committee.load(clients)
 
-    def compare(name: str, clients: int, **env: str) -> None:
-        b.compare(f'{name}, {clients} outstanding: writes with a journal on every host, against none (/s)',
-                  b.alternate(lambda: writes(clients, KV_JOURNAL=EVERY, **env), lambda: writes(clients, **env)),
+    def compare(name: str, clients: int, keepers: str, **env: str) -> None:
+        b.compare(f'{name}, {clients} outstanding: writes with {len(keepers)} of {MEMBERS} journals, against none (/s)',
+                  b.alternate(lambda: writes(clients, KV_JOURNAL=keepers, **env), lambda: writes(clients, **env)),
                   'rate', '>= 0.9')
 
-    for clients in 1, 64:
-        compare('default trust', clients)
-        compare('majority trust', clients, KV_TRUST='1')
+    for clients, keepers in (1, EVERY), (64, FIRST), (64, EVERY):
+        compare('default trust', clients, keepers)
+        compare('majority trust', clients, keepers, KV_TRUST='1')
