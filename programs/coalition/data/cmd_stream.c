@@ -134,11 +134,6 @@ static int stream_tail_one(const struct stream_input *in, struct mk_feed *feed, 
                 before.index);
     if (rv == 0 && mk_feed_lost(feed) > 0)
         fprintf(stderr, "lost: %" PRIu64 " items before %" PRIu64 "\n", mk_feed_lost(feed), index);
-    else if (rv == 0 && in->oldest && *ret_n == 0 && index > 1)
-        complain(STATUS_DONE,
-                 "warning: the members no longer keep the first %" PRIu64 " items; if a host has a "
-                 "journal, `coalition history %s --stream %s` lists them",
-                 index - 1, in->words.v[1], spec->name);
     if (rv == 0) {
         stream_print_item(spec, index, item, in->words.json);
         flush_output();
