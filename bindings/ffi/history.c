@@ -4,11 +4,11 @@
 
 #include <coalition/bind.h>
 #include <coalition/service.h>
+#include <internal/folders.h>
 #include <internal/history.h>
 #include <internal/outcome.h>
 #include <mosaik/text.h>
 
-#include <stdio.h>
 #include <string.h>
 
 #define HISTORY_RECORDS_MAX 1000u /* of a page */
@@ -73,12 +73,9 @@ static int history_open_folder(struct mkf_history *h, const char *folder, struct
 
     for (size_t i = 0; i < MK_COUNT(places); i++) {
         const char *dir = mk_arena_printf(&h->arena, "%s/%s", folder, places[i]);
-        FILE *found = fopen(mk_arena_printf(&h->arena, "%s/journal/.", dir), "r");
 
-        if (found != NULL) {
-            (void)fclose(found);
+        if (mk_files_has(mk_files_env(), mk_arena_printf(&h->arena, "%s/journal/.", dir)))
             return mk_loop_open(&h->folder, dir, reterr);
-        }
     }
     return mk_fault(reterr, MK_ENOTFOUND,
                     "%s: give a folder that contains a copy of a node's `journal`", folder);

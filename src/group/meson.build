@@ -26,7 +26,7 @@ mosaik_src += files('readers/held.c', 'readers/serve.c', 'readers/serve_erased.c
 mosaik_src += files('recovery/forced.c', 'recovery/loss.c', 'recovery/mend.c', 'recovery/restored.c',
   'recovery/standing.c')
 mosaik_src += files('raft/invariants.c', 'simplex/invariants.c', 'simplex/restart.c', 'simplex/wishes.c')
-mosaik_src += files('replication/apply.c', 'replication/install.c', 'replication/recording.c', 'replication/trace.c')
+mosaik_src += files('replication/apply.c', 'replication/install.c', 'replication/recorder.c', 'replication/trace.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pacing.c',
   'requests/pending.c', 'requests/proving.c', 'requests/query.c', 'requests/signed.c', 'requests/costs.c',
   'requests/dissent.c', 'requests/lanes.c', 'requests/polled.c', 'requests/throttle.c')

@@ -370,8 +370,9 @@ static void check_all(void)
 static uint64_t setting(const char *name, uint64_t otherwise)
 {
     const char *text = getenv(name);
+    uint64_t n;
 
-    return text != NULL ? strtoull(text, NULL, 10) : otherwise;
+    return text != NULL && mk_str_u64(&n, mk_str_of(text), UINT64_MAX) == 0 ? n : otherwise;
 }
 
 static void test_every_journal_equals_what_the_clients_recorded(void **state)

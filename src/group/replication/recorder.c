@@ -1,4 +1,4 @@
-/* recording.c - gives a journal's recorder what it needs of its member (journal/recorder.h). */
+/* recorder.c - gives a journal's recorder what it needs of its member (journal/recorder.h). */
 #include "group/certificates/heads.h"
 #include "group/core/clocks.h"
 #include "group/core/room.h"
