@@ -26,7 +26,7 @@ from tap import PATIENCE
 
 WARNING = 'warning: the expected fingerprint covers no keys'
 REFUSED = 'check that you expect the client fingerprint'
-REFUSE_PLAIN = {'get', 'put', 'del', 'call', 'check proof'}
+REFUSE_PLAIN = {'get', 'history', 'put', 'del', 'call', 'check proof'}
 GATEWAY = {'mcp', 'gateway', 'agent run', 'agent page', 'check trial'}  # these exit with 1
 
 # The commands that connect, and take no client fingerprint.
