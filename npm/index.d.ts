@@ -108,7 +108,7 @@ export interface HistoryOptions extends Timeout {
   onGap?: (gap: { missing: bigint; resumesMs: bigint }) => void;
 }
 
-/** `attributed`: a receipt ties it to its record's command. */
+/** `attributed`: a receipt ties it to its record. */
 export interface PastChange { op: 'put' | 'del' | 'clear' | 'item' | 'retire'; surface: string; key?: Value; value?: Value; version: bigint; attributed: boolean }
 
 /** One command with its changes, which are always certified. docs/reference/history.md explains the fields. */

@@ -21,7 +21,8 @@
  *      machine, for a large state, for many sessions, or for Simplex.
  *      So all others can still admit a member of release 0.5.0, or go back to it
  *   8  a collection's older commits are no replicated state, so each member can free them; a writer
- *      can cancel a signed command; a stored refusal has its cause, and links give that of a close.
+ *      can cancel a signed command; a stored refusal has its cause, and links give that of a close;
+ *      commits that no outcome names have a receipt of their own.
  *      A group enters it for the same reasons as level 7, or when a node needs that memory */
 #ifndef INTERNAL_LEVELS_H
 #define INTERNAL_LEVELS_H
@@ -72,7 +73,7 @@
 #define MK_PROTOCOL_ABSENT 8u   /* a member tells a refused writer who is absent */
 #define MK_PROTOCOL_CAUSES 8u   /* an error travels with its cause, also in a stored outcome */
 #define MK_PROTOCOL_POLLS 8u    /* several members answer a query, and hold a read transaction */
-#define MK_PROTOCOL_RECEIPTS 8u /* no receipt may pair an outcome with another command */
+#define MK_PROTOCOL_RECEIPTS 8u /* each commit has one, and none has another command's outcome */
 #define MK_PROTOCOL_DESCENT 8u  /* evidence must continue the verified rosters of its source */
 
 #endif

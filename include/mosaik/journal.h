@@ -26,11 +26,11 @@ struct mk_journal_change {
     uint64_t index;
     struct mk_bytes payload; /* a stream's item, a collection's pc(MapOp), or a marker */
     bool is_marker;          /* of the deployment's retirement */
-    bool is_attributed;      /* a receipt proves that the record's command made it */
+    bool is_attributed;      /* a receipt proves that it belongs to this record */
 };
 
 enum mk_journal_origin {
-    MK_JOURNAL_NO_COMMAND, /* a timer, a source or an upgrade, as far as the host says */
+    MK_JOURNAL_NO_COMMAND, /* a timer, an upgrade or a retirement */
     MK_JOURNAL_CERTIFIED,  /* the sender, the command and the outcome have a receipt */
     MK_JOURNAL_TRUSTED,    /* they are the host's word, as the default trust allows */
 };

@@ -50,7 +50,7 @@ def _incomplete(why: str, missing: int, resumes_ms: int = 0) -> Incomplete:
 
 @dataclass(frozen=True)
 class PastChange:
-    """One key or item. op: 'put', 'del', 'clear', 'item' or 'retire'. attributed: a receipt ties it to the command.
+    """One key or item. op: 'put', 'del', 'clear', 'item' or 'retire'. attributed: a receipt ties it to its record.
 
     key and value are None where there is none, and bytes unless they are of a map or stream and fit its layout."""
     op: str

@@ -221,6 +221,8 @@ void mk_group_health(struct mk_group *g, struct mk_group_health *ret);
 /** Where a minority may lie, begins a fresh certified read of all surfaces, which changes no data.
  * It does nothing within a second of the last one, or without a quorum. */
 void mk_group_probe(struct mk_group *g);
+/** Logs a barrier over all surfaces if it can, also after a retirement. Nothing waits for it. */
+void mk_group_barrier(struct mk_group *g);
 
 /* --- the course of one write --------------------------------------------------------------- */
 

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#define BLOCK_VOUCHED 4u /* added to a record's kind */
+
 MK_STRUCT_DEFINE(mk_block_point, "JournalPoint", MK_BLOCK_POINT_TABLE)
 MK_STRUCT_DEFINE(mk_block_chain, "JournalChain", MK_BLOCK_CHAIN_TABLE)
 MK_SEQ_DEFINE(mk_block_chains, mk_block_chain, MK_SURFACES_MAX, 0)
@@ -147,7 +149,7 @@ struct mk_id mk_chain_ends_hash(const struct mk_chain_ends *e)
 
 void mk_block_record_put(struct mk_buf *out, const struct mk_block_record *r)
 {
-    mk_buf_put_u8(out, (uint8_t)r->kind);
+    mk_buf_put_u8(out, (uint8_t)(r->kind | (r->is_vouched ? BLOCK_VOUCHED : 0)));
     mk_put_varint(out, r->time_ms);
     if (r->kind != MK_RECORD_NO_COMMAND) {
         mk_buf_put(out, r->sender.b, sizeof r->sender.b);
@@ -199,13 +201,15 @@ bool mk_block_record_next(struct mk_reader *in, struct mk_block_record *ret)
 {
     struct mk_block_record_commit commit;
     uint64_t n_commits;
-    uint8_t kind;
+    uint8_t first, kind;
 
     if (in->n == 0 || in->failed)
         return false;
-    kind = mk_read_u8(in);
-    in->failed |= kind > MK_RECORD_UNSIGNED;
-    *ret = (struct mk_block_record){(enum mk_block_record_kind)kind, mk_read_varint(in)};
+    first = mk_read_u8(in);
+    kind = first & (uint8_t)~BLOCK_VOUCHED;
+    in->failed |= kind > (first != kind ? MK_RECORD_SIGNED : MK_RECORD_UNSIGNED);
+    *ret = (struct mk_block_record){(enum mk_block_record_kind)kind, mk_read_varint(in),
+                                    .is_vouched = first != kind};
     if (kind != MK_RECORD_NO_COMMAND)
         block_read_command(in, ret);
     n_commits = mk_read_varint(in);
@@ -220,8 +224,8 @@ bool mk_block_record_next(struct mk_reader *in, struct mk_block_record *ret)
 struct mk_block_point mk_block_record_end(struct mk_block_point before,
                                           const struct mk_block_record *r)
 {
-    const uint64_t added =
-        r->n_commits + (r->kind == MK_RECORD_SIGNED || r->kind == MK_RECORD_BARRIER);
+    const uint64_t added = r->n_commits + r->is_vouched +
+                           (r->kind == MK_RECORD_SIGNED || r->kind == MK_RECORD_BARRIER);
 
     return (struct mk_block_point){mk_add_sat(before.count, added), added == 0 ? r->entry : 0};
 }

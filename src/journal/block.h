@@ -66,6 +66,7 @@ struct mk_block_record {
     struct mk_bytes command, outcome;
     size_t n_commits;
     struct mk_bytes commits; /* for mk_block_record_next_commit() */
+    bool is_vouched;         /* its commits have a receipt of their own (mk_spans_receipt()) */
 };
 
 struct mk_block_record_commit {

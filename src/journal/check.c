@@ -150,6 +150,9 @@ struct check_pass {
     struct mk_id receipt_digest, marker_digest;
     struct mk_chain_ends before, ends;
     uint64_t markers;
+    uint64_t
+        unproven; /* bit i: a command whose receipt is withheld may have made that chain's end */
+    struct mk_buf unattributed[MK_SURFACES_MAX]; /* by chain, the indexes of such commits, rising */
     struct mk_cursor at;
     bool must_meet, has_met, has_passed; /* the reader's cursor; `until` */
     struct mk_buf records, notes;
@@ -214,6 +217,60 @@ static int check_commits(struct check_pass *p, struct mk_journal_record *io,
     return 0;
 }
 
+static unsigned check_chain_of(const struct check_pass *p, const struct mk_id *surface)
+{
+    return (unsigned)(mk_chain_find(&p->ends, surface) - p->ends.v);
+}
+
+static void check_add_receipt(struct check_pass *p, const struct mk_id *hash)
+{
+    p->ends.receipt =
+        mk_commit_hash(&p->ends.receipt, ++p->ends.receipts, &p->receipt_digest, hash);
+}
+
+static void check_vouched(struct check_pass *p, struct mk_journal_record *io,
+                          const struct mk_block_record *r)
+{
+    struct mk_journal_change *changes = (struct mk_journal_change *)io->changes;
+    struct mk_commit_span spans[MK_SURFACES_MAX];
+    uint64_t counts[MK_SURFACES_MAX] = {0};
+    struct mk_receipt receipt;
+    struct mk_id hash;
+    size_t n = 0;
+
+    for (size_t i = 0; i < io->n_changes; i++) {
+        counts[check_chain_of(p, &changes[i].surface)]++;
+        changes[i].is_attributed = true;
+    }
+    for (unsigned k = 0; k < p->ends.n; k++) {
+        if (counts[k] > 0)
+            spans[n++] =
+                (struct mk_commit_span){p->ends.v[k].surface, counts[k], p->ends.v[k].commit};
+    }
+    receipt = mk_spans_receipt(spans, n, r->kind == MK_RECORD_SIGNED, r->time_ms);
+    hash = mk_receipt_hash(&receipt);
+    check_add_receipt(p, &hash);
+}
+
+/* A read comes after every command whose commits it names, so none of those receipts is withheld.
+ */
+static int check_barrier(struct check_pass *p, const struct mk_journal_record *r)
+{
+    if (r->n_changes > 0)
+        return check_false(p, "a read has changes");
+    if (r->outcome.status == (uint32_t)-MK_ERETIRED) /* it has come after all commits */
+        p->unproven = 0;
+    for (size_t i = 0; i < r->outcome.commits.n; i++) {
+        const struct mk_commit_ref *last = &r->outcome.commits.v[i];
+
+        if (last->index != mk_chain_index(&p->ends, &last->surface))
+            return check_false(p, "a read has seen other changes");
+        if (last->index > 0)
+            p->unproven &= ~(UINT64_C(1) << check_chain_of(p, &last->surface));
+    }
+    return 0;
+}
+
 /* An outcome names the last commit of each of its writes, up to MK_COMMITS_MAX of them. A retry's
  * outcome is the first one's, so it names only earlier commits. */
 static int check_attribute(struct check_pass *p, struct mk_journal_record *io, bool is_signed)
@@ -224,7 +281,7 @@ static int check_attribute(struct check_pass *p, struct mk_journal_record *io, b
     uint64_t highest[MK_SURFACES_MAX] = {0};
 
     for (size_t i = io->n_changes; i > 0; i--)
-        first[mk_chain_find(&p->ends, &changes[i - 1].surface) - p->ends.v] = changes[i - 1].index;
+        first[check_chain_of(p, &changes[i - 1].surface)] = changes[i - 1].index;
     io->is_repeat = io->n_changes == 0 && refs.n > 0;
     for (size_t i = 0; i < refs.n; i++) {
         const struct mk_block_chain *chain = mk_chain_find(&p->ends, &refs.v[i].surface);
@@ -237,11 +294,11 @@ static int check_attribute(struct check_pass *p, struct mk_journal_record *io, b
         highest[k] = mk_max(highest[k], refs.v[i].index);
     }
     for (size_t i = 0; i < io->n_changes; i++) {
-        const size_t k = (size_t)(mk_chain_find(&p->ends, &changes[i].surface) - p->ends.v);
+        const size_t k = check_chain_of(p, &changes[i].surface);
 
         if (changes[i].index > highest[k] && refs.n < MK_COMMITS_MAX)
             return check_false(p, "a command has a change that its outcome does not name");
-        changes[i].is_attributed =
+        changes[i].is_attributed |=
             is_signed && changes[i].index >= lowest[k] && changes[i].index <= highest[k];
     }
     return 0;
@@ -293,19 +350,63 @@ static int check_command(struct check_pass *p, struct mk_journal_record *io,
         return check_false(p, "an outcome is malformed");
     io_note->name = mk_receipt_hash(&receipt);
     if (r->kind != MK_RECORD_UNSIGNED) {
-        p->ends.receipt = mk_commit_hash(&p->ends.receipt, ++p->ends.receipts, &p->receipt_digest,
-                                         &io_note->name);
+        check_add_receipt(p, &io_note->name);
         io_note->timed_by = CHECK_RECEIPTS;
     } else if (!check_precedes_trust(p, io)) {
         return check_false(p, "a command has no receipt");
     }
     if (r->kind == MK_RECORD_BARRIER)
-        return r->n_commits == 0 ? 0 : check_false(p, "a read has changes");
+        return check_barrier(p, io);
     if (io->outcome.commits.n > 0)
         io_note->name = mk_receipt_hash(&(struct mk_receipt){
             r->sender, .session = r->session, .number = r->number, .outcome = receipt.outcome});
     io->origin = r->kind == MK_RECORD_SIGNED ? MK_JOURNAL_CERTIFIED : MK_JOURNAL_TRUSTED;
     return check_attribute(p, io, r->kind == MK_RECORD_SIGNED);
+}
+
+static bool check_is_unattributed(const struct check_pass *p, const struct mk_commit_ref *ref)
+{
+    const struct mk_buf *list = &p->unattributed[check_chain_of(p, &ref->surface)];
+    const uint64_t *v = (const void *)list->p;
+    size_t from = 0, to = list->n / sizeof *v;
+
+    while (from < to) {
+        const size_t middle = from + (to - from) / 2;
+
+        if (v[middle] == ref->index)
+            return true;
+        if (v[middle] < ref->index)
+            from = middle + 1;
+        else
+            to = middle;
+    }
+    return false;
+}
+
+/* A host could list a command's changes without it, and then withhold its receipt, or show that as
+ * a retry's. So they must be followed by a receipt that can only be later. */
+static int check_accounted(struct check_pass *p, const struct mk_journal_record *r)
+{
+    for (size_t i = 0; r->is_repeat && i < r->outcome.commits.n; i++) {
+        if (check_is_unattributed(p, &r->outcome.commits.v[i]))
+            return check_false(p, "a command is separated from its changes");
+    }
+    if (r->n_changes == 0 || check_precedes_trust(p, r))
+        return 0;
+    /* Of a surface's changes, an attributed one accounts for those before it in its record. */
+    for (uint64_t i = r->n_changes, accounted = 0; i > 0; i--) {
+        const struct mk_journal_change *c = &r->changes[i - 1];
+        const uint64_t chain = UINT64_C(1) << check_chain_of(p, &c->surface);
+
+        accounted |= c->is_attributed ? chain : 0;
+        p->unproven |= c->is_marker ? 0 : chain & ~accounted;
+    }
+    for (const struct mk_journal_change *c = r->changes; c < r->changes + r->n_changes; c++) {
+        if (!c->is_attributed)
+            mk_buf_put(&p->unattributed[check_chain_of(p, &c->surface)], &c->index,
+                       sizeof c->index);
+    }
+    return 0;
 }
 
 static int check_record(struct check_pass *p, const struct mk_block_record *r)
@@ -323,8 +424,12 @@ static int check_record(struct check_pass *p, const struct mk_block_record *r)
     if (mk_block_point_cmp(end, p->at.place.point) <= 0)
         return check_false(p, "a record is empty or out of order");
     rv = check_commits(p, &record, r);
+    if (rv == 0 && r->is_vouched)
+        check_vouched(p, &record, r);
     if (rv == 0 && r->kind != MK_RECORD_NO_COMMAND)
         rv = check_command(p, &record, &note, r);
+    if (rv == 0)
+        rv = check_accounted(p, &record);
     if (rv != 0)
         return rv;
     check_move_to(p, end);
@@ -399,38 +504,21 @@ static int check_certificates(struct check_pass *p)
     return rv;
 }
 
-/* A host could hide a command by listing its changes without it, and the command as a retry. */
-static bool check_hides_command(const struct mk_repeats *seen, const struct mk_journal_record *r)
-{
-    for (size_t i = 0; r->is_repeat && i < r->outcome.commits.n; i++) {
-        if (mk_repeats_cover(seen, &r->outcome.commits.v[i].surface, r->outcome.commits.v[i].index))
-            return true;
-    }
-    return false;
-}
-
-static int check_list(struct check_pass *p, struct mk_buf *out)
+static void check_list(struct check_pass *p, struct mk_buf *out)
 {
     struct mk_journal_record *records = (void *)p->records.p;
     const struct check_note *notes = (const void *)p->notes.p;
     struct mk_repeats *seen = &p->c->repeats;
-    const size_t had = out->n;
 
-    mk_repeats_advance(seen, &p->before);
+    mk_repeats_advance(seen);
     for (size_t i = 0; i < p->notes.n / sizeof *notes; i++) {
         struct mk_journal_record *r = &records[i];
         const bool is_new = r->origin == MK_JOURNAL_NO_COMMAND || p->c->is_selection ||
                             mk_repeats_add(seen, &notes[i].name);
 
-        if (is_new && !p->c->is_selection && check_hides_command(seen, r)) {
-            mk_repeats_done(seen); /* or it would leave out an honest host's copy of this block */
-            out->n = had;
-            return check_false(p, "a command is separated from its changes");
-        }
         if (notes[i].is_listed && (is_new || r->n_changes > 0))
             mk_buf_put(out, r, sizeof *r);
     }
-    return 0;
 }
 
 static int check_times(struct check_pass *p)
@@ -462,6 +550,8 @@ static int check_walk(struct check_pass *p)
         return mk_fault(p->reterr, MK_EMALFORMED, "a record is malformed");
     if (rv == 0)
         rv = check_certificates(p);
+    if (rv == 0 && p->unproven != 0)
+        return check_false(p, "it has changes for which no receipt accounts");
     if (rv == 0)
         rv = check_times(p);
     if (rv == 0 && p->must_meet && !p->has_met)
@@ -515,10 +605,12 @@ int mk_check_block(struct mk_journal_check *c, struct mk_buf *out, const struct 
         mk_repeats_done(&c->repeats);
         c->markers = 0;
     }
-    if (rv == 0)
-        rv = check_list(p, out);
-    if (rv == 0)
+    if (rv == 0) {
+        check_list(p, out);
         check_advance(c, p);
+    }
+    for (unsigned i = 0; i < MK_SURFACES_MAX; i++)
+        mk_buf_done(&p->unattributed[i]);
     mk_buf_done(&p->records);
     mk_buf_done(&p->notes);
     mk_free(p);

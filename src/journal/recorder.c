@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "state/runs.h"
 #include "state/slices.h"
+#include "state/writes.h"
 
 #include <string.h>
 
@@ -22,6 +23,7 @@ struct recorder_stop {
     uint64_t entry;
     size_t offset; /* in `pending` */
     struct mk_block_point point;
+    uint64_t unproven; /* bit i: that chain has commits without a receipt, and no barrier since */
 };
 
 /** A stop at which the members may sign. */
@@ -34,6 +36,7 @@ struct recorder_mark {
 /** Where the commits of one signed command end in `commits`. */
 struct recorder_cut {
     size_t offset, n;
+    bool is_vouched;
 };
 
 struct mk_recorder {
@@ -45,6 +48,7 @@ struct mk_recorder {
     struct mk_timer timer;
     uint64_t due_ns;
     unsigned divergences;
+    uint64_t first_epoch;
 
     bool has_base;
     struct mk_chain_ends ends; /* before the pending records, */
@@ -56,11 +60,13 @@ struct mk_recorder {
     struct recorder_mark marks[RECORDER_MARKS]; /* oldest first */
     unsigned n_marks;
     uint64_t since_ns, since_ms, renewed_ns; /* the first two: of the oldest pending record */
+    uint64_t barrier_ns;                     /* it asks for none before */
 
     uint64_t entry; /* that is being recorded, or was last; 0: none is */
     struct mk_commit_sink sink;
     struct mk_buf commits;
     size_t n_commits;
+    bool is_vouched; /* the commits after the last cut have a receipt of their own */
     struct recorder_cut cuts[MK_WRITE_COMMANDS_MAX];
     unsigned n_cuts;
 };
@@ -181,11 +187,18 @@ static void recorder_forget_before(struct mk_recorder *r, struct recorder_stop e
     r->since_ms = mk_wall_ms(r->env);
 }
 
+/* A reader could not tell such commits from those of a command whose receipt is withheld. */
+static bool recorder_needs_barrier(const struct mk_recorder *r, struct recorder_stop end)
+{
+    return end.unproven != 0 && mk_state_tolerates_liars(recorder_state(r));
+}
+
 static bool recorder_close_at(struct mk_recorder *r, const struct recorder_mark *m)
 {
     struct recorder_certificates *found = mk_realloc(NULL, sizeof *found);
     struct mk_journal_block b = recorder_block(r, &m->stop);
-    const bool is_certified = recorder_certify_all(r, found, m);
+    const bool is_certified =
+        !recorder_needs_barrier(r, m->stop) && recorder_certify_all(r, found, m);
 
     if (is_certified) {
         b.head.certificates = (struct mk_block_certificates){found->v, found->n};
@@ -234,6 +247,14 @@ static void recorder_renew(struct mk_recorder *r)
     r->ops->renew(r->arg);
 }
 
+static void recorder_ask_for_barrier(struct mk_recorder *r)
+{
+    if (!recorder_needs_barrier(r, recorder_last(r)) || mk_now(r->env) < r->barrier_ns)
+        return;
+    r->barrier_ns = mk_now(r->env) + RECORDER_GATHER_NS;
+    r->ops->barrier(r->arg);
+}
+
 static void recorder_try_in(struct mk_recorder *r, uint64_t ns)
 {
     r->due_ns = mk_now(r->env) + ns;
@@ -248,6 +269,7 @@ static void recorder_timer_cb(struct mk_timer *t)
     recorder_close(r);
     if (r->pending.n == 0)
         return;
+    recorder_ask_for_barrier(r);
     waited_ns = mk_now(r->env) - r->since_ns;
     if (waited_ns >= RECORDER_RENEW_NS)
         recorder_renew(r);
@@ -367,6 +389,7 @@ static bool recorder_resume(struct mk_recorder *r, uint64_t index)
         if (r->has_base && (index == r->final_entry + 1 || count <= r->base.point.count) &&
             (r->pending.n == 0 || count < r->base.point.count)) {
             r->divergences++;
+            r->first_epoch = 0;
             mk_journal_abandon(r->journal, mk_min(r->replay_count, mk_sub_sat(count, 1)));
         }
         recorder_begin_anew(r, index - 1);
@@ -388,6 +411,7 @@ void mk_recorder_applying(struct mk_recorder *r, uint64_t index)
     r->entry = records ? index : 0;
     mk_buf_clear(&r->commits);
     r->n_commits = r->n_cuts = 0;
+    r->is_vouched = false;
     recorder_attach(recorder_state(r), records ? &r->sink : NULL);
 }
 
@@ -398,13 +422,17 @@ static void recorder_commit_cb(struct mk_commit_sink *sink, const struct mk_surf
                                struct mk_bytes payload, bool is_marker)
 {
     struct mk_recorder *r = mk_container_of(sink, struct mk_recorder, sink);
-    const struct mk_block_chain *chain = mk_chain_find(&r->ends, &s->id);
+    const struct mk_block_chain *chain;
 
     if (s == recorder_receipts(recorder_state(r))) {
-        if (r->n_cuts < MK_COUNT(r->cuts))
-            r->cuts[r->n_cuts++] = (struct recorder_cut){r->commits.n, r->n_commits};
+        const bool is_of_spans = mk_receipt_is_of_spans(payload);
+
+        if (!is_of_spans && r->n_cuts < MK_COUNT(r->cuts))
+            r->cuts[r->n_cuts++] = (struct recorder_cut){r->commits.n, r->n_commits, r->is_vouched};
+        r->is_vouched = is_of_spans;
         return;
     }
+    chain = mk_chain_find(&r->ends, &s->id);
     if (chain == NULL) {
         MK_ASSERT(r->ends.n < MK_COUNT(r->ends.v));
         r->ends.v[r->ends.n] = (struct mk_block_chain){s->id, s->schema, s->index, s->commit};
@@ -418,17 +446,41 @@ static void recorder_commit_cb(struct mk_commit_sink *sink, const struct mk_surf
 struct recorder_entry {
     struct recorder_cut taken; /* the commits that records have so far */
     struct mk_block_point point;
+    uint64_t unproven;
 };
+
+static uint64_t recorder_unproven_after(const struct mk_recorder *r, uint64_t unproven,
+                                        const struct mk_block_record *record)
+{
+    struct mk_reader in = {record->commits.p, record->commits.n};
+    const bool has_unnamed =
+        record->kind == MK_RECORD_NO_COMMAND || record->n_commits > MK_COMMITS_MAX;
+    struct mk_block_record_commit commit;
+
+    while (has_unnamed && !record->is_vouched && mk_block_record_next_commit(&in, &commit))
+        unproven |= (uint64_t)!commit.is_marker << (commit.chain % MK_SURFACES_MAX);
+    if (record->kind != MK_RECORD_BARRIER || record->outcome.n == 0)
+        return unproven;
+    if (record->outcome.p[0] != 0) /* its status */
+        return record->outcome.p[0] == -MK_ERETIRED ? 0 : unproven;
+    for (unsigned i = 0; i < r->ends.n; i++) {
+        if (mk_bytes_eq(record->command, MK_ID_BYTES(&r->ends.v[i].surface)))
+            unproven &= ~(UINT64_C(1) << i);
+    }
+    return unproven;
+}
 
 static void recorder_put(struct mk_recorder *r, struct recorder_entry *io,
                          struct mk_block_record record, struct recorder_cut until)
 {
     record.time_ms = mk_state_time_ms(recorder_state(r));
     record.n_commits = until.n - io->taken.n;
+    record.is_vouched = until.is_vouched;
     if (record.n_commits > 0)
         record.commits = MK_BYTES(r->commits.p + io->taken.offset, until.offset - io->taken.offset);
     mk_block_record_put(&r->pending, &record);
     io->point = mk_block_record_end(io->point, &record);
+    io->unproven = recorder_unproven_after(r, io->unproven, &record);
     io->taken = until;
 }
 
@@ -451,7 +503,7 @@ static void recorder_put_write(struct mk_recorder *r, struct recorder_entry *io,
 static void recorder_put_entry(struct mk_recorder *r, struct recorder_entry *io,
                                struct mk_bytes entry, const struct mk_applied *a)
 {
-    const struct recorder_cut all = {r->commits.n, r->n_commits};
+    const struct recorder_cut all = {r->commits.n, r->n_commits, r->is_vouched};
     const bool is_unsigned = a->kind == mk_logged_Execute && !a->refused && !a->repeated;
     struct mk_arena arena = {0};
     struct mk_logged e;
@@ -474,16 +526,17 @@ static void recorder_put_entry(struct mk_recorder *r, struct recorder_entry *io,
 
 static void recorder_note_mark(struct mk_recorder *r)
 {
-    if (r->n_marks > 0 && r->marks[r->n_marks - 1].stop.offset == r->pending.n)
+    if ((r->n_marks > 0 && r->marks[r->n_marks - 1].stop.offset == r->pending.n) ||
+        recorder_needs_barrier(r, recorder_last(r)))
         return;
     if (r->n_marks == RECORDER_MARKS)
         memmove(r->marks, r->marks + 1, --r->n_marks * sizeof *r->marks);
     recorder_mark_of(r, &r->marks[r->n_marks++]);
 }
 
-static void recorder_note_stop(struct mk_recorder *r, struct mk_block_point point)
+static void recorder_note_stop(struct mk_recorder *r, const struct recorder_entry *x)
 {
-    const struct recorder_stop stop = {r->entry, r->pending.n, point};
+    const struct recorder_stop stop = {r->entry, r->pending.n, x->point, x->unproven};
 
     if (r->stops.n == 0) {
         r->since_ns = mk_now(r->env);
@@ -496,7 +549,7 @@ static void recorder_note_stop(struct mk_recorder *r, struct mk_block_point poin
 
 void mk_recorder_applied(struct mk_recorder *r, struct mk_bytes entry, const struct mk_applied *a)
 {
-    struct recorder_entry x = {.point = recorder_last(r).point};
+    struct recorder_entry x = {.point = recorder_last(r).point, recorder_last(r).unproven};
     struct mk_state *s = recorder_state(r);
     const size_t had = r->pending.n;
 
@@ -507,7 +560,7 @@ void mk_recorder_applied(struct mk_recorder *r, struct mk_bytes entry, const str
     if (r->commits.cap > RECORDER_BLOCK_BYTES)
         mk_buf_done(&r->commits);
     if (r->pending.n > had)
-        recorder_note_stop(r, x.point);
+        recorder_note_stop(r, &x);
     if (r->pending.n > RECORDER_PENDING_MAX || x.point.count != recorder_count_of(s))
         recorder_begin_anew(r, r->entry);
     if (r->pending.n == 0)
@@ -525,6 +578,11 @@ struct mk_block_point mk_recorder_end(const struct mk_recorder *r)
     return recorder_last(r).point;
 }
 
+uint64_t mk_recorder_first_epoch(const struct mk_recorder *r)
+{
+    return r->first_epoch;
+}
+
 unsigned mk_recorder_divergences(const struct mk_recorder *r)
 {
     return r->divergences;
@@ -540,6 +598,7 @@ static void recorder_load_end(struct mk_recorder *r, struct mk_buf *room, struct
         mk_block_open(&b, mk_buf_bytes(room), arena) != 0)
         return;
     mk_block_after(&r->ends, &b.head);
+    r->first_epoch = b.head.certificates.n > 0 ? b.head.certificates.v->head.epoch : 0;
     r->base = (struct recorder_stop){b.head.entry, 0, b.head.end};
     r->final_entry = b.head.entry;
     r->has_base = true;
@@ -548,7 +607,10 @@ static void recorder_load_end(struct mk_recorder *r, struct mk_buf *room, struct
 /* The file stays when its records have become a block, and then begins before the journal's end. */
 static void recorder_load_tail(struct mk_recorder *r, struct mk_buf *room, struct mk_arena *arena)
 {
+    struct mk_block_record record;
     struct mk_journal_block b;
+    struct recorder_stop stop;
+    struct mk_reader in;
 
     if (mk_journal_load_file(r->env, mk_journal_folder_of(r->journal), RECORDER_TAIL, room) != 0 ||
         mk_block_open(&b, mk_buf_bytes(room), arena) != 0 || b.head.entry <= r->final_entry ||
@@ -556,8 +618,10 @@ static void recorder_load_tail(struct mk_recorder *r, struct mk_buf *room, struc
         return;
     mk_block_before(&r->ends, &b.head);
     mk_buf_put(&r->pending, b.records.p, b.records.n);
-    mk_buf_put(&r->stops, &(struct recorder_stop){b.head.entry, b.records.n, b.head.end},
-               sizeof(struct recorder_stop));
+    stop = (struct recorder_stop){b.head.entry, b.records.n, b.head.end};
+    for (in = (struct mk_reader){b.records.p, b.records.n}; mk_block_record_next(&in, &record);)
+        stop.unproven = recorder_unproven_after(r, stop.unproven, &record);
+    mk_buf_put(&r->stops, &stop, sizeof stop);
     r->final_entry = b.head.entry;
     r->has_base = true;
     r->since_ns = mk_now(r->env);

@@ -18,6 +18,8 @@ struct mk_recorder_ops {
                         struct mk_peer_signature room[MK_ROSTER_MAX]);
     /** Has the members sign their heads again, with the present time. */
     void (*renew)(void *arg);
+    /** Logs a barrier over all surfaces. */
+    void (*barrier)(void *arg);
     /** The free disk space that the journal must leave to the log. */
     uint64_t (*reserve)(void *arg);
 };
@@ -45,6 +47,8 @@ void mk_recorder_end_segment(struct mk_recorder *r, uint64_t before_ms);
 void mk_recorder_hurry(struct mk_recorder *r);
 /** The end of all that it has recorded, durable or not. */
 struct mk_block_point mk_recorder_end(const struct mk_recorder *r);
+/** The epoch that had signed the journal's last block when it was opened; 0: none had. */
+uint64_t mk_recorder_first_epoch(const struct mk_recorder *r);
 /** How often it has found that the journal belongs to another history than the log. */
 unsigned mk_recorder_divergences(const struct mk_recorder *r);
 

@@ -14,16 +14,13 @@ void mk_repeats_done(struct mk_repeats *s)
     memset(s, 0, sizeof *s);
 }
 
-void mk_repeats_advance(struct mk_repeats *s, const struct mk_chain_ends *before)
+void mk_repeats_advance(struct mk_repeats *s)
 {
-    if (s->is_begun && s->newer.n < REPEATS_FULL)
+    if (s->newer.n < REPEATS_FULL)
         return;
     mk_free(s->older.slots);
     s->older = s->newer;
-    s->newer = (struct mk_repeats_generation){.since = *before};
-    if (!s->is_begun)
-        s->older.since = *before;
-    s->is_begun = true;
+    s->newer = (struct mk_repeats_generation){0};
 }
 
 static struct mk_id *repeats_slot(const struct mk_repeats_generation *g, const struct mk_id *name)
@@ -40,7 +37,7 @@ bool mk_repeats_add(struct mk_repeats *s, const struct mk_id *name)
     struct mk_id *slot;
 
     if (s->newer.n == REPEATS_MAX)
-        mk_repeats_done(s); /* it covers nothing until the next block */
+        mk_repeats_done(s);
     if (s->newer.slots == NULL)
         s->newer.slots = mk_alloc(REPEATS_SLOTS * sizeof *s->newer.slots);
     slot = repeats_slot(&s->newer, name);
@@ -49,9 +46,4 @@ bool mk_repeats_add(struct mk_repeats *s, const struct mk_id *name)
     *slot = *name;
     s->newer.n++;
     return s->older.slots == NULL || mk_id_is_zero(repeats_slot(&s->older, name));
-}
-
-bool mk_repeats_cover(const struct mk_repeats *s, const struct mk_id *surface, uint64_t index)
-{
-    return s->is_begun && index > mk_chain_index(&s->older.since, surface);
 }

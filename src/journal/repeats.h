@@ -9,22 +9,18 @@
 struct mk_repeats_generation {
     struct mk_id *slots; /* NULL while it is empty */
     size_t n;
-    struct mk_chain_ends since;
 };
 
 /** All zero knows nothing. */
 struct mk_repeats {
-    bool is_begun;
     struct mk_repeats_generation newer, older;
 };
 
 /** Forgets everything. */
 void mk_repeats_done(struct mk_repeats *s);
-/** A block that begins there is about to be added. */
-void mk_repeats_advance(struct mk_repeats *s, const struct mk_chain_ends *before);
+/** A block is about to be added. */
+void mk_repeats_advance(struct mk_repeats *s);
 /** False: it was there already. */
 bool mk_repeats_add(struct mk_repeats *s, const struct mk_id *name);
-/** Must the command that made this commit be among them? */
-bool mk_repeats_cover(const struct mk_repeats *s, const struct mk_id *surface, uint64_t index);
 
 #endif

@@ -486,6 +486,21 @@ static bool state_is_premature(const struct mk_state *s, const struct mk_logged 
     return !s->founded && e->tag != mk_logged_Genesis && mk_state_tolerates_liars(s);
 }
 
+/* A Write has a receipt for each command, and Carried takes surfaces over without commits. */
+static void state_apply_vouched(struct mk_state *s, const struct mk_logged *e,
+                                struct mk_applied *ret)
+{
+    const bool needs_receipt =
+        e->tag != mk_logged_Write && e->tag != mk_logged_Carried && mk_state_tolerates_liars(s);
+    struct mk_indexes before;
+
+    if (needs_receipt)
+        mk_writes_note_indexes(s, &before);
+    state_apply_logged(s, e, ret);
+    if (needs_receipt)
+        mk_writes_vouch(s, &before, 0, /* of_command= */ false);
+}
+
 void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
                     struct mk_applied *ret)
 {
@@ -502,7 +517,7 @@ void mk_state_apply(struct mk_state *s, uint64_t index, struct mk_bytes entry,
         state_is_premature(s, &e) || !state_takes(s, (enum mk_logged_tag)e.tag))
         ret->refused = true;
     else
-        state_apply_logged(s, &e, ret);
+        state_apply_vouched(s, &e, ret);
     mk_runs_end_entry(s);
     if (s->halted)
         ret->beyond = s->beyond.text;

@@ -134,6 +134,14 @@ void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_appl
 /* writes.c, admissions.c */
 void mk_writes_init(struct mk_state *s);
 void mk_writes_done(struct mk_state *s);
+/** Where the surfaces stood before a command or an entry. */
+struct mk_indexes {
+    uint64_t v[MK_SURFACES_MAX];
+};
+void mk_writes_note_indexes(const struct mk_state *s, struct mk_indexes *ret);
+/** Leaves the receipt of the commits since then, unless they are no more than `named`. */
+void mk_writes_vouch(struct mk_state *s, const struct mk_indexes *before, size_t named,
+                     bool of_command);
 void mk_apply_write(struct mk_state *s, const struct mk_signed_write *w, struct mk_applied *ret);
 void mk_apply_admit(struct mk_state *s, const struct mk_admit *x, struct mk_applied *ret);
 /** Nothing, unless a minority may lie. The trust and the sessions must be restored first. */

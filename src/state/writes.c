@@ -11,6 +11,7 @@
 #include "state/state_int.h"
 #include "state/write_check.h"
 
+#include <internal/libc.h>
 #include <mosaik/values.h>
 
 #include <string.h>
@@ -136,6 +137,78 @@ struct mk_id mk_receipt_hash(const struct mk_receipt *r)
     return hash;
 }
 
+static int writes_compare_spans(const void *a, const void *b)
+{
+    return mk_id_cmp(&((const struct mk_commit_span *)a)->surface,
+                     &((const struct mk_commit_span *)b)->surface);
+}
+
+/* No outcome has a hash of zero, so no writer can get such a receipt. */
+struct mk_receipt mk_spans_receipt(struct mk_commit_span *io, size_t n, bool of_command,
+                                   uint64_t time_ms)
+{
+    struct mk_hasher h;
+
+    mk_sort(io, n, sizeof *io, writes_compare_spans);
+    mk_hasher_init(&h);
+    for (size_t i = 0; i < n; i++) {
+        mk_hasher_put(&h, io[i].surface.b, sizeof io[i].surface.b);
+        mk_hasher_put_u64le(&h, io[i].n);
+        mk_hasher_put(&h, io[i].last.b, sizeof io[i].last.b);
+    }
+    return (struct mk_receipt){
+        .barrier = true, .number = of_command, .end_ms = time_ms, .command = mk_hasher_end(&h)};
+}
+
+bool mk_receipt_is_of_spans(struct mk_bytes receipt)
+{
+    const struct mk_id zero = MK_ZERO_ID;
+
+    MK_ASSERT(receipt.n > sizeof zero.b);
+    return memcmp(receipt.p + receipt.n - sizeof zero.b, zero.b, sizeof zero.b) == 0;
+}
+
+static uint64_t writes_commit_receipt(struct mk_state *s, const struct mk_receipt *r)
+{
+    struct mk_surface *receipts = s->writes.receipts.v;
+
+    mk_buf_clear(&s->writes.scratch);
+    mk_encode(&s->writes.scratch, &mk_receipt_type, r);
+    mk_surface_commit(receipts, &receipts->schema, mk_buf_bytes(&s->writes.scratch));
+    return receipts->index;
+}
+
+void mk_writes_note_indexes(const struct mk_state *s, struct mk_indexes *ret)
+{
+    for (unsigned i = 0; i < s->surfaces.n; i++)
+        ret->v[i] = s->surfaces.v[i].index;
+}
+
+/* A retirement's markers need none, since no command can make one. */
+void mk_writes_vouch(struct mk_state *s, const struct mk_indexes *before, size_t named,
+                     bool of_command)
+{
+    struct mk_commit_span spans[MK_SURFACES_MAX];
+    struct mk_receipt receipt;
+    uint64_t commits = 0;
+    size_t n = 0;
+
+    if (s->level < MK_PROTOCOL_RECEIPTS || !mk_state_tolerates_liars(s) || mk_state_retired(s))
+        return;
+    for (unsigned i = 0; i < s->surfaces.n; i++) {
+        const struct mk_surface *x = &s->surfaces.v[i];
+
+        if (x->index <= before->v[i])
+            continue;
+        spans[n++] = (struct mk_commit_span){x->id, x->index - before->v[i], x->commit};
+        commits += x->index - before->v[i];
+    }
+    if (commits <= named)
+        return;
+    receipt = mk_spans_receipt(spans, n, of_command, s->time_ms);
+    (void)writes_commit_receipt(s, &receipt);
+}
+
 /* Of s->outcome. Returns its index. */
 static uint64_t writes_leave_receipt(struct mk_state *s, const struct mk_signed_write *w,
                                      const struct mk_write_command *c, const struct mk_id *command)
@@ -147,12 +220,8 @@ static uint64_t writes_leave_receipt(struct mk_state *s, const struct mk_signed_
                                  .end_ms = c->end_ms,
                                  .command = *command,
                                  .outcome = mk_hash(mk_buf_bytes(&s->outcome))};
-    struct mk_surface *receipts = s->writes.receipts.v;
 
-    mk_buf_clear(&s->writes.scratch);
-    mk_encode(&s->writes.scratch, &mk_receipt_type, &r);
-    mk_surface_commit(receipts, &receipts->schema, mk_buf_bytes(&s->writes.scratch));
-    return receipts->index;
+    return writes_commit_receipt(s, &r);
 }
 
 /* --- one command: each leaves its outcome in s->outcome, and says whether it gets a receipt -----
@@ -257,6 +326,7 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
     const struct mk_execute x = {io->sender, c->session, c->number, c->command};
     bool member = mk_roster_has(&s->roster, &x.sender);
     const size_t parts = mk_state_log_is_untrusted(s) ? s->roster.peers.n : 1;
+    struct mk_indexes before;
 
     if (mk_state_bars(s, &x.sender)) /* before it can take a session */
         return writes_turn_away_for(s, MK_EREFUSED, MK_TAG_OF(NOT_WRITER), MK_ACCESS_UNLISTED);
@@ -268,7 +338,9 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
         return writes_turn_away(s, MK_EREFUSED, "its writer has cancelled this command");
     if (!mk_sessions_make_room(&s->sessions, &x.sender, x.session, s->time_ms, member ? parts : 0))
         return writes_turn_away(s, MK_EFULL, MK_SESSIONS_FULL);
+    mk_writes_note_indexes(s, &before);
     mk_state_run(s, &x, io);
+    mk_writes_vouch(s, &before, s->apply.n_refs, /* of_command= */ true);
     mk_session_bind(mk_sessions_keep(&s->sessions, &x.sender, x.session, x.number, s->time_ms,
                                      mk_buf_bytes(&s->outcome)),
                     c->end_ms, command);

@@ -43,4 +43,17 @@ struct mk_id mk_receipt_schema(void);
 /** H(pc(Receipt)), as a proof's links have it. */
 struct mk_id mk_receipt_hash(const struct mk_receipt *r);
 
+/** What one command, or one entry without a command, has committed to a surface. */
+struct mk_commit_span {
+    struct mk_id surface;
+    uint64_t n;
+    struct mk_id last; /* the commit hash */
+};
+/** The receipt that vouches for those commits if no outcome names them all. It sorts them.
+ * of_command: the command's own receipt comes next. */
+struct mk_receipt mk_spans_receipt(struct mk_commit_span *io, size_t n, bool of_command,
+                                   uint64_t time_ms);
+/** Is that pc(Receipt) one of those? */
+bool mk_receipt_is_of_spans(struct mk_bytes receipt);
+
 #endif

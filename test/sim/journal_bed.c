@@ -2,6 +2,7 @@
 #include "journal_bed.h"
 
 #include "collections/request.h"
+#include "net/net_int.h"
 #include "state/retirement.h"
 
 #include <internal/carry.h>
@@ -38,7 +39,7 @@ enum verb {
     CLEAR,
     REMOVE,
     SET_TIMER = BED_SET_TIMER,
-    BURST,
+    BURST = BED_BURST,
     PUT,
     VERBS = PUT + 4
 };
@@ -215,6 +216,8 @@ static void *host_boot(struct mk_env *e, unsigned host, void *arg)
     (void)arg;
     mk_env_vouch(e, &o.key->peer);
     bed_assert(mk_node_open(e, &bed.nodes[host], &o, &bed.fault) == 0);
+    if (bed.o.protocol != 0)
+        bed.nodes[host]->network->net->protocols.newest = bed.o.protocol;
     for (unsigned d = 0; d <= bed.deployment; d++)
         host_add(host, d);
     return &bed.nodes[host];

@@ -24,6 +24,7 @@
 #define BED_COMMANDS_MAX 4096u
 #define BED_COPY 20u     /* the node on which folders are read */
 #define BED_SET_TIMER 4u /* a command's first byte; the timer changes each surface once */
+#define BED_BURST 5u     /* with the key 0, it makes more commits than an outcome names */
 #define BED_MS 120000u
 
 enum bed_surface { BED_LEFT, BED_RIGHT, BED_STREAM, BED_SURFACES };
@@ -36,6 +37,7 @@ struct bed_options {
     bool collections;
     unsigned keepers;          /* bits: the hosts that keep a journal, from their next start on */
     unsigned snapshot_entries; /* 0: the default */
+    uint16_t protocol;         /* the newest that the hosts know; 0: this build's */
 };
 
 struct bed_command {

@@ -58,7 +58,7 @@ foreach name : ['scenario_held', 'scenario_receipts', 'scenario_vouching']
 endforeach
 foreach name : ['scenario_journal', 'scenario_journal_liars']
   scenarios += {name:
-    executable(name, name + '.c', 'journal_bed.c', 'liars/signatures.c', include_directories: inc,
+    executable(name, name + '.c', 'journal_bed.c', 'journal_liar.c', 'liars/signatures.c', include_directories: inc,
                dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: blocking_calls + cheap_signatures)}
   test(name, scenarios[name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 endforeach

@@ -10,7 +10,7 @@
 #define REPLACED 3u /* the host that the spare replaces */
 
 static struct {
-    size_t refused, uncommanded, many, clears, unattributed, retries, followed;
+    size_t refused, uncommanded, many, clears, unattributed, vouched, retries, followed;
 } seen;
 
 static unsigned chaos(unsigned below)
@@ -210,9 +210,12 @@ static void check_commands(const struct bed_history *h)
         seen.uncommanded += r->origin == MK_JOURNAL_NO_COMMAND && !r->changes->is_marker;
         for (size_t i = 0; i < r->n_changes; i++) {
             const bool is_named = r->origin == MK_JOURNAL_CERTIFIED && i < MK_COMMITS_MAX;
+            const bool may_be_vouched = bed.o.majority && bed.o.protocol == 0 &&
+                                        r->origin != MK_JOURNAL_TRUSTED && !r->changes->is_marker;
 
-            bed_assert(r->changes[i].is_attributed == is_named);
-            seen.unattributed += i >= MK_COMMITS_MAX;
+            bed_assert(r->changes[i].is_attributed == is_named || (may_be_vouched && !is_named));
+            seen.unattributed += i >= MK_COMMITS_MAX && !r->changes[i].is_attributed;
+            seen.vouched += !is_named && r->changes[i].is_attributed;
         }
     }
 }
@@ -380,7 +383,8 @@ static void test_every_journal_equals_what_the_clients_recorded(void **state)
     const uint64_t first = setting("JOURNAL_FROM", 1), n = setting("JOURNAL_SEEDS", SEEDS);
 
     for (uint64_t seed = first; seed < first + n; seed++) {
-        bed_open((struct bed_options){seed, seed % 3 == 0, seed % 2 == 0, BED_ALL_HOSTS, 24});
+        bed_open((struct bed_options){seed, seed % 3 == 0, seed % 2 == 0, BED_ALL_HOSTS, 24,
+                                      seed % 5 >= 3 ? MK_PROTOCOL_RECEIPTS - 1 : 0});
         follow();
         play(/* raises_trust= */ seed % 3 == 1);
         check_all();
@@ -388,7 +392,8 @@ static void test_every_journal_equals_what_the_clients_recorded(void **state)
     }
     if (n >= SEEDS)
         assert_true(seen.refused > 0 && seen.uncommanded > 0 && seen.many > 0 && seen.clears > 0 &&
-                    seen.unattributed > 0 && seen.retries > 0 && seen.followed > 0);
+                    seen.unattributed > 0 && seen.vouched > 0 && seen.retries > 0 &&
+                    seen.followed > 0);
 }
 
 static void test_the_only_journal_survives_power_loss_and_reports_a_gap(void **state)

@@ -1,356 +1,63 @@
 /* Forged journals, in a file with valid frames and from a host that lies (mosaik/journal.h).
  *
  * Each forgery names the reason that it must be refused for, so that every check has its own. */
-#include "journal_bed.h"
+#include "journal_liar.h"
 
-#include "collections/certificate.h"
 #include "collections/surface.h"
 #include "node/journal/reader.h"
+#include "reader/newest.h"
 #include "state/writes.h"
 
 #include <mosaik/values.h>
 
-#define LIAR 1u
-#define BLOCKS_MAX 256u
-#define RECORDS_MAX 512u
-
-struct block {
-    struct mk_block_head head;
-    struct mk_block_chain *chains;
-    struct mk_certificate *certificates;
-    struct mk_block_record *v;
-    size_t n, cut; /* cut: bytes that its end lacks */
-};
-
-/** What the liar serves. */
-static struct {
-    struct mk_journal_lineage lineage;
-    struct block v[BLOCKS_MAX];
-    size_t n;
-    bool is_endless, omits_lineage;
-} told;
-
 static const struct mk_journal_request everything = {.complete = true};
-
-/* --- taking a journal apart ------------------------------------------------------------------- */
-
-static void *copy_into(size_t room, const void *p, size_t n)
-{
-    void *copy = mk_arena_take(&bed.arena, room);
-
-    return n > 0 ? memcpy(copy, p, n) : copy;
-}
-
-static struct block block_of(struct mk_block_head h)
-{
-    struct block b = {h};
-
-    b.head.chains.v = b.chains =
-        copy_into(8 * sizeof *b.chains, h.chains.v, h.chains.n * sizeof *b.chains);
-    b.head.certificates.v = b.certificates = copy_into(8 * sizeof *b.certificates, h.certificates.v,
-                                                       h.certificates.n * sizeof *b.certificates);
-    b.v = mk_arena_take(&bed.arena, RECORDS_MAX * sizeof *b.v);
-    return b;
-}
-
-static void load_block(struct mk_bytes bytes)
-{
-    struct block *b = &told.v[told.n++];
-    struct mk_journal_block opened;
-    struct mk_reader in;
-
-    assert_true(told.n < BLOCKS_MAX);
-    assert_int_equal(mk_block_open(&opened, mk_arena_bytes(&bed.arena, bytes), &bed.arena), 0);
-    *b = block_of(opened.head);
-    in = (struct mk_reader){opened.records.p, opened.records.n};
-    while (mk_block_record_next(&in, &b->v[b->n]))
-        assert_true(++b->n < RECORDS_MAX / 2);
-}
-
-static struct mk_kept_journal *kept_by(unsigned host, unsigned deployment)
-{
-    return mk_keeper_journal(bed.nodes[host]->keeper, &bed.references[deployment].deployment);
-}
-
-static void load_truth(void)
-{
-    struct mk_env *e = world_node(bed.w, LIAR);
-    const struct mk_buf *lineage = &kept_by(LIAR, bed.deployment)->lineage;
-    struct mk_buf frame = {0};
-
-    memset(&told, 0, sizeof told);
-    assert_int_equal(mk_decode(&told.lineage, &mk_journal_lineage_type,
-                               mk_arena_bytes(&bed.arena, mk_buf_bytes(lineage)), &bed.arena, NULL),
-                     0);
-    for (unsigned d = 0; d <= bed.deployment; d++) {
-        const struct mk_journal *j = kept_by(LIAR, d)->journal;
-        size_t n;
-        const struct mk_segment *s = mk_journal_segments(j, &n);
-        const struct mk_journal_path path =
-            mk_segment_path(mk_journal_folder_of(j), s->start.point, "seg");
-        struct mk_file *f;
-
-        assert_int_equal(n, 1);
-        assert_int_equal(mk_file_open(e, &f, path.text, MK_OPEN_READ), 0);
-        for (uint64_t offset = 0; mk_journal_get_frame(e, f, &frame, &offset, s->size) == 0;)
-            load_block(mk_buf_bytes(&frame));
-        mk_file_close(f);
-    }
-    mk_buf_done(&frame);
-}
-
-static struct mk_bytes encoded(const struct block *b)
-{
-    struct mk_buf records = {0}, out = {0};
-
-    for (size_t i = 0; i < b->n; i++)
-        mk_block_record_put(&records, &b->v[i]);
-    mk_block_put(&out, &(struct mk_journal_block){b->head, {records.p, records.n - b->cut}});
-    mk_buf_done(&records);
-    return mk_arena_keep_bytes(&bed.arena, &out);
-}
-
-static unsigned deployment_of(const struct block *b)
-{
-    return b->head.deployment.b[1];
-}
-
-/* --- telling ---------------------------------------------------------------------------------- */
-
-static void write_folder(void)
-{
-    struct mk_env *e = bed_copy_disk(BED_HOSTS);
-
-    for (unsigned d = 0; d <= bed.deployment; d++) {
-        const struct mk_journal_path folder = mk_journal_folder(&bed.references[d].deployment);
-        struct mk_journal *j;
-
-        assert_int_equal(mk_journal_load(e, &j, &folder, /* read_only= */ false), 0);
-        for (const struct block *b = told.v; b < told.v + told.n; b++) {
-            struct mk_journal_block opened;
-
-            assert_int_equal(mk_block_open(&opened, encoded(b), &bed.arena), 0);
-            if (deployment_of(b) == d)
-                assert_int_equal(mk_journal_append(j, &opened, 0), 0);
-        }
-        assert_int_equal(mk_journal_store_file(
-                             j, MK_LINEAGE_FILE,
-                             mk_encode_in(&bed.arena, &mk_journal_lineage_type, &told.lineage)),
-                         0);
-        mk_journal_free(j);
-    }
-}
-
-static bool is_new(const struct block *b, const struct mk_journal_question *q)
-{
-    const uint64_t deployment = mk_short_id(&b->head.deployment);
-
-    return deployment != q->after.deployment
-               ? deployment > q->after.deployment
-               : mk_block_point_cmp(b->head.end, q->after.point) + q->inclusive > 0;
-}
-
-static void liar_message_cb(struct mk_conv *c, struct mk_bytes m)
-{
-    mk_conv_consumed(c, m.n);
-}
-
-/* NOLINTNEXTLINE(readability-non-const-parameter): the callback's signature */
-static unsigned liar_accept_cb(struct mk_service *s, struct mk_conv *c, struct mk_bytes first,
-                               char detail[MK_REASON_MAX])
-{
-    static const struct mk_conv_cbs cbs = {.message = liar_message_cb};
-    struct mk_journal_opening opening;
-    struct mk_journal_answer a = {0};
-    struct mk_buf page = {0};
-    size_t i = 0;
-
-    (void)s, (void)detail;
-    if (told.n == 0)
-        return MK_CLOSE_NOT_FOUND;
-    assert_int_equal(mk_decode(&opening, &mk_journal_opening_type, first, NULL, NULL), 0);
-    if (!told.omits_lineage)
-        a.lineage = mk_encode_in(&bed.arena, &mk_journal_lineage_type, &told.lineage);
-    if (told.is_endless)
-        a.next = (struct mk_journal_place){mk_short_id(&told.lineage.deployment),
-                                           {opening.u.read.after.point.count + 1000}};
-    mk_buf_put_u8(&page, 1);
-    mk_put_sized(&page, mk_encode_in(&bed.arena, &mk_journal_answer_type, &a));
-    while (i < told.n && (told.is_endless || !is_new(&told.v[i], &opening.u.read)))
-        i++;
-    for (; i < told.n; i++)
-        mk_put_sized(&page, encoded(&told.v[i]));
-    c->cbs = &cbs;
-    assert_int_equal(mk_conv_send(c, mk_arena_keep_bytes(&bed.arena, &page)), 0);
-    return 0;
-}
-
-static void begin_lying(void)
-{
-    told.n = 0;
-    bed.nodes[LIAR]->keeper->service.accept = liar_accept_cb;
-}
-
-static struct bed_history read_liar(struct mk_journal_request request)
-{
-    request.host = &bed.peers[LIAR];
-    return bed_read(request);
-}
-
-static struct mk_journal_reader *reader_beginning_at_liar(struct mk_journal_request request)
-{
-    struct mk_journal_reader *r = bed_reader(request);
-
-    mk_journal_list_hosts(r, mk_group_roster(bed_group(LIAR))->peers);
-    r->current = LIAR;
-    return r;
-}
 
 /* --- forging ---------------------------------------------------------------------------------- */
 
-struct spot {
-    struct block *b;
-    struct mk_block_record *r;
-};
-
-/* The first signed command of that deployment with so many changes. */
-static struct spot find(unsigned deployment, size_t n_commits)
-{
-    for (struct block *b = told.v; b < told.v + told.n; b++) {
-        for (struct mk_block_record *r = b->v; r < b->v + b->n; r++) {
-            if (deployment_of(b) == deployment && r->kind == MK_RECORD_SIGNED &&
-                r->n_commits == n_commits && (n_commits > 0 || (r->outcome.p[0] != 0 && b->n > 1)))
-                return (struct spot){b, r};
-        }
-    }
-    fail_msg("the history has no such command");
-    return (struct spot){told.v, told.v->v};
-}
-
-static struct block *first_of_successor(void)
-{
-    struct block *b = told.v;
-
-    while (deployment_of(b) == 0)
-        b++;
-    return b;
-}
-
-static void flip_last(struct mk_bytes b)
-{
-    ((uint8_t *)b.p)[b.n - 1] ^= 1;
-}
-
-static void insert_record(struct block *b, struct mk_block_record *at, struct mk_block_record r)
-{
-    memmove(at + 1, at, (size_t)(b->v + b->n++ - at) * sizeof r);
-    *at = r;
-}
-
-static void insert_block(struct block *at, struct block b)
-{
-    memmove(at + 1, at, (size_t)(told.v + told.n++ - at) * sizeof b);
-    *at = b;
-}
-
-static void remove_blocks(struct block *from, struct block *to)
-{
-    memmove(from, to, (size_t)(told.v + told.n - to) * sizeof *to);
-    told.n -= (size_t)(to - from);
-}
-
-/* An empty block where that one begins. */
-static struct block empty_at(const struct block *b)
-{
-    struct block empty = block_of(b->head);
-
-    empty.head.certificates.n = 0;
-    empty.head.end = mk_block_start(&b->head);
-    return empty;
-}
-
-/* The same point, as the beginning of the successor. */
-static struct block empty_successor_at(const struct block *b)
-{
-    struct block empty = empty_at(b);
-
-    empty.head.deployment = bed.references[1].deployment;
-    empty.head.receipts = empty.head.after_entry = 0;
-    empty.head.end = mk_block_start(&empty.head);
-    return empty;
-}
-
-static struct mk_block_record changes_of(const struct mk_block_record *r)
-{
-    return (struct mk_block_record){.n_commits = r->n_commits, .commits = r->commits};
-}
-
-static size_t first_commit_size(const struct mk_block_record *r)
-{
-    struct mk_reader in = {r->commits.p, r->commits.n};
-
-    assert_true(mk_block_record_next_commit(&in, &(struct mk_block_record_commit){0}));
-    return r->commits.n - in.n;
-}
-
-static void sign_as_first_roster(struct mk_certificate *io)
-{
-    const struct mk_peers peers = bed.references[0].roster.peers;
-    struct mk_peer_signature *v = mk_arena_take(&bed.arena, peers.n * sizeof *v);
-
-    io->head.epoch = 1;
-    for (size_t i = 0; i < peers.n; i++) {
-        v[i].peer = peers.v[i];
-        mk_head_sign(&bed.keys[i], &io->head, &v[i].signature);
-    }
-    io->signatures = (struct mk_peer_signatures){v, peers.n};
-}
-
 #define COMMANDS "its commands do not add up"
 #define CHANGES "its changes do not add up"
-#define FORGERIES(X)                                        \
-    X(ALTERED_COMMAND, COMMANDS)                            \
-    X(ALTERED_SENDER, COMMANDS)                             \
-    X(ALTERED_NUMBER, COMMANDS)                             \
-    X(ALTERED_OUTCOME, COMMANDS)                            \
-    X(OMITTED_REFUSAL, COMMANDS)                            \
-    X(MOVED_REFUSAL, COMMANDS)                              \
-    X(INVENTED_REFUSAL, COMMANDS)                           \
-    X(ALTERED_CHANGE, CHANGES)                              \
-    X(INVENTED_CHANGE, CHANGES)                             \
-    X(CHANGE_AS_MARKER, CHANGES)                            \
-    X(CHANGE_OF_NO_SURFACE, "of no surface")                \
-    X(MALFORMED_OUTCOME, "an outcome is malformed")         \
-    X(MALFORMED_RECORD, "a record is malformed")            \
-    X(EMPTY_RECORD, "empty or out of order")                \
-    X(LATER_RECORD, "later than its certificate")           \
-    X(DETACHED_CHANGES, "separated from its changes")       \
-    X(DETACHED_FROM_A_DOUBLE, "separated from its changes") \
-    X(CHANGES_AFTER_COMMAND, "lacks a change")              \
-    X(HALF_A_COMMAND, "lacks a change")                     \
-    X(UNNAMED_CHANGE, "does not name")                      \
-    X(COMMAND_AS_READ, "a read has changes")                \
-    X(UNSIGNED_UNDER_TRUST, "has no receipt")               \
-    X(UNSIGNED_AFTER_RECEIPTS, "has no receipt")            \
-    X(UNSIGNED_FOR_FIRST_RECEIPTS, "has no receipt")        \
-    X(CHAIN_TWICE, "surfaces wrongly")                      \
-    X(CHAIN_OF_RECEIPTS, "surfaces wrongly")                \
-    X(CHAIN_OF_MARKERS, "surfaces wrongly")                 \
-    X(ALTERED_END, "does not fit")                          \
-    X(SPARE_CERTIFICATE, "does not fit")                    \
-    X(OMITTED_CERTIFICATE, "do not add up")                 \
-    X(ALTERED_TIME, "certificate: ")                        \
-    X(TOO_FEW_SIGNERS, "certificate: ")                     \
-    X(UNKNOWN_EPOCH, "unknown roster")                      \
-    X(FORMER_SIGNERS, "later than the change")              \
-    X(RECEIPTS_BEFORE_TRUST, "makes none")                  \
-    X(UNKNOWN_DEPLOYMENT, "unknown deployment")             \
-    X(FOREIGN_DEPLOYMENT, "unknown deployment")             \
-    X(OUTCOME_OF_NO_SURFACE, "lacks a change")              \
-    X(BLOCK_AGAIN, "a block is out of order")               \
-    X(OTHER_HISTORY, "does not continue")                   \
-    X(UNSIGNED_ROSTER, "roster")                            \
-    X(INVENTED_ROSTER, "roster")                            \
+#define FORGERIES(X)                                  \
+    X(ALTERED_COMMAND, COMMANDS)                      \
+    X(ALTERED_SENDER, COMMANDS)                       \
+    X(ALTERED_NUMBER, COMMANDS)                       \
+    X(ALTERED_OUTCOME, COMMANDS)                      \
+    X(OMITTED_REFUSAL, COMMANDS)                      \
+    X(MOVED_REFUSAL, COMMANDS)                        \
+    X(INVENTED_REFUSAL, COMMANDS)                     \
+    X(ALTERED_CHANGE, CHANGES)                        \
+    X(INVENTED_CHANGE, CHANGES)                       \
+    X(CHANGE_AS_MARKER, CHANGES)                      \
+    X(CHANGE_OF_NO_SURFACE, "of no surface")          \
+    X(MALFORMED_OUTCOME, "an outcome is malformed")   \
+    X(MALFORMED_RECORD, "a record is malformed")      \
+    X(EMPTY_RECORD, "empty or out of order")          \
+    X(LATER_RECORD, "later than its certificate")     \
+    X(DETACHED_CHANGES, "separated from its changes") \
+    X(CHANGES_AFTER_COMMAND, "lacks a change")        \
+    X(HALF_A_COMMAND, "lacks a change")               \
+    X(UNNAMED_CHANGE, "does not name")                \
+    X(COMMAND_AS_READ, "a read has changes")          \
+    X(UNSIGNED_UNDER_TRUST, "has no receipt")         \
+    X(UNSIGNED_AFTER_RECEIPTS, "has no receipt")      \
+    X(UNSIGNED_FOR_FIRST_RECEIPTS, "has no receipt")  \
+    X(CHAIN_TWICE, "surfaces wrongly")                \
+    X(CHAIN_OF_RECEIPTS, "surfaces wrongly")          \
+    X(CHAIN_OF_MARKERS, "surfaces wrongly")           \
+    X(ALTERED_END, "does not fit")                    \
+    X(SPARE_CERTIFICATE, "does not fit")              \
+    X(OMITTED_CERTIFICATE, "do not add up")           \
+    X(ALTERED_TIME, "certificate: ")                  \
+    X(TOO_FEW_SIGNERS, "certificate: ")               \
+    X(UNKNOWN_EPOCH, "unknown roster")                \
+    X(FORMER_SIGNERS, "later than the change")        \
+    X(RECEIPTS_BEFORE_TRUST, "makes none")            \
+    X(UNKNOWN_DEPLOYMENT, "unknown deployment")       \
+    X(FOREIGN_DEPLOYMENT, "unknown deployment")       \
+    X(OUTCOME_OF_NO_SURFACE, "lacks a change")        \
+    X(BLOCK_AGAIN, "a block is out of order")         \
+    X(OTHER_HISTORY, "does not continue")             \
+    X(UNSIGNED_ROSTER, "roster")                      \
+    X(INVENTED_ROSTER, "roster")                      \
     X(UNSIGNED_ROTATION, "")
 #define NAME(name, reason) name,
 #define ROW(name, reason) {#name, reason},
@@ -394,7 +101,7 @@ static void forge_record(unsigned f)
 
 static void forge_attribution(unsigned f)
 {
-    const struct spot put = find(f != DETACHED_FROM_A_DOUBLE, 3);
+    const struct spot put = find(1, 3);
     struct mk_block_record *r = put.r, changes = changes_of(r);
     struct mk_buf twice = {0};
 
@@ -408,11 +115,6 @@ static void forge_attribution(unsigned f)
         r->commits = mk_arena_keep_bytes(&bed.arena, &twice);
         r->n_commits++;
         return;
-    }
-    for (size_t i = 0; f == DETACHED_FROM_A_DOUBLE && i < told.v->n; i++) {
-        told.v->v[i].sender = r->sender;
-        told.v->v[i].session = r->session;
-        told.v->v[i].number = r->number;
     }
     r->n_commits -= changes.n_commits;
     r->commits = MK_BYTES(r->commits.p + changes.commits.n, r->commits.n - changes.commits.n);
@@ -568,7 +270,7 @@ static void test_each_forgery_is_refused_and_the_reader_goes_to_an_honest_host(v
         bed_assert(h.is_complete);
         /* These two look like a restored host, and like a gap. */
         bed_assert(h.warning.text[0] != '\0' || f == OTHER_HISTORY || f == FOREIGN_DEPLOYMENT);
-        bed_assert(f == DETACHED_FROM_A_DOUBLE || bed_histories_equal(&h, &truth));
+        bed_assert(bed_histories_equal(&h, &truth));
     }
 }
 
@@ -715,10 +417,18 @@ static void test_a_liar_cannot_lead_a_reader_past_an_honest_journal(void **state
     mk_journal_close(r);
 }
 
+static void execute(uint8_t verb)
+{
+    const uint8_t command[] = {verb, 0, verb};
+
+    bed_assert(mk_execute_wait(bed.clients[0].bond, NULL, MK_BYTES(command, sizeof command),
+                               MK_STEP_CERTIFIED, BED_MS, &bed.arena, &bed.fault) == 0);
+    world_run(bed.w, 5000);
+}
+
 /* The liar shows all receipts of the successor, but not the one change that a timer has made. */
 static void test_a_marker_does_not_count_as_the_successors_first_change(void **state)
 {
-    const uint8_t sets_timer[] = {BED_SET_TIMER, 0, 0};
     struct mk_journal_reader *r;
     struct mk_journal_page page;
     struct mk_chain_ends ends;
@@ -726,12 +436,10 @@ static void test_a_marker_does_not_count_as_the_successors_first_change(void **s
     struct block *b;
 
     (void)state;
-    bed_open((struct bed_options){6, true, .keepers = 3});
+    bed_open((struct bed_options){6, true, .keepers = 3, .protocol = MK_PROTOCOL_RECEIPTS - 1});
     bed_write(20);
     bed_rotate();
-    bed_assert(mk_execute_wait(bed.clients[0].bond, NULL, MK_BYTES(sets_timer, sizeof sets_timer),
-                               MK_STEP_CERTIFIED, BED_MS, &bed.arena, &bed.fault) == 0);
-    world_run(bed.w, 5000);
+    execute(BED_SET_TIMER);
     begin_lying();
     r = bed_reader((struct mk_journal_request){.complete = true, .host = &bed.peers[LIAR]});
     bed_assert(mk_journal_read_wait(r, &page, &(struct mk_journal_step){0, BED_MS}, NULL) != 0);
@@ -752,6 +460,137 @@ static void test_a_marker_does_not_count_as_the_successors_first_change(void **s
     }
     h = bed_drain(r, 0);
     bed_assert(h.status == 0 && h.missing == 0 && h.behind > 0 && !h.is_complete);
+}
+
+/* A follower asks the committee nothing, so the block itself must show the lie. */
+static void expect_follower_to_refuse(const char *reason)
+{
+    const struct bed_history truth = bed_read((struct mk_journal_request){.host = &bed.peers[0]});
+    const struct bed_history h = read_liar((struct mk_journal_request){0});
+
+    bed_assert(h.n < truth.n && strstr(h.warning.text, reason) != NULL);
+    for (size_t i = 0; i < h.n; i++)
+        bed_assert(bed_records_equal(&h.v[i], &truth.v[i]));
+    write_folder();
+    bed_assert(bed_read_copy(0, (struct mk_journal_request){0}).status == MK_ESIGNATURE);
+}
+
+static void test_a_command_cannot_pass_for_a_timer(void **state)
+{
+    for (uint16_t protocol = MK_PROTOCOL_RECEIPTS - 1; protocol <= MK_PROTOCOL_RECEIPTS;
+         protocol++) {
+        struct block *b;
+
+        bed_open((struct bed_options){7, true, .keepers = 3, .protocol = protocol});
+        execute(BED_SET_TIMER);
+        execute(BED_BURST + 1);
+        begin_lying();
+        load_present();
+        b = &told.v[told.n - 1];
+        assert_true(b->n == 1 && b->v->n_commits == 3);
+        b->v[0] = changes_of(b->v);
+        b->head.certificates.v++; /* that of the receipts comes first */
+        b->head.certificates.n--;
+        b->head.end.count--;
+        expect_follower_to_refuse("no receipt accounts");
+        (void)bed_close(state);
+    }
+}
+
+/* Its outcome is full, so the changes of a withheld command could pass for its last ones. */
+static void test_a_long_command_needs_a_later_receipt(void **state)
+{
+    struct mk_id receipts;
+    const uint8_t burst[] = {BED_BURST, 0, 0};
+    const struct mk_certificate *own;
+    struct block *b;
+
+    (void)state;
+    bed_open((struct bed_options){7, true, .keepers = 3, .protocol = MK_PROTOCOL_RECEIPTS - 1});
+    bed_assert(mk_execute_wait(bed.clients[0].bond, NULL, MK_BYTES(burst, sizeof burst),
+                               MK_STEP_CERTIFIED, BED_MS, &bed.arena, &bed.fault) == 0);
+    receipts = mk_receipts_id(&bed.references[0].stable_id);
+    assert_int_equal(mk_reader_newest(bed.clients[0].bond->memory, &receipts, &own), 0);
+    begin_lying();
+    load_present();
+    b = find(0, MK_COMMITS_MAX + 5).b;
+    assert_true(b->v->kind == MK_RECORD_SIGNED && b->n > 1); /* the hosts have added barriers */
+    b->head.end.count -= b->n - 1;
+    b->n = 1;
+    b->certificates[0] = *own;
+    told.n = (size_t)(b - told.v) + 1;
+    expect_follower_to_refuse("no receipt accounts");
+}
+
+static struct spot find_uncommanded(void)
+{
+    for (struct block *b = told.v; b < told.v + told.n; b++) {
+        for (struct mk_block_record *r = b->v; r < b->v + b->n; r++) {
+            if (r->kind == MK_RECORD_NO_COMMAND)
+                return (struct spot){b, r};
+        }
+    }
+    fail_msg("no timer has fired");
+    return (struct spot){told.v, told.v->v};
+}
+
+/* The first commit becomes a record of its own. */
+static void split_record(struct spot at)
+{
+    struct mk_block_record first = changes_of(at.r);
+
+    first.n_commits = 1;
+    first.commits.n = first_commit_size(at.r);
+    at.r->n_commits--;
+    at.r->commits = MK_BYTES(first.commits.p + first.commits.n, at.r->commits.n - first.commits.n);
+    insert_record(at.b, at.r, first);
+}
+
+static void test_commits_that_no_outcome_names_have_their_own_receipt(void **state)
+{
+    struct spot burst;
+
+    (void)state;
+    bed_open((struct bed_options){8, true, .keepers = 3});
+    execute(BED_SET_TIMER);
+    execute(BED_BURST);
+    begin_lying();
+    load_present();
+    split_record(find_uncommanded());
+    expect_follower_to_refuse(COMMANDS);
+    load_truth();
+    find_uncommanded().r->time_ms--;
+    expect_follower_to_refuse(COMMANDS);
+
+    /* The receipts stay the same only if the first was not marked as a command's. */
+    load_truth();
+    burst = find(0, MK_COMMITS_MAX + 5);
+    insert_record(burst.b, burst.r, *burst.r);
+    burst.r->kind = MK_RECORD_NO_COMMAND;
+    burst.r[1].n_commits = burst.r[1].commits.n = 0;
+    burst.r[1].is_vouched = false;
+    expect_follower_to_refuse(COMMANDS);
+}
+
+static void test_a_read_accounts_only_for_the_changes_that_it_has_seen(void **state)
+{
+    struct mk_block_record changes;
+    struct spot timer;
+
+    (void)state;
+    bed_open((struct bed_options){9, true, .keepers = 3, .protocol = MK_PROTOCOL_RECEIPTS - 1});
+    execute(BED_SET_TIMER);
+    execute(BED_BURST + 1);
+    begin_lying();
+    load_present();
+    timer = find_uncommanded();
+    changes = changes_of(find(0, 3).r);
+    insert_record(timer.b, timer.r + 1, changes);
+    for (size_t i = 1; i <= BED_SURFACES; i++)
+        timer.b->certificates[i] = told.v[told.n - 1].certificates[i];
+    timer.b->head.end.count += changes.n_commits;
+    told.n = (size_t)(timer.b - told.v) + 1;
+    expect_follower_to_refuse("has seen other changes");
 }
 
 static void expect_no_poison_and_then_a_fill(void)
@@ -882,6 +721,10 @@ int main(int argc, char **argv)
         BED_TEST(test_a_withheld_end_is_not_complete),
         BED_TEST(test_a_liar_cannot_lead_a_reader_past_an_honest_journal),
         BED_TEST(test_a_marker_does_not_count_as_the_successors_first_change),
+        BED_TEST(test_a_command_cannot_pass_for_a_timer),
+        BED_TEST(test_commits_that_no_outcome_names_have_their_own_receipt),
+        BED_TEST(test_a_read_accounts_only_for_the_changes_that_it_has_seen),
+        BED_TEST(test_a_long_command_needs_a_later_receipt),
         BED_TEST(test_a_liar_cannot_poison_a_fill),
         BED_TEST(test_a_liar_cannot_invent_the_end_of_a_predecessor),
         BED_TEST(test_a_folder_whose_last_block_is_damaged_is_not_complete),

@@ -24,6 +24,11 @@ static void recording_renew(void *arg)
     mk_time_want(arg);
 }
 
+static void recording_barrier(void *arg)
+{
+    mk_group_barrier(arg);
+}
+
 /* Twice what the member needs, so that the state can grow before the owner must act. */
 static uint64_t recording_reserve(void *arg)
 {
@@ -36,7 +41,8 @@ static uint64_t recording_reserve(void *arg)
 void mk_group_record(struct mk_group *g, struct mk_journal *j)
 {
     static const struct mk_recorder_ops ops = {recording_state, recording_certificate,
-                                               recording_renew, recording_reserve};
+                                               recording_renew, recording_barrier,
+                                               recording_reserve};
 
     mk_recorder_free(g->recorder);
     g->recorder = j != NULL ? mk_recorder_new(g->env, j, &g->deployment, &ops, g) : NULL;

@@ -19,12 +19,17 @@
 
 _Static_assert(MK_SURFACES_MAX <= MK_WRITE_COMMANDS_MAX, "one barrier names all surfaces");
 
-static bool probe_serves(const struct mk_group *g)
+static bool probe_can_log(const struct mk_group *g)
 {
     return g->order.is_open &&
            (g->life.state == MK_GROUP_FOLLOWING || g->life.state == MK_GROUP_LEADING) &&
-           mk_state_tolerates_liars(g->st) && !mk_state_retired(g->st) && !g->seals.paused &&
+           mk_state_tolerates_liars(g->st) && !g->seals.paused &&
            mk_order_is(g, MK_ORDER_AVAILABLE);
+}
+
+static bool probe_serves(const struct mk_group *g)
+{
+    return probe_can_log(g) && !mk_state_retired(g->st);
 }
 
 static void probe_move(struct mk_group *g, unsigned phase)
@@ -52,29 +57,43 @@ static void probe_applied(struct mk_submit *s, int status, const struct mk_outco
     mk_group_wake(g);
 }
 
-static void probe_submit(struct mk_group *g)
+static bool probe_log_barrier(struct mk_group *g)
 {
     const struct mk_surfaces *surfaces = mk_state_surfaces(g->st);
     struct mk_write_command v[MK_SURFACES_MAX];
     struct mk_signed_write write = {{v, mk_surfaces_live(surfaces)}, .barrier = true};
     struct mk_waiter *w;
 
-    g->probe.submitted_ns = mk_now(g->env);
-    probe_move(g, MK_PROBE_ORDERING);
-    if (g->probe.submit.impl != NULL) /* that of an abandoned probe is still on its way */
-        return;
+    mk_group_wake(g);
+    if (g->probe.submit.impl != NULL) /* an earlier one is still on its way */
+        return true;
     for (size_t i = 0; i < write.commands.n; i++)
         v[i] = (struct mk_write_command){i, g->probe.number, 0, MK_ID_BYTES(&surfaces->v[i].id)};
     mk_write_sign(&write, g->key, &g->deployment);
     w = mk_waiter_new(MK_WAITER_SUBMIT, 0, /* certified= */ false);
     w->submit = &g->probe.submit;
     g->probe.submit = (struct mk_submit){probe_applied, w};
-    if (mk_pending_add_signed(g, &write, &w, 1) != 0) {
-        mk_waiter_free(w);
-        g->probe.submit.impl = NULL;
+    if (mk_pending_add_signed(g, &write, &w, 1) == 0)
+        return true;
+    mk_waiter_free(w);
+    g->probe.submit.impl = NULL;
+    return false;
+}
+
+static void probe_submit(struct mk_group *g)
+{
+    g->probe.submitted_ns = mk_now(g->env);
+    probe_move(g, MK_PROBE_ORDERING);
+    if (!probe_log_barrier(g))
         probe_move(g, MK_PROBE_DUE);
-    }
-    mk_group_wake(g);
+}
+
+void mk_group_barrier(struct mk_group *g)
+{
+    if (!probe_can_log(g))
+        return;
+    g->probe.number = mk_max(g->probe.number + 1, mk_wall_ms(g->env));
+    (void)probe_log_barrier(g);
 }
 
 static bool probe_is_certified(const struct mk_group *g)

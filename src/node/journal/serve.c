@@ -155,6 +155,12 @@ static void serve_begin_reading(struct serve_session *s, const struct mk_host *h
     mk_work_start(h->of->env, &s->work);
 }
 
+/* After a crash, the log may not have been applied up to the roster that signed the last block. */
+static bool serve_lacks_roster(const struct mk_host *h)
+{
+    return mk_keeper_of_host(h)->lineage_epoch < mk_recorder_first_epoch(h->group->recorder);
+}
+
 static void serve_timer_cb(struct mk_timer *t)
 {
     struct serve_session *s = mk_container_of(t, struct serve_session, timer);
@@ -167,7 +173,7 @@ static void serve_timer_cb(struct mk_timer *t)
 
     if (s->plan != NULL) {
         serve_end(s, MK_CLOSE_SLOW);
-    } else if (h == NULL || !mk_keeper_line(h, &line, &arena)) {
+    } else if (h == NULL || !mk_keeper_line(h, &line, &arena) || serve_lacks_roster(h)) {
         serve_end(s, MK_CLOSE_NOT_READY);
     } else if ((plan = mk_page_plan_new(n->env, line, &s->question)) == NULL) {
         serve_end(s, MK_CLOSE_OTHER_DEPLOYMENT);
