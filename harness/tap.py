@@ -18,6 +18,8 @@ PATIENCE = int(os.environ.get('PATIENCE', 60))  # seconds for what should take o
 NEVER = 24 * 3600  # seconds for a wait that must end for another reason; the test runner gives up long before
 for _name in [n for n in os.environ if n.lower().endswith('_proxy')]:  # this machine's proxy cannot reach a test's hosts
     del os.environ[_name]
+FIRST_PORT = 61000
+HTTP_PORT_OFFSET = 9464 - 7700  # as in programs/coalition/node/host_ports.c
 HELD = []  # the names of ports that this test was given
 
 
@@ -55,10 +57,10 @@ def until(condition: Callable[[], Any], what: str, seconds: float = PATIENCE) ->
 def free_ports(n):
     """The first of n ports in a row that nobody has. They lie above those that the kernel gives to who
     connects, and the program chooses its own below those, so nobody takes one before its owner listens,
-    or while it is restarted. Each has a name that is held until this test ends, for others that share
-    its network (apart.py)."""
+    or while it is restarted. They also lie below the HTTP ports that `host start` derives from them. Each
+    has a name that is held until this test ends, for others that share its network (apart.py)."""
     for _ in range(200):
-        base = random.randrange(61000, 65536 - n)
+        base = random.randrange(FIRST_PORT, FIRST_PORT + HTTP_PORT_OFFSET - n)
         names, socks = [], []
         try:
             for port in range(base, base + n):
