@@ -12,14 +12,15 @@
 
 #define JOURNAL_SEGMENT_BYTES (64u << 20)
 #define JOURNAL_TERMS_BYTES (900u << 10) /* the open segment's terms are in memory */
-#define JOURNAL_JOB_BYTES (512u << 10)
+#define JOURNAL_JOB_BYTES (2u << 20)
 #define JOURNAL_PAGE 4096u
-#define JOURNAL_GATHER_NS (100 * MK_MS)
+#define JOURNAL_GATHER_NS (250 * MK_MS)
 #define JOURNAL_RETRY_NS (10 * MK_S)
 
 struct journal_job {
     struct mk_list node;
     struct mk_segment segment; /* as it is afterwards */
+    uint64_t after_entry;      /* its records are of later ones */
     struct mk_buf frames;      /* they end at segment.size */
     struct mk_buf index;       /* not empty: it closes the segment */
 };
@@ -31,6 +32,7 @@ struct mk_journal {
     struct mk_segment_index open; /* of size 0: there is none */
     struct mk_list jobs;
     size_t backlog;
+    uint64_t last_entry; /* of the last block that was appended; 0: unknown */
     struct mk_timer timer;
     int error;
     uint64_t retry_ns;
@@ -230,6 +232,7 @@ static struct journal_job *journal_open_job(struct mk_journal *j)
         job->index.n == 0)
         return job;
     job = mk_alloc(sizeof *job);
+    job->after_entry = j->last_entry;
     mk_list_add_tail(&j->jobs, &job->node);
     return job;
 }
@@ -286,6 +289,7 @@ int mk_journal_append(struct mk_journal *j, const struct mk_journal_block *b, ui
     mk_segment_index_add(&j->open, b, job->frames.n - had);
     job->segment = j->open.segment;
     j->backlog += job->frames.n - had;
+    j->last_entry = b->head.entry;
     journal_schedule(j);
     return 0;
 }
@@ -293,6 +297,11 @@ int mk_journal_append(struct mk_journal *j, const struct mk_journal_block *b, ui
 size_t mk_journal_backlog(const struct mk_journal *j)
 {
     return j->backlog;
+}
+
+bool mk_journal_lacks(const struct mk_journal *j, uint64_t entry)
+{
+    return !mk_list_empty(&j->jobs) && journal_first_job(j)->after_entry < entry;
 }
 
 int mk_journal_error(const struct mk_journal *j)
@@ -509,6 +518,7 @@ void mk_journal_abandon(struct mk_journal *j, uint64_t count)
 
     mk_journal_end_segment(j);
     mk_journal_flush(j);
+    j->last_entry = 0;
     v = (void *)j->segments.p;
     for (size_t i = 0; i < j->segments.n / sizeof *v; i++) {
         if (v[i].end.point.count <= count) {

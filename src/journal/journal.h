@@ -27,6 +27,8 @@ void mk_journal_hurry(struct mk_journal *j);
 void mk_journal_flush(struct mk_journal *j);
 /** The bytes that wait to be written. */
 size_t mk_journal_backlog(const struct mk_journal *j);
+/** Might records of that entry, or of an earlier one, be among them? */
+bool mk_journal_lacks(const struct mk_journal *j, uint64_t entry);
 /** Why the last block was lost; 0: it was not. */
 int mk_journal_error(const struct mk_journal *j);
 

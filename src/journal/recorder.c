@@ -15,6 +15,7 @@
 #define RECORDER_GATHER_NS (250 * MK_MS)
 #define RECORDER_POLL_NS (10 * MK_MS)
 #define RECORDER_POLL_MAX_NS (60 * MK_S)
+#define RECORDER_DISK_NS (10 * MK_S) /* that a snapshot waits for the journal */
 #define RECORDER_RENEW_NS MK_S
 #define RECORDER_STALE_MS 5000u /* machine time stands still unless somebody asks for it */
 
@@ -47,6 +48,8 @@ struct mk_recorder {
     void *arg;
     struct mk_timer timer;
     uint64_t due_ns;
+    struct mk_timer save_timer;
+    uint64_t save_index, save_since_ns;
     unsigned divergences;
     uint64_t first_epoch;
 
@@ -300,14 +303,24 @@ void mk_recorder_end_segment(struct mk_recorder *r, uint64_t before_ms)
     mk_journal_flush(r->journal);
 }
 
-void mk_recorder_save(struct mk_recorder *r, uint64_t index)
+static void recorder_save_timer_cb(struct mk_timer *t)
+{
+    const struct mk_recorder *r = mk_container_of(t, struct mk_recorder, save_timer);
+
+    r->ops->wake(r->arg);
+}
+
+static bool recorder_has_pending(const struct mk_recorder *r, uint64_t index)
+{
+    return r->stops.n > 0 && recorder_stops(r)[0].entry <= index;
+}
+
+static void recorder_save_now(struct mk_recorder *r, uint64_t index)
 {
     struct recorder_stop end = {0};
     struct mk_buf tail = {0};
     struct mk_journal_block b;
 
-    if (r->stops.n > 0 && recorder_stops(r)[0].entry <= index)
-        recorder_close(r);
     for (size_t i = 0; i < recorder_n_stops(r) && recorder_stops(r)[i].entry <= index; i++)
         end = recorder_stops(r)[i];
     mk_journal_flush(r->journal);
@@ -317,6 +330,32 @@ void mk_recorder_save(struct mk_recorder *r, uint64_t index)
     mk_block_put(&tail, &b);
     (void)mk_journal_store_file(r->journal, RECORDER_TAIL, mk_buf_bytes(&tail));
     mk_buf_done(&tail);
+}
+
+/* Blocking the loop for a disk would delay every write of the committee. */
+bool mk_recorder_save(struct mk_recorder *r, uint64_t index, bool may_wait)
+{
+    const uint64_t now = mk_now(r->env);
+    bool is_pending;
+
+    if (may_wait && r->save_timer.armed)
+        return false;
+    if (index != r->save_index)
+        r->save_since_ns = now;
+    r->save_index = index;
+    if (recorder_has_pending(r, index))
+        recorder_close(r);
+    is_pending = recorder_has_pending(r, index);
+    if (!is_pending && !mk_journal_lacks(r->journal, index))
+        return true;
+    if (!may_wait ||
+        now - r->save_since_ns >= (is_pending ? RECORDER_GATHER_NS : RECORDER_DISK_NS)) {
+        recorder_save_now(r, index);
+        return true;
+    }
+    mk_journal_hurry(r->journal);
+    mk_timer_start(r->env, &r->save_timer, now + RECORDER_POLL_NS);
+    return false;
 }
 
 /* --- following the state ---------------------------------------------------------------------- */
@@ -642,6 +681,7 @@ struct mk_recorder *mk_recorder_new(struct mk_env *e, struct mk_journal *j,
                               ops,
                               arg,
                               {recorder_timer_cb},
+                              .save_timer = {recorder_save_timer_cb},
                               .replay_count = UINT64_MAX,
                               .sink = {recorder_commit_cb}};
     recorder_load_end(r, &room, &arena);
@@ -659,6 +699,7 @@ void mk_recorder_free(struct mk_recorder *r)
     if (!mk_env_is_dead(r->env))
         recorder_close(r);
     mk_timer_stop(&r->timer);
+    mk_timer_stop(&r->save_timer);
     mk_journal_flush(r->journal);
     mk_buf_done(&r->pending);
     mk_buf_done(&r->stops);

@@ -20,6 +20,8 @@ struct mk_recorder_ops {
     void (*renew)(void *arg);
     /** Logs a barrier over all surfaces. */
     void (*barrier)(void *arg);
+    /** It is time to call mk_recorder_save() again. */
+    void (*wake)(void *arg);
     /** The free disk space that the journal must leave to the log. */
     uint64_t (*reserve)(void *arg);
 };
@@ -37,8 +39,9 @@ void mk_recorder_free(struct mk_recorder *r);
 void mk_recorder_applying(struct mk_recorder *r, uint64_t index);
 /** After each that is an input. */
 void mk_recorder_applied(struct mk_recorder *r, struct mk_bytes entry, const struct mk_applied *a);
-/** The log up to that entry is about to be dropped. Blocks if its records are not durable yet. */
-void mk_recorder_save(struct mk_recorder *r, uint64_t index);
+/** May the log up to that entry be dropped? False: its records are not durable yet, and `wake` will
+ * be called. Without may_wait, or after a while, it blocks instead. */
+bool mk_recorder_save(struct mk_recorder *r, uint64_t index, bool may_wait);
 
 /** If all of the newest segment is older than that, begins another, so that it can be dropped. */
 void mk_recorder_end_segment(struct mk_recorder *r, uint64_t before_ms);

@@ -2,6 +2,7 @@
 #include "group/certificates/heads.h"
 #include "group/core/clocks.h"
 #include "group/core/room.h"
+#include "group/core/wake.h"
 #include "group/replication/replication.h"
 #include "journal/recorder.h"
 
@@ -29,6 +30,11 @@ static void recording_barrier(void *arg)
     mk_group_barrier(arg);
 }
 
+static void recording_wake(void *arg)
+{
+    mk_group_wake(arg);
+}
+
 /* Twice what the member needs, so that the state can grow before the owner must act. */
 static uint64_t recording_reserve(void *arg)
 {
@@ -42,7 +48,7 @@ void mk_group_record(struct mk_group *g, struct mk_journal *j)
 {
     static const struct mk_recorder_ops ops = {recording_state, recording_certificate,
                                                recording_renew, recording_barrier,
-                                               recording_reserve};
+                                               recording_wake,  recording_reserve};
 
     mk_recorder_free(g->recorder);
     g->recorder = j != NULL ? mk_recorder_new(g->env, j, &g->deployment, &ops, g) : NULL;

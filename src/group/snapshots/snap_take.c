@@ -67,7 +67,7 @@ struct mk_snapping {
     bool more;
     struct mk_buf hashes; /* of the slice's chunks */
     uint64_t n_entries;   /* in which rules had run when it was frozen (results.c) */
-    bool held;            /* the file is whole, and waits for a quorum for its results */
+    bool held;            /* the file is whole, and waits for a quorum or for the journal */
     struct mk_store_wait wait;
     bool waiting;
 };
@@ -142,10 +142,11 @@ void mk_snap_release(struct mk_group *g)
 
     if (s == NULL || !s->held || (s->sealed.point.index == 0 && s->n_entries > g->results.n_agreed))
         return;
+    if (g->recorder != NULL &&
+        !mk_recorder_save(g->recorder, s->cut.index, /* may_wait= */ !g->snap_take.is_pressed))
+        return;
     s->held = false;
     s->cut.spare_bytes = take_spare_bytes(g, s);
-    if (g->recorder != NULL)
-        mk_recorder_save(g->recorder, s->cut.index);
     rv = g->ordering->snapshot(g, MK_SNAPSHOT_WRITTEN, &s->cut);
     if (rv != 0) {
         if (rv != MK_ESTALE)
