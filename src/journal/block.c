@@ -36,6 +36,13 @@ struct mk_bytes mk_read_sized(struct mk_reader *in)
 
 /* --- heads ------------------------------------------------------------------------------------ */
 
+size_t mk_block_size(const struct mk_journal_block *b)
+{
+    const uint64_t head = mk_encoded_len(&mk_block_head_type, &b->head);
+
+    return mk_encoded_len(&mk_u64_type, &head) + head + b->records.n;
+}
+
 void mk_block_put(struct mk_buf *out, const struct mk_journal_block *b)
 {
     mk_put_varint(out, mk_encoded_len(&mk_block_head_type, &b->head));

@@ -267,25 +267,20 @@ static int journal_check_room(const struct mk_journal *j, size_t bytes, uint64_t
 
 int mk_journal_append(struct mk_journal *j, const struct mk_journal_block *b, uint64_t reserve)
 {
-    struct mk_buf block = {0};
     struct journal_job *job;
     size_t had;
-    int rv;
 
-    mk_block_put(&block, b);
-    rv = journal_check_room(j, block.n, reserve);
-    j->error = rv;
-    if (rv != 0) {
-        mk_buf_done(&block);
-        return rv;
-    }
+    j->error = journal_check_room(j, mk_block_size(b), reserve);
+    if (j->error != 0)
+        return j->error;
     if (mk_block_start(&b->head).count != j->open.segment.end.point.count ||
         mk_journal_segment_is_full(j))
         mk_journal_end_segment(j);
     job = journal_open_job(j);
     had = job->frames.n;
-    mk_journal_put_frame(j->env, &job->frames, mk_buf_bytes(&block));
-    mk_buf_done(&block);
+    if (had == 0 && b->records.n >= JOURNAL_JOB_BYTES / 16) /* it is busy, so more will follow */
+        mk_buf_reserve(&job->frames, JOURNAL_JOB_BYTES + JOURNAL_JOB_BYTES / 4);
+    mk_journal_put_block(j->env, &job->frames, b);
     mk_segment_index_add(&j->open, b, job->frames.n - had);
     job->segment = j->open.segment;
     j->backlog += job->frames.n - had;

@@ -10,7 +10,7 @@
 
 #define RECORDER_TAIL "tail" /* a block without certificates, which the log no longer has */
 #define RECORDER_MARKS 16u
-#define RECORDER_BLOCK_BYTES (128u << 10)
+#define RECORDER_BLOCK_BYTES (256u << 10)
 #define RECORDER_PENDING_MAX (MK_BLOCK_MAX - (1u << 20))
 #define RECORDER_GATHER_NS (250 * MK_MS)
 #define RECORDER_POLL_NS (10 * MK_MS)
@@ -180,7 +180,9 @@ static void recorder_forget_before(struct mk_recorder *r, struct recorder_stop e
         r->marks[n_marks++].stop.offset -= end.offset;
     }
     r->n_marks = n_marks;
-    if (end.offset == r->pending.n)
+    /* A busy member keeps the buffer. */
+    if (end.offset == r->pending.n &&
+        (end.offset < RECORDER_BLOCK_BYTES || r->pending.cap > 4 * RECORDER_BLOCK_BYTES))
         mk_buf_done(&r->pending);
     else
         mk_buf_drop_front(&r->pending, end.offset);

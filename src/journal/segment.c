@@ -73,17 +73,37 @@ bool mk_segment_parse_name(struct mk_block_point *ret, const char *name)
 
 /* --- frames ----------------------------------------------------------------------------------- */
 
+static void segment_put_checksum(struct mk_buf *io, size_t n)
+{
+    const struct mk_id checksum = mk_hash(MK_BYTES(io->p + io->n - n, n));
+
+    mk_buf_put(io, checksum.b, SEGMENT_CHECKSUM);
+}
+
 void mk_journal_put_frame(struct mk_env *e, struct mk_buf *out, struct mk_bytes content)
 {
     const bool encrypts = mk_env_encrypts(e);
 
     mk_buf_put_u32le(out, (uint32_t)(content.n + (encrypts ? MK_BOX_MORE : SEGMENT_CHECKSUM)));
     mk_box_put(e, out, SEGMENT_PLACE, content);
-    if (!encrypts) {
-        const struct mk_id checksum = mk_hash(content);
+    if (!encrypts)
+        segment_put_checksum(out, content.n);
+}
 
-        mk_buf_put(out, checksum.b, SEGMENT_CHECKSUM);
+void mk_journal_put_block(struct mk_env *e, struct mk_buf *out, const struct mk_journal_block *b)
+{
+    const size_t n = mk_block_size(b);
+    struct mk_buf plain = {0};
+
+    if (mk_env_encrypts(e)) {
+        mk_block_put(&plain, b);
+        mk_journal_put_frame(e, out, mk_buf_bytes(&plain));
+        mk_buf_done(&plain);
+        return;
     }
+    mk_buf_put_u32le(out, (uint32_t)(n + SEGMENT_CHECKSUM));
+    mk_block_put(out, b);
+    segment_put_checksum(out, n);
 }
 
 static int segment_read(struct mk_file *f, struct mk_buf *out, size_t n, uint64_t offset)
@@ -139,15 +159,15 @@ enum segment_term_kind { SEGMENT_ANY, SEGMENT_KEY, SEGMENT_CLEAR };
 static uint32_t segment_term(const struct mk_id *surface, enum segment_term_kind kind,
                              struct mk_bytes key)
 {
-    const uint8_t tag = (uint8_t)kind;
-    struct mk_hasher h;
+    uint8_t text[sizeof surface->b + 1 + MK_KEY_MAX];
+    const size_t n = mk_min(key.n, MK_KEY_MAX); /* only a stream's item can give a longer one */
     struct mk_id hash;
 
-    mk_hasher_init(&h);
-    mk_hasher_put(&h, surface->b, sizeof surface->b);
-    mk_hasher_put(&h, &tag, sizeof tag);
-    mk_hasher_put(&h, key.p, key.n);
-    hash = mk_hasher_end(&h);
+    memcpy(text, surface->b, sizeof surface->b);
+    text[sizeof surface->b] = (uint8_t)kind;
+    if (n > 0)
+        memcpy(text + sizeof surface->b + 1, key.p, n);
+    hash = mk_hash(MK_BYTES(text, sizeof surface->b + 1 + n));
     return mk_read_u32le(&(struct mk_reader){hash.b, sizeof hash.b});
 }
 

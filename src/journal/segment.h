@@ -63,6 +63,8 @@ struct mk_journal_path mk_segment_path(const struct mk_journal_path *folder,
 bool mk_segment_parse_name(struct mk_block_point *ret, const char *name);
 
 void mk_journal_put_frame(struct mk_env *e, struct mk_buf *out, struct mk_bytes content);
+/** The same with a block as its content. */
+void mk_journal_put_block(struct mk_env *e, struct mk_buf *out, const struct mk_journal_block *b);
 /** Replaces out with the content of the frame at *io_offset, and moves that on. MK_ECORRUPT, also
  * if it ends beyond `size`; MK_EIO. */
 int mk_journal_get_frame(struct mk_env *e, struct mk_file *f, struct mk_buf *out,
