@@ -18,6 +18,8 @@ struct coa_history_view {
     bool hides_runtime;         /* a page leaves out the members' own commands */
 };
 
+/** Is it one of the members' own commands, which has changed nothing? */
+bool coa_history_is_runtime(const struct coa_history_view *v, const struct mk_journal_record *r);
 /** Appends one object. */
 void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v,
                             const struct mk_journal_record *r);

@@ -271,14 +271,13 @@ void coa_history_put_record(struct mk_buf *out, const struct coa_history_view *v
     mk_arena_done(&a);
 }
 
-static bool history_is_hidden(const struct coa_history_view *v, const struct mk_journal_record *r)
+bool coa_history_is_runtime(const struct coa_history_view *v, const struct mk_journal_record *r)
 {
     struct mk_arena a = {0};
-    const bool is_hidden =
-        v->hides_runtime && r->n_changes == 0 && coa_history_decode(v, r, &a).is_runtime;
+    const bool is_runtime = r->n_changes == 0 && coa_history_decode(v, r, &a).is_runtime;
 
     mk_arena_done(&a);
-    return is_hidden;
+    return is_runtime;
 }
 
 /* A new reader's first page may only confirm the cursor, so the wait goes on after it. */
@@ -311,7 +310,7 @@ void coa_history_gather(struct coa_history_excerpt *io, const struct coa_history
         return;
     }
     for (size_t i = 0; i < p->n; i++) {
-        if (history_is_hidden(v, &p->records[i]))
+        if (v->hides_runtime && coa_history_is_runtime(v, &p->records[i]))
             continue;
         mk_buf_put_str(&io->records, io->records.n > 0 ? "," : "");
         coa_history_put_record(&io->records, v, &p->records[i]);

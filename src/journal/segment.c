@@ -41,6 +41,19 @@ struct mk_journal_path mk_journal_folder(const struct mk_id *deployment)
     return p;
 }
 
+static void segment_note_folder(void *arg, const char *name)
+{
+    struct mk_id deployment;
+
+    if (mk_unhex(deployment.b, sizeof deployment.b, name, strlen(name)) == 0)
+        mk_buf_put(arg, &deployment, sizeof deployment);
+}
+
+void mk_journal_list_folders(struct mk_env *e, struct mk_buf *out)
+{
+    (void)mk_dir_list(e, MK_JOURNAL_FOLDER, segment_note_folder, out);
+}
+
 struct mk_journal_path mk_journal_file(const struct mk_journal_path *folder, const char *name)
 {
     struct mk_journal_path p;

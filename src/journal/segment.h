@@ -55,6 +55,8 @@ struct mk_search {
 struct mk_search mk_search_of(const struct mk_id *surface, const struct mk_bytes *key);
 
 struct mk_journal_path mk_journal_folder(const struct mk_id *deployment);
+/** Appends the struct mk_id of each deployment that has such a folder. */
+void mk_journal_list_folders(struct mk_env *e, struct mk_buf *out);
 struct mk_journal_path mk_journal_file(const struct mk_journal_path *folder, const char *name);
 /** ending: "seg" or "idx". */
 struct mk_journal_path mk_segment_path(const struct mk_journal_path *folder,

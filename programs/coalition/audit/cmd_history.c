@@ -168,8 +168,7 @@ static int history_open_store(struct history *h, struct mk_fault *reterr)
     }
     if (history_is_folder(mk_arena_printf(a, "%s/journal", h->folder)))
         return mk_loop_open(&h->stored, h->folder, reterr);
-    if (history_is_folder(h->folder) &&
-        history_is_folder(mk_arena_printf(a, "%s/../journal", h->folder)))
+    if (history_is_folder(mk_arena_printf(a, "%s/../journal", h->folder)))
         return mk_loop_open(&h->stored, mk_arena_printf(a, "%s/..", h->folder), reterr);
     return mk_fault(
         reterr, MK_ENOTFOUND,
@@ -263,15 +262,6 @@ static void history_print_record(const struct history *h, const struct mk_journa
     mk_arena_done(&a);
 }
 
-static bool history_is_runtime(const struct history *h, const struct mk_journal_record *r)
-{
-    struct mk_arena a = {0};
-    const bool is = r->n_changes == 0 && coa_history_decode(&h->view, r, &a).is_runtime;
-
-    mk_arena_done(&a);
-    return is;
-}
-
 static void history_print_page(struct history *h, const struct mk_journal_page *p)
 {
     const struct mk_fault *warning = mk_journal_warning(h->reader);
@@ -293,7 +283,7 @@ static void history_print_page(struct history *h, const struct mk_journal_page *
     if (h->missing > 0 && h->after_gap[0] == '\0' && p->n > 0)
         memcpy(h->after_gap, p->records[0].cursor, sizeof h->after_gap);
     for (size_t i = 0; i < p->n; i++) {
-        if (!h->all && history_is_runtime(h, &p->records[i]))
+        if (!h->all && coa_history_is_runtime(&h->view, &p->records[i]))
             continue;
         history_print_record(h, &p->records[i]);
         h->printed++;

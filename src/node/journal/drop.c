@@ -110,14 +110,6 @@ static int drop_line(struct mk_keeper *k, struct mk_journal_dropped *io, struct 
     return rv;
 }
 
-static void drop_note_folder(void *arg, const char *name)
-{
-    struct mk_id deployment;
-
-    if (mk_unhex(deployment.b, sizeof deployment.b, name, strlen(name)) == 0)
-        mk_buf_put(arg, &deployment, sizeof deployment);
-}
-
 /* The journals that no member continues, such as that of an organism which has ended. */
 static int drop_others(struct mk_keeper *k, struct mk_journal_dropped *io, struct mk_bytes in_lines,
                        uint64_t before_ms)
@@ -125,7 +117,7 @@ static int drop_others(struct mk_keeper *k, struct mk_journal_dropped *io, struc
     struct mk_buf names = {0};
     int rv = 0;
 
-    (void)mk_dir_list(k->node->env, MK_JOURNAL_FOLDER, drop_note_folder, &names);
+    mk_journal_list_folders(k->node->env, &names);
     for (size_t i = 0; rv == 0 && i < names.n / sizeof(struct mk_id); i++) {
         const struct mk_id *id = (const struct mk_id *)(const void *)names.p + i;
         struct mk_kept_journal *x;

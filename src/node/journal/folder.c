@@ -32,14 +32,6 @@ static void folder_close(struct mk_journal_reader *r)
         mk_journal_free(r->folder.v[i]);
 }
 
-static void folder_note_name(void *arg, const char *name)
-{
-    struct mk_id deployment;
-
-    if (mk_unhex(deployment.b, sizeof deployment.b, name, strlen(name)) == 0)
-        mk_buf_put(arg, &deployment, sizeof deployment);
-}
-
 /* The longest that has the anchor's deployment. A copy from before a rotation has none, and the
  * anchor's own ancestry then leads to it. */
 static struct mk_journal_lineage folder_find_lineage(struct mk_journal_reader *r,
@@ -51,7 +43,7 @@ static struct mk_journal_lineage folder_find_lineage(struct mk_journal_reader *r
     if (anchor->ancestry.n > 0)
         (void)mk_decode(&best.ancestors, &mk_lineage_ancestors_type, anchor->ancestry, &r->arena,
                         NULL);
-    (void)mk_dir_list(r->env, MK_JOURNAL_FOLDER, folder_note_name, &names);
+    mk_journal_list_folders(r->env, &names);
     for (size_t i = 0; i < names.n / sizeof(struct mk_id); i++) {
         const struct mk_journal_path folder =
             mk_journal_folder((const struct mk_id *)(const void *)names.p + i);
