@@ -156,6 +156,11 @@ void mkf_organism_adopt(struct mkf_organism *o, uint16_t source_revision, uint16
     organism_declare_adoption(&o->declared, source_revision, since);
 }
 
+void mkf_organism_closed(struct mkf_organism *o, uint32_t closure, uint16_t since)
+{
+    organism_declare_closed(&o->declared, closure, since);
+}
+
 void mkf_organism_ordered(struct mkf_organism *o, bool is_source)
 {
     organism_declare_ordered(&o->declared, is_source);

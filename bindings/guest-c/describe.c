@@ -126,8 +126,9 @@ static void describe_surface(const struct mk_surface_spec *s, struct mk_arena *a
     if (s->retain_commits != 0 || s->retain_bytes != 0)
         describe_note(mk_arena_printf(a, "in a module, %s retains the default amount of history",
                                       describe_text(s->name)));
-    wasm_import_define_surface(GUEST_TEXT(describe_text(s->name)), GUEST_SPAN(layout), s->since,
-                               describe_flags(s));
+    wasm_import_define_surface(GUEST_TEXT(describe_text(s->name)), GUEST_SPAN(layout),
+                               s->since | (uint32_t)s->closed << WASM_CLOSED_SHIFT,
+                               describe_flags(s) | (uint32_t)s->closed_since << WASM_CLOSED_SHIFT);
 }
 
 static void describe_handler(enum wasm_rule_kind kind, const struct coa_handler *h,

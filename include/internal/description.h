@@ -2,7 +2,8 @@
  * to them (spec/committees.md, "Stored layouts"). Not installed.
  *
  * The first line is "revision", a tab and a number. Each other line has six fields with tabs
- * between them: kind, name, since, tag, layout and the layout of the answer. A description that was
+ * between them: kind, name, since, tag, layout and the layout of the answer. The tag of a closed
+ * surface is "Closed@" or "OwnKey@", and the revision that closed it. A description that was
  * made from a handshake of 0.4.0 has "?" as its revision, no `since` and no sources. */
 #ifndef INTERNAL_DESCRIPTION_H
 #define INTERNAL_DESCRIPTION_H

@@ -46,6 +46,13 @@ const char *mk_surface_kind_name(enum mk_surface_kind k); /* "stream", "map", "v
 /** Does this kind have keyed state? All but a stream do. */
 bool mk_surface_keyed(enum mk_surface_kind k);
 
+/** Who may read a surface besides its own machine. The hosts always can. */
+enum mk_closure {
+    MK_OPEN,           /* every reader whom the ACL admits */
+    MK_CLOSED,         /* nobody: clients reach it only through queries */
+    MK_CLOSED_OWN_KEY, /* likewise, and an organism has a query for its caller's own entries */
+};
+
 /** One declared surface. Borrowed for the component's life (usually static). */
 struct mk_surface_spec {
     enum mk_surface_kind kind;
@@ -62,6 +69,8 @@ struct mk_surface_spec {
     /* The revision that added it; 0: it was there from the start. Later surfaces stand last, in the
      * order of their revisions. Until then it reads as empty, and must not be written. */
     uint16_t since;
+    uint16_t closed_since; /* the revision that closes it, if it was open before */
+    uint8_t closed;        /* enum mk_closure */
 };
 
 /** Copies specs into a, including their names and any types that were built from a layout. */

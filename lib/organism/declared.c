@@ -168,6 +168,19 @@ void organism_declare_ordered(struct organism_declared *o, bool is_source)
         ((struct mk_surface_spec *)end)[-1].kind = MK_SURFACE_ORDERED;
 }
 
+void organism_declare_closed(struct organism_declared *o, uint32_t closure, uint16_t since)
+{
+    struct mk_surface_spec *last;
+
+    if (o->is_used || o->specs.n == 0) {
+        mk_fault(&o->mistake, 0, "a map or stream must be declared before it is closed");
+        return;
+    }
+    last = (struct mk_surface_spec *)(void *)(o->specs.p + o->specs.n) - 1;
+    last->closed = (uint8_t)mk_min(closure, UINT8_MAX);
+    last->closed_since = since;
+}
+
 int organism_declared_finish(struct organism_declared *o, struct mk_fault *reterr)
 {
     struct coa_organism *a = &o->author;

@@ -33,6 +33,7 @@ void organism_declare_source(struct organism_declared *o, const char *role, cons
 void organism_declare_adoption(struct organism_declared *o, uint16_t source_revision,
                                uint16_t since);
 void organism_declare_ordered(struct organism_declared *o, bool is_source);
+void organism_declare_closed(struct organism_declared *o, uint32_t closure, uint16_t since);
 
 /** Completes o->author for coa_organism_define(). MK_EINVALID with the last mistake. */
 int organism_declared_finish(struct organism_declared *o, struct mk_fault *reterr);

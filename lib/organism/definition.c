@@ -1,4 +1,5 @@
 /* definition.c - checks an author's definition and builds its service. */
+#include "organism/closed.h"
 #include "organism/driver.h"
 #include "organism/growth.h"
 #include "organism/guest.h"
@@ -137,6 +138,8 @@ static int definition_check(const struct coa_organism *o, struct mk_fault *reter
     }
     rv = definition_check_surfaces(o, reterr);
     if (rv == 0)
+        rv = organism_check_closed(o, reterr);
+    if (rv == 0)
         rv = definition_check_handlers(o->commands, o->n_commands, o->revision, reterr);
     if (rv == 0)
         rv = definition_check_handlers(o->queries, o->n_queries, o->revision, reterr);
@@ -145,44 +148,51 @@ static int definition_check(const struct coa_organism *o, struct mk_fault *reter
     return rv != 0 ? rv : organism_check_growth(o, reterr);
 }
 
-static const struct mk_type *definition_enum(struct mk_arena *a, const char *name,
-                                             const struct coa_handler *v, unsigned n,
-                                             uint32_t first_tag)
+/* The commands or the queries as an enum; NULL: there are none. */
+static const struct mk_type *definition_calls(struct organism *o, enum organism_kind kind,
+                                              const struct coa_answer **ret_answers)
 {
     const size_t offset = _Alignof(max_align_t);
-    struct mk_type t = {.kind = MK_KIND_ENUM, .name = name, .n_fields = n};
-    struct mk_field *variants;
+    const bool is_query = kind == ORGANISM_QUERY;
+    const unsigned n = is_query ? o->author->n_queries : o->author->n_commands;
+    const unsigned all = n + (is_query ? o->author->n_specs : 0);
+    struct mk_field *variants = mk_arena_take(&o->arena, (all + 1) * sizeof *variants);
+    struct coa_answer *answers = mk_arena_take(&o->arena, (all + 1) * sizeof *answers);
+    struct mk_type t = {MK_KIND_ENUM, is_query ? "Query" : "Command", .fields = variants};
 
-    if (n == 0)
-        return NULL;
-    t.fields = variants = mk_arena_take(a, n * sizeof *variants);
-    for (unsigned i = 0; i < n; i++) {
-        const struct mk_type *input = v[i].input != NULL ? v[i].input : &mk_unit_type;
+    *ret_answers = answers;
+    for (unsigned i = 0; i < all; i++) {
+        const unsigned index = i < n ? i : ORGANISM_QUERY_OWN + i - n;
+        const struct coa_handler *h = organism_handler(o, kind, index);
+        const struct mk_type *input = h != NULL && h->input != NULL ? h->input : &mk_unit_type;
 
-        variants[i] = (struct mk_field){v[i].name, input, offset, first_tag + i};
+        if (h == NULL)
+            continue;
+        variants[t.n_fields++] =
+            (struct mk_field){h->name, input, offset, (is_query ? 0 : o->first_tag) + index};
         t.size = mk_max(t.size, offset + input->size);
+        if (h->answer != NULL)
+            *answers++ = (struct coa_answer){h->name, h->answer};
     }
-    return mk_arena_copy(a, &t, sizeof t);
+    return t.n_fields > 0 ? mk_arena_copy(&o->arena, &t, sizeof t) : NULL;
 }
 
-static const struct coa_answer *definition_answers(struct mk_arena *a, const struct coa_handler *v,
-                                                   unsigned n)
-{
-    struct coa_answer *answers = mk_arena_take(a, (n + 1) * sizeof *answers), *next = answers;
-
-    for (unsigned i = 0; i < n; i++)
-        if (v[i].answer != NULL)
-            *next++ = (struct coa_answer){v[i].name, v[i].answer};
-    return answers;
-}
-
-static const char *definition_about(struct mk_arena *a, const struct coa_organism *o)
+static const char *definition_about(struct mk_arena *a, const struct coa_organism *o,
+                                    const struct coa_handler *own_queries)
 {
     struct mk_buf text = {0};
 
     mk_buf_put_str(&text, o->about != NULL ? o->about : "");
     for (const struct coa_description *d = o->descriptions; d != NULL && d->kind != NULL; d++)
         coa_about_put(&text, d->kind, d->name, d->text);
+    for (unsigned i = 0; i < o->n_specs; i++) {
+        if (own_queries[i].name != NULL)
+            coa_about_put(&text, "query", own_queries[i].name,
+                          mk_arena_printf(a,
+                                          "Your own entries of %s. If there are `more`, ask again "
+                                          "with the last key as `after`.",
+                                          o->specs[i].name));
+    }
     return mk_arena_keep(a, &text).p;
 }
 
@@ -213,11 +223,16 @@ int coa_organism_define(const struct coa_service **ret, const struct coa_organis
         return MK_EINVALID;
     o = mk_alloc(sizeof *o);
     o->author = author;
+    if (organism_define_own_queries(o, reterr) != 0) {
+        mk_arena_done(&o->arena);
+        mk_free(o);
+        return MK_EINVALID;
+    }
     o->type_hash = mk_hash(mk_str_bytes(mk_str_of(author->type)));
     o->ops = organism_machine_ops(author);
     o->first_tag = organism_began_composite(author) ? ORGANISM_TAG_COMPOSITE : 0;
     o->service = (struct coa_service){.type = author->type,
-                                      .about = definition_about(&o->arena, author),
+                                      .about = definition_about(&o->arena, author, o->own_queries),
                                       .content = author->content,
                                       .settings = author->settings,
                                       .specs = organism_open_surfaces(author, &o->arena),
@@ -226,12 +241,8 @@ int coa_organism_define(const struct coa_service **ret, const struct coa_organis
                                       .driver = organism_driver_open,
                                       .metrics = organism_metrics};
     o->service.content.type = organism_type_or_empty(author->content.type);
-    o->service.command =
-        definition_enum(&o->arena, "Command", author->commands, author->n_commands, o->first_tag);
-    o->service.query = definition_enum(&o->arena, "Query", author->queries, author->n_queries, 0);
-    o->service.command_answers =
-        definition_answers(&o->arena, author->commands, author->n_commands);
-    o->service.query_answers = definition_answers(&o->arena, author->queries, author->n_queries);
+    o->service.command = definition_calls(o, ORGANISM_COMMAND, &o->service.command_answers);
+    o->service.query = definition_calls(o, ORGANISM_QUERY, &o->service.query_answers);
     if (author->n_sources > 0 && organism_compose(o, reterr) != 0) {
         coa_organism_undefine(&o->service);
         return MK_EINVALID;
@@ -265,6 +276,9 @@ const struct coa_handler *organism_handler(const struct organism *o, enum organi
         return &o->author->commands[index];
     if (kind == ORGANISM_QUERY && index < o->author->n_queries)
         return &o->author->queries[index];
+    if (kind == ORGANISM_QUERY && index - ORGANISM_QUERY_OWN < o->author->n_specs &&
+        o->own_queries[index - ORGANISM_QUERY_OWN].name != NULL)
+        return &o->own_queries[index - ORGANISM_QUERY_OWN];
     return NULL;
 }
 

@@ -24,9 +24,10 @@ struct organism {
     struct coa_service service;
     const struct coa_organism *author;
     struct mk_machine_ops ops;
-    uint32_t first_tag;     /* of its commands */
-    struct span_rules span; /* of a composite */
-    size_t frame_offset;    /* of a composite's struct span_frame in its content */
+    struct coa_handler *own_queries; /* by surface; all zero unless it is MK_CLOSED_OWN_KEY */
+    uint32_t first_tag;              /* of its commands */
+    struct span_rules span;          /* of a composite */
+    size_t frame_offset;             /* of a composite's struct span_frame in its content */
     struct mk_id type_hash;
     bool has_binding;  /* its rules are not in C, so the guard must not jump out of one */
     int (*fork)(void); /* an interpreter's own, or NULL */

@@ -1,6 +1,8 @@
 /* describe.c - an organism's layouts as text (internal/description.h). */
 #include "organism/growth.h"
 
+#include <internal/closed.h>
+
 #include <string.h>
 
 static void describe_begin(struct mk_buf *out, const char *kind, const char *name, unsigned since)
@@ -92,6 +94,9 @@ void organism_describe(const struct mk_machine *m, uint16_t revision, struct mk_
     for (unsigned i = 0; i < a->n_specs && a->specs[i].since <= revision; i++) {
         describe_begin(out, mk_surface_kind_name(a->specs[i].kind), a->specs[i].name,
                        a->specs[i].since);
+        if (mk_closure_at(&a->specs[i], revision) != MK_OPEN)
+            mk_buf_printf(out, "%s@%u", a->specs[i].closed == MK_CLOSED ? "Closed" : "OwnKey",
+                          mk_closing_revision(&a->specs[i]));
         describe_surface(out, &a->specs[i], revision);
     }
     describe_handlers(out, "command", a->commands, a->n_commands, revision);

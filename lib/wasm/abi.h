@@ -98,6 +98,10 @@ struct wasm_proven {
 #define WASM_REFUSED (-11) /* MK_EREFUSED: the proof is not valid; the text never changes */
 
 #define WASM_SURFACE_ORDERED 1u /* a flag of define_surface() and define_source() */
+/* For define_surface(), an enum mk_closure is shifted by this into `since`, and the revision that
+ * closes the surface into `flags`. An earlier `coalition build` would ignore an unknown flag, and
+ * leave the surface open, but it refuses such a `since`. */
+#define WASM_CLOSED_SHIFT 16u
 
 #if defined(__wasm__) || defined(WASM_GUEST)
 #define WASM_IMPORT(name) \

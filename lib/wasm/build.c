@@ -101,8 +101,7 @@ static int build_from(struct mk_buf *out, struct wasm_module *m, const struct wa
 
     if (rv == 0) {
         const struct mk_bytes memory = MK_BYTES(instance.memory.base, instance.memory.size);
-        const struct wasm_manifest manifest = {b->fixed_fuel ? WASM_ABI_FIXED_FUEL
-                                                             : WASM_ABI_VERSION,
+        const struct wasm_manifest manifest = {wasm_abi_of(&recording.definition, b->fixed_fuel),
                                                recording.definition,
                                                build_limits(b->limits),
                                                mk_str_of(b->language),

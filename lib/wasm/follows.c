@@ -4,6 +4,8 @@
 
 #include "organism/growth.h"
 
+#include <internal/closed.h>
+
 #include <string.h>
 
 #define FOLLOWS_SHOWN 48 /* bytes of a layout */
@@ -90,6 +92,15 @@ static int follows_surfaces(struct follows_pair p, struct mk_fault *reterr)
             return follows_layout(p, "map or stream", a[i].name, a[i].value, b[i].value, reterr);
         if (i >= p.newer->n_specs || !follows_same_surface(&a[i], &b[i], p.older->revision))
             return follows_changed(p, "map or stream", a[i].name, reterr);
+        if (a[i].closed != MK_OPEN && (a[i].closed != b[i].closed ||
+                                       mk_closing_revision(&a[i]) != mk_closing_revision(&b[i])))
+            return mk_fault(reterr, MK_EINVALID,
+                            "%s is closed, and must keep that mark with its revision", a[i].name);
+        if (a[i].closed == MK_OPEN && mk_closure_at(&b[i], p.older->revision) != MK_OPEN)
+            return mk_fault(reterr, MK_EINVALID,
+                            "the new module closes %s, so the mark needs its revision, as in "
+                            "`Closed(%u)` or `closed_since = %u`",
+                            a[i].name, p.newer->revision, p.newer->revision);
     }
     for (unsigned i = p.older->n_specs; i < p.newer->n_specs; i++)
         if (b[i].since <= p.older->revision)

@@ -74,8 +74,15 @@ static struct wasm_surface define_spec(struct wasm_host *h, const struct wasm_ar
 
 static uint64_t define_surface(struct wasm_host *h, const struct wasm_argument *a)
 {
-    const struct wasm_surface s = define_spec(h, a);
+    const uint64_t closed = a[2].n >> WASM_CLOSED_SHIFT;
+    struct wasm_argument plain[] = {a[0], a[1], a[2], a[3]};
+    struct wasm_surface s;
 
+    if (closed <= MK_CLOSED_OWN_KEY)
+        plain[2].n &= UINT16_MAX;
+    s = define_spec(h, plain);
+    s.closure = (struct wasm_opt_closure){
+        closed != MK_OPEN, {(uint8_t)closed, (uint16_t)(a[3].n >> WASM_CLOSED_SHIFT)}};
     return define_add(h, &h->recording->surfaces, &s, sizeof s);
 }
 

@@ -11,6 +11,9 @@
 /* The `abi` of a module that promises a fixed limit: as WASM_ABI_VERSION, but reading entries earns
  * no fuel. Release 0.5.0 would not keep that promise, and refuses such a module. */
 #define WASM_ABI_FIXED_FUEL 2u
+/* Added to either if the module closes a surface, which release 0.6.0 would serve. */
+#define WASM_ABI_CLOSES 2u
+#define WASM_ABI_NEWEST (WASM_ABI_FIXED_FUEL + WASM_ABI_CLOSES)
 
 #define WASM_FUEL_DEFAULT 100000000ull
 #define WASM_FUEL_MIN 1000000ull
@@ -31,12 +34,19 @@ MK_STRUCT_DECLARE(wasm_limits, WASM_LIMITS_TABLE)
 #define WASM_LIMITS_DEFAULT \
     ((struct wasm_limits){WASM_FUEL_DEFAULT, WASM_MEMORY_MIB_DEFAULT, WASM_STATE_MIB_DEFAULT})
 
+#define WASM_CLOSURE_TABLE(F, S)              \
+    F(S, mk_u8, closed) /* enum mk_closure */ \
+    F(S, mk_u16, since)
+MK_STRUCT_DECLARE(wasm_closure, WASM_CLOSURE_TABLE)
+MK_OPTION_DECLARE(wasm_opt_closure, wasm_closure)
+
 /* The arguments of the define_ imports of abi.h. An empty layout stands for none. */
 #define WASM_SURFACE_TABLE(F, S) \
     F(S, mk_name, name)          \
     F(S, mk_text, layout)        \
     F(S, mk_bool, ordered)       \
-    F(S, mk_u16, since)
+    F(S, mk_u16, since)          \
+    F(S, wasm_opt_closure, closure, .since = 1)
 MK_STRUCT_DECLARE(wasm_surface, WASM_SURFACE_TABLE)
 MK_SEQ_DECLARE(wasm_surfaces, wasm_surface)
 
@@ -93,7 +103,10 @@ MK_STRUCT_DECLARE(wasm_manifest, WASM_MANIFEST_TABLE)
 
 static inline bool wasm_has_fixed_fuel(const struct wasm_manifest *m)
 {
-    return m->abi == WASM_ABI_FIXED_FUEL;
+    return m->abi == WASM_ABI_FIXED_FUEL || m->abi == WASM_ABI_FIXED_FUEL + WASM_ABI_CLOSES;
 }
+
+/** The `abi` that a module with this definition must state. */
+uint16_t wasm_abi_of(const struct wasm_definition *d, bool fixed_fuel);
 
 #endif

@@ -94,6 +94,8 @@ static void module_declare(struct wasm_loaded *m)
                                  s->since);
         if (s->ordered)
             organism_declare_ordered(o, /* is_source= */ false);
+        if (s->closure.some)
+            organism_declare_closed(o, s->closure.v.closed, s->closure.v.since);
     }
     module_declare_handlers(m, ORGANISM_COMMAND, d->commands);
     module_declare_handlers(m, ORGANISM_QUERY, d->queries);
@@ -174,7 +176,7 @@ static int module_read_manifest(struct wasm_loaded *m, struct mk_fault *reterr)
     if (bytes.p == NULL)
         return mk_fault(reterr, MK_EMALFORMED,
                         "it has no manifest; make it with `coalition build`");
-    if (abi > WASM_ABI_FIXED_FUEL)
+    if (abi > WASM_ABI_NEWEST)
         return mk_fault(reterr, MK_ENOTSUP,
                         "it was built for a later release; upgrade this program");
     if (bytes.n > WASM_MANIFEST_MAX)
@@ -184,6 +186,8 @@ static int module_read_manifest(struct wasm_loaded *m, struct mk_fault *reterr)
                              why.text);
     if (abi == 0)
         return mk_fault(reterr, MK_EMALFORMED, "its manifest names no ABI");
+    if (abi != wasm_abi_of(&manifest->definition, wasm_has_fixed_fuel(manifest)))
+        return mk_fault(reterr, MK_EMALFORMED, "its manifest's ABI does not fit its closed maps");
     if (manifest->interpreter.some) {
         const struct wasm_file *f = &manifest->interpreter.v;
 

@@ -13,6 +13,8 @@
 #include <internal/outcome.h>
 
 #include <stdio.h>
+#include <internal/closed.h>
+
 #include <string.h>
 
 void mk_apply_begin(struct mk_apply *a, struct mk_state *s, uint64_t index,
@@ -270,6 +272,8 @@ struct mk_id mk_machine_signature(const struct mk_machine_ops *ops)
         mk_hasher_put(&h, schema.b, sizeof schema.b);
         if (ops->surfaces[i].capacity > 0)
             mk_hasher_put_u64le(&h, ops->surfaces[i].capacity);
+        if (mk_closure_at(&ops->surfaces[i], 0) != MK_OPEN)
+            mk_hasher_put(&h, &ops->surfaces[i].closed, sizeof ops->surfaces[i].closed);
     }
     return mk_hasher_end(&h);
 }

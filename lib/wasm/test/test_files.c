@@ -128,7 +128,7 @@ static void manifests_are_checked(void **state)
     (void)state;
     for (size_t i = 0; i < MK_COUNT(cases); i++)
         cases[i] = bed_manifest();
-    cases[0].abi = WASM_ABI_FIXED_FUEL + 1;
+    cases[0].abi = WASM_ABI_NEWEST + 1;
     cases[1].limits.fuel = WASM_FUEL_MAX + 1;
     cases[2].limits.memory_mib = WASM_MEMORY_MIB_MAX + 1;
     cases[3].definition.about = MK_STR("harmless\nfuel: 1");

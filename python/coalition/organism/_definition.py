@@ -16,7 +16,7 @@ from typing import (Annotated, Any, Callable, ClassVar, Final, NamedTuple, Optio
 from .._growth import has_added_fields
 from ..layout import _Codec, _outermost, _put_at, type_of
 from ._defaults import constant
-from ._hints import Fields, Shape, additions, defaults_of, hints_of, outermost, shape_of, since_of
+from ._hints import Closed, Fields, Shape, additions, closure_of, defaults_of, hints_of, outermost, shape_of, since_of
 from ._kinds import COMMAND, GAP, QUERY, SOURCE
 from ._state import Context, Map, OrderedMap, Stream
 
@@ -219,6 +219,7 @@ class Surface(NamedTuple):
     shapes: list[Shape]
     since: int
     about: str = ''
+    closed: Optional[Closed] = None
 
 
 def _summary(doc: object) -> str:
@@ -291,7 +292,7 @@ class Definition:
             raise TypeError(f'{path}: it is of revision {since}; write class {self.cls.__name__}(Organism, revision={since})')
 
     def _read_annotation(self, name: str, hint: Any, has_value: bool) -> None:
-        path, since = f'{self.cls.__name__}.{name}', since_of(hint)
+        path, since, closed = f'{self.cls.__name__}.{name}', since_of(hint), closure_of(hint)
         about = next((note for note in getattr(hint, '__metadata__', ()) if isinstance(note, str)), '')
         hint = get_args(hint)[0] if get_origin(hint) is Annotated else hint
         origin = get_origin(hint) or hint
@@ -300,9 +301,9 @@ class Definition:
         if name in ('content', 'settings') and not has_value:
             self.forms[name] = Form(hint, path)
         elif origin in (Map, OrderedMap, Stream) and get_args(hint) and not has_value:
-            self._check_since(since, path)
+            self._check_since(max(since, closed.revision if closed else 0), path)
             shapes = [outermost(shape_of(arg, path, stored=True)) for arg in get_args(hint)]
-            self.surfaces.append(Surface(name, origin, shapes, since, about))
+            self.surfaces.append(Surface(name, origin, shapes, since, about, closed))
         else:
             raise TypeError(f'{path}: state is a Map[K, V] or Stream[T] of coalition.organism, declared without a '
                             'value; mark a constant as ClassVar')

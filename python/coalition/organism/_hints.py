@@ -32,6 +32,18 @@ class Since:
     revision: int
 
 
+@dataclasses.dataclass(frozen=True)
+class Closed:
+    """Marks a map or stream that clients reach only through queries: Annotated[Map[str, u64], Closed].
+    Closed(2) closes an existing one from revision 2 on. The hosts still read everything."""
+    revision: int = 0
+
+
+@dataclasses.dataclass(frozen=True)
+class OwnKey(Closed):
+    """Like Closed, but the query own_NAME gives each client the entries whose key is, or begins with, its peer id."""
+
+
 # Since() cannot serve for this: organisms written for 0.4.0 may have it on a field, where it has no effect.
 @dataclasses.dataclass(frozen=True)
 class AddedIn:
@@ -42,6 +54,15 @@ class AddedIn:
 
 def since_of(hint: Any, mark: Union[type[Since], type[AddedIn]] = Since) -> int:
     return next((note.revision for note in getattr(hint, '__metadata__', ()) if isinstance(note, mark)), 0)
+
+
+def closure_of(hint: Any) -> Optional[Closed]:
+    for note in getattr(hint, '__metadata__', ()):
+        if note is Closed or note is OwnKey:
+            return OwnKey() if note is OwnKey else Closed()
+        if isinstance(note, Closed):
+            return note
+    return None
 
 
 def _added_in(hint: Any) -> int:
@@ -137,6 +158,8 @@ class _Place:
         return TypeError(f'{self.path}: {text}')
 
     def shape(self, hint: Any, label: str = '') -> Shape:
+        if closure_of(hint):
+            raise self.error('Closed and OwnKey go on a whole map or stream, as in Annotated[Map[str, u64], Closed]')
         origin, args = get_origin(hint), get_args(hint)
         if origin is Annotated:
             return self.shape(args[0], next((note for note in args[1:] if isinstance(note, str)), label))

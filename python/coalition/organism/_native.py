@@ -40,6 +40,7 @@ _SIGNATURES: dict[str, tuple[Any, list[Any]]] = {
     'organism_query': (None, [_A, _S, _S, _S, c_uint16]),
     'organism_source_since': (None, [_A, _S, _S, _S, c_uint16]),
     'organism_adopt': (None, [_A, c_uint16, c_uint16]),
+    'organism_closed': (None, [_A, c_uint32, c_uint16]),
     'organism_ordered': (None, [_A, c_bool]),
     'organism_gaps': (None, [_A]),
     'organism_interpreted': (c_int, [_A, _A]),

@@ -7,9 +7,12 @@ from .._datum import _Reader
 from .._library import text
 from ..layout import _put_at
 from ._definition import Definition
+from ._hints import OwnKey
 from ._kinds import COMMAND, GAP, QUERY, SOURCE, START, TIMER, UPGRADE
 from ._native import Call, native
 from ._state import Context, OrderedMap
+
+_CLOSED, _OWN_KEY = 1, 2  # enum mk_closure
 
 
 def _c_text(message: str) -> bytes:
@@ -33,6 +36,9 @@ class Rules(Context):
             native.organism_surface(self.organism, text(surface.name), text(layout), surface.since)
             if surface.view is OrderedMap:
                 native.organism_ordered(self.organism, False)
+            if surface.closed:
+                native.organism_closed(self.organism, _OWN_KEY if isinstance(surface.closed, OwnKey) else _CLOSED,
+                                       surface.closed.revision)
         for kind, declare in (COMMAND, native.organism_command), (QUERY, native.organism_query):
             for rule in definition.rules[kind]:
                 declare(self.organism, text(rule.variant), text(rule.variant + rule.fields.layout) if rule.shapes else None,

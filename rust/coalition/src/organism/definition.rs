@@ -26,6 +26,9 @@ pub struct Surface {
     pub layout: String,
     pub ordered: bool,
     pub since: u16,
+    /// An `enum mk_closure`, and the revision from which it holds.
+    pub closure: u32,
+    pub closed_since: u16,
     /// Of a source: its revision, and the one of this organism from which the rule sees it.
     pub adopts: Vec<(u16, u16)>,
 }
@@ -123,6 +126,8 @@ impl Declarations {
             name,
             layout,
             since: self.revision,
+            closure: 0,
+            closed_since: 0,
             adopts: Vec::new(),
         }
     }
@@ -136,6 +141,8 @@ impl Declarations {
             name,
             layout,
             since: self.revision,
+            closure: 0,
+            closed_since: 0,
             adopts: Vec::new(),
         }
     }
@@ -227,6 +234,27 @@ impl<C: Value> Organism<C> {
         let surface = self.declared.stream::<T>("", stream.0);
         self.declared.last = Some(("surface", surface.name));
         self.declared.surfaces.push(surface);
+        self
+    }
+
+    /// Closes a declared map or stream from the present revision on: clients then reach it only
+    /// through queries. The hosts still read everything.
+    pub fn closed(self, name: &str) -> Self {
+        self.close(name, sys::CLOSED)
+    }
+
+    /// Like [`closed`](Self::closed), but the query `Own` and the map's name gives each client the
+    /// entries whose key is, or begins with, its peer id.
+    pub fn own_key(self, name: &str) -> Self {
+        self.close(name, sys::CLOSED_OWN_KEY)
+    }
+
+    fn close(mut self, name: &str, closure: u32) -> Self {
+        let revision = self.declared.revision;
+        match self.declared.surfaces.iter_mut().find(|s| s.name == name && s.closure == 0) {
+            Some(s) => (s.closure, s.closed_since) = (closure, revision),
+            None => self.declared.mistakes.push(format!("{name} is not declared yet, or is closed already")),
+        }
         self
     }
 

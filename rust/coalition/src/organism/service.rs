@@ -90,6 +90,9 @@ unsafe fn declare(o: *mut sys::Organism, d: &Declarations) {
             if s.ordered {
                 sys::mkf_organism_ordered(o, false);
             }
+            if s.closure != 0 {
+                sys::mkf_organism_closed(o, s.closure, s.closed_since);
+            }
         }
         for s in &d.sources {
             let [role, name, layout] = [s.role, s.name, &s.layout].map(lossy);

@@ -6,6 +6,10 @@ use crate::sys::{Arg, Bytes, Err, Text, opaque};
 
 opaque!(Organism, Service, Io, Test);
 
+// enum mk_closure
+pub const CLOSED: u32 = 1;
+pub const CLOSED_OWN_KEY: u32 = 2;
+
 // enum mkf_rule_kind
 pub const COMMAND: u32 = 0;
 pub const QUERY: u32 = 1;
@@ -61,6 +65,7 @@ unsafe extern "C" {
     pub fn mkf_organism_query(o: *mut Organism, name: Text, input: Text, answer: Text, since: u16);
     pub fn mkf_organism_source_since(o: *mut Organism, role: Text, name: Text, layout: Text, since: u16);
     pub fn mkf_organism_adopt(o: *mut Organism, source_revision: u16, since: u16);
+    pub fn mkf_organism_closed(o: *mut Organism, closure: u32, since: u16);
     pub fn mkf_organism_ordered(o: *mut Organism, is_source: bool);
     pub fn mkf_organism_gaps(o: *mut Organism);
     pub fn mkf_organism_service(o: *mut Organism, ret: *mut *mut Service, err: Err) -> c_int;

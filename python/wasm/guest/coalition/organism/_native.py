@@ -13,6 +13,7 @@ import _coalition as host
 _INPUT, _CONTENT, _KEY, _VALUE = range(4)  # enum wasm_slot
 _CONTEXT = struct.Struct('<Q32s32sIIH??I')  # struct wasm_context
 _ORDERED = 1  # WASM_SURFACE_ORDERED
+_CLOSED_SHIFT = 16  # WASM_CLOSED_SHIFT
 buffer = bytearray
 
 
@@ -59,6 +60,11 @@ def _order_last(_: int, is_source: bool) -> None:
     declarations[-1][1][-1] = _ORDERED
 
 
+def _close_last(_: int, closure: int, since: int) -> None:
+    declarations[-1][1][-2] |= closure << _CLOSED_SHIFT
+    declarations[-1][1][-1] |= since << _CLOSED_SHIFT
+
+
 def _deployment(_: int, out: bytearray) -> None:
     out[:] = current.deployment
 
@@ -73,6 +79,7 @@ native = SimpleNamespace(
     organism_source_since=lambda _, *arguments: _declare(host.define_source, *arguments, 0),
     organism_adopt=lambda _, *arguments: _declare(host.define_adoption, *arguments),
     organism_ordered=_order_last,
+    organism_closed=_close_last,
     organism_gaps=lambda _: _declare(host.define_gaps),
     rule_get=lambda _, index, key, n: host.get(index, key, n),
     rule_next=lambda _, index, cursor: host.next(index, cursor),

@@ -4,6 +4,9 @@ use super::imports::*;
 use crate::organism::definition::Declarations;
 use crate::sys::Bytes;
 
+/// `WASM_CLOSED_SHIFT`
+const CLOSED_SHIFT: u32 = 16;
+
 fn text(text: &str) -> Bytes {
     Bytes::of(text.as_bytes())
 }
@@ -24,7 +27,9 @@ pub fn declare(d: &Declarations) {
     }
     for s in &d.surfaces {
         let [name, layout] = [s.name, &s.layout].map(text);
-        define_surface(name.p, name.n, layout.p, layout.n, s.since.into(), s.ordered.into());
+        let since = u32::from(s.since) | (s.closure << CLOSED_SHIFT);
+        let flags = u32::from(s.ordered) | (u32::from(s.closed_since) << CLOSED_SHIFT);
+        define_surface(name.p, name.n, layout.p, layout.n, since, flags);
     }
     for s in &d.sources {
         let [role, name, layout] = [s.role, s.name, &s.layout].map(text);
