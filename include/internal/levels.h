@@ -22,7 +22,7 @@
  *      So all others can still admit a member of release 0.5.0, or go back to it
  *   8  a collection's older commits are no replicated state, so each member can free them; a writer
  *      can cancel a signed command; a stored refusal has its cause, and links give that of a close;
- *      commits that no outcome names have a receipt of their own.
+ *      commits that no outcome names have a receipt of their own; a revision can close a surface.
  *      A group enters it for the same reasons as level 7, or when a node needs that memory */
 #ifndef INTERNAL_LEVELS_H
 #define INTERNAL_LEVELS_H
@@ -74,6 +74,7 @@
 #define MK_PROTOCOL_CAUSES 8u   /* an error travels with its cause, also in a stored outcome */
 #define MK_PROTOCOL_POLLS 8u    /* several members answer a query, and hold a read transaction */
 #define MK_PROTOCOL_RECEIPTS 8u /* each commit has one, and none has another command's outcome */
+#define MK_PROTOCOL_CLOSED 8u   /* a revision can close a surface to readers */
 #define MK_PROTOCOL_DESCENT 8u  /* evidence must continue the verified rosters of its source */
 
 #endif

@@ -27,6 +27,7 @@ struct mk_journal_change {
     struct mk_bytes payload; /* a stream's item, a collection's pc(MapOp), or a marker */
     bool is_marker;          /* of the deployment's retirement */
     bool is_attributed;      /* a receipt proves that it belongs to this record */
+    bool is_closed;          /* its surface was closed, so no outcome names it */
 };
 
 enum mk_journal_origin {

@@ -36,6 +36,7 @@ struct frozen {
     const struct mk_surface_spec *spec;
     struct mk_id id, commit;
     uint64_t index, head_index, head_time_ms, versions_from;
+    struct mk_closed closed;
     struct mk_trie map;
     struct mk_history_copy history;
 };
@@ -69,6 +70,7 @@ struct mk_surfaces_frozen *mk_surfaces_freeze(struct mk_surfaces *s)
         z->spec = v->spec;
         z->id = v->id;
         z->commit = v->commit;
+        z->closed = v->closed;
         z->index = v->index;
         z->head_index = v->head_index;
         z->head_time_ms = v->head_time_ms;
@@ -131,9 +133,21 @@ static void snapshot_put_slice(struct mk_buf *out, struct mk_bytes b)
     mk_buf_put(out, b.p, b.n);
 }
 
+/* In the place of a closed surface's id. Its last open commit and its digest follow. */
+static struct mk_id snapshot_closed_id(const struct mk_id *surface)
+{
+    return mk_derive(surface, MK_STR("closed"));
+}
+
 static void snapshot_put_numbers(const struct frozen *z, struct mk_buf *out)
 {
-    mk_buf_put(out, z->id.b, sizeof z->id.b);
+    const struct mk_id id = z->closed.is ? snapshot_closed_id(&z->id) : z->id;
+
+    mk_buf_put(out, id.b, sizeof id.b);
+    if (z->closed.is) {
+        mk_put_varint(out, z->closed.after);
+        mk_buf_put(out, z->closed.digest.b, sizeof z->closed.digest.b);
+    }
     mk_put_varint(out, z->index);
     mk_buf_put(out, z->commit.b, sizeof z->commit.b);
     mk_put_varint(out, z->head_index);
@@ -275,17 +289,26 @@ static const char *snapshot_fill_count(struct mk_surfaces_filler *f, struct mk_r
 static const char *snapshot_fill_numbers(struct mk_surfaces_filler *f, struct mk_surface *s,
                                          struct mk_reader *r)
 {
-    struct mk_id id = snapshot_read_id(r), commit;
-    uint64_t index = mk_read_varint(r), head_index, head_time_ms, count;
+    const struct mk_id id = snapshot_read_id(r), closed_id = snapshot_closed_id(&s->id);
+    struct mk_closed closed = {mk_id_eq(&id, &closed_id)};
+    uint64_t index, head_index, head_time_ms, count;
+    struct mk_id commit;
 
+    if (closed.is) {
+        closed.after = mk_read_varint(r);
+        closed.digest = snapshot_read_id(r);
+    }
+    index = mk_read_varint(r);
     commit = snapshot_read_id(r);
     head_index = mk_read_varint(r);
     head_time_ms = mk_read_varint(r);
     count = mk_read_varint(r);
     if (r->failed)
         return NULL;
-    if (!mk_id_eq(&id, &s->id))
+    if (!closed.is && !mk_id_eq(&id, &s->id))
         return "another surface stands here";
+    if (closed.after > index)
+        return "it is closed beyond the last commit";
     if (head_index > index)
         return "the last head is beyond the last commit";
     if (count > 0 && !mk_surface_keyed(s->spec->kind))
@@ -293,6 +316,7 @@ static const char *snapshot_fill_numbers(struct mk_surfaces_filler *f, struct mk
     f->first = s->commit;
     s->index = index;
     s->commit = commit;
+    s->closed = closed;
     s->head_index = head_index;
     s->head_time_ms = head_time_ms;
     f->left = count;
@@ -399,7 +423,7 @@ static const char *snapshot_fill_commit(struct mk_surfaces_filler *f, struct mk_
     if (r->failed)
         return NULL;
     f->retired = is_marker == 1;
-    digest = f->retired ? mk_marker_digest() : s->schema;
+    digest = f->retired ? mk_marker_digest() : *mk_surface_digest_at(s, s->index - f->left + 1);
     payload_hash = mk_hash(payload);
     f->hash = mk_commit_hash(&f->hash, s->index - f->left + 1, &digest, &payload_hash);
     mk_history_push(s->history, &f->hash, payload, f->retired);

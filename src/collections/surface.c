@@ -255,12 +255,29 @@ void mk_surface_retained(const struct mk_surfaces *s, unsigned surface, struct m
                                 .cut = x->history->cut};
 }
 
+static int surface_retained_commit(const struct mk_surface *s, uint64_t index,
+                                   struct mk_commit *ret)
+{
+    const struct mk_past *p;
+
+    if (index > s->index || index < mk_surface_oldest(s))
+        return MK_ENOTFOUND;
+    p = mk_history_at(s->history, index - mk_surface_oldest(s));
+    *ret = (struct mk_commit){.index = index,
+                              .hash = p->hash,
+                              .digest = p->marker ? mk_marker_digest() : s->schema,
+                              .payload = MK_BYTES(p->payload, p->erased ? 0 : p->n_payload),
+                              .erased = p->erased ? (const void *)p->payload : NULL,
+                              .size = p->n_payload};
+    return 0;
+}
+
 /* What is kept beyond the declared window differs between members. */
 static int surface_visible_commit(const struct mk_surface *x, uint64_t index, struct mk_commit *ret)
 {
     return index > x->index || index + x->history->n_window <= x->index
                ? MK_ENOTFOUND
-               : mk_surface_commit_at(x, index, ret);
+               : surface_retained_commit(x, index, ret);
 }
 
 int mk_stream_get(const struct mk_surfaces *s, unsigned surface, uint64_t index,
@@ -313,7 +330,8 @@ void mk_surface_commit(struct mk_surface *s, const struct mk_id *digest, struct 
     if (s->sink != NULL)
         s->sink->commit(s->sink, s, payload, marker);
     s->index++;
-    s->commit = mk_commit_hash(&s->commit, s->index, digest, &payload_hash);
+    s->commit = mk_commit_hash(&s->commit, s->index,
+                               marker ? digest : mk_surface_digest_at(s, s->index), &payload_hash);
     s->retired = marker;
     mk_history_push(s->history, &s->commit, payload, marker);
 }
@@ -396,10 +414,20 @@ int mk_surface_map_op(struct mk_surface *s, const struct mk_map_op *op, bool *re
     return 0;
 }
 
+/* The commit hash keeps a reader from seeing that a closed map has returned to an earlier state.
+ * Until it has changed, its root is one that readers had, and that members have signed. */
 static struct mk_id surface_state(struct mk_surface *s)
 {
-    return mk_surface_keyed(s->spec->kind) ? mk_trie_root(&s->map)
-                                           : mk_erasures_certified(&s->erasures, s->index);
+    struct mk_id root;
+
+    if (!mk_surface_keyed(s->spec->kind))
+        return mk_erasures_certified(&s->erasures, s->index);
+    root = mk_trie_root(&s->map);
+    if (!s->closed.is || s->index == s->closed.after)
+        return root;
+    return mk_hash_many((const struct mk_bytes[]){MK_ID_BYTES(&s->closed.digest),
+                                                  MK_ID_BYTES(&s->commit), MK_ID_BYTES(&root)},
+                        3);
 }
 
 void mk_surface_head(struct mk_surface *s, struct mk_head *ret, const struct mk_id *deployment,
@@ -421,18 +449,9 @@ uint64_t mk_surface_oldest(const struct mk_surface *s)
 
 int mk_surface_commit_at(const struct mk_surface *s, uint64_t index, struct mk_commit *ret)
 {
-    const struct mk_past *p;
-
-    if (index > s->index || index < mk_surface_oldest(s))
+    if (s->closed.is && !(s->retired && index == s->index))
         return MK_ENOTFOUND;
-    p = mk_history_at(s->history, index - mk_surface_oldest(s));
-    *ret = (struct mk_commit){.index = index,
-                              .hash = p->hash,
-                              .digest = p->marker ? mk_marker_digest() : s->schema,
-                              .payload = MK_BYTES(p->payload, p->erased ? 0 : p->n_payload),
-                              .erased = p->erased ? (const void *)p->payload : NULL,
-                              .size = p->n_payload};
-    return 0;
+    return surface_retained_commit(s, index, ret);
 }
 
 int mk_surface_hash_at(const struct mk_surface *s, uint64_t index, struct mk_id *ret)
@@ -457,6 +476,10 @@ struct mk_id mk_surfaces_hash(struct mk_surfaces *s)
         mk_hasher_put_u64le(&h, s->v[i].index);
         mk_hasher_put(&h, s->v[i].commit.b, sizeof s->v[i].commit.b);
         mk_hasher_put(&h, root.b, sizeof root.b);
+        if (s->v[i].closed.is) {
+            mk_hasher_put_u64le(&h, s->v[i].closed.after);
+            mk_hasher_put(&h, s->v[i].closed.digest.b, sizeof s->v[i].closed.digest.b);
+        }
     }
     return mk_hasher_end(&h);
 }

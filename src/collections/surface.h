@@ -29,6 +29,13 @@ struct mk_commit_sink {
                    bool is_marker);
 };
 
+/** No reader gets a closed surface's data, or a hash that would confirm a guess of it. */
+struct mk_closed {
+    bool is;
+    uint64_t after;      /* the last commit from when it was open */
+    struct mk_id digest; /* a secret, which the later commits have in the place of the schema */
+};
+
 struct mk_surface {
     const struct mk_surface_spec *spec;
     struct mk_id id;
@@ -38,6 +45,7 @@ struct mk_surface {
     struct mk_trie map;  /* what is keyed, whatever its shape */
     struct mk_view view; /* of map, with what its shape needs beside it */
     bool retired;
+    struct mk_closed closed;
     uint64_t versions_from; /* see mk_key_version(); 0 after a restore, which has it applied */
     struct mk_versions *versions; /* their hash, as far as it was computed; private */
     /* History: a ring of commits, oldest first; private. */
@@ -121,8 +129,14 @@ int mk_surface_map_op(struct mk_surface *s, const struct mk_map_op *op, bool *re
 void mk_surface_head(struct mk_surface *s, struct mk_head *ret, const struct mk_id *deployment,
                      uint64_t epoch, uint64_t time_ms);
 
-/** Retained history: the commit of an index; MK_ENOTFOUND when it is gone or not there yet. */
+/** Retained history: the commit of an index; MK_ENOTFOUND when it is gone or not there yet. Of a
+ * closed surface it gives only a marker, so what it gives may be shown to any reader. */
 int mk_surface_commit_at(const struct mk_surface *s, uint64_t index, struct mk_commit *ret);
+/** The digest of a commit at that index, unless it is a marker. */
+static inline const struct mk_id *mk_surface_digest_at(const struct mk_surface *s, uint64_t index)
+{
+    return s->closed.is && index > s->closed.after ? &s->closed.digest : &s->schema;
+}
 /** The commit hash at an index, from the one before the oldest retained commit on; MK_ENOTFOUND. */
 int mk_surface_hash_at(const struct mk_surface *s, uint64_t index, struct mk_id *ret);
 /** Index of the oldest retained commit; index + 1 when none is. */

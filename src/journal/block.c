@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#define BLOCK_CLOSED 2u  /* in the place of a commit's marker byte */
 #define BLOCK_VOUCHED 4u /* added to a record's kind */
 
 MK_STRUCT_DEFINE(mk_block_point, "JournalPoint", MK_BLOCK_POINT_TABLE)
@@ -173,7 +174,7 @@ void mk_block_record_put(struct mk_buf *out, const struct mk_block_record *r)
 void mk_block_record_put_commit(struct mk_buf *out, const struct mk_block_record_commit *c)
 {
     mk_buf_put_u8(out, (uint8_t)c->chain);
-    mk_buf_put_u8(out, c->is_marker);
+    mk_buf_put_u8(out, c->is_closed ? BLOCK_CLOSED : c->is_marker);
     mk_put_sized(out, c->payload);
 }
 
@@ -185,9 +186,10 @@ bool mk_block_record_next_commit(struct mk_reader *in, struct mk_block_record_co
         return false;
     ret->chain = mk_read_u8(in);
     marker = mk_read_u8(in);
-    ret->is_marker = marker != 0;
+    ret->is_marker = marker == 1;
+    ret->is_closed = marker == BLOCK_CLOSED;
     ret->payload = mk_read_sized(in);
-    in->failed |= marker > 1;
+    in->failed |= marker > BLOCK_CLOSED;
     return !in->failed;
 }
 

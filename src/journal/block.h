@@ -19,7 +19,8 @@ MK_STRUCT_DECLARE(mk_block_point, MK_BLOCK_POINT_TABLE)
     F(S, mk_id, surface)                 \
     F(S, mk_id, digest) /* its schema */ \
     F(S, mk_u64, index)                  \
-    F(S, mk_id, commit)
+    F(S, mk_id, commit)                  \
+    F(S, mk_id, closed) /* the digest of its commits once it is closed; else zero */
 MK_STRUCT_DECLARE(mk_block_chain, MK_BLOCK_CHAIN_TABLE)
 MK_SEQ_DECLARE(mk_block_chains, mk_block_chain)
 MK_SEQ_DECLARE(mk_block_certificates, mk_certificate)
@@ -73,6 +74,7 @@ struct mk_block_record_commit {
     unsigned chain; /* an index into the head's */
     bool is_marker;
     struct mk_bytes payload;
+    bool is_closed; /* it was made while its surface was closed */
 };
 
 int mk_block_point_cmp(struct mk_block_point a, struct mk_block_point b);

@@ -185,7 +185,8 @@ static int check_chains(struct check_pass *p)
 
         if (mk_chain_find(&p->before, &chain->surface) != chain ||
             mk_id_eq(&chain->surface, &p->c->receipts) ||
-            mk_id_eq(&chain->digest, &p->marker_digest))
+            mk_id_eq(&chain->digest, &p->marker_digest) ||
+            mk_id_eq(&chain->closed, &p->marker_digest))
             return check_false(p, "a block lists its surfaces wrongly");
     }
     return 0;
@@ -207,12 +208,15 @@ static int check_commits(struct check_pass *p, struct mk_journal_record *io,
             return check_false(p, "a change is of no surface");
         chain = &p->ends.v[commit.chain];
         chain->index++;
-        chain->commit =
-            mk_commit_hash(&chain->commit, chain->index,
-                           commit.is_marker ? &p->marker_digest : &chain->digest, &hash);
+        chain->commit = mk_commit_hash(&chain->commit, chain->index,
+                                       commit.is_marker   ? &p->marker_digest
+                                       : commit.is_closed ? &chain->closed
+                                                          : &chain->digest,
+                                       &hash);
         p->markers |= (uint64_t)commit.is_marker << commit.chain;
-        v[io->n_changes++] = (struct mk_journal_change){chain->surface, chain->index,
-                                                        commit.payload, commit.is_marker};
+        v[io->n_changes++] =
+            (struct mk_journal_change){chain->surface, chain->index, commit.payload,
+                                       commit.is_marker, .is_closed = commit.is_closed};
     }
     return 0;
 }
@@ -296,7 +300,7 @@ static int check_attribute(struct check_pass *p, struct mk_journal_record *io, b
     for (size_t i = 0; i < io->n_changes; i++) {
         const size_t k = check_chain_of(p, &changes[i].surface);
 
-        if (changes[i].index > highest[k] && refs.n < MK_COMMITS_MAX)
+        if (changes[i].index > highest[k] && refs.n < MK_COMMITS_MAX && !changes[i].is_closed)
             return check_false(p, "a command has a change that its outcome does not name");
         changes[i].is_attributed |=
             is_signed && changes[i].index >= lowest[k] && changes[i].index <= highest[k];
@@ -337,8 +341,8 @@ static bool check_precedes_trust(const struct check_pass *p, const struct mk_jou
     return true;
 }
 
-/* A retry may have another end, and from before the trust even other bytes. So a command that has
- * made commits is known by its number and its outcome. */
+/* A retry may have another end, and from before the trust even other bytes. So a command that was
+ * accepted is known by its number and its outcome. */
 static int check_command(struct check_pass *p, struct mk_journal_record *io,
                          struct check_note *io_note, const struct mk_block_record *r)
 {
@@ -357,7 +361,7 @@ static int check_command(struct check_pass *p, struct mk_journal_record *io,
     }
     if (r->kind == MK_RECORD_BARRIER)
         return check_barrier(p, io);
-    if (io->outcome.commits.n > 0)
+    if (io->outcome.status == 0)
         io_note->name = mk_receipt_hash(&(struct mk_receipt){
             r->sender, .session = r->session, .number = r->number, .outcome = receipt.outcome});
     io->origin = r->kind == MK_RECORD_SIGNED ? MK_JOURNAL_CERTIFIED : MK_JOURNAL_TRUSTED;

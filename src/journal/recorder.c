@@ -53,6 +53,7 @@ struct mk_recorder {
     unsigned divergences;
     uint64_t first_epoch;
 
+    bool has_closed; /* a record may have commits of a closed surface */
     bool has_base;
     struct mk_chain_ends ends; /* before the pending records, */
     struct recorder_stop base; /* and likewise */
@@ -479,8 +480,11 @@ static void recorder_commit_cb(struct mk_commit_sink *sink, const struct mk_surf
         r->ends.v[r->ends.n] = (struct mk_block_chain){s->id, s->schema, s->index, s->commit};
         chain = &r->ends.v[r->ends.n++];
     }
-    mk_block_record_put_commit(&r->commits, &(struct mk_block_record_commit){
-                                                (unsigned)(chain - r->ends.v), is_marker, payload});
+    r->ends.v[chain - r->ends.v].closed = s->closed.digest;
+    r->has_closed |= s->closed.is;
+    mk_block_record_put_commit(
+        &r->commits, &(struct mk_block_record_commit){(unsigned)(chain - r->ends.v), is_marker,
+                                                      payload, s->closed.is && !is_marker});
     r->n_commits++;
 }
 
@@ -498,8 +502,11 @@ static uint64_t recorder_unproven_after(const struct mk_recorder *r, uint64_t un
         record->kind == MK_RECORD_NO_COMMAND || record->n_commits > MK_COMMITS_MAX;
     struct mk_block_record_commit commit;
 
-    while (has_unnamed && !record->is_vouched && mk_block_record_next_commit(&in, &commit))
-        unproven |= (uint64_t)!commit.is_marker << (commit.chain % MK_SURFACES_MAX);
+    while ((has_unnamed || r->has_closed) && !record->is_vouched &&
+           mk_block_record_next_commit(&in, &commit)) {
+        if (commit.is_closed || (has_unnamed && !commit.is_marker))
+            unproven |= UINT64_C(1) << (commit.chain % MK_SURFACES_MAX);
+    }
     if (record->kind != MK_RECORD_BARRIER || record->outcome.n == 0)
         return unproven;
     if (record->outcome.p[0] != 0) /* its status */
@@ -659,6 +666,7 @@ static void recorder_load_tail(struct mk_recorder *r, struct mk_buf *room, struc
         return;
     mk_block_before(&r->ends, &b.head);
     mk_buf_put(&r->pending, b.records.p, b.records.n);
+    r->has_closed = true;
     stop = (struct recorder_stop){b.head.entry, b.records.n, b.head.end};
     for (in = (struct mk_reader){b.records.p, b.records.n}; mk_block_record_next(&in, &record);)
         stop.unproven = recorder_unproven_after(r, stop.unproven, &record);

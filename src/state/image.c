@@ -52,6 +52,7 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
                                   (s->access.version > 0 ? IMAGE_ACCESS : 0) |
                                   (s->statements.rows != NULL ? IMAGE_STATEMENTS : 0) |
                                   (s->surfaces.erased_at != 0 ? IMAGE_ERASED : 0) |
+                                  (mk_id_is_zero(&s->entropy) ? 0 : IMAGE_ENTROPY) |
                                   (mk_tally_is_empty(&s->tally) ? 0 : IMAGE_TALLY));
     mk_revisions_snapshot(s, out);
     if (sealed) {
@@ -89,6 +90,8 @@ static void image_put_scalars(const struct mk_state *s, struct mk_buf *out)
         image_put_part(out, mk_buf_bytes(&s->capacities));
     if (s->surfaces.erased_at != 0)
         image_put_erasures(s, out);
+    if (!mk_id_is_zero(&s->entropy))
+        image_put_part(out, MK_ID_BYTES(&s->entropy));
     mk_buf_put_u64le(out, mk_surfaces_live(&s->surfaces));
     for (unsigned i = 0; i < mk_surfaces_live(&s->surfaces); i++) {
         mk_buf_put_u64le(out, s->surfaces.v[i].head_index);

@@ -42,10 +42,12 @@
 #define IMAGE_UNTRUSTED (1u << 28)
 /* Set there once a member has stated its capacity. The statements come directly after the votes. */
 #define IMAGE_CAPACITIES (1u << 29)
+/* Set there once a surface could be closed by a revision (closing.h). That follows the erasures. */
+#define IMAGE_ENTROPY (1u << 30)
 #define IMAGE_FLAGS                                                                           \
     ((uint64_t)IMAGE_SEALED | IMAGE_CORRECTED | IMAGE_HANDED | IMAGE_CARRIED | IMAGE_FIXED |  \
      IMAGE_TALLY | IMAGE_ROOM | IMAGE_LEAN | IMAGE_ERASED | IMAGE_ACCESS | IMAGE_STATEMENTS | \
-     IMAGE_UNTRUSTED | IMAGE_CAPACITIES)
+     IMAGE_UNTRUSTED | IMAGE_CAPACITIES | IMAGE_ENTROPY)
 
 struct mk_filling {
     const struct mk_state *beside;

@@ -162,7 +162,8 @@ void mk_apply_note_commit(struct mk_apply *a, unsigned surface)
 
     a->mutated = true;
     a->changed |= 1ull << surface;
-    if (a->n_refs == MK_COMMITS_MAX)
+    /* Its proof would have the hashes of other people's commits. */
+    if (a->n_refs == MK_COMMITS_MAX || s->closed.is)
         return;
     mk_buf_put(&a->refs, s->id.b, sizeof s->id.b);
     mk_put_varint(&a->refs, s->index);

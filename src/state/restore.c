@@ -58,6 +58,15 @@ static bool restore_get_room(struct mk_state *s, struct mk_reader *in, uint64_t 
     return mk_headroom_restore(s, votes) && mk_capacity_restore(s, capacities);
 }
 
+static bool restore_get_entropy(struct mk_state *s, struct mk_reader *in, uint64_t flags)
+{
+    s->entropy = MK_ZERO_ID;
+    return (flags & IMAGE_ENTROPY) == 0 ||
+           (s->level >= MK_PROTOCOL_CLOSED &&
+            mk_decode(&s->entropy, &mk_id_type, mk_image_get_part(in), NULL, NULL) == 0 &&
+            !mk_id_is_zero(&s->entropy));
+}
+
 static int restore_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_t flags,
                                struct heads *heads)
 {
@@ -103,6 +112,8 @@ static int restore_get_scalars(struct mk_state *s, struct mk_reader *in, uint64_
     if ((flags & IMAGE_ERASED) != 0 &&
         (s->level < MK_PROTOCOL_ERASURE ||
          !mk_surfaces_restore_erasures(heads->surfaces, mk_image_get_part(in))))
+        return MK_EMALFORMED;
+    if (!restore_get_entropy(s, in, flags))
         return MK_EMALFORMED;
     heads->n = mk_revision_surfaces(s->machine);
     if (mk_read_u64le(in) != heads->n)

@@ -2,6 +2,7 @@
 #include "state/revision.h"
 
 #include "base/protocol.h"
+#include "state/closing.h"
 #include "state/state_int.h"
 
 #include <internal/code.h>
@@ -90,6 +91,7 @@ static void revision_set(struct mk_state *s, struct mk_machine *m, uint16_t revi
 {
     m->revision = revision;
     s->surfaces.dormant = s->surfaces.n - mk_revision_surfaces(s->machine);
+    mk_closing_follow_revision(s);
 }
 
 void mk_apply_set_revision(struct mk_apply *a, uint16_t revision)
@@ -200,9 +202,11 @@ void mk_apply_revise(struct mk_state *s, const struct mk_revise *r, struct mk_ap
 {
     struct mk_machine *m = revision_machine(s->machine, r->machine);
 
-    ret->refused = s->level < MK_PROTOCOL_REVISIONS || mk_state_retired(s) ||
-                   r->revision != (m != NULL ? m->revision : 0) + 1 ||
-                   r->revision > mk_state_common_revision(s, r->machine);
+    ret->refused =
+        s->level < MK_PROTOCOL_REVISIONS || mk_state_retired(s) ||
+        r->revision != (m != NULL ? m->revision : 0) + 1 ||
+        r->revision > mk_state_common_revision(s, r->machine) ||
+        (m != NULL && m->inner == NULL && !mk_closing_allows(s, m->revision, r->revision));
     if (ret->refused || revision_applies_to_code(s, m, r, ret))
         return;
     revision_begin(s, m, r, ret);

@@ -19,6 +19,7 @@
 #include "state/readings.h"
 #include "state/revision.h"
 #include "state/capacity.h"
+#include "state/closing.h"
 #include "state/headroom.h"
 #include "state/state_int.h"
 #include "state/writes.h"
@@ -204,8 +205,10 @@ static void state_apply_advance(struct mk_state *s, const struct mk_advance *a,
     mk_sessions_expire(&s->sessions, now);
     mk_admissions_expire(&s->writes.admissions, now);
     if (s->machine->ops->advanced != NULL && !mk_state_retired(s)) {
+        mk_closing_begin_advance(s, a);
         mk_apply_begin(&s->apply, s, s->index, NULL);
         s->machine->ops->advanced(s->machine, &s->apply);
+        mk_closing_end_advance(s);
         mk_arena_done(&s->apply.arena);
         ret->changed = s->apply.changed;
     }

@@ -104,6 +104,7 @@ struct mk_state {
     struct mk_surfaces surfaces;
     struct mk_sessions sessions;
     struct mk_writes writes;
+    struct mk_id entropy; /* closing.h; zero: it has none */
     struct mk_tally tally;
     struct mk_stated statements;
     struct mk_local_runs runs;

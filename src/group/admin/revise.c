@@ -15,6 +15,7 @@
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/core/wake.h"
+#include "state/closing.h"
 #include "state/retirement.h"
 #include "state/revision.h"
 #include "state/runs.h"
@@ -161,6 +162,9 @@ static uint16_t revise_common(const struct mk_group *g, const struct mk_machine 
 
     if (x->inner == NULL && revise_is_half_replaced(g))
         return x->revision;
+    while (x->inner == NULL && common > x->revision &&
+           !mk_closing_allows(g->st, x->revision, common))
+        common--;
     if (mk_state_log_is_untrusted(g->st)) {
         /* The state takes a founder for absent until its first clock reading. */
         common =

@@ -83,6 +83,11 @@ static void held_drop(struct mk_serve *s, struct mk_held *t)
 
 /* --- beginning -------------------------------------------------------------------------------- */
 
+static bool held_includes(const struct mk_surface *s)
+{
+    return mk_surface_keyed(s->spec->kind) && !s->closed.is;
+}
+
 static void held_certify(struct mk_serve *s, struct held_map *m)
 {
     struct mk_peer_signature room[MK_ROSTER_MAX];
@@ -108,7 +113,7 @@ static bool held_put_outcome(struct mk_buf *out, size_t *ret_n, const struct mk_
     for (unsigned i = 0; i < mk_surfaces_live(surfaces); i++) {
         const struct mk_surface *map = &surfaces->v[i];
 
-        if (!mk_surface_keyed(map->spec->kind))
+        if (!held_includes(map))
             continue;
         if (map->index != map->head_index)
             return false;
@@ -143,7 +148,7 @@ static struct mk_held *held_new(struct mk_serve *s, const struct mk_surfaces *su
     for (unsigned i = 0; i < mk_surfaces_live(surfaces); i++) {
         struct held_map *m = &t->maps[t->n_maps];
 
-        if (!mk_surface_keyed(surfaces->v[i].spec->kind))
+        if (!held_includes(&surfaces->v[i]))
             continue;
         m->surface = i;
         m->version = surfaces->v[i].index;

@@ -181,8 +181,23 @@ static struct mk_from serve_plain_from(const struct mk_from *from)
 }
 
 /* Which surface, and can it be read as asked? */
-static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_hello *hello,
-                                  unsigned *ret_surface, char detail[MK_REASON_MAX])
+unsigned mk_serve_refuse_closed(struct mk_conv *c, const struct mk_surface *s,
+                                char detail[MK_REASON_MAX])
+{
+    mk_conv_set_cause(c, MK_TAG_OF(PRIVATE));
+    if (s->spec->closed == MK_CLOSED_OWN_KEY)
+        snprintf(detail, MK_REASON_MAX,
+                 "%.64s is closed; ask for your own entries with the query own_%.64s",
+                 s->spec->name, s->spec->name);
+    else
+        snprintf(detail, MK_REASON_MAX, "%.128s is closed; read it through the organism's queries",
+                 s->spec->name);
+    return MK_CLOSE_REFUSED;
+}
+
+static unsigned serve_check_hello(struct mk_serve *s, struct mk_conv *c,
+                                  const struct mk_surface_hello *hello, unsigned *ret_surface,
+                                  char detail[MK_REASON_MAX])
 {
     struct mk_surfaces *surfaces = s->host->surfaces(s->host);
     struct mk_surface *found;
@@ -203,6 +218,8 @@ static unsigned serve_check_hello(struct mk_serve *s, const struct mk_surface_he
                  found->spec->name, found->spec->since);
         return MK_CLOSE_NOT_READY;
     }
+    if (found->closed.is)
+        return mk_serve_refuse_closed(c, found, detail);
     if (!serve_can_read(found->spec->kind, serve_plain_from(&hello->from).tag)) {
         snprintf(detail, MK_REASON_MAX, "%s is a %s and cannot be read like that",
                  found->spec->name, mk_surface_kind_name(found->spec->kind));
@@ -252,7 +269,7 @@ unsigned mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
                  "%u readers are served already; try another member or a replica", s->n_readers);
         return MK_CLOSE_BUSY;
     }
-    close = serve_check_hello(s, hello, &surface, detail);
+    close = serve_check_hello(s, c, hello, &surface, detail);
     if (close != 0)
         return close;
     r = mk_alloc(sizeof *r);

@@ -106,6 +106,9 @@ size_t mk_serve_reader_turn(struct mk_serve_reader *r, size_t budget);
 void mk_serve_reader_free(struct mk_serve_reader *r);
 /** Begins anew, from where it is. */
 void mk_serve_reader_restart(struct mk_serve_reader *r);
+/** Gives the conversation its cause. Returns the close code, with detail. */
+unsigned mk_serve_refuse_closed(struct mk_conv *c, const struct mk_surface *s,
+                                char detail[MK_REASON_MAX]);
 void mk_serve_wake(struct mk_serve *s);
 /** A surface's first reader came, its last one went. */
 void mk_serve_begin(struct mk_serve *s, unsigned surface);

@@ -551,8 +551,14 @@ static size_t reader_step(struct mk_serve_reader *r)
 
 size_t mk_serve_reader_turn(struct mk_serve_reader *r, size_t budget)
 {
+    const struct mk_surface *s = reader_surface_of(r);
+    char detail[MK_REASON_MAX];
     size_t total = 0;
 
+    if (s != NULL && s->closed.is) { /* it has come before the revision that closed it */
+        reader_end(r, mk_serve_refuse_closed(r->conv, s, detail), detail);
+        return 0;
+    }
     while (total < budget && !r->blocked) {
         size_t sent = reader_step(r);
 

@@ -219,18 +219,17 @@ static void proving_share(const struct proving_round *r, struct mk_exec_conv *x,
 }
 
 /* The bytes of links in an answer with one proof for each commit; SIZE_MAX if a proof has too many
- * links. */
+ * links, or needs those of a surface that has been closed since. */
 static size_t proving_links_bytes(const struct mk_group *g, const struct mk_outcome *o)
 {
     size_t bytes = 0;
 
     for (size_t i = 0; i < o->commits.n; i++) {
         const struct mk_commit_ref *ref = &o->commits.v[i];
-        const uint64_t n =
-            g->heads.surfaces[mk_heads_surface(g, &ref->surface)].certificate.head.index -
-            ref->index;
+        const unsigned surface = (unsigned)mk_heads_surface(g, &ref->surface);
+        const uint64_t n = g->heads.surfaces[surface].certificate.head.index - ref->index;
 
-        if (n > MK_WIRE_BATCH_MAX)
+        if (n > MK_WIRE_BATCH_MAX || (n > 0 && mk_state_surface(g->st, surface)->closed.is))
             return SIZE_MAX;
         bytes += n * sizeof(struct mk_chain_link);
     }
@@ -273,7 +272,8 @@ static void proving_send_pieces(struct mk_group *g, struct mk_exec_conv *x,
         first[n] = ref;
         bytes += (g->heads.surfaces[n].certificate.head.index - ref->index) *
                  sizeof(struct mk_chain_link);
-        if (ref->index + 1 < mk_surface_oldest(mk_state_surface(g->st, n)) || bytes > PIECES_MAX)
+        if (ref->index + 1 < mk_surface_oldest(mk_state_surface(g->st, n)) || bytes > PIECES_MAX ||
+            mk_state_surface(g->st, n)->closed.is)
             return;
     }
     for (unsigned n = 0; n < MK_SURFACES_MAX; n++) {

@@ -120,6 +120,7 @@ static void replica_on_certified(struct mk_follow *f, const struct mk_certificat
 
     (void)c;
     p->of->why[0] = '\0';
+    p->of->surfaces.v[p->i].closed.is = false;
     replica_part_changed(p);
 }
 
@@ -166,6 +167,7 @@ static void replica_on_snapshot(struct mk_follow *f, uint64_t index)
     struct part *p = mk_follow_owner(f);
     struct mk_id commit;
 
+    p->of->surfaces.v[p->i].closed.is = false;
     mk_follow_position(f, &index, &commit); /* before the certified head, where that is a marker */
     replica_begin_at(&p->of->surfaces.v[p->i], index, &commit);
     replica_take_map(p);
@@ -179,6 +181,7 @@ static void replica_on_commit(struct mk_follow *f, uint64_t index, struct mk_byt
     struct mk_surface *s = &p->of->surfaces.v[p->i];
     struct mk_id digest = s->schema;
 
+    s->closed.is = false;
     if (marker && (p->lost || index != s->index + 1)) {
         replica_begin_at(s, index - 1,
                          mk_follow_before(f)); /* readers must be served the marker itself */
@@ -232,8 +235,11 @@ static bool replica_awaits_revision(const struct part *p)
 static void replica_on_failed(struct mk_follow *f, int status, const struct mk_fault *fault)
 {
     struct part *p = mk_follow_owner(f);
+    struct mk_surface *s = &p->of->surfaces.v[p->i];
 
-    if (!replica_awaits_revision(p)) /* what we have grows old */
+    /* It asks again, since one member's word must not end the service. */
+    s->closed.is = s->spec->closed != MK_OPEN && mk_fault_cause(fault) == MK_CAUSE_PRIVATE;
+    if (!replica_awaits_revision(p) && !s->closed.is) /* what we have grows old */
         snprintf(p->of->why, sizeof p->of->why, "%s", fault->text);
     p->again.cb = replica_again_cb;
     if (status == MK_EREFUSED || status == MK_EUNREACHABLE || replica_awaits_revision(p))
@@ -362,7 +368,7 @@ uint64_t mk_replica_age_ms(const struct mk_replica *r)
     for (unsigned i = 0; i < r->surfaces.n; i++) {
         const struct mk_certificate *c = mk_follow_certificate(r->parts[i].follow);
 
-        if (replica_awaits_revision(&r->parts[i]))
+        if (replica_awaits_revision(&r->parts[i]) || r->surfaces.v[i].closed.is)
             continue;
         if (c == NULL)
             return UINT64_MAX;

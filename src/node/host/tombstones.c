@@ -111,7 +111,7 @@ bool mk_tombstone_add_entries(struct mk_tombstone *io, const struct mk_host *h,
         struct mk_snap_item *items;
         struct mk_trie_walk walk;
 
-        if (!mk_surface_keyed(s->spec->kind) || s->map.count > MK_WIRE_BATCH_MAX ||
+        if (!mk_surface_keyed(s->spec->kind) || s->closed.is || s->map.count > MK_WIRE_BATCH_MAX ||
             !mk_id_eq(&s->commit, s->retired ? &v[i].certificate.head.commit : &v[i].before))
             return false;
         items = mk_arena_take(arena, (s->map.count + 1) * sizeof *items);

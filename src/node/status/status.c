@@ -121,6 +121,8 @@ static json_t *status_surfaces_of(const struct mk_host *h)
         mk_json_u64(s, "index", mk_surface_index(surfaces, i));
         if (mk_surface_keyed(ops->surfaces[i].kind))
             mk_json_u64(s, "entries", mk_map_count(surfaces, i));
+        if (surfaces->v[i].closed.is)
+            json_object_set_new(s, "closed", json_true());
         status_put_retained(s, surfaces, i);
         if (mk_group_certificate(h->group, &id, &c) == 0) {
             mk_json_u64(s, "certified_index", c->head.index);
