@@ -43,9 +43,6 @@ const struct mk_code_hooks *mk_machine_code_hooks(const struct mk_machine *m);
 
 /** Sets the revision of the innermost machine. Lowering it needs the later surfaces to be empty. */
 void mk_apply_set_revision(struct mk_apply *a, uint16_t revision);
-/** False: going from one revision to the other would close a surface, which needs every member to
- * run release 0.7.0 or later. */
-bool mk_apply_may_revise(const struct mk_apply *a, uint16_t from, uint16_t to);
 /** Takes the place of an upgrade's run on a member that lacks the new code. True: it counts as
  * skipped, for now or for good. False: the code has begun, and the member must stop. */
 bool mk_run_pass_upgrade(struct mk_apply *a, const struct mk_fault *why);

@@ -44,6 +44,9 @@ bool mk_hosted_change(struct mk_node *n, struct mk_roster_change *ret,
  * MK_ENOTFOUND: it is not on the roster. */
 int mk_hosted_submit(struct mk_node *n, struct mk_exec *x, const struct mk_id *deployment,
                      struct mk_bytes command);
+/** MK_EREFUSED with the reason: the member's next module would close a map or stream, and another
+ * member may run a release that cannot. */
+int mk_hosted_can_close(struct mk_node *n, const struct mk_id *deployment, struct mk_fault *reterr);
 /** For a caller that repeats a command until the state shows its effect. It does nothing while that
  * member has such a command under way. */
 void mk_hosted_submit_unawaited(struct mk_node *n, const struct mk_id *deployment,

@@ -10,7 +10,6 @@
 
 #include <internal/access.h>
 #include <internal/apply.h>
-#include <internal/code_hooks.h>
 #include <internal/fiber.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
@@ -332,22 +331,12 @@ static int machine_upgrade_steps(struct coa_context *c, const void *from)
     return rv;
 }
 
-static int machine_refuse_closing(struct coa_context *c, const void *input)
-{
-    (void)input;
-    return coa_fail(c, "it closes a map or stream, which a member of release 0.6.0 or earlier "
-                       "would still serve; upgrade and start every member first");
-}
-
 bool organism_machine_upgrade(struct organism_machine *m, struct mk_apply *a, uint16_t from)
 {
     struct organism_run r;
 
     organism_run_begin(&r, m, mk_apply_surfaces(a), ORGANISM_UPGRADE);
-    machine_run(&r, a, "upgrade",
-                mk_apply_may_revise(a, from, m->base.revision) ? machine_upgrade_steps
-                                                               : machine_refuse_closing,
-                &from);
+    machine_run(&r, a, "upgrade", machine_upgrade_steps, &from);
     mk_arena_done(&r.arena);
     return r.result == ORGANISM_OK;
 }

@@ -265,6 +265,9 @@ const struct mk_trust *mk_group_trust(const struct mk_group *g);
 uint64_t mk_group_raised(const struct mk_group *g);
 /** Do the members' releases allow that now? MK_EREFUSED, with what to do. */
 int mk_group_can_raise(const struct mk_group *g, struct mk_fault *reterr);
+/** MK_EREFUSED: a revision or module that this member knows would close a surface, and another
+ * member may run a release that serves it. */
+int mk_group_can_close(const struct mk_group *g, struct mk_fault *reterr);
 const struct mk_acl_composition *mk_group_acl(const struct mk_group *g); /* lent */
 struct mk_sighting;
 /** mk_host_sealed() of mosaik/distrust.h. */

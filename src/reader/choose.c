@@ -441,6 +441,22 @@ static enum mk_cause chooser_refusal_cause(struct mk_chooser *c, const struct mk
     return found;
 }
 
+static bool chooser_says_private(const struct mk_choice *c)
+{
+    return chooser_is_refusal(c) && c->cause.b[0] == MK_CAUSE_PRIVATE;
+}
+
+/* The members have all the same reason, and nothing is wrong with any of them. */
+static int chooser_explain_private(struct mk_chooser *c, const struct mk_peers *peers,
+                                   struct mk_fault *ret)
+{
+    const struct mk_peer *p = peers->v;
+
+    while (!chooser_says_private(chooser_choice_of(c, p)))
+        p++;
+    return mk_fault_for(ret, MK_EREFUSED, MK_CAUSE_PRIVATE, "%s", chooser_choice_of(c, p)->detail);
+}
+
 int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
 {
     const struct mk_peers *peers = chooser_newest_peers(c);
@@ -452,6 +468,8 @@ int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
               : chooser_count(c, peers, chooser_has_no_such) == peers->n ? MK_ENOTFOUND
                                                                          : MK_EUNREACHABLE;
 
+    if (err == MK_EREFUSED && 2 * chooser_count(c, peers, chooser_says_private) > refused)
+        return chooser_explain_private(c, peers, ret);
     if (err == MK_EUNREACHABLE)
         mk_buf_put_str(&text, mk_chooser_advice(c).text);
     count_at = text.n;

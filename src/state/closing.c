@@ -4,7 +4,6 @@
 #include "state/skips.h"
 #include "state/state_int.h"
 
-#include <internal/code_hooks.h>
 #include <internal/closed.h>
 
 #define CLOSING_TAG "mosaik.closed.v1"
@@ -60,7 +59,9 @@ bool mk_closing_allows(const struct mk_state *s, uint16_t from, uint16_t to)
            (s->level >= MK_PROTOCOL_CLOSED && !mk_id_is_zero(&s->entropy));
 }
 
-bool mk_apply_may_revise(const struct mk_apply *a, uint16_t from, uint16_t to)
+bool mk_closing_is_ahead(const struct mk_state *s)
 {
-    return mk_closing_allows(a->s, from, to);
+    const struct mk_machine *own = mk_machine_innermost(s->machine);
+
+    return mk_revisions_close(s->machine->ops, own->revision, own->ops->revision);
 }

@@ -122,6 +122,8 @@ static struct mk_machine *machine_new(void)
     static struct mk_machine_ops ops[2];
     struct ledger *l;
 
+    if (bed.o.machine != NULL)
+        return bed.o.machine();
     if (bed.o.collections)
         return mk_collections_machine_new("ledger", 1, bed_surfaces, bed.n_surfaces);
     ops[bed.revision] = (struct mk_machine_ops){.name = "ledger",
@@ -187,7 +189,7 @@ static void host_add(unsigned host, unsigned deployment)
         mk_node_carry(n, &r->deployment, &bed.references[0].deployment);
     if ((bed.o.keepers >> host & 1) != 0)
         bed_assert(mk_node_keep_journal(n, &r->deployment,
-                                        &(struct mk_journal_readers){false, readers, 2},
+                                        &(struct mk_journal_readers){bed.o.is_public, readers, 2},
                                         &bed.fault) == 0);
     g = group_of(host, deployment);
     if (bed.o.snapshot_entries > 0) {

@@ -38,6 +38,8 @@ struct bed_options {
     unsigned keepers;          /* bits: the hosts that keep a journal, from their next start on */
     unsigned snapshot_entries; /* 0: the default */
     uint16_t protocol;         /* the newest that the hosts know; 0: this build's */
+    struct mk_machine *(*machine)(void); /* in the place of either; may be NULL */
+    bool is_public;                      /* the hosts serve their journals to every client */
 };
 
 struct bed_command {

@@ -86,6 +86,10 @@ test('program_debugging', python, args: [apart, files('../../../test/program/tes
 test('organism_diagnostics', executable('test_diagnostics', 'test_diagnostics.c', include_directories: organisms_test_inc,
                                         dependencies: organisms_test_deps, link_args: blocking_calls),
      protocol: 'tap', env: organisms_env, suite: 'unit', timeout: 300)
+test('scenario_closed',
+     executable('scenario_closed', 'scenario_closed.c', root / 'test/sim/journal_bed.c', include_directories: organisms_test_inc,
+                dependencies: [organisms_dep, sim_dep, cmocka_dep], link_args: blocking_calls + ['-Wl,--wrap=sim_sock_write']),
+     protocol: 'tap', env: organisms_env, suite: 'sim', timeout: 900)
 code_bed = static_library('code_bed', 'code_bed.c', include_directories: organisms_test_inc, dependencies: headers_dep)
 test('organism_code', executable('test_code', 'test_code.c', include_directories: organisms_test_inc, link_with: code_bed,
                                  dependencies: [organisms_dep, cmocka_dep]),

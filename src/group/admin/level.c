@@ -21,6 +21,7 @@
 #include "group/core/wake.h"
 #include "group/roster/reserved.h"
 #include "group/roster/unlisted.h"
+#include "state/closing.h"
 #include "state/headroom.h"
 #include "state/skips.h"
 #include "state/statements.h"
@@ -60,7 +61,8 @@ static uint16_t level_automatic(const struct mk_group *g)
         return (uint16_t)mk_min(known.newest, mk_state_common_level(g->st));
     /* A vote shows that another member may need to state its capacity. */
     if (mk_state_skips_observed(g->st) || g->capacity.shares || mk_headroom_has_votes(g->st) ||
-        mk_state_may_evict_sessions(g->st) || g->retention.wants_level)
+        mk_state_may_evict_sessions(g->st) || g->retention.wants_level ||
+        mk_closing_is_ahead(g->st))
         return known.newest;
     return mk_protocols_automatic(known);
 }
@@ -94,6 +96,19 @@ int mk_level_can_enter(const struct mk_group *g, uint16_t wanted, const char *pu
 int mk_group_can_raise(const struct mk_group *g, struct mk_fault *reterr)
 {
     return mk_level_can_enter(g, MK_PROTOCOL_RAISE, "raising the quorum", reterr);
+}
+
+int mk_group_can_close(const struct mk_group *g, struct mk_fault *reterr)
+{
+    const struct mk_member *late = level_behind(g, MK_PROTOCOL_CLOSED);
+
+    if (!mk_closing_is_ahead(g->st) || mk_state_level(g->st) >= MK_PROTOCOL_CLOSED || late == NULL)
+        return 0;
+    return mk_fault_for(reterr, MK_EREFUSED, late->up ? MK_CAUSE_REFUSED : MK_CAUSE_MEMBER_UNLINKED,
+                        "closing a map or stream needs release 0.7.0 on every member, and %.16s %s",
+                        MK_HEX(&late->peer),
+                        late->up ? "runs an earlier one; its owner must upgrade it first"
+                                 : MK_PHRASE_UNLINKED "; start it or replace it first");
 }
 
 /* Do all members know a later protocol, or later rules of the machine? */

@@ -256,3 +256,10 @@ void mk_hosted_recheck(struct mk_node *n)
             mk_replica_rejudge(m->replica);
     }
 }
+
+int mk_hosted_can_close(struct mk_node *n, const struct mk_id *deployment, struct mk_fault *reterr)
+{
+    const struct mk_host *h = mk_node_host_of(n, deployment);
+
+    return h != NULL ? mk_group_can_close(h->group, reterr) : 0;
+}
