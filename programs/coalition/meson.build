@@ -11,7 +11,8 @@ coalition_src += files('cli/agent.c', 'cli/durable.c', 'cli/health.c', 'cli/json
   'cli/service_tool.c', 'cli/signing.c', 'cli/terminal.c', 'cli/tilde.c', 'cli/trace.c', 'cli/usage.c')
 coalition_src += files('data/cmd_code.c')
 coalition_src += files('audit/cmd_history.c')
-coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/cmd_collection.c', 'data/cmd_entry.c', 'data/cmd_map.c',
+coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/query_watch.c',
+                       'data/cmd_collection.c', 'data/cmd_entry.c', 'data/cmd_map.c',
   'data/proof_file.c',
   'data/cmd_stream.c', 'data/cmd_watch.c', 'data/collection_lease.c', 'data/collection_surface.c',
   'data/collection_text.c', 'data/collection_txn.c', 'data/collection_write.c', 'data/entry_print.c', 'data/entry_watch.c',

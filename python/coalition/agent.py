@@ -626,6 +626,23 @@ class Bond(Part):
         return retryable(run, timeout)
 
     @checked
+    def watch_query(self, query: str, arguments: Any = None, *, every: float = 1, timeout: float = 10) -> Iterator[Any]:
+        """The query's answer, and then each one that differs from the last. It asks again after `every` seconds.
+
+        Only the first answer must come within the timeout; later it goes on through outages. A refusal is raised."""
+        shown = self.query_with(query, arguments, timeout=timeout).value
+        yield shown
+        while True:
+            self.agent.run(every)
+            try:
+                answer = self.query_with(query, arguments, timeout=timeout).value
+            except (TimedOut, Unreachable):
+                continue
+            if answer != shown:
+                shown = answer
+                yield answer
+
+    @checked
     def read(self, *, proof: bool = False, timeout: float = 10) -> Reading:
         """`with bond.read() as r:`, or `async with`, reads several keys, ranges and maps at one entry of the log.
         That entry includes every write that was acknowledged before.

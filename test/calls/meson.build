@@ -42,8 +42,10 @@ if python_loads_library
        env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
 endif
 if python_loads_library
-  foreach name : ['live_receipts', 'live_past', 'live_mirror']
+  foreach name : ['live_receipts', 'live_past', 'live_mirror', 'live_closed']
     test(name, python, args: [apart, files(name + '.py'), coalition_exe], depends: mosaik_ffi,
          env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: 'live', timeout: 900)
   endforeach
+  test('live_closed_module', python, args: [apart, files('live_closed.py'), coalition_exe, 'module'], depends: mosaik_ffi,
+       env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
 endif

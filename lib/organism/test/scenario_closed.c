@@ -516,7 +516,7 @@ static const char *spy_through_a_year(bool majority, bool closes)
     bed_assert(world_run_until(bed.w, is_revised, NULL, world_time(bed.w) + BED_MS));
     forbid_state();
     write_together();
-    bed_change_roster(BED_ALL_HOSTS & ~8u, bed.references[0].trust.rule);
+    bed_change_roster(BED_ALL_HOSTS & ~8u, MK_TRUST_ALL); /* it keeps its trust */
     write_together();
     send_every_request(4); /* it has its state from a snapshot */
     bed_rotate();

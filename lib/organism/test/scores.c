@@ -30,7 +30,10 @@ enum { BALANCES, ALLOWANCES, RANKING };
 static const struct mk_surface_spec surfaces[] = {
     {MK_SURFACE_ORDERED, "balances", &mk_text_type, &mk_u64_type},
     {MK_SURFACE_ORDERED, "allowances", &pair_type, &mk_u64_type},
-    {MK_SURFACE_ORDERED, "ranking", &rank_type, &mk_bool_type}};
+    {MK_SURFACE_ORDERED, "ranking", &rank_type, &mk_bool_type},
+    /* No rule uses these two. Their marks are in the state's hash, which tests compare. */
+    {MK_SURFACE_ORDERED, "pins", &mk_peer_type, &mk_u64_type, .closed = MK_CLOSED_OWN_KEY},
+    {MK_SURFACE_ORDERED, "limits", &mk_text_type, &mk_u64_type, .closed = MK_CLOSED}};
 
 static int scores_answer_ranks(struct coa_context *c, const struct mk_range *range)
 {

@@ -1,8 +1,8 @@
 """Ordered maps: accounts by page, one owner's allowances, and a top ten. scores.c and the crate's example are the same."""
 from dataclasses import dataclass
-from typing import Optional
+from typing import Annotated, Optional
 
-from coalition.organism import OrderedMap, Organism, command, query, u64
+from coalition.organism import Closed, OrderedMap, Organism, OwnKey, Peer, command, query, u64
 
 PAGE = 10
 
@@ -23,6 +23,8 @@ class Scores(Organism):
     balances: OrderedMap[str, u64]
     allowances: OrderedMap[Pair, u64]
     ranking: OrderedMap[Rank, bool]
+    pins: Annotated[OrderedMap[Peer, u64], OwnKey]
+    limits: Annotated[OrderedMap[str, u64], Closed]
 
     @command
     def set_balance(self, name: str, amount: u64) -> list[str]:

@@ -3,6 +3,7 @@
 #include "gateway/directory/mandate.h"
 #include "known_services.h"
 #include "proof_file.h"
+#include "query_watch.h"
 #include "target.h"
 #include "toml_out.h"
 
@@ -27,7 +28,7 @@ struct calling {
     struct reach reach;
     const char *rate; /* of --mandate */
     bool only_queries;
-    bool certified, one_member;
+    bool certified, one_member, watch;
     const char *proof;
 
     struct agent agent;
@@ -44,6 +45,7 @@ static const char *call_query_option(const struct calling *c)
     return c->proof != NULL ? "--proof"
            : c->certified   ? "--certified"
            : c->one_member  ? "--one-member"
+           : c->watch       ? "--watch"
                             : NULL;
 }
 
@@ -65,6 +67,8 @@ static void call_parse(struct calling *c, int argc, char **argv)
         {"proof", 0, "OUT",
          "Write the proof of the answer or refusal to this file, for `coalition check proof`",
          .text = &c->proof},
+        {"watch", 0, NULL, "Ask a query again each second, and print each new answer",
+         .given = &c->watch},
         OPTION_EXPECT_KEYS(&c->reach, "client"),
         OPTIONS_IDENTITY(&c->reach),
         OPTION_TIMEOUT(&c->reach, "the answer"),
@@ -80,6 +84,8 @@ static void call_parse(struct calling *c, int argc, char **argv)
         wrong_usage("--mandate sends nothing; leave out %s", call_query_option(c));
     if (c->proof != NULL && strncmp(c->proof, "--", 2) == 0)
         wrong_usage("--proof needs the name of a file, and %s looks like an option", c->proof);
+    if (c->watch && c->proof != NULL)
+        wrong_usage("--proof saves one answer; leave out --watch");
     if (c->one_member && (c->certified || c->proof != NULL))
         wrong_usage("%s needs several members; leave out --one-member", call_query_option(c));
 }
@@ -148,7 +154,10 @@ static int call_refuse_query_option(const struct calling *c)
 {
     return complain(STATUS_USAGE,
                     "%s applies only to queries, and %s is a command, which was not sent; %s",
-                    c->certified ? "--certified" : "--one-member", c->one.name,
+                    c->certified ? "--certified"
+                    : c->watch   ? "--watch"
+                                 : "--one-member",
+                    c->one.name,
                     coa_call_find(c->calls, c->name, /* only_queries= */ true) != NULL
                         ? "add --query for the query of that name"
                         : "leave out that option");
@@ -173,7 +182,7 @@ static int call_select(struct calling *c)
     one = coa_call_find(c->calls, c->name, c->only_queries);
     if (one != NULL) {
         c->one = *one;
-        if (!one->is_query && (c->certified || c->one_member))
+        if (!one->is_query && (c->certified || c->one_member || c->watch))
             return call_refuse_query_option(c);
         c->calls = (struct coa_calls){&c->one, 1};
         return 0;
@@ -256,18 +265,19 @@ static int call_encode(struct calling *c, struct mk_bytes *ret)
                          is_unknown ? call_advice_if_stale(c) : "");
 }
 
-static void call_print_answer(struct calling *c, struct mk_bytes answer, enum mk_vouched vouched)
+static void call_print_answer(void *arg, const struct mk_query_result *result, struct mk_arena *a)
 {
-    const char *text = coa_call_answer(c->calls.v, answer, &c->agent.arena).p;
+    const struct calling *c = arg;
+    const char *text = coa_call_answer(c->calls.v, result->answer, a).p;
     /* Released scripts compare this key, which was false for every query. */
     const bool is_claimed = !c->one.is_query || c->certified || c->proof != NULL;
 
     if (c->words.json)
         printf("{\"answer\":%s,\"certified\":%s,\"vouched\":\"%s\"}\n", text,
-               is_claimed && vouched == MK_VOUCHED_CERTIFIED ? "true" : "false",
-               mk_vouched_name(vouched));
+               is_claimed && result->vouched == MK_VOUCHED_CERTIFIED ? "true" : "false",
+               mk_vouched_name(result->vouched));
     else
-        printf("%s\n", answer.n == 0 && !c->calls.v->is_query ? "ok" : text);
+        printf("%s\n", result->answer.n == 0 && !c->calls.v->is_query ? "ok" : text);
 }
 
 static void call_on_interrupt(int number)
@@ -302,15 +312,21 @@ static int call_execute(struct calling *c, struct mk_bond *bond, struct mk_bytes
     return rv;
 }
 
+static struct mk_query_request call_request(const struct calling *c, struct mk_bytes bytes,
+                                            uint32_t timeout_ms)
+{
+    return (struct mk_query_request){.query = bytes,
+                                     .mode = c->certified    ? MK_QUERY_CERTIFIED
+                                             : c->one_member ? MK_QUERY_ONE_MEMBER
+                                                             : MK_QUERY_BY_TRUST,
+                                     .with_proof = c->proof != NULL,
+                                     .timeout_ms = timeout_ms};
+}
+
 static int call_exchange(struct calling *c, struct mk_bond *bond, struct mk_bytes bytes,
                          uint64_t deadline, struct mk_query_result *ret, struct mk_fault *reterr)
 {
-    const struct mk_query_request request = {.query = bytes,
-                                             .mode = c->certified    ? MK_QUERY_CERTIFIED
-                                                     : c->one_member ? MK_QUERY_ONE_MEMBER
-                                                                     : MK_QUERY_BY_TRUST,
-                                             .with_proof = c->proof != NULL,
-                                             .timeout_ms = left_until(deadline)};
+    const struct mk_query_request request = call_request(c, bytes, left_until(deadline));
 
     if (c->one.is_query)
         return mk_query_ask_wait(bond, ret, &request, &c->agent.arena, reterr);
@@ -396,8 +412,14 @@ static int call_send(struct calling *c)
     if (rv != 0)
         return is_query ? call_complain_of_query(c, bond, rv, &fault) : complain_of(rv, &fault);
     if (c->proof == NULL || strcmp(c->proof, "-") != 0)
-        call_print_answer(c, result.answer, result.vouched);
-    return 0;
+        call_print_answer(c, &result, &a->arena);
+    if (!c->watch)
+        return 0;
+    rv = query_watch_run(&(struct query_watch){a->loop, bond,
+                                               call_request(c, bytes, c->reach.timeout_ms),
+                                               result.answer, call_print_answer, c},
+                         &fault);
+    return call_complain_of_query(c, bond, rv, &fault);
 }
 
 int cmd_call(int argc, char **argv)

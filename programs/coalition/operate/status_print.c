@@ -233,9 +233,10 @@ static void status_print_component(const json_t *c, const json_t *all)
                 status_why_separator(c), shown_at(c, "why"));
     json_array_foreach(json_object_get(c, "surfaces"), i, s)
     {
-        printf("    %-6s %-14s %lld commits, certified to %lld by %lld members\n",
+        printf("    %-6s %-14s %lld commits, certified to %lld by %lld members%s\n",
                shown_at(s, "kind"), shown_at(s, "name"), number_of(s, "index"),
-               number_of(s, "certified_index"), number_of(s, "signatures"));
+               number_of(s, "certified_index"), number_of(s, "signatures"),
+               flag_at(s, "closed") ? "; closed" : "");
         status_print_retention(s);
     }
     owners_print_trust("    ", c);

@@ -2,14 +2,16 @@
 //!
 //!     cargo run --example scores -- services scores
 
-use coalition::Range;
 use coalition::organism::{Context, OrderedMap, Organism, Refusal};
+use coalition::{PeerId, Range};
 use serde::{Deserialize, Serialize};
 
 const PAGE: u32 = 10;
 const BALANCES: OrderedMap<String, u64> = OrderedMap::new("balances");
 const ALLOWANCES: OrderedMap<Pair, u64> = OrderedMap::new("allowances");
 const RANKING: OrderedMap<Rank, bool> = OrderedMap::new("ranking");
+const PINS: OrderedMap<PeerId, u64> = OrderedMap::new("pins");
+const LIMITS: OrderedMap<String, u64> = OrderedMap::new("limits");
 
 type Names = Result<Vec<String>, Refusal>;
 
@@ -106,6 +108,10 @@ fn main() -> std::process::ExitCode {
         .map(BALANCES)
         .map(ALLOWANCES)
         .map(RANKING)
+        .map(PINS)
+        .own_key("pins")
+        .map(LIMITS)
+        .closed("limits")
         .command(set_balance)
         .command(approve)
         .command(revoke)
