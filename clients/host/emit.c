@@ -126,6 +126,10 @@ static void emit_clause(struct mk_buf *out, const struct mk_acl_clause *c)
         mk_buf_put_str(out, "require = \"listed\", ");
         emit_hex_list(out, "peers", c->u.listed.peers.v, c->u.listed.peers.n);
         return;
+    case mk_acl_clause_InMap:
+        coa_toml_put(out, "require = \"map\", name = \"%.*s\"", (int)c->u.in_map.name.n,
+                     c->u.in_map.name.p);
+        return;
     case mk_acl_clause_RecogniseOwnIssuer:
         mk_buf_put_str(out, "require = \"own-issuer\"");
         return;

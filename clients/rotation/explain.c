@@ -432,6 +432,8 @@ static void explain_writers(struct explaining *x, const struct rotation_move *m)
     const bool was_listed =
         old != NULL && mk_acl_first_writers(old->component.reference.acl) != NULL;
 
+    if (mk_acl_map(m->change.after->component.reference.acl) != NULL)
+        mk_buf_put_str(x->out, "  its rules admit further keys, without the owners' consent\n");
     if (was_listed && first != NULL && m->carries)
         return;
     if (was_listed)

@@ -259,26 +259,29 @@ MK_STRUCT_DECLARE(mk_clause_level, MK_CLAUSE_LEVEL_TABLE)
 MK_STRUCT_DECLARE(mk_clause_peers, MK_CLAUSE_PEERS_TABLE)
 #define MK_CLAUSE_ROOTS_TABLE(F, S) F(S, mk_issuer_roots, roots) /* any of these issuers */
 MK_STRUCT_DECLARE(mk_clause_roots, MK_CLAUSE_ROOTS_TABLE)
+#define MK_CLAUSE_MAP_TABLE(F, S) F(S, mk_name, name) /* of the organism's map with peer keys */
+MK_STRUCT_DECLARE(mk_clause_map, MK_CLAUSE_MAP_TABLE)
 
-#define MK_ACL_CLAUSE_TABLE(F, S)                                       \
-    F(S, RecogniseIssuer, 0, mk_clause_root, recognise_issuer)          \
-    F(S, RequireTdx, 1, mk_clause_tdx, require_tdx)                     \
-    F(S, VerifyPeerTdx, 2, mk_clause_tdx, verify_peer_tdx)              \
-    F(S, TdxInSet, 3, mk_clause_tdx_set, tdx_in_set)                    \
-    F(S, RequireJwt, 4, mk_clause_jwt, require_jwt)                     \
-    F(S, ReputationFloor, 5, mk_clause_reputation, reputation_floor)    \
-    F(S, MarketSettlement, 6, mk_clause_organism, market_settlement)    \
-    F(S, ComputeModulePin, 7, mk_clause_module, compute_module_pin)     \
-    F(S, RequesterAcl, 8, mk_clause_module, requester_acl)              \
-    F(S, AttestationFloor, 9, mk_clause_level, attestation_floor)       \
-    F(S, PeerList, 10, mk_clause_peers, peer_list)                      \
-    F(S, RecogniseOwnIssuer, 11, mk_unit, recognise_own_issuer)         \
-    F(S, OwnComputeModule, 12, mk_unit, own_compute_module)             \
-    F(S, OwnRequesterAcl, 13, mk_unit, own_requester_acl)               \
-    F(S, GateReaders, 14, mk_unit, gate_readers)                        \
-    F(S, RecogniseAnyIssuer, 15, mk_clause_roots, recognise_any_issuer) \
-    F(S, PeerTdxInSet, 16, mk_clause_tdx_set, peer_tdx_in_set)          \
-    F(S, Listed, 17, mk_clause_peers, listed) /* the first writers; the log has the rest */
+#define MK_ACL_CLAUSE_TABLE(F, S)                                                           \
+    F(S, RecogniseIssuer, 0, mk_clause_root, recognise_issuer)                              \
+    F(S, RequireTdx, 1, mk_clause_tdx, require_tdx)                                         \
+    F(S, VerifyPeerTdx, 2, mk_clause_tdx, verify_peer_tdx)                                  \
+    F(S, TdxInSet, 3, mk_clause_tdx_set, tdx_in_set)                                        \
+    F(S, RequireJwt, 4, mk_clause_jwt, require_jwt)                                         \
+    F(S, ReputationFloor, 5, mk_clause_reputation, reputation_floor)                        \
+    F(S, MarketSettlement, 6, mk_clause_organism, market_settlement)                        \
+    F(S, ComputeModulePin, 7, mk_clause_module, compute_module_pin)                         \
+    F(S, RequesterAcl, 8, mk_clause_module, requester_acl)                                  \
+    F(S, AttestationFloor, 9, mk_clause_level, attestation_floor)                           \
+    F(S, PeerList, 10, mk_clause_peers, peer_list)                                          \
+    F(S, RecogniseOwnIssuer, 11, mk_unit, recognise_own_issuer)                             \
+    F(S, OwnComputeModule, 12, mk_unit, own_compute_module)                                 \
+    F(S, OwnRequesterAcl, 13, mk_unit, own_requester_acl)                                   \
+    F(S, GateReaders, 14, mk_unit, gate_readers)                                            \
+    F(S, RecogniseAnyIssuer, 15, mk_clause_roots, recognise_any_issuer)                     \
+    F(S, PeerTdxInSet, 16, mk_clause_tdx_set, peer_tdx_in_set)                              \
+    F(S, Listed, 17, mk_clause_peers, listed) /* the first writers; the log has the rest */ \
+    F(S, InMap, 18, mk_clause_map, in_map)    /* with Listed, either of the two suffices */
 MK_ENUM_DECLARE(mk_acl_clause, MK_ACL_CLAUSE_TABLE)
 MK_SEQ_DECLARE(mk_acl_clauses, mk_acl_clause)
 

@@ -41,7 +41,7 @@ struct mk_replay_options {
     const struct mk_roster *roster; /* the first one; copied */
     struct mk_machine *machine;     /* taken */
     struct mk_trust trust;
-    const struct mk_acl_composition *acl; /* copied; needed if it has the clause Listed */
+    const struct mk_acl_composition *acl; /* copied; needed if it has Listed or InMap */
 };
 
 /** Opens the log below e's directory, read-only, and applies all of it. Blocks.

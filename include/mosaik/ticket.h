@@ -89,7 +89,7 @@ struct mk_gate {
     struct mk_issuers *issuers; /* borrowed; may be NULL */
     struct mk_attestation *attestation; /* borrowed; NULL: this node verifies no quotes */
     struct mk_standing *standing;       /* borrowed; NULL: no organism's cards are followed */
-    struct mk_admitter *writers; /* borrowed; a member's list for the clause Listed, or NULL */
+    struct mk_admitter *writers; /* borrowed; a member's answer to Listed and InMap, or NULL */
 };
 
 /** The verdict. When admitted, expires_ms is when to judge again (UINT64_MAX: never). */

@@ -315,7 +315,7 @@ bool mk_cause_denies_access(enum mk_cause cause)
 {
     return cause == MK_CAUSE_NOT_ADMITTED || cause == MK_CAUSE_NO_TICKET ||
            cause == MK_CAUSE_NOT_LISTED || cause == MK_CAUSE_NOT_WRITER ||
-           cause == MK_CAUSE_READ_ONLY;
+           cause == MK_CAUSE_NOT_ENROLLED || cause == MK_CAUSE_READ_ONLY;
 }
 
 bool mk_is_acl_refusal(int err, const struct mk_fault *f)
@@ -323,7 +323,8 @@ bool mk_is_acl_refusal(int err, const struct mk_fault *f)
     const enum mk_cause cause = mk_fault_cause(f);
 
     return err == MK_EREFUSED && (mk_fault_is_gated(f) ||
-                                  (mk_cause_denies_access(cause) && cause != MK_CAUSE_NOT_WRITER));
+                                  (mk_cause_denies_access(cause) && cause != MK_CAUSE_NOT_WRITER &&
+                                   cause != MK_CAUSE_NOT_ENROLLED));
 }
 
 /* --- names ------------------------------------------------------------------------------------ */

@@ -27,6 +27,8 @@ const char *coa_own_clause_rule(const struct mk_acl_clause *c, enum coa_own own)
     /* Their deployments start afresh with each fingerprint, which would undo every exclusion. */
     if (c->tag == mk_acl_clause_Listed && own != COA_OWN_FORBIDDEN)
         return "only an organism can keep its writers in its log; use the clause `peers`";
+    if (c->tag == mk_acl_clause_InMap && own != COA_OWN_FORBIDDEN)
+        return "only an organism can admit the keys of a map; use the clause `peers`";
     return NULL;
 }
 

@@ -292,7 +292,8 @@ static bool handshake_wants_tickets(const struct coa_organism_file *f)
         const struct mk_acl_clause *c = &f->config.acl.clauses.v[i];
 
         if (c->tag != mk_acl_clause_PeerList && c->tag != mk_acl_clause_Listed &&
-            c->tag != mk_acl_clause_GateReaders && !handshake_gated_by_tdx(c))
+            c->tag != mk_acl_clause_InMap && c->tag != mk_acl_clause_GateReaders &&
+            !handshake_gated_by_tdx(c))
             return true;
     }
     return false;

@@ -127,6 +127,8 @@ static const struct field peers_fields[] = {
     REQUIRE, {"peers", acl_read_peers, ACL_AT(peer_list.peers), true}};
 static const struct field listed_fields[] = {REQUIRE,
                                              {"peers", acl_read_peers, ACL_AT(listed.peers), true}};
+static const struct field map_fields[] = {REQUIRE,
+                                          {"name", coa_read_name, ACL_AT(in_map.name), true}};
 static const struct field any_fields[] = {
     REQUIRE, {"roots", acl_read_roots, ACL_AT(recognise_any_issuer.roots), true}};
 
@@ -149,6 +151,7 @@ static const struct clause_kind {
     {"attestation", mk_acl_clause_AttestationFloor, FIELDS(attestation_fields)},
     {"peers", mk_acl_clause_PeerList, FIELDS(peers_fields)},
     {"listed", mk_acl_clause_Listed, FIELDS(listed_fields)},
+    {"map", mk_acl_clause_InMap, FIELDS(map_fields)},
     {"own-issuer", mk_acl_clause_RecogniseOwnIssuer, FIELDS(own_fields)},
     {"own-compute", mk_acl_clause_OwnComputeModule, FIELDS(own_fields)},
     {"own-requesters", mk_acl_clause_OwnRequesterAcl, FIELDS(own_fields)},
@@ -177,7 +180,7 @@ static int acl_find_kind(struct reader *r, const struct coa_tree *n, const struc
         r, require->at,
         "unknown clause \"%s\"; expected one of issuer, any-issuer, own-issuer, tdx, peer-tdx, "
         "tdx-in, peer-tdx-in, jwt, reputation, settlement, compute-module, requester-acl, "
-        "attestation, peers, own-compute, own-requesters, readers, listed",
+        "attestation, peers, own-compute, own-requesters, readers, listed, map",
         require->text.p);
 }
 

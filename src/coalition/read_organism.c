@@ -15,6 +15,7 @@
 #include "coalition/published.h"
 #include "coalition/referenced.h"
 
+#include <internal/access.h>
 #include <internal/calls.h>
 #include <internal/code_key.h>
 #include <internal/growth.h>
@@ -54,10 +55,15 @@ struct surface_inputs {
     size_t n;
 };
 
+struct placed_acl {
+    struct mk_acl_composition v;
+    struct toml_place at;
+};
+
 struct organism_input {
     struct mk_str name;
     struct mk_opt_id network;
-    struct mk_acl_composition acl;
+    struct placed_acl acl;
     struct coa_notes notes;
     struct content_input content;
     struct span span;
@@ -410,12 +416,21 @@ static int organism_take_collections(struct reader *r, const struct content_inpu
 
 /* --- the file -------------------------------------------------------------------------- */
 
+static int organism_read_acl(struct reader *r, const struct coa_tree *n, const struct field *f,
+                             void *ret)
+{
+    struct placed_acl *acl = ret;
+
+    acl->at = n->at;
+    return coa_read_acl(r, n, f, &acl->v);
+}
+
 static const struct field organism_top_fields[] = {
     {"schema_version", coa_read_schema_version, 0, false},
     {"kind", coa_read_kind, 0, false, COA_FILE_ORGANISM},
     {"name", coa_read_name, offsetof(struct organism_input, name), true},
     {"network", coa_read_network, offsetof(struct organism_input, network), false},
-    {"acl", coa_read_acl, offsetof(struct organism_input, acl), false},
+    {"acl", organism_read_acl, offsetof(struct organism_input, acl), false},
     {"content", organism_read_content, offsetof(struct organism_input, content), false},
     {"span", organism_read_span, offsetof(struct organism_input, span), false},
     {"surface", organism_read_surfaces, offsetof(struct organism_input, surfaces), false},
@@ -473,6 +488,38 @@ static int organism_take_span(struct reader *r, const struct span *in,
     return 0;
 }
 
+/* Without its layouts the map cannot be checked here. Such a file starts no member. */
+static int organism_check_acl_map(struct reader *r, const struct organism_input *in,
+                                  const struct coa_organism_file *f)
+{
+    const struct mk_str *name = mk_acl_map(&f->config.acl);
+    struct mk_fault rule;
+
+    if (name == NULL)
+        return 0;
+    if (mk_acl_check(&f->config.acl, &rule) != 0)
+        return coa_reader_fail(r, in->acl.at, "acl: %s", rule.text);
+    if (f->surfaces.n == 0 && coa_organism_interface(f) == NULL)
+        return 0;
+    for (size_t i = 0; i < f->surfaces.n; i++) {
+        const struct coa_surface *s = &f->surfaces.v[i];
+
+        if (!mk_str_eq(s->name, *name))
+            continue;
+        if ((mk_str_is(s->kind, "map") || mk_str_is(s->kind, "ordered")) &&
+            mk_str_starts(s->layout, "peer>"))
+            return 0;
+        return coa_reader_fail(r, in->acl.at,
+                               "the clause map: %s must be a map whose key is a peer id, but its "
+                               "kind is %s and its layout %.80s",
+                               name->p, s->kind.p, s->layout.p);
+    }
+    return coa_reader_fail(r, in->acl.at,
+                           "the clause map: the organism has no map %s; name one of its maps whose "
+                           "key is a peer id",
+                           name->p);
+}
+
 static int organism_take_all(struct reader *r, const struct organism_input *in,
                              struct coa_organism_file *f)
 {
@@ -481,7 +528,7 @@ static int organism_take_all(struct reader *r, const struct organism_input *in,
     f->config.name = in->name;
     f->network = in->network.some ? in->network.v : MK_UNIVERSE;
     f->config.network = mk_arena_copy(r->arena, &f->network, sizeof f->network);
-    f->config.acl = in->acl;
+    f->config.acl = in->acl.v;
     f->notes = in->notes;
     f->publish = in->publish;
     f->peers = in->peers;
@@ -492,6 +539,8 @@ static int organism_take_all(struct reader *r, const struct organism_input *in,
         rv = organism_take_surfaces(r, &in->surfaces, f);
     if (rv == 0)
         rv = organism_take_collections(r, &in->content, f);
+    if (rv == 0)
+        rv = organism_check_acl_map(r, in, f);
     if (rv == 0 && in->content.table != NULL)
         coa_reader_warn_unverified(r, in->content.table->at, f);
     return rv;

@@ -67,6 +67,7 @@ MK_STRUCT_DEFINE(mk_clause_organism, "Organism", MK_CLAUSE_ORGANISM_TABLE)
 MK_STRUCT_DEFINE(mk_clause_module, "Module", MK_CLAUSE_MODULE_TABLE)
 MK_STRUCT_DEFINE(mk_clause_level, "Level", MK_CLAUSE_LEVEL_TABLE)
 MK_STRUCT_DEFINE(mk_clause_peers, "Peers", MK_CLAUSE_PEERS_TABLE)
+MK_STRUCT_DEFINE(mk_clause_map, "MapName", MK_CLAUSE_MAP_TABLE)
 MK_STRUCT_DEFINE(mk_clause_roots, "Roots", MK_CLAUSE_ROOTS_TABLE)
 MK_ENUM_DEFINE(mk_acl_clause, "AclClause", MK_ACL_CLAUSE_TABLE)
 MK_SEQ_DEFINE(mk_acl_clauses, mk_acl_clause, MK_ACL_CLAUSES_MAX, 0)
@@ -154,7 +155,7 @@ static const char *records_clause_rule(const struct mk_acl_clause *c)
 
 int mk_acl_check(const struct mk_acl_composition *acl, struct mk_fault *reterr)
 {
-    unsigned n_listed = 0;
+    unsigned n_listed = 0, n_maps = 0, n_fixed = 0;
 
     for (size_t i = 0; i < acl->clauses.n; i++) {
         const struct mk_acl_clause *c = &acl->clauses.v[i];
@@ -162,6 +163,11 @@ int mk_acl_check(const struct mk_acl_composition *acl, struct mk_fault *reterr)
 
         if (c->tag == mk_acl_clause_Listed && ++n_listed > 1)
             rule = "an ACL has at most one clause `listed`";
+        if (c->tag == mk_acl_clause_InMap && ++n_maps > 1)
+            rule = "an ACL has at most one clause `map`";
+        n_fixed += c->tag == mk_acl_clause_PeerList;
+        if (n_maps > 0 && n_fixed > 0)
+            rule = "`peers` would refuse the keys that `map` admits; change `peers` to `listed`";
         if (rule != NULL)
             return mk_fault(reterr, MK_EMALFORMED, "clause %zu: %s", i + 1, rule);
     }

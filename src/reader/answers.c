@@ -105,6 +105,25 @@ static bool answers_learn_to_sign(struct mk_client *c, int status, const struct 
     return c->component.trust.rule != MK_TRUST_ALL || status == MK_ENOTSUP;
 }
 
+static void answers_ask_another(struct mk_client_call *k, int status, const struct mk_fault *why)
+{
+    struct mk_client *c = k->client;
+
+    answers_call_again(k, status, why);
+    snprintf(c->turned_away, sizeof c->turned_away, "%.*s", (int)sizeof c->turned_away - 1,
+             why->text);
+}
+
+/* A member cannot tell that it lacks the command that has just enrolled this key. */
+static bool answers_may_be_enrolled(struct mk_client_call *k, int status,
+                                    const struct mk_fault *why)
+{
+    if (status != MK_EREFUSED || k->is_signed || !mk_fault_is_gated(why) ||
+        mk_fault_cause(why) != MK_CAUSE_NOT_ENROLLED)
+        return false;
+    return !mk_signing_turned_away(k, status) || mk_refusals_asks_on(k);
+}
+
 void mk_client_conclude(struct mk_client_call *k, const struct mk_outcome *o)
 {
     struct mk_fault why;
@@ -112,6 +131,8 @@ void mk_client_conclude(struct mk_client_call *k, const struct mk_outcome *o)
 
     if (answers_is_again(status) || answers_learn_to_sign(k->client, status, &why)) {
         answers_call_again(k, status, &why);
+    } else if (answers_may_be_enrolled(k, status, &why)) {
+        answers_ask_another(k, status, &why);
     } else if (status == MK_EUNKNOWN && k->session != NULL && k->session->number > 1 &&
                mk_fault_cause(&why) == MK_CAUSE_EXPIRED) {
         mk_client_session_replace(k);
@@ -158,10 +179,10 @@ static void answers_on_turned_away(struct mk_client_call *k, const struct mk_out
         mk_refusals_confirm(k, status, &why);
         return;
     }
-    answers_call_again(k, status, &why);
-    if (!answers_is_again(status))
-        snprintf(c->turned_away, sizeof c->turned_away, "%.*s", (int)sizeof c->turned_away - 1,
-                 why.text);
+    if (answers_is_again(status))
+        answers_call_again(k, status, &why);
+    else
+        answers_ask_another(k, status, &why);
 }
 
 /* k may be NULL. */

@@ -5,9 +5,14 @@
 #include "state/state_int.h"
 
 #include <internal/apply.h>
+#include <internal/cause.h>
+#include <internal/code_hooks.h>
 #include <internal/libc.h>
 
 #include <string.h>
+
+#define ACCESS_UNLISTED "the peer is not among the writers"
+#define ACCESS_NAME_SHOWN 48u /* bytes; a refusal must fit MK_RULE_MAX */
 
 MK_SEQ_DEFINE(mk_access_keys, mk_peer, MK_ACCESS_KEYS_MAX, MK_SEQ_SORTED)
 MK_STRUCT_DEFINE(mk_access_change, "AccessChange", MK_ACCESS_CHANGE_TABLE)
@@ -96,15 +101,19 @@ static bool access_writes(const struct mk_access *a, const struct mk_peer *key)
 void mk_access_init(struct mk_access *a, const struct mk_acl_composition *acl)
 {
     const struct mk_peer_list *first = mk_acl_first_writers(acl);
+    const struct mk_str *map = mk_acl_map(acl);
 
     *a = (struct mk_access){0};
     if (first != NULL)
         mk_buf_put(&a->first, first->v, first->n * sizeof *first->v);
+    if (map != NULL)
+        mk_buf_put(&a->map, map->p, map->n);
 }
 
 void mk_access_done(struct mk_access *a)
 {
     mk_buf_done(&a->first);
+    mk_buf_done(&a->map);
     mk_buf_done(&a->rows);
     mk_buf_done(&a->replaced);
 }
@@ -114,9 +123,82 @@ bool mk_state_is_listed(const struct mk_state *s)
     return s->access.first.n > 0;
 }
 
+bool mk_state_admits_by_map(const struct mk_state *s)
+{
+    return s->access.map.n > 0;
+}
+
+/* By name each time, since an upgrade or a snapshot replaces the surfaces. */
+const struct mk_surface *mk_state_access_map(const struct mk_state *s)
+{
+    for (unsigned i = 0; mk_state_admits_by_map(s) && i < s->surfaces.n; i++) {
+        const struct mk_surface_spec *spec = s->surfaces.v[i].spec;
+
+        if (mk_surface_is_map(spec->kind) && spec->key->kind == MK_KIND_PEER &&
+            mk_str_is(mk_buf_str(&s->access.map), spec->name))
+            return &s->surfaces.v[i];
+    }
+    return NULL;
+}
+
+/* A member may run an earlier module than the one that adds the map. Its file was checked. */
+int mk_state_check_access_map(const struct mk_state *s, struct mk_fault *reterr)
+{
+    const struct mk_str name = mk_buf_str(&s->access.map);
+
+    if (name.n == 0 || mk_state_access_map(s) != NULL || mk_machine_code_hooks(s->machine) != NULL)
+        return 0;
+    return mk_fault(reterr, MK_EINVALID,
+                    "the ACL admits the keys of the map %.*s, but there is no such map with peer "
+                    "ids as keys; correct the clause `map`",
+                    (int)name.n, name.p);
+}
+
+/* No rule can remove the owners. Only they can exclude the operator, or leave a host unlisted. */
+static bool access_is_owner(const struct mk_state *s, const struct mk_peer *peer)
+{
+    const struct mk_opt_peer present = mk_state_operator(s);
+    const bool is_operator = present.some && mk_peer_eq(&present.v, peer);
+
+    if (mk_state_is_listed(s))
+        return is_operator && access_row_of(&s->access, peer) == NULL;
+    return is_operator || mk_roster_has(&s->roster, peer);
+}
+
+static bool access_is_enrolled(const struct mk_state *s, const struct mk_peer *peer)
+{
+    const struct mk_surface *map = mk_state_access_map(s);
+    struct mk_bytes value;
+
+    return map != NULL && mk_trie_get(&map->map, MK_ID_BYTES(peer), &value) == 0;
+}
+
 bool mk_state_omits_writer(const struct mk_state *s, const struct mk_peer *peer)
 {
-    return mk_state_is_listed(s) && !access_writes(&s->access, peer);
+    if (mk_state_admits_by_map(s) && (access_is_enrolled(s, peer) || access_is_owner(s, peer)))
+        return false;
+    return mk_state_is_listed(s) ? !access_writes(&s->access, peer) : mk_state_admits_by_map(s);
+}
+
+int mk_state_omitted_fault(const struct mk_state *s, struct mk_fault *reterr)
+{
+    const struct mk_str whole = mk_buf_str(&s->access.map);
+    const struct mk_str name = whole.n <= ACCESS_NAME_SHOWN ? whole : MK_STR("of the ACL");
+
+    if (name.n == 0)
+        return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_WRITER, ACCESS_UNLISTED);
+    return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_ENROLLED,
+                        "this key is not in the map %.*s; ask somebody whom the organism's rules "
+                        "allow to enrol it",
+                        (int)name.n, name.p);
+}
+
+int mk_apply_refuse_omitted(struct mk_apply *a)
+{
+    struct mk_fault why;
+
+    mk_state_omitted_fault(a->s, &why);
+    return mk_refuse_for(a, mk_fault_cause(&why), "%s", why.text);
 }
 
 int mk_apply_require_writer(struct mk_apply *a)
@@ -124,8 +206,8 @@ int mk_apply_require_writer(struct mk_apply *a)
     if (a->sender == NULL || !mk_state_omits_writer(a->s, a->sender))
         return 0;
     return mk_refuse_for(a, MK_CAUSE_NOT_WRITER,
-                         MK_ACCESS_UNLISTED "; a host, too, must be admitted with `coalition "
-                                            "writers --admit`");
+                         ACCESS_UNLISTED "; a host, too, must be admitted with `coalition "
+                                         "writers --admit`");
 }
 
 uint64_t mk_state_access_version(const struct mk_state *s)
@@ -431,6 +513,7 @@ bool mk_access_restore(struct mk_access *a, struct mk_bytes pc)
         mk_buf_done(&a->rows);
         mk_buf_done(&a->replaced);
         *a = (struct mk_access){.first = a->first,
+                                .map = a->map,
                                 .version = x.version,
                                 .forgotten = x.forgotten,
                                 .appointed = x.appointed,

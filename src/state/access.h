@@ -2,18 +2,21 @@
  *
  * The clause Listed names the first writers. The state has a row for each key that was admitted or
  * excluded since, and a row overrides the clause. The rows go into a successor and a fork, so an
- * excluded key stays out although their files still name it. */
+ * excluded key stays out although their files still name it.
+ *
+ * The clause InMap adds the operator, and the keys that one of the machine's maps holds. That map
+ * is replicated like any other, so the clause needs no state of its own. */
 #ifndef STATE_ACCESS_H
 #define STATE_ACCESS_H
 
 #include "state/state.h"
 
 #define MK_ACCESS_ROWS_MAX 16384u
-#define MK_ACCESS_UNLISTED "the peer is not among the writers"
 
 /** All zero: no clause and no change. */
 struct mk_access {
     struct mk_buf first; /* struct mk_peer, sorted; from the ACL, and in no snapshot */
+    struct mk_buf map;   /* the name in the clause InMap; likewise */
     uint64_t version;
     uint64_t forgotten; /* rows up to this version may have been dropped */
     struct mk_buf rows; /* sorted by key */
@@ -29,8 +32,20 @@ void mk_access_done(struct mk_access *a);
 
 /** Does the ACL have the clause Listed? */
 bool mk_state_is_listed(const struct mk_state *s);
-/** Does it have the clause, and is that peer not a writer now? */
+/** Does it have the clause InMap? */
+bool mk_state_admits_by_map(const struct mk_state *s);
+/** That clause's map; lent. NULL: there is no clause, or the machine has no such map with peer
+ * keys.
+ */
+const struct mk_surface *mk_state_access_map(const struct mk_state *s);
+/** MK_EINVALID: the clause names a map that this machine will never have. */
+int mk_state_check_access_map(const struct mk_state *s, struct mk_fault *reterr);
+/** Does it have either clause, and is that peer not a writer now? */
 bool mk_state_omits_writer(const struct mk_state *s, const struct mk_peer *peer);
+/** What such a peer is told. Returns MK_EREFUSED. */
+int mk_state_omitted_fault(const struct mk_state *s, struct mk_fault *reterr);
+/** The same as the refusal of a command. */
+int mk_apply_refuse_omitted(struct mk_apply *a);
 uint64_t mk_state_access_version(const struct mk_state *s);
 /** Is it the present operator, and was it named by a quorum? */
 bool mk_state_is_appointed(const struct mk_state *s, const struct mk_peer *peer);
@@ -55,7 +70,7 @@ struct mk_access mk_access_carry(const struct mk_state *s, const struct mk_opt_p
 void mk_access_fork(struct mk_access *a);
 /** Only once its version is above 0. */
 void mk_access_snapshot(const struct mk_access *a, struct mk_buf *out);
-/** Replaces all but the first writers. Empty bytes stand for version 0. False: they are malformed.
+/** Replaces all but what the ACL gave. Empty bytes stand for version 0. False: they are malformed.
  */
 bool mk_access_restore(struct mk_access *a, struct mk_bytes pc);
 

@@ -237,7 +237,7 @@ void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_appl
     if (mk_state_retired(s))
         rv = state_refuse_retired(a);
     else if (mk_state_bars(s, &x->sender))
-        rv = mk_refuse_for(a, MK_CAUSE_NOT_WRITER, MK_ACCESS_UNLISTED);
+        rv = mk_apply_refuse_omitted(a);
     else if (mk_headroom_take_vote(s, &x->sender, x->command) ||
              mk_capacity_take(s, &x->sender, x->command))
         rv = 0;

@@ -126,7 +126,7 @@ void mk_apply_note_commit(struct mk_apply *a, unsigned surface);
 /** Takes a Founding's bytes as the state's. MK_EMALFORMED; MK_EINVALID: not this component's. */
 int mk_state_found(struct mk_state *s, struct mk_bytes founding);
 
-/** Is that sender neither a listed writer nor a member? */
+/** Is that sender neither a writer (access.h) nor a member? */
 bool mk_state_bars(const struct mk_state *s, const struct mk_peer *sender);
 /** Lets the machine apply a command, and leaves its outcome in s->outcome. */
 void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_applied *ret);

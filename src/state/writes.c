@@ -327,9 +327,12 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
     bool member = mk_roster_has(&s->roster, &x.sender);
     const size_t parts = mk_state_log_is_untrusted(s) ? s->roster.peers.n : 1;
     struct mk_indexes before;
+    struct mk_fault why;
 
-    if (mk_state_bars(s, &x.sender)) /* before it can take a session */
-        return writes_turn_away_for(s, MK_EREFUSED, MK_TAG_OF(NOT_WRITER), MK_ACCESS_UNLISTED);
+    if (mk_state_bars(s, &x.sender)) { /* before it can take a session */
+        mk_state_omitted_fault(s, &why);
+        return writes_turn_away_for(s, MK_EREFUSED, mk_cause_tag_of(&why), why.text);
+    }
     if (!member && mk_state_admitted_ms(s, &x.sender) == 0 && !MK_PLANTED(UNADMITTED_WRITE))
         return writes_turn_away(s, MK_EREFUSED, "the log holds no admission of this writer");
     if (c->end_ms <= s->time_ms && !MK_PLANTED(ENDLESS_WRITE))

@@ -151,13 +151,17 @@ static int gate_issuer(struct gate_case *c, const struct mk_id *root, uint64_t *
     return gate_ask_list(c, mk_issuers_admitter(c->gate->issuers, root), root, end, reterr);
 }
 
-/* The state machine decides which of a member's commands need a place on the list. */
+/* For Listed and InMap, which the state answers as one question. The state machine decides which of
+ * a member's commands need a place on the list. */
 static int gate_listed(struct gate_case *c, uint64_t *end, struct mk_fault *reterr)
 {
     if (c->member)
         return 0;
     if (c->scope == MK_SCOPE_COMMITTEE)
         return mk_fault(reterr, MK_EREFUSED, "the peer is not a host");
+    if (c->gate->writers == NULL && mk_acl_map(c->gate->acl) != NULL)
+        return mk_fault(reterr, MK_EREFUSED,
+                        "only the committee's members can look a key up in the map; ask a member");
     if (c->gate->writers == NULL)
         return mk_fault(reterr, MK_EREFUSED, "only the committee's members have the list");
     return gate_ask_list(c, c->gate->writers, &MK_ZERO_ID, end, reterr);
@@ -390,6 +394,7 @@ static int gate_clause(struct gate_case *c, const struct mk_acl_clause *clause, 
     case mk_acl_clause_PeerList:
         return gate_peer_list(c, &clause->u.peer_list.peers, reterr);
     case mk_acl_clause_Listed:
+    case mk_acl_clause_InMap:
         return gate_listed(c, end, reterr);
     case mk_acl_clause_GateReaders:
         return 0; /* says whom the other clauses judge */
@@ -491,6 +496,15 @@ const struct mk_peer_list *mk_acl_first_writers(const struct mk_acl_composition 
     return NULL;
 }
 
+const struct mk_str *mk_acl_map(const struct mk_acl_composition *acl)
+{
+    for (size_t i = 0; acl != NULL && i < acl->clauses.n; i++) {
+        if (acl->clauses.v[i].tag == mk_acl_clause_InMap)
+            return &acl->clauses.v[i].u.in_map.name;
+    }
+    return NULL;
+}
+
 bool mk_acl_omits(const struct mk_acl_composition *acl, const struct mk_peer *peer)
 {
     for (size_t i = 0; i < acl->clauses.n; i++) {
@@ -500,7 +514,7 @@ bool mk_acl_omits(const struct mk_acl_composition *acl, const struct mk_peer *pe
             (peer == NULL || !mk_peer_among(peer, list->v, list->n)))
             return true;
     }
-    return mk_acl_first_writers(acl) != NULL;
+    return mk_acl_first_writers(acl) != NULL || mk_acl_map(acl) != NULL;
 }
 
 static bool gate_is_about_quotes(const struct mk_acl_clause *clause)

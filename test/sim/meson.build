@@ -15,7 +15,7 @@ scenario_extra = {'comeback': ['many_maps.c'], 'retention': ['many_maps.c'],
                   'drivers': ['quotes_bed.c'], 'quotes': ['quotes_bed.c'], 'quote_readers': ['quotes_bed.c'],
                   'many': ['many_bed.c'], 'marks': ['many_bed.c'], 'removal': ['removal_bed.c'],
                   'ended': ['epochs_bed.c'], 'files': ['files_bed.c'], 'file_holders': ['files_bed.c'],
-                  'admission': ['issuer_bed.c', 'outsider.c'],
+                  'enrolment': ['issuer_bed.c', 'outsider.c'], 'admission': ['issuer_bed.c', 'outsider.c'],
                   'queries': ['issuer_bed.c', 'outsider.c'], 'busy': ['issuer_bed.c', 'outsider.c'],
                   'unlisted': ['issuer_bed.c', 'outsider.c'], 'member_tickets': ['issuer_bed.c']}
 heavy_scenarios = ['clocks', 'damage', 'disks', 'leases', 'many', 'marks', 'slow', 'snapshots']
@@ -24,7 +24,7 @@ scenario_env = {'many': ['MALLOC_PERTURB_=0'], 'slow': ['MALLOC_PERTURB_=0']}
 readers_lib = static_library('sim_readers', 'readers.c', dependencies: [headers_dep, cmocka_dep])
 scenarios = {}
 foreach name : ['admission', 'bulk', 'busy', 'byzantine', 'certified', 'clients', 'clocks', 'code_transfer', 'collections', 'comeback', 'conditions', 'damage', 'disks', 'distance', 'drivers',
-                'ended', 'erasure', 'file_holders', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
+                'ended', 'enrolment', 'erasure', 'file_holders', 'files', 'group', 'leases', 'liars', 'lineage', 'many', 'marks', 'member_tickets', 'members', 'notes', 'orders', 'private', 'queries', 'quote_cheats', 'quote_readers', 'quotes',
                 'raise', 'reach', 'readers', 'replicas', 'recovery', 'removal', 'replay', 'reserved', 'retention', 'retirement', 'revocation', 'headroom', 'install', 'rosters', 'seals', 'shapes', 'slow',
                 'snapshots', 'transactions', 'trips', 'unlisted', 'versions', 'writes']
   scenarios += {'scenario_' + name:
@@ -149,7 +149,7 @@ foreach first : ['1', '501', '1001', '1501']
 endforeach
 # These run again with Raft for their committees that have a trust, as beside a host of 0.5.0.
 scenarios += {'scenario_epochs': epochs, 'scenario_results': scenario_results}
-foreach name : ['admission', 'busy', 'certified', 'clients', 'clocks', 'ended', 'epochs', 'erasure',
+foreach name : ['admission', 'busy', 'certified', 'clients', 'clocks', 'ended', 'enrolment', 'epochs', 'erasure',
                 'headroom', 'install', 'leaders', 'queries', 'recovery', 'removal', 'reserved', 'results', 'rosters', 'seals', 'trips', 'unlisted', 'writes']
   test('on_raft_' + name, scenarios['scenario_' + name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP', 'SIM_RAFT=1'],
        suite: ['sim', 'heavy'], timeout: 900)

@@ -138,6 +138,11 @@ const char *door_ticket_advice(const struct door *d, const struct door_component
                                "your owner to ask one of its owners for `coalition writers NODE "
                                "--admit %s`",
                                k->name, writes ? "act" : "in", MK_HEX(&d->key.peer));
+    if (k->denial == MK_CAUSE_NOT_ENROLLED)
+        return mk_arena_printf(a,
+                               "%s does not let you %s, because its rules have not enrolled your "
+                               "key. Tell your owner to ask for the enrolment of %s",
+                               k->name, writes ? "act" : "in", MK_HEX(&d->key.peer));
     if (k->denial == MK_CAUSE_NOT_LISTED)
         return mk_arena_printf(a,
                                "%s does not let you %s, because it does not list your key. Tell "

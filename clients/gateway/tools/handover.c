@@ -51,8 +51,8 @@ static bool handover_needs_more(const struct door_component *k)
         const uint32_t tag = k->organism->config.acl.clauses.v[i].tag;
 
         if (tag == mk_acl_clause_PeerList || tag == mk_acl_clause_Listed ||
-            tag == mk_acl_clause_RequireJwt || tag == mk_acl_clause_ReputationFloor ||
-            tag == mk_acl_clause_MarketSettlement)
+            tag == mk_acl_clause_InMap || tag == mk_acl_clause_RequireJwt ||
+            tag == mk_acl_clause_ReputationFloor || tag == mk_acl_clause_MarketSettlement)
             return true;
     }
     return false;

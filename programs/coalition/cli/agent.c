@@ -491,7 +491,7 @@ bool agent_excludes(const struct component *c, const struct mk_peer *peer)
             (peer == NULL || !mk_peer_among(peer, list->peers.v, list->peers.n)))
             return true;
     }
-    return peer == NULL && mk_acl_first_writers(acl) != NULL;
+    return peer == NULL && (mk_acl_first_writers(acl) != NULL || mk_acl_map(acl) != NULL);
 }
 
 int agent_bond_open(struct agent *a, const char *name, struct component *ret_component,

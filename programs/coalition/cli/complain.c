@@ -67,6 +67,7 @@ enum status status_of(int err)
 /* --- advice ----------------------------------------------------------------------------------- */
 
 static char complain_unlisted_advice[384], complain_writer_advice[384];
+static char complain_enrolment_advice[128];
 
 void complain_as_client(const struct mk_peer *peer)
 {
@@ -85,6 +86,12 @@ void complain_as_client(const struct mk_peer *peer)
         snprintf(complain_writer_advice, sizeof complain_writer_advice,
                  "; ask an owner to run `coalition writers NODE --component NAME --admit %s`",
                  MK_HEX(peer));
+    if (peer == NULL)
+        snprintf(complain_enrolment_advice, sizeof complain_enrolment_advice,
+                 "; this command used a fresh key, so give an enrolled one with --key FILE");
+    else
+        snprintf(complain_enrolment_advice, sizeof complain_enrolment_advice, "; its peer id is %s",
+                 MK_HEX(peer));
 }
 
 /* A member's refusal and a decoder's fault know nothing of this program's options. */
@@ -100,6 +107,8 @@ static const char *complain_advice(const struct complaint *c, const char *text)
         return complain_unlisted_advice;
     if (cause == MK_CAUSE_NOT_WRITER)
         return complain_writer_advice;
+    if (cause == MK_CAUSE_NOT_ENROLLED)
+        return complain_enrolment_advice;
     if (cause == MK_CAUSE_NO_TICKET)
         return "; in a society, name an agent directory to read, and use `coalition agent do` to "
                "write; elsewhere give a command --ticket FILE with its holder's --key, and a "

@@ -73,6 +73,9 @@ static void compose_parse(struct composing *c, int argc, char **argv)
          "Keep the organism's writers in its log, so that `writers` changes them without a "
          "rotation",
          .given = &c->hosts.listed},
+        {"admit-map", 0, "MAP",
+         "Also admit each key that the organism's rules put into this map; implies --listed",
+         .text = &c->hosts.map},
         {0},
     };
     const struct syntax syntax = {
@@ -91,6 +94,9 @@ static void compose_parse(struct composing *c, int argc, char **argv)
     if (c->is_coalition && c->n_modules == 0 && c->hosts.n_admits > 0)
         wrong_usage("--admit names a coalition's writers only for a --module; each organism has "
                     "its own list");
+    if (c->is_coalition && c->hosts.map != NULL)
+        wrong_usage("--admit-map names a map of one organism; give it to `compose organism`");
+    c->hosts.listed |= c->hosts.map != NULL;
     if (c->is_coalition && c->hosts.listed)
         complain(STATUS_DONE, "warning: --listed has no effect on a coalition or its modules; give "
                               "it to `compose organism`");
@@ -216,7 +222,10 @@ static int compose_read_base(struct composing *c)
                         c->words.v[3], c->base);
     if (status == 0 && c->base_has_acl && (c->hosts.n_admits > 0 || c->hosts.listed))
         return complain(STATUS_USAGE, "%s: %s has an `acl` of its own; change that instead",
-                        c->hosts.listed ? "--listed" : "--admit", c->base);
+                        c->hosts.map != NULL ? "--admit-map"
+                        : c->hosts.listed    ? "--listed"
+                                             : "--admit",
+                        c->base);
     return status;
 }
 
@@ -614,6 +623,11 @@ static void compose_explain_writers(const struct composing *c)
 
     if (c->base_has_acl)
         printf("The `acl` of %s says who may write to it.\n", c->base);
+    else if (c->hosts.map != NULL)
+        printf("Everybody may read it. Its operator%s%s may write, and each key that its rules put "
+               "into %s.\n",
+               compose_lists_hosts(c) ? " and, for its driver, these hosts" : "",
+               c->hosts.n_admits > 0 ? " and the keys of --admit" : "", c->hosts.map);
     else if (c->hosts.listed)
         printf(
             "Everybody may read it. Only its operator%s%s may write, until the owners admit others "

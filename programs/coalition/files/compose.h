@@ -13,6 +13,7 @@ struct compose_hosts {
     const char *admits[COMPOSE_ADMITS_MAX]; /* of --admit */
     unsigned n_admits;
     const char *quorum; /* of --quorum; may be NULL */
+    const char *map;    /* of --admit-map, which implies --listed; may be NULL */
     bool listed;
 
     struct coa_contact v[MK_ROSTER_MAX];

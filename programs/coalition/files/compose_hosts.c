@@ -89,11 +89,12 @@ int compose_hosts_read(struct compose_hosts *h)
                  "`coalition host quorum` raises it",
                  MK_TRUST_MEMBERS_MIN);
     for (unsigned i = 0; status == 0 && i < h->n_admits; i++) {
+        const struct mk_str word = mk_str_trim(mk_str_of(h->admits[i]));
         struct mk_peer writer;
 
-        if (strcmp(h->admits[i], "all") == 0)
+        if (mk_str_is(word, "all"))
             h->open = true;
-        else if (mk_peer_unhex(&writer, mk_str_of(h->admits[i])) == 0)
+        else if (mk_peer_unhex(&writer, word) == 0)
             compose_hosts_admit(h, &writer);
         else
             wrong_usage(
@@ -101,7 +102,8 @@ int compose_hosts_read(struct compose_hosts *h)
                 h->admits[i]);
     }
     if (h->open && h->listed)
-        wrong_usage("--listed and `--admit all` exclude each other");
+        wrong_usage("%s and `--admit all` exclude each other",
+                    h->map != NULL ? "--admit-map" : "--listed");
     return status;
 }
 
@@ -126,7 +128,10 @@ const char *compose_hosts_acl(const struct compose_hosts *h)
     mk_buf_printf(&out, "[{ require = \"%s\", peers = [\n", h->listed ? "listed" : "peers");
     for (size_t i = 0; i < h->writers.n / sizeof *writers; i++)
         mk_buf_printf(&out, "    \"%s\",\n", MK_HEX(&writers[i]));
-    mk_buf_put_str(&out, "] }]");
+    mk_buf_put_str(&out, "] }");
+    if (h->map != NULL)
+        coa_toml_put(&out, ", { require = \"map\", name = \"%s\" }", h->map);
+    mk_buf_put_u8(&out, ']');
     return mk_arena_keep(h->arena, &out).p;
 }
 

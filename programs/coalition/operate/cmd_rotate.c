@@ -127,6 +127,9 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
          .text = d->exclude.v, .count = &d->exclude.n, .max = DRAFT_REPEATS_MAX},
         {"listed", 0, NULL, "Propose to keep an organism's writers in its log from now on",
          .given = &d->listed},
+        {"admit-map", 0, "MAP",
+         "Propose to admit the keys in this map of the organism; implies --listed",
+         .text = &d->map},
         {"component", 'c', "NAME", "The component whose ACL changes", .text = &d->component},
         {"propose", 0, NULL, "Ask the owners to agree to NEW or --end; nobody copies DIR",
          .given = &o->propose},
@@ -402,6 +405,9 @@ int cmd_rotate(int argc, char **argv)
     int status;
 
     rotate_parse(&in, argc, argv);
+    if (in.draft.map != NULL && in.draft.admit.n + in.draft.exclude.n > 0)
+        wrong_usage("give --admit-map alone, and change the listed keys with `coalition writers`");
+    in.draft.listed |= in.draft.map != NULL;
     if (in.draft.admit.n + in.draft.exclude.n > 0 && !in.draft.listed &&
         access_target_is_listed(in.o.before, in.draft.component))
         return rotate_change_writers(&in);

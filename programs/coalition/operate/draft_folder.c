@@ -30,6 +30,8 @@ static struct mk_str draft_request(struct rotate_draft *d)
         mk_buf_printf(&text, " --component %s", d->component);
     if (d->listed)
         mk_buf_put_str(&text, " --listed");
+    if (d->map != NULL)
+        mk_buf_printf(&text, " --admit-map %s", d->map);
     for (size_t k = 0; k < MK_COUNT(lists); k++) {
         for (unsigned i = 0; i < lists[k]->n; i++)
             mk_buf_printf(&text, " --%s %s", names[k], lists[k]->v[i]);

@@ -209,7 +209,8 @@ static size_t draft_index_of(const json_t *list, const struct mk_peer *peer)
 int draft_read_peer(struct mk_peer *ret, struct coa_contacts known, const char *word,
                     struct mk_fault *reterr)
 {
-    const struct coa_contact *named = coa_contacts_named(known, mk_str_of(word));
+    const struct mk_str trimmed = mk_str_trim(mk_str_of(word));
+    const struct coa_contact *named = coa_contacts_named(known, trimmed);
     struct coa_contact contact;
 
     if (named == NULL && coa_contact_parse(&contact, mk_str_of(word), NULL) == 0)
@@ -220,7 +221,7 @@ int draft_read_peer(struct mk_peer *ret, struct coa_contacts known, const char *
         return mk_fault(reterr, MK_EINVALID,
                         "all is not a peer id; to admit everybody, copy the file, set `acl = []` "
                         "in the copy, and run `coalition rotate OLD NEW --propose`");
-    else if (mk_peer_unhex(ret, mk_str_of(word)) != 0)
+    else if (mk_peer_unhex(ret, trimmed) != 0)
         return mk_fault(reterr, MK_EINVALID,
                         "%s is not a peer id; its owner gets those 64 hex digits from `coalition "
                         "key show FILE`",
@@ -301,6 +302,63 @@ static int draft_edit_acl(struct drafting *x, const char *table)
     }
     json_decref(root);
     return rv != 0 ? rv : unchanged;
+}
+
+/* NOLINTNEXTLINE(misc-no-recursion): the file's reader has bounded the depth */
+static void draft_put_inline(struct mk_buf *out, json_t *value)
+{
+    const char *key, *separator = "";
+    json_t *item;
+    size_t i;
+
+    if (json_is_object(value)) {
+        mk_buf_put_str(out, "{ ");
+        json_object_foreach(value, key, item)
+        {
+            mk_buf_printf(out, "%s%s = ", separator, key);
+            draft_put_inline(out, item);
+            separator = ", ";
+        }
+        mk_buf_put_str(out, " }");
+    } else if (json_is_array(value)) {
+        mk_buf_put_u8(out, '[');
+        json_array_foreach(value, i, item)
+        {
+            mk_buf_put_str(out, i > 0 ? ", " : "");
+            draft_put_inline(out, item);
+        }
+        mk_buf_put_u8(out, ']');
+    } else if (json_is_string(value)) {
+        coa_toml_put(out, "\"%s\"", json_string_value(value));
+    } else {
+        mk_buf_printf(out, "%.15g", json_number_value(value));
+    }
+}
+
+/** Gives an organism's ACL the clause `map`, in place of any that it has. MK_EEXISTS: no change. */
+static int draft_admit_map(struct drafting *x)
+{
+    json_t *root = coa_toml_to_json("", mk_buf_bytes(&x->text), &x->fault), *clause;
+    json_t *acl = json_array();
+    struct mk_buf text = {0};
+    int rv = 0;
+    size_t i;
+
+    json_array_foreach(json_object_get(root, "acl"), i, clause)
+    {
+        if (strcmp(text_at(clause, "require"), "map") != 0)
+            json_array_append(acl, clause);
+        else if (strcmp(text_at(clause, "name"), x->d->map) == 0)
+            rv = MK_EEXISTS;
+    }
+    json_array_append_new(acl, json_pack("{s:s, s:s}", "require", "map", "name", x->d->map));
+    draft_put_inline(&text, acl);
+    if (rv == 0)
+        rv = draft_set(x, "", "acl", mk_buf_text(&text));
+    mk_buf_done(&text);
+    json_decref(acl);
+    json_decref(root);
+    return rv;
 }
 
 /* An operator who came after the file must be able to write to the new module. */
@@ -544,6 +602,10 @@ static int draft_edit_writers(struct drafting *x, const char *table, const char 
                              &x->fault);
     if (rv == 0)
         rv = draft_edit_acl(x, table);
+    if (d->map != NULL && (table[0] != '\0' || !mk_utf8_valid(d->map, strlen(d->map))))
+        return mk_fault(&x->fault, MK_EINVALID, "--admit-map needs the name of an organism's map");
+    if (d->map != NULL && (rv == 0 || rv == MK_ENOTFOUND || rv == MK_EEXISTS))
+        rv = draft_admit_map(x);
     if (rv == MK_ENOTFOUND)
         return mk_fault(&x->fault, MK_EINVALID,
                         "the ACL of %s has no list of peers; for other clauses, write NEW yourself "

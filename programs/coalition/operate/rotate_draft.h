@@ -18,7 +18,8 @@ struct draft_words {
 struct rotate_draft {
     struct draft_words add, remove, admit, exclude;
     const char *component;
-    bool listed; /* the list of peers moves into the log */
+    bool listed;     /* the list of peers moves into the log */
+    const char *map; /* likewise, and the ACL gains the clause `map` with this name; or NULL */
     /* private */
     struct mk_str given; /* an organism file as NEW, if the draft starts from that; else empty */
     struct rotation_bundle files; /* not saved yet */

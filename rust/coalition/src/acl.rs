@@ -106,6 +106,8 @@ pub enum AclClause<'a> {
     PeerTdxInSet(&'a [Measurements]),
     /// These first writers, and those that a quorum of the hosts admits later.
     Listed(&'a [PeerId]),
+    /// The keys in the organism's map of this name, and its operator.
+    InMap(&'a str),
 }
 
 impl AclClause<'_> {
@@ -142,6 +144,7 @@ impl AclClause<'_> {
             }
             Self::PeerTdxInSet(any) => set(h.varint(16), any),
             Self::Listed(peers) => encode_peers(h.varint(17), peers),
+            Self::InMap(name) => h.varint(18).sized(name.as_bytes()),
         };
     }
 }

@@ -67,12 +67,24 @@ bool mk_admission_list_is_behind(const struct mk_group *g)
     return false;
 }
 
+static bool admission_is_refused_by_state(const struct mk_group *g, const struct mk_verdict *v)
+{
+    return !v->admitted && v->clause < g->acl.clauses.n &&
+           (g->acl.clauses.v[v->clause].tag == mk_acl_clause_Listed ||
+            g->acl.clauses.v[v->clause].tag == mk_acl_clause_InMap);
+}
+
+bool mk_admission_is_outdated(const struct mk_group *g, const struct mk_verdict *v,
+                              const struct mk_peer *peer)
+{
+    return admission_is_refused_by_state(g, v) && !mk_state_omits_writer(g->st, peer);
+}
+
 bool mk_admission_is_premature(const struct mk_group *g, const struct mk_verdict *v,
                                const struct mk_peer *peer)
 {
-    return !v->admitted && mk_state_is_listed(g->st) &&
-           g->acl.clauses.v[v->clause].tag == mk_acl_clause_Listed &&
-           (!mk_state_omits_writer(g->st, peer) || mk_admission_list_is_behind(g));
+    return mk_admission_is_outdated(g, v, peer) ||
+           (admission_is_refused_by_state(g, v) && mk_admission_list_is_behind(g));
 }
 
 /* Every client is checked as a writer too, and LATER would end a mere reader's conversation. So a
@@ -89,7 +101,7 @@ static enum mk_admission_answer admission_ask_list(struct mk_admitter *x, uint64
     (void)stable_id;
     if (!mk_state_omits_writer(g->st, &b->peer))
         return MK_ADMISSION_GRANTED;
-    mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NOT_WRITER, MK_ACCESS_UNLISTED);
+    mk_state_omitted_fault(g->st, reterr);
     return scope == MK_SCOPE_READ && mk_admission_list_is_behind(g) ? MK_ADMISSION_LATER
                                                                     : MK_ADMISSION_DENIED;
 }

@@ -13,9 +13,14 @@ void mk_admission_note(struct mk_group *g, const struct mk_verdict *v);
 void mk_admission_close(struct mk_group *g);
 /** For the gate; lent from g. */
 struct mk_admitter *mk_admission_writers(struct mk_group *g);
-/** Could the committee have changed its writers in entries that this member has not applied? */
+/** Could the committee have changed its writers in entries that this member has not applied? Any
+ * command may change the map of InMap, so under load that would never end. Commands do not count
+ * here, and a client asks the other members instead (reader/answers.c). */
 bool mk_admission_list_is_behind(const struct mk_group *g);
-/** Is it a refusal by such a list, or of a peer that has been listed since? */
+/** Is it a refusal by Listed or InMap, of a peer that has become a writer since? */
+bool mk_admission_is_outdated(const struct mk_group *g, const struct mk_verdict *v,
+                              const struct mk_peer *peer);
+/** Is it that, or a refusal by a list that is behind? */
 bool mk_admission_is_premature(const struct mk_group *g, const struct mk_verdict *v,
                                const struct mk_peer *peer);
 /** The gate's verdict, as if the peer were no member. */

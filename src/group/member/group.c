@@ -38,6 +38,7 @@
 #include "group/upkeep/headroom.h"
 #include "group/upkeep/purge.h"
 #include "group/upkeep/warning.h"
+#include "state/access.h"
 #include "state/retirement.h"
 #include "state/slices.h"
 #include "tickets/copy.h"
@@ -383,6 +384,8 @@ static int group_start(struct mk_group *g, struct mk_fault *reterr)
 {
     int rv = group_load(g, NULL, reterr);
 
+    if (rv == 0)
+        rv = mk_state_check_access_map(g->st, reterr);
     if (rv != 0)
         return rv;
     rv = mk_hub_join(g);

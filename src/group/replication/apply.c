@@ -31,11 +31,13 @@
 #include "group/requests/pending.h"
 #include "group/requests/polled.h"
 #include "group/requests/query.h"
+#include "group/requests/removed_keys.h"
 #include "group/roster/roster.h"
 #include "group/skips/doubts.h"
 #include "group/snapshots/snapshots.h"
 #include "group/upkeep/headroom.h"
 #include "journal/recorder.h"
+#include "state/access.h"
 #include "state/requests.h"
 
 #define APPLY_SLICE 2048u       /* entries of one turn */
@@ -110,8 +112,10 @@ static void apply_conclude(struct mk_group *g, uint64_t index, const struct mk_o
         mk_level_stated(g);
     if (a->kind == mk_logged_Handover || a->kind == mk_logged_Access)
         mk_group_note_operator(g);
-    if (a->kind == mk_logged_Access && !a->refused)
+    if (!a->refused && (a->kind == mk_logged_Access ||
+                        (a->kind == mk_logged_Handover && mk_state_admits_by_map(g->st))))
         mk_group_rejudge(g);
+    mk_removed_keys_applied(g);
     if (a->certified_change && mk_state_tolerates_liars(g->st))
         mk_snap_again(g); /* who knows of this change believes no older snapshot but its Propose */
     if (mk_state_tolerates_liars(g->st))

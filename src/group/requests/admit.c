@@ -39,14 +39,15 @@ struct round {
 /* --- judging -----------------------------------------------------------------------------------
  */
 
-/* The state itself enforces the clause Listed. */
+/* The state itself enforces the clauses Listed and InMap. */
 static bool admit_is_open(const struct mk_group *g)
 {
     for (size_t i = 0; i < g->acl.clauses.n; i++) {
         unsigned tag = g->acl.clauses.v[i].tag;
 
         if (tag != mk_acl_clause_GateReaders && tag != mk_acl_clause_VerifyPeerTdx &&
-            tag != mk_acl_clause_PeerTdxInSet && tag != mk_acl_clause_Listed)
+            tag != mk_acl_clause_PeerTdxInSet && tag != mk_acl_clause_Listed &&
+            tag != mk_acl_clause_InMap)
             return false;
     }
     return true;

@@ -22,6 +22,7 @@
 #include "group/requests/polled.h"
 #include "group/requests/query.h"
 #include "group/requests/proving.h"
+#include "group/requests/removed_keys.h"
 #include "net/inner.h"
 #include "state/carry.h"
 #include "state/writes.h"
@@ -475,6 +476,19 @@ static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
         mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read ^ MK_READ_AGAIN), q->query);
 }
 
+/* Checked when the client asks, so that a new key in the map costs no pass over all clients. */
+static void exec_notice_enrolment(struct mk_exec_conv *x)
+{
+    struct mk_fault why;
+
+    if (!mk_admission_is_outdated(x->g, &x->denied, mk_link_peer(x->conv->link)))
+        return;
+    if (exec_judge(x, &why) != 0)
+        x->expires_ms = 0; /* the next turn closes it */
+    x->g->exec.expires_ms = mk_min(x->g->exec.expires_ms, x->expires_ms);
+    mk_group_wake(x->g);
+}
+
 static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)
 {
     struct mk_exec_conv *x = c->owner;
@@ -485,6 +499,7 @@ static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)
 
     if (x->conv != c)
         return;
+    exec_notice_enrolment(x);
     if (mk_decode(&r, &mk_exec_request_type, bytes, &arena, &f) != 0)
         exec_drop(x, MK_CLOSE_MALFORMED, f.text);
     else if (r.tag == mk_exec_request_Execute)
@@ -655,6 +670,7 @@ void mk_group_rejudge(struct mk_group *g)
 
 void mk_admission_roster_changed(struct mk_group *g)
 {
+    mk_removed_keys_reset(g);
     if (mk_acl_omits(&g->acl, NULL))
         mk_group_rejudge(g);
 }
