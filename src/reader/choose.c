@@ -256,6 +256,14 @@ bool mk_chooser_can_ask(struct mk_chooser *c, const struct mk_peer *peer)
     return !choice->lied && choice->retry_ns <= mk_now(c->env) && mk_net_link(c->net, peer) != NULL;
 }
 
+bool mk_chooser_has_just_left(struct mk_chooser *c, const struct mk_peer *peer)
+{
+    const struct mk_choice *choice = chooser_choice_of(c, peer);
+
+    return !choice->lied && choice->fails == 1 && choice->close == MK_CLOSE_NONE &&
+           mk_net_link(c->net, peer) != NULL;
+}
+
 bool mk_chooser_has_other(struct mk_chooser *c, const struct mk_peer *peer)
 {
     const struct mk_peers *peers = chooser_newest_peers(c);

@@ -61,7 +61,9 @@ struct mk_link *mk_chooser_link(struct mk_chooser *c, const struct mk_peer *peer
 bool mk_chooser_has_other(struct mk_chooser *c, const struct mk_peer *peer);
 /** Is that member linked, and not being left alone? */
 bool mk_chooser_can_ask(struct mk_chooser *c, const struct mk_peer *peer);
-/** The same, and `peer` may lie. Its reasons for a delay then do not count. */
+/** Is it linked, and left alone only because the client left it after its last answer? */
+bool mk_chooser_has_just_left(struct mk_chooser *c, const struct mk_peer *peer);
+/** As mk_chooser_has_other(), and `peer` may lie. Its reasons for a delay then do not count. */
 bool mk_chooser_distrusts(struct mk_chooser *c, const struct mk_peer *peer);
 /** How often a wait has doubled once so many members were too slow. It does so only after as many
  * as may lie, so that liars do not lengthen it for each other. */

@@ -93,8 +93,12 @@ bool mk_refusals_asks_on(struct mk_client_call *k)
     for (size_t i = 0; i < roster->peers.n; i++) {
         const struct mk_peer *peer = &roster->peers.v[i];
 
-        if (!mk_peer_among(peer, (const void *)k->turned.p, n) &&
-            (mk_chooser_can_ask(&c->chooser, peer) || mk_net_first_dial(c->net, peer)))
+        if (mk_peer_among(peer, (const void *)k->turned.p, n))
+            continue;
+        if (mk_chooser_can_ask(&c->chooser, peer) || mk_net_first_dial(c->net, peer))
+            return true;
+        /* One refusal ends an unsigned call, so it waits for those that refused the call before. */
+        if (!k->is_signed && mk_chooser_has_just_left(&c->chooser, peer))
             return true;
     }
     return false;

@@ -16,7 +16,7 @@
 #define CROWD 20u
 
 enum { OPERATOR, LISTED, ANN, BOB, KEYS };
-enum { WITH_LISTED = 1, WITH_READERS = 2 };
+enum { WITH_LISTED = 1, WITH_READERS = 2, WITH_REVISION = 4 };
 
 static struct {
     struct cluster *c;
@@ -102,6 +102,7 @@ static void begin(void **state, unsigned with, const char *map)
                                       .apply = users_apply,
                                       .query = users_query,
                                       .free = users_free};
+    bed.surfaces[USERS].since = bed.ops.revision = (with & WITH_REVISION) != 0;
     if ((with & WITH_LISTED) != 0)
         bed.clauses[n++] = (struct mk_acl_clause){mk_acl_clause_Listed,
                                                   .u.listed.peers = {&bed.keys[LISTED].peer, 1}};
@@ -334,6 +335,24 @@ static void test_other_keys_are_not_judged_again(void **state)
     end();
 }
 
+static bool is_revised(void *arg)
+{
+    return mk_state_machine(cluster_group(arg, 0)->st)->revision == 1;
+}
+
+static void test_a_map_of_a_later_revision(void **state)
+{
+    begin(state, WITH_REVISION, "users");
+    world_run(bed.c->w, 1);
+    assert_false(is_revised(bed.c));
+    assert_true(mk_state_omits_writer(cluster_group(bed.c, 0)->st, &bed.keys[ANN].peer));
+    assert_true(world_run_until(bed.c->w, is_revised, bed.c, PATIENCE_MS));
+    assert_false(writes(ANN));
+    change(OPERATOR, '+', ANN);
+    assert_true(writes(ANN));
+    end();
+}
+
 /* As a read replica has it. */
 static void test_a_gate_without_the_state_refuses(void **state)
 {
@@ -344,6 +363,20 @@ static void test_a_gate_without_the_state_refuses(void **state)
     mk_gate_judge(&gate, &v, &(struct mk_bearer){bed.keys[OPERATOR].peer}, MK_SCOPE_READ, 0);
     assert_false(v.admitted);
     assert_non_null(strstr(v.reason, "ask a member"));
+    end();
+}
+
+static void test_a_user_is_not_a_host(void **state)
+{
+    struct mk_verdict v;
+
+    begin_running(state, 0);
+    change(OPERATOR, '+', ANN);
+    assert_true(cluster_until_equal(bed.c, PATIENCE_MS));
+    mk_gate_judge(&cluster_group(bed.c, 0)->gate, &v, &(struct mk_bearer){bed.keys[ANN].peer},
+                  MK_SCOPE_COMMITTEE, 0);
+    assert_false(v.admitted);
+    assert_true(mk_acl_omits(&bed.acl, &bed.keys[ANN].peer)); /* so a seat needs a quorum */
     end();
 }
 
@@ -379,7 +412,9 @@ int main(void)
         BOTH_TRUSTS(test_the_state_refuses_what_a_member_took),
         BOTH_TRUSTS(test_snapshots_and_restarts),
         BOTH_TRUSTS(test_other_keys_are_not_judged_again),
+        BOTH_TRUSTS(test_a_map_of_a_later_revision),
         BOTH_TRUSTS(test_a_gate_without_the_state_refuses),
+        BOTH_TRUSTS(test_a_user_is_not_a_host),
         BOTH_TRUSTS(test_no_member_starts_without_the_map),
     };
 

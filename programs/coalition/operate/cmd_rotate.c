@@ -182,6 +182,9 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
     };
 
     parse_command(&in->words, &syntax, argc, argv);
+    if (d->map != NULL && d->admit.n + d->exclude.n > 0)
+        wrong_usage("give --admit-map alone, and change the listed keys with `coalition writers`");
+    d->listed |= d->map != NULL;
     rotate_check_input(in);
 }
 
@@ -405,9 +408,6 @@ int cmd_rotate(int argc, char **argv)
     int status;
 
     rotate_parse(&in, argc, argv);
-    if (in.draft.map != NULL && in.draft.admit.n + in.draft.exclude.n > 0)
-        wrong_usage("give --admit-map alone, and change the listed keys with `coalition writers`");
-    in.draft.listed |= in.draft.map != NULL;
     if (in.draft.admit.n + in.draft.exclude.n > 0 && !in.draft.listed &&
         access_target_is_listed(in.o.before, in.draft.component))
         return rotate_change_writers(&in);

@@ -37,6 +37,7 @@
 
 /* Late requests that are all told why they wait; of the rest, one of each client. */
 #define SAY_MAX 64u
+#define OWED_AGAIN_MS 250u
 #define TRIPS 4u /* between members: to the leader and back, a commit, and as much to spare */
 
 /* --- admission ------------------------------------------------------------------------- */
@@ -201,9 +202,33 @@ static void exec_expire(struct mk_exec_conv *x, const struct mk_fault *why)
     exec_drop(x, MK_CLOSE_EXPIRED, why->text);
 }
 
-void mk_exec_turn(struct mk_group *g)
+/* A command may remove its sender's key from the map, as a change of keys does. That client still
+ * gets the answers to its commands, and nothing else: each new request is refused meanwhile. */
+static bool exec_is_owed_answers(const struct mk_exec_conv *x)
+{
+    unsigned n_commands = 0;
+
+    if (x->may_read || x->may_write || mk_verdict_tag(&x->denied).b[0] != MK_CAUSE_NOT_ENROLLED)
+        return false;
+    mk_list_each_of (const struct mk_waiter, w, &x->waiters, owner)
+        n_commands++;
+    return n_commands > 0 && n_commands == x->n_waiting && mk_list_empty(&x->polled);
+}
+
+static void exec_judge_again(struct mk_exec_conv *x, uint64_t now_ms)
 {
     struct mk_fault why;
+
+    if (exec_judge(x, &why) == 0)
+        return;
+    if (exec_is_owed_answers(x))
+        x->expires_ms = now_ms + OWED_AGAIN_MS;
+    else
+        exec_expire(x, &why);
+}
+
+void mk_exec_turn(struct mk_group *g)
+{
     struct mk_list *at;
     uint64_t now;
 
@@ -217,9 +242,9 @@ void mk_exec_turn(struct mk_group *g)
         return;
     g->exec.expires_ms = UINT64_MAX;
     mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
-        if (x->conv != NULL && x->expires_ms <= now && exec_judge(x, &why) != 0)
-            exec_expire(x, &why);
-        else if (x->expires_ms < g->exec.expires_ms)
+        if (x->conv != NULL && x->expires_ms <= now)
+            exec_judge_again(x, now);
+        if (x->conv != NULL && x->expires_ms < g->exec.expires_ms)
             g->exec.expires_ms = x->expires_ms;
     }
 }
