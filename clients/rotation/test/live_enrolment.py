@@ -51,4 +51,10 @@ def owners():
     assert visits('later', 'ann') and not visits('later', 'operator')
 
 
-main([founding, conversion, rules, owners])
+def replaying():
+    """a replay decides alike"""
+    checked('host', 'stop', 'north')
+    checked('replay', 'north')
+
+
+main([founding, conversion, rules, owners, replaying])

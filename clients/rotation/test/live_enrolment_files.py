@@ -33,11 +33,10 @@ def mistakes():
 
 
 def running():
-    """a Python organism's rules enrol and remove users under `up`, and the logs replay"""
+    """a Python organism's rules enrol and remove users under `up`"""
     with Running(os.getcwd(), 'club.toml', '--program', 'club.py') as up:
         shutil.copy(Path(up.dir, 'operator.key'), 'operator.key')  # `up` is its own operator
         exercise(up.dir)
-        up.check_replay()
 
 
 main([composing, mistakes, running])
