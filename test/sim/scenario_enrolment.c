@@ -1,5 +1,5 @@
-/* scenario_enrolment.c - the ACL clause InMap (spec/committees.md, "Keys that rules admit"). Each
- * case runs under both trusts. */
+/* scenario_enrolment.c - the ACL clause InMap (spec/committees.md, "Keys that rules admit"). Most
+ * cases run under both trusts. */
 #include "outsider.h"
 
 #include "group/core/order.h"
@@ -14,6 +14,7 @@
 #define PATIENCE_MS 60000u
 #define USERS 2u /* the surface */
 #define CROWD 20u
+#define SECOND_TRY_MS 50u /* a client waits so long before it asks again */
 
 enum { OPERATOR, LISTED, ANN, BOB, KEYS };
 enum { WITH_LISTED = 1, WITH_READERS = 2, WITH_REVISION = 4 };
@@ -197,6 +198,20 @@ static void test_enrolment_removal_and_a_new_key(void **state)
     assert_false(writes(ANN));
     change(OPERATOR, '-', BOB);
     assert_false(writes(BOB));
+    end();
+}
+
+static void test_a_connected_reader_writes_at_its_first_try(void **state)
+{
+    uint64_t begun_ms;
+
+    begin_running(state, 0);
+    assert_int_equal(outsider_query(client(ANN), "q"), 0);
+    change(OPERATOR, '+', ANN);
+    assert_true(cluster_until_equal(bed.c, PATIENCE_MS));
+    begun_ms = world_time(bed.c->w);
+    assert_true(writes(ANN));
+    assert_true(world_time(bed.c->w) < begun_ms + SECOND_TRY_MS);
     end();
 }
 
@@ -406,6 +421,7 @@ int main(void)
     static enum mk_trust_rule trusts[] = {MK_TRUST_ALL, MK_TRUST_MAJORITY};
     const struct CMUnitTest tests[] = {
         BOTH_TRUSTS(test_enrolment_removal_and_a_new_key),
+        cmocka_unit_test_prestate(test_a_connected_reader_writes_at_its_first_try, &trusts[0]),
         BOTH_TRUSTS(test_an_empty_map_keeps_the_owners),
         BOTH_TRUSTS(test_a_removed_reader_is_closed),
         BOTH_TRUSTS(test_a_member_that_is_behind_does_not_decide),
