@@ -48,11 +48,9 @@ struct mk_members_part {
     uint64_t forward_ids; /* the last id of a request to another member */
 };
 
-/** The gate's way to the listed writers, and the latest refusal by each clause.
- * Also used by requests. */
+/** The gate's way to the listed writers, and the latest refusal by each clause. */
 struct mk_admission_part {
     struct mk_admitter writers;
-    uint64_t map_index;          /* the last commit of InMap's map that clients were judged by */
     struct mk_refusal *refusals; /* room for MK_REFUSALS_MAX; NULL before the first */
     unsigned n_refusals;
 };

@@ -176,6 +176,7 @@ struct mk_group {
     /* mk_group_reopen() begins all of these afresh. */
     struct mk_members_part members;
     struct mk_admission_part admission;
+    struct mk_removed_keys_part removed_keys;
     struct mk_found_part found;
     struct mk_reserved_part reserved;
     struct mk_choice_part choice;

@@ -30,6 +30,11 @@ struct mk_admit_part {
     struct mk_list rounds;
 };
 
+/** How far the map of the clause InMap has been searched for removals. */
+struct mk_removed_keys_part {
+    uint64_t map_index;
+};
+
 /** Conversations with clients.
  * Also used by transport, member. */
 struct mk_exec_part {

@@ -60,11 +60,11 @@ void mk_removed_keys_applied(struct mk_group *g)
     struct removed_keys removed = {.n = 0};
     bool are_known = true;
 
-    if (map == NULL || map->index == g->admission.map_index)
+    if (map == NULL || map->index == g->removed_keys.map_index)
         return;
-    for (uint64_t i = g->admission.map_index + 1; are_known && i <= map->index; i++)
+    for (uint64_t i = g->removed_keys.map_index + 1; are_known && i <= map->index; i++)
         are_known = removed_keys_read(&removed, map, i);
-    g->admission.map_index = map->index;
+    g->removed_keys.map_index = map->index;
     if (!are_known) {
         mk_group_rejudge(g);
         return;
@@ -80,5 +80,5 @@ void mk_removed_keys_reset(struct mk_group *g)
 {
     const struct mk_surface *map = mk_state_access_map(g->st);
 
-    g->admission.map_index = map != NULL ? map->index : 0;
+    g->removed_keys.map_index = map != NULL ? map->index : 0;
 }
