@@ -255,8 +255,7 @@ void mk_surface_retained(const struct mk_surfaces *s, unsigned surface, struct m
                                 .cut = x->history->cut};
 }
 
-static int surface_retained_commit(const struct mk_surface *s, uint64_t index,
-                                   struct mk_commit *ret)
+int mk_surface_private_commit_at(const struct mk_surface *s, uint64_t index, struct mk_commit *ret)
 {
     const struct mk_past *p;
 
@@ -277,7 +276,7 @@ static int surface_visible_commit(const struct mk_surface *x, uint64_t index, st
 {
     return index > x->index || index + x->history->n_window <= x->index
                ? MK_ENOTFOUND
-               : surface_retained_commit(x, index, ret);
+               : mk_surface_private_commit_at(x, index, ret);
 }
 
 int mk_stream_get(const struct mk_surfaces *s, unsigned surface, uint64_t index,
@@ -451,7 +450,7 @@ int mk_surface_commit_at(const struct mk_surface *s, uint64_t index, struct mk_c
 {
     if (s->closed.is && !(s->retired && index == s->index))
         return MK_ENOTFOUND;
-    return surface_retained_commit(s, index, ret);
+    return mk_surface_private_commit_at(s, index, ret);
 }
 
 int mk_surface_hash_at(const struct mk_surface *s, uint64_t index, struct mk_id *ret)

@@ -132,6 +132,8 @@ void mk_surface_head(struct mk_surface *s, struct mk_head *ret, const struct mk_
 /** Retained history: the commit of an index; MK_ENOTFOUND when it is gone or not there yet. Of a
  * closed surface it gives only a marker, so what it gives may be shown to any reader. */
 int mk_surface_commit_at(const struct mk_surface *s, uint64_t index, struct mk_commit *ret);
+/** The same for any commit. Nothing of it may leave the member, and its `digest` is the schema. */
+int mk_surface_private_commit_at(const struct mk_surface *s, uint64_t index, struct mk_commit *ret);
 /** The digest of a commit at that index, unless it is a marker. */
 static inline const struct mk_id *mk_surface_digest_at(const struct mk_surface *s, uint64_t index)
 {

@@ -22,6 +22,7 @@
 #include "group/requests/polled.h"
 #include "group/requests/query.h"
 #include "group/requests/proving.h"
+#include "group/requests/removed_keys.h"
 #include "net/inner.h"
 #include "state/carry.h"
 #include "state/writes.h"
@@ -36,6 +37,7 @@
 
 /* Late requests that are all told why they wait; of the rest, one of each client. */
 #define SAY_MAX 64u
+#define OWED_AGAIN_MS 250u
 #define TRIPS 4u /* between members: to the leader and back, a commit, and as much to spare */
 
 /* --- admission ------------------------------------------------------------------------- */
@@ -200,9 +202,33 @@ static void exec_expire(struct mk_exec_conv *x, const struct mk_fault *why)
     exec_drop(x, MK_CLOSE_EXPIRED, why->text);
 }
 
-void mk_exec_turn(struct mk_group *g)
+/* A command may remove its sender's key from the map, as a change of keys does. That client still
+ * gets the answers to its commands, and nothing else: each new request is refused meanwhile. */
+static bool exec_is_owed_answers(const struct mk_exec_conv *x)
+{
+    unsigned n_commands = 0;
+
+    if (x->may_read || x->may_write || mk_verdict_tag(&x->denied).b[0] != MK_CAUSE_NOT_ENROLLED)
+        return false;
+    mk_list_each_of (const struct mk_waiter, w, &x->waiters, owner)
+        n_commands++;
+    return n_commands > 0 && n_commands == x->n_waiting && mk_list_empty(&x->polled);
+}
+
+static void exec_judge_again(struct mk_exec_conv *x, uint64_t now_ms)
 {
     struct mk_fault why;
+
+    if (exec_judge(x, &why) == 0)
+        return;
+    if (exec_is_owed_answers(x))
+        x->expires_ms = now_ms + OWED_AGAIN_MS;
+    else
+        exec_expire(x, &why);
+}
+
+void mk_exec_turn(struct mk_group *g)
+{
     struct mk_list *at;
     uint64_t now;
 
@@ -216,9 +242,9 @@ void mk_exec_turn(struct mk_group *g)
         return;
     g->exec.expires_ms = UINT64_MAX;
     mk_list_each_of (struct mk_exec_conv, x, &g->exec.clients, node) {
-        if (x->conv != NULL && x->expires_ms <= now && exec_judge(x, &why) != 0)
-            exec_expire(x, &why);
-        else if (x->expires_ms < g->exec.expires_ms)
+        if (x->conv != NULL && x->expires_ms <= now)
+            exec_judge_again(x, now);
+        if (x->conv != NULL && x->expires_ms < g->exec.expires_ms)
             g->exec.expires_ms = x->expires_ms;
     }
 }
@@ -475,6 +501,19 @@ static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
         mk_query_start(x->g, x, NULL, q->id, mk_read_of(q->read ^ MK_READ_AGAIN), q->query);
 }
 
+/* Checked when the client asks, so that a new key in the map costs no pass over all clients. */
+static void exec_notice_enrolment(struct mk_exec_conv *x)
+{
+    struct mk_fault why;
+
+    if (!mk_admission_is_outdated(x->g, &x->denied, mk_link_peer(x->conv->link)))
+        return;
+    if (exec_judge(x, &why) != 0)
+        x->expires_ms = 0; /* the next turn closes it */
+    x->g->exec.expires_ms = mk_min(x->g->exec.expires_ms, x->expires_ms);
+    mk_group_wake(x->g);
+}
+
 static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)
 {
     struct mk_exec_conv *x = c->owner;
@@ -485,6 +524,7 @@ static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)
 
     if (x->conv != c)
         return;
+    exec_notice_enrolment(x);
     if (mk_decode(&r, &mk_exec_request_type, bytes, &arena, &f) != 0)
         exec_drop(x, MK_CLOSE_MALFORMED, f.text);
     else if (r.tag == mk_exec_request_Execute)
@@ -655,6 +695,7 @@ void mk_group_rejudge(struct mk_group *g)
 
 void mk_admission_roster_changed(struct mk_group *g)
 {
+    mk_removed_keys_reset(g);
     if (mk_acl_omits(&g->acl, NULL))
         mk_group_rejudge(g);
 }
