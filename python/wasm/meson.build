@@ -12,7 +12,7 @@ foreach name : ['__init__', '_crypto', '_growth', '_library',
   guest_python_files += files('guest/coalition' / name + '.py')
 endforeach
 foreach name : ['_checked', '_datum', '_errors', '_range_query', 'codec', 'crypto', 'layout', 'organism/__init__',
-                'organism/_base', 'organism/_defaults', 'organism/_definition', 'organism/_hints', 'organism/_kinds', 'organism/_rules',
-                'organism/_state']
+                'organism/_base', 'organism/_defaults', 'organism/_definition', 'organism/_hints', 'organism/_indexes',
+                'organism/_kinds', 'organism/_rules', 'organism/_state']
   guest_python_files += files('../coalition' / name + '.py')
 endforeach

@@ -15,6 +15,7 @@ from ._base import Organism
 from ._definition import added, command, observe, observe_gap, query
 from ._driver import Driver
 from ._hints import AddedIn, Closed, OwnKey, Since
+from ._indexes import Index, On
 from ._kinds import Refusal
 from ._replica import Replica
 from ._state import Map, OrderedMap, Stream
@@ -32,6 +33,7 @@ i128 = Annotated[int, 'i128']
 Id = Annotated[str, 'id']
 Peer = Annotated[str, 'peer']
 
-__all__ = ['AddedIn', 'Closed', 'Driver', 'Id', 'Map', 'OrderedMap', 'Organism', 'OwnKey', 'Peer', 'Refusal', 'Replica', 'Since',
-           'Stream', 'added', 'command', 'observe', 'observe_gap', 'query', 'i8', 'i16', 'i32', 'i64', 'i128',
+__all__ = ['AddedIn', 'Closed', 'Driver', 'Id', 'Index', 'Map', 'On', 'OrderedMap', 'Organism', 'OwnKey', 'Peer',
+           'Refusal', 'Replica', 'Since', 'Stream',
+           'added', 'command', 'observe', 'observe_gap', 'query', 'i8', 'i16', 'i32', 'i64', 'i128',
            'u8', 'u16', 'u32', 'u64', 'u128']

@@ -17,6 +17,7 @@ from .._growth import has_added_fields
 from ..layout import _Codec, _outermost, _put_at, type_of
 from ._defaults import constant
 from ._hints import Closed, Fields, Shape, additions, closure_of, defaults_of, hints_of, outermost, shape_of, since_of
+from ._indexes import Index, IndexedMap, IndexedOrderedMap, On, Plan
 from ._kinds import COMMAND, GAP, QUERY, SOURCE
 from ._state import Context, Map, OrderedMap, Stream
 
@@ -215,11 +216,12 @@ class Form:
 
 class Surface(NamedTuple):
     name: str
-    view: Any  # Map, OrderedMap or Stream
+    view: Any  # Map, OrderedMap, Index or Stream
     shapes: list[Shape]
     since: int
     about: str = ''
     closed: Optional[Closed] = None
+    plan: Optional[Plan] = None  # of an index
 
 
 def _summary(doc: object) -> str:
@@ -247,10 +249,16 @@ class Definition:
                 raise TypeError(f'{cls.__name__}.{name}: Organism uses this name; choose another')
         for name, hint in hints.items():
             self._read_annotation(name, hint, has_value=name in members and not isinstance(members[name], property))
+        self.surfaces = [self._plan_index(surface, hints[surface.name]) if surface.view is Index else surface
+                         for surface in self.surfaces]
         for name, member in members.items():
             self._read_member(name, member)
         # What a revision adds may stand anywhere in the class, and is numbered after the rest.
         self.surfaces.sort(key=lambda surface: surface.since)
+        self.plans = [surface.plan for surface in self.surfaces if surface.plan]
+        for number, surface in enumerate(self.surfaces):
+            if surface.plan:
+                surface.plan.number = number
         for rules in self.rules.values():
             rules.sort(key=lambda rule: rule.mark.since)
         self.gaps = self._match_gaps(self.rules.pop(GAP))
@@ -293,12 +301,18 @@ class Definition:
 
     def _read_annotation(self, name: str, hint: Any, has_value: bool) -> None:
         path, since, closed = f'{self.cls.__name__}.{name}', since_of(hint), closure_of(hint)
+        has_on = any(isinstance(note, On) for note in getattr(hint, '__metadata__', ()))
         about = next((note for note in getattr(hint, '__metadata__', ()) if isinstance(note, str)), '')
         hint = get_args(hint)[0] if get_origin(hint) is Annotated else hint
         origin = get_origin(hint) or hint
         if origin in (ClassVar, Final):
             return
-        if name in ('content', 'settings') and not has_value:
+        if has_on != (origin is Index) or has_on and (has_value or not get_args(hint)):
+            raise TypeError(f"{path}: declare an index without a value, as Annotated[Index[V, K], On('map', 'field')]")
+        if origin is Index:
+            self._check_since(max(since, closed.revision if closed else 0), path)
+            self.surfaces.append(Surface(name, Index, [], since, about, closed))
+        elif name in ('content', 'settings') and not has_value:
             self.forms[name] = Form(hint, path)
         elif origin in (Map, OrderedMap, Stream) and get_args(hint) and not has_value:
             self._check_since(max(since, closed.revision if closed else 0), path)
@@ -307,6 +321,31 @@ class Definition:
         else:
             raise TypeError(f'{path}: state is a Map[K, V] or Stream[T] of coalition.organism, declared without a '
                             'value; mark a constant as ClassVar')
+
+    def _plan_index(self, index: Surface, hint: Any) -> Surface:
+        path, on = f'{self.cls.__name__}.{index.name}', next(note for note in hint.__metadata__ if isinstance(note, On))
+        source = next((s for s in self.surfaces if s.name == on.map and s.view in (Map, OrderedMap)), None)
+        if source is None:
+            raise TypeError(f'{path}: {on.map!r} is not a Map or OrderedMap of this organism')
+        (key, value), since, closed = source.shapes, max(index.since, source.since), index.closed
+        if source.closed and closed and closed.revision > max(source.closed.revision, since):
+            raise TypeError(f'{path}: it would show what {on.map} hides; close it from revision {source.closed.revision} on')
+        if source.closed and not closed:
+            closed = Closed(source.closed.revision)
+        plan = Plan(index.name, on, since, key, value, path)
+        stated_value, stated_key = get_args(get_args(hint)[0])
+        plan.check_hint(stated_value, stated_key, path)
+        return index._replace(shapes=[plan.shape, key], since=since, closed=closed, plan=plan)
+
+    def _view(self, context: Context, number: int, surface: Surface) -> Any:
+        if surface.plan:
+            return Index(context, surface.plan)
+        plans = [plan for plan in self.plans if plan.on.map == surface.name]
+        if not plans:
+            return surface.view(context, number, surface.name, *surface.shapes)
+        view: Any = (IndexedMap if surface.view is Map else IndexedOrderedMap)(context, number, surface.name, *surface.shapes)
+        view.plans = plans
+        return view
 
     def _read_member(self, name: str, member: Any) -> None:
         path = f'{self.cls.__name__}.{name}'
@@ -333,7 +372,7 @@ class Definition:
         instance: Any = object.__new__(self.cls)
         object.__setattr__(instance, '_context', context)
         for index, surface in enumerate(self.surfaces):
-            object.__setattr__(instance, surface.name, surface.view(context, index, surface.name, *surface.shapes))
+            object.__setattr__(instance, surface.name, self._view(context, index, surface))
         if send:
             for kind, rules in self.rules.items():
                 for index, rule in enumerate(rules):

@@ -86,6 +86,7 @@ class Shape(NamedTuple):
     codec: _Codec
     fields: Optional[dict[str, _Codec]] = None  # of a struct
     defaults: Callable[[], dict[str, Any]] = dict  # of the fields inside it, by their paths
+    members: Optional[dict[str, Shape]] = None  # of a struct
 
     def decode(self, data: bytes) -> Any:
         reader = _Reader(data)
@@ -217,7 +218,8 @@ class _Place:
             return fields.put([getattr(value, name) for name in names])
         return Shape(cls.__name__ + fields.layout, fields.layout,
                      _Codec(put, lambda r: cls(**dict(zip(names, fields.read(r))))),
-                     {name: shape.codec for name, shape in shapes.items()}, lambda: defaults_of(shapes, factories_of(cls)))
+                     {name: shape.codec for name, shape in shapes.items()}, lambda: defaults_of(shapes, factories_of(cls)),
+                     shapes)
 
     def field_names(self, cls: Any) -> Sequence[str]:
         if issubclass(cls, tuple):

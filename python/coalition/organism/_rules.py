@@ -34,7 +34,7 @@ class Rules(Context):
         for surface in definition.surfaces:
             layout = '>'.join(shape.layout for shape in surface.shapes)
             native.organism_surface(self.organism, text(surface.name), text(layout), surface.since)
-            if surface.view is OrderedMap:
+            if surface.view is OrderedMap or surface.plan:
                 native.organism_ordered(self.organism, False)
             if surface.closed:
                 native.organism_closed(self.organism, _OWN_KEY if isinstance(surface.closed, OwnKey) else _CLOSED,
@@ -83,6 +83,8 @@ class Rules(Context):
         elif self._kind == TIMER:
             self._instance.on_timer(data.decode())
         elif self._kind == UPGRADE:
+            for name in dict.fromkeys(plan.on.map for plan in self._definition.plans):
+                getattr(self._instance, name)._fill_new_indexes()
             self._instance.on_upgrade()
         elif self._kind == GAP and (rule := self._definition.gaps.get(index)):
             rule.method(self._instance, *rule.arguments.read(_Reader(data)))
