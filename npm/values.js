@@ -11,6 +11,15 @@ import {CoalitionError} from './error.js';
 export const WIDE = /^[ui](64|128)$/;
 /** @type {Type} */
 export const UNIT = {kind: 'scalar', name: ''};
+/** The structs of one field that the module writes as texts (docs/spec/identity.md#logical-types). @type {[string, RegExp][]} */
+const LOGICAL_LAYOUTS = [
+  ['decimal', /^\w*\{decimal__times_1e([12]?\d|3[0-8]):i128\}/],
+  ['date', /^\w*\{date__days_since_1970:i32\}/],
+  ['datetime', /^\w*\{utc__microseconds_since_1970:i64\}/],
+  ['uuid', /^\w*\{uuid__bytes:\[16\]u8\}/],
+];
+/** Their names as scalars. A decimal's ends with its number of places. */
+export const LOGICAL = /^(decimal\d+|date|datetime|uuid)$/;
 const FLOATS = new Map([['nan', NaN], ['inf', Infinity], ['-inf', -Infinity]]);
 
 /** @param {Uint8Array} bytes */
@@ -47,6 +56,10 @@ export function parseLayout(layout) {
   function type() {
     if (take(/^\?/)) return {kind: 'option', inner: type()};
     if (take(/^\*/)) return {kind: 'list', inner: type()};
+    for (const [name, pattern] of LOGICAL_LAYOUTS) {
+      const places = pattern.exec(rest)?.[1] ?? '';
+      if (take(pattern)) return {kind: 'scalar', name: name + places};
+    }
     if (take(/^\w*\{/)) return compound('struct');
     if (take(/^\w*\(/)) return compound('enum');
     const name = take(/^(\[\d+\])?\w+/);
@@ -87,6 +100,13 @@ export const fromJson = (type, json) => mapScalars(type, json, (name, value) => 
 /** @param {Type} type @param {unknown} given */
 export const toJson = (type, given) => mapScalars(type, given, (name, value) => {
   if (value instanceof Uint8Array && /^(bytes|id|peer|\[)/.test(name)) return hex(value);
+  if (name === 'datetime' && value instanceof Date) {
+    if (Number.isNaN(value.getTime())) throw new CoalitionError('malformed', 'the Date is invalid');
+    return value.toISOString();
+  }
+  if (LOGICAL.test(name) && (typeof value === 'number' || typeof value === 'bigint')) {
+    throw new CoalitionError('malformed', `${value} is a number; give a decimal, date, time or UUID as a string, such as '12.50'`);
+  }
   if (typeof value !== 'number') return value;
   if (name.startsWith('f')) return [...FLOATS].find(([, float]) => Object.is(float, value))?.[0] ?? value;
   if (!Number.isFinite(value) || (WIDE.test(name) && !Number.isSafeInteger(value))) {

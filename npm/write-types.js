@@ -3,7 +3,7 @@
 import process from 'node:process';
 
 import {CoalitionError, connect} from './node.js';
-import {UNIT, WIDE, keyLayout, parseLayout} from './values.js';
+import {LOGICAL, UNIT, WIDE, keyLayout, parseLayout} from './values.js';
 
 /** @import {Call, Organism, Surface} from './index.js' */
 /** @import {Type} from './values.js' */
@@ -20,6 +20,7 @@ const hasDefault = (type) => type.kind === 'scalar' ? type.name === 'bool' : 'in
 function scalar(name, input) {
   if (name === '') return 'unknown';
   if (name === 'bool') return 'boolean';
+  if (LOGICAL.test(name)) return input && name === 'datetime' ? 'string | Date' : 'string';
   if (WIDE.test(name)) return input ? 'bigint | number' : 'bigint';
   if (/^[uif]\d/.test(name)) return 'number';
   return input && name !== 'str' ? 'string | Uint8Array' : 'string';

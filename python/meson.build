@@ -20,7 +20,7 @@ endif
 if python_loads_library
   python_rows = ['rows_cells', 'rows_maps', 'rows_sequences', 'rows_sync', 'rows_auth']
   python_heavy = ['organism_indexes.Module', 'groups', 'served', 'streams', 'watch', 'threads', 'pauses', 'copies', 'clients', 'reads.BesideALiar', 'reads.DefaultTrust'] + python_rows
-  foreach name : ['types', 'layout', 'growth', 'organism', 'organism_ordered', 'organism_indexes.Native', 'crypto', 'examples', 'memory', 'move', 'trials', 'transactions', 'signed', 'mosaik', 'agent', 'command', 'ranges', 'trust_pins', 'reads.OneHost'] + python_heavy
+  foreach name : ['types', 'layout', 'growth', 'organism', 'organism_ordered', 'organism_indexes.Native', 'organism_logical', 'crypto', 'examples', 'memory', 'move', 'trials', 'transactions', 'signed', 'mosaik', 'agent', 'command', 'ranges', 'trust_pins', 'reads.OneHost'] + python_heavy
     test('python_' + name.replace('.', '_').to_lower(), python, args: [apart, files('tests/run.py'), 'test_' + name],
          depends: [mosaik_ffi, coalition_exe, clock_shift],
          env: python_env + ['MK_CLOCK_SHIFT=' + clock_shift.full_path()], protocol: 'tap',

@@ -10,6 +10,7 @@ from ._checked import named
 from ._datum import BYTES, varint
 from ._growth import FULL_ANSWER_TAG, KNOWN_TO_FLAT, can_grow, convert, has_added_fields, skipping_later_fields
 from ._library import Refused
+from ._logical import as_text
 from .layout import _Defaults, _flat, _outermost, type_of
 
 Call = dict[str, Any]
@@ -139,7 +140,7 @@ def _plain(value: Any, keeps_none: bool) -> Any:
         return {key: _plain(part, keeps_none) for key, part in value.items() if part is not None or keeps_none}
     if isinstance(value, list):
         return [_plain(part, keeps_none) for part in value]
-    return value.hex() if isinstance(value, bytes) else value
+    return value.hex() if isinstance(value, bytes) else as_text(value)
 
 
 def as_json(call: Call, arguments: Any) -> str:

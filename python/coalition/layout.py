@@ -20,6 +20,7 @@ from ._checked import checked
 from ._datum import BOOL, BYTES, Type, _a, _bool, _fixed, _Reader, _whole, sequence, varint
 from ._growth import FROM_FLAT, TO_FLAT, convert, has_added_fields
 from ._library import Malformed, check, library, text
+from ._logical import Logical, logical_of
 
 __all__ = ['type_of']
 
@@ -151,7 +152,30 @@ def _fields_of(record: Any) -> dict[str, Any]:
     return {name: getattr(record, name) for name in names}
 
 
+def _logical(logical: Logical, name: str, plain: _Codec) -> _Codec:
+    """plain: the codec of the struct, whose one field is `name`. Its dict stands for a date that Python cannot hold."""
+    def put(value: Any) -> bytes:
+        if isinstance(value, dict):
+            return plain.put(value)
+        return plain.put({name: logical.pack(logical.parse(value) if isinstance(value, str) else value)})
+
+    def read(reader: _Reader) -> Any:
+        value = plain.read(reader)
+        try:
+            return logical.unpack(value[name])
+        except OverflowError:
+            return value
+    return _Codec(put, read, of_json=lambda value: plain.of_json(value) if isinstance(value, dict) else value)
+
+
 def _struct(tokens: deque[str], defaults: _Defaults) -> _Codec:
+    name = tokens[1]
+    logical = logical_of(f'{name}:{tokens[2]}') if len(tokens) > 3 and tokens[3] == '}' else None
+    plain = _plain_struct(tokens, defaults)
+    return _logical(logical, name, plain) if logical else plain
+
+
+def _plain_struct(tokens: deque[str], defaults: _Defaults) -> _Codec:
     fields: dict[str, _Codec] = {}
     while tokens.popleft() != '}':
         name = _name(tokens)
@@ -269,7 +293,8 @@ def type_of(layout: str) -> Type:
     """The type that a layout describes. ValueError: the text is no layout of one type.
 
     Numbers, bool, str and bytes are themselves; id, peer and [N]u8 are hex; ?T is None or a value;
-    *T is a list; a struct is a dict; an enum is 'Variant' or {'Variant': {...}}. Encoding also
-    takes an organism's own classes: a dataclass or NamedTuple for a struct or a variant, and an Enum.
+    *T is a list; a struct is a dict; an enum is 'Variant' or {'Variant': {...}}. Decimals, dates,
+    times and UUIDs are Decimal, date, datetime and UUID. Encoding also takes their texts, and
+    an organism's own classes: a dataclass or NamedTuple for a struct or a variant, and an Enum.
     """
     return _type_of(layout)

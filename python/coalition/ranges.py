@@ -25,7 +25,7 @@ from ._datum import _Reader
 from ._library import OUT, Bytes, MosaikError, check, fail, handle, library, text
 from ._range_query import _AFTER, _BEFORE, _FROM, _PREFIX, _query
 from .agent import Bond, Part, Path, Surface, milliseconds, opening
-from .layout import type_of
+from .layout import _flat
 from .proofs import _REFUSED, _decode, _ms
 from .values import decode
 
@@ -80,7 +80,7 @@ def _encode_bound(surface: Surface, what: str, value: Any) -> bytes:
         leading = list(fields)[:len(value)]
         if set(leading) != set(value):
             raise ValueError(f'{what}: give leading fields of the key, which has {", ".join(fields)}')
-        return b''.join(type_of(fields[name]).encode(value[name]) for name in leading)
+        return b''.join(_flat(fields[name]).put(value[name]) for name in leading)
     if what == 'prefix' and (layout in ('id', 'peer') or layout.startswith('[')):
         return bytes.fromhex(value)
     return surface.encode_key(value)

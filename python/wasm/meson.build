@@ -11,7 +11,7 @@ foreach name : ['__init__', '_crypto', '_growth', '_library',
                 'organism/_driver', 'organism/_native', 'organism/_program', 'organism/_replica']
   guest_python_files += files('guest/coalition' / name + '.py')
 endforeach
-foreach name : ['_checked', '_datum', '_errors', '_range_query', 'codec', 'crypto', 'layout', 'organism/__init__',
+foreach name : ['_checked', '_datum', '_errors', '_logical', '_range_query', 'codec', 'crypto', 'layout', 'organism/__init__',
                 'organism/_base', 'organism/_defaults', 'organism/_definition', 'organism/_hints', 'organism/_indexes',
                 'organism/_kinds', 'organism/_rules', 'organism/_state']
   guest_python_files += files('../coalition' / name + '.py')

@@ -4,6 +4,8 @@
 
 #include "codec/scalar.h"
 
+#include <internal/logical.h>
+
 static void keys_takes(struct mk_buf *out, const struct mk_type *t);
 
 static void keys_variants(struct mk_buf *out, const struct mk_type *t)
@@ -26,6 +28,8 @@ static void keys_takes(struct mk_buf *out, const struct mk_type *t)
         mk_buf_put_u8(out, '[');
         keys_takes(out, t->inner);
         mk_buf_printf(out, "], up to %zu", t->limit);
+    } else if (mk_logical_of(t) != MK_LOGICAL_NONE) {
+        mk_logical_describe(out, t);
     } else if (t->kind == MK_KIND_STRUCT) {
         mk_buf_put_u8(out, '{');
         for (size_t i = 0; i < t->n_fields; i++) {
@@ -80,7 +84,7 @@ static void keys_collect(struct mk_buf *keys, const struct coa_form *f, const ch
 
         mk_buf_printf(&b, "%s%s%s", within, within[0] != '\0' ? "." : "", field->name);
         key.name = keys_keep(&b, a);
-        if (field->type->kind == MK_KIND_STRUCT && !needed) {
+        if (mk_is_plain_struct(field->type) && !needed) {
             keys_collect(keys, &(struct coa_form){.type = field->type, .defaults = d}, key.name, a);
             continue;
         }

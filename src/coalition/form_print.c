@@ -7,6 +7,8 @@
 #include "codec/scalar.h"
 #include "coalition/form_number.h"
 
+#include <internal/logical.h>
+
 #include <stdio.h>
 #include <string.h>
 
@@ -171,7 +173,8 @@ static void toml_value(struct mk_buf *out, const struct mk_type *t, const uint8_
         toml_list(out, t, (const struct mk_ids *)(const void *)p);
         break;
     case MK_KIND_STRUCT:
-        toml_table(out, t, p, d);
+        if (!mk_logical_print(out, t, p))
+            toml_table(out, t, p, d);
         break;
     case MK_KIND_ENUM:
         toml_enum(out, t, p, d);

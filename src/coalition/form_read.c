@@ -12,6 +12,7 @@
 #include "coalition/unpinned.h"
 
 #include <internal/libc.h>
+#include <internal/logical.h>
 #include <mosaik/text.h>
 #include <coalition/section.h>
 
@@ -358,7 +359,7 @@ static int form_sink(struct reader *r, const struct mk_type *t, struct coa_tree 
         for (size_t k = 0; k < t->n_fields; k++) {
             const struct mk_field *f = &t->fields[k];
 
-            if (f->type->kind == MK_KIND_STRUCT && form_field(f->type, key) != NULL) {
+            if (mk_is_plain_struct(f->type) && form_field(f->type, key) != NULL) {
                 if (into != NULL)
                     return coa_reader_fail(
                         r, n->children[i].key_at,
@@ -475,7 +476,7 @@ static int form_struct(struct reader *r, const struct mk_type *t, struct coa_tre
             return rv;
         if (child != NULL)
             rv = form_value(r, f->type, unit, child, d, ret + f->offset);
-        else if (f->type->kind == MK_KIND_STRUCT && !form_listed(needs, f->name))
+        else if (mk_is_plain_struct(f->type) && !form_listed(needs, f->name))
             rv = form_struct(r, f->type, &none, what, NULL, d, ret + f->offset);
         else if (coa_form_needs(needs, f, d))
             rv = f->type->kind == MK_KIND_SEQ
@@ -489,6 +490,21 @@ static int form_struct(struct reader *r, const struct mk_type *t, struct coa_tre
     if (rv == 0 && t == &mk_measurements_type)
         coa_warn_unpinned(r, n->at, (const void *)ret, 1);
     return rv;
+}
+
+/* A number is refused: nobody could tell whether 1250 means 12.50, and a float is not exact. The
+ * struct's own form is what earlier releases print, and it names its unit. */
+static int form_logical(struct reader *r, const struct mk_type *t, struct coa_tree *n, void *ret)
+{
+    struct mk_buf wanted = {0};
+
+    if (n->kind == TOML_TABLE)
+        return form_struct(r, t, n, coa_reader_name(n), NULL, NULL, ret);
+    if (n->kind == TOML_TEXT && mk_logical_parse(ret, t, n->text))
+        return 0;
+    mk_logical_describe(&wanted, t);
+    return coa_reader_fail(r, n->at, "%s must be %s", coa_reader_name(n),
+                           mk_arena_keep(r->arena, &wanted).p);
 }
 
 /* --- enums ----------------------------------------------------------------------------------- */
@@ -511,8 +527,10 @@ static int form_payload(struct reader *r, const struct mk_field *variant, struct
     if (otherwise != NULL && memcmp(otherwise, &tag, sizeof tag) == 0)
         d = otherwise + variant->offset;
     outer = form_enter(r, variant->name);
-    if (t->n_fields == 1 &&
-        !(n->kind == TOML_TABLE && (n->n == 0 || form_field(t, n->children[0].key) != NULL))) {
+    if (mk_logical_of(t) != MK_LOGICAL_NONE) {
+        rv = form_logical(r, t, n, ret + variant->offset);
+    } else if (t->n_fields == 1 && !(n->kind == TOML_TABLE &&
+                                     (n->n == 0 || form_field(t, n->children[0].key) != NULL))) {
         size_t stem;
 
         (void)form_enter(r, t->fields[0].name);
@@ -609,7 +627,9 @@ static int form_value(struct reader *r, const struct mk_type *t, enum form_unit 
     case MK_KIND_SEQ:
         return form_list(r, t, unit, n, ret);
     case MK_KIND_STRUCT:
-        return form_struct(r, t, n, coa_reader_name(n), NULL, otherwise, ret);
+        return mk_is_plain_struct(t)
+                   ? form_struct(r, t, n, coa_reader_name(n), NULL, otherwise, ret)
+                   : form_logical(r, t, n, ret);
     case MK_KIND_ENUM:
         return form_enum(r, t, n, otherwise, ret);
     default:

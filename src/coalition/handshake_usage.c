@@ -7,6 +7,7 @@
 
 #include <internal/escape.h>
 #include <internal/interfaces.h>
+#include <internal/logical.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -73,7 +74,10 @@ static void usage_put_sample(struct mk_buf *out, const struct mk_type *t)
         mk_buf_put_u8(out, ']');
         break;
     case MK_KIND_STRUCT:
-        usage_put_fields(out, t->fields, t->n_fields);
+        if (mk_is_plain_struct(t))
+            usage_put_fields(out, t->fields, t->n_fields);
+        else
+            mk_logical_put_example(out, t);
         break;
     case MK_KIND_ENUM:
         if (mk_variant_payload(t->fields) != NULL)

@@ -4,6 +4,7 @@
 #include "codec/scalar.h"
 
 #include <internal/calls.h>
+#include <internal/logical.h>
 #include <mosaik/text.h>
 
 #include <ctype.h>
@@ -119,6 +120,23 @@ static json_t *schema_hex(size_t size)
     return text;
 }
 
+static json_t *schema_logical(const struct mk_type *t)
+{
+    static const char *const formats[] = {[MK_LOGICAL_DECIMAL] = "decimal",
+                                          [MK_LOGICAL_DATE] = "date",
+                                          [MK_LOGICAL_DATETIME] = "date-time",
+                                          [MK_LOGICAL_UUID] = "uuid"};
+    const enum mk_logical kind = mk_logical_of(t);
+    json_t *text = json_pack("{s:s,s:s}", "type", "string", "format", formats[kind]);
+
+    if (kind == MK_LOGICAL_DECIMAL)
+        json_object_set_new(text, "pattern",
+                            mk_logical_places(t) > 0 ? json_sprintf("^-?[0-9]+(\\.[0-9]{1,%u}0*)?$",
+                                                                    mk_logical_places(t))
+                                                     : json_string("^-?[0-9]+(\\.0+)?$"));
+    return text;
+}
+
 /* `nullable` only widens the `type` beside it, so `enum` and `oneOf` must each admit null too. */
 static void schema_allow_null(json_t *io)
 {
@@ -231,7 +249,7 @@ static json_t *schema_of(struct openapi_schemas *s, const char *stem, const stru
         return json_pack("{s:s,s:o}", "type", "array", "items",
                          coa_openapi_type(s, stem, "Item", t->inner, direction));
     case MK_KIND_STRUCT:
-        return schema_struct(s, stem, t, direction);
+        return mk_is_plain_struct(t) ? schema_struct(s, stem, t, direction) : schema_logical(t);
     case MK_KIND_ENUM:
         return schema_enum(s, stem, t, direction);
     default:
@@ -250,7 +268,7 @@ json_t *coa_openapi_type(struct openapi_schemas *s, const char *stem, const char
     schema = schema_of(s, coa_openapi_join(s, stem, part), t, direction);
     if (is_optional)
         schema_allow_null(schema);
-    if (t->kind == MK_KIND_STRUCT || t->kind == MK_KIND_ENUM ||
+    if (mk_is_plain_struct(t) || t->kind == MK_KIND_ENUM ||
         json_object_get(schema, "oneOf") != NULL)
         return coa_openapi_define(s, stem, part, schema);
     return schema;

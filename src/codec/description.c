@@ -4,6 +4,7 @@
  * surfaces, the commands, a struct's fields and an enum's variants are all lists that a revision
  * can only extend, and one function compares them. */
 #include <internal/description.h>
+#include <internal/logical.h>
 
 #include <mosaik/text.h>
 
@@ -357,7 +358,12 @@ static void description_compare_members(struct description_comparison *c,
         at.names_count = at.group != IN_QUERIES && (at.group != IN_COMMANDS || is->since == 0);
     else if (was->since > 0)
         at.names_count = false; /* no id covers an addition */
-    if (!mk_str_eq(was->name, is->name))
+    if (!mk_str_eq(was->name, is->name) && mk_str_starts(was->name, MK_DECIMAL_FIELD))
+        description_report(c, &at,
+                           mk_arena_printf(&c->arena, "the places of the %s%s%s have changed",
+                                           at.part, at.path[0] != '\0' ? "'s field " : "", at.path),
+                           "change them back, since that would change every amount", false);
+    else if (!mk_str_eq(was->name, is->name))
         description_report(
             c, &at,
             mk_arena_printf(&c->arena, "%s is now named %s", name, description_show(c, is->name)),

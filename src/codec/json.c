@@ -3,6 +3,7 @@
  * Numbers that a double cannot hold are strings, since most readers use doubles. In the exact form,
  * so are all numbers of their types. */
 #include <internal/exact_json.h>
+#include <internal/logical.h>
 
 #include "base/utf8.h"
 #include "base/assert.h"
@@ -156,7 +157,8 @@ static void json_put_value(struct mk_buf *out, const struct mk_type *t, const vo
         json_put_seq(out, t, value, exact);
         break;
     case MK_KIND_STRUCT:
-        json_put_struct(out, t, p, exact);
+        if (!mk_logical_print(out, t, p))
+            json_put_struct(out, t, p, exact);
         break;
     case MK_KIND_ENUM:
         json_put_enum(out, t, p, exact);

@@ -1,1 +1,1 @@
-mosaik_src += files('base64url.c', 'collection.c', 'decode.c', 'description.c', 'encode.c', 'growth.c', 'json.c', 'json_values.c', 'layout.c', 'records.c', 'sort_key.c', 'type_of_layout.c', 'types.c', 'validate.c', 'variants.c', 'wire.c')
+mosaik_src += files('base64url.c', 'collection.c', 'decode.c', 'description.c', 'encode.c', 'growth.c', 'json.c', 'json_values.c', 'layout.c', 'logical.c', 'records.c', 'sort_key.c', 'type_of_layout.c', 'types.c', 'validate.c', 'variants.c', 'wire.c')

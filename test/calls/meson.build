@@ -23,6 +23,13 @@ if python_loads_library
          env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'heavy'], timeout: 900)
   endforeach
 endif
+if python_loads_library
+  foreach name, x : {'live_logical': [[], 'live'], 'module_logical': [['module'], ['live', 'heavy']],
+                     'package_logical': [['javascript', meson.project_build_root() / 'client'], ['live', 'heavy']]}
+    test(name, python, args: [apart, files('live_logical.py'), coalition_exe, x[0]], depends: mosaik_ffi,
+         env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: x[1], timeout: 900)
+  endforeach
+endif
 if python_loads_library # it waits for tickets to expire
   test('live_unknown', python, args: [apart, files('live_unknown.py'), coalition_exe, meson.project_build_root() / 'client'],
        depends: mosaik_ffi, env: python_env + ['PYTHONPATH=' + root / 'python'], protocol: 'tap', suite: ['live', 'nightly'], timeout: 900)

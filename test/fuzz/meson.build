@@ -15,6 +15,7 @@ fuzz_src = files(
   'command_line.c', '../../programs/coalition/cli/arguments.c',
   'completion.c',
   'conversations.c',
+  'logical.c',
   'login.c',
   'datum.c',
   'door.c',

@@ -2,6 +2,8 @@
 #include "gateway/data/bounds.h"
 #include "gateway/data/route.h"
 
+#include <internal/logical.h>
+
 /* A struct is given by its leading fields, and an id is its own sort key. */
 static bool bounds_parse_key(struct mk_sort_key *ret, const struct door_surface *s,
                              struct mk_str text, bool is_prefix, struct mk_arena *a)
@@ -9,7 +11,7 @@ static bool bounds_parse_key(struct mk_sort_key *ret, const struct door_surface 
     const struct mk_type *t = s->spec.key;
     struct mk_bytes key;
 
-    if (t->kind == MK_KIND_STRUCT && text.p[0] == '{')
+    if (mk_is_plain_struct(t) && text.p[0] == '{')
         return mk_sort_key_of_json(ret, t, text, /* partial= */ false, NULL) == 0;
     if (t->kind == MK_KIND_ID || t->kind == MK_KIND_PEER || t->kind == MK_KIND_ARRAY) {
         mk_str_skip(&text, "hex:");

@@ -7,6 +7,7 @@
 #include "price-feed/price_feed.h"
 
 #include <internal/growth.h>
+#include <internal/logical.h>
 #include <string.h>
 
 #define HEX_KEY "hex:"
@@ -82,7 +83,7 @@ static json_t *items_list(const struct mk_type *of, const struct mk_ids *list,
 
 static json_t *items_value(const struct mk_type *t, const void *value, struct door_pointers *found)
 {
-    if (t->kind == MK_KIND_STRUCT)
+    if (mk_is_plain_struct(t))
         return items_struct(t, value, found);
     if (t->kind == MK_KIND_ENUM)
         return items_enum(t, value, found);
@@ -263,7 +264,7 @@ bool door_key_parse(struct mk_bytes *ret, const struct door_surface *s, struct m
         return true;
     }
     value = mk_arena_take(a, t->size);
-    if (coa_read_json(value, t, "key", text, a, NULL) != 0)
+    if (!mk_logical_parse(value, t, text) && coa_read_json(value, t, "key", text, a, NULL) != 0)
         return false;
     *ret = mk_encode_in(a, t, value);
     return true;

@@ -5,6 +5,7 @@
 
 #include <coalition/service.h>
 #include <mosaik/base64.h>
+#include <internal/logical.h>
 
 #include <string.h>
 
@@ -259,7 +260,7 @@ static int route_narrow(struct mk_range *io, enum mk_range_cut cut, const struct
 
     if (text.n == 0)
         return 0;
-    if (t->kind == MK_KIND_STRUCT) {
+    if (mk_is_plain_struct(t)) {
         rv = mk_sort_key_of_json(&bound, t, text, /* partial= */ false, reterr);
     } else if (!route_is_flat(t) || route_has_length(t) || !door_place_parse(&bound, text)) {
         rv = route_parse_key(&key, t, text, a, reterr); /* an id is its own sort key */

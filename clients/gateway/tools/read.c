@@ -10,6 +10,7 @@
 #include "gateway/tools/tasks/archived.h"
 
 #include <mosaik/clock.h>
+#include <internal/logical.h>
 
 #define LIMIT_MAX 50u  /* as in tools.json */
 #define CITED_MS 1000u /* that a page waits for a surface which it cites */
@@ -378,7 +379,7 @@ static bool read_need_page(struct door_call *c, struct door_range *ret, struct d
     if (wrong == NULL)
         return door_scan_need_page(c, ret, s, &range, cursor);
     return door_fail(c, "argument", "%s: it does not fit the keys of %s; %s", wrong, s->name,
-                     s->spec.key->kind == MK_KIND_STRUCT
+                     mk_is_plain_struct(s->spec.key)
                          ? "give a JSON object of their leading fields"
                          : "give `from` and `to` as its items show them");
 }

@@ -13,6 +13,7 @@
 #include <internal/calls.h>
 #include <internal/bond_hosts.h>
 #include <internal/cause.h>
+#include <internal/logical.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
 
@@ -488,7 +489,7 @@ static void entry_parse_struct_prefix(struct entry_call *c)
     const char *text = c->keys.prefix;
     json_t *whole;
 
-    if (c->spec->key->kind != MK_KIND_STRUCT || text == NULL || text[0] == '\0')
+    if (!mk_is_plain_struct(c->spec->key) || text == NULL || text[0] == '\0')
         return;
     whole = json_loads(text, JSON_ALLOW_NUL, NULL);
     c->fields.some =

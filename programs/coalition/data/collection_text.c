@@ -4,6 +4,7 @@
 
 #include <coalition/service.h>
 #include <internal/growth.h>
+#include <internal/logical.h>
 
 #include <ctype.h>
 #include <string.h>
@@ -70,7 +71,7 @@ static int text_parse_bool(bool *ret, const char *text, const char *what)
 
 static bool text_is_hex_form(const struct mk_type *t, const char *text)
 {
-    if (t->kind == MK_KIND_STRUCT)
+    if (mk_is_plain_struct(t))
         return text[strspn(text, "0123456789abcdefABCDEF")] == '\0';
     return t->kind == MK_KIND_ID || t->kind == MK_KIND_PEER || t->kind == MK_KIND_ARRAY;
 }
@@ -79,12 +80,16 @@ static int text_parse_json(struct mk_bytes *ret, const struct mk_type *t, const 
                            const char *what, struct mk_arena *arena)
 {
     bool bare = t->kind == MK_KIND_ENUM && (isalpha((unsigned char)text[0]) || text[0] == '_');
+    bool is_logical = mk_logical_of(t) != MK_LOGICAL_NONE && text[0] != '"' && text[0] != '{';
     void *value = mk_arena_take(arena, t->size);
     struct mk_fault fault = {{0}};
     struct mk_buf b = {0};
     int rv;
 
-    mk_buf_printf(&b, bare ? "\"%s\"" : "%s", text);
+    if (is_logical)
+        mk_print_json_str(&b, mk_str_of(text));
+    else
+        mk_buf_printf(&b, bare ? "\"%s\"" : "%s", text);
     rv = coa_read_json(value, t, what, mk_buf_str(&b), arena, &fault);
     mk_buf_clear(&b);
     if (rv == 0) {

@@ -4,6 +4,7 @@
 
 #include <coalition/service.h>
 #include <mosaik/text.h>
+#include <internal/logical.h>
 
 #include <stdlib.h>
 #include <string.h>
@@ -77,7 +78,7 @@ int key_range_parse_fields(struct mk_bytes *ret, const struct mk_type *key, cons
 static int key_narrow(struct mk_range *io, enum mk_range_cut cut, const struct mk_type *key,
                       const char *text, const char *option, struct mk_arena *arena)
 {
-    const bool is_struct = key->kind == MK_KIND_STRUCT;
+    const bool is_struct = mk_is_plain_struct(key);
     struct mk_fault fault = {{0}};
     struct mk_sort_key bound;
     struct mk_bytes fields;
@@ -113,7 +114,7 @@ static int key_narrow_by_prefix(struct mk_range *io, const struct mk_type *key, 
         return 0;
     if (key->kind == MK_KIND_ID || key->kind == MK_KIND_PEER || key->kind == MK_KIND_ARRAY)
         return key_narrow_by_hex(io, text, arena);
-    if (key->kind != MK_KIND_STR && key->kind != MK_KIND_BYTES && key->kind != MK_KIND_STRUCT)
+    if (key->kind != MK_KIND_STR && key->kind != MK_KIND_BYTES && !mk_is_plain_struct(key))
         return complain(STATUS_USAGE, "--prefix needs keys that are text, bytes, ids or structs; "
                                       "use --from and --to");
     return key_narrow(io, MK_RANGE_PREFIX, key, text, "--prefix", arena);

@@ -8,6 +8,7 @@
 
 #include <coalition/bind.h>
 #include <internal/interfaces.h>
+#include <internal/logical.h>
 #include <mosaik/files.h>
 #include <mosaik/text.h>
 
@@ -159,6 +160,22 @@ static const char *stubs_struct(struct stubs *s, const struct mk_type *t, const 
                       mk_arena_keep(&s->arena, &fields).p);
 }
 
+/* Only stubs that use such a type import its module. */
+static const char *stubs_logical(struct stubs *s, const struct mk_type *t)
+{
+    static const char *const names[][2] = {[MK_LOGICAL_DECIMAL] = {"decimal", "Decimal"},
+                                           [MK_LOGICAL_DATE] = {"datetime", "date"},
+                                           [MK_LOGICAL_DATETIME] = {"datetime", "datetime"},
+                                           [MK_LOGICAL_UUID] = {"uuid", "UUID"}};
+    const char *const *name = names[mk_logical_of(t)];
+    const char *line = mk_arena_printf(&s->arena, "import %s as _%s\n", name[0], name[0]);
+
+    if (json_object_get(s->names, line) == NULL)
+        mk_buf_put_str(&s->types, line);
+    json_object_set_new(s->names, line, json_integer(1));
+    return mk_arena_printf(&s->arena, "_%s.%s", name[0], name[1]);
+}
+
 static const char *stubs_enum(struct stubs *s, const struct mk_type *t)
 {
     struct mk_buf out = {0};
@@ -211,7 +228,7 @@ static const char *stubs_type(struct stubs *s, const struct mk_type *t, const ch
     case MK_KIND_SEQ:
         return mk_arena_printf(&s->arena, "list[%s]", stubs_type(s, t->inner, hint));
     case MK_KIND_STRUCT:
-        return stubs_struct(s, t, hint);
+        return mk_is_plain_struct(t) ? stubs_struct(s, t, hint) : stubs_logical(s, t);
     case MK_KIND_ENUM:
         return stubs_enum(s, t);
     }

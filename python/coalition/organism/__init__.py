@@ -14,7 +14,7 @@ from typing import Annotated
 from ._base import Organism
 from ._definition import added, command, observe, observe_gap, query
 from ._driver import Driver
-from ._hints import AddedIn, Closed, OwnKey, Since
+from ._hints import AddedIn, Closed, OwnKey, Places, Since
 from ._indexes import Index, On
 from ._kinds import Refusal
 from ._replica import Replica
@@ -34,6 +34,6 @@ Id = Annotated[str, 'id']
 Peer = Annotated[str, 'peer']
 
 __all__ = ['AddedIn', 'Closed', 'Driver', 'Id', 'Index', 'Map', 'On', 'OrderedMap', 'Organism', 'OwnKey', 'Peer',
-           'Refusal', 'Replica', 'Since', 'Stream',
+           'Places', 'Refusal', 'Replica', 'Since', 'Stream',
            'added', 'command', 'observe', 'observe_gap', 'query', 'i8', 'i16', 'i32', 'i64', 'i128',
            'u8', 'u16', 'u32', 'u64', 'u128']

@@ -5,15 +5,18 @@ import dataclasses
 import dis
 import enum
 import json
+import sys
 import types
 from typing import Any, Callable
 
 from .._datum import _Reader
+from .._logical import as_text
 from ..layout import _Codec, _flat
 
 UNKNOWN: dict[str, Any] = {}  # published for a default that clients cannot know
 _BYTES_MAX = 4096  # of one default's JSON
 _PLAIN_TYPES = (bool, int, str, bytes, tuple, list)
+_STANDARD = ('decimal', 'Decimal'), ('datetime', 'date'), ('datetime', 'datetime'), ('uuid', 'UUID')
 
 
 def _exact(value: Any) -> Any:
@@ -24,7 +27,12 @@ def _exact(value: Any) -> Any:
         return list(map(_exact, value))
     if isinstance(value, int) and abs(value) > 2**53:
         return str(value)
-    return value.hex() if isinstance(value, bytes) else value
+    return value.hex() if isinstance(value, bytes) else as_text(value)
+
+
+def standard_class(cls: Any) -> str:
+    """'Decimal', 'date', 'datetime' or 'UUID' for that class, else ''. An author who uses one has imported it."""
+    return next((name for module, name in _STANDARD if cls is getattr(sys.modules.get(module), name, _STANDARD)), '')
 
 
 def _function_is_constant(function: types.FunctionType, within: tuple[Any, ...]) -> bool:
@@ -54,12 +62,13 @@ def _is_constant(value: Any, within: tuple[Any, ...] = ()) -> bool:
         return all(field.default_factory is dataclasses.MISSING or _is_constant(field.default_factory, within)
                    for field in dataclasses.fields(value))
     if isinstance(value, type):
-        return value in (*_PLAIN_TYPES, range) or issubclass(value, tuple) and hasattr(value, '_fields')
+        # Not date or datetime, through which a factory can read the clock.
+        return value in (*_PLAIN_TYPES, range) or standard_class(value) == 'Decimal' or issubclass(value, tuple) and hasattr(value, '_fields')
     if dataclasses.is_dataclass(value):
         return all(_is_constant(getattr(value, field.name), within) for field in dataclasses.fields(value))
     if isinstance(value, (tuple, list)):
         return all(_is_constant(item, within) for item in value)
-    return isinstance(value, _PLAIN_TYPES)
+    return isinstance(value, _PLAIN_TYPES) or standard_class(type(value)) != ''
 
 
 def factories_of(cls: Any) -> dict[str, Callable[[], Any]]:

@@ -14,6 +14,7 @@ from typing import (Annotated, Any, Callable, ClassVar, Final, NamedTuple, Optio
                     overload)
 
 from .._growth import has_added_fields
+from .._logical import DECIMAL, as_text
 from ..layout import _Codec, _outermost, _put_at, type_of
 from ._defaults import constant
 from ._hints import Closed, Fields, Shape, additions, closure_of, defaults_of, hints_of, outermost, shape_of, since_of
@@ -178,7 +179,7 @@ def _for_json(value: Any) -> Any:
         return list(map(_for_json, value))
     if isinstance(value, int) and abs(value) > 2**53:
         return str(value)
-    return value.hex() if isinstance(value, bytes) else value
+    return value.hex() if isinstance(value, bytes) else as_text(value)
 
 
 class Form:
@@ -272,6 +273,12 @@ class Definition:
             defaults += ''.join(f'\x1e{word} defaults\t{rule.variant}\t{json.dumps(found, separators=(",", ":"))}'
                                 for rule in self.rules[kind] if (found := rule.defaults()))
         return self.about + ''.join(f'\x1e{word}\t{name}\t{_summary(doc)}' for word, name, doc in parts if doc) + defaults
+
+    def has_decimals(self) -> bool:
+        shapes = [form.shape for form in self.forms.values()] + [shape for surface in self.surfaces for shape in surface.shapes]
+        for rule in itertools.chain(*self.rules.values()):
+            shapes += [*rule.shapes.values(), *([rule.answer] if rule.answer else [])]
+        return any('{' + DECIMAL in shape.layout for shape in shapes)
 
     def _match_gaps(self, rules: list[Rule]) -> dict[int, Rule]:
         """The @observe_gap methods by the number of their source."""

@@ -10,14 +10,17 @@ from typing import (Annotated, Any, Callable, Mapping, NamedTuple, Optional, Seq
                     get_type_hints)
 
 from .._datum import _Reader, varint
+from .._logical import DATE, DATETIME, DECIMAL, PLACES_MAX, UUID, logical_of
 from ..layout import _PLAIN, _array, _Codec, _list, _option, _outermost, _put_at, type_of
-from ._defaults import factories_of, published
+from ._defaults import factories_of, published, standard_class
+from ._kinds import Refusal
 
 _SCALARS = {bool: 'bool', str: 'str', bytes: 'bytes', int: 'i64'}
 _NARROWED = {int: r'[ui](8|16|32|64|128)', str: r'id|peer|\[\d+\]u8'}
 _UNIONS = (Union, getattr(types, 'UnionType', Union))
+_LOGICAL = {'date': ('Date', DATE), 'datetime': ('DateTime', DATETIME), 'UUID': ('Uuid', UUID)}
 _ADVICE = {
-    float: 'float results can differ between machines; use an int, such as cents or basis points',
+    float: 'float results can differ between machines; use an int, such as cents or basis points, or Annotated[Decimal, Places(2)]',
     dict: 'a dict has no layout; use a dataclass, or a Map of the organism',
     set: 'a set has no order; use a sorted tuple[T, ...], or a Map of the organism',
     frozenset: 'a set has no order; use a sorted tuple[T, ...], or a Map of the organism',
@@ -42,6 +45,12 @@ class Closed:
 @dataclasses.dataclass(frozen=True)
 class OwnKey(Closed):
     """Like Closed, but the query own_NAME gives each client the entries whose key is, or begins with, its peer id."""
+
+
+@dataclasses.dataclass(frozen=True)
+class Places:
+    """How many digits a Decimal has after its point, from 0 to 38: Annotated[Decimal, Places(2)]."""
+    count: int
 
 
 # Since() cannot serve for this: organisms written for 0.4.0 may have it on a field, where it has no effect.
@@ -162,6 +171,8 @@ class _Place:
         if closure_of(hint):
             raise self.error('Closed and OwnKey go on a whole map or stream, as in Annotated[Map[str, u64], Closed]')
         origin, args = get_origin(hint), get_args(hint)
+        if origin is Annotated and (places := [note for note in args[1:] if isinstance(note, Places) or note is Places]):
+            return self.decimal(args[0], places)
         if origin is Annotated:
             return self.shape(args[0], next((note for note in args[1:] if isinstance(note, str)), label))
         if hasattr(hint, '__supertype__'):  # NewType
@@ -174,6 +185,8 @@ class _Place:
             return self.sequence(args[0], mutable=origin is list)
         if hint in _SCALARS:
             return self.scalar(hint, label)
+        if name := standard_class(hint):
+            return self.decimal(hint, []) if name == 'Decimal' else self.logical(*_LOGICAL[name])
         if isinstance(hint, enum.EnumMeta) and not issubclass(hint, enum.Flag):
             return self.choice(hint)
         if _is_record(hint):
@@ -182,13 +195,32 @@ class _Place:
                 raise self.error(f'{hint.__name__} has no fields with type hints')
             return shape
         raise self.error(_ADVICE.get(origin or hint) or f'{getattr(hint, "__name__", hint)} has no layout; use int, '
-                         'bool, str, bytes, an Enum, a dataclass, Optional[T] or tuple[T, ...]')
+                         'bool, str, bytes, Decimal, date, datetime, UUID, an Enum, a dataclass, Optional[T] or tuple[T, ...]')
 
     def scalar(self, hint: type, label: str) -> Shape:
         if label and not re.fullmatch(_NARROWED.get(hint, ''), label):
             raise self.error(f'"{label}" is not a layout of {hint.__name__}')
         name = label or _SCALARS[hint]
         return Shape(name, name, _PLAIN.get(name) or _array(int(name[1:-len(']u8')])))
+
+    def decimal(self, hint: Any, places: Sequence[Any]) -> Shape:
+        count = getattr(places[0], 'count', None) if len(places) == 1 else None
+        if standard_class(hint) != 'Decimal' or type(count) is not int or not 0 <= count <= PLACES_MAX:
+            raise self.error(f'give a Decimal its number of places, from 0 to {PLACES_MAX}, as in '
+                             'Annotated[Decimal, Places(2)]; Optional[] goes around that')
+        return self.logical('Decimal', f'{DECIMAL}{count}:i128')
+
+    def logical(self, name: str, field: str) -> Shape:
+        logical, inner = logical_of(field), _PLAIN.get(field.partition(':')[2]) or _array(16)
+        assert logical
+        pack, unpack = logical.pack, logical.unpack
+
+        def read(reader: _Reader) -> Any:
+            try:
+                return unpack(inner.read(reader))
+            except OverflowError:  # a sender's mistake, since no such value can be stored
+                raise Refusal('date: it is outside the years 1 to 9999') from None
+        return Shape(f'{name}{{{field}}}', f'{{{field}}}', _Codec(lambda value: inner.put(pack(value)), read))
 
     def sequence(self, hint: Any, mutable: bool) -> Shape:
         if mutable and self.stored:

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import os
+from typing import Callable
 
 from .._datum import _Reader
 from .._library import text
@@ -19,12 +20,27 @@ def _c_text(message: str) -> bytes:
     return message.replace('\0', '?').encode(errors='replace')
 
 
+def _with_fixed_context(run: Callable[[int], None]) -> Callable[[int], None]:
+    """Decimal arithmetic follows the thread's context, which any code in the process can change."""
+    import decimal
+    # The sum or product of two stored amounts has at most 78 digits, so it is exact.
+    fixed = decimal.Context(prec=100, rounding=decimal.ROUND_HALF_EVEN, Emin=-999999, Emax=999999, capitals=1, clamp=0, flags=[],
+                            traps=[decimal.InvalidOperation, decimal.DivisionByZero, decimal.Overflow, decimal.FloatOperation])
+
+    def run_in_context(address: int) -> None:
+        with decimal.localcontext(fixed):
+            run(address)
+    return run_in_context
+
+
 class Rules(Context):
     organism: int  # the handle to declare to
 
     def __init__(self, definition: Definition) -> None:
         self._definition, self._rules, self._instance = definition, definition.rules, definition.instance(self)
         self._address = self._kind = 0
+        if definition.has_decimals():
+            setattr(self, '_run_rule', _with_fixed_context(self._run_rule))
 
     def _declare(self, definition: Definition) -> None:
         if form := definition.forms.get('content'):

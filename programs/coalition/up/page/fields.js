@@ -1,5 +1,5 @@
 // The controls for a value of any layout. Each reports a wrong input through the browser's own validation.
-import {UNIT} from '/_coalition/client/values.js';
+import {LOGICAL, UNIT} from '/_coalition/client/values.js';
 import {button, h} from './dom.js';
 
 /** @typedef {import('/_coalition/client/values.js').Type} Layout */
@@ -30,8 +30,21 @@ function hexSyntax(type) {
   };
 }
 
+/** The client checks the calendar and the range. @param {string} type @returns {Syntax} */
+function logicalSyntax(type) {
+  /** @param {string} expected @param {string} pattern @returns {Syntax} */
+  const syntax = (expected, pattern) => ({expected, parse: (text) => new RegExp(`^${pattern}$`, 'i').exec(text.trim())?.[0]});
+  const day = '\\d{4}-\\d\\d-\\d\\d';
+  if (type === 'date') return syntax('a date like 2027-01-05', day);
+  if (type === 'datetime') return syntax('a time like 2027-01-05T09:30:00Z', `${day}[T ]\\d\\d:\\d\\d:\\d\\d(\\.\\d{1,6})?(Z|[+-]\\d\\d:\\d\\d)`);
+  if (type === 'uuid') return syntax('a UUID', '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}');
+  const places = Number(type.slice('decimal'.length));
+  return syntax(`a decimal of at most ${places} places`, places > 0 ? `-?\\d+(\\.\\d{1,${places}})?` : '-?\\d+');
+}
+
 /** @param {string} type @returns {Syntax} */
 function syntaxOf(type) {
+  if (LOGICAL.test(type)) return logicalSyntax(type);
   if (type === 'str') return {expected: 'text', parse: (text) => text};
   if (/^f\d/.test(type)) {
     return {expected: 'a number', parse: (text) => text.trim() && Number.isFinite(Number(text)) ? Number(text) : undefined};
@@ -43,7 +56,7 @@ function syntaxOf(type) {
 function textField(label, type) {
   const {expected, parse} = syntaxOf(type);
   const input = h('input', {autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false',
-    inputmode: type.startsWith('u') ? 'numeric' : 'text'});
+    inputmode: /^u\d/.test(type) ? 'numeric' : 'text'});
   const validate = () => input.setCustomValidity(parse(input.value) === undefined ? `Enter ${expected}.` : '');
   input.addEventListener('input', validate);
   validate();
