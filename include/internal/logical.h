@@ -18,6 +18,7 @@ enum mk_logical {
     MK_LOGICAL_UUID
 };
 
+/** MK_LOGICAL_NONE for any other type. */
 enum mk_logical mk_logical_of(const struct mk_type *t);
 
 /** Is it a struct that JSON shows as an object of its fields? */

@@ -1,16 +1,19 @@
 """Declared indexes, on one replica in this process."""
 import collections
+import json
 import random
+import re
 import tempfile
 import unittest
 from pathlib import Path
 from typing import Annotated
 
 from assets import Asset, Assets
-from build_bed import build, use_python
+from build_bed import build, file_for, use_python
 from coalition import MosaikError
 from coalition.organism import Closed, Index, Map, On, Organism, OwnKey, Peer, Refusal, Replica, Since, Stream, command, u32
-from tap import Missing
+from program import Up, run
+from tap import PATIENCE, Missing, until
 
 
 def organism(revision: int = 0, **hints: object) -> type:
@@ -145,3 +148,23 @@ class Module(Seeded):
         self.assertEqual(client.owned('o7'), list(range(7, 20000, 200)))
         with self.assertRaisesRegex(MosaikError, 'fuel'):
             client.scanned('o7')
+
+    def test_an_upgrade_fills_an_index_of_20000_rows(self) -> None:
+        source = Path(__file__).with_name('assets.py').read_text(encoding='utf-8')
+        first = re.sub(r'.*(Since|AddedIn)\(1\).*\n', '', source).replace('revision=1', 'revision=0')
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, 'first.py').write_text(first, encoding='utf-8')
+            Path(folder, 'assets.toml').write_text('schema_version = 1\nkind = "organism"\nname = "assets"\nacl = []\n'
+                                                   '[content]\ntype = "assets"\n', encoding='utf-8')
+            file = file_for(build(Path(folder, 'first.py'), '-o', Path(folder, 'first.wasm')), Path(folder, 'assets.toml'))
+            with Up(folder, file, name='run') as up:
+                wait = '--timeout', int(4 * PATIENCE)
+                for n in range(0, 20000, 250):
+                    self.assertEqual(run('call', up.dir, 'assets', 'load', json.dumps({'first': n, 'n': 250}), *wait).status, 0)
+                ran = run('upgrade', up.dir, self.module, '--yes', *wait)
+                self.assertEqual(ran.status, 0, ran)
+                site = Path(folder, 'site')
+                until(lambda: run('handshake', up.dir, '-o', site).status == 0 and
+                      'by_size' in (site / 'handshake.json').read_text(encoding='utf-8'), 'a handshake of revision 1')
+                ran = run('get', site, '--map', 'by_size', '--to', '{"colour": "first"}', '--reverse', '--limit', 1, *wait)
+                self.assertIn('{"colour":null,"size":19999,"key":"k19999"}', ran.out, ran)

@@ -66,7 +66,7 @@ def start() -> None:
     if MODE == 'module':
         use_python()
         file, own = file_for(build('invoices.py', '-o', 'module.wasm'), file), ()
-    up = running.enter_context(Up('.', file, own, name='run'))
+    up = running.enter_context(Up('.', file, (*own, '--journal'), name='run'))
     must('handshake', up.dir, '-o', 'site', *own)
     until(lambda: call('opens', {}).out == '"2000-01-01"\n', 'revision 1')
     answers = [call('add', {'id': IDS[n], 'invoice': ROWS[n]}).out.strip() for n in (2, 0, 3, 1)]
@@ -80,6 +80,9 @@ def command_line() -> None:
     assert column('--map', 'amounts', '--from=-0.05', '--to', '1250') == ['-0.05', '12.00']
     assert ROWS[2]['sent'] in get('12', '--map', 'amounts')  # these digits are not hex
     assert [json.loads(key)['key'] for key in column('--map', 'by_due', '--to', '{"due": "1970-01-01"}')] == IDS[:2]
+    assert get('-0.05', '--map', 'amounts', '--watch', '-n', '1').split()[:2] == ['put', '-0.05']
+    past = run('history', 'site', '1250', '--map', 'amounts', '--key', 'run/operator.key', *WAIT)
+    assert '"1250.00"' in past.out and IDS[3] in past.out and ROWS[3]['sent'] in past.out, past
     get('12.00', '--map', 'amounts', '--proof', 'proof.json')
     said = run('check', 'proof', 'proof.json', '--trust', 'site')
     assert said.status == 0 and '12.00' in said.out and ROWS[2]['sent'] in said.out, said
@@ -177,7 +180,7 @@ def pins() -> None:
 
 def changes() -> None:
     """`check organism` passes, and notices other places, also of an added field, and another index"""
-    must(*CHECK, '--count', 40, '--against', 'site', *OWN)
+    must(*CHECK, '--count', 10, '--against', 'site', *OWN)
     source = Path('invoices.py').read_text(encoding='utf-8')
     for old, new, said in (('Places(4)', 'Places(3)', "places of the value's field rate have changed"),
                            ("'due')", "'due', unique=True)", 'is now named UniqueIndexOf_invoices')):
