@@ -204,7 +204,7 @@ def javascript() -> None:
         const echo = async (fields) => (await client.call('invoices', 'echo', {{invoice: {{...row, ...fields}}}})).value;
         const said = [await echo({{sent: new Date(row.sent)}}), (await client.get('invoices', 'invoices', '{IDS[2]}')).value];
         for (const amount of [12, 12.5, 1200n]) said.push(await echo({{amount}}).catch((error) => error.code));
-        said.push((await client.entries('invoices', 'amounts', {{from: '-0.05', to: '1250'}})).entries.map(({{key}}) => key));
+        said.push((await client.range('invoices', 'amounts', {{from: '-0.05', before: '1250'}})).map(({{key}}) => key));
         console.log(JSON.stringify(said));
         client.close();''', encoding='utf-8')
     said = json.loads(subprocess.check_output(['node', 'try.mjs'], timeout=4 * PATIENCE))
