@@ -15,10 +15,11 @@ foreach page, programs : {'reference/collections': [coalition_exe], 'reference/t
        protocol: 'tap', suite: ['program', 'heavy'], timeout: 600, priority: 1)
 endforeach
 if get_option('b_sanitize') == 'none'  # its Python loads the library
-  test('page_integrators', python,
-       args: [apart, files('run_page.py', '../../docs/tutorials/integrators.md'), coalition_exe],
-       env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONDONTWRITEBYTECODE=1'],
-       depends: mosaik_ffi, protocol: 'tap', suite: ['program', 'heavy'], timeout: 600)
+  foreach page : ['integrators', 'bank']
+    test('page_' + page, python, args: [apart, files('run_page.py', '../../docs/tutorials/' + page + '.md'), coalition_exe],
+         env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONDONTWRITEBYTECODE=1'],
+         depends: mosaik_ffi, protocol: 'tap', suite: ['program', 'heavy'], timeout: 600)
+  endforeach
   test('readme', python, args: [apart, files('test_readme.py'), coalition_exe],
        env: ['PYTHONPATH=' + root / 'python', 'MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONDONTWRITEBYTECODE=1'],
        depends: mosaik_ffi, protocol: 'tap', suite: 'program', timeout: 300)

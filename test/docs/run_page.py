@@ -102,7 +102,8 @@ class Page:
             with open(os.path.join(ROOT, 'examples', name), encoding='utf-8') as f, \
                     open(os.path.join(source, name), 'w', encoding='utf-8') as to:
                 to.write(f.read().replace('127.0.0.', self.net))
-        shutil.copy(os.path.join(ROOT, 'examples', 'prices'), source)
+        for name in 'prices', 'bank.py':
+            shutil.copy(os.path.join(ROOT, 'examples', name), source)
         for name in 'agents', 'team':
             shutil.copytree(os.path.join(ROOT, 'examples', name), os.path.join(source, name))
         os.symlink(os.path.join(ROOT, 'organisms'), os.path.join(folder, '.source', 'organisms'))
