@@ -14,12 +14,17 @@ from typing import Annotated
 from build_bed import use_python
 from four_hosts_bed import OPERATOR, OWNERS, WAIT, FourHosts, four_hosts
 from hosts_bed import ask, must
-from program import PROGRAM, run
+from node_bed import Node
+from program import PROGRAM, ROOT, run
 from service_bed import need_python_library
 from tap import PATIENCE, play, until
 
+sys.path.append(str(Path(ROOT, 'clients/gateway/test')))
+from routes_bed import Gateway
+
 SOURCE = str(Path(__file__).with_name('vault.py').resolve())
 IS_MODULE = 'module' in sys.argv[2:]
+RULES = 'vault.wasm' if IS_MODULE else SOURCE
 PEERS = {}
 
 
@@ -40,12 +45,12 @@ def is_closed(name):
 def founded(h: FourHosts):
     """four hosts run it, and a revision closes one more map"""
     need_python_library()
-    rules, program = 'vault.wasm' if IS_MODULE else SOURCE, ('--program', SOURCE)
+    program = '--program', SOURCE
     if IS_MODULE:
         use_python()
-        program = '--accept-code', ask('build', SOURCE, '-o', rules)['hash']
+        program = '--accept-code', ask('build', SOURCE, '-o', RULES)['hash']
     PEERS.update({user: ask('key', 'new', f'{user}.key')['peer'] for user in ('ann', 'bob', 'eve')})
-    h.compose('organism', 'vault', rules, *(word for peer in PEERS.values() for word in ('--admit', peer)), '-o', 'vault.toml')
+    h.compose('organism', 'vault', RULES, *(word for peer in PEERS.values() for word in ('--admit', peer)), '-o', 'vault.toml')
     for host in OWNERS:
         must('host', 'configure', 'vault.toml', '--found', *program, *h.place(host))
     h.start(*OWNERS)
@@ -106,6 +111,23 @@ def from_python(h: FourHosts):
             raise AssertionError('it was served')
 
 
+def through_others(h: FourHosts):
+    """a gateway and a read replica serve the open map, and nothing of the closed ones"""
+    with Gateway('site', '--key', 'ann.key', '--dir', 'gateway', *map(str, WAIT)) as gateway:
+        assert gateway.get('/v1/vault/maps/notices/entry/deposits')['value'] == '5'
+        assert gateway.ask('/v1/vault/calls/own_balances', b'{}')[1]['answer']['entries'][0]['value'] == '72'
+        for path in (f'maps/balances/entry/{PEERS["bob"]}', 'maps/balances', 'maps/deposits', 'maps/totals/watch', 'streams/events'):
+            assert gateway.ask(f'/v1/vault/{path}')[0] == 403 and gateway.error['cause'] == 'private', (path, gateway.error)
+    replica = Node('.', 'replica')
+    with replica.running([str(Path('site/handshake.json').resolve())], '--program', str(Path(RULES).resolve()), replica=True):
+        through = '--through', replica.contact, *WAIT
+        assert must('get', 'site', 'deposits', '--map', 'notices', *through).strip() == '5'
+        for name in 'balances', 'totals':
+            assert (ran := run('get', 'site', '--map', name, *through)).status == 1 and not ran.out, ran
+    stored = b''.join(path.read_bytes() for path in Path(replica.folder).rglob('*') if path.is_file())
+    assert b'thanks' not in stored
+
+
 def mistakes(h: FourHosts):
     """a mark that would have no effect is an error"""
     from coalition.organism import Closed, Map, Organism, OwnKey, Replica, u64
@@ -121,4 +143,4 @@ def mistakes(h: FourHosts):
 
 
 with four_hosts() as hosts:
-    sys.exit(1 if play([founded, refused, own_entries, watched, from_python, mistakes], hosts, go_on=False) else 0)
+    sys.exit(1 if play([founded, refused, own_entries, watched, from_python, through_others, mistakes], hosts, go_on=False) else 0)
