@@ -60,6 +60,8 @@ int mkf_execute_proven_begin(struct mk_bond *b, const uint8_t *command, size_t n
         mk_free(r);
     if (rv == MK_ENOTSUP && mk_bond_check_receipts(b, mkf_fault(err)) != 0)
         return rv;
+    if (rv == MK_ELIMIT && mk_command_check_size(n, mkf_fault(err)) != 0)
+        return rv;
     return mkf_begun(rv, err);
 }
 

@@ -4,6 +4,7 @@
 #include "signer/client.h"
 
 #include <internal/cause.h>
+#include <internal/retry.h>
 #include <internal/growth.h>
 #include <mosaik/consistency.h>
 #include <mosaik/proof.h>
@@ -77,8 +78,11 @@ static void request_answered(struct mk_exec *x, int status, const struct mk_outc
 int mkf_execute_begin(struct mk_bond *b, const uint8_t *command, size_t n, uint32_t timeout_ms,
                       mkf_done *done, void *arg, char *err)
 {
-    struct request *r = request_new(done, arg, 0);
+    struct request *r;
 
+    if (mk_command_check_size(n, mkf_fault(err)) != 0)
+        return MK_ELIMIT;
+    r = request_new(done, arg, 0);
     r->u.exec.cb = request_answered;
     return request_begun(
         r, mk_execute(b, &r->u.exec, MK_BYTES(command, n), MK_STEP_CERTIFIED, timeout_ms), err);

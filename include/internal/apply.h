@@ -103,7 +103,14 @@ struct mk_attempt {
     unsigned factor; /* for the limits: 1, 10 or 100; 0: there are none */
 };
 
-enum mk_run_cause { MK_RUN_TIME, MK_RUN_MEMORY, MK_RUN_STACK, MK_RUN_CRASH, MK_RUN_HALT };
+enum mk_run_cause {
+    MK_RUN_TIME,
+    MK_RUN_MEMORY,
+    MK_RUN_STACK,
+    MK_RUN_CRASH,
+    MK_RUN_HALT,
+    MK_RUN_FUEL, /* the status and the disk have MK_RUN_TIME for it, as in earlier releases */
+};
 
 /** Begins a run, and names its rule as mk_apply_name_rule() does. false: the input is skipped. */
 bool mk_run_enter(struct mk_apply *a, const char *rule, struct mk_attempt *ret);

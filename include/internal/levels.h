@@ -23,7 +23,8 @@
  *   8  a collection's older commits are no replicated state, so each member can free them; a writer
  *      can cancel a signed command; a stored refusal has its cause, and links give that of a close;
  *      commits that no outcome names have a receipt of their own.
- *      A group enters it for the same reasons as level 7, or when a node needs that memory */
+ *      A group enters it for the same reasons as level 7, when a node needs that memory, or
+ *      when a writer opens a series */
 #ifndef INTERNAL_LEVELS_H
 #define INTERNAL_LEVELS_H
 
@@ -72,6 +73,8 @@
 #define MK_PROTOCOL_CANCEL 8u   /* and a member refuses a writer before that signs anything */
 #define MK_PROTOCOL_ABSENT 8u   /* a member tells a refused writer who is absent */
 #define MK_PROTOCOL_CAUSES 8u   /* an error travels with its cause, also in a stored outcome */
+#define MK_PROTOCOL_SERIES 8u   /* a writer can have its commands applied in order */
+#define MK_PROTOCOL_LIMITS 8u   /* a member tells a writer which limit a skipped command met */
 #define MK_PROTOCOL_POLLS 8u    /* several members answer a query, and hold a read transaction */
 #define MK_PROTOCOL_RECEIPTS 8u /* each commit has one, and none has another command's outcome */
 #define MK_PROTOCOL_DESCENT 8u  /* evidence must continue the verified rosters of its source */

@@ -58,7 +58,7 @@ static void chain_conclude(struct organism_run *r, const struct wasm_call *c, en
         r->out_of_fuel = c->host.stop == WASM_STOP_FUEL;
         if (r->out_of_fuel)
             chain_halt(
-                r, MK_RUN_TIME,
+                r, MK_RUN_FUEL,
                 mk_arena_printf(&r->arena, "it ran out of fuel (fuel = %" PRIu64 ")", limit));
         else if (c->host.stop == WASM_STOP_GUARD && mk_guard_expired() == MK_GUARD_FINISHED)
             chain_halt(r, MK_RUN_TIME, "it was interrupted"); /* else the guard says why */

@@ -10,6 +10,7 @@ coalition_src += files('cli/agent.c', 'cli/durable.c', 'cli/health.c', 'cli/json
   'cli/names.c', 'cli/node_address.c', 'cli/options.c', 'cli/program.c', 'cli/service_commands.c', 'cli/service_spawn.c',
   'cli/service_tool.c', 'cli/signing.c', 'cli/terminal.c', 'cli/tilde.c', 'cli/trace.c', 'cli/usage.c')
 coalition_src += files('data/cmd_code.c')
+coalition_src += files('csv/export.c', 'csv/import.c', 'csv/progress.c', 'csv/rows.c', 'csv/sending.c', 'csv/syntax.c')
 coalition_src += files('audit/cmd_history.c')
 coalition_src += files('data/cmd_bind.c', 'data/cmd_call.c', 'data/cmd_collection.c', 'data/cmd_entry.c', 'data/cmd_map.c',
   'data/proof_file.c',

@@ -8,6 +8,7 @@
 
 #include "base/planted.h"
 
+#include <internal/apply.h>
 #include <internal/cause.h>
 #include <internal/outcome.h>
 
@@ -70,6 +71,21 @@ static bool answers_is_carried(const struct mk_client_call *k, int status,
            mk_chooser_carried(&k->client->chooser);
 }
 
+/* The replicated refusal cannot say why a rule did not finish. */
+static void answers_add_limit(const struct mk_client_call *k, int status, struct mk_fault *io)
+{
+    const enum mk_cause cause = mk_fault_cause(io);
+
+    if (cause == MK_CAUSE_RULE_FAILED && k->limit != NULL)
+        mk_fault_from(io, status, io, "%s; on member %.16s it %s", io->text,
+                      MK_HEX(&k->client->peer), k->limit);
+    else if (cause == MK_CAUSE_PAUSED && k->limit != NULL)
+        mk_fault_from(io, status, io, "%s; the last such command %s; see `coalition status`",
+                      io->text, k->limit);
+    else if (cause == MK_CAUSE_PAUSED)
+        mk_fault_from(io, status, io, "%s; `coalition status` says why", io->text);
+}
+
 static void answers_call_answer(struct mk_client_call *k, const struct mk_outcome *o)
 {
     struct mk_fault fault;
@@ -89,6 +105,7 @@ static void answers_call_answer(struct mk_client_call *k, const struct mk_outcom
     if (k->absent.n > 0 && mk_fault_cause(&fault) == MK_CAUSE_NO_ROOM)
         mk_fault_from(&fault, status, &fault, "%s%.*s", fault.text, (int)k->absent.n,
                       (const char *)k->absent.p);
+    answers_add_limit(k, status, &fault);
     if (mk_fault_is_carried(&fault))
         mk_chooser_advise(&k->client->chooser, &fault);
     k->is_answered = true;
@@ -113,7 +130,7 @@ void mk_client_conclude(struct mk_client_call *k, const struct mk_outcome *o)
     if (answers_is_again(status) || answers_learn_to_sign(k->client, status, &why)) {
         answers_call_again(k, status, &why);
     } else if (status == MK_EUNKNOWN && k->session != NULL && k->session->number > 1 &&
-               mk_fault_cause(&why) == MK_CAUSE_EXPIRED) {
+               k->place == NULL && mk_fault_cause(&why) == MK_CAUSE_EXPIRED) {
         mk_client_session_replace(k);
         mk_client_wake(k->client);
     } else if (status != 0 || !k->certified || o->commits.n == 0) {
@@ -303,6 +320,20 @@ static void answers_on_absent(struct mk_client_call *k, struct mk_bytes ids)
         mk_buf_printf(&k->absent, "; member %.16s is absent", MK_HEX(&peers[i]));
 }
 
+/* A number, for the same reason. */
+static void answers_on_limit(struct mk_client_call *k, struct mk_bytes cause)
+{
+    static const char *const texts[] = {
+        [MK_RUN_TIME] = "reached its time limit, so give a command less to do",
+        [MK_RUN_MEMORY] = "reached its memory limit, so give a command less to do",
+        [MK_RUN_STACK] = "reached its stack limit",
+        [MK_RUN_CRASH] = "crashed",
+        [MK_RUN_HALT] = "could not run",
+        [MK_RUN_FUEL] = "ran out of fuel, so give a command less to do, or the module more fuel"};
+
+    k->limit = cause.n == 1 && cause.p[0] < MK_COUNT(texts) ? texts[cause.p[0]] : NULL;
+}
+
 static void answers_on_begun(struct mk_client *c, struct mk_client_call *k,
                              const struct mk_outcome *o)
 {
@@ -351,6 +382,10 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
     }
     if (a->step == MK_EXEC_STEP_ABSENT) {
         answers_on_absent(k, a->outcome.answer);
+        return;
+    }
+    if (a->step == MK_EXEC_STEP_LIMIT) {
+        answers_on_limit(k, a->outcome.answer);
         return;
     }
     mk_refusals_note_answer(k, a);

@@ -133,10 +133,12 @@ struct mk_client_call {
     int last;             /* status of the last "ask again" */
     struct mk_fault said; /* why it waits, as a member gave it last */
     struct mk_buf absent; /* the text of a MK_EXEC_STEP_ABSENT of the member in use */
+    const char *limit;    /* likewise of a MK_EXEC_STEP_LIMIT; static, or NULL */
     struct mk_begun begun;
     /* attempt.c */
-    struct mk_retry *attempt; /* NULL: it cannot be retried */
-    bool resumed;             /* an earlier attempt may have been applied */
+    struct mk_retry *attempt;      /* NULL: it cannot be retried */
+    bool resumed;                  /* an earlier attempt may have been applied */
+    struct mk_series_place *place; /* NULL: it is in no series */
     /* signing.c */
     bool is_signed; /* when it was last sent */
     bool asks_time; /* a Time request was sent in its place */

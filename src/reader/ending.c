@@ -2,6 +2,7 @@
 #include "reader/client_int.h"
 
 #include <internal/cause.h>
+#include <internal/series.h>
 #include <internal/unsent.h>
 
 #define UNKNOWN_OUTCOME "; unknown whether it was committed"
@@ -64,6 +65,13 @@ static int ending_settle_failure(struct mk_client_call *k, bool *ret_known, int 
     return status;
 }
 
+/* Of an answer that ends a call: has the command run, so that its session keeps this? */
+static bool ending_is_of_machine(int status, const struct mk_fault *fault)
+{
+    return status != MK_EUNKNOWN && status != MK_ERETIRED && !mk_fault_is_gated(fault) &&
+           mk_fault_cause(fault) != MK_CAUSE_UNSIGNED;
+}
+
 void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_outcome *outcome,
                         const struct mk_fault *fault)
 {
@@ -78,6 +86,11 @@ void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_ou
         status = ending_settle_failure(k, &known, status, &why);
     } else if (k->attempt != NULL) {
         (void)mk_attempt_end(k, 0, known, NULL);
+    }
+    if (k->place != NULL) {
+        k->place->is_settled = status == 0 || (k->is_answered && k->session != NULL &&
+                                               ending_is_of_machine(status, fault));
+        known = false; /* its session is the series' */
     }
     for (size_t i = 0; outcome != NULL && i < outcome->commits.n; i++)
         ending_record(k, &outcome->commits.v[i]);

@@ -139,7 +139,8 @@ void mk_refusals_confirm(struct mk_client_call *k, int status, const struct mk_f
     if (k->cancels) {
         k->may_be_held |= status != MK_EREFUSED;
         refusals_end_uncancelled(k, k->refusal);
-    } else if (status == MK_EREFUSED && refusals_is_valid(k)) {
+    } else if (status == MK_EREFUSED && refusals_is_valid(k) && k->place == NULL) {
+        /* A series could not go on after a cancelled place. */
         refusals_cancel(k, why);
     } else {
         /* A retired deployment applies nothing more, so a copy that a member holds does no harm. */

@@ -128,6 +128,9 @@ struct mk_fault mk_exec_waiting_fault(const struct mk_outcome *o);
 #define MK_EXEC_STEP_VOUCH 12u
 /* Once on a conversation, with id 0: queries here are an author's, so MK_POLL_DEFER holds them. */
 #define MK_EXEC_STEP_DEFERS 13u
+/* From protocol 8 on, before the refusal of a skipped or paused command. The answer is one byte:
+ * the enum mk_run_cause for which this member stopped the rule. */
+#define MK_EXEC_STEP_LIMIT 14u
 /* Flags in a query's `read`, for the member that has begun it. That gives the outcome if it has
  * kept it. Otherwise it runs the query again, or with both flags refuses it. */
 #define MK_READ_AGAIN 0x80u

@@ -513,7 +513,8 @@ static bool runs_abandon(struct mk_apply *a, enum mk_run_cause cause, uint64_t l
     }
     note = runs_note(s, s->runs.id);
     note->abandoned = true;
-    note->cause = cause;
+    note->is_fuel = cause == MK_RUN_FUEL;
+    note->cause = note->is_fuel ? MK_RUN_TIME : cause;
     note->limit_ms = limit_ms;
     note->lacked = lacked;
     (void)snprintf(note->why, sizeof note->why, "%s", why);

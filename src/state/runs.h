@@ -32,6 +32,7 @@ struct mk_run_note {
     struct mk_id lacked; /* the module for whose lack it was abandoned; or zero */
     uint64_t decided_at; /* a decision to skip it was applied there, before a rewind */
     uint64_t false_hint; /* a decision was foreseen there, and did not come */
+    bool is_fuel;        /* its MK_RUN_TIME was MK_RUN_FUEL; this is not stored */
     bool retries_now;    /* the cause may be gone since that attempt, so the next does not wait */
 };
 

@@ -20,9 +20,11 @@
 #include "state/revision.h"
 #include "state/capacity.h"
 #include "state/headroom.h"
+#include "state/series.h"
 #include "state/state_int.h"
 #include "state/writes.h"
 
+#include <internal/series.h>
 #include <internal/apply.h>
 #include <internal/code_hooks.h>
 
@@ -238,6 +240,8 @@ void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_appl
         rv = state_refuse_retired(a);
     else if (mk_state_bars(s, &x->sender))
         rv = mk_refuse_for(a, MK_CAUSE_NOT_WRITER, MK_ACCESS_UNLISTED);
+    else if (mk_series_is_opening(s, x))
+        rv = MK_EEXISTS; /* no success, which a machine could count as the sender's activity */
     else if (mk_headroom_take_vote(s, &x->sender, x->command) ||
              mk_capacity_take(s, &x->sender, x->command))
         rv = 0;
@@ -271,9 +275,15 @@ static void state_run_unsigned(struct mk_state *s, const struct mk_execute *x,
 {
     /* Nothing can run twice any more, and machine time may have stopped for good. */
     const bool retired = mk_state_retired(s);
+    const char *why = NULL;
+    const int out_of_turn = retired ? 0 : mk_series_check(s, x, &why);
 
     if (mk_state_tolerates_liars(s) && !MK_PLANTED(UNSIGNED_WRITE)) {
         state_turn_away(s, ret, MK_ENOTSUP, MK_TAG_OF(UNSIGNED), MK_WRITE_UNSIGNED);
+        return;
+    }
+    if (out_of_turn != 0) {
+        state_turn_away(s, ret, out_of_turn, MK_TAG_OF(NONE), why);
         return;
     }
     if (!retired && !mk_sessions_accepts(&s->sessions, &x->sender, x->session) &&
@@ -284,6 +294,7 @@ static void state_run_unsigned(struct mk_state *s, const struct mk_execute *x,
     mk_state_run(s, x, ret);
     mk_sessions_keep(&s->sessions, &x->sender, x->session, x->number, s->time_ms,
                      mk_buf_bytes(&s->outcome));
+    mk_series_advance(s, x, 0);
     mk_sessions_trim(&s->sessions, retired ? MK_PROTOCOL_SESSIONS : s->level);
     /* No receipt covers what this sender is told, so it gets the cause at any level. */
     if (s->outcome.p[0] != 0 && s->apply.refused) {
@@ -312,7 +323,10 @@ static void state_apply_execute(struct mk_state *s, const struct mk_execute *x,
         mk_buf_put(&s->outcome, first.p, first.n);
         break;
     case MK_SESSION_UNKNOWN:
-        if (mk_sessions_never_applied(&s->sessions, &x->sender, x->session, x->number))
+        s->wants_series |= x->number == MK_SERIES_NUMBER;
+        if (mk_series_has(s, x) && !mk_state_retired(s))
+            state_run_unsigned(s, x, ret);
+        else if (mk_sessions_never_applied(&s->sessions, &x->sender, x->session, x->number))
             state_turn_away(s, ret, MK_EUNKNOWN, MK_TAG_OF(EXPIRED), MK_SESSION_NEVER_APPLIED);
         else
             state_turn_away(s, ret, MK_EUNKNOWN, MK_TAG_OF(NONE),

@@ -103,6 +103,7 @@ struct mk_state {
     struct mk_ancestry ancestry;
     struct mk_surfaces surfaces;
     struct mk_sessions sessions;
+    bool wants_series; /* see series.h */
     struct mk_writes writes;
     struct mk_tally tally;
     struct mk_stated statements;

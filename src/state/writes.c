@@ -8,6 +8,7 @@
 #include "base/planted.h"
 #include "collections/history.h"
 #include "state/cancellations.h"
+#include "state/series.h"
 #include "state/state_int.h"
 #include "state/write_check.h"
 
@@ -326,7 +327,9 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
     const struct mk_execute x = {io->sender, c->session, c->number, c->command};
     bool member = mk_roster_has(&s->roster, &x.sender);
     const size_t parts = mk_state_log_is_untrusted(s) ? s->roster.peers.n : 1;
-    struct mk_indexes before;
+    struct mk_indexes before = {{0}};
+    const char *why = NULL;
+    int out_of_turn;
 
     if (mk_state_bars(s, &x.sender)) /* before it can take a session */
         return writes_turn_away_for(s, MK_EREFUSED, MK_TAG_OF(NOT_WRITER), MK_ACCESS_UNLISTED);
@@ -338,12 +341,16 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
         return writes_turn_away(s, MK_EREFUSED, "its writer has cancelled this command");
     if (!mk_sessions_make_room(&s->sessions, &x.sender, x.session, s->time_ms, member ? parts : 0))
         return writes_turn_away(s, MK_EFULL, MK_SESSIONS_FULL);
+    out_of_turn = mk_series_check(s, &x, &why);
+    if (out_of_turn != 0)
+        return writes_turn_away(s, out_of_turn, why);
     mk_writes_note_indexes(s, &before);
     mk_state_run(s, &x, io);
     mk_writes_vouch(s, &before, s->apply.n_refs, /* of_command= */ true);
     mk_session_bind(mk_sessions_keep(&s->sessions, &x.sender, x.session, x.number, s->time_ms,
                                      mk_buf_bytes(&s->outcome)),
                     c->end_ms, command);
+    mk_series_advance(s, &x, c->end_ms);
     return true;
 }
 

@@ -9,6 +9,7 @@ fuzz_src = files(
   'chain.c',
   'ordered.c',
   'chronicle.c',
+  'csv.c', '../../programs/coalition/csv/syntax.c',
   'curves.c',
   'client_settings.c',
   'cloud.c',

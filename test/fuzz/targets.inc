@@ -1,4 +1,5 @@
 /* The targets that are no datum types; `datum` stands for all of these. */
+X(csv, fuzz_csv, fuzz_make_csv)
 X(datum, fuzz_any_datum, fuzz_make_any_datum)
 X(address, fuzz_address, fuzz_make_address)
 X(backlog, fuzz_backlog, fuzz_make_backlog)

@@ -26,6 +26,7 @@ unit_tests = {
   'simplex_progress': ['simplex_world.c'],
   'simplex_twins': ['simplex_world.c'],
   'skips': [],
+  'series': ['state_bed.c'],
   'state': ['state_bed.c'],
   'state_sessions': ['state_bed.c'],
   'description': [],

@@ -76,6 +76,11 @@ if python_loads_library
   test('live_organism_ordered', python, args: [apart, files('live_ordered.py'), scores_exe], depends: mosaik_ffi,
        env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services', 'heavy'], timeout: 600)
 endif
+rows_exe = executable('rows', 'rows.c', dependencies: program_dep)
+test('live_csv', python, args: [apart, files('live_csv.py'), rows_exe],
+     env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services'], timeout: 600)
+test('live_csv_million', python, args: [apart, files('live_csv.py'), rows_exe, 'million'],
+     env: python_env + [organisms_path], protocol: 'tap', suite: ['live', 'services', 'nightly'], timeout: 1800)
 test('rust_scores', python, args: [files('test_scores.py'), scores_exe], depends: mosaik_ffi,
      env: rust_env + ['PYTHONPATH=' + ':'.join([harness, root / 'test/rust'])], protocol: 'tap', suite: 'rust', timeout: 900)
 test('program_build', python, args: [files('../../../test/program/test_build.py'), coalition_exe, counter_exe, grown_bank_exe, scores_exe,

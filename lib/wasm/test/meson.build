@@ -17,3 +17,5 @@ foreach name, long : {'live_wasm_bursts': '0', 'live_wasm_bursts_full': '1'}
   test(name, python, args: [apart, files('live_bursts.py'), payments_exe], env: [organisms_path, 'TEST_LONG=' + long],
        protocol: 'tap', suite: ['live', 'services', long == '1' ? 'nightly' : 'heavy'], timeout: 1800)
 endforeach
+test('live_wasm_limits', python, args: [apart, files('live_limits.py'), coalition_exe], env: [organisms_path],
+     protocol: 'tap', suite: ['live', 'services'], timeout: 300)

@@ -1,5 +1,6 @@
 /* cmd_call.c - `coalition call`: lists and sends any component's commands and queries. */
 #include "agent.h"
+#include "csv.h"
 #include "gateway/directory/mandate.h"
 #include "known_services.h"
 #include "proof_file.h"
@@ -29,6 +30,7 @@ struct calling {
     bool only_queries;
     bool certified, one_member;
     const char *proof;
+    struct csv_options csv;
 
     struct agent agent;
     const char *role, *name; /* name NULL: all calls are listed */
@@ -65,6 +67,12 @@ static void call_parse(struct calling *c, int argc, char **argv)
         {"proof", 0, "OUT",
          "Write the proof of the answer or refusal to this file, for `coalition check proof`",
          .text = &c->proof},
+        {"csv", 0, "ROWS", "Send the command once for each row of this CSV file, in order",
+         .text = &c->csv.path, .yields = true},
+        {"progress", 0, "FILE", "With --csv, keep the progress here (default: ROWS.progress)",
+         .text = &c->csv.progress, .yields = true},
+        {"from-line", 0, "N", "With --csv, leave out the rows before this line",
+         .number = &c->csv.from_line, .min = 1, .max = INT64_MAX, .yields = true},
         OPTION_EXPECT_KEYS(&c->reach, "client"),
         OPTIONS_IDENTITY(&c->reach),
         OPTION_TIMEOUT(&c->reach, "the answer"),
@@ -78,6 +86,14 @@ static void call_parse(struct calling *c, int argc, char **argv)
         wrong_usage("--mandate prints TOML; leave out --json");
     if (c->rate != NULL && call_query_option(c) != NULL)
         wrong_usage("--mandate sends nothing; leave out %s", call_query_option(c));
+    if (c->csv.path == NULL && (c->csv.progress != NULL || c->csv.from_line != 0))
+        wrong_usage("--progress and --from-line need --csv");
+    if (c->csv.path != NULL && (c->rate != NULL || c->only_queries || call_query_option(c) != NULL))
+        wrong_usage("--csv does not go with %s", c->rate != NULL   ? "--mandate"
+                                                 : c->only_queries ? "--query"
+                                                                   : call_query_option(c));
+    if (c->csv.path != NULL && strcmp(c->csv.path, "-") == 0)
+        wrong_usage("--csv needs a file, so that the import can resume; save the rows first");
     if (c->proof != NULL && strncmp(c->proof, "--", 2) == 0)
         wrong_usage("--proof needs the name of a file, and %s looks like an option", c->proof);
     if (c->one_member && (c->certified || c->proof != NULL))
@@ -122,6 +138,8 @@ static int call_take_words(struct calling *c)
         call_split(c);
     if (c->rate != NULL && c->arguments.n > 0)
         wrong_usage("--mandate allows a call with any arguments; leave out JSON");
+    if (c->csv.path != NULL && (c->name == NULL || c->arguments.n > 0))
+        wrong_usage("--csv needs the NAME of a command, and no JSON");
     if (c->name == NULL && c->only_queries)
         wrong_usage("--query needs NAME");
     if (c->name == NULL && call_query_option(c) != NULL)
@@ -422,6 +440,8 @@ int cmd_call(int argc, char **argv)
         call_print_mandate(&c);
     else if (status == 0 && c.name == NULL)
         call_list(&c);
+    else if (status == 0 && c.csv.path != NULL)
+        status = csv_import(&c.agent, &c.words, &c.reach, c.role, &c.one, &c.csv);
     else if (status == 0)
         status = call_send(&c);
     agent_close(&c.agent);

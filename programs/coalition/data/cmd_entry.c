@@ -627,6 +627,8 @@ int cmd_get(int argc, char **argv)
          .min = 1, .max = UINT32_MAX},
         {"null", 0, NULL, "End each listed key and value with NUL, for `xargs -0`",
          .given = &c.null},
+        {"csv", 0, NULL, "Print the entries as CSV, all of one version", .given = &c.csv,
+         .yields = true},
         {"proof", 0, "OUT",
          "Write the proof of the key or the range to this file, for `coalition check proof`",
          .text = &c.proof},
@@ -650,6 +652,8 @@ int cmd_get(int argc, char **argv)
     };
 
     parse_command(&c.words, &syntax, argc, argv);
+    if (c.csv && (c.words.n > 1 || c.words.json || c.watch || c.null))
+        wrong_usage("--csv lists entries, and does not go with a KEY, --json, --watch or --null");
     target_lend_credentials(&c.reach, c.words.v[0], /* reads= */ true);
     return entry_main(&c, entry_get);
 }

@@ -29,6 +29,7 @@ struct entry_call {
     bool null;                 /* a listing ends each word with NUL */
     bool retired;              /* the committee said so to a write */
     bool watch;
+    bool csv;
     bool code;            /* which module wrote the value? */
     struct mk_bond *bond; /* of the last look-up */
     uint64_t deadline, lease, count;

@@ -1,4 +1,5 @@
 /* entry_print.c - how `coalition get` prints entries. */
+#include "csv.h"
 #include "entry.h"
 #include "names.h"
 #include "terminal.h"
@@ -37,8 +38,13 @@ static int entry_order(const void *x, const void *y)
 
 void entry_print_line(const struct entry_call *c, const struct entry *e, struct mk_arena *arena)
 {
-    const struct mk_str value = datum_word(c->spec->value, e->value, arena);
+    struct mk_str value;
 
+    if (c->csv) {
+        csv_export_entry(c->spec, e->key, e->value);
+        return;
+    }
+    value = datum_word(c->spec->value, e->value, arena);
     entry_print(e->word.p != NULL ? e->word : datum_word(c->spec->key, e->key, arena),
                 c->null ? '\0' : '\t');
     fwrite(value.p, 1, value.n, stdout);
@@ -72,6 +78,8 @@ void entry_print_all(struct entry_call *c, const struct mk_view *view, uint64_t 
     }
     if (c->spec->kind != MK_SURFACE_ORDERED)
         mk_sort(v, n, sizeof *v, entry_order);
+    if (c->csv)
+        csv_export_header(c->spec);
     for (size_t i = 0; i < n; i++) {
         if (c->words.json) {
             json_array_append_new(entries, entry_json(c, &v[i]));

@@ -1,5 +1,6 @@
 /* entry_range.c - `coalition get` for a range of an ordered map. It reads proven pages, and
  * downloads no copy. */
+#include "csv.h"
 #include "entry.h"
 #include "proof_file.h"
 
@@ -59,6 +60,8 @@ static int range_read_page(struct range_listing *l, struct mk_arena *arena)
 
 static void range_print_page(struct range_listing *l)
 {
+    if (l->call->csv && l->count <= l->page.entries.n)
+        csv_export_header(l->call->spec);
     for (size_t i = 0; i < l->page.entries.n; i++) {
         const struct entry e = {.key = l->page.entries.v[i].key,
                                 .value = l->page.entries.v[i].value};
@@ -138,6 +141,10 @@ static int range_list_pages(struct range_listing *l)
             return status;
         if (l->count == 0)
             l->first_version = l->page.version;
+        if (c->csv && l->page.version != l->first_version)
+            return complain(STATUS_TIMEOUT,
+                            "the export is incomplete: the map has changed, and no read "
+                            "transaction held it; try again, or export the whole map");
         l->count += l->page.entries.n;
         range_print_page(l);
         l->request.range = l->page.next;

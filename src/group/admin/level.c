@@ -22,6 +22,7 @@
 #include "group/roster/reserved.h"
 #include "group/roster/unlisted.h"
 #include "state/headroom.h"
+#include "state/series.h"
 #include "state/skips.h"
 #include "state/statements.h"
 
@@ -60,7 +61,8 @@ static uint16_t level_automatic(const struct mk_group *g)
         return (uint16_t)mk_min(known.newest, mk_state_common_level(g->st));
     /* A vote shows that another member may need to state its capacity. */
     if (mk_state_skips_observed(g->st) || g->capacity.shares || mk_headroom_has_votes(g->st) ||
-        mk_state_may_evict_sessions(g->st) || g->retention.wants_level)
+        mk_state_may_evict_sessions(g->st) || g->retention.wants_level ||
+        mk_state_wants_series(g->st))
         return known.newest;
     return mk_protocols_automatic(known);
 }

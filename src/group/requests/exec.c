@@ -18,6 +18,7 @@
 #include "group/core/wake.h"
 #include "group/readers/serve.h"
 #include "group/requests/barriers.h"
+#include "group/requests/limits.h"
 #include "group/requests/pending.h"
 #include "group/requests/polled.h"
 #include "group/requests/query.h"
@@ -288,6 +289,7 @@ static struct mk_waiter *exec_waiter_new(struct mk_exec_conv *x, uint64_t id, bo
 
     w->client = x;
     w->since_ns = mk_now(x->g->env);
+    w->since_index = mk_state_index(x->g->st);
     if (certified) /* before its batch is proposed, so that the batch is marked */
         MK_ORDER_NOTIFY(x->g, MK_ORDER_WAITER_CAME);
     mk_list_add_tail(&x->waiters, &w->owner);
@@ -632,6 +634,7 @@ void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
     struct mk_outcome o;
 
     exec_name_absent(w, outcome);
+    mk_limits_tell(w, outcome);
     if (proves) {
         MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
         proves = w->is_signed || (o.status == 0 && o.commits.n > 0);

@@ -472,7 +472,7 @@ void mk_proving_say(struct mk_group *g)
         proving_send_step_one(w);
         if (w->is_signed || mk_exec_in_time(g, w->since_ns))
             mk_exec_say(w->client, w->id, 0,
-                        &(struct mk_fault){"committed; waiting for signatures"}, true);
+                        &(struct mk_fault){"waiting for the members' signatures"}, true);
     }
 }
 

@@ -134,6 +134,22 @@ int mk_execute_once(struct mk_bond *b, struct mk_exec *x, struct mk_retry *io,
     return rv;
 }
 
+int mk_execute_in_series(struct mk_bond *b, struct mk_exec *x, struct mk_series_place *io,
+                         struct mk_bytes command, uint32_t timeout_ms)
+{
+    const enum mk_want want = mk_bond_tolerates_liars(b) ? MK_WANT_CERTIFIED : MK_WANT_COMMITTED;
+    struct exec_call *c;
+    int rv;
+
+    if (!b->bound)
+        return MK_EUNREACHABLE;
+    c = exec_call_new(b, x);
+    rv = mk_client_execute_in_series(b->client, &c->call, io, command, want, timeout_ms);
+    if (rv != 0)
+        mk_free(c);
+    return rv;
+}
+
 int mk_bond_check_receipts(const struct mk_bond *b, struct mk_fault *reterr)
 {
     if (mk_bond_tolerates_liars(b))
@@ -324,9 +340,22 @@ int mk_execute_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_bytes c
     return mk_execute_once_wait(b, ret, NULL, command, step, timeout_ms, arena, reterr);
 }
 
-static int exec_explain_unsent(const struct mk_bond *b, int rv, const struct mk_retry *io,
+int mk_command_check_size(size_t n, struct mk_fault *reterr)
+{
+    if (n <= MK_COMMAND_MAX)
+        return 0;
+    mk_fault(reterr, MK_ELIMIT,
+             "the call has %zu bytes; at most %u are allowed, so divide it into smaller ones", n,
+             MK_COMMAND_MAX);
+    mk_fault_set_effect(reterr, MK_EFFECT_NONE);
+    return MK_ELIMIT;
+}
+
+static int exec_explain_unsent(const struct mk_bond *b, int rv, const struct mk_retry *io, size_t n,
                                struct mk_fault *reterr)
 {
+    if (rv == MK_ELIMIT && mk_command_check_size(n, reterr) != 0)
+        return rv;
     if (rv == MK_EUNKNOWN)
         return mk_fault(reterr, rv,
                         "the command is not sent again, because it could be applied twice");
@@ -340,7 +369,7 @@ int mk_execute_once_wait(struct mk_bond *b, struct mk_outcome *ret, struct mk_re
     struct exec_wait w = {.x = {.cb = exec_wait_cb}, .ret = ret, .arena = arena};
     const int rv = mk_execute_once(b, &w.x, io, command, step, timeout_ms);
 
-    return rv != 0 ? exec_explain_unsent(b, rv, io, reterr)
+    return rv != 0 ? exec_explain_unsent(b, rv, io, command.n, reterr)
                    : exec_wait_for(b, &w, timeout_ms, reterr);
 }
 
@@ -360,7 +389,7 @@ int mk_execute_once_proven_wait(struct mk_bond *b, struct mk_outcome *ret, struc
         return rv;
     }
     rv = mk_execute_once_proven(b, &w.x, io, out_proof, command, timeout_ms);
-    return rv != 0 ? exec_explain_unsent(b, rv, io, reterr)
+    return rv != 0 ? exec_explain_unsent(b, rv, io, command.n, reterr)
                    : exec_wait_for(b, &w, timeout_ms, reterr);
 }
 
