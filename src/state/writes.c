@@ -8,6 +8,7 @@
 #include "base/planted.h"
 #include "collections/history.h"
 #include "state/cancellations.h"
+#include "state/series.h"
 #include "state/state_int.h"
 #include "state/write_check.h"
 
@@ -329,6 +330,8 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
     const size_t parts = mk_state_log_is_untrusted(s) ? s->roster.peers.n : 1;
     struct mk_indexes before;
     struct mk_fault why;
+    const char *unordered = NULL;
+    int out_of_turn;
 
     if (mk_state_bars(s, &x.sender)) { /* before it can take a session */
         mk_state_omitted_fault(s, &why);
@@ -342,12 +345,16 @@ static bool writes_run(struct mk_state *s, const struct mk_write_command *c,
         return writes_turn_away(s, MK_EREFUSED, "its writer has cancelled this command");
     if (!mk_sessions_make_room(&s->sessions, &x.sender, x.session, s->time_ms, member ? parts : 0))
         return writes_turn_away(s, MK_EFULL, MK_SESSIONS_FULL);
+    out_of_turn = mk_series_check(s, &x, &unordered);
+    if (out_of_turn != 0)
+        return writes_turn_away(s, out_of_turn, unordered);
     mk_writes_note_indexes(s, &before);
     mk_state_run(s, &x, io);
     mk_writes_vouch(s, &before, s->apply.n_refs, /* of_command= */ true);
     mk_session_bind(mk_sessions_keep(&s->sessions, &x.sender, x.session, x.number, s->time_ms,
                                      mk_buf_bytes(&s->outcome)),
                     c->end_ms, command);
+    mk_series_advance(s, &x, c->end_ms);
     return true;
 }
 

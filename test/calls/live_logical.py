@@ -89,6 +89,19 @@ def command_line() -> None:
     assert '--from and --to' in run('get', 'site', '--map', 'amounts', '--prefix', '1', *WAIT).err
 
 
+def csv() -> None:
+    """an export has the texts, also negative amounts, and an import takes them back"""
+    rows = get('--map', 'invoices', '--csv')
+    assert f'{IDS[0]},-12.50,0001-01-01,1969-12-31T23:59:59.999999Z,null\n' in rows, rows
+    header, body = rows.split('\n', 1)
+    assert header == 'key,value.amount,value.due,value.sent,value.rate'
+    Path('rows.csv').write_text(header.replace('key', 'id').replace('value', 'invoice') + '\n' + body, encoding='utf-8')
+    assert '4 applied' in must('call', 'site', 'add', '--csv', 'rows.csv', *WAIT)
+    assert get('--map', 'invoices', '--csv') == rows
+    Path('wrong.csv').write_text(Path('rows.csv').read_text(encoding='utf-8').replace('2000-02-29', '29.02.2000'), encoding='utf-8')
+    assert 'line 4, column 3' in (ran := run('call', 'site', 'add', '--csv', 'wrong.csv', *WAIT)).err and 'a date' in ran.err, ran
+
+
 def wrong_texts() -> None:
     """a number, or a text that would have to be rounded or guessed, is refused in C and in Python"""
     wrong = {'amount': [1250, 12.5, '12.505', '1e2', '', '.5', '5.', '+5', ' 5', '1,5', 'NaN', '9' * 37, None],
@@ -213,7 +226,7 @@ def javascript() -> None:
     assert '"amount": string; "due": string; "sent": string | Date' in types, types
 
 
-CASES = {'native': [command_line, wrong_texts, structs, same_as_python, python, http_and_mcp, pins, changes],
+CASES = {'native': [command_line, csv, wrong_texts, structs, same_as_python, python, http_and_mcp, pins, changes],
          'module': [command_line, structs, same_as_python, python], 'javascript': [javascript]}
 with tempfile.TemporaryDirectory(prefix='logical-') as top, contextlib.chdir(top), running:
     os.environ['XDG_STATE_HOME'] = top

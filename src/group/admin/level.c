@@ -23,6 +23,7 @@
 #include "group/roster/unlisted.h"
 #include "state/closing.h"
 #include "state/headroom.h"
+#include "state/series.h"
 #include "state/skips.h"
 #include "state/statements.h"
 
@@ -62,7 +63,7 @@ static uint16_t level_automatic(const struct mk_group *g)
     /* A vote shows that another member may need to state its capacity. */
     if (mk_state_skips_observed(g->st) || g->capacity.shares || mk_headroom_has_votes(g->st) ||
         mk_state_may_evict_sessions(g->st) || g->retention.wants_level ||
-        mk_closing_is_ahead(g->st))
+        mk_closing_is_ahead(g->st) || mk_state_wants_series(g->st))
         return known.newest;
     return mk_protocols_automatic(known);
 }
