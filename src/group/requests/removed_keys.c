@@ -7,6 +7,8 @@
 #include "group/requests/exec.h"
 #include "state/access.h"
 
+#include <mosaik/values.h>
+
 #include <string.h>
 
 #define REMOVED_KEYS_SINGLY 8u /* of one entry; for more, all clients are judged in one pass */
