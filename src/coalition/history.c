@@ -3,6 +3,7 @@
 
 #include <internal/outcome.h>
 #include <internal/reserved_commands.h>
+#include <internal/series.h>
 #include <mosaik/cause.h>
 #include <mosaik/machine.h>
 #include <mosaik/records.h>
@@ -138,6 +139,12 @@ static void history_name_reserved(struct coa_history_entry *io, const struct mk_
 {
     const uint64_t tag = mk_read_varint(&(struct mk_reader){r->command.p, r->command.n});
 
+    /* An import begins so, and MK_EEXISTS is its success. */
+    if (r->number == MK_SERIES_NUMBER && r->command.n == 0 && status == MK_EEXISTS) {
+        io->command = "runtime.OpenSeries";
+        io->arguments = MK_STR("{}");
+        io->is_runtime = r->n_changes == 0;
+    }
     if (tag != ORGANISM_TAG_POLL && tag != ORGANISM_TAG_REPORT)
         return;
     io->command = tag == ORGANISM_TAG_POLL ? "runtime.PollFailures" : "runtime.ReportFailures";

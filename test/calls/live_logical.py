@@ -98,6 +98,8 @@ def csv() -> None:
     Path('rows.csv').write_text(header.replace('key', 'id').replace('value', 'invoice') + '\n' + body, encoding='utf-8')
     assert '4 applied' in must('call', 'site', 'add', '--csv', 'rows.csv', *WAIT)
     assert get('--map', 'invoices', '--csv') == rows
+    history = 'history', 'site', '--key', 'run/operator.key', '--complete', *WAIT
+    assert 'declined' not in must(*history) and 'runtime.OpenSeries' in must(*history, '--all')
     Path('wrong.csv').write_text(Path('rows.csv').read_text(encoding='utf-8').replace('2000-02-29', '29.02.2000'), encoding='utf-8')
     assert 'line 4, column 3' in (ran := run('call', 'site', 'add', '--csv', 'wrong.csv', *WAIT)).err and 'a date' in ran.err, ran
 
