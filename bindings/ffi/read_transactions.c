@@ -95,8 +95,10 @@ int mkf_read_version(const struct mkf_read *r, const struct mkf_surface *s, uint
         return mk_fault_for(mkf_fault(err), rv, MK_CAUSE_TRANSACTION_ENDED,
                             "the read transaction has ended with its connection; begin another");
     if (rv != 0)
-        return mk_fault_for(mkf_fault(err), MK_EREFUSED, MK_CAUSE_NO_SURFACE,
-                            "this component has no collection \"%s\" with these types", spec->name);
+        return mk_fault_for(
+            mkf_fault(err), MK_EREFUSED, MK_CAUSE_NO_SURFACE,
+            "this component has no collection \"%s\" with these types, or it is closed",
+            spec->name);
     return 0;
 }
 

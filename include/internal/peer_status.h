@@ -71,7 +71,7 @@ struct mk_reported_trust {
 };
 
 struct mk_reported_journal {
-    bool is_kept, is_served, is_from_the_start, was_dropped, is_public;
+    bool is_kept, is_served, is_from_the_start, was_dropped, is_public, has_closed;
     uint64_t bytes, begins_ms, gaps, readers;
     const char *problem, *advice; /* static; NULL: it is being written */
 };

@@ -189,7 +189,7 @@ void mk_logical_describe(struct mk_buf *out, const struct mk_type *t)
     if (kind == MK_LOGICAL_DECIMAL)
         mk_buf_printf(out, "a decimal of at most %u places and 38 digits", mk_logical_places(t));
     else
-        mk_buf_put_str(out, kind == MK_LOGICAL_DATE   ? "a date"
+        mk_buf_put_str(out, kind == MK_LOGICAL_DATE   ? "a valid date"
                             : kind == MK_LOGICAL_UUID ? "a UUID"
                                                       : "a time with its offset");
     mk_buf_put_str(out, " in quotes, like ");

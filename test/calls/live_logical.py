@@ -101,7 +101,10 @@ def csv() -> None:
     history = 'history', 'site', '--key', 'run/operator.key', '--complete', *WAIT
     assert 'declined' not in must(*history) and 'runtime.OpenSeries' in must(*history, '--all')
     Path('wrong.csv').write_text(Path('rows.csv').read_text(encoding='utf-8').replace('2000-02-29', '29.02.2000'), encoding='utf-8')
-    assert 'line 4, column 3' in (ran := run('call', 'site', 'add', '--csv', 'wrong.csv', *WAIT)).err and 'a date' in ran.err, ran
+    assert 'line 4, column 3' in (ran := run('call', 'site', 'add', '--csv', 'wrong.csv', *WAIT)).err and 'a valid date' in ran.err, ran
+    for text in ('id,invoice.amount,invoice.rate\nx,1.250,1\n', 'id;invoice.amount;invoice.rate\nx;1;-12.500\n'):
+        Path('grouped.csv').write_text(text, encoding='utf-8')
+        assert 'may group thousands' in (ran := run('call', 'site', 'add', '--csv', 'grouped.csv', *WAIT)).err, ran
 
 
 def wrong_texts() -> None:

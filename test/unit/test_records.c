@@ -53,7 +53,7 @@ static void test_layouts(void **state)
          "ComputeModulePin=7{module:id},RequesterAcl=8{module:id},AttestationFloor=9{level:u8},"
          "PeerList=10{peers:*peer},RecogniseOwnIssuer=11,OwnComputeModule=12,OwnRequesterAcl=13,"
          "GateReaders=14,RecogniseAnyIssuer=15{roots:*id},PeerTdxInSet=16{set:*" MEASUREMENTS
-         "},Listed=17{peers:*peer})}"},
+         "},Listed=17{peers:*peer},InMap=18{name:str})}"},
         {&mk_evidence_pointer_type,
          "EvidencePointer{member:[20]u8,surface:id,clock:u64,commit:id}"},
         {&mk_almanac_range_type, "AlmanacRange{almanac:id,start:u64,end:u64}"},

@@ -6,6 +6,7 @@
 
 #include <coalition/service.h>
 #include <internal/libc.h>
+#include <internal/logical.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
@@ -333,6 +334,22 @@ static int rows_explain(struct rows_loading *l, const struct mk_fault *whole, st
                             coa_call_signature(l->call, a));
 }
 
+/* Where a comma marks decimals, spreadsheets write 1250 as 1.250, and separate cells otherwise. */
+static bool rows_may_be_grouped(const struct rows_loading *l, const struct rows_column *c,
+                                struct mk_str text)
+{
+    const bool is_decimal = c->path != NULL && mk_logical_of(c->type) == MK_LOGICAL_DECIMAL;
+
+    if (!is_decimal && (c->path == NULL || !rows_is_float(c->type)))
+        return false;
+    if (!csv_is_number(text) || rows_has_any(text, "eE"))
+        return false;
+    (void)mk_str_skip(&text, "-");
+    if (text.n < 5 || text.n > 7 || text.p[0] == '0' || text.p[text.n - 4] != '.')
+        return false;
+    return l->reader.separator != ',' || (is_decimal && mk_logical_places(c->type) < 3);
+}
+
 static int rows_check_shape(struct rows_loading *l)
 {
     const struct csv_reader *r = &l->reader;
@@ -350,6 +367,13 @@ static int rows_check_shape(struct rows_loading *l)
             return rows_complain_at(l, c->index, "the header has no name for this column");
         if (memchr(text.p, '\0', text.n) != NULL)
             return rows_complain_at(l, c->index, "JSON arguments cannot hold the character NUL");
+        if (rows_may_be_grouped(l, c, text))
+            return rows_complain_at(
+                l, c->index,
+                mk_arena_printf(&l->arena,
+                                "the point in %.*s may group thousands; write the number without "
+                                "grouping, or add a 0 if it is a decimal point",
+                                (int)text.n, text.p));
         if (l->padded_line == 0 && !r->cells[c->index].is_quoted && mk_str_trim(text).n < text.n)
             l->padded_line = r->cells[c->index].line;
     }

@@ -431,6 +431,9 @@ static int call_send(struct calling *c)
         return is_query ? call_complain_of_query(c, bond, rv, &fault) : complain_of(rv, &fault);
     if (c->proof == NULL || strcmp(c->proof, "-") != 0)
         call_print_answer(c, &result, &a->arena);
+    if (is_query && !a->has_key && strncmp(c->one.name, "own_", 4) == 0)
+        (void)complain(STATUS_DONE,
+                       "warning: this asked with a temporary key; give yours with --key");
     if (!c->watch)
         return 0;
     rv = query_watch_run(&(struct query_watch){a->loop, bond,

@@ -218,6 +218,27 @@ static void journal_ask(struct journal_command *c)
                                  JOURNAL_ASK_MS, NULL);
 }
 
+static bool journal_has_closed(const struct journal_command *c)
+{
+    const struct mk_component_status *x;
+    bool has = false;
+
+    for (size_t i = 0; (x = mk_peer_component_at(c->owner.site.status, i)) != NULL; i++)
+        has |= x->journal.has_closed;
+    return has;
+}
+
+/* Naming a customer would show it the other customers' data. */
+static int journal_confirm_readers(struct journal_command *c)
+{
+    if (c->words.n == 1 || c->removes)
+        return 0;
+    journal_ask(c);
+    if (!journal_has_closed(c))
+        return 0;
+    return confirm(c->yes, "A reader also gets all data in closed maps and streams.");
+}
+
 /* One command only adds readers or only removes some, so their number shows its effect. */
 static bool journal_has_applied(const struct journal_command *c)
 {
@@ -315,10 +336,17 @@ static void journal_print_text(struct journal_command *c)
             continue;
         printf("%s: %s", shown_at(x->json, "component"), x->journal.is_kept ? "" : "no journal\n");
         journal_print("", x->journal);
+        if (x->journal.has_closed)
+            puts("    it has closed data: named readers get all of it, and --everyone does not "
+                 "apply");
         has_any |= x->journal.is_kept;
     }
     if (!has_any && c->owner.site.status != NULL)
         puts("the node file asks for a journal; restart the node, or see its log for the reason");
+    if (readers->is_public && journal_has_closed(c)) {
+        puts("readers: everyone, except for an organism with closed data");
+        return;
+    }
     printf("readers: %s\n", readers->is_public ? "everyone"
                             : readers->n > 0   ? "the members, the operator, and"
                                                : "the members and the operator");
@@ -328,9 +356,9 @@ static void journal_print_text(struct journal_command *c)
 
 static int journal_run(struct journal_command *c)
 {
-    int status = 0;
+    int status = journal_confirm_readers(c);
 
-    if (journal_changes_file(c))
+    if (status == 0 && journal_changes_file(c))
         status = journal_change_file(c);
     else if (c->drop_before != NULL)
         status = journal_drop(c);

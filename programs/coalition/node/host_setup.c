@@ -99,7 +99,8 @@ static int setup_apply(struct setup *s)
     s->configured = read_file(s->config, &s->old, NULL) != MK_ENOTFOUND;
     if (s->configured && strstr(mk_buf_text(&s->old), s->copies.folder) == NULL && !in->force)
         return complain(STATUS_CHECK,
-                        "%s was set up from other files than %s. Start it as it is with `coalition "
+                        "%s was set up from other files than %s, or with another revision of its "
+                        "program. Start it as it is with `coalition "
                         "host start %s`, and change a running coalition with `coalition rotate`. "
                         "If the earlier files were a mistake, add --force",
                         in->shown, in->file, in->shown);

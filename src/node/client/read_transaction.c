@@ -169,7 +169,7 @@ int mk_read_locate(const struct mk_read_transaction *t, struct mk_bond **ret_bon
                             "the read transaction has ended with its connection; begin another");
     if (mk_read_version_of(t, &ret->version, spec) != 0)
         return mk_fault_for(reterr, MK_EREFUSED, MK_CAUSE_NO_SURFACE,
-                            "this component has no %s \"%s\" with these types",
+                            "this component has no %s \"%s\" with these types, or it is closed",
                             mk_surface_kind_name(spec->kind), spec->name);
     return 0;
 }

@@ -163,6 +163,8 @@ void mk_keeper_put_status(json_t *io, const struct mk_host *h)
     o = json_pack("{s:b, s:b, s:b}", "from_the_start", is_whole, "dropped",
                   mk_keeper_was_dropped(h->of->keeper, line), "public",
                   h->of->keeper->readers.is_public);
+    if (mk_keeper_has_closed(h))
+        json_object_set_new(o, "closed", json_true());
     mk_json_u64(o, "readers", h->of->keeper->readers.n);
     mk_json_u64(o, "bytes", bytes);
     mk_json_u64(o, "segments", segments);

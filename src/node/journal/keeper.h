@@ -49,6 +49,8 @@ struct mk_kept_journal *mk_keeper_of_host(const struct mk_host *h);
 bool mk_keeper_line(const struct mk_host *h, struct mk_journals *ret, struct mk_arena *arena);
 /** Has that member's state machine ever erased anything (mosaik/erasure.h)? */
 bool mk_keeper_sees_erasure(const struct mk_host *h);
+/** Commands hold what they write, so with one closed surface no record is public. */
+bool mk_keeper_has_closed(const struct mk_host *h);
 struct json_t;
 void mk_keeper_put_status(struct json_t *io, const struct mk_host *h);
 

@@ -216,8 +216,7 @@ static void serve_on_closed(struct mk_conv *c, unsigned close, const char *detai
 
 /* --- admitting -------------------------------------------------------------------------------- */
 
-/* Commands hold what they write, so with one closed surface no record is public. */
-static bool serve_has_closed(const struct mk_host *h)
+bool mk_keeper_has_closed(const struct mk_host *h)
 {
     const struct mk_surfaces *all = mk_group_surfaces(h->group);
     bool has = false;
@@ -230,7 +229,7 @@ static bool serve_has_closed(const struct mk_host *h)
 static bool serve_admits(const struct mk_keeper *k, const struct mk_host *h,
                          const struct mk_peer *peer)
 {
-    return (k->readers.is_public && !serve_has_closed(h)) ||
+    return (k->readers.is_public && !mk_keeper_has_closed(h)) ||
            mk_peer_among(peer, k->readers.v, k->readers.n) || mk_group_obeys(h->group, peer) ||
            mk_peer_eq(peer, mk_host_peer(h));
 }

@@ -354,6 +354,7 @@ struct mk_reported_journal mk_reported_journal_of(const json_t *journal)
                                     .is_from_the_start = peer_flag(journal, "from_the_start"),
                                     .was_dropped = peer_flag(journal, "dropped"),
                                     .is_public = peer_flag(journal, "public"),
+                                    .has_closed = peer_flag(journal, "closed"),
                                     .bytes = peer_number(journal, "bytes"),
                                     .begins_ms = peer_number(journal, "begins_ms"),
                                     .gaps = peer_number(journal, "gaps"),
