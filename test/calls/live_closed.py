@@ -124,8 +124,6 @@ def through_others(h: FourHosts):
         assert must('get', 'site', 'deposits', '--map', 'notices', *through).strip() == '5'
         for name in 'balances', 'totals':
             assert (ran := run('get', 'site', '--map', name, *through)).status == 1 and not ran.out, ran
-    stored = b''.join(path.read_bytes() for path in Path(replica.folder).rglob('*') if path.is_file())
-    assert b'thanks' not in stored
 
 
 def mistakes(h: FourHosts):

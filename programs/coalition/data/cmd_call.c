@@ -395,6 +395,12 @@ static int call_keep_proof(struct calling *c, struct mk_bytes proof, int rv)
     return status;
 }
 
+/* The query of a map with OwnKey is named so. */
+static bool call_asks_for_own_entries(const struct coa_call *call)
+{
+    return strncmp(call->name, "Own", 3) == 0 && call->name[3] >= 'A' && call->name[3] <= 'Z';
+}
+
 static int call_send(struct calling *c)
 {
     const bool is_query = c->calls.v->is_query;
@@ -431,7 +437,7 @@ static int call_send(struct calling *c)
         return is_query ? call_complain_of_query(c, bond, rv, &fault) : complain_of(rv, &fault);
     if (c->proof == NULL || strcmp(c->proof, "-") != 0)
         call_print_answer(c, &result, &a->arena);
-    if (is_query && !a->has_key && strncmp(c->one.name, "own_", 4) == 0)
+    if (is_query && !a->has_key && call_asks_for_own_entries(&c->one))
         (void)complain(STATUS_DONE,
                        "warning: this asked with a temporary key; give yours with --key");
     if (!c->watch)
