@@ -183,7 +183,7 @@ static void recorder_forget_before(struct mk_recorder *r, struct recorder_stop e
     r->n_marks = n_marks;
     /* A busy member keeps the buffer. */
     if (end.offset == r->pending.n &&
-        (end.offset < RECORDER_BLOCK_BYTES || r->pending.cap > 4 * RECORDER_BLOCK_BYTES))
+        (end.offset < RECORDER_BLOCK_BYTES || r->pending.cap > (size_t)4 * RECORDER_BLOCK_BYTES))
         mk_buf_done(&r->pending);
     else
         mk_buf_drop_front(&r->pending, end.offset);

@@ -131,8 +131,10 @@ static void define(bool closes)
 
 static struct mk_buf received, forbidden;
 
+/* NOLINTBEGIN(bugprone-reserved-identifier): the linker's --wrap chooses these names */
 int __real_sim_sock_write(struct mk_sock *s, const void *p, size_t n);
 int __wrap_sim_sock_write(struct mk_sock *s, const void *p, size_t n);
+/* NOLINTEND(bugprone-reserved-identifier) */
 int __wrap_sim_sock_write(struct mk_sock *s, const void *p, size_t n)
 {
     struct mk_peer to;
