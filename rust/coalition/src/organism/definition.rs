@@ -253,7 +253,10 @@ impl<C: Value> Organism<C> {
         let revision = self.declared.revision;
         match self.declared.surfaces.iter_mut().find(|s| s.name == name && s.closure == 0) {
             Some(s) => (s.closure, s.closed_since) = (closure, revision),
-            None => self.declared.mistakes.push(format!("{name} is not declared yet, or is closed already")),
+            None => self
+                .declared
+                .mistakes
+                .push(format!("{name} is not declared yet, or is closed already")),
         }
         self
     }
