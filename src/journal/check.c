@@ -150,8 +150,8 @@ struct check_pass {
     struct mk_id receipt_digest, marker_digest;
     struct mk_chain_ends before, ends;
     uint64_t markers;
-    uint64_t
-        unproven; /* bit i: a command whose receipt is withheld may have made that chain's end */
+    /* Bit i: a command whose receipt is withheld may have made that chain's end. */
+    uint64_t unproven;
     struct mk_buf unattributed[MK_SURFACES_MAX]; /* by chain, the indexes of such commits, rising */
     struct mk_cursor at;
     bool must_meet, has_met, has_passed; /* the reader's cursor; `until` */

@@ -358,7 +358,9 @@ static int journal_run(struct journal_command *c)
 {
     int status = journal_confirm_readers(c);
 
-    if (status == 0 && journal_changes_file(c))
+    if (status != 0)
+        return status;
+    if (journal_changes_file(c))
         status = journal_change_file(c);
     else if (c->drop_before != NULL)
         status = journal_drop(c);
