@@ -73,6 +73,11 @@ def new_javascript_is_refused():
                   'test/b.js', "'nowhere' is not defined", "'process' is not defined", '2 new files')
 
 
+def typescript_example_is_refused():
+    view = 'declare function useRef(): void;\nexport function View(p: any) { if (p) useRef(); return <p/>; }\n'
+    return expect('check-js', tree({'examples/a/View.tsx': view}), 'no-explicit-any', 'rules-of-hooks')
+
+
 def good_javascript_passes():
     return expect('check-js', tree({'lib/b/view.js': 'export const title = document.body?.title;\n',
                                     'test/b.js': 'require("fs").readFileSync(process.argv[2]);\n'}))
@@ -121,6 +126,7 @@ def missing_linter_is_skipped():
 
 if __name__ == '__main__':
     sys.exit(main([new_c_is_refused, good_c_passes, only_unchanged_c_is_spared_since_a_commit, moved_c_is_spared,
-                   new_javascript_is_refused, good_javascript_passes, moved_javascript_is_spared, rewritten_in_place_is_old, copy_is_new,
+                   new_javascript_is_refused, typescript_example_is_refused, good_javascript_passes, moved_javascript_is_spared,
+                   rewritten_in_place_is_old, copy_is_new,
                    name_alone_exempts_nothing, file_in_a_vacated_place_is_new, followed_move_outlasts_a_rewrite,
                    missing_linter_is_skipped]))

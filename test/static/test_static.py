@@ -452,7 +452,7 @@ def spec_is_explained():
 def native_packages_need_no_node():
     """An older Node would leave them out in silence; `tools/npm lock` drops the demand."""
     found = []
-    for path in glob.glob(ROOT + '/test/npm/*/package-lock.json'):
+    for path in [*glob.glob(ROOT + '/test/npm/*/package-lock.json'), ROOT + '/examples/club/package-lock.json']:
         with open(path, encoding='utf-8') as f:
             found += [name for name, package in json.load(f)['packages'].items() if {'cpu', 'engines'} <= package.keys()]
     return ', '.join(found) or None
