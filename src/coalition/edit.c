@@ -105,7 +105,8 @@ int coa_text_set(struct mk_buf *text, const char *path, const char *value, struc
 
 static bool edit_is_inline(const struct mk_buf *text, const struct coa_tree *rows)
 {
-    return rows->n == 0 || text->p[edit_offset(text, rows->children[0].at)] == '{';
+    return rows->n == 0 || rows->children[0].kind != TOML_TABLE ||
+           text->p[edit_offset(text, rows->children[0].at)] == '{';
 }
 
 static void edit_add_inline(struct mk_buf *text, const struct coa_tree *rows, struct mk_str keys)

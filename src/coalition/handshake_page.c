@@ -456,7 +456,8 @@ static void page_put_javascript(struct mk_buf *out, const char *json_name)
                         "<p>A host refuses a web page until its owner allows the page's origin. "
                         "Ask every owner to run:</p>\n"
                         "<pre>coalition host origins NODE https://YOUR_SITE</pre>\n"
-                        "<p>An https page also needs hosts with <code>wss://</code> addresses. A "
+                        "<p>An https page also needs hosts with <code>wss://</code> addresses, "
+                        "which <code>coalition host address</code> sets. A "
                         "program in Node needs neither.</p></div></article>\n");
 }
 

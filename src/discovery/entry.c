@@ -65,8 +65,9 @@ struct mk_entry_addresses mk_discovery_addresses(const struct mk_discovery *d,
 
     for (size_t i = 0; i < d->n_addresses && n < MK_ENTRY_ADDRESSES_MAX; i++) {
         struct mk_str given = {(const char *)d->addresses[i].p, d->addresses[i].n};
+        const size_t later = d->n_addresses - 1 - i; /* a wildcard leaves room for them */
 
-        n += entry_expand(d->env, v + n, MK_ENTRY_ADDRESSES_MAX - n, given, arena);
+        n += entry_expand(d->env, v + n, MK_ENTRY_ADDRESSES_MAX - n - later, given, arena);
     }
     return (struct mk_entry_addresses){v, n};
 }

@@ -17,14 +17,13 @@ def typed(_: Project) -> None:
 
 
 def secure(p: Project) -> None:
-    """an https page uses only the wss:// addresses that the hosts add to `advertise`, and blames an outage on its cause"""
+    """an https page uses only the wss:// addresses of `host address`, and blames an outage on its cause"""
     output('openssl', 'req', '-x509', '-newkey', 'rsa:2048', '-nodes', '-subj', '/CN=test', '-keyout', 'web.key', '-out', 'web.pem')
     origin = f'https://127.0.0.1:{p.drive("proxy", free_port(), p.port)}'
     urls = []
     for host, port in p.hosts.port.items():
         urls.append(f'wss://127.0.0.1:{p.drive("proxy", free_port(), port)}/poll')
-        file = Path(host, 'node.toml')
-        file.write_text(re.sub(r'advertise *= (.*)', rf'advertise = [\1, "{urls[-1]}"]', file.read_text(encoding='utf-8')), encoding='utf-8')
+        must('host', 'address', host, urls[-1])
         must('host', 'origins', host, origin)
         p.hosts.kill(host)
         p.hosts.start(host)

@@ -1,4 +1,5 @@
 test('live_origins', python, args: [apart, files('live_origins.py'), coalition_exe], protocol: 'tap', suite: 'live', timeout: 300)
+test('live_address', python, args: [apart, files('live_address.py'), coalition_exe], protocol: 'tap', suite: 'live', timeout: 300)
 # The npm package. These are skipped without the module's compiler.
 if python_loads_library
   foreach name : ['live_module', 'live_package', 'live_package_bank', 'live_package_tools']

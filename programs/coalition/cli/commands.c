@@ -61,6 +61,7 @@ const struct command builtin_commands[] = {
     {"host budget", cmd_host_budget},
     {"host journal", cmd_host_journal},
     {"host origins", cmd_host_origins},
+    {"host address", cmd_host_address},
     {"host remove", cmd_host_remove},
     {"host start", cmd_host_start},
     {"host stop", cmd_host_stop},

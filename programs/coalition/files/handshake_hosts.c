@@ -16,10 +16,12 @@
 #include <internal/present_hosts.h>
 #include <internal/reach.h>
 #include <mosaik/http_guard.h>
+#include <mosaik/loop.h>
 #include <mosaik/reach.h>
 #include <mosaik/text.h>
 
 #define HANDSHAKE_ADDRESSES_MAX 2u /* of those that one host advertises */
+#define HANDSHAKE_ENTRY_MS 2000u
 
 struct handshake_census {
     struct present node;
@@ -62,9 +64,18 @@ static struct mk_str handshake_place(struct mk_str address)
     return address;
 }
 
+static void handshake_add_advertised(struct handshake_census *c, const struct mk_peer *peer,
+                                     struct mk_str address, struct mk_str known)
+{
+    if (known.n == 0 || mk_http_is_loopback(known) || !mk_http_is_loopback(address))
+        handshake_add_peer(c, mk_str_of(mk_arena_printf(&c->agent.arena, "%s@%.*s", MK_HEX(peer),
+                                                        (int)address.n, address.p)));
+}
+
 /* A host that has moved advertises its new address. The known one is listed too, because a host
  * behind a NAT may advertise only a private address. A wss:// address is always listed, because an
- * https page can dial no other. */
+ * https page can dial no other. It comes last unless the host prefers it, since the first address
+ * becomes the host's contact in rotations and node files. */
 static void handshake_add_member(struct handshake_census *c, const struct mk_peer *peer,
                                  struct mk_str surveyed)
 {
@@ -82,14 +93,33 @@ static void handshake_add_member(struct handshake_census *c, const struct mk_pee
     while (url < n && !mk_address_is_url(advertised[url]))
         url++;
     for (size_t i = 0; i < n; i++) {
-        if (i >= n_new && i != url)
-            continue;
-        if (place.n == 0 || mk_http_is_loopback(place) || !mk_http_is_loopback(advertised[i]))
-            handshake_add_peer(c,
-                               mk_str_of(mk_arena_printf(&c->agent.arena, "%s@%.*s", MK_HEX(peer),
-                                                         (int)advertised[i].n, advertised[i].p)));
+        if (i == url ? i == 0 : i < n_new)
+            handshake_add_advertised(c, peer, advertised[i], place);
     }
     handshake_add_peer(c, stated);
+    if (url < n)
+        handshake_add_advertised(c, peer, advertised[url], place);
+}
+
+struct handshake_awaited {
+    const struct mk_survey *survey;
+    const struct mk_peer *peer;
+};
+
+static bool handshake_has_entry(void *arg)
+{
+    const struct handshake_awaited *x = arg;
+    struct mk_str first;
+
+    return mk_survey_advertised(x->survey, &first, 1, x->peer) > 0;
+}
+
+/* A member's addresses come by gossip, which may be slower than its answer to the survey. */
+static void handshake_await_entry(struct handshake_census *c, const struct mk_peer *peer)
+{
+    mk_loop_run_until(c->agent.loop, handshake_has_entry,
+                      &(struct handshake_awaited){c->survey, peer},
+                      mk_min(c->timeout_ms, HANDSHAKE_ENTRY_MS));
 }
 
 /* The owner may have allowed a module that never comes into force. Wrappers come first in the list.
@@ -149,6 +179,8 @@ static void handshake_add_committee(struct handshake_census *c, const struct mk_
         host->address = mk_arena_str(&c->agent.arena, m->address);
         journals[found.n++] = m->said->journal.is_served;
         answered += m->component != NULL;
+        if (m->component != NULL)
+            handshake_await_entry(c, &host->peer);
         handshake_add_member(c, &host->peer, m->address);
     }
     if (health_is_retired(&h))

@@ -29,6 +29,7 @@ int cmd_host_operator(int argc, char **argv);
 int cmd_host_quorum(int argc, char **argv);
 int cmd_host_budget(int argc, char **argv);
 int cmd_host_journal(int argc, char **argv);
+int cmd_host_address(int argc, char **argv);
 int cmd_host_origins(int argc, char **argv);
 int cmd_host_start(int argc, char **argv);
 int cmd_host_stop(int argc, char **argv);
@@ -91,6 +92,9 @@ int host_set_key(struct mk_buf *io, const char *key, const char *value);
 int host_rewrite_file(const char *config, struct mk_bytes text);
 /** The same, and restarts a node that `host start` runs. */
 int host_replace_file(const char *config, struct mk_bytes text);
+
+/** Carries the address that `host address` has added to the file `config` over to a new text. */
+int host_keep_url(struct mk_buf *io, const char *config, struct mk_arena *arena);
 
 /** The `http` of the node file in dir; NULL: there is none. */
 const char *host_stated_http(struct mk_arena *arena, const char *dir);

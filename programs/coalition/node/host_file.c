@@ -502,6 +502,8 @@ int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, str
     if (status == 0)
         status = file_put_origins(&d, text);
     if (status == 0)
+        status = host_keep_url(text, host_path(&d.arena, plan->dir, HOST_CONFIG), &d.arena);
+    if (status == 0)
         status = file_put_journal(&d, text);
     json_decref(d.peers);
     mk_buf_done(&d.added);

@@ -121,7 +121,7 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
          .text = d->add.v, .count = &d->add.n, .max = DRAFT_REPEATS_MAX},
         {"remove", 0, "ROLE", "Propose to drop this member from the list; may be repeated",
          .text = d->remove.v, .count = &d->remove.n, .max = DRAFT_REPEATS_MAX},
-        {"admit", 0, "PEER", "Propose to add this peer to an ACL; may be repeated",
+        {"admit", 0, "PEER", "Propose to admit this peer, or everybody with `all`; may be repeated",
          .text = d->admit.v, .count = &d->admit.n, .max = DRAFT_REPEATS_MAX},
         {"exclude", 0, "PEER", "Propose to remove this peer from an ACL; may be repeated",
          .text = d->exclude.v, .count = &d->exclude.n, .max = DRAFT_REPEATS_MAX},
@@ -409,7 +409,7 @@ int cmd_rotate(int argc, char **argv)
 
     rotate_parse(&in, argc, argv);
     if (in.draft.admit.n + in.draft.exclude.n > 0 && !in.draft.listed &&
-        access_target_is_listed(in.o.before, in.draft.component))
+        !draft_admits_all(&in.draft) && access_target_is_listed(in.o.before, in.draft.component))
         return rotate_change_writers(&in);
     rotate_resolve_paths(&in, &arena);
     in.left_behind = json_array();

@@ -44,6 +44,11 @@ bool draft_is_wanted(const struct rotate_draft *d)
     return members || writers;
 }
 
+bool draft_admits_all(const struct rotate_draft *d)
+{
+    return d->admit.n == 1 && strcmp(d->admit.v[0], "all") == 0 && d->exclude.n == 0 && !d->listed;
+}
+
 bool draft_writes_new(const struct rotate_draft *d)
 {
     return d->given.n > 0 || draft_is_wanted(d);
@@ -219,8 +224,8 @@ int draft_read_peer(struct mk_peer *ret, struct coa_contacts known, const char *
         *ret = named->peer;
     else if (strcmp(word, "all") == 0)
         return mk_fault(reterr, MK_EINVALID,
-                        "all is not a peer id; to admit everybody, copy the file, set `acl = []` "
-                        "in the copy, and run `coalition rotate OLD NEW --propose`");
+                        "all is not a peer id; to let everybody write, run `coalition rotate NODE "
+                        "--component NAME --admit all --key KEY -o DIR`, and name no other key");
     else if (mk_peer_unhex(ret, trimmed) != 0)
         return mk_fault(reterr, MK_EINVALID,
                         "%s is not a peer id; its owner gets those 64 hex digits from `coalition "
@@ -590,11 +595,39 @@ static int draft_members(struct drafting *x)
 
 /* --- writers ---------------------------------------------------------------------------------- */
 
+/** Removes the clauses that name writers. Any other is a decision that the option does not undo. */
+static int draft_admit_all(struct drafting *x, const char *table, const char *name)
+{
+    json_t *root = coa_toml_to_json("", mk_buf_bytes(&x->text), &x->fault);
+    const json_t *acl =
+        json_object_get(table[0] != '\0' ? json_object_get(root, table) : root, "acl");
+    size_t i = json_array_size(acl);
+    int rv =
+        i > 0 ? 0 : mk_fault(&x->fault, MK_EREFUSED, "everybody may write to %s already", name);
+
+    while (rv == 0 && i-- > 0) {
+        const char *kind = text_at(json_array_get(acl, i), "require");
+
+        if (strcmp(kind, "peers") != 0 && strcmp(kind, "listed") != 0 && strcmp(kind, "map") != 0)
+            rv = mk_fault(&x->fault, MK_EINVALID,
+                          "the ACL of %s has the clause `%s`, which --admit all does not remove; "
+                          "copy the file, edit `acl` in the copy, and run `coalition rotate OLD "
+                          "NEW --propose --key KEY -o DIR`",
+                          name, kind);
+        else if (table[0] == '\0') /* the clauses may be written as [[acl]] */
+            rv = coa_text_remove_row(&x->text, "acl", i, &x->fault);
+    }
+    json_decref(root);
+    return rv != 0 ? rv : draft_set(x, table, "acl", "[]");
+}
+
 static int draft_edit_writers(struct drafting *x, const char *table, const char *name)
 {
     const struct rotate_draft *d = x->d;
     int rv = 0;
 
+    if (draft_admits_all(d))
+        return draft_admit_all(x, table, name);
     for (; rv == 0 && x->n_admits < d->admit.n; x->n_admits++)
         rv = draft_read_peer(&x->admits[x->n_admits], x->known, d->admit.v[x->n_admits], &x->fault);
     for (; rv == 0 && x->n_excludes < d->exclude.n; x->n_excludes++)

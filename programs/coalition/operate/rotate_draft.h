@@ -29,6 +29,8 @@ struct rotate_draft {
 
 /** Do the options ask for a new file? Ends the program if they do not fit together. */
 bool draft_is_wanted(const struct rotate_draft *d);
+/** Is the change `--admit all` alone? Even a listed organism needs a rotation for that. */
+bool draft_admits_all(const struct rotate_draft *d);
 /** Does the rotation use DIR/new? Valid after draft_open(). */
 bool draft_writes_new(const struct rotate_draft *d);
 /** A peer id, a contact, or the name of a known host. MK_EINVALID. */
