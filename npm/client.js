@@ -2,6 +2,7 @@
 import {BOUNDS, CoalitionError, checkOptions, checkRange} from './error.js';
 import {History} from './history.js';
 import {Instance} from './instance.js';
+import {Key, randomSecret} from './key.js';
 import {loadHandshake, loadModule} from './load.js';
 import {ReadTransaction} from './transaction.js';
 import {fromJson, hex, keyLayout, parseLayout, toJson} from './values.js';
@@ -23,9 +24,12 @@ import {Watch} from './watch.js';
  * @property {(url: string) => WebSocket} dial
  * @property {(url: string) => Promise<Problem | undefined>} [diagnose] why a WebSocket did not open
  * @property {() => boolean} [isHttps] a host is then dialed only at its wss:// addresses, if it has any
- * @property {() => Promise<Uint8Array>} [key]
+ * @property {import('./key.js').KeyStore} [keys]
  * @property {(trusted: string) => Promise<Store>} [store]
  */
+
+/** Where the stored pairs have the trust fingerprint of the last handshake that `expect` has accepted. */
+const TRUST = 'trust_fingerprint';
 
 /** The module keeps a command for retry() until nobody can call that. */
 const retries = new FinalizationRegistry((/** @type {[Instance, number]} */ [instance, id]) => instance.cancel(id));
@@ -40,47 +44,51 @@ function choose(all, nameOf, name, what) {
   throw new CoalitionError('notfound', `the handshake has no ${what} "${name}"; it has ${all.map(nameOf).join(', ') || 'none'}`);
 }
 
-/** @param {unknown} key */
-function keyDigits(key) {
-  if (key === undefined) return undefined;
-  const digits = /^(?:mosaik-ed25519\S* )?([0-9a-f]{64})\s*$/i.exec(key instanceof Uint8Array ? hex(key) : String(key));
-  if (digits) return digits[1].toLowerCase();
-  throw new CoalitionError('invalid', '`key` must be a Uint8Array of 32 secret bytes, their hex digits, or the text of a key file');
-}
-
 export class Client {
   peer = '';
   name = '';
   /** @type {Organism[]} */
   organisms = [];
   #instance;
+  #key;
+  #reconnect;
   #timeoutMs;
   /** @type {Set<string>} */
   #warned = new Set();
 
-  /** @param {Instance} instance @param {number | undefined} timeoutMs */
-  constructor(instance, timeoutMs) {
+  /**
+   * @param {Instance} instance @param {Key} key @param {number | undefined} timeoutMs
+   * @param {(key: Uint8Array | string) => Promise<import('./index.js').Client>} reconnect
+   */
+  constructor(instance, key, timeoutMs, reconnect) {
     this.#instance = instance;
+    this.#key = key;
+    this.#reconnect = reconnect;
     this.#timeoutMs = timeoutMs;
   }
 
   /** @param {Platform} platform @param {ConnectOptions} options @returns {Promise<import('./index.js').Client>} */
   static async connect(platform, options) {
-    checkOptions(options, ['handshake', 'expect', 'key', 'tickets', 'wasm']);
+    checkOptions(options, ['handshake', 'expect', 'trust', 'key', 'tickets', 'wasm']);
     const {expect, tickets, timeoutMs} = options;
+    if (options.trust !== undefined && expect === undefined) {
+      throw new CoalitionError('invalid', '`trust` pins nothing, and only explains a handshake that `expect` refuses; give `expect` too');
+    }
     if (expect !== undefined && (typeof expect !== 'string' || expect === '')) {
       throw new CoalitionError('invalid', '`expect` must be the client fingerprint, which the handshake states as `client_fingerprint`');
     }
     const [handshake, module, key] = await Promise.all([
-      loadHandshake(platform, options.handshake), loadModule(platform, options.wasm), options.key ?? platform.key?.()]);
+      loadHandshake(platform, options.handshake), loadModule(platform, options.wasm), Key.open(options.key, platform.keys)]);
     const store = await platform.store?.(expect ?? handshake);
-    const instance = new Instance(platform), client = new Client(instance, timeoutMs);
+    const instance = new Instance(platform);
+    const client = new Client(instance, key, timeoutMs, (other) => Client.connect(platform, {...options, handshake: {text: handshake}, key: other}));
     if (store) instance.onStore = store.save;
     await instance.start(module);
     try {
-      const request = {op: 'connect', handshake, expect, key: keyDigits(key), tickets: tickets?.map(hex), stored: store?.pairs,
-        https: platform.isHttps?.()};
-      const {peer} = await client.#ask(request, {});
+      const request = {op: 'connect', handshake, expect, trust: options.trust ?? store?.pairs[TRUST], key: key.export(),
+        tickets: tickets?.map(hex), stored: store?.pairs, https: platform.isHttps?.()};
+      const {peer, trust} = await client.#ask(request, {});
+      if (trust && trust !== store?.pairs[TRUST]) store?.save(TRUST, trust);
       const {name, organisms} = await client.#ask({op: 'describe'}, {});
       return Object.assign(client, {peer, name, organisms});
     } catch (error) {
@@ -95,7 +103,9 @@ export class Client {
     const organism = this.#organism(role), call = choose(organism.calls, (c) => c.name, name, 'call');
     const request = {op: 'call', role: organism.role, name: call.name, arguments: toJson(parseLayout(call.arguments), args),
       certified: options.certified, one_member: options.oneMember, proof: options.proof};
-    return this.#call(request, {title: `${organism.role}.${call.name}`, answer: parseLayout(call.answer)}, options);
+    const isCommand = call.kind === 'command';
+    if (isCommand) this.#key.checkMayWrite();
+    return this.#call(request, {title: `${organism.role}.${call.name}`, answer: parseLayout(call.answer), isCommand}, options);
   }
 
   /** @param {string} role @param {string} map @param {any} [key] @param {Timeout} [options] */
@@ -144,6 +154,28 @@ export class Client {
     const found = surface === undefined ? undefined : this.#surface(role, surface);
     const request = {op: 'history', role: organism.role, ...found?.target, key: found ? toJson(found.types.key, key) : key};
     return new History(organism, options, {fetch: (fields) => this.#ask({...request, ...fields}, options), warn: (text) => this.#warn(text)});
+  }
+
+  get storage() {
+    return this.#key.storage;
+  }
+
+  persist() {
+    return this.#key.persist();
+  }
+
+  exportKey() {
+    return this.#key.export();
+  }
+
+  async forgetKey() {
+    await this.#key.forget();
+    this.close();
+  }
+
+  /** @param {Uint8Array | string} [key] */
+  withKey(key) {
+    return this.#reconnect(key ?? randomSecret());
   }
 
   close() {
@@ -234,11 +266,12 @@ export class Client {
     return result;
   }
 
-  /** @param {object} request @param {{title: string, answer: Type}} call @param {Timeout} options @returns {Promise<CallAnswer>} */
+  /** @param {object} request @param {{title: string, answer: Type, isCommand: boolean}} call @param {Timeout} options @returns {Promise<CallAnswer>} */
   async #call(request, call, options) {
     const {id, result, error} = await this.#send(request, options);
     const {value, warning, ...vouching} = result ?? error;
     if (warning) this.#warn(`the answer to ${call.title} is one member's word: ${warning}. The option \`certified\` refuses such an answer.`);
+    if (call.isCommand && !error) this.#key.noteWrite();
     // Released programs expect that a query's answer is never `verified`.
     if (!error) return {value: fromJson(call.answer, value), verified: vouching.certified && !vouching.vouched, ...vouching};
     const failure = this.#error(error);

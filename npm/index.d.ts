@@ -19,6 +19,8 @@ export interface ConnectOptions extends Timeout {
   handshake: string | URL | { text: string };
   /** The handshake's client fingerprint, or its trust fingerprint, which does not cover the calls. A handshake that has another is refused. */
   expect?: string;
+  /** The handshake's trust fingerprint. If `expect` refuses a handshake that has this one, the error's cause is `outdated`. */
+  trust?: string;
   /** 32 secret bytes, their hex digits, or the text of a key file. The default is the visitor's key from IndexedDB, and in Node a new key. */
   key?: Uint8Array | string;
   /** The contents of ticket files, if an ACL requires any. */
@@ -168,6 +170,12 @@ export interface ReadTransaction<M extends Surfaces = Surfaces> {
   end(): void;
 }
 
+/**
+ * `persistent`: the browser keeps the key until the visitor clears the site's data. `evictable`: it may also delete it by itself.
+ * `none`: the site cannot store data, so the key is temporary and sends no commands. `given`: keeping the key is up to you.
+ */
+export type KeyStorage = 'persistent' | 'evictable' | 'none' | 'given';
+
 export interface Client<S extends Schema = Schema> {
   /** This client's public key, which rules see as the sender. */
   readonly peer: string;
@@ -195,6 +203,15 @@ export interface Client<S extends Schema = Schema> {
   ): Watch<S[R]['surfaces'][N]['key'], S[R]['surfaces'][N]['value']>;
   /** Past commands with their changes, oldest first. A host must keep a journal, and let this key read it. */
   history(role: Name<S>, options?: HistoryOptions): History;
+  readonly storage: KeyStorage;
+  /** Asks the browser for persistent storage, as the first command does. True: it has granted that. */
+  persist(): Promise<boolean>;
+  /** The secret key in hex, for the option `key`. */
+  exportKey(): string;
+  /** Deletes this key from the browser for good, and closes the client. The next `connect` creates another. */
+  forgetKey(): Promise<void>;
+  /** A second client with the same handshake and options. Its key is not stored; the default is a new one. Close it after use. */
+  withKey(key?: Uint8Array | string): Promise<Client<S>>;
   /** Ends the watches and connections. Open requests fail with the code `canceled`. */
   close(): void;
 }

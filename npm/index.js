@@ -1,7 +1,7 @@
 // The package's entry for a page or a worker.
 import {Client} from './client.js';
 import {download} from './load.js';
-import {openStore, visitorKey} from './storage.js';
+import {openStore, visitorKeys} from './storage.js';
 
 export {CoalitionError} from './error.js';
 
@@ -30,7 +30,7 @@ const page = {
   dial: (url) => new WebSocket(url),
   diagnose,
   isHttps: () => location.protocol === 'https:',
-  key: visitorKey,
+  keys: visitorKeys,
   store: openStore,
 };
 

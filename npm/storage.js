@@ -1,5 +1,6 @@
 // What a page keeps in IndexedDB: the visitor's key, and the rosters that it has verified.
 import {CoalitionError} from './error.js';
+import {hex} from './values.js';
 
 const DATABASE = 'coalition-client', TABLE = 'values';
 
@@ -21,21 +22,30 @@ async function update(name, change) {
     const table = transaction.objectStore(TABLE), old = table.get(name);
     old.onsuccess = () => {
       const value = change(old.result);
-      if (value !== old.result) table.put(value, name);
+      if (value === undefined && old.result !== undefined) table.delete(name);
+      else if (value !== old.result) table.put(value, name);
       transaction.oncomplete = () => resolve(value);
     };
     transaction.onabort = () => reject(transaction.error);
   }).finally(() => database.close());
 }
 
-/** @returns {Promise<Uint8Array>} */
-export async function visitorKey() {
-  try {
-    return await update('key', (/** @type {Uint8Array | undefined} */ old) => old ?? crypto.getRandomValues(new Uint8Array(32)));
-  } catch (cause) {
-    throw new CoalitionError('io', `cannot keep a key in IndexedDB (${cause}); allow this site to store data, or give \`key\``, {source: cause});
-  }
-}
+/** @param {(old: Uint8Array | undefined) => Uint8Array | undefined} change */
+const updateKey = (change) => update('key', change).catch((cause) => {
+  throw new CoalitionError('io', `cannot keep a key in IndexedDB (${cause}); allow this site to store data, or give \`key\``, {source: cause});
+});
+
+/** Only https and localhost have `navigator.storage`, and a worker cannot ask. @param {'persist' | 'persisted'} method */
+const askBrowser = async (method) => await navigator.storage?.[method]?.().catch(() => false) ?? false;
+
+/** @type {import('./key.js').KeyStore} */
+export const visitorKeys = {
+  open: async (fresh) => await updateKey((old) => old ?? fresh) ?? fresh,
+  // Another tab may have replaced it, and that key is not this client's to delete.
+  forget: async (key) => void await updateKey((old) => old && hex(old) === hex(key) ? undefined : old),
+  isPersistent: () => askBrowser('persisted'),
+  persist: () => askBrowser('persist'),
+};
 
 /**
  * Without storage, each visit is like the first.

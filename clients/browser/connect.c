@@ -115,15 +115,25 @@ void browser_disconnect(struct browser_client *c)
 }
 
 /* A coalition's id is not accepted, since it covers no keys. */
-static int connect_check_pin(const struct coa_coalition_file *f, struct mk_str expect,
+static int connect_check_pin(const struct coa_coalition_file *f, const json_t *json,
                              struct mk_fault *reterr)
 {
-    struct mk_id expected;
+    const struct mk_str expect = web_get_str(json, "expect"), trust = web_get_str(json, "trust");
+    struct mk_id expected, trusted = {0};
+    struct coa_pins own;
 
     if (mk_unhex(expected.b, sizeof expected.b, expect.p, expect.n) != 0)
         return mk_fault(reterr, MK_EINVALID, "expect: a fingerprint has 64 hex digits");
+    if (web_has(json, "trust") && mk_unhex(trusted.b, sizeof trusted.b, trust.p, trust.n) != 0)
+        return mk_fault(reterr, MK_EINVALID, "trust: a fingerprint has 64 hex digits");
     if (coa_file_take_pin(f, &expected) >= COA_PIN_TRUST)
         return 0;
+    /* It is refused all the same, since a forger can keep the hosts and change the calls. */
+    if (coa_file_pins(f, &own) && mk_id_eq(&own.trust, &trusted))
+        return mk_fault_for(reterr, MK_EIDENTITY, MK_CAUSE_OUTDATED,
+                            "the handshake has the expected hosts, but other calls or layouts than "
+                            "`expect` covers, as it does after an upgrade; reload the page, or "
+                            "expect the new client fingerprint");
     for (size_t i = 0; f->organisms != NULL && i < f->config.organisms.n; i++) {
         if (f->organisms[i].unreadable.p != NULL && f->organisms[i].organism == NULL)
             return mk_fault(reterr, MK_EIDENTITY,
@@ -142,23 +152,25 @@ static int connect_start(struct browser_request *r, const json_t *json)
     struct connect_loader files = {{connect_load}, web_get_str(json, "handshake")};
     struct browser_client *c = r->client;
     int rv = coa_file_open(&c->file, CONNECT_NAME, &files.loader, &r->fault);
+    struct coa_pins pins;
 
     json_object_update(c->world.stored, json_object_get(json, "stored"));
     if (rv == 0 && json_object_get(json, "expect") != NULL)
-        rv = connect_check_pin(&c->file, web_get_str(json, "expect"), &r->fault);
+        rv = connect_check_pin(&c->file, json, &r->fault);
     if (rv == 0)
         rv = connect_open_network(r, json);
     if (rv == 0)
         rv = connect_add_components(c, &r->fault);
     if (rv == 0)
-        browser_succeed(r, json_pack("{s:o}", "peer", json_id(mk_network_peer(c->network))));
+        browser_succeed(r, json_pack("{s:o,s:o*}", "peer", json_id(mk_network_peer(c->network)), "trust",
+                                     coa_file_pins(&c->file, &pins) ? json_id(&pins.trust) : NULL));
     else
         browser_disconnect(c);
     return rv;
 }
 
 const struct browser_op browser_connect_op = {
-    "connect", BROWSER_FIELDS("handshake", "expect", "key", "tickets", "stored", "https"),
+    "connect", BROWSER_FIELDS("handshake", "expect", "trust", "key", "tickets", "stored", "https"),
     sizeof(struct browser_request), connect_start};
 
 /* NULL for NULL. */

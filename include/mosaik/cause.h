@@ -99,6 +99,7 @@ enum mk_effect { MK_EFFECT_NONE, MK_EFFECT_UNKNOWN, MK_EFFECT_APPLIED };
     X(TRANSACTION_ENDED, "transaction_ended", NONE, "The members no longer hold this read transaction. Begin another, and read again.") \
     X(PRIVATE, "private", NONE, "The map or stream is closed to clients. Read it through the organism's queries.") \
     X(NOT_ENROLLED, "not_enrolled", NONE, "The organism admits the keys in one of its maps, and this key is not there. Ask somebody whom its rules allow to enrol it.") \
+    X(OUTDATED, "outdated", NONE, "The application has been upgraded since this page or program was built. Reload the page, or get the new handshake and fingerprint.") \
     /* the end */
 /* clang-format on */
 
