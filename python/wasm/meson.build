@@ -13,6 +13,6 @@ foreach name : ['__init__', '_crypto', '_growth', '_library',
 endforeach
 foreach name : ['_checked', '_datum', '_errors', '_logical', '_range_query', 'codec', 'crypto', 'layout', 'organism/__init__',
                 'organism/_base', 'organism/_defaults', 'organism/_definition', 'organism/_hints', 'organism/_indexes',
-                'organism/_kinds', 'organism/_rules', 'organism/_state']
+                'organism/_kinds', 'organism/_own_account', 'organism/_rules', 'organism/_state', 'organism/accounts']
   guest_python_files += files('../coalition' / name + '.py')
 endforeach

@@ -76,6 +76,8 @@ static void compose_parse(struct composing *c, int argc, char **argv)
         {"admit-map", 0, "MAP",
          "Also admit each key that the organism's rules put into this map; implies --listed",
          .text = &c->hosts.map},
+        {"readers", 0, NULL, "Let only the hosts and the keys that may write read the organism",
+         .given = &c->hosts.readers},
         {0},
     };
     const struct syntax syntax = {
@@ -96,7 +98,11 @@ static void compose_parse(struct composing *c, int argc, char **argv)
                     "its own list");
     if (c->is_coalition && c->hosts.map != NULL)
         wrong_usage("--admit-map names a map of one organism; give it to `compose organism`");
+    if (c->is_coalition && c->hosts.readers)
+        wrong_usage("--readers applies to one organism; give it to `compose organism`");
     c->hosts.listed |= c->hosts.map != NULL;
+    if (c->hosts.readers && !c->hosts.listed)
+        wrong_usage("--readers needs --listed or --admit-map, which say who may read");
     if (c->is_coalition && c->hosts.listed)
         complain(STATUS_DONE, "warning: --listed has no effect on a coalition or its modules; give "
                               "it to `compose organism`");
@@ -620,20 +626,20 @@ static int compose_save(const struct composing *c)
 static void compose_explain_writers(const struct composing *c)
 {
     const char *what = c->is_coalition ? "its modules" : "it";
+    const char *readers = c->hosts.readers ? "Only its hosts and writers" : "Everybody";
 
     if (c->base_has_acl)
         printf("The `acl` of %s says who may write to it.\n", c->base);
     else if (c->hosts.map != NULL)
-        printf("Everybody may read it. Its operator%s%s may write, and each key that its rules put "
+        printf("%s may read it. Its operator%s%s may write, and each key that its rules put "
                "into %s.\n",
-               compose_lists_hosts(c) ? " and, for its driver, these hosts" : "",
+               readers, compose_lists_hosts(c) ? " and, for its driver, these hosts" : "",
                c->hosts.n_admits > 0 ? " and the keys of --admit" : "", c->hosts.map);
     else if (c->hosts.listed)
-        printf(
-            "Everybody may read it. Only its operator%s%s may write, until the owners admit others "
-            "with `coalition writers`.\n",
-            compose_lists_hosts(c) ? " and, for its driver, these hosts" : "",
-            c->hosts.n_admits > 0 ? " and the keys of --admit" : "");
+        printf("%s may read it. Only its operator%s%s may write, until the owners admit others "
+               "with `coalition writers`.\n",
+               readers, compose_lists_hosts(c) ? " and, for its driver, these hosts" : "",
+               c->hosts.n_admits > 0 ? " and the keys of --admit" : "");
     else if (c->hosts.open)
         printf("Everybody who reaches a host may read and write %s.\n", what);
     else

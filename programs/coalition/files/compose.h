@@ -15,6 +15,7 @@ struct compose_hosts {
     const char *quorum; /* of --quorum; may be NULL */
     const char *map;    /* of --admit-map, which implies --listed; may be NULL */
     bool listed;
+    bool readers; /* --readers */
 
     struct coa_contact v[MK_ROSTER_MAX];
     size_t n;

@@ -131,6 +131,8 @@ const char *compose_hosts_acl(const struct compose_hosts *h)
     mk_buf_put_str(&out, "] }");
     if (h->map != NULL)
         coa_toml_put(&out, ", { require = \"map\", name = \"%s\" }", h->map);
+    if (h->readers)
+        mk_buf_put_str(&out, ", { require = \"readers\" }");
     mk_buf_put_u8(&out, ']');
     return mk_arena_keep(h->arena, &out).p;
 }

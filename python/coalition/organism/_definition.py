@@ -17,7 +17,8 @@ from .._growth import has_added_fields
 from .._logical import DECIMAL, as_text
 from ..layout import _Codec, _outermost, _put_at, type_of
 from ._defaults import constant
-from ._hints import Closed, Fields, Shape, additions, closure_of, defaults_of, hints_of, outermost, shape_of, since_of
+from ._hints import (Closed, Fields, OwnAccount, Shape, additions, closure_of, defaults_of, hints_of, outermost, shape_of,
+                     since_of)
 from ._indexes import Index, IndexedMap, IndexedOrderedMap, On, Plan
 from ._kinds import COMMAND, GAP, QUERY, SOURCE
 from ._state import Context, Map, OrderedMap, Stream
@@ -302,12 +303,18 @@ class Definition:
                 members[name] = member
         return members
 
+    def _mixed_in(self, name: str) -> int:
+        """The revision that added this member with the mixin Accounts, or else 0."""
+        return int(getattr(self.cls, '_mixed_in_since', {}).get(name, 0))
+
     def _check_since(self, since: int, path: str) -> None:
         if not 0 <= since <= self.revision:
             raise TypeError(f'{path}: it is of revision {since}; write class {self.cls.__name__}(Organism, revision={since})')
 
     def _read_annotation(self, name: str, hint: Any, has_value: bool) -> None:
-        path, since, closed = f'{self.cls.__name__}.{name}', since_of(hint), closure_of(hint)
+        path, since, closed = f'{self.cls.__name__}.{name}', max(since_of(hint), self._mixed_in(name)), closure_of(hint)
+        if isinstance(closed, OwnAccount) and not hasattr(self.cls, '_mixed_in_since'):
+            raise TypeError(f'{path}: OwnAccount needs accounts; write class {self.cls.__name__}(Accounts, Organism)')
         has_on = any(isinstance(note, On) for note in getattr(hint, '__metadata__', ()))
         about = next((note for note in getattr(hint, '__metadata__', ()) if isinstance(note, str)), '')
         hint = get_args(hint)[0] if get_origin(hint) is Annotated else hint
@@ -371,6 +378,8 @@ class Definition:
             raise TypeError(f'{path}: a rule cannot be a static method or a class method')
         elif hasattr(member, '_rule'):
             rule = Rule(name, member, path)
+            if since := self._mixed_in(name):
+                rule.mark = rule.mark._replace(since=since)
             self._check_since(rule.mark.since, path)
             self.rules[rule.mark.kind].append(rule)
 

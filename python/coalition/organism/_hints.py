@@ -48,6 +48,11 @@ class OwnKey(Closed):
 
 
 @dataclasses.dataclass(frozen=True)
+class OwnAccount(Closed):
+    """Like OwnKey, for the entries whose key is, or begins with, the id of the caller's account. It needs Accounts."""
+
+
+@dataclasses.dataclass(frozen=True)
 class Places:
     """How many digits a Decimal has after its point, from 0 to 38: Annotated[Decimal, Places(2)]."""
     count: int
@@ -67,8 +72,8 @@ def since_of(hint: Any, mark: Union[type[Since], type[AddedIn]] = Since) -> int:
 
 def closure_of(hint: Any) -> Optional[Closed]:
     for note in getattr(hint, '__metadata__', ()):
-        if note is Closed or note is OwnKey:
-            return OwnKey() if note is OwnKey else Closed()
+        if isinstance(note, type) and note in (Closed, OwnKey, OwnAccount):
+            return Closed() if note is Closed else OwnKey() if note is OwnKey else OwnAccount()
         if isinstance(note, Closed):
             return note
     return None
