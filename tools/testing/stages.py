@@ -38,6 +38,7 @@ CRITICAL = (
     'python_threads', 'python_pauses', 'python_reads_besidealiar',
     'live_package',
     'web_pages',
+    'live_club',
     'rust_lint',
     'check-includes',
 )

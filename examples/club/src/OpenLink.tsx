@@ -1,0 +1,46 @@
+// What an invitation or a device's link opens. It says what the link would do, and asks first.
+import type {Offer} from 'coalition-client/accounts';
+import {useEffect, useState} from 'react';
+
+import {type Action, attempt, Failure, useAction} from './action';
+import {useClub} from './club';
+import {DeviceName} from './DeviceName';
+import {submitted} from './form';
+import {StorageWarning} from './Status';
+
+export function OpenLink({link, onDone}: {link: string; onDone: () => void}) {
+  const {accounts, client} = useClub();
+  const [offer, setOffer] = useState<Offer>();
+  const [inspecting, setInspecting] = useState<Action>({busy: true});
+  const using = useAction();
+  useEffect(() => void attempt(() => accounts.inspect(link), setOffer, setInspecting), [accounts, link]);
+
+  const submit = submitted((field) => using.run(() => offer?.kind === 'invitation'
+    ? accounts.join({link, name: field('name'), deviceName: field('device')})
+    : accounts.acceptLink({link, deviceName: field('device'), confirm: ({account}) => account === offer?.account}), onDone));
+
+  return (
+    <form className="card alone" onSubmit={submit}>
+      {!offer && <h2>{inspecting.error ? 'This link does not work' : 'Checking the link…'}</h2>}
+      {offer?.kind === 'invitation' && <>
+        <h2>Join the club</h2>
+        <p>{offer.invitedBy ? <><strong><bdi>{offer.invitedBy}</bdi></strong> has invited you.</> : 'You are invited.'} Your name and expenses will be public.</p>
+        <label>Your name<input name="name" required maxLength={50} dir="auto" autoComplete="name" autoFocus/></label>
+      </>}
+      {offer?.kind === 'device' && <>
+        <h2>Add this device</h2>
+        <p>
+          It will belong to the account of <strong><bdi>{offer.name}</bdi></strong>.
+          Go on only if that is you, and you made this link on <strong><bdi>{offer.deviceName}</bdi></strong>.
+        </p>
+      </>}
+      {offer && <DeviceName/>}
+      {client.storage === 'none' && <StorageWarning/>}
+      <Failure action={offer ? using : inspecting}/>
+      <div className="actions">
+        {offer && client.storage !== 'none' && <button className="primary" aria-busy={using.busy}>{offer.kind === 'invitation' ? 'Join' : 'Add this device'}</button>}
+        <button type="button" onClick={onDone}>{offer ? 'Cancel' : 'Go to the club'}</button>
+      </div>
+    </form>
+  );
+}

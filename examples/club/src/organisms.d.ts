@@ -1,0 +1,62 @@
+// Generated from a handshake by write-types.js.
+export type Organisms = {
+  /** A club's expenses. Everybody can read them, and only members write. */ "club": {
+    calls: {
+      /** Lets the key with this peer id create one account. Answers when that expires. */ "Invite": {arguments: {"key": string | Uint8Array; "note"?: string; "days"?: number}; answer: bigint};
+      /** Lets the key with this peer id create one account. Answers when that expires. */ "invite": {arguments: {"key": string | Uint8Array; "note"?: string; "days"?: number}; answer: bigint};
+      /** Ends an unused invitation of your account. The operator can end any. */ "WithdrawInvitation": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** Ends an unused invitation of your account. The operator can end any. */ "withdraw_invitation": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** Sent with an invitation's key: names the device that may join. */ "UseInvitation": {arguments: {"device": string | Uint8Array}; answer: unknown};
+      /** Sent with an invitation's key: names the device that may join. */ "use_invitation": {arguments: {"device": string | Uint8Array}; answer: unknown};
+      /** Creates an account with the sender as its device. `invitation` is the peer id that has named the sender. */ "Join": {arguments: {"name": string; "device_name": string; "invitation"?: string | Uint8Array | null}; answer: string};
+      /** Creates an account with the sender as its device. `invitation` is the peer id that has named the sender. */ "join": {arguments: {"name": string; "device_name": string; "invitation"?: string | Uint8Array | null}; answer: string};
+      /** Lets the key with this peer id add one device to your account. Answers when that expires. */ "LinkDevice": {arguments: {"key": string | Uint8Array}; answer: bigint};
+      /** Lets the key with this peer id add one device to your account. Answers when that expires. */ "link_device": {arguments: {"key": string | Uint8Array}; answer: bigint};
+      /** Ends an unused device link of your account. */ "WithdrawLink": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** Ends an unused device link of your account. */ "withdraw_link": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** Sent with a device link's key: names the device that may accept it. */ "UseLink": {arguments: {"device": string | Uint8Array}; answer: unknown};
+      /** Sent with a device link's key: names the device that may accept it. */ "use_link": {arguments: {"device": string | Uint8Array}; answer: unknown};
+      /** Adds the sender to that account. `link` is the peer id that has named the sender. */ "AcceptLink": {arguments: {"link": string | Uint8Array; "account": string | Uint8Array; "device_name": string}; answer: unknown};
+      /** Adds the sender to that account. `link` is the peer id that has named the sender. */ "accept_link": {arguments: {"link": string | Uint8Array; "account": string | Uint8Array; "device_name": string}; answer: unknown};
+      /** Removes a device of your account, with the links, invitations and new recovery key that it has made. */ "RemoveDevice": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** Removes a device of your account, with the links, invitations and new recovery key that it has made. */ "remove_device": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** Names your account's next recovery key by its peer id. That key must then confirm. */ "ProposeRecoveryKey": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** Names your account's next recovery key by its peer id. That key must then confirm. */ "propose_recovery_key": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** Sent with the proposed key. An account's first works at once; a later one waits, so that a thief cannot replace it. */ "ConfirmRecoveryKey": {arguments: {"account": string | Uint8Array}; answer: unknown};
+      /** Sent with the proposed key. An account's first works at once; a later one waits, so that a thief cannot replace it. */ "confirm_recovery_key": {arguments: {"account": string | Uint8Array}; answer: unknown};
+      /** Sent with the present recovery key: the confirmed key with this peer id replaces it at once. */ "ApproveRecoveryKey": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** Sent with the present recovery key: the confirmed key with this peer id replaces it at once. */ "approve_recovery_key": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** Stops the replacement of your account's recovery key. */ "CancelRecoveryKey": {arguments: Record<string, never> | undefined; answer: unknown};
+      /** Stops the replacement of your account's recovery key. */ "cancel_recovery_key": {arguments: Record<string, never> | undefined; answer: unknown};
+      /** Sent with a recovery key: names the device that may recover. Answers the account. */ "UseRecoveryKey": {arguments: {"device": string | Uint8Array}; answer: string};
+      /** Sent with a recovery key: names the device that may recover. Answers the account. */ "use_recovery_key": {arguments: {"device": string | Uint8Array}; answer: string};
+      /** Adds the sender, which the recovery key has named, to that account. It removes all other devices, links and invitations. */ "Recover": {arguments: {"account": string | Uint8Array; "device_name": string; "keep_others"?: boolean}; answer: unknown};
+      /** Adds the sender, which the recovery key has named, to that account. It removes all other devices, links and invitations. */ "recover": {arguments: {"account": string | Uint8Array; "device_name": string; "keep_others"?: boolean}; answer: unknown};
+      /** Splits what you have paid equally among these members. */ "Spend": {arguments: {"what": string; "cents": bigint | number; "among"?: Array<string | Uint8Array>; "ref": string}; answer: unknown};
+      /** Splits what you have paid equally among these members. */ "spend": {arguments: {"what": string; "cents": bigint | number; "among"?: Array<string | Uint8Array>; "ref": string}; answer: unknown};
+      /** Records that you have paid back a member. */ "Settle": {arguments: {"to": string | Uint8Array; "cents": bigint | number; "ref": string}; answer: unknown};
+      /** Records that you have paid back a member. */ "settle": {arguments: {"to": string | Uint8Array; "cents": bigint | number; "ref": string}; answer: unknown};
+      /** Replaces your private note. */ "WriteNote": {arguments: {"text": string}; answer: unknown};
+      /** Replaces your private note. */ "write_note": {arguments: {"text": string}; answer: unknown};
+      /** The unused invitations of your account, or of the operator. */ "MyInvitations": {arguments: Record<string, never> | undefined; answer: Array<{"key": string; "note": string; "invited_by": string | null; "expires_ms": bigint}>};
+      /** The unused invitations of your account, or of the operator. */ "my_invitations": {arguments: Record<string, never> | undefined; answer: Array<{"key": string; "note": string; "invited_by": string | null; "expires_ms": bigint}>};
+      /** The caller's account with its devices, if it has one. */ "MyAccount": {arguments: Record<string, never> | undefined; answer: {"id": string; "account": {"name": string; "invitation": string | null; "devices": Array<{"key": string; "name": string; "added_ms": bigint}>; "recovery_key": string | null; "recovery_key_ms": bigint}; "may_invite": boolean; "links": Array<{"key": string; "device_name": string; "until_ms": bigint}>; "new_recovery_key": {"key": string; "device_name": string; "until_ms": bigint} | null} | null};
+      /** The caller's account with its devices, if it has one. */ "my_account": {arguments: Record<string, never> | undefined; answer: {"id": string; "account": {"name": string; "invitation": string | null; "devices": Array<{"key": string; "name": string; "added_ms": bigint}>; "recovery_key": string | null; "recovery_key_ms": bigint}; "may_invite": boolean; "links": Array<{"key": string; "device_name": string; "until_ms": bigint}>; "new_recovery_key": {"key": string; "device_name": string; "until_ms": bigint} | null} | null};
+      /** What the caller can do as an invitation, a device link or a recovery key. */ "MyOffers": {arguments: Record<string, never> | undefined; answer: {"invitation": {"account": string | null; "name": string; "device_name": string; "until_ms": bigint; "device": string | null} | null; "link": {"account": string | null; "name": string; "device_name": string; "until_ms": bigint; "device": string | null} | null; "new_recovery_key": {"account": string | null; "name": string; "device_name": string; "until_ms": bigint; "device": string | null} | null; "recovers": string | null}};
+      /** What the caller can do as an invitation, a device link or a recovery key. */ "my_offers": {arguments: Record<string, never> | undefined; answer: {"invitation": {"account": string | null; "name": string; "device_name": string; "until_ms": bigint; "device": string | null} | null; "link": {"account": string | null; "name": string; "device_name": string; "until_ms": bigint; "device": string | null} | null; "new_recovery_key": {"account": string | null; "name": string; "device_name": string; "until_ms": bigint; "device": string | null} | null; "recovers": string | null}};
+      /** The entries of notes that belong to the caller's account. */ "OwnNotes": {arguments: {"after"?: string | Uint8Array | null}; answer: {"entries": Array<{"key": string; "value": string}>; "more": boolean}};
+      /** The entries of notes that belong to the caller's account. */ "own_notes": {arguments: {"after"?: string | Uint8Array | null}; answer: {"entries": Array<{"key": string; "value": string}>; "more": boolean}};
+    };
+    surfaces: {
+      /** Each account with its devices. */ "accounts": {key: string; value: {"name": string; "invitation": string | null; "devices": Array<{"key": string; "name": string; "added_ms": bigint}>; "recovery_key": string | null; "recovery_key_ms": bigint}};
+      /** The keys that --admit-map admits. */ "account_keys": {key: string; value: {"device_of": string | null; "recovers": string | null; "n_grants": number}};
+      /** Unused invitations and links, and unfinished recoveries. */ "account_grants": {key: {"purpose": "INVITATION" | "LINK" | "RECOVERY" | "NEW_RECOVERY_KEY"; "key": string}; value: {"account": string; "made_by": string; "until_ms": bigint; "note": string; "device": string | null; "confirmed": boolean}};
+      "account_grants_by_owner": {key: {"account": string; "purpose": "INVITATION" | "LINK" | "RECOVERY" | "NEW_RECOVERY_KEY"; "key": {"purpose": "INVITATION" | "LINK" | "RECOVERY" | "NEW_RECOVERY_KEY"; "key": string}}; value: {"purpose": "INVITATION" | "LINK" | "RECOVERY" | "NEW_RECOVERY_KEY"; "key": string}};
+      "account_grants_by_time": {key: {"until_ms": bigint; "key": {"purpose": "INVITATION" | "LINK" | "RECOVERY" | "NEW_RECOVERY_KEY"; "key": string}}; value: {"purpose": "INVITATION" | "LINK" | "RECOVERY" | "NEW_RECOVERY_KEY"; "key": string}};
+      /** Each account's name. */ "members": {key: string; value: string};
+      /** What each member is owed, in cents. They add up to 0. */ "balances": {key: string; value: bigint};
+      /** Numbered from 1. An entry never changes. */ "entries": {key: bigint; value: {"kind": "EXPENSE" | "PAYMENT"; "what": string; "payer": string; "cents": bigint; "among": Array<string>; "at": string; "ref": string}};
+      /** Each account's private note. */ "notes": {key: string; value: string};
+    };
+  };
+};
