@@ -3,6 +3,8 @@ import {BOUNDS, CoalitionError, checkOptions, checkRange} from './error.js';
 import {History} from './history.js';
 import {Instance} from './instance.js';
 import {Key, randomSecret} from './key.js';
+import {Live, noteAnswer} from './live.js';
+import {createPart} from './live-parts.js';
 import {loadHandshake, loadModule} from './load.js';
 import {ReadTransaction} from './transaction.js';
 import {fromJson, hex, keyLayout, parseLayout, toJson} from './values.js';
@@ -28,6 +30,7 @@ import {Watch} from './watch.js';
  * @property {(trusted: string) => Promise<Store>} [store]
  */
 
+const TIMEOUT_MS = 10000;
 /** Where the stored pairs have the trust fingerprint of the last handshake that `expect` has accepted. */
 const TRUST = 'trust_fingerprint';
 
@@ -145,6 +148,24 @@ export class Client {
     const {key, prefix, from, timeoutMs = this.#timeoutMs} = options;
     const {target, types} = this.#surface(role, surface);
     return new Watch(this.#instance, {op: 'watch', ...target, key: toJson(types.key, key), prefix, from, timeout_ms: timeoutMs}, types);
+  }
+
+  /** @param {string} role @param {Record<string, import('./index.js').LivePart>} parts @param {Timeout} [options] */
+  live(role, parts, options = {}) {
+    checkOptions(options, []);
+    if (typeof parts !== 'object' || parts === null || Array.isArray(parts) || Object.keys(parts).length === 0) {
+      throw new CoalitionError('invalid', 'expected an object that names what to follow, such as {balances: {}}');
+    }
+    const organism = this.#organism(role), {timeoutMs = this.#timeoutMs ?? TIMEOUT_MS} = options;
+    /** @type {import('./live-parts.js').Source} */
+    const source = {
+      role: organism.role, timeoutMs, instance: this.#instance,
+      surface: (name) => this.#surface(role, name),
+      query: (name) => choose(organism.calls.filter(({kind}) => kind === 'query'), (c) => c.name, name, 'query'),
+      call: (name, args) => this.call(role, name, args, {timeoutMs}),
+      error: (problem) => this.#error(problem),
+    };
+    return new Live(source, Object.entries(parts).map(([name, part]) => [name, createPart(source, name, part)]));
   }
 
   /** @param {string} role @param {HistoryOptions} [options] */
@@ -269,11 +290,11 @@ export class Client {
   /** @param {object} request @param {{title: string, answer: Type, isCommand: boolean}} call @param {Timeout} options @returns {Promise<CallAnswer>} */
   async #call(request, call, options) {
     const {id, result, error} = await this.#send(request, options);
-    const {value, warning, ...vouching} = result ?? error;
+    const {value, warning, deployment, ...vouching} = result ?? error;
     if (warning) this.#warn(`the answer to ${call.title} is one member's word: ${warning}. The option \`certified\` refuses such an answer.`);
     if (call.isCommand && !error) this.#key.noteWrite();
     // Released programs expect that a query's answer is never `verified`.
-    if (!error) return {value: fromJson(call.answer, value), verified: vouching.certified && !vouching.vouched, ...vouching};
+    if (!error) return noteAnswer({value: fromJson(call.answer, value), verified: vouching.certified && !vouching.vouched, ...vouching}, deployment);
     const failure = this.#error(error);
     if (error.retry) {
       /** @type {Promise<CallAnswer> | undefined} */

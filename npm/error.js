@@ -6,7 +6,7 @@
  */
 export const OWN_CAUSES = {
   invalid: 'invalid', malformed: 'invalid', notfound: 'not_found', full: 'limit', stale: 'stale',
-  origin: 'unreachable', insecure: 'unreachable', canceled: 'canceled', closed: 'canceled',
+  timedout: 'timeout', origin: 'unreachable', insecure: 'unreachable', canceled: 'canceled', closed: 'canceled',
 };
 /** These end a client, whatever it has sent. */
 const ENDINGS = ['canceled', 'closed', 'crashed'];

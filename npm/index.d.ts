@@ -46,6 +46,8 @@ export interface CallAnswer<V = Value> extends Answer<V> {
   vouched?: Vouched;
   /** With the option `proof`: hex digits that `coalition check proof` verifies. */
   proof?: string;
+  /** Present for a command: the version that it has given each open map or stream that it changed. */
+  versions?: Record<string, number>;
 }
 
 /** A command takes only `proof`. Without these, a query is certified where the committee has majority trust. */
@@ -78,9 +80,10 @@ export interface WatchOptions<K = Value> extends Timeout {
   from?: 'oldest' | 'newest';
 }
 
+/** `version` is the map's with this change. After a change with `last`, your copy has only whole commands. */
 export type WatchEvent<K = Value, V = Value> =
-  | { type: 'set'; key: K; value: V; verified: true }
-  | { type: 'remove'; key: K; verified: true }
+  | { type: 'set'; key: K; value: V; verified: true; version: number; last: boolean }
+  | { type: 'remove'; key: K; verified: true; version: number; last: boolean }
   | { type: 'item'; index: bigint; value: V; verified: true }
   /** These items of a stream are erased, or no longer retained. */
   | { type: 'gap'; first: bigint; last: bigint }
@@ -170,6 +173,46 @@ export interface ReadTransaction<M extends Surfaces = Surfaces> {
   end(): void;
 }
 
+type Role = Schema[string];
+type Bounds<K> = Omit<RangeOptions<K>, 'timeoutMs' | 'prefix'> & { prefix?: string | Partial<K> };
+type MapPart<M extends Surfaces[string]> = { key: M['key'] } | Bounds<M['key']>;
+type QueryPart<O extends Role> = { [Q in Name<O['calls']>]: { query: Q; arguments?: O['calls'][Q]['arguments'] } }[Name<O['calls']>];
+
+/** A map or a range of it, one key, or a query. `map` may be left out if the part has the map's name, N. */
+export type LivePart<O extends Role = Role, N = string> =
+  | { [M in Name<O['surfaces']>]: { map: M } & MapPart<O['surfaces'][M]> }[Name<O['surfaces']>]
+  | (N extends Name<O['surfaces']> ? { map?: undefined; query?: undefined } & MapPart<O['surfaces'][N]> : never)
+  | QueryPart<O>;
+
+export interface Row<K = Value, V = Value> { readonly key: K; readonly value: V }
+type MapData<M extends Surfaces[string], P> =
+  P extends { key: unknown } ? M['value'] | undefined : [M['key']] extends [undefined] ? M['value'] | undefined : readonly Row<M['key'], M['value']>[];
+
+/** In the state `outdated`, a key's value or a query's answer that the page cannot read is undefined. */
+export type LiveData<O extends Role, P> = {
+  readonly [N in keyof P]:
+    P[N] extends { query: infer Q extends Name<O['calls']> } ? O['calls'][Q]['answer'] | undefined
+    : P[N] extends { map: infer M extends Name<O['surfaces']> } ? MapData<O['surfaces'][M], P[N]>
+    : N extends Name<O['surfaces']> ? MapData<O['surfaces'][N], P[N]> : never;
+};
+
+/** It never changes. Its maps, ranges and keys are verified, and of one moment. A query's answer is of that moment or a later one. */
+export type LiveSnapshot<D> =
+  | { readonly state: 'loading'; readonly data?: undefined; readonly error?: undefined }
+  | { readonly state: 'current'; readonly data: D; readonly error?: undefined }
+  /** `stale`: the hosts cannot be reached. `outdated`: reload the page. `failed`: see the error. The data is the last that was read. */
+  | { readonly state: 'stale' | 'outdated' | 'failed'; readonly data?: D; readonly error: CoalitionError };
+
+/** It follows the hosts while it has a subscriber. The functions are bound, and the first two fit React's `useSyncExternalStore`. */
+export interface Live<D = Record<string, Value>> {
+  /** Returns the function that unsubscribes. */
+  readonly subscribe: (listener: () => void) => () => void;
+  /** The same object until something has changed. */
+  readonly snapshot: () => LiveSnapshot<D>;
+  /** Waits until the snapshot has the changes of that command. Without one, until it has all that were acknowledged before now. */
+  readonly includes: (answer?: CallAnswer | PromiseLike<CallAnswer>, options?: Timeout) => Promise<void>;
+}
+
 /**
  * `persistent`: the browser keeps the key until the visitor clears the site's data. `evictable`: it may also delete it by itself.
  * `none`: the site cannot store data, so the key is temporary and sends no commands. `given`: keeping the key is up to you.
@@ -197,6 +240,8 @@ export interface Client<S extends Schema = Schema> {
   read<R extends Name<S>, T>(role: R, use: (transaction: ReadTransaction<S[R]['surfaces']>) => T | PromiseLike<T>, options?: ReadOptions): Promise<T>;
   /** Begins a read transaction, which you must end. */
   read<R extends Name<S>>(role: R, options?: ReadOptions): Promise<ReadTransaction<S[R]['surfaces']>>;
+  /** Follows several maps, ranges, keys and queries of one organism together. */
+  live<R extends Name<S>, const P extends { [N in keyof P]: LivePart<S[R], N> }>(role: R, parts: P, options?: Timeout): Live<LiveData<S[R], P>>;
   /** Gives a map's entries and then each change, or a stream's items. */
   watch<R extends Name<S>, N extends Name<S[R]['surfaces']>>(
     role: R, surface: N, options?: WatchOptions<S[R]['surfaces'][N]['key']>

@@ -5,8 +5,16 @@ import {wasi} from './wasi.js';
 
 /** @import {Platform, Problem} from './client.js' */
 
-/** @param {string} _name @param {unknown} value */
-const quoteBigint = (_name, value) => typeof value === 'bigint' ? String(value) : value;
+/** With the flag `u`, a whole pair is one character, which does not match. */
+const HALF_A_PAIR = /\p{Surrogate}/u;
+
+/** @param {string} name @param {unknown} value */
+function forModule(name, value) {
+  if (HALF_A_PAIR.test(name) || (typeof value === 'string' && HALF_A_PAIR.test(value))) {
+    throw new CoalitionError('malformed', 'a text has half of a character, such as slice() leaves of an emoji; cut it with Array.from(text) or Intl.Segmenter');
+  }
+  return typeof value === 'bigint' ? String(value) : value;
+}
 
 export class Instance {
   /** @type {(name: string, value: string | null) => void} */
@@ -51,7 +59,7 @@ export class Instance {
   send(request, listener) {
     if (this.#ended) throw new CoalitionError('closed', this.#ended.message);
     const id = ++this.#lastId;
-    const json = JSON.stringify({...request, id}, quoteBigint);
+    const json = JSON.stringify({...request, id}, forModule);
     this.#listeners.set(id, listener);
     this.#run(() => this.#exports.browser_request(...this.#copyIn(new TextEncoder().encode(json))), id);
     return id;

@@ -22,6 +22,7 @@ function parseSecret(key) {
 export class Key {
   /** @type {import('./index.js').KeyStorage} */
   storage = 'given';
+  /** @type {Uint8Array} */
   #secret = randomSecret();
   /** @type {KeyStore | undefined} */
   #store;

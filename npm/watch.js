@@ -8,6 +8,13 @@ import {fromJson} from './values.js';
 
 const UNREAD_MAX = 100000;
 
+/** The module's events of one turn are queued before any is read. @param {WatchEvent[]} events */
+function markLast(events) {
+  const event = events.at(-1);
+  if (event?.type === 'set' || event?.type === 'remove') event.last = true;
+  return events;
+}
+
 export class Watch {
   /** @type {WatchEvent[]} */
   #queue = [];
@@ -64,15 +71,18 @@ export class Watch {
     const key = fromJson(this.#types.key, event.key), value = fromJson(this.#types.value, event.value);
     if (this.#error) return;
     if (type === 'set') {
-      this.#change(event.key, {type, key, value, verified: true});
+      this.#change(event.key, {type, key, value, verified: true, version: Number(event.version), last: false});
     } else if (type === 'remove') {
-      this.#change(event.key, {type, key, verified: true});
+      this.#change(event.key, {type, key, verified: true, version: Number(event.version), last: false});
+    } else if (type === 'whole') {
+      this.#unread--;
+      if (!this.#held) markLast(this.#queue);
     } else if (type === 'item') {
       this.#queue.push({type, index: BigInt(event.index), value, verified: true});
     } else if (type === 'gap') {
       this.#queue.push({type, first: BigInt(event.first), last: BigInt(event.last)});
     } else if (type === 'current') {
-      this.#queue = [...this.#queue, ...this.#held?.values() ?? [], {type}];
+      this.#queue = [...this.#queue, ...markLast([...this.#held?.values() ?? []]), {type}];
       this.#held = undefined;
       this.#heldRemovals = 0;
     } else if (type === 'stale') {

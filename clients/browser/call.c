@@ -23,6 +23,15 @@ static int call_encode(struct browser_call *k)
     return coa_call_encode(&k->call, &k->encoded, k->arguments, &k->r.arena, &k->r.fault);
 }
 
+static struct mk_read_versions call_versions(const struct mk_outcome *o, struct mk_arena *a)
+{
+    struct mk_read_version *v = mk_arena_take(a, (o->commits.n + 1) * sizeof *v);
+
+    for (size_t i = 0; i < o->commits.n; i++)
+        v[i] = (struct mk_read_version){o->commits.v[i].surface, o->commits.v[i].index};
+    return (struct mk_read_versions){v, o->commits.n};
+}
+
 static void call_cb(struct mk_exec *x, int status, const struct mk_outcome *outcome,
                     const struct mk_fault *fault)
 {
@@ -41,7 +50,9 @@ static void call_cb(struct mk_exec *x, int status, const struct mk_outcome *outc
                           proof.n > 0 ? json_pack("{s:o}", "proof", web_json_hex(proof)) : NULL);
         return;
     }
-    mk_buf_printf(&result, "{\"value\":%s,\"certified\":%s",
+    mk_buf_put_u8(&result, '{');
+    browser_put_versions(r, &result, call_versions(outcome, &r->arena));
+    mk_buf_printf(&result, "\"value\":%s,\"certified\":%s",
                   coa_call_answer_exact(&k->call, outcome->answer, &r->arena).p,
                   k->is_certified ? "true" : "false");
     if (proof.n > 0)

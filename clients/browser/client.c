@@ -97,6 +97,7 @@ static const struct browser_op *const client_ops[] = {
     &browser_get_op,
     &browser_range_op,
     &browser_watch_op,
+    &browser_copy_op,
     &browser_read_op,
     &browser_history_op,
     &(const struct browser_op){"retry", BROWSER_FIELDS("of"), sizeof(struct browser_request),

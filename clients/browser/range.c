@@ -52,6 +52,7 @@ static int ranges_give(struct browser_range *d, const struct mk_range_page *page
 {
     struct browser_request *r = &d->r;
     struct mk_buf out = {0};
+    size_t unfit = 0;
     int rv = 0;
 
     if (d->has_given && page->version != d->version)
@@ -60,16 +61,20 @@ static int ranges_give(struct browser_range *d, const struct mk_range_page *page
     mk_buf_put_str(&out, "\"entries\":[");
     for (size_t i = 0; rv == 0 && i < page->entries.n; i++) {
         const struct mk_range_entry *e = &page->entries.v[i];
+        const size_t before = out.n;
 
-        mk_buf_put_str(&out, i > 0 ? ",{" : "{");
-        rv = browser_put_value(r, &out, "key", r->surface->key, e->key);
-        if (rv == 0)
-            rv = browser_put_value(r, &out, "value", r->surface->value, e->value);
+        mk_buf_put_str(&out, i > unfit ? ",{" : "{");
+        rv = browser_put_entry(r, &out, &e->key, &e->value);
         out.p[out.n - 1] = '}'; /* for the last comma */
+        if (rv != 0 && r->is_lenient) {
+            out.n = before;
+            unfit++;
+            rv = 0;
+        }
     }
     if (rv == 0)
-        browser_emit(r, "\"type\":\"page\",%s],\"version\":\"%" PRIu64 "\"", mk_buf_text(&out),
-                     page->version);
+        browser_emit(r, "\"type\":\"page\",%s],\"version\":\"%" PRIu64 "\",\"unfit\":%zu",
+                     mk_buf_text(&out), page->version, unfit);
     mk_buf_done(&out);
     d->has_given = true;
     d->version = page->version;
@@ -172,11 +177,6 @@ static int ranges_advance(struct browser_request *r)
 
 static int ranges_start(struct browser_request *r, const json_t *json)
 {
-    static const char *const cuts[] = {[MK_RANGE_PREFIX] = "prefix",
-                                       [MK_RANGE_FROM] = "from",
-                                       [MK_RANGE_AFTER] = "after",
-                                       [MK_RANGE_THROUGH] = "through",
-                                       [MK_RANGE_BEFORE] = "before"};
     struct browser_range *d = ranges_of(r);
     struct mk_range *range = &d->range;
     int rv = browser_find_surface(r, json);
@@ -195,24 +195,15 @@ static int ranges_start(struct browser_request *r, const json_t *json)
     d->needs_scan = limit > MK_RANGE_ENTRIES_MAX;
     d->reading.cb = ranges_cb;
     rv = browser_read_flag(r, &range->reverse, json, "reverse");
-    for (enum mk_range_cut cut = 0; rv == 0 && cut < MK_COUNT(cuts); cut++) {
-        const json_t *bound = json_object_get(json, cuts[cut]);
-        struct mk_sort_key key;
-
-        if (bound == NULL)
-            continue;
-        rv = mk_sort_key_of_json(&key, r->surface->key, browser_text_of(r, bound),
-                                 cut == MK_RANGE_PREFIX, &r->fault);
-        if (rv == 0)
-            mk_range_narrow(range, cut, &key, &r->arena);
-    }
-    return rv;
+    if (rv == 0)
+        rv = browser_read_flag(r, &r->is_lenient, json, "lenient");
+    return rv != 0 ? rv : browser_read_bounds(r, range, json);
 }
 
 const struct browser_op browser_range_op = {
     .name = "range",
     .fields = BROWSER_FIELDS("role", "surface", "prefix", "from", "after", "through", "before",
-                             "reverse", "limit", "transaction"),
+                             "reverse", "limit", "transaction", "lenient"),
     .size = sizeof(struct browser_range),
     .start = ranges_start,
     .advance = ranges_advance,

@@ -27,6 +27,10 @@ static void read_finish(struct browser_request *r, const struct mk_read_entry *e
     mk_buf_printf(&result, "{\"present\":%s,", e->present ? "true" : "false");
     if (e->present)
         rv = browser_put_value(r, &result, "value", r->surface->value, e->value);
+    if (rv != 0 && r->is_lenient) {
+        mk_buf_put_str(&result, "\"unfit\":1,");
+        rv = 0;
+    }
     browser_put_proof(&result, e->proof);
     mk_buf_printf(&result, "\"version\":\"%" PRIu64 "\"}", e->version);
     browser_finish(r, rv, &result);
@@ -120,6 +124,8 @@ static int read_start(struct browser_request *r, const json_t *json)
 
     if (rv == 0)
         rv = browser_join_transaction(r, json);
+    if (rv == 0)
+        rv = browser_read_flag(r, &r->is_lenient, json, "lenient");
     if (rv != 0 || r->surface->kind == MK_SURFACE_CELL || r->surface->kind == MK_SURFACE_ONCE)
         return rv;
     if (r->surface->kind == MK_SURFACE_SET)
@@ -132,7 +138,7 @@ static int read_start(struct browser_request *r, const json_t *json)
 
 const struct browser_op browser_get_op = {
     .name = "get",
-    .fields = BROWSER_FIELDS("role", "surface", "key", "transaction"),
+    .fields = BROWSER_FIELDS("role", "surface", "key", "transaction", "lenient"),
     .size = sizeof(struct browser_read),
     .start = read_start,
     .advance = read_advance,

@@ -94,6 +94,40 @@ int browser_read_key(struct browser_request *r, struct mk_bytes *ret, const stru
     return 0;
 }
 
+int browser_read_prefix(struct browser_request *r, struct mk_bytes *ret, const json_t *json)
+{
+    const json_t *prefix = json_object_get(json, "prefix");
+
+    if (prefix != NULL && (!json_is_string(prefix) || r->surface->key->kind != MK_KIND_STR))
+        return mk_fault(&r->fault, MK_EINVALID,
+                        "a watch's prefix is a text, and needs keys that are texts");
+    *ret = mk_str_bytes(mk_arena_str(&r->arena, web_str(prefix)));
+    return 0;
+}
+
+int browser_read_bounds(struct browser_request *r, struct mk_range *io, const json_t *json)
+{
+    static const char *const cuts[] = {[MK_RANGE_PREFIX] = "prefix",
+                                       [MK_RANGE_FROM] = "from",
+                                       [MK_RANGE_AFTER] = "after",
+                                       [MK_RANGE_THROUGH] = "through",
+                                       [MK_RANGE_BEFORE] = "before"};
+    int rv = 0;
+
+    for (enum mk_range_cut cut = 0; rv == 0 && cut < MK_COUNT(cuts); cut++) {
+        const json_t *bound = json_object_get(json, cuts[cut]);
+        struct mk_sort_key key;
+
+        if (bound == NULL)
+            continue;
+        rv = mk_sort_key_of_json(&key, r->surface->key, browser_text_of(r, bound),
+                                 cut == MK_RANGE_PREFIX, &r->fault);
+        if (rv == 0)
+            mk_range_narrow(io, cut, &key, &r->arena);
+    }
+    return rv;
+}
+
 int browser_put_value(struct browser_request *r, struct mk_buf *out, const char *name,
                       const struct mk_type *t, struct mk_bytes encoded)
 {
@@ -107,12 +141,48 @@ int browser_put_value(struct browser_request *r, struct mk_buf *out, const char 
         mk_print_json_exact(out, t, value);
         mk_buf_put_u8(out, ',');
     } else {
-        mk_fault_from(&r->fault, rv, &why,
-                      "a %s of %s does not fit its layout; get a newer handshake: %s", name,
-                      r->surface->name, why.text);
+        /* It is certified, so the committee has later layouts than the handshake. */
+        mk_fault_for(
+            &r->fault, rv, MK_CAUSE_OUTDATED,
+            "a %s of %s does not fit its layout; reload the page, or get a newer handshake: %s",
+            name, r->surface->name, why.text);
     }
     mk_arena_done(&a);
     return rv;
+}
+
+int browser_put_entry(struct browser_request *r, struct mk_buf *out, const struct mk_bytes *key,
+                      const struct mk_bytes *value)
+{
+    const size_t before = out->n;
+    int rv = key != NULL ? browser_put_value(r, out, "key", r->surface->key, *key) : 0;
+
+    if (rv == 0 && value != NULL)
+        rv = browser_put_value(r, out, "value", r->surface->value, *value);
+    if (rv != 0)
+        out->n = before;
+    return rv;
+}
+
+void browser_put_versions(struct browser_request *r, struct mk_buf *out, struct mk_read_versions v)
+{
+    const struct browser_component *k = r->component;
+    json_t *versions = json_object();
+
+    for (const struct mk_surface_spec *s = k->surfaces; s < k->surfaces + k->n_surfaces; s++) {
+        const struct mk_id id = mk_surface_id(s, &k->bond->reference.stable_id);
+
+        for (size_t i = 0; i < v.n; i++) {
+            if (mk_id_eq(&v.v[i].surface, &id) &&
+                v.v[i].version >= web_get_number(versions, s->name))
+                json_object_set_new(versions, s->name,
+                                    json_integer((json_int_t)mk_min(v.v[i].version, INT64_MAX)));
+        }
+    }
+    mk_buf_printf(out,
+                  "\"deployment\":\"%s\",\"versions\":", MK_HEX(&k->bond->component.deployment));
+    mk_json_write(out, versions);
+    mk_buf_put_u8(out, ',');
 }
 
 void browser_put_proof(struct mk_buf *out, struct mk_bytes proof)

@@ -37,6 +37,7 @@ struct browser_request {
     bool can_retry;        /* it is kept after an error */
     enum mk_effect effect; /* of the command that it has sent, if any */
     uint64_t transaction;  /* the id of the request that holds the one it reads in; 0: none */
+    bool is_lenient;       /* it leaves out and counts the entries that do not fit their layout */
     uint64_t asked_ns;     /* for a confirmation, the last time */
     struct browser_confirmation confirmed;
     struct mk_fault fault; /* the reason of an error that a function below returns */
@@ -55,7 +56,8 @@ struct browser_op {
 #define BROWSER_FIELDS(...) ((const char *const[]){__VA_ARGS__, NULL})
 
 extern const struct browser_op browser_connect_op, browser_describe_op, browser_call_op,
-    browser_get_op, browser_range_op, browser_watch_op, browser_read_op, browser_history_op;
+    browser_get_op, browser_range_op, browser_watch_op, browser_copy_op, browser_read_op,
+    browser_history_op;
 
 /** The request of that id, unless it has ended and cannot be retried; or NULL. */
 struct browser_request *browser_find_request(struct browser_client *c, uint64_t id);
@@ -75,9 +77,20 @@ struct mk_str browser_text_of(struct browser_request *r, const json_t *value);
 /** The encoding of the field `key`, lent from r. */
 int browser_read_key(struct browser_request *r, struct mk_bytes *ret, const struct mk_type *t,
                      const json_t *json);
+/** The text of the field `prefix`, lent from r; empty if there is none. */
+int browser_read_prefix(struct browser_request *r, struct mk_bytes *ret, const json_t *json);
+/** Narrows *io by the fields `prefix`, `from`, `after`, `through` and `before`. Lent from r. */
+int browser_read_bounds(struct browser_request *r, struct mk_range *io, const json_t *json);
 /** Appends `"name":VALUE,` of an encoded value. */
 int browser_put_value(struct browser_request *r, struct mk_buf *out, const char *name,
                       const struct mk_type *t, struct mk_bytes encoded);
+/** The same for an entry's key and value; either may be NULL. After an error it has added nothing.
+ */
+int browser_put_entry(struct browser_request *r, struct mk_buf *out, const struct mk_bytes *key,
+                      const struct mk_bytes *value);
+/** Appends `"deployment":HEX,"versions":{NAME:VERSION},` for the surfaces that the handshake has.
+ */
+void browser_put_versions(struct browser_request *r, struct mk_buf *out, struct mk_read_versions v);
 /** Appends `"proof":HEX,` unless it is empty. */
 void browser_put_proof(struct mk_buf *out, struct mk_bytes proof);
 

@@ -9,6 +9,9 @@ struct browser_transaction {
     struct browser_request r;
     struct mk_read_beginning beginning;
     struct browser_held held;
+    bool follows; /* it was begun for live data, with: */
+    struct mk_read_change change;
+    uint64_t asked_ns, waits_ns; /* the latter: until when it waits for that change */
 };
 
 static struct browser_transaction *transaction_of(struct browser_request *r)
@@ -38,22 +41,35 @@ int browser_join_transaction(struct browser_request *r, const json_t *json)
     return 0;
 }
 
+/* A copy of a map then leaves a member that withholds such a version. */
+static void transaction_expect_versions(struct browser_transaction *d, struct mk_read_versions v)
+{
+    const struct mk_bond *b = d->r.component->bond;
+
+    for (size_t i = 0; i < v.n; i++)
+        mk_acks_record(b->component.acks, b->network->env, &v.v[i].surface, v.v[i].version,
+                       d->asked_ns);
+}
+
 static void transaction_begun_cb(struct mk_read_beginning *x, int status,
                                  struct mk_read_transaction *t, const struct mk_fault *fault)
 {
     struct browser_transaction *d = mk_container_of(x, struct browser_transaction, beginning);
-    struct mk_buf proof = {0};
+    struct mk_buf members = {0};
 
     d->held.transaction = t;
     if (status != 0) {
         browser_fail(&d->r, status, fault);
         return;
     }
-    browser_put_proof(&proof, mk_read_moment(t)->proof);
+    if (d->follows)
+        transaction_expect_versions(d, mk_read_moment(t)->versions);
+    browser_put_versions(&d->r, &members, mk_read_moment(t)->versions);
+    browser_put_proof(&members, mk_read_moment(t)->proof);
     browser_emit(&d->r,
                  "\"type\":\"begun\",%s\"entry\":\"%" PRIu64 "\",\"time_ms\":\"%" PRIu64 "\"",
-                 mk_buf_text(&proof), mk_read_moment(t)->entry, mk_read_moment(t)->time_ms);
-    mk_buf_done(&proof);
+                 mk_buf_text(&members), mk_read_moment(t)->entry, mk_read_moment(t)->time_ms);
+    mk_buf_done(&members);
 }
 
 static int transaction_advance(struct browser_request *r)
@@ -68,8 +84,11 @@ static int transaction_advance(struct browser_request *r)
         return browser_explain_wait(r);
     if (!browser_is_ready(r))
         return 0;
+    d->asked_ns = browser_now(r);
+    d->change.wait_ms = (uint32_t)(mk_sub_sat(d->waits_ns, d->asked_ns) / MK_MS);
     rv = mk_read_begin(r->component->bond, &d->beginning,
-                       &(struct mk_read_request){ms, d->held.with_proofs});
+                       &(struct mk_read_request){mk_min(ms, r->timeout_ms), d->held.with_proofs,
+                                                 d->follows ? &d->change : NULL});
     if (rv == MK_ENOTSUP)
         return mk_fault_for(&r->fault, rv, MK_CAUSE_NOT_CERTIFIED,
                             "no read transaction is possible, because replicas hold none");
@@ -85,17 +104,46 @@ static void transaction_stop(struct browser_request *r)
     d->held.transaction = NULL;
 }
 
+static int transaction_read_change(struct browser_transaction *d, const json_t *change)
+{
+    struct browser_request *r = &d->r;
+    const struct browser_component *k = r->component;
+    const json_t *versions = json_object_get(change, "versions");
+    struct mk_read_version *v = mk_arena_take(&r->arena, (k->n_surfaces + 1) * sizeof *v);
+    const uint64_t wait_ms = web_get_number(change, "wait_ms");
+    size_t n = 0;
+
+    if (!json_is_object(change) || wait_ms > MK_READ_WAIT_MAX_MS || d->held.with_proofs)
+        return mk_fault(&r->fault, MK_EINVALID,
+                        "change: expected {versions, entry, wait_ms}, a wait of at most a minute, "
+                        "and no proof");
+    for (const struct mk_surface_spec *s = k->surfaces; s < k->surfaces + k->n_surfaces; s++) {
+        if (web_get_u64(&v[n].version, versions, s->name))
+            v[n++].surface = mk_surface_id(s, &k->bond->reference.stable_id);
+    }
+    d->follows = true;
+    d->change.versions = (struct mk_read_versions){v, n};
+    (void)web_get_u64(&d->change.after_entry, change, "entry");
+    d->waits_ns = browser_now(r) + wait_ms * MK_MS;
+    r->deadline_ns += wait_ms * MK_MS;
+    return 0;
+}
+
 static int transaction_start(struct browser_request *r, const json_t *json)
 {
     struct browser_transaction *d = transaction_of(r);
-    const int rv = browser_find_component(r, json);
+    int rv = browser_find_component(r, json);
 
     d->beginning.cb = transaction_begun_cb;
-    return rv != 0 ? rv : browser_read_flag(r, &d->held.with_proofs, json, "proof");
+    if (rv == 0)
+        rv = browser_read_flag(r, &d->held.with_proofs, json, "proof");
+    if (rv == 0 && web_has(json, "change"))
+        rv = transaction_read_change(d, json_object_get(json, "change"));
+    return rv;
 }
 
 const struct browser_op browser_read_op = {.name = "read",
-                                           .fields = BROWSER_FIELDS("role", "proof"),
+                                           .fields = BROWSER_FIELDS("role", "proof", "change"),
                                            .size = sizeof(struct browser_transaction),
                                            .start = transaction_start,
                                            .advance = transaction_advance,

@@ -26,6 +26,7 @@ struct browser_watch {
     struct mk_id deployment;  /* of the items so far */
     struct mk_bytes selected; /* a key, or else a prefix */
     bool is_of_key;
+    bool has_changed; /* since it last said `whole` */
     enum { WATCH_STARTING, WATCH_CURRENT, WATCH_STALE } said;
 };
 
@@ -59,8 +60,7 @@ static void watch_report(struct browser_request *r, const char *type, const stru
     /* What arrives after a pause of the page is old. */
     if (watch_of(r)->said == WATCH_CURRENT && browser_left_ms(r) == 0)
         watch_say_stale(watch_of(r));
-    if ((key != NULL && browser_put_value(r, &members, "key", r->surface->key, *key) != 0) ||
-        (value != NULL && browser_put_value(r, &members, "value", r->surface->value, *value) != 0))
+    if (browser_put_entry(r, &members, key, value) != 0)
         browser_fail(r, MK_EMALFORMED, &r->fault);
     else
         browser_emit(r, "\"type\":\"%s\",%s\"%s\":\"%" PRIu64 "\"", type, mk_buf_text(&members),
@@ -71,6 +71,7 @@ static void watch_report(struct browser_request *r, const char *type, const stru
 static void watch_changed_cb(struct mk_map *m, struct mk_bytes key, struct mk_bytes value,
                              uint64_t version)
 {
+    watch_of(mk_map_owner(m))->has_changed = true;
     if (value.p != NULL)
         watch_report(mk_map_owner(m), "set", &key, &value, version);
     else
@@ -174,6 +175,10 @@ static int watch_advance(struct browser_request *r)
 
     if (w->map == NULL && w->feed == NULL && browser_is_confirmed(r))
         return watch_open(w);
+    /* A turn delivers all commits up to a certified head, and that lies between two commands. */
+    if (w->has_changed)
+        browser_emit(r, "\"type\":\"whole\"");
+    w->has_changed = false;
     if (watch_has_all(w, f) && age_ms < WATCH_STALE_MS) {
         if (w->feed != NULL)
             watch_pass(w, mk_feed_standing(w->feed, &w->deployment).reached);
@@ -192,18 +197,13 @@ static int watch_advance(struct browser_request *r)
 static int watch_read_selection(struct browser_watch *w, const json_t *json)
 {
     struct browser_request *r = &w->r;
-    const json_t *prefix = json_object_get(json, "prefix");
 
     w->is_of_key = json_object_get(json, "key") != NULL;
-    if (web_has(json, "from") || (w->is_of_key && prefix != NULL))
+    if (web_has(json, "from") || (w->is_of_key && web_has(json, "prefix")))
         return mk_fault(&r->fault, MK_EINVALID, "a map's watch takes either a key or a prefix");
     if (w->is_of_key)
         return browser_read_key(r, &w->selected, r->surface->key, json);
-    if (prefix != NULL && (!json_is_string(prefix) || r->surface->key->kind != MK_KIND_STR))
-        return mk_fault(&r->fault, MK_EINVALID,
-                        "a watch's prefix is a text, and needs keys that are texts");
-    w->selected = mk_str_bytes(mk_arena_str(&r->arena, web_str(prefix)));
-    return 0;
+    return browser_read_prefix(r, &w->selected, json);
 }
 
 static int watch_start(struct browser_request *r, const json_t *json)

@@ -31,6 +31,10 @@ struct mk_read_transaction;
 struct mk_read_request {
     uint32_t timeout_ms;
     bool with_proof; /* see struct mk_read_moment */
+    /** Copied. To follow a component, wait for a change since the last transaction's moment, and
+     * read again. The transaction may also begin earlier. timeout_ms counts from the end of the
+     * wait. It cannot have a proof (MK_EINVALID). NULL: it begins at once. */
+    const struct mk_read_change *change;
 };
 
 /** Blocks. *ret is given; end it with mk_read_end(). MK_ENOTSUP, with MK_CAUSE_NOT_CERTIFIED: the

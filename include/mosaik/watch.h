@@ -1,4 +1,4 @@
-/* watch.h - following one key of a committee's Map, or the keys with a prefix.
+/* watch.h - following one key of a committee's Map, the keys with a prefix, or a range.
  *
  * The result is a map of map.h that holds only those entries; mk_map_read() of another key returns
  * MK_EINVALID. They are verified, and a member can neither alter a change nor leave one out.
@@ -7,12 +7,14 @@
  * keys that clearing the map removed, and what differs after a gap or in a new deployment. synced()
  * follows the first entries, and each gap or new deployment.
  *
- * The reader needs admission to the whole map. It receives all commits, and for a prefix also all
- * entries once, and keeps only what it follows. */
+ * The reader needs admission to the whole map. It receives all later commits, and keeps only what
+ * it follows. At the start it receives only those entries, with their proof; but for a prefix of a
+ * map that is not ordered, it receives all. */
 #ifndef MOSAIK_WATCH_H
 #define MOSAIK_WATCH_H
 
 #include <mosaik/map.h>
+#include <mosaik/range.h>
 
 #ifdef __cplusplus
 extern "C" {
@@ -26,6 +28,10 @@ int mk_map_watch_key(struct mk_bond *b, struct mk_map **ret, const struct mk_sur
  * their content, without a length. Otherwise it is the start of their encoding. */
 int mk_map_watch_prefix(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_spec *spec,
                         struct mk_bytes prefix, const struct mk_map_cbs *cbs, void *owner);
+/** The same for the keys between the bounds of a range, which are copied. MK_EINVALID: the map is
+ * not ordered, or the range has a limit. */
+int mk_map_watch_range(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_spec *spec,
+                       const struct mk_range *range, const struct mk_map_cbs *cbs, void *owner);
 
 #ifdef __cplusplus
 }

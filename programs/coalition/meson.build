@@ -90,8 +90,8 @@ web_files = []
 foreach folder, file_names : {
   'up/page': ['call.js', 'dom.js', 'fields.js', 'history.js', 'index.html', 'main.js', 'problem.js', 'style.css', 'surface.js', 'table.js'],
   '../../src/node/monitor/page': ['icon.svg', 'style.css'],
-  '../../npm': ['client.js', 'error.js', 'history.js', 'index.js', 'instance.js', 'key.js', 'load.js', 'sockets.js', 'storage.js',
-                'transaction.js', 'values.js', 'wasi.js', 'watch.js'],
+  '../../npm': ['client.js', 'error.js', 'history.js', 'index.js', 'instance.js', 'key.js', 'live.js', 'live-parts.js', 'load.js',
+                'sockets.js', 'storage.js', 'transaction.js', 'values.js', 'wasi.js', 'watch.js'],
 }
   foreach name : file_names
     web_files += files(folder / name)

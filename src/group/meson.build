@@ -29,7 +29,7 @@ mosaik_src += files('raft/invariants.c', 'simplex/invariants.c', 'simplex/restar
 mosaik_src += files('replication/apply.c', 'replication/install.c', 'replication/recorder.c', 'replication/trace.c')
 mosaik_src += files('requests/admit.c', 'requests/barriers.c', 'requests/exec.c', 'requests/pacing.c',
   'requests/pending.c', 'requests/proving.c', 'requests/query.c', 'requests/signed.c', 'requests/costs.c',
-  'requests/dissent.c', 'requests/lanes.c', 'requests/limits.c', 'requests/polled.c',
+  'requests/awaiting.c', 'requests/dissent.c', 'requests/lanes.c', 'requests/limits.c', 'requests/polled.c',
   'requests/removed_keys.c', 'requests/throttle.c')
 mosaik_src += files('roster/carry.c', 'roster/carry_status.c', 'roster/diverged.c', 'roster/ended.c', 'roster/epoch.c',
   'roster/found.c', 'roster/lineage.c', 'roster/replace.c', 'roster/reseat.c', 'roster/reserved.c', 'roster/slots.c',

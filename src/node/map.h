@@ -20,7 +20,7 @@ struct mk_map_shape {
 struct mk_map_filter {
     struct mk_selection selection;
     struct mk_trie reported; /* the entries as the owner knows them */
-    uint8_t bytes[];         /* of the selection */
+    struct mk_arena arena;   /* of the selection */
 };
 
 struct mk_map {

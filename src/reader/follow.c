@@ -384,7 +384,7 @@ void mk_follow_select(struct mk_follow *f, const struct mk_selection *s)
     f->chain.copies = NULL;
     f->chain.partial = mk_partial_new(s);
     f->loading = true;
-    f->scans = s->kind != MK_SELECT_KEY;
+    f->scans = s->kind != MK_SELECT_KEY && s->kind != MK_SELECT_RANGE;
 }
 
 void mk_follow_again(struct mk_follow *f)

@@ -3,7 +3,7 @@
  *   follow.c          opening and closing; what the owner is told
  *   follow_member.c   choosing a member, asking it, and leaving a silent one
  *   follow_receive.c  the member's messages
- *   follow_partial.c  how a follower of one key or a prefix gets its first entries
+ *   follow_partial.c  how a follower of only some keys gets its first entries
  *   follow_gap.c      what a thorough follower tries before it accepts a gap
  *   follow_stored.c   continuing from a stored copy
  *   follow_erased.c   verifying and reporting erasures
@@ -166,7 +166,9 @@ struct mk_from mk_follow_partial_from(const struct mk_follow *f);
 void mk_follow_partial_ask(struct mk_follow *f);
 /** False: the welcome is to be handled as for a whole copy. */
 bool mk_follow_partial_welcome(struct mk_follow *f, const struct mk_welcome *w);
-/** m is Found or Gone. */
+/** Is it reading the pages of a range? It then takes certificates too. */
+bool mk_follow_partial_pages(const struct mk_follow *f);
+/** m is Found, FoundRange or Gone, or such a certificate. */
 void mk_follow_partial_answer(struct mk_follow *f, const struct mk_surface_message *m);
 
 /* follow_share.c */

@@ -214,12 +214,16 @@ static void follow_dispatch(struct mk_follow *f, const struct mk_surface_message
         follow_on_records(f, &m->u.records);
         return;
     case mk_surface_message_Certificate:
-        follow_on_certificate(f, &m->u.certificate);
+        if (mk_follow_partial_pages(f))
+            mk_follow_partial_answer(f, m);
+        else
+            follow_on_certificate(f, &m->u.certificate);
         return;
     case mk_surface_message_RosterChange:
         follow_on_roster_change(f, &m->u.roster_change);
         return;
     case mk_surface_message_Found:
+    case mk_surface_message_FoundRange:
     case mk_surface_message_Gone:
         mk_follow_partial_answer(f, m);
         return;
@@ -231,9 +235,6 @@ static void follow_dispatch(struct mk_follow *f, const struct mk_surface_message
         return;
     case mk_surface_message_PastErased:
         mk_follow_on_past_erased(f, m->u.past_erased);
-        return;
-    case mk_surface_message_FoundRange:
-        mk_follow_reject_liar(f, "an unsolicited answer");
         return;
     }
 }

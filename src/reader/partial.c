@@ -5,8 +5,12 @@
 
 bool mk_selection_has(const struct mk_selection *s, struct mk_bytes key)
 {
+    struct mk_sort_key sorted;
     size_t at = 0;
 
+    if (s->kind == MK_SELECT_RANGE)
+        return mk_sort_key_of(&sorted, s->order, key, NULL) == 0 &&
+               mk_range_contains(&s->range, &sorted);
     if (s->kind == MK_SELECT_KEY)
         return mk_bytes_eq(key, s->bytes);
     for (bool more = s->kind == MK_SELECT_SIZED_PREFIX; more && at < key.n; at++)
@@ -34,6 +38,7 @@ void mk_partial_reset(struct mk_partial *p)
     mk_free(p->ordered_fold);
     p->ordered_fold = NULL;
     p->anchored = p->proven = false;
+    p->last.n = 0;
 }
 
 void mk_partial_free(struct mk_partial *p)
@@ -45,7 +50,7 @@ void mk_partial_free(struct mk_partial *p)
 void mk_partial_anchor(struct mk_partial *p, const struct mk_head *head)
 {
     p->anchored = true;
-    p->anchor = *head;
+    p->anchor = p->paged = *head;
 }
 
 /* value NULL removes the key. */
@@ -110,6 +115,45 @@ int mk_partial_prove(struct mk_partial *p, struct mk_trie *entries, const struct
     return rv;
 }
 
+struct mk_range mk_partial_rest(const struct mk_partial *p, struct mk_arena *arena)
+{
+    struct mk_range rest = p->selection.range;
+
+    if (p->last.n > 0)
+        mk_range_narrow(&rest, MK_RANGE_AFTER, &p->last, arena);
+    return rest;
+}
+
+bool mk_partial_move(struct mk_partial *p, const struct mk_head *head)
+{
+    MK_ASSERT(p->anchored);
+    if (head->epoch != p->anchor.epoch || head->index < p->paged.index)
+        return false;
+    p->paged = *head;
+    return true;
+}
+
+int mk_partial_page(struct mk_partial *p, struct mk_trie *entries,
+                    const struct mk_range_proof *proof, struct mk_fault *reterr)
+{
+    const struct mk_range_entries page = proof->entries;
+    struct mk_arena arena = {0};
+    const struct mk_range rest = mk_partial_rest(p, &arena);
+    bool more;
+    int rv;
+
+    MK_ASSERT(p->anchored && !p->proven && p->selection.kind == MK_SELECT_RANGE);
+    rv = mk_range_proof_check(&more, &p->paged.state, p->selection.order, &rest, proof, reterr);
+    mk_arena_done(&arena);
+    if (rv != 0)
+        return rv;
+    for (size_t i = 0; i < page.n; i++)
+        mk_trie_set(entries, page.v[i].key, page.v[i].value);
+    p->proven = !more;
+    MK_ASSERT(p->proven || page.n > 0);
+    return more ? mk_sort_key_of(&p->last, p->selection.order, page.v[page.n - 1].key, reterr) : 0;
+}
+
 int mk_partial_check(const struct mk_partial *p, const struct mk_head *newest,
                      struct mk_fault *reterr)
 {
@@ -124,7 +168,7 @@ int mk_partial_check(const struct mk_partial *p, const struct mk_head *newest,
      */
     if (p->anchor.epoch != newest->epoch)
         return mk_fault(reterr, MK_ESTALE, "its entries are certified by an earlier roster");
-    return 0;
+    return newest->index >= p->paged.index ? 0 : MK_ENOTFOUND;
 }
 
 void mk_partial_apply(const struct mk_partial *p, struct mk_trie *entries,

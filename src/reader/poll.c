@@ -89,6 +89,7 @@ static void poll_detach(struct mk_poll *p)
 static void poll_free(struct mk_poll *p)
 {
     mk_buf_done(&p->query);
+    mk_buf_done(&p->awaited);
     mk_buf_done(&p->votes);
     mk_buf_done(&p->outcome);
     mk_free(p);
@@ -530,6 +531,21 @@ static bool poll_may_be_running(const struct mk_poll *p)
     return poll_now(p) < p->pause_ns;
 }
 
+/* A member that is asked again waits only for the rest of the time. */
+static bool poll_send(const struct mk_poll *p, struct mk_poll_member *m,
+                      const struct mk_exec_request *poll)
+{
+    const uint64_t wait_ms = mk_sub_sat(p->await_ns, poll_now(p)) / MK_MS;
+    const struct mk_exec_request await = {
+        mk_exec_request_Await,
+        .u.await = {p->id,
+                    (uint32_t)wait_ms,
+                    {(const void *)p->awaited.p, p->awaited.n / sizeof(struct mk_read_version)},
+                    p->after_entry}};
+
+    return mk_poll_member_send(m, wait_ms > 0 ? &await : poll);
+}
+
 static bool poll_ask(struct mk_poll *p, unsigned member)
 {
     struct mk_poll_member *m = &p->of->members[member];
@@ -546,7 +562,7 @@ static bool poll_ask(struct mk_poll *p, unsigned member)
                    mk_buf_bytes(&p->query)}};
 
     if (ask->state != MK_ASK_NONE || poll_now(p) < ask->again_ns || !mk_poll_member_connect(m) ||
-        !mk_poll_member_send(m, &r))
+        !poll_send(p, m, &r))
         return false;
     ask->state = MK_ASK_OPEN;
     ask->is_deferred = defers;
@@ -767,6 +783,18 @@ static struct mk_polls *polls_of(struct mk_client *c)
     return s;
 }
 
+static void poll_await(struct mk_poll *p, const struct mk_read_change *change)
+{
+    const uint64_t wait_ns = mk_min(change->wait_ms, MK_READ_WAIT_MAX_MS) * MK_MS;
+
+    MK_ASSERT(p->o.begins_read && !p->o.with_proof);
+    mk_buf_put(&p->awaited, change->versions.v, change->versions.n * sizeof *change->versions.v);
+    p->after_entry = change->after_entry;
+    p->await_ns = p->began_ns + wait_ns;
+    p->deadline_ns += wait_ns;
+    p->o.change = NULL;
+}
+
 int mk_client_poll(struct mk_client *c, struct mk_polling *user, struct mk_bytes query,
                    const struct mk_poll_options *o)
 {
@@ -789,6 +817,8 @@ int mk_client_poll(struct mk_client *c, struct mk_polling *user, struct mk_bytes
     p->follows = o->begins_read;
     p->began_ns = mk_clock(c->env); /* a callback may have taken long */
     p->deadline_ns = p->began_ns + o->timeout_ms * MK_MS;
+    if (o->change != NULL)
+        poll_await(p, o->change);
     mk_buf_put(&p->query, query.p, query.n);
     mk_list_init(&p->due);
     mk_list_add_tail(&s->all, &p->node);

@@ -31,6 +31,7 @@ struct mk_poll_options {
     bool with_proof;   /* a quorum signs; implies must_certify */
     bool begins_read;  /* the query is MK_QUERY_READ; implies must_certify */
     uint32_t timeout_ms;
+    const struct mk_read_change *change; /* with begins_read, and no proof; copied; may be NULL */
 };
 /** query is copied. Fails as mk_client_execute(). */
 int mk_client_poll(struct mk_client *c, struct mk_polling *p, struct mk_bytes query,

@@ -69,6 +69,8 @@ struct mk_poll {
     struct mk_poll_options o;
     struct mk_buf query;
     uint64_t id, began_ns, deadline_ns;
+    struct mk_buf awaited; /* the versions of o.change, which is not kept; with: */
+    uint64_t after_entry, await_ns;
     bool follows;      /* the first answers differed, or it begins a read transaction */
     bool is_slow;      /* a member took long to run it */
     bool was_sent;     /* to any member */

@@ -8,6 +8,7 @@
 #define VOUCH_DOMAIN "mosaik.answer.v1"
 
 MK_STRUCT_DEFINE(mk_exec_poll, "ExecPoll", MK_EXEC_POLL_TABLE)
+MK_STRUCT_DEFINE(mk_exec_await, "ExecAwait", MK_EXEC_AWAIT_TABLE)
 MK_STRUCT_DEFINE(mk_exec_steer, "ExecSteer", MK_EXEC_STEER_TABLE)
 MK_OPTION_DEFINE(mk_vouch_signature, mk_signature)
 MK_STRUCT_DEFINE(mk_vouch, "Vouch", MK_VOUCH_TABLE)

@@ -6,6 +6,8 @@
 
 #include "state/entry.h"
 
+#include <mosaik/read_versions.h>
+
 /* The query that begins a read transaction. In a Poll, a member answers it itself, with
  * pc(ReadVersions), and as with MK_POLL_FOLLOW. The hash of that pc(Outcome) is the transaction's
  * id. */
@@ -27,6 +29,15 @@ enum mk_poll_flag {
     F(S, mk_u8, flags)           \
     F(S, mk_wire_command, query)
 MK_STRUCT_DECLARE(mk_exec_poll, MK_EXEC_POLL_TABLE)
+
+/* A Poll of MK_QUERY_READ that the member puts off until a surface has passed its version here, any
+ * surface has changed after `after_entry` (unless that is 0), or `wait_ms` is over. */
+#define MK_EXEC_AWAIT_TABLE(F, S)    \
+    F(S, mk_u64, id)                 \
+    F(S, mk_u32, wait_ms)            \
+    F(S, mk_read_versions, versions) \
+    F(S, mk_u64, after_entry)
+MK_STRUCT_DECLARE(mk_exec_await, MK_EXEC_AWAIT_TABLE)
 
 enum mk_steer {
     MK_STEER_RUN,

@@ -65,7 +65,8 @@ MK_STRUCT_DECLARE(mk_exec_time, MK_EXEC_TIME_TABLE)
     F(S, Time, 3, mk_exec_time, time)          \
     F(S, Poll, 4, mk_exec_poll, poll)          \
     F(S, Steer, 5, mk_exec_steer, steer)       \
-    F(S, Dissent, 6, mk_exec_dissent, dissent)
+    F(S, Dissent, 6, mk_exec_dissent, dissent) \
+    F(S, Await, 7, mk_exec_await, await)
 MK_ENUM_DECLARE(mk_exec_request, MK_EXEC_REQUEST_TABLE)
 
 /* The proof: the certificate of a head at or after the commit, and what lies between: digest and

@@ -369,6 +369,8 @@ static struct mk_bytes speaker_poll(const struct speaker *s, struct mk_bytes mes
             r->u.poll.query = mk_str_bytes(mk_str_of(queries[r->u.poll.id % 4]));
         r->u.poll.id %= POLL_IDS;
     }
+    if (r->tag == mk_exec_request_Await)
+        r->u.await.id %= POLL_IDS;
     if (r->tag == mk_exec_request_Steer) {
         if (r->u.steer.id % 4 != 0)
             r->u.steer.transaction = (struct mk_opt_id){true, committee()->ids[4]};

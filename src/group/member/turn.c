@@ -30,6 +30,7 @@
 #include "group/replication/replication.h"
 #include "group/requests/exec.h"
 #include "group/requests/pending.h"
+#include "group/requests/awaiting.h"
 #include "group/requests/polled.h"
 #include "group/requests/query.h"
 #include "group/roster/carry.h"
@@ -75,6 +76,7 @@ static uint64_t turn_founded_deadline(const struct mk_group *g)
         at = mk_min(at, mk_revise_time_deadline(g));
     }
     at = mk_min(at, mk_purge_deadline(g));
+    at = mk_min(at, mk_awaiting_deadline(g));
     at = mk_min(at, mk_polled_deadline(g));
     at = mk_min(at, mk_probe_deadline(g));
     at = mk_min(at, mk_snap_give_deadline(g));
@@ -163,6 +165,7 @@ static void turn_run_founded(struct mk_group *g)
         mk_epoch_turn(g);
     }
     mk_heads_turn(g);
+    mk_awaiting_turn(g);
     mk_polled_turn(g);
     mk_probe_turn(g);
     g->ordering->run(g, MK_ORDER_TURN_SIGNED);

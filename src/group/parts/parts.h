@@ -220,6 +220,7 @@ struct mk_group {
     struct mk_proving_part proving;
     struct mk_query_part query;
     struct mk_polled_part polled;
+    struct mk_awaiting_part awaiting;
     struct mk_lanes_part lanes;
     struct mk_pacing_part pacing;
     struct mk_throttle_part throttle;

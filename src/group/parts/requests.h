@@ -93,6 +93,14 @@ struct mk_polled_part {
     uint64_t debt_ns;              /* when time has paid for the waits so far */
 };
 
+/** Read transactions that wait for a change. */
+struct mk_awaiting_part {
+    struct mk_list all;
+    uint64_t due_ns;
+    uint64_t versions;   /* the sum of those of all surfaces, */
+    uint64_t changed_at; /* and the entry at which it was first seen */
+};
+
 /** Paced queries that are ready or running.
  * Also used by member. */
 struct mk_lanes_part {

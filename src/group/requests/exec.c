@@ -17,6 +17,7 @@
 #include "group/core/room.h"
 #include "group/core/wake.h"
 #include "group/readers/serve.h"
+#include "group/requests/awaiting.h"
 #include "group/requests/barriers.h"
 #include "group/requests/limits.h"
 #include "group/requests/pending.h"
@@ -98,6 +99,7 @@ static void exec_free(struct mk_exec_conv *x)
     if (x->n_waiting > 0)
         MK_ORDER_NOTIFY(g, MK_ORDER_CLIENT_LEFT);
     mk_query_forget(g, x, NULL);
+    mk_awaiting_forget(x);
     mk_list_del(&x->node);
     mk_list_del(&x->dead);
     g->exec.n_clients--;
@@ -138,6 +140,7 @@ unsigned mk_exec_accept(struct mk_group *g, struct mk_conv *c, const struct mk_e
     x->epoch = h->epoch;
     mk_list_init(&x->waiters);
     mk_list_init(&x->polled);
+    mk_list_init(&x->awaiting);
     mk_list_init(&x->dead);
     mk_list_add_tail(&g->exec.clients, &x->node);
     g->exec.n_clients++;
@@ -487,10 +490,16 @@ static bool exec_takes_read(struct mk_exec_conv *x, uint64_t id)
     return false;
 }
 
-static void exec_poll_in(struct mk_exec_conv *x, const struct mk_exec_poll *poll)
+void mk_exec_poll(struct mk_exec_conv *x, const struct mk_exec_poll *poll)
 {
     if (exec_takes_read(x, poll->id))
         mk_polled_start(x, poll);
+}
+
+static void exec_await_in(struct mk_exec_conv *x, const struct mk_exec_await *request)
+{
+    if (exec_takes_read(x, request->id))
+        mk_awaiting_add(x, request);
 }
 
 static void exec_query_in(struct mk_exec_conv *x, const struct mk_exec_query *q)
@@ -536,7 +545,9 @@ static void exec_on_message(struct mk_conv *c, struct mk_bytes bytes)
     else if (r.tag == mk_exec_request_Time)
         mk_proving_time(x, &r.u.time);
     else if (r.tag == mk_exec_request_Poll)
-        exec_poll_in(x, &r.u.poll);
+        mk_exec_poll(x, &r.u.poll);
+    else if (r.tag == mk_exec_request_Await)
+        exec_await_in(x, &r.u.await);
     else if (r.tag == mk_exec_request_Steer)
         mk_polled_steer(x, &r.u.steer);
     else if (r.tag == mk_exec_request_Dissent)

@@ -13,8 +13,9 @@ struct mk_exec_conv {
     struct mk_outbox out;
     struct mk_list waiters;
     struct mk_query_lane lane;
-    struct mk_list polled; /* its queries of that kind (polled.h) */
-    unsigned n_following;
+    struct mk_list polled;   /* its queries of that kind (polled.h) */
+    struct mk_list awaiting; /* those that wait for a change (awaiting.h) */
+    unsigned n_following, n_awaiting;
     bool knows_of_deferring;
     uint64_t dissent_ns; /* before which no further report of it is read */
     unsigned n_waiting;  /* commands and queries in flight */
@@ -44,6 +45,8 @@ void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err,
 int mk_exec_refusal(struct mk_exec_conv *x, struct mk_fault *reterr);
 /** The chain of rosters comes before the first answer that needs it. */
 void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id);
+/** Starts it, or tells the client why not. */
+void mk_exec_poll(struct mk_exec_conv *x, const struct mk_exec_poll *poll);
 /** Answers a query with MK_READ_AGAIN (lanes.c). false: it is to be run. */
 bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request);
 /** Answers a Time request (proving.c). */

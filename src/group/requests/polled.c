@@ -10,6 +10,7 @@
 #include "group/core/restraints.h"
 #include "group/core/wake.h"
 #include "group/readers/held.h"
+#include "group/requests/awaiting.h"
 #include "group/requests/lanes.h"
 #include "state/retirement.h"
 
@@ -377,6 +378,8 @@ void mk_polled_steer(struct mk_exec_conv *x, const struct mk_exec_steer *request
     const struct mk_peer *client = mk_link_peer(x->conv->link);
     struct mk_query *q = request->what != MK_STEER_RELEASE ? polled_find(x, request->id) : NULL;
 
+    if (request->what != MK_STEER_RELEASE && request->what != MK_STEER_RUN)
+        mk_awaiting_cancel(x, request->id);
     if (request->transaction.some && x->may_read &&
         (request->what == MK_STEER_KEEP || request->what == MK_STEER_KEEP_AGAIN))
         polled_keep(x, request, q != NULL && q->polled.begins);
@@ -398,4 +401,5 @@ void mk_polled_steer(struct mk_exec_conv *x, const struct mk_exec_steer *request
 void mk_polled_init(struct mk_group *g)
 {
     mk_list_init(&g->polled.following);
+    mk_awaiting_init(g);
 }

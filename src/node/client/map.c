@@ -11,8 +11,6 @@
 #include <mosaik/consistency.h>
 #include <mosaik/watch.h>
 
-#include <string.h>
-
 static void map_end(struct mk_map *m, int status, const struct mk_fault *fault)
 {
     if (m->ended != 0)
@@ -247,10 +245,9 @@ static int map_open_filtered(struct mk_bond *b, struct mk_map **ret,
         return MK_EINVALID;
     if (s.bytes.n > MK_KEY_MAX)
         return MK_ELIMIT;
-    f = mk_alloc(sizeof *f + s.bytes.n);
-    if (s.bytes.n > 0)
-        memcpy(f->bytes, s.bytes.p, s.bytes.n);
-    f->selection = (struct mk_selection){s.kind, MK_BYTES(f->bytes, s.bytes.n)};
+    f = mk_alloc(sizeof *f);
+    f->selection = (struct mk_selection){s.kind, mk_arena_bytes(&f->arena, s.bytes), spec->key};
+    mk_datum_copy(&f->selection.range, &mk_range_type, &s.range, &f->arena);
     mk_map_open(b, ret, spec, cbs, owner);
     (*ret)->filter = f;
     if ((*ret)->follow != NULL)
@@ -264,14 +261,52 @@ int mk_map_watch_key(struct mk_bond *b, struct mk_map **ret, const struct mk_sur
     return map_open_filtered(b, ret, spec, (struct mk_selection){MK_SELECT_KEY, key}, cbs, owner);
 }
 
+int mk_map_watch_range(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_spec *spec,
+                       const struct mk_range *range, const struct mk_map_cbs *cbs, void *owner)
+{
+    struct mk_selection s = {MK_SELECT_RANGE, .range = {range->from, range->to}};
+
+    if (spec->kind != MK_SURFACE_ORDERED || range->limit != 0)
+        return MK_EINVALID;
+    if (range->from.n > MK_SORT_KEY_MAX || (range->to.some && range->to.v.n > MK_SORT_KEY_MAX))
+        return MK_ELIMIT;
+    if (range->from.n == 0 && !range->to.some) /* a snapshot is the fastest way to all entries */
+        s.kind = MK_SELECT_PREFIX;
+    return map_open_filtered(b, ret, spec, s, cbs, owner);
+}
+
+/* False: the map has no order, or the prefix ends inside a field or a character. */
+static bool map_range_of_prefix(struct mk_range *ret, const struct mk_surface_spec *spec,
+                                const struct mk_selection *s, struct mk_arena *arena)
+{
+    const bool is_sized = s->kind == MK_SELECT_SIZED_PREFIX;
+    struct mk_sort_key prefix;
+
+    if (spec->kind != MK_SURFACE_ORDERED || s->bytes.n == 0 || s->bytes.n > MK_KEY_MAX ||
+        mk_sort_key_prefix(&prefix, spec->key,
+                           is_sized ? mk_encode_in(arena, &mk_blob_type, &s->bytes) : s->bytes,
+                           is_sized, NULL) != 0)
+        return false;
+    *ret = (struct mk_range){0};
+    mk_range_narrow(ret, MK_RANGE_PREFIX, &prefix, arena);
+    return true;
+}
+
 int mk_map_watch_prefix(struct mk_bond *b, struct mk_map **ret, const struct mk_surface_spec *spec,
                         struct mk_bytes prefix, const struct mk_map_cbs *cbs, void *owner)
 {
     struct mk_selection s = {MK_SELECT_PREFIX, prefix};
+    struct mk_arena arena = {0};
+    struct mk_range range;
+    int rv;
 
     if (spec->key != NULL && (spec->key->kind == MK_KIND_STR || spec->key->kind == MK_KIND_BYTES))
         s.kind = MK_SELECT_SIZED_PREFIX;
-    return map_open_filtered(b, ret, spec, s, cbs, owner);
+    rv = map_range_of_prefix(&range, spec, &s, &arena)
+             ? mk_map_watch_range(b, ret, spec, &range, cbs, owner)
+             : map_open_filtered(b, ret, spec, s, cbs, owner);
+    mk_arena_done(&arena);
+    return rv;
 }
 
 void mk_map_close(struct mk_map *m)
@@ -284,8 +319,10 @@ void mk_map_close(struct mk_map *m)
     mk_follow_close(m->follow);
     if (m->bond != NULL)
         mk_list_del(&m->part.node);
-    if (m->filter != NULL)
+    if (m->filter != NULL) {
         mk_trie_done(&m->filter->reported);
+        mk_arena_done(&m->filter->arena);
+    }
     mk_free(m->filter);
     mk_free(m);
 }

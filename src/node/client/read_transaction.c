@@ -66,8 +66,10 @@ static int read_take_moment(struct mk_read_transaction *t, const struct mk_poll_
 
 static int read_poll(struct mk_read_transaction *t, const struct mk_read_request *request)
 {
-    const struct mk_poll_options o = {
-        .with_proof = request->with_proof, .begins_read = true, .timeout_ms = request->timeout_ms};
+    const struct mk_poll_options o = {.with_proof = request->with_proof,
+                                      .begins_read = true,
+                                      .timeout_ms = request->timeout_ms,
+                                      .change = request->change};
 
     if (request->with_proof)
         (void)mk_ancestors_ask(t->bond);
@@ -105,6 +107,8 @@ int mk_read_begin(struct mk_bond *b, struct mk_read_beginning *x,
 
     if (b->reference.n_through > 0)
         return MK_ENOTSUP;
+    if (request->with_proof && request->change != NULL)
+        return MK_EINVALID;
     if (!b->bound)
         return MK_EUNREACHABLE;
     t = mk_alloc(sizeof *t);
@@ -203,6 +207,8 @@ int mk_read_begin_wait(struct mk_bond *b, struct mk_read_transaction **ret,
     *ret = NULL;
     if (b->reference.n_through > 0)
         return mk_fault_for(reterr, MK_ENOTSUP, MK_CAUSE_NOT_CERTIFIED, MK_READ_THROUGH_TEXT);
+    if (request->with_proof && request->change != NULL)
+        return mk_fault(reterr, MK_EINVALID, "a transaction that waits for a change has no proof");
     if (request->with_proof || !b->bound)
         rv = mk_bond_wait_to_prove(b, &rest.timeout_ms, reterr);
     if (rv != 0)
@@ -210,6 +216,9 @@ int mk_read_begin_wait(struct mk_bond *b, struct mk_read_transaction **ret,
     rv = mk_read_begin(b, &w.beginning, &rest);
     if (rv != 0)
         return mk_exec_not_started(b, rv, /* has_left= */ false, reterr);
+    if (rest.change != NULL)
+        rest.timeout_ms +=
+            mk_min(mk_min(rest.change->wait_ms, MK_READ_WAIT_MAX_MS), UINT32_MAX - rest.timeout_ms);
     rv = mk_read_wait_for(b, &w.wait, rest.timeout_ms, reterr);
     mk_read_beginning_cancel(&w.beginning);
     return rv;

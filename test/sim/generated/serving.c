@@ -106,6 +106,12 @@ static void serving_answer_all(struct mk_conv *c, const struct rule *r,
         else
             serving_answer(c, r, request->u.steer.id, answer_step_Committed);
         break;
+    case mk_exec_request_Await:
+        if (r->action == ACTION_pretend)
+            vouching_pretend(c, request->u.await.id);
+        else
+            serving_answer(c, r, request->u.await.id, answer_step_Committed);
+        break;
     case mk_exec_request_Dissent:
         break;
     case mk_exec_request_Query:
@@ -134,6 +140,9 @@ static void serving_message(struct mk_conv *c, struct mk_bytes bytes)
         serving_keep(l, &request.u.write.write, r);
     if (request.tag == mk_exec_request_Poll)
         vouching_note(c, &request.u.poll);
+    if (request.tag == mk_exec_request_Await)
+        vouching_note(c, &(struct mk_exec_poll){request.u.await.id,
+                                                .query = mk_str_bytes(MK_STR(MK_QUERY_READ))});
     if (r == NULL || r->action == ACTION_serve) {
         real_cbs.message(c, bytes);
     } else if (r->action == ACTION_close) {
