@@ -21,7 +21,7 @@ def joining(bed: Bed) -> None:
     bob('sees', 'This link does not work')
     bob.join(ann.make_link('Create an invitation'), 'Bob')
     assert set(ann('dialed')) == {f'wss://{bed.address(host)}:{HTTPS}/club' for host in HOSTS}
-    assert ann('logged') + bob('logged') == []
+    assert not (logged := ann('logged') + bob('logged')), logged
 
 
 def spending(bed: Bed) -> None:

@@ -174,7 +174,7 @@ def readme(bed: Bed) -> None:
     ann.spend('Balls', '10')
     until(lambda: ann.rows() == ['Balls'], 'the entry')
     ann.has_note('')
-    assert ann('logged') == []
+    assert not (logged := ann('logged')), logged
     assert len([url for url in ann('dialed') if url.startswith('ws://127.')]) == 4
 
 
