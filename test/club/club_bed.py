@@ -3,12 +3,15 @@
 The test's arguments are PROGRAM MODULE, which is the folder for tools/client-wasm. $CLIENT_MODULE names one that is built already.
 A machine is a folder, as in test/docs/run_page.py. Its name becomes a loopback address, and port 443 becomes one that needs no root."""
 import contextlib
+import json
 import os
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -130,6 +133,16 @@ class Bed(contextlib.ExitStack):
         self.install()
         self.start_nginx()
         self.follow_guide('## 1.', '## Upgrade')
+
+    @contextlib.contextmanager
+    def hosts_suspended(self) -> Iterator[None]:
+        with contextlib.ExitStack() as resume:
+            for host in HOSTS:
+                keeper = json.loads(output(PROGRAM, 'host', 'start', 'node', '--json', cwd=self.folder / host, env=self.page.env))['pid']
+                for pid in keeper, *map(int, Path(f'/proc/{keeper}/task/{keeper}/children').read_text(encoding='ascii').split()):
+                    os.kill(pid, signal.SIGSTOP)
+                    resume.callback(os.kill, pid, signal.SIGCONT)
+            yield
 
     def invitation(self, place: str = 'north') -> str:
         return f'{self.origin}/#invite={(self.folder / place / "invitation.key").read_text(encoding="ascii").split()[1]}'

@@ -43,7 +43,6 @@ const steps = {
   click: (page, name) => button(page, name).click(),
   fill: (page, name, text) => field(page, name).fill(text),
   value: (page, name) => field(page, name).inputValue(),
-  uncheck: (page, name) => page.getByRole('checkbox', {name, exact: true}).uncheck(),
   sees: (page, text) => page.getByText(text).filter({visible: true}).first().waitFor(),
   texts: (page, selector) => page.locator(selector).allInnerTexts(),
   logged: (page) => page.logged.splice(0),
@@ -61,6 +60,15 @@ const steps = {
   },
   press: (page, key) => page.keyboard.press(key),
   focused: (page) => page.evaluate(() => document.activeElement.textContent),
+
+  /** The text that would be on paper. */
+  async print(page) {
+    await page.emulateMedia({media: 'print'});
+    if (process.env.CLUB_SHOTS) await page.screenshot({path: `${process.env.CLUB_SHOTS}/print.png`});
+    const text = await page.evaluate(() => document.body.innerText);
+    await page.emulateMedia({media: null});
+    return text;
+  },
 
   /** As a browser does whose user has blocked the site's data. */
   blockStorage: (page) => page.addInitScript(() => {

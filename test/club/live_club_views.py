@@ -5,7 +5,7 @@ from club_bed import CLUB, HOSTS, Bed, play_on_bed
 from devices import Device
 from tap import until
 
-ARABIC, MARKUP, LONG = 'ليلى الحسن', '<img src=x onerror=alert(1)>', 'Wolfeschlegelsteinhausenbergerdorff-Featherstone'
+ARABIC, MARKUP, LONG = 'ليلى الحسن', '<img src=x onerror=alert(1)>\u2069\u202e', 'Wolfeschlegelsteinhausenbergerdorff-Featherstone'
 
 
 def published(bed: Bed) -> None:
@@ -64,20 +64,18 @@ def awkward_text(bed: Bed) -> None:
 def outage(bed: Bed) -> None:
     """without hosts the page is stale, and a command whose outcome is unknown acts once"""
     ann, guest = Device(bed, 'laptop'), Device(bed, 'guest')
-    for host in HOSTS:
-        bed.run('coalition host stop node', host)
-    ann.spend('Net repair', '20')
-    ann('sees', 'Saving…')
-    guest('open', bed.origin)
-    guest('look', 'loading')
-    guest('close')
-    ann('sees', 'No answer came')
-    ann.shows('.state', 'May be out of date')
-    ann('look', 'stale')
-    for host in HOSTS:
-        bed.run('coalition host start node', host)
+    with bed.hosts_suspended():  # they get the first attempt when they continue
+        ann.spend('Net repair', '20')
+        ann('sees', 'Saving…')
+        guest('open', bed.origin)
+        guest('look', 'loading')
+        guest('close')
+        ann('sees', 'No answer came')
+        ann.shows('.state', 'Offline')
+        ann('look', 'stale')
+        ann('click', 'Try again')
     ann.shows('.state', 'Verified')
-    ann('click', 'Try again')
+    ann.spend('String', '8')
     ann.shows('.pending')
     assert ann.rows().count('Net repair') == 1
 
@@ -85,7 +83,7 @@ def outage(bed: Bed) -> None:
 def older(bed: Bed) -> None:
     """older entries come on request, and none is missing when new ones follow"""
     ann = Device(bed, 'laptop')
-    for number in range(17):
+    for number in range(16):
         ann.spend(f'Round {number}', '1')
     ann.shows('.pending')
     everything = ann.rows()
@@ -115,12 +113,15 @@ def account(bed: Bed) -> None:
     ann('press', 'Escape')
     phone('close')
     ann('look', 'account')
+    ann('click', 'Ask it to keep the key')
+    ann('sees', 'It has declined')
     ann('keyboard', 'Remove Phone', '\n')
     ann('look', 'remove')
     ann('press', 'Escape')
     ann('keyboard', 'Create a recovery key', '\n')
     [printed] = ann('texts', '.secret')
     ann('look', 'recovery-key')
+    assert printed in (paper := ann('print')) and 'Locker' not in paper and 'Your devices' not in paper, paper
     ann('keyboard', 'Activate this key', '\n')
     ann('click', 'Replace the key')
     ann('click', 'Activate this key')

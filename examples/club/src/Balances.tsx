@@ -32,7 +32,7 @@ export function Balances({onSend}: {onSend: (draft: Draft) => void}) {
       {rows.length === 0 && <p className="muted">Nobody has joined yet.</p>}
       <ul className="rows">
         {rows.map(({account, cents}) => (
-          <li key={account} className="row">
+          <li key={account} className="row balance">
             <Avatar account={account}/>
             <div className="grow">
               <strong><Name account={account}/>{account === me && <small> (you)</small>}</strong>

@@ -17,7 +17,7 @@ export function Line({entry: {kind, what, payer, cents, among}, when}: {entry: O
         <strong>{kind === 'PAYMENT' ? 'Settled up' : <bdi>{what}</bdi>}</strong>
         <small>
           <Name account={payer}/> paid {kind !== 'PAYMENT' && 'for '}
-          {among.length === 1 ? <Name account={among[0]}/> : `${among.length} people`}
+          {among.length === 1 ? <Name account={among[0]}/> : among.length}
         </small>
       </div>
       <div className="end"><span className="amount">{money(cents)}</span><small>{when}</small></div>

@@ -9,6 +9,7 @@ import {NewExpense} from './NewExpense';
 import {Visitor} from './Visitor';
 
 type Pending = Draft & {payer: string; ref: string; state?: Action};
+const PROGRESS = {sending: 'Saving…', yes: 'Saved', maybe: 'Not confirmed', no: 'Not saved'};
 
 export function Expenses() {
   const {client, live, data, me} = useClub();
@@ -36,7 +37,7 @@ export function Expenses() {
         <Entries>
           {pending.map(({ref, state, ...draft}) => (
             <li key={ref} className="pending">
-              <Line entry={draft} when={state?.error ? 'Not confirmed' : 'Saving…'}/>
+              <Line entry={draft} when={PROGRESS[state?.error?.applied ?? 'sending']}/>
               {state && <Failure action={state} onDismiss={() => drop(ref)}/>}
             </li>
           ))}

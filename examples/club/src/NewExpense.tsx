@@ -21,7 +21,7 @@ export function NewExpense({onSend}: {onSend: (draft: Draft) => void}) {
       <fieldset className="chips">
         <legend>Split equally among</legend>
         {[...names.keys()].map((account) =>
-          <label key={account}><input type="checkbox" name="among" value={account} defaultChecked/><Name account={account}/></label>)}
+          <label key={account} className="check"><input type="checkbox" name="among" value={account} defaultChecked/><Name account={account}/></label>)}
       </fieldset>
       <div className="actions"><button className="primary">Add expense</button></div>
     </form>

@@ -1,6 +1,6 @@
 // What an invitation or a device's link opens. It says what the link would do, and asks first.
 import type {Offer} from 'coalition-client/accounts';
-import {useEffect, useState} from 'react';
+import {useCallback, useEffect, useState} from 'react';
 
 import {type Action, attempt, Failure, useAction} from './action';
 import {useClub} from './club';
@@ -9,19 +9,24 @@ import {submitted} from './form';
 import {StorageWarning} from './Status';
 
 export function OpenLink({link, onDone}: {link: string; onDone: () => void}) {
-  const {accounts, client} = useClub();
+  const {accounts, client, live} = useClub();
   const [offer, setOffer] = useState<Offer>();
   const [inspecting, setInspecting] = useState<Action>({busy: true});
   const using = useAction();
-  useEffect(() => void attempt(() => accounts.inspect(link), setOffer, setInspecting), [accounts, link]);
+  const inspect = useCallback(() => void attempt(() => accounts.inspect(link), setOffer, setInspecting), [accounts, link]);
+  useEffect(inspect, [inspect]);
+  const isUseless = ['link_ended', 'invalid'].includes(inspecting.error?.code ?? '');
+  const mayRepeat = inspecting.error && !isUseless;
 
-  const submit = submitted((field) => using.run(() => offer?.kind === 'invitation'
-    ? accounts.join({link, name: field('name'), deviceName: field('device')})
-    : accounts.acceptLink({link, deviceName: field('device'), confirm: ({account}) => account === offer?.account}), onDone));
+  // The form has shown the account, so submitting it confirms that one.
+  const enter = (name: string, deviceName: string) => offer?.kind === 'device'
+    ? accounts.acceptLink({link, deviceName, confirm: ({account}) => account === offer.account})
+    : accounts.join({link, name, deviceName});
+  const submit = submitted((field) => using.run(() => enter(field('name'), field('device')), () => live.includes().then(onDone)));
 
   return (
     <form className="card alone" onSubmit={submit}>
-      {!offer && <h2>{inspecting.error ? 'This link does not work' : 'Checking the link…'}</h2>}
+      {!offer && <h2>{isUseless ? 'This link does not work' : mayRepeat ? 'The link could not be checked' : 'Checking the link…'}</h2>}
       {offer?.kind === 'invitation' && <>
         <h2>Join the club</h2>
         <p>{offer.invitedBy ? <><strong><bdi>{offer.invitedBy}</bdi></strong> has invited you.</> : 'You are invited.'} Your name and expenses will be public.</p>
@@ -39,7 +44,8 @@ export function OpenLink({link, onDone}: {link: string; onDone: () => void}) {
       <Failure action={offer ? using : inspecting}/>
       <div className="actions">
         {offer && client.storage !== 'none' && <button className="primary" aria-busy={using.busy}>{offer.kind === 'invitation' ? 'Join' : 'Add this device'}</button>}
-        <button type="button" onClick={onDone}>{offer ? 'Cancel' : 'Go to the club'}</button>
+        {mayRepeat && <button type="button" className="primary" onClick={inspect}>Try again</button>}
+        <button type="button" onClick={onDone}>{isUseless ? 'Go to the club' : 'Cancel'}</button>
       </div>
     </form>
   );

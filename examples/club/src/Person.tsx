@@ -1,4 +1,4 @@
-// A member's name is a stranger's text. React escapes it, and <bdi> keeps its direction from reordering its neighbours.
+// A member's name is a stranger's text. React escapes it, and <bdi> isolates its direction.
 import type {CSSProperties} from 'react';
 
 import {useClub} from './club';

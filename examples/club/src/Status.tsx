@@ -1,12 +1,11 @@
 // Says whether the page's data is current, and whether this browser keeps its key.
-import type {ReactNode} from 'react';
+import {type ReactNode, useState} from 'react';
 
-import {useAction} from './action';
 import {type Snapshot, useClub} from './club';
 
 type Status = {state: Snapshot['state']; error?: {message: string}};
 
-const LABELS = {loading: 'Connecting', current: 'Verified', stale: 'May be out of date', outdated: 'Outdated', failed: 'Stopped'};
+const LABELS = {loading: 'Connecting', current: 'Verified', stale: 'Offline', outdated: 'Outdated', failed: 'Stopped'};
 
 export function Header({state, children}: Status & {children?: ReactNode}) {
   return (
@@ -22,7 +21,7 @@ export function Trouble({state, error}: Status) {
   if (state === 'current' || state === 'loading') return null;
   return (
     <div className={state === 'failed' ? 'notice error' : 'notice'} role="alert">
-      {state === 'stale' && <p>The club’s hosts do not answer. This page catches up by itself when they do.</p>}
+      {state === 'stale' && <p>The club’s hosts do not answer, so this may be out of date. The page catches up by itself.</p>}
       {state === 'outdated' && <p>There is a newer version of this page. Reload it to see everything.</p>}
       {state === 'failed' && <p>This page cannot read the club’s data.<br/><small>{error?.message}</small></p>}
       {state !== 'stale' && <button onClick={() => location.reload()}>Reload</button>}
@@ -42,7 +41,7 @@ export function Waiting({state, error}: Status) {
 
 export function StorageWarning({onAccount}: {onAccount?: () => void}) {
   const {client, data: {profile}} = useClub();
-  const asking = useAction(); // renders again with the browser's answer
+  const [isGranted, setGranted] = useState<boolean>();
   if (client.storage === 'none') {
     return <div className="notice"><p>This browser does not let the site store a key, so you can only read. Allow site data to take part.</p></div>;
   }
@@ -52,7 +51,10 @@ export function StorageWarning({onAccount}: {onAccount?: () => void}) {
   return (
     <div className="notice">
       <p>This browser may delete your key to free space. {profile.account.recovery_key ? 'You would then need your recovery key.' : 'Print a recovery key to keep your account.'}</p>
-      {onAccount ? <button onClick={onAccount}>Go to account</button> : <button onClick={() => asking.run(() => client.persist())}>Ask it to keep the key</button>}
+      {onAccount ? <button onClick={onAccount}>Go to account</button> : <>
+        <small role="status">{isGranted === false && 'It has declined.'}</small>
+        <button onClick={() => client.persist().then(setGranted)}>Ask it to keep the key</button>
+      </>}
     </div>
   );
 }

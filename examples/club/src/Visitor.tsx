@@ -24,7 +24,7 @@ export function Visitor() {
           <form onSubmit={submit}>
             <label>Recovery key<textarea name="printed" required rows={2} autoComplete="off" autoCapitalize="characters" spellCheck={false}/></label>
             <DeviceName/>
-            <div className="chips"><label><input type="checkbox" name="remove" defaultChecked/>Remove other devices</label></div>
+            <label className="check"><input type="checkbox" name="remove" defaultChecked/>Remove all my other devices</label>
             <Failure action={recovering}/>
             <button className="primary" aria-busy={recovering.busy}>Recover</button>
           </form>

@@ -1,19 +1,20 @@
 // Runs a request, and shows how it failed.
-import {CoalitionError} from 'coalition-client';
+import type {CoalitionError} from 'coalition-client';
 import {useState} from 'react';
 
 /** `retry` is present while the outcome of a command is unknown. */
-export interface Action { busy: boolean; error?: Error; retry?: () => void }
+export interface Action { busy: boolean; error?: CoalitionError; retry?: () => void }
 
 export async function attempt<T>(request: () => Promise<T>, then: (result: T) => unknown, report: (state: Action) => void) {
   report({busy: true});
   try {
     await then(await request());
     report({busy: false});
-  } catch (error) {
+  } catch (thrown) {
+    const error = thrown as CoalitionError;
     // A new call could act a second time. The error's `retry` sends the same command, which acts at most once.
-    const again = error instanceof CoalitionError && error.retry as (() => Promise<T>) | undefined;
-    report({busy: false, error: error as Error, retry: again ? () => attempt(again, then, report) : undefined});
+    const again = error.retry as (() => Promise<T>) | undefined;
+    report({busy: false, error, retry: again && (() => attempt(again, then, report))});
   }
 }
 
@@ -26,13 +27,14 @@ export function useAction() {
   return {...state, run};
 }
 
+const reveal = (element: HTMLElement | null) => element?.scrollIntoView({block: 'nearest'});
+
 export function Failure({action: {error, retry}, onDismiss}: {action: Action; onDismiss?: () => void}) {
   if (!error) return null;
-  const {words, applied} = error as Partial<CoalitionError>;
-  if (applied === 'yes') return <p className="muted">It is saved, and appears when the hosts answer again.</p>;
+  if (error.applied === 'yes') return <p className="muted">It is saved, and appears when the hosts answer again.</p>;
   return (
-    <div className={retry ? 'notice' : 'notice error'} role="alert">
-      <p>{retry ? 'No answer came, so this may have been saved. Trying again will not save it twice.' : words ?? error.message}</p>
+    <div ref={reveal} className={retry ? 'notice' : 'notice error'} role="alert">
+      <p>{retry ? 'No answer came, so this may have been saved. Trying again will not save it twice.' : error.words ?? error.message}</p>
       {retry ? <button type="button" onClick={retry}>Try again</button> : onDismiss && <button type="button" onClick={onDismiss}>Dismiss</button>}
     </div>
   );
