@@ -20,6 +20,8 @@ const dialed = {};
 const errors = [];
 /** @type {import('playwright-core').Browser | undefined} */
 let browser;
+/** @type {object} */
+let relay;
 
 /** @type {Record<string, (...args: any[]) => unknown>} */
 const steps = {
@@ -46,6 +48,13 @@ const steps = {
 
   // Each is a visitor's number and one of its steps.
   together: (...all) => Promise.all(all.map(async ([id, ...step]) => JSON.parse(await visitors[id](JSON.stringify(step))))),
+
+  relay(port, hosts) {
+    relay = require('./relay.cjs').startRelay(port, hosts);
+    return port;
+  },
+
+  setRelay: (settings) => Object.assign(relay, settings),
 
   // Adds TLS to a port, as an HTTPS reverse proxy does.
   proxy: (port, target) => new Promise((resolve) => {

@@ -6,6 +6,9 @@ if python_loads_library
          env: python_env + ['MOSAIK_LIBRARY=' + dishonest_ffi.full_path(), 'PYTHONPATH=' + root / 'python' + ':' + root / 'test/page'],
          depends: dishonest_ffi, protocol: 'tap', suite: ['live', 'heavy'], timeout: 1800)
   endforeach
+  test('live_package_live', python, args: [apart, files('live_package_live.py'), coalition_exe, meson.project_build_root() / 'client'],
+       env: python_env + ['MOSAIK_LIBRARY=' + dishonest_ffi.full_path(), 'PYTHONPATH=' + root / 'python' + ':' + root / 'test/page'],
+       depends: dishonest_ffi, protocol: 'tap', suite: 'live', timeout: 1800)
   test('live_idle_tabs', python, args: [apart, files('live_idle_tabs.py'), coalition_exe, meson.project_build_root() / 'client'],
        env: python_env + ['MOSAIK_LIBRARY=' + dishonest_ffi.full_path(), 'PYTHONPATH=' + root / 'python' + ':' + root / 'test/page'],
        depends: dishonest_ffi, protocol: 'tap', suite: ['live', 'nightly'], timeout: 3600)

@@ -50,7 +50,7 @@ test('scenario_journal_owner',
   executable('scenario_journal_owner', 'scenario_journal_owner.c', include_directories: inc,
              dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: blocking_calls),
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
-foreach name : ['scenario_held', 'scenario_receipts', 'scenario_vouching']
+foreach name : ['scenario_following', 'scenario_held', 'scenario_receipts', 'scenario_vouching']
   test(name,
     executable(name, name + '.c', 'vouching_bed.c', 'liars/signatures.c', include_directories: inc,
                dependencies: [mosaik_dep, sim_dep, cmocka_dep], link_args: blocking_calls + cheap_signatures),

@@ -4,7 +4,6 @@
 #include "group/core/restraints.h"
 #include "group/core/wake.h"
 
-#define AWAITING_OF_CLIENT_MAX 64u
 #define AWAITING_GRID_NS (50 * MK_MS) /* waits that end together share one round of the members */
 
 struct awaiting {
@@ -85,7 +84,7 @@ void mk_awaiting_add(struct mk_exec_conv *x, const struct mk_exec_await *request
         mk_now(g->env) + mk_min(request->wait_ms, MK_READ_WAIT_MAX_MS) * MK_MS;
     struct awaiting *w;
 
-    if (x->n_awaiting >= AWAITING_OF_CLIENT_MAX) {
+    if (x->n_awaiting >= MK_AWAITING_OF_CLIENT_MAX) {
         mk_exec_error(x, request->id, 1, MK_EFULL,
                       &(struct mk_fault){"too many requests of this client wait for a change"});
         return;

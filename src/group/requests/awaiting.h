@@ -8,6 +8,8 @@
 
 #include "group/requests/exec.h"
 
+#define MK_AWAITING_OF_CLIENT_MAX 64u
+
 void mk_awaiting_add(struct mk_exec_conv *x, const struct mk_exec_await *request);
 /** Drops the request of that id, if it still waits. */
 void mk_awaiting_cancel(struct mk_exec_conv *x, uint64_t id);

@@ -1,6 +1,7 @@
 // A user of the package, in a page or in Node. In its JSON, a bigint is written as "1n".
 import {CoalitionError, connect} from 'coalition-client';
 import {bank} from './bank.js';
+import {club} from './club.js';
 
 /** @param {import('coalition-client').Answer} [answer] */
 const brief = (answer) => answer && {value: answer.value, verified: answer.verified};
@@ -32,6 +33,15 @@ export function visitor() {
     retry: async (options) => brief(await failure.retry?.(options)),
     close: () => client.close(),
     bank: (step, ...args) => bank(client)[step](...args),
+    club: (step, ...args) => club(client)[step](...args),
+    refusal: (options) => connect(options).catch(({code, cause}) => ({code, cause})),
+    key: () => ({storage: client.storage, secret: client.exportKey()}),
+    forgetKey: () => client.forgetKey(),
+    async withKey(key) {
+      const other = await client.withKey(key);
+      other.close();
+      return {peer: other.peer, storage: other.storage};
+    },
     seen: (watch) => watches[watch],
     watch(surface, options) {
       const id = watches.push([]) - 1;

@@ -235,10 +235,15 @@ static void asker_poll(struct asker *a)
     static const enum asking mix[] = {ASKING_TOTAL, ASKING_TOTAL,    ASKING_TOTAL,
                                       ASKING_TOTAL, ASKING_NONSENSE, ASKING_BEGIN};
     struct mk_poll_options o = {.timeout_ms = askers_timeout_ms()};
+    const struct mk_read_version known = {mk_surface_id(&counter_surface, &run.c->stable_id),
+                                          askers.known};
+    const struct mk_read_change change = {{&known, 1}, .wait_ms = ASKERS_PAUSE_MS};
 
     a->asking = mix[prng_below(&a->random, MK_COUNT(mix))];
     o.with_proof = a->with_proof = prng_one_in(&a->random, 3);
     o.begins_read = a->asking == ASKING_BEGIN;
+    if (o.begins_read && !o.with_proof && askers.known % 2 == 1)
+        o.change = &change;
     a->began_ms = world_time(run.c->w);
     a->least = askers.known;
     mk_buf_clear(&a->query);
