@@ -91,6 +91,27 @@ def forms(browser, _):
     browser('sees', form('Size'), 'Verified answer1')
 
 
+def logical(browser, _):
+    """decimals, dates, times and UUIDs are typed and shown as texts, and an impossible one is not sent"""
+    good = ['123e4567-e89b-12d3-a456-426614174000', '12.5', '2028-02-29', '2027-01-05T09:30:00+01:00']
+    with served(Path(__file__).resolve().parents[1] / 'calls/invoices.py') as up:
+        browser('open', url_of(up, 'explorer'))
+        browser('sees', 'article[aria-label=invoices]', 'Verified')
+        type_into(browser, 'Add', *good)
+        browser('key', 'Space')  # sets the optional rate
+        browser('key', 'Tab')
+        browser('write', '-0.0001')
+        browser('submit', 'tip')
+        browser('sees', form('Add'), r'14\.25')  # with the default tip
+        browser('sees', 'article[aria-label=invoices]', rf'{good[0]}.*12\.50.*2028-02-29.*2027-01-05T08:30:00Z')
+        audit(browser, 'logical')
+        for wrong in '2027-02-29', '2027-13-01', '0000-01-01':
+            type_into(browser, 'Add', *good[:2], wrong, wrong + 'T09:30:00Z')
+            assert browser('count', f'{form("Add")} input:invalid') == 2, wrong
+        type_into(browser, 'Add', good[0][1:], '1.234', good[2], '2027-01-05T24:00:00Z')
+        assert browser('count', f'{form("Add")} input:invalid') == 3
+
+
 def outage(browser, shop):
     """the marks go while nobody serves, and return; neither a double click nor a retry acts twice"""
     type_into(browser, 'Deliver', 'tea', '1')
@@ -175,7 +196,7 @@ def not_admitted(browser, shop):
         assert browser('count', '.good') == 0
 
 
-CASES = live, forms, outage, large, poll, not_admitted
+CASES = live, forms, logical, outage, large, poll, not_admitted
 need_chromium(CASES)
 need_module(CASES)
 with served(Path(__file__).resolve().with_name('shop.py'), settings='trust = "majority"') as hosts, chromium(None) as steps:

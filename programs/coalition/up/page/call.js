@@ -28,7 +28,7 @@ const unknownView = (error) => [
  */
 export function callCard(target, call) {
   const layout = parseLayout(call.arguments);
-  const field = call.arguments ? fieldOf(layout.kind === 'struct' ? '' : 'value', layout) : undefined;
+  const field = call.arguments ? fieldOf(layout.kind === 'struct' ? '' : 'value', layout, new Map(Object.entries(call.defaults ?? {}))) : undefined;
   const inputs = h('fieldset', {}, field?.element);
   const verb = call.kind === 'query' ? 'Ask' : 'Send';
   const submit = h('button', {class: 'primary'});

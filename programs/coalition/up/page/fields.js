@@ -30,14 +30,24 @@ function hexSyntax(type) {
   };
 }
 
-/** The client checks the calendar and the range. @param {string} type @returns {Syntax} */
+/** Does the text begin with a day of the calendar? `Date` would turn 30 February into a day of March. @param {string} text */
+function beginsWithDay(text) {
+  const day = text.slice(0, 10);
+  return day >= '0001' && new Date(day).toJSON()?.startsWith(day);
+}
+
+/** The client checks the range. @param {string} type @returns {Syntax} */
 function logicalSyntax(type) {
   /** @param {string} expected @param {string} pattern @returns {Syntax} */
-  const syntax = (expected, pattern) => ({expected, parse: (text) => new RegExp(`^${pattern}$`, 'i').exec(text.trim())?.[0]});
+  const syntax = (expected, pattern) => ({expected, parse(text) {
+    const found = new RegExp(`^${pattern}$`, 'i').exec(text.trim())?.[0];
+    return found && type.startsWith('date') && !beginsWithDay(found) ? undefined : found;
+  }});
+  const minute = '([01]\\d|2[0-3]):[0-5]\\d';
   const day = '\\d{4}-\\d\\d-\\d\\d';
   if (type === 'date') return syntax('a date like 2027-01-05', day);
-  if (type === 'datetime') return syntax('a time like 2027-01-05T09:30:00Z', `${day}[T ]\\d\\d:\\d\\d:\\d\\d(\\.\\d{1,6})?(Z|[+-]\\d\\d:\\d\\d)`);
-  if (type === 'uuid') return syntax('a UUID', '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}');
+  if (type === 'datetime') return syntax('a time like 2027-01-05T09:30:00Z', `${day}[T ]${minute}:[0-5]\\d(\\.\\d{1,6})?(Z|[+-]${minute})`);
+  if (type === 'uuid') return syntax('a UUID, with its hyphens', '[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}');
   const places = Number(type.slice('decimal'.length));
   return syntax(`a decimal of at most ${places} places`, places > 0 ? `-?\\d+(\\.\\d{1,${places}})?` : '-?\\d+');
 }
@@ -52,21 +62,23 @@ function syntaxOf(type) {
   return /^[ui]\d/.test(type) ? integerSyntax(type) : hexSyntax(type);
 }
 
-/** @param {string} label @param {string} type @returns {Field} */
-function textField(label, type) {
+/** @param {string} label @param {string} type @param {unknown} initial @returns {Field} */
+function textField(label, type, initial) {
   const {expected, parse} = syntaxOf(type);
   const input = h('input', {autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false',
     inputmode: /^u\d/.test(type) ? 'numeric' : 'text'});
   const validate = () => input.setCustomValidity(parse(input.value) === undefined ? `Enter ${expected}.` : '');
+  if (typeof initial === 'string' || typeof initial === 'bigint' || Number.isSafeInteger(initial)) input.value = String(initial);
   input.addEventListener('input', validate);
   validate();
   const caption = h('span', {}, `${label} `, h('span', {class: 'hint'}, /^[uif]\d/.test(type) ? type : expected));
   return {element: h('label', {class: 'field'}, caption, input), read: () => parse(input.value)};
 }
 
-/** @param {string} label @returns {Field} */
-function checkbox(label) {
+/** @param {string} label @param {unknown} [initial] @returns {Field} */
+function checkbox(label, initial) {
   const input = h('input', {type: 'checkbox'});
+  input.checked = initial === true;
   return {element: h('label', {class: 'check'}, input, label), read: () => input.checked};
 }
 
@@ -116,22 +128,27 @@ function enumField(label, variants) {
   };
 }
 
-/** @param {string} label @param {[string, Layout][]} members @returns {Field} */
-function structField(label, members) {
-  const fields = members.filter(([, layout]) => layout !== UNIT).map(([name, layout]) => ({name, ...fieldOf(name, layout)}));
+/** @param {string} label @param {[string, Layout][]} members @param {Map<string, unknown>} [defaults] @returns {Field} */
+function structField(label, members, defaults) {
+  const fields = members.filter(([, layout]) => layout !== UNIT).map(([name, layout]) => ({name, ...fieldOf(name, layout, defaults?.get(name))}));
   return {
     element: group(label, ...fields.map(({element}) => element)),
     read: () => Object.fromEntries(fields.map(({name, read}) => [name, read()])),
   };
 }
 
-/** @param {string} label Only a struct's may be empty. @param {Layout} layout @returns {Field} */
-export function fieldOf(label, layout) {
+/**
+ * @param {string} label Only a struct's may be empty.
+ * @param {Layout} layout
+ * @param {unknown} [initial] A scalar's first value; for a struct, a Map of its fields' values.
+ * @returns {Field}
+ */
+export function fieldOf(label, layout, initial) {
   switch (layout.kind) {
-    case 'scalar': return layout.name === 'bool' ? checkbox(label) : textField(label, layout.name);
+    case 'scalar': return layout.name === 'bool' ? checkbox(label, initial) : textField(label, layout.name, initial);
     case 'option': return optionField(label, layout.inner);
     case 'list': return listField(label, layout.inner);
     case 'enum': return enumField(label, [...layout.members]);
-    case 'struct': return structField(label, [...layout.members]);
+    case 'struct': return structField(label, [...layout.members], initial instanceof Map ? initial : undefined);
   }
 }
