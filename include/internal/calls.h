@@ -56,7 +56,7 @@ struct mk_id coa_call_pin(const struct coa_call *c, const struct mk_id *stable_i
 /** Is `pin` that of the call, now or before it gained arguments? Those are then withheld, since
  * whoever made the pin has not seen them. */
 bool coa_call_take_pin(struct coa_call *io, const struct mk_id *stable_id, const struct mk_id *pin);
-/** "Add {name:str,amount:u64} -> u64"; lent from a. */
+/** "Add {name:str,amount:u64} -> u64", for people to read; lent from a. */
 const char *coa_call_signature(const struct coa_call *c, struct mk_arena *a);
 
 /* --- the defaults of a call's fields (call_defaults.c) -----------------------------------------

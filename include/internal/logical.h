@@ -43,4 +43,8 @@ void mk_logical_put_example(struct mk_buf *out, const struct mk_type *t);
 /** Appends what a logical type takes, such as: a date in quotes, like "2027-01-05". */
 void mk_logical_describe(struct mk_buf *out, const struct mk_type *t);
 
+/** Appends a layout for people to read: its logical types are decimal(PLACES), date, datetime and
+ * uuid. The result is no layout. */
+void mk_logical_put_short(struct mk_buf *out, struct mk_str layout);
+
 #endif

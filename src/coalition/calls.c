@@ -6,6 +6,7 @@
 #include <coalition/service.h>
 #include <internal/about.h>
 #include <internal/growth.h>
+#include <internal/logical.h>
 #include <mosaik/text.h>
 
 #include <ctype.h>
@@ -344,9 +345,13 @@ const char *coa_call_signature(const struct coa_call *c, struct mk_arena *a)
     struct mk_buf text = {0};
 
     mk_buf_put_str(&text, c->name);
-    if (arguments != NULL)
-        mk_buf_printf(&text, " %s", arguments);
-    if (answer != NULL)
-        mk_buf_printf(&text, " -> %s", answer);
+    if (arguments != NULL) {
+        mk_buf_put_str(&text, " ");
+        mk_logical_put_short(&text, mk_str_of(arguments));
+    }
+    if (answer != NULL) {
+        mk_buf_put_str(&text, " -> ");
+        mk_logical_put_short(&text, mk_str_of(answer));
+    }
     return mk_arena_keep(a, &text).p;
 }

@@ -130,6 +130,7 @@ static json_t *usage_surface(struct usage_target to, const struct coa_interface_
 {
     const char *name = usage_word(s->spec.name, a), *kind = mk_surface_kind_name(s->spec.kind);
     const char *last = s->spec.name[0] == '-' ? mk_arena_printf(a, "-- %s", name) : name;
+    struct mk_buf layout = {0};
     const char *example;
 
     if (mk_surface_is_map(s->spec.kind))
@@ -140,7 +141,8 @@ static json_t *usage_surface(struct usage_target to, const struct coa_interface_
     else
         example = mk_arena_printf(a, "coalition collection list %s %s %s %s", to.file, to.role,
                                   kind, last);
-    return usage_row(kind, s->spec.name, mk_arena_str(a, s->layout).p, s->about, example);
+    mk_logical_put_short(&layout, s->layout);
+    return usage_row(kind, s->spec.name, mk_arena_keep(a, &layout).p, s->about, example);
 }
 
 static json_t *usage_component(const struct coa_interface *x, const char *file, struct mk_arena *a)

@@ -3,6 +3,7 @@
 
 #include <mosaik/text.h>
 
+#include <stdio.h>
 #include <string.h>
 
 #define LOGICAL_PLACES_MAX 38u
@@ -53,6 +54,52 @@ unsigned mk_logical_places(const struct mk_type *t)
 
     (void)logical_places_of(&places, t->fields[0].name);
     return places;
+}
+
+/* If the layout begins with the braces of a logical type, takes them off and returns its name. */
+static const char *logical_cut_struct(struct mk_str *io, char name[static 16])
+{
+    struct mk_str rest = *io;
+
+    if (mk_str_skip(io, "{date__days_since_1970:i32}"))
+        return "date";
+    if (mk_str_skip(io, "{utc__microseconds_since_1970:i64}"))
+        return "datetime";
+    if (mk_str_skip(io, "{uuid__bytes:[16]u8}"))
+        return "uuid";
+    if (!mk_str_skip(&rest, "{" MK_DECIMAL_FIELD))
+        return NULL;
+    for (unsigned places = 0; places <= LOGICAL_PLACES_MAX; places++) {
+        (void)snprintf(name, 16, "%u:i128}", places);
+        if (mk_str_skip(&rest, name)) {
+            (void)snprintf(name, 16, "decimal(%u)", places);
+            *io = rest;
+            return name;
+        }
+    }
+    return NULL;
+}
+
+void mk_logical_put_short(struct mk_buf *out, struct mk_str layout)
+{
+    size_t word = out->n; /* where the present word began: a type's name, or a variant's tag */
+
+    while (layout.n > 0) {
+        char storage[16];
+        const char c = layout.p[0], *name = logical_cut_struct(&layout, storage);
+
+        if (name == NULL) {
+            mk_buf_put_u8(out, (uint8_t)c);
+            layout = (struct mk_str){layout.p + 1, layout.n - 1};
+        } else if (word > 0 && out->p[word - 1] == '=') {
+            mk_buf_printf(out, " %s", name);
+        } else {
+            out->n = word;
+            mk_buf_put_str(out, name);
+        }
+        if (strchr("{}(),:?*=> ", c) != NULL)
+            word = out->n;
+    }
 }
 
 /* --- the Gregorian calendar ------------------------------------------------------------------- */

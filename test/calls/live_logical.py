@@ -123,6 +123,8 @@ def wrong_texts() -> None:
     ran = call('echo', {'invoice': ROWS[0] | {'amount': 1250}})
     assert ran.status == 2 and 'in quotes, like "1.50"' in ran.err, ran
     assert 'has no amount' in call('echo', {'invoice': {'due': '2027-01-05', 'sent': ROWS[0]['sent']}}).err
+    listed = must('call', 'site')
+    assert 'Add {id:uuid,invoice:{amount:decimal(2),due:date,sent:datetime' in listed and '__' not in listed, listed
     assert 'a UUID' in call('add', {'id': IDS[0].replace('-', ''), 'invoice': ROWS[0]}).err
 
 

@@ -37,6 +37,7 @@ bool fuzz_logical(const uint8_t *p, size_t n)
     }
     memcpy(&value, p + 1, mk_min(n - 1, t->size)); /* any stored value can be printed */
     (void)mk_logical_print(&text, t, &value);
+    mk_logical_put_short(&text, mk_bytes_str(MK_BYTES(p, n)));
     mk_buf_done(&text);
     mk_arena_done(&arena);
     return ok;
