@@ -33,7 +33,7 @@ struct mk_ws_frame {
 };
 enum { MK_WS_MASKED = 1, MK_WS_BINARY = 2 };
 /** Reads a frame with up to `room` bytes of data. `expect` has the flags above; without them it is
- * a server's text. Returns 0 or a close code. */
+ * a server's text. Returns 0 or a close code. A close frame's status and reason are checked. */
 unsigned mk_ws_frame_parse(struct mk_ws_frame *ret, struct mk_bytes in, size_t room,
                            unsigned expect);
 /** Appends a final frame. A client gives four random bytes as the mask, a server NULL. */
@@ -41,6 +41,9 @@ void mk_ws_frame_put(struct mk_buf *out, uint8_t opcode, struct mk_bytes payload
                      const uint8_t *mask);
 /** Appends a payload with the mask put on, or taken off. mask may be NULL. */
 void mk_ws_put_masked(struct mk_buf *out, struct mk_bytes payload, const uint8_t *mask);
+/** The status that a close frame states, or MK_WS_CLOSE_NORMAL if it has none. */
+unsigned mk_ws_close_status(const struct mk_ws_frame *f);
+/** Do the headers Connection and Upgrade, which are lists, ask for or confirm a WebSocket? */
 bool mk_ws_is_upgrade(const struct mk_http_message *m);
 /** Appends the Sec-WebSocket-Accept that answers a handshake's key. */
 void mk_ws_put_accept_value(struct mk_buf *out, struct mk_str key);

@@ -114,12 +114,12 @@ static void websocket_frame(struct sources_websocket *w, const struct mk_ws_fram
         mk_buf_put(&w->ping, f->payload.p, f->payload.n);
         mk_timer_start(w->env, &w->pong, w->next_pong_ns);
     } else if (f->opcode == MK_WS_OP_CLOSE) {
-        unsigned code =
-            f->payload.n > 0 ? f->payload.p[0] << 8 | f->payload.p[1] : MK_WS_CLOSE_NORMAL;
+        const unsigned code = mk_ws_close_status(f);
         struct mk_fault why;
 
         mk_fault(&why, 0, "the server closed with %u", code);
-        websocket_end(w, code, why.text);
+        websocket_shut(w, code);
+        w->ended(w, code, why.text);
     } else if (f->opcode != MK_WS_OP_PONG) {
         websocket_text(w, f);
     }

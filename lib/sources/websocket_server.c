@@ -24,7 +24,7 @@ void sources_websocket_peer_ping(struct sources_websocket_peer *p)
     peer_write(p, MK_WS_OP_PING, MK_BYTES("", 0));
 }
 
-static void peer_close(struct sources_websocket_peer *p, unsigned code)
+void sources_websocket_peer_close(struct sources_websocket_peer *p, unsigned code)
 {
     const uint8_t payload[] = {(uint8_t)(code >> 8), (uint8_t)code};
 
@@ -40,7 +40,7 @@ static unsigned peer_frame(struct sources_websocket_peer *p, const struct mk_ws_
     struct mk_buf ping = {0};
 
     if (f->opcode == MK_WS_OP_CLOSE)
-        return MK_WS_CLOSE_NORMAL;
+        return mk_ws_close_status(f);
     if (f->opcode == MK_WS_OP_PING) {
         mk_ws_put_masked(&ping, f->payload, f->mask);
         peer_write(p, MK_WS_OP_PONG, mk_buf_bytes(&ping));
@@ -78,7 +78,7 @@ static void peer_received(void *arg, struct mk_bytes bytes)
     } while (code == 0 && f.size > 0);
     mk_buf_drop_front(&p->input, used);
     if (code != 0)
-        peer_close(p, code);
+        sources_websocket_peer_close(p, code);
 }
 
 bool sources_websocket_peer_accept(struct sources_websocket_peer *p, struct mk_http_asked *a,
@@ -89,7 +89,7 @@ bool sources_websocket_peer_accept(struct sources_websocket_peer *p, struct mk_h
                                      {MK_STR("Upgrade"), MK_STR("websocket")}};
     struct mk_buf accept = {0};
 
-    if (!mk_ws_is_upgrade(m) || key.n != KEY_LENGTH ||
+    if (!mk_str_is(m->method, "GET") || !mk_ws_is_upgrade(m) || key.n != KEY_LENGTH ||
         !mk_str_is(mk_http_value(m, "Sec-WebSocket-Version"), "13"))
         return false;
     mk_ws_put_accept_value(&accept, key);

@@ -22,6 +22,8 @@ bool sources_websocket_peer_accept(struct sources_websocket_peer *p, struct mk_h
                                    const struct mk_http_message *m);
 void sources_websocket_peer_send(struct sources_websocket_peer *p, struct mk_bytes text);
 void sources_websocket_peer_ping(struct sources_websocket_peer *p);
+/** Sends a close frame with that status, ends the answer, and calls closed(). */
+void sources_websocket_peer_close(struct sources_websocket_peer *p, unsigned code);
 /** Frees its buffers. Safe on a zeroed one. */
 void sources_websocket_peer_done(struct sources_websocket_peer *p);
 

@@ -24,6 +24,16 @@ void web_answer_text(struct mk_http_asked *a, unsigned status, const char *text)
     web_answer(a, status, "text/plain; charset=utf-8", text, NULL);
 }
 
+bool web_is_read(const struct mk_http_message *m)
+{
+    return mk_str_is(m->method, "GET") || mk_str_is(m->method, "HEAD");
+}
+
+void web_refuse_method(struct mk_http_asked *a, const char *allowed, const char *text)
+{
+    web_answer(a, 405, "text/plain; charset=utf-8", text, WEB_FIELD("Allow", allowed));
+}
+
 void web_answer_json(struct mk_http_asked *a, unsigned status, json_t *taken,
                      const struct mk_http_field *extra)
 {

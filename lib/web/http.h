@@ -14,6 +14,10 @@
 void web_answer(struct mk_http_asked *a, unsigned status, const char *type, const char *body,
                 const struct mk_http_field *extra);
 void web_answer_text(struct mk_http_asked *a, unsigned status, const char *text);
+/** Is the method GET or HEAD? The server leaves out the body of an answer to HEAD. */
+bool web_is_read(const struct mk_http_message *m);
+/** Answers with 405. allowed is the value of the header Allow. */
+void web_refuse_method(struct mk_http_asked *a, const char *allowed, const char *text);
 void web_answer_json(struct mk_http_asked *a, unsigned status, json_t *taken,
                      const struct mk_http_field *extra);
 

@@ -122,8 +122,8 @@ static void dashboard_asked(struct mk_http_server *server, struct mk_http_asked 
 
     if (!dashboard_is_local(m))
         web_answer_text(a, 403, "Open this page directly, as 127.0.0.1 or localhost.\n");
-    else if (!mk_str_is(m->method, "GET"))
-        web_answer(a, 405, "text/plain", "This page changes nothing.\n", WEB_FIELD("Allow", "GET"));
+    else if (!web_is_read(m))
+        web_refuse_method(a, "GET, HEAD", "This page changes nothing.\n");
     else if (dashboard_has_token(d, m->target, DASHBOARD_ENTRY))
         dashboard_admit(d, a);
     else if (!dashboard_has_token(d, mk_http_value(m, "Cookie"), d->cookie))

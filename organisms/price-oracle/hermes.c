@@ -64,6 +64,20 @@ static void hermes_answer_text(struct mk_http_asked *a, unsigned status, const c
     web_answer(a, status, "text/plain; charset=utf-8", text, ANY_ORIGIN);
 }
 
+/* A refusal whose field says what would be accepted. */
+static void hermes_refuse(struct mk_http_asked *a, unsigned status, const char *text,
+                          const struct mk_http_field *advice)
+{
+    const struct mk_http_field fields[] = {
+        *ANY_ORIGIN, *advice, *WEB_FIELD("Content-Type", "text/plain; charset=utf-8"),
+        *WEB_FIELD("X-Content-Type-Options", "nosniff"), *WEB_FIELD("Cache-Control", "no-store")};
+
+    mk_http_answer(a,
+                   &(struct mk_http_message){status, .fields = fields, .n_fields = MK_COUNT(fields),
+                                             .body = mk_str_bytes(mk_str_of(text))},
+                   /* more= */ false);
+}
+
 static void hermes_answer_preflight(struct mk_http_asked *a)
 {
     const struct mk_http_field fields[] = {*ANY_ORIGIN,
@@ -344,7 +358,7 @@ static void hermes_socket_open(struct hermes *h, struct mk_http_asked *a,
     if (sources_websocket_peer_accept(&s->peer, a, m))
         h->n_sockets++;
     else
-        hermes_answer_text(a, 400, "Open a WebSocket here.\n");
+        hermes_refuse(a, 400, "Open a WebSocket here.\n", WEB_FIELD("Sec-WebSocket-Version", "13"));
 }
 
 static void hermes_socket_update(struct hermes_socket *s, const struct hermes_pair *pair,
@@ -400,8 +414,8 @@ static void hermes_asked(struct mk_http_server *s, struct mk_http_asked *a,
         hermes_answer_text(a, 200, "OK");
     else if (mk_str_is(path, "/ready"))
         hermes_answer_ready(h, a);
-    else if (!mk_str_is(m->method, "GET"))
-        hermes_answer_text(a, 405, "Use GET.\n");
+    else if (!web_is_read(m))
+        hermes_refuse(a, 405, "Use GET.\n", WEB_FIELD("Allow", "GET, HEAD, OPTIONS"));
     else if (mk_str_is(path, "/ws"))
         hermes_socket_open(h, a, m);
     else if (r.error != NULL)
@@ -527,9 +541,11 @@ static int hermes_run(struct hermes *h, const char *address)
     mk_loop_stop_on_signal(h->tool->loop);
     mk_loop_run(h->tool->loop);
     mk_timer_stop(&h->keep_alive);
+    for (size_t i = 0; i < STREAMS_MAX; i++) {
+        if (h->sockets[i].peer.asked != NULL)
+            sources_websocket_peer_close(&h->sockets[i].peer, MK_WS_CLOSE_GOING_AWAY);
+    }
     mk_http_close(&h->http);
-    for (size_t i = 0; i < STREAMS_MAX; i++)
-        sources_websocket_peer_done(&h->sockets[i].peer);
     return h->status;
 }
 

@@ -59,7 +59,8 @@ static void gateway_drop(struct submission *s)
 static void gateway_answer(struct submission *s, unsigned status, const char *key, json_t *value)
 {
     web_answer_json(s->asked, status,
-                    json_pack("{sssO?so?}", "jsonrpc", "2.0", "id", s->id, key, value), NULL);
+                    json_pack("{sssO?so?}", "jsonrpc", "2.0", "id", s->id, key, value),
+                    status == HTTP_BAD_METHOD ? WEB_FIELD("Allow", "POST") : NULL);
     s->asked = NULL;
     lattice_wake(&s->gateway->bot->base);
 }

@@ -5,6 +5,7 @@
 #include <mosaik/base64.h>
 #include <mosaik/crypto.h>
 #include <mosaik/datum.h>
+#include <mosaik/text.h>
 
 #define ACCEPT_GUID "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 
@@ -16,6 +17,31 @@ static unsigned websocket_length_bytes(unsigned first)
     return first == LENGTH_64 ? 8 : first == LENGTH_16 ? 2 : 0;
 }
 
+unsigned mk_ws_close_status(const struct mk_ws_frame *f)
+{
+    const unsigned mask = f->mask != NULL ? (unsigned)f->mask[0] << 8 | f->mask[1] : 0;
+
+    if (f->payload.n < 2)
+        return MK_WS_CLOSE_NORMAL;
+    return ((unsigned)f->payload.p[0] << 8 | f->payload.p[1]) ^ mask;
+}
+
+/* RFC 6455, 7.4, with the statuses up to 1014 that IANA has added. 1004 to 1006 are never sent. */
+static unsigned websocket_check_close(const struct mk_ws_frame *f)
+{
+    const unsigned status = mk_ws_close_status(f);
+    struct mk_buf payload = {0};
+    bool is_text;
+
+    if (!(status >= 1000 && status <= 1003) && !(status >= 1007 && status <= 1014) &&
+        !(status >= 3000 && status <= 4999))
+        return MK_WS_CLOSE_PROTOCOL;
+    mk_ws_put_masked(&payload, f->payload, f->mask);
+    is_text = payload.n <= 2 || mk_utf8_valid(payload.p + 2, payload.n - 2);
+    mk_buf_done(&payload);
+    return is_text ? 0 : MK_WS_CLOSE_NOT_UTF8;
+}
+
 unsigned mk_ws_frame_parse(struct mk_ws_frame *ret, struct mk_bytes in, size_t room,
                            unsigned expect)
 {
@@ -24,6 +50,7 @@ unsigned mk_ws_frame_parse(struct mk_ws_frame *ret, struct mk_bytes in, size_t r
     uint8_t flags = mk_read_u8(&r), second = mk_read_u8(&r);
     uint8_t first = second & ~BIT_MASKED;
     uint64_t length = first <= LENGTH_SHORT_MAX ? first : 0;
+    unsigned refusal;
     bool control;
 
     *ret = (struct mk_ws_frame){.opcode = flags & BITS_OPCODE, .final = flags & BIT_FINAL};
@@ -42,8 +69,9 @@ unsigned mk_ws_frame_parse(struct mk_ws_frame *ret, struct mk_bytes in, size_t r
         return MK_WS_CLOSE_TOO_BIG;
     ret->mask = masked ? mk_read_bytes(&r, MK_WS_MASK_BYTES).p : NULL;
     ret->payload = mk_read_bytes(&r, length);
-    ret->size = r.failed ? 0 : in.n - r.n;
-    return 0;
+    refusal = !r.failed && ret->opcode == MK_WS_OP_CLOSE ? websocket_check_close(ret) : 0;
+    ret->size = r.failed || refusal != 0 ? 0 : in.n - r.n;
+    return refusal;
 }
 
 void mk_ws_put_masked(struct mk_buf *out, struct mk_bytes payload, const uint8_t *mask)
@@ -71,9 +99,24 @@ void mk_ws_frame_put(struct mk_buf *out, uint8_t opcode, struct mk_bytes payload
     mk_ws_put_masked(out, payload, mask);
 }
 
+/* A list may also be spread over several lines (RFC 9110, 5.3). */
+static bool websocket_lists(const struct mk_http_message *m, const char *name, const char *token)
+{
+    for (size_t i = 0; i < m->n_fields; i++) {
+        struct mk_str rest = m->fields[i].value;
+
+        while (rest.n > 0 && mk_http_is(m->fields[i].name, name)) {
+            if (mk_http_is(mk_str_trim(mk_str_cut(&rest, ',')), token))
+                return true;
+        }
+    }
+    return false;
+}
+
 bool mk_ws_is_upgrade(const struct mk_http_message *m)
 {
-    return mk_http_is(mk_http_value(m, "Upgrade"), "websocket");
+    return websocket_lists(m, "Connection", "upgrade") &&
+           websocket_lists(m, "Upgrade", "websocket");
 }
 
 void mk_ws_put_accept_value(struct mk_buf *out, struct mk_str key)

@@ -100,8 +100,12 @@ static void ws_pause(struct mk_sock *s, bool paused)
 
 static void ws_close(struct mk_sock *s)
 {
-    if (ws_of(s)->stream.open)
-        ws_send_frame(ws_of(s), MK_WS_OP_CLOSE, MK_BYTES("", 0));
+    const struct mk_ws_stream *stream = &ws_of(s)->stream;
+    const unsigned status = stream->close_status != 0 ? stream->close_status : MK_WS_CLOSE_NORMAL;
+    const uint8_t payload[] = {(uint8_t)(status >> 8), (uint8_t)status};
+
+    if (stream->open)
+        ws_send_frame(ws_of(s), MK_WS_OP_CLOSE, MK_BYTES(payload, sizeof payload));
     ws_release(ws_of(s));
 }
 

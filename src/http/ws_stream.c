@@ -28,7 +28,7 @@ void mk_ws_stream_request(struct mk_ws_stream *w, struct mk_buf *out, const stru
 static const char *stream_advice(unsigned status)
 {
     if (status == 426)
-        return "it must pass on the Upgrade header, with HTTP/1.1";
+        return "it must pass on the Upgrade header, with Connection: upgrade and HTTP/1.1";
     if (status >= 502 && status <= 504)
         return "it cannot reach the node behind it";
     return "check that it forwards this path to the node";
@@ -107,18 +107,28 @@ static int stream_handshake(struct mk_ws_stream *w, struct mk_buf *reply, struct
     return rv;
 }
 
+static int stream_violation(struct mk_ws_stream *w, unsigned status, const char *why,
+                            struct mk_fault *reterr)
+{
+    w->close_status = status;
+    return mk_fault(reterr, MK_EPROTOCOL, "%s", why);
+}
+
 static int stream_frame(struct mk_ws_stream *w, struct mk_buf *data, const struct mk_ws_frame *f,
                         struct mk_fault *reterr)
 {
-    if (f->opcode == MK_WS_OP_CLOSE)
+    if (f->opcode == MK_WS_OP_CLOSE) {
+        w->close_status = mk_ws_close_status(f);
         return mk_fault(reterr, MK_ECLOSED, "the WebSocket was closed");
+    }
     if (f->opcode == MK_WS_OP_PING) {
         w->pinged = true;
         mk_buf_clear(&w->ping);
         mk_ws_put_masked(&w->ping, f->payload, f->mask);
     } else if (f->opcode != MK_WS_OP_PONG) {
         if (w->fragmented != (f->opcode == MK_WS_OP_CONTINUATION))
-            return mk_fault(reterr, MK_EPROTOCOL, "a WebSocket fragment is out of order");
+            return stream_violation(w, MK_WS_CLOSE_PROTOCOL, "a WebSocket fragment is out of order",
+                                    reterr);
         w->fragmented = !f->final;
         mk_ws_put_masked(data, f->payload, f->mask);
     }
@@ -137,10 +147,13 @@ int mk_ws_stream_feed(struct mk_ws_stream *w, struct mk_buf *data, struct mk_buf
     mk_buf_put(&w->unparsed, in.p, in.n);
     while (rv == 0 && used < w->unparsed.n) {
         struct mk_ws_frame f;
+        const unsigned refusal =
+            mk_ws_frame_parse(&f, MK_BYTES(w->unparsed.p + used, w->unparsed.n - used),
+                              MK_WS_STREAM_FRAME_MAX, expect);
 
-        if (mk_ws_frame_parse(&f, MK_BYTES(w->unparsed.p + used, w->unparsed.n - used),
-                              MK_WS_STREAM_FRAME_MAX, expect) != 0)
-            return mk_fault(reterr, MK_EPROTOCOL, "a WebSocket frame is invalid or too large");
+        if (refusal != 0)
+            return stream_violation(w, refusal, "a WebSocket frame is invalid or too large",
+                                    reterr);
         if (f.size == 0)
             break;
         used += f.size;

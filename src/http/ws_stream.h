@@ -14,6 +14,7 @@ struct mk_ws_stream {
     bool open;   /* the handshake is complete */
     bool pinged; /* the owner answers with `ping`, and clears this */
     struct mk_buf ping;
+    unsigned close_status;     /* for the close frame, once feeding has failed; else 0 */
     struct mk_origins origins; /* the web pages that a server accepts; borrowed */
 
     bool fragmented;

@@ -35,6 +35,26 @@ def closed(h: Hosts) -> None:
         assert not accepts(h.port['a'], origin), origin
 
 
+def upgrades(h: Hosts) -> None:
+    """the header Connection must list upgrade (RFC 6455, 4.2.1)"""
+    for value, status in ('keep-alive, Upgrade', 101), ('keep-alive\r\nConnection: UPGRADE', 101), ('close', 426), ('upgraded', 426), (None, 426):
+        with socket.create_connection(('127.0.0.1', h.port['a']), PATIENCE) as s:
+            s.sendall((UPGRADE.replace('Connection: upgrade\r\n', f'Connection: {value}\r\n' if value else '') + '\r\n').encode())
+            assert int(s.recv(1000).split()[1]) == status, value
+
+
+def closes(h: Hosts) -> None:
+    """a close frame has the client's status, or that of its error (RFC 6455, 7.4)"""
+    def frame(head: int, payload: bytes) -> bytes:
+        return bytes([head, 0x80 | len(payload)]) + b'mask' + bytes(byte ^ b'mask'[i % 4] for i, byte in enumerate(payload))
+    for sent, status in [(frame(0x88, b''), 1000), (frame(0x88, b'\x03\xe9bye'), 1001), (frame(0x88, b'\x0f\xa0'), 4000),
+                         (frame(0x88, b'\x03\xed'), 1002), (frame(0x88, b'\x03\xe8\xff'), 1007), (b'\x82\x00', 1002), (frame(0x80, b''), 1002),
+                         (frame(0x81, b'text'), 1003), (b'\x82\xff' + (1 << 20).to_bytes(8, 'big') + b'mask', 1009)]:
+        with socket.create_connection(('127.0.0.1', h.port['a']), PATIENCE) as s, s.makefile('rb') as stream:
+            s.sendall(f'{UPGRADE}\r\n'.encode() + sent)
+            assert stream.read().partition(b'\r\n\r\n')[2] == b'\x88\x02' + status.to_bytes(2, 'big'), sent
+
+
 def exact(h: Hosts) -> None:
     """it accepts exactly the listed origins"""
     assert ask('host', 'origins', 'a', APP, DEV + '/', APP) == {'origins': [APP, DEV]}
@@ -73,4 +93,4 @@ def under_up(_: Hosts) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(play_on_hosts([closed, exact, changed, invalid, under_up]))
+    sys.exit(play_on_hosts([closed, upgrades, closes, exact, changed, invalid, under_up]))

@@ -24,6 +24,7 @@ static bool ws_read(struct mk_buf *data, bool client, struct mk_bytes all, size_
         rv = mk_ws_stream_feed(&w, data, &reply, MK_BYTES(all.p + at, step), NULL);
     FUZZ_CHECK(reply.n < 512 && data->n <= all.n && (w.open || data->n == 0));
     FUZZ_CHECK(rv != 0 || w.unparsed.n < MK_WS_STREAM_FRAME_MAX + 14);
+    FUZZ_CHECK((w.close_status != 0) == (w.open && rv != 0));
     mk_buf_done(&reply);
     mk_ws_stream_done(&w);
     return rv == 0 && w.open;

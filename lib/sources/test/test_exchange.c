@@ -391,6 +391,8 @@ static void dirty_30_31_32_34_bad_frames_close_with_their_code(void **state)
         {MK_STR_INIT("\x82\x01x"), 1003},
         {MK_STR_INIT("\x81\x01\xff"), 1007},
         {MK_STR_INIT("\x89\x7e\0\x7e"), 1002},
+        {MK_STR_INIT("\x88\x02\x03\xed"), 1002},   /* 1005 is never sent */
+        {MK_STR_INIT("\x88\x02\x03\xf3"), 1011},   /* the server's status is repeated */
         {MK_STR_INIT("\x80\x01x"), 1002},          /* continues nothing */
         {MK_STR_INIT("\x01\x01x\x81\x01x"), 1002}, /* interrupts a message */
     };

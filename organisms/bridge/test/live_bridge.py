@@ -67,7 +67,7 @@ def dashboard(m):
     assert m.get('/', Cookie=entry.headers['Set-Cookie'].partition(';')[0]).status == 200
     assert m.get('/', Cookie='').status == m.get('/?token=' + '0' * 64, Cookie='').status == 401
     assert m.get('/', Host='other.example').status == m.get('/', **{'Sec-Fetch-Site': 'cross-site'}).status == 403
-    assert m.get('/', 'POST').status == 405
+    assert m.get('/', 'POST').status == 405 and m.get('/', 'HEAD').status == m.get('/').status
     readers = [m.get('/events', **{'Last-Event-ID': str(i)}) for i in range(16)]
     assert {r.status for r in readers} == {200} and {m.get('/events').status for _ in range(984)} == {503}
     assert [readers[1].readline() for _ in range(3)][2] == b'id: 2\n'

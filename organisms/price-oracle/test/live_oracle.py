@@ -49,8 +49,12 @@ def talk(url, price_id):
         for head, payload in (TEXT, good.replace(price_id.encode(), b'0' * 64)), (TEXT, b'[]'), (0x01, good[:9]), (0x80, good[9:]):
             send(head, payload)
         heard = [json.loads(receive()) for _ in range(4)]
-        link.sendall(bytes([PING, 0x81, 0, 0, 0, 0, 7, CLOSE, 0x80, 0, 0, 0, 0]))
-        assert (receive(PING + 1), receive(CLOSE), stream.read()) == (b'\x07', (1000).to_bytes(2, 'big'), b'')
+        link.sendall(bytes([PING, 0x81, 0, 0, 0, 0, 7, CLOSE, 0x82, 0, 0, 0, 0]) + (1001).to_bytes(2, 'big'))
+        assert (receive(PING + 1), receive(CLOSE), stream.read()) == (b'\x07', (1001).to_bytes(2, 'big'), b'')
+    for request, wanted in ('HEAD /v2/price_feeds', b' 200 '), ('PUT /v2/price_feeds', b'Allow: GET, HEAD'), ('GET /ws', b'Sec-WebSocket-Version: 13'):
+        with socket.create_connection((host, int(port)), PATIENCE) as link, link.makefile('rb') as stream:
+            link.sendall(f'{request} HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n'.encode())
+            assert wanted in stream.read(), request
     return heard
 
 

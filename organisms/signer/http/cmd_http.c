@@ -253,8 +253,8 @@ static void http_asked(struct mk_http_server *http, struct mk_http_asked *a,
     x.path = mk_http_path(m, &x.arena);
     if (mk_str_skip(&x.path, "/api/v1/eth2/sign/"))
         signer_http_sign(&x);
-    else if (!mk_str_is(m->method, "GET") && !mk_str_is(m->method, "HEAD"))
-        web_answer_text(a, 405, "use GET");
+    else if (!web_is_read(m))
+        web_refuse_method(a, "GET, HEAD", "use GET");
     else if (mk_str_is(x.path, "/upcheck"))
         web_answer_text(a, 200, "OK");
     else if (mk_str_is(x.path, "/api/v1/eth2/publicKeys"))

@@ -263,7 +263,7 @@ void signer_http_sign(struct exchange *x)
     web_unhex(&key, x->path, &x->arena);
     signer = signer_http_find(x->server, SIGNER_ETH2, &key);
     if (!mk_str_is(x->message->method, "POST")) {
-        web_answer_text(x->asked, 405, "use POST");
+        web_refuse_method(x->asked, "POST", "use POST");
     } else if (mk_http_value(x->message, "Origin").p != NULL) {
         web_answer_text(x->asked, 403, "requests from web pages are not signed");
     } else if (web_check_values(x->message->body, &fault) != 0) {
