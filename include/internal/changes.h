@@ -20,6 +20,9 @@ struct mk_feed_standing {
     bool current;     /* a member serves it, and it has delivered all that this member had */
     bool continues;   /* its history is that of the given deployment */
     uint64_t reached; /* the index of the last commit that came, even an erased one */
+    /** The index of the certified head up to which it delivers; 0 also without one. Members sign a
+     * head only between entries of their log, so no command has commits on both sides of it. */
+    uint64_t head;
 };
 struct mk_feed_standing mk_feed_standing(struct mk_feed *f, const struct mk_id *deployment);
 

@@ -33,8 +33,19 @@ struct coa_interface {
 size_t coa_file_interfaces(const struct coa_coalition_file *f, const struct coa_interface **ret,
                            const struct coa_service *const *services, struct mk_arena *a);
 
-/** Appends the OpenAPI 3.0 document for them, as JSON. */
+/** Where `coalition gateway` listens by default. */
+#define COA_GATEWAY_ADDRESS "127.0.0.1:7790"
+
+/** All zero: version 3.0, for a file. */
+struct coa_openapi_options {
+    bool is_3_1;
+    const char *served_at; /* the URL of the gateway that serves the document; borrowed */
+};
+/** Sets the version that a user has named. False: it is neither "3.0" nor "3.1". */
+bool coa_openapi_choose(struct coa_openapi_options *io, struct mk_str version);
+/** Appends the OpenAPI document for them, as JSON. */
 void coa_openapi_put(struct mk_buf *out, const struct coa_coalition_file *f,
-                     const struct coa_service *const *services);
+                     const struct coa_service *const *services,
+                     const struct coa_openapi_options *options);
 
 #endif

@@ -30,6 +30,11 @@ void mk_json_dump(struct mk_buf *out, const json_t *value, size_t flags);
 /** The same, compact, of a value that is taken. */
 void mk_json_write(struct mk_buf *out, json_t *taken);
 
+/** Finds the first escape in a JSON text that is no whole character, or with `forbids_zero` is
+ * U+0000. jansson's own messages for these help no user. Returns the reason as a static text and
+ * sets *ret_at to the escape's offset, or returns NULL. */
+const char *mk_json_escape_refusal(size_t *ret_at, struct mk_bytes text, bool forbids_zero);
+
 #define json_stringn(p, n) mk_json_stringn(p, n)
 #define json_string(terminated) mk_json_string(terminated)
 #define json_sprintf(...) mk_json_sprintf(__VA_ARGS__)

@@ -5,6 +5,7 @@
  * parsed. */
 #include "coalition/toml.h"
 
+#include <internal/json.h>
 #include <mosaik/text.h>
 
 #include <jansson.h>
@@ -151,6 +152,20 @@ static bool json_convert(struct json_walk *w, const json_t *v, struct coa_tree *
     return true;
 }
 
+static int json_refuse(const char *file, struct mk_bytes text, const json_error_t *e,
+                       struct mk_fault *reterr)
+{
+    const size_t read = mk_min(text.n, (size_t)mk_max(e->position, 0));
+    const int line = mk_max(e->line, 1), column = mk_max(e->column, 1);
+    size_t at = 0;
+    const char *why = mk_json_escape_refusal(&at, text, /* forbids_zero= */ true);
+
+    if (why != NULL && at < read)
+        return mk_fault(reterr, MK_EMALFORMED, "%s:%d:%d: %s", file, line, column, why);
+    return mk_fault(reterr, MK_EMALFORMED, "%s:%d:%d: not valid JSON: %s", file, line, column,
+                    e->text);
+}
+
 int coa_json_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes,
                    struct mk_arena *arena, struct mk_fault *reterr)
 {
@@ -164,8 +179,7 @@ int coa_json_parse(struct coa_tree *ret, const char *file, struct mk_bytes bytes
     bool fits;
 
     if (v == NULL)
-        return mk_fault(reterr, MK_EMALFORMED, "%s:%d:%d: not valid JSON: %s", file,
-                        e.line > 0 ? e.line : 1, e.column > 0 ? e.column : 1, e.text);
+        return json_refuse(file, mk_without_bom(bytes), &e, reterr);
     w.p += mark;
     *ret = (struct coa_tree){0};
     fits = json_convert(&w, v, ret);

@@ -20,6 +20,8 @@ struct openapi {
     json_t *failure;        /* the schema of any error */
     json_t *history;        /* and that of any history's page */
     const char *role, *tag; /* of the present component */
+    bool is_3_1;
+    json_t *key; /* the members of a parameter that is a key of the present map; NULL: a string */
 };
 
 /* One call or surface. */
@@ -88,25 +90,30 @@ static struct openapi_subject openapi_subject_of(struct openapi *o, const char *
 
 static const struct openapi_parameter {
     const char *name, *in, *type, *description;
+    int least, most; /* of an integer, or of a string's length; most 0: any */
 } openapi_parameters[] = {
     {"key", "query", "string", "A text key as it is, and any other as JSON."},
     {"prefix", "query", "string", "Only keys that begin with this."},
     {"from", "query", "string", "Only this key and higher ones."},
     {"to", "query", "string", "Only lower keys."},
     {"reverse", "query", "boolean", "The highest key first."},
-    {"limit", "query", "integer", "The size of a page, from 1 to 1000. The default is 100."},
+    {"limit", "query", "integer", "The size of a page, from 1 to 1000. The default is 100.", 1,
+     1000},
     {"after", "query", "string", "The value of next in the previous page, or a history's cursor."},
     {"proof", "query", "boolean", "Also return the proof."},
     {"certified", "query", "boolean", "Fail unless the answer is certified, under either trust."},
     {"one_member", "query", "boolean", "Ask only one member, which is faster."},
     {"transaction", "query", "string", "Read in the read transaction with this id."},
-    {"wait", "query", "integer", "At the end, wait up to so many seconds (30) for a record."},
+    {"wait", "query", "integer", "At the end, wait up to so many seconds (30) for a record.", 0,
+     30},
+    {"boundaries", "query", "boolean", "Send the event boundary after whole commands."},
+    {"indexes", "query", "boolean", "Also return an index to wait for in each changed surface."},
     {"complete", "query", "boolean", "Prove that nothing is missing up to the present."},
     {"runtime", "query", "boolean", "Include the commands of the members themselves."},
     {"id", "path", "string", "The id of the read transaction."},
     {"Last-Event-ID", "header", "string", "Resume after the event with this id."},
-    {"Idempotency-Key", "header", "string",
-     "A command that repeats this key is not applied again."},
+    {"Idempotency-Key", "header", "string", "A command that repeats this key is not applied again.",
+     1, 255},
 };
 
 struct openapi_route {
@@ -117,10 +124,12 @@ struct openapi_route {
 
 #define OPENAPI_MAP_EVENTS \
     "Server-sent events: put (this map's Entry), remove (its Removal), " OPENAPI_STATUS_EVENTS
-#define OPENAPI_STATUS_EVENTS "synced (SyncedEvent), reset (ResetEvent) and unavailable (Failure)."
+#define OPENAPI_STATUS_EVENTS                                                                    \
+    "synced (SyncedEvent), reset (ResetEvent), unavailable (Failure) and, on request, boundary " \
+    "(BoundaryEvent)."
 
 static const struct openapi_route
-    openapi_command = {"post", "", "Call", "Send a command", "Idempotency-Key proof"},
+    openapi_command = {"post", "", "Call", "Send a command", "Idempotency-Key proof indexes"},
     openapi_query = {"post", "", "Call", "Send a query", ""},
     openapi_ask = {"post", "", "Query", "Send a query with options", "certified one_member proof"},
     openapi_begin = {"post", "", "Begin", "Begin a read transaction", "proof"},
@@ -140,18 +149,20 @@ static const struct openapi_route
                        "/watch",
                        "Watch",
                        "Follow the entries",
-                       "prefix Last-Event-ID",
+                       "prefix Last-Event-ID boundaries",
                        OPENAPI_MAP_EVENTS},
     openapi_range_changes = {"get",
                              "/watch",
                              "Watch",
                              "Follow a range of entries",
-                             "prefix from to Last-Event-ID",
+                             "prefix from to Last-Event-ID boundaries",
                              OPENAPI_MAP_EVENTS},
-    openapi_tail = {
-        "get",           "/watch",
-        "Watch",         "Follow the items",
-        "Last-Event-ID", "Server-sent events: item (this stream's Item), " OPENAPI_STATUS_EVENTS};
+    openapi_tail = {"get",
+                    "/watch",
+                    "Watch",
+                    "Follow the items",
+                    "Last-Event-ID boundaries",
+                    "Server-sent events: item (this stream's Item), " OPENAPI_STATUS_EVENTS};
 
 static json_t *openapi_plain(const char *type)
 {
@@ -163,7 +174,17 @@ static json_t *openapi_array(json_t *item)
     return json_pack("{s:s,s:o}", "type", "array", "items", item);
 }
 
-static json_t *openapi_parameter_list(const struct openapi_route *r)
+static json_t *openapi_parameter_schema(const struct openapi_parameter *p)
+{
+    const bool is_text = strcmp(p->type, "string") == 0;
+
+    if (p->most == 0)
+        return openapi_plain(p->type);
+    return json_pack("{s:s,s:i,s:i}", "type", p->type, is_text ? "minLength" : "minimum", p->least,
+                     is_text ? "maxLength" : "maximum", p->most);
+}
+
+static json_t *openapi_parameter_list(const struct openapi *o, const struct openapi_route *r)
 {
     struct mk_str names = mk_str_of(r->parameters);
     json_t *list = json_array();
@@ -171,14 +192,20 @@ static json_t *openapi_parameter_list(const struct openapi_route *r)
     while (names.n > 0) {
         const struct mk_str name = mk_str_cut(&names, ' ');
         const struct openapi_parameter *p = openapi_parameters;
+        const bool is_key =
+            mk_str_is(name, "key") || mk_str_is(name, "from") || mk_str_is(name, "to");
+        json_t *parameter;
 
         while (!mk_str_is(name, p->name))
             p++;
-        json_array_append_new(
-            list, json_pack("{s:s,s:s,s:s,s:b,s:o}", "name", p->name, "in", p->in, "description",
-                            p->description, "required",
-                            (r == &openapi_get && mk_str_is(name, "key")) || mk_str_is(name, "id"),
-                            "schema", openapi_plain(p->type)));
+        parameter = json_pack(
+            "{s:s,s:s,s:s,s:b}", "name", p->name, "in", p->in, "description", p->description,
+            "required", (r == &openapi_get && mk_str_is(name, "key")) || mk_str_is(name, "id"));
+        if (is_key && o->key != NULL)
+            json_object_update(parameter, o->key);
+        else
+            json_object_set_new(parameter, "schema", openapi_parameter_schema(p));
+        json_array_append_new(list, parameter);
     }
     return list;
 }
@@ -201,7 +228,7 @@ static json_t *openapi_add(struct openapi *o, struct openapi_subject s,
     json_t *operation =
         json_pack("{s:s,s:[s],s:s,s:s*,s:o,s:{s:o,s:o}}", "operationId",
                   coa_openapi_unique(&o->schemas, r->verb, s.stem), "tags", o->tag, "summary",
-                  r->summary, "description", s.about, "parameters", openapi_parameter_list(r),
+                  r->summary, "description", s.about, "parameters", openapi_parameter_list(o, r),
                   "responses", "200", success, "default", failure);
 
     json_object_set_new(o->paths, mk_arena_printf(&o->schemas.arena, "%s%s", s.path, r->suffix),
@@ -261,8 +288,12 @@ static void openapi_add_call(struct openapi *o, const struct coa_call *c)
         return;
     properties = json_pack("{s:o,s:o}", "answer", openapi_answer(o, s.stem, c->answer), "certified",
                            openapi_plain("boolean"));
-    if (!c->is_query)
+    if (!c->is_query) {
         json_object_set_new(properties, "proof", openapi_plain("string"));
+        json_object_set_new(properties, "indexes",
+                            json_pack("{s:s,s:o}", "type", "object", "additionalProperties",
+                                      openapi_plain("string")));
+    }
     result = openapi_record(o, s.stem, "Result", 2,
                             c->is_query ? openapi_add_vouching(properties) : properties);
     operation = openapi_add(o, s, c->is_query ? &openapi_query : &openapi_command, result);
@@ -275,12 +306,25 @@ static void openapi_add_call(struct openapi *o, const struct coa_call *c)
     json_decref(body);
 }
 
+/* How a parameter takes a key of that type, whose schema is lent; given. In the 3.0 document it
+ * stays a string, since clients that were generated from the released one pass strings. */
+static json_t *openapi_key_parameter(const struct openapi *o, const struct mk_type *t,
+                                     json_t *schema)
+{
+    if (!o->is_3_1)
+        return NULL;
+    if (json_object_get(schema, "$ref") == NULL && t->kind != MK_KIND_OPTION &&
+        t->kind != MK_KIND_SEQ)
+        return json_pack("{s:O}", "schema", schema);
+    return json_pack("{s:{s:{s:O}}}", "content", "application/json", "schema", schema);
+}
+
 static void openapi_add_map(struct openapi *o, const struct coa_interface_surface *map)
 {
     const struct mk_surface_spec *spec = &map->spec;
     const struct openapi_subject s = openapi_subject_of(o, "maps", spec->name, map->about);
-    json_t *key = coa_openapi_type(&o->schemas, s.stem, "Key",
-                                   spec->key != NULL ? spec->key : &mk_blob_type, OPENAPI_OUTPUT);
+    const struct mk_type *key_type = spec->key != NULL ? spec->key : &mk_blob_type;
+    json_t *key = coa_openapi_type(&o->schemas, s.stem, "Key", key_type, OPENAPI_OUTPUT);
     json_t *value = coa_openapi_type(&o->schemas, s.stem, "Value", spec->value, OPENAPI_OUTPUT);
     json_t *text = openapi_plain("string");
     json_t *priority = spec->kind == MK_SURFACE_QUEUE ? text : NULL;
@@ -293,6 +337,7 @@ static void openapi_add_map(struct openapi *o, const struct coa_interface_surfac
     json_t *lookup = json_pack("{s:O,s:O,s:O,s:O*,s:O}", "key", key, "value", value, "index", text,
                                "priority", priority, "proof", text);
 
+    o->key = openapi_key_parameter(o, key_type, key);
     openapi_add(o, s, spec->kind == MK_SURFACE_ORDERED ? &openapi_range : &openapi_list,
                 openapi_record(o, s.stem, "Page", 2, page));
     openapi_add(o, s, &openapi_get, openapi_record(o, s.stem, "Lookup", 3, lookup));
@@ -300,6 +345,8 @@ static void openapi_add_map(struct openapi *o, const struct coa_interface_surfac
                 text);
     openapi_add(o, s, &openapi_map_history, json_incref(o->history));
     json_decref(openapi_record(o, s.stem, "Removal", 1, json_pack("{s:O}", "key", key)));
+    json_decref(o->key);
+    o->key = NULL;
 }
 
 static void openapi_add_stream(struct openapi *o, const struct coa_interface_surface *stream)
@@ -406,6 +453,7 @@ static void openapi_add_shared(struct openapi *o)
     o->failure = openapi_record(o, "Error", "Body", 1, json_pack("{s:o}", "error", failure));
     o->history = openapi_history_page(o);
     json_decref(openapi_record(o, "Synced", "Event", 1, json_pack("{s:O}", "index", text)));
+    json_decref(openapi_record(o, "Boundary", "Event", 1, json_pack("{s:O}", "index", text)));
     json_decref(openapi_record(o, "Reset", "Event", 1, json_pack("{s:O}", "reason", text)));
 }
 
@@ -420,10 +468,26 @@ static json_t *openapi_info(struct openapi *o, struct mk_str name)
         "descriptions of calls and surfaces are their authors' text, which nobody has verified.");
 }
 
-void coa_openapi_put(struct mk_buf *out, const struct coa_coalition_file *f,
-                     const struct coa_service *const *services)
+/* A gateway may be reached under any name, so the document's own place comes first. */
+static json_t *openapi_servers(const char *served_at)
 {
-    struct openapi o = {{json_object(), json_object()}, json_object()};
+    if (served_at != NULL)
+        return json_pack("[{s:s},{s:s}]", "url", "/", "url", served_at);
+    return json_pack("[{s:s,s:s}]", "url", "http://" COA_GATEWAY_ADDRESS, "description",
+                     "Your own gateway, at its default address.");
+}
+
+bool coa_openapi_choose(struct coa_openapi_options *io, struct mk_str version)
+{
+    io->is_3_1 = mk_str_is(version, "3.1");
+    return io->is_3_1 || mk_str_is(version, "3.0");
+}
+
+void coa_openapi_put(struct mk_buf *out, const struct coa_coalition_file *f,
+                     const struct coa_service *const *services,
+                     const struct coa_openapi_options *options)
+{
+    struct openapi o = {{json_object(), json_object()}, json_object(), .is_3_1 = options->is_3_1};
     const struct coa_interface *v;
     const size_t n = coa_file_interfaces(f, &v, services, &o.schemas.arena);
     json_t *tags = json_array(), *components, *document;
@@ -433,10 +497,13 @@ void coa_openapi_put(struct mk_buf *out, const struct coa_coalition_file *f,
         json_array_append_new(tags, openapi_add_component(&o, &v[i]));
     components = json_pack("{s:{s:{s:s,s:s}},s:o}", "securitySchemes", "token", "type", "http",
                            "scheme", "bearer", "schemas", o.schemas.named);
-    document =
-        json_pack("{s:s,s:i,s:o,s:[{s:[]}],s:o,s:o,s:o}", "openapi", "3.0.3", COA_OPENAPI_MARK, 1,
-                  "info", openapi_info(&o, f->config.instance_name), "security", "token", "tags",
-                  tags, "paths", o.paths, "components", components);
+    document = json_pack("{s:s,s:i,s:o,s:o,s:[{s:[]}],s:o,s:o,s:o}", "openapi",
+                         o.is_3_1 ? "3.1.0" : "3.0.3", COA_OPENAPI_MARK, 1, "info",
+                         openapi_info(&o, f->config.instance_name), "servers",
+                         openapi_servers(options->served_at), "security", "token", "tags", tags,
+                         "paths", o.paths, "components", components);
+    if (o.is_3_1)
+        coa_openapi_replace_nullable(document);
     mk_json_dump(out, document, JSON_INDENT(2));
     mk_buf_put_u8(out, '\n');
     json_decref(document);

@@ -274,4 +274,20 @@ json_t *coa_openapi_type(struct openapi_schemas *s, const char *stem, const char
     return schema;
 }
 
+/* A property of that name has a schema as its value, and so is never `true`. */
+void coa_openapi_replace_nullable(json_t *io)
+{
+    json_t *type = json_object_get(io, "type"), *inner;
+    const char *name;
+    size_t i;
+
+    if (json_is_true(json_object_get(io, "nullable"))) {
+        json_object_del(io, "nullable");
+        if (type != NULL)
+            json_object_set_new(io, "type", json_pack("[O,s]", type, "null"));
+    }
+    json_object_foreach(io, name, inner) coa_openapi_replace_nullable(inner);
+    json_array_foreach(io, i, inner) coa_openapi_replace_nullable(inner);
+}
+
 /* NOLINTEND(misc-no-recursion) */

@@ -29,5 +29,7 @@ json_t *coa_openapi_object(json_t *properties, size_t n_required);
  * give an unnamed schema a type that a caller can hardly write. */
 json_t *coa_openapi_type(struct openapi_schemas *s, const char *stem, const char *part,
                          const struct mk_type *t, enum openapi_direction direction);
+/** Changes the schemas within io, which is lent, to the form of OpenAPI 3.1: null is a type. */
+void coa_openapi_replace_nullable(json_t *io);
 
 #endif

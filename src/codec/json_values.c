@@ -165,3 +165,31 @@ json_t *mk_json_pack(const char *format, ...)
     va_end(p.args);
     return v;
 }
+
+/* The UTF-16 code unit of an escape at that offset; -1: there is none. */
+static int values_code_unit(struct mk_bytes text, size_t at)
+{
+    uint8_t unit[2];
+
+    if (text.n - at < 6 || text.p[at] != '\\' || text.p[at + 1] != 'u' ||
+        mk_unhex(unit, sizeof unit, (const char *)text.p + at + 2, 4) != 0)
+        return -1;
+    return unit[0] << 8 | unit[1];
+}
+
+const char *mk_json_escape_refusal(size_t *ret_at, struct mk_bytes text, bool forbids_zero)
+{
+    for (size_t at = 0; at < text.n; at += text.p[at] == '\\' ? 2 : 1) {
+        const int unit = values_code_unit(text, at);
+
+        if ((unit & 0xfc00) == 0xd800 && (values_code_unit(text, at + 6) & 0xfc00) == 0xdc00) {
+            at += 6;
+        } else if ((unit & 0xf800) == 0xd800 || (unit == 0 && forbids_zero)) {
+            *ret_at = at;
+            return unit == 0 ? "a text may not contain U+0000; remove that character"
+                             : "a text has half of a character (a lone UTF-16 surrogate), as "
+                               "cutting an emoji leaves it; cut between characters";
+        }
+    }
+    return NULL;
+}

@@ -137,6 +137,8 @@ def assert_valid(folder: str, values: list[tuple[Any, Any]]) -> None:
               go tool oapi-codegen -generate types,client,skip-prune -package api -o api.go {folder}/openapi.json
               go build .''')
     shell('node check_document.mjs', json.dumps({'document': load(f'{folder}/openapi.json'), 'values': values}))
+    does('handshake', folder, '-o', f'{folder}-3.1', '--openapi', '3.1')
+    shell('node check_document.mjs', json.dumps({'document': load(f'{folder}-3.1/openapi.json'), 'values': values}))
 
 
 def schema_of(part: Any) -> Any:
@@ -146,7 +148,7 @@ def schema_of(part: Any) -> Any:
 def read_all(env: dict[str, str]) -> list[tuple[Any, Any]]:
     """The first page and the first entry of each surface, with their schemas."""
     document, values = load('site/openapi.json'), []
-    assert fetch(env, '/openapi.json') == document
+    assert fetch(env, '/openapi.json') | {'servers': document['servers']} == document
     paths = document['paths']
     for path in (path.removesuffix('/watch') for path in paths if path.endswith('/watch')):
         page = fetch(env, path)

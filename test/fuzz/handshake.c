@@ -50,7 +50,8 @@ static void handshake_check_openapi(const struct coa_coalition_file *f)
 {
     struct mk_buf text = {0};
 
-    coa_openapi_put(&text, f, NULL);
+    coa_openapi_put(&text, f, NULL, &(struct coa_openapi_options){.is_3_1 = false});
+    coa_openapi_put(&text, f, NULL, &(struct coa_openapi_options){.is_3_1 = true});
     FUZZ_CHECK(strstr(mk_buf_text(&text), "\"paths\"") != NULL &&
                strstr(mk_buf_text(&text), "*/") == NULL);
     mk_buf_done(&text);

@@ -26,6 +26,7 @@ bool fuzz_route(const uint8_t *p, size_t n)
     struct mk_fault fault;
     const bool accepted = door_route_parse(&r, mk_bytes_str(MK_BYTES(p, n)), &a, &fault) == 0;
 
+    FUZZ_CHECK(door_route_methods(mk_bytes_str(MK_BYTES(p, n)), &a) != NULL || !accepted);
     if (accepted) {
         FUZZ_CHECK(r.limit >= 1 && r.limit <= DOOR_ROUTE_LIMIT_MAX);
         routes_select(&r, "str", MK_SURFACE_SET, &a);

@@ -9,11 +9,11 @@
 #include "toml_out.h"
 
 #include <internal/escape.h>
+#include <internal/interfaces.h>
 #include <mosaik/files.h>
 
 #include <string.h>
 
-#define SERVE_ADDRESS "127.0.0.1:7790"
 #define SERVE_NAME_BYTES 8u
 
 /* --- the directory ---------------------------------------------------------------------------- */
@@ -167,7 +167,8 @@ int door_command_serve(struct coa_tool *t, struct door_options o)
     if (rv == 0) {
         door_warn(d, t);
         token = coa_tool_word_or(t, "--token", door_home_file(d, "token"));
-        status = door_http_listen(&h, d, t, coa_tool_word_or(t, "--listen", SERVE_ADDRESS), token);
+        status =
+            door_http_listen(&h, d, t, coa_tool_word_or(t, "--listen", COA_GATEWAY_ADDRESS), token);
     }
     if (h != NULL) {
         mk_loop_stop_on_signal(d->loop);

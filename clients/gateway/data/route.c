@@ -108,7 +108,7 @@ static int route_parse_query(struct door_route *io, struct mk_str query, struct 
                              struct mk_fault *reterr)
 {
     struct mk_str limit = {0}, reverse = {0}, proof = {0}, certified = {0}, one_member = {0};
-    struct mk_str wait = {0}, complete = {0}, runtime = {0};
+    struct mk_str wait = {0}, complete = {0}, runtime = {0}, boundaries = {0}, indexes = {0};
     const struct {
         const char *name;
         struct mk_str *value;
@@ -123,6 +123,8 @@ static int route_parse_query(struct door_route *io, struct mk_str query, struct 
         {"wait", &wait, ROUTE_HISTORIES},
         {"complete", &complete, ROUTE_HISTORIES},
         {"runtime", &runtime, ROUTE_BIT(HISTORY)},
+        {"boundaries", &boundaries, ROUTE_BIT(WATCH_MAP) | ROUTE_BIT(WATCH_STREAM)},
+        {"indexes", &indexes, ROUTE_BIT(CALL)},
         {"reverse", &reverse, ROUTE_BIT(ENTRIES)},
         {"transaction", &io->transaction, ROUTE_BIT(ENTRIES) | ROUTE_BIT(ENTRY)},
         {"certified", &certified, ROUTE_BIT(QUERY)},
@@ -155,6 +157,8 @@ static int route_parse_query(struct door_route *io, struct mk_str query, struct 
     io->wait_s = (uint32_t)seconds;
     if (!route_parse_flag(&io->complete, complete) || !route_parse_flag(&io->runtime, runtime))
         return mk_fault(reterr, MK_EMALFORMED, "complete, runtime: expected true or false");
+    if (!route_parse_flag(&io->boundaries, boundaries) || !route_parse_flag(&io->indexes, indexes))
+        return mk_fault(reterr, MK_EMALFORMED, "boundaries, indexes: expected true or false");
     if (!route_parse_flag(&io->reverse, reverse) || !route_parse_flag(&io->proof, proof))
         return mk_fault(reterr, MK_EMALFORMED, "reverse, proof: expected true or false");
     if (!route_parse_flag(&io->certified, certified) ||
@@ -176,6 +180,18 @@ int door_route_parse(struct door_route *ret, struct mk_str target, struct mk_are
     if (rv == 0)
         *ret = r;
     return rv;
+}
+
+const char *door_route_methods(struct mk_str target, struct mk_arena *a)
+{
+    const unsigned posted = ROUTE_BIT(CALL) | ROUTE_BIT(QUERY) | ROUTE_BIT(BEGIN);
+    struct door_route r = {0};
+
+    if (route_parse_path(&r, mk_str_cut(&target, '?'), a, NULL) != 0)
+        return NULL;
+    if (r.kind == DOOR_ROUTE_END)
+        return "DELETE";
+    return (posted & (1u << r.kind)) != 0 ? "POST" : "GET, HEAD";
 }
 
 /* --- keys ------------------------------------------------------------------------------------- */

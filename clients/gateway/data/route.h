@@ -29,11 +29,15 @@ struct door_route {
     struct mk_str role, name;
     struct mk_str key, prefix, from, to, after, transaction;
     uint32_t limit, wait_s;
-    bool reverse, proof, certified, one_member, complete, runtime;
+    bool reverse, proof, certified, one_member, complete, runtime, boundaries, indexes;
 };
 /** MK_ENOTFOUND: there is no such route. MK_EMALFORMED: a bad escape or parameter. */
 int door_route_parse(struct door_route *ret, struct mk_str target, struct mk_arena *a,
                      struct mk_fault *reterr);
+
+/** The methods of a target's route, as the header Allow lists them. NULL: there is no such route.
+ */
+const char *door_route_methods(struct mk_str target, struct mk_arena *a);
 
 /** The entries that a route means. */
 struct door_selection {

@@ -354,9 +354,13 @@ void door_a2a_receive(struct door_client *client, const struct mk_http_message *
 {
     json_t *message = door_parse(http->body);
     const bool is_json = a2a_is_json(http);
-    struct door_exchange *x =
-        is_json ? door_rpc_begin(client, message, NULL) : door_rpc_open(client, message, NULL);
+    struct door_exchange *x;
 
+    if (is_json && message == NULL) {
+        door_rpc_refuse_text(client, http->body);
+        return;
+    }
+    x = is_json ? door_rpc_begin(client, message, NULL) : door_rpc_open(client, message, NULL);
     json_decref(message);
     if (x == NULL)
         return;

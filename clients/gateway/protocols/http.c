@@ -356,11 +356,21 @@ static json_t *http_metadata(const struct server *s)
                      "bearer_methods_supported", "header");
 }
 
-static void http_openapi(const struct door *d, struct door_reply *r)
+static void http_openapi(const struct server *s, struct door_reply *r,
+                         const struct mk_http_message *m)
 {
+    const struct door_catalog *catalog = &s->door->catalog;
+    const struct mk_str version = door_query_value(m, "openapi");
+    struct coa_openapi_options o = {.served_at = s->url};
     struct mk_buf text = {0};
 
-    coa_openapi_put(&text, &d->catalog.file, d->catalog.files.base.services);
+    if (!door_rest_allows(r, "GET, HEAD", m->method))
+        return;
+    if (version.n > 0 && !coa_openapi_choose(&o, version)) {
+        door_rest_refuse(r, 400, "argument", "openapi: expected 3.0 or 3.1");
+        return;
+    }
+    coa_openapi_put(&text, &catalog->file, catalog->files.base.services, &o);
     door_reply_send(r, 200, "application/json", mk_buf_bytes(&text));
     mk_buf_done(&text);
 }
@@ -457,8 +467,8 @@ static void http_private(struct server *s, struct door_reply *r, const struct mk
                                                                  : NULL,
                        "read write");
         http_turn_away(r, path, refusal, fault.text);
-    } else if (mk_str_is(path, "/" COA_OPENAPI_FILE) && mk_str_is(m->method, "GET")) {
-        http_openapi(s->door, r);
+    } else if (mk_str_is(path, "/" COA_OPENAPI_FILE)) {
+        http_openapi(s, r, m);
     } else if (http_is_plain_route(path)) {
         door_rest_receive(&s->plain, &who, r, m);
     } else if (mk_str_is(path, "/metrics")) {

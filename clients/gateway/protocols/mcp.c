@@ -268,6 +268,10 @@ bool door_mcp_receive(struct door_client *client, struct mk_bytes text,
                                  ? mcp_has_batches(mk_http_value(http, "MCP-Protocol-Version"))
                                  : client->batches;
 
+    if (message == NULL) {
+        door_rpc_refuse_text(client, text);
+        return true;
+    }
     if (batches && n > 0 && n <= RPC_CALLS_MAX) {
         struct door_batch *batch = door_rpc_batch();
 

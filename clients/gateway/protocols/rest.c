@@ -154,11 +154,13 @@ void door_rest_fail(struct door_rest *x, const json_t *error)
  */
 
 /* The answer stays a text: see exact.h. */
-static void rest_put_call(struct mk_buf *out, const json_t *result)
+static void rest_put_call(struct mk_buf *out, const json_t *result, bool with_indexes)
 {
     json_t *vouching = rest_vouching(result);
     size_t brace;
 
+    if (with_indexes)
+        json_object_set(vouching, "indexes", json_object_get(result, DOOR_CALL_INDEXES));
     mk_buf_put_str(out, "{\"answer\":");
     mk_base64url_get(out, web_get_str(result, DOOR_CALL_EXACT));
     brace = out->n;
@@ -183,7 +185,7 @@ static void rest_answered(struct door_request *r, const struct door_answer *a)
         return;
     }
     if (rest_is_call(x))
-        rest_put_call(&x->body, a->value);
+        rest_put_call(&x->body, a->value, x->route.indexes);
     door_reply_send(&x->reply, 200, "application/json", mk_buf_bytes(&x->body));
     rest_free(x);
 }
@@ -309,23 +311,39 @@ static bool rest_run(struct door_rest *x, struct door *d, const struct door_tool
     return true;
 }
 
-static const char *rest_method(const struct door_rest *x)
+bool door_rest_allows(struct door_reply *r, const char *methods, struct mk_str method)
 {
-    if (x->route.kind == DOOR_ROUTE_END)
-        return "DELETE";
-    return rest_is_call(x) || x->route.kind == DOOR_ROUTE_BEGIN ? "POST" : "GET";
+    struct mk_str rest = mk_str_of(methods);
+
+    while (rest.n > 0) {
+        if (mk_str_eq(mk_str_trim(mk_str_cut(&rest, ',')), method))
+            return true;
+    }
+    door_reply_field(r, "Allow", methods);
+    door_rest_refuse(r, 405, "argument",
+                     mk_arena_printf(&r->arena, "use %.*s", (int)strcspn(methods, ","), methods));
+    return false;
 }
 
-static bool rest_admit(struct door_rest *x, struct mk_list *requests, const struct door_client *who,
-                       struct mk_str method)
+/* The method comes first, since it decides which parameters there are. */
+static bool rest_parse(struct door_rest *x, const struct mk_http_message *m)
+{
+    const char *methods = door_route_methods(m->target, &x->reply.arena);
+    struct mk_fault fault;
+    int rv;
+
+    if (methods != NULL && !door_rest_allows(&x->reply, methods, m->method))
+        return false;
+    rv = door_route_parse(&x->route, m->target, &x->reply.arena, &fault);
+    if (rv == MK_ENOTFOUND)
+        return rest_refuse(x, 404, "not_found", fault.text);
+    return rv == 0 || rest_refuse(x, 400, "argument", fault.text);
+}
+
+static bool rest_admit(struct door_rest *x, struct mk_list *requests, const struct door_client *who)
 {
     unsigned alike = 0;
 
-    if (!mk_str_is(method, rest_method(x))) {
-        door_reply_field(&x->reply, "Allow", rest_method(x));
-        return rest_refuse(x, 405, "argument",
-                           mk_arena_printf(&x->reply.arena, "use %s", rest_method(x)));
-    }
     if (rest_is_call(x) && who->read_only)
         return rest_refuse(x, 403, "refused", "a call needs a token with the scope write");
     mk_list_each_of (const struct door_rest, other, requests, node)
@@ -362,8 +380,6 @@ void door_rest_receive(struct mk_list *requests, const struct door_client *who,
                        struct door_reply *io_reply, const struct mk_http_message *m)
 {
     struct door_rest *x = mk_alloc(sizeof *x);
-    struct mk_fault fault;
-    int rv;
 
     x->reply = *io_reply;
     *io_reply = (struct door_reply){0};
@@ -375,11 +391,6 @@ void door_rest_receive(struct mk_list *requests, const struct door_client *who,
         .caller = mk_arena_str(&x->reply.arena, mk_str_of(who->caller)).p,
         .timeout_ms = who->timeout_ms != NULL ? who->timeout_ms : &who->door->timeout_ms};
     mk_list_add_tail(requests, &x->node);
-    rv = door_route_parse(&x->route, m->target, &x->reply.arena, &fault);
-    if (rv == MK_ENOTFOUND)
-        rest_refuse(x, 404, "not_found", fault.text);
-    else if (rv != 0)
-        rest_refuse(x, 400, "argument", fault.text);
-    if (rv != 0 || !rest_admit(x, requests, who, m->method) || !rest_start(x, who->door, m))
+    if (!rest_parse(x, m) || !rest_admit(x, requests, who) || !rest_start(x, who->door, m))
         rest_free(x);
 }

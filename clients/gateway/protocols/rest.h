@@ -28,6 +28,8 @@ void door_rest_receive(struct mk_list *requests, const struct door_client *who,
 void door_rest_gone(struct mk_list *requests, const struct mk_http_asked *a);
 /** Answers with an error in the form of these routes. */
 void door_rest_refuse(struct door_reply *r, unsigned status, const char *code, const char *message);
+/** Is the method among these, which are as in the header Allow? If not, it answers with 405. */
+bool door_rest_allows(struct door_reply *r, const char *methods, struct mk_str method);
 
 /* --- between their files ---------------------------------------------------------------------- */
 

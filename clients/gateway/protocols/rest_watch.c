@@ -6,7 +6,10 @@
  *
  * A map's first entries come from the gateway's copy, in the order of their places. If the state
  * that was being listed is no longer held, the feed first brings the listed keys up to a state that
- * is, and the listing continues there. */
+ * is, and the listing continues there.
+ *
+ * A command may make many commits on one surface, and a commit does not name its command. So the
+ * event `boundary` is sent at certified heads, which never lie within a command. */
 #include "gateway/calls/rollback.h"
 #include "gateway/calls/surfaces.h"
 #include "gateway/data/exact.h"
@@ -25,6 +28,8 @@
 /* After skipping so much it sends an id, or a quiet selection would fall out of the history. */
 #define WATCHER_SKIPPED_COMMITS 1024u
 #define WATCHER_SKIPPED_BYTES (1u << 20)
+/* Flips this bit of an id's checksum once the boundary at its position has been sent. */
+#define WATCHER_MARKED 1u
 
 struct watcher {
     struct door_rest *rest;
@@ -42,6 +47,9 @@ struct watcher {
     uint64_t skipped_commits, skipped_bytes;
     uint64_t served_ms, retry_ms; /* ages of the call */
     bool synced;
+    bool is_marked; /* nothing has changed since the last boundary */
+    /* Of the next boundary. It is kept, or a slow watcher would never reach the newest head. */
+    uint64_t boundary_index;
     json_t *outage; /* the code of the last event, if that was `unavailable` */
 };
 
@@ -50,6 +58,7 @@ static void watcher_close_feed(struct watcher *w)
     mk_feed_close(w->feed);
     w->feed = NULL;
     w->ended = 0;
+    w->boundary_index = 0;
     mk_buf_done(&w->commit);
 }
 
@@ -93,15 +102,17 @@ static void watcher_send(struct watcher *w, const char *kind)
 {
     struct door_reply *r = &w->rest->reply;
     struct mk_buf event = {0};
+    struct door_position id = w->at;
 
     if (!r->goes_on) {
         r->goes_on = true;
         door_reply_field(r, "X-Accel-Buffering", "no");
         door_reply_send(r, 200, WEB_EVENTS, (struct mk_bytes){0});
     }
-    w->at.listed.v = MK_BYTES(w->listed.b, w->listed.n);
+    id.listed.v = MK_BYTES(w->listed.b, w->listed.n);
+    id.watch ^= w->is_marked ? WATCHER_MARKED : 0;
     mk_buf_printf(&event, "event: %s\ndata: {%s}\nid: ", kind, mk_buf_text(&w->data));
-    door_position_put(&event, &w->at);
+    door_position_put(&event, &id);
     mk_buf_put_str(&event, "\n\n");
     mk_http_part(r->asked, mk_buf_bytes(&event));
     mk_buf_done(&event);
@@ -114,6 +125,7 @@ static void watcher_send(struct watcher *w, const char *kind)
 static void watcher_send_reset(struct watcher *w, const char *reason)
 {
     mk_buf_printf(&w->data, "\"reason\":\"%s\"", reason);
+    w->is_marked = false;
     watcher_send(w, "reset");
     w->synced = false;
 }
@@ -136,6 +148,23 @@ static void watcher_send_outage(struct watcher *w, const char *code, const char 
     watcher_send(w, "unavailable");
     w->outage = json_string(code);
     w->synced = false;
+}
+
+/* The caller knows that index is a head's, and that the feed has delivered up to it. */
+static void watcher_send_boundary(struct watcher *w, uint64_t index)
+{
+    if (!w->rest->route.boundaries || w->is_marked || w->at.listed.some || w->at.changes > 0 ||
+        w->commit.n > 0)
+        return;
+    mk_buf_printf(&w->data, "\"index\":\"%" PRIu64 "\"", index);
+    w->is_marked = true;
+    watcher_send(w, "boundary");
+}
+
+static void watcher_end_commit(struct watcher *w)
+{
+    if (w->at.index == w->boundary_index)
+        watcher_send_boundary(w, w->at.index);
 }
 
 /* --- a map's changes -------------------------------------------------------------------------- */
@@ -201,6 +230,8 @@ static void watcher_send_commit(struct watcher *w)
         if (i + 1 >= n)
             mk_buf_done(&w->commit);
     }
+    if (w->ended == 0)
+        watcher_end_commit(w);
     mk_arena_done(&arena);
 }
 
@@ -215,15 +246,19 @@ static bool watcher_must_pause(const struct watcher *w)
 static void watcher_on_commit(struct mk_feed *f, uint64_t index, struct mk_bytes payload)
 {
     struct watcher *w = mk_feed_owner(f);
+    const struct mk_feed_standing standing = mk_feed_standing(f, &w->at.deployment);
 
     mk_feed_cursor(f, &w->after_commit);
+    w->is_marked = false;
+    if (index > w->boundary_index || !mk_id_eq(&w->after_commit.deployment, &w->at.deployment))
+        w->boundary_index = standing.head;
     if (watcher_is_of_map(w)) {
         w->skipped_commits++;
         w->skipped_bytes += payload.n;
         mk_buf_put(&w->commit, payload.p, payload.n);
         watcher_send_commit(w);
     } else {
-        if (!mk_feed_standing(f, &w->at.deployment).continues)
+        if (!standing.continues)
             watcher_forget(w);
         watcher_move(w, &w->after_commit);
         door_exact_item(&w->data, w->rest->surface, index, payload);
@@ -231,6 +266,7 @@ static void watcher_on_commit(struct mk_feed *f, uint64_t index, struct mk_bytes
             mk_buf_printf(&w->data, ",\"lost\":\"%" PRIu64 "\"", w->lost);
         w->lost = 0;
         watcher_send(w, "item");
+        watcher_end_commit(w);
     }
     w->served_ms = w->call->elapsed_ms;
     if (watcher_must_pause(w))
@@ -367,6 +403,7 @@ static void watcher_follow(struct watcher *w)
     if (!watcher_is_placed(w) && mk_feed_cursor(w->feed, &start))
         watcher_move(w, &start);
     w->served_ms = w->call->elapsed_ms;
+    watcher_send_boundary(w, standing.head);
     if (!w->synced || w->skipped_commits >= WATCHER_SKIPPED_COMMITS ||
         w->skipped_bytes >= WATCHER_SKIPPED_BYTES) {
         mk_buf_printf(&w->data, "\"index\":\"%" PRIu64 "\"", w->at.index);
@@ -460,16 +497,21 @@ bool door_rest_watch(struct door *d, struct door_rest *x, struct mk_str last_eve
     static const struct door_tool tool = {"watch", watcher_step};
     struct door_position at = {watcher_checksum(x)};
     struct watcher *w;
+    bool is_marked;
 
-    if (last_event_id.n > 0 && (!door_position_parse(&at, last_event_id, &x->reply.arena) ||
-                                at.watch != watcher_checksum(x) ||
-                                (at.listed.some && x->route.kind != DOOR_ROUTE_WATCH_MAP)))
+    if (last_event_id.n > 0 && !door_position_parse(&at, last_event_id, &x->reply.arena))
+        return false;
+    is_marked = x->route.boundaries && at.watch == (watcher_checksum(x) ^ WATCHER_MARKED);
+    at.watch ^= is_marked ? WATCHER_MARKED : 0;
+    if (at.watch != watcher_checksum(x) ||
+        (at.listed.some && x->route.kind != DOOR_ROUTE_WATCH_MAP))
         return false;
     x->watcher = door_call_new(d, &tool);
     x->watcher->timeout_ms = *x->request.timeout_ms;
     x->watcher->limit_ms = UINT64_MAX;
     w = watcher(x->watcher);
     *w = (struct watcher){x, x->watcher, at, .listed.n = at.listed.some ? at.listed.v.n : 0};
+    w->is_marked = is_marked;
     if (w->listed.n > 0)
         memcpy(w->listed.b, at.listed.v.p, w->listed.n);
     return true;

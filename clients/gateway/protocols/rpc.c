@@ -166,15 +166,25 @@ struct door_exchange *door_rpc_open(struct door_client *client, json_t *message,
     return x;
 }
 
+void door_rpc_refuse_text(struct door_client *client, struct mk_bytes text)
+{
+    size_t at = 0;
+    const char *why = mk_json_escape_refusal(&at, text, /* forbids_zero= */ false);
+    struct mk_buf message = {0};
+
+    mk_buf_printf(&message, "Parse error: %s",
+                  why != NULL ? why : "expected one JSON message of up to 1 MiB");
+    door_rpc_fail(door_rpc_open(client, NULL, NULL), RPC_PARSE, mk_buf_text(&message), NULL);
+    mk_buf_done(&message);
+}
+
 struct door_exchange *door_rpc_begin(struct door_client *client, json_t *message,
                                      struct door_batch *batch)
 {
     struct door_exchange *x = door_rpc_open(client, message, batch);
 
-    if (message == NULL)
-        door_rpc_fail(x, RPC_PARSE, "Parse error: expected one JSON message of up to 1 MiB", NULL);
-    else if (x->id == NULL || !web_is(message, "jsonrpc", "2.0") ||
-             web_get_text(message, "method")[0] == '\0')
+    if (x->id == NULL || !web_is(message, "jsonrpc", "2.0") ||
+        web_get_text(message, "method")[0] == '\0')
         door_rpc_fail(x, RPC_INVALID,
                       "Invalid request: expected one object with jsonrpc, id and method", NULL);
     else

@@ -88,8 +88,9 @@ struct door_exchange {
 struct door_batch *door_rpc_batch(void);
 bool door_rpc_batch_end(struct door_client *client, struct door_batch *b);
 
-/** Begins an exchange; message is NULL where it was no JSON, batch where it came alone. NULL: it
- * has been refused. */
+/** Answers a text that is no JSON. */
+void door_rpc_refuse_text(struct door_client *client, struct mk_bytes text);
+/** Begins an exchange; batch is NULL where the message came alone. NULL: it has been refused. */
 struct door_exchange *door_rpc_begin(struct door_client *client, json_t *message,
                                      struct door_batch *batch);
 /** The same, whatever the message is. */

@@ -2,6 +2,7 @@
 """The plain HTTP routes (docs/reference/http.md), from a handshake. The cases build on each other."""
 import base64
 import contextlib
+import http.client
 import json
 import os
 import shutil
@@ -113,6 +114,30 @@ def errors_have_statuses() -> None:
         assert g.ask('maps/counts/watch', headers={'Last-Event-ID': last}) == (400, 'argument')
 
 
+def head_works_where_get_does_and_405_names_the_methods() -> None:
+    for path in 'maps/counts', 'maps/counts/entry/wren', 'maps/counts/entry/none', 'streams/watch', '/openapi.json', 'maps/counts/watch':
+        with g.open(path) as got, g.open(path, method='HEAD') as head:
+            assert head.status == got.status, path
+            assert all(head.headers[name] == got.headers[name] for name in ('Content-Type', 'Content-Length')), path
+    for method, path, allowed in (('POST', 'maps/counts/entry', 'GET, HEAD'), ('PUT', 'maps/counts?limit=0', 'GET, HEAD'), ('HEAD', 'calls/add', 'POST'),
+                                  ('GET', 'calls/add?x=1', 'POST'), ('POST', '/openapi.json', 'GET, HEAD'), ('GET', 'transactions/1', 'DELETE')):
+        with g.open(path, method=method) as refusal:
+            assert (refusal.status, refusal.headers['Allow']) == (405, allowed), (method, path)
+    for _ in range(300):  # more than the watches that may be open
+        with g.open('maps/counts/watch?prefix=none', method='HEAD') as head:
+            assert head.status == 200
+
+
+def broken_texts_are_explained() -> None:
+    for text, advice in (r'a\ud83d', 'half of a character'), (r'\ude00', 'half of a character'), (r'\ud83d\ude00\u0000', 'U+0000'):
+        body = f'{{"name": "{text}"}}'
+        assert g.ask('calls/add', body.encode()) == (400, 'argument') and advice in g.error['message'], g.error
+        assert advice in run('call', 'site', 'birds', 'add', body).err
+    assert 'half of a character' in json.load(g.open('/mcp', rb'{"id": "\ud83d"}'))['error']['message']
+    assert g.ask('calls/add', rb'{"name" 1, "\ud83d"}')[0] == 400 and 'not valid JSON' in g.error['message'], g.error
+    assert g.ask('calls/total', rb'{"name": "\\ud83d\ud83d\ude00"}')[0] == 200
+
+
 def the_token_origin_and_host_are_checked() -> None:
     for status, header in ((401, {'Authorization': ''}), (401, {'Authorization': 'Bearer ' + '0' * 64}),
                            (403, {'Origin': 'https://page.example'}), (403, {'Host': 'page.example'})):
@@ -162,6 +187,17 @@ def a_retry_may_be_spelt_differently() -> None:
         assert g.ask('calls/book', bodies[0].replace(b'"5"', b'"6"'), keys[1]) == (422, 'argument')
 
 
+def of_two_idempotency_keys_the_first_counts() -> None:
+    body = b'{"name": "twin"}'
+    with contextlib.closing(http.client.HTTPConnection(g.said['url'].removeprefix('http://'), timeout=PATIENCE)) as connection:
+        connection.putrequest('POST', '/v1/birds/calls/add')
+        for header in ('Authorization', f'Bearer {g.token}'), ('Content-Length', len(body)), ('Idempotency-Key', 'one'), ('Idempotency-Key', 'two'):
+            connection.putheader(*header)
+        connection.endheaders(body)
+        assert connection.getresponse().status == 200
+    assert g.open('calls/add', body, {'Idempotency-Key': 'one'}).headers['Idempotent-Replayed'] == 'true'
+
+
 def an_outage_is_reported_and_a_retry_acts_once() -> None:
     requests = [('calls/add', json.dumps({'name': name}).encode(), {'Idempotency-Key': name}) for name in ('late', 'lost')]
     supervisor = json.loads(start('birds.toml', *OWN, '--dir', 'north', '--json'))['pid']
@@ -202,6 +238,56 @@ def a_watch_resumes_at_every_event() -> None:
     assert events[3:] == [put('r/0', 2), put('r/0', 3), ('remove', {'key': 'r/1'})] and watch.until() == [], events
     items.resume()
     assert [item['value'] for _, item in items.until()] == ['r/0', 'other', 'r/0']
+
+
+def deal(n: int, anew: bool = False) -> dict[str, str]:
+    return g.ask('calls/deal?indexes=true', json.dumps({'n': n, 'anew': anew}).encode())[1]['indexes']
+
+
+def boundaries_lie_between_commands() -> None:
+    paths = 'maps/numbers/watch', 'streams/watch/watch'
+    numbers, items = (Watch(g, path + '?boundaries=true') for path in paths)
+    plain = [Watch(g, path) for path in paths]
+    for watch in numbers, items, *plain:
+        watch.until('boundary' if '?' in watch.path else 'synced')
+    with ThreadPoolExecutor(4) as pool:
+        written = list(pool.map(deal, range(1, 201), [n % 7 == 0 for n in range(200)]))
+    assert all(set(indexes) == {'numbers', 'watch'} for indexes in written), written
+    for watch, other, name in zip((numbers, items), plain, ('numbers', 'watch'), strict=True):
+        ends, changes, index, seen = {int(indexes[name]) for indexes in written}, [], 0, 0
+        while index < max(ends):
+            kind, data = watch.take()
+            if kind == 'boundary':
+                assert int(data['index']) > index and int(data['index']) in ends, data
+                assert len({entry['value'] for _, entry in changes[-10:]}) == 1, changes[-10:]
+                index, seen = int(data['index']), seen + 1
+            elif kind != 'synced':
+                changes.append((kind, data))
+        note(f'{name}: {seen} boundaries for 200 commands')
+        assert seen > 10 and changes == [other.change() for _ in changes]
+
+
+def boundaries_resume_at_every_event() -> None:
+    for path, name in ('maps/numbers/watch', 'numbers'), ('streams/watch/watch', 'watch'):
+        watch, whole = (Watch(g, path + '?boundaries=true') for _ in range(2))
+        assert watch.until('boundary') == whole.until('boundary')
+        index = deal(len(name), anew=True)[name]
+        wanted = [*whole.until('boundary'), ('boundary', {'index': index})]
+        assert len(wanted) == (21 if name == 'numbers' else 11), wanted
+        for event in wanted:
+            watch.resume()
+            assert watch.change() == event
+        for _ in range(2):
+            watch.resume()
+            assert watch.take()[0] == 'synced'
+        assert g.ask(path, headers={'Last-Event-ID': watch.id}) == (400, 'argument')
+
+
+def a_write_outside_the_selection_can_be_awaited() -> None:
+    watch, once = Watch(g, 'maps/counts/watch?prefix=none&boundaries=true'), {'Idempotency-Key': 'awaited'}
+    watch.until('boundary')
+    assert 'indexes' not in g.ask('calls/add', b'{"name": "tit"}', once)[1]
+    assert watch.change() == ('boundary', {'index': g.ask('calls/add?indexes=true', b'{"name": "tit"}', once)[1]['indexes']['counts']})
 
 
 def the_first_entries_resume_after_changes_and_a_restart() -> None:
@@ -278,6 +364,23 @@ def the_openapi_document_is_the_handshakes() -> None:
     assert g.get('/openapi.json')['paths'] == json.loads(Path('site/openapi.json').read_bytes())['paths']
 
 
+def the_document_has_limits_and_3_1_has_typed_keys() -> None:
+    def parameter(document: Any, path: str, name: str) -> Any:
+        return next(p for operation in document['paths'][f'/v1/birds/{path}'].values() for p in operation['parameters'] if p['name'] == name)
+    old, new = g.get('/openapi.json'), g.get('/openapi.json', openapi='3.1')
+    assert (old['openapi'], new['openapi']) == ('3.0.3', '3.1.0') and g.ask('/openapi.json?openapi=4') == (400, 'argument')
+    assert old['servers'] == [{'url': '/'}, {'url': g.said['url']}]
+    assert parameter(old, 'maps/counts', 'limit')['schema'] == {'type': 'integer', 'minimum': 1, 'maximum': 1000}
+    assert parameter(old, 'calls/Add', 'Idempotency-Key')['schema']['maxLength'] == 255
+    assert parameter(old, 'maps/numbers/entry', 'key')['schema'] == {'type': 'string'}
+    assert parameter(new, 'maps/numbers/entry', 'key')['schema']['pattern'] == '^-?[0-9]+$'
+    assert parameter(new, 'maps/entry', 'from')['content']['application/json']['schema']['$ref'].endswith('/BirdsEntryKey')
+    assert '"nullable"' in json.dumps(old) and '"nullable"' not in json.dumps(new) and '["object", "null"]' in json.dumps(new)
+    checked('handshake', 'site', '-o', 'newer', '--openapi', '3.1')
+    saved = json.loads(Path('newer/openapi.json').read_bytes())
+    assert saved['paths'] == new['paths'] and saved['servers'][0]['url'] == 'http://127.0.0.1:7790'
+
+
 def an_id_from_another_history_is_a_reset() -> None:
     with Gateway('site', '--dir', 'reader', '--timeout', '2') as reader:
         for path in 'maps/counts/watch', 'streams/watch/watch':
@@ -316,9 +419,11 @@ def it_stops_with_open_watches() -> None:
 
 with running:
     main([one_command_starts_it, every_key_is_addressable_and_values_are_exact, pages_leave_nothing_out, a_saved_answer_is_verified_offline,
-          errors_have_statuses, the_token_origin_and_host_are_checked, a_mandate_binds_the_routes, an_idempotency_key_acts_once,
-          a_retry_may_be_spelt_differently, the_default_trust_certifies_a_query_on_demand,
-          a_watch_resumes_at_every_event, the_first_entries_resume_after_changes_and_a_restart, one_change_among_20000_keys_costs_under_5_kb,
+          errors_have_statuses, head_works_where_get_does_and_405_names_the_methods, broken_texts_are_explained,
+          the_token_origin_and_host_are_checked, a_mandate_binds_the_routes, an_idempotency_key_acts_once,
+          a_retry_may_be_spelt_differently, of_two_idempotency_keys_the_first_counts, the_default_trust_certifies_a_query_on_demand,
+          a_watch_resumes_at_every_event, boundaries_lie_between_commands, boundaries_resume_at_every_event,
+          a_write_outside_the_selection_can_be_awaited, the_first_entries_resume_after_changes_and_a_restart, one_change_among_20000_keys_costs_under_5_kb,
           a_slow_reader_is_paced_and_lost_history_is_a_reset, an_outage_is_reported_and_a_retry_acts_once, watches_continue_across_rotations,
           the_openapi_document_is_the_handshakes, an_id_from_another_history_is_a_reset, other_collections_are_served_under_majority_trust,
-          it_stops_with_open_watches], go_on=True)
+          the_document_has_limits_and_3_1_has_typed_keys, it_stops_with_open_watches], go_on=True)

@@ -74,9 +74,9 @@ class Gateway:
         self.process.communicate()
         self.__enter__()
 
-    def open(self, path: str, body: bytes | None = None, headers: dict[str, str] | None = None) -> http.client.HTTPResponse:
+    def open(self, path: str, body: bytes | None = None, headers: dict[str, str] | None = None, method: str = '') -> http.client.HTTPResponse:
         connection = http.client.HTTPConnection(self.said['url'].removeprefix('http://'), timeout=2 * PATIENCE)
-        connection.request('GET' if body is None else 'POST', path if path[0] == '/' else '/v1/birds/' + path, body,
+        connection.request(method or ('GET' if body is None else 'POST'), path if path[0] == '/' else '/v1/birds/' + path, body,
                            {'Authorization': f'Bearer {self.token}', 'Connection': 'close', **(headers or {})})
         return connection.getresponse()
 

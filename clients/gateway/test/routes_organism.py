@@ -43,6 +43,15 @@ class Birds(Organism):
         self.numbers[price] = 1
 
     @command
+    def deal(self, n: u32, anew: bool) -> None:
+        """Gives ten keys the same value, and appends it ten times."""
+        if anew:
+            self.numbers.clear()
+        for key in range(100, 110):
+            self.numbers[key] = n
+            self.watch.append(str(n))
+
+    @command
     def flood(self, n: u32) -> None:
         self.maps[b'large'] = text = f'{n:<60000}'
         self.watch.append(text)

@@ -15,6 +15,7 @@
 #include "gateway/tools/table.h"
 #include "known_services.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #define GRACE_MS 500u /* lets what was sent time out before the call does */
@@ -294,6 +295,23 @@ static bool call_settle_attempt(struct door_call *c)
     return false;
 }
 
+/* Given. */
+static json_t *call_indexes(const struct door_call *c, const struct door_component *k)
+{
+    const struct mk_commit_ref *v = (const void *)c->commits.p;
+    json_t *indexes = json_object();
+
+    for (const struct door_surface *s = c->door->catalog.surfaces; s != NULL; s = s->next) {
+        size_t n = s->component == k ? c->commits.n / sizeof *v : 0;
+
+        while (n > 0 && !mk_id_eq(&v[n - 1].surface, &s->id))
+            n--;
+        if (n > 0)
+            json_object_set_new(indexes, s->spec.name, json_sprintf("%" PRIu64, v[n - 1].index));
+    }
+    return indexes;
+}
+
 static void call_conclude(struct door_call *c)
 {
     const struct call_sent *sent = call_sent(c);
@@ -315,6 +333,8 @@ static void call_conclude(struct door_call *c)
                   c->sent && mk_bond_tolerates_liars(sent->component->bond),
                   exact ? DOOR_CALL_EXACT : "untrusted",
                   exact ? door_base64url(mk_str_bytes(answer)) : call_shown_answer(answer, c->raw));
+    if (exact && c->sent)
+        json_object_set_new(c->result, DOOR_CALL_INDEXES, call_indexes(c, sent->component));
 }
 
 static bool call_encode(struct door_call *c, struct mk_bytes *ret, const struct coa_call *call)

@@ -9,6 +9,8 @@
 /** With this in `extra`, the result has the answer's exact JSON under the same name. It is in
  * base64url, since the outcome of an approved call may reach a model. */
 #define DOOR_CALL_EXACT "exact"
+/* A command's result then also has this: by surface, the last commit that its outcome names. */
+#define DOOR_CALL_INDEXES "indexes"
 
 /** The commands and queries of an organism or a module; lent from c and a. */
 struct coa_calls door_calls_of(const struct door_catalog *c, const struct door_component *k,

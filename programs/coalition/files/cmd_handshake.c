@@ -23,16 +23,20 @@ struct handshake_input {
     const char *dir;
     bool strict, follow;
     uint32_t timeout_ms;
+    struct coa_openapi_options openapi;
 };
 
 static void handshake_parse(struct handshake_input *in, int argc, char **argv)
 {
+    const char *openapi = NULL;
     const struct cli_option options[] = {
         {"output", 'o', "DIR", "Where to write the files (default: the current directory)",
          .text = &in->dir},
         {"strict", 's', NULL, "Exit with status 1 if any fact is not stated", .given = &in->strict},
         {"follow", 0, NULL, "FILE is an old handshake; get the present one from its hosts",
          .given = &in->follow},
+        {"openapi", 0, "VERSION", "The version of openapi.json: 3.0 (the default) or 3.1",
+         .text = &openapi},
         {"timeout", 't', "S", "How long to wait for the hosts, if they are asked (default: 5s)",
          .ms = &in->timeout_ms},
         {0},
@@ -46,12 +50,15 @@ static void handshake_parse(struct handshake_input *in, int argc, char **argv)
     };
 
     parse_command(&in->words, &syntax, argc, argv);
+    if (openapi != NULL && !coa_openapi_choose(&in->openapi, mk_str_of(openapi)))
+        wrong_usage("--openapi is \"%s\"; give 3.0 or 3.1", openapi);
 }
 
 /* It reads the saved handshake as a gateway would, so that both give the same OpenAPI document.
  * A folder that stands for another handshake keeps that one's document. */
 static int handshake_write_interfaces(struct mk_env *e, const char *dir,
-                                      const struct coa_handshake *h, struct mk_fault *reterr)
+                                      const struct coa_handshake *h,
+                                      const struct coa_openapi_options *o, struct mk_fault *reterr)
 {
     struct mk_arena a = {0};
     const char *saved = mk_arena_printf(&a, "%s/%s.json", dir, h->name.p);
@@ -64,7 +71,7 @@ static int handshake_write_interfaces(struct mk_env *e, const char *dir,
 
     if (coa_file_open(&file, saved, disk_loader(), &why) == 0) {
         if (is_entry)
-            rv = handshake_openapi_save(e, openapi, &file, reterr);
+            rv = handshake_openapi_save(e, openapi, &file, o, reterr);
         if (rv == 0)
             rv = handshake_stubs_save(e, dir, h->name.p, &file, reterr);
     } else if (is_entry) {
@@ -92,7 +99,7 @@ static int handshake_write(const struct handshake_input *in, const struct coa_ha
     if (rv == 0)
         rv = coa_handshake_save(loop, dir, h, /* as_entry= */ in->dir != NULL, &fault);
     if (rv == 0)
-        rv = handshake_write_interfaces(loop, dir, h, &fault);
+        rv = handshake_write_interfaces(loop, dir, h, &in->openapi, &fault);
     mk_loop_free(loop);
     json_array_append_new(files, json_sprintf("%s/%s.html", dir, h->name.p));
     json_array_append_new(files, json_sprintf("%s/%s.json", dir, h->name.p));

@@ -18,7 +18,8 @@ static bool handshake_openapi_is_ours(const char *path)
 }
 
 int handshake_openapi_save(struct mk_env *e, const char *path,
-                           const struct coa_coalition_file *file, struct mk_fault *reterr)
+                           const struct coa_coalition_file *file,
+                           const struct coa_openapi_options *o, struct mk_fault *reterr)
 {
     struct mk_buf text = {0};
     int rv;
@@ -28,7 +29,7 @@ int handshake_openapi_save(struct mk_env *e, const char *path,
                  path);
         return 0;
     }
-    coa_openapi_put(&text, file, coa_known_services());
+    coa_openapi_put(&text, file, coa_known_services(), o);
     rv = mk_files_write(e, path, MK_FILES_SPARE_SECRETS, mk_buf_bytes(&text), reterr);
     mk_buf_done(&text);
     return rv;

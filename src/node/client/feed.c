@@ -398,8 +398,10 @@ struct mk_feed_standing mk_feed_standing(struct mk_feed *f, const struct mk_id *
     const bool current = f->follow != NULL && mk_follow_is_current(f->follow) &&
                          mk_follow_position(f->follow, &delivered, &commit) &&
                          delivered >= mk_follow_certificate(f->follow)->head.index;
+    const struct mk_certificate *c = f->follow != NULL ? mk_follow_certificate(f->follow) : NULL;
 
-    return (struct mk_feed_standing){current, mk_feed_continues(f, deployment), f->reached.index};
+    return (struct mk_feed_standing){current, mk_feed_continues(f, deployment), f->reached.index,
+                                     c != NULL ? c->head.index : 0};
 }
 
 void mk_feed_close(struct mk_feed *f)
