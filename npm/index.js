@@ -13,7 +13,7 @@ async function diagnose(address) {
   if (protocol === 'file:') return {code: 'origin', message: 'no node accepts a page that was opened from a file; serve it over HTTP'};
   if (protocol === 'https:' && /^ws:\/\/(?!(127\.[\d.]+|localhost|\[::1\]):)/.test(address)) {
     return {code: 'insecure', message: `an https page cannot connect to ${address}; its owner must put the node behind an HTTPS proxy, ` +
-      'add that wss:// address to `advertise` in the node file, and run `coalition handshake NODE` again'};
+      'give that address to `coalition host address NODE`, and run `coalition handshake NODE` again'};
   }
   const response = await fetch(address.replace(/^ws/, 'http'), {credentials: 'omit', redirect: 'error', signal: AbortSignal.timeout(DIAGNOSE_MS)})
     .catch(() => undefined);

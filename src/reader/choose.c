@@ -124,6 +124,14 @@ void mk_chooser_forgive(struct mk_chooser *c)
     }
 }
 
+void mk_chooser_forgive_unenrolled(struct mk_chooser *c)
+{
+    for (struct mk_choice *x = c->v; x != NULL && x < c->v + c->n; x++) {
+        if (chooser_is_refusal(x) && !x->lied && x->cause.b[0] == MK_CAUSE_NOT_ENROLLED)
+            *x = (struct mk_choice){.peer = x->peer};
+    }
+}
+
 /* A member that refused our old tickets may accept the new ones. */
 static void chooser_forget_refusals(struct mk_chooser *c)
 {

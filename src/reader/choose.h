@@ -50,6 +50,9 @@ bool mk_chooser_carried(const struct mk_chooser *c);
 void mk_chooser_done(struct mk_chooser *c);
 /** Members that refused are retried at once; those that lied are not. */
 void mk_chooser_forgive(struct mk_chooser *c);
+/** The same for those that lacked the key in the ACL's map, to which any command may have added
+ * it. Call it for a new request while no other is open, so that each is refused only once. */
+void mk_chooser_forgive_unenrolled(struct mk_chooser *c);
 /** Is the member that we use still one, and does it show us what the ACL wants of it
  * (VerifyPeerTdx)? If not, detail says why. */
 bool mk_chooser_still(struct mk_chooser *c, const struct mk_peer *peer, char detail[MK_REASON_MAX]);

@@ -504,8 +504,10 @@ int mk_client_call_start(struct mk_client *c, struct mk_call *user, struct mk_cl
     k->timeout_ms = timeout_ms;
     k->began_ns = mk_now(c->env);
     k->deadline_ns = mk_clock(c->env) + timeout_ms * MK_MS; /* a callback may have taken long */
-    if (c->n_calls == 0)
+    if (c->n_calls == 0) {
         c->oldest_ns = k->began_ns;
+        mk_chooser_forgive_unenrolled(&c->chooser);
+    }
     user->impl = k;
     mk_list_add_tail(&c->calls, &k->node);
     c->n_calls++;

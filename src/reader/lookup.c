@@ -756,6 +756,8 @@ static struct get *lookup_get_new(struct mk_lookups *l, struct mk_get *user, uin
 
     if (l == NULL || l->n_gets >= GETS_MAX)
         return NULL;
+    if (l->n_gets == 0)
+        mk_chooser_forgive_unenrolled(&l->chooser);
     g = mk_alloc(sizeof *g);
     g->user = user;
     g->id = ++l->ids;

@@ -808,6 +808,8 @@ int mk_client_poll(struct mk_client *c, struct mk_polling *user, struct mk_bytes
     s = polls_of(c);
     if (s->n >= MK_CALLS_MAX)
         return MK_EFULL;
+    if (s->n == 0)
+        mk_chooser_forgive_unenrolled(&s->chooser);
     p = mk_alloc(sizeof *p);
     p->of = s;
     p->user = user;

@@ -145,7 +145,7 @@ def beside_liars(p: Project) -> None:
         return report['renders'] >= renders and lie in told('d')
 
     began, total, stale = time.monotonic(), 0, 0
-    p.drive('setRelay', {'every': 150})
+    p.drive('setRelay', {'every': 60})
     with spending():
         for lie in LIES:
             misbehave('d', lie)
@@ -168,7 +168,7 @@ def cut_off(p: Project) -> None:
     live = page('club', 'followLedger')
     data = reaches(page, live, 'current')['data']
     p.drive('setRelay', {'mute': True})
-    must('call', 'site', 'club', 'spend', '--payer', 1, '--cents', 5)
+    must('call', 'site', 'club', 'spend', '{"payer": 1, "cents": 5}')
     assert page('club', 'includes', live, BRIEFLY)['code'] == 'timedout'
     assert reaches(page, live, 'stale')['data'] == data
     p.drive('setRelay', {'mute': False})
@@ -220,7 +220,7 @@ def keys(p: Project) -> None:
 def upgrade(p: Project) -> None:
     """after an upgrade, an open page keeps the rows that it can read and is told to reload, and so is one with the old pin"""
     old = json.loads(Path('site/handshake.json').read_text(encoding='utf-8'))
-    pin = {'expect': old['client_fingerprint']}
+    pin = {'expect': old['full_fingerprint']}
     page = p.tab('ann').connect(**pin)
     count = int(page('club', 'call', 'spend', {'payer': 0, 'cents': 1})['value'][:-1])
     lives = [page('club', 'follow', {'part': part}) for part in (

@@ -25,4 +25,15 @@ for await (const {value} of transaction.scan('notes', {prefix: 'a'})) value.trim
 // @ts-expect-error: the map
 await transaction.range('nots');
 transaction.end();
+const live = client.live('poll', {votes: {}, tea: {map: 'votes', key: 'tea'}, newest: {map: 'notes', reverse: true, limit: 3}});
+const {state, data} = live.snapshot();
+if (state === 'current') [data.votes[0].value + 1n, (data.tea ?? 0n) + 1n, data.newest[0].key.trim()].join();
+// @ts-expect-error: there may be no data yet
+data.votes.at(0);
+await live.includes(await client.call('poll', 'vote', {option: 'tea'}));
+// @ts-expect-error: the map
+client.live('poll', {vote: {}});
+// @ts-expect-error: the key's type
+client.live('poll', {tea: {map: 'votes', key: 3}});
+(await connect({handshake: 'site'})).live('any', {thing: {}, asked: {query: 'what'}}).snapshot().data?.thing.at(0);
 await (await connect({handshake: 'site'})).call('any', 'thing');
