@@ -17,7 +17,7 @@ export {checkRecoveryKey, newRecoveryKey} from './recovery-key.js';
 const date = (ms) => new Date(Number(ms));
 
 /** @param {unknown} error @param {string[]} causes */
-const hasCause = (error, ...causes) => error instanceof CoalitionError && causes.includes(error.cause);
+const hasCause = (error, ...causes) => error instanceof CoalitionError && causes.includes(String(error.cause));
 
 /** @param {string} code @param {string} message */
 const refusal = (code, message) => new CoalitionError(code, message, {cause: 'rule'});

@@ -57,8 +57,10 @@ export async function runDevice(origin, timeoutMs, page) {
     cutOff: (calls, name, ...args) => use(name, args, cutOff(client, {calls})),
     asked: () => asked.splice(0),
     call: async (name, args) => (await client.call('club', name, args)).value,
+    get: async (map, key) => (await client.get('club', map, key)).value,
     range: (map) => client.range('club', map),
     watch(map) {
+      /** @type {string[]} */
       const mine = events = [];
       (async () => {
         for await (const event of client.watch('club', map)) mine.push(event.type === 'set' ? event.key : event.type);

@@ -90,7 +90,7 @@ def inviting() -> None:
         w.operator.invite(peer(f'o{n}'), 'x' * 100)
     with refused('withdraw one first'):
         w.operator.invite(peer('i'))
-    assert [len(client.my_invitations()) for client in (w.ann, w.eve, w.operator)] == [3, 0, 256]
+    assert [len(client.my_invitations()) for client in (w.ann, w.eve, w.operator, w.stranger)] == [3, 0, 256, 0]
     w.i0.use_invitation(peer('cat'))
     w.ann.step_down()
     with refused('may no longer invite'):
@@ -115,6 +115,7 @@ def once() -> None:
     """an invitation works once, for the device that it has named last, and a refused join leaves it unused"""
     w = World()
     w.ann.invite(peer('i'))
+    assert (w.i.my_offers().invitation.name, w.i.my_offers().invitation.device_name) == ('Ann', '')
     with refused('has not named'):
         w.host.join('Host', 'server', peer('i'))  # it has read the key in the log
     with refused('whoever made the link'):
@@ -166,14 +167,19 @@ def expiry() -> None:
     assert w.admits('l3', 'l4', 'phone') == [False, True, True] and list(w.ann.alarms) == ['mine']
     w.replica.advance(1)
     assert w.admits('l4', 'phone') == [False, False]
-    w.replica.advance(DAY)
+    w.print_key('ann', 'paper')
+    w.replica.advance(DAY - 15 * MINUTE)
+    w.paper.use_recovery_key(peer('phone'))
+    w.replica.advance(15 * MINUTE)
+    with refused('none has begun'):
+        w.phone.recover(w.anns, 'phone')
     late = next(f'i{n}' for n in range(200) if w.admits(f'i{n}')[0])  # the timer has not reached it
     assert getattr(w, late).my_offers().invitation is None
     with refused('has expired'):
         getattr(w, late).use_invitation(peer('bob'))
     for _ in range(7):
         w.replica.advance(1)
-    assert len(w.ann.account_grants) == 0 and len(w.ann.account_keys) == 2
+    assert len(w.ann.account_grants) == 0 and len(w.ann.account_keys) == 3
 
 
 def open_joining() -> None:
@@ -324,6 +330,8 @@ def closing() -> None:
     w = World()
     w.print_key('ann', 'paper')
     w.ann.invite(peer('i'))
+    with refused('none with this id'):
+        w.operator.expel('00' * 32)
     w.operator.expel(w.anns)
     assert list(w.eve.account_keys) == [peer('eve')]
 
@@ -494,7 +502,7 @@ def properties() -> None:
     note(str(dict(accepted)))
     assert len(accepted) == 16, accepted
     # Running committees depend on these rules, so a released hash must never change.
-    assert hashes[0] == 'PIN', hashes[0]
+    assert hashes[0] == '6568fc107f64a632ff29f2d10adc265d3a312bd89d690d47f6b7a731b72958a0', hashes[0]
 
 
 def same_results() -> None:

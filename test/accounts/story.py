@@ -129,11 +129,11 @@ class Story(contextlib.ExitStack):
                 '--remote-debugging-port=0', '--user-data-dir=home', f'{origins[0]}/?open={"&open=".join(origins[1:])}']
 
     def found(self, site: str) -> None:
-        h, rules = self.hosts, () if IS_MODULE else ('--program', 'club.py')
+        h, rules = self.hosts, ('--program', 'club.wasm' if IS_MODULE else 'club.py')
         h.kill(*h.nodes)
         h.port = {f'{site}{n}': free_ports(2) for n in range(4)}
         contacts = [ask('host', 'init', f'127.0.0.1:{port}', '--name', host, '--dir', host)['contact'] for host, port in h.port.items()]
-        said = must('compose', 'organism', 'club', 'club.wasm' if IS_MODULE else 'club.py', '--key', 'operator.key', *ACLS[site],
+        said = must('compose', 'organism', 'club', rules[1], '--key', 'operator.key', *ACLS[site],
                     '--hosts', *contacts, '-o', f'{site}.toml')
         assert ('Only its hosts and writers may read' in said) == (site == 'private'), said
         assert 'trust = "majority"' in Path(f'{site}.toml').read_text(encoding='utf-8')
@@ -185,7 +185,13 @@ def started(s: Story) -> None:
         assert device.results.get(timeout=3 * PATIENCE) == {'value': 'loaded'}
         device.peer = device.do('connect', 'private')
     assert len({device.peer for device in s.devices}) == 4 and s.laptop('current') is None
-    s.laptop.fails('not_enrolled', 'range', 'members')
+    for step in ('range', 'members'), ('get', 'posts', 'x'), ('call', 'post', {'text': 'x'}):  # none of these refusals may be remembered
+        s.laptop.fails('not_enrolled', *step)
+
+
+def printed_keys(_: Story) -> None:
+    """printed.mjs passes"""
+    output('node', HERE / 'printed.mjs')
 
 
 def first_user(s: Story) -> None:
@@ -206,6 +212,7 @@ def first_user(s: Story) -> None:
     s.account = account['id']
     assert account['mayInvite'] and s.laptop.do('call', 'whoami') == s.account != s.laptop.peer
     s.laptop.do('call', 'note', {'text': 'my secret'})
+    assert s.laptop.do('get', 'members', s.account)['name'] == 'Ann' and s.laptop.do('get', 'posts', 'x') is None
 
 
 def same_moment(s: Story) -> None:
@@ -317,5 +324,5 @@ def public_club(s: Story) -> None:
 
 if __name__ == '__main__':
     with temporary_hosts() as running, Story(running) as story:
-        sys.exit(play([started, first_user, same_moment, second_device, privacy, lost_laptop, recovery, no_secret_in_logs, public_club],
-                      story, go_on=False))
+        sys.exit(play([started, printed_keys, first_user, same_moment, second_device, privacy, lost_laptop, recovery, no_secret_in_logs,
+                       public_club], story, go_on=False))

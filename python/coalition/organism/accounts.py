@@ -239,8 +239,12 @@ class Accounts(_Base):
 
     @query
     def my_invitations(self) -> list[Invitation]:
-        """The unused invitations of your account, or of the operator."""
-        return [self._invitation(which) for which in self._grants_of(self._inviter(), Purpose.INVITATION)]
+        """The unused invitations of your account, or those that you have made as the operator."""
+        # A query is not told whether its caller is the operator.
+        own = [which for which in self._grants_of(_OPERATOR) if self.account_grants[which].made_by == self.caller]
+        if not own and (account := self.account_of(self.caller)):
+            own = self._grants_of(account, Purpose.INVITATION)
+        return [self._invitation(which) for which in own]
 
     @command
     def use_invitation(self, device: Peer) -> None:
