@@ -3,7 +3,7 @@
 //   driver.cjs CHROMIUM
 //
 // Each line of standard input is a JSON array: a step below, a device's name, and the step's arguments.
-// $CLUB_SHOTS names a folder for the screenshots of `look`.
+// $SCREENSHOTS names a folder for the screenshots of `look`.
 const assert = require('node:assert');
 const readline = require('node:readline');
 const axe = require('axe-core');
@@ -64,7 +64,7 @@ const steps = {
   /** The text that would be on paper. */
   async print(page) {
     await page.emulateMedia({media: 'print'});
-    if (process.env.CLUB_SHOTS) await page.screenshot({path: `${process.env.CLUB_SHOTS}/print.png`});
+    if (process.env.SCREENSHOTS) await page.screenshot({path: `${process.env.SCREENSHOTS}/print.png`});
     const text = await page.evaluate(() => document.body.innerText);
     await page.emulateMedia({media: null});
     return text;
@@ -85,7 +85,7 @@ const steps = {
         await page.setViewportSize({width, height});
         await page.emulateMedia({colorScheme});
         const fullPage = await page.locator('dialog').count() === 0;
-        if (process.env.CLUB_SHOTS) await page.screenshot({path: `${process.env.CLUB_SHOTS}/${view}-${width}-${colorScheme}.png`, fullPage});
+        if (process.env.SCREENSHOTS) await page.screenshot({path: `${process.env.SCREENSHOTS}/${view}-${width}-${colorScheme}.png`, fullPage});
         const faults = await page.evaluate(async () => [
           ...[...document.querySelectorAll('html, .card, .row')].filter((box) => box.scrollWidth > box.clientWidth + 12 * box.matches('.row'))
             .map((box) => `too wide: ${box.outerHTML.slice(0, 200)}`),

@@ -49,7 +49,7 @@ export function Balances({onSend}: {onSend: (draft: Draft) => void}) {
       </ul>
       {payment &&
         <Dialog title="Settle up" onClose={() => setPayment(undefined)}>
-          <p>Pay <strong>{money(payment.cents)}</strong> to <strong><Name account={payment.to}/></strong>, and then record it here. This page moves no money.</p>
+          <p>Pay <strong><Name account={payment.to}/></strong> {money(payment.cents)}, and then record it here. This page moves no money.</p>
           <button className="primary" onClick={() => settle(payment)}>I have paid</button>
         </Dialog>}
     </section>
