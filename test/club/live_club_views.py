@@ -31,6 +31,7 @@ def joining(bed: Bed) -> None:
     ann('keyboard', 'Withdraw', '\n')
     ann.shows('dialog')
     assert ann('focused') == 'Create an invitation'
+    ann('keyboard', 'Expenses', '\n')
     guest = Device(bed, 'guest')
     guest('open', link)
     guest('sees', 'This link does not work')
