@@ -138,7 +138,7 @@ _ENDED = {
 
 def _checked(what: str, text: str, least: int = 1) -> str:
     if not least <= len(text.encode()) <= _TEXT_BYTES:
-        raise Refusal(f'{what}: give {least} to {_TEXT_BYTES} bytes')
+        raise Refusal(f'{what}: it is too long; shorten it to {_TEXT_BYTES} bytes' if text else f'{what}: it is empty; enter one')
     return text
 
 
