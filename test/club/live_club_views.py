@@ -168,7 +168,7 @@ def other_states(bed: Bed) -> None:
 
 def readme(bed: Bed) -> None:
     """the README runs the page in Vite's development server, on four hosts with majority trust"""
-    place, ann = '.source/examples/club', Device(bed, 'developer')
+    place, ann = 'trial', Device(bed, 'developer')
     bed.follow((CLUB / 'README.md').read_text(encoding='utf-8'), place)
     bed.run('curl -fsS http://localhost:5173/site/handshake.json | grep -q majority', place, 'eventually')
     bed.origin = 'http://localhost:5173'
