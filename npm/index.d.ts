@@ -46,7 +46,7 @@ export interface CallAnswer<V = Value> extends Answer<V> {
   vouched?: Vouched;
   /** With the option `proof`: hex digits that `coalition check proof` verifies. */
   proof?: string;
-  /** Present for a command: the version that it has given each open map or stream that it changed. */
+  /** Present for a command: for each open map or stream among its first 1,024 changes, a version that it has made. */
   versions?: Record<string, number>;
 }
 
@@ -174,7 +174,7 @@ export interface ReadTransaction<M extends Surfaces = Surfaces> {
 }
 
 type Role = Schema[string];
-type Bounds<K> = Omit<RangeOptions<K>, 'timeoutMs' | 'prefix'> & { prefix?: string | Partial<K> };
+type Bounds<K> = Omit<RangeOptions<K>, 'timeoutMs' | 'prefix'> & { prefix?: string | Partial<K>; key?: never };
 type MapPart<M extends Surfaces[string]> = { key: M['key'] } | Bounds<M['key']>;
 type QueryPart<O extends Role> = { [Q in Name<O['calls']>]: { query: Q; arguments?: O['calls'][Q]['arguments'] } }[Name<O['calls']>];
 

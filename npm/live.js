@@ -8,9 +8,11 @@ import {CoalitionError, checkOptions} from './error.js';
 /** @import {Moment, Part, Shown, Source} from './live-parts.js' */
 
 /**
+ * @typedef {Omit<Moment, 'id' | 'entry'>} Write
+ *
  * @typedef {object} Waiter A call of includes().
  * @property {number} round a later one includes the write
- * @property {Omit<Moment, 'id' | 'entry'>} [write] so does any moment that has these versions
+ * @property {Write} [write] so does any moment that has these versions
  * @property {(error?: CoalitionError) => void} settle
  */
 
@@ -37,6 +39,10 @@ export function noteAnswer(answer, deployment) {
 
 /** @param {number} ms @param {{least: number, most: number}} limits */
 const doubled = (ms, {least, most}) => Math.min(Math.max(2 * ms, least), most);
+
+/** An answer may not name all that its command has changed. But a moment has whole commands, so one change is enough. @param {Moment} moment @param {Write} write */
+const covers = (moment, {deployment, versions}) => (
+  moment.deployment === deployment && Object.entries(versions).some(([map, version]) => moment.versions[map] >= version));
 
 export class Live {
   #source;
@@ -88,7 +94,7 @@ export class Live {
     const answer = await pending, {timeoutMs = this.#source.timeoutMs} = options;
     const deployment = answer && deployments.get(answer);
     const write = deployment && answer.versions && !this.#hasQueries ? {deployment, versions: answer.versions} : undefined;
-    if (write && this.#last && this.#covers(this.#last.moment, write)) return;
+    if (write && this.#last && covers(this.#last.moment, write)) return;
     await new Promise((resolve, reject) => {
       const timer = setTimeout(() => waiter.settle(new CoalitionError('timedout',
         `the live data has not caught up within ${timeoutMs} ms; ${this.#snapshot.error?.message ?? 'allow more time'}`)), timeoutMs);
@@ -103,7 +109,8 @@ export class Live {
       }};
       this.#waiters.add(waiter);
       // A write to one of the maps ends the members' wait by itself.
-      if (!write || write.deployment !== this.#last?.moment.deployment || this.#snapshot.error) this.#hurry();
+      const endsWait = write?.deployment === this.#last?.moment.deployment && this.#maps.some((map) => Object.hasOwn(write?.versions ?? {}, map));
+      if (!endsWait || this.#snapshot.error) this.#hurry();
       void this.#run();
     });
   };
@@ -159,7 +166,7 @@ export class Live {
     if (!shown) return false;
     this.#show(moment, shown, began);
     for (const waiter of this.#waiters) {
-      if (round > waiter.round || (waiter.write && this.#covers(moment, waiter.write))) waiter.settle();
+      if (round > waiter.round || (waiter.write && covers(moment, waiter.write))) waiter.settle();
     }
     if (this.#last?.data !== before || waitedMs > QUERY_PAUSE_MS.most + RETRY_MS.least) this.#queryPause = {ms: 0, isDue: false};
     else if ('entry' in change) this.#queryPause = {ms: doubled(this.#queryPause.ms, QUERY_PAUSE_MS), isDue: true};
@@ -218,11 +225,6 @@ export class Live {
     this.#staleTimer = setTimeout(turnStale, leftMs);
     if (unfit.length === 0) this.#publish('current');
     else this.#publish('outdated', new CoalitionError('malformed', `the application was upgraded, and this page cannot read all of ${unfit.join(', ')}; reload it`, {cause: 'outdated'}));
-  }
-
-  /** @param {Moment} moment @param {NonNullable<Waiter['write']>} write */
-  #covers(moment, {deployment, versions}) {
-    return moment.deployment === deployment && this.#maps.every((map) => moment.versions[map] >= (Object.hasOwn(versions, map) ? versions[map] : 0));
   }
 
   /** @param {any} error @returns {boolean} whether another round may help */

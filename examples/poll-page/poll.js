@@ -6,8 +6,6 @@ import {CoalitionError, connect} from '/_coalition/client/index.js';
 /** @param {string} selector @param {ParentNode} parent */
 const find = (selector, parent = document) => /** @type {HTMLElement} */ (parent.querySelector(selector));
 const buttons = [...document.querySelectorAll('button')];
-/** A u64 arrives as a bigint. @type {Map<string, bigint>} */
-const votes = new Map();
 
 /** @param {string} text */
 function showState(text, verified = false) {
@@ -15,8 +13,9 @@ function showState(text, verified = false) {
   document.body.classList.toggle('verified', verified);
 }
 
-function showVotes() {
-  const counts = buttons.map((button) => Number(votes.get(button.value) ?? 0));
+/** @param {readonly {key: string, value: bigint}[]} votes a u64 arrives as a bigint */
+function showVotes(votes) {
+  const counts = buttons.map((button) => Number(votes.find(({key}) => key === button.value)?.value ?? 0));
   const total = counts.reduce((sum, count) => sum + count);
   document.querySelectorAll('li').forEach((row, i) => {
     find('meter', row).setAttribute('value', String(total && counts[i] / total));
@@ -43,13 +42,13 @@ async function main() {
     button.addEventListener('click', () => vote(client, button.value));
     button.disabled = false;
   }
-  for await (const event of client.watch('poll', 'votes')) {
-    if (event.type === 'set') votes.set(event.key, event.value);
-    if (event.type === 'remove') votes.delete(event.key);
-    if (event.type === 'current') showState('✓ Verified', true);
-    if (event.type === 'stale') showState('May be out of date');
-    else showVotes();
-  }
+  const live = client.live('poll', {votes: {}});
+  live.subscribe(() => {
+    const {state, data, error} = live.snapshot();
+    if (data) showVotes(data.votes);
+    if (state === 'current') showState('✓ Verified', true);
+    else showState(state === 'stale' ? 'May be out of date' : error?.message ?? '');
+  });
 }
 
 main().catch((error) => showState(error.message));

@@ -47,6 +47,11 @@ class Club(Organism):
             self.archive[i] = Expense(MEMBERS[i % len(MEMBERS)], i % 10_000, Kind.FOOD, f'{i:060}')
 
     @command
+    def fill_and_count(self, n: u32) -> None:
+        self.fill(n)
+        self.counts['archive'] = len(self.archive)
+
+    @command
     def write(self, text: str) -> None:
         self.notes[self.sender] = text
 

@@ -89,6 +89,10 @@ def own_writes(p: Project) -> None:
     renders = page('club', 'report', live)['renders']
     assert page('club', 'write', live, 'write', {'text': 'elsewhere'})['answer']['versions'] == {}
     assert page('club', 'includes', live) is None and page('club', 'report', live) == {'renders': renders, 'states': ['current'], 'wrong': []}
+    counted = page('club', 'follow', {'count': {'map': 'counts', 'key': 'archive'}})
+    reaches(page, counted, 'current')
+    got = page('club', 'write', counted, 'fill_and_count', {'n': 2000})
+    assert 'counts' not in got['answer']['versions'] and got['data'] == {'count': '2000n'}, 'an answer names only its first changes'
     page('close')
     reaches(page, live, 'failed', cause='canceled')
 
@@ -182,7 +186,7 @@ def newest_rows(p: Project) -> None:
         return int(p.drive('setRelay', {})['bytes'])
 
     writer, changes = p.node().connect(), 20
-    for _ in range(ROWS // 2000):
+    for _ in range(ROWS // 2000 - 1):  # own_writes has added the first
         assert 'value' in writer('club', 'call', 'fill', {'n': 2000})
     page, before = relayed(p), spent()
     live = page('club', 'follow', {'archive': {'reverse': True, 'limit': 20}})

@@ -9,9 +9,9 @@ const DELAY_MS = 700;
 /** A page asks for a host with the path /HOST:PORT. @param {number} port @param {string[]} hosts the only ones that it dials */
 exports.startRelay = (port, hosts) => {
   /** `every`: it lies about each so many messages to the page; 0: never. `mute`: it passes none on. */
-  const relay = {bytes: 0, every: 0, mute: false, /** @type {Record<string, number>} */ told: {}};
+  const relay = {bytes: 0, every: 0, mute: false, told: /** @type {Record<string, number>} */ ({})};
   let messages = 0, lies = 0;
-  new WebSocketServer({port, host: '127.0.0.1'}).on('connection', (page, request) => {
+  new WebSocketServer({port, host: '127.0.0.1'}).on('connection', (/** @type {any} */ page, /** @type {any} */ request) => {
     const target = hosts.find((host) => request.url === `/${host}`);
     if (!target) return page.terminate();
     const host = new WebSocket(`ws://${target}/`, {origin: request.headers.origin});

@@ -55,7 +55,7 @@ export const club = (client) => ({
   call: (name, args) => caught(() => client.call('club', name, args)),
   range: (map) => caught(() => client.range('club', map)),
   follow: (parts, options) => follow(client.live('club', parts, options)),
-  followKey: (map) => caught(() => client.live('club', {[map]: {key: undefined}})),
+  followKey: (map) => caught(() => client.live('club', {part: {map, key: undefined}})),
   followLedger() {
     let count = 0n;
     return follow(client.live('club', LEDGER), ({data}) => {
