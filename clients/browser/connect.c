@@ -162,7 +162,8 @@ static int connect_start(struct browser_request *r, const json_t *json)
     if (rv == 0)
         rv = connect_add_components(c, &r->fault);
     if (rv == 0)
-        browser_succeed(r, json_pack("{s:o,s:o*}", "peer", json_id(mk_network_peer(c->network)), "trust",
+        browser_succeed(r, json_pack("{s:o,s:o*}", "peer", json_id(mk_network_peer(c->network)),
+                                     "trust",
                                      coa_file_pins(&c->file, &pins) ? json_id(&pins.trust) : NULL));
     else
         browser_disconnect(c);
