@@ -24,6 +24,7 @@ import {Watch} from './watch.js';
  * @property {(place: string | URL) => URL} locate
  * @property {(url: URL) => Promise<Uint8Array<ArrayBuffer>>} read
  * @property {(url: string) => WebSocket} dial
+ * @property {(socket: WebSocket) => void} hangUp
  * @property {(url: string) => Promise<Problem | undefined>} [diagnose] why a WebSocket did not open
  * @property {() => boolean} [isHttps] a host is then dialed only at its wss:// addresses, if it has any
  * @property {import('./key.js').KeyStore} [keys]

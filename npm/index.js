@@ -5,7 +5,8 @@ import {openStore, visitorKeys} from './storage.js';
 
 export {CoalitionError} from './error.js';
 
-const DIAGNOSE_MS = 5000;
+const DIAGNOSE_MS = 5000, CONNECTING_MS = 5000;
+const CLOSE_NORMAL = 1000;
 
 /** A browser hides why a WebSocket failed, but a node lets a page fetch the refusal of its origin. @param {string} address */
 async function diagnose(address) {
@@ -23,11 +24,19 @@ async function diagnose(address) {
     `\`coalition host origins NODE ${origin}\`, or start \`coalition up\` with \`--origin ${origin}\``};
 }
 
+/** A browser logs an error for a socket that is closed while it connects, so that one gets some time. @param {WebSocket} socket */
+function hangUp(socket) {
+  socket.onopen = () => socket.close(CLOSE_NORMAL);
+  if (socket.readyState === socket.CONNECTING) setTimeout(socket.onopen, CONNECTING_MS);
+  else socket.close(CLOSE_NORMAL);
+}
+
 /** @type {import('./client.js').Platform} */
 const page = {
   locate: (place) => new URL(place, globalThis.document?.baseURI ?? location.href),
   read: download,
   dial: (url) => new WebSocket(url),
+  hangUp,
   diagnose,
   isHttps: () => location.protocol === 'https:',
   keys: visitorKeys,

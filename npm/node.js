@@ -8,18 +8,13 @@ import {download} from './load.js';
 
 export {CoalitionError} from './error.js';
 
-/** An orderly close would keep the process alive while a silent host does not answer it. */
-class Socket extends NodeSocket {
-  close() {
-    this.terminate();
-  }
-}
-
 /** @type {import('./client.js').Platform} */
 const node = {
   locate: (place) => place instanceof URL || /^(https?|file):/.test(place) ? new URL(place) : pathToFileURL(place),
   read: async (url) => url.protocol === 'file:' ? new Uint8Array(await readFile(url)) : download(url),
-  dial: (url) => /** @type {any} */ (new Socket(url, {perMessageDeflate: false, maxPayload: 1 << 20})),
+  dial: (url) => /** @type {any} */ (new NodeSocket(url, {perMessageDeflate: false, maxPayload: 1 << 20})),
+  // An orderly close would keep the process alive while a silent host does not answer it.
+  hangUp: (socket) => /** @type {any} */ (socket).terminate(),
 };
 
 /** @param {import('./index.js').ConnectOptions} options */

@@ -68,7 +68,7 @@ export class Sockets {
     this.#use(url);
     this.#sockets.delete(id);
     socket.onopen = socket.onmessage = socket.onclose = null;
-    socket.close(1000);
+    this.#platform.hangUp(socket);
   }
 
   closeAll() {

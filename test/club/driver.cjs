@@ -45,8 +45,7 @@ const steps = {
   value: (page, name) => field(page, name).inputValue(),
   sees: (page, text) => page.getByText(text).filter({visible: true}).first().waitFor(),
   texts: (page, selector) => page.locator(selector).allInnerTexts(),
-  // Chromium warns of that when a client from withKey() closes before it has reached every host.
-  logged: (page) => page.logged.splice(0).filter((text) => !text.endsWith('WebSocket is closed before the connection is established.')),
+  logged: (page) => page.logged.splice(0),
   dialed: (page) => [...page.dialed],
   close: (page) => page.goto('about:blank').then(() => null),
 

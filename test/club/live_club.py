@@ -13,7 +13,7 @@ def published(bed: Bed) -> None:
 
 
 def joining(bed: Bed) -> None:
-    """invitations work once, over wss:// alone and without errors in the console"""
+    """invitations work once, over wss:// alone and with nothing in the console"""
     ann, bob = Device(bed, 'laptop'), Device(bed, 'desktop')
     ann.join(bed.invitation(), 'Ann')
     assert ann('url') == bed.origin + '/'
