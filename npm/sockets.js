@@ -35,7 +35,6 @@ export class Sockets {
     }
     this.#sockets.set(id, {socket, url});
     socket.binaryType = 'arraybuffer';
-    socket.onerror = () => {}; // `close` follows, and Node would throw without a handler
     socket.onopen = () => {
       opened = true;
       this.#addresses.set(url, {usedAt: Date.now()});
@@ -44,9 +43,10 @@ export class Sockets {
     socket.onmessage = ({data}) => {
       if (typeof data !== 'string') this.#tell('received', id, new Uint8Array(data));
     };
-    socket.onclose = () => {
+    // `close` follows an error, except in Chromium if the page's Content Security Policy forbids the address.
+    socket.onerror = socket.onclose = () => {
+      if (!this.#sockets.delete(id)) return;
       this.#use(url);
-      this.#sockets.delete(id);
       if (!opened) this.#diagnose(url);
       this.#tell('closed', id);
     };

@@ -124,10 +124,15 @@ void mk_chooser_forgive(struct mk_chooser *c)
     }
 }
 
+static bool chooser_says_unenrolled(const struct mk_choice *c)
+{
+    return chooser_is_refusal(c) && c->cause.b[0] == MK_CAUSE_NOT_ENROLLED;
+}
+
 void mk_chooser_forgive_unenrolled(struct mk_chooser *c)
 {
     for (struct mk_choice *x = c->v; x != NULL && x < c->v + c->n; x++) {
-        if (chooser_is_refusal(x) && !x->lied && x->cause.b[0] == MK_CAUSE_NOT_ENROLLED)
+        if (chooser_says_unenrolled(x) && !x->lied)
             *x = (struct mk_choice){.peer = x->peer};
     }
 }
@@ -463,14 +468,15 @@ static bool chooser_says_private(const struct mk_choice *c)
 }
 
 /* The members have all the same reason, and nothing is wrong with any of them. */
-static int chooser_explain_private(struct mk_chooser *c, const struct mk_peers *peers,
-                                   struct mk_fault *ret)
+static int chooser_explain_shared(struct mk_chooser *c, const struct mk_peers *peers,
+                                  bool (*says)(const struct mk_choice *), struct mk_fault *ret)
 {
     const struct mk_peer *p = peers->v;
 
-    while (!chooser_says_private(chooser_choice_of(c, p)))
+    while (!says(chooser_choice_of(c, p)))
         p++;
-    return mk_fault_for(ret, MK_EREFUSED, MK_CAUSE_PRIVATE, "%s", chooser_choice_of(c, p)->detail);
+    return mk_fault_for(ret, MK_EREFUSED, (enum mk_cause)chooser_choice_of(c, p)->cause.b[0], "%s",
+                        chooser_choice_of(c, p)->detail);
 }
 
 int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
@@ -485,7 +491,9 @@ int mk_chooser_why(struct mk_chooser *c, struct mk_fault *ret)
                                                                          : MK_EUNREACHABLE;
 
     if (err == MK_EREFUSED && 2 * chooser_count(c, peers, chooser_says_private) > refused)
-        return chooser_explain_private(c, peers, ret);
+        return chooser_explain_shared(c, peers, chooser_says_private, ret);
+    if (err == MK_EREFUSED && 2 * chooser_count(c, peers, chooser_says_unenrolled) > refused)
+        return chooser_explain_shared(c, peers, chooser_says_unenrolled, ret);
     if (err == MK_EUNREACHABLE)
         mk_buf_put_str(&text, mk_chooser_advice(c).text);
     count_at = text.n;

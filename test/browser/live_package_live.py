@@ -221,6 +221,13 @@ def keys(p: Project) -> None:
         visitor('close')
 
 
+def policy(p: Project) -> None:
+    """a page whose Content Security Policy forbids the hosts is told so"""
+    page = p.tab('ann', f'{p.origin}/policy.html').connect()
+    until(lambda: '`connect-src`' in page('club', 'includes', page('club', 'follow', {'balances': {}}, BRIEFLY), {'timeoutMs': 2500})['message'], 'the cause')
+    page('close')
+
+
 def upgrade(p: Project) -> None:
     """after an upgrade, an open page keeps the rows that it can read and is told to reload, and so is one with the old pin"""
     old = json.loads(Path('site/handshake.json').read_text(encoding='utf-8'))
@@ -258,4 +265,4 @@ def upgrade(p: Project) -> None:
 
 
 if __name__ == '__main__':
-    sys.exit(play_in_project(own_writes, whole_commands, queries, mistakes, beside_liars, cut_off, newest_rows, keys, upgrade, first=started))
+    sys.exit(play_in_project(own_writes, whole_commands, queries, mistakes, beside_liars, cut_off, newest_rows, keys, policy, upgrade, first=started))

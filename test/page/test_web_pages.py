@@ -196,7 +196,7 @@ def not_admitted(browser, shop):
         assert browser('count', '.good') == 0
 
 
-CASES = live, forms, logical, outage, large, poll, not_admitted
+CASES = live, forms, outage, large, logical, poll, not_admitted
 need_chromium(CASES)
 need_module(CASES)
 with served(Path(__file__).resolve().with_name('shop.py'), settings='trust = "majority"') as hosts, chromium(None) as steps:

@@ -91,8 +91,9 @@ static int handshake_write(const struct handshake_input *in, const struct coa_ha
     int rv;
 
     if (mkdir_durably(dir, 0755) != 0 && errno != EEXIST)
-        return complain(errno == ENOENT || errno == ENOTDIR ? STATUS_USAGE : STATUS_CHECK, "%s: %s",
-                        dir, strerror(errno));
+        return complain(errno == ENOENT || errno == ENOTDIR ? STATUS_USAGE : STATUS_CHECK,
+                        "%s: %s%s", dir, strerror(errno),
+                        errno == ENOENT ? "; create the folder that it is in" : "");
     if (target_kind_of(dir) == TARGET_FILE)
         return complain(STATUS_USAGE, "%s: %s", dir, strerror(ENOTDIR));
     rv = mk_loop_open(&loop, NULL, &fault);

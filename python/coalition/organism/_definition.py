@@ -309,7 +309,8 @@ class Definition:
 
     def _check_since(self, since: int, path: str) -> None:
         if not 0 <= since <= self.revision:
-            raise TypeError(f'{path}: it is of revision {since}; write class {self.cls.__name__}(Organism, revision={since})')
+            bases = ', '.join(base.__name__ for base in self.cls.__bases__)
+            raise TypeError(f'{path}: it is of revision {since}; write class {self.cls.__name__}({bases}, revision={since})')
 
     def _read_annotation(self, name: str, hint: Any, has_value: bool) -> None:
         path, since, closed = f'{self.cls.__name__}.{name}', max(since_of(hint), self._mixed_in(name)), closure_of(hint)
