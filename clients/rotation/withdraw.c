@@ -5,6 +5,8 @@
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 
+#include <inttypes.h>
+
 #define WITHDRAW_WAIT_MS 10000u /* for the markers of the new deployments */
 
 static int withdraw_fetch(struct rotation *r, struct mk_bytes *ret,
@@ -160,6 +162,64 @@ static int withdraw_has_stopped(struct rotation *r, const struct rotation_view *
     return MK_ENOMAJORITY;
 }
 
+/* A retirement marker is a commit of each surface, and no write. */
+static int withdraw_count_writes(struct rotation *r, const struct rotation_view *v, void *arg)
+{
+    const struct mk_component_status *c =
+        v->health.best < 0
+            ? NULL
+            : mk_peer_component_at(mk_survey_status(v->survey, 0, (size_t)v->health.best),
+                                   (size_t)v->health.members[v->health.best].component);
+    uint64_t *writes = arg;
+
+    (void)r;
+    if (c == NULL || !c->has_surfaces)
+        return MK_ENOTFOUND;
+    for (size_t i = 0; i < c->n_surfaces; i++)
+        *writes += mk_sub_sat(c->surfaces[i].index, c->is_marked);
+    return 0;
+}
+
+/* A successor that takes over the state has accepted nothing yet. */
+static void withdraw_tell_loss(struct rotation *r, const struct rotation_move *m, bool has_stopped)
+{
+    const char *name = m->change.after->ref.role.p;
+    const char *verb = r->o->dry_run ? "would be" : "are";
+    uint64_t writes = 0;
+
+    if (rotation_await(r, &m->change.after->component.reference, withdraw_count_writes, &writes) !=
+        0)
+        rotation_note(r, "no host reports the new %s; any writes that it has acknowledged %s lost",
+                      name, verb);
+    else if (writes == 0)
+        rotation_note(r, "the new %s has acknowledged no write%s", name,
+                      has_stopped ? ", so nothing is lost" : " so far");
+    else
+        rotation_note(r,
+                      "the acknowledged writes to the new %s %s lost: %" PRIu64 "%s, counting each "
+                      "changed entry or item, and those of the rotation itself",
+                      name, verb, writes, has_stopped ? "" : " so far");
+}
+
+static void withdraw_tell_losses(struct rotation *r)
+{
+    for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
+        bool has_stopped = false;
+
+        if (!m->starts || m->carries)
+            continue;
+        if (!r->o->dry_run)
+            has_stopped = rotation_await(r, &m->change.after->component.reference,
+                                         withdraw_has_stopped, NULL) == 0;
+        if (!r->o->dry_run && !has_stopped)
+            rotation_note(r,
+                          "the new %s still accepts writes; the nodes' logs say what its "
+                          "retirement waits for",
+                          m->change.after->ref.role.p);
+        withdraw_tell_loss(r, m, has_stopped);
+    }
+}
+
 /* The proposal has ended in any case, so these failures are only reported. */
 static void withdraw_tell_users(struct rotation *r, bool was_announced)
 {
@@ -167,15 +227,8 @@ static void withdraw_tell_users(struct rotation *r, bool was_announced)
     if (was_announced && rotation_tell_withdrawal(r) != 0)
         rotation_note(r, "the Chronicle has not recorded it (%s); tell integrators yourself",
                       r->fault->text);
-    for (const struct rotation_move *m = r->moves; was_announced && m < r->moves_end; m++) {
-        if (m->starts && !m->carries &&
-            rotation_await(r, &m->change.after->component.reference, withdraw_has_stopped, NULL) !=
-                0)
-            rotation_note(r,
-                          "the new %s still accepts writes; the nodes' logs say what its "
-                          "retirement waits for",
-                          m->change.after->ref.role.p);
-    }
+    if (was_announced)
+        withdraw_tell_losses(r);
     if (r->starts)
         rotation_note(r,
                       "the nodes retire the new deployments that have started, and drop them after "
@@ -200,6 +253,10 @@ int rotation_cancel_proposal(struct rotation *r)
         rotation_note(r, "%s has no proposal, but the members have this one for the change: %s",
                       r->o->folder, MK_HEX(&r->proposal->hash));
     was_announced = rotation_phase(r) == ROTATION_PHASE_ANNOUNCED || r->proposal->update.n > 0;
+    if (r->o->dry_run && was_announced)
+        withdraw_tell_losses(r);
+    if (r->o->dry_run)
+        return 0;
     rv = rotation_send_update(r, MK_BYTES(NULL, 0), /* cancels= */ true);
     if (rv == 0)
         withdraw_tell_users(r, was_announced);

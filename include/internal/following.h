@@ -23,6 +23,8 @@ enum mk_following {
 /** Committees that are added from now on give way to the successor that has their state. One that
  * has retired otherwise is left without members, and its health says why. */
 void mk_survey_follow(struct mk_survey *s, enum mk_following when);
+/** Begins at a roster that the caller trusts, such as that of its own node. */
+void mk_survey_know_roster(struct mk_survey *s, size_t committee, const struct mk_roster *roster);
 /** Has it given way? Then *io gets the successor's deployment, first roster and trust. */
 bool mk_survey_moved(const struct mk_survey *s, size_t committee, struct mk_reference *io);
 /** What has become of one that has retired otherwise; else NULL. */

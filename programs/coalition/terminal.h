@@ -11,5 +11,8 @@ void terminal_filter(void);
 /** For a command whose output is the stored bytes themselves: from here on they pass unchanged,
  * unless standard output is a terminal. */
 void terminal_allow_raw(void);
+/** Prints the text before the next standard output, if there is any before the next call. It is
+ * borrowed until then, and may be NULL. */
+void terminal_set_heading(const char *text);
 
 #endif

@@ -56,6 +56,7 @@ live_tests = {
   'rosters': [],
   'soak': [ledger_node, ledger_clients],
   'stalls': [faulty_member],
+  'stop_costs': [],
   'tdx': [],
   'tickets': [],
   'timeouts': [clock_shift],

@@ -1,5 +1,6 @@
 """What the nodes do with the successors of a withdrawn rotation. The cases build on each other."""
 import json
+import re
 
 from proposals_bed import OPERATOR, OWNERS, adding, admitting, agreed, finish, found, problems, propose, release, says, uses
 from live_bed import ask, checked, run
@@ -20,6 +21,12 @@ def running(name: str) -> set[str]:
     return {c['deployment'] for node in ask('status', name, '--node', name, *WAIT)['nodes'] for c in node['components']}
 
 
+def lost_writes(said: str) -> int:
+    found = re.search(r'new atlas (?:(?:are|would be) lost: (\d+)|has acknowledged no write)', said)
+    assert found, said
+    return int(found[1] or 0)
+
+
 def waiting_successor() -> None:
     """one that waits for a state is dropped at once, and can be proposed again"""
     found('atlas')
@@ -37,9 +44,12 @@ def running_successor() -> None:
     """users of the new Atlas are sent back although a host is down; all drop it, and the change can be made later"""
     words, before = ('--grace', '6s', *adding('tides', '1h')), running('north')
     proposal = begin(*words)
+    earlier = lost_writes(checked('rotate', *words, '--withdraw', '--dry-run', *WAIT))
     checked('atlas', 'publish', 'tides/handshake', *CARD)
+    writes = lost_writes(checked('rotate', *words, '--withdraw', '--dry-run', *WAIT))
     checked('host', 'stop', 'east')
-    assert 'still accepts' not in checked('rotate', *words, '--withdraw', *WAIT)
+    said = checked('rotate', *words, '--withdraw', *WAIT)
+    assert 'still accepts' not in said and lost_writes(said) >= writes > earlier, (said, writes, earlier)  # the Atlas writes by itself too
     fails(1, 'retired, replacement atlas', 'atlas', 'publish', 'tides/handshake', *CARD)
     checked('atlas', 'publish', 'site', *CARD)
     says('north', proposal, 'are dropped')

@@ -16,6 +16,7 @@
 struct filter {
     struct mk_os_filter base; /* first */
     bool raw;
+    const char *heading;                  /* to be written before anything else; may be NULL */
     uint8_t in[SEQUENCE_MAX + PIECE_MAX]; /* begins with what the last write left of a character */
     size_t n;
     struct mk_buf out; /* never grows, since "out of memory" is printed through it too */
@@ -64,7 +65,11 @@ static bool terminal_put_piece(struct filter *f, const char *p, size_t n)
 static bool terminal_write(struct mk_os_filter *base, const char *p, size_t n)
 {
     struct filter *f = (struct filter *)base;
+    const char *heading = f->heading;
 
+    f->heading = NULL;
+    if (heading != NULL && !terminal_write(base, heading, strlen(heading)))
+        return false;
     if (f->raw)
         return terminal_put(base->fd, (const uint8_t *)p, n);
     for (size_t done = 0; done < n; done += PIECE_MAX) {
@@ -86,6 +91,12 @@ void terminal_filter(void)
 {
     terminal_open(&output, STDOUT_FILENO, isatty(STDOUT_FILENO) ? _IOLBF : _IOFBF);
     terminal_open(&errors, STDERR_FILENO, _IONBF);
+}
+
+void terminal_set_heading(const char *text)
+{
+    (void)fflush(stdout);
+    output.heading = text;
 }
 
 void terminal_allow_raw(void)

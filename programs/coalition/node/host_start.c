@@ -5,6 +5,7 @@
 #include "host_start.h"
 #include "cli/commands.h"
 #include "digests.h"
+#include "operate/may_stop.h"
 #include "project.h"
 #include "supervisor/supervisor.h"
 #include "target.h"
@@ -130,6 +131,8 @@ int cmd_host_stop(int argc, char **argv)
         return start_as_society(&s, "stop");
     status = start_open(&s, s.words.v[0]);
     started = supervisor_has_unit(&s.host) || supervisor_has_flag(&s.host, SUPERVISOR_RUNS);
+    if (status == 0 && supervisor_has_flag(&s.host, SUPERVISOR_READY))
+        may_stop_warn(s.host.dir, /* restarts= */ false);
     if (status == 0 && started)
         status = start_stop(&s);
     else if (status == 0 && !path_exists(s.config))
@@ -347,6 +350,8 @@ int host_restart(const char *dir)
                          s.host.shown));
     s.no_unit = !supervisor_has_unit(&s.host);
     status = start_find_program(&s);
+    if (status == 0 && supervisor_has_flag(&s.host, SUPERVISOR_READY))
+        may_stop_warn(s.host.dir, /* restarts= */ true);
     if (status == 0)
         status = start_stop(&s);
     if (status == 0)

@@ -4,6 +4,7 @@
 #include "host_names.h"
 #include "confirm.h"
 #include "examined.h"
+#include "may_stop.h"
 #include "node_address.h"
 #include "removal.h"
 
@@ -60,6 +61,10 @@ static void committee_check_input(const struct committee_input *in)
     const struct signing *s = &in->signing;
     bool roster = committee_changes_roster(in);
 
+    if (in->may_stop && (roster || in->transfer || in->check || in->recover || in->trace ||
+                         in->force || in->component != NULL || signing_given(s)))
+        wrong_usage("--may-stop covers all of a node's committees, and takes only --wait, "
+                    "--timeout and --json");
     if (in->force &&
         (s->by.n_keys != 1 || s->by.n_made > 0 || s->message || in->takes != MK_TRUST_ALL))
         wrong_usage(
@@ -121,7 +126,11 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
          "With --recover: perform the recovery, signed by the operator or, with trust = "
          "\"majority\", by a quorum of the owners",
          .given = &in->accept_loss},
-        {"wait", 'w', NULL, "Wait until every member answers, votes and has caught up",
+        {"may-stop", 0, NULL,
+         "FILE is your node's directory: say whether its committees go on without it",
+         .given = &in->may_stop},
+        {"wait", 'w', NULL,
+         "Wait until every member answers, votes and has caught up; with --may-stop, until it may",
          .given = &in->wait},
         {"trace", 'T', NULL, "Also print when each member saw each step of the last changes",
          .given = &in->trace},
@@ -242,6 +251,8 @@ int cmd_committee(int argc, char **argv)
     int status;
 
     committee_parse(&in, argc, argv);
+    if (in.may_stop)
+        return may_stop_command(in.file, in.wait, in.timeout_ms, in.json);
     status = signing_load(&in.signing);
     if (status == 0 && in.n_remove > 0 && !in.force && !in.signing.message)
         status = confirm(in.yes, "This removes %u of the members of %s.", in.n_remove, in.file);

@@ -83,8 +83,6 @@ static void rotate_check_input(struct rotate_input *in)
     if (in->o.detach && (in->o.until != ROTATION_RECORD || in->deliver != NULL))
         wrong_usage(
             "with --detach the nodes take the steps, so give neither --until nor --deliver");
-    if (in->withdraw && in->o.dry_run)
-        wrong_usage("give either --withdraw or --dry-run");
     if (in->withdraw && !in->o.propose)
         wrong_usage("add --withdraw to the command that made the proposal");
     if (in->operators.by.n_keys == 0)
@@ -315,7 +313,9 @@ static int rotate_withdraw(struct rotate_input *in)
     const int rv = rotation_withdraw(&in->o, &fault);
 
     if (rv == 0)
-        rotate_report(in, "finished", ROTATION_CHECK, "the proposal is withdrawn");
+        rotate_report(in, "finished", ROTATION_CHECK,
+                      in->o.dry_run ? "the proposal can be withdrawn; nothing was changed"
+                                    : "the proposal is withdrawn");
     return complain_of(rv, &fault);
 }
 
@@ -409,8 +409,12 @@ int cmd_rotate(int argc, char **argv)
 
     rotate_parse(&in, argc, argv);
     if (in.draft.admit.n + in.draft.exclude.n > 0 && !in.draft.listed &&
-        !draft_admits_all(&in.draft) && access_target_is_listed(in.o.before, in.draft.component))
+        !draft_admits_all(&in.draft) && access_target_is_listed(in.o.before, in.draft.component)) {
+        if (in.withdraw && in.o.dry_run)
+            wrong_usage(
+                "give either --withdraw or --dry-run; withdrawing this change loses no write");
         return rotate_change_writers(&in);
+    }
     rotate_resolve_paths(&in, &arena);
     in.left_behind = json_array();
     in.o.deliver = in.deliver != NULL ? rotate_deliver : NULL;

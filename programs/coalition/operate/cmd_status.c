@@ -17,6 +17,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #define ADVICE_MS_MAX 1000u /* of the timeout, kept for finding out why nobody answered */
 
@@ -25,6 +26,7 @@ struct status_input {
     uint32_t timeout_ms;
     uint64_t deadline; /* of all steps together */
     bool json, verbose;
+    enum status_detail detail;
     const char
         *directory; /* of `node`, if it was given as FILE: its committees decide the status */
 };
@@ -60,7 +62,7 @@ static void status_parse(struct status_input *in, int argc, char **argv)
     const struct cli_option options[] = {
         {"node", 'n', "NODE", "Ask only this node", .text = &in->node},
         {"verbose", 'v', NULL,
-         "Also print full ids, missed turns, and each member's view of the roster",
+         "Print every detail, with full ids, missed turns, and each member's view of the roster",
          .given = &in->verbose},
         OPTION_TIMEOUT(in, "all answers"),
         {0},
@@ -77,6 +79,9 @@ static void status_parse(struct status_input *in, int argc, char **argv)
     in->file = w.v[0];
     in->json = w.json;
     in->deadline = deadline_in(in->timeout_ms);
+    in->detail = in->verbose                                 ? STATUS_VERBOSE
+                 : in->node == NULL && isatty(STDOUT_FILENO) ? STATUS_BRIEF
+                                                             : STATUS_USUAL;
     if (in->file == NULL && in->node == NULL)
         in->file = target_default_agent();
     if (in->file != NULL && in->node == NULL &&
@@ -314,6 +319,17 @@ static void status_put_advice(json_t *o, const struct examined *e, const struct 
     mk_arena_done(&arena);
 }
 
+/* Like the advice, it is only for status_print_spanned(). Wrappers have a "+" in their names. */
+static void status_put_revision(json_t *o, const struct health *h)
+{
+    const json_t *all = h->best != NULL ? json_object_get(h->best->component, "revisions") : NULL;
+
+    for (size_t i = 0; i < json_array_size(all); i++) {
+        if (strchr(text_at(json_array_get(all, i), "machine"), '+') == NULL)
+            json_object_set(o, "revision", json_object_get(json_array_get(all, i), "in_force"));
+    }
+}
+
 /** Asks the present members of every component, and appends them to nodes. */
 static json_t *status_spanned_of(const struct status_input *in, const struct examined *e,
                                  uint32_t timeout_ms, json_t *nodes)
@@ -334,6 +350,8 @@ static json_t *status_spanned_of(const struct status_input *in, const struct exa
         status_put_generation(o, e, &e->v[i], &h);
         if (!in->json && !e->v[i].has_successor)
             status_put_advice(o, e, &h);
+        if (!in->json)
+            status_put_revision(o, &h);
         json_array_append_new(list, o);
         health_done(&h);
     }
@@ -341,12 +359,8 @@ static json_t *status_spanned_of(const struct status_input *in, const struct exa
     return list;
 }
 
-static void status_print_spanned(const struct status_input *in, const json_t *s, const json_t *all)
+static void status_print_progress(const json_t *s)
 {
-    char name[STATUS_NAME_MAX];
-
-    printf("%s %-12s %lld of %lld members answered", flag_at(s, "module") ? "module  " : "organism",
-           status_name_among(s, all, name), number_of(s, "answered"), number_of(s, "members"));
     if (flag_at(s, "retired") && number_of(s, "members") > 0)
         printf(", retired");
     else if (flag_at(s, "retiring"))
@@ -359,10 +373,34 @@ static void status_print_spanned(const struct status_input *in, const json_t *s,
     else if (number_of(s, "answered") > 0 && !flag_at(s, "stalled"))
         printf(", nothing waits for a certificate");
     print_named("%s%s\n", text_at(s, "why")[0] != '\0' ? "; " : "", text_at(s, "why"));
+}
+
+static bool status_is_well(const json_t *s)
+{
+    return flag_at(s, "available") && text_at(s, "why")[0] == '\0' && !flag_at(s, "retired") &&
+           !flag_at(s, "retiring");
+}
+
+static void status_print_spanned(const struct status_input *in, const json_t *s, const json_t *all)
+{
+    const bool is_brief = in->detail == STATUS_BRIEF;
+    char name[STATUS_NAME_MAX];
+
+    printf("%s %-12s %lld of %lld members answered", flag_at(s, "module") ? "module  " : "organism",
+           status_name_among(s, all, name), number_of(s, "answered"), number_of(s, "members"));
+    if (is_brief && status_is_well(s))
+        printf(number_of(s, "revision") > 0 ? " and vote; commit %lld; revision %lld is in force\n"
+                                            : " and vote; commit %lld\n",
+               number_of(s, "commit"), number_of(s, "revision"));
+    else
+        status_print_progress(s);
     if (json_object_get(s, "advice") != NULL)
         printf("  %s\n", text_at(s, "advice"));
     owners_print_trust("  ", s);
-    status_print_ordering("  ", s, in->verbose);
+    if (is_brief)
+        status_print_faults("  ", s, /* shows_all= */ true);
+    else
+        status_print_ordering("  ", s, in->verbose);
     status_print_health("  ", s, in->file != NULL ? in->file : in->directory);
     status_print_tight_caps(s);
 }
@@ -569,16 +607,21 @@ static int status_verdict(const struct status_input *in, const json_t *spanned,
 static void status_print_all(const struct status_input *in, const json_t *spanned,
                              const json_t *nodes, const struct mk_peer_status *own)
 {
+    /* Without the committees' lines, only a node's details show their warnings. */
+    const enum status_detail detail =
+        in->detail == STATUS_BRIEF && spanned == NULL ? STATUS_USUAL : in->detail;
     struct present node;
 
     (void)present_read(&node, in->file != NULL ? in->file : in->node, NULL);
     for (size_t i = 0; in->node == NULL && i < json_array_size(spanned); i++)
         status_print_spanned(in, json_array_get(spanned, i), spanned);
     for (size_t i = 0; i < json_array_size(nodes); i++)
-        status_print_node(json_array_get(nodes, i), in->verbose, &node);
+        status_print_node(json_array_get(nodes, i), detail, &node);
     for (size_t i = 0; in->node != NULL && i < json_array_size(spanned); i++)
         status_print_spanned(in, json_array_get(spanned, i), spanned);
     status_print_proposals(own, node.dir);
+    if (detail == STATUS_BRIEF)
+        puts("Add --verbose for the details.");
     present_done(&node);
 }
 

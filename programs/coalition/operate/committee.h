@@ -21,7 +21,7 @@ struct committee_input {
     const char *adding[MK_ROSTER_MAX], *remove[MK_ROSTER_MAX], *to; /* as they were typed */
     unsigned n_add, n_remove;
     const char *order;
-    bool force, yes, cancel;
+    bool force, yes, cancel, may_stop;
     enum mk_trust_rule takes; /* with the next roster */
     bool transfer, check, recover, accept_loss, wait, trace, json, timeout_given;
     uint32_t timeout_ms;

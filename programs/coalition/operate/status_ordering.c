@@ -287,13 +287,10 @@ static void ordering_print_turns(const char *indent, const json_t *o)
     }
 }
 
-void status_print_ordering(const char *indent, const json_t *o, bool verbose)
+void status_print_faults(const char *indent, const json_t *o, bool shows_all)
 {
     const json_t *faults = json_object_get(o, "faults");
-    const bool shows_all = verbose || isatty(STDOUT_FILENO);
 
-    if (shows_all)
-        ordering_print_turns(indent, o);
     for (size_t i = 0; i < json_array_size(faults); i++) {
         const json_t *f = json_array_get(faults, i);
 
@@ -301,4 +298,13 @@ void status_print_ordering(const char *indent, const json_t *o, bool verbose)
             printf("%swarning: %s\n%s  %s\n", indent, text_at(f, "what"), indent,
                    text_at(f, "next"));
     }
+}
+
+void status_print_ordering(const char *indent, const json_t *o, bool verbose)
+{
+    const bool shows_all = verbose || isatty(STDOUT_FILENO);
+
+    if (shows_all)
+        ordering_print_turns(indent, o);
+    status_print_faults(indent, o, shows_all);
 }

@@ -11,5 +11,7 @@ json_t *status_ordering_of(const struct health *h, const struct mk_trust *trust,
 /** Prints those keys of an object that also has `trust`. Unless verbose, a pipe gets only the
  * faults of members, since scripts read the other lines. */
 void status_print_ordering(const char *indent, const json_t *o, bool verbose);
+/** Only its warnings. Without shows_all, that of a committee on Raft is left out. */
+void status_print_faults(const char *indent, const json_t *o, bool shows_all);
 
 #endif

@@ -1,6 +1,7 @@
 /* status_print.c - see status_print.h. */
 #include "status_print.h"
 #include "status_health.h"
+#include "terminal.h"
 #include "host_names.h"
 #include "journal_settings.h"
 #include "owners.h"
@@ -16,6 +17,9 @@
 #include <unistd.h>
 
 #define NEAR_MS (72ll * 3600000) /* a ticket that ends within three days is reported */
+
+/* It leaves out the lines that say that all is well. A line without this check is always shown. */
+static bool status_is_brief;
 
 static const char *status_why_separator(const json_t *c)
 {
@@ -95,9 +99,9 @@ static void status_print_erasure(const json_t *c)
 
     if (e == NULL)
         return;
-    if (!flag_at(e, "pending"))
+    if (!flag_at(e, "pending") && !status_is_brief)
         printf("    erasure at entry %lld: removed from this disk\n", number_of(e, "entry"));
-    else
+    if (flag_at(e, "pending"))
         printf("    erasure at entry %lld: still on this disk%s%s\n", number_of(e, "entry"),
                error[0] != '\0' ? "; the last attempt failed: " : "", error);
     if (flag_at(e, "set_aside"))
@@ -166,7 +170,8 @@ static void status_print_revisions(const json_t *c)
             printf("    %s works by revision %lld; %lld begins once every member is upgraded and "
                    "linked\n",
                    shown_at(r, "machine"), number_of(r, "in_force"), number_of(r, "known"));
-        else if (strchr(text_at(r, "machine"), '+') == NULL && isatty(STDOUT_FILENO))
+        else if (strchr(text_at(r, "machine"), '+') == NULL && isatty(STDOUT_FILENO) &&
+                 !status_is_brief)
             printf("    revision %lld is in force\n", number_of(r, "in_force"));
     }
 }
@@ -209,28 +214,26 @@ static void status_print_files(const json_t *c)
     const json_t *files = json_object_get(c, "files");
     struct mk_files_problem problem;
 
-    if (number_of(files, "count") > 0 && isatty(STDOUT_FILENO))
+    if (number_of(files, "count") > 0 && isatty(STDOUT_FILENO) && !status_is_brief)
         printf("    %lld files, %lld bytes\n", number_of(files, "count"),
                number_of(files, "bytes"));
     if (mk_files_problem_of(&problem, c))
         printf("    warning: this member %s; %s\n", problem.text, problem.advice);
 }
 
-static void status_print_component(const json_t *c, const json_t *all)
+static void status_print_role(const json_t *c, const char *name)
 {
-    char name[STATUS_NAME_MAX];
+    print_named("  %-16s %-10s term %lld, commit %lld, applied %lld, epoch %lld%s%s\n", name,
+                shown_at(c, "state"), number_of(c, "term"), number_of(c, "commit"),
+                number_of(c, "applied"), number_of(c, "epoch"), status_why_separator(c),
+                shown_at(c, "why"));
+}
+
+static void status_print_contents(const json_t *c)
+{
     const json_t *s;
     size_t i;
 
-    if (flag_at(c, "summary")) {
-        print_named("  %-16s retired; its details do not fit in the status\n",
-                    status_name_among(c, all, name));
-        return;
-    }
-    print_named("  %-16s %-10s term %lld, commit %lld, applied %lld, epoch %lld%s%s\n",
-                status_name_among(c, all, name), shown_at(c, "state"), number_of(c, "term"),
-                number_of(c, "commit"), number_of(c, "applied"), number_of(c, "epoch"),
-                status_why_separator(c), shown_at(c, "why"));
     json_array_foreach(json_object_get(c, "surfaces"), i, s)
     {
         printf("    %-6s %-14s %lld commits, certified to %lld by %lld members%s\n",
@@ -241,10 +244,44 @@ static void status_print_component(const json_t *c, const json_t *all)
     }
     owners_print_trust("    ", c);
     status_print_caps(c);
+}
+
+static void status_print_journal(const json_t *c)
+{
+    const struct mk_reported_journal j = mk_reported_journal_of(json_object_get(c, "journal"));
+
+    if (!status_is_brief || j.problem != NULL || j.gaps > 0)
+        journal_print("    journal: ", j);
+}
+
+static bool status_is_at_work(const json_t *c)
+{
+    return text_at(c, "why")[0] == '\0' && (strcmp(text_at(c, "state"), "leading") == 0 ||
+                                            strcmp(text_at(c, "state"), "following") == 0);
+}
+
+static void status_print_component(const json_t *c, const json_t *all)
+{
+    char name[STATUS_NAME_MAX], heading[STATUS_NAME_MAX + 4];
+
+    (void)status_name_among(c, all, name);
+    if (flag_at(c, "summary")) {
+        print_named("  %-16s retired; its details do not fit in the status\n", name);
+        return;
+    }
+    (void)snprintf(heading, sizeof heading, "  %s\n", name);
+    if (status_is_brief && status_is_at_work(c))
+        terminal_set_heading(heading);
+    else
+        status_print_role(c, name);
+    if (!status_is_brief)
+        status_print_contents(c);
     if (!json_is_object(json_object_get(c, "retired")))
         status_print_revisions(c);
-    status_print_driver(json_object_get(c, "driver"));
-    status_print_health("    ", c, "FILE");
+    if (!status_is_brief) {
+        status_print_driver(json_object_get(c, "driver"));
+        status_print_health("    ", c, "FILE");
+    }
     if (json_is_object(json_object_get(c, "retired")))
         printf("    retired: it takes no more commands\n");
     if (json_is_string(json_object_get(c, "refuses_growth")))
@@ -260,11 +297,14 @@ static void status_print_component(const json_t *c, const json_t *all)
         printf("    warning: acl: %s\n", shown_at(c, "unpinned"));
     status_print_skips(c);
     status_print_files(c);
-    journal_print("    journal: ", mk_reported_journal_of(json_object_get(c, "journal")));
+    status_print_journal(c);
     status_print_damage(c);
     status_print_erasure(c);
-    status_print_bonds(c);
-    status_print_paths(c);
+    if (!status_is_brief) {
+        status_print_bonds(c);
+        status_print_paths(c);
+    }
+    terminal_set_heading(NULL);
 }
 
 static void status_print_producer(const json_t *p)
@@ -272,6 +312,8 @@ static void status_print_producer(const json_t *p)
     const json_t *s;
     size_t i;
 
+    if (status_is_brief)
+        return;
     printf("  produces %.16s: %lld items, %lld subscribers%s, %lld retained\n",
            shown_at(p, "surface"), number_of(p, "sent"), number_of(p, "subscribed"),
            flag_at(p, "online") ? "" : " (offline)", number_of(p, "retained_items"));
@@ -290,6 +332,8 @@ static void status_print_producer(const json_t *p)
 
 static void status_print_consumer(const json_t *c)
 {
+    if (status_is_brief && flag_at(c, "subscribed"))
+        return;
     printf("  consumes %.16s of %.16s: ", shown_at(c, "surface"), shown_at(c, "producer"));
     if (flag_at(c, "subscribed"))
         printf("%lld items, %lld behind, %lld lost\n", number_of(c, "items"),
@@ -300,6 +344,8 @@ static void status_print_consumer(const json_t *c)
 
 static void status_print_bond(const json_t *b)
 {
+    if (status_is_brief && text_at(b, "why")[0] == '\0')
+        return;
     printf("  bound to %-12s %s, %lld of %lld members linked", shown_at(b, "component"),
            shown_at(b, "state"), number_of(b, "linked"), number_of(b, "members"));
     if (json_is_integer(json_object_get(b, "lag_ms")))
@@ -368,6 +414,8 @@ static void status_print_admission(const json_t *node)
             printf("  issuer %.16s: its stored revocation list is unreadable, so its tickets are "
                    "refused; restore revocations/, or run `coalition tickets revoke --list`\n",
                    shown_at(o, "root"));
+        else if (status_is_brief)
+            continue;
         else if (flag_at(o, "fresh") || (storage[0] != '\0' && number_of(o, "revoked") > 0))
             printf("  issuer %.16s: tickets revoked: %lld\n", shown_at(o, "root"),
                    number_of(o, "revoked"));
@@ -479,30 +527,42 @@ static void status_print_components(const json_t *node, bool verbose, const stru
     json_array_foreach(shown, i, c)
     {
         status_print_component(c, shown);
-        status_print_code(mk_code_entry_of(node, text_at(c, "deployment")), verbose);
+        if (!status_is_brief)
+            status_print_code(mk_code_entry_of(node, text_at(c, "deployment")), verbose);
         if (verbose)
             status_print_roster(c);
     }
     json_decref(shown);
 }
 
-void status_print_node(const json_t *o, bool verbose, const struct present *own)
+static void status_print_route(const json_t *o)
 {
-    const char *name = text_at(o, "host_name");
-
-    printf(name[0] != '\0' ? "node %s (%.*s)" : "node %s%.*s", name, verbose ? 64 : 16,
-           shown_at(o, "peer"));
-    printf(" at %s%s%s\n",
-           strchr(shown_at(o, "address"), '@') != NULL ? strchr(shown_at(o, "address"), '@') + 1
-                                                       : "an unknown address",
-           json_object_get(o, "error") != NULL ? ": " : "",
-           json_object_get(o, "error") != NULL ? shown_at(o, "error") : "");
     if (json_is_string(json_object_get(o, "through")))
         print_named("  reached through %.16s\n", shown_at(o, "through"));
     if (strchr(shown_at(o, "answered_at"), '@') != NULL)
         printf("  answered at %s\n", strchr(shown_at(o, "answered_at"), '@') + 1);
     if (json_is_string(json_object_get(o, "build")))
         printf("  build %s\n", shown_at(o, "build"));
+}
+
+void status_print_node(const json_t *o, enum status_detail detail, const struct present *own)
+{
+    const char *name = text_at(o, "host_name");
+    const bool verbose = detail == STATUS_VERBOSE;
+
+    status_is_brief = detail == STATUS_BRIEF;
+    printf(name[0] != '\0' ? "node %s (%.*s)" : "node %s%.*s", name, verbose ? 64 : 16,
+           shown_at(o, "peer"));
+    printf(" at %s%s%s",
+           strchr(shown_at(o, "address"), '@') != NULL ? strchr(shown_at(o, "address"), '@') + 1
+                                                       : "an unknown address",
+           json_object_get(o, "error") != NULL ? ": " : "",
+           json_object_get(o, "error") != NULL ? shown_at(o, "error") : "");
+    if (status_is_brief && json_is_string(json_object_get(o, "build")))
+        printf(", build %s", shown_at(o, "build"));
+    putchar('\n');
+    if (!status_is_brief)
+        status_print_route(o);
     if (json_is_string(json_object_get(o, "damaged")))
         printf("  a log was put away: %s\n", shown_at(o, "damaged"));
     status_print_attestation(json_object_get(o, "attestation"));

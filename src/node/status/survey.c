@@ -528,6 +528,14 @@ struct mk_survey *mk_survey_new(struct mk_network *n)
     return s;
 }
 
+void mk_survey_know_roster(struct mk_survey *s, size_t committee, const struct mk_roster *roster)
+{
+    struct survey_committee *c = &s->committees[committee];
+
+    c->epoch = 0; /* so that it takes a first roster too */
+    (void)survey_move(s, c, roster);
+}
+
 void mk_survey_free(struct mk_survey *s)
 {
     if (s == NULL)
