@@ -335,8 +335,12 @@ static void may_stop_warn_of(const json_t *verdicts, size_t first, bool restarts
             return;
         mk_buf_printf(&names, "%s%s", names.n > 0 ? ", " : "", shown_at(v, "component"));
     }
-    complain(STATUS_DONE, "warning: writes to %s stop %s; %s", mk_buf_text(&names),
-             restarts ? "while this host restarts" : "with this host", why);
+    v = json_array_get(verdicts, first);
+    complain(STATUS_DONE, "warning: writes to %s %s; %s", mk_buf_text(&names),
+             number_of(v, "others") + 1 < number_of(v, "needed") ? "have stopped already"
+             : restarts                                          ? "stop while this host restarts"
+                                                                 : "stop with this host",
+             why);
     mk_buf_done(&names);
 }
 
