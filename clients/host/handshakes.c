@@ -1,6 +1,8 @@
 /* handshakes.c - see handshakes.h. */
 #include "host/handshakes.h"
+#include "host/node_relays.h"
 #include "host/present.h"
+#include "routes.h"
 
 #include <coalition/report.h>
 #include <internal/following.h>
@@ -83,7 +85,10 @@ void handshakes_offer(struct host_io *io, struct mk_node *node, const char *conf
         if (mk_id_eq(&c->deployment, &wanted) && handshakes_was_shared(c) &&
             handshakes_make(io, &f, &text, c->file)) {
             handshakes_put_members(&p, &text, &f);
-            (void)coa_amend_peers(&text, p.hosts, &unused);
+            (void)coa_routes_put(&text,
+                                 &(struct coa_routes){.others = p.hosts,
+                                                      .dropped = node_relays_dropped(&p, &f.arena)},
+                                 &unused);
         }
         coa_coalition_file_done(&f);
     }

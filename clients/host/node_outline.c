@@ -1,6 +1,7 @@
 /* node_outline.c - see node_outline.h. */
 #include "host/node_outline.h"
 #include "host/later_hosts.h"
+#include "host/node_relays.h"
 #include "host/present.h"
 #include "host/successors.h"
 
@@ -109,8 +110,12 @@ static void outline_publish(struct mk_node *node, struct present *p, const char 
         p->hosts, outline_other_hosts(p->generations.io, p->generations.config, &d.arena),
         &d.arena);
     struct mk_outline_host *hosts = mk_arena_take(&d.arena, (all.n + 1) * sizeof *hosts);
-    struct mk_outline o = {.hosts = hosts, .n_hosts = all.n};
+    const struct coa_contacts used = node_relays_of(p, &d.arena);
+    struct mk_str *relays = mk_arena_take(&d.arena, (used.n + 1) * sizeof *relays);
+    struct mk_outline o = {.hosts = hosts, .n_hosts = all.n, .relays = relays, .n_relays = used.n};
 
+    for (size_t i = 0; i < used.n; i++)
+        relays[i] = used.v[i].address;
     for (size_t i = 0; i < all.n; i++) {
         hosts[i] = (struct mk_outline_host){all.v[i].peer, all.v[i].name, all.v[i].address};
         mk_str_cut(&hosts[i].address, '@');

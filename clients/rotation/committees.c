@@ -1,6 +1,7 @@
 /* committees.c - how a rotation reaches committees: it asks their members, binds them, and commits
  * and reads their markers. */
 #include "rotation/internal.h"
+#include "routes.h"
 
 #include <internal/carry.h>
 #include <internal/levels.h>
@@ -109,6 +110,7 @@ static void committees_look(struct rotation *r, struct rotation_view *v, struct 
         const struct mk_peer_status *node = mk_survey_status(survey, 0, i);
         const struct mk_component_status *c = mk_peer_component(node, &v->of->deployment);
 
+        coa_relays_hear(&r->relays, node, &r->arena);
         v->n_answered += a->status == 0;
         if (a->status != 0) {
             v->silent = a->address;

@@ -84,6 +84,7 @@ struct rotation {
     struct rotation_proposal *proposal;   /* NULL: it has none, or none yet */
     struct mk_peer absent[MK_ROSTER_MAX]; /* members that have let a survey time out */
     size_t n_absent;
+    struct coa_contacts relays;     /* that the hosts have reported */
     struct rotation_bundle *bundle; /* has the files; NULL: they are on the disk */
     bool is_detached, is_abandoned;
     struct mk_buf *presigned; /* takes a struct mk_bytes for each entry, instead of a Chronicle */

@@ -2,6 +2,8 @@
  * manifest that lists them. */
 #include "handshake_folder.h"
 #include "rotation/internal.h"
+#include "overlay.h"
+#include "routes.h"
 
 #include <coalition/report.h>
 #include <mosaik/deployment.h>
@@ -291,11 +293,35 @@ int rotation_deliver(struct rotation *r, enum rotation_stage_tag stage)
     return rv;
 }
 
+/* The new file may have been written without the relays that the hosts use. */
+static int package_add_relays(struct rotation *r, struct coa_handshake *io)
+{
+    const struct coa_coalition_file *f = &r->after.file;
+    const struct coa_routes routes = {f->alone != NULL ? f->alone->peers : f->peers, r->relays};
+    struct mk_buf text = {0};
+    int rv;
+
+    if (f->lattice != NULL || f->serialised ||
+        coa_routes_list(&routes, &r->arena).n <= routes.hosts.n)
+        return 0;
+    mk_buf_put(&text, io->json.p, io->json.n);
+    coa_handshake_done(io);
+    *io = (struct coa_handshake){0};
+    rv = coa_routes_put(&text, &routes, r->fault);
+    if (rv == 0)
+        rv = coa_handshake_make(io, coa_overlay_add(r->after.path, mk_buf_bytes(&text)),
+                                &r->files.base.loader, r->fault);
+    mk_buf_done(&text);
+    return rv;
+}
+
 int rotation_write_handshake(struct rotation *r)
 {
     struct coa_handshake h = {0};
     int rv = coa_handshake_make(&h, r->after.path, &r->files.base.loader, r->fault);
 
+    if (rv == 0)
+        rv = package_add_relays(r, &h);
     if (rv == 0)
         rv = coa_handshake_save(r->o->loop, rotation_path(r, "handshake"), &h, /* as_entry= */ true,
                                 r->fault);

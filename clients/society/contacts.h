@@ -8,10 +8,11 @@
 #define SOCIETY_CONTACTS_H
 
 #include "records.h"
+#include "routes.h"
 
 #include <coalition/service.h>
 
-#define SOCIETY_RELAYS_MAX 4u
+#define SOCIETY_RELAYS_MAX COA_RELAYS_MAX
 #define SOCIETY_CONTACTS_MAX 64u
 
 /** Distinct and valid contacts, whose texts are borrowed. */

@@ -69,18 +69,17 @@ bool society_is_loopback(const char *address)
 int society_relays(struct coa_tool *t, struct society_peers *ret)
 {
     const unsigned n = coa_tool_count(t, "--via");
-    struct coa_contact contact;
+    struct coa_contacts relays = {0};
     struct mk_fault fault;
 
     if (n > SOCIETY_RELAYS_MAX)
         return coa_tool_misuse(t, "--via: give at most %u relays", SOCIETY_RELAYS_MAX);
     for (unsigned i = 0; i < n; i++) {
-        const struct mk_str word = mk_str_of(coa_tool_word(t, "--via", i));
-
-        if (!mk_str_is(word, "none") && coa_contact_parse(&contact, word, &fault) != 0)
-            return coa_tool_misuse(t, "--via: %s; `coalition relay` prints it", fault.text);
-        society_peers_add(ret, word);
+        if (coa_relays_add_option(&relays, coa_tool_word(t, "--via", i), &t->arena, &fault) != 0)
+            return coa_tool_misuse(t, "%s", fault.text);
     }
+    for (size_t i = 0; i < relays.n; i++)
+        society_peers_add(ret, relays.v[i].address);
     return 0;
 }
 

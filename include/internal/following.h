@@ -27,6 +27,12 @@ void mk_survey_follow(struct mk_survey *s, enum mk_following when);
 bool mk_survey_moved(const struct mk_survey *s, size_t committee, struct mk_reference *io);
 /** What has become of one that has retired otherwise; else NULL. */
 const char *mk_survey_ended(const struct mk_survey *s, size_t committee);
+/** For a caller that runs the loop itself, instead of mk_survey_ask(). The first asks the members
+ * for later rosters and successors. The second gives the newest roster that the signed chain
+ * proves, whatever members report, and its deployment; NULL: none is known. Neither blocks. */
+void mk_survey_doubt(struct mk_survey *s);
+const struct mk_roster *mk_survey_certified(struct mk_survey *s, struct mk_id *ret_deployment,
+                                            size_t committee);
 /** Does the signed chain end at that deployment and first roster, with no higher trust? */
 bool mk_survey_leads_to(const struct mk_survey *s, size_t committee, const struct mk_reference *r);
 /** Asks the i-th source for the handshake of the deployment at which the chain ends, and appends

@@ -31,6 +31,8 @@ struct mk_outline {
     struct mk_outline_parts parts;
     const struct mk_outline_host *hosts;
     size_t n_hosts;
+    const struct mk_str *relays; /* contacts, which the node's status reports */
+    size_t n_relays;
     const char *agree_command; /* to which a proposal's hash is appended */
 };
 

@@ -160,6 +160,9 @@ struct mk_peer_status {
     const struct mk_reported_proposal *proposals; /* the open ones */
     size_t n_proposals;
     bool knows_proposals, is_forwarded;
+    const struct mk_str *relays; /* contacts, unchecked */
+    size_t n_relays;
+    bool lists_origins;
     struct mk_ids freed; /* retired deployments whose copies it has deleted */
 
     struct mk_arena arena;

@@ -17,6 +17,9 @@ static inline bool mk_address_is_url(struct mk_str address)
 /** Why such an address is invalid, as a static text; NULL if it is valid. */
 const char *mk_address_url_refusal(struct mk_str address);
 
+/** Is "host:port" a numeric address that the internet does not route to? */
+bool mk_address_is_private(const char *address);
+
 #define MK_PROXY_FALLBACK "COALITION_PROXY_FALLBACK"
 
 struct mk_env;
@@ -28,7 +31,8 @@ bool mk_proxy_fallback_is_forbidden(const struct mk_env *e);
 
 struct mk_node;
 /** From now on the node relays exactly the links that begin or end at one of these peers (copied),
- * within its limits for guests. */
-void mk_node_relay_only(struct mk_node *n, const struct mk_peer *hosts, size_t n_hosts);
+ * within its limits for guests. With `exempts`, no limit applies between two of them. */
+void mk_node_relay_only(struct mk_node *n, const struct mk_peer *hosts, size_t n_hosts,
+                        bool exempts);
 
 #endif

@@ -12,6 +12,9 @@
 #define HEALTH_FORK_ADVICE \
     "if those hosts are permanently lost, `coalition fork` continues a surviving copy"
 
+#define HEALTH_RELAY_ADVICE \
+    "each owner adds a second relay with `coalition host address NODE --via RELAY`"
+
 struct health_member {
     struct mk_str address;         /* lent by the survey; it begins with the peer id */
     struct mk_str route;           /* where requests go: mk_survey_route() */
@@ -39,6 +42,9 @@ void health_done(struct health *h);
 
 /** Does a member of the committee say so? It may still answer lookups. */
 bool health_is_retired(const struct health *h);
+/** The relay without which too few members are linked to elect a leader, if that is no member. Lent
+ * from h; NULL: there is none, or the committee has other problems. */
+const struct mk_peer *health_sole_relay(const struct health *h);
 /** Why a component of a node's status cannot work, by that node's own account; NULL if it can, or
  * if it is retired. Lent from it. */
 const char *health_own_problem(const struct mk_component_status *c);

@@ -40,6 +40,9 @@ coalition_src += files('node/change_text.c', 'node/host_additions.c', 'node/pres
 coalition_src += files('node/host_agree.c', 'node/host_owner.c', 'node/host_remove.c',
   'node/host_join.c', 'node/join_survey.c',
   'node/host_address.c',
+  'node/host_relays.c',
+  'node/relay_rosters.c',
+  'files/handshake_reach.c',
   'node/host_budget.c', 'node/host_edit.c', 'node/host_journal.c', 'node/host_origins.c', 'node/host_quorum.c',
   'node/journal_settings.c')
 coalition_src += files('node/access_text.c', 'node/host_operator.c', 'operate/access_request.c', 'operate/access_target.c',

@@ -1,6 +1,7 @@
 /* Addresses as people write them. Names are resolved by the world, not here. */
 #include "env/address.h"
 
+#include <internal/reach.h>
 #include <mosaik/error.h>
 #include <mosaik/text.h>
 #include <string.h>
@@ -174,4 +175,15 @@ enum mk_host_scope mk_host_scope(const char *host)
             return ranges[i].scope;
     }
     return MK_HOST_PUBLIC;
+}
+
+bool mk_address_is_private(const char *address)
+{
+    char host[MK_HOST_MAX];
+    struct mk_ip ip;
+    uint16_t port;
+
+    return mk_address_split(address, host, &port) == 0 &&
+           mk_ip_parse(&ip, (struct mk_str){host, strcspn(host, "%")}) &&
+           mk_host_scope(host) != MK_HOST_PUBLIC;
 }

@@ -61,6 +61,7 @@ struct mk_network {
     void *tell_arg;                                       /* of all three */
     bool (*interrupted)(void *arg);                       /* mk_network_on_wait() */
     void *interrupted_arg;
+    bool lists_origins; /* of mk_network_allow_origins() */
 };
 
 /** An object on a bond that must be notified when the bond moves to a deployment. */

@@ -63,6 +63,8 @@ if sanitizer == 'none' # its agents load the library into a plain Python
 endif
 organisms_heavy += {'chain_seeds': files('../chain/live_seeds.py')}
 organisms_long += {'chain_seeds_200': files('../chain/long_seeds.py')}
+organisms_live += {'via': files('../live/live_via.py')}
+organisms_heavy += {'via_nat': files('../live/live_via_nat.py')}
 organisms_heavy += {'nat': files('../live/live_nat.py')}
 organisms_interop += {'mosaik_gateway': files('../rust/interop_gateway.py')}
 # `make interop` runs these on geth too. docs/development/testing.md says why others need anvil.

@@ -6,6 +6,7 @@
 #include "followed.h"
 #include "agent.h"
 #include "overlay.h"
+#include "routes.h"
 #include "target.h"
 
 #include <coalition/report.h>
@@ -333,7 +334,10 @@ static int followed_run(struct following *f)
         status = followed_take_all(f, &first);
     }
     followed_done(&first);
-    return status != 0 ? status : complain_of(coa_amend_peers(&f->text, f->hosts, &why), &why);
+    return status != 0
+               ? status
+               : complain_of(
+                     coa_routes_put(&f->text, &(struct coa_routes){.hosts = f->hosts}, &why), &why);
 }
 
 int follow_handshake(const char **io_path, uint32_t timeout_ms)
@@ -347,5 +351,19 @@ int follow_handshake(const char **io_path, uint32_t timeout_ms)
         *io_path = coa_overlay_add(f.path, mk_buf_bytes(&f.text));
     mk_buf_done(&f.text);
     agent_close(&f.agent);
+    return status;
+}
+
+int follow_handshake_on(struct mk_env *loop, struct mk_network *net, struct mk_buf *out,
+                        const char *path, uint32_t timeout_ms)
+{
+    struct following f = {
+        .agent = {.loop = loop, .net = net}, .path = path, .timeout_ms = timeout_ms};
+    const int status = followed_run(&f);
+
+    if (status == 0)
+        mk_buf_put(out, f.text.p, f.text.n);
+    mk_buf_done(&f.text);
+    mk_arena_done(&f.agent.arena);
     return status;
 }

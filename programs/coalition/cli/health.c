@@ -70,6 +70,52 @@ bool health_is_retired(const struct health *h)
     return h->verdict.retired;
 }
 
+static bool health_links_without(const struct health *h, unsigned from, unsigned to,
+                                 const struct mk_peer *relay)
+{
+    const struct mk_reported_link *link =
+        mk_component_link(h->members[from].said, &h->verdict.members[to].peer);
+
+    return link != NULL && link->is_linked &&
+           (!mk_opt_peer_is(&link->relay, relay) || link->has_spare_relay);
+}
+
+/* As in the library's verdict on a member, a leader needs links to a quorum. */
+static bool health_can_spare_relay(const struct health *h, const struct mk_peer *relay)
+{
+    const bool is_simplex = mk_reports_say_simplex(&h->reports);
+    const uint64_t needed = is_simplex ? h->best->said->trust.quorum : h->n / 2 + 1;
+
+    for (unsigned a = 0; a < h->n; a++) {
+        unsigned votes = 1;
+
+        for (unsigned b = 0; b < h->n; b++)
+            votes += b != a &&
+                     health_links_without(h, a, b, relay) + health_links_without(h, b, a, relay) >=
+                         (is_simplex ? 1 : 2);
+        if (votes >= needed)
+            return true;
+    }
+    return false;
+}
+
+const struct mk_peer *health_sole_relay(const struct health *h)
+{
+    for (unsigned i = 0; h->best != NULL && h->verdict.why[0] == '\0' && i < h->n; i++) {
+        const struct mk_component_status *c = h->members[i].said;
+
+        for (size_t k = 0; k < c->n_links; k++) {
+            const struct mk_opt_peer *relay = &c->links[k].relay;
+
+            if (relay->some &&
+                !mk_peer_among(&relay->v, h->best->said->roster.v, h->best->said->roster.n) &&
+                !health_can_spare_relay(h, &relay->v))
+                return &relay->v;
+        }
+    }
+    return NULL;
+}
+
 const char *health_own_problem(const struct mk_component_status *c)
 {
     if (c->has_ended)

@@ -3,6 +3,7 @@
 #include "host_names.h"
 #include "target.h"
 
+#include <internal/reach.h>
 #include <mosaik/node.h>
 #include <mosaik/text.h>
 
@@ -50,7 +51,10 @@ static int address_of_file(struct mk_arena *arena, const char *config, struct mk
 
     if (rv == 0) {
         *ret = mk_str_of(mk_arena_printf(arena, "%s@%s", MK_HEX(&key.peer),
-                                         f.advertise.p != NULL ? f.advertise.p : f.listen.p));
+                                         f.advertise.p == NULL ? f.listen.p
+                                         : mk_str_is(f.advertise, MK_ADDRESS_RELAYED)
+                                             ? node_local_address(arena, f.listen.p)
+                                             : f.advertise.p));
         mk_key_done(&key);
     }
     coa_node_file_done(&f);

@@ -1,10 +1,12 @@
 /* target.c - see target.h. */
 #include "target.h"
 #include "host_names.h"
+#include "node_address.h"
 #include "present.h"
 #include "society/society.h"
 
 #include <coalition/report.h>
+#include <internal/reach.h>
 #include <mosaik/text.h>
 
 #include <dirent.h>
@@ -181,6 +183,20 @@ static const char *target_only_organism(const struct present *p)
     return file != NULL ? mk_arena_str(&target_arena, mk_str_of(file)).p : NULL;
 }
 
+/* An owner reaches a node without an address also while its relays are down. */
+static struct coa_contacts target_own_listener(const struct present *p)
+{
+    const struct generations *g = &p->generations;
+    struct coa_contact *own = mk_arena_take(&target_arena, sizeof *own);
+    const char *text;
+
+    if (!g->peer.some || !mk_str_is(g->node.advertise, MK_ADDRESS_RELAYED))
+        return (struct coa_contacts){0};
+    text = mk_arena_printf(&target_arena, "%s@%s", MK_HEX(&g->peer.v),
+                           node_local_address(&target_arena, g->node.listen.p));
+    return (struct coa_contacts){own, coa_contact_parse(own, mk_str_of(text), NULL) == 0};
+}
+
 static const struct target_node *target_node(const char *path)
 {
     struct target_node *x;
@@ -196,7 +212,7 @@ static const struct target_node *target_node(const char *path)
     if (p.file != NULL)
         x->file = mk_arena_str(&target_arena, mk_str_of(present_view(&p))).p;
     x->organism = target_only_organism(&p);
-    x->later_hosts = coa_contacts_merge(p.later, (struct coa_contacts){0}, &target_arena);
+    x->later_hosts = coa_contacts_merge(target_own_listener(&p), p.later, &target_arena);
     host_names_learn(p.hosts);
     present_done(&p);
     target_nodes = x;

@@ -182,6 +182,20 @@ static void committees_check_tolerance(struct doctor *d, const char *name,
     mk_buf_done(&text);
 }
 
+static void committees_check_relay(struct doctor *d, const char *name, const struct health *h)
+{
+    const struct mk_peer *relay = health_sole_relay(h);
+
+    if (relay != NULL)
+        doctor_note(
+            d, DOCTOR_COMMITTEES, DOCTOR_WARNING,
+            d->membership.charter != NULL
+                ? "each host's owner names two relays with `coalition society address DIR --via`"
+                : HEALTH_RELAY_ADVICE,
+            "%s: without the relay %.16s too few members are linked to each other", name,
+            MK_HEX(relay));
+}
+
 static void committees_check_ordering(struct doctor *d, struct doctor_round *r, const char *name,
                                       const struct health *h, const struct mk_trust *trust)
 {
@@ -269,6 +283,7 @@ void doctor_check_committee(struct doctor *d, struct doctor_round *r, const stru
         json_decref(findings);
         committees_check_ordering(d, r, name, h, &c->component.reference.trust);
         committees_check_tolerance(d, name, h->best->said);
+        committees_check_relay(d, name, h);
         doctor_check_skipped(d, name, h->best->component, h->members, h->n);
         doctor_check_older_readers(d, name, h->members, h->n);
         committees_check_component(d, committees_credible_report(d, h));

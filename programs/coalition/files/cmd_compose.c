@@ -16,6 +16,7 @@
 #include <coalition/changes.h>
 #include <coalition/report.h>
 #include <internal/calls.h>
+#include <internal/contacts.h>
 #include <mosaik/text.h>
 
 #include <limits.h>
@@ -35,6 +36,7 @@ struct composing {
     const struct coa_service *service; /* of an organism; NULL if it is not known */
     const char *base;                  /* the file that TYPE `organism` completes; else NULL */
     bool base_has_acl;
+    struct coa_contacts base_peers;
     struct mk_buf text; /* of the new file */
     struct mk_buf keys, lattices, members, span;
     struct mk_arena arena;
@@ -209,6 +211,7 @@ static int compose_read_file(struct composing *c)
         status = complain_from(STATUS_USAGE, &fault, "%s", fault.text);
     compose_find_module(c, &f);
     c->service = f.service;
+    c->base_peers = coa_contacts_merge(f.peers, (struct coa_contacts){0}, &c->arena);
     c->base_has_acl = f.config.acl.clauses.n > 0;
     if (c->operator_ == NULL && c->key == NULL && f.notes.operator.some)
         c->operator_ = mk_arena_printf(&c->arena, "%s", MK_HEX(&f.notes.operator.v));
@@ -525,6 +528,10 @@ static int compose_text(struct composing *c)
     if (status == 0 && !c->is_coalition && compose_is_for_hosts(c) && !c->base_has_acl)
         status = complain_of(coa_text_set(&c->text, "acl", compose_hosts_acl(&c->hosts), &fault),
                              &fault);
+    if (status == 0)
+        status = compose_hosts_put_routes(
+            &c->hosts, &c->text,
+            c->is_coalition ? (struct coa_contacts){c->hosts.v, c->hosts.n} : c->base_peers);
     mk_buf_put(&c->text, c->members.p, c->members.n);
     mk_buf_put(&c->text, c->span.p, c->span.n);
     for (unsigned i = 0; i < c->n_modules; i++)

@@ -2,6 +2,7 @@
 #include "handshake_folder.h"
 #include "handshake_hosts.h"
 #include "handshake_openapi.h"
+#include "handshake_reach.h"
 #include "handshake_stubs.h"
 #include "node/host.h"
 #include "target.h"
@@ -70,6 +71,7 @@ static int handshake_write_interfaces(struct mk_env *e, const char *dir,
     int rv = 0;
 
     if (coa_file_open(&file, saved, disk_loader(), &why) == 0) {
+        handshake_warn_of_private(&file);
         if (is_entry)
             rv = handshake_openapi_save(e, openapi, &file, o, reterr);
         if (rv == 0)

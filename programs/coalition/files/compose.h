@@ -19,6 +19,7 @@ struct compose_hosts {
 
     struct coa_contact v[MK_ROSTER_MAX];
     size_t n;
+    struct coa_contacts relays;
     struct mk_buf writers; /* struct mk_peer, each once */
     bool open;             /* `--admit all` */
     struct mk_arena *arena;
@@ -34,6 +35,9 @@ const char *compose_hosts_acl(const struct compose_hosts *h);
 struct mk_trust compose_hosts_trust(const struct compose_hosts *h);
 /** Says what these hosts tolerate in the file that was written. */
 void compose_hosts_explain(const struct compose_hosts *h, const struct coa_coalition_file *written);
+/** Makes the hosts' relays and `stated` the file's `peers`, if there are relays. */
+int compose_hosts_put_routes(const struct compose_hosts *h, struct mk_buf *io_text,
+                             struct coa_contacts stated);
 /** Sets `committee`, and the trust that it has from its founding, in an organism file. */
 int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text);
 

@@ -1,6 +1,7 @@
 /* compose_hosts.c - see compose.h. */
 #include "compose.h"
 #include "host/later_hosts.h"
+#include "routes.h"
 #include "toml_out.h"
 
 #include <coalition/changes.h>
@@ -27,7 +28,8 @@ static int compose_add_host(struct compose_hosts *h, const char *origin, struct 
     for (size_t i = 0; i < h->n; i++) {
         if (mk_peer_eq(&h->v[i].peer, &contact.peer))
             return complain(STATUS_USAGE, "--hosts %s: this host is named twice", origin);
-        if (strcmp(strchr(h->v[i].address.p, '@'), strchr(contact.address.p, '@')) == 0)
+        if (!coa_contact_is_relayed(&contact) &&
+            strcmp(coa_contact_place(&h->v[i]), coa_contact_place(&contact)) == 0)
             return complain(STATUS_USAGE,
                             "--hosts %s: another host has the address %s; on one machine, repeat "
                             "`coalition host init` with another port",
@@ -39,6 +41,18 @@ static int compose_add_host(struct compose_hosts *h, const char *origin, struct 
     return 0;
 }
 
+static int compose_add_relay(struct compose_hosts *h, const char *origin, struct mk_str text)
+{
+    struct mk_fault fault;
+
+    if (coa_relays_add(&h->relays, text, h->arena, &fault) != 0)
+        return complain_from(STATUS_USAGE, &fault, "--hosts %s: its relay is invalid: %s", origin,
+                             fault.text);
+    return h->relays.n <= MK_ROSTER_MAX
+               ? 0
+               : complain(STATUS_USAGE, "--hosts: at most %u relays", MK_ROSTER_MAX);
+}
+
 static int compose_read_hosts(struct compose_hosts *h, const char *word)
 {
     const size_t before = h->n;
@@ -48,16 +62,19 @@ static int compose_read_hosts(struct compose_hosts *h, const char *word)
     int status = 0;
 
     if (strchr(word, '@') != NULL && !path_exists(word))
-        return compose_add_host(h, word, mk_str_of(word));
-    if (load_kept(h->arena, word, &text, &fault) != 0)
+        text = mk_str_bytes(mk_str_of(word));
+    else if (load_kept(h->arena, word, &text, &fault) != 0)
         return complain_from(STATUS_USAGE, &fault, "--hosts: %s", fault.text);
     rest = mk_bytes_str(text);
     if (later_hosts_decode(&rest, word, &fault) != 0)
         return complain_from(STATUS_USAGE, &fault, "--hosts %s", fault.text);
     while (status == 0 && rest.n > 0) {
-        const struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
+        struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
 
-        if (line.n > 0 && line.p[0] != '#')
+        if (mk_str_starts(line, COA_VIA_LINE) && memchr(line.p, '@', line.n) != NULL &&
+            mk_str_skip(&line, COA_VIA_LINE))
+            status = compose_add_relay(h, word, line);
+        else if (line.n > 0 && line.p[0] != '#')
             status = compose_add_host(h, word, line);
     }
     if (status == 0 && h->n == before)
@@ -83,6 +100,12 @@ int compose_hosts_read(struct compose_hosts *h)
         status = compose_read_hosts(h, h->words[i]);
     if (status == 0 && coa_contacts_check((struct coa_contacts){h->v, h->n}, &second, &fault) != 0)
         status = complain_from(STATUS_USAGE, &fault, "--hosts: %s", fault.text);
+    for (size_t i = 0; status == 0 && h->relays.n == 0 && i < h->n; i++) {
+        if (coa_contact_is_relayed(&h->v[i]))
+            status = complain(STATUS_USAGE,
+                              "--hosts: a host has no address, and no contact names a relay; give "
+                              "all the lines that `coalition host init --via` printed");
+    }
     if (status == 0 && h->quorum != NULL && h->n < MK_TRUST_MEMBERS_MIN)
         complain(STATUS_DONE,
                  "warning: --quorum has no effect with fewer than %u hosts; once there are enough, "
@@ -180,6 +203,17 @@ static void compose_drop_key(struct mk_buf *io_text, const char *key)
     }
     mk_buf_done(io_text);
     *io_text = out;
+}
+
+int compose_hosts_put_routes(const struct compose_hosts *h, struct mk_buf *io_text,
+                             struct coa_contacts stated)
+{
+    struct mk_fault fault;
+
+    if (h->relays.n == 0)
+        return 0;
+    return complain_of(coa_routes_put(io_text, &(struct coa_routes){stated, h->relays}, &fault),
+                       &fault);
 }
 
 int compose_hosts_apply(const struct compose_hosts *h, struct mk_buf *io_text)

@@ -6,10 +6,13 @@
 #include "handshake_hosts.h"
 #include "agent.h"
 #include "followed.h"
+#include "handshake_reach.h"
 #include "health.h"
+#include "host/node_relays.h"
 #include "known_services.h"
 #include "overlay.h"
 #include "present.h"
+#include "routes.h"
 #include "target.h"
 
 #include <internal/ancestry.h>
@@ -29,6 +32,8 @@ struct handshake_census {
     struct mk_survey *survey;
     struct mk_buf peers;      /* struct coa_contact */
     struct mk_buf committees; /* struct coa_present_hosts */
+    struct coa_routes routes;
+    bool has_origins; /* a host lists some */
     json_t *unconfirmed;
     uint32_t timeout_ms;
     bool lists_former; /* the file's `peers` have all former hosts, some without a name */
@@ -182,6 +187,8 @@ static void handshake_add_committee(struct handshake_census *c, const struct mk_
         if (m->component != NULL)
             handshake_await_entry(c, &host->peer);
         handshake_add_member(c, &host->peer, m->address);
+        coa_relays_hear(&c->routes.relays, m->status, &c->agent.arena);
+        c->has_origins |= m->status != NULL && m->status->lists_origins;
     }
     if (health_is_retired(&h))
         complain(
@@ -204,8 +211,8 @@ static void handshake_add_committee(struct handshake_census *c, const struct mk_
     health_done(&h);
 }
 
-/* A contact without a name that is in no roster may be a relay or a replica. Former hosts stay only
- * if it is unknown who has replaced them. */
+/* A contact without a name that is in no roster may be a replica, or the relay of a host that does
+ * not answer. Former hosts stay only if it is unknown who has replaced them. */
 static void handshake_add_others(struct handshake_census *c)
 {
     const struct coa_coalition_file *f = c->node.opened_file;
@@ -224,6 +231,7 @@ static void handshake_survey(struct handshake_census *c)
 {
     struct component *v;
     const size_t n = agent_components(&c->agent, &v);
+    size_t n_hosts;
 
     c->survey = mk_survey_new(c->agent.net);
     for (size_t i = 0; i < n; i++)
@@ -231,13 +239,19 @@ static void handshake_survey(struct handshake_census *c)
     mk_survey_ask(c->survey, c->timeout_ms);
     for (size_t i = 0; i < n; i++)
         handshake_add_committee(c, &v[i].reference, i);
+    n_hosts = handshake_peers(c).n;
     handshake_add_others(c);
+    c->routes.hosts = (struct coa_contacts){handshake_peers(c).v, n_hosts};
+    if (handshake_peers(c).n > n_hosts)
+        c->routes.others =
+            (struct coa_contacts){handshake_peers(c).v + n_hosts, handshake_peers(c).n - n_hosts};
+    handshake_warn_of_pages(c->routes.hosts, c->routes.relays, c->has_origins);
 }
 
 /* A lattice file has no `peers`, so its organisms' files get them. */
 struct handshake_lattice_loader {
     struct coa_service_loader base;
-    struct coa_contacts peers;
+    const struct coa_routes *routes;
 };
 
 static int handshake_load_with_peers(struct coa_loader *l, const char *path, struct mk_buf *ret,
@@ -250,21 +264,21 @@ static int handshake_load_with_peers(struct coa_loader *l, const char *path, str
 
     if (rv == 0)
         rv = coa_file_kind(&kind, path, mk_buf_bytes(ret), reterr);
-    return rv == 0 && kind == COA_FILE_ORGANISM ? coa_amend_peers(ret, own->peers, reterr) : rv;
+    return rv == 0 && kind == COA_FILE_ORGANISM ? coa_routes_put(ret, own->routes, reterr) : rv;
 }
 
 static int handshake_make_present(struct handshake_census *c, struct coa_handshake *ret,
                                   const char *path)
 {
     struct handshake_lattice_loader lattice = {
-        COA_SERVICE_LOADER(handshake_load_with_peers, coa_known_services()), handshake_peers(c)};
+        COA_SERVICE_LOADER(handshake_load_with_peers, coa_known_services()), &c->routes};
     const bool is_lattice = c->agent.file.lattice != NULL;
     struct mk_fault fault = {{0}};
     struct mk_buf text = {0};
     int rv = read_file(path, &text, &fault);
 
-    if (rv == 0 && c->peers.n > 0 && !is_lattice)
-        rv = coa_amend_peers(&text, handshake_peers(c), &fault);
+    if (rv == 0 && !is_lattice)
+        rv = coa_routes_put(&text, &c->routes, &fault);
     if (rv == 0)
         rv = coa_handshake_make_present(ret, coa_overlay_add(path, mk_buf_bytes(&text)),
                                         is_lattice && c->peers.n > 0 ? &lattice.base.loader
@@ -310,6 +324,8 @@ int handshake_of_node(struct coa_handshake *ret, json_t *unconfirmed, const char
     if (status == 0 && rv != 0)
         complain_from(STATUS_DONE, &why, "warning: %s", why.text);
     if (status == 0) {
+        c.routes.relays = node_relays_of(&c.node, &c.agent.arena);
+        c.routes.dropped = node_relays_dropped(&c.node, &c.agent.arena);
         handshake_warn_of_rotation(&c.node);
         handshake_survey(&c);
         status = handshake_make_present(&c, ret, path);

@@ -1,10 +1,14 @@
 /* cmd_relay.c - `coalition relay`: a node without components that carries links to named hosts.
  *
  * A host is created with the relay's contact, so its id is known only after the relay has started.
- * The list is therefore a file, which a running relay reads again. */
+ * The list is therefore a file, which a running relay reads again. The hosts of a handshake are
+ * allowed besides (relay_rosters.h). */
 #include "host.h"
 #include "place.h"
 #include "program.h"
+#include "relay_rosters.h"
+#include "target.h"
+#include "host/later_hosts.h"
 
 #include <internal/reach.h>
 #include <mosaik/loop.h>
@@ -28,9 +32,11 @@ struct relay {
     unsigned n_allow, n_deny;
     uint64_t mbit;
     bool open, stop;
+    bool limits_hosts; /* --mbit was given */
 
     const char *list_path;
     struct host_list hosts;
+    struct relay_rosters rosters;
     struct coa_place place;
     struct mk_key key;
     struct mk_env *loop;
@@ -42,11 +48,15 @@ static int relay_set(struct host_list *l, struct mk_str contact, bool allowed, c
                      struct mk_fault *reterr)
 {
     struct mk_peer peer;
+    struct mk_str key = mk_str_cut(&contact, '@');
     size_t i = 0;
 
-    if (mk_peer_unhex(&peer, mk_str_cut(&contact, '@')) != 0)
+    if (memchr(key.p, '=', key.n) != NULL)
+        mk_str_cut(&key, '=');
+    if (mk_peer_unhex(&peer, key) != 0)
         return mk_fault(reterr, MK_EINVALID,
-                        "%s: expected a host's peer id of 64 hex digits, as in its node's log",
+                        "%s: expected a host's peer id of 64 hex digits, as in its node's log, its "
+                        "contact, or a handshake",
                         source);
     while (i < l->n && !mk_peer_eq(&l->v[i], &peer))
         i++;
@@ -61,18 +71,52 @@ static int relay_set(struct host_list *l, struct mk_str contact, bool allowed, c
     return 0;
 }
 
+static int relay_set_lines(struct host_list *l, struct mk_str text, bool allowed,
+                           const char *source, struct mk_fault *reterr)
+{
+    int rv = later_hosts_decode(&text, source, reterr);
+
+    while (rv == 0 && text.n > 0) {
+        const struct mk_str line = mk_str_trim(mk_str_cut(&text, '\n'));
+
+        if (line.n > 0 && line.p[0] != '#')
+            rv = relay_set(l, line, allowed, source, reterr);
+    }
+    return rv;
+}
+
+/** word is a peer id, a contact, a file of contacts, or a handshake. */
+static int relay_take_word(struct relay *r, const char *word, bool allowed, struct mk_fault *reterr)
+{
+    const char *option = allowed ? "--allow" : "--deny";
+    struct mk_bytes text = mk_str_bytes(mk_str_of(word));
+    enum coa_file_kind kind;
+
+    if (path_exists(word) && target_kind_of(word) == TARGET_FILE &&
+        load_kept(&r->arena, word, &text, reterr) != 0)
+        return MK_EINVALID;
+    if (path_exists(word) && (target_kind_of(word) != TARGET_FILE ||
+                              coa_file_kind(&kind, word, text, &(struct mk_fault){{0}}) == 0))
+        return (allowed ? relay_rosters_allow : relay_rosters_deny)(r->dir, word, reterr);
+    if (mk_str_trim(mk_bytes_str(text)).n == 0)
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s %s: it is empty; expected a host's peer id or contact, or a handshake",
+                        option, word);
+    if (path_exists(word) && memchr(text.p, '@', text.n) == NULL) /* a secret key is hex too */
+        return mk_fault(reterr, MK_EINVALID,
+                        "%s %s: expected what `coalition host init` prints, or a handshake", option,
+                        word);
+    return relay_set_lines(&r->hosts, mk_bytes_str(text), allowed, option, reterr);
+}
+
 static int relay_read_list(struct relay *r, struct mk_fault *reterr)
 {
     struct mk_buf text = {0};
     int rv = path_exists(r->list_path) ? read_named(r->list_path, &text, reterr) : 0;
 
     r->hosts.n = 0;
-    for (struct mk_str rest = mk_buf_str(&text); rv == 0 && rest.n > 0;) {
-        const struct mk_str line = mk_str_trim(mk_str_cut(&rest, '\n'));
-
-        if (line.n > 0)
-            rv = relay_set(&r->hosts, line, true, r->list_path, reterr);
-    }
+    if (rv == 0 && text.n > 0)
+        rv = relay_set_lines(&r->hosts, mk_buf_str(&text), true, r->list_path, reterr);
     mk_buf_done(&text);
     return rv;
 }
@@ -83,9 +127,9 @@ static int relay_edit_list(struct relay *r, struct mk_fault *reterr)
     int rv = relay_read_list(r, reterr);
 
     for (unsigned i = 0; rv == 0 && i < r->n_allow; i++)
-        rv = relay_set(&r->hosts, mk_str_of(r->allow[i]), true, "--allow", reterr);
+        rv = relay_take_word(r, r->allow[i], true, reterr);
     for (unsigned i = 0; rv == 0 && i < r->n_deny; i++)
-        rv = relay_set(&r->hosts, mk_str_of(r->deny[i]), false, "--deny", reterr);
+        rv = relay_take_word(r, r->deny[i], false, reterr);
     for (size_t i = 0; i < r->hosts.n; i++)
         mk_buf_printf(&text, "%s\n", MK_HEX(&r->hosts.v[i]));
     if (rv == 0 && r->n_allow + r->n_deny > 0)
@@ -125,10 +169,21 @@ static int relay_open(struct relay *r, const char *key_path, struct mk_fault *re
     return rv == 0 ? mk_node_relay(r->node, &limits, reterr) : rv;
 }
 
+static void relay_print_followed(const struct relay *r)
+{
+    const size_t n = relay_rosters_count(r->dir);
+
+    if (n > 0)
+        printf("Handshakes whose present hosts are allowed too: %zu.\n", n);
+}
+
 static void relay_serve(struct relay *r)
 {
+    struct mk_buf allowed = {0}; /* struct mk_peer: those of the list, then those of the rosters */
+    size_t listed = 0;
     bool readable = true;
 
+    r->rosters = (struct relay_rosters){r->dir, r->loop, mk_node_network(r->node)};
     mk_loop_on_signal(r->loop, relay_signal_cb, r);
     printf("The relay listens on %s. Hosts name it with:\n  --via %s@%s\n", r->place.listen,
            MK_HEX(&r->key.peer), r->place.at);
@@ -137,6 +192,8 @@ static void relay_serve(struct relay *r)
     else
         printf("Allowed hosts: %zu. Add one with `coalition relay %s --allow PEER`.\n", r->hosts.n,
                r->dir);
+    if (!r->open)
+        relay_print_followed(r);
     flush_output();
     do {
         struct mk_fault fault;
@@ -145,9 +202,18 @@ static void relay_serve(struct relay *r)
         if (rv != 0 && readable)
             complain_from(STATUS_DONE, &fault, "%s; the previous list stays in force", fault.text);
         readable = rv == 0;
-        if (readable && !r->open)
-            mk_node_relay_only(r->node, r->hosts.v, r->hosts.n);
+        if (r->open)
+            continue;
+        allowed.n = readable ? 0 : listed;
+        if (readable)
+            mk_buf_put(&allowed, r->hosts.v, r->hosts.n * sizeof *r->hosts.v);
+        listed = allowed.n;
+        relay_rosters_work(&r->rosters, &allowed);
+        mk_node_relay_only(r->node, (const void *)allowed.p, allowed.n / sizeof *r->hosts.v,
+                           !r->limits_hosts);
     } while (!mk_loop_run_until(r->loop, relay_is_stopped, r, REREAD_MS));
+    relay_rosters_done(&r->rosters);
+    mk_buf_done(&allowed);
 }
 
 static int relay_run(struct relay *r, const char *key_path, struct mk_fault *reterr)
@@ -171,13 +237,16 @@ static void relay_parse(struct relay *r, int argc, char **argv)
          .text = &r->at},
         {"listen", 0, "ADDRESS", "Listen here (default: the port of --at; for wss, 127.0.0.1:7700)",
          .text = &r->listen},
-        {"allow", 0, "PEER", "Relay for this host from now on", .text = r->allow,
-         .count = &r->n_allow, .max = EDITS_MAX},
-        {"deny", 0, "PEER", "Stop relaying for this host", .text = r->deny, .count = &r->n_deny,
+        {"allow", 0, "HOSTS",
+         "Relay from now on for a peer id, a file of contacts, or the hosts of a handshake",
+         .text = r->allow, .count = &r->n_allow, .max = EDITS_MAX},
+        {"deny", 0, "HOSTS", "Stop relaying for them", .text = r->deny, .count = &r->n_deny,
          .max = EDITS_MAX},
         {"open", 0, NULL, "Relay for everybody", .given = &r->open},
-        {"mbit", 0, "N", "Limit all relayed traffic to N Mbit/s (default: 16)", .number = &r->mbit,
-         .min = 1, .max = 100000},
+        {"mbit", 0, "N",
+         "Limit all relayed traffic to N Mbit/s (default: 16, and no limit between two allowed "
+         "hosts)",
+         .number = &r->mbit, .min = 1, .max = 100000},
         {0},
     };
     const struct syntax syntax = {.usage = "[DIR]", .options = options, .most = 1};
@@ -189,6 +258,7 @@ static void relay_parse(struct relay *r, int argc, char **argv)
         wrong_usage("--open relays for everybody, so it excludes --allow and --deny");
     if (r->at == NULL && (r->n_allow + r->n_deny == 0 || r->listen != NULL || r->mbit != 0))
         wrong_usage("--at is missing: the name or address at which others reach this machine");
+    r->limits_hosts = r->mbit != 0;
     if (r->mbit == 0)
         r->mbit = MK_RELAY_MBIT;
 }
@@ -213,6 +283,8 @@ int cmd_relay(int argc, char **argv)
                       r.dir);
     if (rv == 0 && r.at == NULL)
         printf("Allowed hosts: %zu. A running relay needs no restart.\n", r.hosts.n);
+    if (rv == 0 && r.at == NULL)
+        relay_print_followed(&r);
     mk_arena_done(&r.arena);
     return complain_of(rv, &fault);
 }

@@ -118,7 +118,8 @@ struct host_plan {
     unsigned n_joins, n_sources;
     const char *const *files;
     unsigned n_files;
-    const char *address; /* where others dial this host; NULL: the files say it */
+    const char *address;        /* where others dial this host; NULL: the files say it */
+    struct coa_contacts relays; /* none: those of the list in dir */
     /** The files are those of host_public_write() in dir, and are named relative to it. An `http`
      * of NULL is chosen, and a host on loopback listens only there. */
     bool self_contained;

@@ -1,6 +1,8 @@
 /* host_address.c - `coalition host address NODE [URL]`: the wss:// address among those that a node
- * file advertises. A host has one, since a handshake lists no more. */
+ * file advertises. A host has one, since a handshake lists no more. The command also changes the
+ * node's relays (host_relays.h). */
 #include "host.h"
+#include "host_relays.h"
 #include "target.h"
 
 #include "toml_out.h"
@@ -186,31 +188,45 @@ static int address_check_listed(const struct address_list *all, const char *url)
                     url != NULL ? url : "a wss:// address");
 }
 
-static void address_print(const struct address_list *all, bool json)
+static void address_print(const struct address_list *all, struct coa_contacts relays, bool json)
 {
     const size_t url = address_find_url(all, 0);
-    json_t *rows = json_array();
+    json_t *rows = json_array(), *via = relays.n > 0 ? json_array() : NULL;
 
     for (size_t i = 0; i < all->n; i++) {
         json_array_append_new(rows, json_string(all->v[i]));
         if (!json)
             printf("%s\n", all->v[i]);
     }
+    for (size_t i = 0; i < relays.n; i++) {
+        json_array_append_new(via, json_text(relays.v[i].address));
+        if (!json) /* scripts read the output as a list of addresses */
+            complain(STATUS_DONE, "via %s", relays.v[i].address.p);
+    }
     if (json)
-        print_json(
-            json_pack("{s:O, s:s?}", "addresses", rows, "wss", url < all->n ? all->v[url] : NULL));
+        print_json(json_pack("{s:O, s:s?, s:O*}", "addresses", rows, "wss",
+                             url < all->n ? all->v[url] : NULL, "via", via));
+    json_decref(via);
     json_decref(rows);
 }
 
-static int address_change(struct mk_buf *io, const char *config, const char *url, bool removes,
+struct address_wish {
+    const char *url;
+    bool removes;
+    struct relay_words adds, drops;
+};
+
+static int address_change(struct mk_buf *io, const char *config, const struct address_wish *w,
                           struct mk_arena *a)
 {
     const struct mk_bytes before = mk_arena_bytes(a, mk_buf_bytes(io));
     const struct address_list old = address_read(before, a);
-    int status = removes ? address_check_listed(&old, url) : 0;
+    int status = w->removes ? address_check_listed(&old, w->url) : 0;
 
-    if (status == 0)
-        status = address_put(io, removes ? NULL : url, a);
+    if (status == 0 && (w->url != NULL || w->removes))
+        status = address_put(io, w->removes ? NULL : w->url, a);
+    if (status == 0 && w->adds.n + w->drops.n > 0)
+        status = host_relays_change(io, config, &w->adds, &w->drops, a);
     if (status != 0 || mk_bytes_eq(before, mk_buf_bytes(io)))
         return status;
     status = host_replace_file(config, mk_buf_bytes(io));
@@ -223,9 +239,14 @@ static int address_change(struct mk_buf *io, const char *config, const char *url
 
 int cmd_host_address(int argc, char **argv)
 {
-    bool removes = false;
+    struct address_wish wish = {0};
     const struct cli_option options[] = {
-        {"remove", 0, NULL, "Remove the wss:// address", .given = &removes}, {0}};
+        {"remove", 0, NULL, "Remove the wss:// address", .given = &wish.removes},
+        HOST_OPTION_VIA(&wish.adds, "Add this relay"),
+        {"drop-via", 0, "RELAY", "Remove this relay, named by its contact or peer id",
+         .text = wish.drops.v, .count = &wish.drops.n, .max = COA_RELAYS_MAX, .yields = true},
+        {0},
+    };
     const struct syntax syntax = {
         .usage = "NODE [URL]", .options = options, .json = JSON_ONE, .least = 1, .most = 2};
     struct mk_fault why = {{0}};
@@ -233,14 +254,14 @@ int cmd_host_address(int argc, char **argv)
     struct address_list all;
     struct mk_arena a = {0};
     struct mk_buf text = {0};
-    const char *config, *url;
+    const char *config;
     struct words w;
     int status;
 
     parse_command(&w, &syntax, argc, argv);
-    url = w.n > 1 ? w.v[1] : NULL;
-    if (url != NULL)
-        address_check(url);
+    wish.url = w.n > 1 ? w.v[1] : NULL;
+    if (wish.url != NULL)
+        address_check(wish.url);
     config = file_in_folder(w.v[0], HOST_CONFIG);
     if (target_kind_of(config) != TARGET_FILE)
         return target_refuse(w.v[0], "a node file");
@@ -248,12 +269,13 @@ int cmd_host_address(int argc, char **argv)
         return complain_from(STATUS_USAGE, &why, "%s", why.text);
     coa_node_file_done(&file);
     status = complain_of(read_file(config, &text, &why), &why);
-    if (status == 0 && (url != NULL || removes))
-        status = address_change(&text, config, url, removes, &a);
+    if (status == 0)
+        status = address_change(&text, config, &wish, &a);
     all = address_read(mk_buf_bytes(&text), &a);
     if (status == 0)
-        address_print(&all, w.json);
-    if (status == 0 && !w.json && !removes && address_find_url(&all, 0) == all.n)
+        address_print(&all, host_relays_in_use(config, &a), w.json);
+    if (status == 0 && !w.json && !wish.removes && wish.adds.n + wish.drops.n == 0 &&
+        address_find_url(&all, 0) == all.n)
         complain(STATUS_DONE, "the node has no wss:// address, so https pages cannot reach it");
     mk_buf_done(&text);
     mk_arena_done(&a);

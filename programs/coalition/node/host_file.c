@@ -4,6 +4,7 @@
  * not repeat it. Deployments are found beside the files, under the names that `up` uses,
  * tickets in the node's folder, and settings in either place (host_settings.c). */
 #include "host.h"
+#include "host_relays.h"
 #include "toml_out.h"
 #include "project.h"
 #include "known_services.h"
@@ -401,7 +402,7 @@ static void file_put_tickets(const struct draft *d, struct mk_buf *text)
 /* The address that others dial may be a name, or that of a NAT, so it cannot be bound. */
 const char *host_listen_address(struct mk_arena *arena, const char *address)
 {
-    if (mk_address_is_url(mk_str_of(address)))
+    if (mk_address_is_url(mk_str_of(address)) || strcmp(address, MK_ADDRESS_RELAYED) == 0)
         return "127.0.0.1:" HOST_PEER_PORT;
     return mk_arena_printf(arena, "%s%s", address[0] == '[' ? "[::]" : "0.0.0.0",
                            strrchr(address, ':'));
@@ -499,6 +500,10 @@ int host_node_file(const struct host_plan *plan, const struct mk_peer *peer, str
         file_put(&d, text);
         status = file_put_budgets(&d, text);
     }
+    if (status == 0)
+        status = host_relays_put(
+            text, plan->relays.n > 0 ? plan->relays : host_relays_load(plan->dir, &d.arena),
+            &d.arena);
     if (status == 0)
         status = file_put_origins(&d, text);
     if (status == 0)

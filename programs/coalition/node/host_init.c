@@ -1,7 +1,9 @@
 /* host_init.c - `coalition host init`: a node's directory, its key and its contact. */
 #include "host.h"
+#include "host_relays.h"
 
 #include <internal/contacts.h>
+#include <internal/reach.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/text.h>
 
@@ -45,27 +47,35 @@ int host_create_directory(const char *dir)
     return 0;
 }
 
-static void host_print_contact(struct mk_arena *arena, const struct words *w, const char *name,
-                               const struct mk_peer *peer)
+static void host_print_contact(const char *contact, const struct mk_peer *peer,
+                               struct coa_contacts relays, bool json)
 {
-    const char *text =
-        mk_arena_printf(arena, "%s%s%s@%s", name != NULL ? name : "", name != NULL ? "=" : "",
-                        MK_HEX(peer), host_address(arena, w->v[0]));
+    json_t *via = relays.n > 0 ? json_array() : NULL;
 
-    if (w->json)
-        print_json(json_pack("{s:s, s:s}", "peer", MK_HEX(peer), "contact", text));
-    else
-        puts(text);
+    if (!json)
+        puts(contact);
+    for (size_t i = 0; i < relays.n; i++) {
+        json_array_append_new(via, json_text(relays.v[i].address));
+        if (!json)
+            printf(COA_VIA_LINE "%s\n", relays.v[i].address.p);
+    }
+    if (json)
+        print_json(
+            json_pack("{s:s, s:s, s:O*}", "peer", MK_HEX(peer), "contact", contact, "via", via));
+    json_decref(via);
+    host_relays_advise(relays, "the coalition's file or handshake, or with this contact");
 }
 
 int cmd_host_init(int argc, char **argv)
 {
-    const char *dir = HOST_DIR, *key = NULL, *name = NULL;
+    const char *dir = HOST_DIR, *key = NULL, *name = NULL, *at;
+    struct relay_words via = {0};
     bool found = false, is_new;
     const struct cli_option options[] = {
         HOST_OPTION_DIR(&dir),
         {"name", 'n', "NAME", "What the other owners see this host as, such as north",
          .text = &name},
+        HOST_OPTION_VIA(&via, "A relay through which the others reach this host"),
         HOST_OPTION_KEY(&key),
         {"join", 0, "C", .help = "Ignored"},
         {"role", 0, "ROLE", .help = "Ignored"},
@@ -76,9 +86,12 @@ int cmd_host_init(int argc, char **argv)
         {"found", .help = "Refused; give it to `configure`", .given = &found},
         {0},
     };
-    const struct syntax syntax = {
-        .usage = "HOST[:PORT]", .options = options, .json = JSON_ONE, .least = 1, .most = 1};
+    const struct syntax syntax = {.usage = "HOST[:PORT]\n[HOST[:PORT]] --via RELAY",
+                                  .options = options,
+                                  .json = JSON_ONE,
+                                  .most = 1};
     struct mk_arena arena = {0};
+    struct coa_contacts relays;
     struct mk_peer peer;
     struct words w;
     int status;
@@ -86,9 +99,13 @@ int cmd_host_init(int argc, char **argv)
     parse_command(&w, &syntax, argc, argv);
     if (found)
         wrong_usage("--found goes with `configure`");
+    relays = host_relays_parse(&via, &arena);
+    if (relays.n == 0)
+        expect_words(&w, 1, 1, "HOST[:PORT]");
+    at = w.n > 0 ? w.v[0] : MK_ADDRESS_RELAYED;
     is_new = key == NULL && !path_exists(host_path(&arena, dir, HOST_KEY));
     key = key != NULL ? host_absolute(&arena, key) : host_path(&arena, dir, HOST_KEY);
-    status = host_check_contact(&arena, name, w.v[0]);
+    status = host_check_contact(&arena, name, at);
     if (status == 0)
         status = host_create_directory(dir);
     if (status == 0)
@@ -100,10 +117,15 @@ int cmd_host_init(int argc, char **argv)
     if (status == 0)
         status = save_file(
             host_path(&arena, dir, HOST_ADDRESS),
-            mk_str_bytes(mk_str_of(mk_arena_printf(&arena, "%s\n", host_address(&arena, w.v[0])))),
+            mk_str_bytes(mk_str_of(mk_arena_printf(&arena, "%s\n", host_address(&arena, at)))),
             0644);
     if (status == 0)
-        host_print_contact(&arena, &w, name, &peer);
+        status = host_relays_save(dir, relays, &arena);
+    if (status == 0)
+        host_print_contact(mk_arena_printf(&arena, "%s%s%s@%s", name != NULL ? name : "",
+                                           name != NULL ? "=" : "", MK_HEX(&peer),
+                                           host_address(&arena, at)),
+                           &peer, relays, w.json);
     mk_arena_done(&arena);
     return status;
 }

@@ -5,12 +5,14 @@
 #include "host.h"
 #include "change_text.h"
 #include "host_code.h"
+#include "host_relays.h"
 #include "join_survey.h"
 #include "host/later_hosts.h"
 #include "host/service_hooks.h"
 #include "operate/owners.h"
 #include "target.h"
 
+#include <internal/reach.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -22,6 +24,7 @@ struct joining {
     struct join_wish wish;
     struct host_plan plan;
     const char *at, *name, *seats;
+    struct relay_words via;
     bool keep_trust, force;
     struct join_survey survey;
     struct host_change change;
@@ -203,13 +206,17 @@ static int join_write_proposal(struct joining *j)
 static int join_write(struct joining *j)
 {
     struct mk_fault why = {{0}};
+    const struct coa_contacts routes =
+        coa_routes_list(&(struct coa_routes){j->survey.members, j->survey.relays}, &j->arena);
     int rv = 0, status;
 
-    for (size_t i = 0; rv == 0 && i < j->survey.members.n; i++)
-        rv = later_hosts_put(program_io(), j->plan.dir, &j->survey.members.v[i], &why);
+    for (size_t i = 0; rv == 0 && i < routes.n; i++)
+        rv = later_hosts_put(program_io(), j->plan.dir, &routes.v[i], &why);
     if (rv == 0)
         rv = later_hosts_put(program_io(), j->plan.dir, &j->wish.self, &why);
     status = complain_of(rv, &why);
+    if (status == 0 && j->plan.relays.n > 0)
+        status = host_relays_save(j->plan.dir, j->plan.relays, &j->arena);
     if (status == 0)
         status = host_make_folder(join_path(j, HOST_RELEASES));
     if (status == 0)
@@ -276,8 +283,8 @@ static void join_parse(struct joining *j, int argc, char **argv)
     struct join_wish *w = &j->wish;
     const struct cli_option options[] = {
         {"at", 'a', "HOST[:PORT]",
-         "Where the others reach this host (default port: " HOST_PEER_PORT ")", .text = &j->at,
-         .required = true},
+         "Where the others reach this host (default port: " HOST_PEER_PORT ")", .text = &j->at},
+        HOST_OPTION_VIA(&j->via, "A relay through which the others reach this host"),
         {"name", 'n', "NAME", "This host's name", .text = &j->name, .required = true},
         {"replaces", 'r', "HOST",
          "The member that leaves: its name, or its peer id or 8 digits of it",
@@ -308,14 +315,21 @@ static void join_parse(struct joining *j, int argc, char **argv)
          .ms = &w->timeout_ms},
         {0},
     };
-    const struct syntax syntax = {.usage = "HANDSHAKE --at HOST[:PORT] --name NAME",
-                                  .options = options,
-                                  .json = JSON_ONE,
-                                  .least = 1,
-                                  .most = 1};
+    const struct syntax syntax = {
+        .usage = "HANDSHAKE --at HOST[:PORT] --name NAME\nHANDSHAKE --via RELAY --name NAME",
+        .options = options,
+        .json = JSON_ONE,
+        .least = 1,
+        .most = 1};
     struct mk_fault why;
 
     parse_command(&j->words, &syntax, argc, argv);
+    p->relays = host_relays_parse(&j->via, &j->arena);
+    if (j->at == NULL && p->relays.n == 0)
+        wrong_usage("--at is missing: where do others reach this host? Without an open port, name "
+                    "a relay with --via");
+    if (j->at == NULL)
+        j->at = MK_ADDRESS_RELAYED;
     if (coa_host_name_check(mk_str_of(j->name), &why) != 0)
         wrong_usage("--name %s: %s", j->name, why.text);
     host_check_sources(p);
@@ -342,6 +356,8 @@ static int join_run(struct joining *j)
         status = join_write(j);
     if (status == 0)
         join_report(j);
+    if (status == 0)
+        host_relays_advise(j->plan.relays, "the handshake");
     join_survey_done(&j->survey);
     return status;
 }

@@ -4,10 +4,12 @@
 #include "followed.h"
 #include "hosting.h"
 #include "operate/owners.h"
+#include "routes.h"
 
 #include <internal/code_key.h>
 #include <internal/following.h>
 #include <mosaik/issuance.h>
+#include <mosaik/reach.h>
 #include <mosaik/text.h>
 #include <mosaik/wallet.h>
 
@@ -56,10 +58,26 @@ static int survey_read(struct join_survey *s, struct join_committee *c, const st
     c->trust = status->trust.in_force;
     for (const struct health_member *m = h->members; m < h->members + h->n; m++) {
         survey_note_member(s, m);
+        coa_relays_hear(&s->relays, m->status, &s->arena);
         c->outdated |= m->component != NULL && json_object_get(m->node, "through") == NULL &&
                        !m->status->knows_proposals;
     }
     return 0;
+}
+
+static void survey_note_advertised(struct join_survey *s, const struct mk_survey *asked,
+                                   const struct mk_peer *peer)
+{
+    struct mk_str v[MK_ADVERTISE_MAX];
+
+    for (size_t i = mk_survey_advertised(asked, v, MK_COUNT(v), peer); i-- > 0;) {
+        const char *text = mk_arena_printf(&s->arena, "%s@%.*s", MK_HEX(peer), (int)v[i].n, v[i].p);
+        const struct coa_contact *known = coa_contacts_find(s->names, peer);
+        const struct coa_contact c = {*peer, mk_str_of(text),
+                                      known != NULL ? known->name : (struct mk_str){0}};
+
+        mk_buf_put(&s->advertised, &c, sizeof c);
+    }
 }
 
 static bool survey_can_run(const struct join_committee *c)
@@ -89,6 +107,8 @@ static int survey_ask(struct join_survey *s, uint32_t timeout_ms)
             s->v[i].answered |= s->v[i].retired;
             if (h.best != NULL && survey_can_run(&s->v[i]) && !s->v[i].retired)
                 status = survey_read(s, &s->v[i], &h);
+            for (unsigned k = 0; k < h.n; k++)
+                survey_note_advertised(s, asked, &h.verdict.members[k].peer);
             all &= s->v[i].answered || !survey_can_run(&s->v[i]);
             health_done(&h);
         }
@@ -217,6 +237,36 @@ static int survey_check_name(const struct join_survey *s, const struct join_wish
     return 0;
 }
 
+/* A member may have moved, so the handshake's address counts only if it announces none. */
+static int survey_check_address(const struct join_survey *s, const struct join_wish *w)
+{
+    const char *place = coa_contact_place(&w->self);
+    struct mk_arena a = {0};
+    const struct coa_contacts told = {(const void *)s->advertised.p,
+                                      s->advertised.n / sizeof *told.v};
+    const struct coa_contacts known = coa_routes_list(
+        &(struct coa_routes){.hosts = told, .others = s->names, .dropped = told}, &a);
+    int status = 0;
+
+    for (size_t i = 0; status == 0 && !coa_contact_is_relayed(&w->self) && i < known.n; i++) {
+        const struct coa_contact *other = &known.v[i];
+
+        if (strcmp(coa_contact_place(other), place) != 0 ||
+            mk_peer_eq(&other->peer, &w->self.peer) || mk_opt_peer_is(&s->leaves, &other->peer))
+            continue;
+        for (const struct join_committee *c = s->v; status == 0 && c < s->v + s->n; c++) {
+            if (!c->retired && survey_has(c, &other->peer))
+                status = complain(STATUS_CHECK,
+                                  "--at %s: a member of %s has this address; give this host's own, "
+                                  "or add --replaces %.*s",
+                                  place, c->name, other->name.n > 0 ? (int)other->name.n : 16,
+                                  other->name.n > 0 ? other->name.p : other->address.p);
+        }
+    }
+    mk_arena_done(&a);
+    return status;
+}
+
 static int survey_check_chosen(const struct join_committee *c, const struct join_wish *w)
 {
     const struct coa_organism_file *own = c->component.organism;
@@ -327,12 +377,15 @@ int join_survey(struct join_survey *ret, struct join_wish *w)
         status = survey_find_leaver(ret, w);
     if (status == 0)
         status = survey_choose(ret, w);
-    return status != 0 ? status : survey_check_name(ret, w);
+    if (status == 0)
+        status = survey_check_name(ret, w);
+    return status != 0 ? status : survey_check_address(ret, w);
 }
 
 void join_survey_done(struct join_survey *s)
 {
     examined_close(&s->examined);
+    mk_buf_done(&s->advertised);
     mk_arena_done(&s->arena);
 }
 

@@ -34,6 +34,8 @@ struct join_survey {
     struct mk_opt_peer leaves;
     struct coa_contacts names;   /* of the handshake */
     struct coa_contacts members; /* that answered, where they did */
+    struct coa_contacts relays;  /* that those report */
+    struct mk_buf advertised;    /* struct coa_contact: every address that members announce */
     struct mk_arena arena;
 };
 

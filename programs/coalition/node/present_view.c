@@ -1,7 +1,9 @@
 /* present_view.c - a node's coalition file as commands read it (present.h). */
+#include "host/node_relays.h"
 #include "node_address.h"
 #include "overlay.h"
 #include "present.h"
+#include "routes.h"
 
 #include <internal/present_hosts.h>
 #include <mosaik/text.h>
@@ -86,38 +88,35 @@ static bool view_has(struct coa_contacts list, const struct coa_contact *c)
     return same != NULL && mk_str_eq(same->address, c->address) && mk_str_eq(same->name, c->name);
 }
 
-/** Appends c under the name that the directory has for it. */
-static void view_add_peer(struct view_draft *d, struct mk_buf *peers, struct coa_contact c)
+/** A copy with the names that the directory has. */
+static struct coa_contacts view_named(struct view_draft *d, struct coa_contacts all)
 {
-    const struct coa_contact *known = coa_contacts_find(d->p->hosts, &c.peer);
-    const struct coa_contacts so_far = {(const void *)peers->p, peers->n / sizeof c};
+    struct coa_contact *v = mk_arena_take(&d->arena, (all.n + 1) * sizeof *v);
 
-    c.name = known != NULL ? known->name : (struct mk_str){0};
-    if (!view_has(so_far, &c) && so_far.n < MK_PEER_LIST_MAX)
-        mk_buf_put(peers, &c, sizeof c);
+    for (size_t i = 0; i < all.n; i++) {
+        const struct coa_contact *known = coa_contacts_find(d->p->hosts, &all.v[i].peer);
+
+        v[i] = all.v[i];
+        v[i].name = known != NULL ? known->name : (struct mk_str){0};
+    }
+    return (struct coa_contacts){v, all.n};
 }
 
 static void view_put_peers(struct view_draft *d)
 {
     const struct coa_contacts stated = coa_file_contacts(d->file, &d->arena);
-    const struct coa_contacts later =
-        coa_contacts_merge(view_own_contact(d), d->p->later, &d->arena);
     const struct coa_contacts own = d->file->alone != NULL ? d->file->alone->peers : d->file->peers;
-    struct coa_contacts all;
-    struct mk_buf peers = {0};
-    bool is_news = false;
+    struct coa_routes routes = {
+        .others = view_named(d, coa_contacts_merge(view_own_contact(d), d->p->later, &d->arena)),
+        .dropped = node_relays_dropped(d->p, &d->arena)};
+    bool is_news = routes.dropped.n > 0;
 
-    for (size_t i = 0; i < later.n; i++)
-        view_add_peer(d, &peers, later.v[i]);
-    all = (struct coa_contacts){(const void *)peers.p, peers.n / sizeof *all.v};
-    for (size_t i = 0; i < all.n; i++)
-        is_news |= !view_has(stated, &all.v[i]);
-    for (size_t i = 0; i < own.n; i++)
-        view_add_peer(d, &peers, own.v[i]);
-    all = (struct coa_contacts){(const void *)peers.p, peers.n / sizeof *all.v};
-    if (is_news && coa_amend_peers(&d->text, all, &(struct mk_fault){{0}}) == 0)
+    routes.hosts = coa_routes_list(&routes, &d->arena);
+    routes.others = view_named(d, own);
+    for (size_t i = 0; i < routes.hosts.n; i++)
+        is_news |= !view_has(stated, &routes.hosts.v[i]);
+    if (is_news && coa_routes_put(&d->text, &routes, &(struct mk_fault){{0}}) == 0)
         d->edited = true;
-    mk_buf_done(&peers);
 }
 
 const char *present_view(struct present *p)

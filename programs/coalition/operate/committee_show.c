@@ -222,6 +222,11 @@ int committee_report(const struct committee_input *in, struct agent *a, const st
     json_object_set(ordering, "trust", json_object_get(v->component->json, "trust"));
     committee_print_view(in, v, ordering,
                          owners_missing_lines(&lines, v->component, &c->reference));
+    if (health_sole_relay(&v->health) != NULL)
+        complain(STATUS_DONE,
+                 "warning: without the relay %.16s too few members are linked to each "
+                 "other; " HEALTH_RELAY_ADVICE,
+                 MK_HEX(health_sole_relay(&v->health)));
     relies_on_all = committee_relies_on_all(ordering);
     json_decref(ordering);
     mk_buf_done(&lines);

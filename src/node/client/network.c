@@ -192,6 +192,7 @@ static bool network_is_private(const struct mk_network_options *o)
 
 void mk_network_allow_origins(struct mk_network *n, struct mk_origins origins)
 {
+    n->lists_origins = origins.n > 0;
     mk_net_allow_origins(n->net, origins);
 }
 

@@ -19,7 +19,7 @@ struct mk_relaying {
     struct mk_relay *relay;
     struct mk_acl_composition *acl; /* NULL: the components decide */
     struct mk_arena arena;
-    bool only_hosts; /* see mk_node_relay_only() */
+    bool only_hosts, exempts_hosts; /* see mk_node_relay_only() */
     struct mk_peer *hosts;
     size_t n_hosts;
 };
@@ -81,8 +81,11 @@ static enum mk_relay_verdict relaying_ask_hosts(const struct mk_relaying *x,
                                                 const struct mk_peer *target,
                                                 char why[MK_REASON_MAX])
 {
-    if (mk_peer_among(target, x->hosts, x->n_hosts) || mk_peer_among(asker, x->hosts, x->n_hosts))
-        return MK_RELAY_GUEST;
+    const int ends =
+        mk_peer_among(target, x->hosts, x->n_hosts) + mk_peer_among(asker, x->hosts, x->n_hosts);
+
+    if (ends > 0)
+        return ends == 2 && x->exempts_hosts ? MK_RELAY_MEMBER : MK_RELAY_GUEST;
     snprintf(why, MK_REASON_MAX, "its owner must run `coalition relay --allow %s`", MK_HEX(target));
     return MK_RELAY_REFUSED;
 }
@@ -164,7 +167,8 @@ int mk_node_relay(struct mk_node *n, const struct mk_relay_options *o, struct mk
     return 0;
 }
 
-void mk_node_relay_only(struct mk_node *n, const struct mk_peer *hosts, size_t n_hosts)
+void mk_node_relay_only(struct mk_node *n, const struct mk_peer *hosts, size_t n_hosts,
+                        bool exempts)
 {
     struct mk_relaying *x = n->relaying;
 
@@ -172,4 +176,5 @@ void mk_node_relay_only(struct mk_node *n, const struct mk_peer *hosts, size_t n
     x->hosts = n_hosts > 0 ? mk_memdup(hosts, n_hosts * sizeof *hosts) : NULL;
     x->n_hosts = n_hosts;
     x->only_hosts = true;
+    x->exempts_hosts = exempts;
 }

@@ -30,8 +30,10 @@ static json_t *coalition_part(const struct mk_outline_part *p)
 
 void mk_node_set_outline(struct mk_node *n, const struct mk_outline *o)
 {
-    json_t *parts = json_array(), *hosts = json_object();
+    json_t *parts = json_array(), *hosts = json_object(), *relays = json_array();
 
+    for (size_t i = 0; i < o->n_relays; i++)
+        json_array_append_new(relays, json_text(o->relays[i]));
     for (size_t i = 0; i < o->parts.n; i++)
         json_array_append_new(parts, coalition_part(&o->parts.v[i]));
     for (const struct mk_outline_host *h = o->hosts; h < o->hosts + o->n_hosts; h++)
@@ -43,6 +45,7 @@ void mk_node_set_outline(struct mk_node *n, const struct mk_outline *o)
     n->outline = json_pack("{s:o, s:o, s:o, s:o, s:s}", "name", json_text(o->name), "fingerprint",
                            o->name.p != NULL ? json_id(&o->fingerprint) : NULL, "parts", parts,
                            "hosts", hosts, "agree_command", o->agree_command);
+    json_object_set_new(n->outline, "relays", relays);
 }
 
 static struct mk_str coalition_text(const json_t *text)

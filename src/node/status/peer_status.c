@@ -419,6 +419,20 @@ static void peer_read_code(struct mk_peer_status *io)
     io->code = v;
 }
 
+static void peer_read_routes(struct mk_peer_status *io)
+{
+    const json_t *list = json_object_get(io->json, "relays");
+    struct mk_str *v = peer_room(&io->n_relays, list, MK_STATUS_ROWS_MAX, sizeof *v, &io->arena);
+
+    for (size_t i = 0; i < io->n_relays; i++) {
+        const char *text = json_string_value(json_array_get(list, i));
+
+        v[i] = mk_str_of(text != NULL ? text : "");
+    }
+    io->relays = v;
+    io->lists_origins = peer_flag(io->json, "lists_origins");
+}
+
 static enum mk_proposal_state peer_proposal_state(const json_t *o)
 {
     if (!peer_has(o, "state"))
@@ -473,6 +487,7 @@ struct mk_peer_status *mk_peer_status_of(const json_t *json)
         peer_read_component(&s->components[i], json_array_get(list, i), &s->arena);
     s->freed = peer_ids(json_object_get(json, "freed"), &s->arena);
     peer_read_code(s);
+    peer_read_routes(s);
     peer_read_proposals(s);
     return s;
 }

@@ -506,6 +506,10 @@ static json_t *status_of_node(void *node)
     mk_list_each_of (struct mk_mirror, m, &n->mirrors, node)
         json_array_append_new(replicas, status_replica_of(m));
     json_object_set_new(o, "replicas", replicas);
+    if (json_array_size(json_object_get(n->outline, "relays")) > 0)
+        json_object_set(o, "relays", json_object_get(n->outline, "relays"));
+    if (n->network->lists_origins)
+        json_object_set_new(o, "lists_origins", json_true());
     mk_code_put_status(o, n);
     json_object_set_new(o, "proposals", mk_proposals_json(n->proposals));
     return o;

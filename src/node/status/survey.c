@@ -431,11 +431,7 @@ void mk_survey_ask(struct mk_survey *s, uint32_t timeout_ms)
 
     for (size_t i = 0; i < s->n_nodes; i++)
         survey_reset(s->nodes[i]);
-    for (size_t i = 0; i < s->n_committees; i++) {
-        s->committees[i].pursuit.n_asked = 0;
-        if (s->committees[i].bond != NULL)
-            mk_succession_doubt(s->committees[i].bond);
-    }
+    mk_survey_doubt(s);
     do {
         mk_loop_run_until(env, survey_done, s, (uint32_t)mk_min(left_ms, SURVEY_TURN_MS));
         left_ms = mk_sub_sat(deadline, mk_clock(env)) / MK_MS;
@@ -565,6 +561,27 @@ bool mk_survey_is_undecided(const struct mk_survey *s, size_t committee)
 void mk_survey_follow(struct mk_survey *s, enum mk_following when)
 {
     s->following = when;
+}
+
+void mk_survey_doubt(struct mk_survey *s)
+{
+    for (size_t i = 0; i < s->n_committees; i++) {
+        s->committees[i].pursuit.n_asked = 0;
+        if (s->committees[i].bond != NULL)
+            mk_succession_doubt(s->committees[i].bond);
+    }
+}
+
+const struct mk_roster *mk_survey_certified(struct mk_survey *s, struct mk_id *ret_deployment,
+                                            size_t committee)
+{
+    struct survey_committee *c = &s->committees[committee];
+
+    (void)survey_pursue(s, c);
+    if (c->bond == NULL || !c->bond->bound)
+        return NULL;
+    *ret_deployment = c->bond->component.deployment;
+    return mk_bond_newest_roster(c->bond);
 }
 
 bool mk_survey_moved(const struct mk_survey *s, size_t committee, struct mk_reference *io)
