@@ -3,13 +3,14 @@
 
   live_via.py COALITION
 """
+import http.client
 import json
 import sys
 import tempfile
 from pathlib import Path
 
 from tap import free_port, play, until
-from via_story import MAP, Story, found, replacement
+from via_story import MAP, ORIGIN, Story, found, replacement
 
 NOBODY = 'ab' * 32
 
@@ -28,14 +29,28 @@ def one_relay(s: Story) -> None:
 
 def refusals(s: Story) -> None:
     """a relay follows no roster that one key could forge, and takes no secret for a peer id"""
-    s.must('north', 'compose', 'organism', 'lone', 'map.toml', '--key', 'operator.key', '--hosts', 'north.host', '-o', 'lone.json')
-    s.refuses('one key could forge', 'relay1', 'relay', 'relay1', '--allow', 'lone.json')
+    s.must('north', 'compose', 'organism', 'lone', 'map.toml', '--key', 'operator.key', '--hosts', 'north.host', '-o', 'lone.toml')
+    s.refuses('one key could forge', 'relay1', 'relay', 'relay1', '--allow', 'lone.toml')
+    s.must('north', 'compose', 'coalition', 'other', 'lone.toml', '--module', 'atlas', '--key', 'operator.key',
+           '--hosts', 'north.host', 'south.host', 'west.host', '-o', 'other.json')
+    assert 'too: 2.' in s.must('relay1', 'relay', 'relay1', '--allow', 'other.json').stdout, 'only its modules count'
+    assert 'too: 1.' in s.must('relay1', 'relay', 'relay1', '--deny', 'other.json').stdout
     s.refuses('expected what', 'relay1', 'relay', 'relay1', '--allow', 'operator.key')
     assert 'hosts: 1.' in s.must('relay1', 'relay', 'relay1', '--allow', 'north.host').stdout
     assert 'hosts: 0.' in s.must('relay1', 'relay', 'relay1', '--deny', 'north.host').stdout
     s.refuses('coalition relay', 'north', 'host', 'init', '--via', 'relay.example', '--dir', 'never')
     s.refuses('nobody could reach', 'west', 'host', 'address', 'west', '--drop-via', s.via['relay1'])
     s.refuses('no such relay', 'west', 'host', 'address', 'west', '--drop-via', NOBODY)
+
+
+def pages(s: Story) -> None:
+    """a relay accepts the pages of --origin, and no others"""
+    for origin, status in (ORIGIN, 101), ('https://other.example', 403):
+        link = http.client.HTTPConnection(s.at['relay1'])
+        link.request('GET', '/', headers={'Origin': origin, 'Connection': 'Upgrade', 'Upgrade': 'websocket',
+                                          'Sec-WebSocket-Version': '13', 'Sec-WebSocket-Key': 'A' * 22 + '=='})
+        assert link.getresponse().status == status
+        link.close()
 
 
 def private_addresses(s: Story) -> None:
@@ -63,7 +78,7 @@ def main() -> None:
         s = Story(Path(folder), lambda _, *words: list(words), {'relay1': f'127.0.0.1:{free_port()}'},
                   lambda: ['--listen', f'127.0.0.1:{free_port()}'], ['map.toml'])
         try:
-            failed = play([founding, one_relay, refusals, private_addresses, changed_routes, replacement], s, go_on=False)
+            failed = play([founding, one_relay, refusals, pages, private_addresses, changed_routes, replacement], s, go_on=False)
         finally:
             s.stop(*s.running)
     sys.exit(1 if failed else 0)

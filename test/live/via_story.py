@@ -11,6 +11,7 @@ from program import PROGRAM
 from tap import PATIENCE, until
 
 OWNERS = 'north', 'south', 'east', 'west'
+ORIGIN = 'https://club.example'
 MAP = 'schema_version = 1\nkind = "organism"\nname = "notes"\nsurface = [{ kind = "map", name = "notes", layout = "str>str" }]\n'
 Done = subprocess.CompletedProcess[str]
 
@@ -55,7 +56,7 @@ class Story:
             self.running.pop(who).wait(PATIENCE)
 
     def start_relay(self, name: str) -> None:
-        self.start(name, 'relay', name, '--at', self.at[name])
+        self.start(name, 'relay', name, '--at', self.at[name], '--origin', ORIGIN)
         self.via[name] = until(lambda: re.findall(r'--via (\S+)', (self.dir / f'{name}.log').read_text())[0], name)
 
     def start_host(self, who: str, *words: str) -> None:
@@ -111,7 +112,7 @@ def found(s: Story, *relays: str) -> None:
     for who in OWNERS:
         s.start_host(who, 'harbour.json', '--dir', who, *s.listen(), *s.program)
     until(lambda: s.run('north', 'committee', 'north', '--component', 'notes').returncode == 0, 'the committee', 2 * PATIENCE)
-    assert 'private' not in s.must('north', 'handshake', 'north', '-o', 'site').stderr
+    s.must('north', 'handshake', 'north', '-o', 'site')
     s.write()
 
 

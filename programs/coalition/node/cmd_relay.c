@@ -31,6 +31,7 @@ struct relay {
     const char *dir, *at, *listen, *allow[EDITS_MAX], *deny[EDITS_MAX];
     unsigned n_allow, n_deny;
     uint64_t mbit;
+    struct origin_words origins;
     bool open, stop;
     bool limits_hosts; /* --mbit was given */
 
@@ -166,6 +167,9 @@ static int relay_open(struct relay *r, const char *key_path, struct mk_fault *re
         rv = relay_edit_list(r, reterr);
     if (rv == 0)
         rv = mk_node_open(r->loop, &r->node, &o, reterr);
+    if (rv == 0)
+        mk_network_allow_origins(mk_node_network(r->node),
+                                 (struct mk_origins){r->origins.v, r->origins.n});
     return rv == 0 ? mk_node_relay(r->node, &limits, reterr) : rv;
 }
 
@@ -242,6 +246,7 @@ static void relay_parse(struct relay *r, int argc, char **argv)
          .text = r->allow, .count = &r->n_allow, .max = EDITS_MAX},
         {"deny", 0, "HOSTS", "Stop relaying for them", .text = r->deny, .count = &r->n_deny,
          .max = EDITS_MAX},
+        ORIGIN_OPTION(&r->origins, "Let"),
         {"open", 0, NULL, "Relay for everybody", .given = &r->open},
         {"mbit", 0, "N",
          "Limit all relayed traffic to N Mbit/s (default: 16, and no limit between two allowed "
@@ -256,7 +261,8 @@ static void relay_parse(struct relay *r, int argc, char **argv)
     r->dir = w.n > 0 ? w.v[0] : "relay";
     if (r->open && r->n_allow + r->n_deny > 0)
         wrong_usage("--open relays for everybody, so it excludes --allow and --deny");
-    if (r->at == NULL && (r->n_allow + r->n_deny == 0 || r->listen != NULL || r->mbit != 0))
+    if (r->at == NULL &&
+        (r->n_allow + r->n_deny == 0 || r->listen != NULL || r->mbit != 0 || r->origins.n > 0))
         wrong_usage("--at is missing: the name or address at which others reach this machine");
     r->limits_hosts = r->mbit != 0;
     if (r->mbit == 0)
