@@ -165,6 +165,22 @@ static const struct mk_peer *handshake_operator_of(const struct health *h, struc
     return NULL;
 }
 
+/* A relay that only the coalition's file names is in no node file, but links show it. */
+static void handshake_hear_routes(struct handshake_census *c, const struct health_member *m)
+{
+    coa_relays_hear(&c->routes.relays, m->status, &c->agent.arena);
+    c->has_origins |= m->status != NULL && m->status->lists_origins;
+    for (size_t i = 0; i < m->said->n_links; i++) {
+        const struct mk_opt_peer *relay = &m->said->links[i].relay;
+        const struct coa_contact *known =
+            relay->some ? coa_contacts_find(c->node.hosts, &relay->v) : NULL;
+
+        if (known != NULL && known->name.n == 0 &&
+            coa_contacts_find(c->routes.dropped, &known->peer) == NULL)
+            (void)coa_relays_add(&c->routes.relays, known->address, &c->agent.arena, NULL);
+    }
+}
+
 static void handshake_add_committee(struct handshake_census *c, const struct mk_reference *r,
                                     size_t index)
 {
@@ -187,8 +203,7 @@ static void handshake_add_committee(struct handshake_census *c, const struct mk_
         if (m->component != NULL)
             handshake_await_entry(c, &host->peer);
         handshake_add_member(c, &host->peer, m->address);
-        coa_relays_hear(&c->routes.relays, m->status, &c->agent.arena);
-        c->has_origins |= m->status != NULL && m->status->lists_origins;
+        handshake_hear_routes(c, m);
     }
     if (health_is_retired(&h))
         complain(
