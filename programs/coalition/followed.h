@@ -4,6 +4,8 @@
 
 #include "program.h"
 
+struct mk_network;
+
 /** Replaces *io_path with a path under which this process reads the present handshake (overlay.h).
  * What does not answer stays as it is. A status, after a complaint. */
 int follow_handshake(const char **io_path, uint32_t timeout_ms);
