@@ -3,6 +3,7 @@
 #include "host/host_change.h"
 #include "host/access_kind.h"
 #include "host/later_hosts.h"
+#include "host/quorum_kind.h"
 #include "host/code/node_code.h"
 #include "host/upgrade/upgrade_member.h"
 
@@ -239,6 +240,16 @@ static void proposals_work_slowly(struct node_proposals *p)
     mk_arena_done(&p->slow_arena);
 }
 
+/* The other kinds may still need this owner's consent, or this node's part. */
+static bool proposals_need_nothing_here(const struct mk_proposal_record *r,
+                                        const struct mk_peer *self)
+{
+    const struct proposal_kind *kind = proposal_kind_of(r->header.kind);
+
+    return kind == &access_kind || kind == &quorum_kind ||
+           (kind == &host_change_kind && !host_change_seats(&r->header, self));
+}
+
 void node_proposals_work(struct node_proposals *p)
 {
     proposals_read_own(p);
@@ -252,6 +263,7 @@ void node_proposals_work(struct node_proposals *p)
     if (upgrade_members_work(p->site.upgrades, &p->site))
         p->busy_rounds = mk_max(p->busy_rounds, 1);
     proposals_work_slowly(p);
+    mk_proposals_ask_elsewhere(p->site.proposals, proposals_need_nothing_here);
     p->worked_ns = mk_now(p->site.loop);
     p->due = false;
     p->rested = p->busy_rounds == 0;

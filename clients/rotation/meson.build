@@ -24,6 +24,7 @@ organisms_heavy += {'carry_settings': files('test/live_carry_settings.py')}
 organisms_heavy += {'new_operator': files('test/live_new_operator.py')}
 organisms_heavy += {'first_handshake': files('test/live_first_handshake.py')}
 organisms_heavy += {'pairs': files('test/live_pairs.py'), 'ten_rotations': files('test/live_ten_rotations.py')}
+organisms_heavy += {'recover': files('test/live_recover.py')}
 organisms_heavy += {'many_retired': files('test/live_many_retired.py')}
 organisms_heavy += {'carry_freed': files('test/live_carry_freed.py'), 'missed_epoch': files('test/live_missed_epoch.py')}
 organisms_heavy += {'present_hosts': files('test/live_present_hosts.py'), 'erased_follower': files('test/live_erased_follower.py')}

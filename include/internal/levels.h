@@ -78,6 +78,7 @@
 #define MK_PROTOCOL_POLLS 8u    /* several members answer a query, and hold a read transaction */
 #define MK_PROTOCOL_RECEIPTS 8u /* each commit has one, and none has another command's outcome */
 #define MK_PROTOCOL_CLOSED 8u   /* a revision can close a surface to readers */
+#define MK_PROTOCOL_RECOVERY 8u /* a node knows the proposal of a recovery */
 #define MK_PROTOCOL_DESCENT 8u  /* evidence must continue the verified rosters of its source */
 
 #endif

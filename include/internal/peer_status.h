@@ -91,6 +91,12 @@ struct mk_component_status {
     bool has_log, lacks_log; /* neither: its release does not say */
     bool has_disk_id;
     uint64_t disk_id;
+    struct {
+        bool is_reported; /* too few members can sign */
+        uint64_t view;    /* and hash of the last block that it has */
+        struct mk_id block;
+        uint64_t backup_ms; /* the time of the backup that was last restored there; 0: none */
+    } remains;
     bool awaits_revision; /* it knows one that is not in force, and has not failed */
 
     bool is_marked;         /* it has applied a retirement marker */

@@ -21,7 +21,9 @@
     X(ABSENT, "absent")                 /* a rotation has begun without this node */               \
     X(RETIRING, "retiring")             /* this node signs the marker of an old deployment */      \
     X(COMPLETE, "complete")             /* a rotation is complete, but a change of hosts is not */ \
-    X(LACKS_ADDITION, "lacks_addition") /* the same, but an added organism does not run here */
+    X(LACKS_ADDITION, "lacks_addition") /* the same, but an added organism does not run here */    \
+    X(ENDED_ELSEWHERE, "ended_elsewhere") /* its component is down here, so only the others know   \
+                                           */
 
 enum mk_proposal_state {
 #define MK_PROPOSAL_STATE_X(constant, name) MK_PROPOSAL_##constant,

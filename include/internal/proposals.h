@@ -197,5 +197,11 @@ struct mk_proposal_survey {
 /** Asks the other members that agree for their views. Would the proposal have its quorum with only
  * this node and those that count? It runs the loop. */
 bool mk_proposals_survey(struct mk_proposals *p, const struct mk_proposal_survey *s);
+/** A node whose member is down cannot tell that a proposal has ended. This asks the others about at
+ * most one for which `applies` holds. If a quorum has ended it, it is MK_PROPOSAL_ENDED_ELSEWHERE
+ * until the member is back, and the node's status leaves it out. It runs the loop. */
+void mk_proposals_ask_elsewhere(struct mk_proposals *p,
+                                bool (*applies)(const struct mk_proposal_record *r,
+                                                const struct mk_peer *self));
 
 #endif

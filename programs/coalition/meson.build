@@ -42,6 +42,7 @@ coalition_src += files('node/host_agree.c', 'node/host_owner.c', 'node/host_remo
   'node/host_address.c',
   'node/host_budget.c', 'node/host_edit.c', 'node/host_journal.c', 'node/host_origins.c', 'node/host_quorum.c',
   'node/journal_settings.c')
+coalition_src += files('node/host_recover.c', 'node/recovery_text.c', 'operate/restore_start.c')
 coalition_src += files('node/access_text.c', 'node/host_operator.c', 'operate/access_request.c', 'operate/access_target.c',
   'operate/cmd_writers.c')
 coalition_src += files('fork/choose.c', 'fork/cmd_fork.c', 'fork/fork_code.c', 'fork/new_node.c', 'fork/public.c', 'fork/report.c',

@@ -21,6 +21,7 @@
 
 #include <internal/why.h>
 #include "witness/witness.h"
+#include <internal/log_end.h>
 #include <mosaik/cause.h>
 #include <mosaik/machine.h>
 #include <mosaik/outcome.h>
@@ -344,6 +345,19 @@ int mk_group_recover(struct mk_group *g, struct mk_fault *reterr);
  * any other member signs again, though it lost its data. */
 int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
                         const struct mk_peer_signatures *signatures, struct mk_fault *reterr);
+/** What this member knows of one recovery. */
+struct mk_recovery_progress {
+    bool is_open;           /* its log; otherwise all the rest is zero */
+    bool is_unsupported;    /* its ordering cannot tell the rest */
+    bool has_quorum;        /* enough members can sign */
+    bool has_begun;         /* this very recovery */
+    bool has_rival;         /* a member has begun another one of the same disks */
+    uint64_t epoch;         /* in which its log ends */
+    struct mk_log_end end;  /* of its log, or of its copy of a survivor's */
+    struct mk_log_end base; /* if has_begun: from where, without `last` */
+};
+struct mk_recovery_progress mk_group_recovery_progress(const struct mk_group *g,
+                                                       const struct mk_recovery *r);
 /** The Raft id of this member's disk, and whether it lost data and signs nothing yet. */
 uint64_t mk_group_disk(const struct mk_group *g, bool *ret_silent);
 struct mk_removal_request;

@@ -25,7 +25,7 @@ mosaik_src += files('client/query.c', 'client/read_transaction.c', 'proof/key_re
 mosaik_src += files('client/receipt.c', 'proof/receipt_check.c')
 mosaik_src += files('proposals/client.c', 'proposals/disk.c', 'proposals/gather.c', 'proposals/intake.c',
   'proposals/record.c', 'proposals/seating.c', 'proposals/serve.c', 'proposals/spread.c', 'proposals/table.c',
-  'proposals/survey.c', 'proposals/wire.c')
+  'proposals/recovery.c', 'proposals/survey.c', 'proposals/wire.c')
 mosaik_src += files('status/build_id.c', 'status/caps.c', 'status/code.c', 'status/describe.c', 'status/files.c',
   'status/forward.c', 'status/recheck.c', 'status/health.c', 'status/operate_client.c', 'status/retention.c', 'status/runs.c',
   'status/skips.c', 'status/stall.c', 'status/status.c', 'status/status_client.c', 'status/status_network.c', 'status/survey.c',

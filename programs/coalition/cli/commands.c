@@ -58,6 +58,7 @@ const struct command builtin_commands[] = {
     {"host join", cmd_host_join},
     {"host operator", cmd_host_operator},
     {"host quorum", cmd_host_quorum},
+    {"host recover", cmd_host_recover},
     {"host budget", cmd_host_budget},
     {"host journal", cmd_host_journal},
     {"host origins", cmd_host_origins},

@@ -36,9 +36,11 @@ static bool survey_check(const struct fork *f, const struct fork_part *p, const 
                  f->force ? "warning: " : "", p->name, h->verdict.voting, h->n);
     else if (answered == h->n && h->n > 0)
         complain(STATUS_DONE,
-                 "warning: every member of %s answers; `coalition committee --recover` may resume "
-                 "it with the same ids",
-                 p->name);
+                 "warning: every member of %s answers; `%s` may resume it with the same ids",
+                 p->name,
+                 h->best != NULL && h->best->said->trust.in_force.rule != MK_TRUST_ALL
+                     ? "coalition host recover NODE"
+                     : "coalition committee --recover");
     survey_compare_logs(f, p, h);
     return h->verdict.majority;
 }

@@ -27,6 +27,7 @@ int cmd_host_agree(int argc, char **argv);
 int cmd_host_remove(int argc, char **argv);
 int cmd_host_operator(int argc, char **argv);
 int cmd_host_quorum(int argc, char **argv);
+int cmd_host_recover(int argc, char **argv);
 int cmd_host_budget(int argc, char **argv);
 int cmd_host_journal(int argc, char **argv);
 int cmd_host_address(int argc, char **argv);

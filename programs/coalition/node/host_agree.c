@@ -59,7 +59,8 @@ static const char *agree_decision(const struct agreeing *a, const struct mk_prop
  * Scripts that wait for its end must not wait for that. */
 static bool agree_has_ended(struct agreeing *a, const struct mk_proposal_view *v)
 {
-    return v->ended || (agree_decision(a, v) != NULL && v->state == MK_PROPOSAL_LACKS_ADDITION);
+    return v->ended || v->state == MK_PROPOSAL_ENDED_ELSEWHERE ||
+           (agree_decision(a, v) != NULL && v->state == MK_PROPOSAL_LACKS_ADDITION);
 }
 
 static int agree_describe(struct agreeing *a, struct mk_str *ret, const struct mk_proposal_view *v,

@@ -181,6 +181,18 @@ static bool progress_is_rotating(const struct host_progress *p)
     return false;
 }
 
+/* Restored from a backup, while too few members can sign. */
+static bool progress_needs_recovery(const struct host_progress *p)
+{
+    const struct mk_component_status *c;
+
+    for (size_t i = 0; (c = mk_peer_component_at(p->status, i)) != NULL; i++) {
+        if (!c->has_ended && c->remains.backup_ms > 0)
+            return true;
+    }
+    return false;
+}
+
 void host_progress_await(struct host_progress *ret, struct mk_env *loop, const char *dir,
                          uint32_t timeout_ms, bool patient)
 {
@@ -201,8 +213,8 @@ void host_progress_await(struct host_progress *ret, struct mk_env *loop, const c
         bool needs_others;
 
         progress_ask(ret, &v, net, address);
-        needs_others = ret->unseated || ret->lacks_code || ret->has_failed || ret->n_left > 0 ||
-                       json_array_size(ret->absent) > 0;
+        needs_others = progress_needs_recovery(ret) || ret->unseated || ret->lacks_code ||
+                       ret->has_failed || ret->n_left > 0 || json_array_size(ret->absent) > 0;
         if ((ret->ready && (!progress_is_rotating(ret) || left_until(linked_by) <= 1)) ||
             left_until(deadline) <= 1 || (!patient && needs_others && left_until(linked_by) <= 1))
             break;

@@ -117,8 +117,9 @@ int backup_check_membership(const char *folder);
 /* --- restore_survey.c ------------------------------------------------------------------------- */
 
 /** Asks the other members which of these logs nobody else has, and sets ret_lost[i] for those. It
- * fails if that cannot be told of a component that the node runs, unless a rotation retired it. */
+ * fails if that cannot be told of a component that the node runs, unless a rotation retired it.
+ * If a member reports a backup from after time_ms, it warns, or with wants_newest fails. */
 int restore_survey(const struct backup_node *n, struct mk_stored_logs logs, uint32_t timeout_ms,
-                   bool *ret_lost);
+                   uint64_t time_ms, bool wants_newest, bool *ret_lost);
 
 #endif

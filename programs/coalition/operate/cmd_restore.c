@@ -28,6 +28,8 @@ static void restore_parse(struct restore *r, int argc, char **argv)
         {"accept-loss", 0, NULL,
          "Also restore each log that no other member has; all writes since the backup are lost",
          .given = &r->accept_loss},
+        {"start", 0, NULL, "Then start the node, as `host start` does", .given = &r->start},
+        {"no-systemd", 0, NULL, "With --start: as for `host start`", .given = &r->no_unit},
         {"store-key", 0, "FILE",
          "The key of an encrypted backup (default: that of the node file, if FOLDER has it)",
          .text = &r->key_path},
@@ -46,6 +48,10 @@ static void restore_parse(struct restore *r, int argc, char **argv)
     parse_command(&r->words, &syntax, argc, argv);
     if (r->no_load && !r->check)
         wrong_usage("--no-load goes with --check; a restore never loads the backup");
+    if (r->start && (r->check || r->words.json))
+        wrong_usage("--start takes neither --check nor --json; run `coalition host start` instead");
+    if (r->no_unit && !r->start)
+        wrong_usage("--no-systemd goes with --start");
     r->folder = r->words.n > 1 && r->words.v[1][0] != '\0' ? r->words.v[1] : ".";
 }
 
@@ -256,7 +262,7 @@ static int restore_logs(struct restore *r)
 
 /* --- deciding --------------------------------------------------------------------------------- */
 
-static int restore_check_place(struct restore *r)
+static int restore_check_key(struct restore *r)
 {
     char peer[MK_ID_HEX];
 
@@ -266,6 +272,11 @@ static int restore_check_place(struct restore *r)
     if (r->node.store.some != r->store.some ||
         !mk_peer_eq(&r->node.store.key.peer, &r->store.key.peer))
         return complain(STATUS_CHECK, "%s: its store_key is not the backup's", r->node.path);
+    return 0;
+}
+
+static int restore_check_place(struct restore *r)
+{
     if (backup_has_log(r->node.dir))
         return complain(STATUS_CHECK,
                         "%s has a log, which may be newer than the backup; restore into a new "
@@ -278,7 +289,8 @@ static int restore_choose(struct restore *r)
 {
     r->lost = mk_arena_take(&r->arena, (r->logs.n + 1) * sizeof *r->lost);
     if (r->accept_loss)
-        return restore_survey(&r->node, r->logs, r->reach.timeout_ms, r->lost);
+        return restore_survey(&r->node, r->logs, r->reach.timeout_ms, restore_time_ms(r), r->start,
+                              r->lost);
     for (size_t i = 0; i < r->logs.n; i++) {
         const struct mk_roster *roster = &r->logs.v[i].roster;
         const json_t *named = json_object_get(r->node.components, MK_HEX(&roster->deployment));
@@ -308,7 +320,9 @@ static void restore_print_log(const struct restore *r, const json_t *log)
     }
     printf("  %s: back at entry %lld; every write after %s may be lost\n", name,
            number_of(log, "entries"), text_at(r->manifest, "time"));
-    if (number_of(log, "members") > 1)
+    if (number_of(log, "members") > 1 && !r->start && isatty(STDOUT_FILENO))
+        puts("    once the node runs: coalition host recover NODE");
+    else if (number_of(log, "members") > 1 && !r->start)
         printf("    once the node runs: coalition committee FILE --component %s --recover\n",
                json_is_null(json_object_get(log, "component")) ? "NAME" : name);
 }
@@ -322,7 +336,7 @@ static void restore_report(struct restore *r)
 {
     json_t *logs = json_array();
 
-    if (!r->words.json && isatty(STDOUT_FILENO) && restore_is_society(r))
+    if (!r->words.json && (r->start || (isatty(STDOUT_FILENO) && restore_is_society(r))))
         printf("restored %u files, kept %u\n", r->written, r->kept);
     else if (!r->words.json)
         printf("restored %u files, kept %u; start %s without --found\n", r->written, r->kept,
@@ -350,7 +364,7 @@ static void restore_report(struct restore *r)
     json_decref(logs);
 }
 
-static bool restore_went_back(const struct restore *r)
+bool restore_went_back(const struct restore *r)
 {
     bool went_back = false;
 
@@ -396,7 +410,11 @@ static int restore_run(struct restore *r)
     restore_advise_outside(r);
     if (status != 0) /* the files stay, so that the user can add what they lack */
         return status;
-    status = restore_check_place(r);
+    status = restore_check_key(r);
+    if (status == 0 && r->start && r->accept_loss)
+        status = restore_stop_empty_node(r);
+    if (status == 0)
+        status = restore_check_place(r);
     if (status == 0)
         status = restore_choose(r);
     if (status == STATUS_CHECK)
@@ -422,7 +440,7 @@ static int restore_run(struct restore *r)
             "every write that it accepts before it hears of them");
     if (!r->words.json && restore_is_society(r))
         restore_advise_society(r);
-    return 0;
+    return r->start ? restore_start_node(r) : 0;
 }
 
 static int restore_or_check(struct restore *r)
@@ -433,6 +451,10 @@ static int restore_or_check(struct restore *r)
         status = restore_check_society(r, r->check ? STATUS_CHECK : STATUS_DONE);
     if (status != 0)
         return status;
+    if (r->start && (backup_is_of_directory(r->manifest) ||
+                     json_object_get(r->files, BACKUP_FILES BACKUP_MEMBERSHIP) != NULL))
+        return complain(STATUS_USAGE, "--start is for the backup of a coalition's node; restore "
+                                      "this one without it");
     if (backup_is_of_directory(r->manifest))
         return restore_directory(r);
     if (!r->check)

@@ -166,10 +166,12 @@ int recover_run(const struct recovering *r, json_t **ret_plan)
     else if (!r->accept_loss)
         print_json(json_pack("{s:O}", "recovery", *ret_plan));
     if (!r->accept_loss)
-        return complain(STATUS_CHECK, "nothing was changed; to recover, add --accept-loss and %s",
-                        r->by_owners ? "a quorum's --signature, which each owner makes with "
-                                       "--recover --message and its member's --key"
-                                     : "the operator's --key");
+        return complain(
+            STATUS_CHECK, "nothing was changed; to recover, add --accept-loss and %s",
+            r->by_owners ? "a quorum's --signature, which each owner makes with "
+                           "--recover --message and its member's --key. Or let an owner propose it "
+                           "with `coalition host recover NODE`, which needs no signature files"
+                         : "the operator's --key");
     for (unsigned i = 0; status == 0 && r->by_owners && i < r->health->n; i++) {
         if (&r->health->members[i] != survivor)
             status = recover_ask(r, &recovery, &r->health->members[i]);

@@ -7,7 +7,7 @@
 struct restore {
     struct words words; /* BACKUP, FOLDER */
     struct reach reach;
-    bool check, no_load, accept_loss;
+    bool check, no_load, accept_loss, start, no_unit;
     const char *key_path, *folder;
 
     struct store_key store;
@@ -33,6 +33,15 @@ int restore_inspect(json_t **ret_manifest, const char *backup);
  * logs stay in the backup. key_path may be NULL. *ret_manifest and *ret_key are given. */
 int restore_unpack(json_t **ret_manifest, struct store_key *ret_key, const char *backup,
                    const char *key_path, const char *folder);
+
+/** Does any log come from the backup? */
+bool restore_went_back(const struct restore *r);
+
+/* --- restore_start.c -------------------------------------------------------------------------- */
+
+/** If `host start` runs r->node and it has no entries, stops it and renames its data. */
+int restore_stop_empty_node(struct restore *r);
+int restore_start_node(struct restore *r);
 
 /* --- restore_code.c --------------------------------------------------------------------------- */
 
@@ -60,6 +69,8 @@ int restore_outside(struct restore *r, const char *folder);
 int restore_store_part(struct restore *r, const char *prefix, bool logs, const char *dir);
 /** Marks r->logs and the components of r->node as restored, in dir. */
 int restore_mark(struct restore *r, const char *dir);
+/** The time of the backup, as Unix time in ms; 0: the manifest has none. */
+uint64_t restore_time_ms(const struct restore *r);
 /** These name the files that the user must put in place. */
 void restore_advise_outside(struct restore *r);
 void restore_advise_keys(struct restore *r);

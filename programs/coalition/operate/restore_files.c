@@ -8,6 +8,7 @@
 
 #include <internal/folders.h>
 #include <internal/lost_files.h>
+#include <internal/recovery.h>
 #include <mosaik/files.h>
 #include <mosaik/gitignore.h>
 #include <mosaik/rollback.h>
@@ -15,6 +16,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <time.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -231,7 +233,8 @@ int restore_store_part(struct restore *r, const char *prefix, bool logs, const c
         const char *name = backup_below(path, prefix);
 
         if (status == 0 && name != NULL && backup_is_log(name) == logs &&
-            !restore_is_memory_of_own(r, name) && !backup_is_compiled(name, /* in_data= */ true))
+            strcmp(name, MK_BACKUP_TIME_FILE) != 0 && !restore_is_memory_of_own(r, name) &&
+            !backup_is_compiled(name, /* in_data= */ true))
             status = restore_file(r, path, backup_join(&r->arena, dir, name));
     }
     return status != 0 || !logs ? status
@@ -243,6 +246,15 @@ static bool restore_is_agent(const struct restore *r)
 {
     return json_object_get(r->files, BACKUP_FILES "agent.toml") != NULL &&
            json_object_get(r->files, BACKUP_FILES "mandate.toml") != NULL;
+}
+
+uint64_t restore_time_ms(const struct restore *r)
+{
+    struct tm date = {0};
+    const char *rest = strptime(text_at(r->manifest, "time"), "%Y-%m-%dT%H:%M:%SZ", &date);
+    const time_t s = rest != NULL ? timegm(&date) : 0;
+
+    return s > 0 ? (uint64_t)s * SECOND_MS : 0;
 }
 
 /* The marks come before the data, so that no driver ever finds old notes without one. */
@@ -259,6 +271,10 @@ int restore_mark(struct restore *r, const char *dir)
     /* That note would keep the node from starting on the backup's log. */
     mk_files_remove(mk_files_env(), backup_join(&r->arena, dir, MK_LOST_NOTE), 0);
     rv = store_loop_open(&loop, dir, &r->store, &fault);
+    if (rv == 0 && r->lost != NULL)
+        rv = mk_files_write(loop, MK_BACKUP_TIME_FILE, MK_FILES_OWN,
+                            mk_encode_in(&r->arena, &mk_u64_type, &(uint64_t){restore_time_ms(r)}),
+                            &fault);
     for (size_t i = 0; rv == 0 && i < r->logs.n; i++) {
         const struct mk_id *deployment = &r->logs.v[i].roster.deployment;
 

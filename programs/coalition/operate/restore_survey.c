@@ -1,7 +1,7 @@
 /* restore_survey.c - may an old log come back? (backup.h)
  *
  * Only if every other member of its roster answers and has no log. Its old Raft id is then alone,
- * so it elects nobody until `committee --recover`. Two members cannot both pass this test: each
+ * so it elects nobody until a recovery. Two members cannot both pass this test: each
  * needs the other running without a log, and is itself stopped. */
 #include "backup.h"
 
@@ -10,6 +10,7 @@
 #include <internal/peer_status.h>
 #include <mosaik/node.h>
 #include <mosaik/roster.h>
+#include <mosaik/text.h>
 
 #include <string.h>
 
@@ -149,8 +150,36 @@ static int survey_self(struct mk_network *net, const struct backup_node *n, uint
                    : complain(STATUS_CHECK, "this node still runs as %s; stop it first", address);
 }
 
+/* The others copy the first log that comes back, so a newer backup is hard to use afterwards. */
+static int survey_newer_backups(json_t *said, const struct mk_id *deployment, uint64_t time_ms,
+                                bool insists)
+{
+    const char *peer, *newest = NULL;
+    char date[MK_DATE_TEXT];
+    json_t *node;
+
+    json_object_foreach(said, peer, node)
+    {
+        struct mk_peer_status *status = mk_peer_status_of(node);
+        const struct mk_component_status *c = mk_peer_component(status, deployment);
+
+        if (c != NULL && c->remains.backup_ms > time_ms) {
+            time_ms = c->remains.backup_ms;
+            newest = peer;
+        }
+        mk_peer_status_free(status);
+    }
+    if (newest == NULL)
+        return 0;
+    return complain(insists ? STATUS_CHECK : STATUS_DONE, "%s%.16s reports a newer backup, of %s%s",
+                    insists ? "" : "warning: ", newest, mk_date_text(time_ms / 1000, date),
+                    insists ? ". Repeat this without --accept-loss, and let that owner use it. To "
+                              "keep your older data instead, repeat this without --start"
+                            : "");
+}
+
 int restore_survey(const struct backup_node *n, struct mk_stored_logs logs, uint32_t timeout_ms,
-                   bool *ret_lost)
+                   uint64_t time_ms, bool wants_newest, bool *ret_lost)
 {
     struct mk_fault fault = {{0}};
     struct mk_network *net = NULL;
@@ -165,6 +194,12 @@ int restore_survey(const struct backup_node *n, struct mk_stored_logs logs, uint
         survey_ask(net, n, timeout_ms, said);
     for (size_t i = 0; status == 0 && i < logs.n; i++)
         status = survey_judge(n, said, &logs.v[i].roster, &ret_lost[i]);
+    for (size_t i = 0; status == 0 && i < logs.n; i++) {
+        if (!ret_lost[i])
+            continue;
+        status = survey_newer_backups(said, &logs.v[i].roster.deployment, time_ms, wants_newest);
+        break; /* a backup has one time for all its logs */
+    }
     json_decref(said);
     mk_network_close(net);
     mk_loop_free(loop);

@@ -483,7 +483,9 @@ const char *project_engine(void)
 
 void project_switch(const char *command, const struct words *w)
 {
-    const bool decides = strcmp(command, "host agree") == 0 || strcmp(command, "host remove") == 0;
+    const bool decides = strcmp(command, "host agree") == 0 ||
+                         strcmp(command, "host remove") == 0 ||
+                         strcmp(command, "host recover") == 0;
     const bool acts_as_node = decides || strcmp(command, "node") == 0 ||
                               strcmp(command, "backup") == 0 || strcmp(command, "fork") == 0;
     bool takes_module;

@@ -64,6 +64,32 @@ uint64_t mk_group_disk(const struct mk_group *g, bool *ret_silent)
     return loss_own_disk(g);
 }
 
+bool mk_loss_disks_differ(struct mk_group *g, const struct mk_recovery *r)
+{
+    const struct mk_peers *peers = &mk_rosters_newest(g)->peers;
+    bool differ = r->raft_ids.n != peers->n;
+
+    for (size_t i = 0; !differ && i < peers->n; i++) {
+        const struct mk_member *m = mk_member_of_peer(g, &peers->v[i]);
+        const uint64_t disk = mk_peer_eq(&peers->v[i], mk_net_self(g->net)) ? loss_own_disk(g)
+                              : m != NULL && mk_member_is_live(m)           ? m->raft_id
+                                                                            : 0;
+
+        differ = disk != 0 && disk != r->raft_ids.v[i];
+    }
+    return differ;
+}
+
+struct mk_recovery_progress mk_group_recovery_progress(const struct mk_group *g,
+                                                       const struct mk_recovery *r)
+{
+    if (!g->order.is_open)
+        return (struct mk_recovery_progress){0};
+    if (g->ordering->recovery_progress == NULL)
+        return (struct mk_recovery_progress){.is_open = true, .is_unsupported = true};
+    return g->ordering->recovery_progress(g, r);
+}
+
 static int loss_check_signed(const struct mk_group *g, const struct mk_recovery *r,
                              const struct mk_peer_signatures *signatures, struct mk_fault *reterr)
 {

@@ -12,6 +12,8 @@
 int mk_loss_check_links(struct mk_group *g, struct mk_fault *reterr);
 /** The same, and MK_EREFUSED: the committee cannot continue from this member's log. */
 int mk_loss_check_survivor(struct mk_group *g, struct mk_fault *reterr);
+/** Does this member, or one that answers, have another disk than r names? */
+bool mk_loss_disks_differ(struct mk_group *g, const struct mk_recovery *r);
 /** Drops the other members' signatures of heads that are not certified yet. */
 void mk_loss_forget_heads(struct mk_group *g);
 

@@ -305,6 +305,7 @@ const struct mk_order_ops mk_simplex_ordering = {
     .entry = mk_sx_entry,
     .snapshot = mk_sx_snapshot,
     .recover = mk_sx_recover,
+    .recovery_progress = mk_sx_recovery_progress,
     .force = mk_sx_force,
     .receive = driver_receive,
     .notify = driver_notify,

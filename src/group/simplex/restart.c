@@ -146,13 +146,41 @@ static bool restart_is_needless(const struct mk_sx *x)
     return n >= mk_sx_quorum(x->current);
 }
 
+static struct mk_id restart_disks_of(const struct mk_recovery *r)
+{
+    return mk_fact_hash(&mk_recovery_type, &(struct mk_recovery){.raft_ids = r->raft_ids});
+}
+
+struct mk_recovery_progress mk_sx_recovery_progress(const struct mk_group *g,
+                                                    const struct mk_recovery *r)
+{
+    const struct mk_sx *x = g->simplex;
+    const struct mk_sx_generation *last = &x->restart.record.generations.last;
+    const struct mk_id id = mk_fact_hash(&mk_recovery_type, r), disks = restart_disks_of(r);
+    struct mk_recovery_progress p = {.is_open = true,
+                                     .has_quorum = restart_is_needless(x),
+                                     .has_begun = mk_id_eq(&last->recovery, &id),
+                                     .base = {0, last->base.view, last->base.hash}};
+
+    if (x->current != NULL) {
+        p.epoch = x->current->roster.epoch;
+        p.end = (struct mk_log_end){mk_sx_last(x), x->current->tip.view, x->current->tip.hash};
+    }
+    for (unsigned i = 0; !p.has_begun && i < g->members.n; i++) {
+        const struct mk_sx_restart *its = &x->peers[i].report.record;
+
+        p.has_rival |= restart_has_begun(its) && mk_id_eq(&its->disks, &disks) &&
+                       !mk_id_eq(&its->recovery, &id);
+    }
+    return p;
+}
+
 /* Anybody can repeat the signatures, so one set of disks begins only one generation. */
 int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr)
 {
     const struct mk_sx_restart *own = &g->simplex->restart.record;
     const struct mk_id id = mk_fact_hash(&mk_recovery_type, r);
-    const struct mk_id disks =
-        mk_fact_hash(&mk_recovery_type, &(struct mk_recovery){.raft_ids = r->raft_ids});
+    const struct mk_id disks = restart_disks_of(r);
     int rv;
 
     if (g->life.state == MK_GROUP_FAILED)

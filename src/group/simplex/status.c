@@ -183,7 +183,7 @@ bool mk_sx_warn(const struct mk_group *g, bool of_disk, char ret[MK_REASON_MAX])
     if (!of_disk && g->simplex->restart.record.is_restored && !g->restored.listens) {
         (void)snprintf(ret, MK_REASON_MAX,
                        "it was restored from a backup, and too few members have a log: start the "
-                       "others, or run `committee --recover`");
+                       "others, or run `coalition host recover NODE`");
         return true;
     }
     if (of_disk || views <= g->reseat.roster.peers.n)

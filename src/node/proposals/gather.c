@@ -6,6 +6,7 @@
 
 #include "collections/signatures.h"
 #include "group/admin/access.h"
+#include "group/core/core.h"
 #include "node/host/newest.h"
 #include "node/proposals/parts.h"
 #include "state/retirement.h"
@@ -108,7 +109,9 @@ static unsigned gather_accept(struct mk_service *s, struct mk_conv *c, struct mk
     if (mk_decode(&x, &mk_gathered_type, first, NULL, NULL) != 0)
         return MK_CLOSE_MALFORMED;
     h = mk_node_host_of(g->node, &x.deployment);
-    if (h == NULL || !mk_roster_has(mk_group_roster(h->group), mk_link_peer(c->link))) {
+    /* A member that has lost its disk may know a roster that it has not applied. */
+    if (h == NULL || !(mk_roster_has(mk_group_roster(h->group), mk_link_peer(c->link)) ||
+                       mk_roster_has(mk_rosters_newest(h->group), mk_link_peer(c->link)))) {
         snprintf(detail, MK_REASON_MAX, "only members of that committee send signatures");
         return MK_CLOSE_REFUSED;
     }
@@ -167,28 +170,55 @@ static void gather_sign(struct mk_node *n, const struct gathering *x, const stru
     }
 }
 
-/* Signs, and fills x->v. 0 if that is a quorum. */
+/* Fills x->v. 0 if that is a quorum. */
+static int gather_count(struct mk_node *n, struct gathering *x, const struct mk_hosted *c,
+                        struct mk_fault *reterr)
+{
+    const size_t quorum = mk_trust_quorum(&c->trust, c->roster);
+
+    for (size_t i = 0; i < c->roster->peers.n; i++) {
+        const struct gather_heard *h =
+            gather_find(n->signatures, &c->roster->peers.v[i], &x->subject);
+
+        if (h != NULL && mk_verify(&h->signer, mk_buf_bytes(&x->message), &h->is.signature) == 0)
+            mk_signatures_insert(x->v, &x->n, &h->signer, &h->is.signature);
+    }
+    if (x->n >= quorum)
+        return 0;
+    return mk_fault(reterr, MK_ENOMAJORITY, "%zu of the %zu members that are needed have signed",
+                    x->n, quorum);
+}
+
+/* The same, after this member has signed. */
 static int gather_quorum(struct mk_node *n, struct gathering *x, struct mk_fault *reterr)
 {
     struct mk_hosted c;
-    size_t quorum;
 
     if (!mk_hosted_state(n, &c, &x->deployment) ||
         !mk_roster_has(c.roster, mk_network_peer(n->network)))
         return mk_fault(reterr, MK_ENOTFOUND, "this node is not a running member of the committee");
     gather_sign(n, x, c.roster);
-    for (size_t i = 0; i < c.roster->peers.n; i++) {
-        const struct gather_heard *h =
-            gather_find(n->signatures, &c.roster->peers.v[i], &x->subject);
+    return gather_count(n, x, &c, reterr);
+}
 
-        if (h != NULL && mk_verify(&h->signer, mk_buf_bytes(&x->message), &h->is.signature) == 0)
-            mk_signatures_insert(x->v, &x->n, &h->signer, &h->is.signature);
-    }
-    quorum = mk_trust_quorum(&c.trust, c.roster);
-    if (x->n >= quorum)
-        return 0;
-    return mk_fault(reterr, MK_ENOMAJORITY, "%zu of the %zu members that are needed have signed",
-                    x->n, quorum);
+int mk_signature_pool_recovery(struct mk_node *n, struct mk_peer_signatures *ret,
+                               struct mk_peer_signature room[MK_ROSTER_MAX],
+                               const struct mk_hosted *c, const struct mk_recovery *r, bool signs,
+                               struct mk_fault *reterr)
+{
+    struct gathering x = {r->deployment};
+    int rv;
+
+    mk_recovery_message(&x.message, r);
+    x.subject = mk_hash(mk_buf_bytes(&x.message));
+    if (signs)
+        gather_sign(n, &x, c->roster);
+    rv = gather_count(n, &x, c, reterr);
+    mk_buf_done(&x.message);
+    for (size_t i = 0; i < x.n; i++)
+        room[i] = x.v[i];
+    *ret = (struct mk_peer_signatures){room, x.n};
+    return rv;
 }
 
 int mk_gather_roster(struct mk_node *n, const struct mk_roster *next, enum mk_trust_rule takes,

@@ -21,6 +21,8 @@ struct mk_proposal_entry {
     enum mk_proposal_state state; /* it has ended exactly if `is` has an outcome */
     struct mk_fault note;
     uint64_t offered_ns; /* when it was last offered to this node */
+    uint64_t ask_ns;     /* survey.c: when the others may next be asked about it */
+    bool others_have_ended;
 };
 
 struct mk_proposals {
@@ -115,10 +117,26 @@ struct mk_hosted;
 int mk_seating_check_consent(struct mk_node *n, const struct mk_hosted *c,
                              const struct mk_proposal_record *r, struct mk_fault *reterr);
 
+/* --- survey.c --------------------------------------------------------------------------------- */
+
+/** Has it ended on the other nodes, while this one cannot tell? */
+bool mk_proposals_ended_elsewhere(const struct mk_proposals *p, const struct mk_proposal_entry *e);
+
+/* --- recovery.c ------------------------------------------------------------------------------- */
+
+/** Adds `remains` to a member's status, while too few members can sign. */
+void mk_recovery_put_status(json_t *io, const struct mk_host *h);
+
 /* --- gather.c --------------------------------------------------------------------------------- */
 
 void mk_signature_pool_open(struct mk_node *n);
 void mk_signature_pool_close(struct mk_node *n);
+/** The members' signatures over r, lent from room; with `signs`, this member first adds and sends
+ * its own. MK_ENOMAJORITY: they are no quorum of c. */
+int mk_signature_pool_recovery(struct mk_node *n, struct mk_peer_signatures *ret,
+                               struct mk_peer_signature room[MK_ROSTER_MAX],
+                               const struct mk_hosted *c, const struct mk_recovery *r, bool signs,
+                               struct mk_fault *reterr);
 /** Is this member signing another roster for that committee, whose id is lower? */
 bool mk_signature_pool_has_rival(const struct mk_node *n, const struct mk_roster *next);
 

@@ -2,6 +2,9 @@
 #include "node/network.h"
 #include "node/proposals/parts.h"
 
+#define SURVEY_ELSEWHERE_MS 1000u
+#define SURVEY_AGAIN_NS (10 * MK_S)
+
 static bool survey_counts(const struct mk_proposal_survey *s, const struct mk_peer *peer,
                           const struct mk_status_answer *reply, struct mk_arena *a)
 {
@@ -58,4 +61,55 @@ bool mk_proposals_survey(struct mk_proposals *p, const struct mk_proposal_survey
     has_quorum = mk_proposals_missing(p, &counted) == 0;
     mk_arena_done(&a);
     return has_quorum;
+}
+
+static bool survey_cannot_tell(const struct mk_proposals *p, const struct mk_proposal_entry *e)
+{
+    const struct mk_proposal_committees *all = &e->is.record.header.committees;
+
+    for (size_t i = 0; e->state == MK_PROPOSAL_OPEN && i < all->n; i++) {
+        const struct mk_host *h = mk_node_host_of(p->node, &all->v[i].deployment);
+
+        if (h != NULL && !mk_group_has_log(h->group, &(uint64_t){0}))
+            return true;
+    }
+    return false;
+}
+
+bool mk_proposals_ended_elsewhere(const struct mk_proposals *p, const struct mk_proposal_entry *e)
+{
+    return e->others_have_ended && survey_cannot_tell(p, e);
+}
+
+static bool survey_has_ended(void *any, const struct mk_peer *member,
+                             const struct mk_proposal_view *v)
+{
+    (void)member;
+    *(bool *)any |= v != NULL && v->ended;
+    return v != NULL && v->ended;
+}
+
+void mk_proposals_ask_elsewhere(struct mk_proposals *p,
+                                bool (*applies)(const struct mk_proposal_record *r,
+                                                const struct mk_peer *self))
+{
+    const uint64_t now = mk_now(p->node->env);
+    struct mk_proposal_entry *next = NULL;
+    bool any = false;
+    struct mk_proposal_survey s = {
+        .timeout_ms = SURVEY_ELSEWHERE_MS, .counts = survey_has_ended, .arg = &any};
+
+    mk_list_each_of (struct mk_proposal_entry, e, &p->entries, node) {
+        if (!e->others_have_ended && e->ask_ns <= now && survey_cannot_tell(p, e) &&
+            (next == NULL || e->ask_ns < next->ask_ns) &&
+            mk_proposals_missing(p, &e->is.record) == 0 &&
+            applies(&e->is.record, mk_network_peer(p->node->network)))
+            next = e;
+    }
+    if (next == NULL)
+        return;
+    next->ask_ns = now + SURVEY_AGAIN_NS;
+    s.hash = next->hash;
+    if (mk_proposals_survey(p, &s) && any && (next = mk_proposals_find(p, &s.hash)) != NULL)
+        next->others_have_ended = true;
 }

@@ -216,15 +216,20 @@ struct mk_proposal_view mk_proposals_view(const struct mk_proposals *p,
                                           const struct mk_proposal_entry *e)
 {
     const bool ended = mk_proposal_has_ended(e->state);
+    struct mk_proposal_view v = {.hash = e->hash,
+                                 .record = e->is.record,
+                                 .summary = e->is.summary,
+                                 .note = ended ? e->is.outcome : mk_str_of(e->note.text),
+                                 .ended = ended,
+                                 .backed = mk_proposals_is_backed(p, &e->is.record),
+                                 .missing = mk_proposals_missing(p, &e->is.record),
+                                 .state = (uint8_t)e->state};
 
-    return (struct mk_proposal_view){.hash = e->hash,
-                                     .record = e->is.record,
-                                     .summary = e->is.summary,
-                                     .note = ended ? e->is.outcome : mk_str_of(e->note.text),
-                                     .ended = ended,
-                                     .backed = mk_proposals_is_backed(p, &e->is.record),
-                                     .missing = mk_proposals_missing(p, &e->is.record),
-                                     .state = (uint8_t)e->state};
+    if (mk_proposals_ended_elsewhere(p, e)) {
+        v.state = MK_PROPOSAL_ENDED_ELSEWHERE;
+        v.note = MK_STR("it has ended on the other nodes; this one follows once its member runs");
+    }
+    return v;
 }
 
 static json_t *table_json_of(const struct mk_proposals *p, const struct mk_proposal_view *v)
@@ -260,7 +265,7 @@ json_t *mk_proposals_json(struct mk_proposals *p)
     mk_list_each_of (const struct mk_proposal_entry, e, &p->entries, node) {
         const struct mk_proposal_view v = mk_proposals_view(p, e);
 
-        if (table_is_open(p, e))
+        if (table_is_open(p, e) && v.state != MK_PROPOSAL_ENDED_ELSEWHERE)
             json_array_append_new(all, table_json_of(p, &v));
     }
     return all;

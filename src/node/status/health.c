@@ -446,7 +446,9 @@ static void health_judge(struct mk_health *h, const struct health_member *member
     if (h->why[0] == '\0' && h->n > 2)
         health_judge_links(h, members);
     if (!health_leads(best) && h->n - h->lost <= h->n / 2)
-        health_say(h, "too few have a log: `committee --recover` shows what can be done");
+        health_say(h, "too few have a log: `%s` shows what can be done",
+                   best->c->trust.in_force.rule != MK_TRUST_ALL ? "coalition host recover NODE"
+                                                                : "committee --recover");
 }
 
 /* The deployment of r's stable id that members run, for a reference that may be out of date. A

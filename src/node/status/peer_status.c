@@ -257,6 +257,16 @@ static void peer_read_surfaces(struct mk_component_status *io, struct mk_arena *
     io->has_surfaces = list != NULL;
 }
 
+static void peer_read_remains(struct mk_component_status *io)
+{
+    const json_t *remains = json_object_get(io->json, "remains");
+
+    io->remains.is_reported =
+        mk_id_unhex(&io->remains.block, mk_str_of(peer_text(remains, "block"))) == 0;
+    io->remains.view = peer_number(remains, "view");
+    io->remains.backup_ms = peer_number(remains, "backup_ms");
+}
+
 static void peer_read_log(struct mk_component_status *io)
 {
     const json_t *c = io->json, *revisions = json_object_get(c, "revisions");
@@ -276,6 +286,7 @@ static void peer_read_log(struct mk_component_status *io)
     io->has_log = peer_flag(c, "has_log");
     io->lacks_log = json_is_false(json_object_get(c, "has_log"));
     io->has_disk_id = peer_decimal(&io->disk_id, peer_text(c, "raft_id"));
+    peer_read_remains(io);
     for (size_t i = 0; i < json_array_size(revisions); i++) {
         const json_t *r = json_array_get(revisions, i);
 

@@ -323,6 +323,7 @@ static void status_put_trust(json_t *o, const struct mk_host *h)
     json_object_set_new(o, "previous_roster_id", json_id(&roster->previous));
     json_object_set_new(o, "raft_id", json_sprintf("%llu", (unsigned long long)raft_id));
     json_object_set_new(o, "silent", json_boolean(silent));
+    mk_recovery_put_status(o, h);
 }
 
 static void status_put_erasure(json_t *io, const struct mk_host *h)
