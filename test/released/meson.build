@@ -37,6 +37,8 @@ if python_loads_library
   test('released_upgrade_answers', python, args: [apart, files('test_upgrade_answers.py'), coalition_exe],
        env: python_env + ['PYTHONPATH=' + root / 'python' + ':' + root / 'test/calls'], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+  test('released_upgrade_recovery', python, args: [apart, files('test_upgrade_recovery.py'), coalition_exe], env: python_env,
+       protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
   test('released_upgrade_four_95eec5b0', python, args: [apart, files('test_upgrade_four.py'), coalition_exe, '95eec5b0'],
        env: python_env + ['PYTHONPATH=' + root / 'python'], depends: mosaik_ffi,
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)

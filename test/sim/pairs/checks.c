@@ -361,6 +361,13 @@ static void checks_settled(void)
     checks_await(checks_health, "the verdict is right");
 }
 
+void checks_recovered(void)
+{
+    world_kill(scene.w, WRITER);
+    checks_await(checks_new_client, "a new client finds every write after the recovery");
+    checks_await(checks_writers, "exactly the admitted keys can still write");
+}
+
 void checks_after(void)
 {
     checks_settled();

@@ -7,6 +7,7 @@
 
 #include <internal/gather.h>
 #include <internal/present_hosts.h>
+#include <internal/recovery.h>
 
 #include <string.h>
 
@@ -84,7 +85,8 @@ static void hosts_agree(struct machine *m, const struct mk_proposals_client *cli
         const struct mk_proposal_view *v = &all.v[(i + m->index) % all.n];
         struct mk_proposal_record r = v->record;
 
-        if (v->ended || mk_proposal_agreed_by(&r, &client->as->peer))
+        if (v->ended || mk_str_is(r.header.kind, MK_RECOVERY_KIND) ||
+            mk_proposal_agreed_by(&r, &client->as->peer))
             continue;
         if (mk_str_is(r.header.kind, ROTATION_KIND))
             hosts_accept_additions(m, &v->hash);

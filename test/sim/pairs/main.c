@@ -77,6 +77,17 @@ static const char *pairs_unfinished(void)
     return NULL;
 }
 
+static bool pairs_recovers(bool meanwhile)
+{
+    return scene.changes[1].kind == RECOVER && (scene.changes[1].delay_ms == 0) == meanwhile;
+}
+
+static void pairs_stop_down_host(void)
+{
+    world_crash(scene.w, scene.down);
+    scene.started &= ~BIT(scene.down);
+}
+
 static void pairs_play(void)
 {
     static const struct world_program proposer = {pairs_boot_proposer};
@@ -89,10 +100,17 @@ static void pairs_play(void)
     checks_before();
     checks_start_writer();
     world_run(scene.w, 1000);
-    world_crash(scene.w, scene.down);
-    scene.started &= ~BIT(scene.down);
+    if (pairs_recovers(/* meanwhile= */ true)) {
+        recoveries_lose(scene.started);
+    } else {
+        pairs_stop_down_host();
+    }
     for (unsigned k = 0; k < CHANGES; k++)
         world_boot(scene.w, PROPOSER + k, &proposer, &scene.changes[k]);
+    if (pairs_recovers(/* meanwhile= */ true)) {
+        recoveries_resume();
+        pairs_stop_down_host();
+    }
     if (scene.has_faults)
         faults_run();
     if (plan_spares_down_host())
@@ -104,6 +122,13 @@ static void pairs_play(void)
         hosts_start(scene.down);
     checks_await(pairs_unfinished, "both changes end");
     checks_after();
+    if (pairs_recovers(/* meanwhile= */ false)) {
+        scene.started = plan_last_hosts();
+        recoveries_lose(plan_last_hosts());
+        recoveries_resume();
+        recoveries_repeat();
+        checks_recovered();
+    }
 }
 
 static bool pairs_passes(uint64_t seed, bool has_engine)

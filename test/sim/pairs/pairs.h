@@ -43,7 +43,8 @@ enum change_kind {
     CHANGE_SETTING,
     WITHDRAW,
     UPGRADE,
-    CHANGE_KINDS
+    CHANGE_KINDS,
+    RECOVER /* plan_draw() puts it in place of some seeds' second change */
 };
 
 struct planned {
@@ -157,6 +158,15 @@ bool rotations_attempt(struct mk_env *e, struct planned *c);
 /** The same, for a proposal that has been made. */
 bool proposals_await_end(struct mk_env *e, struct planned *c, const struct mk_id *hash);
 
+/* --- recoveries.c: RECOVER, which the test plays itself --------------------------------------- */
+
+/** Too many of those hosts, which all run, lose their data. Dishonest proposals then fail. */
+void recoveries_lose(unsigned hosts);
+/** A quorum of the owners recovers both committees. */
+void recoveries_resume(void);
+/** Replayed proposals fail, also after a second loss, which is then recovered. */
+void recoveries_repeat(void);
+
 /* --- faults.c and checks.c -------------------------------------------------------------------- */
 
 /** Runs the world under faults for a while, and repairs them. */
@@ -169,5 +179,7 @@ void checks_await(const char *(*complaint)(void), const char *what);
 void checks_admitted(struct mk_env *e, struct planned *c);
 void checks_before(void);
 void checks_after(void);
+/** After a later recovery. */
+void checks_recovered(void);
 
 #endif

@@ -1,6 +1,8 @@
 /* plan.c - draws a seed's coalition and its two changes (pairs.h). */
 #include "pairs.h"
 
+#define PLAN_RECOVERS_FROM 400u /* lower seeds have shown bugs, and must stay as they are */
+
 const char *const committee_names[COMMITTEES] = {"atlas", "notes"};
 
 static unsigned plan_below(unsigned n)
@@ -108,6 +110,10 @@ void plan_draw(uint64_t seed, bool has_engine)
     scene.has_faults = plan_below(2) == 0;
     for (unsigned k = 0; k < CHANGES; k++)
         plan_draw_change(&scene.changes[k], k, has_engine);
+    if (seed >= PLAN_RECOVERS_FROM && seed % 4 == 0) {
+        scene.changes[1].kind = scene.changes[1].edit = RECOVER;
+        scene.changes[1].is_done = true;
+    }
     scene.is_wasm = plan_count(UPGRADE) > 0;
     plan_draw_hosts();
     for (unsigned i = 0; i < HOSTS_MAX; i++)
@@ -123,6 +129,8 @@ static const char *plan_change_text(const struct planned *c)
         "add host", "replace",      "remove",  "raise", "admit",  "exclude",
         "operator", "add organism", "setting", "",      "upgrade"};
 
+    if (c->kind == RECOVER)
+        return c->delay_ms == 0 ? "recovery meanwhile" : "recovery afterwards";
     return TEXT("%s%s%s%s", c->kind == WITHDRAW ? "withdrawn " : "",
                 c->detaches && plan_is_rotation(c) ? "detached " : "", names[c->edit],
                 c->leaves != NOBODY ? TEXT(" n%u", c->leaves) : "");
