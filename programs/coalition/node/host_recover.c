@@ -87,13 +87,14 @@ static bool resume_is_needless(const struct health *h)
 }
 
 static int resume_check_members(struct resuming *r, const struct health *h,
- const struct mk_component_status *own, struct mk_fault *reterr)
+                                const struct mk_component_status *own, struct mk_fault *reterr)
 {
     for (unsigned i = 0; i < h->n; i++) {
         const struct health_member *m = &h->members[i];
         const struct mk_reported_link *link = mk_component_link(own, &h->verdict.members[i].peer);
 
-        if (link != NULL && link->is_linked && link->protocol > 0 && link->protocol < MK_PROTOCOL_RECOVERY)
+        if (link != NULL && link->is_linked && link->protocol > 0 &&
+            link->protocol < MK_PROTOCOL_RECOVERY)
             return mk_fault(reterr, MK_ENOTSUP,
                             "%s runs release 0.6.0 or earlier, which knows no such proposal; "
                             "upgrade it, or sign by hand as in " RESUME_MANUAL,

@@ -128,16 +128,17 @@ static void recovery_put_newer(struct recovery_telling *t, struct mk_buf *lines,
             mk_buf_printf(lines, "  %s does not answer, and may have NEWER data. It must run.\n",
                           name);
         else if (c->last > t->part->end.last)
-            mk_buf_printf(lines, "  %s reports NEWER data, up to entry %llu. Ask its owner first.\n",
-                          name, (unsigned long long)c->last);
+            mk_buf_printf(lines,
+                          "  %s reports NEWER data, up to entry %llu. Ask its owner first.\n", name,
+                          (unsigned long long)c->last);
         else if (c->remains.backup_ms > kept_ms)
             mk_buf_printf(lines,
                           "  %s reports a NEWER backup, of %s, which is not used. To use it,\n"
                           "  refuse, and see \"A newer backup\" in docs/how-to/backup.md.\n",
                           name, mk_date_text(c->remains.backup_ms / 1000, date));
         else if (c->state == MK_REPORTED_DAMAGED)
-            mk_buf_printf(lines, "  %s discards its damaged data; its owner should copy it first.\n",
-                          name);
+            mk_buf_printf(
+                lines, "  %s discards its damaged data; its owner should copy it first.\n", name);
     }
     if (lines->n == before)
         mk_buf_put_str(lines, "  No host reports newer data.\n");
@@ -191,8 +192,8 @@ int recovery_put_text(const struct recovery_survey *r, struct mk_buf *lines,
         mk_arena_done(&t.arena);
     }
     mk_buf_put_str(lines, "Every later write is LOST, even if it was acknowledged and certified. "
-                        "Nobody can list those\nwrites. A reader that remembers one refuses the "
-                        "committee until it accepts the loss.\n");
+                          "Nobody can list those\nwrites. A reader that remembers one refuses the "
+                          "committee until it accepts the loss.\n");
     mk_arena_done(&a);
     return rv;
 }
