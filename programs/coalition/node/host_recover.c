@@ -92,9 +92,9 @@ static int resume_check_members(struct resuming *r, const struct health *h,
     for (unsigned i = 0; i < h->n; i++) {
         const struct health_member *m = &h->members[i];
         const struct mk_reported_link *link = mk_component_link(own, &h->verdict.members[i].peer);
+        const bool is_linked = link != NULL && link->is_linked && link->protocol > 0;
 
-        if (link != NULL && link->is_linked && link->protocol > 0 &&
-            link->protocol < MK_PROTOCOL_RECOVERY)
+        if (is_linked && link->protocol < MK_PROTOCOL_RECOVERY)
             return mk_fault(reterr, MK_ENOTSUP,
                             "%s runs release 0.6.0 or earlier, which knows no such proposal; "
                             "upgrade it, or sign by hand as in " RESUME_MANUAL,
@@ -108,6 +108,10 @@ static int resume_check_members(struct resuming *r, const struct health *h,
             return mk_fault(reterr, MK_EUNREACHABLE,
                             "%s has stopped for consent or code, and may still have its data; "
                             "`coalition status` says what it needs",
+                            resume_name(r, h, i));
+        if (!is_linked && !mk_peer_eq(&h->verdict.members[i].peer, r->owner.site.self))
+            return mk_fault(reterr, MK_EUNREACHABLE,
+                            "your node has no link to %s; `coalition doctor NODE` says why",
                             resume_name(r, h, i));
     }
     return 0;
