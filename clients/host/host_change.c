@@ -5,6 +5,7 @@
 
 #include <internal/gather.h>
 #include <internal/hosted.h>
+#include <internal/restarts.h>
 #include <mosaik/text.h>
 #include <mosaik/world.h>
 
@@ -361,6 +362,20 @@ static void change_sign(const struct change *c, struct mk_buf *note,
     }
 }
 
+/* A newcomer whose program is too old gets its seat, but stops at the revision's entry. */
+static void change_finish(struct change *c, const struct mk_proposal_view *v)
+{
+    const struct mk_proposal_header *h = &v->record.header;
+    const char *awaited = change_awaited_service(c);
+
+    for (size_t i = 0; host_change_seats(h, &h->proposer) && i < h->committees.n; i++) {
+        if (mk_node_misses_revision(c->site->node, &h->committees.v[i].deployment, &h->proposer))
+            awaited = "the new host to run a program with the revision in force; its owner names "
+                      "that with `coalition host start NODE --program FILE`";
+    }
+    proposal_site_finish(c->site, v, awaited);
+}
+
 static void change_advance(struct change *c, const struct mk_proposal_view *v)
 {
     const struct proposal_site *s = c->site;
@@ -377,7 +392,7 @@ static void change_advance(struct change *c, const struct mk_proposal_view *v)
         struct mk_proposal_view now = *v;
 
         now.record.header = *c->header;
-        proposal_site_finish(s, &now, change_awaited_service(c));
+        change_finish(c, &now);
     } else if (x.open == 0) {
         mk_proposals_fail(s->proposals, &v->hash,
                           "its committees are retired, or no longer have that host");

@@ -7,6 +7,7 @@ host_src += files('code/code_allowed.c', 'code/code_fetch.c', 'code/code_files.c
   'code/hosted_code.c', 'code/node_code.c', 'code/withdrawn.c')
 host_src += files('upgrade/upgrade_chain.c', 'upgrade/upgrade_files.c', 'upgrade/upgrade_history.c',
   'upgrade/upgrade_kind.c', 'upgrade/upgrade_member.c', 'upgrade/upgrade_offers.c', 'upgrade/upgrade_suspend.c')
+host_src += files('program/program_files.c', 'program/program_kind.c', 'program/program_turn.c')
 if get_option('units')
   names = []
   foreach file : host_src

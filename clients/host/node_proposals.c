@@ -4,6 +4,7 @@
 #include "host/access_kind.h"
 #include "host/later_hosts.h"
 #include "host/code/node_code.h"
+#include "host/program/program.h"
 #include "host/upgrade/upgrade_member.h"
 
 #include <mosaik/world.h>
@@ -76,11 +77,10 @@ static void proposals_timer_cb(struct mk_timer *t)
     p->rested = true;
 }
 
-struct node_proposals *node_proposals_open(struct host_io *io, struct mk_env *loop,
-                                           struct mk_node *node, const char *config,
-                                           const struct mk_key *key,
-                                           struct upgrade_members *upgrades,
-                                           const struct node_code *code)
+struct node_proposals *
+node_proposals_open(struct host_io *io, struct mk_env *loop, struct mk_node *node,
+                    const char *config, const struct mk_key *key, struct upgrade_members *upgrades,
+                    const struct node_code *code, struct program_node *program)
 {
     struct node_proposals *p = mk_alloc(sizeof *p);
 
@@ -88,6 +88,7 @@ struct node_proposals *node_proposals_open(struct host_io *io, struct mk_env *lo
     p->site.proposals =
         mk_proposals_open(node, &(struct mk_proposals_options){proposals_admit_cb, p});
     p->site.upgrades = upgrades;
+    p->site.program = program;
     p->key = key;
     p->code = code;
     p->timer.cb = proposals_timer_cb;
@@ -252,6 +253,8 @@ void node_proposals_work(struct node_proposals *p)
     if (upgrade_members_work(p->site.upgrades, &p->site))
         p->busy_rounds = mk_max(p->busy_rounds, 1);
     proposals_work_slowly(p);
+    if (program_node_work(p->site.program, &p->site))
+        p->busy_rounds = mk_max(p->busy_rounds, 1);
     p->worked_ns = mk_now(p->site.loop);
     p->due = false;
     p->rested = p->busy_rounds == 0;

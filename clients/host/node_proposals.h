@@ -9,14 +9,14 @@
 
 struct node_code;
 struct node_proposals;
+struct program_node;
 struct upgrade_members;
 
 /** Everything is borrowed; config is the path of the node file. Close it before the node. */
-struct node_proposals *node_proposals_open(struct host_io *io, struct mk_env *loop,
-                                           struct mk_node *node, const char *config,
-                                           const struct mk_key *key,
-                                           struct upgrade_members *upgrades,
-                                           const struct node_code *code);
+struct node_proposals *
+node_proposals_open(struct host_io *io, struct mk_env *loop, struct mk_node *node,
+                    const char *config, const struct mk_key *key, struct upgrade_members *upgrades,
+                    const struct node_code *code, struct program_node *program);
 /** Was the peer the proposer of an open proposal for that deployment in the last round, and did a
  * member stand behind it? p may be NULL. */
 bool node_proposals_back(const struct node_proposals *p, const struct mk_id *deployment,

@@ -2,6 +2,7 @@
 #include "host/proposal_kinds.h"
 #include "host/access_kind.h"
 #include "host/host_change.h"
+#include "host/program/program.h"
 #include "host/quorum_kind.h"
 #include "rotation/rosters.h"
 #include "host/rotation_kind.h"
@@ -15,7 +16,7 @@
 #define KINDS_FILES_NS (5 * MK_S) /* strangers must not make a node parse its files at will */
 
 static const struct proposal_kind *const proposal_kinds[] = {
-    &host_change_kind, &access_kind, &quorum_kind, &rotation_kind, &upgrade_kind,
+    &host_change_kind, &access_kind, &quorum_kind, &rotation_kind, &upgrade_kind, &program_kind,
 };
 
 const struct proposal_kind *proposal_kind_of(struct mk_str name)

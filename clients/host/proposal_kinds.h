@@ -10,6 +10,7 @@
 
 struct host_additions;
 struct mk_peer_status;
+struct program_node;
 struct upgrade_members;
 
 /** The node's files, as they were last read. All zero is valid. */
@@ -30,6 +31,7 @@ struct proposal_site {
     struct upgrade_members *upgrades; /* NULL in `host agree` */
     struct mk_peer_status *status;    /* the node's, in `host agree`; otherwise NULL */
     struct host_additions *additions; /* likewise; describe() fills it */
+    struct program_node *program;     /* NULL in `host agree` */
 };
 /** The name of a committee. NULL: the node does not run it, or a rotation has retired it. */
 const char *proposal_site_label(const struct proposal_site *s, const struct mk_id *deployment);

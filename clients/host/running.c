@@ -287,8 +287,8 @@ void running_begin(struct running *r)
     r->releases = releases_new(r->io, r->config, r->file, &r->key->peer);
     releases_set_gate(r->releases, running_may_start_released, r);
     running_take_releases(r);
-    r->proposals =
-        node_proposals_open(r->io, r->loop, r->node, r->config, r->key, r->upgrades, r->code);
+    r->proposals = node_proposals_open(r->io, r->loop, r->node, r->config, r->key, r->upgrades,
+                                       r->code, &r->program);
 }
 
 bool running_is_due(const struct running *r)
@@ -320,6 +320,7 @@ void running_close(struct running *r)
 void running_done(struct running *r)
 {
     releases_free(r->releases);
+    program_node_done(&r->program);
     node_journal_done(&r->journal);
     successors_done(&r->successors);
     mk_arena_done(&r->arena);

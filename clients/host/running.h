@@ -13,13 +13,14 @@
 #include "host/node_journal.h"
 #include "host/node_proposals.h"
 #include "host/node_tickets.h"
+#include "host/program/program.h"
 #include "host/successors.h"
 
 #include <internal/budgets.h>
 
 #define RUNNING_ROUND_MS 2000u
 
-/** Set the fields up to `arg`, which are borrowed, and zero the rest. */
+/** Set the fields up to `program`, which are borrowed, and zero the rest. */
 struct running {
     struct host_io *io;
     struct mk_env *loop;
@@ -36,6 +37,7 @@ struct running {
     /** The node must end. */
     void (*failed)(void *arg, const char *why);
     void *arg;
+    struct program_node program; /* set its `command`, and watch its `must_restart` */
 
     struct component_use use;
     struct releases *releases;

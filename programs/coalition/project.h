@@ -29,6 +29,8 @@ const char *project_advice(void);
 void project_switch(const char *command, const struct words *w);
 /** The same for a service's command, which has no --program. */
 void project_switch_by_node(const char *command);
+/** The same for `call`, when a node's files may lack what a revision has added. */
+void project_switch_for_calls(void);
 /** Makes child processes stay the program that they are started as. */
 void project_pin_children(void);
 /** Did the command line have --program, or was an organism's program started directly? */
@@ -77,6 +79,8 @@ bool project_is_self(const struct coa_node_program *p);
 int project_check_needed(const char *dir, const char *file);
 /** Makes a node file name this program, unless it has only built-in services. A status. */
 int project_update_node_file(const char *path);
+/** Makes it name the first n of these words. A status. */
+int project_set_program(const char *path, const char *const *words, size_t n);
 /** If a file from a backup is a node file that names a program, makes it name this one instead.
  * It also removes the key `wasmtime`. MK_EINVALID if this one has only built-in services. path is
  * for the message. */

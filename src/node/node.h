@@ -112,6 +112,8 @@ struct mk_mirror {
 
 struct mk_node {
     struct mk_env *env;
+    struct mk_id program; /* with `restarts`: see mk_restart_claim */
+    bool restarts;
     struct mk_network *network;
     struct mk_store *store;
     struct mk_list hosts;

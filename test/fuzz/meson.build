@@ -43,6 +43,7 @@ fuzz_src = files(
   'handshake.c',
   'workload.c',
   'hex.c',
+  'program_source.c',
   'history.c',
   'http.c', 'http_bed.c',
   'image.c', '../../lib/image/test/samples.c',

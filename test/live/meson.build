@@ -83,6 +83,11 @@ foreach name, programs : live_tests
          priority: name in long_live ? 2 : 1)
   endforeach
 endforeach
+test('live_programs', python, args: [apart, files('live_programs.py'), coalition_exe], protocol: 'tap', suite: ['live', 'heavy'],
+     env: python_env + ['PYTHONPATH=' + root / 'python'], timeout: 600)
+compiled_counts = executable('compiled_counts', 'compiled_counts.c', dependencies: program_dep)
+test('live_programs_compiled', python, args: [apart, files('live_programs_compiled.py'), coalition_exe, compiled_counts], protocol: 'tap',
+     suite: ['live', 'heavy'], timeout: 600)
 foreach mode : ['raft', 'simplex', 'alone']
   test('live_deleted_' + mode, python, args: [apart, files('live_deleted.py'), coalition_exe, mode], protocol: 'tap',
        suite: 'live', timeout: 600)

@@ -58,7 +58,9 @@ int sim_host_open(struct sim_host *h, struct mk_env *e, const struct mk_key *key
                               .agree_command = "host agree",
                               .page_agree_command = "host agree",
                               .failed = sim_host_failed,
-                              .arg = h};
+                              .adding = h->adding,
+                              .arg = h,
+                              .program = {h->command}};
     rv = io_read(&h->io, SIM_HOST_CONFIG, &text, reterr);
     if (rv == 0)
         rv = coa_node_file_parse(&h->file, SIM_HOST_CONFIG, mk_buf_bytes(&text), reterr);

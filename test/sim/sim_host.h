@@ -15,6 +15,9 @@ struct sim_host {
     struct coa_node_file file;
     struct node_tickets tickets;
     struct running run;
+    /* As in `run`; both are optional. */
+    struct program_words command;
+    int (*adding)(void *host, const struct mk_component_options *o, struct mk_fault *reterr);
 };
 
 /** Writes the directory of the i-th machine, as `host configure` does. components: the elements of

@@ -5,6 +5,7 @@
 #include "upgrade.h"
 
 #include <internal/os.h>
+#include <internal/restarts.h>
 #include <mosaik/text.h>
 
 #include <errno.h>
@@ -215,6 +216,7 @@ static void upgrade_warn_of_growth(const json_t *u)
 
 static int upgrade_report(json_t *taken, bool json)
 {
+    char source[MK_BUILD_ID_TEXT];
     int status = STATUS_DONE;
 
     for (size_t i = 0; i < json_array_size(taken); i++) {
@@ -237,7 +239,8 @@ static int upgrade_report(json_t *taken, bool json)
                                   "a slower or busier host");
     }
     if (json)
-        print_json(json_pack("{s:b, s:O}", "ok", status == STATUS_DONE, "upgrades", taken));
+        print_json(json_pack("{s:b, s:O, s:s}", "ok", status == STATUS_DONE, "upgrades", taken,
+                             "source", mk_process_source(source)));
     json_decref(taken);
     return status;
 }

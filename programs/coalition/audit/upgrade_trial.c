@@ -16,6 +16,7 @@
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -156,6 +157,11 @@ static void trial_revise_all(struct trial *t, struct mk_replay *replay, const st
              "%s: this program knows revisions up to %u, and the log replays to that one; name "
              "the new program with --program",
              t->progress->component, m->ops->revision);
+    if (project_was_named())
+        mk_fault(&t->why_none, 0,
+                 "%s: this program knows revisions up to %u, and the log replays to that one; if "
+                 "you have changed a rule, raise the revision",
+                 t->progress->component, m->ops->revision);
     if (mk_machine_code_hooks(m) != NULL && project_was_named())
         mk_fault(&t->why_none, 0,
                  "%s runs a WebAssembly module; build the new one first with `coalition build`, "
@@ -244,6 +250,15 @@ static int trial_component(void *arg, struct mk_component_options *o, struct mk_
         return mk_fault(reterr, MK_ECONFLICT, "%s: %s: this program cannot replay the log: %s",
                         t->progress->member, t->progress->component,
                         t->unfinished.text[0] != '\0' ? t->unfinished.text : why.text);
+    }
+    if (mk_replay_contradicted(replay) != 0) {
+        rv = mk_fault_for(reterr, MK_ECONFLICT, MK_CAUSE_CHANGED_RESULT,
+                          "%s: this program gives another result than this member has signed, by "
+                          "entry %" PRIu64 ", so the host would not start with it; keep the old "
+                          "rule, and change it only under a new revision",
+                          t->progress->component, mk_replay_contradicted(replay));
+        mk_replay_close(replay);
+        return rv;
     }
     json_object_set_new(t->replayed, MK_HEX(&o->deployment), json_true());
     trial_revise_all(t, replay, m);

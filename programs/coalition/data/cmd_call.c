@@ -5,6 +5,7 @@
 #include "known_services.h"
 #include "proof_file.h"
 #include "query_watch.h"
+#include "project.h"
 #include "target.h"
 #include "toml_out.h"
 
@@ -190,6 +191,9 @@ static int call_select(struct calling *c)
 
     c->calls = k->is_module ? coa_module_calls(coa_known_services(), k->kind, arena)
                             : coa_organism_calls(k->organism, arena);
+    if (!k->is_module && target_kind_of(c->words.v[0]) == TARGET_NODE &&
+        (c->name == NULL || coa_call_find(c->calls, c->name, c->only_queries) == NULL))
+        project_switch_for_calls();
     if (c->calls.n == 0)
         return complain(STATUS_CHECK,
                         "%s: its config states no commands or queries; if it has any, ask its "

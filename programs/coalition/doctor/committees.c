@@ -5,6 +5,7 @@
 #include "operate/status_conflict.h"
 #include "operate/status_health.h"
 #include "operate/status_ordering.h"
+#include "operate/status_programs.h"
 #include "operate/status_results.h"
 #include "operate/status_upgrade.h"
 
@@ -265,6 +266,7 @@ void doctor_check_committee(struct doctor *d, struct doctor_round *r, const stru
     if (h->best != NULL && !retired) {
         json_t *findings = status_health_of(h, &c->component.reference.trust);
 
+        status_programs_add(findings, h, !c->component.is_module);
         committees_check_health(d, name, findings);
         json_decref(findings);
         committees_check_ordering(d, r, name, h, &c->component.reference.trust);

@@ -1,6 +1,7 @@
 /* cmd_node.c - `coalition node CONFIG`: one node in the foreground. */
 #include "attest.h"
 #include "host.h"
+#include "native.h"
 #include "node_founding.h"
 #include "node_guard.h"
 #include "node_log.h"
@@ -59,7 +60,7 @@ struct node_process {
     struct society_replica *replica;
     struct society_node *society; /* NULL: the folder is no society's */
     uint64_t no_route_ns;         /* when it may next warn of the local network */
-    bool stop;
+    bool stop, switches;          /* the latter: to another program */
 };
 
 static void node_say(struct node_process *r, const char *event, const char *fmt, ...)
@@ -165,6 +166,9 @@ static void node_run_until_stopped(struct node_process *r)
         if (r->stop)
             return;
         running_work(&r->run);
+        r->switches = r->run.program.must_restart;
+        if (r->switches)
+            return;
         node_warn_of_local_network(r);
         if (r->renew_tickets)
             node_renew_tickets(r);
@@ -365,7 +369,8 @@ static int node_open_all(struct node_process *r, struct mk_fault *fault)
                                   NODE_AGREE, realpath(dir, absolute) != NULL ? absolute : dir),
                               .adding = node_adding_cb,
                               .failed = node_failed_cb,
-                              .arg = r};
+                              .arg = r,
+                              .program = {native_own_words(&r->arena)}};
     rv = running_open(&r->run, fault);
     return rv != 0 ? rv : node_open_society(r, fault);
 }
@@ -419,7 +424,8 @@ static int node_run(struct node_process *r)
         if (r->file.http.p != NULL)
             node_say(r, "http", "operators' HTTP on port %u", mk_node_http_port(r->node));
         node_run_until_stopped(r);
-        node_say(r, "stopping", "node %s stops", hex);
+        node_say(r, "stopping", "node %s stops%s", hex,
+                 r->switches ? ", to change its program" : "");
         if (r->failed.text[0] == '\0')
             mk_node_yield(r->node, YIELD_MS);
     }
@@ -505,6 +511,8 @@ int cmd_node(int argc, char **argv)
         r.file.http = mk_str_of(r.http);
     rv = node_run(&r);
     signer_node_keys_free(r.sealing);
+    if (r.switches && !r.stop && rv == STATUS_DONE)
+        rv = native_relaunch(r.config);
     coa_node_file_done(&r.file);
     mk_arena_done(&r.arena);
     return rv;

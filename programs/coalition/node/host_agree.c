@@ -10,6 +10,7 @@
 #include "change_text.h"
 #include "host_code.h"
 #include "host_owner.h"
+#include "native.h"
 #include "prompt.h"
 #include "quorum_consent.h"
 #include "rotation/proposal.h"
@@ -349,7 +350,10 @@ static int agree_store(struct agreeing *a, struct mk_proposal_view *io)
         return status;
     if (!a->refuse)
         agree_await_crossing(a, io);
-    if (a->refuse)
+    if (a->refuse && kind == &program_proposal_text)
+        agree_say(a, "You refuse, and the revision cannot begin without your host. If your node "
+                     "runs the program, it returns to its previous one, unless all hosts run it.");
+    else if (a->refuse)
         agree_say(a, too_late ? "You withdraw, and your node signs nothing more for it. A quorum "
                                 "had agreed, so what it has signed may still take effect."
                      : io->missing == 0
@@ -385,7 +389,12 @@ static int agree_decide(struct agreeing *a, struct mk_proposal_view *io, bool co
         agree_say(a, "Nothing was stored.");
         return 0;
     }
-    if (!a->refuse) /* first, so that the raise tends to come before the change that needs it */
+    if (!a->refuse)
+        status = native_accept(&a->owner, io);
+    if (status == 0 && !a->refuse)
+        status = native_withdraw_others(&a->owner, io, a->words.json);
+    if (status == 0 &&
+        !a->refuse) /* first, so that the raise tends to come before the change that needs it */
         status = quorum_offer(&a->owner, &io->record.header, !a->yes && !a->words.json);
     if (status == 0 && !a->refuse) {
         status = host_additions_accept(&a->owner.site, &io->hash);

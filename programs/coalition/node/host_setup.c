@@ -3,10 +3,14 @@
  * Nothing uses the copied files until the node file is written, which is atomic. So a crash at any
  * step leaves a directory in which the command can be repeated. */
 #include "digests.h"
+#include "host/handshakes.h"
 #include "host_start.h"
+#include "known_services.h"
 #include "target.h"
 
 #include <coalition/bind.h>
+#include <internal/contacts.h>
+#include <internal/libc.h>
 #include <mosaik/text.h>
 
 #include <string.h>
@@ -88,6 +92,43 @@ static int setup_write(const struct setup *s)
     return status;
 }
 
+/* What an owner compares, and the hosts' addresses, which no digest covers. Given, or NULL. */
+static json_t *setup_identity_of(const char *path, struct mk_arena *a)
+{
+    struct coa_coalition_file f = {0};
+    json_t *all = NULL;
+
+    if (coa_file_open(&f, path, disk_loader(), NULL) == 0) {
+        all = json_pack("[o]", digests_of(&f));
+        for (size_t i = 0; i < f.peers.n; i++)
+            json_array_append_new(all, json_string(coa_contact_text(&f.peers.v[i], a)));
+    }
+    coa_coalition_file_done(&f);
+    return all;
+}
+
+/* A revision adds layouts to the copies, and so changes the name of their folder. */
+static void setup_find_earlier_copies(struct setup *s)
+{
+    const char *named = strstr(mk_buf_text(&s->old), HOST_PUBLIC_FOLDER "/");
+    const char *folder, *first;
+    json_t *old, *new;
+
+    if (named == NULL || strstr(mk_buf_text(&s->old), s->copies.folder) != NULL)
+        return;
+    folder = mk_arena_printf(s->arena, "%.*s", (int)strlen(s->copies.folder), named);
+    first =
+        mk_arena_printf(s->arena, "%s/%s/%s", s->copies.dir, folder, mk_file_name(s->copies.first));
+    old = setup_identity_of(first, s->arena);
+    new = setup_identity_of(s->copies.source, s->arena);
+    if (json_equal(old, new)) {
+        s->copies.folder = folder;
+        s->copies.first = first;
+    }
+    json_decref(old);
+    json_decref(new);
+}
+
 static int setup_apply(struct setup *s)
 {
     const struct host_setup *in = s->in;
@@ -97,10 +138,11 @@ static int setup_apply(struct setup *s)
                              in->found || in->force;
 
     s->configured = read_file(s->config, &s->old, NULL) != MK_ENOTFOUND;
+    if (s->configured && !in->force && *coa_added_services() != NULL)
+        setup_find_earlier_copies(s);
     if (s->configured && strstr(mk_buf_text(&s->old), s->copies.folder) == NULL && !in->force)
         return complain(STATUS_CHECK,
-                        "%s was set up from other files than %s, or with another revision of its "
-                        "program. Start it as it is with `coalition "
+                        "%s was set up from other files than %s. Start it as it is with `coalition "
                         "host start %s`, and change a running coalition with `coalition rotate`. "
                         "If the earlier files were a mistake, add --force",
                         in->shown, in->file, in->shown);

@@ -6,6 +6,7 @@
 #include "project.h"
 #include "status_conflict.h"
 #include "status_health.h"
+#include "status_programs.h"
 #include "status_ordering.h"
 #include "status_print.h"
 #include "status_proposals.h"
@@ -266,6 +267,7 @@ static json_t *status_spanned_one(const struct component *c, const struct health
     json_object_set_new(o, "conflict", status_conflict_of(h, &c->reference.trust));
     json_object_set_new(o, "results_differ", status_results_of(h));
     json_object_set_new(o, "health", status_health_of(h, &c->reference.trust));
+    status_programs_add(json_object_get(o, "health"), h, !c->is_module);
     if (h->verdict.retired)
         json_object_set_new(o, "retired", json_true());
     else if (s.caps != NULL)

@@ -177,6 +177,27 @@ int project_update_node_file(const char *path)
     return status;
 }
 
+int project_set_program(const char *path, const char *const *words, size_t n)
+{
+    struct coa_node_program old;
+    struct mk_arena a = {0};
+    struct mk_buf text = {0}, line = {0};
+    int status;
+
+    if (read_file(path, &text, NULL) == 0 && coa_node_program_read(&old, mk_buf_bytes(&text), &a)) {
+        for (size_t i = 0; i < n; i++)
+            coa_toml_put(&line, "%s\"%s\"", i == 0 ? "program = [" : ", ", words[i]);
+        mk_buf_put_str(&line, "]\n");
+        node_drop_lines(&text, line, old.first_line, old.last_line);
+        status = save_file(path, mk_buf_bytes(&text), 0600);
+    } else {
+        status = complain(STATUS_CHECK, "%s is not a valid node file; correct it", path);
+    }
+    mk_buf_done(&text);
+    mk_arena_done(&a);
+    return status;
+}
+
 static int node_drop_engine(struct mk_buf *io_text, const char *path, struct mk_arena *a,
                             struct mk_fault *reterr)
 {

@@ -1,6 +1,7 @@
 /* switch.c - chooses the program that runs a command, and executes it (project.h). */
 #include "code.h"
 #include "known_services.h"
+#include "native.h"
 #include "node/host.h"
 #include "present.h"
 #include "project.h"
@@ -34,7 +35,7 @@ static const char *option_value; /* the last --program */
 static const char *scripts[COA_PROGRAM_WORDS_MAX];
 static const char *running = "";   /* the command's name */
 static struct mk_buf host_modules; /* the paths of those that a `host` command names */
-static bool chosen;
+static bool chosen, wants_calls;
 static const char *chooser, *trusted_engine;
 static struct mk_arena arena; /* until the program ends */
 
@@ -296,6 +297,8 @@ static void switch_by_node_file(const char *command, const char *config)
             complain(STATUS_USAGE,
                      "%s %s, so its `program` is not run; name one that you trust with --program",
                      config, reason));
+    if (strcmp(command, "node") == 0)
+        native_resume(config);
     reason = project_missing(&arena, config);
     if (reason != NULL)
         complain_exit(complain(STATUS_USAGE, "%s", reason));
@@ -334,7 +337,9 @@ static void switch_by_node_record(const char *command, const char *dir)
     if (!switch_read_program(&program, &st, config) || switch_distrust(config, &st) != NULL ||
         !project_is_node_recorded(dir, program.words))
         return;
-    if (!switch_needs_code(command) && !diagnoses && !switch_node_lacks_code(dir))
+    /* The node's own copy of a proposed program cannot be broken by an edit. */
+    wants_calls |= strcmp(command, "call") == 0 && target_has(dir, PROGRAM_SWITCH);
+    if (!switch_needs_code(command) && !diagnoses && !wants_calls && !switch_node_lacks_code(dir))
         return;
     missing = project_missing(&arena, config);
     if (missing == NULL)
@@ -389,6 +394,12 @@ void project_switch_by_node(const char *command)
         if (dir != NULL && switch_stands_for_file(arguments[i - 1], arguments[i]))
             switch_by_node_record(command, dir);
     }
+}
+
+void project_switch_for_calls(void)
+{
+    wants_calls = true;
+    project_switch_by_node("call");
 }
 
 /* Other commands need the code only to read a hand-written file. They stay fast otherwise, and

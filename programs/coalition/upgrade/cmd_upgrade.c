@@ -3,6 +3,7 @@
  * The proposal goes to one member, which passes it on. An owner puts the module into its node's
  * folder. The operator has no node, so the command serves the module until that member has it. */
 #include "confirm.h"
+#include "native.h"
 #include "target.h"
 #include "upgrade/upgrade_target.h"
 
@@ -439,12 +440,12 @@ static void propose_parse(struct proposing *p, int argc, char **argv)
          .ms = &p->reach.timeout_ms},
         {0},
     };
-    const struct syntax syntax = {
-        .usage = "NODE MODULE\nFILE MODULE --key FILE\nNODE --rollback [HASH]\nNODE --cancel",
-        .options = options,
-        .json = JSON_ONE,
-        .least = 1,
-        .most = 2};
+    const struct syntax syntax = {.usage = "NODE MODULE\nNODE PROGRAM\nFILE MODULE --key "
+                                           "FILE\nNODE --rollback [HASH]\nNODE --cancel",
+                                  .options = options,
+                                  .json = JSON_ONE,
+                                  .least = 1,
+                                  .most = 2};
 
     parse_command(&p->words, &syntax, argc, argv);
     if (p->cancel && p->rollback)
@@ -453,12 +454,44 @@ static void propose_parse(struct proposing *p, int argc, char **argv)
         wrong_usage("MODULE is missing: the file that `coalition build` has made");
 }
 
+/* *ret_done: the command was about a native program. */
+static int propose_native(const struct proposing *p, bool *ret_done)
+{
+    const char *dir = p->words.v[0], *file = p->words.n > 1 && !p->rollback ? p->words.v[1] : NULL;
+    const struct native_request r = {dir,     file,          p->component,       p->yes,
+                                     p->wait, p->words.json, p->reach.timeout_ms};
+    const bool is_owner = p->reach.key == NULL && target_kind_of(dir) == TARGET_NODE;
+    const bool is_native = file != NULL && native_is_program(file);
+    int status;
+
+    *ret_done = is_native;
+    if (is_native && !is_owner)
+        return complain(STATUS_USAGE,
+                        "%s is a native program, which an owner proposes with the directory of a "
+                        "node and without --key; the members of `up` are restarted instead "
+                        "(docs/reference/revisions.md), and `coalition build` makes a module",
+                        file);
+    if (!p->cancel)
+        return is_native ? native_propose(&r) : 0;
+    if (!is_owner || (file != NULL && !is_native))
+        return 0;
+    status = native_cancel(&r, ret_done);
+    if (status == 0 && is_native && !*ret_done)
+        status = complain(STATUS_CHECK, "you have no open proposal of a program; to withdraw from "
+                                        "another's, run `coalition host agree NODE HASH --refuse`");
+    return status;
+}
+
 int cmd_upgrade(int argc, char **argv)
 {
     struct proposing p = {.reach.timeout_ms = PROPOSE_TIMEOUT_MS};
+    bool done = false;
     int status;
 
     propose_parse(&p, argc, argv);
+    status = propose_native(&p, &done);
+    if (status != 0 || done)
+        return status;
     status = p.words.n > 1 && !p.rollback ? propose_read_module(&p) : 0;
     if (status == 0)
         status = upgrade_target_open(&p.target, p.words.v[0], &p.reach, p.component,

@@ -68,7 +68,7 @@ static int aim_choose(struct aim_choice *ret, const struct aim_choices *c, const
     if (best->type == NULL)
         return complain(STATUS_CHECK,
                         "%s is a native organism, whose [content] names no WebAssembly module; "
-                        "upgrade it by restarting its members with the new program "
+                        "upgrade it by proposing its script or executable "
                         "(docs/reference/revisions.md), or " CODE_ADVICE_NATIVE,
                         best->name);
     if (several)

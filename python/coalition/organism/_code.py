@@ -1,6 +1,7 @@
 """Which source a member runs, so that `status` can explain members whose results differ."""
 from __future__ import annotations
 
+import contextlib
 import os
 import platform
 import sys
@@ -36,6 +37,16 @@ def folders_of(organisms: Iterable[type]) -> set[Path]:
     """The folders of the modules that define these classes."""
     own = set(_files(sys.modules.get(base.__module__) for organism in organisms for base in organism.__mro__))
     return {file.parent for file in own if file.parent != _STANDARD_LIBRARY}
+
+
+def own_files(script: Path) -> list[str]:
+    """The script, and then the modules below its folder that it has loaded or may import later. The names are relative."""
+    import modulefinder  # only `upgrade` needs it
+    finder = modulefinder.ModuleFinder([str(script.parent)], excludes=['coalition'])
+    with contextlib.suppress(ImportError, AttributeError):  # it cannot follow a package without __init__.py
+        finder.run_script(str(script))
+    found = set(_files([*sys.modules.values(), *finder.modules.values()])) - {script}
+    return [script.name, *sorted(file.relative_to(script.parent).as_posix() for file in found if _is_in_project(file, script.parent))]
 
 
 def source(folders: set[Path]) -> bytes:

@@ -4,6 +4,7 @@ from __future__ import annotations
 import atexit
 import ctypes
 import io
+import json
 import os
 import signal
 import sys
@@ -94,6 +95,9 @@ def _run_command(own_command: list[str]) -> NoReturn:
     organisms = [organism for script in _loaded for organism in script.organisms]
     services = [service for script in _loaded for service in script.services]
     handles = (ctypes.c_void_p * (len(services) + 1))(*[service.handle for service in services])
+    if sys.argv[1:] == ['--list-source']:  # for `coalition upgrade`
+        print(json.dumps(_code.own_files(Path(_loaded[0].path).resolve())))
+        sys.exit(0)
     argv, command = _argv(sys.argv), _argv(own_command)
     if signal.getsignal(signal.SIGINT) is signal.default_int_handler:
         signal.signal(signal.SIGINT, signal.SIG_DFL)  # KeyboardInterrupt would wait for a rule, and then hit it

@@ -493,6 +493,11 @@ static json_t *status_of_node(void *node)
     json_object_set_new(o, "release", json_string(MK_RELEASE));
     json_object_set_new(o, "own_program", json_boolean(status_runs_own_program(n)));
     json_object_set_new(o, "code", status_code_of(&code));
+    if (n->restarts || !mk_id_is_zero(&n->program))
+        json_object_set_new(o, "program",
+                            json_pack("{s:o*, s:b}", "digest",
+                                      mk_id_is_zero(&n->program) ? NULL : json_id(&n->program),
+                                      "restarts", n->restarts));
     mk_json_u64(o, "oldest_protocol", mk_net_protocols(n->network->net).oldest);
     /* Scripts wait until a committee's `protocol` has reached it. */
     mk_json_u64(o, "newest_protocol", mk_protocols_automatic(mk_net_protocols(n->network->net)));

@@ -88,6 +88,7 @@ static void hosts_agree(struct machine *m, const struct mk_proposals_client *cli
             continue;
         if (mk_str_is(r.header.kind, ROTATION_KIND))
             hosts_accept_additions(m, &v->hash);
+        programs_accept(&m->host, &r.header);
         mk_proposal_decide(&r, client->as, /* agrees= */ true, mk_wall_ms(m->host.run.loop), &a);
         (void)mk_proposals_hand(client, NULL, &r, MK_BYTES(NULL, 0), MK_BYTES(NULL, 0), &a, NULL);
     }
@@ -134,12 +135,15 @@ static void hosts_run_node(struct mk_env *e, void *arg)
     struct machine *m = arg;
 
     pairs_say(m->index, "STARTS as %.16s", MK_HEX(&scene.hosts[m->index].peer));
+    programs_boot(&m->host, m->index);
     MUST(sim_host_open(&m->host, e, &scene.hosts[m->index], /* vouched= */ false, &scene.fault));
     m->is_open = true;
     sim_thread_start(e, hosts_run_owner, m);
     for (;;) {
         mk_loop_run_until(e, hosts_is_due, &m->host.run, RUNNING_ROUND_MS);
         running_work(&m->host.run);
+        while (programs_restarts(&m->host, m->index))
+            mk_loop_pause(e, PATIENCE_MS);
     }
 }
 

@@ -49,7 +49,9 @@ static void pairs_propose(struct mk_env *e, void *arg)
 
     mk_loop_pause(e, c->delay_ms);
     while (!c->is_done) {
-        c->is_done = plan_is_rotation(c) ? rotations_attempt(e, c) : proposals_attempt(e, c);
+        c->is_done = c->kind == NEW_PROGRAM ? programs_attempt(e, c)
+                     : plan_is_rotation(c)  ? rotations_attempt(e, c)
+                                            : proposals_attempt(e, c);
         pairs_say(PROPOSER + c->index, "%s: %s", c->is_done ? "DONE" : "REFUSED", c->waits.text);
         c->is_withdrawing = false;
         c->detached = MK_ZERO_ID;
@@ -100,6 +102,7 @@ static void pairs_play(void)
     else
         world_run(scene.w, world_chaos(scene.w, PAIRS_OUTAGE_MS));
     scene.owner_is_back = plan_count(UPGRADE) > 0 && plan_needs_all(); /* its member has stopped */
+    scene.owner_is_back |= plan_count(NEW_PROGRAM) > 0;
     if (!scene.is_lost)
         hosts_start(scene.down);
     checks_await(pairs_unfinished, "both changes end");

@@ -3,7 +3,7 @@ if not cc.has_header_symbol('stdlib.h', '__GLIBC__') or get_option('b_sanitize')
   subdir_done()
 endif
 pairs = executable('pairs', 'checks.c', 'faults.c', 'files.c', 'hosts.c', 'main.c', 'notes.c', 'plan.c', 'proposals.c', 'rotations.c',
-  'toml_cache.c', '../liars/signatures.c', '../plain_links.c', '../sim_host.c', '../threads.c', root / 'lib/wasm/test/wasm_bed.c',
+  'programs.c', 'toml_cache.c', '../liars/signatures.c', '../plain_links.c', '../sim_host.c', '../threads.c', root / 'lib/wasm/test/wasm_bed.c',
   c_args: '-DWASM_BED_ROOT="@0@"'.format(root), include_directories: [inc, include_directories('../../unit')],
   dependencies: [host_dep, sim_dep, cmocka_dep],
   link_args: blocking_calls + cheap_signatures + plain_links + ['-Wl,--wrap=coa_toml_parse_scanned'])
@@ -11,5 +11,6 @@ test('pairs', pairs, protocol: 'tap', env: ['SIM_FROM=1', 'SIM_SEEDS=6'], suite:
 # Each of these has shown a bug.
 test('pairs_regressions', pairs, args: ['9', '16', '26', '27', '43', '50', '88', '191', '265', '354', '388'], protocol: 'tap',
      suite: ['sim', 'heavy'], timeout: 900)
+test('pairs_programs', pairs, args: ['7', '14', '21', '28', '35', '42', '49', '56'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
 # tools/nightly runs this once for each range of seeds.
 test('pairs_range', pairs, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)

@@ -43,7 +43,8 @@ enum change_kind {
     CHANGE_SETTING,
     WITHDRAW,
     UPGRADE,
-    CHANGE_KINDS
+    CHANGE_KINDS,
+    NEW_PROGRAM /* which programs_draw() chooses */
 };
 
 struct planned {
@@ -156,6 +157,16 @@ bool proposals_attempt(struct mk_env *e, struct planned *c);
 bool rotations_attempt(struct mk_env *e, struct planned *c);
 /** The same, for a proposal that has been made. */
 bool proposals_await_end(struct mk_env *e, struct planned *c, const struct mk_id *hash);
+
+/* --- programs.c: a native program with the next revision -------------------------------------- */
+
+void programs_draw(uint64_t seed);
+/** Before a node opens; and after each of its rounds. True: it must do no more. */
+void programs_boot(struct sim_host *h, unsigned i);
+bool programs_restarts(struct sim_host *h, unsigned i);
+/** Before its owner agrees to a proposal of any kind. */
+void programs_accept(struct sim_host *h, const struct mk_proposal_header *header);
+bool programs_attempt(struct mk_env *e, struct planned *c);
 
 /* --- faults.c and checks.c -------------------------------------------------------------------- */
 

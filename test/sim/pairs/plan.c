@@ -49,7 +49,8 @@ static bool plan_has_quorum(void)
 /* A committee enters a new protocol level only when it has heard from every member. */
 bool plan_needs_all(void)
 {
-    return plan_count(RAISE_QUORUM) > 0 || (plan_count(NEW_OPERATOR) > 0 && !scene.is_listed);
+    return plan_count(RAISE_QUORUM) + plan_count(NEW_PROGRAM) > 0 ||
+           (plan_count(NEW_OPERATOR) > 0 && !scene.is_listed);
 }
 
 /* A new Atlas is founded by a majority of the proposed hosts, and one that has left may not help.
@@ -108,6 +109,7 @@ void plan_draw(uint64_t seed, bool has_engine)
     scene.has_faults = plan_below(2) == 0;
     for (unsigned k = 0; k < CHANGES; k++)
         plan_draw_change(&scene.changes[k], k, has_engine);
+    programs_draw(seed);
     scene.is_wasm = plan_count(UPGRADE) > 0;
     plan_draw_hosts();
     for (unsigned i = 0; i < HOSTS_MAX; i++)
@@ -124,7 +126,8 @@ static const char *plan_change_text(const struct planned *c)
         "operator", "add organism", "setting", "",      "upgrade"};
 
     return TEXT("%s%s%s%s", c->kind == WITHDRAW ? "withdrawn " : "",
-                c->detaches && plan_is_rotation(c) ? "detached " : "", names[c->edit],
+                c->detaches && plan_is_rotation(c) ? "detached " : "",
+                c->edit == NEW_PROGRAM ? "program" : names[c->edit],
                 c->leaves != NOBODY ? TEXT(" n%u", c->leaves) : "");
 }
 

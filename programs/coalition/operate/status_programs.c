@@ -1,0 +1,108 @@
+/* status_programs.c - see status_programs.h. */
+#include "status_programs.h"
+
+#include <internal/restarts.h>
+#include <mosaik/text.h>
+
+#include <inttypes.h>
+#include <string.h>
+
+/* A module's revisions begin by approvals, which the check of its code reports. */
+static bool programs_is_native(const struct health_member *m)
+{
+    return m->component != NULL && !m->said->has_ended &&
+           mk_peer_code(m->status, &m->said->deployment) == NULL;
+}
+
+static void programs_add(json_t *findings, const char *kind, const struct mk_buf *what,
+                         const char *next, json_t *by)
+{
+    json_array_append_new(findings,
+                          json_pack("{s:s, s:s, s:o, s:s, s:O, s:b}", "kind", kind, "verdict",
+                                    "warning", "what", json_text(mk_buf_str(what)), "next", next,
+                                    "reported_by", by, "confirmed", true));
+}
+
+static void programs_add_late(json_t *findings, const struct health *h, uint64_t newest)
+{
+    struct mk_buf what = {0};
+    json_t *late = json_array();
+    size_t n = 0;
+
+    mk_buf_printf(&what, "revision %" PRIu64 " is missing from the program of", newest);
+    for (unsigned i = 0; i < h->n; i++) {
+        const struct mk_peer *peer = &h->verdict.members[i].peer;
+
+        if (!programs_is_native(&h->members[i]) ||
+            mk_reported_revision_of(h->members[i].said).known >= newest)
+            continue;
+        mk_buf_printf(&what, "%s %.16s", n++ > 0 ? "," : "", MK_HEX(peer));
+        json_array_append_new(late, json_id(peer));
+    }
+    if (n > 0)
+        programs_add(findings, "late_program", &what,
+                     "its owner agrees to the upgrade with `coalition host agree NODE`; without a "
+                     "proposal, it restarts the node with the new program",
+                     late);
+    json_decref(late);
+    mk_buf_done(&what);
+}
+
+/* A digest covers all scripts of a node, so only nodes with the same organisms are compared. */
+static bool programs_differ(const struct health_member *x, const struct health_member *y)
+{
+    const char *a = mk_reported_source_of(x->status), *b = mk_reported_source_of(y->status);
+    const struct mk_component_status *c;
+
+    if (!programs_is_native(x) || !programs_is_native(y) || a[0] == '\0' || b[0] == '\0' ||
+        strcmp(a, b) == 0 || x->status->n_components != y->status->n_components)
+        return false;
+    for (size_t i = 0; (c = mk_peer_component_at(x->status, i)) != NULL; i++) {
+        const struct mk_component_status *other = mk_peer_component(y->status, &c->deployment);
+
+        if (other == NULL ||
+            mk_reported_revision_of(c).known != mk_reported_revision_of(other).known)
+            return false;
+    }
+    return true;
+}
+
+static void programs_add_different(json_t *findings, const struct health *h)
+{
+    struct mk_buf what = {0};
+    json_t *by = json_array();
+
+    for (unsigned i = 0; i < h->n; i++) {
+        const struct health_member *m = &h->members[i];
+        bool differs = false;
+
+        for (unsigned k = 0; k < h->n; k++)
+            differs |= programs_differ(m, &h->members[k]);
+        if (!differs)
+            continue;
+        mk_buf_printf(&what, "%s %.16s runs %s",
+                      what.n > 0 ? "," : "the hosts have different programs of one revision:",
+                      MK_HEX(&h->verdict.members[i].peer), mk_reported_source_of(m->status));
+        json_array_append_new(by, json_id(&h->verdict.members[i].peer));
+    }
+    if (what.n > 0)
+        programs_add(findings, "different_programs", &what,
+                     "compare their source, and restart the odd one with the others' program "
+                     "before a result differs",
+                     by);
+    json_decref(by);
+    mk_buf_done(&what);
+}
+
+void status_programs_add(json_t *findings, const struct health *h, bool is_organism)
+{
+    uint64_t newest = 0;
+
+    for (unsigned i = 0; i < h->n; i++) {
+        if (programs_is_native(&h->members[i]))
+            newest = mk_max(newest, mk_reported_revision_of(h->members[i].said).known);
+    }
+    programs_add_late(findings, h, newest);
+    if (is_organism)
+        programs_add_different(findings, h);
+}
