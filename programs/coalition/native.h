@@ -53,6 +53,8 @@ int native_cancel(const struct native_request *r, bool *ret_found);
 
 /* --- native_agree.c --------------------------------------------------------------------------- */
 
+/** Lists the node's proposals, and waits while it restarts with another program. An error. */
+int native_list(struct host_owner *o, struct mk_proposal_views *ret, struct mk_fault *reterr);
 /** Copies and tries the program, once the owner has said yes. It does nothing for another kind. */
 int native_accept(struct host_owner *o, const struct mk_proposal_view *v);
 /** Withdraws the owner's consent from the other open programs for that committee. */

@@ -194,7 +194,37 @@ def upgrade(_: FourHosts) -> None:
     assert ask('upgrade', 'north', 'c/counts.py', '--yes', '--wait', *WAIT)['in_force']
     until(lambda: all(runs(host) == hashes['c.digest'] for host in OWNERS), 'every host to run the program')
     assert must('call', 'west', 'label', '{"name": "x"}', *OPERATOR, *WAIT).strip() == '9'
+    assert ask('upgrade', 'north', 'c/counts.py', '--yes')['in_force']
     until(lambda: 'another program' in note('east', 'b'), 'the competing proposal to end')
+
+
+def by_hand(h: FourHosts) -> None:
+    """a host that is started by hand with other source is named, and its node shows its new commands"""
+    h.await_health('north')
+    h.nodes['west'].terminate()
+    assert h.nodes.pop('west').wait() == 0
+    config = Path('west/node.toml')
+    config.write_text(re.sub(r'/west/programs/\w+/', '/other/', config.read_text(encoding='utf-8')), encoding='utf-8')
+    write('other', 1, more='# edited', label=9)
+    h.start('west')
+    for host in 'north', 'west':
+        for command in 'status', 'doctor':
+            until(lambda words=(command, host): re.search('different programs of one revision.*west', run(*words).out), f'{command} to name west')
+    until(lambda: not Path('west/programs/switch').exists(), 'west to forget its copy')
+    assert 'label' in must('call', 'west', 'counts').lower()
+
+
+def first_file(h: FourHosts) -> None:
+    """`host start` accepts the first file after a revision has added a map"""
+    contact = h.init('alone')
+    must('compose', 'organism', 'counts', 'first/counts.py', *OPERATOR, '--hosts', contact, '-o', 'alone.toml')
+    try:
+        must('host', 'start', 'alone.toml', *h.place('alone'), '--program', 'first/counts.py', '--no-systemd', '--wait', *WAIT)
+        assert ask('upgrade', 'alone', 'c/counts.py', '--yes', '--wait', *WAIT)['in_force']
+        must('host', 'stop', 'alone')
+        must('host', 'start', 'alone.toml', '--dir', 'alone', '--program', 'c/counts.py', '--no-systemd', '--wait', *WAIT)
+    finally:
+        run('host', 'stop', 'alone')
 
 
 def writes(_: FourHosts) -> None:
@@ -209,7 +239,7 @@ def writes(_: FourHosts) -> None:
 
 def main() -> int:
     with four_hosts() as hosts:
-        failed = play([found, unfit, consent, fallback, withdraw, absent, upgrade, writes], hosts, go_on=False)
+        failed = play([found, unfit, consent, fallback, withdraw, absent, upgrade, by_hand, writes, first_file], hosts, go_on=False)
         writer.stops.set()
         for host in OWNERS if failed else ():
             for line in Path(f'{host}.log').read_text(encoding='utf-8').splitlines()[-12:]:

@@ -27,7 +27,7 @@ extern const struct proposal_kind program_kind;
 #define PROGRAM_TERMS_TABLE(F, S)                                                    \
     F(S, mk_u16, revision)                                                           \
     F(S, mk_id, digest)   /* of the content, or else of the proposer's executable */ \
-    F(S, mk_name, source) /* of Python, as mk_reported_source_of(); else empty */
+    F(S, mk_text, source) /* of Python, as mk_reported_source_of(); else empty */
 MK_STRUCT_DECLARE(program_terms, PROGRAM_TERMS_TABLE)
 
 MK_BLOB_DECLARE(program_text)

@@ -553,6 +553,8 @@ int cmd_host_agree(int argc, char **argv)
     agree_parse(&a, argc, argv);
     status = host_owner_open(&a.owner, a.words.v[0]);
     a.owner.site.additions = &a.additions;
+    if (status == 0 && target_has(target_directory(a.owner.site.config), PROGRAM_SWITCH))
+        (void)native_list(&a.owner, &(struct mk_proposal_views){0}, NULL);
     if (status == 0 && a.budgets.n > 0) /* before the code can run */
         status = budgets_change(a.owner.site.config, &a.budgets);
     if (status == 0)

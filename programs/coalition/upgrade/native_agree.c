@@ -1,6 +1,7 @@
 /* native_agree.c - what `host agree` shows of a proposed program, and does with it (native.h).
  *
  * Describing it writes its source for the owner to read, and runs none of it. */
+#include "agent.h"
 #include "native.h"
 #include "node/host.h"
 #include "project.h"
@@ -12,6 +13,8 @@
 
 #include <stdio.h>
 #include <string.h>
+
+#define CONSENT_RESTART_MS 30000u
 
 /* A project around the working directory may have chosen this program, and not the owner. */
 static const char *consent_named_executable(void)
@@ -27,7 +30,7 @@ static int consent_put_source(const struct proposal_site *s, struct mk_buf *out,
 
     if (rv != 0)
         return rv;
-    mk_buf_put_str(out, "Read its source first. None of it has run here:\n");
+    mk_buf_put_str(out, "Read its source, which runs here only once you agree:\n");
     for (size_t i = 0; i < copy.consent.copies.n; i++)
         mk_buf_printf(out, "  %s\n", copy.consent.copies.v[i].path.p);
     return 0;
@@ -120,6 +123,22 @@ static int consent_check(struct host_owner *o, const struct mk_proposal_view *v,
     return consent_check_named(t, copy);
 }
 
+int native_list(struct host_owner *o, struct mk_proposal_views *ret, struct mk_fault *reterr)
+{
+    const uint64_t deadline = deadline_in(CONSENT_RESTART_MS);
+    struct program_switch s;
+
+    for (bool was_restarting = false;; host_owner_pause(o)) {
+        const int rv = mk_proposals_list(&o->client, ret, &o->arena, reterr);
+        const bool restarts = program_switch_read(program_io(), &s, o->site.config, &o->arena) &&
+                              program_switch_trial(&s) != NULL;
+
+        was_restarting |= restarts;
+        if (rv == 0 || !was_restarting || left_until(deadline) <= 1)
+            return rv;
+    }
+}
+
 int native_accept(struct host_owner *o, const struct mk_proposal_view *v)
 {
     struct native_copy copy = {0};
@@ -153,7 +172,7 @@ int native_withdraw_others(struct host_owner *o, const struct mk_proposal_view *
 
     if (!mk_str_is(h->kind, program_kind.name))
         return 0;
-    rv = mk_proposals_list(&o->client, &all, &o->arena, &why);
+    rv = native_list(o, &all, &why);
     for (size_t i = 0; rv == 0 && i < all.n; i++) {
         struct mk_proposal_record r = all.v[i].record;
 

@@ -99,7 +99,7 @@ int native_cancel(const struct native_request *r, bool *ret_found)
     json_t *cancelled = json_array();
     int status = host_owner_open(&p.owner, r->dir);
 
-    if (status == 0 && mk_proposals_list(&p.owner.client, &p.open, &p.owner.arena, NULL) == 0)
+    if (status == 0 && native_list(&p.owner, &p.open, NULL) == 0)
         status = offer_cancel_own(&p, cancelled, r->component, &MK_ZERO_ID);
     *ret_found = json_array_size(cancelled) > 0;
     if (status == 0 && *ret_found && r->json)
@@ -267,11 +267,12 @@ static int offer_report(struct offering *p, const char *name)
 {
     struct mk_arena *a = &p->owner.arena;
 
-    offer_say(p, mk_arena_printf(a,
-                                 "Proposal %s\nWithin %u days, every other owner must run:\n"
-                                 "  coalition host agree NODE %s%s",
-                                 MK_HEX(&p->view.hash), PROGRAM_DAYS, MK_HEX(&p->view.hash),
-                                 p->content.n > 0 ? "" : " --program FILE"));
+    if (!p->view.ended)
+        offer_say(p, mk_arena_printf(a,
+                                     "Proposal %s\nWithin %u days, every other owner must run:\n"
+                                     "  coalition host agree NODE %s%s",
+                                     MK_HEX(&p->view.hash), PROGRAM_DAYS, MK_HEX(&p->view.hash),
+                                     p->content.n > 0 ? "" : " --program FILE"));
     if (p->in->wait)
         offer_follow(p);
     if (mk_proposal_has_failed(p->view.state))
@@ -288,33 +289,63 @@ static int offer_report(struct offering *p, const char *name)
     return 0;
 }
 
+/* Repeating the command only shows how far it is: the trial fails once the revision is in force. */
+static const char *offer_find_made(struct offering *p)
+{
+    struct host_owner *o = &p->owner;
+    struct program_consent consent;
+
+    for (const struct mk_proposal_view *v = p->open.v; v < p->open.v + p->open.n; v++) {
+        const struct mk_proposal_header *h = &v->record.header;
+        const char *name = proposal_site_label(&o->site, &h->committees.v[0].deployment);
+
+        if (name == NULL || (p->in->component != NULL && strcmp(name, p->in->component) != 0) ||
+            program_terms_read(&p->terms, h, NULL) != 0 ||
+            !mk_id_eq(&p->terms.digest, &p->copy.digest) || mk_proposal_has_failed(v->state) ||
+            !mk_proposal_agreed_by(&v->record, &o->key.peer) ||
+            program_consent_read(program_io(), &consent, o->site.config, &p->terms.digest,
+                                 &o->arena) != 0)
+            continue;
+        p->view = *v;
+        return mk_arena_printf(&o->arena, "%s", name);
+    }
+    return NULL;
+}
+
+static int offer_make(struct offering *p)
+{
+    const char *name;
+    int status = native_try(&p->copy, &p->owner);
+
+    if (status == 0)
+        status = offer_choose(p);
+    if (status != 0 || p->component == NULL)
+        return status;
+    name = mk_arena_printf(&p->owner.arena, "%s", p->component->name);
+    status = offer_confirm(p, name);
+    if (status == 0)
+        status = offer_send(p, name);
+    return status != 0 ? status : offer_report(p, name);
+}
+
 int native_propose(const struct native_request *r)
 {
     struct offering p = {r};
     struct host_owner *o = &p.owner;
     struct mk_fault why = {{0}};
-    const char *name = NULL;
     int status = host_owner_open(o, r->dir);
 
     if (status == 0)
         status = host_check_owner(r->dir, o->site.config);
     if (status == 0)
-        status =
-            host_owner_complain(o, mk_proposals_list(&o->client, &p.open, &o->arena, &why), &why);
+        status = host_owner_complain(o, native_list(o, &p.open, &why), &why);
     if (status == 0)
         status = offer_copy(&p);
-    if (status == 0)
-        status = native_try(&p.copy, o);
-    if (status == 0)
-        status = offer_choose(&p);
-    if (status == 0 && p.component != NULL) {
-        name = mk_arena_printf(&o->arena, "%s", p.component->name);
-        status = offer_confirm(&p, name);
+    if (status == 0) {
+        const char *made = offer_find_made(&p);
+
+        status = made != NULL ? offer_report(&p, made) : offer_make(&p);
     }
-    if (status == 0 && name != NULL)
-        status = offer_send(&p, name);
-    if (status == 0)
-        status = offer_report(&p, name);
     json_decref(p.copy.report);
     host_owner_close(o);
     return status;
