@@ -55,7 +55,9 @@ def newcomer(h: FourHosts) -> None:
     def state() -> tuple[bool, str]:
         view = ask('host', 'agree', 'north', proposal, '--list')['proposals'][0]
         return view['ended'], view['note']
-    until(lambda: state()[0] or 'the revision in force' in state()[1], 'the change to be made')
+    until(lambda: h.nodes['fifth'].poll() is not None, 'the new host to stop at the revision')
+    # Whether it has got its seat by then depends on timing.
+    until(lambda: state()[0] or re.search('the revision in force|does not answer', state()[1]), 'north to notice that')
     assert not state()[0], state()
     h.kill('fifth')
     config = Path('fifth/node.toml')

@@ -155,13 +155,8 @@ static void trial_revise_all(struct trial *t, struct mk_replay *replay, const st
         return;
     mk_fault(&t->why_none, 0,
              "%s: this program knows revisions up to %u, and the log replays to that one; name "
-             "the new program with --program",
+             "the new program with --program, and raise its revision if a rule has changed",
              t->progress->component, m->ops->revision);
-    if (project_was_named())
-        mk_fault(&t->why_none, 0,
-                 "%s: this program knows revisions up to %u, and the log replays to that one; if "
-                 "you have changed a rule, raise the revision",
-                 t->progress->component, m->ops->revision);
     if (mk_machine_code_hooks(m) != NULL && project_was_named())
         mk_fault(&t->why_none, 0,
                  "%s runs a WebAssembly module; build the new one first with `coalition build`, "
