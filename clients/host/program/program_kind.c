@@ -198,10 +198,11 @@ static void native_return(struct native_round *r)
 
 /* --- one proposal ----------------------------------------------------------------------------- */
 
+/* `source` omits the modules that a rule imports later, so it counts only after a start by hand. */
 static bool native_has(const struct native_round *r, const struct program_terms *t)
 {
-    return (r->is_switched && mk_id_eq(&r->now.digest, &t->digest)) ||
-           (t->source.n > 0 && mk_str_is(t->source, mk_reported_source_of(r->own)));
+    return r->is_switched ? mk_id_eq(&r->now.digest, &t->digest)
+                          : t->source.n > 0 && mk_str_is(t->source, mk_reported_source_of(r->own));
 }
 
 /* True: it has ended. */
