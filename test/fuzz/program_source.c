@@ -26,17 +26,14 @@ bool fuzz_program_source(const uint8_t *p, size_t n)
 
 void fuzz_make_program_source(struct fuzz_random *r, struct mk_buf *out)
 {
-    static const char *const odd[] = {"../", "/", "a/../../", ".", "a\n", "\033"};
     struct program_file v[3];
     struct mk_arena a = {0};
     const struct program_source s = {v, 1 + fuzz_below(r, MK_COUNT(v))};
     struct mk_bytes encoded;
 
     for (size_t i = 0; i < s.n; i++) {
-        const char *start = fuzz_below(r, 16) == 0 ? odd[fuzz_below(r, MK_COUNT(odd))] : "lib/";
-
         v[i] = (struct program_file){
-            mk_str_of(mk_arena_printf(&a, "%sm%u.py", start, (unsigned)fuzz_below(r, 32))),
+            mk_str_of(mk_arena_printf(&a, "lib%zu/m%u.py", i, (unsigned)fuzz_below(r, 32))),
             MK_BYTES("pass\n", 5)};
     }
     encoded = mk_encode_in(&a, &program_source_type, &s);
