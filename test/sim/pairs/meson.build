@@ -3,7 +3,7 @@ if not cc.has_header_symbol('stdlib.h', '__GLIBC__') or get_option('b_sanitize')
   subdir_done()
 endif
 pairs = executable('pairs', 'checks.c', 'faults.c', 'files.c', 'hosts.c', 'main.c', 'notes.c', 'plan.c', 'proposals.c', 'rotations.c',
-  'recoveries.c',
+  'programs.c', 'recoveries.c',
   'toml_cache.c', '../liars/signatures.c', '../plain_links.c', '../sim_host.c', '../threads.c', root / 'lib/wasm/test/wasm_bed.c',
   c_args: '-DWASM_BED_ROOT="@0@"'.format(root), include_directories: [inc, include_directories('../../unit')],
   dependencies: [host_dep, sim_dep, cmocka_dep],
@@ -14,5 +14,6 @@ test('pairs_regressions', pairs, args: ['9', '16', '26', '27', '43', '50', '88',
      suite: ['sim', 'heavy'], timeout: 900)
 # Their second change is a recovery.
 test('pairs_recoveries', pairs, args: ['400', '404', '408', '412', '416', '420', '424', '548'], protocol: 'tap', suite: 'sim', timeout: 900)
+test('pairs_programs', pairs, args: ['7', '14', '21', '28', '35', '42', '49', '56'], protocol: 'tap', suite: ['sim', 'heavy'], timeout: 900)
 # tools/nightly runs this once for each range of seeds.
 test('pairs_range', pairs, protocol: 'tap', suite: ['sim', 'alone'], timeout: 3600)

@@ -44,7 +44,8 @@ enum change_kind {
     WITHDRAW,
     UPGRADE,
     CHANGE_KINDS,
-    RECOVER /* plan_draw() puts it in place of some seeds' second change */
+    RECOVER,    /* plan_draw() puts it in place of some seeds' second change */
+    NEW_PROGRAM /* which programs_draw() chooses */
 };
 
 struct planned {
@@ -166,6 +167,16 @@ void recoveries_lose(unsigned hosts);
 void recoveries_resume(void);
 /** Replayed proposals fail, also after a second loss, which is then recovered. */
 void recoveries_repeat(void);
+
+/* --- programs.c: a native program with the next revision -------------------------------------- */
+
+void programs_draw(uint64_t seed);
+/** Before a node opens; and after each of its rounds. True: it must do no more. */
+void programs_boot(struct sim_host *h, unsigned i);
+bool programs_restarts(struct sim_host *h, unsigned i);
+/** Before its owner agrees to a proposal of any kind. */
+void programs_accept(struct sim_host *h, const struct mk_proposal_header *header);
+bool programs_attempt(struct mk_env *e, struct planned *c);
 
 /* --- faults.c and checks.c -------------------------------------------------------------------- */
 
