@@ -1,5 +1,6 @@
 /* host_recover.c - `coalition host recover NODE`: proposes one recovery of all the node's
  * committees that have lost too many disks. */
+#include "agent.h"
 #include "change_text.h"
 #include "confirm.h"
 #include "host.h"
