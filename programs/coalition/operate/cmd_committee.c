@@ -127,7 +127,7 @@ static void committee_parse(struct committee_input *in, int argc, char **argv)
          "\"majority\", by a quorum of the owners",
          .given = &in->accept_loss},
         {"may-stop", 0, NULL,
-         "FILE is your node's directory: say whether its committees go on without it",
+         "FILE is your node's directory: say whether its committees continue without it",
          .given = &in->may_stop},
         {"wait", 'w', NULL,
          "Wait until every member answers, votes and has caught up; with --may-stop, until it may",

@@ -278,7 +278,7 @@ static void may_stop_print(const json_t *verdicts, bool json)
     json_array_foreach(verdicts, i, v)
     {
         if (flag_at(v, "may_stop"))
-            printf("%s goes on without this host: its quorum is %lld, and %lld others work\n",
+            printf("%s continues without this host: its quorum is %lld, and %lld others work\n",
                    shown_at(v, "component"), number_of(v, "needed"), number_of(v, "others"));
         else
             printf("%s needs this host: %s\n", shown_at(v, "component"), text_at(v, "why"));
@@ -300,7 +300,7 @@ int may_stop_command(const char *node, bool waits, uint32_t timeout_ms, bool jso
         if (!waits || may_stop_is_allowed(verdicts) || left_until(deadline) <= 1)
             break;
         if (!has_said && !json)
-            complain(STATUS_DONE, "waiting until the other hosts can go on without this one");
+            complain(STATUS_DONE, "waiting until the other hosts can continue without this one");
         mk_loop_run_until(s.loop, may_stop_never, NULL, MAY_STOP_AGAIN_MS);
     }
     if (verdicts != NULL)
