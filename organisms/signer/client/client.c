@@ -67,14 +67,21 @@ void signer_call_cancel(struct signer_call *call)
     mk_free(p);
 }
 
-static void client_end(struct pending *p, int status, struct mk_str why)
+/** The call's fault keeps the cause of `inner`, which may be NULL. */
+static void client_end_from(struct pending *p, int status, const struct mk_fault *inner,
+                            struct mk_str why)
 {
     struct signer_call *call = p->call;
 
-    call->status = mk_fault(&call->fault, status, "%.*s", (int)why.n, why.p);
+    call->status = mk_fault_from(&call->fault, status, inner, "%.*s", (int)why.n, why.p);
     signer_call_cancel(call);
     if (call->ended != NULL)
         call->ended(call);
+}
+
+static void client_end(struct pending *p, int status, struct mk_str why)
+{
+    client_end_from(p, status, NULL, why);
 }
 
 static void client_retry(struct pending *p)
@@ -154,7 +161,8 @@ static void client_answered(struct mk_exec *x, int status, const struct mk_outco
         client_proceed(p);
     } else if ((status == MK_ERETIRED || (status == MK_EREFUSED && p->stage != CLIENT_FETCH)) &&
                !client_may_be_misled(p)) {
-        client_end(p, mk_fault_is(fault, MK_RULE_FULL) ? MK_EFULL : status, mk_str_of(why));
+        client_end_from(p, mk_fault_is(fault, MK_RULE_FULL) ? MK_EFULL : status, fault,
+                        mk_str_of(why));
     } else if (status != 0) {
         mk_fault(&p->call->fault, 0, "%s", why);
         client_retry(p);

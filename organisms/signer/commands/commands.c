@@ -93,8 +93,9 @@ static int command_ask(struct coa_tool *t, struct signer_call *calls, unsigned n
             command_say_signature(t, &calls[i], n > 1);
         else if (rv != 0 && calls[i].status != 0 &&
                  (calls[i].status != MK_ECANCELED || rv == MK_ECANCELED))
-            status = coa_tool_error(t, rv, "%s: %s", signer_client_key(calls[i].client)->name,
-                                    calls[i].fault.text);
+            status =
+                coa_tool_error_from(t, rv, &calls[i].fault, "%s: %s",
+                                    signer_client_key(calls[i].client)->name, calls[i].fault.text);
     }
     return status;
 }
