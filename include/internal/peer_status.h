@@ -124,6 +124,7 @@ struct mk_component_status {
 
     bool is_disk_full, is_blocked_by_disk;
     const char *lacks_room, *not_caught_up;
+    uint64_t rule_failed_ms; /* when a rule of the organism last failed; 0: not since its start */
     struct mk_opt_peer results_differ; /* from those of that member */
     bool has_undecided, is_undecided_own, undecided_blocks;
     enum mk_reported_probe probe;

@@ -137,6 +137,8 @@ static void driver_status(const struct mk_driver *base, struct mk_buf *json)
         mk_buf_printf(json, "%s\"rule_failures\":%" PRIu64 ",\"failures_agreed\":%s",
                       json->n > before ? "," : "", f->count,
                       mk_id_eq(&f->hash, &f->settled) ? "true" : "false");
+    if (f->last_ms > 0)
+        mk_buf_printf(json, ",\"rule_failed_ms\":%" PRIu64, f->last_ms);
     if (!organism_waits_are_empty(&d->machine->waits)) {
         mk_buf_put_str(json, json->n > before ? "," : "");
         organism_waits_put_status(&d->machine->waits, json);

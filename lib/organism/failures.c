@@ -18,6 +18,7 @@ void organism_failures_add(struct organism_failures *f, const struct mk_apply *a
     mk_hasher_put(&h, input.p, input.n);
     f->hash = mk_hasher_end(&h);
     f->count++;
+    f->last_ms = mk_apply_time_ms(a);
 }
 
 static bool failures_awaits(const struct organism_poll *p, const struct mk_peer *member)

@@ -15,6 +15,7 @@
 
 struct organism_failures {
     uint64_t count;
+    uint64_t last_ms; /* the time of the newest that this process has seen; 0: none */
     struct mk_id hash;
     struct mk_id settled; /* the hash at the last compaction or restored snapshot */
     struct organism_poll {

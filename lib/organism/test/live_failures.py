@@ -81,8 +81,10 @@ def failure_in_doubt(up, folder):
 
 
 def bug_and_fix(up, folder):
+    assert 'a rule has failed' not in run('doctor', up.dir)[1]
     refused(1, 'failed: the rule has a bug', *words(up, 'count', 'bug'))
     assert answer(up, 'get', 'bug') == 0
+    until(lambda: 'a rule has failed' in run('doctor', up.dir)[1], 'the warning')
     until(lambda: all('Count failed: division by zero' in log for _, log in up.logs()), 'the reason in each log')
     until(lambda: all(d and d['failures_agreed'] for d in up.drivers('faulty')), 'agreement on the failure')
     until(lambda: all(glob.glob(f'{up.dir}/{m}/**/*.snap', recursive=True) for m in up.members), 'snapshots')

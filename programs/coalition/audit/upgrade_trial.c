@@ -250,7 +250,7 @@ static int trial_component(void *arg, struct mk_component_options *o, struct mk_
         rv = mk_fault_for(reterr, MK_ECONFLICT, MK_CAUSE_CHANGED_RESULT,
                           "%s: this program gives another result than this member has signed, by "
                           "entry %" PRIu64 ", so the host would not start with it; keep the old "
-                          "rule, and change it only under a new revision",
+                          "rule, even with its bug, and change it only under a new revision",
                           t->progress->component, mk_replay_contradicted(replay));
         mk_replay_close(replay);
         return rv;

@@ -7,6 +7,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#define PROGRAMS_RECENT_MS 600000u
+
 /* A module's revisions begin by approvals, which the check of its code reports. */
 static bool programs_is_native(const struct health_member *m)
 {
@@ -94,6 +96,29 @@ static void programs_add_different(json_t *findings, const struct health *h)
     mk_buf_done(&what);
 }
 
+/* The count of failures never falls, so only a recent one says that users are affected. */
+static void programs_add_failing(json_t *findings, const struct health *h)
+{
+    struct mk_buf what = {0};
+    json_t *by = json_array();
+
+    for (unsigned i = 0; i < h->n; i++) {
+        const struct health_member *m = &h->members[i];
+
+        if (m->said->rule_failed_ms > 0 &&
+            mk_sub_sat(m->status->unix_ms, m->said->rule_failed_ms) < PROGRAMS_RECENT_MS)
+            json_array_append_new(by, json_id(&h->verdict.members[i].peer));
+    }
+    mk_buf_put_str(&what, "a rule has failed in the last ten minutes, and refused its input");
+    if (json_array_size(by) > h->n / 2)
+        programs_add(findings, "failing_rule", &what,
+                     "read the reason in a member's log, or with `coalition failures`, and correct "
+                     "the rule",
+                     by);
+    json_decref(by);
+    mk_buf_done(&what);
+}
+
 void status_programs_add(json_t *findings, const struct health *h, bool is_organism)
 {
     uint64_t newest = 0;
@@ -103,6 +128,7 @@ void status_programs_add(json_t *findings, const struct health *h, bool is_organ
             newest = mk_max(newest, mk_reported_revision_of(h->members[i].said).known);
     }
     programs_add_late(findings, h, newest);
+    programs_add_failing(findings, h);
     if (is_organism)
         programs_add_different(findings, h);
 }

@@ -340,6 +340,7 @@ static void peer_read_problems(struct mk_component_status *io, struct mk_arena *
     io->is_blocked_by_disk = peer_says(c, "disk", "blocked");
     io->lacks_room = peer_text(c, "lacks_room");
     io->not_caught_up = peer_text(json_object_get(c, "driver"), "not_caught_up");
+    io->rule_failed_ms = peer_number(json_object_get(c, "driver"), "rule_failed_ms");
     io->results_differ = peer_key(json_array_get(json_object_get(c, "results_differ"), 0), "peer");
     io->has_undecided = undecided != NULL;
     io->is_undecided_own = peer_flag(undecided, "own");
