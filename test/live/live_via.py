@@ -33,8 +33,8 @@ def refusals(s: Story) -> None:
     s.refuses('one key could forge', 'relay1', 'relay', 'relay1', '--allow', 'lone.toml')
     s.must('north', 'compose', 'coalition', 'other', 'lone.toml', '--module', 'atlas', '--key', 'operator.key',
            '--hosts', 'north.host', 'south.host', 'west.host', '-o', 'other.json')
-    assert 'too: 2.' in s.must('relay1', 'relay', 'relay1', '--allow', 'other.json').stdout, 'only its modules count'
-    assert 'too: 1.' in s.must('relay1', 'relay', 'relay1', '--deny', 'other.json').stdout
+    assert 'are allowed: 2.' in s.must('relay1', 'relay', 'relay1', '--allow', 'other.json').stdout, 'only its modules count'
+    assert 'are allowed: 1.' in s.must('relay1', 'relay', 'relay1', '--deny', 'other.json').stdout
     s.refuses('expected what', 'relay1', 'relay', 'relay1', '--allow', 'operator.key')
     assert 'hosts: 1.' in s.must('relay1', 'relay', 'relay1', '--allow', 'north.host').stdout
     assert 'hosts: 0.' in s.must('relay1', 'relay', 'relay1', '--deny', 'north.host').stdout

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, fails, key
-from started_bed import agree, init, main, start, start_all
+from started_bed import address, agree, init, main, start, start_all
 from tap import until
 
 OWNERS = 'north', 'south', 'east', 'west'
@@ -49,6 +49,12 @@ def healthy() -> None:
     checked('committee', 'north', '--wait', *WAIT)
 
 
+def back_up(name: str) -> None:
+    checked('backup', name, '-o', f'{name}.backup', '--with-key', '--no-load')
+    second = int(time.time())
+    until(lambda: int(time.time()) > second, 'the next second, since backups are compared by their time')
+
+
 def history() -> None:
     """four hosts make backups of different ages, and the last write is in none"""
     init(*OWNERS)
@@ -63,9 +69,7 @@ def history() -> None:
     for name in 'north', 'west', 'south', 'east':
         pledge(name)
         healthy()
-        checked('backup', name, '-o', f'{name}.backup', '--with-key', '--no-load')
-        second = int(time.time())
-        until(lambda second=second: int(time.time()) > second, 'the next second, since backups are compared by their time')
+        back_up(name)
     pledge('late')
 
 
@@ -150,4 +154,44 @@ def component_is_down() -> None:
     assert 'No proposal is open' in checked('host', 'agree', 'west', '--list')
 
 
-main([history, every_disk, data_is_kept, one_disk_is_left, older_backup, component_is_down])
+def later_host_and_revision() -> None:
+    """after a replacement and an upgrade, owners learn whose backup and which program they need"""
+    owners = 'north', 'south', 'east', 'five'
+    checked('host', 'stop', 'west')
+    checked('handshake', 'north', '-o', 'site')
+    proposal = ask('host', 'join', 'site', '--at', address(), '--name', 'five', '--dir', 'five', '--replaces', 'west', *PROGRAM)['hash']
+    run('host', 'start', 'five', '--no-systemd', '--timeout', '5')
+    for name in owners[:3]:
+        agree(name, proposal)
+    healthy()
+    Path('new').mkdir()
+    source = Path('pledges/pledges.py').read_text(encoding='utf-8')
+    Path('new/pledges.py').write_text(source.replace("type='pledges'", "type='pledges', revision=1"), encoding='utf-8')
+    proposal = ask('upgrade', 'north', 'new/pledges.py', '--yes')['hash']
+    for name in owners[1:]:
+        agree(name, proposal)
+    checked('upgrade', 'north', 'new/pledges.py', '--yes', '--wait', *WAIT)
+    pledge('revised')
+    for name in owners:
+        shutil.rmtree(f'{name}.backup', ignore_errors=True)
+        back_up(name)
+    lose(*owners)
+    newest = 'restore', 'five.backup', 'five', '--start', '--no-systemd'
+    revised = '--program', 'new/pledges.py', '--start', '--no-systemd'
+    for name in owners[:3]:
+        checked('restore', f'{name}.backup', name, *revised)
+    checked(*newest, *PROGRAM)
+    for name in 'north', 'five':
+        fails(1, 'five reports the newest backup', 'host', 'recover', name, '--yes')
+    fails(1, 'runs again', 'restore', 'north.backup', 'north', *revised, '--accept-loss')
+    run(*newest, *PROGRAM, '--accept-loss')
+    until(lambda: 'the program of five is older' in run('host', 'recover', 'north', '--timeout', '1').err, 'the outdated program to be named')
+    run('host', 'start', 'five', '--program', 'new/pledges.py', '--no-systemd', '--timeout', '5')
+    proposal = ask('host', 'recover', 'north', '--yes')['hash']
+    for name in 'south', 'east':
+        agree(name, proposal)
+    healthy()
+    assert pledged('revised') == ['revised']
+
+
+main([history, every_disk, data_is_kept, one_disk_is_left, older_backup, component_is_down, later_host_and_revision])

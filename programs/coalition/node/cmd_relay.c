@@ -173,12 +173,14 @@ static int relay_open(struct relay *r, const char *key_path, struct mk_fault *re
     return rv == 0 ? mk_node_relay(r->node, &limits, reterr) : rv;
 }
 
-static void relay_print_followed(const struct relay *r)
+/** Returns what to call the hosts of the list. */
+static const char *relay_print_followed(const struct relay *r)
 {
     const size_t n = relay_rosters_count(r->dir);
 
     if (n > 0)
-        printf("Handshakes whose present hosts are allowed too: %zu.\n", n);
+        printf("Handshakes whose present hosts are allowed: %zu.\n", n);
+    return n > 0 ? "Other allowed hosts" : "Allowed hosts";
 }
 
 static void relay_serve(struct relay *r)
@@ -194,10 +196,8 @@ static void relay_serve(struct relay *r)
     if (r->open)
         puts("It relays for everybody.");
     else
-        printf("Allowed hosts: %zu. Add one with `coalition relay %s --allow PEER`.\n", r->hosts.n,
-               r->dir);
-    if (!r->open)
-        relay_print_followed(r);
+        printf("%s: %zu. Add one with `coalition relay %s --allow PEER`.\n",
+               relay_print_followed(r), r->hosts.n, r->dir);
     flush_output();
     do {
         struct mk_fault fault;
@@ -288,9 +288,7 @@ int cmd_relay(int argc, char **argv)
                       "%s is not a relay's directory; name that one, or start a relay with --at",
                       r.dir);
     if (rv == 0 && r.at == NULL)
-        printf("Allowed hosts: %zu. A running relay needs no restart.\n", r.hosts.n);
-    if (rv == 0 && r.at == NULL)
-        relay_print_followed(&r);
+        printf("%s: %zu. A running relay needs no restart.\n", relay_print_followed(&r), r.hosts.n);
     mk_arena_done(&r.arena);
     return complain_of(rv, &fault);
 }

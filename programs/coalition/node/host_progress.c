@@ -269,10 +269,15 @@ static void progress_print_waiting(const struct host_progress *p)
         puts(p->ready ? "It has no link to:" : "It waits for:");
     for (size_t i = 0; i < n_absent; i++)
         progress_print_absent(json_array_get(p->absent, i));
-    if (n_absent > 0 && !p->ready)
-        puts("It continues by itself when they start. If they run already, check that their ports "
-             "are open, and that `host start FILE` prints the same digests for "
-             "every owner. If not, the files differ.");
+    if (n_absent == 0 || p->ready)
+        return;
+    if (progress_needs_recovery(p))
+        puts("Until it has a log, it also lists hosts that left before the backup.");
+    printf("It continues by itself when they start. If they run already, check that %s, and that "
+           "`host start FILE` prints the same digests for every owner. If not, the files differ.\n",
+           p->status != NULL && p->status->n_relays > 0
+               ? "the relay runs and its owner has run `coalition relay --allow FILE`"
+               : "their ports are open");
 }
 
 static bool progress_needs_owner(const struct host_progress *p)

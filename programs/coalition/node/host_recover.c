@@ -19,6 +19,8 @@
 
 #define RESUME_TIMEOUT_MS 30000u
 #define RESUME_COPY_MS 15000u /* a restored survivor first listens for 7 s */
+#define RESUME_ASK_MS 3000u
+#define RESUME_RESTORE "`coalition restore BACKUP NODE --accept-loss --start`"
 #define RESUME_MANUAL "docs/reference/manual-consent.md"
 
 struct resuming {
@@ -118,25 +120,93 @@ static int resume_check_members(struct resuming *r, const struct health *h,
     return 0;
 }
 
-static int resume_name_newest_backup(struct resuming *r, const struct health *h,
-                                     struct mk_fault *reterr)
-{
-    char date[MK_DATE_TEXT];
-    unsigned best = 0;
+/** What the hosts of the owner's files report, whether or not they are in the survey's roster. */
+struct resume_backups {
+    struct mk_peer newest;
+    uint64_t newest_ms;  /* 0: none reports a backup */
+    bool has_later_host; /* one runs the committee, and is not in that roster */
+};
 
-    for (unsigned i = 1; i < h->n; i++) {
-        if (h->members[i].said->remains.backup_ms > h->members[best].said->remains.backup_ms)
-            best = i;
+static struct resume_backups resume_ask_backups(struct resuming *r, const struct health *h,
+                                                const struct mk_id *deployment)
+{
+    const struct coa_contacts hosts = proposal_site_present(&r->owner.site)->hosts;
+    struct mk_status_answer *v = mk_arena_take(&r->owner.arena, (hosts.n + 1) * sizeof *v);
+    struct resume_backups found = {0};
+
+    for (size_t i = 0; i < hosts.n; i++)
+        v[i].address = hosts.v[i].address;
+    mk_node_ask_all(r->survey.network, v, hosts.n, RESUME_ASK_MS);
+    for (size_t i = 0; i < hosts.n; i++) {
+        json_t *said = health_node(&v[i]);
+        struct mk_peer_status *status = v[i].status == 0 ? mk_peer_status_of(said) : NULL;
+        const struct mk_component_status *c = mk_peer_component(status, deployment);
+        bool is_listed = false;
+
+        for (unsigned k = 0; k < h->n; k++)
+            is_listed |= mk_peer_eq(&h->verdict.members[k].peer, &hosts.v[i].peer);
+        found.has_later_host |= c != NULL && !is_listed;
+        if (c != NULL && c->remains.backup_ms > found.newest_ms) {
+            found.newest = hosts.v[i].peer;
+            found.newest_ms = c->remains.backup_ms;
+        }
+        mk_peer_status_free(status);
+        json_decref(said);
+        mk_buf_done(&v[i].json);
     }
-    if (h->members[best].said->remains.backup_ms == 0)
-        return mk_fault(reterr, MK_ENOTFOUND,
-                        "no host has its data; the owner of the newest backup runs `coalition "
-                        "restore BACKUP NODE --accept-loss --start`");
+    return found;
+}
+
+/* Nodes without a log know only the first roster, so a silent member may have left long ago. The
+ * roster in the backup decides that, when `restore --accept-loss` checks it. */
+static int resume_advise_restore(struct resuming *r, const struct health *h,
+                                 const struct mk_id *deployment, struct mk_fault *reterr)
+{
+    const struct resume_backups b = resume_ask_backups(r, h, deployment);
+    const char *silent = NULL, *who = "the owner of the newest backup";
+    char date[MK_DATE_TEXT];
+
+    for (unsigned i = 0; i < h->n && !b.has_later_host; i++) {
+        if (h->members[i].component == NULL)
+            silent = resume_name(r, h, i);
+    }
+    if (b.newest_ms > 0)
+        who = mk_arena_printf(&r->owner.arena, "%s reports the newest backup, of %s; its owner",
+                              proposal_site_name(&r->owner.site, &b.newest, &r->owner.arena),
+                              mk_date_text(b.newest_ms / 1000, date));
+    if (silent != NULL)
+        return mk_fault(reterr, MK_EUNREACHABLE,
+                        "%s does not answer; start it, unless it left before the backups. So far, "
+                        "%s runs " RESUME_RESTORE,
+                        silent, who);
     return mk_fault(reterr, MK_ENOTFOUND,
-                    "no host has its data yet. %s reports the newest backup, of %s; its owner runs "
-                    "`coalition restore BACKUP NODE --accept-loss --start`, and then this command",
-                    resume_name(r, h, best),
-                    mk_date_text(h->members[best].said->remains.backup_ms / 1000, date));
+                    "no host has its data yet; %s runs " RESUME_RESTORE ", and then this command",
+                    who);
+}
+
+/* A member that has failed drops its links, which would otherwise be blamed on the network. */
+static int resume_check_failures(struct resuming *r, const struct health *h,
+                                 struct mk_fault *reterr)
+{
+    for (unsigned i = 0; i < h->n; i++) {
+        const struct mk_component_status *c = h->members[i].said;
+
+        if (c->state == MK_REPORTED_FAILED && c->why.cause == MK_WHY_UNKNOWN_REVISION)
+            return mk_fault(reterr, MK_ECONFLICT,
+                            "the program of %s is older than the data; every host needs the "
+                            "newest one: `coalition host start NODE --program FILE`",
+                            resume_name(r, h, i));
+    }
+    return 0;
+}
+
+static bool resume_has_data(const struct health *h)
+{
+    for (unsigned i = 0; i < h->n; i++) {
+        if (recovery_can_survive(h->members[i].said))
+            return true;
+    }
+    return false;
 }
 
 static bool resume_is_newer(const struct mk_component_status *a,
@@ -156,11 +226,9 @@ static int resume_choose_survivor(struct resuming *r, unsigned *ret, const struc
             (best == h->n || resume_is_newer(h->members[i].said, h->members[best].said)))
             best = i;
     }
-    if (best == h->n && named != NULL)
+    if (best == h->n)
         return mk_fault(reterr, MK_ENOTFOUND, "%s has lost its data; name another --survivor",
                         r->survivor);
-    if (best == h->n)
-        return resume_name_newest_backup(r, h, reterr);
     if (!h->members[best].said->is_simplex)
         return mk_fault(reterr, MK_ENOTSUP,
                         "it is on Raft, so it is recovered with `coalition committee --recover`, "
@@ -182,7 +250,12 @@ static int resume_plan_committee(struct resuming *r, const struct health *h,
 
     if (resume_is_needless(h))
         return 0;
-    rv = resume_check_members(r, h, proposal_site_component(&r->owner.site, deployment), reterr);
+    rv = resume_check_failures(r, h, reterr);
+    if (rv == 0 && !resume_has_data(h))
+        rv = resume_advise_restore(r, h, deployment, reterr);
+    if (rv == 0)
+        rv =
+            resume_check_members(r, h, proposal_site_component(&r->owner.site, deployment), reterr);
     if (rv == 0)
         rv = resume_choose_survivor(r, &best, h, named, reterr);
     if (rv != 0)
@@ -210,10 +283,12 @@ static int resume_plan_once(struct resuming *r, const struct mk_peer *named, con
     r->n = 0;
     r->is_copied = true;
     for (size_t i = 0; rv == 0 && i < r->n_asked; i++) {
+        const char *label;
         struct health h;
 
         recovery_survey_read(&r->survey, &h, s, &r->asked[i].deployment);
-        *ret_label = proposal_site_label(s, &r->asked[i].deployment);
+        label = proposal_site_label(s, &r->asked[i].deployment); /* lent until the loop runs */
+        *ret_label = mk_arena_printf(&r->owner.arena, "%s", label != NULL ? label : "a committee");
         rv = resume_plan_committee(r, &h, &r->asked[i].deployment, named, reterr);
         health_done(&h);
     }

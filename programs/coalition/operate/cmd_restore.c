@@ -419,6 +419,8 @@ static int restore_run(struct restore *r)
         status = restore_choose(r);
     if (status == STATUS_CHECK)
         restore_undo(r);
+    if (status != 0)
+        restore_resume_empty_node(r);
     if (status == 0 && r->node.file.releases.p != NULL)
         status = restore_releases_folder(r);
     if (status == 0)

@@ -9,6 +9,7 @@ struct restore {
     struct reach reach;
     bool check, no_load, accept_loss, start, no_unit;
     const char *key_path, *folder;
+    const char *aside; /* the data of the empty node that it has stopped; NULL: none */
 
     struct store_key store;
     struct mk_env *loop; /* in the backup's folder, if it is encrypted */
@@ -41,6 +42,8 @@ bool restore_went_back(const struct restore *r);
 
 /** If `host start` runs r->node and it has no entries, stops it and renames its data. */
 int restore_stop_empty_node(struct restore *r);
+/** Undoes that, if it was done. */
+void restore_resume_empty_node(struct restore *r);
 int restore_start_node(struct restore *r);
 
 /* --- restore_code.c --------------------------------------------------------------------------- */

@@ -60,15 +60,25 @@ int restore_stop_empty_node(struct restore *r)
     if (is_empty && status == 0)
         status = restore_move(r->node.dir, aside);
     if (is_empty && status == 0)
-        complain(STATUS_DONE, "the node had no entries; its data is now %s, which you may delete",
-                 aside);
+        r->aside = aside;
     return status;
+}
+
+/* The owner of a newer backup needs this node running. */
+void restore_resume_empty_node(struct restore *r)
+{
+    if (r->aside != NULL && restore_move(r->aside, r->node.dir) == 0 &&
+        restore_run_host(r, "start", r->no_unit ? "--no-systemd" : NULL) == 0)
+        complain(STATUS_DONE, "nothing was restored, and the node runs again without its logs");
 }
 
 int restore_start_node(struct restore *r)
 {
     const int status = restore_run_host(r, "start", r->no_unit ? "--no-systemd" : NULL);
 
+    if (r->aside != NULL)
+        complain(STATUS_DONE, "the node had no entries; its data is now %s, which you may delete",
+                 r->aside);
     if (status == 0 && restore_went_back(r))
         complain(
             STATUS_DONE, "%s",

@@ -173,9 +173,10 @@ static int survey_newer_backups(json_t *said, const struct mk_id *deployment, ui
         return 0;
     return complain(insists ? STATUS_CHECK : STATUS_DONE, "%s%.16s reports a newer backup, of %s%s",
                     insists ? "" : "warning: ", newest, mk_date_text(time_ms / 1000, date),
-                    insists ? ". Repeat this without --accept-loss, and let that owner use it. To "
-                              "keep your older data instead, repeat this without --start"
-                            : "");
+                    insists
+                        ? ". Let that owner use it; your node must run meanwhile, restored without "
+                          "--accept-loss. To keep your older data instead, leave out --start"
+                        : "");
 }
 
 int restore_survey(const struct backup_node *n, struct mk_stored_logs logs, uint32_t timeout_ms,
