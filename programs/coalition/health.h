@@ -12,8 +12,9 @@
 #define HEALTH_FORK_ADVICE \
     "if those hosts are permanently lost, `coalition fork` continues a surviving copy"
 
-#define HEALTH_RELAY_ADVICE \
-    "each owner adds a second relay with `coalition host address NODE --via RELAY`"
+#define HEALTH_RELAY_ADVICE                                                                      \
+    "restart a relay that is down, or let each owner add one with `coalition host address NODE " \
+    "--via RELAY`"
 
 struct health_member {
     struct mk_str address;         /* lent by the survey; it begins with the peer id */

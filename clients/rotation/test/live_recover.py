@@ -152,6 +152,7 @@ def component_is_down() -> None:
     until(lambda: 'ended on the other nodes' in run('host', 'agree', 'west', proposal, '--list').out, 'west to ask the others')
     assert proposal[:16] not in run('status', 'west').out
     assert 'No proposal is open' in checked('host', 'agree', 'west', '--list')
+    assert 'running already' in run('host', 'start', 'west', '--no-systemd', '--timeout', '5').err
 
 
 def later_host_and_revision() -> None:

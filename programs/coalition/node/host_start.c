@@ -235,6 +235,11 @@ static int start_report(struct start *s, bool is_new)
     else
         start_print(s, &p, &o);
     host_progress_warn(&p, s->host.shown);
+    if (p.has_failed && !is_new)
+        complain(STATUS_DONE,
+                 "the node was running already; if you have corrected its program, "
+                 "run `coalition host stop %s` first",
+                 s->host.shown);
     if (s->wait && !p.ready)
         status = complain(STATUS_TIMEOUT, "the node is not ready, and keeps trying");
     host_progress_done(&p);
