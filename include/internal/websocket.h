@@ -43,7 +43,7 @@ void mk_ws_frame_put(struct mk_buf *out, uint8_t opcode, struct mk_bytes payload
 void mk_ws_put_masked(struct mk_buf *out, struct mk_bytes payload, const uint8_t *mask);
 /** The status that a close frame states, or MK_WS_CLOSE_NORMAL if it has none. */
 unsigned mk_ws_close_status(const struct mk_ws_frame *f);
-/** Do the headers Connection and Upgrade, which are lists, ask for or confirm a WebSocket? */
+/** Does the header Upgrade, which is a list, ask for or confirm a WebSocket? */
 bool mk_ws_is_upgrade(const struct mk_http_message *m);
 /** Appends the Sec-WebSocket-Accept that answers a handshake's key. */
 void mk_ws_put_accept_value(struct mk_buf *out, struct mk_str key);

@@ -113,10 +113,10 @@ static bool websocket_lists(const struct mk_http_message *m, const char *name, c
     return false;
 }
 
+/* RFC 6455 also wants `Connection: upgrade`, but released nodes work behind proxies without it. */
 bool mk_ws_is_upgrade(const struct mk_http_message *m)
 {
-    return websocket_lists(m, "Connection", "upgrade") &&
-           websocket_lists(m, "Upgrade", "websocket");
+    return websocket_lists(m, "Upgrade", "websocket");
 }
 
 void mk_ws_put_accept_value(struct mk_buf *out, struct mk_str key)
