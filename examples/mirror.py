@@ -11,6 +11,8 @@ import json
 import sqlite3
 import sys
 from contextlib import closing
+from datetime import date
+from decimal import Decimal
 from typing import Any
 
 from coalition import Agent, Incomplete, MosaikError, Record, read_key
@@ -25,8 +27,15 @@ INSERT INTO progress SELECT NULL WHERE NOT EXISTS (SELECT * FROM progress);
 '''
 
 
+def as_text(value: object) -> str:
+    """For what JSON has no type. Decimals and UUIDs are exact as texts."""
+    if isinstance(value, bytes):
+        return value.hex()
+    return value.isoformat() if isinstance(value, date) else format(value, 'f' if isinstance(value, Decimal) else '')
+
+
 def as_json(value: Any) -> str:
-    return json.dumps(value, default=bytes.hex)
+    return json.dumps(value, default=as_text)
 
 
 def apply(db: sqlite3.Connection, record: Record) -> None:
@@ -39,8 +48,9 @@ def apply(db: sqlite3.Connection, record: Record) -> None:
             db.execute('DELETE FROM entries WHERE map = ?', (change.surface,))
         elif change.op == 'item':
             db.execute('INSERT INTO items VALUES (?, ?, ?)', (change.surface, change.version, as_json(change.value)))
-    if record.sender and not record.repeat:
-        db.execute('INSERT INTO commands VALUES (?, ?, ?, ?, ?, ?, ?, ?)',
+    if record.sender:
+        # After a restart, the history lists a retry of an earlier command again.
+        db.execute('INSERT OR IGNORE INTO commands VALUES (?, ?, ?, ?, ?, ?, ?, ?)',
                    (record.sender, record.command_id, record.time_ms, record.origin, record.command, as_json(record.arguments),
                     as_json(record.answer), record.refusal and str(record.refusal)))
     db.execute('UPDATE progress SET cursor = ?', (record.cursor,))

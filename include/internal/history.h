@@ -55,7 +55,7 @@ struct coa_history_change {
 /** A record with its values as JSON. The texts are empty where there is none. */
 struct coa_history_entry {
     const char *command; /* its name; NULL: there is none, or the file does not describe it */
-    bool is_runtime; /* the members' own, such as comparing their failures; it changed nothing */
+    bool is_runtime; /* it changed nothing, and is the members' own, or came after the retirement */
     struct mk_str arguments, answer, refusal;
     enum mk_cause cause;
     const struct coa_history_change *changes;

@@ -1,8 +1,13 @@
-/* reserved_commands.h - the commands that every author's organism has. It is not installed. */
+/* reserved_commands.h - the commands that no author declares. It is not installed. */
 #ifndef INTERNAL_RESERVED_COMMANDS_H
 #define INTERNAL_RESERVED_COMMANDS_H
 
-/* Reserved numbers of commands. They are above MK_COMMAND_MAX to pass the observer framework. */
+/* The runtime applies a member's command that begins so, in every committee. */
+#define MK_CAPACITY_PREFIX "\xff\xffmosaik.size.v1"
+#define MK_HEADROOM_PREFIX "\xff\xffmosaik.room.v1"
+
+/* The numbers that every author's organism has. They are above MK_COMMAND_MAX to pass the observer
+ * framework. */
 #define ORGANISM_TAG_APPROVE 999995u
 #define ORGANISM_TAG_TEST_GAP 999996u
 #define ORGANISM_TAG_TEST_SOURCE 999997u

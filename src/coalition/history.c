@@ -133,23 +133,34 @@ static void history_add_commit(struct mk_buf *out, const struct coa_history_view
         history_add_whole(&c, "item", &x->payload);
 }
 
-/* Only members may send a poll or a report, so a declined one is listed as any command is. */
+/* NULL: the command is not one of the members' own. */
+static const char *history_reserved_name(struct mk_bytes command)
+{
+    const struct mk_str text = {(const char *)command.p, command.n};
+    const uint64_t tag = mk_read_varint(&(struct mk_reader){command.p, command.n});
+
+    if (mk_str_starts(text, MK_CAPACITY_PREFIX))
+        return "runtime.StateCapacity";
+    if (mk_str_starts(text, MK_HEADROOM_PREFIX))
+        return "runtime.VoteOnRoom";
+    if (tag == ORGANISM_TAG_POLL)
+        return "runtime.PollFailures";
+    return tag == ORGANISM_TAG_REPORT ? "runtime.ReportFailures" : NULL;
+}
+
+/* Only members may send those, so a declined one is listed as any command is. */
 static void history_name_reserved(struct coa_history_entry *io, const struct mk_journal_record *r,
                                   int status)
 {
-    const uint64_t tag = mk_read_varint(&(struct mk_reader){r->command.p, r->command.n});
-
     /* An import begins so, and MK_EEXISTS is its success. */
-    if (r->number == MK_SERIES_NUMBER && r->command.n == 0 && status == MK_EEXISTS) {
-        io->command = "runtime.OpenSeries";
-        io->arguments = MK_STR("{}");
-        io->is_runtime = r->n_changes == 0;
-    }
-    if (tag != ORGANISM_TAG_POLL && tag != ORGANISM_TAG_REPORT)
+    const bool opens_series =
+        r->number == MK_SERIES_NUMBER && r->command.n == 0 && status == MK_EEXISTS;
+
+    io->command = opens_series ? "runtime.OpenSeries" : history_reserved_name(r->command);
+    if (io->command == NULL)
         return;
-    io->command = tag == ORGANISM_TAG_POLL ? "runtime.PollFailures" : "runtime.ReportFailures";
     io->arguments = MK_STR("{}");
-    io->is_runtime = status == 0 && r->n_changes == 0;
+    io->is_runtime = (opens_series || status == 0) && r->n_changes == 0;
 }
 
 static void history_decode_command(struct coa_history_entry *io, const struct coa_history_view *v,
@@ -176,6 +187,8 @@ static void history_decode_command(struct coa_history_entry *io, const struct co
         return;
     }
     io->cause = mk_cause_of(status, &fault);
+    /* No rule saw it, and its sender may have sent it to the successor under the same id. */
+    io->is_runtime |= io->cause == MK_CAUSE_RETIRED && r->n_changes == 0;
     mk_print_json_str(&quoted, mk_str_of(fault.text));
     io->refusal = mk_arena_keep(a, &quoted);
 }

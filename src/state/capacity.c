@@ -7,10 +7,11 @@
 #include "base/protocol.h"
 #include "state/state_int.h"
 
+#include <internal/reserved_commands.h>
+
 #include <string.h>
 
-#define CAPACITY_PREFIX "\xff\xffmosaik.size.v1"
-#define CAPACITY_PREFIX_N (sizeof CAPACITY_PREFIX - 1)
+#define CAPACITY_PREFIX_N (sizeof MK_CAPACITY_PREFIX - 1)
 #define CAPACITY_BYTES (2 * sizeof(uint64_t) + 1)
 #define CAPACITY_ROW (sizeof(struct mk_peer) + CAPACITY_BYTES)
 
@@ -35,7 +36,7 @@ static bool capacity_decode(struct mk_capacity *ret, const uint8_t *bytes)
 
 void mk_capacity_put(struct mk_buf *out, const struct mk_capacity *c)
 {
-    mk_buf_put(out, CAPACITY_PREFIX, CAPACITY_PREFIX_N);
+    mk_buf_put(out, MK_CAPACITY_PREFIX, CAPACITY_PREFIX_N);
     capacity_encode(out, c);
 }
 
@@ -53,7 +54,7 @@ bool mk_capacity_take(struct mk_state *s, const struct mk_peer *sender, struct m
     struct mk_buf rows = {0};
 
     if (command.n != CAPACITY_PREFIX_N + CAPACITY_BYTES ||
-        memcmp(command.p, CAPACITY_PREFIX, CAPACITY_PREFIX_N) != 0 ||
+        memcmp(command.p, MK_CAPACITY_PREFIX, CAPACITY_PREFIX_N) != 0 ||
         !capacity_decode(&stated, command.p + CAPACITY_PREFIX_N) ||
         s->level < MK_PROTOCOL_CAPACITY || !mk_roster_has(&s->roster, sender))
         return false;

@@ -9,17 +9,17 @@
 
 #include <internal/apply.h>
 #include <internal/code.h>
+#include <internal/reserved_commands.h>
 
 #include <stdio.h>
 #include <string.h>
 
-#define VOTE_PREFIX "\xff\xffmosaik.room.v1"
-#define VOTE_PREFIX_N (sizeof VOTE_PREFIX - 1)
+#define VOTE_PREFIX_N (sizeof MK_HEADROOM_PREFIX - 1)
 #define VOTE_BYTES (sizeof(struct mk_peer) + 1)
 
 void mk_headroom_vote_put(struct mk_buf *out, enum mk_headroom_vote vote)
 {
-    mk_buf_put(out, VOTE_PREFIX, VOTE_PREFIX_N);
+    mk_buf_put(out, MK_HEADROOM_PREFIX, VOTE_PREFIX_N);
     mk_buf_put_u8(out, (uint8_t)vote);
 }
 
@@ -41,7 +41,8 @@ bool mk_headroom_take_vote(struct mk_state *s, const struct mk_peer *sender,
 {
     struct mk_buf votes = {0};
 
-    if (command.n != VOTE_PREFIX_N + 1 || memcmp(command.p, VOTE_PREFIX, VOTE_PREFIX_N) != 0 ||
+    if (command.n != VOTE_PREFIX_N + 1 ||
+        memcmp(command.p, MK_HEADROOM_PREFIX, VOTE_PREFIX_N) != 0 ||
         command.p[VOTE_PREFIX_N] > MK_HEADROOM_AGREES || s->level < MK_PROTOCOL_ROOM ||
         !mk_roster_has(&s->roster, sender))
         return false;

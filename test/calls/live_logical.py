@@ -9,6 +9,7 @@ import json
 import os
 import random
 import shutil
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -87,6 +88,14 @@ def command_line() -> None:
     said = run('check', 'proof', 'proof.json', '--trust', 'site')
     assert said.status == 0 and '12.00' in said.out and ROWS[2]['sent'] in said.out, said
     assert '--from and --to' in run('get', 'site', '--map', 'amounts', '--prefix', '1', *WAIT).err
+
+
+def mirror() -> None:
+    """examples/mirror.py stores texts"""
+    subprocess.run([sys.executable, Path(ROOT, 'examples/mirror.py'), 'site', 'invoices', 'run/operator.key', 'mirror.db'], check=True, timeout=PATIENCE)
+    with contextlib.closing(sqlite3.connect('mirror.db')) as db:
+        stored = {json.loads(key): json.loads(value) for key, value in db.execute("SELECT key, value FROM entries WHERE map = 'invoices'")}
+    assert stored == {key: row | {'sent': datetime.fromisoformat(row['sent']).isoformat()} for key, row in zip(IDS, ROWS)}, stored
 
 
 def csv() -> None:
@@ -234,7 +243,7 @@ def javascript() -> None:
     assert '"amount": string; "due": string; "sent": string | Date' in types, types
 
 
-CASES = {'native': [command_line, csv, wrong_texts, structs, same_as_python, python, http_and_mcp, pins, changes],
+CASES = {'native': [command_line, mirror, csv, wrong_texts, structs, same_as_python, python, http_and_mcp, pins, changes],
          'module': [command_line, structs, same_as_python, python], 'javascript': [javascript]}
 with tempfile.TemporaryDirectory(prefix='logical-') as top, contextlib.chdir(top), running:
     os.environ['XDG_STATE_HOME'] = top

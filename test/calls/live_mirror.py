@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""examples/mirror.py, while it and the hosts are killed and clients write. Speaks TAP. $SEED chooses the kills and commands.
+"""examples/mirror.py, while clients write, it and the hosts are killed, and the organism is rotated. Speaks TAP. $SEED chooses the kills and commands.
 Each host is killed $ROUNDS times.
 
   live_mirror.py PROGRAM
@@ -17,7 +17,8 @@ from pathlib import Path
 from typing import Any
 
 from books_bed import first_transfer, found
-from four_hosts_bed import OWNERS, FourHosts, four_hosts
+from four_hosts_bed import OPERATOR, OWNERS, FourHosts, four_hosts
+from hosts_bed import ask, must
 from program import ROOT
 from tap import PATIENCE, note, play, until
 
@@ -85,20 +86,35 @@ def kill_in_turn(h: FourHosts) -> None:
         h.start(victim)
 
 
+def rotate(h: FourHosts) -> None:
+    """Commands that reach the old deployment too late are declined there, and applied by its successor."""
+    def has_declined() -> bool:
+        records = map(json.loads, must('history', 'site', '--key', 'auditor.key', '--all', '--json').splitlines())
+        return any(record.get('cause') == 'retired' for record in records)
+    h.await_health('site')
+    must('rotate', 'north', '--component', 'books', '--admit', ask('key', 'new', 'writer.key')['peer'], *OPERATOR, '-o', 'next', '--detach')
+    for host in OWNERS:
+        must('host', 'agree', host, '--yes')
+    until(has_declined, 'a command after the retirement')
+
+
 def survives_kills(h: FourHosts) -> None:
     """the mirror never has half a command, equals the maps, and has the commands that the clients recorded"""
     from coalition import Agent
     found(h)
+    must('host', 'budget', OWNERS[0], 'books=64')  # that member states it with a command, which is not a user's
     first_transfer(5)
     stop = threading.Event()
     with ThreadPoolExecutor() as pool:
         clients = [pool.submit(write, client, stop) for client in range(3)]
         try:
             kill_in_turn(h)
+            rotate(h)
         finally:
             stop.set()
     recorded = {memo: outcome for client in clients for memo, outcome in client.result().items()}
     subprocess.run(MIRROR, check=True, timeout=2 * PATIENCE)
+    assert 'runtime.StateCapacity' in must('history', 'site', '--key', 'auditor.key', '--all')
     entries, _, commands = mirrored()
     note(f'seed {SEED}: {len(recorded)} commands')
     assert commands.pop('first')[1] == 5 and commands == recorded, set(commands) ^ set(recorded)
