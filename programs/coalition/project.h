@@ -29,8 +29,8 @@ const char *project_advice(void);
 void project_switch(const char *command, const struct words *w);
 /** The same for a service's command, which has no --program. */
 void project_switch_by_node(const char *command);
-/** The same for `call`, when a node's files may lack what a revision has added. */
-void project_switch_for_calls(void);
+/** The same when a node's files may lack a call or a map that a revision has added. */
+void project_switch_for_layouts(void);
 /** Makes child processes stay the program that they are started as. */
 void project_pin_children(void);
 /** Did the command line have --program, or was an organism's program started directly? */

@@ -5,6 +5,7 @@
 #include "collection.h"
 #include "known_services.h"
 #include "node_keys.h"
+#include "project.h"
 #include "target.h"
 
 #include <internal/history.h>
@@ -436,6 +437,7 @@ int cmd_history(int argc, char **argv)
 
     parse_command(&h.words, &syntax, argc, argv);
     history_check_usage(&h);
+    project_switch_for_layouts();
     target_lend_credentials(&h.reach, h.words.v[0], /* reads= */ true);
     if (h.reach.key == NULL && target_kind_of(h.words.v[0]) == TARGET_UP)
         h.reach.key = file_in_folder(h.words.v[0], "operator.key");

@@ -214,7 +214,7 @@ static int call_select(struct calling *c)
     c->all = c->calls;
     if (!k->is_module && target_kind_of(c->words.v[0]) == TARGET_NODE &&
         (c->name == NULL || coa_call_find(c->calls, c->name, c->only_queries) == NULL))
-        project_switch_for_calls();
+        project_switch_for_layouts();
     if (c->calls.n == 0)
         return complain(STATUS_CHECK,
                         "%s: its config states no commands or queries; if it has any, ask its "

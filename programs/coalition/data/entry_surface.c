@@ -3,6 +3,7 @@
 #include "code_origin.h"
 #include "entry.h"
 #include "known_services.h"
+#include "project.h"
 
 #include <coalition/service.h>
 #include <internal/calls.h>
@@ -82,6 +83,8 @@ static int entry_refuse_choice(const struct entry_call *c, struct entry_search *
                                  ? "; for one that the file does not declare, add --shape"
                                  : "";
 
+    if (s->found == 0 && c->reads)
+        project_switch_for_layouts();
     if (s->choices.n == 0)
         return complain(
             STATUS_USAGE, "%s declares no %s%s%s", c->component != NULL ? c->component : file, noun,

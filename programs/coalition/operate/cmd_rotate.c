@@ -2,6 +2,7 @@
 #include "access_request.h"
 #include "agent.h"
 #include "confirm.h"
+#include "project.h"
 #include "rotate_code.h"
 #include "rotate_draft.h"
 #include "signing.h"
@@ -184,6 +185,8 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
         wrong_usage("give --admit-map alone, and change the listed keys with `coalition writers`");
     d->listed |= d->map != NULL;
     rotate_check_input(in);
+    if (d->map != NULL)
+        project_switch_for_layouts();
 }
 
 static void rotate_report(void *arg, const char *event, enum rotation_step step, const char *text)

@@ -37,7 +37,7 @@ static const char *option_value; /* the last --program */
 static const char *scripts[COA_PROGRAM_WORDS_MAX];
 static const char *running = "";   /* the command's name */
 static struct mk_buf host_modules; /* the paths of those that a `host` command names */
-static bool chosen, wants_calls;
+static bool chosen, wants_layouts;
 static const char *chooser, *trusted_engine;
 static struct mk_arena arena; /* until the program ends */
 
@@ -381,8 +381,9 @@ static void switch_by_node_record(const char *command, const char *dir)
         !project_is_node_recorded(dir, program.words))
         return;
     /* The node's own copy of a proposed program cannot be broken by an edit. */
-    wants_calls |= strcmp(command, "call") == 0 && target_has(dir, PROGRAM_SWITCH);
-    if (!switch_needs_code(command) && !diagnoses && !wants_calls && !switch_node_lacks_code(dir))
+    wants_layouts |= (strcmp(command, "call") == 0 || strcmp(command, "get") == 0) &&
+                     target_has(dir, PROGRAM_SWITCH);
+    if (!switch_needs_code(command) && !diagnoses && !wants_layouts && !switch_node_lacks_code(dir))
         return;
     missing = project_missing(&arena, config);
     if (missing == NULL)
@@ -439,10 +440,10 @@ void project_switch_by_node(const char *command)
     }
 }
 
-void project_switch_for_calls(void)
+void project_switch_for_layouts(void)
 {
-    wants_calls = true;
-    project_switch_by_node("call");
+    wants_layouts = true;
+    project_switch_by_node(running);
 }
 
 /* Other commands need the code only to read a hand-written file. They stay fast otherwise, and
