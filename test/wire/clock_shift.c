@@ -10,8 +10,10 @@
  *     ns that have passed while awake: added to all three;
  *     not 0: the rate applies to CLOCK_MONOTONIC alone, so a rate of 0 is a suspend in real time.
  */
+#include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <semaphore.h>
 #include <stdatomic.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -79,6 +81,24 @@ EXPORT int clock_gettime(clockid_t clock, struct timespec *ret)
         ret->tv_nsec = ns % SECOND;
     }
     return rv;
+}
+
+/* Python's locks wait until a deadline of the shifted clock, which the kernel would take as its
+ * own. */
+EXPORT int sem_clockwait(sem_t *restrict sem, clockid_t clock,
+                         const struct timespec *restrict abstime)
+{
+    int (*real)(sem_t *, clockid_t, const struct timespec *);
+    struct timespec shifted, t;
+    int64_t ns;
+
+    *(void **)&real = dlsym(RTLD_NEXT, "sem_clockwait");
+    if (clock_gettime(clock, &shifted) != 0 || syscall(SYS_clock_gettime, clock, &t) != 0)
+        return -1;
+    ns = t.tv_nsec + abstime->tv_nsec - shifted.tv_nsec + SECOND; /* so that it is positive */
+    t.tv_sec += abstime->tv_sec - shifted.tv_sec - 1 + ns / SECOND;
+    t.tv_nsec = ns % SECOND;
+    return real(sem, clock, &t);
 }
 
 EXPORT int gettimeofday(struct timeval *restrict ret, void *restrict zone)
