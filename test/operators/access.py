@@ -92,17 +92,19 @@ def pass_card(ops: Operators, organism: str, heir: Host, former: str, modules: I
 
 
 def first_owner_leaves(ops: Operators) -> None:
-    """East takes the modules, and the newcomer takes `books`. North's node keeps running."""
-    north, east, centre = (ops.hosts[owner] for owner in ('north', 'east', 'centre'))
+    """A new owner takes its seat and `books`, and east takes the modules. North's node keeps running."""
+    north, east = ops.hosts['north'], ops.hosts['east']
+    with ops.users.writing(*ORGANISMS, 'bank'):
+        centre = ops.join('centre', '--replaces', 'north')
+    del ops.hosts['north']
+    centre.coalition('key', 'new', KEY)
+    ops.publish()
+    north.receive(east.home / 'site')
     for component, heir in ('atlas', east), ('chronicle', east), ('books', centre):
         heir.coalition('deploy', 'node', '--component', component, '--take-over', '--key', KEY, '-o', 'new.deployment')
         north.receive(heir.home / 'new.deployment')
-        north.coalition('handover', 'node', component, '--to', 'new.deployment', '--key', KEY)
+        north.coalition('handover', 'site', component, '--to', 'new.deployment', '--key', KEY)
     ops.operator.update(coalition='east', books='centre')
-    proposal = ops.anyone().ask('host', 'remove', 'node', 'north')['hash']
-    del ops.hosts['north']
-    for host in ops.present():
-        host.agree(proposal)
     ops.wait_for_hosts()
     ops.publish()
     north.coalition('atlas', 'set-operator', 'site', '--member', 'books', '--to', centre.peer(), '--key', KEY)

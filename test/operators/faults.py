@@ -1,6 +1,5 @@
 """Events in which machines fail, and later return."""
 from access import writer_joins
-from host import PROGRAM
 from operators import Operators
 from tap import note
 from users import ORGANISMS
@@ -9,20 +8,20 @@ from users import ORGANISMS
 def two_hosts_fail(ops: Operators) -> None:
     """One loses its data. Before it returns, another loses power or is suspended, and comes back at a new address."""
     with ops.without(ops.anyone()) as first:
-        with ops.users.writing(*ORGANISMS):
+        with ops.users.writing(*ORGANISMS, 'bank'):
             first.lose_power()
         second = ops.anyone()
         fault = ops.random.choice((second.lose_power, second.sleep))
         note(f'{second.name}: {fault.__name__}')
         fault()
-        for organism in ORGANISMS:
-            assert not ops.users.try_write(organism), 'acknowledged without a quorum'
+        assert not ops.users.try_writes(), 'acknowledged without a quorum'
         ops.skip_days(1)
         first.wake()
         first.must('rm', '-r', 'node/state')
         first.start_node()
         second.wake()
         second.move_node()
+        second.start_node()
         ops.users.work()
     ops.publish(second)
 
@@ -31,6 +30,16 @@ def gateway_is_killed(ops: Operators) -> None:
     with ops.users.writing(*ORGANISMS):
         ops.users.followers.kill_gateway()
     ops.users.followers.start_gateway()
+
+
+def relay_fails(ops: Operators) -> None:
+    """The other relay carries its links."""
+    relay = ops.random.choice(ops.relays)
+    with ops.users.writing(*ORGANISMS, 'bank'):
+        relay.lose_power()
+    ops.pass_days(ops.random.randint(1, 4))
+    relay.wake()
+    relay.start_relay()
 
 
 def disk_fills(ops: Operators) -> None:
@@ -62,5 +71,6 @@ def backup_is_restored(ops: Operators) -> None:
         ops.pass_days(2)
         host.wake()
         host.must('rm', '-rf', 'node', '.local', '.cache')
-        host.coalition('restore', 'monday', 'node', *PROGRAM)
+        ops.give_programs(host)
+        host.coalition('restore', 'monday', 'node', *ops.program_options())
         host.start_node()

@@ -19,16 +19,20 @@ def npm_package(folder: Path) -> Path:
     return folder / 'coalition-client.tgz'
 
 
+def install_clients(machine: Machine) -> None:
+    for file in *Path(__file__).with_name('clients').iterdir(), node_modules('web') / 'ws':  # the machine has no registry
+        machine.receive(file)
+    machine.receive(npm_package(machine.network.folder), 'client.tgz')
+    machine.must('npm', 'install', '--offline', '--no-audit', '--no-update-notifier', '--install-links', './ws', './client.tgz')
+
+
 class Followers:
     """They have a machine of their own, so no other client stores addresses or rosters for them."""
 
     def __init__(self, machine: Machine) -> None:
         self.machine = machine
         self.running: dict[str, dict[str, subprocess.Popen[bytes]]] = {}  # by organism and log
-        for file in *Path(__file__).with_name('clients').iterdir(), node_modules('web') / 'ws':  # the machine has no registry
-            machine.receive(file)
-        machine.receive(npm_package(machine.network.folder), 'client.tgz')
-        machine.must('npm', 'install', '--offline', '--no-audit', '--no-update-notifier', '--install-links', './ws', './client.tgz')
+        install_clients(machine)
 
     def start(self, site: Path, organisms: tuple[str, ...]) -> None:
         self.machine.receive(site, 'site')

@@ -1,58 +1,85 @@
-"""The first days: the owners found the coalition on release 0.5.0, and upgrade their hosts."""
-from host import KEY, PROGRAM
+"""The first days: the owners found the coalition on release 0.6.0, and upgrade their hosts and relays."""
+import json
+import re
+
+import signer
+from host import KEY, Host
 from operators import Operators
-from tap import until
 from users import ORGANISMS
 
 
+def name_relays(ops: Operators, host: Host, file: str) -> None:
+    """Release 0.6.0 has no `--via`."""
+    relays = ', '.join(json.dumps(relay.contact) for relay in ops.relays)
+    text = (host.home / file).read_text()
+    text, n = re.subn(r'(?m)^peers *= *\[', rf'\g<0>{relays}, ', text, count=1)
+    host.write(file, (text if n else f'peers = [{relays}]\n{text}').encode())
+
+
 def compose(ops: Operators) -> None:
-    north, south, east = (ops.hosts[owner] for owner in ('north', 'south', 'east'))
-    ours = '--key', KEY, '--hosts', *(f'{owner}.host' for owner in ops.hosts), '-o'
+    north, south, east, west = ops.hosts.values()
+    ours, program = ('--key', KEY, '--hosts', *(f'{owner}.host' for owner in ops.hosts), '-o'), ops.program_options()
     for host, name in (north, 'books'), (east, 'totals'):
         host.write('example.toml', f'schema_version = 1\nkind = "organism"\nname = "{name}"\n[content]\ntype = "{name}"\n'.encode())
     ops.modules.append(ops.build(0))
-    for host, name, *source in (north, 'books', 'example.toml', *PROGRAM), (south, 'visits', 'visits.wasm'):
+    for host, name, *source in (north, 'books', 'example.toml', *program), (south, 'visits', 'visits.wasm'):
         writers = ops.users.writers[name] = [ops.users.new_writer() for _ in range(2)]
         host.coalition('compose', 'organism', name, *source, *(f'--admit={writer.peer}' for writer in writers), *ours, f'{name}.toml')
         host.coalition('deploy', f'{name}.toml', '--component', name, '--key', KEY, '-o', f'{name}.deployment')
         ops.send(host, f'{name}.toml', f'{name}.deployment')
-    east.coalition('compose', 'organism', 'totals', 'example.toml', 'books=books.toml', 'visits=visits.toml', *PROGRAM, *ours, 'totals.toml')
+    east.coalition('compose', 'organism', 'totals', 'example.toml', 'books=books.toml', 'visits=visits.toml', *program, *ours, 'totals.toml')
     ops.send(east, 'totals.toml')
-    north.coalition('compose', 'coalition', 'harbour', 'books.toml', 'visits.toml', 'totals.toml', '--module', 'atlas', '--module', 'chronicle',
-                    *PROGRAM, *ours, 'harbour.toml')
+    west.write('draft.toml', signer.DRAFT)
+    west.coalition('compose', 'organism', 'vault', 'draft.toml', '--listed', '--admit', ops.users.teller.peer, *ours, 'vault.toml')
+    name_relays(ops, west, 'vault.toml')
+    ops.send(west, 'vault.toml')
+    north.coalition('compose', 'coalition', 'harbour', 'books.toml', 'visits.toml', 'totals.toml', 'vault.toml', '--module', 'atlas',
+                    '--module', 'chronicle', *program, *ours, 'harbour.toml')
+    name_relays(ops, north, 'harbour.toml')
     ops.send(north, 'harbour.toml')
 
 
 def found_coalition(ops: Operators) -> None:
+    for relay in ops.relays:
+        relay.start_relay()
     for owner, host in ops.hosts.items():
-        host.install_engine(ops.old_engine)
+        host.install_engine()
         host.coalition('key', 'new', KEY)
-        host.write('rules.py', ops.rules)
-        host.write(f'{owner}.host', host.coalition('host', 'init', host.address, '--name', owner, '--dir', 'node').encode())
+        ops.give_programs(host)
+        host.write(f'{owner}.host', host.coalition('host', 'init', host.own_address(), '--name', owner, '--dir', 'node').encode())
         ops.send(host, f'{owner}.host')
+        for relay in ops.relays:
+            relay.coalition('relay', '--allow', host.coalition('key', 'show', 'node/node.key').strip())
     compose(ops)
     for host in ops.hosts.values():
-        host.coalition('host', 'start', 'harbour.toml', '--dir', 'node', *PROGRAM, '--accept-code', ops.modules[0])
+        host.coalition('host', 'start', 'harbour.toml', '--dir', 'node', *ops.program_options(), '--accept-code', ops.modules[0])
     north = ops.hosts['north']
     north.coalition('committee', 'node', '--wait')
+    ops.users.signer_key = ops.operator_of('vault').ask('signer', 'create', 'vault.toml', '--key', KEY, '--timeout', 60)['key']
+    ops.users.office.receive(ops.operator_of('vault').home / 'vault.toml')  # a handshake of 0.6.0 lacks the key
     ops.publish(north)
     ops.users.get_first_handshake(north.home / 'site')
     ops.pass_days(1)
 
 
 def upgrade_hosts(ops: Operators) -> None:
-    """The writers stay on 0.5.0 until the switch is over."""
-    def orderings() -> set[str]:
-        return ops.users.integrator.orderings(ops.users.handshake)
-    hosts = ops.random.sample(ops.present(), len(ops.hosts))
-    for host in hosts:
-        assert orderings() == {'raft'}
+    """The writers stay on 0.6.0 until the last host has restarted."""
+    for relay in ops.relays:
+        with ops.users.writing(*ORGANISMS):
+            relay.upgrade(ops.wheel)
+            relay.stop_relay()
+            relay.start_relay()
+            ops.wait_for_hosts()
+    for host in ops.random.sample(ops.present(), len(ops.hosts)):
         with ops.users.writing(*ORGANISMS):
             host.upgrade(ops.wheel)
-            host.install_engine()
-            host.restart_node()
+            host.coalition('host', 'address', 'node', *ops.relay_options())
             ops.wait_for_hosts()
-            if host is hosts[-1]:
-                until(lambda: orderings() == {'simplex'}, 'the switch to Simplex')
         ops.pass_days(1)
     ops.users.office.upgrade(ops.wheel)
+    ops.publish()
+    for relay in ops.relays:
+        relay.receive(ops.anyone().home / 'site')
+        relay.coalition('relay', '--allow', 'site')
+        for host in ops.present():
+            relay.coalition('relay', '--deny', host.coalition('key', 'show', 'node/node.key').strip())

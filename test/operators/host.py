@@ -1,28 +1,47 @@
 """An owner's machine."""
+import sys
 from pathlib import Path
+from typing import NamedTuple
 
 import wasm_bed
 from machines import Machine
 
-PROGRAM, KEY = ('--program', 'rules.py'), 'operator.key'
-MEMORY = 300_000_000  # bytes for each process of a host
+KEY = 'operator.key'
+
+
+class Hardware(NamedTuple):
+    behind_nat: bool = True
+    memory_mb: int = 400  # for each process
+    sync_ms: int = 0
+    mbit: int = 0  # 0: no limit
+
+
+# An owner's next host is like the last one.
+HARDWARE = {'north': Hardware(behind_nat=False), 'south': Hardware(sync_ms=20), 'east': Hardware(mbit=50), 'west': Hardware(memory_mb=300),
+            'centre': Hardware(behind_nat=False, memory_mb=300), 'guest': Hardware()}
 
 
 class Host(Machine):
     """An owner's machine, with the node in `node`. Each owner also has an operator's key."""
 
     def __init__(self, network, owner, wheel):
-        super().__init__(network, f'{owner}{len(network.machines)}', wheel)
-        self.owner = owner
+        self.owner, self.hardware = owner, HARDWARE[owner]
+        super().__init__(network, f'{owner}{len(network.machines)}', wheel, self.hardware.behind_nat, disk_mb=1000)
+        if self.hardware.mbit:
+            self.limit_line(self.hardware.mbit)
+        if self.hardware.sync_ms:
+            self.variables.update(LD_PRELOAD=f'{network.clock_shift}:{network.share(sys.argv[3])}', SLOW_SYNC_MS=self.hardware.sync_ms)
 
     def command(self, *words):
-        return ['prlimit', f'--data={MEMORY}', '--core=0', *super().command(*words)]
+        return ['prlimit', f'--data={self.hardware.memory_mb * 10**6}', '--core=0', *super().command(*words)]
 
-    def install_engine(self, library=wasm_bed.ENGINE):
+    def own_address(self) -> str:
+        return self.private_address if self.behind_nat else self.address
+
+    def install_engine(self):
         """What the wheel's extra `wasm` would download."""
         packages = next(self.home.glob('venv/lib/*/site-packages')).relative_to(self.home)
-        self.must('rm', '-rf', *(self.home / packages).glob('wasmtime*'))
-        for folder in Path(library).parents[2].glob('wasmtime*'):
+        for folder in Path(wasm_bed.ENGINE).parents[2].glob('wasmtime*'):
             self.receive(folder, packages / folder.name)
 
     def peer(self):
@@ -35,14 +54,16 @@ class Host(Machine):
         self.coalition('host', 'stop', 'node')
         self.start_node()
 
-    def move_node(self, address: str | None = None) -> None:
+    def move_node(self) -> None:
+        """Behind NAT, the provider gives the router another address, and the owner does not notice."""
         before = self.address
-        self.move(address)
-        self.write('node/node.toml', (self.home / 'node/node.toml').read_text().replace(f'{before}:', f'{self.address}:').encode())
-        self.restart_node()
+        self.move()
+        if not self.behind_nat:
+            self.write('node/node.toml', (self.home / 'node/node.toml').read_text().replace(f'{before}:', f'{self.address}:').encode())
+            self.restart_node()
 
     def log(self) -> str:
         return (self.home / 'node/host.log').read_text()
 
-    def agree(self, proposal):
-        self.coalition('host', 'agree', 'node', proposal)
+    def agree(self, proposal, *options):
+        self.coalition('host', 'agree', 'node', proposal, *options)

@@ -1,22 +1,23 @@
 """The operators of a coalition, and the steps that several events share. They use the manual's commands with default settings."""
 import contextlib
 import itertools
-import os
 import re
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from random import Random
 
 import build_bed
 import builds
-import wasm_bed
-from host import KEY, PROGRAM, Host
+from host import KEY, Host
+from relay import Relay
 from tap import PATIENCE, note, until
 from users import ORGANISMS, Users
 
 HERE = Path(__file__).parent
-RELEASE = '40b40474'  # 0.5.0
+RELEASE = '95eec5b0'  # 0.6.0
 MODULES = 'atlas', 'chronicle'
+ALL_PRIVATE = 'warning: every address in this handshake is private'  # which is true of the test's network
 
 
 def edited(name, **constants):
@@ -31,14 +32,14 @@ class Operators:
     def __init__(self, network, random, old_wheel, wheel):
         build_bed.use_engine()
         build_bed.use_zig()
-        self.old_engine = wasm_bed.engine_of(51)
         self.network, self.random, self.wheel, self.numbers, self.day = network, random, wheel, itertools.count(1), 0
         self.hosts = {owner: Host(network, owner, old_wheel) for owner in ('north', 'south', 'east', 'west')}
-        self.founders, self.first_addresses = list(self.hosts.values()), {host.address for host in self.hosts.values()}
+        self.founders, self.relays = list(self.hosts.values()), [Relay(network, f'relay{i}', old_wheel) for i in (1, 2)]
         self.users = Users(network, Random(random.random()), old_wheel, wheel)  # their number of writes must not change the events
-        self.operator = {'coalition': 'north', 'books': 'north', 'visits': 'south', 'totals': 'east'}
-        self.card_holder = {member: owner for member, owner in self.operator.items() if member != 'coalition'}
-        self.rules, self.modules, self.absent = edited('rules.py'), [], None
+        self.operator = {'coalition': 'north', 'books': 'north', 'visits': 'south', 'totals': 'east', 'bank': 'west', 'vault': 'west'}
+        self.card_holder = {member: self.operator[member] for member in (*ORGANISMS, 'totals')}
+        self.programs = {'books': {'rules.py': edited('rules.py')}}  # the files of each; the first is its script
+        self.modules, self.absent = [], None
         self.failing = random.choice(ORGANISMS)  # whose first upgrade fails
         self.listed, self.unlisted = random.sample(ORGANISMS, 2)
 
@@ -54,6 +55,18 @@ class Operators:
 
     def operator_of(self, component):
         return self.hosts[self.operator['coalition' if component in MODULES else component]]
+
+    def give_programs(self, host: Host) -> None:
+        for files in self.programs.values():
+            for name, content in files.items():
+                host.must('mkdir', '-p', Path(name).parent)
+                host.write(name, content)
+
+    def program_options(self) -> list[str]:
+        return [f'--program={next(iter(files))}' for files in self.programs.values()]
+
+    def relay_options(self) -> list[str]:
+        return [f'--via={relay.contact}' for relay in self.relays]
 
     def skip_days(self, days: int) -> None:
         self.network.pass_hours(24 * days)
@@ -77,7 +90,7 @@ class Operators:
     def publish(self, author=None):
         author = author or self.anyone()
         ran = author.run('coalition', 'handshake', 'node', '-o', 'site')
-        assert ran.status == 0 and 'warning' not in ran.err, ran
+        assert ran.status == 0 and 'warning' not in ran.err.replace(ALL_PRIVATE, ''), ran
         self.send(author, 'site')
         self.users.get_handshake(author.home / 'site')
 
@@ -94,11 +107,11 @@ class Operators:
         self.wait_for_hosts()
 
     def build(self, revision, fails=False):
-        """The author's own machine has the compiler, and 0.5.0 at first. Returns the module's hash, and gives its operator the file."""
+        """The author's own machine has the compiler, and 0.6.0 at first. Returns the module's hash, and gives its operator the file."""
         project = self.network.folder / f'project{next(self.numbers)}'
         project.mkdir()
         (project / 'visits.c').write_bytes(edited('visits.c', REVISION=revision, UPGRADE_FAILS=int(fails)))
-        old = {'program': builds.built(Path(RELEASE)), 'env': {**os.environ, 'COALITION_WASMTIME': self.old_engine}}
+        old = {'program': builds.built(Path(RELEASE))}
         built = build_bed.build(project, '-o', project / 'visits.wasm', **(old if revision == 0 else {}))
         self.operator_of('visits').receive(project / 'visits.wasm')
         return built['hash']
@@ -112,16 +125,19 @@ class Operators:
 
     def rotate(self, component, *change):
         """Writers go on meanwhile, and one owner never agrees."""
-        operator, folder = self.operator_of(component), f'rotation{next(self.numbers)}'
-        log = operator.home / f'{folder}.log'
+        operator = self.operator_of(component)
         note(f'{operator.name} rotates {component}')
-        with self.users.writing(*{component} & set(ORGANISMS)):
-            rotation = operator.start(log.name, 'rotate', 'site' if operator is self.absent else 'node', '--component', component, *change,
-                                      '--key', KEY, '-o', folder, *('--window', 0) * (component in MODULES))
-            until(lambda: 'host agree' in log.read_text() or rotation.poll() is not None, 'the proposal')
-            assert rotation.poll() is None, log.read_text()
-            self.quorum_agrees(re.search(r'host agree NODE (\w{64})', log.read_text())[1])
-            assert rotation.wait(3 * PATIENCE) == 0 and 'the rotation is complete' in log.read_text(), log.read_text()
+        with self.users.writing(*{component} - set(MODULES)):
+            self.carry_out_rotation(operator, self.quorum_agrees, '--component', component, *change, *('--window', 0) * (component in MODULES))
+
+    def carry_out_rotation(self, operator: Host, agree: Callable[[str], None], *change: object) -> None:
+        folder = f'rotation{next(self.numbers)}'
+        log = operator.home / f'{folder}.log'
+        rotation = operator.start(log.name, 'rotate', 'site' if operator is self.absent else 'node', *change, '--key', KEY, '-o', folder)
+        until(lambda: 'host agree' in log.read_text() or rotation.poll() is not None, 'the proposal')
+        assert rotation.poll() is None, log.read_text()
+        agree(re.search(r'host agree NODE (\w{64})', log.read_text())[1])
+        assert rotation.wait(3 * PATIENCE) == 0 and 'the rotation is complete' in log.read_text(), log.read_text()
         log.unlink()
         self.publish(None if operator is self.absent else operator)
         if (archive := operator.home / f'{folder}.chronicle').exists():
@@ -133,10 +149,12 @@ class Operators:
         host = Host(self.network, owner, self.wheel)
         host.install_engine()
         host.receive(self.anyone().home / 'site')
-        host.write('rules.py', self.rules)
-        proposal = host.ask('host', 'join', 'site', '--at', host.address, '--name', owner, '--dir', 'node', *PROGRAM, *options,
+        self.give_programs(host)
+        proposal = host.ask('host', 'join', 'site', *['--at', host.address] * (not host.behind_nat), *self.relay_options(), '--name', owner,
+                            '--dir', 'node', '--journal', *self.program_options(), *options,
                             *(f'--accept-code={module}' for module in self.modules))['hash']
         host.start_node()
+        host.coalition('host', 'journal', 'node', self.users.bank.auditor.peer, '--yes')
         self.quorum_agrees(proposal)
         self.hosts[owner] = host
         host.coalition('host', 'start', 'node', '--wait', '--timeout', PATIENCE)

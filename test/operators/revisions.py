@@ -7,7 +7,7 @@ from users import ORGANISMS
 
 
 def roll_out(ops: Operators, rules: bytes) -> None:
-    ops.rules = rules
+    ops.programs['books']['rules.py'] = rules
     for host in ops.random.sample(ops.present(), len(ops.hosts)):
         host.write('rules.py', rules)
         host.restart_node()
@@ -31,7 +31,7 @@ def native_rules_are_upgraded(ops: Operators) -> None:
 def propose_module(ops: Operators) -> tuple[str, Host, list[Ran]]:
     """Returns the proposal, the owner who is late, and the last owner's result."""
     author = ops.operator_of('visits')
-    proposal = author.ask('upgrade', 'node', 'visits.wasm')['hash']
+    proposal = author.ask('upgrade', 'node', 'visits.wasm', '--component', 'visits')['hash']
     late, *voters = ops.random.sample([host for host in ops.present() if host is not author], len(ops.hosts) - 1)
     return proposal, late, [voter.run('coalition', 'host', 'agree', 'node', proposal) for voter in voters]
 
@@ -55,14 +55,14 @@ def module_is_upgraded(ops: Operators) -> None:
 def rule_is_edited(ops: Operators) -> None:
     """An owner changes a rule without a revision, and restarts."""
     with ops.without(ops.anyone()) as host:
-        before = host.log().count('another result')
-        host.write('rules.py', ops.rules.replace(b'+ amount', b'+ 2 + amount'))
+        rules, before = ops.programs['books']['rules.py'], host.log().count('another result')
+        host.write('rules.py', rules.replace(b'+ amount', b'+ 2 + amount'))
         host.coalition('host', 'stop', 'node')
         host.run('coalition', 'host', 'start', 'node')
         ops.pass_days(1)
         until(lambda: host.log().count('another result') > before, 'the log to name the mistake')
         ops.pass_days(1)
-        host.write('rules.py', ops.rules)
+        host.write('rules.py', rules)
         host.restart_node()
 
 

@@ -1,6 +1,5 @@
 """Events in which hosts join, move and are replaced. With access.py and liar.py, they leave none of the first four."""
-from host import KEY
-from operators import Operators
+from operators import MODULES, Operators
 from users import ORGANISMS
 
 
@@ -15,22 +14,29 @@ def host_dies(ops: Operators) -> None:
 
 def host_retires(ops: Operators) -> None:
     """It works until its successor votes, and so do the writers."""
-    with ops.users.writing(*ORGANISMS), ops.without(ops.a_founder()) as old:
+    with ops.users.writing(*ORGANISMS, 'bank'), ops.without(ops.a_founder()) as old:
         ops.replace(old)
         old.lose_power()
     ops.publish()
 
 
-def host_moves(ops: Operators, address: str | None = None) -> None:
-    with ops.users.writing(*ORGANISMS), ops.without(ops.anyone()) as host:
-        host.move_node(address)
+def host_moves(ops: Operators) -> None:
+    with ops.users.writing(*ORGANISMS, 'bank'), ops.without(ops.anyone()) as host:
+        host.move_node()
     ops.publish(host)
 
 
-def owner_joins(ops: Operators) -> None:
-    """With a majority as the quorum, one liar of five could fork the history, so they raise it first."""
-    author = ops.anyone()
+def fifth_host_visits(ops: Operators) -> None:
+    """With a majority as the quorum, one liar of five could fork the history, so they raise it first. The signer keeps its size."""
+    author, components = ops.anyone(), [f'--component={name}' for name in (*MODULES, *ORGANISMS, 'totals', 'bank')]
     ops.quorum_agrees(author.ask('host', 'quorum', 'node', 'two-thirds')['hash'], author)
-    ops.join('centre').coalition('key', 'new', KEY)
+    guest = ops.join('guest', *components)
+    ops.wait_for_hosts()
+    ops.pass_days(5)
+    del ops.hosts['guest']
+    proposal = author.ask('host', 'remove', 'node', 'guest')['hash']
+    for host in ops.present():
+        host.agree(proposal)
+    guest.lose_power()
     ops.wait_for_hosts()
     ops.publish()

@@ -1,6 +1,6 @@
-"""A coalition's year, from the packages of 0.5.0 and of this build. README.md describes it.
+"""An application's year among four owners, from the packages of 0.6.0 and of this build. README.md describes it.
 
-  [MK_SEED=N] [YEAR_EVENTS='NAME...'] test_operators_year.py PROGRAM CLOCK_SHIFT DISHONEST_LIBRARY
+  [MK_SEED=N] [YEAR_EVENTS='NAME...'] test_operators_year.py PROGRAM CLOCK_SHIFT SLOW_SYNC LIAR_LIBRARY
 """
 import os
 import sys
@@ -14,29 +14,33 @@ import founding
 import liar
 import revisions
 import roster
+from bank import events as bank
 from operators import RELEASE, Operators
 from tap import note
 
 # The events of one row keep their order.
-ROWS = [[roster.host_dies], [roster.host_retires], [roster.host_moves] * 3, [roster.owner_joins, access.first_owner_leaves],
-        [liar.host_lies], [faults.two_hosts_fail], [faults.disk_fills], [faults.memory_fills], [faults.gateway_is_killed],
+ROWS = [[roster.host_dies], [roster.host_retires], [roster.host_moves] * 3, [roster.fifth_host_visits], [access.first_owner_leaves],
+        [liar.host_lies], [faults.two_hosts_fail], [faults.disk_fills], [faults.memory_fills], [faults.gateway_is_killed], [faults.relay_fails],
         [faults.backup_is_restored, access.writer_leaves], [access.crowd_joins, access.crowd_changes], [access.operator_key_is_lost],
-        [revisions.native_rules_are_upgraded], [revisions.module_is_upgraded], [revisions.rule_is_edited], [revisions.bad_inputs_arrive]]
+        [revisions.native_rules_are_upgraded], [revisions.module_is_upgraded], [revisions.rule_is_edited], [revisions.bad_inputs_arrive],
+        [bank.customer_changes_key, bank.bank_gets_accounts, bank.customer_is_invited, bank.phone_is_stolen, bank.bank_charges_a_fee],
+        [bank.operator_key_is_stolen], [bank.mirror_is_killed]]
 EVENTS = {event.__name__: event for row in ROWS for event in row}
 CHOSEN = [EVENTS[name] for name in os.environ.get('YEAR_EVENTS', '').split()]
-QUIET_DAYS = 8  # before each event
+QUIET_DAYS = 6  # before each event
 
 
 def founded(ops: Operators) -> None:
-    """four owners found a coalition on 0.5.0, and clients in Python, HTTP and Node follow it"""
+    """four owners, three of them behind NAT, found a coalition with a signer on 0.6.0, and clients in Python, HTTP and Node follow it"""
     founding.found_coalition(ops)
     ops.users.check_data()
 
 
-def switched(ops: Operators) -> None:
-    """while writers work, they upgrade one at a time, the committees switch to Simplex, and an organism becomes listed"""
+def upgraded(ops: Operators) -> None:
+    """while writers work, they upgrade one at a time, an organism becomes listed, and the bank opens"""
     founding.upgrade_hosts(ops)
     ops.rotate(ops.listed, '--listed')
+    bank.bank_opens(ops)
     ops.users.check_data()
 
 
@@ -53,11 +57,11 @@ def year(ops: Operators) -> None:
         event(ops)
         ops.users.check_data()
     ops.pass_days(DAYS - ops.day)
-    assert CHOSEN or not any(host in ops.founders or host.address in ops.first_addresses for host in ops.present())
+    assert CHOSEN or not any(host in ops.founders for host in ops.present())
 
 
 def kept(ops: Operators) -> None:
-    """every acknowledged write is there once, every proof verifies, and no former writer gets in"""
+    """every acknowledged command is there once and no refused one, every answer was true and private, and the signer signs"""
     ops.users.check()
     assert ops.anyone().orderings('site') == {'simplex'}
     for log in ops.network.folder.glob('*/node/host.log'):
@@ -65,13 +69,10 @@ def kept(ops: Operators) -> None:
 
 
 def found_again(ops: Operators) -> None:
-    """once a host serves an address of the first handshake, new clients read the whole year with it"""
-    vacant = ops.first_addresses - {machine.address for machine in ops.network.machines if not machine.asleep}
-    if vacant:
-        roster.host_moves(ops, min(vacant))
+    """although no first host is left, new clients read the whole year with the first handshake"""
     ops.users.replace_followers(ops.wheel)
     ops.users.check_writes()
     note(f'seed {SEED}, {ops.day} days, {spent()}: {ops.users.summary()}')
 
 
-main((founded, switched, year, kept, found_again), Operators, RELEASE)
+main((founded, upgraded, year, kept, found_again), Operators, RELEASE)

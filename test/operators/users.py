@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import NamedTuple
 
+import signer
 from followers import Followers
 from machines import Machine
 from program import Ran
@@ -51,6 +52,8 @@ class Users:
         self.proofs, self.cards, self.segments = [], {}, [Segment(FIRST)]
         self.followers = Followers(Machine(network, 'followers', wheel))
         self.handshake = None  # the newest, which only readers of the modules and verifiers of new proofs need
+        self.teller, self.signer_key, self.signatures = self.new_writer(), '', 0
+        self.bank = None  # its people, once it has opened
         self.repeated, self.slowest = 0, 0
 
     def soon(self, what, attempt):
@@ -104,8 +107,8 @@ class Users:
     # --- work ---
 
     def send(self, organism: str, writer: Writer, amount: int, *options: object) -> Ran:
-        """Each attempt has a name of its own, since a repeated command is a new one. A liar alters the word "genuine"."""
-        name, sent = f'genuine-{organism}-{next(self.numbers)}', time.monotonic()
+        """Each attempt has a name of its own, since a repeated command is a new one."""
+        name, sent = f'{organism}-{next(self.numbers)}', time.monotonic()
         ran = writer.call(organism, {'name': name, 'amount': amount}, *options)
         if ran.status == 0:
             self.amounts[organism][name], self.times[name] = int(ran.out), (sent, time.monotonic())
@@ -121,12 +124,12 @@ class Users:
     def try_write(self, organism: str) -> bool:
         return self.send(organism, self.random.choice(self.writers[organism]), 1, '--timeout', 3).status == 0
 
-    def try_read(self, organism: str) -> bool:
-        """It may get no answer, but not a wrong one."""
-        name = self.random.choice(list(self.amounts[organism]))
-        ran = self.office.run('coalition', 'get', FIRST, name, '--component', organism, '--timeout', 3)
-        assert int(ran.out) == self.amounts[organism][name] if ran.status == 0 else ran.status == 3, ran
-        return ran.status == 0
+    def try_writes(self) -> bool:
+        """Whether any organism acknowledges one within a few seconds."""
+        with ThreadPoolExecutor() as pool:
+            writes = pool.map(self.try_write, ORGANISMS)
+            payments = pool.map(lambda person: self.bank.try_payment(person.devices[0], retries=0, seconds=3), self.bank.customers)
+            return any([*writes, *('error' not in reply for reply in payments)])
 
     def write_together(self, organism: str, writers: list[Writer]) -> None:
         with ThreadPoolExecutor(10) as pool:
@@ -136,10 +139,11 @@ class Users:
     def writing(self, *organisms: str) -> Iterator[None]:
         """A writer of each keeps working during the block, and writes once more after it."""
         def keep_writing(organism: str) -> None:
-            self.write(organism)
+            write = self.bank.work if organism == 'bank' else lambda: self.write(organism)
+            write()
             while not done.wait(PACE):
-                self.write(organism)
-            self.write(organism)
+                write()
+            write()
         done = threading.Event()
         with ThreadPoolExecutor() as pool:
             results = pool.map(keep_writing, organisms)
@@ -155,7 +159,16 @@ class Users:
         self.proofs.append((proof, self.handshake, organism, name))
         self.check_proof(*self.proofs[-1])
 
+    def sign(self) -> None:
+        text = f'Cheque {next(self.numbers)}'
+        signed = self.soon('a signature', lambda: signer.request(self.office, 'vault.toml', self.teller.key, text))
+        signer.verify(self.office, self.signer_key, text, signed)
+        self.signatures += 1
+
     def work(self):
+        if self.bank:
+            self.bank.work()
+        self.sign()
         for organism in ORGANISMS:
             assert self.write(organism) == self.revisions[organism]
         self.prove(self.random.choice(ORGANISMS))
@@ -243,6 +256,8 @@ class Users:
                       *(f'--earlier={earlier.archive}' for earlier in self.segments[:i]))
 
     def check_data(self):
+        if self.bank:
+            self.bank.check_history()
         self.check_writes()
         self.check_chronicle()
         listed = self.read('atlas', 'list', self.handshake)
@@ -253,9 +268,11 @@ class Users:
             self.check_refused(*former)
         for proof in self.proofs:
             self.check_proof(*proof)
+        self.bank.check()
+        self.sign()
         self.check_data()
 
     def summary(self):
         advisories = sum(len(segment.entries) for segment in self.segments)
-        return (f'{sum(map(len, self.amounts.values()))} writes, {len(self.proofs)} proofs, {advisories} advisories, {len(self.former)} former writers; '
-                f'{self.repeated} calls repeated, the slowest {self.slowest:.0f} s')
+        return (f'{sum(map(len, self.amounts.values()))} writes, {len(self.proofs)} proofs, {advisories} advisories, {self.signatures} signatures, '
+                f'{len(self.former)} former writers; {self.repeated} calls repeated, the slowest {self.slowest:.0f} s; {self.bank.summary()}')

@@ -20,6 +20,7 @@ from program import Ran
 from tap import PATIENCE
 
 PIP = next(Path('/usr/share/python-wheels').glob('pip-*.whl'), None)
+NAT = b'table ip nat { chain out { type nat hook postrouting priority srcnat; oifname eth0 masquerade; }; }'
 
 
 class Network:
@@ -34,6 +35,10 @@ class Network:
         with zipfile.ZipFile(PIP) as wheel:  # from its wheel, each run would compile all of pip
             wheel.extractall(self.pip)
         must('env', '-i', 'PATH=/usr/bin:/bin', 'python3', self.pip / 'pip', 'install', '--help')
+        self.programs = self.folder / 'bin'
+        self.programs.mkdir()
+        for name in filter(shutil.which, ('node', 'npm')):  # Debian's may be too old for the client
+            (self.programs / name).symlink_to(Path(shutil.which(name)).resolve())
         self.machines, self.numbers, self.hours = [], itertools.count(1), 0
 
     def share(self, file):
@@ -50,28 +55,48 @@ class Network:
 
 
 class Machine:
-    def __init__(self, network, name, wheel):
+    """`address` is the public one. Behind NAT that belongs to a router, which forwards no port."""
+
+    def __init__(self, network, name, wheel, behind_nat=False, disk_mb=400):
         self.network, self.name, self.uid = network, name, 20000 + next(network.numbers)
         self.home, self.clock = network.folder / name, network.folder / f'{name}.clock'
         self.asleep, self.slept_hours, self.link = False, 0, f'veth{self.uid}'
         self.home.mkdir()
-        must('mount', '-t', 'tmpfs', '-o', f'size=400m,mode=700,uid={self.uid},gid={self.uid}', 'none', self.home)
-        must('ip', 'netns', 'add', name)
-        must('ip', 'link', 'add', self.link, 'up', 'master', 'lan', 'type', 'veth', 'peer', 'eth0', 'netns', name)
-        for device in 'lo', 'eth0':
-            must('ip', '-n', name, 'link', 'set', device, 'up')
+        must('mount', '-t', 'tmpfs', '-o', f'size={disk_mb}m,mode=700,uid={self.uid},gid={self.uid}', 'none', self.home)
+        self.behind_nat, self.outside = behind_nat, f'{name}-router' if behind_nat else name
+        self.variables = {'LD_PRELOAD': network.clock_shift, 'CLOCK_SHIFT': self.clock}
+        for namespace in {name, self.outside}:
+            must('ip', 'netns', 'add', namespace)
+            must('ip', '-n', namespace, 'link', 'set', 'lo', 'up')
+        must('ip', 'link', 'add', self.link, 'up', 'master', 'lan', 'type', 'veth', 'peer', 'eth0', 'netns', self.outside)
+        must('ip', '-n', self.outside, 'link', 'set', 'eth0', 'up')
+        if behind_nat:
+            self.connect_to_router()
         self.move()
         self.set_clock()
         network.machines.append(self)
         self.must('python3', '-m', 'venv', '--without-pip', 'venv')
         self.pip('install', '--no-index', '--no-compile', wheel)
 
+    def connect_to_router(self):
+        router, self.private_address = (f'192.168.{len(self.network.machines)}.{n}' for n in (1, 2))
+        must('ip', '-n', self.outside, 'link', 'add', 'home', 'up', 'type', 'veth', 'peer', 'eth0', 'netns', self.name)
+        must('ip', '-n', self.outside, 'address', 'add', f'{router}/24', 'dev', 'home')
+        must('ip', '-n', self.name, 'link', 'set', 'eth0', 'up')
+        must('ip', '-n', self.name, 'address', 'add', f'{self.private_address}/24', 'dev', 'eth0')
+        must('ip', '-n', self.name, 'route', 'add', 'default', 'via', router)
+        must('nsenter', f'--net=/run/netns/{self.outside}', 'sh', '-ec', 'echo 1 >/proc/sys/net/ipv4/ip_forward; nft -f -', input=NAT)
+
+    def limit_line(self, mbit):
+        for where, device in ((), self.link), (('-n', self.outside), 'eth0'):
+            must('tc', *where, 'qdisc', 'add', 'dev', device, 'root', 'tbf', 'rate', f'{mbit}mbit', 'burst', '128k', 'latency', '100ms')
+
     # --- the user ---
 
     def command(self, *words):
         return ['nsenter', f'--net=/run/netns/{self.name}', f'--setuid={self.uid}', f'--setgid={self.uid}', 'env', '-i', '-C', self.home,
-                f'HOME={self.home}', f'PATH={self.home}/venv/bin:/usr/bin:/bin', f'LD_PRELOAD={self.network.clock_shift}',
-                f'CLOCK_SHIFT={self.clock}', *map(str, words)]
+                f'HOME={self.home}', f'PATH={self.home}/venv/bin:{self.network.programs}:/usr/bin:/bin',
+                *(f'{name}={value}' for name, value in self.variables.items()), *map(str, words)]
 
     def run(self, *words):
         ran = subprocess.run(self.command(*words), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=3 * PATIENCE)
@@ -141,19 +166,12 @@ class Machine:
     def move(self, address=None):
         """Its connections are not closed; their packets are lost."""
         self.address = address or f'10.0.0.{next(self.network.numbers)}'
-        must('ip', '-n', self.name, 'address', 'flush', 'eth0')
-        must('ip', '-n', self.name, 'address', 'add', f'{self.address}/24', 'dev', 'eth0')
+        must('ip', '-n', self.outside, 'address', 'flush', 'eth0')
+        must('ip', '-n', self.outside, 'address', 'add', f'{self.address}/24', 'dev', 'eth0')
 
     def lose_power(self):
         self.sleep()
         self.signal(signal.SIGKILL)
-
-    @contextlib.contextmanager
-    def cut_off_from(self, machines):
-        for machine in machines:
-            must('ip', '-n', self.name, 'route', 'add', 'unreachable', machine.address)
-        yield
-        must('ip', '-n', self.name, 'route', 'flush', 'type', 'unreachable')
 
     @contextlib.contextmanager
     def full_disk(self):
