@@ -153,8 +153,11 @@ static void alter_sign_seal(struct mk_group *g, void *io)
 static void alter_sign_vote(struct mk_group *g, void *io)
 {
     struct mk_simplex_vote *v = io;
-    const struct mk_id digest = mk_simplex_digest(&g->simplex->current->id, &v->says);
+    struct mk_id digest;
 
+    if (g->simplex == NULL || g->simplex->current == NULL)
+        return;
+    digest = mk_simplex_digest(&g->simplex->current->id, &v->says);
     mk_sign(g->key, MK_ID_BYTES(&digest), &v->signature);
 }
 
@@ -227,7 +230,7 @@ static const struct alter_signer {
     {&mk_admit_share_type, alter_sign_share},
     /* One of a quorum's. */
     {&mk_peer_signature_type},
-    /* Only on Raft, or in a roster change or a recovery, which no plan has. */
+    /* Only on Raft, or in a roster change or a recovery, which no simulated run has. */
     {&mk_signed_seat_type},
     {&mk_change_signature_type},
     {&mk_sx_restart_type},

@@ -1,40 +1,21 @@
-/* floods.c - what a liar sends unprompted.
- *
- * Its floods, with the views and the growth of the state that they cause, take at most a quarter of
- * the thinnest line. No protocol helps a host whose line is full, and the lines are scaled down. */
+/* floods.c - what a liar sends unprompted, while Simplex orders its committee. */
 #include "liar.h"
 
 #include "../liars/arbitrary.h"
 #include "collections/surface.h"
 #include "counter.h"
 #include "group/group_int.h"
+#include "group/simplex/driver_int.h"
 #include "state/slices.h"
 #include "state/statements.h"
 #include "state/writes.h"
 
-#define FLOODS_KB_PER_S 1000u     /* on any line; it bounds a seed's cost */
 #define FLOODS_VIEW_BYTES 2000u   /* of votes, seals and signatures on each link */
 #define FLOODS_COMMAND_BYTES 200u /* that its session and receipt add to the state */
 #define FLOODS_BURST_NS (250 * MK_MS)
 #define FLOODS_PADDING_MAX (32u << 10)
 
 enum flood_variant { FLOOD_COPIES, FLOOD_ALTERED, FLOOD_INVENTED, FLOOD_VARIANTS };
-
-struct flood {
-    struct mk_timer timer;
-    struct liar *l;
-    const struct rule *r;
-};
-
-static uint64_t floods_kb_per_s(void)
-{
-    uint64_t least = FLOODS_KB_PER_S;
-
-    for (unsigned i = 0; i < run.plan->n; i++)
-        if (run.plan->hosts[i].kb_per_s != 0)
-            least = mk_min(least, run.plan->hosts[i].kb_per_s / 4 + 1);
-    return least;
-}
 
 /* One command, or as many as the rule sends at a time. */
 static struct mk_logged floods_write(const struct flood *f, struct mk_bytes command, bool is_read,
@@ -88,7 +69,7 @@ static size_t floods_send_message(const struct flood *f, const struct alterer *a
     struct message m;
 
     if (s->n == 0 || variant == FLOOD_INVENTED ||
-        !message_decode(&m, s->channel, mk_buf_bytes(&s->last), a->arena))
+        !message_decode(&m, s->channel, s->last, a->arena))
         message_invent(&m, f->r->kind, a);
     else if (variant == FLOOD_ALTERED && !message_alter(&m, a))
         return 0;
@@ -104,7 +85,7 @@ static bool floods_log(const struct flood *f)
 
 static void floods_charge(struct liar *l, size_t bytes)
 {
-    l->flood_ns = mk_max(l->flood_ns, mk_now(l->g->env)) + bytes * MK_MS / floods_kb_per_s();
+    l->flood_ns = mk_max(l->flood_ns, mk_now(l->g->env)) + lies_flood_ns(bytes);
 }
 
 /* Returns how many of the rule's messages that was. */
@@ -125,9 +106,15 @@ static size_t floods_send_one(const struct flood *f)
         bytes = floods_send_message(f, &a);
     }
     floods_charge(f->l, bytes);
-    run.outcome->was_used[f->r - run.plan->rules] = true;
+    lies_note_use(f->r);
     mk_arena_done(&arena);
     return mk_max(weight, 1);
+}
+
+static bool floods_can_send(const struct mk_group *g)
+{
+    return g->simplex != NULL && g->simplex->current != NULL && mk_state_founding(g->st) != NULL &&
+           !mk_state_is_partial(g->st);
 }
 
 static void floods_tick(struct mk_timer *t)
@@ -140,7 +127,7 @@ static void floods_tick(struct mk_timer *t)
     if (g->life.state == MK_GROUP_FAILED)
         return;
     while (n < f->r->n && liar_follows(f->l, f->r) && f->l->flood_ns < now + FLOODS_BURST_NS &&
-           !mk_state_is_partial(g->st))
+           floods_can_send(g))
         n += floods_send_one(f);
     if (n > 0 && floods_log(f))
         floods_charge(f->l, FLOODS_VIEW_BYTES);
@@ -149,13 +136,12 @@ static void floods_tick(struct mk_timer *t)
 
 void floods_start(struct liar *l)
 {
-    for (const struct rule *r = run.plan->rules; r < run.plan->rules + run.plan->n_rules; r++) {
-        struct flood *f;
+    for (size_t i = 0; i < l->plan->n_rules; i++) {
+        struct flood *f = &l->floods[i];
 
-        if (r->action != ACTION_flood)
+        if (l->plan->rules[i].action != ACTION_flood)
             continue;
-        f = mk_alloc(sizeof *f);
-        *f = (struct flood){{.cb = floods_tick}, l, r};
+        *f = (struct flood){{.cb = floods_tick}, l, &l->plan->rules[i]};
         mk_timer_start(l->g->env, &f->timer, mk_now(l->g->env));
     }
 }

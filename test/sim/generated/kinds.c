@@ -1,16 +1,18 @@
 /* kinds.c - see kinds.h. */
 #include "kinds.h"
 
-#include "../cluster.h"
 #include "base/assert.h"
+#include "group/core/wire.h"
 #include "group/simplex/formats.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 MK_CHOICE_DEFINE(answer_step, ANSWER_STEP_TABLE)
 MK_CHOICE_DEFINE(own_request, OWN_REQUEST_TABLE)
 MK_CHOICE_DEFINE(held_request, HELD_REQUEST_TABLE)
+MK_CHOICE_DEFINE(journal_reply, JOURNAL_REPLY_TABLE)
 
 static const struct {
     const char *name;
@@ -27,6 +29,7 @@ static const struct {
     [FAMILY_REQUEST] = {"request", &mk_exec_request_type},
     [FAMILY_OWN] = {"own", &own_request_type},
     [FAMILY_HELD] = {"held", &held_request_type},
+    [FAMILY_JOURNAL] = {"journal", &journal_reply_type},
 };
 
 static struct kind kinds[KINDS_MAX];
@@ -69,7 +72,8 @@ const struct kind *kinds_find(enum family family, uint32_t tag)
     for (size_t i = first_of[family]; i < n && kinds[i].family == family; i++)
         if (kinds[i].tag == tag)
             return &kinds[i];
-    cluster_violation("kinds.h has no entry for %s %u", families[family].name, tag);
+    (void)fprintf(stderr, "kinds.h has no entry for %s %u\n", families[family].name, tag);
+    abort();
 }
 
 const struct kind *kinds_named(const char *name)

@@ -37,6 +37,10 @@ MK_CHOICE_DECLARE(own_request, OWN_REQUEST_TABLE)
 #define HELD_REQUEST_TABLE(F, S) F(S, Hello, 0)
 MK_CHOICE_DECLARE(held_request, HELD_REQUEST_TABLE)
 
+/* What a host sends a reader of its journal. */
+#define JOURNAL_REPLY_TABLE(F, S) F(S, Page, 0)
+MK_CHOICE_DECLARE(journal_reply, JOURNAL_REPLY_TABLE)
+
 enum family {
     FAMILY_MEMBER, /* between members, including the chunks of snapshots */
     FAMILY_DRIVER,
@@ -49,6 +53,7 @@ enum family {
     FAMILY_REQUEST, /* of clients */
     FAMILY_OWN,
     FAMILY_HELD,
+    FAMILY_JOURNAL,
     FAMILIES
 };
 

@@ -33,6 +33,7 @@ static struct message_layer message_outermost(struct message *m)
     case CHANNEL_SURFACE:
         return (struct message_layer){&mk_surface_message_type, &m->surface};
     case CHANNEL_MEMBERS:
+    case CHANNEL_PAGES:
     case CHANNEL_OTHER:
         break;
     }

@@ -15,6 +15,7 @@ enum channel {
     CHANNEL_WANTS,  /* to it */
     CHANNEL_ANSWERS,
     CHANNEL_SURFACE,
+    CHANNEL_PAGES, /* of a journal; they are not decoded here */
     CHANNEL_OTHER
 };
 

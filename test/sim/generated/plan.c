@@ -131,7 +131,7 @@ static void plan_draw_kind(struct plan *p, const struct kind *kind, unsigned odd
 {
     struct prng r = plan_prng(p, kind->name);
 
-    if (kind->family == FAMILY_HELD)
+    if (kind->family == FAMILY_HELD || kind->family == FAMILY_JOURNAL)
         return;
     if (kind->family != FAMILY_OWN && prng_one_in(&r, kind->family == FAMILY_REQUEST ? 2 : odds)) {
         plan_add(p, &r, kind, plan_draw_action(kind, &r), /* is_late= */ false);
@@ -176,6 +176,25 @@ void plan_draw(struct plan *ret, unsigned n, unsigned seed)
         plan_draw_kind(ret, kinds_at(i), odds, flood_odds);
     if ((seed + 1) % 4 < 2)
         plan_draw_askers(ret);
+}
+
+void plan_draw_for_node(struct plan *ret, unsigned seed)
+{
+    struct prng r;
+
+    plan_draw(ret, 4, seed);
+    if (!ret->has_askers)
+        plan_draw_askers(ret);
+    r = plan_prng(ret, "journal.Page");
+    if (!prng_one_in(&r, 4))
+        plan_add(ret, &r, kinds_named("journal.Page"),
+                 PICK(&r, ACTION_withhold, ACTION_delay, ACTION_old, ACTION_alter, ACTION_alter),
+                 /* is_late= */ false);
+    /* The rest describes a simulated run, and would only lengthen the plan's words. */
+    ret->has_acl = ret->entries = ret->state_kb = ret->has_askers = ret->is_paced = ret->older = 0;
+    ret->returning = ret->stopping = PLAN_NOBODY;
+    for (unsigned i = 0; i < ret->n; i++)
+        ret->hosts[i] = plan_plain_host;
 }
 
 /* --- as text ---------------------------------------------------------------------------------- */
@@ -226,6 +245,11 @@ static void plan_print_numbers(struct mk_buf *out, const struct plan_number *num
         if (value != x->usual)
             mk_buf_printf(out, ",%s=%u", x->name, value);
     }
+}
+
+const char *plan_action_name(enum action action)
+{
+    return action_names[action];
 }
 
 void plan_print(struct mk_buf *out, const struct plan *p)

@@ -64,8 +64,11 @@ struct plan {
 extern const struct host plan_plain_host;
 
 void plan_draw(struct plan *ret, unsigned n, unsigned seed);
+/** That seed's rules for one of four hosts, always with those about polls, and about a journal. */
+void plan_draw_for_node(struct plan *ret, unsigned seed);
 /** Its own numbers for each name, so that a new kind changes no other choice of a seed. */
 struct prng plan_prng(const struct plan *p, const char *name);
+const char *plan_action_name(enum action action);
 /** One line of words. */
 void plan_print(struct mk_buf *out, const struct plan *p);
 /** false: that is not what plan_print() writes. */

@@ -246,7 +246,9 @@ static void run_found(void)
                                   .applied = run_applied});
     world_hash_bytes(run.c->w, false);
     run_shape_hosts();
-    liars_open();
+    for (unsigned i = 0; i < p->n; i++)
+        if (plan_is_liar(p, i))
+            liar_take_plan(liar_open(cluster_group(run.c, i)), p, i);
     if (!cluster_until_ready(run.c, RUN_SETUP_MS))
         run_fail(FAILURE_setup, "the committee is not founded");
     users_write(0);
@@ -288,9 +290,8 @@ static void run_begin_lies(void)
     run.lies_ms = world_time(run.c->w);
     run.bound_ms = run_bound_ms();
     run_note("the lies begin; a call may take %llu ms", (unsigned long long)run.bound_ms);
-    for (unsigned i = 0; i < run.c->n; i++)
-        if (plan_is_liar(run.plan, i))
-            floods_start(liar_of(cluster_group(run.c, i)->env));
+    mk_list_each_of (struct liar, l, &liars, node)
+        floods_start(l);
 }
 
 /* The liars can now stall the committee. If they do, the members must say so. */
@@ -345,6 +346,7 @@ void run_play(const struct plan *p, struct outcome *ret, bool is_verbose)
     if (p->stopping != PLAN_NOBODY)
         run_without(p->stopping);
     run_check_effects();
+    run_note("the events have the hash %016llx", (unsigned long long)world_hash(run.c->w));
     ret->failure = FAILURE_none;
     _exit(0);
 }

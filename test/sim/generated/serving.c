@@ -8,16 +8,19 @@
 
 #include <string.h>
 
-/* Each write that a liar was given. */
+#define SERVING_GIVEN_BYTES (8u << 20) /* beyond which the oldest are forgotten */
+
+/* A write that a liar was given. */
 struct given {
     struct mk_timer timer;
-    struct given *earlier;
+    struct mk_list node;
     struct liar *l;
     unsigned left, ms; /* of its relays */
     struct mk_buf input;
 };
 
-static struct given *newest_given;
+static struct mk_list givens = {&givens, &givens}; /* the oldest first */
+static size_t given_bytes;
 static struct mk_conv_cbs real_cbs, lying_cbs;
 
 static void serving_relay(struct mk_timer *t)
@@ -25,27 +28,59 @@ static void serving_relay(struct mk_timer *t)
     struct given *w = mk_container_of(t, struct given, timer);
     struct mk_env *e = w->l->g->env;
 
-    liar_relay(w->l, mk_buf_bytes(&w->input));
+    if (w->l->plan != NULL)
+        liar_relay(w->l, mk_buf_bytes(&w->input));
     if (--w->left > 0)
         mk_timer_start(e, t, mk_now(e) + w->ms * MK_MS);
+}
+
+static void serving_forget(struct given *w)
+{
+    given_bytes -= sizeof *w + w->input.cap;
+    mk_timer_stop(&w->timer);
+    mk_list_del(&w->node);
+    mk_buf_done(&w->input);
+    mk_free(w);
 }
 
 static void serving_keep(struct liar *l, const struct mk_signed_write *write, const struct rule *r)
 {
     struct given *w = mk_alloc(sizeof *w);
 
-    *w = (struct given){{.cb = serving_relay}, newest_given, l, r->n, r->ms};
-    newest_given = w;
+    mk_list_each_of (struct given, oldest, &givens, node) {
+        if (given_bytes <= SERVING_GIVEN_BYTES)
+            break;
+        serving_forget(oldest);
+    }
+    *w = (struct given){.timer.cb = serving_relay, .l = l, .left = r->n, .ms = r->ms};
+    mk_list_add_tail(&givens, &w->node);
     mk_encode(&w->input, &mk_logged_type, &(struct mk_logged){mk_logged_Write, .u.write = *write});
+    given_bytes += sizeof *w + w->input.cap;
     if (w->left > 0)
         mk_timer_start(l->g->env, &w->timer, mk_now(l->g->env) + r->ms * MK_MS);
 }
 
 void serving_relay_all(void)
 {
-    for (struct given *w = newest_given; w != NULL; w = w->earlier)
+    for (struct mk_list *at = givens.prev; at != &givens; at = at->prev) {
+        struct given *w = mk_container_of(at, struct given, node);
+
         if (w->left++ == 0)
             mk_timer_start(w->l->g->env, &w->timer, mk_now(w->l->g->env));
+    }
+}
+
+void serving_close(struct liar *l)
+{
+    mk_list_each_of (struct given, w, &givens, node) {
+        if (w->l == l)
+            serving_forget(w);
+    }
+}
+
+struct mk_group *serving_group(const struct mk_conv *c)
+{
+    return c->cbs == &lying_cbs ? ((const struct mk_exec_conv *)c->owner)->g : NULL;
 }
 
 /* The real code's own statuses are the likelier ones, since a client counts equal refusals. */
@@ -137,11 +172,15 @@ static bool serving_is_write(const struct mk_exec_request *r)
 
 static void serving_message(struct mk_conv *c, struct mk_bytes bytes)
 {
-    struct liar *l = liar_of(c->link->net->env);
+    struct liar *l = liar_of(c);
     struct mk_exec_request request;
     struct mk_arena arena = {0};
     const struct rule *r;
 
+    if (l == NULL) {
+        real_cbs.message(c, bytes);
+        return;
+    }
     MK_ASSERT(mk_decode(&request, &mk_exec_request_type, bytes, &arena, NULL) == 0);
     r = liar_rule(l, kinds_find(FAMILY_REQUEST, request.tag));
     if (r == NULL && request.tag == mk_exec_request_Direct) /* a distant client's Write */
@@ -149,10 +188,11 @@ static void serving_message(struct mk_conv *c, struct mk_bytes bytes)
     if (r != NULL && serving_is_write(&request))
         serving_keep(l, &request.u.write.write, r);
     if (request.tag == mk_exec_request_Poll)
-        vouching_note(c, &request.u.poll);
+        vouching_note(l, c, &request.u.poll);
     if (request.tag == mk_exec_request_Await)
-        vouching_note(c, &(struct mk_exec_poll){request.u.await.id,
-                                                .query = mk_str_bytes(MK_STR(MK_QUERY_READ))});
+        vouching_note(l, c,
+                      &(struct mk_exec_poll){request.u.await.id,
+                                             .query = mk_str_bytes(MK_STR(MK_QUERY_READ))});
     if (r == NULL || r->action == ACTION_serve) {
         real_cbs.message(c, bytes);
     } else if (r->action == ACTION_close) {
@@ -175,7 +215,7 @@ unsigned __wrap_mk_exec_accept(struct mk_group *g, struct mk_conv *c, const stru
 {
     const unsigned close = __real_mk_exec_accept(g, c, h, detail);
 
-    if (close == 0 && liar_of(g->env) != NULL) {
+    if (close == 0) {
         lying_cbs = real_cbs = *c->cbs;
         lying_cbs.message = serving_message;
         c->cbs = &lying_cbs;

@@ -12,6 +12,8 @@
 
 #define VOUCHING_FLOOD 40u /* more votes than a client keeps of one member */
 #define VOUCHING_RUN_MS 3600000u
+#define VOUCHING_POLLS_MAX 4096u
+#define VOUCHING_FIRST_MAX 4096u /* bytes of an answer that is kept */
 
 enum forgery {
     FORGERY_ANSWER,
@@ -27,40 +29,52 @@ enum forgery {
     FORGERIES
 };
 
-/* Each poll that a liar was given, and its first answer to each query. */
+/* A poll that a liar was given, and its first answer to it. */
 struct polled {
-    struct polled *earlier;
-    const struct mk_conv *conv;
+    const struct mk_conv *conv; /* it may have been freed */
     uint64_t id;
-    struct mk_id query;
+    struct mk_id deployment, query;
     struct mk_buf first;
 };
 
-static struct polled *newest_polled;
+static struct polled polls[VOUCHING_POLLS_MAX]; /* the newest ones, as a ring */
+static uint64_t n_polls;
 
-void vouching_note(const struct mk_conv *c, const struct mk_exec_poll *poll)
+void vouching_note(const struct liar *l, const struct mk_conv *c, const struct mk_exec_poll *poll)
 {
-    struct polled *p = mk_alloc(sizeof *p);
+    struct polled *p = &polls[n_polls++ % VOUCHING_POLLS_MAX];
 
-    *p = (struct polled){newest_polled, c, poll->id, mk_hash(poll->query)};
-    newest_polled = p;
+    mk_buf_done(&p->first);
+    *p = (struct polled){c, poll->id, l->g->deployment, mk_hash(poll->query)};
 }
 
+/* age 0 is the newest. NULL: there are no more. */
+static struct polled *vouching_poll(uint64_t age)
+{
+    return age < mk_min(n_polls, VOUCHING_POLLS_MAX)
+               ? &polls[(n_polls - 1 - age) % VOUCHING_POLLS_MAX]
+               : NULL;
+}
+
+/* NULL: it is forgotten, or came before the plan. */
 static struct polled *vouching_find(const struct mk_conv *c, uint64_t id)
 {
-    struct polled *p = newest_polled;
+    struct polled *p;
 
-    while (p->conv != c || p->id != id)
-        p = p->earlier;
+    for (uint64_t age = 0; (p = vouching_poll(age)) != NULL; age++)
+        if (p->conv == c && p->id == id)
+            break;
     return p;
 }
 
-static struct mk_bytes vouching_first_answer(const struct polled *like)
+static struct mk_bytes vouching_first_answer(const struct polled *like, struct mk_bytes present)
 {
-    struct mk_bytes first = {0};
+    struct mk_bytes first = present;
+    const struct polled *p;
 
-    for (const struct polled *p = newest_polled; p != NULL; p = p->earlier)
-        if (p->first.n > 0 && mk_id_eq(&p->query, &like->query))
+    for (uint64_t age = 0; (p = vouching_poll(age)) != NULL; age++)
+        if (p->first.n > 0 && mk_id_eq(&p->query, &like->query) &&
+            mk_id_eq(&p->deployment, &like->deployment))
             first = mk_buf_bytes(&p->first);
     return first;
 }
@@ -116,7 +130,7 @@ static struct mk_bytes vouching_refusal(struct mk_arena *arena)
 static void vouching_send_several(struct liar *l, struct mk_conv *c, const struct polled *p,
                                   struct mk_vouch v, struct mk_arena *arena)
 {
-    const bool is_first = l->i == (unsigned)__builtin_ctz(run.plan->liars);
+    const bool is_first = l->i == (unsigned)__builtin_ctz(l->plan->liars);
     const struct mk_bytes truth = v.outcome;
 
     if (!is_first)
@@ -128,7 +142,7 @@ static void vouching_send_several(struct liar *l, struct mk_conv *c, const struc
 
         v.outcome = vouching_falsify(truth, i, arena);
         m.answer.outcome.answer = mk_encode_in(arena, &mk_vouch_type, &v);
-        liar_send_later(c, message_encode(&m, arena), is_first ? 0 : 100 + i);
+        liar_send_later(l, c, message_encode(&m, arena), is_first ? 0 : 100 + i);
     }
 }
 
@@ -137,9 +151,11 @@ void vouching_forge(struct liar *l, struct mk_conv *c, const struct rule *r,
 {
     const enum forgery forgery = r->variant % FORGERIES;
     struct polled *p = vouching_find(c, a->id);
-    struct mk_vouch v = *(struct mk_vouch *)mk_decode_in(arena, &mk_vouch_type, a->outcome.answer);
+    struct mk_vouch v;
 
-    if (p->first.n == 0)
+    if (p == NULL || mk_decode(&v, &mk_vouch_type, a->outcome.answer, arena, NULL) != 0)
+        return;
+    if (p->first.n == 0 && v.outcome.n <= VOUCHING_FIRST_MAX)
         mk_buf_put(&p->first, v.outcome.p, v.outcome.n);
     if (forgery == FORGERY_SEVERAL) {
         vouching_send_several(l, c, p, v, arena);
@@ -151,7 +167,7 @@ void vouching_forge(struct liar *l, struct mk_conv *c, const struct rule *r,
     if (forgery == FORGERY_REFUSAL)
         v.outcome = vouching_refusal(arena);
     if (forgery == FORGERY_STALE)
-        v.outcome = vouching_first_answer(p);
+        v.outcome = vouching_first_answer(p, v.outcome);
     v.entry += forgery == FORGERY_DATE ? r->ms : 0;
     v.time_ms += forgery == FORGERY_DATE ? r->ms : 0;
     v.epoch += forgery == FORGERY_EPOCH;
@@ -173,6 +189,15 @@ void vouching_pretend(struct mk_conv *c, uint64_t id)
     mk_buf_done(&step);
 }
 
+static const struct rule *vouching_rule_of(const struct mk_serve *s)
+{
+    mk_list_each_of (const struct liar, l, &liars, node) {
+        if (l->plan != NULL && l->g->serve == s)
+            return liar_rule(l, kinds_find(FAMILY_HELD, held_request_Hello));
+    }
+    return NULL;
+}
+
 /* NOLINTBEGIN(bugprone-reserved-identifier): the linker chooses these names */
 __typeof__(mk_serve_accept) __real_mk_serve_accept, __wrap_mk_serve_accept;
 
@@ -180,8 +205,7 @@ __typeof__(mk_serve_accept) __real_mk_serve_accept, __wrap_mk_serve_accept;
 unsigned __wrap_mk_serve_accept(struct mk_serve *s, struct mk_conv *c,
                                 const struct mk_surface_hello *hello, char detail[MK_REASON_MAX])
 {
-    const struct liar *l = hello->from.tag == mk_from_Held ? liar_of(s->env) : NULL;
-    const struct rule *r = l != NULL ? liar_rule(l, kinds_find(FAMILY_HELD, 0)) : NULL;
+    const struct rule *r = hello->from.tag == mk_from_Held ? vouching_rule_of(s) : NULL;
     struct mk_surface_hello other = *hello;
 
     if (r != NULL && r->action == ACTION_refuse)
