@@ -282,8 +282,8 @@ static int journal_drop(struct journal_command *c)
     status = host_owner_read_status(o);
     if (status == 0)
         status = confirm(c->yes,
-                         "This deletes this host's history from before %s, and the host will not "
-                         "fetch it again.",
+                         "This deletes the history of all this host's organisms from before %s, "
+                         "and the host will not fetch it again.",
                          mk_date_text(c->before_ms / SECOND_MS, date));
     if (status == 0)
         status = complain_of(mk_node_drop_journal(o->client.network, &c->dropped, &o->key,

@@ -210,7 +210,8 @@ static void keeper_withhold(const struct mk_host *h, struct mk_kept_journal *io)
     mk_journal_flush(io->journal);
     mk_node_log(h->of, h, "journal", /* warning= */ true,
                 "this service erases data, so its journal is no longer written or served; "
-                "`coalition host journal NODE --drop-before now` deletes what it still holds");
+                "`coalition host journal NODE --drop-before now` deletes what it still holds, "
+                "and the node's other journals");
 }
 
 static void keeper_timer_cb(struct mk_timer *t)
