@@ -6,7 +6,7 @@
 
 #define MK_JOURNAL_READERS_MAX 4096u
 
-/** Who may read a node's journals, besides the members and the operator. */
+/** Who may read a node's journals, besides the members and, unless data is closed, the operator. */
 struct mk_journal_readers {
     bool is_public;
     const struct mk_peer *v;

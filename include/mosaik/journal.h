@@ -8,7 +8,8 @@
  *
  * The reader trusts no host. It verifies each record against the committee's certificates, and
  * leaves a host that lies, fails or lacks records for the next. docs/spec/journal.md says what is
- * proven. A host serves only members, the operator, and the readers that its owner names. */
+ * proven. A host serves only members, the readers that its owner names, and the operator unless a
+ * surface is closed. */
 #ifndef MOSAIK_JOURNAL_H
 #define MOSAIK_JOURNAL_H
 

@@ -165,6 +165,7 @@ static void host_add(unsigned host, unsigned deployment)
     static const struct mk_acl_composition open_to_all;
     const struct mk_peer readers[] = {bed.clients[0].key.peer, bed.clients[1].key.peer};
     const struct mk_reference *r = &bed.references[deployment];
+    const struct mk_founding founding = {.default_operator = {bed.o.has_operator, r->operator_.v}};
     const bool is_listed = mk_roster_has(&r->roster, &bed.peers[host]);
     struct mk_node *n = bed.nodes[host];
     struct mk_group *g;
@@ -179,6 +180,7 @@ static void host_add(unsigned host, unsigned deployment)
                                                           .roster = &r->roster,
                                                           .addresses = r->addresses,
                                                           .n_addresses = r->n_addresses,
+                                                          .founding = &founding,
                                                           .acl = &open_to_all,
                                                           .machine = machine_new(),
                                                           .trust = r->trust,
@@ -603,6 +605,13 @@ static void client_open(struct bed_client *c, unsigned node)
                                &bed.fault) == 0);
     bed_assert(mk_bond_open(c->network, &c->bond, &bed.references[0], &bed.fault) == 0);
     bed_assert(mk_bond_wait(c->bond, BED_MS, &bed.fault) == 0);
+}
+
+void bed_become_operator(unsigned client)
+{
+    mk_network_close(bed.clients[client].network);
+    bed.clients[client].key = bed.operator_;
+    client_open(&bed.clients[client], FIRST_CLIENT + client);
 }
 
 void bed_open(struct bed_options o)

@@ -40,6 +40,7 @@ struct bed_options {
     uint16_t protocol;         /* the newest that the hosts know; 0: this build's */
     struct mk_machine *(*machine)(void); /* in the place of either; may be NULL */
     bool is_public;                      /* the hosts serve their journals to every client */
+    bool has_operator;                   /* the committee obeys bed.operator_ */
 };
 
 struct bed_command {
@@ -87,6 +88,8 @@ extern struct bed {
 extern const struct mk_surface_spec bed_surfaces[BED_SURFACES];
 
 void bed_open(struct bed_options o);
+/** That client connects again, with the operator's key. */
+void bed_become_operator(unsigned client);
 /** Also a teardown for cmocka. */
 int bed_close(void **state);
 /** Of the newest deployment. NULL: that host is down. */

@@ -477,7 +477,8 @@ static void begin(bool majority, bool closes, uint16_t protocol)
     define(closes);
     bed_open((struct bed_options){1 + majority, majority, .keepers = BED_ALL_HOSTS,
                                   .snapshot_entries = 24, .protocol = protocol,
-                                  .machine = machine_new, .is_public = true});
+                                  .machine = machine_new, .is_public = true,
+                                  .has_operator = true});
     bed_assert(world_run_until(bed.w, has_time, NULL, BED_MS));
     world_run(bed.w, 2000);
 }
@@ -619,6 +620,32 @@ static void test_a_named_auditor_reads_the_whole_history(void **state)
     }
 }
 
+static int read_journal_as_spy(void)
+{
+    struct mk_journal_reader *r;
+
+    bed_assert(mk_journal_open(bed.clients[SPY].bond, &r, &(struct mk_journal_request){0},
+                               &bed.fault) == 0);
+    return bed_drain(r, 0).status;
+}
+
+static void test_the_operator_reads_a_closed_journal_only_if_it_is_named(void **state)
+{
+    for (unsigned closes = 0; closes < 2; closes++) {
+        begin(/* majority= */ true, closes, MK_PROTOCOL_CLOSED);
+        write_together();
+        bed_become_operator(SPY);
+        for (size_t named = 0; named < 2; named++) {
+            for (unsigned i = 0; i < BED_HOSTS; i++)
+                mk_node_set_journal_readers(
+                    bed.nodes[i],
+                    &(struct mk_journal_readers){.v = &bed.operator_.peer, .n = named});
+            assert_int_equal(read_journal_as_spy(), closes && named == 0 ? MK_EREFUSED : 0);
+        }
+        (void)end(state);
+    }
+}
+
 static void test_a_committee_with_an_older_member_does_not_close_a_map(void **state)
 {
     for (unsigned majority = 0; majority < 2; majority++) {
@@ -645,6 +672,8 @@ int main(int argc, char **argv)
         cmocka_unit_test_teardown(test_the_same_requests_show_an_open_one, end),
         cmocka_unit_test_teardown(test_a_client_reads_only_its_own_entries, end),
         cmocka_unit_test_teardown(test_a_named_auditor_reads_the_whole_history, end),
+        cmocka_unit_test_teardown(test_the_operator_reads_a_closed_journal_only_if_it_is_named,
+                                  end),
         cmocka_unit_test_teardown(test_a_committee_with_an_older_member_does_not_close_a_map, end),
     };
 

@@ -147,7 +147,7 @@ static int journal_remove_reader(struct mk_journal_readers *io, const struct mk_
     if (!mk_peer_among(peer, io->v, io->n))
         return complain(STATUS_CHECK,
                         "%s is not among the readers, which `coalition host journal NODE` lists; "
-                        "the members and the operator can always read",
+                        "the members can always read, and the operator unless data is closed",
                         MK_HEX(peer));
     left.v = mk_arena_take(a, io->n * sizeof *peer);
     for (size_t i = 0; i < io->n; i++) {
@@ -338,7 +338,7 @@ static void journal_print_text(struct journal_command *c)
         journal_print("", x->journal);
         if (x->journal.has_closed)
             puts("    it has closed data: named readers get all of it, and --everyone does not "
-                 "apply");
+                 "apply; the operator must be named too");
         has_any |= x->journal.is_kept;
     }
     if (!has_any && c->owner.site.status != NULL)

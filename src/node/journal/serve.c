@@ -226,12 +226,14 @@ bool mk_keeper_has_closed(const struct mk_host *h)
     return has;
 }
 
+/* The operator cannot read a closed surface, so its key alone must not open the journal either. */
 static bool serve_admits(const struct mk_keeper *k, const struct mk_host *h,
                          const struct mk_peer *peer)
 {
-    return (k->readers.is_public && !mk_keeper_has_closed(h)) ||
-           mk_peer_among(peer, k->readers.v, k->readers.n) || mk_group_obeys(h->group, peer) ||
-           mk_peer_eq(peer, mk_host_peer(h));
+    if (mk_peer_among(peer, k->readers.v, k->readers.n) ||
+        mk_roster_has(&h->group->reseat.roster, peer) || mk_peer_eq(peer, mk_host_peer(h)))
+        return true;
+    return !mk_keeper_has_closed(h) && (k->readers.is_public || mk_group_obeys(h->group, peer));
 }
 
 static unsigned serve_accept_reader(struct mk_keeper *k, struct mk_conv *c,
