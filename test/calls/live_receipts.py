@@ -92,6 +92,8 @@ def unwritable(h: FourHosts) -> None:
     for path in 'missing/x.proof', 'site', *kept:
         ran = pay(FIVE, '--proof', path, '--json=errors')
         assert ran.status == 2 and json.loads(ran.out)['error']['applied'] == 'no', ran
+    ran = run('call', 'site', 'till', 'total', '{"account": "ann"}', '--proof', 'paid.proof', *WAIT)
+    assert ran.status == 2 and 'a receipt' in ran.err, ran
     assert total() == 10 and all(Path(name).read_bytes() == content for name, content in kept.items())
 
 

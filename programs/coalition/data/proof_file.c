@@ -35,12 +35,30 @@ static bool proof_file_is_source(const char *path)
     return is;
 }
 
-static int proof_file_refuse_source(const char *path)
+static bool proof_file_is_receipt(const char *path)
 {
-    return complain(STATUS_USAGE,
-                    "--proof would overwrite %s, which is not a proof; choose another name, "
-                    "such as value.proof",
-                    path);
+    struct mk_buf old = {0};
+    struct stat st;
+    const bool is = stat(path, &st) == 0 && S_ISREG(st.st_mode) &&
+                    read_file(path, &old, NULL) == 0 && mk_is_receipt_proof(mk_buf_bytes(&old));
+
+    mk_buf_wipe(&old);
+    return is;
+}
+
+/* advice ends the complaint about a receipt. */
+static int proof_file_check_replaceable(const char *path, const char *advice)
+{
+    if (proof_file_is_source(path))
+        return complain(STATUS_USAGE,
+                        "--proof would overwrite %s, which is not a proof; choose another name, "
+                        "such as value.proof",
+                        path);
+    if (proof_file_is_receipt(path))
+        return complain(STATUS_USAGE,
+                        "--proof would overwrite %s, a receipt that cannot be fetched again; %s",
+                        path, advice);
+    return 0;
 }
 
 /* Only a write shows that a write works. A file that exists gets its own content again. */
@@ -54,15 +72,10 @@ int proof_file_check_for_receipt(const char *path, struct mk_arena *arena)
 
     if (strcmp(path, "-") == 0)
         return 0;
-    if (proof_file_is_source(path))
-        return proof_file_refuse_source(path);
+    if (proof_file_check_replaceable(path, "the command was not sent, so choose another name") != 0)
+        return STATUS_USAGE;
     if (exists && S_ISREG(st.st_mode))
         rv = load_kept(arena, path, &old, &fault);
-    if (rv == 0 && mk_is_receipt_proof(old))
-        return complain(STATUS_USAGE,
-                        "--proof would overwrite %s, a receipt that cannot be fetched again; the "
-                        "command was not sent, so choose another name",
-                        path);
     if (rv == 0)
         rv = write_file(path, old, exists ? st.st_mode & 0777 : 0644, &fault);
     if (rv != 0)
@@ -81,8 +94,8 @@ int proof_file_write(const char *path, struct mk_bytes proof, struct mk_arena *a
         puts(line);
         return 0;
     }
-    if (proof_file_is_source(path))
-        return proof_file_refuse_source(path);
+    if (proof_file_check_replaceable(path, "choose another name") != 0)
+        return STATUS_USAGE;
     line[2 * proof.n] = '\n';
     return save_file(path, MK_BYTES(line, 2 * proof.n + 1), 0644);
 }
