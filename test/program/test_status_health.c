@@ -52,11 +52,56 @@ static void test_one_member_is_believed_where_all_are_trusted(void **state)
     expect("--p", MK_TRUST_ALL, "problem", true);
 }
 
+/* Each letter is a member's advice, or (-) a member without a finding. Given. */
+static json_t *merge_advice(const char *members)
+{
+    json_t *reports = json_array(), *merged;
+    struct health h = {0};
+
+    for (const char *m = members; *m != '\0'; m++) {
+        json_t *report =
+            *m == '-' ? json_object()
+                      : json_pack("{s:[{s:s, s:s, s:s, s:s#}]}", "health", "kind", "no-ticks",
+                                  "verdict", "problem", "what", "w", "next", m, 1);
+
+        json_array_append_new(reports, report);
+        h.verdict.members[h.n].peer.b[0] = (uint8_t)(h.n + 1);
+        h.reports.v[h.n++] = report;
+    }
+    h.reports.n = h.n;
+    merged = status_health_of(&h, &(struct mk_trust){.rule = MK_TRUST_MAJORITY});
+    json_decref(reports);
+    return merged;
+}
+
+static void expect_text(const char *members, const char *key, const char *text)
+{
+    json_t *merged = merge_advice(members);
+
+    assert_string_equal(text_at(json_array_get(merged, 0), key), text);
+    json_decref(merged);
+}
+
+static void test_one_members_advice_is_shown_as_its_own(void **state)
+{
+    (void)state;
+    expect_text("xa--", "next", "0100000000000000 advises, but too few others do: x");
+    expect_text("xaa-", "next", "a");
+}
+
+static void test_a_minority_report_names_the_member_that_it_quotes(void **state)
+{
+    (void)state;
+    expect_text("axx----", "what", "only 0200000000000000 with a minority reports: w");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_one_member_neither_raises_nor_hides_a_problem),
         cmocka_unit_test(test_one_member_is_believed_where_all_are_trusted),
+        cmocka_unit_test(test_one_members_advice_is_shown_as_its_own),
+        cmocka_unit_test(test_a_minority_report_names_the_member_that_it_quotes),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

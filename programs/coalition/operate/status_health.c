@@ -32,26 +32,39 @@ static size_t findings_count(const json_t *list, const char *key, const char *te
     return n;
 }
 
-/* The report whose advice most of the others share. */
-static const json_t *findings_most_common(const json_t *reports)
+/* The index of the report whose advice most of the others share. */
+static size_t findings_most_common(const json_t *reports)
 {
-    const json_t *best = NULL, *f;
-    size_t i, most = 0;
+    const json_t *f;
+    size_t i, best = 0, most = 0;
 
     json_array_foreach(reports, i, f)
     {
         const size_t n = findings_count(reports, "next", text_at(f, "next"));
 
-        best = n > most ? f : best;
+        best = n > most ? i : best;
         most = mk_max(n, most);
     }
     return best;
 }
 
+/* Others may confirm that something is wrong, and not what a liar advises for it. */
+static json_t *findings_advice(const json_t *reports, const json_t *f, const char *by,
+                               size_t needed)
+{
+    if (json_array_size(reports) < needed)
+        return json_string("that host's owner should read its log");
+    if (findings_count(reports, "next", text_at(f, "next")) < needed)
+        return json_sprintf("%.16s advises, but too few others do: %s", by, shown_at(f, "next"));
+    return json_string(shown_at(f, "next"));
+}
+
 static json_t *findings_merge(const struct health *h, const char *kind, size_t needed)
 {
     json_t *reports = json_array(), *by = json_array(), *merged;
+    const char *reporter;
     const json_t *f;
+    size_t chosen;
     bool confirmed;
 
     for (unsigned m = 0; m < h->n; m++) {
@@ -61,17 +74,19 @@ static json_t *findings_merge(const struct health *h, const char *kind, size_t n
             json_array_append_new(by, json_id(&h->verdict.members[m].peer));
         }
     }
-    f = findings_most_common(reports);
+    chosen = findings_most_common(reports);
+    f = json_array_get(reports, chosen);
+    reporter = json_string_value(json_array_get(by, chosen));
     confirmed = json_array_size(reports) >= needed;
     merged = json_pack(
-        "{s:s, s:s, s:o, s:s, s:o, s:b}", "kind", kind, "verdict",
+        "{s:s, s:s, s:o, s:o, s:o, s:b}", "kind", kind, "verdict",
         findings_count(reports, "verdict", "problem") >= needed ? "problem" : "warning", "what",
         confirmed
             ? json_string(shown_at(f, "what"))
-            : json_sprintf("only %.16s%s reports: %s", json_string_value(json_array_get(by, 0)),
+            : json_sprintf("only %.16s%s reports: %s", reporter,
                            json_array_size(by) > 1 ? " with a minority" : "", shown_at(f, "what")),
-        "next", confirmed ? shown_at(f, "next") : "that host's owner should read its log",
-        "reported_by", by, "confirmed", confirmed);
+        "next", findings_advice(reports, f, reporter, needed), "reported_by", by, "confirmed",
+        confirmed);
     json_decref(reports);
     return merged;
 }
