@@ -133,6 +133,26 @@ def founding(_):
     assert 'is ready' in said[2] and 'does NOT start at boot' in said[2] and str(east.node / 'host.log') in said[2], said
 
 
+def edited(_):
+    """`host start` says that a running node keeps the program from before an edit"""
+    script = north.folder / 'pledges.py'
+    source = script.read_text(encoding='utf-8')
+    again = 'host', 'start', 'node', '--program', 'pledges.py'
+    ran = north.run(*again)
+    assert ran.returncode == 0 and 'has changed' not in ran.stderr, ran
+    script.write_text(source + '# edited\n', encoding='utf-8')
+    try:
+        ran = north.run(*again)
+        assert ran.returncode == 0 and 'the program has changed' in ran.stderr, ran
+    finally:
+        script.write_text(source, encoding='utf-8')
+
+
+def no_rollback(_):
+    """`upgrade --rollback` names the native organism, and not the Atlas beside it"""
+    assert 'pledges is a native organism' in north.does('upgrade', 'node', '--rollback', status=1)
+
+
 def closed(_):
     """of the operators, only South writes to the organism, and both to the Atlas"""
     shutil.copytree(north.folder / 'site', south.folder / 'site')
@@ -391,7 +411,7 @@ def society(_):
 write(TOP, 'bin/systemctl', SYSTEMCTL, 0o755)
 write(TOP, 'bin/loginctl', '#!/bin/sh\nexit 1\n', 0o755)
 try:
-    main(founding, closed, crash, moved, joined, composite, programs, founds_once, refusals, differing_files, other_user, unit,
+    main(founding, edited, no_rollback, closed, crash, moved, joined, composite, programs, founds_once, refusals, differing_files, other_user, unit,
          no_supervisor, unsupervised_program, deleted_society, society)
 finally:
     for each in owners:

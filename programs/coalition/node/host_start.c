@@ -6,12 +6,14 @@
 #include "host_start.h"
 #include "cli/commands.h"
 #include "digests.h"
+#include "known_services.h"
 #include "operate/may_stop.h"
 #include "project.h"
 #include "society/society.h"
 #include "supervisor/supervisor.h"
 #include "target.h"
 
+#include <internal/restarts.h>
 #include <mosaik/loop.h>
 #include <mosaik/text.h>
 
@@ -221,6 +223,17 @@ static int start_report_failure(const struct start *s, bool is_new)
                     s->host.shown);
 }
 
+/* The node file is the same after an edit of the program, so nothing has restarted the node. */
+static bool start_runs_other_program(const struct host_progress *p)
+{
+    char named[MK_BUILD_ID_TEXT];
+
+    if (mk_process_source(named)[0] == '\0')
+        mk_build_id(named);
+    return project_was_named() && *coa_added_services() != NULL && p->code != NULL &&
+           strcmp(text_at(p->code, "hash"), named) != 0;
+}
+
 static int start_report(struct start *s, bool is_new)
 {
     struct host_progress p = {0};
@@ -246,6 +259,11 @@ static int start_report(struct start *s, bool is_new)
         complain(STATUS_DONE,
                  "the node was running already; if you have corrected its program, "
                  "run `coalition host stop %s` first",
+                 s->host.shown);
+    else if (!is_new && start_runs_other_program(&p))
+        complain(STATUS_DONE,
+                 "warning: the program has changed, but the node was running already and keeps "
+                 "the earlier one; to change it, run `coalition host stop %s` first",
                  s->host.shown);
     if (s->wait && !p.ready)
         status = complain(STATUS_TIMEOUT, "the node is not ready, and keeps trying");

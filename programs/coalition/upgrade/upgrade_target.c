@@ -24,6 +24,7 @@ struct aim_choice {
     struct mk_id deployment;
     const char *type; /* of its module; NULL: it is native */
     bool is_named;    /* by --component */
+    bool is_builtin;  /* such as the Atlas, which a user seldom means */
     const char *dir;  /* of a node that runs it */
     struct component component;
 };
@@ -49,9 +50,10 @@ static int aim_choose(struct aim_choice *ret, const struct aim_choices *c, const
 
     for (size_t i = 0; i < c->all.n / sizeof *v; i++) {
         const unsigned rank = c->component != NULL && !v[i].is_named         ? 0
-                              : v[i].type == NULL                            ? 1
-                              : type == NULL || strcmp(v[i].type, type) != 0 ? 2
-                                                                             : 3;
+                              : v[i].is_builtin                              ? 1
+                              : v[i].type == NULL                            ? 2
+                              : type == NULL || strcmp(v[i].type, type) != 0 ? 3
+                                                                             : 4;
 
         if (rank > best_rank) {
             best = &v[i];
@@ -98,7 +100,8 @@ static void aim_add_node(struct upgrade_target *t, struct aim_choices *io, const
     present_read(&p, dir, NULL); /* it lists whatever it can read */
     for (const struct present_component *c = p.v; c < p.v + p.n; c++) {
         struct aim_choice x = {mk_arena_printf(&t->arena, "%s", c->name), c->deployment,
-                               .is_named = aim_is_named(&p, c, io->component), .dir = dir};
+                               .is_named = aim_is_named(&p, c, io->component),
+                               .is_builtin = c->kind != NULL, .dir = dir};
         struct coa_coalition_file f;
 
         if (c->replica || c->has_successor)
@@ -164,10 +167,12 @@ static void aim_add_components(struct upgrade_target *t, struct aim_choices *io,
 
     agent_fetch_all(&t->agent, timeout_ms);
     for (size_t i = agent_components(&t->agent, &v); i-- > 0;) {
-        const struct aim_choice x = {
-            mk_arena_str(&t->arena, v[i].reference.label).p, v[i].reference.deployment,
-            aim_type_of(v[i].organism, &t->arena),
-            io->component != NULL && agent_is_named(&v[i], io->component), .component = v[i]};
+        const struct aim_choice x = {mk_arena_str(&t->arena, v[i].reference.label).p,
+                                     v[i].reference.deployment,
+                                     aim_type_of(v[i].organism, &t->arena),
+                                     io->component != NULL && agent_is_named(&v[i], io->component),
+                                     .is_builtin = v[i].is_module,
+                                     .component = v[i]};
 
         mk_buf_put(&io->all, &x, sizeof x);
     }
