@@ -115,6 +115,9 @@ def selections(hosts: Hosts) -> None:
     assert len(first) == 1 and values('k', *OPERATOR, '--after', first[0]['cursor']) == WRITTEN[1:]
     assert values('k', *OPERATOR, '--host', hosts.peer['east']) == WRITTEN
     refused('history', 'site', *OPERATOR, '--host', hosts.peer['south'], saying='journal')
+    assert "one host's word" in run('history', 'site', 'unused', *OPERATOR).err
+    proven = run('history', 'site', 'unused', *OPERATOR, '--complete').err
+    assert 'has no changes' in proven and "one host's word" not in proven, proven
     words = [PROGRAM, 'history', 'site', 'k', *OPERATOR, '--watch', '--json', '--after', history('k', *OPERATOR)[-2]['cursor']]
     must('host', 'journal', 'north', 'auditor.key')
     words[words.index('operator.key')] = 'auditor.key'  # two links cannot share a key

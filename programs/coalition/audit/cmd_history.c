@@ -300,14 +300,16 @@ static void history_print_page(struct history *h, const struct mk_journal_page *
 static void history_say_nothing(const struct history *h)
 {
     const char *since = h->after != NULL ? " after that cursor" : "";
+    const char *doubt =
+        h->complete || h->folder != NULL ? "" : ", by one host's word; --complete proves it";
 
     if (h->view.key != NULL)
-        complain(STATUS_DONE, "the key %s of the map %s has no changes%s", h->words.v[1],
-                 h->surface->name, since);
+        complain(STATUS_DONE, "the key %s of the map %s has no changes%s%s", h->words.v[1],
+                 h->surface->name, since, doubt);
     else
-        complain(STATUS_DONE, "%s has no %s%s",
+        complain(STATUS_DONE, "%s has no %s%s%s",
                  h->surface != NULL ? h->surface->name : "the history",
-                 h->surface != NULL ? "changes" : "records", since);
+                 h->surface != NULL ? "changes" : "records", since, doubt);
 }
 
 static int history_conclude(const struct history *h, const struct mk_journal_page *p)
