@@ -44,7 +44,7 @@ spec:
                 matchLabels: {app.kubernetes.io/name: coalition}
       containers:
         - name: node
-          image: localhost/coalition:0.6.0
+          image: localhost/coalition:0.7.0
           workingDir: /var/lib/coalition
           command:
             - sh

@@ -7,7 +7,7 @@ extern "C" {
 #endif
 
 /** MAJOR.MINOR.PATCH, as `coalition --version` and pkg-config give it. */
-#define MK_RELEASE "0.6.0"
+#define MK_RELEASE "0.7.0"
 
 #ifdef __cplusplus
 }
