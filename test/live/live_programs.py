@@ -194,6 +194,7 @@ def upgrade(_: FourHosts) -> None:
     assert ask('upgrade', 'north', 'c/counts.py', '--yes', '--wait', *WAIT)['in_force']
     until(lambda: all(runs(host) == hashes['c.digest'] for host in OWNERS), 'every host to run the program')
     assert must('call', 'west', 'label', '{"name": "x"}', *OPERATOR, *WAIT).strip() == '9'
+    assert must('get', 'west', 'x', '--map', 'labels', *WAIT).strip() == '9'
     assert ask('upgrade', 'north', 'c/counts.py', '--yes')['in_force']
     until(lambda: 'another program' in note('east', 'b'), 'the competing proposal to end')
 

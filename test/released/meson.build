@@ -61,7 +61,7 @@ if get_option('b_sanitize') == 'none' # a sanitizer must be the first preloaded 
        protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)
   test('team_year', python, args: [apart, files('../team/test_team_year.py'), coalition_exe, clock_shift],
        depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 1800)
-  test('operators_year', python, args: [apart, files('../operators/test_operators_year.py'), coalition_exe, clock_shift, slow_sync, dishonest_ffi],
+  test('operators_year', python, args: [apart, files('../operators/test_operators_year.py'), coalition_exe, clock_shift, slow_sync, generated_ffi],
        depends: mosaik_ffi, protocol: 'tap', suite: 'alone', timeout: 3600)
 endif
 if get_option('b_sanitize') == 'none'

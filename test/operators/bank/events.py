@@ -9,7 +9,7 @@ from bank.people import People
 from host import KEY
 from operators import Operators, edited
 from program import ROOT
-from tap import note, until
+from tap import note
 
 EXAMPLE = Path(ROOT, 'examples/bank.py')
 
@@ -72,6 +72,8 @@ def bank_gets_accounts(ops: Operators) -> None:
     for person in people.everybody():
         people.command(person.devices[0], 'join', name='Me', device_name='Laptop')
     people.has_accounts = True
+    host = ops.anyone()
+    assert 'Join' in host.coalition('history', 'node', '--component', 'bank', '--key', 'node/node.key')
     ops.rotate('bank', '--admit-map', 'account_keys')
     for person in people.customers:
         if isinstance(person.devices[0], NodeDevice):
@@ -129,7 +131,7 @@ def operator_key_is_stolen(ops: Operators) -> None:
         note(f'the thief: {words[0]}: {ran.status}: {(ran.err or ran.out).strip().splitlines()[-1:]}')
         return ran.status
     with ops.users.writing('bank'):
-        assert thief('history', 'stolen', '--component', 'bank') == 0, 'the manual says that an operator reads the journals'
+        assert thief('history', 'stolen', '--component', 'bank') == 1
         assert thief('retire', 'stolen', 'bank', '--reason', 'emergency', '--yes') in (1, 2)
         assert thief('rotate', 'stolen', '--component', 'bank', '--admit', 'all', '-o', 'stolen-rotation', '--detach') == 0
         assert thief('writers', 'stolen', '--component', 'vault', '--exclude', ops.users.teller.peer, '--detach') == 0
@@ -142,7 +144,7 @@ def operator_key_is_stolen(ops: Operators) -> None:
         for component in 'bank', 'vault':
             decide(ops, ops.anyone(), 'host', 'operator', 'node', peer, '--component', component)
     for key in stolen.key, own.key:
-        until(lambda: thief('history', 'stolen', '--component', 'bank', key=key) == 1, 'the journals to refuse the thief')  # noqa: B023
+        assert thief('history', 'stolen', '--component', 'bank', key=key) == 1
         assert signer.request(office, 'stolen', key, 'stolen').status == 1
     ops.publish()
     people.pry()
