@@ -215,7 +215,7 @@ nightly:
 	@tools/setup test format nightly package page sandbox interop
 	@tools/npm try
 	@$(if $(filter histories,$(or $(STAGE),$(STAGES),histories)),tools/outside install porcupine || true)
-	@$(if $(filter operators,$(or $(STAGE),$(STAGES),operators)),tools/outside install wasmtime wasmtime-lines zig && \
+	@$(if $(filter operators,$(or $(STAGE),$(STAGES),operators)),tools/outside install wasmtime zig && \
 	    tools/npm install web $(if $(YEAR_CLIENT),,&& tools/client-wasm build-deps/client) || true)
 	@tools/nightly $(if $(MINUTES),--minutes '$(MINUTES)') $(if $(ONLY),--only '$(ONLY)') $(if $(AFRESH),--afresh) \
 	    $(if $(SHARD),--shard '$(SHARD)') $(or $(STAGE),$(STAGES)) || [ $$? -eq 75 ]

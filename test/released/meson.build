@@ -85,6 +85,7 @@ test('released_upgrade_clocks', python, args: [apart, files('test_upgrade_clocks
      protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
 test('released_upgrade_simplex', python, args: [apart, files('test_upgrade_simplex.py'), coalition_exe, fault_disk],
      protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800, is_parallel: false)
+test('operators_verdict', python, args: files('../operators/test_verdict.py'), env: harness_env, protocol: 'tap', suite: 'program')
 test('released_changelog', python, args: files('test_changelog.py'), protocol: 'tap', suite: 'program')
 test('released_upgrade_erasure', python, args: [apart, files('test_upgrade_erasure.py'), coalition_exe],
      protocol: 'tap', suite: ['live', 'nightly'], timeout: 1800)

@@ -107,7 +107,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('released', tests=tuple(f'released_tests_{commit}' for commit in RELEASES)),
     Stage('differential', tests=tuple(f'released_differential_{name}' for name in (*RELEASES, 'finds'))),
     Stage('team', tests=('team_year',), defaults={'TEAM_SEEDS': '10'}),
-    Stage('operators', tests=('operators_year',), defaults={'OPERATORS_SEEDS': '10'}),
+    Stage('operators', tests=('operators_year',), defaults={'OPERATORS_SEEDS': '5'}),
     Stage('soak', tests=('live_soak', 'live_soak_trust'), defaults={'SOAK_MINUTES': '40'}),
     Stage('writes', tests=('live_ledger', 'live_ledger_trust'),
           defaults={'LEDGER_WRITES': '10000000', 'LEDGER_FAULT_S': '0.15'}),

@@ -1,23 +1,15 @@
 """The auditor, who mirrors the bank's history into SQLite with examples/mirror.py."""
 import json
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import Any
 
+from bank.verdict import Command
 from machines import Machine
 from program import ROOT
 from tap import PATIENCE
 
 KEY = 'auditor.key'
 SELECT = 'import json, sqlite3, sys; print(json.dumps(sqlite3.connect(sys.argv[1]).execute(sys.argv[2]).fetchall(), default=bytes.hex))'
-
-
-class Command(NamedTuple):
-    sender: str
-    name: str
-    arguments: Any
-    answer: Any
-    refusal: str | None
-    origin: str
 
 
 class Auditor:

@@ -4,13 +4,20 @@ from collections import Counter
 from collections.abc import Hashable
 from dataclasses import dataclass
 from decimal import Decimal
-from typing import Any
-
-from bank.auditor import Command
+from typing import Any, NamedTuple
 
 Account = tuple[int, int]  # organisation and number
 Balances = dict[Account, Decimal]
 FEE = Decimal('0.25')
+
+
+class Command(NamedTuple):
+    sender: str
+    name: str
+    arguments: Any
+    answer: Any
+    refusal: str | None
+    origin: str
 
 
 @dataclass
