@@ -5,9 +5,48 @@ import re
 import subprocess
 import threading
 import time
+from typing import NamedTuple
 
 from tap import PATIENCE, note
 from wire_bed import dies_with_us
+
+KINDS = 'get', 'put', 'query', 'transaction'
+
+
+class Event(NamedTuple):
+    """A line of a history. A read has no values until it is answered."""
+    process: int
+    type: str
+    kind: str
+    keys: tuple[str, ...]
+    values: tuple[str, ...]
+
+    def __str__(self) -> str:
+        def edn(items: tuple[str, ...]) -> str:
+            text = ' '.join(f'"{item}"' for item in items)
+            return f'[{text}]' if len(items) > 1 else text or 'nil'
+        return f'{{:process {self.process}, :type :{self.type}, :f :{self.kind}, :key {edn(self.keys)}, :value {edn(self.values)}}}\n'
+
+
+def events_of(path: str, offset: int = 0) -> list[Event]:
+    """The whole lines after that byte of the file."""
+    with open(path, 'rb') as f:
+        f.seek(offset)
+        lines = re.findall(r'\{:process (\d+), :type :(\w+), :f :(\w+), :key (.*), :value (.*)}\n', f.read().decode())
+    return [Event(int(process), step, kind, tuple(keys.split('"')[1::2]), tuple(values.split('"')[1::2]))
+            for process, step, kind, keys, values in lines]
+
+
+def group_of(events: list[Event], key: str) -> list[Event]:
+    """The events of the keys that share an operation with this one. A checker judges them apart from the others."""
+    keys = {other for event in events if key in event.keys for other in event.keys}
+    return [event for event in events if keys.intersection(event.keys)]
+
+
+def write_history(path: str, events: list[Event]) -> str:
+    with open(path, 'w', encoding='utf-8') as f:
+        f.writelines(map(str, events))
+    return path
 
 
 class History:
@@ -40,18 +79,16 @@ class History:
             assert time.monotonic() < deadline, f'no {n} more answers in {PATIENCE} s'
             threading.Event().wait(0.05)
 
-    def completed_since(self, offset: int) -> tuple[list[int], list[int]]:
-        """The process of each read, and of each write, that was both begun and answered after this byte of the file."""
-        with open(self.path, 'rb') as f:
-            f.seek(offset)
-            events = re.findall(rb':process (\d+), :type :(\w+), :f :(\w+),', f.read())
-        begun, completed = set(), {b'get': [], b'put': []}
-        for process, kind, operation in events:
-            if kind == b'invoke':
-                begun.add(process)
-            elif kind == b'ok' and process in begun:
-                completed[operation].append(int(process))
-        return completed[b'get'], completed[b'put']
+    def completed_since(self, offset: int) -> dict[str, list[int]]:
+        """By kind, the process of each operation that was both invoked and answered after this byte of the file."""
+        assert self.process.poll() is None, self.process.stderr.read()
+        invoked, completed = set(), {kind: [] for kind in KINDS}
+        for event in events_of(self.path, offset):
+            if event.type == 'invoke':
+                invoked.add(event.process)
+            elif event.type == 'ok' and event.process in invoked:
+                completed[event.kind].append(event.process)
+        return completed
 
     def so_far(self):
         """A file of the lines that are whole."""
@@ -86,19 +123,14 @@ def linearizable(program, path, at_least):
     assert fact['operations'] >= at_least, fact
 
 
-def with_stale_read(path: str) -> str:
-    """A file with the history of key 0, whose last read has the answer of the first."""
-    with open(path, encoding='utf-8') as f:
-        lines = [x for x in f.read().splitlines() if ':key "0"' in x]  # each key is judged alone
-    read = re.compile(r'(.*:type :ok, :f :get, :key "0", :value )"(\d+)"}')
-    reads = [(i, m) for i, m in enumerate(map(read.match, lines)) if m]
-    first, last = reads[0], reads[-1]
-    assert first[1].group(2) != last[1].group(2), 'key 0 was written once'
-    lines[last[0]] = f'{last[1].group(1)}"{first[1].group(2)}"}}'
-    changed = path + '.changed'
-    with open(changed, 'w', encoding='utf-8') as f:
-        f.write('\n'.join(lines) + '\n')
-    return changed
+def with_stale_read(path: str, kind: str = 'get') -> str:
+    """A file with the history of key 0's group. The last read of that kind and key has the answer of an early one."""
+    events = group_of(events_of(path), '0')
+    reads = [i for i, e in enumerate(events) if (e.type, e.kind) == ('ok', kind) and '0' in e.keys and any(e.values)]
+    first, last = events[reads[0]], events[reads[-1]]
+    events[reads[-1]] = last._replace(values=tuple(first.values[first.keys.index(key)] for key in last.keys))
+    assert events[reads[-1]] != last, 'key 0 was written once'
+    return write_history(path + '.changed', events)
 
 
 def refused_when_changed(program, path):

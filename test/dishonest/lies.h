@@ -1,8 +1,8 @@
 /* lies.h - a dishonest member: the real code, with a few functions replaced by the linker.
  *
- * ordering.c lies to the other members, serving.c to clients, and values.c about data. program.c
- * makes that a program for tests with real processes, and scenario_dishonest.c runs it in the
- * simulator. */
+ * ordering.c lies to the other members, serving.c to clients, values.c about data, and answers.c in
+ * queries and read transactions. program.c makes that a program for tests with real processes, and
+ * scenario_dishonest.c runs it in the simulator. */
 #ifndef DISHONEST_LIES_H
 #define DISHONEST_LIES_H
 
@@ -30,6 +30,10 @@
     F(drips)       /* sends a follower its commits at a tenth of their pace */            \
     F(skips)       /* says that it retains nothing of a stream */                         \
     F(replays)     /* repeats an earlier commit, lookup or page */                        \
+    F(forges)      /* changes its answer to a query, and signs it */                      \
+    F(repeats)     /* signs an earlier answer to a query as the present one */            \
+    F(rewinds)     /* begins a read transaction at an earlier moment */                   \
+    F(swaps)       /* serves the present version of a map in a read transaction */        \
     F(hides)       /* votes and seals, but sends no signature of a head */                \
     F(reads)       /* always has a fresh read of its own under way */
 

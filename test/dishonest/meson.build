@@ -13,8 +13,10 @@ dishonest_ffi = shared_library('dishonest_ffi', 'program.c', 'values.c', objects
   link_whole: dishonest_lib, link_args: dishonest_wraps + ['-Wl,--wrap=mk_conv_send,--wrap=mk_conv_sendv', '-Wl,--version-script,' + ffi_exports],
   include_directories: inc, dependencies: program_dep)
 # A member of the committee whose clients record histories.
-kv_dishonest = executable('kv_dishonest', '../../bench/kv_node.c', 'program.c', 'values.c', link_whole: dishonest_lib,
-  link_args: dishonest_wraps + '-Wl,--wrap=mk_conv_send,--wrap=mk_conv_sendv', include_directories: inc, dependencies: measure_dep)
+registers_dishonest = executable('registers_dishonest', '../../bench/kv_node.c', '../live/registers.c', 'program.c', 'values.c', 'answers.c',
+  c_args: ['-DKV_MACHINE=registers_machine_new'], link_whole: dishonest_lib,
+  link_args: dishonest_wraps + '-Wl,--wrap=mk_conv_send,--wrap=mk_conv_sendv,--wrap=mk_exec_plain,--wrap=mk_serve_accept',
+  include_directories: inc, dependencies: measure_dep)
 
 test('scenario_dishonest',
   executable('scenario_dishonest', 'scenario_dishonest.c', '../sim/liars/signatures.c', include_directories: inc,

@@ -1,7 +1,9 @@
-# Clients that record histories, against the committee of the benchmarks.
-history_clients = executable('history_clients', 'history_clients.c', '../../bench/kv.c',
+# Clients that record histories, against the committee of the benchmarks or one of registers_node.
+history_clients = executable('history_clients', 'history_clients.c', 'history_transaction.c', 'registers.c', '../../bench/kv.c',
   include_directories: [inc, include_directories('..', '../../bench', '../..')],
   dependencies: [mosaik_dep])
+registers_node = executable('registers_node', '../../bench/kv_node.c', 'registers.c',
+  c_args: ['-DKV_MACHINE=registers_machine_new'], dependencies: measure_dep)
 # Accounts in which one lost write among millions shows (ledger.h).
 ledger_node = executable('ledger_node', '../../bench/kv_node.c', '../../bench/kv.c', 'ledger.c',
   c_args: ['-DKV_MACHINE=ledger_machine_new'],
@@ -95,7 +97,7 @@ foreach mode : ['raft', 'simplex', 'alone']
 endforeach
 foreach name, variables : {'raft': [], 'leases': ['KV_LEASES=1'], 'simplex': ['KV_TRUST=1']}
   test('porcupine_' + name, python,
-       args: [apart, files('live_porcupine.py'), coalition_exe, kv_node, kv_dishonest, history_clients, wire, fault_disk],
+       args: [apart, files('live_porcupine.py'), coalition_exe, registers_node, registers_dishonest, history_clients, wire, fault_disk],
        env: variables, protocol: 'tap', suite: ['live', 'alone'], timeout: 900)
 endforeach
 test('live_slow_host', python, args: [apart, files('../dishonest/live_slow_host.py'), coalition_exe, dishonest_exe, fault_disk],
