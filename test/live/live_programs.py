@@ -139,6 +139,7 @@ def consent(_: FourHosts) -> None:
     shown = must('host', 'agree', 'south', hashes['a'], '--list')
     files = [Path(path) for path in re.findall(r'^ +(/\S+\.py)$', shown, re.M)]
     assert [f.read_bytes() for f in files] == [Path('a', name).read_bytes() for name in ('counts.py', 'helpers.py')], shown
+    assert {f.parent.name for f in files} == {hashes['a.digest']}, files
     assert '/south/' not in Path('ran').read_text(encoding='utf-8')
     refused('other source', 'host', 'agree', 'south', hashes['a'], '--program', 'first/counts.py')
     agree('a', 'south')

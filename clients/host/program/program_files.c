@@ -84,10 +84,11 @@ int program_source_read(struct program_source *ret, struct mk_bytes content, str
 
 /* --- consent ---------------------------------------------------------------------------------- */
 
+/* The proposer chooses the files, and could find two sets whose digests begin alike. */
 const char *program_folder(struct mk_arena *a, const char *config, const struct mk_id *digest)
 {
     return mk_files_beside(a, config,
-                           mk_str_of(mk_arena_printf(a, PROGRAM_FOLDER "/%.32s", MK_HEX(digest))));
+                           mk_str_of(mk_arena_printf(a, PROGRAM_FOLDER "/%s", MK_HEX(digest))));
 }
 
 static const char *files_mark(struct mk_arena *a, const char *config, const struct mk_id *digest,
