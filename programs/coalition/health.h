@@ -9,8 +9,9 @@
 #include <mosaik/health.h>
 
 /** For a committee of which half or more do not answer. */
-#define HEALTH_FORK_ADVICE \
-    "if those hosts are permanently lost, `coalition fork` continues a surviving copy"
+#define HEALTH_FORK_ADVICE                                                                       \
+    "have the absent hosts started; only if those hosts are permanently lost, `coalition fork` " \
+    "continues a surviving copy"
 
 #define HEALTH_RELAY_ADVICE                                                                      \
     "restart a relay that is down, or let each owner add one with `coalition host address NODE " \

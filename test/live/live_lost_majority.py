@@ -144,6 +144,7 @@ def points_to_the_fork(w):
         w.kill(name)
         shutil.rmtree(name)
     until(lambda: 'coalition fork' in run('status', 'site', *QUICK).err, 'status to miss the majority')
+    fails('have the absent hosts started; only if', 'status', 'site', *QUICK)
     fails('coalition fork', 'doctor', 'site', *QUICK)
     fails('coalition fork', 'committee', 'site', '--component', 'atlas', '--recover', *QUICK)
     fails('example.berths still has a majority', 'fork', 'a', '-o', 'early', *QUICK)
