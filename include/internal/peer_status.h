@@ -216,6 +216,9 @@ bool mk_peer_has_freed(const struct mk_peer_status *s, const struct mk_id *deplo
 /** NULL: it says nothing of that peer. */
 const struct mk_reported_link *mk_component_link(const struct mk_component_status *c,
                                                  const struct mk_peer *peer);
+/** Does it report a link to that peer which needs no relaying by `gone`? */
+bool mk_component_links_without(const struct mk_component_status *c, const struct mk_peer *peer,
+                                const struct mk_peer *gone);
 
 static inline bool mk_component_votes(const struct mk_component_status *c)
 {

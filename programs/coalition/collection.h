@@ -75,7 +75,7 @@ int collection_entry_at(const struct mk_view *v, uint64_t index, struct collecti
 /** Given. */
 json_t *collection_entry_json(const struct mk_surface_spec *spec, const struct collection_entry *e);
 /** Is it a cell or a once, which has one value and no key? */
-bool collection_is_single(const struct mk_surface_spec *spec);
+bool collection_is_single(enum mk_surface_kind kind);
 /** What a look-up takes for a word: a key, or a set's element. As datum_parse(). A cell or a once
  * ignores the word. */
 int collection_key_parse(struct mk_bytes *ret, const struct mk_surface_spec *spec, const char *word,

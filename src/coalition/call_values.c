@@ -7,6 +7,7 @@
 #include <coalition/service.h>
 #include <internal/exact_json.h>
 #include <internal/growth.h>
+#include <internal/retry.h>
 #include <mosaik/text.h>
 #include <mosaik/cause.h>
 
@@ -88,9 +89,8 @@ int coa_call_encode(const struct coa_call *c, struct mk_bytes *ret, struct mk_st
         call_wrap(&out, -1, a);
         mk_put_varint(&out, 0); /* the number of exhibits */
     }
-    if (rv == 0 && out.n > MK_COMMAND_MAX)
-        rv = mk_fault(reterr, MK_ELIMIT, "the call has %zu bytes; at most %u are allowed", out.n,
-                      MK_COMMAND_MAX);
+    if (rv == 0)
+        rv = mk_command_check_size(out.n, reterr);
     if (rv == 0)
         *ret = mk_arena_keep_bytes(a, &out);
     mk_buf_done(&out);

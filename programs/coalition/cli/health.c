@@ -73,11 +73,7 @@ bool health_is_retired(const struct health *h)
 static bool health_links_without(const struct health *h, unsigned from, unsigned to,
                                  const struct mk_peer *relay)
 {
-    const struct mk_reported_link *link =
-        mk_component_link(h->members[from].said, &h->verdict.members[to].peer);
-
-    return link != NULL && link->is_linked &&
-           (!mk_opt_peer_is(&link->relay, relay) || link->has_spare_relay);
+    return mk_component_links_without(h->members[from].said, &h->verdict.members[to].peer, relay);
 }
 
 /* As in the library's verdict on a member, a leader needs links to a quorum. */

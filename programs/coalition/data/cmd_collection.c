@@ -179,7 +179,8 @@ static int collection_get_proven(struct agent *a, struct mk_bond *bond,
                                        left_until(in->deadline), &value, &a->arena, &fault);
     if (rv != 0)
         return collection_lookup_status(
-            rv, collection_is_single(spec) ? spec->name : in->words.v[WORD_ARGUMENTS], &fault);
+            rv, collection_is_single(spec->kind) ? spec->name : in->words.v[WORD_ARGUMENTS],
+            &fault);
     e = collection_entry_of(spec, key, value);
     collection_print_entry(collection_entry_json(spec, &e), in->words.json, NULL);
     return 0;
@@ -315,7 +316,7 @@ static int collection_write_one(struct agent *a, struct mk_bond *bond,
 static int collection_check_words(const struct collection_input *in,
                                   const struct mk_surface_spec *spec)
 {
-    unsigned wanted = collection_verb_is(in, "get") && !collection_is_single(spec)
+    unsigned wanted = collection_verb_is(in, "get") && !collection_is_single(spec->kind)
                           ? WORD_ARGUMENTS + 1
                           : WORD_ARGUMENTS;
 

@@ -47,16 +47,16 @@ json_t *collection_entry_json(const struct mk_surface_spec *spec, const struct c
     return o;
 }
 
-bool collection_is_single(const struct mk_surface_spec *spec)
+bool collection_is_single(enum mk_surface_kind kind)
 {
-    return spec->kind == MK_SURFACE_CELL || spec->kind == MK_SURFACE_ONCE;
+    return kind == MK_SURFACE_CELL || kind == MK_SURFACE_ONCE;
 }
 
 int collection_key_parse(struct mk_bytes *ret, const struct mk_surface_spec *spec, const char *word,
                          struct mk_arena *arena)
 {
     *ret = MK_BYTES(NULL, 0);
-    if (collection_is_single(spec))
+    if (collection_is_single(spec->kind))
         return 0;
     return datum_parse(ret, spec->key != NULL ? spec->key : spec->value, word, "KEY", arena);
 }

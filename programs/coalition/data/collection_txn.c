@@ -125,7 +125,7 @@ static int txn_misfit(const struct clause *k)
 /* The key, if the shape has keys; `behind` words must follow it. */
 static int txn_key(struct txn_call *c, struct clause *k, unsigned behind)
 {
-    bool keyed = k->spec.kind != MK_SURFACE_CELL && k->spec.kind != MK_SURFACE_ONCE;
+    const bool keyed = !collection_is_single(k->spec.kind);
 
     if (k->n != WORD_REST + behind + keyed)
         return txn_misfit(k);

@@ -318,5 +318,6 @@ int entry_get(struct entry_call *c)
     }
     if (c->words.n > 1)
         return kind == MK_SURFACE_VEC ? entry_get_at(c) : entry_get_one(c);
-    return collection_is_single(c->spec) && c->reaches == 0 ? entry_get_one(c) : entry_get_many(c);
+    return collection_is_single(c->spec->kind) && c->reaches == 0 ? entry_get_one(c)
+                                                                  : entry_get_many(c);
 }

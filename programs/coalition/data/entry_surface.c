@@ -160,7 +160,7 @@ static const char *entry_foreign_option(const struct entry_call *c, enum mk_surf
         {"--reaches", c->reaches > 0, !is_stream},
         {"--snapshots", c->snapshots, !is_stream},
         {"--null", c->null, !is_stream},
-        {"KEY", c->words.n > 1, !is_stream && kind != MK_SURFACE_CELL && kind != MK_SURFACE_ONCE},
+        {"KEY", c->words.n > 1, !is_stream && !collection_is_single(kind)},
     };
 
     for (size_t i = 0; i < MK_COUNT(options); i++) {

@@ -1,7 +1,9 @@
 /* relay_rosters.c - see relay_rosters.h.
  *
- *     handshakes/ID.json     the present handshake; ID begins its first deployment as it was
- * allowed handshakes/ID.rosters  the newest certified roster of each committee that counts */
+ *     handshakes/ID.json     the present handshake
+ *     handshakes/ID.rosters  the newest certified roster of each committee that counts
+ *
+ * ID is the start of the id that the handshake's first deployment had when it was allowed. */
 #include "relay_rosters.h"
 #include "followed.h"
 #include "host.h"

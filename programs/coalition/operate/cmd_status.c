@@ -14,6 +14,8 @@
 #include "target.h"
 
 #include <internal/code_status.h>
+#include <internal/json.h>
+#include <internal/restarts.h>
 #include <mosaik/node.h>
 
 #include <stdio.h>
@@ -321,15 +323,11 @@ static void status_put_advice(json_t *o, const struct examined *e, const struct 
     mk_arena_done(&arena);
 }
 
-/* Like the advice, it is only for status_print_spanned(). Wrappers have a "+" in their names. */
+/* Like the advice, it is only for status_print_spanned(). */
 static void status_put_revision(json_t *o, const struct health *h)
 {
-    const json_t *all = h->best != NULL ? json_object_get(h->best->component, "revisions") : NULL;
-
-    for (size_t i = 0; i < json_array_size(all); i++) {
-        if (strchr(text_at(json_array_get(all, i), "machine"), '+') == NULL)
-            json_object_set(o, "revision", json_object_get(json_array_get(all, i), "in_force"));
-    }
+    if (h->best != NULL)
+        mk_json_u64(o, "revision", mk_reported_revision_of(h->best->said).in_force);
 }
 
 /** Asks the present members of every component, and appends them to nodes. */

@@ -95,11 +95,8 @@ static void may_stop_count_members(struct may_stop_count *io, const char *node)
 
 static bool may_stop_has_link(const struct may_stop_count *c, unsigned from, unsigned to)
 {
-    const struct mk_reported_link *link =
-        mk_component_link(c->h->members[from].said, &c->h->verdict.members[to].peer);
-
-    return link != NULL && link->is_linked &&
-           (!mk_opt_peer_is(&link->relay, c->peer) || link->has_spare_relay);
+    return mk_component_links_without(c->h->members[from].said, &c->h->verdict.members[to].peer,
+                                      c->peer);
 }
 
 /* One member that reaches enough others can lead them. */

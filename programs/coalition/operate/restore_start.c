@@ -16,15 +16,9 @@
 static int restore_run_host(struct restore *r, const char *verb, const char *option)
 {
     const char *const words[] = {"host", verb, option, "--", r->folder};
-    char *line[MK_COUNT(words) + 1] = {0};
-    int n = 0;
 
-    for (size_t i = 0; i < MK_COUNT(words); i++) {
-        if (words[i] != NULL)
-            line[n++] = mk_arena_printf(&r->arena, "%s", words[i]);
-    }
     flush_output();
-    return commands_run(PURPOSE_RUN, n, line);
+    return commands_forward(words, MK_COUNT(words));
 }
 
 static bool restore_is_empty(const struct mk_peer_status *node)

@@ -9,9 +9,8 @@
 #include <internal/cause.h>
 #include <mosaik/distance.h>
 
-#define SCAN_BEGIN_MS                                                          \
-    2500u /* pages are served without a majority too, so it must not wait long \
-           */
+/* Pages are served without a majority too, so a scan must not wait long for its transaction. */
+#define SCAN_BEGIN_MS 2500u
 #define SCAN_BEGIN_TRIPS 16u
 
 struct mk_scan {

@@ -96,15 +96,6 @@ static bool health_is_contradicted(const struct health_member *m)
     return found;
 }
 
-static bool health_linked_without(const struct health_member *from, const struct health_member *to,
-                                  const struct health_member *gone)
-{
-    const struct mk_reported_link *link = mk_component_link(from->c, &to->peer);
-
-    return link != NULL && link->is_linked &&
-           (!mk_opt_peer_is(&link->relay, &gone->peer) || link->has_spare_relay);
-}
-
 /* A leader needs links to a majority, itself included; its followers need none among themselves.
  * On Simplex it needs a quorum, and one end's word is not enough to deny a link. */
 static bool health_can_spare(const struct mk_health *h, const struct health_member *members,
@@ -117,7 +108,8 @@ static bool health_can_spare(const struct mk_health *h, const struct health_memb
         unsigned votes = 1;
 
         for (const struct health_member *b = members; b < members + h->n; b++) {
-            const int ends = health_linked_without(a, b, gone) + health_linked_without(b, a, gone);
+            const int ends = mk_component_links_without(a->c, &b->peer, &gone->peer) +
+                             mk_component_links_without(b->c, &a->peer, &gone->peer);
 
             votes += b != a && b != gone && ends >= (is_simplex ? 1 : 2);
         }

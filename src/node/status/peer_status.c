@@ -594,6 +594,15 @@ const struct mk_reported_link *mk_component_link(const struct mk_component_statu
     return NULL;
 }
 
+bool mk_component_links_without(const struct mk_component_status *c, const struct mk_peer *peer,
+                                const struct mk_peer *gone)
+{
+    const struct mk_reported_link *link = mk_component_link(c, peer);
+
+    return link != NULL && link->is_linked &&
+           (!mk_opt_peer_is(&link->relay, gone) || link->has_spare_relay);
+}
+
 bool mk_peers_are_same(struct mk_peers a, struct mk_peers b)
 {
     return a.n == b.n && (a.n == 0 || memcmp(a.v, b.v, a.n * sizeof *a.v) == 0);
