@@ -477,8 +477,7 @@ static void begin(bool majority, bool closes, uint16_t protocol)
     define(closes);
     bed_open((struct bed_options){1 + majority, majority, .keepers = BED_ALL_HOSTS,
                                   .snapshot_entries = 24, .protocol = protocol,
-                                  .machine = machine_new, .is_public = true,
-                                  .has_operator = true});
+                                  .machine = machine_new, .is_public = true, .has_operator = true});
     bed_assert(world_run_until(bed.w, has_time, NULL, BED_MS));
     world_run(bed.w, 2000);
 }
