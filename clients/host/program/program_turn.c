@@ -88,10 +88,8 @@ static size_t turn_count_links(const struct turn *t, const struct mk_component_s
     size_t n = 1;
 
     for (const struct mk_peer *o = own->roster.v; o < own->roster.v + own->roster.n; o++) {
-        const struct mk_reported_link *link = mk_component_link(turn_member(t, own, peer), o);
-
-        n += !mk_peer_eq(o, peer) && turn_weakness(t, own, o) == NULL && link != NULL &&
-             link->is_linked && !mk_opt_peer_is(&link->relay, t->site->self);
+        n += !mk_peer_eq(o, peer) && turn_weakness(t, own, o) == NULL &&
+             mk_component_links_without(turn_member(t, own, peer), o, t->site->self);
     }
     return n;
 }
