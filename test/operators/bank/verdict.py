@@ -62,7 +62,9 @@ def check_counts(history: list[Command], sent: list[Sent]) -> None:
     accepted = Counter(identity_of(command) for command in history if command.refusal is None)
     assert not (lost := missing(history, sent) + (count('yes') - accepted)), f'acknowledged, and not in the history: {lost}'
     assert not (extra := accepted - count('yes', 'maybe')), f'applied twice, although refused, or sent by nobody: {extra}'
-    assert not (extra := Counter(map(identity_of, history)) - count('yes', 'maybe', 'no')), f'declined, and sent by nobody: {extra}'
+    users = {s.sender for s in sent}  # a dishonest host may send commands under its own key
+    listed = Counter(identity_of(command) for command in history if command.sender in users)
+    assert not (extra := listed - count('yes', 'maybe', 'no')), f'declined, and sent by nobody: {extra}'
     assert {command.origin for command in history} <= {'certified'}, history
 
 
