@@ -143,7 +143,7 @@ def behaves(h):
 
 def replaced(h):
     """the others replace it while it lies, and it keeps running"""
-    begin(h, PLANS[-1])
+    begin(h, '3')
     h.present.remove(liar_of(h))
     h.publish()
     proposal = re.findall(r'host agree NODE (\w+)', h.join('new', '--replaces', liar_of(h), *RULES))[-1]
@@ -151,7 +151,7 @@ def replaced(h):
     assert answers[-1].status == 0, answers
     h.await_health('new')
     assert h.peer[liar_of(h)] not in must('committee', 'new', '-c', 'counts', '--json', *WAIT)
-    begin(h, PLANS[0])
+    begin(h, '1')
     work()
     check_history()
     check_hosts(h)
