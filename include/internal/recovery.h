@@ -11,7 +11,7 @@
 /** In a node's data: pc(u64), the Unix time in ms of the backup that was last restored there. */
 #define MK_BACKUP_TIME_FILE "backup-time"
 
-/** The members sign the first two, as a Recovery. Each checks `end` before and afterwards. */
+/** The members sign all three (mk_loss_put_message()). */
 #define MK_RECOVERY_PART_TABLE(F, S)                                        \
     F(S, mk_peer, survivor)                                                 \
     F(S, mk_raft_ids, raft_ids) /* of the present disks, in roster order */ \

@@ -342,9 +342,11 @@ bool mk_group_has_log(const struct mk_group *g, uint64_t *ret_last_term);
  * MK_ENOMAJORITY: a member is not linked; MK_EREFUSED with the rule. */
 int mk_group_recover(struct mk_group *g, struct mk_fault *reterr);
 /** The same under a trust, by the signatures of a quorum. The survivor recovers if Raft needs it;
- * any other member signs again, though it lost its data. */
+ * any other member signs again, though it lost its data. With an `end`, which only Simplex takes,
+ * the signatures cover that too, and the member resumes from no other block. */
 int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
-                        const struct mk_peer_signatures *signatures, struct mk_fault *reterr);
+                        const struct mk_log_end *end, const struct mk_peer_signatures *signatures,
+                        struct mk_fault *reterr);
 /** What this member knows of one recovery. */
 struct mk_recovery_progress {
     bool is_open;           /* its log; otherwise all the rest is zero */
@@ -357,7 +359,8 @@ struct mk_recovery_progress {
     struct mk_log_end base; /* if has_begun: from where, without `last` */
 };
 struct mk_recovery_progress mk_group_recovery_progress(const struct mk_group *g,
-                                                       const struct mk_recovery *r);
+                                                       const struct mk_recovery *r,
+                                                       const struct mk_log_end *end);
 /** The Raft id of this member's disk, and whether it lost data and signs nothing yet. */
 uint64_t mk_group_disk(const struct mk_group *g, bool *ret_silent);
 struct mk_removal_request;

@@ -302,7 +302,7 @@ static int give_order(struct cluster *c, unsigned i, const struct order *o, size
 
     for (unsigned tries = 0; tries < 100 && rv == MK_ENOMAJORITY; tries++) {
         world_run(c->w, 100);
-        rv = mk_group_recover_by(cluster_group(c, i), &o->recovery,
+        rv = mk_group_recover_by(cluster_group(c, i), &o->recovery, NULL,
                                  &(struct mk_peer_signatures){o->by, signatures}, NULL);
     }
     return rv;

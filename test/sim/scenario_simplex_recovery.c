@@ -3,6 +3,7 @@
 #include "checks.h"
 #include "cluster.h"
 #include "group/core/core.h"
+#include "group/recovery/loss.h"
 #include "group/simplex/driver_int.h"
 
 #include <setjmp.h>
@@ -56,34 +57,42 @@ static void wipe(unsigned first, unsigned end)
     }
 }
 
-/* As the command does: the first n members are the roster, and `asked` has them as bits. */
-static void recover_now(unsigned n, unsigned asked)
+/* The first n members are the roster and sign `end`. Member `to` is told that they signed `shown`.
+ */
+static int show_recovery(unsigned n, unsigned to, const struct mk_log_end *end,
+                         const struct mk_log_end *shown, struct mk_fault *reterr)
 {
     uint64_t disks[MK_ROSTER_MAX];
     struct mk_peer_signature by[MK_ROSTER_MAX];
     const struct mk_recovery r = {c->deployment, c->peers[0], {disks, n}};
     struct mk_buf message = {0};
-    struct mk_fault why;
 
     for (unsigned i = 0; i < n; i++)
         disks[i] = mk_group_disk(cluster_group(c, i), &(bool){false});
-    mk_recovery_message(&message, &r);
+    mk_loss_put_message(&message, &r, end);
     for (unsigned i = 0; i < n; i++) {
         by[i].peer = c->peers[i];
         mk_sign(&c->keys[i], mk_buf_bytes(&message), &by[i].signature);
     }
     mk_buf_done(&message);
+    return mk_group_recover_by(cluster_group(c, to), &r, shown, &(struct mk_peer_signatures){by, n},
+                               reterr);
+}
+
+/* `asked` has members as bits. With an end as a proposal does it, and otherwise as the command. */
+static void recover_now(unsigned n, unsigned asked, const struct mk_log_end *end)
+{
+    struct mk_fault why;
+
     for (unsigned i = n; i-- > 0;)
-        if ((asked >> i & 1) != 0 &&
-            mk_group_recover_by(cluster_group(c, i), &r, &(struct mk_peer_signatures){by, n},
-                                &why) != 0)
+        if ((asked >> i & 1) != 0 && show_recovery(n, i, end, end, &why) != 0)
             fail_msg("member %u: %s", i, why.text);
 }
 
 static void recover(unsigned n, unsigned asked)
 {
     world_run(c->w, 6000);
-    recover_now(n, asked);
+    recover_now(n, asked, NULL);
 }
 
 static bool all_vote(void *arg)
@@ -270,6 +279,62 @@ static void test_one_member_chooses_no_first_state(void **state)
     cluster_free(c);
 }
 
+/* Returns the end of the only log that is left. */
+static struct mk_log_end leave_sole_survivor(void)
+{
+    struct mk_simplex_ref tip;
+
+    found((struct cluster_options){1, 4});
+    wipe(1, 4);
+    world_run(c->w, 6000);
+    tip = driver_of(0)->current->tip;
+    return (struct mk_log_end){mk_sx_last(driver_of(0)), tip.view, tip.hash};
+}
+
+static void test_a_sole_survivor_resumes_only_from_the_signed_end(void **state)
+{
+    (void)state;
+    for (unsigned has_longer_end = 0; has_longer_end < 2; has_longer_end++) {
+        struct mk_log_end end = leave_sole_survivor();
+        const struct mk_simplex_ref other = {end.view + 1, {{1}}};
+
+        end.view += 2 * has_longer_end; /* blocks that nobody has fetched */
+        recover_now(4, 0xe, &end);
+        world_run(c->w, 500);
+        assert_false(is_followed(0, other));
+        for (unsigned i = 1; i < 4; i++)
+            reboot(i);
+        world_run(c->w, 6000);
+        assert_false(is_followed(0, other));
+        assert_true(is_followed(0, (struct mk_simplex_ref){end.view, end.block}));
+        cluster_free(c);
+    }
+}
+
+static void test_signatures_of_an_end_count_for_no_other(void **state)
+{
+    const struct mk_log_end end = leave_sole_survivor(), other = {end.last, end.view + 1};
+
+    (void)state;
+    assert_int_equal(show_recovery(4, 3, &end, &other, NULL), MK_EREFUSED);
+    assert_int_equal(show_recovery(4, 3, &end, NULL, NULL), MK_EREFUSED);
+    assert_int_equal(show_recovery(4, 3, NULL, &end, NULL), MK_EREFUSED);
+    cluster_free(c);
+}
+
+static void test_owners_can_sign_again_after_a_wrong_end(void **state)
+{
+    const struct mk_log_end end = leave_sole_survivor(), wrong = {end.last, end.view + 1};
+
+    (void)state;
+    recover_now(4, ~0u, &wrong);
+    world_run(c->w, 6000);
+    assert_false(driver_of(0)->restart.record.has_begun);
+    recover_now(4, ~0u, &end);
+    serves(4);
+    cluster_free(c);
+}
+
 static void test_signatures_do_not_restart_a_committee_that_works(void **state)
 {
     (void)state;
@@ -368,7 +433,7 @@ static void test_no_generation_begins_at_an_outdated_report(void **state)
     world_isolate(c->w, 1);
     certify_next(1, mk_simplex_kind_Finalize, 1);
     assert_true(driver_of(1)->current->tip.view > driver_of(0)->current->tip.view);
-    recover_now(4, 0xd);
+    recover_now(4, 0xd, NULL);
     world_run(c->w, 300);
     world_heal(c->w);
     recover(4, ~0u);
@@ -490,6 +555,9 @@ int main(int argc, char **argv)
         cmocka_unit_test(test_disks_are_lost_during_a_roster_change),
         cmocka_unit_test(test_disks_are_lost_while_a_dead_member_is_removed),
         cmocka_unit_test(test_one_member_chooses_no_first_state),
+        cmocka_unit_test(test_a_sole_survivor_resumes_only_from_the_signed_end),
+        cmocka_unit_test(test_signatures_of_an_end_count_for_no_other),
+        cmocka_unit_test(test_owners_can_sign_again_after_a_wrong_end),
         cmocka_unit_test(test_signatures_do_not_restart_a_committee_that_works),
         cmocka_unit_test(test_reads_do_not_wait_for_a_lost_view),
         cmocka_unit_test(test_a_late_finalization_splits_no_survivors),

@@ -213,10 +213,12 @@ struct mk_order_ops {
     int (*snapshot)(struct mk_group *g, enum mk_snapshot_step step, struct mk_order_snapshot *s);
 
     /** Takes part in a verified recovery (recovery/loss.h); the results of mk_group_recover(). */
-    int (*recover)(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr);
+    int (*recover)(struct mk_group *g, const struct mk_recovery *r, const struct mk_log_end *end,
+                   struct mk_fault *reterr);
     /** As mk_group_recovery_progress(), once the log is open. NULL: no proposal recovers it. */
     struct mk_recovery_progress (*recovery_progress)(const struct mk_group *g,
-                                                     const struct mk_recovery *r);
+                                                     const struct mk_recovery *r,
+                                                     const struct mk_log_end *end);
     /** Answers a verified request of this member's owner (recovery/forced.h). MK_EREFUSED. */
     int (*force)(const struct mk_forced *a, struct mk_fault *reterr);
 

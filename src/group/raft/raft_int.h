@@ -206,7 +206,8 @@ void mk_raft_check_invariants(const struct mk_group *g);
 
 /* --- recover.c -------------------------------------------------------------------------------- */
 
-int mk_raft_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr);
+int mk_raft_recover(struct mk_group *g, const struct mk_recovery *r, const struct mk_log_end *end,
+                    struct mk_fault *reterr);
 
 /* --- start.c ---------------------------------------------------------------------------------- */
 

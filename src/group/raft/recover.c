@@ -58,11 +58,14 @@ int mk_group_recover(struct mk_group *g, struct mk_fault *reterr)
     return rv == 0 ? 0 : mk_fault(reterr, rv, "recovery: %s", mk_strerror(rv));
 }
 
-int mk_raft_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr)
+int mk_raft_recover(struct mk_group *g, const struct mk_recovery *r, const struct mk_log_end *end,
+                    struct mk_fault *reterr)
 {
     uint64_t term;
     int rv = 0;
 
+    if (end != NULL)
+        return mk_fault(reterr, MK_EREFUSED, "recovery: no proposal recovers a committee on Raft");
     /* Only linked voters show that Raft has its majority. The id that we remember of an unlinked
      * member may be that of the disk which it has lost. */
     if (mk_peer_eq(&r->survivor, mk_net_self(g->net)) &&

@@ -6,6 +6,20 @@
 #include "group/core/order.h"
 #include "group/recovery/mend.h"
 
+MK_STRUCT_DEFINE(mk_log_end, "LogEnd", MK_LOG_END_TABLE)
+
+void mk_loss_put_message(struct mk_buf *out, const struct mk_recovery *r,
+                         const struct mk_log_end *end)
+{
+    if (end == NULL) {
+        mk_recovery_message(out, r);
+        return;
+    }
+    mk_buf_put_str(out, "mosaik.recover.end.v1");
+    mk_encode(out, &mk_recovery_type, r);
+    mk_encode(out, &mk_log_end_type, end);
+}
+
 /* A peer of the newest roster that has no conversation with us; NULL: none. */
 static const struct mk_peer *loss_absent(struct mk_group *g)
 {
@@ -81,16 +95,18 @@ bool mk_loss_disks_differ(struct mk_group *g, const struct mk_recovery *r)
 }
 
 struct mk_recovery_progress mk_group_recovery_progress(const struct mk_group *g,
-                                                       const struct mk_recovery *r)
+                                                       const struct mk_recovery *r,
+                                                       const struct mk_log_end *end)
 {
     if (!g->order.is_open)
         return (struct mk_recovery_progress){0};
     if (g->ordering->recovery_progress == NULL)
         return (struct mk_recovery_progress){.is_open = true, .is_unsupported = true};
-    return g->ordering->recovery_progress(g, r);
+    return g->ordering->recovery_progress(g, r, end);
 }
 
 static int loss_check_signed(const struct mk_group *g, const struct mk_recovery *r,
+                             const struct mk_log_end *end,
                              const struct mk_peer_signatures *signatures, struct mk_fault *reterr)
 {
     const struct mk_roster *roster = mk_rosters_newest(g);
@@ -106,7 +122,7 @@ static int loss_check_signed(const struct mk_group *g, const struct mk_recovery 
         return mk_fault(reterr, MK_EREFUSED,
                         "recovery: it was signed for another roster, or before this member's "
                         "present disk; collect the signatures again");
-    mk_recovery_message(&message, r);
+    mk_loss_put_message(&message, r, end);
     for (size_t i = 0; i < signatures->n; i++)
         members += mk_roster_has(roster, &signatures->v[i].peer) &&
                    mk_verify(&signatures->v[i].peer, mk_buf_bytes(&message),
@@ -151,10 +167,10 @@ static int loss_check_others(struct mk_group *g, const struct mk_recovery *r,
     return 0;
 }
 
-static int loss_check(struct mk_group *g, const struct mk_recovery *r,
+static int loss_check(struct mk_group *g, const struct mk_recovery *r, const struct mk_log_end *end,
                       const struct mk_peer_signatures *signatures, struct mk_fault *reterr)
 {
-    const int rv = loss_check_signed(g, r, signatures, reterr);
+    const int rv = loss_check_signed(g, r, end, signatures, reterr);
 
     return rv != 0 ? rv : loss_check_others(g, r, reterr);
 }
@@ -172,7 +188,8 @@ static int loss_discard(struct mk_group *g, const struct mk_recovery *r, struct 
 }
 
 int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
-                        const struct mk_peer_signatures *signatures, struct mk_fault *reterr)
+                        const struct mk_log_end *end, const struct mk_peer_signatures *signatures,
+                        struct mk_fault *reterr)
 {
     int rv;
 
@@ -181,7 +198,7 @@ int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
                         "recovery: the file of this member states no trust; give it the "
                         "committee's `trust` and `trust_since`");
     if (g->life.state == MK_GROUP_DAMAGED) {
-        rv = loss_check(g, r, signatures, reterr);
+        rv = loss_check(g, r, end, signatures, reterr);
         if (rv == 0)
             rv = loss_discard(g, r, reterr);
         if (rv != 0)
@@ -190,6 +207,6 @@ int mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
     if (!g->found.known)
         return mk_fault(reterr, MK_ENOMAJORITY,
                         "recovery: this member has not heard of the committee yet");
-    rv = loss_check(g, r, signatures, reterr);
-    return rv != 0 ? rv : g->ordering->recover(g, r, reterr);
+    rv = loss_check(g, r, end, signatures, reterr);
+    return rv != 0 ? rv : g->ordering->recover(g, r, end, reterr);
 }

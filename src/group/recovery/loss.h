@@ -2,12 +2,16 @@
  *
  * Under a trust, a quorum of the owners signs the survivor and the ids of all present disks. Each
  * member verifies that itself, in mk_group_recover_by(). A damaged member discards its data on the
- * same signatures, which name the id that it takes afterwards. */
+ * same signatures, which name the id that it takes afterwards. In a proposal they also sign the end
+ * of the survivor's log. */
 #ifndef GROUP_RECOVERY_LOSS_H
 #define GROUP_RECOVERY_LOSS_H
 
 #include "group/parts/parts.h"
 
+/** Appends what the owners sign. Without an `end`, that is mk_recovery_message(). */
+void mk_loss_put_message(struct mk_buf *out, const struct mk_recovery *r,
+                         const struct mk_log_end *end);
 /** MK_ENOMAJORITY: a member is not linked, so its disk may still exist. */
 int mk_loss_check_links(struct mk_group *g, struct mk_fault *reterr);
 /** The same, and MK_EREFUSED: the committee cannot continue from this member's log. */

@@ -197,7 +197,8 @@ struct mk_sx {
     struct mk_sx_duty duties[MK_DUTY_ANY_COMMAND + 1];
     struct {
         struct mk_sx_restart record;
-        uint64_t lsn; /* of the record; 0: it has been reported */
+        struct mk_sx_generation agreed; /* the last recovery whose base the owners have signed */
+        uint64_t lsn;                   /* of the record; 0: it has been reported */
         bool has_reported;
     } restart;
     struct {
@@ -473,9 +474,11 @@ void mk_sx_seat_turn(struct mk_sx *x);
 
 /** Before any instance exists. MK_ECORRUPT: the stored record is malformed. */
 int mk_sx_restart_open(struct mk_sx *x, struct mk_fault *reterr);
-int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr);
+int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, const struct mk_log_end *end,
+                  struct mk_fault *reterr);
 struct mk_recovery_progress mk_sx_recovery_progress(const struct mk_group *g,
-                                                    const struct mk_recovery *r);
+                                                    const struct mk_recovery *r,
+                                                    const struct mk_log_end *end);
 /** Have the owners named m as the survivor from which this member is still being filled? */
 bool mk_sx_restart_relies_on(const struct mk_sx *x, const struct mk_member *m);
 void mk_sx_restart_note_backup(struct mk_sx *x);         /* its log was restored from one */

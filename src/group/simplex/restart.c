@@ -16,7 +16,8 @@
 
 #include <string.h>
 
-#define FACT_RESTART "recovery" /* pc(RecoveryRecord) */
+#define FACT_RESTART "recovery"     /* pc(RecoveryRecord) */
+#define FACT_AGREED "recovery-base" /* pc(Generation), without an epoch */
 
 static bool restart_is_same(const struct mk_sx_generation *a, const struct mk_sx_generation *b)
 {
@@ -122,12 +123,18 @@ static void restart_store(struct mk_sx *x, const struct mk_sx_restart *next)
     mk_group_wake(x->g);
 }
 
-int mk_sx_restart_open(struct mk_sx *x, struct mk_fault *reterr)
+static bool restart_load(const struct mk_sx *x, void *ret, const char *fact,
+                         const struct mk_type *type)
 {
     struct mk_bytes pc;
 
-    if (mk_store_get(x->g->disk, &pc, FACT_RESTART) == 0 &&
-        mk_decode(&x->restart.record, &mk_sx_restart_type, pc, NULL, NULL) != 0)
+    return mk_store_get(x->g->disk, &pc, fact) != 0 || mk_decode(ret, type, pc, NULL, NULL) == 0;
+}
+
+int mk_sx_restart_open(struct mk_sx *x, struct mk_fault *reterr)
+{
+    if (!restart_load(x, &x->restart.record, FACT_RESTART, &mk_sx_restart_type) ||
+        !restart_load(x, &x->restart.agreed, FACT_AGREED, &mk_sx_generation_type))
         return mk_fault(reterr, MK_ECORRUPT,
                         "its record of a recovery is malformed: start it with an empty directory");
     return 0;
@@ -146,17 +153,32 @@ static bool restart_is_needless(const struct mk_sx *x)
     return n >= mk_sx_quorum(x->current);
 }
 
+/* Each end gives another id, so members that report the same one have agreed to the same end. */
+static struct mk_id restart_id_of(const struct mk_recovery *r, const struct mk_log_end *end)
+{
+    struct mk_buf message = {0};
+    struct mk_id id;
+
+    if (end == NULL)
+        return mk_fact_hash(&mk_recovery_type, r);
+    mk_loss_put_message(&message, r, end);
+    id = mk_hash(mk_buf_bytes(&message));
+    mk_buf_done(&message);
+    return id;
+}
+
 static struct mk_id restart_disks_of(const struct mk_recovery *r)
 {
     return mk_fact_hash(&mk_recovery_type, &(struct mk_recovery){.raft_ids = r->raft_ids});
 }
 
 struct mk_recovery_progress mk_sx_recovery_progress(const struct mk_group *g,
-                                                    const struct mk_recovery *r)
+                                                    const struct mk_recovery *r,
+                                                    const struct mk_log_end *end)
 {
     const struct mk_sx *x = g->simplex;
     const struct mk_sx_generation *last = &x->restart.record.generations.last;
-    const struct mk_id id = mk_fact_hash(&mk_recovery_type, r), disks = restart_disks_of(r);
+    const struct mk_id id = restart_id_of(r, end), disks = restart_disks_of(r);
     struct mk_recovery_progress p = {.is_open = true,
                                      .has_quorum = restart_is_needless(x),
                                      .has_begun = mk_id_eq(&last->recovery, &id),
@@ -176,10 +198,11 @@ struct mk_recovery_progress mk_sx_recovery_progress(const struct mk_group *g,
 }
 
 /* Anybody can repeat the signatures, so one set of disks begins only one generation. */
-int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fault *reterr)
+int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, const struct mk_log_end *end,
+                  struct mk_fault *reterr)
 {
     const struct mk_sx_restart *own = &g->simplex->restart.record;
-    const struct mk_id id = mk_fact_hash(&mk_recovery_type, r);
+    const struct mk_id id = restart_id_of(r, end);
     const struct mk_id disks = restart_disks_of(r);
     int rv;
 
@@ -192,6 +215,11 @@ int mk_sx_recover(struct mk_group *g, const struct mk_recovery *r, struct mk_fau
     if (rv != 0 || restart_is_needless(g->simplex) || mk_id_eq(&id, &own->recovery) ||
         (restart_has_begun(own) && mk_id_eq(&disks, &own->disks)))
         return rv;
+    if (end != NULL) { /* before the record, so that no crash leaves that without it */
+        g->simplex->restart.agreed =
+            (struct mk_sx_generation){.recovery = id, .base = {end->view, end->block}};
+        (void)mk_fact_put(g, FACT_AGREED, &mk_sx_generation_type, &g->simplex->restart.agreed);
+    }
     restart_store(g->simplex, &(struct mk_sx_restart){own->generations, id, disks, r->survivor,
                                                       .is_restored = own->is_restored});
     return 0;
@@ -337,6 +365,15 @@ static bool restart_agrees(const struct mk_sx_report *r, const struct mk_sx_gene
             (!r->has_log && r->tip.view < next->last.base.view));
 }
 
+/* Or a sole survivor could name one end to the owners, and resume from another. */
+static bool restart_leaves_agreed(const struct mk_sx *x, const struct mk_sx_generation *next)
+{
+    const struct mk_sx_generation *agreed = &x->restart.agreed;
+
+    return mk_id_eq(&agreed->recovery, &next->recovery) &&
+           !mk_simplex_ref_eq(&agreed->base, &next->base);
+}
+
 /* The survivor must have chosen it, all must agree, and too few may be left to continue the old
  * instance. Otherwise, so many must have begun that an honest one has seen all that. */
 static bool restart_may_begin(const struct mk_sx *x, const struct mk_sx_generations *next)
@@ -351,7 +388,7 @@ static bool restart_may_begin(const struct mk_sx *x, const struct mk_sx_generati
 
     if (!own.has_log) /* it may have its generations from a lying survivor */
         own.record.generations = *next;
-    if (!restart_agrees(&own, next))
+    if (!restart_agrees(&own, next) || restart_leaves_agreed(x, &next->last))
         return false;
     for (const struct mk_peer *p = all->v; p < all->v + all->n; p++) {
         const struct mk_sx_report *r = restart_report_of(x, p);

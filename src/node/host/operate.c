@@ -80,7 +80,7 @@ static int operate_recover(struct mk_host *h, struct mk_conv *c, struct mk_fault
 static int operate_recover_by(struct mk_host *h, const struct mk_operate_recover *r,
                               struct mk_fault *fault)
 {
-    int rv = mk_group_recover_by(h->group, &r->recovery, &r->signatures, fault);
+    int rv = mk_group_recover_by(h->group, &r->recovery, NULL, &r->signatures, fault);
 
     if (rv == 0)
         mk_node_log(h->of, h, "recovery", /* warning= */ true,

@@ -7,6 +7,7 @@
 #include "collections/signatures.h"
 #include "group/admin/access.h"
 #include "group/core/core.h"
+#include "group/recovery/loss.h"
 #include "node/host/newest.h"
 #include "node/proposals/parts.h"
 #include "state/retirement.h"
@@ -203,13 +204,13 @@ static int gather_quorum(struct mk_node *n, struct gathering *x, struct mk_fault
 
 int mk_signature_pool_recovery(struct mk_node *n, struct mk_peer_signatures *ret,
                                struct mk_peer_signature room[MK_ROSTER_MAX],
-                               const struct mk_hosted *c, const struct mk_recovery *r, bool signs,
-                               struct mk_fault *reterr)
+                               const struct mk_hosted *c, const struct mk_recovery *r,
+                               const struct mk_log_end *end, bool signs, struct mk_fault *reterr)
 {
     struct gathering x = {r->deployment};
     int rv;
 
-    mk_recovery_message(&x.message, r);
+    mk_loss_put_message(&x.message, r, end);
     x.subject = mk_hash(mk_buf_bytes(&x.message));
     if (signs)
         gather_sign(n, &x, c->roster);

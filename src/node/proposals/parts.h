@@ -131,12 +131,12 @@ void mk_recovery_put_status(json_t *io, const struct mk_host *h);
 
 void mk_signature_pool_open(struct mk_node *n);
 void mk_signature_pool_close(struct mk_node *n);
-/** The members' signatures over r, lent from room; with `signs`, this member first adds and sends
- * its own. MK_ENOMAJORITY: they are no quorum of c. */
+/** The members' signatures over r and its end, lent from room; with `signs`, this member first adds
+ * and sends its own. MK_ENOMAJORITY: they are no quorum of c. */
 int mk_signature_pool_recovery(struct mk_node *n, struct mk_peer_signatures *ret,
                                struct mk_peer_signature room[MK_ROSTER_MAX],
-                               const struct mk_hosted *c, const struct mk_recovery *r, bool signs,
-                               struct mk_fault *reterr);
+                               const struct mk_hosted *c, const struct mk_recovery *r,
+                               const struct mk_log_end *end, bool signs, struct mk_fault *reterr);
 /** Is this member signing another roster for that committee, whose id is lower? */
 bool mk_signature_pool_has_rival(const struct mk_node *n, const struct mk_roster *next);
 

@@ -2,7 +2,8 @@
  *
  * A member without a vote still fetches and verifies the survivor's log, and takes part in no
  * recovery that ends before its own copy (group/simplex/restart.c). So each member compares the
- * proposal with that copy, and need not believe the proposer or the survivor.
+ * proposal with that copy, and need not believe the proposer or the survivor. The signatures cover
+ * the proposal's end, so no member resumes from another one.
  *
  * How far a recovery is follows from the member's own record, so a restart needs no further file.
  */
@@ -16,7 +17,6 @@
 #include <internal/hosted.h>
 #include <mosaik/files.h>
 
-MK_STRUCT_DEFINE(mk_log_end, "LogEnd", MK_LOG_END_TABLE)
 MK_STRUCT_DEFINE(mk_recovery_part, "RecoveryPart", MK_RECOVERY_PART_TABLE)
 MK_SEQ_DEFINE(mk_recovery_parts, mk_recovery_part, MK_PROPOSAL_COMMITTEES_MAX, 0)
 
@@ -58,7 +58,7 @@ static int recovery_read(struct recovery_attempt *ret, const struct mk_host *h,
             continue;
         *ret = (struct recovery_attempt){
             r, {c->deployment, p->survivor, p->raft_ids}, p->end, c->epoch};
-        ret->own = mk_group_recovery_progress(h->group, &ret->recovery);
+        ret->own = mk_group_recovery_progress(h->group, &ret->recovery, &ret->end);
         return 0;
     }
     return rv != 0 ? rv : mk_fault(reterr, MK_ENOTFOUND, "it does not name this committee");
@@ -154,10 +154,11 @@ static int recovery_advance(struct mk_host *h, const struct recovery_attempt *x,
     const bool signs = mk_seating_check_consent(h->of, &c, x->record, NULL) == 0;
     struct mk_peer_signature v[MK_ROSTER_MAX];
     struct mk_peer_signatures signatures = {0};
-    int rv = mk_signature_pool_recovery(h->of, &signatures, v, &c, &x->recovery, signs, reterr);
+    int rv =
+        mk_signature_pool_recovery(h->of, &signatures, v, &c, &x->recovery, &x->end, signs, reterr);
 
     if (rv == 0)
-        rv = mk_group_recover_by(h->group, &x->recovery, &signatures, reterr);
+        rv = mk_group_recover_by(h->group, &x->recovery, &x->end, &signatures, reterr);
     return rv == 0 || x->own.has_begun ? 0 : MK_ENOMAJORITY;
 }
 
@@ -185,7 +186,7 @@ int mk_gather_recovery(struct mk_node *n, const struct mk_proposal_record *r, si
 void mk_recovery_put_status(json_t *io, const struct mk_host *h)
 {
     const struct mk_recovery_progress own =
-        mk_group_recovery_progress(h->group, &(struct mk_recovery){0});
+        mk_group_recovery_progress(h->group, &(struct mk_recovery){0}, NULL);
     struct mk_buf file = {0};
     json_t *o;
     uint64_t backup_ms;

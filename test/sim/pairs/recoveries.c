@@ -22,12 +22,15 @@ static struct {
 struct mk_group;
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
 int __real_mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
-                               const struct mk_peer_signatures *s, struct mk_fault *reterr);
+                               const struct mk_log_end *end, const struct mk_peer_signatures *s,
+                               struct mk_fault *reterr);
 int __wrap_mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
-                               const struct mk_peer_signatures *s, struct mk_fault *reterr);
+                               const struct mk_log_end *end, const struct mk_peer_signatures *s,
+                               struct mk_fault *reterr);
 
 int __wrap_mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
-                               const struct mk_peer_signatures *s, struct mk_fault *reterr)
+                               const struct mk_log_end *end, const struct mk_peer_signatures *s,
+                               struct mk_fault *reterr)
 {
     if (loss.loser != NULL && mk_peer_eq(&r->survivor, loss.loser))
         pairs_fail("a node takes part in the later of two recoveries");
@@ -37,7 +40,7 @@ int __wrap_mk_group_recover_by(struct mk_group *g, const struct mk_recovery *r,
                 pairs_fail("n%u has signed a recovery that it must not sign", i);
         }
     }
-    return __real_mk_group_recover_by(g, r, s, reterr);
+    return __real_mk_group_recover_by(g, r, end, s, reterr);
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
