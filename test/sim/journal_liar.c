@@ -145,6 +145,8 @@ static unsigned liar_accept_cb(struct mk_service *s, struct mk_conv *c, struct m
     assert_int_equal(mk_decode(&opening, &mk_journal_opening_type, first, NULL, NULL), 0);
     if (!told.omits_lineage)
         a.lineage = mk_encode_in(&bed.arena, &mk_journal_lineage_type, &told.lineage);
+    if (told.names_end)
+        a.present = told.v[told.n - 1].head.end;
     if (told.is_endless)
         a.next = (struct mk_journal_place){mk_short_id(&told.lineage.deployment),
                                            {opening.u.read.after.point.count + 1000}};

@@ -21,7 +21,7 @@ extern struct told {
     struct mk_journal_lineage lineage;
     struct block v[BLOCKS_MAX];
     size_t n;
-    bool is_endless, omits_lineage;
+    bool is_endless, omits_lineage, names_end;
 } told;
 
 struct spot {

@@ -309,6 +309,24 @@ static void test_a_host_must_give_the_rosters_of_the_present_deployment(void **s
     bed_assert(read_liar(everything).status == MK_ESIGNATURE);
 }
 
+/* A host that hides a change of the roster could have the former members sign what came later. */
+static void test_a_reader_counts_the_rosters_that_its_bond_knows(void **state)
+{
+    (void)state;
+    bed_open((struct bed_options){10, true, .keepers = 3});
+    bed_write(10);
+    bed_change_roster(BED_ALL_HOSTS & ~8u, MK_TRUST_ALL); /* which keeps the trust */
+    bed_write(10);
+    begin_lying();
+    load_present();
+    told.lineage.changes.n = 0;
+    for (struct block *b = told.v; b < told.v + told.n; b++) {
+        for (size_t i = 0; i < b->head.certificates.n; i++)
+            sign_as_first_roster(&b->certificates[i]);
+    }
+    expect_refusal(FORMER_SIGNERS, "host", read_liar(everything));
+}
+
 static void test_an_anchor_that_pins_its_content_stays_in_its_deployment(void **state)
 {
     const struct bed_history truth = make_history();
@@ -632,25 +650,33 @@ static void absorb_changes(struct block *b, const struct block *next)
     }
 }
 
+/* Host 0 misses writes that only the liar has. Returns the liar's block that ends the gap. */
+static struct block *leave_gap(void)
+{
+    const struct mk_segment *own;
+    struct block *b = told.v;
+    size_t n;
+
+    bed_open((struct bed_options){3, true, .keepers = 3, .snapshot_entries = 24});
+    bed_write(10);
+    begin_lying();
+    world_crash(bed.w, 0);
+    bed_write(100);
+    world_restart(bed.w, 0);
+    world_run(bed.w, 5000);
+    bed_write(30);
+    load_present();
+    own = mk_journal_segments(kept_by(0, 0)->journal, &n);
+    while (b->head.end.count < own[n - 1].start.point.count)
+        b++;
+    return b;
+}
+
 static void test_a_liar_cannot_poison_a_fill(void **state)
 {
     for (unsigned overreaches = 0; overreaches < 2; overreaches++) {
-        const struct mk_segment *own;
-        struct block *b = told.v;
-        size_t n;
+        struct block *b = leave_gap();
 
-        bed_open((struct bed_options){3, true, .keepers = 3, .snapshot_entries = 24});
-        bed_write(10);
-        begin_lying();
-        world_crash(bed.w, 0);
-        bed_write(100);
-        world_restart(bed.w, 0);
-        world_run(bed.w, 5000);
-        bed_write(30);
-        load_present();
-        own = mk_journal_segments(kept_by(0, 0)->journal, &n);
-        while (b->head.end.count < own[n - 1].start.point.count)
-            b++;
         for (size_t i = 1; overreaches && i <= 4; i++)
             absorb_changes(b, b + i);
         for (struct mk_block_record *r = b[-1].v; !overreaches && r < b[-1].v + b[-1].n; r++)
@@ -658,6 +684,27 @@ static void test_a_liar_cannot_poison_a_fill(void **state)
         expect_no_poison_and_then_a_fill();
         (void)bed_close(state);
     }
+}
+
+/* Nothing shows that honest journals continue the stretch before the liar's own gap. */
+static void test_a_fill_keeps_nothing_from_before_a_gap(void **state)
+{
+    struct block *b = leave_gap() - 4;
+    const uint64_t resumes = mk_block_start(&b->head).count;
+    const struct mk_journal *own = kept_by(0, 0)->journal;
+    size_t before, after;
+
+    (void)state;
+    (void)mk_journal_segments(own, &before);
+    remove_blocks(b - 2, b);
+    told.names_end = true;
+    world_run(bed.w, 60000);
+    bed_assert(mk_journal_segments(own, &after)[before - 1].start.point.count == resumes);
+    bed_assert(after == before + 1);
+    load_present();
+    world_run(bed.w, 300000);
+    bed_assert(
+        bed_read((struct mk_journal_request){.complete = true, .host = &bed.peers[0]}).is_complete);
 }
 
 static void test_a_liar_cannot_invent_the_end_of_a_predecessor(void **state)
@@ -716,6 +763,7 @@ int main(int argc, char **argv)
         BED_TEST(test_each_forgery_is_refused_and_the_reader_goes_to_an_honest_host),
         BED_TEST(test_omitted_blocks_are_a_gap),
         BED_TEST(test_a_host_must_give_the_rosters_of_the_present_deployment),
+        BED_TEST(test_a_reader_counts_the_rosters_that_its_bond_knows),
         BED_TEST(test_an_anchor_that_pins_its_content_stays_in_its_deployment),
         BED_TEST(test_a_cursor_of_another_history_is_refused),
         BED_TEST(test_a_withheld_end_is_not_complete),
@@ -726,6 +774,7 @@ int main(int argc, char **argv)
         BED_TEST(test_a_read_accounts_only_for_the_changes_that_it_has_seen),
         BED_TEST(test_a_long_command_needs_a_later_receipt),
         BED_TEST(test_a_liar_cannot_poison_a_fill),
+        BED_TEST(test_a_fill_keeps_nothing_from_before_a_gap),
         BED_TEST(test_a_liar_cannot_invent_the_end_of_a_predecessor),
         BED_TEST(test_a_folder_whose_last_block_is_damaged_is_not_complete),
     };
