@@ -31,8 +31,7 @@ enum mk_query_mode {
 struct mk_query_request {
     struct mk_bytes query;
     enum mk_query_mode mode;
-    bool
-        with_proof; /* a quorum signs; it is certified unless the mode is ONE_MEMBER, which fails */
+    bool with_proof; /* a quorum signs, under either trust; not with MK_QUERY_ONE_MEMBER */
     uint32_t timeout_ms;
 };
 
@@ -67,9 +66,8 @@ void mk_querying_cancel(struct mk_querying *q);
 
 /* --- offline proofs --------------------------------------------------------------------------- */
 
-#define MK_QUERY_PROOF_MAGIC                                             \
-    "mosaik.answer.v1\n" /* the bytes are this text, then pc(QueryProof) \
-                          */
+/* The bytes are this text, then pc(QueryProof). */
+#define MK_QUERY_PROOF_MAGIC "mosaik.answer.v1\n"
 
 /* The fields up to the certificate are as in struct mk_proof. The certificate's index is the entry
  * of the log, and its surface id is a hash of the last three fields (spec/trust.md, "Queries"). */

@@ -1,9 +1,11 @@
 /* read_transaction.h - reading several keys, ranges and maps as they were at one entry of the log.
  *
+ *     const struct mk_read_request request = {.timeout_ms = 5000};
+ *     const struct mk_key_request wanted = {key, 5000};
  *     struct mk_read_transaction *t;
  *
- *     if (mk_read_begin_wait(bond, &t, &(struct mk_read_request){.timeout_ms = 5000}, &fault) == 0)
- * { mk_read_lookup_wait(t, &entry, &balances, &(struct mk_key_request){key, 5000}, &arena, &fault);
+ *     if (mk_read_begin_wait(bond, &t, &request, &fault) == 0) {
+ *         mk_read_lookup_wait(t, &entry, &balances, &wanted, &arena, &fault);
  *         mk_read_range_wait(t, &page, &orders, &ask, &arena, &fault);
  *         mk_read_end(t);
  *     }
