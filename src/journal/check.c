@@ -594,13 +594,8 @@ int mk_check_block(struct mk_journal_check *c, struct mk_buf *out, const struct 
     if (mk_place_precedes(c->committees, end, c->at.place))
         return mk_fault(reterr, MK_ESIGNATURE, "a block is out of order");
     p = mk_alloc(sizeof *p);
-    *p = (struct check_pass){c,
-                             b,
-                             &c->committees.v[rank - 1],
-                             arena,
-                             reterr,
-                             mk_schema_digest(&mk_receipt_type),
-                             mk_marker_digest()};
+    *p = (struct check_pass){
+        c, b, &c->committees.v[rank - 1], arena, reterr, mk_receipt_schema(), mk_marker_digest()};
     p->must_meet = !c->is_selection && !has_gap && end.deployment == c->at.place.deployment;
     mk_block_before(&p->before, &b->head);
     p->ends = p->before;

@@ -380,7 +380,6 @@ static int journal_recover(struct mk_journal *j, const struct mk_segment_index *
     return rv;
 }
 
-/* A backup of a running node may have an index that is newer than its segment. */
 /* 0 if it cannot be read. */
 static uint64_t journal_file_size(const struct mk_journal *j, const struct mk_journal_path *path)
 {
@@ -406,6 +405,7 @@ static int journal_load_segment(struct mk_journal *j, struct mk_block_point star
     struct mk_segment_index x;
     int rv = mk_segment_index_load(j->env, &x, mk_segment_path(&j->folder, start, "idx").text,
                                    &(struct mk_search){.n = 0});
+    /* A backup of a running node may have an index that is newer than its segment. */
     const bool is_indexed =
         rv == 0 && mk_block_point_cmp(x.segment.start.point, start) == 0 && size >= x.segment.size;
 

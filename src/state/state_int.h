@@ -19,11 +19,11 @@
 
 #include <mosaik/evidence.h>
 
-/** One command being applied. */
 /** Appends an error to s->outcome. Sessions and receipts replicate that, so it has the cause only
  * from MK_PROTOCOL_CAUSES on. */
 void mk_state_put_refusal(struct mk_state *s, int err, const char *rule, struct mk_cause_tag tag);
 
+/** One command being applied. */
 struct mk_apply {
     struct mk_state *s;
     uint64_t index;

@@ -47,51 +47,54 @@ static uint64_t presence_durable_end(struct mk_store *s)
     return mk_slot_current(s)->end - (s->writing ? s->flight.n : 0);
 }
 
+/* Reads n bytes back. MK_EEXISTS: they are not frames of that segment. ret_last is the offset of
+ * the last frame in them. */
+static int presence_read_frames(const struct mk_store *s, uint64_t *ret_last, struct mk_file *file,
+                                struct mk_frame_mark from, size_t n)
+{
+    struct mk_buf bytes = {0};
+    size_t n_read = 0;
+    int rv = mk_file_read(file, mk_buf_grow(&bytes, n), n, from.offset, &n_read);
+
+    if (rv == 0 &&
+        (n_read < n || !mk_frames_are_of(ret_last, mk_buf_bytes(&bytes), s->key, from.segment)))
+        rv = MK_EEXISTS;
+    mk_buf_done(&bytes);
+    return rv;
+}
+
 /* `cp` keeps the inode, and later frames may have been written over the copy. So the headers of
  * all frames since the last look are read back. */
 static bool presence_was_overwritten(struct mk_store *s, const struct mk_slot *slot)
 {
     struct mk_frame_mark *from = &s->presence.from;
     const uint64_t end = presence_durable_end(s);
-    struct mk_buf bytes = {0};
-    bool is_gone = false;
-    size_t n = 0;
+    uint64_t last = 0;
+    int rv;
 
     if (from->segment != s->segment)
         *from = (struct mk_frame_mark){s->segment, 0};
     MK_ASSERT(from->offset <= end && end <= slot->size);
     if (from->offset == end || s->status != 0) /* a failed write may have left a torn frame */
         return false;
-    if (mk_file_read(s->file, mk_buf_grow(&bytes, end - from->offset), end - from->offset,
-                     from->offset, &n) == 0) {
-        uint64_t last = 0;
-
-        is_gone = n < bytes.n || !mk_frames_are_of(&last, mk_buf_bytes(&bytes), s->key, s->segment);
-        if (!is_gone) /* an idle store reads its last frame again */
-            from->offset += last;
-    }
-    mk_buf_done(&bytes);
-    return is_gone;
+    rv = presence_read_frames(s, &last, s->file, *from, end - from->offset);
+    if (rv == 0) /* an idle store reads its last frame again */
+        from->offset += last;
+    return rv == MK_EEXISTS;
 }
 
 /* Another date or inode is only a reason to look. If it counted as a loss, one `touch` on each host
  * would stop a committee. */
 static int presence_read_slot_again(struct mk_store *s, struct mk_slot *slot, const char *path)
 {
-    struct mk_buf bytes = {0};
     struct mk_file *file;
-    uint64_t last = 0;
-    size_t n = 0;
     int rv = mk_file_open(s->env, &file, path, MK_OPEN_READ);
 
     if (rv != 0)
         return rv;
-    rv = mk_file_read(file, mk_buf_grow(&bytes, slot->end), slot->end, 0, &n);
+    rv = presence_read_frames(s, &(uint64_t){0}, file, (struct mk_frame_mark){slot->segment, 0},
+                              slot->end);
     mk_file_close(file);
-    if (rv == 0 &&
-        (n < bytes.n || !mk_frames_are_of(&last, mk_buf_bytes(&bytes), s->key, slot->segment)))
-        rv = MK_EEXISTS;
-    mk_buf_done(&bytes);
     return rv != 0 ? rv : mk_place_look(s->env, &slot->stamp, path, NULL);
 }
 

@@ -180,7 +180,6 @@ static struct mk_from serve_plain_from(const struct mk_from *from)
     return (struct mk_from){.tag = from->u.held.of_ranges ? mk_from_Ranges : mk_from_Lookups};
 }
 
-/* Which surface, and can it be read as asked? */
 unsigned mk_serve_refuse_closed(struct mk_conv *c, const struct mk_surface *s,
                                 char detail[MK_REASON_MAX])
 {
@@ -195,6 +194,7 @@ unsigned mk_serve_refuse_closed(struct mk_conv *c, const struct mk_surface *s,
     return MK_CLOSE_REFUSED;
 }
 
+/* Which surface, and can it be read as asked? */
 static unsigned serve_check_hello(struct mk_serve *s, struct mk_conv *c,
                                   const struct mk_surface_hello *hello, unsigned *ret_surface,
                                   char detail[MK_REASON_MAX])

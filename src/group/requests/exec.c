@@ -610,18 +610,6 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader)
     mk_buf_done(&b);
 }
 
-static bool exec_lacks_room(struct mk_bytes outcome)
-{
-    struct mk_arena arena = {0};
-    const struct mk_outcome *o = mk_decode_in(&arena, &mk_outcome_type, outcome);
-    struct mk_fault why;
-    const bool lacks =
-        o != NULL && mk_cause_of(mk_outcome_fault(o, &why), &why) == MK_CAUSE_NO_ROOM;
-
-    mk_arena_done(&arena);
-    return lacks;
-}
-
 /* Links are no part of the state, so its refusal for lack of room cannot name who is absent. */
 static void exec_name_absent(const struct mk_waiter *w, struct mk_bytes outcome)
 {
@@ -630,7 +618,8 @@ static void exec_name_absent(const struct mk_waiter *w, struct mk_bytes outcome)
     struct mk_buf peers = {0}, pc = {0};
 
     if (outcome.p[0] == 0 /* its status */ || x->conv == NULL ||
-        !mk_link_speaks(x->conv->link, MK_PROTOCOL_ABSENT) || !exec_lacks_room(outcome))
+        !mk_link_speaks(x->conv->link, MK_PROTOCOL_ABSENT) ||
+        mk_limits_cause_of(outcome) != MK_CAUSE_NO_ROOM)
         return;
     for (unsigned i = 0; i < g->members.n; i++) {
         const struct mk_member *m = g->members.v[i];

@@ -7,7 +7,7 @@
 #include <internal/outcome.h>
 #include <mosaik/values.h>
 
-static enum mk_cause limits_cause_of(struct mk_bytes outcome)
+enum mk_cause mk_limits_cause_of(struct mk_bytes outcome)
 {
     struct mk_arena arena = {0};
     const struct mk_outcome *o = mk_decode_in(&arena, &mk_outcome_type, outcome);
@@ -48,7 +48,7 @@ void mk_limits_tell(const struct mk_waiter *w, struct mk_bytes outcome)
     if (outcome.p[0] == 0 /* its status */ || x->conv == NULL ||
         !mk_link_speaks(x->conv->link, MK_PROTOCOL_LIMITS))
         return;
-    cause = limits_cause_of(outcome);
+    cause = mk_limits_cause_of(outcome);
     if (cause != MK_CAUSE_RULE_FAILED && cause != MK_CAUSE_PAUSED)
         return;
     note = limits_last_note(w, cause == MK_CAUSE_PAUSED);

@@ -7,6 +7,10 @@
 
 #include "group/requests/pending.h"
 
+#include <mosaik/cause.h>
+
+/** Of pc(Outcome). */
+enum mk_cause mk_limits_cause_of(struct mk_bytes outcome);
 /** Does nothing unless the outcome, pc(Outcome), is a skip or a pause whose cause is known here. */
 void mk_limits_tell(const struct mk_waiter *w, struct mk_bytes outcome);
 

@@ -81,15 +81,14 @@ int mk_diverged_keep_copy(struct mk_group *g)
     return 0;
 }
 
-/* `copied` is the result of diverged_copy(). */
-static int diverged_remove(struct mk_group *g, int copied)
+/* Only after diverged_copy() has succeeded. */
+static int diverged_remove(struct mk_group *g)
 {
     struct mk_bytes kept[MK_COUNT(diverged_kept_facts)] = {{0}};
     struct mk_arena arena = {0};
     int rv;
 
-    /* Nothing is lost, and nothing votes or signs from this log any more. */
-    MK_ASSERT(copied == 0 && !g->order.is_open);
+    MK_ASSERT(!g->order.is_open); /* nothing votes or signs from this log any more */
     for (size_t i = 0; i < MK_COUNT(kept); i++)
         if (mk_store_get(g->disk, &kept[i], diverged_kept_facts[i]) == 0)
             kept[i] = mk_arena_bytes(&arena, kept[i]);
@@ -123,7 +122,7 @@ static void diverged_set_aside(struct mk_group *g)
     MK_GROUP_REPORT(g, MK_EVENT_REOPEN, .halt = "its log is being set aside");
     rv = diverged_copy(g, folder);
     if (rv == 0)
-        rv = diverged_remove(g, rv);
+        rv = diverged_remove(g);
     if (rv != 0) {
         mk_life_give_up(g, rv,
                         "its epoch has ended, and its log could not be set aside: free some disk "
