@@ -298,7 +298,7 @@ static void test_a_sole_survivor_resumes_only_from_the_signed_end(void **state)
         struct mk_log_end end = leave_sole_survivor();
         const struct mk_simplex_ref other = {end.view + 1, {{1}}};
 
-        end.view += 2 * has_longer_end; /* blocks that nobody has fetched */
+        end.view += has_longer_end ? 2 : 0; /* blocks that nobody has fetched */
         recover_now(4, 0xe, &end);
         world_run(c->w, 500);
         assert_false(is_followed(0, other));
