@@ -6,6 +6,8 @@
 The cases build on each other.
 """
 import asyncio
+import base64
+import json
 import shutil
 import sys
 import time
@@ -16,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 from books_bed import KEEPERS, LARGE, first_transfer, found, journal_of, keep_journal
+from door_bed import WebDoor
 from four_hosts_bed import FourHosts, four_hosts
 from program import ROOT, run
 from tap import PATIENCE, play, until
@@ -136,6 +139,22 @@ def over_http(h: FourHosts) -> None:
         assert gateway.ask(HISTORY) == (403, 'refused') and 'reader' in gateway.error['message'], gateway.error
 
 
+def by_scope(_: FourHosts) -> None:
+    """a JWT reads the history only with the scope history"""
+    from coalition import Agent, issue_jwt, new_key, peer_of
+    key = new_key()
+    public = base64.urlsafe_b64encode(bytes.fromhex(peer_of(key))).decode().rstrip('=')
+    Path('issuer.jwk').write_text(json.dumps({'kty': 'OKP', 'crv': 'Ed25519', 'x': public}), encoding='utf-8')
+    with WebDoor('site', '--key', 'auditor.key', '--issuer', 'issuer.jwk') as door, Agent() as agent:
+        gateway = Gateway()
+        gateway.said = {'url': door.url}
+        for scope, expected in ('read', 403), ('read write', 403), ('read history', 200):
+            gateway.token = issue_jwt(agent, key, {'aud': door.url, 'exp': int(time.time()) + 3600, 'scope': scope})
+            assert gateway.ask('/v1/books/maps/balances')[0] == 200, scope
+            for path in HISTORY, '/v1/books/maps/balances/history', '/v1/books/streams/memos/history':
+                assert gateway.ask(path)[0] == expected, (scope, path)
+
+
 def from_a_copy(h: FourHosts) -> None:
     """a copy of the folder verifies with every host off, and an altered one does not"""
     from coalition import MosaikError, NotFound, read_journal
@@ -185,4 +204,4 @@ def with_a_gap(_: FourHosts) -> None:
 
 if __name__ == '__main__':
     with four_hosts() as hosts:
-        sys.exit(play([typed, selected, followed, over_http, from_a_copy, with_a_gap], hosts, go_on=False) > 0)
+        sys.exit(play([typed, selected, followed, over_http, by_scope, from_a_copy, with_a_gap], hosts, go_on=False) > 0)

@@ -282,7 +282,7 @@ static unsigned http_admit(const struct server *s, struct door_client *io,
                            const struct mk_http_message *m, struct mk_fault *reterr)
 {
     struct mk_str token = mk_http_value(m, "Authorization");
-    struct door_access access = {.may_write = true};
+    struct door_access access = {.may_write = true, .may_read_history = true};
     unsigned status;
 
     mk_fault(reterr, 0, "%s",
@@ -299,6 +299,7 @@ static unsigned http_admit(const struct server *s, struct door_client *io,
     }
     mk_id_hex(&access.caller, io->caller);
     io->read_only = !access.may_write;
+    io->may_read_history = access.may_read_history;
     return status;
 }
 

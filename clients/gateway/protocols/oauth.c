@@ -168,8 +168,8 @@ static unsigned oauth_check(struct door_oauth *o, struct door_access *ret, struc
     else if (!may_write && !oauth_has_scope(p, claims, "read"))
         status = mk_fault(reterr, 403, "token: it has neither the scope read nor write");
     else
-        *ret =
-            (struct door_access){mk_hash(subject.n > 0 ? mk_str_bytes(subject) : token), may_write};
+        *ret = (struct door_access){mk_hash(subject.n > 0 ? mk_str_bytes(subject) : token),
+                                    may_write, oauth_has_scope(p, claims, "history")};
     if (rv != 0 && o->remote && o->failures == 0) /* its key may be new */
         mk_timer_start(o->loop, &o->refresh, o->tried_ns + REFETCH_NS);
     mk_buf_done(&payload);

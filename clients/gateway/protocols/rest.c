@@ -346,6 +346,8 @@ static bool rest_admit(struct door_rest *x, struct mk_list *requests, const stru
 
     if (rest_is_call(x) && who->read_only)
         return rest_refuse(x, 403, "refused", "a call needs a token with the scope write");
+    if (rest_is_history(x) && !who->may_read_history)
+        return rest_refuse(x, 403, "refused", "the history needs a token with the scope history");
     mk_list_each_of (const struct door_rest, other, requests, node)
         alike += rest_is_watch(other) == rest_is_watch(x);
     if (alike <= REST_REQUESTS_MAX)

@@ -44,7 +44,7 @@ struct door_client {
     /** message is lent. status is the HTTP status of a response, and 0 for any other message. */
     void (*send)(struct door_client *client, json_t *message, unsigned status);
     char caller[MK_ID_HEX]; /* whom a consent is bound to */
-    bool http, read_only;
+    bool http, read_only, may_read_history;
     bool brief;               /* it has asked for door_mcp_brief() */
     bool call_tools;          /* and for the tools of mcp_calls.h */
     bool greeted, can_elicit; /* by `initialize` */
