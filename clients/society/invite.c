@@ -246,6 +246,20 @@ static bool invite_may_need_votes(struct coa_tool *t, const struct membership *m
             membership_list_named(l, x->name, true) != NULL);
 }
 
+/* An owner who means to vote, before the host has joined, would otherwise not learn of it. */
+static void invite_note_replaced(struct coa_tool *t, const struct membership_list *before,
+                                 const struct society_invitation *x)
+{
+    const struct membership_record *same = membership_list_named(before, x->name, true);
+
+    if (x->host && same != NULL && !same->peer.some &&
+        membership_record_standing(same, society_now_s(t->loop)) == membership_standing_Member)
+        coa_tool_note(t,
+                      "the earlier invitation for %s no longer works; send this one instead. "
+                      "Other owners run add-host only after that host has joined",
+                      x->name.p);
+}
+
 /* *ret_code is that of `society approve`, if the hosts have yet to agree. */
 static int invite_offer(struct coa_tool *t, const char **ret_code, struct society_invitation *io,
                         const struct membership *m, const char *path)
@@ -283,6 +297,8 @@ static int invite_offer(struct coa_tool *t, const char **ret_code, struct societ
         if (status != 0 && path != NULL)
             mk_files_remove(t->loop, path, 0);
     }
+    if (status == 0)
+        invite_note_replaced(t, &list, io);
     if (status == 0 && invite_may_need_votes(t, m, &list, io))
         *ret_code = society_note_awaited(t, m, io->name);
     if (io->expires_s == SOCIETY_NEVER_S)

@@ -35,6 +35,14 @@ def four(team):
     until(lambda: numbers(team) == (3, 2, 1), 'four hosts')
     said = run('society', 'add-host', 'team', '--name', 'nobody', cwd=team.folder).err
     assert '1 of the 5 members can fork' in said and 'society quorum DIR two-thirds' in said, said
+    assert 'earlier invitation' not in said, said
+
+
+def invited_twice(team):
+    """an owner who agrees before the host has joined replaces its invitation, and is told so"""
+    until(lambda: 'nobody' in team.does('society', 'members', 'carol-host'), 'the invitation')
+    said = run('society', 'add-host', 'carol-host', '--name', 'nobody', '-o', 'again.invite', cwd=team.folder).err
+    assert 'the earlier invitation for nobody no longer works' in said, said
 
 
 def five(team):
@@ -64,4 +72,4 @@ def consent(team):
             until(lambda door=door, name=name: 'error' not in door.value('post_task', once=name, text=name), 'a task')
 
 
-play_in_team(four, five, consent, go_on=False)
+play_in_team(four, invited_twice, five, consent, go_on=False)
