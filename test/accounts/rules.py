@@ -88,7 +88,7 @@ def inviting() -> None:
         w.eve.invite(peer('i0'))
     for n in range(256):
         w.operator.invite(peer(f'o{n}'), 'x' * 100)
-    with refused('withdraw one first'):
+    with refused('withdraw one first, or after a handover'):
         w.operator.invite(peer('i'))
     assert [len(client.my_invitations()) for client in (w.ann, w.eve, w.operator, w.stranger)] == [3, 0, 256, 0]
     w.i0.use_invitation(peer('cat'))

@@ -323,7 +323,26 @@ def public_club(s: Story) -> None:
     s.bob.fails('private', 'range', 'notes')
 
 
+def new_operator(s: Story) -> None:
+    """after a handover the new operator ends the former key's invitations, and no others"""
+    heir, withdraw = ('--key', 'heir.key', '--timeout', PATIENCE), ('call', 'public', 'withdraw_former_invitations')
+    must('call', 'public', 'invite', json.dumps({'key': ask('key', 'show', 'first.key')['peer']}), *OPERATOR)
+    s.cat.renew('public')
+    s.cat(*joining(f'https://club.example/#invite={s.secrets[0]}', 'Cat'))
+    s.cat('invite')
+    for n in range(33):
+        must('call', 'public', 'invite', json.dumps({'key': f'{n:064x}'}), *OPERATOR)
+    must('key', 'new', 'heir.key')
+    must('deploy', 'public', '--component', 'club', '--take-over', '--key', 'heir.key', '-o', 'heir.deployment')
+    must('handover', 'public', 'club', '--to', 'heir.deployment', *OPERATOR)
+    must('call', 'public', 'invite', json.dumps({'key': 'f' * 64}), *heir)
+    assert 'only the operator' in run(*withdraw, *OPERATOR).err
+    assert [must(*withdraw, *heir).strip() for _ in range(3)] == ['1', '0', '0']
+    listed = [json.loads(must('call', 'public', 'my_invitations', *key)) for key in (OPERATOR, heir)]
+    assert [len(invitations) for invitations in (*listed, s.cat('invitations'))] == [0, 1, 1], listed
+
+
 if __name__ == '__main__':
     with temporary_hosts() as running, Story(running) as story:
         sys.exit(play([started, printed_keys, first_user, same_moment, second_device, privacy, lost_laptop, recovery, no_secret_in_logs,
-                       public_club], story, go_on=False))
+                       public_club, new_operator], story, go_on=False))

@@ -6,6 +6,8 @@ export type Organisms = {
       /** Lets the key with this peer id create one account. Answers when that expires. */ "invite": {arguments: {"key": string | Uint8Array; "note"?: string; "days"?: number}; answer: bigint};
       /** Ends an unused invitation of your account. The operator can end any. */ "WithdrawInvitation": {arguments: {"key": string | Uint8Array}; answer: unknown};
       /** Ends an unused invitation of your account. The operator can end any. */ "withdraw_invitation": {arguments: {"key": string | Uint8Array}; answer: unknown};
+      /** For the operator: ends up to 32 unused invitations that earlier operator keys made. Answers how many are left. */ "WithdrawFormerInvitations": {arguments: Record<string, never> | undefined; answer: number};
+      /** For the operator: ends up to 32 unused invitations that earlier operator keys made. Answers how many are left. */ "withdraw_former_invitations": {arguments: Record<string, never> | undefined; answer: number};
       /** Sent with an invitation's key: names the device that may join. */ "UseInvitation": {arguments: {"device": string | Uint8Array}; answer: unknown};
       /** Sent with an invitation's key: names the device that may join. */ "use_invitation": {arguments: {"device": string | Uint8Array}; answer: unknown};
       /** Creates an account with the sender as its device. `invitation` is the peer id that has named the sender. */ "Join": {arguments: {"name": string; "device_name": string; "invitation"?: string | Uint8Array | null}; answer: string};

@@ -35,7 +35,7 @@ _OPERATOR = '00' * 32  # in the place of an account's id
 _TEXT_BYTES = 100
 _LINKS_MAX = 4
 _OPERATOR_INVITATIONS_MAX = 256  # their list fits into one answer
-_EXPIRED_AT_ONCE = 32
+_ENDED_AT_ONCE = 32
 
 
 @dataclass(frozen=True)
@@ -225,7 +225,8 @@ class Accounts(_Base):
             raise Refusal(f'days: give 1 to {self.max_invitation_days}')
         most = _OPERATOR_INVITATIONS_MAX if inviter == _OPERATOR else self.max_invitations
         if len(self._grants_of(inviter, Purpose.INVITATION)) >= most:
-            raise Refusal(f'invite: you have {most} unused invitations; withdraw one first')
+            advice = ', or after a handover send withdraw_former_invitations' if inviter == _OPERATOR else ''
+            raise Refusal(f'invite: you have {most} unused invitations; withdraw one first{advice}')
         return self._add_grant(GrantId(Purpose.INVITATION, key), inviter, days * _DAY_MS, _checked('note', note, least=0))
 
     @command
@@ -236,6 +237,16 @@ class Accounts(_Base):
         if grant is None or inviter not in (grant.account, _OPERATOR):
             raise Refusal('invitation: you have no unused one with this key; it may have been used')
         self._put_grant(which, None)
+
+    @command
+    def withdraw_former_invitations(self) -> u16:
+        """For the operator: ends up to 32 unused invitations that earlier operator keys made. Answers how many are left."""
+        if not self.from_operator:
+            raise Refusal('operator: only the operator may do that; send it with the operator key')
+        former = [which for which in self._grants_of(_OPERATOR) if self.account_grants[which].made_by != self.sender]
+        for which in former[:_ENDED_AT_ONCE]:
+            self._put_grant(which, None)
+        return len(former[_ENDED_AT_ONCE:])
 
     @query
     def my_invitations(self) -> list[Invitation]:
@@ -497,7 +508,7 @@ class Accounts(_Base):
             self.set_timer(_TIMER, until_ms)
 
     def _expire_grants(self) -> None:
-        for _ in range(_EXPIRED_AT_ONCE):
+        for _ in range(_ENDED_AT_ONCE):
             due = next(self.account_grants_by_time.range(stop=self.time_ms + 1, limit=1), None)
             if due is None:
                 break
