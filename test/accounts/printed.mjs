@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import {test} from 'node:test';
 
-import {parseLink} from '../../npm/account-links.js';
+import {formatLink, parseLink} from '../../npm/account-links.js';
 import {checkRecoveryKey, findLink, newRecoveryKey} from '../../npm/accounts.js';
 import {recoverySecret} from '../../npm/recovery-key.js';
 
@@ -11,6 +11,37 @@ const KEY = '01237-4567K-89ABE-CDEFY-GHJKN-MNPQ1-RSTVW-WXYZ4';
 
 /** @param {string} typed @param {number} group */
 const hasTypo = (typed, group) => assert.throws(() => checkRecoveryKey(typed), {code: 'typo', message: new RegExp(`^group ${group} `)}, typed);
+
+let seed = 1;
+const below = (/** @type {number} */ n) => (seed = seed * 48271 % 2147483647) % n;
+/** @param {string} alphabet @param {number} n */
+const pick = (alphabet, n) => Array.from({length: n}, () => alphabet[below(alphabet.length)]).join('');
+
+/** Up to three edits, with characters that are often valid there. @param {string} text @param {string} alphabet */
+function damage(text, alphabet) {
+  for (let edits = below(4); edits > 0; edits--) {
+    const at = below(text.length + 1);
+    text = text.slice(0, at) + pick(alphabet, below(3)) + text.slice(at + below(3));
+  }
+  return text;
+}
+
+/** What it returns, or undefined if it refuses with that code. @template T @param {() => T} parse @param {string} code */
+function accepted(parse, code) {
+  try {
+    return parse();
+  } catch (/** @type {any} */ error) {
+    assert.equal(error.code, code);
+    return undefined;
+  }
+}
+
+/** By long division, which the product does not use. @param {string} group */
+function groupNumber(group) {
+  let bits = [...group].reduce((sum, character, i) => sum ^ ALPHABET.indexOf(character) << 4 - i, 0);
+  for (let shift = 3; shift >= 0; shift--) if (bits & 32 << shift) bits ^= 0b100101 << shift;
+  return bits;
+}
 
 test('a printed key keeps its secret in every release', () => {
   assert.deepEqual([...recoverySecret(KEY)], [...Array(32).keys()]);
@@ -40,10 +71,43 @@ test('each wrong character, swap of neighbours and swap of groups names its grou
   hasTypo([groups[1], groups[0], ...groups.slice(2)].join('-'), 1);
 });
 
+test('a random text is a key exactly if its eight groups check, and the secret is what was typed', () => {
+  const outcomes = new Set();
+  for (let i = 0; i < 5000; i++) {
+    const whole = Array.from({length: 8}, (_, place) => {
+      const start = pick(ALPHABET, 4);
+      return start + [...ALPHABET].find((last) => groupNumber(start + last) === place + 1);
+    }).join('-');
+    const typed = damage(whole, `${ALPHABET}U-- `), groups = [...typed.replace(/[- ]/g, '').match(/.{1,5}/g) ?? []];
+    const valid = groups.length === 8 && groups.every((group, place) => /^[^U]{5}$/.test(group) && groupNumber(group) === place + 1);
+    assert.equal(accepted(() => checkRecoveryKey(typed), 'typo'), valid ? groups.join('-') : undefined, typed);
+    if (valid) assert.equal([...recoverySecret(typed)].map((digit) => ALPHABET[digit]).join(''), groups.map((group) => group.slice(0, 4)).join(''));
+    outcomes.add(`${valid} ${typed === whole}`);
+  }
+  assert.deepEqual([...outcomes].sort(), ['false false', 'true false', 'true true']);
+});
+
+test('a random text is a link exactly if it ends with a whole fragment, and its parts are those of that fragment', () => {
+  const hex = '0123456789abcdef', outcomes = new Set();
+  const isId = (/** @type {string} */ part) => part.length === 64 && [...part].every((digit) => hex.includes(digit));
+  for (let i = 0; i < 20000; i++) {
+    const page = ['https://a.example/', `https://a.example/?invite=${pick(hex, 64)}`, `https://a.example/#invite=${pick(hex, 64)}`][below(3)];
+    const text = damage(formatLink(page, pick(hex, 64), below(2) ? pick(hex, 64) : undefined), `${hex}${hex}Ag#=.& \n`);
+    const fragment = text.includes('#') ? text.slice(text.lastIndexOf('#')).trimEnd() : '', parts = fragment.slice('#invite='.length).split('.');
+    const kind = {'1#invite=': 'invitation', '2#device=': 'device'}[parts.length + fragment.slice(0, '#invite='.length)];
+    const expected = kind && parts.every(isId) ? {kind, secret: parts[0], account: parts[1]} : undefined;
+    assert.deepEqual(accepted(() => parseLink(text), 'invalid'), expected, text);
+    if (expected) {
+      assert.deepEqual(findLink(text), {kind, link: text.trim()});
+      assert.equal(accepted(() => parseLink(text, kind === 'device' ? 'invitation' : 'device'), 'invalid'), undefined);
+    }
+    outcomes.add(expected?.kind);
+  }
+  assert.equal(outcomes.size, 3);
+});
+
 test('a damaged link or key is accepted or refused with advice, and no message repeats a secret', () => {
   const secret = 'ab'.repeat(32), valid = [`https://a.example/#invite=${secret}`, `https://a.example/x?y#device=${secret}.${'cd'.repeat(32)}`, KEY];
-  let seed = 1;
-  const below = (/** @type {number} */ n) => (seed = seed * 48271 % 2147483647) % n;
   for (let i = 0; i < 20000; i++) {
     const whole = valid[below(3)], at = below(whole.length);
     const text = whole.slice(0, at) + String.fromCharCode(below(below(2) ? 128 : 65536)).repeat(below(3)) + whole.slice(at + below(4));
