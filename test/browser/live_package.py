@@ -166,7 +166,7 @@ def beside_lie(p: Project, lie: str) -> None:
     assert ('code' in entry or entry == truth) and ('code' in entries or entries == [truth])
     until(lambda: any(lie in told(host) for host in 'abc'), 'the lie')
     first = until(lambda: page('seen', late), 'the new watch to begin or give up')[0]
-    assert first['type'] in ('failed', 'stale') or first.items() >= (truth | {'type': 'set'}).items()
+    assert first['type'] in ('failed', 'stale') or first == truth | {'type': 'set', 'version': first['version'], 'last': first['last']}
     until(lambda: len(page('seen', early)) > 2, 'the old watch to go on or give up')
     assert shown(early) in ([old], [old, new]) and shown(late) in ([], [new])
     page('close')

@@ -148,7 +148,8 @@ def schema_of(part: Any) -> Any:
 def read_all(env: dict[str, str]) -> list[tuple[Any, Any]]:
     """The first page and the first entry of each surface, with their schemas."""
     document, values = load('site/openapi.json'), []
-    assert fetch(env, '/openapi.json') | {'servers': document['servers']} == document
+    assert [server['url'] for server in document['servers']] == ['http://127.0.0.1:7790']
+    assert fetch(env, '/openapi.json') == document | {'servers': [{'url': '/'}, {'url': env['GATEWAY']}]}
     paths = document['paths']
     for path in (path.removesuffix('/watch') for path in paths if path.endswith('/watch')):
         page = fetch(env, path)
