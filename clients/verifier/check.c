@@ -204,14 +204,15 @@ static json_t *check_refusal(int status, const struct mk_fault *refusal)
 /* The trust fingerprint covers no calls, so the query and its answer stay bytes. */
 static json_t *check_outcome(struct door_catalog *c, const struct mk_proven_answer *p)
 {
+    json_t *outcome;
+
     if (p->is_read)
         return json_pack("{s:o}", "versions", check_versions(c, p->answer, &c->arena));
-    if (p->status == 0)
-        return json_pack("{s:o,s:o}", "query_hex", web_json_hex(p->query), "answer_hex",
-                         web_json_hex(p->answer));
-    return json_pack("{s:o,s:o,s:s}", "query_hex", web_json_hex(p->query), "refusal",
-                     json_text(mk_str_of(p->refusal.text)), "cause",
-                     mk_cause_name(mk_cause_of(p->status, &p->refusal)));
+    outcome = json_pack("{s:o}", "query_hex", web_json_hex(p->query));
+    json_object_update_new(outcome, p->status == 0
+                                        ? json_pack("{s:o}", "answer_hex", web_json_hex(p->answer))
+                                        : check_refusal(p->status, &p->refusal));
+    return outcome;
 }
 
 /* It is of no surface and has no items, so a program that expects a record finds none. */
