@@ -14,7 +14,7 @@ int society_quorum(struct coa_tool *t);
 /** Has the owner of the host in that folder agreed to the raise? */
 bool society_quorum_is_wanted(const char *folder);
 /** What so many voting hosts tolerate. all is as society_host_files_ask() gives it, and says
- * whether the quorum is raised; it may be NULL. */
+ * whether the quorum is raised; it may be empty. */
 struct mk_tolerance society_tolerance(const struct membership *m, size_t voters,
                                       struct society_statuses all);
 /** Warns if one voting host more, or one fewer, tolerates less. Where a raise would help, it offers

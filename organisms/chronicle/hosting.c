@@ -16,8 +16,9 @@ static int hosting_before(struct mk_buf *out, const struct coa_host_change *c,
     if (c->file != NULL &&
         coa_module_start(&s, &c->file->config, COA_CHRONICLE, &arena, NULL) == 0 &&
         mk_str_starts(((const struct coa_chronicle_content *)s.content)->anchor, "evm:"))
-        mk_buf_put_str(out, "the anchor contract keeps its writers. Its owner removes a former "
-                            "host's account and adds a new host's with `setWriter`.");
+        mk_buf_put_str(out, "the anchor contract keeps its writers. Remove a former "
+                            "host's account and add a new host's: its owner calls `setWriter`, or, "
+                            "if it has a threshold, so many writers call `setWriters`.");
     mk_arena_done(&arena);
     return 0;
 }

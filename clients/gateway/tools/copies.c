@@ -1,7 +1,7 @@
 /* copies.c - keeps whole copies of what offline work needs fresh and saved (offline.h).
  *
  * The board's maps are saved together, at a moment when all have reached the heads of one query.
- * So the files that a crash leaves agree with each other. */
+ * So the files agree with each other, unless a crash interrupts the save. */
 #include "gateway/calls/member.h"
 #include "gateway/calls/names.h"
 #include "gateway/directory/home.h"
