@@ -52,6 +52,11 @@ def opt_in(team, name, on):
     mandate.write_text('offline = true\n' * on + re.sub(r'(?m)^offline.*\n', '', mandate.read_text()))
 
 
+def start_gateway(team, name):
+    """One that `agent do` starts ends when it has been idle for 10 s, which may be before the test kills it."""
+    team.does('agent', 'run', name, '--background', '--linger', 10 * PATIENCE)
+
+
 def kill_gateway(team, name):
     os.kill(door_pid(team.folder / name), signal.SIGKILL)
 
@@ -62,7 +67,7 @@ def prepare(team):
     for name in 'bob', 'cat', 'dan':
         team.join(name)
         opt_in(team, name, name == 'bob')
-    team.does('agent', 'run', 'bob', '--background', '--linger', 10 * PATIENCE)
+    start_gateway(team, 'bob')
     for title, body in ('Parser', 'Accept a byte order mark.'), ('Lexer', 'Count columns.'), ('Manual', 'Explain ' * 3000):
         tasks[title] = do(team, 'ann', 'post_task', f'{title}\n\n{body}', *['--assignee', 'bob'] * (title == 'Manual'))['task']
     do(team, 'ann', 'write', 'style', '--value', 'Four spaces')
@@ -71,6 +76,7 @@ def prepare(team):
     do(team, 'dan', 'tasks')
     team.does('agent', 'stop', 'dan')
     for name, task in ('cat', 'Parser'), ('dan', 'Lexer'):
+        start_gateway(team, name)
         assert do(team, name, 'take_task', '--minutes', 120)['task'] == tasks[task]
     do(team, 'cat', 'read', NOTES, '--key', 'style')
     do(team, 'ann', 'update_task', tasks['Lexer'], '--note', 'Tabs count as one')
@@ -172,7 +178,7 @@ def return_and_freeze(team):
 
 def removed(team):
     """a member that was removed gets no copy, also after a restart, even if it never made a call"""
-    team.does('agent', 'run', 'bob', '--background', '--linger', 10 * PATIENCE)
+    start_gateway(team, 'bob')
     do(team, 'bob', 'tasks')
     team.does('society', 'remove', 'team', 'bob')
     until(lambda: any(path.name.startswith('refused') for path in copies(team, 'bob')), 'the refusal')
