@@ -13,6 +13,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 /* A statement, and the members of its roster whose signatures are good. */
 struct judged {
@@ -290,7 +291,8 @@ static void judge_find(struct judge *j, const struct judge_pair *p, enum mk_find
     j->ret->finding = finding;
     judge_describe(low, sizeof low, &p->low->s);
     judge_describe(high, sizeof high, &p->high->s);
-    snprintf(j->ret->what, sizeof j->ret->what, "%s and %s", low, high);
+    snprintf(j->ret->what, sizeof j->ret->what, "%s and %s", low,
+             strcmp(low, high) != 0 ? high : "another version of it");
 }
 
 static struct judge_pair judge_pair_of(const struct judged *low, const struct judged *high)
