@@ -459,7 +459,9 @@ int mk_place_leave(struct mk_env *e, const char *name, struct mk_bytes content,
 
 struct mk_headroom mk_env_headroom(struct mk_env *e)
 {
-    return e->ops->room(e);
+    static const struct mk_headroom unknown = {0, UINT64_MAX, UINT64_MAX, UINT64_MAX};
+
+    return e->ops->room != NULL ? e->ops->room(e) : unknown;
 }
 
 void mk_env_return_memory(struct mk_env *e)

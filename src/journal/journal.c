@@ -259,7 +259,7 @@ static int journal_check_room(const struct mk_journal *j, size_t bytes, uint64_t
 {
     if (j->error != 0 && mk_now(j->env) < j->retry_ns)
         return j->error;
-    if (bytes > MK_BLOCK_MAX || j->backlog > MK_BLOCK_MAX)
+    if (mk_max(bytes, j->backlog) > mk_min(MK_BLOCK_MAX, mk_journal_memory_limit(j->env)))
         return MK_EFULL;
     return mk_env_headroom(j->env).disk_free < mk_add_sat(reserve, j->backlog + bytes) ? MK_ENOSPACE
                                                                                        : 0;

@@ -19,7 +19,7 @@ void mk_journal_free(struct mk_journal *j);
 const struct mk_journal_path *mk_journal_folder_of(const struct mk_journal *j);
 
 /** reserve: the free disk space that must remain. 0, or why the block is lost: MK_ENOSPACE;
- * MK_EFULL: the disk is too slow; MK_EIO. */
+ * MK_EFULL: the disk is too slow, or memory is short; MK_EIO. */
 int mk_journal_append(struct mk_journal *j, const struct mk_journal_block *b, uint64_t reserve);
 /** Begins to write what was appended, instead of gathering more. */
 void mk_journal_hurry(struct mk_journal *j);

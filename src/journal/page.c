@@ -20,6 +20,7 @@ struct mk_page_plan {
     bool inclusive, is_full;
     struct mk_journal_answer answer;
     struct mk_buf blocks;
+    uint64_t block_max; /* bytes; a block is copied twice */
 };
 
 /* --- gaps ------------------------------------------------------------------------------------- */
@@ -106,6 +107,7 @@ struct mk_page_plan *mk_page_plan_new(struct mk_env *e, struct mk_journals all,
         return NULL;
     p = mk_alloc(sizeof *p);
     p->env = e;
+    p->block_max = mk_journal_memory_limit(e) / 2;
     if (q->surface.some)
         p->search = mk_search_of(&q->surface.v, q->key.some ? &q->key.v : NULL);
     for (; k < all.n && p->segments.n == 0; k++) {
@@ -147,11 +149,30 @@ void mk_page_plan_free(struct mk_page_plan *p)
 /* --- reading ---------------------------------------------------------------------------------- */
 
 /* The asker must hear of what is lost, so a page that has blocks ends before it. */
+static void page_note_gap(struct mk_page_plan *p)
+{
+    p->is_full = p->blocks.n > 0;
+    p->answer.missing += !p->is_full;
+}
+
 static void page_note_damage(struct mk_page_plan *p, const struct mk_journal_path *path)
 {
     p->damage = *path;
-    p->is_full = p->blocks.n > 0;
-    p->answer.missing += !p->is_full;
+    page_note_gap(p);
+}
+
+/* The reader then asks another host for it. A length beyond the segment's end is damage. */
+static bool page_skip_too_large(struct mk_page_plan *p, struct mk_file *f, uint64_t *io_offset,
+                                const struct mk_segment *s)
+{
+    const uint64_t left = s->size - *io_offset;
+    const uint64_t size = left > p->block_max ? mk_journal_frame_size(f, *io_offset) : 0;
+
+    if (size <= p->block_max || size > left)
+        return false;
+    *io_offset += size;
+    page_note_gap(p);
+    return true;
 }
 
 static int page_take_block(struct mk_page_plan *p, struct mk_file *f, uint64_t *io_offset,
@@ -215,7 +236,7 @@ static void page_read_segment(struct mk_page_plan *p, const struct mk_segment *s
             offset = i < n_terms ? terms[i].offset : UINT64_MAX;
         if (offset >= s->size)
             break;
-        if (page_take_block(p, f, &offset, s) == 0)
+        if (page_skip_too_large(p, f, &offset, s) || page_take_block(p, f, &offset, s) == 0)
             continue;
         page_note_damage(p, &path);
         offset = selects ? offset + 1 : page_find_stop(p, x, offset, /* before= */ false);

@@ -327,7 +327,8 @@ static void recorder_save_now(struct mk_recorder *r, uint64_t index)
     for (size_t i = 0; i < recorder_n_stops(r) && recorder_stops(r)[i].entry <= index; i++)
         end = recorder_stops(r)[i];
     mk_journal_flush(r->journal);
-    if (end.offset == 0 || mk_journal_error(r->journal) != 0)
+    if (end.offset == 0 || mk_journal_error(r->journal) != 0 ||
+        end.offset > mk_journal_memory_limit(r->env) / 2) /* it is copied twice */
         return;
     b = recorder_block(r, &end);
     mk_block_put(&tail, &b);
@@ -595,6 +596,13 @@ static void recorder_note_stop(struct mk_recorder *r, const struct recorder_entr
         recorder_renew(r);
 }
 
+/* A member that replays a long log has no certificates until it has caught up. */
+static bool recorder_holds_too_much(const struct mk_recorder *r)
+{
+    return r->pending.n > RECORDER_BLOCK_BYTES &&
+           r->pending.n > mk_min(RECORDER_PENDING_MAX, mk_journal_memory_limit(r->env));
+}
+
 void mk_recorder_applied(struct mk_recorder *r, struct mk_bytes entry, const struct mk_applied *a)
 {
     struct recorder_entry x = {.point = recorder_last(r).point, recorder_last(r).unproven};
@@ -609,7 +617,7 @@ void mk_recorder_applied(struct mk_recorder *r, struct mk_bytes entry, const str
         mk_buf_done(&r->commits);
     if (r->pending.n > had)
         recorder_note_stop(r, &x);
-    if (r->pending.n > RECORDER_PENDING_MAX || x.point.count != recorder_count_of(s))
+    if (recorder_holds_too_much(r) || x.point.count != recorder_count_of(s))
         recorder_begin_anew(r, r->entry);
     if (r->pending.n == 0)
         return;

@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#define SEGMENT_MEMORY_MIN (1u << 20) /* an ordinary page */
 #define SEGMENT_CHECKSUM 16u
 #define SEGMENT_BUCKETS 256u
 #define SEGMENT_STOP_BYTES (256u << 10)
@@ -146,6 +147,18 @@ static int segment_open_frame(const struct mk_env *e, struct mk_buf *io)
     return rv;
 }
 
+uint64_t mk_journal_frame_size(struct mk_file *f, uint64_t offset)
+{
+    struct mk_buf length = {0};
+    const uint64_t size =
+        segment_read(f, &length, sizeof(uint32_t), offset) == 0
+            ? sizeof(uint32_t) + mk_read_u32le(&(struct mk_reader){length.p, length.n})
+            : 0;
+
+    mk_buf_done(&length);
+    return size;
+}
+
 int mk_journal_get_frame(struct mk_env *e, struct mk_file *f, struct mk_buf *out,
                          uint64_t *io_offset, uint64_t size)
 {
@@ -163,6 +176,13 @@ int mk_journal_get_frame(struct mk_env *e, struct mk_file *f, struct mk_buf *out
     if (rv == 0)
         *io_offset = body + n;
     return rv;
+}
+
+uint64_t mk_journal_memory_limit(struct mk_env *e)
+{
+    const uint64_t part = mk_env_headroom(e).memory_free / (mk_env_encrypts(e) ? 8 : 4);
+
+    return mk_max(part, SEGMENT_MEMORY_MIN);
 }
 
 /* --- terms ------------------------------------------------------------------------------------ */

@@ -67,6 +67,8 @@ bool mk_segment_parse_name(struct mk_block_point *ret, const char *name);
 void mk_journal_put_frame(struct mk_env *e, struct mk_buf *out, struct mk_bytes content);
 /** The same with a block as its content. */
 void mk_journal_put_block(struct mk_env *e, struct mk_buf *out, const struct mk_journal_block *b);
+/** The bytes of the frame at that offset; 0: it cannot be read. */
+uint64_t mk_journal_frame_size(struct mk_file *f, uint64_t offset);
 /** Replaces out with the content of the frame at *io_offset, and moves that on. MK_ECORRUPT, also
  * if it ends beyond `size`; MK_EIO. */
 int mk_journal_get_frame(struct mk_env *e, struct mk_file *f, struct mk_buf *out,
@@ -86,5 +88,9 @@ void mk_segment_index_select(struct mk_segment_index *ret, const struct mk_segme
                              const struct mk_search *search);
 /** Rebuilds it from the segment, up to the first frame that is torn or damaged. MK_EIO. */
 int mk_segment_scan(struct mk_env *e, struct mk_segment_index *ret, const char *path);
+
+/** The most bytes of records that one buffer may take now. Such a buffer is copied, and each copy
+ * may round its size up to the double. A journal must have a gap rather than end its node. */
+uint64_t mk_journal_memory_limit(struct mk_env *e);
 
 #endif

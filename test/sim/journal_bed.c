@@ -13,7 +13,6 @@
 
 #include <stdlib.h>
 
-#define FIRST_CLIENT 10u /* its node */
 #define FIRST_MEMBERS 4u
 
 struct bed bed;
@@ -611,7 +610,7 @@ void bed_become_operator(unsigned client)
 {
     mk_network_close(bed.clients[client].network);
     bed.clients[client].key = bed.operator_;
-    client_open(&bed.clients[client], FIRST_CLIENT + client);
+    client_open(&bed.clients[client], BED_FIRST_CLIENT + client);
 }
 
 void bed_open(struct bed_options o)
@@ -642,7 +641,7 @@ void bed_open(struct bed_options o)
     while (!is_settled(bed.members, 1))
         pause_within(0);
     for (unsigned i = 0; i < BED_CLIENTS; i++)
-        client_open(&bed.clients[i], FIRST_CLIENT + i);
+        client_open(&bed.clients[i], BED_FIRST_CLIENT + i);
     for (unsigned i = 0; i < BED_WRITERS; i++)
         bed.writers[i] = (struct bed_writer){
             .exec.cb = writer_exec_cb, .timer.cb = writer_timer_cb, .client = &bed.clients[i % 2]};

@@ -22,9 +22,10 @@
 #define BED_WRITERS 4u
 #define BED_KEYS 6u
 #define BED_COMMANDS_MAX 4096u
-#define BED_COPY 20u     /* the node on which folders are read */
-#define BED_SET_TIMER 4u /* a command's first byte; the timer changes each surface once */
-#define BED_BURST 5u     /* with the key 0, it makes more commits than an outcome names */
+#define BED_FIRST_CLIENT 10u /* its node */
+#define BED_COPY 20u         /* the node on which folders are read */
+#define BED_SET_TIMER 4u     /* a command's first byte; the timer changes each surface once */
+#define BED_BURST 5u         /* with the key 0, it makes more commits than an outcome names */
 #define BED_MS 120000u
 
 enum bed_surface { BED_LEFT, BED_RIGHT, BED_STREAM, BED_SURFACES };

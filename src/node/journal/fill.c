@@ -222,7 +222,8 @@ static void fill_timer_cb(struct mk_timer *t)
     const struct fill_part *last = fill_last_part(f);
     struct mk_env *e = f->keeper->node->env;
 
-    if (last != NULL && mk_journal_backlog(last->journal) > FILL_BACKLOG_MAX)
+    if (last != NULL && mk_journal_backlog(last->journal) >
+                            mk_min(FILL_BACKLOG_MAX, mk_journal_memory_limit(e) / 2))
         mk_timer_start(e, t, mk_now(e) + FILL_PAUSE_NS);
     else
         (void)mk_journal_read(f->reader, &f->reading,

@@ -81,6 +81,8 @@ static void hosts_on_message(struct mk_conv *c, struct mk_bytes m)
 
     if (m.n < 2 || r->incoming.n + m.n > MK_JOURNAL_PAGE_MAX) {
         mk_journal_fail_host(r, MK_ESIGNATURE, "its answer is malformed");
+    } else if (r->incoming.n + m.n > mk_journal_memory_limit(r->env)) {
+        mk_journal_fail_host(r, MK_ELIMIT, "its answer needs more memory than is free here");
     } else if (m.p[0] == 0) {
         mk_buf_put(&r->incoming, m.p + 1, m.n - 1);
         mk_conv_consumed(c, m.n);
@@ -182,8 +184,8 @@ static const struct mk_journal_host *hosts_least_lacking(const struct mk_journal
 
 static int hosts_explain(const struct mk_journal_reader *r, struct mk_fault *reterr)
 {
-    static const int weightiest_first[] = {MK_ESIGNATURE, MK_ECONFLICT, MK_EREFUSED, MK_ETIMEDOUT,
-                                           MK_EUNREACHABLE};
+    static const int weightiest_first[] = {MK_ESIGNATURE, MK_ECONFLICT, MK_EREFUSED,
+                                           MK_ELIMIT,     MK_ETIMEDOUT, MK_EUNREACHABLE};
     unsigned unasked = 0;
 
     for (size_t k = 0; k < MK_COUNT(weightiest_first); k++) {

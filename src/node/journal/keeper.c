@@ -184,13 +184,15 @@ static void keeper_log_changes(const struct mk_host *h, struct mk_kept_journal *
     const int error = mk_journal_error(io->journal);
 
     if (error != io->logged_error)
-        mk_node_log(h->of, h, "journal", error != 0, "%s",
-                    error == 0 ? "the journal is written again"
-                    : error == MK_ENOSPACE
-                        ? "the journal is not written, because the log needs the remaining disk "
-                          "space; free some, or run `coalition host journal NODE --drop-before`"
-                    : error == MK_EFULL ? "the journal is not written, because the disk is too slow"
-                                        : "the journal is not written, because the disk fails");
+        mk_node_log(
+            h->of, h, "journal", error != 0, "%s",
+            error == 0 ? "the journal is written again"
+            : error == MK_ENOSPACE
+                ? "the journal is not written, because the log needs the remaining disk "
+                  "space; free some, or run `coalition host journal NODE --drop-before`"
+            : error == MK_EFULL
+                ? "the journal is not written, because the disk is too slow or memory is short"
+                : "the journal is not written, because the disk fails");
     if (divergences != io->logged_divergences)
         mk_node_log(h->of, h, "journal", /* warning= */ true,
                     "the journal has commands that the committee no longer has, as after a "

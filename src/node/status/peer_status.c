@@ -376,8 +376,8 @@ struct mk_reported_journal mk_reported_journal_of(const json_t *journal)
         j.problem = "is not written, because the log needs the remaining disk space";
         j.advice = "free some space, or run `coalition host journal NODE --drop-before TIME`";
     } else if (peer_says(journal, "error", "slow")) {
-        j.problem = "is not written, because the disk is too slow";
-        j.advice = "reduce the load on that disk, or move the node to a faster one";
+        j.problem = "is not written, because the disk is too slow or memory is short";
+        j.advice = "reduce the load on that disk, or give the node a faster one or more memory";
     } else if (peer_says(journal, "error", "erased")) {
         j.problem = "may hold data that the service has erased, and is no longer written or served";
         j.advice = "delete it with `coalition host journal NODE --drop-before now`, which also "

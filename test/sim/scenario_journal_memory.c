@@ -1,0 +1,124 @@
+/* A journal on a host with little memory has a gap, which is filled, rather than a large buffer. */
+#include "journal_liar.h"
+
+#include "group/group_int.h"
+#include "journal/recorder.h"
+#include "node/journal/keeper.h"
+
+#define ITEM_BYTES (64u << 10)
+#define COMMANDS 100u
+#define FREE_BYTES (8u << 20)
+#define LIMIT_BYTES (FREE_BYTES / 4)
+#define LAGGARD 0u
+
+static const struct mk_surface_spec items = {MK_SURFACE_STREAM, "items", .value = &mk_blob_type};
+static uint64_t most_pending; /* of the laggard's commits and receipts, without a block */
+
+static int bulky_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
+{
+    static const uint8_t zeros[ITEM_BYTES];
+    struct mk_arena arena = {0};
+
+    (void)m, (void)command;
+    mk_stream_append(a, 0, mk_encode_in(&arena, &mk_blob_type, &MK_BYTES(zeros, sizeof zeros)));
+    mk_arena_done(&arena);
+    return 0;
+}
+
+static void bulky_free(struct mk_machine *m)
+{
+    mk_free(m);
+}
+
+static struct mk_machine *bulky_new(void)
+{
+    static const struct mk_machine_ops ops = {"bulky", 1,           &items,
+                                              1,       bulky_apply, .free = bulky_free};
+    struct mk_machine *m = mk_alloc(sizeof *m);
+
+    m->ops = &ops;
+    return m;
+}
+
+static void set_free_memory(unsigned node, uint64_t bytes)
+{
+    world_headroom(bed.w, node, (struct mk_headroom){0, bytes, UINT64_MAX, UINT64_MAX});
+}
+
+static bool note_pending(void *arg)
+{
+    const struct mk_group *g = bed_group(LAGGARD);
+    const struct mk_segment_index *open;
+
+    (void)arg;
+    if (g == NULL || g->recorder == NULL)
+        return false;
+    open = mk_journal_open_index(kept_by(LAGGARD, 0)->journal);
+    most_pending = mk_max(most_pending, mk_recorder_end(g->recorder).count -
+                                            (open != NULL ? open->segment.end.point.count : 0));
+    return false;
+}
+
+/* The commands are short, so the others still have them in their logs when the laggard returns. */
+static void replay_with(uint64_t free_bytes)
+{
+    bed_open((struct bed_options){1, true, .keepers = BED_ALL_HOSTS, .machine = bulky_new});
+    bed_write(2);
+    world_run(bed.w, 2000);
+    world_isolate(bed.w, LAGGARD);
+    bed_write(COMMANDS);
+    set_free_memory(LAGGARD, free_bytes);
+    world_heal(bed.w);
+    most_pending = 0;
+    (void)world_run_until(bed.w, note_pending, NULL, BED_MS);
+}
+
+static struct bed_history read_from(const struct mk_peer *host)
+{
+    const struct mk_journal_request request = {
+        .surfaces = &items, .n_surfaces = 1, .complete = true, .host = host};
+    struct mk_journal_reader *r;
+
+    bed_assert(mk_journal_open(bed.clients[0].bond, &r, &request, &bed.fault) == 0);
+    return bed_drain(r, 0);
+}
+
+static void test_a_replay_holds_a_share_of_the_memory_and_fetches_the_rest(void **state)
+{
+    (void)state;
+    replay_with(FREE_BYTES);
+    bed_assert(most_pending / 2 * ITEM_BYTES <= LIMIT_BYTES + 4 * ITEM_BYTES);
+    bed_assert(read_from(&bed.peers[LAGGARD]).is_complete);
+}
+
+static void test_a_host_serves_no_block_that_it_cannot_hold(void **state)
+{
+    (void)state;
+    replay_with(UINT64_MAX);
+    bed_assert(most_pending / 2 * ITEM_BYTES > 2 * (uint64_t)LIMIT_BYTES);
+    bed_assert(read_from(&bed.peers[LAGGARD]).is_complete);
+    set_free_memory(LAGGARD, FREE_BYTES);
+    bed_assert(read_from(&bed.peers[LAGGARD]).missing > 0);
+    bed_assert(read_from(NULL).is_complete);
+}
+
+/* A liar can send such a page to any host that fills a gap. */
+static void test_a_reader_leaves_a_host_whose_page_it_cannot_hold(void **state)
+{
+    (void)state;
+    replay_with(UINT64_MAX);
+    set_free_memory(BED_FIRST_CLIENT, FREE_BYTES);
+    bed_assert(read_from(&bed.peers[LAGGARD]).status == MK_ELIMIT);
+    bed_assert(read_from(NULL).is_complete);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        BED_TEST(test_a_replay_holds_a_share_of_the_memory_and_fetches_the_rest),
+        BED_TEST(test_a_host_serves_no_block_that_it_cannot_hold),
+        BED_TEST(test_a_reader_leaves_a_host_whose_page_it_cannot_hold),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
