@@ -6,6 +6,7 @@
 #ifndef JOURNAL_JOURNAL_H
 #define JOURNAL_JOURNAL_H
 
+#include "journal/memory.h"
 #include "journal/segment.h"
 
 struct mk_journal;

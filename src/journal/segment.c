@@ -13,7 +13,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#define SEGMENT_MEMORY_MIN (1u << 20) /* an ordinary page */
 #define SEGMENT_CHECKSUM 16u
 #define SEGMENT_BUCKETS 256u
 #define SEGMENT_STOP_BYTES (256u << 10)
@@ -176,13 +175,6 @@ int mk_journal_get_frame(struct mk_env *e, struct mk_file *f, struct mk_buf *out
     if (rv == 0)
         *io_offset = body + n;
     return rv;
-}
-
-uint64_t mk_journal_memory_limit(struct mk_env *e)
-{
-    const uint64_t part = mk_env_headroom(e).memory_free / (mk_env_encrypts(e) ? 8 : 4);
-
-    return mk_max(part, SEGMENT_MEMORY_MIN);
 }
 
 /* --- terms ------------------------------------------------------------------------------------ */

@@ -89,8 +89,4 @@ void mk_segment_index_select(struct mk_segment_index *ret, const struct mk_segme
 /** Rebuilds it from the segment, up to the first frame that is torn or damaged. MK_EIO. */
 int mk_segment_scan(struct mk_env *e, struct mk_segment_index *ret, const char *path);
 
-/** The most bytes of records that one buffer may take now. Such a buffer is copied, and each copy
- * may round its size up to the double. A journal must have a gap rather than end its node. */
-uint64_t mk_journal_memory_limit(struct mk_env *e);
-
 #endif
