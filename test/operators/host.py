@@ -12,12 +12,12 @@ KEY = 'operator.key'
 class Hardware(NamedTuple):
     behind_nat: bool = True
     memory_mb: int = 400  # for each process
-    sync_ms: int = 0
+    has_slow_disk: bool = False
     mbit: int = 0  # 0: no limit
 
 
 # An owner's next host is like the last one.
-HARDWARE = {'north': Hardware(behind_nat=False), 'south': Hardware(sync_ms=20), 'east': Hardware(mbit=50), 'west': Hardware(memory_mb=300),
+HARDWARE = {'north': Hardware(behind_nat=False), 'south': Hardware(has_slow_disk=True), 'east': Hardware(mbit=50), 'west': Hardware(memory_mb=300),
             'centre': Hardware(behind_nat=False, memory_mb=300), 'guest': Hardware()}
 
 
@@ -29,8 +29,8 @@ class Host(Machine):
         super().__init__(network, f'{owner}{len(network.machines)}', wheel, self.hardware.behind_nat, disk_mb=1000)
         if self.hardware.mbit:
             self.limit_line(self.hardware.mbit)
-        if self.hardware.sync_ms:
-            self.variables.update(LD_PRELOAD=f'{network.clock_shift}:{network.share(sys.argv[3])}', SLOW_SYNC_MS=self.hardware.sync_ms)
+        if self.hardware.has_slow_disk:
+            self.variables['LD_PRELOAD'] = f'{network.clock_shift}:{network.share(sys.argv[3])}'
 
     def command(self, *words):
         return ['prlimit', f'--data={self.hardware.memory_mb * 10**6}', '--core=0', *super().command(*words)]

@@ -1,8 +1,7 @@
-/* slow_sync.c - preloaded into a process, makes each sync take $SLOW_SYNC_MS longer.
+/* slow_sync.c - preloaded into a process, makes each sync take 20 ms longer.
  *
  * Unlike fault_disk.c, it leaves the files where they are, so programs can run from that disk. */
 #include <errno.h>
-#include <stdlib.h>
 #include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -11,14 +10,13 @@
 #include <linux/magic.h>
 
 #define EXPORT __attribute__((visibility("default")))
+#define SLOW_SYNC_NS 20000000
 
 static int slow_sync_call(long number, int fd)
 {
-    const char *text = getenv("SLOW_SYNC_MS");
-    const long ms = text != NULL ? strtol(text, NULL, 10) : 0;
-    struct timespec left = {ms / 1000, ms % 1000 * 1000000};
+    struct timespec left = {0, SLOW_SYNC_NS};
 
-    while (nanosleep(&left, &left) != 0 && errno == EINTR)
+    while (nanosleep(&left, &left) != 0 && errno == EINTR) /* tidy: ok, the delay is the fault */
         continue;
     return (int)syscall(number, fd);
 }
