@@ -54,7 +54,9 @@ thread_dep = dependency('threads')
 share_with_tests = (get_option('tests') and get_option('buildtype') not in ['release', 'minsize'] and
                     host_machine.system() == 'linux' and to_build == [] and not get_option('fuzz'))
 visible = share_with_tests ? ['-fvisibility=default', '-fno-semantic-interposition'] : []
-units_tool = [python, files('tools/units'), meson.project_build_root() / 'units']
+units_tool = [python, files('tools/units')]
+# The tool writes the units. Newer versions of Meson accept a file in the build folder only as a declared output.
+unit_written = {'command': ['true']}
 units_inc = include_directories('.') # a unit names its files from the root
 
 # A release optimises each folder as tools/optimization.txt says. Meson has one level for a target, so the lesser
@@ -81,7 +83,7 @@ names = []
 foreach file : mosaik_src
   names += fs.parent(file) / fs.name(file)
 endforeach
-mosaik_units = [units_tool, meson.current_source_dir(), ' '.join(names), get_option('units') ? [] : '--apart']
+mosaik_units = [units_tool, meson.current_build_dir(), meson.current_source_dir(), ' '.join(names), get_option('units') ? [] : '--apart']
 mosaik_needs = [raft_dep, uv_dep, ssl_dep, sodium_dep, secp_dep, jansson_dep, blake3_dep, thread_dep,
                 cc.find_library('dl', required: false)]
 # src/os/fiber_switch.c does not switch shadow stacks, so the library must not claim to support them.
@@ -93,11 +95,17 @@ mosaik_how = {'include_directories': inc, 'c_args': visible + no_shadow_stack,
               'dependencies': [mosaik_needs, http_parser_dep, bls_dep, s2n_dep, toml_dep]}
 objects = []
 foreach effort, options : lesser_efforts
-  sources = files(run_command(mosaik_units, by_effort, effort, check: true).stdout().strip().split('\n'))
+  sources = []
+  foreach name : run_command(mosaik_units, by_effort, effort, check: true).stdout().split()
+    sources += name.startswith('units_') ? configure_file(output: name, kwargs: unit_written) : files(name)
+  endforeach
   objects += static_library('mosaik_' + effort, sources, kwargs: mosaik_how, override_options: options,
                             build_by_default: false).extract_all_objects(recursive: false)
 endforeach
-sources = files(run_command(mosaik_units, full_effort, check: true).stdout().strip().split('\n'))
+sources = []
+foreach name : run_command(mosaik_units, full_effort, check: true).stdout().split()
+  sources += name.startswith('units_') ? configure_file(output: name, kwargs: unit_written) : files(name)
+endforeach
 mosaik_lib = static_library('mosaik', sources, mosaik_generated, objects: objects, kwargs: mosaik_how, install: true)
 mosaik_dep = declare_dependency(link_with: mosaik_lib, include_directories: inc, dependencies: mosaik_needs)
 

@@ -25,18 +25,24 @@ names = []
 foreach file : organisms_src
   names += fs.parent(file) / fs.name(file)
 endforeach
-organisms_units = [units_tool, meson.current_source_dir(), ' '.join(names), grouped ? [] : '--apart']
+organisms_units = [units_tool, meson.current_build_dir(), meson.current_source_dir(), ' '.join(names), grouped ? [] : '--apart']
 organisms_how = {'c_args': visible, 'include_directories': [include_directories('../include'), organisms_inc, units_inc],
   'dependencies': [jansson_dep, expat_dep.partial_dependency(compile_args: true, includes: true),
                    library_deps['yaml'], library_deps['cmark-gfm'],
                    library_deps['utf8proc'].partial_dependency(link_args: true, compile_args: not cc.has_header('utf8proc.h'))]}
 objects = []
 foreach effort, options : lesser_efforts
-  sources = files(run_command(organisms_units, by_effort, effort, check: true).stdout().strip().split('\n'))
+  sources = []
+  foreach name : run_command(organisms_units, by_effort, effort, check: true).stdout().split()
+    sources += name.startswith('units_') ? configure_file(output: name, kwargs: unit_written) : files(name)
+  endforeach
   objects += static_library('organisms_' + effort, sources, kwargs: organisms_how, override_options: options,
                             build_by_default: false).extract_all_objects(recursive: false)
 endforeach
-sources = files(run_command(organisms_units, full_effort, check: true).stdout().strip().split('\n'))
+sources = []
+foreach name : run_command(organisms_units, full_effort, check: true).stdout().split()
+  sources += name.startswith('units_') ? configure_file(output: name, kwargs: unit_written) : files(name)
+endforeach
 organisms_lib = static_library('coalition_organisms', sources, organisms_generated, objects: objects, kwargs: organisms_how,
                                install: true)
 organisms_dep = declare_dependency(link_with: organisms_lib, include_directories: organisms_inc,

@@ -13,7 +13,7 @@ def by_file(build: str) -> list[dict[str, str]]:
     commands = []
     for entry in json.loads(Path(build, 'compile_commands.json').read_text('utf-8')):
         unit = Path(entry['directory'], entry['file'])
-        if unit.parent.name != 'units':
+        if not unit.name.startswith('units_'):
             commands.append(entry)
             continue
         for name in re.findall(r'#include "(.*)"', unit.read_text('utf-8')):

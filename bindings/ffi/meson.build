@@ -8,7 +8,10 @@ if get_option('units')
   foreach file : ffi_src
     names += fs.parent(file) / fs.name(file)
   endforeach
-  ffi_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
+  ffi_src = []
+  foreach name : run_command(units_tool, meson.current_build_dir(), meson.current_source_dir(), ' '.join(names), check: true).stdout().split()
+    ffi_src += name.startswith('units_') ? configure_file(output: name, kwargs: unit_written) : files(name)
+  endforeach
 endif
 ffi_inc = [include_directories('..'), units_inc]
 ffi_exports = meson.current_source_dir() / 'exports.map'

@@ -14,7 +14,10 @@ if get_option('units')
   foreach file : host_src
     names += fs.parent(file) / fs.name(file)
   endforeach
-  host_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
+  host_src = []
+  foreach name : run_command(units_tool, meson.current_build_dir(), meson.current_source_dir(), ' '.join(names), check: true).stdout().split()
+    host_src += name.startswith('units_') ? configure_file(output: name, kwargs: unit_written) : files(name)
+  endforeach
 endif
 host_lib = static_library('host', host_src, include_directories: units_inc, dependencies: [organisms_dep, jansson_dep],
                           override_options: lesser_efforts.get('least', []))

@@ -129,7 +129,10 @@ if get_option('units')
   foreach file : coalition_src
     names += fs.parent(file) / fs.name(file)
   endforeach
-  coalition_src = files(run_command(units_tool, meson.current_source_dir(), ' '.join(names), check: true).stdout().strip().split('\n'))
+  coalition_src = []
+  foreach name : run_command(units_tool, meson.current_build_dir(), meson.current_source_dir(), ' '.join(names), check: true).stdout().split()
+    coalition_src += name.startswith('units_') ? configure_file(output: name, kwargs: unit_written) : files(name)
+  endforeach
 endif
 program_lib = static_library('program', coalition_src, coalition_generated, include_directories: [inc, units_inc],
                              dependencies: [host_dep, mosaik_dep, jansson_dep], override_options: lesser_efforts.get('least', []))

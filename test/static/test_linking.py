@@ -3,6 +3,7 @@
 
   test_linking.py BUILD
 """
+import json
 import os
 import re
 import subprocess
@@ -54,4 +55,12 @@ def shared_are_plain():
     assert not (twice := [x for x in defined(*objects) if x[1] in product]), f'these need the archives: {twice}'
 
 
-sys.exit(1 if play([wrapped_are_separate, replaced_are_separate, shared_are_plain]) else 0)
+def outputs_are_declared():
+    """no file of the build folder is compiled as a source file: the Meson that builds the packages would not find it"""
+    sources = [Path(entry['file']) for entry in json.loads(Path('compile_commands.json').read_text())]
+    assert sources, 'this check sees nothing'
+    by_name = [str(path) for path in sources if path.parts[0] == '..' and path.resolve().is_relative_to(Path.cwd())]
+    assert not by_name, f'declare these with configure_file(): {by_name}'
+
+
+sys.exit(1 if play([wrapped_are_separate, replaced_are_separate, shared_are_plain, outputs_are_declared]) else 0)
