@@ -108,7 +108,7 @@ void mk_journal_close(struct mk_journal_reader *r);
  * search can show progress. After an error the same read can be tried again.
  *   MK_ENOTFOUND   no member keeps a journal.
  *   MK_EREFUSED    those that do have not named this key as a reader.
- *   MK_ESIGNATURE  the only journals within reach are false; reterr says how.
+ *   MK_ESIGNATURE  the journals are false; reterr says how.
  *   MK_ECONFLICT   the cursor is of another history, such as one that a restore has undone.
  *   MK_ETIMEDOUT, MK_EUNREACHABLE, MK_ECANCELED, MK_ECLOSED */
 int mk_journal_read_wait(struct mk_journal_reader *r, struct mk_journal_page *ret,

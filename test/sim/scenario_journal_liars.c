@@ -274,6 +274,57 @@ static void test_each_forgery_is_refused_and_the_reader_goes_to_an_honest_host(v
     }
 }
 
+static int read_page(struct mk_journal_reader *r)
+{
+    struct mk_journal_page page;
+
+    return mk_journal_read_wait(r, &page, &(struct mk_journal_step){0, 30000}, &bed.fault);
+}
+
+/* Followers go on after these two errors, and end at any other. */
+static void expect_temporary_error(struct mk_journal_reader *r)
+{
+    const int rv = read_page(r);
+
+    bed_assert(rv == MK_ETIMEDOUT || rv == MK_EUNREACHABLE);
+    bed_assert(strstr(bed.fault.text, "is false") != NULL);
+}
+
+static void test_a_liar_cannot_end_a_reader_while_an_honest_host_is_away(void **state)
+{
+    struct mk_journal_reader *follower, *newcomer;
+
+    (void)state;
+    bed_open((struct bed_options){10, true, .keepers = BED_ALL_HOSTS});
+    bed_write(10);
+    world_run(bed.w, 2000);
+    follower = bed_reader((struct mk_journal_request){0});
+    bed_assert(read_page(follower) == 0);
+    begin_lying();
+    load_present();
+    told.lineage.deployment.b[0] ^= 1;
+    world_crash(bed.w, 0);
+    world_crash(bed.w, 2);
+    world_crash(bed.w, 3);
+    newcomer = bed_reader((struct mk_journal_request){0});
+    expect_temporary_error(newcomer);
+    expect_temporary_error(follower);
+
+    /* What most hosts say ends a new reader, but not one that the absent host may have served. */
+    world_restart(bed.w, 2);
+    world_restart(bed.w, 3);
+    world_run(bed.w, 60000);
+    for (unsigned i = 2; i < 4; i++)
+        bed.nodes[i]->keeper->service.accept = bed.nodes[LIAR]->keeper->service.accept;
+    bed_assert(read_page(newcomer) == MK_ESIGNATURE);
+    expect_temporary_error(follower);
+
+    world_restart(bed.w, 0);
+    world_run(bed.w, 60000);
+    bed_assert(bed_drain(follower, 0).status == 0);
+    bed_assert(bed_drain(newcomer, 0).n > 0);
+}
+
 static void test_omitted_blocks_are_a_gap(void **state)
 {
     const struct bed_history truth = make_history();
@@ -761,6 +812,7 @@ int main(int argc, char **argv)
 {
     const struct CMUnitTest tests[] = {
         BED_TEST(test_each_forgery_is_refused_and_the_reader_goes_to_an_honest_host),
+        BED_TEST(test_a_liar_cannot_end_a_reader_while_an_honest_host_is_away),
         BED_TEST(test_omitted_blocks_are_a_gap),
         BED_TEST(test_a_host_must_give_the_rosters_of_the_present_deployment),
         BED_TEST(test_a_reader_counts_the_rosters_that_its_bond_knows),

@@ -182,20 +182,50 @@ static const struct mk_journal_host *hosts_least_lacking(const struct mk_journal
     return best;
 }
 
-static int hosts_explain(const struct mk_journal_reader *r, struct mk_fault *reterr)
+/* The first host that has failed with the earliest of these statuses; NULL if none has. */
+static const struct mk_journal_host *hosts_find_failure(const struct mk_journal_reader *r,
+                                                        const int *statuses, size_t n)
 {
-    static const int weightiest_first[] = {MK_ESIGNATURE, MK_ECONFLICT, MK_EREFUSED,
-                                           MK_ELIMIT,     MK_ETIMEDOUT, MK_EUNREACHABLE};
-    unsigned unasked = 0;
-
-    for (size_t k = 0; k < MK_COUNT(weightiest_first); k++) {
+    for (size_t k = 0; k < n; k++) {
         for (const struct mk_journal_host *h = r->hosts; h < r->hosts + r->n_hosts; h++) {
-            if (h->state == MK_HOST_FAILED && h->status == weightiest_first[k])
-                return mk_fault(reterr, h->status, "%s", h->why.text);
+            if (h->state == MK_HOST_FAILED && h->status == statuses[k])
+                return h;
         }
     }
+    return NULL;
+}
+
+static bool hosts_mostly_fail_with(const struct mk_journal_reader *r, int status)
+{
+    unsigned n = 0;
+
+    for (const struct mk_journal_host *h = r->hosts; h < r->hosts + r->n_hosts; h++)
+        n += h->state == MK_HOST_FAILED && h->status == status;
+    return 2 * n > r->n_hosts;
+}
+
+/* A follower ends at a lasting error, so a liar must not cause one while an honest host is merely
+ * slow or away. A new reader believes a majority, or a host that is down would hide a wrong key. */
+static int hosts_explain(const struct mk_journal_reader *r, struct mk_fault *reterr)
+{
+    static const int lasting_errors[] = {MK_ESIGNATURE, MK_ECONFLICT, MK_EREFUSED, MK_ELIMIT};
+    static const int temporary_errors[] = {MK_ETIMEDOUT, MK_EUNREACHABLE};
+    const struct mk_journal_host *lasting =
+        hosts_find_failure(r, lasting_errors, MK_COUNT(lasting_errors));
+    const struct mk_journal_host *temporary =
+        hosts_find_failure(r, temporary_errors, MK_COUNT(temporary_errors));
+    unsigned unasked = 0;
+
     for (unsigned i = 0; i < r->n_hosts; i++)
         unasked += r->hosts[i].state == MK_HOST_UNASKED;
+    if (lasting != NULL && ((temporary == NULL && unasked == 0) ||
+                            (!r->has_begun && hosts_mostly_fail_with(r, lasting->status))))
+        return mk_fault(reterr, lasting->status, "%s", lasting->why.text);
+    if (lasting != NULL)
+        return mk_fault(reterr, temporary != NULL ? temporary->status : MK_EUNREACHABLE,
+                        "not every host has answered, and %s", lasting->why.text);
+    if (temporary != NULL)
+        return mk_fault(reterr, temporary->status, "%s", temporary->why.text);
     if (unasked == r->n_hosts)
         return mk_fault(reterr, MK_EUNREACHABLE, "%s cannot be reached",
                         r->only.some ? "that host" : "the hosts");

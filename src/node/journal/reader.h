@@ -84,6 +84,7 @@ struct mk_journal_reader {
     struct mk_journal_reading *user;
     struct mk_journal_step step;
     bool has_page;
+    bool has_begun;   /* it has had a page */
     bool accepts_gap; /* no host has a smaller one */
     bool is_unbound;  /* the bond has closed */
     bool knows_present;

@@ -200,7 +200,7 @@ static void take_end_page(struct mk_journal_reader *r, bool more)
     mk_cursor_print(r->page.cursor, &r->check.at);
     if (!more)
         r->end = (struct mk_journal_place){0};
-    r->has_page = true;
+    r->has_page = r->has_begun = true;
 }
 
 void mk_journal_take_end(struct mk_journal_reader *r, uint64_t behind)
