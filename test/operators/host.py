@@ -54,10 +54,10 @@ class Host(Machine):
         self.coalition('host', 'stop', 'node')
         self.start_node()
 
-    def move_node(self) -> None:
+    def move_node(self, address: str | None = None) -> None:
         """Behind NAT, the provider gives the router another address, and the owner does not notice."""
         before = self.address
-        self.move()
+        self.move(address)
         if not self.behind_nat:
             self.write('node/node.toml', (self.home / 'node/node.toml').read_text().replace(f'{before}:', f'{self.address}:').encode())
             self.restart_node()

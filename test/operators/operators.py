@@ -35,6 +35,7 @@ class Operators:
         self.network, self.random, self.wheel, self.numbers, self.day = network, random, wheel, itertools.count(1), 0
         self.hosts = {owner: Host(network, owner, old_wheel) for owner in ('north', 'south', 'east', 'west')}
         self.founders, self.relays = list(self.hosts.values()), [Relay(network, f'relay{i}', old_wheel) for i in (1, 2)]
+        self.first_public_address = self.hosts['north'].address
         self.users = Users(network, Random(random.random()), old_wheel, wheel)  # their number of writes must not change the events
         self.operator = {'coalition': 'north', 'books': 'north', 'visits': 'south', 'totals': 'east', 'bank': 'west', 'vault': 'west'}
         self.card_holder = {member: self.operator[member] for member in (*ORGANISMS, 'totals')}

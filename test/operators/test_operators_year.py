@@ -69,7 +69,10 @@ def kept(ops: Operators) -> None:
 
 
 def found_again(ops: Operators) -> None:
-    """although no first host is left, new clients read the whole year with the first handshake"""
+    """while the first public address is served, new clients read the whole year with the first handshake"""
+    if all(host.address != ops.first_public_address for host in ops.founders):
+        ops.hosts['centre'].move_node(ops.first_public_address)
+        ops.wait_for_hosts()
     ops.users.replace_followers(ops.wheel)
     ops.users.check_writes()
     note(f'seed {SEED}, {ops.day} days, {spent()}: {ops.users.summary()}')

@@ -93,6 +93,8 @@ class Users:
     def get_handshake(self, site):
         self.handshake = f'site{next(self.numbers)}'
         self.integrator.receive(site, self.handshake)
+        if self.bank:
+            self.bank.offer_handshake(site)
 
     def replace_followers(self, wheel: Path) -> None:
         self.followers.machine.lose_power()

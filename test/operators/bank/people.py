@@ -65,14 +65,18 @@ class People:
     def everybody(self) -> list[Person]:
         return self.clerks + self.customers
 
-    def get_handshake(self, site: Path) -> None:
-        """They need one only when the bank has new calls."""
+    def offer_handshake(self, site: Path) -> None:
+        """A program that starts later uses it, as it would fetch the present one from the bank's web site."""
         self.machine.receive(site, handshake := f'site{next(self.numbers)}')
         self.handshake = handshake
+
+    def get_handshake(self, site: Path) -> None:
+        """Running programs need one only when the bank has new calls."""
+        self.offer_handshake(site)
         self.auditor.follow(site)
         for person in self.everybody():
             for device in person.devices:
-                device.open(handshake)
+                device.open(self.handshake)
 
     # --- calls ---
 
