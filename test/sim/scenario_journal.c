@@ -453,6 +453,31 @@ static void test_a_search_prefers_a_journal_without_a_gap(void **state)
     }
 }
 
+/* As a mirror that restarts with its first handshake. */
+static void test_a_bond_from_before_a_rotation_resumes_at_a_later_cursor(void **state)
+{
+    struct mk_journal_reader *r = NULL;
+    struct bed_history before, after;
+    struct mk_bond *idle;
+
+    (void)state;
+    bed_open((struct bed_options){21, true, .keepers = BED_ALL_HOSTS, .is_public = true});
+    idle = bed.clients[BED_CLIENTS - 1].bond;
+    bed_write(5);
+    bed_rotate();
+    bed_write(5);
+    world_run(bed.w, 2000);
+    before = bed_read((struct mk_journal_request){0});
+    bed_write(5);
+    world_run(bed.w, 2000);
+    bed_assert(mk_id_eq(&idle->component.deployment, &bed.references[0].deployment));
+    bed_assert(mk_journal_open(idle, &r,
+                               &(struct mk_journal_request){.after = before.v[before.n - 1].cursor},
+                               &bed.fault) == 0);
+    after = bed_drain(r, 0);
+    bed_assert(after.status == 0 && after.missing == 0 && after.n >= 5);
+}
+
 static void test_an_idle_follower_goes_on_after_a_rotation(void **state)
 {
     const uint8_t command[] = {BED_SET_TIMER, 0, 0};
@@ -493,6 +518,7 @@ int main(int argc, char **argv)
         BED_TEST(test_every_journal_equals_what_the_clients_recorded),
         BED_TEST(test_the_only_journal_survives_power_loss_and_reports_a_gap),
         BED_TEST(test_a_search_prefers_a_journal_without_a_gap),
+        BED_TEST(test_a_bond_from_before_a_rotation_resumes_at_a_later_cursor),
         BED_TEST(test_an_idle_follower_goes_on_after_a_rotation),
         BED_TEST(test_a_reader_must_be_named),
     };

@@ -38,7 +38,7 @@ void mk_journal_begin_round(struct mk_journal_reader *r)
         if (h->state != MK_HOST_FAILED || h->status != MK_ESIGNATURE)
             h->state = MK_HOST_UNASKED;
     }
-    r->accepts_gap = false;
+    r->accepts_gap = r->has_sought_successor = false;
 }
 
 void mk_journal_hang_up(struct mk_journal_reader *r)
@@ -260,6 +260,17 @@ static bool hosts_have_unready(const struct mk_journal_reader *r)
     return false;
 }
 
+/* A cursor that the hosts do not know may be of a successor that the bond has not heard of. */
+static bool hosts_seek_successor(struct mk_journal_reader *r)
+{
+    if (r->bond == NULL || hosts_find_failure(r, &(int){MK_ECONFLICT}, 1) == NULL)
+        return false;
+    if (!r->has_sought_successor)
+        mk_carried_doubt(r->bond);
+    r->has_sought_successor = true;
+    return mk_carried_is_asking(r->bond);
+}
+
 int mk_journal_ask_on(struct mk_journal_reader *r, uint64_t *ret_ns, struct mk_fault *reterr)
 {
     const bool is_late = mk_now(r->env) >= r->deadline_ns && r->read_folder == NULL;
@@ -292,6 +303,10 @@ int mk_journal_ask_on(struct mk_journal_reader *r, uint64_t *ret_ns, struct mk_f
             mk_journal_begin_round(r);
             *ret_ns = mk_now(r->env) + HOSTS_RETRY_NS;
             return 0;
+        } else if (hosts_seek_successor(r)) {
+            *ret_ns = mk_now(r->env) + HOSTS_POLL_NS;
+            return is_late ? mk_fault(reterr, MK_ETIMEDOUT, "the hosts have not answered in time")
+                           : 0;
         } else {
             return hosts_explain(r, reterr);
         }

@@ -87,6 +87,7 @@ struct mk_journal_reader {
     bool has_begun;   /* it has had a page */
     bool accepts_gap; /* no host has a smaller one */
     bool is_unbound;  /* the bond has closed */
+    bool has_sought_successor;
     bool knows_present;
     uint64_t deadline_ns;
     struct mk_timer timer;
