@@ -295,24 +295,24 @@ void bed_change_roster(unsigned members, enum mk_trust_rule rule)
         pause_within(since_ms);
     }
     bed.members = members;
-    bed.o.majority |= rule == MK_TRUST_MAJORITY;
+    bed.rule = mk_max(bed.rule, rule);
+    bed.o.majority = bed.rule != MK_TRUST_ALL;
 }
 
 static struct mk_reference reference_of(unsigned deployment, struct mk_peers peers)
 {
     const struct mk_id id = {{1, (uint8_t)deployment}};
 
-    return (struct mk_reference){
-        .label = MK_STR_INIT("ledger"),
-        .stable_id = {{2}},
-        .operator_ = {true, bed.operator_.peer},
-        .has_version0 = true,
-        .deployment = id,
-        .deployed_content = {{3, (uint8_t)deployment}},
-        .roster = {id, 1, .peers = peers},
-        .addresses = bed.addresses,
-        .n_addresses = BED_HOSTS,
-        .trust = {bed.o.majority ? MK_TRUST_MAJORITY : MK_TRUST_ALL, bed.o.majority}};
+    return (struct mk_reference){.label = MK_STR_INIT("ledger"),
+                                 .stable_id = {{2}},
+                                 .operator_ = {true, bed.operator_.peer},
+                                 .has_version0 = true,
+                                 .deployment = id,
+                                 .deployed_content = {{3, (uint8_t)deployment}},
+                                 .roster = {id, 1, .peers = peers},
+                                 .addresses = bed.addresses,
+                                 .n_addresses = BED_HOSTS,
+                                 .trust = {(uint8_t)bed.rule, bed.o.majority}};
 }
 
 void bed_rotate(void)
@@ -619,6 +619,7 @@ void bed_open(struct bed_options o)
 
     memset(&bed, 0, sizeof bed);
     bed.o = o;
+    bed.rule = o.majority ? MK_TRUST_MAJORITY : MK_TRUST_ALL;
     bed.w = world_new(o.seed);
     bed.members = (1u << FIRST_MEMBERS) - 1;
     bed.n_surfaces = o.collections ? BED_STREAM : BED_SURFACES;

@@ -74,6 +74,7 @@ extern struct bed {
     struct mk_str addresses[BED_HOSTS];
     struct mk_node *nodes[BED_HOSTS]; /* NULL while it is down */
     struct mk_reference references[2];
+    unsigned rule;       /* enum mk_trust_rule, of the newest roster */
     unsigned members;    /* bits */
     unsigned deployment; /* the newest that is released */
     unsigned revision;   /* that a host knows from its next start on */

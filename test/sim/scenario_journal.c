@@ -498,6 +498,26 @@ static void test_an_idle_follower_goes_on_after_a_rotation(void **state)
     check_follower(&whole);
 }
 
+static void test_a_reader_looks_back_across_a_raised_quorum(void **state)
+{
+    struct bed_history before, after;
+
+    (void)state;
+    bed_open((struct bed_options){22, true, .keepers = BED_ALL_HOSTS});
+    bed_write(5);
+    bed_change_roster(bed.members, MK_TRUST_TWO_THIRDS);
+    bed_write(5);
+    before = bed_read((struct mk_journal_request){.complete = true});
+    bed_rotate();
+    bed_write(5);
+    after = bed_read((struct mk_journal_request){.complete = true});
+    bed_assert(before.is_complete && after.is_complete && after.n > before.n);
+    world_run(bed.w, 2000);
+    (void)bed_copy_disk(0);
+    after = bed_read_copy(1, (struct mk_journal_request){.complete = true});
+    bed_assert(after.is_complete && after.n > before.n && bed_records_equal(after.v, before.v));
+}
+
 static void test_a_reader_must_be_named(void **state)
 {
     struct mk_journal_reader *r;
@@ -520,6 +540,7 @@ int main(int argc, char **argv)
         BED_TEST(test_a_search_prefers_a_journal_without_a_gap),
         BED_TEST(test_a_bond_from_before_a_rotation_resumes_at_a_later_cursor),
         BED_TEST(test_an_idle_follower_goes_on_after_a_rotation),
+        BED_TEST(test_a_reader_looks_back_across_a_raised_quorum),
         BED_TEST(test_a_reader_must_be_named),
     };
 

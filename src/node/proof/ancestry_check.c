@@ -45,16 +45,22 @@ static int ancestry_check_step(struct ancestry_place *io, const struct mk_carry_
 /* --- back from a handshake -------------------------------------------------------------------- */
 
 /* Only the changes after `start` are verified, so only they count. */
-static bool ancestry_raises(const struct mk_carry_step *step, const struct mk_roster *start)
+static struct mk_trust ancestry_trust_at(const struct mk_carry_step *step,
+                                         const struct mk_roster *start)
 {
+    struct mk_trust trust = step->carried.v.carry.trust;
+
     for (size_t i = 0; i < step->changes.n; i++) {
         const struct mk_roster_change *c = &step->changes.v[i];
 
-        if (c->roster.epoch > start->epoch &&
-            (mk_change_raises(c) || mk_change_trust(c).rule != MK_TRUST_ALL))
-            return true;
+        if (c->roster.epoch <= start->epoch)
+            continue;
+        if (mk_change_trust(c).rule != MK_TRUST_ALL)
+            return (struct mk_trust){MK_TRUST_ALL, 0};
+        if (mk_change_raises(c))
+            trust.rule = (uint8_t)mk_min(trust.rule, MK_TRUST_MAJORITY);
     }
-    return false;
+    return trust;
 }
 
 /* Nothing here is trusted until the chain has led from it to the anchor. */
@@ -71,8 +77,7 @@ static struct ancestry_place ancestry_start(const struct mk_ancestors *a, size_t
         start.roster = step->changes.v[0].roster;
     if (a->first.some)
         start.roster = a->first.v;
-    if (ancestry_raises(step, &start.roster))
-        start.trust = (struct mk_trust){MK_TRUST_ALL, 0};
+    start.trust = ancestry_trust_at(step, &start.roster);
     return start;
 }
 
@@ -114,7 +119,7 @@ static int ancestry_verify(const struct mk_ancestors *a, struct ancestry_place n
         if (!mk_id_eq(&named, &wanted) || !ancestry_is_gapless(step, &at.roster))
             return mk_fault(reterr, MK_ESIGNATURE, "ancestry: it leads to another committee");
         if ((mk_trust_tolerates_liars(&next.trust, 1) && c->trust.rule < next.trust.rule) ||
-            (at.trust.rule < c->trust.rule && !ancestry_raises(step, &at.roster)))
+            at.trust.rule < ancestry_trust_at(step, &at.roster).rule)
             return mk_fault(reterr, MK_ESIGNATURE, "ancestry: a step has too low a trust");
         next = at;
         if (ancestry_check_step(&at, step, reterr) != 0)
