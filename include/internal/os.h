@@ -41,6 +41,7 @@ struct mk_os_memory {
     uint64_t used, free; /* 0 and UINT64_MAX: not known */
     uint64_t large;      /* of `free`, what large blocks can use: at least half */
     uint64_t fragmented; /* of `used`, gaps in the heap */
+    uint64_t in_gaps;    /* of `free`, what one block of many MiB cannot count on */
 };
 /** What this process uses, and what more it can get under all of its limits. `exact` counts unused
  * parts of the heap as free, which can take long. */

@@ -49,6 +49,7 @@ int mk_tsm_quote(struct mk_env *e, const char *dir, const char *entry, const uin
 struct mk_headroom {
     uint64_t memory_used, memory_free, disk_size, disk_free;
     uint64_t memory_fragmented; /* of memory_used, gaps in the heap */
+    uint64_t memory_in_gaps;    /* of memory_free, what one block of many MiB cannot count on */
 };
 /** The figures may be a moment old. */
 struct mk_headroom mk_env_headroom(struct mk_env *e);

@@ -383,6 +383,7 @@ static void recorder_begin_anew(struct mk_recorder *r, uint64_t entry)
     struct mk_state *s = recorder_state(r);
     struct mk_journal_block b;
 
+    MK_ASSERT(!mk_state_in_doubt(s));
     mk_buf_done(&r->pending);
     mk_buf_clear(&r->stops);
     r->n_marks = 0;
@@ -417,8 +418,22 @@ static void recorder_forget_from(struct mk_recorder *r, uint64_t entry)
     r->pending.n = recorder_last(r).offset;
 }
 
-/* False: the journal has that entry already. A log that has come to another state at the journal's
- * end was restored from a backup, and the histories parted somewhere in what it has replayed. */
+/* A state in doubt may be rewound, so the journal must not go on from it. Nothing is recorded until
+ * the doubt is resolved. */
+static void recorder_drop_pending(struct mk_recorder *r)
+{
+    if (!mk_state_in_doubt(recorder_state(r))) {
+        recorder_begin_anew(r, r->entry);
+        return;
+    }
+    recorder_forget_from(r, r->final_entry + 1);
+    if (r->pending.n == 0)
+        mk_buf_done(&r->pending);
+    r->entry = 0;
+}
+
+/* False: that entry is not recorded. A log that has come to another state at the journal's end was
+ * restored from a backup, and the histories parted somewhere in what it has replayed. */
 static bool recorder_resume(struct mk_recorder *r, uint64_t index)
 {
     const uint64_t count = recorder_count_of(recorder_state(r));
@@ -429,6 +444,8 @@ static bool recorder_resume(struct mk_recorder *r, uint64_t index)
         return false;
     }
     if (!r->has_base || !recorder_fits_state(r, count)) {
+        if (mk_state_in_doubt(recorder_state(r)))
+            return false;
         if (r->has_base && (index == r->final_entry + 1 || count <= r->base.point.count) &&
             (r->pending.n == 0 || count < r->base.point.count)) {
             r->divergences++;
@@ -618,8 +635,8 @@ void mk_recorder_applied(struct mk_recorder *r, struct mk_bytes entry, const str
     if (r->pending.n > had)
         recorder_note_stop(r, &x);
     if (recorder_holds_too_much(r) || x.point.count != recorder_count_of(s))
-        recorder_begin_anew(r, r->entry);
-    if (r->pending.n == 0)
+        recorder_drop_pending(r);
+    if (r->pending.n == 0 || r->entry == 0)
         return;
     if (a->marked)
         recorder_note_mark(r);

@@ -140,7 +140,7 @@ static struct mk_os_memory memory_with_heap(uint64_t resident, uint64_t own, uin
     const uint64_t fragmented = mk_sub_sat(all - large, large);
 
     return (struct mk_os_memory){resident - reusable + fragmented, all - fragmented, large,
-                                 fragmented};
+                                 fragmented, mk_sub_sat(all - fragmented, own)};
 }
 
 struct mk_os_memory mk_os_memory(bool exact)

@@ -21,8 +21,8 @@ static void headroom_measure(struct mk_uv_env *e, bool exact)
     memory = mk_os_memory(exact);
     if (!exact && memory.free < memory.used)
         memory = mk_os_memory(/* exact= */ true);
-    e->room =
-        (struct mk_headroom){memory.used, memory.free, UINT64_MAX, UINT64_MAX, memory.fragmented};
+    e->room = (struct mk_headroom){memory.used, memory.free,       UINT64_MAX,
+                                   UINT64_MAX,  memory.fragmented, memory.in_gaps};
     if (e->dirfd >= 0 && fstatvfs(e->dirfd, &disk) == 0 && disk.f_blocks > 0) {
         e->room.disk_size = (uint64_t)disk.f_blocks * disk.f_frsize;
         e->room.disk_free = (uint64_t)disk.f_bavail * disk.f_frsize;

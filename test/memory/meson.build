@@ -3,8 +3,8 @@ if sanitizer == 'none' and host_machine.system() == 'linux'
   memory_env = rust_env + ['MOSAIK_LIBRARY=' + mosaik_ffi.full_path(), 'PYTHONPATH=' + root / 'python', 'MALLOC_PERTURB_=0']
   fragments_exe = executable('test_fragments', 'test_fragments.c', dependencies: [product_dep, cmocka_dep])
   fragments_cases = ['rule_is_stopped', 'larger_values_are_refused', 'small_gaps_are_reused', 'buffers_leave_no_gaps']
-  if not get_option('b_coverage') # this case fills nearly all of its limit, which leaves no room for gcov's counters
-    fragments_cases += 'large_gap_is_counted'
+  if not get_option('b_coverage') # these fill nearly all of their limit, which leaves no room for gcov's counters
+    fragments_cases += ['large_gap_is_counted', 'one_block_cannot_count_on_gaps']
   endif
   foreach name : fragments_cases
     # Not in the suite `unit`, which also runs with valgrind's allocator.

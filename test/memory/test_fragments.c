@@ -107,6 +107,21 @@ static void large_gap_is_counted(void **state)
     assert_in_range(mk_os_memory(/* exact= */ true).large, 56 * MIB, 68 * MIB);
 }
 
+/* A journal's buffers are single blocks. */
+static void one_block_cannot_count_on_gaps(void **state)
+{
+    const size_t run = 2 * MIB / SMALL;
+    struct mk_os_memory m;
+
+    (void)state;
+    store(LIMIT - 16 * MIB, SMALL);
+    for (size_t i = 0; i + run < n_blocks; i += run)
+        drop(i + 1, i + run, 1);
+    m = mk_os_memory(/* exact= */ true);
+    assert_true(m.free > LIMIT / 2 && m.free - m.in_gaps > 4 * MIB);
+    store((m.free - m.in_gaps) / 2, (m.free - m.in_gaps) / 2);
+}
+
 static void buffers_leave_no_gaps(void **state)
 {
     (void)state;
@@ -131,7 +146,7 @@ int main(int argc, char **argv)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(rule_is_stopped),       cmocka_unit_test(larger_values_are_refused),
         cmocka_unit_test(small_gaps_are_reused), cmocka_unit_test(large_gap_is_counted),
-        cmocka_unit_test(buffers_leave_no_gaps),
+        cmocka_unit_test(buffers_leave_no_gaps), cmocka_unit_test(one_block_cannot_count_on_gaps),
     };
 
     if (argc != 2 || setrlimit(RLIMIT_DATA, &(struct rlimit){LIMIT, LIMIT}) != 0)

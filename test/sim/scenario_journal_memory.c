@@ -5,21 +5,35 @@
 #include "journal/recorder.h"
 #include "node/journal/keeper.h"
 
+#include <internal/apply.h>
+
 #define ITEM_BYTES (64u << 10)
 #define COMMANDS 100u
 #define FREE_BYTES (8u << 20)
+#define GAP_BYTES (64u << 20)
 #define LIMIT_BYTES (FREE_BYTES / 4)
 #define LAGGARD 0u
 
 static const struct mk_surface_spec items = {MK_SURFACE_STREAM, "items", .value = &mk_blob_type};
 static uint64_t most_pending; /* of the laggard's commits and receipts, without a block */
+static unsigned runs;         /* on the laggard, since it has returned */
+static unsigned abandons[2];  /* the numbers of those that it cannot finish; 0: none */
 
 static int bulky_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
     static const uint8_t zeros[ITEM_BYTES];
     struct mk_arena arena = {0};
+    struct mk_attempt attempt;
 
     (void)m, (void)command;
+    if (!mk_run_enter(a, "append", &attempt))
+        return MK_EREFUSED;
+    runs++;
+    if (runs == abandons[0] || runs == abandons[1]) {
+        (void)mk_run_abandon(a, MK_RUN_MEMORY, 1000, "memory is short");
+        return MK_EREFUSED;
+    }
+    mk_run_leave(a, /* expensive= */ false);
     mk_stream_append(a, 0, mk_encode_in(&arena, &mk_blob_type, &MK_BYTES(zeros, sizeof zeros)));
     mk_arena_done(&arena);
     return 0;
@@ -32,17 +46,20 @@ static void bulky_free(struct mk_machine *m)
 
 static struct mk_machine *bulky_new(void)
 {
-    static const struct mk_machine_ops ops = {"bulky", 1,           &items,
-                                              1,       bulky_apply, .free = bulky_free};
+    static const struct mk_machine_ops ops = {
+        "bulky", 1, &items, 1, bulky_apply, .free = bulky_free, .skips_inputs = true};
     struct mk_machine *m = mk_alloc(sizeof *m);
 
     m->ops = &ops;
     return m;
 }
 
+/* Much more is free in gaps of the heap, which are of no use to a journal. */
 static void set_free_memory(unsigned node, uint64_t bytes)
 {
-    world_headroom(bed.w, node, (struct mk_headroom){0, bytes, UINT64_MAX, UINT64_MAX});
+    world_headroom(bed.w, node,
+                   (struct mk_headroom){0, mk_add_sat(bytes, GAP_BYTES), UINT64_MAX, UINT64_MAX,
+                                        .memory_in_gaps = GAP_BYTES});
 }
 
 static bool note_pending(void *arg)
@@ -60,17 +77,28 @@ static bool note_pending(void *arg)
 }
 
 /* The commands are short, so the others still have them in their logs when the laggard returns. */
-static void replay_with(uint64_t free_bytes)
+static void leave_behind(uint64_t free_bytes)
 {
+    abandons[0] = abandons[1] = 0;
     bed_open((struct bed_options){1, true, .keepers = BED_ALL_HOSTS, .machine = bulky_new});
     bed_write(2);
     world_run(bed.w, 2000);
     world_isolate(bed.w, LAGGARD);
     bed_write(COMMANDS);
     set_free_memory(LAGGARD, free_bytes);
+}
+
+static void replay(void)
+{
     world_heal(bed.w);
-    most_pending = 0;
+    most_pending = runs = 0;
     (void)world_run_until(bed.w, note_pending, NULL, BED_MS);
+}
+
+static void replay_with(uint64_t free_bytes)
+{
+    leave_behind(free_bytes);
+    replay();
 }
 
 static struct bed_history read_from(const struct mk_peer *host)
@@ -89,6 +117,24 @@ static void test_a_replay_holds_a_share_of_the_memory_and_fetches_the_rest(void 
     replay_with(FREE_BYTES);
     bed_assert(most_pending / 2 * ITEM_BYTES <= LIMIT_BYTES + 4 * ITEM_BYTES);
     bed_assert(read_from(&bed.peers[LAGGARD]).is_complete);
+}
+
+/* The others have finished that run, so the laggard rewinds. The second failure is in that replay,
+ * before the entry at which its journal has gone on. */
+static void test_a_state_in_doubt_does_not_pass_for_another_history(void **state)
+{
+    static const unsigned cases[][2] = {{5}, {COMMANDS - 5}, {COMMANDS - 5, COMMANDS + 10}};
+
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        leave_behind(FREE_BYTES);
+        memcpy(abandons, cases[i], sizeof abandons);
+        replay();
+        bed_assert(runs > COMMANDS + cases[i][0]);
+        bed_assert(most_pending / 2 * ITEM_BYTES <= LIMIT_BYTES + 4 * ITEM_BYTES);
+        bed_assert(read_from(&bed.peers[LAGGARD]).is_complete);
+        bed_assert(mk_recorder_divergences(bed_group(LAGGARD)->recorder) == 0);
+        (void)bed_close(state);
+    }
 }
 
 static void test_a_host_serves_no_block_that_it_cannot_hold(void **state)
@@ -116,6 +162,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         BED_TEST(test_a_replay_holds_a_share_of_the_memory_and_fetches_the_rest),
+        BED_TEST(test_a_state_in_doubt_does_not_pass_for_another_history),
         BED_TEST(test_a_host_serves_no_block_that_it_cannot_hold),
         BED_TEST(test_a_reader_leaves_a_host_whose_page_it_cannot_hold),
     };
