@@ -4,19 +4,22 @@
     python3 mirror.py site bank auditor.key mirror.db --follow
 
 Each command is one SQL transaction, together with its cursor. So the mirror never has half a command, and resumes after
-a kill. Keys and values are JSON. At a gap in the history it stops with an error, because its maps would be wrong.
+a kill. Keys and values are JSON. It never passes a gap in the history, because its maps would be wrong.
 """
 import argparse
 import json
 import sqlite3
 import sys
+import time
 from contextlib import closing
 from datetime import date
 from decimal import Decimal
 from typing import Any
 
-from coalition import Agent, Incomplete, MosaikError, Record, read_key
+from coalition import Agent, Bond, Incomplete, MosaikError, Record, TimedOut, Unreachable, read_key
 
+GAP = 'a part of the history is in no journal that answers, so the mirror would be wrong; ask an owner who has all of it'
+RETRY_SECONDS = 2
 SCHEMA = '''
 PRAGMA journal_mode = WAL;
 CREATE TABLE IF NOT EXISTS entries (map, key, value, PRIMARY KEY (map, key));
@@ -56,6 +59,28 @@ def apply(db: sqlite3.Connection, record: Record) -> None:
     db.execute('UPDATE progress SET cursor = ?', (record.cursor,))
 
 
+def copy(db: sqlite3.Connection, bond: Bond, follow: bool) -> None:
+    [(cursor,)] = db.execute('SELECT cursor FROM progress')
+    with bond.history(after=cursor, follow=follow, complete=not follow) as history:
+        for record in history:
+            with db:
+                apply(db, record)
+
+
+def keep_following(db: sqlite3.Connection, bond: Bond) -> None:
+    """A dishonest host can show a gap while the others are away, so it asks again until one of them answers."""
+    reported = ''
+    while True:
+        try:
+            copy(db, bond, follow=True)
+        except (Incomplete, TimedOut, Unreachable) as error:
+            reason = GAP if isinstance(error, Incomplete) else str(error)
+            if reason != reported:
+                print(f'still trying: {reason}', file=sys.stderr)
+            reported = reason
+            time.sleep(RETRY_SECONDS)
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description='Mirrors an organism into SQLite.')
     for name in 'handshake', 'role', 'key', 'database':
@@ -65,18 +90,18 @@ def main() -> None:
     options = parser.parse_args()
     with closing(sqlite3.connect(options.database)) as db, Agent(key=read_key(options.key)) as agent:
         db.executescript(SCHEMA)
-        [(cursor,)] = db.execute('SELECT cursor FROM progress')
         bond = agent.bind_file(options.handshake, options.role, expect=options.expect)
-        for record in bond.history(after=cursor, follow=options.follow, complete=not options.follow):
-            with db:
-                apply(db, record)
+        if options.follow:
+            keep_following(db, bond)
+        else:
+            copy(db, bond, follow=False)
 
 
 if __name__ == '__main__':
     try:
         main()
     except Incomplete:
-        sys.exit('a part of the history is in no journal, so the mirror would be wrong; ask an owner who has all of it')
+        sys.exit(GAP)
     except (MosaikError, OSError, sqlite3.Error) as error:
         sys.exit(str(error))
     except KeyboardInterrupt:

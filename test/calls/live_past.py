@@ -9,11 +9,13 @@ import asyncio
 import base64
 import json
 import shutil
+import sqlite3
+import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -174,6 +176,29 @@ def from_a_copy(h: FourHosts) -> None:
         assert isinstance(raised(lambda: list(read_journal('copy', 'site', complete=True))), MosaikError), at
 
 
+def mirrored_amounts() -> list[int]:
+    with closing(sqlite3.connect('mirror.db', timeout=PATIENCE)) as db:
+        return [json.loads(arguments)['amount'] for arguments, in db.execute('SELECT arguments FROM commands ORDER BY rowid')]
+
+
+def mirror_across_gap(h: FourHosts, missing_files: dict[Path, bytes]) -> None:
+    """One host can show a gap that the others do not have, so a mirror that follows must outlast it."""
+    command, log = [sys.executable, Path(ROOT, 'examples/mirror.py'), 'site', 'books', 'auditor.key', 'mirror.db'], Path('mirror.log')
+    assert subprocess.run(command, timeout=PATIENCE).returncode == 1
+    with log.open('w') as errors, subprocess.Popen([*command, '--follow'], stderr=errors) as mirror:
+        try:
+            until(lambda: 'in no journal' in log.read_text(), 'the mirror to name the gap')
+            assert mirrored_amounts() == []
+            h.kill(KEEPERS[0])
+            for path, content in missing_files.items():
+                path.write_bytes(content)
+            h.start(KEEPERS[0])
+            until(lambda: mirror.poll() is not None or mirrored_amounts() == [1, 2, 3], 'the mirror to pass the former gap')
+            assert mirror.poll() is None, log.read_text()
+        finally:
+            mirror.kill()
+
+
 def read_cut_journal(h: FourHosts) -> None:
     from coalition import Incomplete, NotFound
     found(h, tolerates_liars=False, keepers=())
@@ -187,17 +212,19 @@ def read_cut_journal(h: FourHosts) -> None:
         transfer('ann', 'bob', amount)
         until(lambda: run('history', 'site', '--complete').status == 0, 'the record')
         h.kill(KEEPERS[0])
-    for path in journal_of(KEEPERS[0]).rglob('0' * 20 + '-*'):
+    first_segment = {path: path.read_bytes() for path in journal_of(KEEPERS[0]).rglob('0' * 20 + '-*')}
+    for path in first_segment:
         path.unlink()
     h.start(KEEPERS[0])
     with bound('') as books:
         history = books.history(complete=True)
         assert isinstance(gap := raised(lambda: next(history)), Incomplete) and gap.missing > 0, gap
         assert [(r.origin, r.arguments['amount']) for r in history] == [('trusted', 3)] and not history.complete
+    mirror_across_gap(h, first_segment)
 
 
 def with_a_gap(_: FourHosts) -> None:
-    """without a journal it says so; one without its beginning raises Incomplete and goes on; the default trust gives the host's word"""
+    """without a journal it says so; one without its beginning raises Incomplete and goes on, and a mirror waits; the default trust gives the host's word"""
     with four_hosts() as others:
         read_cut_journal(others)
 
