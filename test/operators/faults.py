@@ -1,5 +1,6 @@
 """Events in which machines fail, and later return."""
 from access import writer_joins
+from host import Hardware
 from operators import Operators
 from tap import note
 from users import ORGANISMS
@@ -48,6 +49,18 @@ def disk_fills(ops: Operators) -> None:
             ops.pass_days(ops.random.randint(1, 4))
 
 
+def help_small_hosts(ops: Operators) -> None:
+    """A quorum has accepted more data than they can hold. The manual says that they can then run out of memory in a rule's
+    small allocations, and that one must be restarted if its heap stays fragmented."""
+    small = [host for host in ops.present() if host.hardware.memory_mb < Hardware().memory_mb]
+    is_healthy = ops.anyone().run('coalition', 'committee', 'site', '--wait').status == 0
+    for host in small:
+        if not is_healthy and 'short of memory' in host.run('coalition', 'status', '--node', 'node/node.toml').out:
+            note(f'{host.name} stays short of memory, and is restarted')
+            host.restart_node()
+        host.excuse_small_allocations()
+
+
 def memory_fills(ops: Operators) -> None:
     """One host is off meanwhile, and another restarts while it is full."""
     with ops.without(ops.anyone()) as host:
@@ -59,6 +72,7 @@ def memory_fills(ops: Operators) -> None:
         for organism in ORGANISMS:
             ops.users.prove(organism)
         ops.users.clear_books(batches)
+        help_small_hosts(ops)
 
 
 def backup_is_restored(ops: Operators) -> None:

@@ -1,12 +1,15 @@
 """An owner's machine."""
+import re
 import sys
 from pathlib import Path
 from typing import NamedTuple
 
 import wasm_bed
 from machines import Machine
+from tap import note
 
 KEY = 'operator.key'
+SMALL_FAILURE = re.compile(r'out of memory \(\d{1,5} bytes')
 
 
 class Hardware(NamedTuple):
@@ -25,7 +28,7 @@ class Host(Machine):
     """An owner's machine, with the node in `node`. Each owner also has an operator's key."""
 
     def __init__(self, network, owner, wheel):
-        self.owner, self.hardware = owner, HARDWARE[owner]
+        self.owner, self.hardware, self.excused = owner, HARDWARE[owner], []
         super().__init__(network, f'{owner}{len(network.machines)}', wheel, self.hardware.behind_nat, disk_mb=1000)
         if self.hardware.mbit:
             self.limit_line(self.hardware.mbit)
@@ -64,6 +67,19 @@ class Host(Machine):
 
     def log(self) -> str:
         return (self.home / 'node/host.log').read_text()
+
+    def excuse_small_allocations(self) -> None:
+        self.excused = SMALL_FAILURE.findall(self.log())
+        if self.excused:
+            note(f'{self.name} has run out of memory {len(self.excused)} times')
+
+    def check_memory(self) -> None:
+        log = self.home / 'node/host.log'
+        text = log.read_text() if log.exists() else ''
+        for failure in self.excused:
+            text = text.replace(failure, '', 1)
+        before, found, after = text.partition('out of memory')
+        assert not found, f'{self.name}: {before[-3000:]}{found}{after[:3000]}'
 
     def agree(self, proposal, *options):
         self.coalition('host', 'agree', 'node', proposal, *options)

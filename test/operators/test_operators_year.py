@@ -15,6 +15,7 @@ import liar
 import revisions
 import roster
 from bank import events as bank
+from host import Host
 from operators import RELEASE, Operators
 from tap import note
 
@@ -44,6 +45,12 @@ def upgraded(ops: Operators) -> None:
     ops.users.check_data()
 
 
+def check_memory(ops: Operators) -> None:
+    for machine in ops.network.machines:
+        if isinstance(machine, Host):
+            machine.check_memory()
+
+
 def year(ops: Operators) -> None:
     """users can write and read whenever at most one host fails or lies, and two faults lose nothing"""
     turns = [row for row in map(list, ROWS) for _ in row]
@@ -55,6 +62,7 @@ def year(ops: Operators) -> None:
         ops.pass_days(QUIET_DAYS)
         note(f'day {ops.day}, {spent()}: {event.__name__}')
         event(ops)
+        check_memory(ops)
         ops.users.check_data()
     ops.pass_days(DAYS - ops.day)
     assert CHOSEN or not any(host in ops.founders for host in ops.present())
@@ -64,8 +72,7 @@ def kept(ops: Operators) -> None:
     """every acknowledged command is there once and no refused one, every answer was true and private, and the signer signs"""
     ops.users.check()
     assert ops.anyone().orderings('site') == {'simplex'}
-    for log in ops.network.folder.glob('*/node/host.log'):
-        assert 'out of memory' not in log.read_text(), log
+    check_memory(ops)
 
 
 def found_again(ops: Operators) -> None:
