@@ -18,6 +18,7 @@ HERE = Path(__file__).parent
 RELEASE = '95eec5b0'  # 0.6.0
 MODULES = 'atlas', 'chronicle'
 ALL_PRIVATE = 'warning: every address in this handshake is private'  # which is true of the test's network
+NAMES_RETIRED = 'warning: this handshake names a deployment of'
 
 
 def edited(name, **constants):
@@ -89,9 +90,14 @@ class Operators:
         self.anyone().coalition('committee', 'site', '--wait')
 
     def publish(self, author=None):
+        """A node whose owner has not agreed follows a rotation some seconds late. Until then, the command says to repeat it."""
         author = author or self.anyone()
-        ran = author.run('coalition', 'handshake', 'node', '-o', 'site')
-        assert ran.status == 0 and 'warning' not in ran.err.replace(ALL_PRIVATE, ''), ran
+
+        def is_present():
+            ran = author.run('coalition', 'handshake', 'node', '-o', 'site')
+            assert ran.status == 0 and 'warning' not in ran.err.replace(ALL_PRIVATE, '').replace(NAMES_RETIRED, ''), ran
+            return NAMES_RETIRED not in ran.err
+        until(is_present, f'a handshake of {author.name} without a retired deployment')
         self.send(author, 'site')
         self.users.get_handshake(author.home / 'site')
 
