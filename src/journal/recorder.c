@@ -70,7 +70,8 @@ struct mk_recorder {
     struct mk_commit_sink sink;
     struct mk_buf commits;
     size_t n_commits;
-    bool is_vouched; /* the commits after the last cut have a receipt of their own */
+    bool has_overflowed; /* they do not fit into memory, so the journal will have a gap */
+    bool is_vouched;     /* the commits after the last cut have a receipt of their own */
     struct recorder_cut cuts[MK_WRITE_COMMANDS_MAX];
     unsigned n_cuts;
 };
@@ -471,11 +472,20 @@ void mk_recorder_applying(struct mk_recorder *r, uint64_t index)
     r->entry = records ? index : 0;
     mk_buf_clear(&r->commits);
     r->n_commits = r->n_cuts = 0;
-    r->is_vouched = false;
+    r->is_vouched = r->has_overflowed = false;
     recorder_attach(recorder_state(r), records ? &r->sink : NULL);
 }
 
 /* --- records ---------------------------------------------------------------------------------- */
+
+/* A member that replays a long log has no certificates until it has caught up. */
+static bool recorder_lacks_room(const struct mk_recorder *r, size_t more)
+{
+    const size_t bytes = r->pending.n + more;
+
+    return bytes > RECORDER_BLOCK_BYTES &&
+           bytes > mk_min(RECORDER_PENDING_MAX, mk_journal_memory_limit(r->env));
+}
 
 /* A receipt follows its command's commits, so it separates the commands of one entry. */
 static void recorder_commit_cb(struct mk_commit_sink *sink, const struct mk_surface *s,
@@ -484,6 +494,9 @@ static void recorder_commit_cb(struct mk_commit_sink *sink, const struct mk_surf
     struct mk_recorder *r = mk_container_of(sink, struct mk_recorder, sink);
     const struct mk_block_chain *chain;
 
+    r->has_overflowed = r->has_overflowed || recorder_lacks_room(r, r->commits.n + payload.n);
+    if (r->has_overflowed)
+        return;
     if (s == recorder_receipts(recorder_state(r))) {
         const bool is_of_spans = mk_receipt_is_of_spans(payload);
 
@@ -613,13 +626,6 @@ static void recorder_note_stop(struct mk_recorder *r, const struct recorder_entr
         recorder_renew(r);
 }
 
-/* A member that replays a long log has no certificates until it has caught up. */
-static bool recorder_holds_too_much(const struct mk_recorder *r)
-{
-    return r->pending.n > RECORDER_BLOCK_BYTES &&
-           r->pending.n > mk_min(RECORDER_PENDING_MAX, mk_journal_memory_limit(r->env));
-}
-
 void mk_recorder_applied(struct mk_recorder *r, struct mk_bytes entry, const struct mk_applied *a)
 {
     struct recorder_entry x = {.point = recorder_last(r).point, recorder_last(r).unproven};
@@ -629,12 +635,13 @@ void mk_recorder_applied(struct mk_recorder *r, struct mk_bytes entry, const str
     recorder_attach(s, NULL);
     if (r->entry == 0)
         return;
-    recorder_put_entry(r, &x, entry, a);
+    if (!r->has_overflowed)
+        recorder_put_entry(r, &x, entry, a);
     if (r->commits.cap > RECORDER_BLOCK_BYTES)
         mk_buf_done(&r->commits);
     if (r->pending.n > had)
         recorder_note_stop(r, &x);
-    if (recorder_holds_too_much(r) || x.point.count != recorder_count_of(s))
+    if (r->has_overflowed || recorder_lacks_room(r, 0) || x.point.count != recorder_count_of(s))
         recorder_drop_pending(r);
     if (r->pending.n == 0 || r->entry == 0)
         return;

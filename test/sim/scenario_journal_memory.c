@@ -4,6 +4,7 @@
 #include "group/group_int.h"
 #include "journal/recorder.h"
 #include "node/journal/keeper.h"
+#include "os/heap.h"
 
 #include <internal/apply.h>
 
@@ -12,9 +13,12 @@
 #define FREE_BYTES (8u << 20)
 #define GAP_BYTES (64u << 20)
 #define LIMIT_BYTES (FREE_BYTES / 4)
+#define LARGE_RUN_ITEMS 192u
 #define LAGGARD 0u
 
 static const struct mk_surface_spec items = {MK_SURFACE_STREAM, "items", .value = &mk_blob_type};
+static unsigned items_per_run = 1;
+static uint64_t run_memory;   /* by which the last run has grown the heap */
 static uint64_t most_pending; /* of the laggard's commits and receipts, without a block */
 static unsigned runs;         /* on the laggard, since it has returned */
 static unsigned abandons[2];  /* the numbers of those that it cannot finish; 0: none */
@@ -24,6 +28,7 @@ static int bulky_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes
     static const uint8_t zeros[ITEM_BYTES];
     struct mk_arena arena = {0};
     struct mk_attempt attempt;
+    struct mk_bytes item;
 
     (void)m, (void)command;
     if (!mk_run_enter(a, "append", &attempt))
@@ -34,7 +39,11 @@ static int bulky_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes
         return MK_EREFUSED;
     }
     mk_run_leave(a, /* expensive= */ false);
-    mk_stream_append(a, 0, mk_encode_in(&arena, &mk_blob_type, &MK_BYTES(zeros, sizeof zeros)));
+    item = mk_encode_in(&arena, &mk_blob_type, &MK_BYTES(zeros, sizeof zeros));
+    run_memory = mk_os_heap(/* counts_large= */ false).used;
+    for (unsigned i = 0; i < items_per_run; i++)
+        mk_stream_append(a, 0, item);
+    run_memory = mk_sub_sat(mk_os_heap(/* counts_large= */ false).used, run_memory);
     mk_arena_done(&arena);
     return 0;
 }
@@ -119,6 +128,24 @@ static void test_a_replay_holds_a_share_of_the_memory_and_fetches_the_rest(void 
     bed_assert(read_from(&bed.peers[LAGGARD]).is_complete);
 }
 
+static void test_one_large_run_is_not_held_whole(void **state)
+{
+    (void)state;
+    bed_open((struct bed_options){1, true, .keepers = BED_ALL_HOSTS, .machine = bulky_new});
+    bed_write(2);
+    world_run(bed.w, 2000);
+    world_isolate(bed.w, LAGGARD);
+    items_per_run = LARGE_RUN_ITEMS;
+    bed_write(1);
+    set_free_memory(LAGGARD, FREE_BYTES);
+    replay();
+    items_per_run = 1;
+    bed_assert(runs == 1 && run_memory <= LARGE_RUN_ITEMS * ITEM_BYTES + FREE_BYTES);
+    set_free_memory(LAGGARD, UINT64_MAX);
+    world_run(bed.w, BED_MS);
+    bed_assert(read_from(&bed.peers[LAGGARD]).is_complete);
+}
+
 /* The others have finished that run, so the laggard rewinds. The second failure is in that replay,
  * before the entry at which its journal has gone on. */
 static void test_a_state_in_doubt_does_not_pass_for_another_history(void **state)
@@ -162,6 +189,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         BED_TEST(test_a_replay_holds_a_share_of_the_memory_and_fetches_the_rest),
+        BED_TEST(test_one_large_run_is_not_held_whole),
         BED_TEST(test_a_state_in_doubt_does_not_pass_for_another_history),
         BED_TEST(test_a_host_serves_no_block_that_it_cannot_hold),
         BED_TEST(test_a_reader_leaves_a_host_whose_page_it_cannot_hold),
