@@ -1,4 +1,6 @@
 """Events in which machines fail, and later return."""
+import re
+
 from access import writer_joins
 from host import Hardware
 from operators import Operators
@@ -50,15 +52,15 @@ def disk_fills(ops: Operators) -> None:
 
 
 def help_small_hosts(ops: Operators) -> None:
-    """A quorum has accepted more data than they can hold. The manual says that they can then run out of memory in a rule's
-    small allocations, and that one must be restarted if its heap stays fragmented."""
+    """A quorum has accepted more data than they can hold. The manual says that they can then run out of memory in a run,
+    and that one must be restarted if its heap stays fragmented."""
     small = [host for host in ops.present() if host.hardware.memory_mb < Hardware().memory_mb]
-    is_healthy = ops.anyone().run('coalition', 'committee', 'site', '--wait').status == 0
+    health = ops.anyone().run('coalition', 'committee', 'site', '--wait')
     for host in small:
-        if not is_healthy and 'short of memory' in host.run('coalition', 'status', '--node', 'node/node.toml').out:
+        if health.status != 0 and re.search(rf'member {host.owner} \(\w+\) is short of memory', health.out):
             note(f'{host.name} stays short of memory, and is restarted')
             host.restart_node()
-        host.excuse_small_allocations()
+        host.excuse_failed_runs()
 
 
 def memory_fills(ops: Operators) -> None:

@@ -9,7 +9,7 @@ from machines import Machine
 from tap import note
 
 KEY = 'operator.key'
-SMALL_FAILURE = re.compile(r'out of memory \(\d{1,5} bytes')
+RUN_BUFFER_BYTES = 4 << 20  # for a command that fills the memory
 
 
 class Hardware(NamedTuple):
@@ -68,8 +68,8 @@ class Host(Machine):
     def log(self) -> str:
         return (self.home / 'node/host.log').read_text()
 
-    def excuse_small_allocations(self) -> None:
-        self.excused = SMALL_FAILURE.findall(self.log())
+    def excuse_failed_runs(self) -> None:
+        self.excused = [text for text, size in re.findall(r'(out of memory \((\d+) bytes)', self.log()) if int(size) <= RUN_BUFFER_BYTES]
         if self.excused:
             note(f'{self.name} has run out of memory {len(self.excused)} times')
 
