@@ -54,7 +54,7 @@ def disk_fills(ops: Operators) -> None:
 def help_small_hosts(ops: Operators) -> None:
     """A quorum has accepted more data than they can hold. The manual says that they can then run out of memory in a run,
     and that one must be restarted if its heap stays fragmented."""
-    small = [host for host in ops.present() if host.hardware.memory_mb < Hardware().memory_mb]
+    small = [host for host in ops.hosts.values() if host.hardware.memory_mb < Hardware().memory_mb]
     health = ops.anyone().run('coalition', 'committee', 'site', '--wait')
     for host in small:
         if health.status != 0 and re.search(rf'member {host.owner} \(\w+\) is short of memory', health.out):
