@@ -57,9 +57,14 @@ void *mk_alloc(size_t n)
     return p;
 }
 
+void *mk_try_realloc(void *p, size_t n)
+{
+    return realloc(p, n > 0 ? n : 1);
+}
+
 void *mk_realloc(void *p, size_t n)
 {
-    p = realloc(p, n > 0 ? n : 1);
+    p = mk_try_realloc(p, n);
     if (p == NULL)
         alloc_failed(n);
     return p;

@@ -267,10 +267,11 @@ static int journal_check_room(const struct mk_journal *j, size_t bytes, uint64_t
 
 int mk_journal_append(struct mk_journal *j, const struct mk_journal_block *b, uint64_t reserve)
 {
+    const size_t size = mk_block_size(b);
     struct journal_job *job;
     size_t had;
 
-    j->error = journal_check_room(j, mk_block_size(b), reserve);
+    j->error = journal_check_room(j, size, reserve);
     if (j->error != 0)
         return j->error;
     if (mk_block_start(&b->head).count != j->open.segment.end.point.count ||
@@ -279,7 +280,12 @@ int mk_journal_append(struct mk_journal *j, const struct mk_journal_block *b, ui
     job = journal_open_job(j);
     had = job->frames.n;
     if (had == 0 && b->records.n >= JOURNAL_JOB_BYTES / 16) /* it is busy, so more will follow */
-        mk_buf_reserve(&job->frames, JOURNAL_JOB_BYTES + JOURNAL_JOB_BYTES / 4);
+        (void)mk_journal_reserve(&job->frames, JOURNAL_JOB_BYTES + JOURNAL_JOB_BYTES / 4);
+    if (!mk_journal_reserve(&job->frames, size)) {
+        if (had == 0)
+            journal_free_job(j, job);
+        return j->error = MK_EFULL;
+    }
     mk_journal_put_block(j->env, &job->frames, b);
     mk_segment_index_add(&j->open, b, job->frames.n - had);
     job->segment = j->open.segment;

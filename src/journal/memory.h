@@ -6,5 +6,8 @@
 
 /** The most bytes of records that one buffer may take now. */
 uint64_t mk_journal_memory_limit(struct mk_env *e);
+/** Makes room for n more bytes and their framing. False: the allocator has refused, which it can do
+ * below that limit too, and b is unchanged. */
+bool mk_journal_reserve(struct mk_buf *b, size_t n);
 
 #endif

@@ -494,7 +494,8 @@ static void recorder_commit_cb(struct mk_commit_sink *sink, const struct mk_surf
     struct mk_recorder *r = mk_container_of(sink, struct mk_recorder, sink);
     const struct mk_block_chain *chain;
 
-    r->has_overflowed = r->has_overflowed || recorder_lacks_room(r, r->commits.n + payload.n);
+    r->has_overflowed = r->has_overflowed || recorder_lacks_room(r, r->commits.n + payload.n) ||
+                        !mk_journal_reserve(&r->commits, payload.n);
     if (r->has_overflowed)
         return;
     if (s == recorder_receipts(recorder_state(r))) {
@@ -557,6 +558,11 @@ static void recorder_put(struct mk_recorder *r, struct recorder_entry *io,
     record.is_vouched = until.is_vouched;
     if (record.n_commits > 0)
         record.commits = MK_BYTES(r->commits.p + io->taken.offset, until.offset - io->taken.offset);
+    r->has_overflowed =
+        r->has_overflowed ||
+        !mk_journal_reserve(&r->pending, record.command.n + record.outcome.n + record.commits.n);
+    if (r->has_overflowed)
+        return;
     mk_block_record_put(&r->pending, &record);
     io->point = mk_block_record_end(io->point, &record);
     io->unproven = recorder_unproven_after(r, io->unproven, &record);
@@ -635,8 +641,7 @@ void mk_recorder_applied(struct mk_recorder *r, struct mk_bytes entry, const str
     recorder_attach(s, NULL);
     if (r->entry == 0)
         return;
-    if (!r->has_overflowed)
-        recorder_put_entry(r, &x, entry, a);
+    recorder_put_entry(r, &x, entry, a);
     if (r->commits.cap > RECORDER_BLOCK_BYTES)
         mk_buf_done(&r->commits);
     if (r->pending.n > had)

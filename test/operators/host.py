@@ -9,7 +9,7 @@ from machines import Machine
 from tap import note
 
 KEY = 'operator.key'
-RUN_BUFFER_BYTES = 4 << 20  # for a command that fills the memory
+LOG_SEGMENT_BYTES = 4 << 20
 
 
 class Hardware(NamedTuple):
@@ -69,7 +69,7 @@ class Host(Machine):
         return (self.home / 'node/host.log').read_text()
 
     def excuse_failed_runs(self) -> None:
-        self.excused = [text for text, size in re.findall(r'(out of memory \((\d+) bytes)', self.log()) if int(size) <= RUN_BUFFER_BYTES]
+        self.excused = [text for text, size in re.findall(r'(out of memory \((\d+) bytes)', self.log()) if int(size) <= LOG_SEGMENT_BYTES]
         if self.excused:
             note(f'{self.name} has run out of memory {len(self.excused)} times')
 

@@ -60,7 +60,7 @@ foreach name : ['scenario_journal', 'scenario_journal_liars', 'scenario_journal_
   scenarios += {name:
     executable(name, name + '.c', 'journal_bed.c', 'journal_liar.c', 'journal_forgeries.c', 'liars/signatures.c',
                include_directories: inc, dependencies: [mosaik_dep, sim_dep, cmocka_dep],
-               link_args: blocking_calls + cheap_signatures)}
+               link_args: blocking_calls + cheap_signatures + (name.endswith('memory') ? ['-Wl,--wrap=realloc'] : []))}
   test(name, scenarios[name], protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 900)
 endforeach
 test('scenario_journal_300', scenarios['scenario_journal'], args: ['*every_journal*'], protocol: 'tap',

@@ -17,11 +17,25 @@
 #define LAGGARD 0u
 
 static const struct mk_surface_spec items = {MK_SURFACE_STREAM, "items", .value = &mk_blob_type};
-static unsigned items_per_run = 1;
+static unsigned items_per_run;
 static uint64_t run_memory;   /* by which the last run has grown the heap */
 static uint64_t most_pending; /* of the laggard's commits and receipts, without a block */
 static unsigned runs;         /* on the laggard, since it has returned */
 static unsigned abandons[2];  /* the numbers of those that it cannot finish; 0: none */
+
+static unsigned refusals; /* of a large block, since the laggard has returned */
+static size_t largest_block = SIZE_MAX;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names */
+void *__real_realloc(void *p, size_t n);
+void *__wrap_realloc(void *p, size_t n);
+
+void *__wrap_realloc(void *p, size_t n)
+{
+    refusals += n > largest_block;
+    return n > largest_block ? NULL : __real_realloc(p, n);
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp) */
 
 static int bulky_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes command)
 {
@@ -86,14 +100,16 @@ static bool note_pending(void *arg)
 }
 
 /* The commands are short, so the others still have them in their logs when the laggard returns. */
-static void leave_behind(uint64_t free_bytes)
+static void leave_behind(uint64_t free_bytes, unsigned commands, unsigned items_each)
 {
     abandons[0] = abandons[1] = 0;
     bed_open((struct bed_options){1, true, .keepers = BED_ALL_HOSTS, .machine = bulky_new});
+    items_per_run = 1;
     bed_write(2);
     world_run(bed.w, 2000);
     world_isolate(bed.w, LAGGARD);
-    bed_write(COMMANDS);
+    items_per_run = items_each;
+    bed_write(commands);
     set_free_memory(LAGGARD, free_bytes);
 }
 
@@ -106,7 +122,7 @@ static void replay(void)
 
 static void replay_with(uint64_t free_bytes)
 {
-    leave_behind(free_bytes);
+    leave_behind(free_bytes, COMMANDS, 1);
     replay();
 }
 
@@ -131,19 +147,39 @@ static void test_a_replay_holds_a_share_of_the_memory_and_fetches_the_rest(void 
 static void test_one_large_run_is_not_held_whole(void **state)
 {
     (void)state;
-    bed_open((struct bed_options){1, true, .keepers = BED_ALL_HOSTS, .machine = bulky_new});
-    bed_write(2);
-    world_run(bed.w, 2000);
-    world_isolate(bed.w, LAGGARD);
-    items_per_run = LARGE_RUN_ITEMS;
-    bed_write(1);
-    set_free_memory(LAGGARD, FREE_BYTES);
+    leave_behind(FREE_BYTES, 1, LARGE_RUN_ITEMS);
     replay();
-    items_per_run = 1;
     bed_assert(runs == 1 && run_memory <= LARGE_RUN_ITEMS * ITEM_BYTES + FREE_BYTES);
     set_free_memory(LAGGARD, UINT64_MAX);
     world_run(bed.w, BED_MS);
     bed_assert(read_from(&bed.peers[LAGGARD]).is_complete);
+}
+
+static bool has_replayed(void *commands)
+{
+    return runs == *(const unsigned *)commands;
+}
+
+/* The figure of free memory is a moment old, so the allocator may refuse what it promises. */
+static void test_a_refused_allocation_leaves_a_gap(void **state)
+{
+    static const unsigned cases[][2] = {{COMMANDS, 1}, {1, LARGE_RUN_ITEMS}};
+
+    for (size_t i = 0; i < MK_COUNT(cases); i++) {
+        unsigned commands = cases[i][0];
+
+        leave_behind(UINT64_MAX, commands, cases[i][1]);
+        world_run(bed.w, 2000);
+        world_heal(bed.w);
+        refusals = runs = 0;
+        largest_block = LIMIT_BYTES;
+        (void)world_run_until(bed.w, has_replayed, &commands, BED_MS);
+        largest_block = SIZE_MAX;
+        bed_assert(runs == commands && refusals > 0);
+        world_run(bed.w, BED_MS);
+        bed_assert(read_from(&bed.peers[LAGGARD]).is_complete);
+        (void)bed_close(state);
+    }
 }
 
 /* The others have finished that run, so the laggard rewinds. The second failure is in that replay,
@@ -153,7 +189,7 @@ static void test_a_state_in_doubt_does_not_pass_for_another_history(void **state
     static const unsigned cases[][2] = {{5}, {COMMANDS - 5}, {COMMANDS - 5, COMMANDS + 10}};
 
     for (size_t i = 0; i < MK_COUNT(cases); i++) {
-        leave_behind(FREE_BYTES);
+        leave_behind(FREE_BYTES, COMMANDS, 1);
         memcpy(abandons, cases[i], sizeof abandons);
         replay();
         bed_assert(runs > COMMANDS + cases[i][0]);
@@ -190,6 +226,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         BED_TEST(test_a_replay_holds_a_share_of_the_memory_and_fetches_the_rest),
         BED_TEST(test_one_large_run_is_not_held_whole),
+        BED_TEST(test_a_refused_allocation_leaves_a_gap),
         BED_TEST(test_a_state_in_doubt_does_not_pass_for_another_history),
         BED_TEST(test_a_host_serves_no_block_that_it_cannot_hold),
         BED_TEST(test_a_reader_leaves_a_host_whose_page_it_cannot_hold),

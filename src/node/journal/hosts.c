@@ -81,7 +81,8 @@ static void hosts_on_message(struct mk_conv *c, struct mk_bytes m)
 
     if (m.n < 2 || r->incoming.n + m.n > MK_JOURNAL_PAGE_MAX) {
         mk_journal_fail_host(r, MK_ESIGNATURE, "its answer is malformed");
-    } else if (r->incoming.n + m.n > mk_journal_memory_limit(r->env)) {
+    } else if (r->incoming.n + m.n > mk_journal_memory_limit(r->env) ||
+               !mk_journal_reserve(&r->incoming, m.n)) {
         mk_journal_fail_host(r, MK_ELIMIT, "its answer needs more memory than is free here");
     } else if (m.p[0] == 0) {
         mk_buf_put(&r->incoming, m.p + 1, m.n - 1);
