@@ -108,7 +108,11 @@ class Site(contextlib.ExitStack):
             for program in programs:
                 (root / 'bin' / Path(program).name).unlink(missing_ok=True)
                 shutil.copy(program, root / 'bin')
-                output('cp', '--parents', '-L', *re.findall(r'(/\S+) \(0x', output('ldd', program)), root)
+                for library in map(Path, re.findall(r'(/\S+) \(0x', output('ldd', program))):
+                    # The image has no ld.so.conf, so only the loader keeps its folder.
+                    folder = root / (library.parent.relative_to('/') if library.name.startswith('ld-') else 'usr/lib')
+                    folder.mkdir(parents=True, exist_ok=True)
+                    shutil.copy(library, folder)
             for path, text in (files or {}).items():
                 (root / path.lstrip('/')).parent.mkdir(parents=True, exist_ok=True)
                 (root / path.lstrip('/')).write_text(text)
