@@ -2,6 +2,7 @@
 import hashlib
 import os
 import shutil
+import subprocess
 import sys
 import tempfile
 from pathlib import Path
@@ -12,6 +13,7 @@ from .project import LICENSE, ROOT, SUMMARY, VERSION, files_below, run
 DEVELOPMENT = ('libraft-dev (>= 0.22.1), libuv1-dev, libssl-dev, libsodium-dev, libsecp256k1-dev, '
                'libjansson-dev, libutf8proc-dev, libexpat1-dev, libyaml-dev, libcmark-gfm-dev, '
                'libcmark-gfm-extensions-dev, g++, pkg-config')
+MISSING_SYMBOLS = 1  # the only warning of dpkg-shlibdeps that is wanted
 SITE = 'usr/share/doc/coalition/html'
 
 
@@ -30,9 +32,15 @@ def split(stage: Path, runtime: Path, development: Path) -> None:
 
 
 def dependencies(binaries: list[Path], work: Path) -> list[str]:
+    """A compiler from elsewhere has its own libstdc++, but the package will load Debian's. So that must have every symbol."""
     (work / 'debian').mkdir()
     (work / 'debian/control').touch()  # dpkg-shlibdeps insists on it
-    return run('dpkg-shlibdeps', '-O', *binaries, cwd=work).partition('=')[2].split(', ')
+    system = '/usr/lib/' + run('dpkg-architecture', '-qDEB_HOST_MULTIARCH')
+    command: list[str | Path] = ['dpkg-shlibdeps', f'-l{system}', f'--warnings={MISSING_SYMBOLS}', '-O', *binaries]
+    found = subprocess.run(command, cwd=work, capture_output=True, text=True, check=False)
+    if found.returncode != 0 or found.stderr:
+        sys.exit(f"{found.stderr}package: Debian's libraries do not suffice for this build; delete build-release, and set CC=/usr/bin/gcc CXX=/usr/bin/g++")
+    return found.stdout.strip().partition('=')[2].split(', ')
 
 
 def archive(tree: Path, out: Path, texts: notices.Texts, **fields: str) -> Path:
@@ -72,7 +80,9 @@ def build(compiled: Path, stage: Path, out: Path) -> list[Path]:
 
         # libraft goes inside: Debian 12 has a safe version only in its backports.
         raft, texts = libraries.loaded_by(binaries[0], 'libraft'), notices.of_build(compiled)
-        needs = [need for need in dependencies([*binaries, *raft], Path(folder))
+        Path(folder, 'raft/DEBIAN').mkdir(parents=True)  # dpkg-shlibdeps warns of a file outside a package's tree
+        copies = [Path(shutil.copy(library, Path(folder, 'raft'))) for library in raft]
+        needs = [need for need in dependencies([*binaries, *copies], Path(folder))
                  if not need.startswith('libraft')]
         for library in raft:
             libraries.bundle(library, runtime / 'usr/lib/coalition', binaries, '/usr/lib/coalition')
