@@ -14,6 +14,7 @@ IDS = {'task': re.compile(r'\bt-[0-9a-f]{8,}\b'), 'artifact': re.compile(r'\bbla
 REF = re.compile(r'\b([\w.]+:[\w/]+)#(\d+)~[0-9a-f]+')
 HEX = re.compile(r'\b[0-9a-f]{40,}\b')
 ADDRESS = re.compile(r'127\.0\.0\.1:\d+')
+BEFORE_WORKER = re.compile(r'^[0-9a-f]{8}(?=/)')  # an agent's short id, as in 1a2b3c4d/w2
 CIPHERTEXT = re.compile(r'(\[Encrypted private message, .*\]\n)([\w-]+)')  # its keys are random
 
 
@@ -45,6 +46,7 @@ class Names:
     def normalize_text(self, text, hide_hashes):
         if text in self.names:
             return self.names[text]
+        text = BEFORE_WORKER.sub(lambda found: self.names.get(found[0], found[0]), text)
         text = CIPHERTEXT.sub(lambda found: f'{found[1]}<{len(found[2])} characters>', text)
         for kind, pattern in IDS.items():
             text = pattern.sub(lambda found, kind=kind: self.number(kind, found[0]), text)
