@@ -8,8 +8,8 @@ test('chart', python, args: [root / 'tools/chart', '--check'], suite: 'static')
 foreach tool : ['check-lint', 'check-js', 'check-types']
   test(tool, find_program(root / 'tools' / tool), suite: ['static', 'checks'], timeout: 300)
 endforeach
-# Every file has passed in the last release, and checking them all again takes half an hour of CPU time.
-test('check-c', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root(), '--since', '95eec5b0'],
+# Every file has passed CI in that commit, and checking them all again takes half an hour of CPU time.
+test('check-c', python, args: [root / 'tools' / 'check-c', '--build', meson.project_build_root(), '--since', 'ef217497c'],
      suite: ['static', 'checks'], priority: 3, timeout: 1500)
 test('check-includes', python, args: [root / 'tools' / 'check-includes', meson.project_build_root()],
      depends: [coalition_exe, mosaik_ffi], suite: ['static', 'heavy'], priority: 1, timeout: 900)

@@ -43,6 +43,18 @@ CRITICAL = (
     'check-includes',
 )
 
+# Each of these takes from 20 seconds to five minutes of a slow processor under the sanitizers. CI runs them only without,
+# and the stage `asan` with. A shorter test of the same code stays in `sanitized`.
+SLOW_WHEN_SANITIZED = (
+    'board_archive_model', 'board_edits', 'board_plans', 'compute_revision',
+    'generated_four', 'generated_planted', 'generated_scenarios', 'generated_seven', 'liveness_trust',
+    'raft_skips_preempted', 'raft_skips_sample', 'simplex_skips_preempted', 'simplex_skips_sample',
+    *(f'scenario_{name}' for name in (
+        'busy', 'carry', 'code', 'comeback', 'counts', 'dishonest', 'distance', 'epochs', 'file_holders', 'files', 'following', 'freed',
+        'headroom', 'health', 'install', 'journal', 'journal_liars', 'leaders', 'pace', 'queries', 'removal', 'reserved', 'results',
+        'retention', 'role', 'simplex', 'simplex_recovery', 'skips', 'switch', 'trips', 'unlisted', 'versions', 'writes', 'yielding')),
+)
+
 
 @dataclass(frozen=True)
 class Stage:
@@ -51,6 +63,7 @@ class Stage:
     suites: tuple[str, ...] = ()  # it runs only these
     without: tuple[str, ...] = ()  # suites that it leaves out
     tests: tuple[str, ...] = ()  # it runs these and no others
+    omits: tuple[str, ...] = ()  # tests that it leaves out
     defaults: dict[str, str] = field(default_factory=dict)  # of its variables
     sampled: bool = False
     builds_all: bool = False  # else only what its tests say that they need
@@ -60,6 +73,8 @@ class Stage:
         suites = {s.split(':')[-1] for s in test['suite']}
         if self.tests:
             return test['name'] in self.tests
+        if test['name'] in self.omits:
+            return False
         with_own_stage = ('interop', 'rust', *(('checks', 'heavy', 'nightly') if self.sampled else ()))
         if suites & {'alone', *self.without} or any((own in suites) != (self.name == own) for own in with_own_stage):
             return False
@@ -86,7 +101,7 @@ STAGES = {stage.name: stage for stage in (
     Stage('checks', sampled=True),
     Stage('critical', tests=CRITICAL, sampled=True),
     Stage('heavy', sampled=True),
-    Stage('sanitized', 'build-asan', suites=('unit', 'sim', 'fuzz'), sampled=True),
+    Stage('sanitized', 'build-asan', suites=('unit', 'sim', 'fuzz'), omits=SLOW_WHEN_SANITIZED, sampled=True),
     Stage('coverage', 'build-coverage', without=('static', 'model'), sampled=True, builds_all=True),
     Stage('rust'),
     Stage('interop'),
