@@ -86,6 +86,7 @@ class WithAgents(Installation):
 
 class Society(WithAgents):
     """The README's society. Its gateways keep running, since one that starts on demand ends after real seconds."""
+    has_worked = False  # so claims may have lapsed
 
     def set_up(self):
         self.run('society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')
@@ -140,6 +141,17 @@ class Society(WithAgents):
         while (began_ms := self.wall_ms()) < end_ms:
             self.observe('tasks', state='held')
             self.advance(max(0, began_ms + TICK_MS - self.wall_ms()) / 1000)
+        self.has_worked = True
+
+    def tool(self, step):
+        """From 0.4.0 on, a worker's call renews its lapsed claim in the background. That call's own list shows the task
+        before or after the renewal, by chance, so the second list is compared."""
+        if self.has_worked and self.version >= (0, 4) and step.name in ('tasks', 'overview'):
+            super().tool(step)
+            self.advance(1)
+            self.run('agent', 'status', step.caller.agent)
+            self.settled_effects()
+        return super().tool(step)
 
     def stir(self):
         """A gateway looks after its agent's claims and reservations once a second, and a request wakes it."""
