@@ -116,11 +116,21 @@ class Bed:
         return status, err
 
 
+def stop_gateways(folder):
+    """A gateway outlives the command that started it, and would write into a folder that is being deleted."""
+    for directory, _, files in os.walk(folder):
+        if 'door.sock' in files:
+            run('agent', 'stop', directory)
+
+
 def play_in_society(*cases):
     with tempfile.TemporaryDirectory(prefix='coalition-live-') as folder:
         bed = Bed(folder)
         with bed.up:
-            sys.exit(1 if play(cases, bed) else 0)
+            try:
+                sys.exit(1 if play(cases, bed) else 0)
+            finally:
+                stop_gateways(folder)
 
 
 class Child:

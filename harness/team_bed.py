@@ -1,7 +1,6 @@
 """A society of `coalition society new` on loopback: its hosts, and agents that have joined it."""
 import contextlib
 import json
-import os
 import pathlib
 import subprocess
 import sys
@@ -9,7 +8,7 @@ import tempfile
 from collections.abc import Callable, Iterator
 from typing import Any
 
-from door_bed import Door
+from door_bed import Door, stop_gateways
 from program import PROGRAM, run
 from tap import PATIENCE, free_port, play, until
 
@@ -67,10 +66,7 @@ class Team:
         self.founder = self.stack.enter_context(Host(folder / 'team'))
 
     def stop_gateways(self) -> None:
-        """A gateway outlives the command that started it, and would write into a folder that is being deleted."""
-        for directory, _, files in os.walk(self.folder):
-            if 'door.sock' in files:
-                run('agent', 'stop', directory)
+        stop_gateways(self.folder)
 
     def does(self, *words: object, status: int = 0) -> str:
         ran = run(*words, cwd=self.folder)
