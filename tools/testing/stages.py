@@ -46,7 +46,7 @@ CRITICAL = (
 # Each of these takes from 20 seconds to five minutes of a slow processor under the sanitizers. CI runs them only without,
 # and the stage `asan` with. A shorter test of the same code stays in `sanitized`.
 SLOW_WHEN_SANITIZED = (
-    'board_archive_model', 'board_edits', 'board_plans', 'compute_revision',
+    'board_archive_model', 'board_aside', 'board_edits', 'board_erase', 'board_plans', 'compute_revision', 'rotation_year',
     'generated_four', 'generated_planted', 'generated_scenarios', 'generated_seven', 'liveness_trust',
     'raft_skips_preempted', 'raft_skips_sample', 'simplex_skips_preempted', 'simplex_skips_sample',
     *(f'scenario_{name}' for name in (
