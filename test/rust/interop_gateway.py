@@ -169,7 +169,8 @@ def mistakes(site: Site) -> None:
                                (f'producers = ["{site.peer.id}"]', 'producers = []', 'list their peer ids'),
                                ('@127.0.0.1:', '@nowhere:', 'is not IP:PORT'),
                                ('relay = "http://', 'relay = "', 'expected a URL'),
-                               ('file =', 'expect = "00"\nfile =', 'fingerprint is')):
+                               ('file =', 'expect = "00"\nfile =', 'expect: expected 64 hex digits'),
+                               ('file =', f'expect = "{"1" * 64}"\nfile =', 'the file of another coalition')):
         path.write_text(good.replace(right, wrong))
         ran = gateway('show', path)
         assert ran.returncode == 1 and said in ran.stderr and str(path) in ran.stderr, (wrong, ran)
