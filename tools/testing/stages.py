@@ -43,7 +43,7 @@ CRITICAL = (
     'check-includes',
 )
 
-# Each of these takes from 20 seconds to five minutes of a slow processor under the sanitizers. CI runs them only without,
+# Each of these takes 20 seconds or far more of a slow processor under the sanitizers. CI runs them only without,
 # and the stage `asan` with. A shorter test of the same code stays in `sanitized`.
 SLOW_WHEN_SANITIZED = (
     'board_archive_model', 'board_aside', 'board_edits', 'board_erase', 'board_plans', 'compute_revision', 'rotation_year',
