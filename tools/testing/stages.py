@@ -44,7 +44,7 @@ CRITICAL = (
 )
 
 # Each of these takes 20 seconds or far more of a slow processor under the sanitizers. CI runs them only without,
-# and the stage `asan` with. A shorter test of the same code stays in `sanitized`.
+# and the stage `asan` with.
 SLOW_WHEN_SANITIZED = (
     'board_archive_model', 'board_aside', 'board_edits', 'board_erase', 'board_plans', 'compute_revision', 'rotation_year',
     'generated_four', 'generated_planted', 'generated_scenarios', 'generated_seven', 'liveness_trust',
