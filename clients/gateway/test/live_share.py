@@ -19,7 +19,7 @@ import sys
 import tempfile
 import time
 
-from door_bed import LONG, Door, WebDoor, door_pid, posted_lot
+from door_bed import LONG, Door, WebDoor, door_pid, posted_lot, stop_gateways
 from live_bed import PROGRAM, ask, checked, gated_file, run, signers
 from service_bed import Running, example, organism
 from tap import PATIENCE, Missing, play, until
@@ -381,5 +381,4 @@ with tempfile.TemporaryDirectory(prefix='coalition-live-') as scratch:
             sys.exit(1 if play((together, detached, duties, crash, stopped, setups, strangers, changes, tickets, words, python,
                                 commands), the_bed) else 0)
         finally:
-            for made in the_bed.folder.glob('home*'):
-                run('agent', 'stop', made)
+            stop_gateways(scratch)
