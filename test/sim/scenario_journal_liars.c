@@ -477,21 +477,45 @@ static void expect_no_poison_and_then_a_fill(void)
     bed_assert(bed_read(own).is_complete);
 }
 
-/* Adds the next block's changes to b, without their commands. */
-static void absorb_changes(struct block *b, const struct block *next)
+/* `withheld` may be NULL. */
+static struct mk_block_record changes_without(const struct block *b,
+                                              const struct mk_block_record *r,
+                                              const struct mk_id *withheld)
+{
+    struct mk_reader in = {r->commits.p, r->commits.n};
+    struct mk_block_record_commit commit;
+    struct mk_block_record changes = {0};
+    struct mk_buf commits = {0};
+
+    while (mk_block_record_next_commit(&in, &commit)) {
+        if (withheld != NULL && mk_id_eq(&b->chains[commit.chain].surface, withheld))
+            continue;
+        mk_block_record_put_commit(&commits, &commit);
+        changes.n_commits++;
+    }
+    changes.commits = mk_arena_keep_bytes(&bed.arena, &commits);
+    return changes;
+}
+
+/* Adds the next block's changes to b, without their commands and without those of the surface
+ * `withheld`, which may be NULL. */
+static void absorb_changes(struct block *b, const struct block *next, const struct mk_id *withheld)
 {
     const struct mk_id receipts = mk_receipts_id(&bed.references[0].stable_id);
 
     for (const struct mk_block_record *r = next->v; r < next->v + next->n; r++) {
-        if (r->n_commits > 0)
-            b->v[b->n++] = changes_of(r);
-        b->head.end.count += r->n_commits;
+        const struct mk_block_record changes = changes_without(next, r, withheld);
+
+        if (changes.n_commits > 0)
+            b->v[b->n++] = changes;
+        b->head.end.count += changes.n_commits;
     }
     for (size_t i = 0; i < next->head.certificates.n; i++) {
         const struct mk_certificate *c = &next->certificates[i];
         size_t at = 0;
 
-        if (mk_id_eq(&c->head.surface, &receipts))
+        if (mk_id_eq(&c->head.surface, &receipts) ||
+            (withheld != NULL && mk_id_eq(&c->head.surface, withheld)))
             continue;
         while (at < b->head.certificates.n &&
                !mk_id_eq(&b->certificates[at].head.surface, &c->head.surface))
@@ -502,13 +526,13 @@ static void absorb_changes(struct block *b, const struct block *next)
 }
 
 /* Host 0 misses writes that only the liar has. Returns the liar's block that ends the gap. */
-static struct block *leave_gap(void)
+static struct block *leave_gap(bool majority)
 {
     const struct mk_segment *own;
     struct block *b = told.v;
     size_t n;
 
-    bed_open((struct bed_options){3, true, .keepers = 3, .snapshot_entries = 24});
+    bed_open((struct bed_options){3, majority, .keepers = 3, .snapshot_entries = 24});
     bed_write(10);
     begin_lying();
     world_crash(bed.w, 0);
@@ -526,10 +550,10 @@ static struct block *leave_gap(void)
 static void test_a_liar_cannot_poison_a_fill(void **state)
 {
     for (unsigned overreaches = 0; overreaches < 2; overreaches++) {
-        struct block *b = leave_gap();
+        struct block *b = leave_gap(/* majority= */ true);
 
         for (size_t i = 1; overreaches && i <= 4; i++)
-            absorb_changes(b, b + i);
+            absorb_changes(b, b + i, NULL);
         for (struct mk_block_record *r = b[-1].v; !overreaches && r < b[-1].v + b[-1].n; r++)
             r->sender.b[0] ^= 1;
         expect_no_poison_and_then_a_fill();
@@ -537,10 +561,24 @@ static void test_a_liar_cannot_poison_a_fill(void **state)
     }
 }
 
+/* Without receipts, a block in which one surface lags behind verifies. But it ends at a point that
+ * the host's own blocks never pass. */
+static void test_a_fill_must_end_on_the_hosts_own_history(void **state)
+{
+    struct block *b = leave_gap(/* majority= */ false);
+
+    (void)state;
+    for (size_t i = 1; i <= 4; i++)
+        absorb_changes(b, b + i, &b->chains[0].surface);
+    told.n = (size_t)(b - told.v) + 1;
+    bed_assert(read_liar((struct mk_journal_request){0}).status == 0);
+    expect_no_poison_and_then_a_fill();
+}
+
 /* Nothing shows that honest journals continue the stretch before the liar's own gap. */
 static void test_a_fill_keeps_nothing_from_before_a_gap(void **state)
 {
-    struct block *b = leave_gap() - 4;
+    struct block *b = leave_gap(/* majority= */ true) - 4;
     const uint64_t resumes = mk_block_start(&b->head).count;
     const struct mk_journal *own = kept_by(0, 0)->journal;
     size_t before, after;
@@ -626,6 +664,7 @@ int main(int argc, char **argv)
         BED_TEST(test_a_read_accounts_only_for_the_changes_that_it_has_seen),
         BED_TEST(test_a_long_command_needs_a_later_receipt),
         BED_TEST(test_a_liar_cannot_poison_a_fill),
+        BED_TEST(test_a_fill_must_end_on_the_hosts_own_history),
         BED_TEST(test_a_fill_keeps_nothing_from_before_a_gap),
         BED_TEST(test_a_liar_cannot_invent_the_end_of_a_predecessor),
         BED_TEST(test_a_folder_whose_last_block_is_damaged_is_not_complete),
