@@ -9,15 +9,18 @@
 #include <coalition/changes.h>
 #include <internal/assert.h>
 #include <internal/carry.h>
+#include <internal/code_status.h>
 #include <internal/freed.h>
 #include <internal/hosted.h>
 #include <internal/reopen.h>
 #include <internal/reserved.h>
+#include <internal/toml.h>
 #include <mosaik/redeploy.h>
 #include <mosaik/roster.h>
 #include <mosaik/text.h>
 #include <mosaik/wallet.h>
 
+#include <stdio.h>
 #include <string.h>
 
 struct release {
@@ -696,6 +699,44 @@ static int releases_spread(struct releases *r, struct mk_network *net, struct mk
     return rv == MK_ESTALE ? 0 : rv;
 }
 
+static bool releases_is_superseded(const struct release *x, const struct rotation_component *c)
+{
+    for (const struct release *later = x->next; later != NULL; later = later->next) {
+        const struct rotation_release *m = &later->manifest;
+
+        for (size_t i = 0; i < m->components.n; i++) {
+            const struct mk_opt_id *replaced = &m->components.v[i].replaces;
+
+            if (replaced->some && mk_id_eq(&replaced->v, &c->stable_id))
+                return true;
+        }
+        if (mk_id_among(&c->stable_id, m->ends.v, m->ends.n))
+            return true;
+    }
+    return false;
+}
+
+/* The file is read as plain TOML, because this program may have refused it. */
+static void releases_note_unstarted(struct releases *r, struct release *x,
+                                    const struct rotation_component *c, struct mk_node *node,
+                                    const struct mk_fault *why)
+{
+    const char *path = mk_files_beside(&r->arena, r->config, releases_path(r, x, c->file));
+    struct mk_unstarted u = {.stable_id = c->stable_id, c->deployment, *why};
+    struct mk_str name = c->component.some ? c->component.v : c->file;
+    struct mk_fault unused;
+    struct mk_bytes text;
+    json_t *file = NULL;
+
+    if (!c->component.some && io_load(r->io, &r->arena, path, &text, &unused) == 0)
+        file = coa_toml_to_json("", text, &unused);
+    if (json_is_string(json_object_get(file, "name")))
+        name = mk_str_of(json_string_value(json_object_get(file, "name")));
+    (void)snprintf(u.component, sizeof u.component, "%.*s", (int)name.n, name.p);
+    json_decref(file);
+    mk_node_note_unstarted(node, &u);
+}
+
 int releases_start(struct releases *r, struct component_use use, struct mk_fault *reterr)
 {
     int last = use.node != NULL ? releases_stop_outdated(r, use.node, reterr) : 0;
@@ -708,6 +749,8 @@ int releases_start(struct releases *r, struct component_use use, struct mk_fault
             struct mk_fault why = {{0}};
             int rv = releases_names_us(r, c) ? releases_start_one(r, x, c, use, &why) : 0;
 
+            if (rv != 0 && use.node != NULL && !releases_is_superseded(x, c))
+                releases_note_unstarted(r, x, c, use.node, &why);
             if (rv == 0 && c->record.some && use.net != NULL)
                 rv = releases_spread(r, use.net, releases_path(r, x, c->record.v), &why);
             if (rv != 0)

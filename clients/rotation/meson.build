@@ -32,6 +32,7 @@ organisms_heavy += {'propose': files('test/live_propose.py'), 'propose_files': f
 organisms_live += {'writers': files('test/live_writers.py')}
 organisms_live += {'enrolment_files': files('test/live_enrolment_files.py')}
 organisms_heavy += {'enrolment': files('test/live_enrolment.py')}  # it builds a Python module
+organisms_heavy += {'after_upgrade': files('test/live_after_upgrade.py')}
 organisms_heavy += {'writers_history': files('test/live_writers_history.py'), 'writers_load': files('test/live_writers_load.py')}
 organisms_heavy += {'consent': files('test/live_consent.py'), 'detach': files('test/live_detach.py'),
                     'later_hosts': files('test/live_later_hosts.py'), 'withdraw': files('test/live_withdraw.py')}

@@ -1,10 +1,13 @@
-/* code_status.h - what a node says about the WebAssembly modules of its organisms: the list `wasm`
- * of its status, its readiness, and the operators' page. It is not installed. */
+/* code_status.h - what a node says about the WebAssembly modules of its organisms, and about any
+ * deployment that it could not start: the list `wasm` of its status, its readiness, and the
+ * operators' page. It is not installed. */
 #ifndef INTERNAL_CODE_STATUS_H
 #define INTERNAL_CODE_STATUS_H
 
 #include <internal/json.h>
 #include <mosaik/node.h>
+
+#define MK_UNSTARTED_NAME_MAX 128u
 
 /** In any state but the first, the organism has no running member here, and the node is not ready.
  */
@@ -38,6 +41,15 @@ struct mk_code_reporter {
 };
 /** r is borrowed until it is replaced; NULL: there is none. */
 void mk_node_set_code_reporter(struct mk_node *n, struct mk_code_reporter *r);
+
+struct mk_unstarted {
+    char component[MK_UNSTARTED_NAME_MAX];
+    struct mk_id stable_id, deployment;
+    struct mk_fault why; /* anybody can read a status */
+};
+/** Reports it as MK_CODE_FAILED, with a zero module, whenever the node has no member of that stable
+ * id that has not retired. It replaces an earlier note for that stable id. */
+void mk_node_note_unstarted(struct mk_node *n, const struct mk_unstarted *u);
 
 /* --- reading a status, which may be another owner's ------------------------------------------- */
 

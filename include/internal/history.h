@@ -50,6 +50,7 @@ struct coa_history_change {
     uint64_t version;
     struct mk_str key, value;
     bool is_attributed;
+    bool is_unknown; /* the file does not describe its surface */
     struct mk_bytes encoded_key, encoded_value;
 };
 /** A record with its values as JSON. The texts are empty where there is none. */

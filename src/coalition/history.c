@@ -113,7 +113,8 @@ static void history_add_commit(struct mk_buf *out, const struct coa_history_view
         .change = {.surface =
                        s != NULL ? s->name : mk_arena_hex(a, x->surface.b, sizeof x->surface.b),
                    .version = x->index,
-                   .is_attributed = x->is_attributed},
+                   .is_attributed = x->is_attributed,
+                   .is_unknown = s == NULL},
         .out = out,
         .arena = a};
     const struct mk_map_op *op = NULL;

@@ -133,6 +133,7 @@ struct mk_node {
     struct mk_signature_pool *signatures;
     struct mk_proposals *proposals; /* NULL unless the program has opened them */
     struct mk_code_reporter *code;  /* NULL: the program reports no code */
+    struct mk_buf unstarted;        /* struct mk_unstarted */
     struct mk_service status_of;    /* status/forward.c */
     struct mk_list forwards;        /* its open questions */
     struct mk_task offer;           /* our entry names all that is here, at the end of the turn */

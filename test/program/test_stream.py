@@ -114,6 +114,11 @@ def reader_goes(folder):
             p = subprocess.run([PROGRAM, 'stream', 'tail', '--from', address, '--surface', SURFACE, '--oldest'],
                                stdout=full, stderr=subprocess.PIPE, text=True, timeout=DEADLINE)
         assert (p.returncode, p.stderr) == (1, 'standard output: No space left on device\n'), p
+        reading, writing = os.pipe()
+        os.close(reading)
+        with open(writing, 'wb') as unread:  # `status` prints many lines before it looks for an error
+            p = subprocess.run([PROGRAM, 'status', '--node', address], stdout=unread, stderr=subprocess.PIPE, text=True, timeout=DEADLINE)
+        assert (p.returncode, p.stderr) == (-signal.SIGPIPE, ''), p
     finally:
         publisher.kill()
         if tail is not None:

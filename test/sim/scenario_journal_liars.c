@@ -117,6 +117,7 @@ static void test_a_liar_cannot_end_a_reader_while_an_honest_host_is_away(void **
     for (unsigned i = 2; i < 4; i++)
         bed.nodes[i]->keeper->service.accept = bed.nodes[LIAR]->keeper->service.accept;
     bed_assert(read_page(newcomer) == MK_ESIGNATURE);
+    bed_assert(strstr(bed.fault.text, "not every host has answered") != NULL);
     expect_temporary_error(follower);
 
     world_restart(bed.w, 0);

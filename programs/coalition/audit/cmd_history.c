@@ -19,6 +19,7 @@
 #define HISTORY_WAIT_MS 5000u
 #define HISTORY_RETRY_MS 1000u
 #define HISTORY_PROGRESS_MS 10000u
+#define HISTORY_LATE_MS 5000u /* a certificate normally follows its commands much sooner */
 
 struct history {
     struct words words;
@@ -37,6 +38,7 @@ struct history {
     uint64_t printed, missing, progress_due;
     char after_gap[MK_JOURNAL_CURSOR_MAX];
     struct mk_fault warned;
+    bool has_warned_of_file;
 };
 
 /* --- what is asked ---------------------------------------------------------------------------- */
@@ -238,7 +240,27 @@ static void history_print_command(const struct mk_journal_record *r,
            r->origin == MK_JOURNAL_TRUSTED ? "  (the host's word)" : "");
 }
 
-static void history_print_record(const struct history *h, const struct mk_journal_record *r)
+/* A host that has replayed its log has only a recent certificate for old commands. */
+static void history_print_claimed_time(const struct mk_journal_record *r)
+{
+    char date[MK_DATE_TEXT];
+
+    if (mk_sub_sat(r->time_ms, r->applied_ms) > HISTORY_LATE_MS)
+        printf("    (that is the latest possible time; by the host's word, it was %s)\n",
+               mk_date_text(r->applied_ms / 1000, date));
+}
+
+static void history_warn_of_file(struct history *h, const struct coa_history_entry *e)
+{
+    for (size_t i = 0; !h->has_warned_of_file && i < e->n_changes; i++) {
+        h->has_warned_of_file = e->changes[i].is_unknown;
+        if (h->has_warned_of_file)
+            complain(STATUS_DONE, "warning: your file lacks a map or stream, so its changes are "
+                                  "shown in hex; after an upgrade, get the handshake again");
+    }
+}
+
+static void history_print_record(struct history *h, const struct mk_journal_record *r)
 {
     struct mk_arena a = {0};
     struct mk_buf json = {0};
@@ -252,11 +274,13 @@ static void history_print_record(const struct history *h, const struct mk_journa
         return;
     }
     e = coa_history_decode(&h->view, r, &a);
+    history_warn_of_file(h, &e);
     printf("%s ", mk_date_text(r->time_ms / 1000, date));
     if (r->origin == MK_JOURNAL_NO_COMMAND)
         puts("no command");
     else
         history_print_command(r, &e, &a);
+    history_print_claimed_time(r);
     for (size_t i = 0; i < e.n_changes; i++)
         history_print_change(&e.changes[i],
                              r->origin == MK_JOURNAL_CERTIFIED && !e.changes[i].is_attributed);

@@ -442,8 +442,8 @@ const char *agent_silence_advice_within(struct agent *a, uint32_t timeout_ms)
         mk_buf_done(&v[i].json);
     }
     if (lacks_code)
-        return "a host answers, but does not run its WebAssembly module; `coalition status` says "
-               "why";
+        return "a host answers, but does not run its WebAssembly module or program; `coalition "
+               "status` says why";
     if (answered)
         return "the file's `peers` answer, but led to no member of this deployment; compare "
                "the file with theirs, using `coalition diff`";

@@ -112,7 +112,8 @@ void option_store(const struct cli_option *o, const char *value)
     timeout_given = timeout_given || (o->name != NULL && strcmp(o->name, "timeout") == 0);
     value = tilde_expand(o->value, value);
     if (o->count != NULL && *o->count == o->max)
-        wrong_usage("--%s may be given at most %u times", o->name, *o->count);
+        wrong_usage("--%s may be given at most %u time%s", o->name, *o->count,
+                    *o->count == 1 ? "" : "s");
     if (o->number != NULL)
         options_store_number(o, value);
     if (o->ms != NULL)

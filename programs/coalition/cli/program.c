@@ -31,12 +31,19 @@ void flush_output_quietly(void)
         output_lost = errno;
 }
 
+static bool output_has_no_reader(void)
+{
+    struct pollfd p = {STDOUT_FILENO, POLLOUT};
+
+    return poll(&p, 1, 0) == 1 && (p.revents & (POLLERR | POLLHUP)) != 0;
+}
+
 /* An open loop ignores SIGPIPE, for its sockets: a reader that went shows in the flush alone. */
 void flush_output(void)
 {
     flush_output_quietly();
-    if (output_lost == 0 && ferror(stdout))
-        output_lost = EIO; /* a write before the flush failed, and its reason is gone */
+    if (output_lost == 0 && ferror(stdout)) /* an earlier write failed, and its reason is gone */
+        output_lost = output_has_no_reader() ? EPIPE : EIO;
     if (output_lost == 0)
         return;
     if (output_lost == EPIPE) {

@@ -319,6 +319,41 @@ static bool network_is_proposed(const struct doctor *d, const json_t *node)
     return false;
 }
 
+/** As health_node(). NULL after a complaint. */
+static json_t *network_own_answer(struct doctor *d)
+{
+    struct mk_status_answer answer = {0};
+    struct mk_fault fault = {{0}};
+    struct mk_network *net = NULL;
+    json_t *node;
+
+    if (node_address(NULL, NULL, d->config, &d->arena, &answer.address) != 0 ||
+        complain_of(mk_network_open(d->loop, &net, &(struct mk_network_options){0}, &fault),
+                    &fault) != 0)
+        return NULL;
+    d->own_address = answer.address.p;
+    mk_node_ask_all(net, &answer, 1, d->timeout_ms);
+    node = health_node(&answer);
+    mk_buf_done(&answer.json);
+    mk_network_close(net);
+    return node;
+}
+
+static void network_explain_joining(struct doctor *d, const struct mk_reference *r)
+{
+    json_t *node = network_own_answer(d);
+    struct mk_peer_status *status = mk_peer_status_of(node);
+    const struct mk_component_status *own = mk_peer_component(status, &r->deployment);
+    const bool explains = own != NULL && own->why.cause == MK_WHY_OTHER;
+
+    doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_WARNING,
+                "a quorum of the owners must run `coalition host agree`, unless they have",
+                "this host is not a member of %.*s yet%s%s", (int)r->label.n, r->label.p,
+                explains ? ": " : "", explains ? own->why.text : "");
+    mk_peer_status_free(status);
+    json_decref(node);
+}
+
 /* Only members are surveyed, so nothing else would notice a host that is none. */
 static void network_check_seat(struct doctor *d, const struct present *node, const struct health *h,
                                const struct mk_reference *r)
@@ -332,14 +367,16 @@ static void network_check_seat(struct doctor *d, const struct present *node, con
         if (network_is_peer(h->members[i].node, d->own_address))
             return;
     }
-    if (runs && d->kind == TARGET_NODE && d->own_address != NULL && h->verdict.majority &&
-        !health_is_retired(h))
-        doctor_note(d, DOCTOR_COMMITTEES, joins ? DOCTOR_WARNING : DOCTOR_PROBLEM,
-                    joins ? "a quorum of the owners must run `coalition host agree`"
-                          : "if it was removed, stop it with `coalition host stop @`, or take that "
-                            "component out of its node file; `coalition host join` asks for a seat",
-                    "this host is not a member of %.*s%s", (int)r->label.n, r->label.p,
-                    joins ? " yet" : "");
+    if (!runs || d->kind != TARGET_NODE || d->own_address == NULL || !h->verdict.majority ||
+        health_is_retired(h))
+        return;
+    if (joins)
+        network_explain_joining(d, r);
+    else
+        doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_PROBLEM,
+                    "if it was removed, stop it with `coalition host stop @`, or take that "
+                    "component out of its node file; `coalition host join` asks for a seat",
+                    "this host is not a member of %.*s", (int)r->label.n, r->label.p);
 }
 
 static void network_survey(struct doctor *d, struct doctor_round *r)
@@ -369,20 +406,12 @@ static void network_survey(struct doctor *d, struct doctor_round *r)
  * because the directory may have come from somebody else. */
 static void network_ask_own_node(struct doctor *d, struct doctor_round *r)
 {
-    struct mk_status_answer answer = {0};
-    struct mk_fault fault = {{0}};
-    struct mk_network *net = NULL;
+    json_t *node;
 
     doctor_note(d, DOCTOR_COMMITTEES, DOCTOR_SKIPPED, NULL, "the other members were not asked");
-    if (node_address(NULL, NULL, d->config, &d->arena, &answer.address) != 0 ||
-        complain_of(mk_network_open(d->loop, &net, &(struct mk_network_options){0}, &fault),
-                    &fault) != 0)
-        return;
-    d->own_address = answer.address.p;
-    mk_node_ask_all(net, &answer, 1, d->timeout_ms);
-    json_object_setn_new(r->nodes, answer.address.p, MK_ID_HEX - 1, health_node(&answer));
-    mk_buf_done(&answer.json);
-    mk_network_close(net);
+    node = network_own_answer(d);
+    if (node != NULL)
+        json_object_setn_new(r->nodes, d->own_address, MK_ID_HEX - 1, node);
 }
 
 static void network_conclude(struct doctor *d, bool answered)

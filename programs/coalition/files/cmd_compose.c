@@ -54,6 +54,7 @@ struct member {
 
 static void compose_parse(struct composing *c, int argc, char **argv)
 {
+    unsigned n_maps = 0;
     const struct cli_option options[] = {
         {"output", 'o', "FILE", "Write to this new file (default: standard output)",
          .text = &c->output},
@@ -81,7 +82,7 @@ static void compose_parse(struct composing *c, int argc, char **argv)
          .given = &c->hosts.listed},
         {"admit-map", 0, "MAP",
          "Also admit each key that the organism's rules put into this map; implies --listed",
-         .text = &c->hosts.map},
+         .text = &c->hosts.map, .count = &n_maps, .max = 1},
         {"readers", 0, NULL, "Let only the hosts and the keys that may write read the organism",
          .given = &c->hosts.readers},
         {0},

@@ -347,9 +347,12 @@ static void journal_print_text(struct journal_command *c)
         puts("readers: everyone, except for an organism with closed data");
         return;
     }
-    printf("readers: %s\n", readers->is_public ? "everyone"
-                            : readers->n > 0   ? "the members, the operator, and"
-                                               : "the members and the operator");
+    if (readers->is_public)
+        puts("readers: everyone");
+    else
+        printf("readers: the members%s the operator%s%s\n", readers->n > 0 ? "," : " and",
+               journal_has_closed(c) ? " (except for closed data)" : "",
+               readers->n > 0 ? ", and" : "");
     for (size_t i = 0; i < readers->n; i++)
         printf("  %s\n", MK_HEX(&readers->v[i]));
 }

@@ -110,6 +110,7 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
 {
     struct rotation_options *o = &in->o;
     struct rotate_draft *d = &in->draft;
+    unsigned n_maps = 0;
     const struct cli_option options[] = {
         OPTION_SIGNING_KEY(&in->operators,
                            "An operator's key; may be repeated. The first is used to connect"),
@@ -127,8 +128,8 @@ static void rotate_parse(struct rotate_input *in, int argc, char **argv)
         {"listed", 0, NULL, "Propose to keep an organism's writers in its log from now on",
          .given = &d->listed},
         {"admit-map", 0, "MAP",
-         "Propose to admit the keys in this map of the organism; implies --listed",
-         .text = &d->map},
+         "Propose to admit the keys in this map, in place of any other map; implies --listed",
+         .text = &d->map, .count = &n_maps, .max = 1},
         {"component", 'c', "NAME", "The component whose ACL changes", .text = &d->component},
         {"propose", 0, NULL, "Ask the owners to agree to NEW or --end; nobody copies DIR",
          .given = &o->propose},

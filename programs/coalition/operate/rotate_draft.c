@@ -340,11 +340,26 @@ static void draft_put_inline(struct mk_buf *out, json_t *value)
     }
 }
 
+/* A retired file cannot return, so going back to an earlier map needs another difference. */
+static void draft_renew_placeholder(json_t *acl)
+{
+    for (size_t i = 0; i < json_array_size(acl); i++) {
+        json_t *list = json_object_get(json_array_get(acl, i), "peers");
+
+        if (list != NULL) {
+            const struct mk_peer next = draft_take_placeholder(list);
+
+            json_array_append_new(list, json_string(MK_HEX(&next)));
+        }
+    }
+}
+
 /** Gives an organism's ACL the clause `map`, in place of any that it has. MK_EEXISTS: no change. */
 static int draft_admit_map(struct drafting *x)
 {
     json_t *root = coa_toml_to_json("", mk_buf_bytes(&x->text), &x->fault), *clause;
     json_t *acl = json_array();
+    const char *replaced = NULL;
     struct mk_buf text = {0};
     int rv = 0;
     size_t i;
@@ -355,6 +370,15 @@ static int draft_admit_map(struct drafting *x)
             json_array_append(acl, clause);
         else if (strcmp(text_at(clause, "name"), x->d->map) == 0)
             rv = MK_EEXISTS;
+        else
+            replaced = shown_at(clause, "name");
+    }
+    if (rv == 0 && replaced != NULL) {
+        complain(STATUS_DONE,
+                 "warning: an ACL admits only one map, so the keys that are only in %s will be "
+                 "refused; to undo that, rotate with --admit-map %s",
+                 replaced, replaced);
+        draft_renew_placeholder(acl);
     }
     json_array_append_new(acl, json_pack("{s:s, s:s}", "require", "map", "name", x->d->map));
     draft_put_inline(&text, acl);

@@ -201,6 +201,14 @@ static enum mk_why status_why_not(const struct mk_group *g, char out[256])
                  mk_order_is(g, MK_ORDER_LEADERLESS) ? "disk id" : "Raft id");
         return MK_WHY_OTHER;
     }
+    if (g->snap_fetch.lacks_revision &&
+        (g->life.state == MK_GROUP_OUTSIDE || g->life.state == MK_GROUP_JOINING ||
+         g->life.state == MK_GROUP_BLANK)) {
+        snprintf(out, 256,
+                 "this member cannot catch up, because it got a snapshot of a later revision than "
+                 "it knows; restart it with the program that the others run");
+        return MK_WHY_OTHER;
+    }
     if (g->life.state == MK_GROUP_OUTSIDE &&
         mk_roster_has(mk_rosters_newest(g), mk_net_self(g->net))) {
         snprintf(out, 256, "this member is on the roster of epoch %llu, and waits for %s",

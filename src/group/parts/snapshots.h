@@ -58,6 +58,7 @@ struct mk_snap_fetch_part {
     struct mk_fetching *running; /* NULL: none */
     mk_fetched_fn *beside;       /* gets that one, if it is not for the ordering */
     bool owes_request;           /* the leader waits for us to install what we had no room for */
+    bool lacks_revision;         /* by the last one, which may be a liar's */
     struct mk_unfit_snapshot unfit;
     uint64_t bytes;
     uint64_t kept_bytes;

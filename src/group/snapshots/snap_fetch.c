@@ -344,6 +344,7 @@ static bool fetch_fill(struct mk_group *g, struct mk_bytes chunk)
 
     mk_snap_memory_limit(g, f->filling, f->info.size);
     rv = mk_filling_put(f->filling, chunk, &why);
+    g->snap_fetch.lacks_revision = rv != 0 && mk_fault_cause(&why) == MK_CAUSE_LATER_REVISION;
     if (rv == 0)
         return true;
     lacks_code = rv == MK_ENOTSUP && mk_machine_code_hooks(mk_state_machine(g->st)) != NULL;

@@ -47,8 +47,42 @@ void mk_node_set_code_reporter(struct mk_node *n, struct mk_code_reporter *r)
     n->code = r;
 }
 
+void mk_node_note_unstarted(struct mk_node *n, const struct mk_unstarted *u)
+{
+    struct mk_unstarted *v = (void *)n->unstarted.p;
+
+    for (size_t i = 0; i < n->unstarted.n / sizeof *v; i++) {
+        if (mk_id_eq(&v[i].stable_id, &u->stable_id)) {
+            v[i] = *u;
+            return;
+        }
+    }
+    mk_buf_put(&n->unstarted, u, sizeof *u);
+}
+
+static bool report_is_served(struct mk_node *n, const struct mk_id *stable_id)
+{
+    mk_list_each_of (struct mk_host, h, &n->hosts, node) {
+        bool has_retired = false;
+
+        (void)mk_group_marker(h->group, &has_retired);
+        if (mk_id_eq(&h->stable_id, stable_id) && !has_retired)
+            return true;
+    }
+    return false;
+}
+
 static bool report_at(struct mk_node *n, struct mk_code_report *ret, size_t i)
 {
+    const struct mk_unstarted *v = (const void *)n->unstarted.p;
+
+    for (size_t k = 0; k < n->unstarted.n / sizeof *v; k++) {
+        if (report_is_served(n, &v[k].stable_id) || i-- > 0)
+            continue;
+        *ret = (struct mk_code_report){v[k].component, v[k].deployment, MK_CODE_FAILED,
+                                       .why = v[k].why};
+        return true;
+    }
     *ret = (struct mk_code_report){0};
     return n->code != NULL && n->code->report(n->code, ret, i);
 }

@@ -264,6 +264,7 @@ void mk_node_close(struct mk_node *n)
     mk_env_node_end(n->env);
     mk_table_done(&n->labels);
     mk_buf_done(&n->aside);
+    mk_buf_done(&n->unstarted);
     mk_free(n);
 }
 

@@ -168,8 +168,8 @@ static bool fill_check_own_page(struct mk_env *e, struct mk_journal_check *io,
     return mk_place_precedes(io->committees, q.after, io->at.place);
 }
 
-/* The last block may reach beyond the gap. A liar could end it with changes whose commands it
- * withholds, and readers could then not go on with this node's own blocks. */
+/* The last block may reach beyond the gap. Without receipts, a liar could let one surface lag
+ * behind in it, and readers could then not go on with this node's own blocks. */
 static bool fill_meets_own(const struct mk_fill *f, const struct mk_host *h)
 {
     const struct mk_journal_check *theirs = &f->reader->check;

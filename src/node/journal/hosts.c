@@ -219,12 +219,15 @@ static int hosts_explain(const struct mk_journal_reader *r, struct mk_fault *ret
 
     for (unsigned i = 0; i < r->n_hosts; i++)
         unasked += r->hosts[i].state == MK_HOST_UNASKED;
-    if (lasting != NULL && ((temporary == NULL && unasked == 0) ||
-                            (!r->has_begun && hosts_mostly_fail_with(r, lasting->status))))
+    if (lasting != NULL && temporary == NULL && unasked == 0)
         return mk_fault(reterr, lasting->status, "%s", lasting->why.text);
-    if (lasting != NULL)
-        return mk_fault(reterr, temporary != NULL ? temporary->status : MK_EUNREACHABLE,
+    if (lasting != NULL) {
+        const bool is_believed = !r->has_begun && hosts_mostly_fail_with(r, lasting->status);
+        const int waiting = temporary != NULL ? temporary->status : MK_EUNREACHABLE;
+
+        return mk_fault(reterr, is_believed ? lasting->status : waiting,
                         "not every host has answered, and %s", lasting->why.text);
+    }
     if (temporary != NULL)
         return mk_fault(reterr, temporary->status, "%s", temporary->why.text);
     if (unasked == r->n_hosts)
