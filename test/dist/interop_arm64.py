@@ -63,10 +63,11 @@ def replays(folder):
         data.mkdir()
         must('tar', '--no-same-owner', '-xzf', release, '-C', data)
         custom = set(data.glob('stored/*-organism/**/node.toml'))  # only their authors' programs can replay these
+        custom |= {path for path in data.rglob('node.toml') if re.search('^program = ', path.read_text(encoding='utf-8'), re.M)}
         members, replayed = sorted(path.parent for path in data.rglob('node.toml')), 0
         for member in members:
             status, out = replay([frame.PROGRAM], member)
-            for command in [[emulated_with_engine(folder)]] if 'wasm-organism' in member.parts else others:
+            for command in [[emulated_with_engine(folder)]] if any(member.glob('code/*.wasm')) else others:
                 assert replay(command, member) == (status, out), (command, member)
             replayed += status == 0 and any(one['surfaces'] for one in json.loads(out)['replays'])
         note(f'{release.name}: {replayed} of {len(members)} directories have state, and all agree')
