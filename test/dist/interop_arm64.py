@@ -63,7 +63,7 @@ def replays(folder):
         data.mkdir()
         must('tar', '--no-same-owner', '-xzf', release, '-C', data)
         custom = set(data.glob('stored/*-organism/**/node.toml'))  # only their authors' programs can replay these
-        custom |= {path for path in data.rglob('node.toml') if re.search('^program = ', path.read_text(encoding='utf-8'), re.M)}
+        custom |= {path for path in data.rglob('node.toml') if re.search(b'^program = ', path.read_bytes(), re.M)}
         members, replayed = sorted(path.parent for path in data.rglob('node.toml')), 0
         for member in members:
             status, out = replay([frame.PROGRAM], member)
