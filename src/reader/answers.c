@@ -77,8 +77,8 @@ static void answers_add_limit(const struct mk_client_call *k, int status, struct
     const enum mk_cause cause = mk_fault_cause(io);
 
     if (cause == MK_CAUSE_RULE_FAILED && k->limit != NULL)
-        mk_fault_from(io, status, io, "%s; on member %.16s it %s", io->text,
-                      MK_HEX(&k->client->peer), k->limit);
+        mk_fault_from(io, status, io, "%s; on member %.16s it %s", io->text, MK_HEX(&k->stopped_on),
+                      k->limit);
     else if (cause == MK_CAUSE_PAUSED && k->limit != NULL)
         mk_fault_from(io, status, io, "%s; the last such command %s; see `coalition status`",
                       io->text, k->limit);
@@ -353,8 +353,8 @@ static void answers_on_absent(struct mk_client_call *k, struct mk_bytes ids)
         mk_buf_printf(&k->absent, "; member %.16s is absent", MK_HEX(&peers[i]));
 }
 
-/* A number, for the same reason. */
-static void answers_on_limit(struct mk_client_call *k, struct mk_bytes cause)
+/* A number and an id, for the same reason. */
+void mk_client_on_limit(struct mk_client_call *k, struct mk_bytes said)
 {
     static const char *const texts[] = {
         [MK_RUN_TIME] = "reached its time limit, so give a command less to do",
@@ -364,7 +364,10 @@ static void answers_on_limit(struct mk_client_call *k, struct mk_bytes cause)
         [MK_RUN_HALT] = "could not run",
         [MK_RUN_FUEL] = "ran out of fuel, so give a command less to do, or the module more fuel"};
 
-    k->limit = cause.n == 1 && cause.p[0] < MK_COUNT(texts) ? texts[cause.p[0]] : NULL;
+    if (said.n != 1 + sizeof k->stopped_on.b || said.p[0] >= MK_COUNT(texts))
+        return;
+    k->limit = texts[said.p[0]];
+    memcpy(k->stopped_on.b, said.p + 1, sizeof k->stopped_on.b);
 }
 
 static void answers_on_begun(struct mk_client *c, struct mk_client_call *k,
@@ -424,7 +427,7 @@ void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a)
         return;
     }
     if (a->step == MK_EXEC_STEP_LIMIT) {
-        answers_on_limit(k, a->outcome.answer);
+        mk_client_on_limit(k, a->outcome.answer);
         return;
     }
     mk_refusals_note_answer(k, a);

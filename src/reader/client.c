@@ -69,7 +69,6 @@ static void client_leave_member(struct mk_client *c)
         k->again_ns = 0;
         k->put_off = 0;
         mk_buf_clear(&k->absent);
-        k->limit = NULL;
     }
     mk_client_wake(c);
 }

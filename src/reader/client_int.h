@@ -139,7 +139,8 @@ struct mk_client_call {
     int last;             /* status of the last "ask again" */
     struct mk_fault said; /* why it waits, as a member gave it last */
     struct mk_buf absent; /* the text of a MK_EXEC_STEP_ABSENT of the member in use */
-    const char *limit;    /* likewise of a MK_EXEC_STEP_LIMIT; static, or NULL */
+    const char *limit;    /* that of any member's MK_EXEC_STEP_LIMIT; static, or NULL */
+    struct mk_peer stopped_on; /* the member that met that limit */
     struct mk_begun begun;
     /* attempt.c */
     struct mk_retry *attempt;      /* NULL: it cannot be retried */
@@ -253,6 +254,8 @@ void mk_client_conclude(struct mk_client_call *k, const struct mk_outcome *o);
 void mk_client_ask_for_receipt(struct mk_client_call *k);
 /** The outcome of a signed call, which a certified receipt proves. */
 void mk_client_on_receipt(struct mk_client_call *k, const struct mk_outcome *o);
+/** The answer of a MK_EXEC_STEP_LIMIT. */
+void mk_client_on_limit(struct mk_client_call *k, struct mk_bytes said);
 void mk_client_answer(struct mk_client *c, const struct mk_exec_answer *a);
 /** Frees k, and calls its user. */
 void mk_client_call_end(struct mk_client_call *k, int status, const struct mk_outcome *outcome,

@@ -28,6 +28,15 @@ static void direct_note_refusal(const struct mk_direct_member *m, uint64_t id)
     }
 }
 
+/* The others' signatures may end the call before the member in use has said anything. */
+static void direct_note_limit(struct mk_client *c, const struct mk_exec_answer *a)
+{
+    mk_list_each_of (struct mk_client_call, k, &c->calls, node) {
+        if (k->copied_as == a->id && k->limit == NULL)
+            mk_client_on_limit(k, a->outcome.answer);
+    }
+}
+
 static void direct_message_cb(struct mk_conv *conv, struct mk_bytes bytes)
 {
     struct mk_direct_member *m = conv->owner;
@@ -43,6 +52,8 @@ static void direct_message_cb(struct mk_conv *conv, struct mk_bytes bytes)
         mk_direct_signed(c, mk_link_peer(conv->link), &a);
     else if (a.step == MK_EXEC_STEP_TURNED_AWAY && a.outcome.status == (uint32_t)-MK_EREFUSED)
         direct_note_refusal(m, a.id);
+    else if (a.step == MK_EXEC_STEP_LIMIT)
+        direct_note_limit(c, &a);
     mk_arena_done(&arena);
     mk_client_leave(c);
 }

@@ -133,8 +133,8 @@ struct mk_fault mk_exec_waiting_fault(const struct mk_outcome *o);
 #define MK_EXEC_STEP_VOUCH 12u
 /* Once on a conversation, with id 0: queries here are an author's, so MK_POLL_DEFER holds them. */
 #define MK_EXEC_STEP_DEFERS 13u
-/* From protocol 8 on, before the refusal of a skipped or paused command. The answer is one byte:
- * the enum mk_run_cause for which this member stopped the rule. */
+/* From protocol 8 on, before the refusal of a skipped or paused command. The answer is one byte,
+ * an enum mk_run_cause, and the id of a member that stopped the rule for that cause. */
 #define MK_EXEC_STEP_LIMIT 14u
 /* With id 0. The answer is pc(ExecOutcomes). The first proof is of their receipts, and the others
  * of the heads that cover their commits. Each certificate has only this member's signature. */

@@ -23,6 +23,7 @@ void mk_apply_begin(struct mk_apply *a, struct mk_state *s, uint64_t index,
     a->s = s;
     a->index = index + s->writes.n_batched; /* machines name leases and the like by it */
     a->sender = sender;
+    a->session = a->number = 0;
     mk_buf_clear(&a->refs);
     a->n_refs = 0;
     mk_buf_clear(&a->answer);

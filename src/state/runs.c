@@ -278,7 +278,9 @@ static void runs_add_doubt(struct mk_apply *a, uint64_t foreseen)
     struct mk_doubt d = {
         {s->roster.epoch, id->skips, id->index, id->number, id->log, .time_ms = s->time_ms},
         id->attempt,
-        foreseen};
+        foreseen,
+        a->session,
+        a->number};
 
     _Static_assert(sizeof d.place.rule.b == sizeof s->rule, "a ballot holds the whole name");
     memcpy(d.place.rule.b, s->rule, strlen(s->rule));

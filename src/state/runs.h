@@ -19,7 +19,8 @@
 struct mk_doubt {
     struct mk_run_place place;
     uint32_t attempt;
-    uint64_t foreseen; /* the index of the decision, if that is known; otherwise 0 */
+    uint64_t foreseen;        /* the index of the decision, if that is known; otherwise 0 */
+    uint64_t session, number; /* of the command, if the place has a sender */
 };
 
 /** What is known here of one run. It outlasts a rewind. */

@@ -224,6 +224,8 @@ void mk_state_run(struct mk_state *s, const struct mk_execute *x, struct mk_appl
     int rv;
 
     mk_apply_begin(a, s, s->index, &x->sender);
+    a->session = x->session;
+    a->number = x->number;
     if (mk_state_retired(s))
         rv = state_refuse_retired(a);
     else if (mk_state_bars(s, &x->sender))

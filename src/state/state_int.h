@@ -28,6 +28,7 @@ struct mk_apply {
     struct mk_state *s;
     uint64_t index;
     const struct mk_peer *sender; /* NULL from the group itself */
+    uint64_t session, number;     /* of its command */
     struct mk_buf refs;           /* pc of each CommitRef */
     size_t n_refs;
     struct mk_buf answer;

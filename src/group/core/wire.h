@@ -182,6 +182,16 @@ enum mk_stance_kind {
     F(S, mk_u8, kind)
 MK_STRUCT_DECLARE(mk_run_stance, MK_RUN_STANCE_TABLE)
 
+/* From protocol 8: the sender has abandoned that command, in entry `index`, for an enum
+ * mk_run_cause (requests/limits.h). */
+#define MK_STOPPED_TABLE(F, S) \
+    F(S, mk_u64, index)        \
+    F(S, mk_peer, sender)      \
+    F(S, mk_u64, session)      \
+    F(S, mk_u64, number)       \
+    F(S, mk_u8, cause)
+MK_STRUCT_DECLARE(mk_stopped, MK_STOPPED_TABLE)
+
 /* The certified change that moved the committee to Simplex, and the roster before it. */
 #define MK_SWITCHED_TABLE(F, S) \
     F(S, mk_roster, before)     \
@@ -245,7 +255,8 @@ MK_STRUCT_DECLARE(mk_switched, MK_SWITCHED_TABLE)
     F(S, Switched, 46, mk_switched, switched)             \
     F(S, Consent, 47, mk_u32, consent)                    \
     F(S, OlderHosts, 52, mk_u32, older_hosts)             \
-    F(S, Wake, 53, mk_unit, wake)
+    F(S, Wake, 53, mk_unit, wake)                         \
+    F(S, Stopped, 54, mk_stopped, stopped)
 MK_ENUM_DECLARE(mk_member_message, MK_MEMBER_MESSAGE_TABLE)
 
 /* ---- "roster": the chain of rosters, one change a message (lineage.c) ---------------------------

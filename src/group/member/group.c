@@ -20,6 +20,7 @@
 #include "group/recovery/restored.h"
 #include "group/replication/replication.h"
 #include "group/requests/exec.h"
+#include "group/requests/limits.h"
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
 #include "group/requests/proving.h"
@@ -465,6 +466,7 @@ static void group_close_parts(struct mk_group *g)
     mk_heads_close(g);
     mk_results_close(g);
     mk_doubts_close(g);
+    mk_limits_close(g);
     mk_buf_done(&g->described.warnings);
     mk_seals_close(g);
     mk_rejoin_close(g);

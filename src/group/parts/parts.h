@@ -225,6 +225,7 @@ struct mk_group {
     struct mk_lanes_part lanes;
     struct mk_pacing_part pacing;
     struct mk_throttle_part throttle;
+    struct mk_limits_part limits;
     struct mk_heads_part heads;
     struct mk_results_part results;
     struct mk_recorded_part recorded;

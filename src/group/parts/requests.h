@@ -25,6 +25,11 @@ struct mk_throttle_part {
     struct mk_throttle *active; /* NULL until an author's rule is to run */
 };
 
+/** Why members have stopped commands. */
+struct mk_limits_part {
+    struct mk_buf reports; /* the oldest first */
+};
+
 /** Writers that the members are being asked about. */
 struct mk_admit_part {
     struct mk_list rounds;

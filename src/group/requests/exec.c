@@ -323,7 +323,6 @@ struct mk_waiter *mk_exec_waiter_new(struct mk_exec_conv *x, uint64_t id, bool c
 
     w->client = x;
     w->since_ns = mk_now(x->g->env);
-    w->since_index = mk_state_index(x->g->st);
     if (certified) /* before its batch is proposed, so that the batch is marked */
         MK_ORDER_NOTIFY(x->g, MK_ORDER_WAITER_CAME);
     mk_list_add_tail(&x->waiters, &w->owner);
@@ -424,6 +423,8 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
         return;
     }
     w = mk_exec_waiter_new(x, c->id, c->certified);
+    w->session = c->session;
+    w->number = c->number;
     rv = mk_pending_add(x->g, sender, c->session, c->number, c->command, w);
     if (rv == 0)
         return;
@@ -641,6 +642,7 @@ void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
     struct mk_arena arena = {0};
     struct mk_outcome o;
 
+    mk_limits_tell(w, outcome);
     if (w->is_direct && !turned_away)
         mk_direct_add(w, outcome);
     if (w->is_copy && !turned_away) {
@@ -648,7 +650,6 @@ void mk_exec_answered(struct mk_group *g, struct mk_waiter *w, struct mk_bytes o
         return;
     }
     exec_name_absent(w, outcome);
-    mk_limits_tell(w, outcome);
     if (proves) {
         MK_ASSERT(mk_decode(&o, &mk_outcome_type, outcome, &arena, NULL) == 0);
         proves = w->is_signed || (o.status == 0 && o.commits.n > 0);

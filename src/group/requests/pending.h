@@ -33,7 +33,7 @@ struct mk_waiter {
     struct mk_pending *pending; /* NULL once it is proving */
     struct mk_buf outcome;      /* while proving */
     uint64_t since_ns;          /* when a client's request came; then when proving began */
-    uint64_t since_index;       /* what was applied when a client's request came */
+    uint64_t session, number;   /* of a client's command */
     uint64_t surfaces;          /* while proving: bit i: needs surface i's certificate */
 };
 

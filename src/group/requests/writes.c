@@ -28,6 +28,8 @@ static struct mk_waiter *writes_waiter(struct mk_exec_conv *x, const struct mk_e
 {
     struct mk_waiter *w = mk_exec_waiter_new(x, r->u.write.ids.v[nth], r->u.write.certified);
 
+    w->session = r->u.write.write.commands.v[nth].session;
+    w->number = r->u.write.write.commands.v[nth].number;
     w->nth = (unsigned)nth;
     w->is_signed = true;
     w->is_direct = r->tag != mk_exec_request_Write;

@@ -23,6 +23,7 @@
 #include "group/core/wake.h"
 #include "group/readers/serve.h"
 #include "group/requests/exec.h"
+#include "group/requests/limits.h"
 
 #include <internal/cause.h>
 #include <internal/code_hooks.h>
@@ -409,6 +410,7 @@ static void doubts_pursue(struct mk_group *g, const struct mk_doubt *x)
     ticks = now >= d->ask_ns;
     if (ticks) {
         d->ask_ns = now + DOUBTS_TICK_NS;
+        mk_limits_report(g, x);
         mk_stances_ask(g, &x->place);
     }
     others = mk_stances_count(g);

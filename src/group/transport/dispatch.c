@@ -13,6 +13,7 @@
 #include "group/requests/ask.h"
 #include "group/core/consent.h"
 #include "group/core/present.h"
+#include "group/requests/limits.h"
 #include "group/requests/pacing.h"
 #include "group/requests/pending.h"
 #include "group/requests/query.h"
@@ -103,6 +104,9 @@ void mk_member_dispatch(struct mk_member *m, const struct mk_member_message *msg
         break;
     case mk_member_message_Stance:
         mk_stances_received(m, &msg->u.stance);
+        break;
+    case mk_member_message_Stopped:
+        mk_limits_received(m, &msg->u.stopped);
         break;
     case mk_member_message_Code:
         mk_results_code_received(m, &msg->u.code);

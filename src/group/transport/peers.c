@@ -27,6 +27,7 @@
 #include "group/recovery/mend.h"
 #include "group/core/consent.h"
 #include "group/requests/exec.h"
+#include "group/requests/limits.h"
 #include "group/requests/pending.h"
 #include "group/roster/carry.h"
 #include "group/roster/founding.h"
@@ -151,6 +152,7 @@ static void peers_member_up(struct mk_member *m)
     MK_ORDER_NOTIFY(g, MK_ORDER_MEMBER_UP, m);
     mk_conflicts_greet(m);
     mk_results_greet(m);
+    mk_limits_greet(m);
     mk_revise_greet(g, m); /* after the code that knows these revisions */
     mk_code_in_force_tell(g, m);
     mk_heads_greet(g, m);

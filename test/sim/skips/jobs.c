@@ -257,8 +257,10 @@ static int jobs_apply(struct mk_machine *m, struct mk_apply *a, struct mk_bytes 
 
     MK_ASSERT(command.n == sizeof job);
     memcpy(&job, command.p, sizeof job);
+    if (jobs_get(job)->has_bug)
+        return mk_refuse_for(a, MK_CAUSE_RULE_FAILED, JOBS_BUG);
     if (!jobs_run(JOBS(m), a, "command", job))
-        return mk_refuse(a, JOBS_REFUSAL);
+        return mk_refuse_for(a, MK_CAUSE_RULE_FAILED, JOBS_REFUSAL);
     mk_answer(a, MK_BYTES(&JOBS(m)->state.step, sizeof JOBS(m)->state.step));
     return 0;
 }

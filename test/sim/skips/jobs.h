@@ -12,7 +12,9 @@
 
 #define JOBS_MAX 1024u
 #define JOBS_SLOWEST 20u /* so that a borderline job fits the largest limit */
-#define JOBS_REFUSAL "failed: the job was skipped"
+/* An organism's texts, since below protocol 8 a refusal's cause is known only by them. */
+#define JOBS_REFUSAL "failed: the rule job did not finish and changed nothing; see a member's log"
+#define JOBS_BUG "failed: the rule has a bug and changed nothing; see a member's log"
 
 enum job_kind {
     JOB_GOOD,       /* at most a tenth of the limit, at speed 1 */
@@ -31,6 +33,7 @@ struct job {
     unsigned percent; /* of the limit, if it is good or borderline */
     unsigned fast;    /* the member, if it is uneven */
     unsigned timers;  /* it schedules that many of the next jobs, all for one moment */
+    bool has_bug;     /* as a command, it is refused without a run */
 };
 
 /** A member's host. */

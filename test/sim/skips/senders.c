@@ -20,6 +20,7 @@ struct sent {
     struct senders *all;
     const char *what;
     bool ended, answered;
+    struct mk_fault fault;
 };
 
 struct senders {
@@ -81,6 +82,8 @@ static void senders_answered(struct mk_call *call, int status, const struct mk_o
     uint64_t step;
 
     x->ended = true;
+    if (status != 0 && fault != NULL)
+        x->fault = *fault;
     if (status == MK_ECONFLICT)
         cluster_violation("a client has seen two histories: %s", fault->text);
     if (status == 0) {
@@ -129,6 +132,11 @@ bool senders_has_ended(const struct senders *s, uint32_t job)
 bool senders_was_answered(const struct senders *s, uint32_t job)
 {
     return s->sent[job].answered;
+}
+
+const char *senders_fault(const struct senders *s, uint32_t job)
+{
+    return s->sent[job].fault.text;
 }
 
 const char *senders_last_fault(const struct senders *s)

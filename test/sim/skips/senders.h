@@ -21,6 +21,8 @@ uint32_t senders_query(struct senders *s, unsigned sender);
 /** Has that job's call ended, in whichever way? */
 bool senders_has_ended(const struct senders *s, uint32_t job);
 bool senders_was_answered(const struct senders *s, uint32_t job);
+/** Why that job's call failed or was refused; "": it was not. */
+const char *senders_fault(const struct senders *s, uint32_t job);
 const char *senders_last_fault(const struct senders *s);
 
 #endif
