@@ -1,7 +1,7 @@
 # A member that lies (lies.h). It is never installed.
 dishonest_wraps = []
 foreach name : ['mk_simplex_new', 'mk_simplex_free', 'mk_simplex_retire', 'mk_simplex_turn', 'mk_member_send',
-                'mk_member_send_late', 'mk_member_send_all', 'mk_net_service', 'mk_exec_say', 'mk_credit_emit']
+                'mk_member_send_late', 'mk_member_send_all', 'mk_net_service', 'mk_exec_say_fault', 'mk_credit_emit']
   dishonest_wraps += '-Wl,--wrap=' + name
 endforeach
 dishonest_lib = static_library('dishonest', 'ordering.c', 'serving.c', dependencies: headers_dep)

@@ -48,12 +48,12 @@ static void serving_redirect(struct mk_exec_conv *x)
             mk_exec_hint(x, &peers->v[(i ^ 1) % peers->n]);
 }
 
-REPLACE(void, mk_exec_say, struct mk_exec_conv *x, uint64_t id, unsigned nth,
+REPLACE(void, mk_exec_say_fault, struct mk_exec_conv *x, uint64_t id, unsigned nth,
         const struct mk_fault *why, bool in_time)
 {
     if (lies_tell(x->g->env, LIE(redirects)))
         serving_redirect(x);
-    __real_mk_exec_say(x, id, nth, why, lies_tell(x->g->env, LIE(stalls)) || in_time);
+    __real_mk_exec_say_fault(x, id, nth, why, lies_tell(x->g->env, LIE(stalls)) || in_time);
 }
 
 /* The link calls this after it has staged a pong, which is taken back here. */

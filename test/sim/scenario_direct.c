@@ -59,8 +59,7 @@ static void on_request(struct mk_conv *conv, struct mk_bytes bytes)
     for (unsigned i = 0; i < MEMBERS && r->tag != mk_exec_request_Time; i++)
         conduct = x->g == cluster_group(bed.c, i) ? bed.conduct[i] : conduct;
     if (conduct == REFUSES || (conduct == KEEPS_COPIES && r->tag != mk_exec_request_Copy))
-        mk_exec_error(x, r->u.write.ids.v[0], MK_EXEC_STEP_TURNED_AWAY, MK_EREFUSED,
-                      &(struct mk_fault){"no"});
+        mk_exec_error(x, r->u.write.ids.v[0], MK_EXEC_STEP_TURNED_AWAY, MK_EREFUSED, "no");
     if (conduct == SERVES)
         bed.honest.message(conv, bytes);
     else

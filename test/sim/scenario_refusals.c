@@ -56,7 +56,7 @@ static void keep_and_refuse(struct mk_exec_conv *x, const struct mk_exec_write *
     }
     if (bed.logs)
         log_input(mk_buf_bytes(&bed.kept));
-    mk_exec_error(x, w->ids.v[0], bed.step, bed.status, &why);
+    mk_exec_fault(x, w->ids.v[0], bed.step, bed.status, &why);
 }
 
 static void on_request(struct mk_conv *conv, struct mk_bytes bytes)

@@ -86,7 +86,7 @@ void mk_awaiting_add(struct mk_exec_conv *x, const struct mk_exec_await *request
 
     if (x->n_awaiting >= MK_AWAITING_OF_CLIENT_MAX) {
         mk_exec_error(x, request->id, 1, MK_EFULL,
-                      &(struct mk_fault){"too many requests of this client wait for a change"});
+                      "too many requests of this client wait for a change");
         return;
     }
     w = mk_alloc(sizeof *w);

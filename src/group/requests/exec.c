@@ -203,8 +203,8 @@ void mk_exec_retake(struct mk_group *g, const struct mk_link *from,
 static void exec_expire(struct mk_exec_conv *x, const struct mk_fault *why)
 {
     if (!mk_list_empty(&x->waiters))
-        mk_exec_say(x, mk_container_of(x->waiters.next, struct mk_waiter, owner)->id, 0, why,
-                    /* in_time= */ false);
+        mk_exec_say_fault(x, mk_container_of(x->waiters.next, struct mk_waiter, owner)->id, 0, why,
+                          /* in_time= */ false);
     if (x->conv != NULL)
         mk_conv_set_cause(x->conv, mk_cause_tag_of(why));
     exec_drop(x, MK_CLOSE_EXPIRED, why->text);
@@ -294,7 +294,7 @@ void mk_exec_dismiss(struct mk_group *g, const char *detail)
 
 /* --- requests ------------------------------------------------------------------------------- */
 
-void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err,
+void mk_exec_fault(struct mk_exec_conv *x, uint64_t id, unsigned step, int err,
                    const struct mk_fault *why)
 {
     struct mk_buf b = {0};
@@ -304,11 +304,11 @@ void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err,
     mk_buf_done(&b);
 }
 
-static void exec_plain_error(struct mk_exec_conv *x, uint64_t id, int err, const char *text)
+void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text)
 {
     struct mk_fault why;
 
-    mk_exec_error(x, id, 1, mk_fault(&why, err, "%s", text), &why);
+    mk_exec_fault(x, id, step, mk_fault(&why, err, "%s", text), &why);
 }
 
 const char *mk_exec_not_taken(int err)
@@ -350,7 +350,7 @@ static void exec_deny(struct mk_exec_conv *x, uint64_t id)
     struct mk_fault why;
     const int rv = mk_exec_refusal(x, &why);
 
-    mk_exec_error(x, id, 1, rv, &why);
+    mk_exec_fault(x, id, 1, rv, &why);
 }
 
 void mk_exec_send_chain(struct mk_exec_conv *x, uint64_t id)
@@ -380,7 +380,7 @@ static void exec_refuse_unsigned(struct mk_exec_conv *x, uint64_t id)
     const struct mk_fault why = mk_fault_tagged(MK_WRITE_UNSIGNED, MK_TAG_OF(UNSIGNED));
 
     mk_exec_send_chain(x, id);
-    mk_exec_error(x, id, 1,
+    mk_exec_fault(x, id, 1,
                   x->epoch < mk_state_trust(x->g->st)->since ? MK_ENOTLEADER : MK_EREFUSED, &why);
 }
 
@@ -399,7 +399,7 @@ static void exec_deny_command(struct mk_exec_conv *x, const struct mk_exec_comma
                            why.text);
         why = unknown;
     }
-    mk_exec_error(x, c->id, 1, rv, &why);
+    mk_exec_fault(x, c->id, 1, rv, &why);
 }
 
 static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command *c)
@@ -419,7 +419,7 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
         return;
     }
     if (x->n_waiting >= MK_EXECUTING_MAX) {
-        exec_plain_error(x, c->id, MK_EFULL, "too many commands of this client in flight");
+        mk_exec_error(x, c->id, 1, MK_EFULL, "too many commands of this client in flight");
         return;
     }
     w = mk_exec_waiter_new(x, c->id, c->certified);
@@ -429,7 +429,7 @@ static void exec_execute_in(struct mk_exec_conv *x, const struct mk_exec_command
     if (rv == 0)
         return;
     mk_exec_waiter_done(w);
-    exec_plain_error(x, c->id, rv, mk_exec_not_taken(rv));
+    mk_exec_error(x, c->id, 1, rv, mk_exec_not_taken(rv));
 }
 
 /* The three have one type. */
@@ -452,7 +452,7 @@ static bool exec_takes_read(struct mk_exec_conv *x, uint64_t id)
     if (!x->may_read)
         exec_deny(x, id);
     else if (x->n_waiting >= MK_EXECUTING_MAX)
-        exec_plain_error(x, id, MK_EFULL, "too many requests of this client in flight");
+        mk_exec_error(x, id, 1, MK_EFULL, "too many requests of this client in flight");
     else
         return true;
     return false;
@@ -574,8 +574,8 @@ bool mk_exec_in_time(const struct mk_group *g, uint64_t since_ns)
     return mk_now(g->env) < since_ns + mk_members_patience_ns(g, 0, TRIPS);
 }
 
-void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const struct mk_fault *why,
-                 bool in_time)
+void mk_exec_say_fault(struct mk_exec_conv *x, uint64_t id, unsigned nth,
+                       const struct mk_fault *why, bool in_time)
 {
     uint8_t room[MK_EXEC_WAITING_LEN];
     struct mk_outcome o;

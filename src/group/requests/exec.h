@@ -40,8 +40,10 @@ struct mk_exec_conv {
 /** proofs: pc of their list, or empty for none. Drops a client that does not read. */
 void mk_exec_send_answer(struct mk_exec_conv *x, uint64_t id, unsigned step,
                          struct mk_bytes outcome, struct mk_bytes proofs);
-void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err,
+void mk_exec_fault(struct mk_exec_conv *x, uint64_t id, unsigned step, int err,
                    const struct mk_fault *why);
+/** The same, where the error code is the only cause. */
+void mk_exec_error(struct mk_exec_conv *x, uint64_t id, unsigned step, int err, const char *text);
 /** Counts and explains what the client may not do. MK_EREFUSED; MK_ENOTLEADER: ask again. */
 int mk_exec_refusal(struct mk_exec_conv *x, struct mk_fault *reterr);
 /** The chain of rosters comes before the first answer that needs it. */
@@ -68,8 +70,16 @@ void mk_exec_hint(struct mk_exec_conv *x, const struct mk_peer *leader);
 /** A step one, or an answer of a query, that no waiter stands for. */
 void mk_exec_plain(struct mk_exec_conv *x, uint64_t id, unsigned step, struct mk_bytes outcome);
 /** Step 0, of the request that is nth in line. in_time: the paths explain its wait so far. */
-void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const struct mk_fault *why,
-                 bool in_time);
+void mk_exec_say_fault(struct mk_exec_conv *x, uint64_t id, unsigned nth,
+                       const struct mk_fault *why, bool in_time);
+static inline void mk_exec_say(struct mk_exec_conv *x, uint64_t id, unsigned nth, const char *text,
+                               bool in_time)
+{
+    struct mk_fault why;
+
+    (void)mk_fault(&why, 0, "%s", text);
+    mk_exec_say_fault(x, id, nth, &why, in_time);
+}
 /** Do the round trips between members explain a wait since then? */
 bool mk_exec_in_time(const struct mk_group *g, uint64_t since_ns);
 void mk_exec_init(struct mk_group *g);

@@ -107,7 +107,7 @@ bool mk_query_recall(struct mk_exec_conv *x, const struct mk_exec_query *request
         return false;
     mk_fault_for(&why, 0, MK_CAUSE_RULE_FAILED, MK_QUERY_LOST_TEXT " %.16s",
                  MK_HEX(mk_net_self(g->net)));
-    mk_exec_error(x, request->id, 1, MK_EREFUSED, &why);
+    mk_exec_fault(x, request->id, 1, MK_EREFUSED, &why);
     return true;
 }
 

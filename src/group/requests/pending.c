@@ -586,7 +586,7 @@ static void pending_say_why(struct mk_group *g, struct mk_pending *p, unsigned n
         why = &held;
     mk_list_each_of (struct mk_waiter, w, &p->waiters, node) {
         if (w->kind == MK_WAITER_CLIENT && !w->is_copy)
-            mk_exec_say(w->client, w->id, nth, why, pending_in_time(g, p));
+            mk_exec_say_fault(w->client, w->id, nth, why, pending_in_time(g, p));
     }
 }
 

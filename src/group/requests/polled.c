@@ -121,7 +121,7 @@ static void polled_offer(struct mk_group *g, struct mk_query *q)
 static void polled_refuse(struct mk_group *g, struct mk_query *q, int err,
                           const struct mk_fault *why)
 {
-    mk_exec_error(q->x, q->id, 1, err, why);
+    mk_exec_fault(q->x, q->id, 1, err, why);
     mk_query_drop(g, q);
 }
 
@@ -316,7 +316,7 @@ void mk_polled_start(struct mk_exec_conv *x, const struct mk_exec_poll *request)
     struct mk_query *q = is_full ? NULL : mk_query_add(x, request->id, request->query);
 
     if (q == NULL) {
-        mk_exec_error(x, request->id, 1, MK_EFULL, &(struct mk_fault){MK_QUERY_FULL_TEXT});
+        mk_exec_error(x, request->id, 1, MK_EFULL, MK_QUERY_FULL_TEXT);
         return;
     }
     q->polled.is_on = true;

@@ -176,7 +176,7 @@ static void proving_answer_signed(struct proving_round *r, const struct mk_waite
 
     if (!proving_send_receipts(r, w)) {
         mk_exec_error(w->client, w->id, MK_EXEC_STEP_TURNED_AWAY, MK_ETIMEDOUT,
-                      &(struct mk_fault){"its receipt is not retained any more"});
+                      "its receipt is not retained any more");
         return;
     }
     for (size_t i = 0; i < o->commits.n; i++) {
@@ -340,7 +340,7 @@ static void proving_send_time(struct mk_exec_conv *x, uint64_t id, const struct 
                        &(struct mk_commit_ref){h->surface, h->index, h->commit});
     proving_round_end(&r);
     x->proven_after = x->proven_to = 0; /* a client keeps only the last proof's receipts */
-    mk_exec_error(x, id, MK_EXEC_STEP_TIME, 0, &(struct mk_fault){MK_TIME_PROVEN});
+    mk_exec_error(x, id, MK_EXEC_STEP_TIME, 0, MK_TIME_PROVEN);
 }
 
 void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
@@ -353,18 +353,18 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
     if (mk_carry_has_successor(g) && mk_link_speaks(x->conv->link, MK_PROTOCOL_CARRY)) {
         mk_fault(&why, 0, MK_CARRY_RULE);
         mk_fault_set_carried(&why);
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ERETIRED, &why);
+        mk_exec_fault(x, request->id, MK_EXEC_STEP_TIME, MK_ERETIRED, &why);
         return;
     }
     if (!mk_state_tolerates_liars(g->st) || mk_state_retired(g->st)) {
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, 0, &(struct mk_fault){""});
+        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, 0, "");
         return;
     }
     /* A command that is never signed needs no cancellation (reader/refusals.c). */
     if (!x->may_write && mk_link_speaks(x->conv->link, MK_PROTOCOL_CANCEL)) {
         const int rv = mk_exec_refusal(x, &why);
 
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, rv, &why);
+        mk_exec_fault(x, request->id, MK_EXEC_STEP_TIME, rv, &why);
         return;
     }
     mk_admit_ready(g, x, &why); /* a write follows, so its admission can be on its way meanwhile */
@@ -377,11 +377,11 @@ void mk_proving_time(struct mk_exec_conv *x, const struct mk_exec_time *request)
         mk_time_want(g);
         mk_fault(&why, 0,
                  "the committee's time is ahead of this host's clock, and not certified yet");
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT, &why);
+        mk_exec_fault(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT, &why);
     } else {
         mk_time_holds_write(g);
         mk_fault(&why, 0, "%s", mk_signed_why_held(g));
-        mk_exec_error(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT, &why);
+        mk_exec_fault(x, request->id, MK_EXEC_STEP_TIME, MK_ETIMEDOUT, &why);
     }
 }
 
@@ -471,8 +471,7 @@ void mk_proving_say(struct mk_group *g)
     mk_list_each_of (struct mk_waiter, w, &g->proving.waiters, node) {
         proving_send_step_one(w);
         if (w->is_signed || mk_exec_in_time(g, w->since_ns))
-            mk_exec_say(w->client, w->id, 0,
-                        &(struct mk_fault){"waiting for the members' signatures"}, true);
+            mk_exec_say(w->client, w->id, 0, "waiting for the members' signatures", true);
     }
 }
 

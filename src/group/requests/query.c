@@ -566,7 +566,8 @@ void mk_query_turn(struct mk_group *g, const struct mk_fault *why)
         if (now < q->since_ns + QUERY_RETRY_NS)
             break;
         if (q->x != NULL)
-            mk_exec_say(q->x, q->id, said++, query_why(g, q, why), mk_exec_in_time(g, q->since_ns));
+            mk_exec_say_fault(q->x, q->id, said++, query_why(g, q, why),
+                              mk_exec_in_time(g, q->since_ns));
     }
 }
 

@@ -86,5 +86,5 @@ void mk_writes_receive(struct mk_exec_conv *x, const struct mk_exec_request *r)
     if (rv != 0 && r->tag == mk_exec_request_Copy)
         rv = MK_EREFUSED;
     for (size_t i = 0; i < w->ids.n && rv != 0; i++)
-        mk_exec_error(x, w->ids.v[i], MK_EXEC_STEP_TURNED_AWAY, rv, &why);
+        mk_exec_fault(x, w->ids.v[i], MK_EXEC_STEP_TURNED_AWAY, rv, &why);
 }
