@@ -1,13 +1,15 @@
 """What owners and an auditor see when they use a program, a map or a handshake from before an upgrade."""
 import re
 import time
+import tomllib
+from http.client import HTTPConnection
 from pathlib import Path
 
 from club_bed import OPERATOR, call, peers, prepare, visits
 from live_bed import ask, checked, run
 from rotation_bed import WAIT, fails
 from started_bed import address, agree, init, main, rotate, start, start_all
-from tap import until
+from tap import PATIENCE, until
 
 OWNERS = 'north', 'south', 'east', 'west'
 LATE_S = 7  # `history` mentions the host's own time if the certificate is over five seconds later
@@ -81,6 +83,14 @@ def other_map():
     assert visits('site', 'ann') and not visits('site', 'bob')
 
 
+def readiness(name):
+    connection = HTTPConnection(tomllib.loads(Path(name, 'node.toml').read_text(encoding='utf-8'))['http'], timeout=PATIENCE)
+    connection.request('GET', '/readyz')
+    status = connection.getresponse().status
+    connection.close()
+    return status
+
+
 def older_program():
     """a node whose program is too old for its data is not ready, and says why"""
     checked('host', 'stop', 'east')
@@ -88,7 +98,9 @@ def older_program():
     for command in 'status', 'doctor':
         assert re.search(r'club\W.*cannot run the code(?s:.*)revisions\s+up\s+to\s+0', run(command, 'east')[1]), run(command, 'east')
     assert re.search('east.* cannot run the code', run('status', 'north')[1])
+    assert readiness('east') == 503
     assert 'club: ready' in start('east', '--program', 'revised.py', '--wait')
+    assert readiness('east') == 200
 
 
 def older_newcomer():
