@@ -82,7 +82,7 @@ static void senders_answered(struct mk_call *call, int status, const struct mk_o
     uint64_t step;
 
     x->ended = true;
-    if (status != 0 && fault != NULL)
+    if (status != 0)
         x->fault = *fault;
     if (status == MK_ECONFLICT)
         cluster_violation("a client has seen two histories: %s", fault->text);
@@ -94,7 +94,7 @@ static void senders_answered(struct mk_call *call, int status, const struct mk_o
     } else if (status == MK_EREFUSED && strstr(fault->text, JOBS_REFUSAL) != NULL) {
         outcomes_finalize_skip((uint32_t)(x - x->all->sent), x->what);
         x->answered = true;
-    } else if (fault != NULL) {
+    } else {
         x->all->fault = *fault;
     }
 }
