@@ -55,8 +55,8 @@ struct mk_open_point {
 };
 
 struct mk_heard {
-    struct mk_log_seal early[EARLY_MAX]; /* a ring */
-    unsigned n_early;
+    struct mk_log_seal *early; /* a ring of EARLY_MAX, which grows with its use */
+    uint64_t n_early;
     struct mk_sealed_copy offered[2]; /* without and with a state hash; not verified */
     bool spoke;
 };
@@ -600,6 +600,13 @@ bool mk_seals_heard(const struct mk_member *m)
     return m->up && m->heard != NULL && m->heard->spoke;
 }
 
+static void seals_keep_early(struct mk_heard *h, const struct mk_log_seal *s)
+{
+    if (h->n_early < EARLY_MAX)
+        h->early = mk_realloc(h->early, (h->n_early + 1) * sizeof *h->early);
+    h->early[h->n_early++ % EARLY_MAX] = *s;
+}
+
 void mk_seals_received(struct mk_group *g, struct mk_member *m, const struct mk_log_seals *seals)
 {
     struct mk_heard *h = seals_hear(m);
@@ -611,7 +618,7 @@ void mk_seals_received(struct mk_group *g, struct mk_member *m, const struct mk_
         if (p != NULL)
             seals_meet(g, m, p, s);
         else if (s->point.index > mk_state_index(g->st))
-            h->early[h->n_early++ % EARLY_MAX] = *s;
+            seals_keep_early(h, s);
     }
 }
 
@@ -635,6 +642,11 @@ void mk_seals_forget(struct mk_group *g)
 void mk_seals_close(struct mk_group *g)
 {
     mk_seals_forget(g);
-    for (unsigned i = 0; i < g->members.n; i++)
-        mk_free(g->members.v[i]->heard);
+    for (unsigned i = 0; i < g->members.n; i++) {
+        struct mk_heard *h = g->members.v[i]->heard;
+
+        if (h != NULL)
+            mk_free(h->early);
+        mk_free(h);
+    }
 }
