@@ -639,14 +639,17 @@ void mk_seals_forget(struct mk_group *g)
     memset(&g->seals, 0, sizeof g->seals);
 }
 
+void mk_seals_forget_member(struct mk_member *m)
+{
+    if (m->heard != NULL)
+        mk_free(m->heard->early);
+    mk_free(m->heard);
+    m->heard = NULL;
+}
+
 void mk_seals_close(struct mk_group *g)
 {
     mk_seals_forget(g);
-    for (unsigned i = 0; i < g->members.n; i++) {
-        struct mk_heard *h = g->members.v[i]->heard;
-
-        if (h != NULL)
-            mk_free(h->early);
-        mk_free(h);
-    }
+    for (unsigned i = 0; i < g->members.n; i++)
+        mk_seals_forget_member(g->members.v[i]);
 }

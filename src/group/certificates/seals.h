@@ -13,6 +13,7 @@
 
 void mk_seals_open(struct mk_group *g);   /* reads what is stored */
 void mk_seals_forget(struct mk_group *g); /* what was read does not count: the store is damaged */
+void mk_seals_forget_member(struct mk_member *m); /* its slot is given up */
 void mk_seals_close(struct mk_group *g);
 /** No entry up to this index may be replaced. */
 uint64_t mk_seals_floor(const struct mk_group *g);

@@ -2,6 +2,7 @@
  * and those that the ordering needs. A slot keeps its address until the group closes. */
 #include "group/certificates/heads.h"
 #include "group/certificates/results.h"
+#include "group/certificates/seals.h"
 #include "group/core/core.h"
 #include "group/core/order.h"
 #include "group/roster/roster.h"
@@ -53,8 +54,7 @@ static void slots_free(struct mk_member *m)
     m->turned_away = m->shown = false;
     m->raft_id = m->applied = m->vouch_epoch = m->seat_signed = 0;
     m->held = (struct mk_position){0};
-    mk_free(m->heard);
-    m->heard = NULL;
+    mk_seals_forget_member(m);
     m->detail[0] = 0;
 }
 
