@@ -6,6 +6,7 @@
 #include "toml_out.h"
 
 #include <coalition/changes.h>
+#include <internal/contacts.h>
 #include <internal/toml.h>
 #include <mosaik/text.h>
 

@@ -24,7 +24,7 @@ foreach name, args : {'raft_skips_2100': [], 'raft_skips_2100_liar': ['--liar']}
        timeout: 3600)
 endforeach
 foreach name, source : {'scenario_skips': 'scenarios.c', 'scenario_yielding': 'yielding.c',
-                        'scenario_causes': 'causes.c'}
+                        'scenario_skip_causes': 'causes.c'}
   exe = executable(name, source, 'jobs.c', 'outcomes.c', 'scenario_bed.c', 'senders.c', include_directories: inc,
                    dependencies: [mosaik_dep, sim_dep, cmocka_dep])
   test(name, exe, protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 600)
