@@ -2,14 +2,14 @@
 import re
 import time
 import tomllib
-from http.client import HTTPConnection
 from pathlib import Path
 
 from club_bed import OPERATOR, call, peers, prepare, visits
 from live_bed import ask, checked, run
+from node_bed import fetch
 from rotation_bed import WAIT, fails
 from started_bed import address, agree, init, main, rotate, start, start_all
-from tap import PATIENCE, until
+from tap import until
 
 OWNERS = 'north', 'south', 'east', 'west'
 LATE_S = 7  # `history` mentions the host's own time if the certificate is over five seconds later
@@ -84,11 +84,8 @@ def other_map():
 
 
 def readiness(name):
-    connection = HTTPConnection(tomllib.loads(Path(name, 'node.toml').read_text(encoding='utf-8'))['http'], timeout=PATIENCE)
-    connection.request('GET', '/readyz')
-    status = connection.getresponse().status
-    connection.close()
-    return status
+    http = tomllib.loads(Path(name, 'node.toml').read_text(encoding='utf-8'))['http']
+    return fetch(f'http://{http}/readyz')[0]
 
 
 def older_program():
