@@ -1,8 +1,8 @@
 project('coalition', 'c', 'cpp',
   version: '0.7.0',
   license: 'Apache-2.0',
-  meson_version: '>=1.0.0',
-  default_options: ['c_std=c17', 'cpp_std=c++17', 'warning_level=2', 'werror=true',
+  meson_version: '>=1.4.0',
+  default_options: ['c_std=c23', 'cpp_std=c++23', 'warning_level=2', 'werror=true',
                     'buildtype=debugoptimized', 'b_ndebug=false'])
 
 cc = meson.get_compiler('c')
@@ -12,6 +12,8 @@ add_project_arguments(cc.get_supported_arguments(
   '-D_GNU_SOURCE', '-Wshadow', '-Wvla', '-Wstrict-prototypes', '-Wmissing-prototypes',
   '-Wswitch-enum', '-Wpointer-arith', '-Wundef', '-Wno-missing-field-initializers',
   '-fno-strict-aliasing', '-fvisibility=hidden',
+  # GCC's `= {0}` otherwise clears only the first member of a union.
+  '-fzero-init-padding-bits=unions',
   # Lets the linker drop what coalition-run, which runs as root, never calls.
   '-ffunction-sections', '-fdata-sections',
   # Replicas on different processors must round alike.

@@ -27,7 +27,7 @@ def version_of(program: str) -> list[int]:
 
 
 def provide() -> None:
-    if version_of('meson') < [1, 0]:
+    if version_of('meson') < [1, 4]:  # the first that knows C23
         write(BIN / 'meson', LAUNCHER.format(fetch('meson').name).encode())
         (BIN / 'meson').chmod(0o755)
     if version_of('ninja') < [1, 9]:
