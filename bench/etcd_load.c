@@ -20,10 +20,8 @@
 #define PORTS_MAX 5u
 #define GRPC_PREFIX 5u /* a flag for compression, and the length */
 #define PROTOBUF_BYTES 2u
-#define HEADER(name, value)                                                                        \
-    {                                                                                              \
-        (uint8_t *)name, (uint8_t *)value, sizeof name - 1, sizeof value - 1, NGHTTP2_NV_FLAG_NONE \
-    }
+#define HEADER(name, value) \
+    {(uint8_t *)name, (uint8_t *)value, sizeof name - 1, sizeof value - 1, NGHTTP2_NV_FLAG_NONE}
 
 /* Fields of etcdserverpb's PutRequest, RangeRequest, WatchRequest and WatchCreateRequest. */
 enum {

@@ -202,13 +202,13 @@ static struct mk_member_operators components_operators_of(struct adding *a,
         const struct coa_notes *o = &f->lattices[i];
 
         if (o->operator.some)
-            v[n++] = (struct mk_member_operator){c->lattices.v[i].stable_id, o->operator.v };
+            v[n++] = (struct mk_member_operator){c->lattices.v[i].stable_id, o->operator.v};
     }
     for (size_t i = 0; i < c->organisms.n; i++) {
         const struct coa_notes *o = &f->organisms[i];
 
         if (o->operator.some)
-            v[n++] = (struct mk_member_operator){c->organisms.v[i].stable_id, o->operator.v };
+            v[n++] = (struct mk_member_operator){c->organisms.v[i].stable_id, o->operator.v};
     }
     mk_sort(v, n, sizeof *v, components_compare_operators);
     return (struct mk_member_operators){v, n};
@@ -532,7 +532,7 @@ static int components_add_issuer(struct adding *a, struct mk_bytes record, struc
         return rv;
     o.root = ids.tickets_root;
     o.acl = f->config.ticket_issuer->acl;
-    o.operator_ = f->issuer.operator.some ? f->issuer.operator: f->operator;
+    o.operator_ = f->issuer.operator.some ? f->issuer.operator : f->operator;
     o.policy = *(const struct mk_issuer_policy *)s.settings;
     for (size_t i = 0; i < f->issuer.committee.n; i++)
         mk_network_hint(a->use.net, f->issuer.committee.v[i].address, NULL);

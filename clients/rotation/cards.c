@@ -54,7 +54,7 @@ static void cards_continue_earlier(struct rotation *r, struct slot *io)
     struct atlas_card *card = &earlier.v.card;
 
     (void)atlas_earlier_wait(r->bond, &earlier, &io->card.member_id, r->o->timeout_ms, &r->arena);
-    if (!earlier.some || !mk_peer_eq(&card->operator, & io->key->peer) ||
+    if (!earlier.some || !mk_peer_eq(&card->operator, &io->key->peer) ||
         !mk_id_eq(&card->stable_id, &io->card.stable_id))
         return;
     card->role = io->card.role;
@@ -90,7 +90,7 @@ static int cards_read(struct rotation *r, struct slot *ret, const struct rotatio
         return rv == MK_ENOTFOUND ? 0 : rv;
     ret->version = stored.version;
     /* Its fields are signed again, so they must be this operator's own words about this member. */
-    if (mk_peer_eq(&stored.operator, & ret->key->peer) &&
+    if (mk_peer_eq(&stored.operator, &ret->key->peer) &&
         mk_id_eq(&stored.stable_id, &p->ref.stable_id) &&
         atlas_card_verify(&stored, &r->bound) == 0)
         ret->card = stored;

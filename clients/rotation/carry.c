@@ -51,7 +51,7 @@ const struct coa_organism_file *rotation_new_code(const struct rotation_move *m,
     const bool keeps_code = m->carries && !rotation_becomes_module(&m->change);
     const struct coa_component *new = m->starts && !keeps_code ? &m->change.after->component : NULL;
 
-    return new != NULL &&new->organism != NULL &&
+    return new != NULL && new->organism != NULL &&
                    (m->joins || mk_roster_has(&new->reference.roster, host)) &&
                    coa_code_of(NULL, new->organism->config.content)
                ? new->organism

@@ -20,10 +20,10 @@ static bool consent_keeps_rules(const struct rotation *r, const struct rotation_
                            coa_module_body(&r->after.file.config, new->kind)->content);
     if (rotation_becomes_module(&m->change))
         return false;
-    return m->carries || (old->organism != NULL &&
-                          new->organism != NULL &&mk_bytes_eq(old->organism->config.content,
-                                                              new->organism->config.content) &&
-                          !coa_code_of(NULL, new->organism->config.content));
+    return m->carries ||
+           (old->organism != NULL && new->organism != NULL &&
+            mk_bytes_eq(old->organism->config.content, new->organism->config.content) &&
+            !coa_code_of(NULL, new->organism->config.content));
 }
 
 bool rotation_needs_own_consent(const struct rotation *r, const struct mk_peer *host)

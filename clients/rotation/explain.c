@@ -270,7 +270,7 @@ static void explain_issuers(struct explaining *x, const struct coa_foreign_issue
         for (const struct coa_foreign_issuer *o = old->v; o != NULL && o < old->v + old->n; o++)
             same |= mk_id_eq(&o->root, &n->root) && o->trust.rule == n->trust.rule &&
                     o->trust.since == n->trust.since &&
-                    explain_same_peer(&o->operator, & n->operator) &&
+                    explain_same_peer(&o->operator, &n->operator) &&
                     strcmp(rotation_committee_text(o->committee, &x->r->arena), signers) == 0;
         if (same)
             continue;
@@ -413,7 +413,7 @@ static void explain_successor(struct explaining *x, const struct coa_part *old,
     const struct coa_organism_file *is = new->component.organism;
 
     if (!explain_keeps_operator(x, old, new))
-        explain_operator(x, old != NULL ? &old->ref.operator: NULL, &new->ref.operator);
+        explain_operator(x, old != NULL ? &old->ref.operator : NULL, &new->ref.operator);
     explain_hosts(x, &new->component.reference, present);
     if (is != NULL && (was == NULL || !mk_bytes_eq(was->config.content, is->config.content)))
         explain_content(x, new, was != NULL);
@@ -448,7 +448,7 @@ static void explain_writers(struct explaining *x, const struct rotation_move *m)
 static void explain_listed(struct explaining *x, const struct coa_part *old,
                            const struct coa_part *new)
 {
-    const struct mk_opt_peer *was = &old->ref.operator, * is = & new->ref.operator;
+    const struct mk_opt_peer *was = &old->ref.operator, *is = &new->ref.operator;
 
     if (old->ref.deployment.some != new->ref.deployment.some ||
         (new->ref.deployment.some && !mk_id_eq(&old->ref.deployment.v, &new->ref.deployment.v))) {
@@ -574,7 +574,7 @@ static int explain_addition(struct explaining *x, struct rotation_move *m)
     mk_buf_printf(x->out, "%s will RUN on your node, once the rotation is complete\n",
                   explain_name(x, new->ref.role));
     explain_successor(x, NULL, new, NULL);
-    if (!explain_same_peer(&new->ref.operator, & f->notes.operator))
+    if (!explain_same_peer(&new->ref.operator, &f->notes.operator))
         mk_buf_printf(x->out, "  its own file names ANOTHER operator: %s\n",
                       f->notes.operator.some ? explain_peer(x, &f->notes.operator.v) : "nobody");
     mk_buf_put(x->out, about_code.p, about_code.n);
@@ -634,7 +634,7 @@ static void explain_new_files(struct explaining *x)
     const struct coa_coalition_file *old = &x->r->before.file, *new = &x->r->after.file;
 
     if (old->alone == NULL) {
-        if (!explain_same_peer(&old->operator, & new->operator) &&
+        if (!explain_same_peer(&old->operator, &new->operator) &&
             !explain_keeps_coalition_operator(x))
             mk_buf_printf(x->out, "The coalition's operator CHANGES to %s\n",
                           new->operator.some ? explain_peer(x, &new->operator.v) : "nobody");

@@ -67,10 +67,10 @@ static struct mk_reference files_issuer(const struct rotation_side *side, struct
                                   .deployment = side->ids.issuer_deployment,
                                   .deployed_content = side->ids.ticket_issuer_fp,
                                   .operator_ =
-                                      notes->operator.some ? notes->operator: side->file.operator,
+                                      notes->operator.some ? notes->operator : side->file.operator,
                                   .addresses = addresses,
                                   .n_addresses = notes->committee.n,
-                                  .trust = notes->trust };
+                                  .trust = notes->trust};
 
     for (size_t i = 0; i < notes->committee.n; i++)
         addresses[i] = notes->committee.v[i].address;

@@ -130,7 +130,7 @@ static bool follow_is_record_of(struct rotation *r, const struct mk_deployment *
     agreed.addresses =
         was_rebased ? follow_hints_of(d) : (struct mk_addresses){of->addresses, of->n_addresses};
     mk_deployment_state_trust(&agreed, &of->trust, &r->arena);
-    agreed.operator= of->operator_.v;
+    agreed.operator = of->operator_.v;
     agreed.signature = d->signature;
     return mk_bytes_eq(mk_encode_in(&r->arena, &mk_deployment_type, &agreed),
                        mk_encode_in(&r->arena, &mk_deployment_type, d));

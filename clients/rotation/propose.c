@@ -19,7 +19,7 @@ struct propose_round {
         struct mk_proposal_view view;
         int status;
         struct mk_fault fault;
-    } * hosts;
+    } *hosts;
     size_t n, n_reached;
     struct mk_buf rosters; /* a struct mk_roster for each move that ends */
 };
@@ -275,7 +275,7 @@ static void propose_name_outsiders(struct rotation *r, const struct propose_roun
     for (const struct rotation_move *m = r->moves; m < r->moves_end; m++) {
         const struct mk_reference *new = m->starts ? &m->change.after->component.reference : NULL;
 
-        for (size_t i = 0; new != NULL &&i < new->roster.peers.n; i++) {
+        for (size_t i = 0; new != NULL && i < new->roster.peers.n; i++) {
             if (!r->o->is_draft && propose_host_of(x, &new->roster.peers.v[i]) == NULL)
                 rotation_note(
                     r, "%s, a host of %s, gets no proposal: copy %s into its `releases`",

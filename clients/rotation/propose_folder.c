@@ -130,7 +130,7 @@ static int propose_read_epoch(struct rotation *r, uint64_t *ret, const struct ro
     struct rotation_predecessor present = {0};
     const int rv =
         rotation_await(r, &m->change.before->component.reference, propose_read_roster, &present);
-    const bool is_behind = r->o->is_draft && new != NULL &&present.is_known &&
+    const bool is_behind = r->o->is_draft && new != NULL && present.is_known &&
                            (!rotation_has_peers(&new->roster, present.roster.peers) ||
                             new->trust.rule < present.trust.rule);
 

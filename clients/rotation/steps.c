@@ -148,11 +148,9 @@ static bool steps_has_moved(struct rotation *r, const struct rotation_move *m)
     const struct mk_id *new = m->carries ? &m->change.after->component.reference.deployment : NULL;
     struct mk_bytes record;
 
-    return new != NULL &&
-           r->step ==
-               ROTATION_RETIRE &&rotation_read(r->o->loop, &record,
-                                               rotation_path(r, rotation_record_name(r, new)),
-                                               &r->arena, NULL) == 0;
+    return new != NULL && r->step == ROTATION_RETIRE &&
+           rotation_read(r->o->loop, &record, rotation_path(r, rotation_record_name(r, new)),
+                         &r->arena, NULL) == 0;
 }
 
 static int steps_await_new(struct rotation *r, rotation_judge *judge)

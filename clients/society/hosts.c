@@ -23,7 +23,7 @@ struct survey {
         struct mk_application application;
         const struct mk_peer *peer;
         bool answered;
-    } * v;
+    } *v;
     size_t n;
     struct society_statuses statuses;
 };

@@ -165,10 +165,7 @@ struct coa_service_loader {
     struct coa_loader loader, files;
     const struct coa_service *const *services;
 };
-#define COA_SERVICE_LOADER(load, services)   \
-    {                                        \
-        {coa_service_load}, {load}, services \
-    }
+#define COA_SERVICE_LOADER(load, services) {{coa_service_load}, {load}, services}
 /** Calls files.load; the parsers know a coa_service_loader by this function. */
 int coa_service_load(struct coa_loader *l, const char *path, struct mk_buf *ret,
                      struct mk_fault *reterr);
@@ -286,16 +283,16 @@ int coa_pairs_shorten(struct coa_tree *table, struct mk_fault *reterr);  /* sort
 int coa_oracle_shorten(struct coa_tree *table, struct mk_fault *reterr); /* and states the quorum */
 int coa_price_feed_rule(const void *value, struct mk_fault *reterr);
 int coa_oracle_rule(const void *value, struct mk_fault *reterr);
-#define COA_PRICE_FEED_FORM                                                                   \
-    {                                                                                         \
-        .type = &coa_price_feed_content_type, .needs = "pairs", .shorten = coa_pairs_shorten, \
-        .check = coa_price_feed_rule                                                          \
-    }
-#define COA_ORACLE_FORM                                                                            \
-    {                                                                                              \
-        .type = &coa_oracle_content_type, .needs = "pairs sources", .shorten = coa_oracle_shorten, \
-        .check = coa_oracle_rule                                                                   \
-    }
+#define COA_PRICE_FEED_FORM                \
+    {.type = &coa_price_feed_content_type, \
+     .needs = "pairs",                     \
+     .shorten = coa_pairs_shorten,         \
+     .check = coa_price_feed_rule}
+#define COA_ORACLE_FORM                \
+    {.type = &coa_oracle_content_type, \
+     .needs = "pairs sources",         \
+     .shorten = coa_oracle_shorten,    \
+     .check = coa_oracle_rule}
 
 #ifdef __cplusplus
 }

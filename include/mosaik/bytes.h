@@ -29,10 +29,7 @@ struct mk_str {
 #define MK_BYTES(ptr, len) ((struct mk_bytes){(const uint8_t *)(ptr), (len)})
 #define MK_STR(literal) ((struct mk_str){(literal), sizeof(literal) - 1})
 /** For static initialisers (compiled-in configs). */
-#define MK_STR_INIT(literal)           \
-    {                                  \
-        (literal), sizeof(literal) - 1 \
-    }
+#define MK_STR_INIT(literal) {(literal), sizeof(literal) - 1}
 
 struct mk_str mk_str_of(const char *terminated); /* borrowed */
 /** The same memory as the other kind of slice; nothing is checked. */
@@ -142,7 +139,8 @@ static inline uint64_t mk_sub_sat(uint64_t a, uint64_t b)
 }
 
 #define MK_COUNT(array) (sizeof(array) / sizeof(array)[0])
-#define mk_container_of(ptr, type, member) ((type *)(void *)((char *)(ptr)-offsetof(type, member)))
+#define mk_container_of(ptr, type, member) \
+    ((type *)(void *)((char *)(ptr) - offsetof(type, member)))
 
 #ifdef __cplusplus
 }

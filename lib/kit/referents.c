@@ -234,8 +234,8 @@ static void referents_add(struct coa_referents *r, const struct mk_id *member,
     mk_reference_copy(&ref, lent, &r->arena);
     m->seen = (struct coa_sighting){
         *member,
-        {MK_COMPONENT_ORGANISM, ref.label, ref.stable_id, .operator= ref.operator_ },
-         ref.has_version0 ? (struct mk_opt_id){true, ref.deployed_content} : ref.content_hash};
+        {MK_COMPONENT_ORGANISM, ref.label, ref.stable_id, .operator = ref.operator_},
+        ref.has_version0 ? (struct mk_opt_id){true, ref.deployed_content} : ref.content_hash};
     ref.content_hash.some = false; /* content that breaks a pin is what most needs recording */
     m->reference = ref;
     m->ask.cb = referents_on_answer;

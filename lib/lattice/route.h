@@ -40,10 +40,8 @@ MK_SEQ_DECLARE(lattice_legs, lattice_leg)
     F(S, mk_u64, time) /* the router's: unix ms, or the tick of its Almanac */ \
     F(S, lattice_legs, legs)
 MK_STRUCT_DECLARE(lattice_route, LATTICE_ROUTE_TABLE)
-#define LATTICE_ROUTES_SURFACE                                                               \
-    {                                                                                        \
-        MK_SURFACE_STREAM, "routes", NULL, &lattice_route_type, LATTICE_RETAINED, .since = 1 \
-    }
+#define LATTICE_ROUTES_SURFACE \
+    {MK_SURFACE_STREAM, "routes", NULL, &lattice_route_type, LATTICE_RETAINED, .since = 1}
 /** `routes` as evidence, whose clock is the slot. */
 extern const struct mk_evidence_surface lattice_route_evidence;
 

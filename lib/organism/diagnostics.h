@@ -16,7 +16,7 @@ struct organism_fuel {
     struct organism_rule_fuel {
         char rule[MK_NAME_MAX + 1];
         uint64_t most;
-    } * v; /* the owner frees it */
+    } *v; /* the owner frees it */
     size_t n;
     bool ran_out; /* in any run so far */
 };

@@ -67,7 +67,7 @@ void span_cases_forget(struct span *s, const struct span_seat *seat)
     size_t number = (size_t)(seat - s->seats);
 
     for (size_t i = 0; seat->n_cases > 0 && i < s->n_cases; i++)
-        s->by_key[i]->spoke.b[number / 8] &= (uint8_t) ~(1u << (number % 8));
+        s->by_key[i]->spoke.b[number / 8] &= (uint8_t)~(1u << (number % 8));
 }
 
 struct mk_cap span_cases_cap(const struct span *s)

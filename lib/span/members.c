@@ -78,7 +78,7 @@ void span_seat_keep(struct span_seat *seat, const struct mk_deployment *record)
 
 const struct mk_peer *span_seat_operator(const struct span_seat *seat)
 {
-    return seat->n_histories > 0 ? &seat->record.operator: & seat->member.operator;
+    return seat->n_histories > 0 ? &seat->record.operator : &seat->member.operator;
 }
 
 struct span_history *span_seat_history(const struct span_seat *seat, const struct mk_id *deployment)
@@ -319,7 +319,7 @@ static void member_deploy(struct span *s, struct span_seat *seat, const struct m
     if (span_is_superseded(s, seat, &r->deployment)) {
         /* The committee's certificate has overtaken this record, so only its signer counts. */
         seat->record.version = r->version;
-        seat->record.operator= r->operator;
+        seat->record.operator = r->operator;
         seat->record.signature = r->signature;
         return;
     }

@@ -19,16 +19,15 @@ extern "C" {
     .free = society_machine_free
 
 /** A frame's defaults. */
-#define SOCIETY_FRAME(window_ms, voices)                                                           \
-    {                                                                                              \
-        .per_operator = 1, .window = (window_ms), .quorum = (voices), .patience = 10 * (window_ms) \
-    }
+#define SOCIETY_FRAME(window_ms, voices) \
+    {.per_operator = 1, .window = (window_ms), .quorum = (voices), .patience = 10 * (window_ms)}
 /** The struct coa_form of the content `struct name`; the other arguments are its defaults. */
-#define SOCIETY_FORM(name, rule, ...)                                        \
-    {                                                                        \
-        .type = &name##_type, .defaults = &(const struct name){__VA_ARGS__}, \
-        .shorten = span_shorten, .complete = span_complete, .check = rule    \
-    }
+#define SOCIETY_FORM(name, rule, ...)               \
+    {.type = &name##_type,                          \
+     .defaults = &(const struct name){__VA_ARGS__}, \
+     .shorten = span_shorten,                       \
+     .complete = span_complete,                     \
+     .check = rule}
 /** Fields of the struct coa_service. */
 #define SOCIETY_OBSERVER                                                                     \
     .check_span = span_check_span, .driver = span_service_driver, .commands = span_commands, \

@@ -56,7 +56,7 @@ void society_questions_forget(struct society_questions *q, size_t number,
     for (size_t i = 0; i < q->open.n; i++) {
         struct society_question *question = coa_table_at(&q->open, i);
 
-        question->voices.b[number / 8] &= (uint8_t) ~(1u << number % 8);
+        question->voices.b[number / 8] &= (uint8_t)~(1u << number % 8);
         coa_table_remove(&q->statements, &(struct society_statement){question->id, {*member}});
     }
     society_forget(&q->waiting, member);

@@ -91,7 +91,7 @@ struct wasm_proven {
     uint64_t version, time_ms, epoch;
     uint8_t deployment[32];
     uint64_t present; /* 1: WASM_SLOT_VALUE has the value */
-};                    /* 64 bytes */
+}; /* 64 bytes */
 
 /* Negative results. WASM_SLOT_ERROR has the text. */
 #define WASM_INVALID (-2)  /* MK_EINVALID: a layout is malformed, or a value does not fit it */

@@ -15,7 +15,7 @@ void atelier_leave_out(struct atelier_run *r, size_t i, enum atelier_why_number 
 
     for (i = order ? i : r->list.orders.n; i < end; i++) {
         r->left_out[why] += lattice_bit(r->built.kept, i);
-        r->kept[i / 8] &= (uint8_t) ~(1u << (i % 8));
+        r->kept[i / 8] &= (uint8_t)~(1u << (i % 8));
     }
 }
 

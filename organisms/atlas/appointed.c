@@ -49,9 +49,9 @@ static int appointed_remove_cards(struct mk_apply *ap, const struct atlas_appoin
     int rv = 0;
 
     if (earlier != NULL && earlier->card.some &&
-        !mk_peer_eq(&earlier->card.v.card.operator, & c->next))
+        !mk_peer_eq(&earlier->card.v.card.operator, &c->next))
         rv = mk_apply_set(ap, ATLAS_EARLIER, &key, NULL);
-    if (rv == 0 && card != NULL && !mk_peer_eq(&card->operator, & c->next))
+    if (rv == 0 && card != NULL && !mk_peer_eq(&card->operator, &c->next))
         rv = mk_apply_set(ap, ATLAS_CARDS, &key, NULL);
     return rv;
 }

@@ -15,7 +15,7 @@ MK_ENUM_DEFINE(atlas_command, "AtlasCommand", ATLAS_COMMAND_TABLE)
 void atlas_card_sign(struct atlas_card *card, const struct mk_id *module_id,
                      const struct mk_key *operator_)
 {
-    card->operator= operator_->peer;
+    card->operator = operator_->peer;
     mk_sign_value(&atlas_card_type, card, CARD_TAG, module_id, operator_);
 }
 

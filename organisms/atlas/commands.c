@@ -618,7 +618,7 @@ static struct atlas_card publish_first(struct coa_tool *t, struct mk_bond *bond,
     struct atlas_opt_earlier_card earlier = command_earlier(t, bond, &blank->member_id);
     struct atlas_card *card = &earlier.v.card;
 
-    if (!earlier.some || !mk_peer_eq(&card->operator, & key->peer) ||
+    if (!earlier.some || !mk_peer_eq(&card->operator, &key->peer) ||
         !mk_id_eq(&card->stable_id, &blank->stable_id))
         return *blank;
     card->role = blank->role;

@@ -71,7 +71,7 @@ static struct atlas_member_state *atlas_find(const struct atlas *a, const struct
 static const struct mk_peer *atlas_operator_of(const struct atlas *a,
                                                const struct atlas_member_state *m)
 {
-    const struct mk_opt_peer *stated = m->operator.some ? &m->operator: & a->default_operator;
+    const struct mk_opt_peer *stated = m->operator.some ? &m->operator : &a->default_operator;
 
     return stated->some ? &stated->v : NULL;
 }
@@ -229,7 +229,7 @@ static void atlas_founded(struct mk_machine *machine, struct mk_apply *ap)
         struct atlas_member_state *m = atlas_find(a, &f->operators.v[i].member);
 
         if (m != NULL)
-            *m = (struct atlas_member_state){{true, f->operators.v[i].operator} };
+            *m = (struct atlas_member_state){{true, f->operators.v[i].operator}};
     }
 }
 
@@ -291,7 +291,7 @@ static int atlas_query_operator(struct atlas *a, const struct mk_id *stable_id,
         return mk_fault(reterr, MK_ENOTFOUND, "member: not in this coalition's catalogue");
     state.version = m->version;
     if (atlas_operator_of(a, m) != NULL)
-        state.operator=(struct mk_opt_peer){true, *atlas_operator_of(a, m)};
+        state.operator = (struct mk_opt_peer){true, *atlas_operator_of(a, m)};
     mk_encode(answer, &atlas_member_state_type, &state);
     return 0;
 }

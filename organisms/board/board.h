@@ -183,7 +183,7 @@ MK_OPTION_DECLARE(board_opt_handed, board_handed)
     F(S, mk_u8, lapsed) /* these three as in `tasks` */                                          \
     F(S, mk_u64, strength)                                                                       \
     F(S, mk_u64, at_ms)                                                                          \
-    F(S, board_title, title) /* its first line, "…" if cut */                                  \
+    F(S, board_title, title) /* its first line, "…" if cut */                                    \
     F(S, mk_id, text)        /* H(body) */                                                       \
     F(S, board_tags, tags)                                                                       \
     F(S, board_attachments, attachments)                                                         \

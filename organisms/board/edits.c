@@ -10,10 +10,7 @@
 #define EDITOR_FIELDS \
     (BOARD_SET_PRIORITY | BOARD_SET_TAGS | BOARD_SET_PARENT | BOARD_SET_AFTER | BOARD_SET_ASSIGNEE)
 
-#define FIELD(bit, name, type)                                             \
-    {                                                                      \
-        BOARD_SET_##bit, offsetof(struct board_fields, name), &type##_type \
-    }
+#define FIELD(bit, name, type) {BOARD_SET_##bit, offsetof(struct board_fields, name), &type##_type}
 static const struct {
     uint16_t bit;
     size_t offset;

@@ -13,10 +13,7 @@ MK_STRUCT_DEFINE(board_erase_use, "BoardEraseUse", BOARD_ERASE_USE_TABLE)
 
 /* --- the state -------------------------------------------------------------------------------- */
 
-#define ERASING_TABLES(x)                                            \
-    {                                                                \
-        &(x)->uses, &(x)->leftovers, &(x)->rewrites, &(x)->proposals \
-    }
+#define ERASING_TABLES(x) {&(x)->uses, &(x)->leftovers, &(x)->rewrites, &(x)->proposals}
 
 void board_erasing_init(struct board_erasing *ret)
 {

@@ -417,10 +417,8 @@ static void machine_revised(struct mk_machine *m, struct mk_apply *a)
     board_history_adopt(b, a);
 }
 
-#define REVISION_3_TABLES(b)                                                      \
-    {                                                                             \
-        &(b)->details, &(b)->links, &(b)->recent, &(b)->ended, &(b)->endorsements \
-    }
+#define REVISION_3_TABLES(b) \
+    {&(b)->details, &(b)->links, &(b)->recent, &(b)->ended, &(b)->endorsements}
 
 /* The state of later revisions comes first. */
 static void machine_snapshot(const struct mk_machine *m, struct mk_buf *out)

@@ -28,10 +28,7 @@ _Static_assert(BOARD_SEGMENT_MAX <= MK_FILE_MAX, "a segment is one file");
 
 /* --- the state -------------------------------------------------------------------------------- */
 
-#define ARCHIVE_TABLES(x)                                                       \
-    {                                                                           \
-        &(x)->done, &(x)->cancelled, &(x)->sealed, &(x)->receipts, &(x)->staged \
-    }
+#define ARCHIVE_TABLES(x) {&(x)->done, &(x)->cancelled, &(x)->sealed, &(x)->receipts, &(x)->staged}
 
 void board_archive_init(struct board_archive *ret)
 {

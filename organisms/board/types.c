@@ -111,10 +111,8 @@ MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
         .kind = MK_SURFACE_STREAM, .name = "traces", .value = &board_trace_type               \
     }
 
-#define LATER_MAP(text, K, V)                                                                    \
-    {                                                                                            \
-        .kind = MK_SURFACE_MAP, .name = (text), .key = &K##_type, .value = &V##_type, .since = 1 \
-    }
+#define LATER_MAP(text, K, V) \
+    {.kind = MK_SURFACE_MAP, .name = (text), .key = &K##_type, .value = &V##_type, .since = 1}
 
 #define REVISION_1_MAPS                                                                   \
     LATER_MAP("outcomes", mk_id, board_outcome), LATER_MAP("backlog", mk_id, board_card), \
@@ -123,35 +121,31 @@ MK_ENUM_DEFINE(board_query, "BoardQuery", BOARD_QUERY_TABLE)
 const struct mk_surface_spec board_surfaces[BOARD_SURFACES] = {FIRST_SURFACES};
 const struct mk_surface_spec board_all_surfaces[BOARD_ALL_SURFACES] = {FIRST_SURFACES,
                                                                        REVISION_1_MAPS};
-#define REVISION_2_MAP                                                                \
-    {                                                                                 \
-        MK_SURFACE_MAP, "history", &board_note_key_type, &board_note_type, .since = 2 \
-    }
+#define REVISION_2_MAP \
+    {MK_SURFACE_MAP, "history", &board_note_key_type, &board_note_type, .since = 2}
 #define REVISION_3_MAPS                                                                     \
     {MK_SURFACE_MAP, "details", &mk_id_type, &board_detail_type, .since = 3},               \
         {MK_SURFACE_MAP, "texts", &mk_id_type, &board_long_text_type, .since = 3},          \
         {MK_SURFACE_MAP, "timeline", &board_note_key_type, &board_record_type, .since = 3}, \
-    {                                                                                       \
-        MK_SURFACE_MAP, "admins", &mk_peer_type, &mk_bool_type, .since = 3                  \
-    }
+        {MK_SURFACE_MAP, "admins", &mk_peer_type, &mk_bool_type, .since = 3}
 
 const struct mk_surface_spec board_surfaces_v2[BOARD_SURFACES_V2] = {
     FIRST_SURFACES, REVISION_1_MAPS, REVISION_2_MAP};
 const struct mk_surface_spec board_surfaces_v3[BOARD_SURFACES_V3] = {
     FIRST_SURFACES, REVISION_1_MAPS, REVISION_2_MAP, REVISION_3_MAPS};
-#define REVISION_4_MAP                                                       \
-    {                                                                        \
-        MK_SURFACE_MAP, "roles", &mk_peer_type, &board_role_type, .since = 4 \
-    }
+#define REVISION_4_MAP {MK_SURFACE_MAP, "roles", &mk_peer_type, &board_role_type, .since = 4}
 const struct mk_surface_spec board_surfaces_v4[BOARD_SURFACES_V4] = {
     FIRST_SURFACES, REVISION_1_MAPS, REVISION_2_MAP, REVISION_3_MAPS, REVISION_4_MAP};
 
 /* Readers look these up more than they follow them, and each commit has a whole page. */
-#define ARCHIVE_MAP(text, K, V)                                                              \
-    {                                                                                        \
-        MK_SURFACE_MAP, (text), &K##_type, &V##_type, .retain_commits = 2048,                \
-                                                      .retain_bytes = 512u << 10, .since = 5 \
-    }
+#define ARCHIVE_MAP(text, K, V)  \
+    {MK_SURFACE_MAP,             \
+     (text),                     \
+     &K##_type,                  \
+     &V##_type,                  \
+     .retain_commits = 2048,     \
+     .retain_bytes = 512u << 10, \
+     .since = 5}
 const struct mk_surface_spec board_surfaces_v5[BOARD_SURFACES_V5] = {
     FIRST_SURFACES,
     REVISION_1_MAPS,

@@ -181,7 +181,7 @@ static int commands_make_marker(struct bridge_node *n, struct mk_retirement_mark
         status = commands_read_organism(n, &file, to);
         if (status == 0)
             next.stable_id = coa_organism_stable_id(&file.config);
-        next.operator= file.notes.operator;
+        next.operator = file.notes.operator;
         coa_organism_file_done(&file);
     }
     *ret = to != NULL ? coa_rotation(coa_at_sequence(0), next) : coa_retired(coa_at_sequence(0));

@@ -11,7 +11,7 @@ static struct chronicle_subject channel_subject(struct mk_component_ref ref,
     s.ref.role = mk_arena_str(a, ref.role);
     if (notes == NULL)
         return s;
-    s.ref.operator= coa_notes_resolve(notes, NULL).operator;
+    s.ref.operator = coa_notes_resolve(notes, NULL).operator;
     s.ticket_root = notes->ticket_root;
     if (notes->organism != NULL)
         s.name = mk_arena_str(a, notes->organism->config.name);
@@ -27,7 +27,7 @@ static void channel_list_subjects(struct chronicle_channel *io, const struct coa
     size_t n = 0;
 
     v[n++].ref = (struct mk_component_ref){MK_COMPONENT_COALITION, MK_STR("coalition"),
-                                           io->ids.coalition_id, .operator= f->operator};
+                                           io->ids.coalition_id, .operator = f->operator};
     for (unsigned kind = 0; kind < COA_MODULE_KINDS; kind++) {
         struct mk_component_ref ref = {MK_COMPONENT_MODULE, mk_str_of(coa_module_name(kind)),
                                        io->ids.modules[kind].module_root};
@@ -122,7 +122,7 @@ static const struct mk_component_ref *channel_concerned(const struct chronicle_c
 static bool channel_is_by(const struct chronicle_entry *e, const struct mk_component_ref *subject)
 {
     return subject != NULL && subject->operator.some &&
-                              mk_peer_eq(&subject->operator.v, &e->author);
+           mk_peer_eq(&subject->operator.v, &e->author);
 }
 
 bool chronicle_is_notice(const struct chronicle_channel *c, const struct chronicle_entry *e)

@@ -30,9 +30,9 @@ int chronicle_trust_open(struct chronicle_trust *ret, const struct coa_coalition
     if (record.n > 0) {
         const struct mk_roster *first = ret->first.peers.n > 0 ? &ret->first : NULL;
 
-        if (mk_decode(&d, &mk_deployment_type, record, a, NULL) != 0 ||
-            !f->operator.some || !mk_peer_eq(&d.operator, & f->operator.v) ||
-            mk_deployment_verify(&d) != 0 || !mk_id_eq(&d.roster.deployment, &ret->module))
+        if (mk_decode(&d, &mk_deployment_type, record, a, NULL) != 0 || !f->operator.some ||
+            !mk_peer_eq(&d.operator, &f->operator.v) || mk_deployment_verify(&d) != 0 ||
+            !mk_id_eq(&d.roster.deployment, &ret->module))
             return mk_fault(reterr, MK_EINVALID,
                             "the deployment is not the operator's record of this Chronicle");
         if (mk_deployment_anchor(&d, &first, &ret->committee.trust, reterr) != 0)

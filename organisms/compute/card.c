@@ -52,7 +52,7 @@ struct mk_str compute_scheme_name(struct mk_str scheme)
 void compute_card_sign(struct compute_card *card, const struct mk_id *module_id,
                        const struct mk_key *operator_)
 {
-    card->operator= operator_->peer;
+    card->operator = operator_->peer;
     card->provider_id = compute_provider_id(&operator_->peer);
     mk_sign_value(&compute_card_type, card, CARD_TAG, module_id, operator_);
 }

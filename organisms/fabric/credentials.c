@@ -101,9 +101,9 @@ static const struct broker_result *credential_resolve(const struct fabric_broker
                                                       const struct mk_exhibit *e,
                                                       struct mk_fault *reterr)
 {
-    struct mk_evidence_anchor anchor = {
-        b->stable_id, .operator_ = {true, b->operator}, .surfaces = &broker_evidence,
-                                    .n_surfaces = 1, .knows_trust = true};
+    struct mk_evidence_anchor anchor = {b->stable_id, .operator_ = {true, b->operator},
+                                        .surfaces = &broker_evidence, .n_surfaces = 1,
+                                        .knows_trust = true};
     struct mk_evidence_book book = {0};
     const struct broker_result *r = NULL;
     struct mk_resolved commit;

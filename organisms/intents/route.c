@@ -30,10 +30,7 @@ MK_STRUCT_DEFINE(intents_open, "OpenIntent", INTENTS_OPEN_TABLE)
 MK_SEQ_DEFINE(intents_page, intents_open, INTENTS_PAGE_MAX, 0)
 MK_STRUCT_DEFINE(intents_offer, "IntentOffer", INTENTS_OFFER_TABLE)
 
-#define FIRST_SURFACES                                                   \
-    {                                                                    \
-        MK_SURFACE_MAP, "routed", &society_at_type, &intents_routed_type \
-    }
+#define FIRST_SURFACES {MK_SURFACE_MAP, "routed", &society_at_type, &intents_routed_type}
 const struct mk_surface_spec intents_surfaces[INTENTS_SURFACES] = {FIRST_SURFACES};
 const struct mk_surface_spec intents_all_surfaces[INTENTS_ALL_SURFACES] = {
     FIRST_SURFACES,

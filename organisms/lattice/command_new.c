@@ -153,7 +153,7 @@ static int new_router(struct coa_tool *t, struct offer_router *ret, const char *
     if (status != 0)
         return status;
     ret->stable_id = coa_organism_stable_id(&f.config);
-    ret->operator= f.notes.operator.v;
+    ret->operator = f.notes.operator.v;
     if (!f.notes.operator.some)
         status = coa_tool_error(t, MK_EINVALID, "%s: state the router's `operator` in it", path);
     coa_organism_file_done(&f);

@@ -220,7 +220,7 @@ static int driver_follow(struct oracle_driver *d, size_t at, struct mk_fault *re
     const char *const *names = oracle_names(&d->content.pairs, &d->arena);
     struct mk_reference r = {.label = MK_STR_INIT("source"),
                              .stable_id = s->stable_id,
-                             .operator_ = {true, s->operator} };
+                             .operator_ = {true, s->operator}};
     int rv = mk_bond_open(mk_host_network(d->host), &d->bonds[at], &r, reterr);
 
     for (size_t i = 0; i < d->content.pairs.n && rv == 0; i++) {

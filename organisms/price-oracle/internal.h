@@ -27,7 +27,7 @@ struct price_oracle_catalog {
     struct price_oracle_entry {
         const struct price_oracle_pair *pair;
         const struct price_oracle_source *source;
-    } * v;
+    } *v;
     size_t n;
 };
 struct price_oracle_catalog price_oracle_catalog_of(const struct price_oracle_content *c,

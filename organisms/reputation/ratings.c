@@ -66,7 +66,7 @@ static struct reputation_deal *ratings_find_deal(const struct reputation_machine
     const struct span_member *rated = span_member_find(s, &x->rated);
 
     if (rater == NULL || rated == NULL || rated->role != SPAN_VOICE ||
-        mk_peer_eq(&rater->operator, & rated->operator))
+        mk_peer_eq(&rater->operator, &rated->operator))
         return NULL;
     for (size_t i = deals.first; i < deals.end; i++) {
         struct reputation_deal *deal = coa_table_at(&r->deals, i);

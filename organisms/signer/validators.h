@@ -137,7 +137,7 @@ MK_ENUM_DECLARE(signer_reply, SIGNER_REPLY_TABLE)
 /* --- arithmetic (page_keys.c) ----------------------------------------------------------------- */
 
 /** The bytes of one holder's sealed shares of so many keys. */
-#define SIGNER_SEALED_LEN(count) ((size_t)(count)*THRESHOLD_SCALAR_LEN + MK_SEAL_MORE)
+#define SIGNER_SEALED_LEN(count) ((size_t)(count) * THRESHOLD_SCALAR_LEN + MK_SEAL_MORE)
 
 /** The point of G2 that a key multiplies to sign that root. From any thread. */
 struct mk_point signer_root_point(const struct mk_id *root);

@@ -15,11 +15,9 @@ MK_STRUCT_DEFINE(workspace_floor, "WorkspaceFloor", WORKSPACE_FLOOR_TABLE)
 MK_STRUCT_DEFINE(workspace_storage, "WorkspaceStorage", WORKSPACE_STORAGE_TABLE)
 
 /* The tables of revision 4, in the order of a snapshot. */
-#define STORAGE_TABLES(w)                                                                         \
-    {                                                                                             \
-        &(w)->usage, &(w)->floors, &(w)->unfinished, &(w)->expiring, &(w)->spares, &(w)->adopted, \
-            &(w)->removals, &(w)->allowances                                                      \
-    }
+#define STORAGE_TABLES(w)                                           \
+    {&(w)->usage,  &(w)->floors,  &(w)->unfinished, &(w)->expiring, \
+     &(w)->spares, &(w)->adopted, &(w)->removals,   &(w)->allowances}
 
 const void *workspace_get(const struct mk_surfaces *s, unsigned surface, const void *key,
                           struct mk_arena *arena)

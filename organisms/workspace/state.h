@@ -119,7 +119,7 @@ const void *workspace_get(const struct mk_surfaces *s, unsigned surface, const v
 struct workspace_entries {
     struct workspace_entry {
         const void *key, *value;
-    } * v;
+    } *v;
     size_t n;
 };
 struct workspace_entries workspace_entries_of(struct mk_apply *a, unsigned surface);

@@ -23,7 +23,7 @@ static CRYPTO_ONCE template_once =
 static void p256_template_make(void)
 {
     OSSL_PARAM params[] = {OSSL_PARAM_construct_utf8_string(OSSL_PKEY_PARAM_GROUP_NAME,
-                                                            (char *)(uintptr_t) "prime256v1", 0),
+                                                            (char *)(uintptr_t)"prime256v1", 0),
                            OSSL_PARAM_construct_end()};
     EVP_PKEY_CTX *ctx = EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
 

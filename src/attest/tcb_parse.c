@@ -81,7 +81,7 @@ static int tcb_get_array(json_t **ret, size_t *ret_n, size_t max, const json_t *
 static int tcb_read_advisories(struct tcb_status *s, struct mk_arena *arena, const json_t *o,
                                struct mk_fault *reterr)
 {
-    char(*out)[MK_ADVISORY_MAX];
+    char (*out)[MK_ADVISORY_MAX];
     json_t *list;
     int rv = tcb_get_array(&list, &s->n_advisories, MK_ADVISORIES_MAX, o, "advisoryIDs",
                            /* optional= */ true, reterr);
@@ -96,7 +96,7 @@ static int tcb_read_advisories(struct tcb_status *s, struct mk_arena *arena, con
             return mk_fault(reterr, MK_EMALFORMED, "advisoryIDs[%zu] is not an advisory", i);
         snprintf(out[i], sizeof out[i], "%s", name);
     }
-    s->advisories = (const char(*)[MK_ADVISORY_MAX])out;
+    s->advisories = (const char (*)[MK_ADVISORY_MAX])out;
     return 0;
 }
 

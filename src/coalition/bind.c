@@ -19,7 +19,7 @@ struct coa_notes coa_notes_resolve(const struct coa_notes *notes, const struct c
                    : n.lattice != NULL ? &n.lattice->notes
                                        : notes;
     if (!n.operator.some)
-        n.operator= fallback->operator;
+        n.operator = fallback->operator;
     if (n.committee.n == 0)
         n.committee = fallback->committee;
     n.trust = mk_trust_join(&n.trust, &fallback->trust);
@@ -58,7 +58,7 @@ int coa_module_reference(const struct coa_coalition_file *f, const struct coa_co
     if (!m->shipped)
         return MK_ENOTFOUND;
     r.content_hash = (struct mk_opt_id){true, m->content_hash};
-    r.operator_ = f->modules[kind].operator.some ? f->modules[kind].operator: f->operator;
+    r.operator_ = f->modules[kind].operator.some ? f->modules[kind].operator : f->operator;
     r.trust = f->modules[kind].trust;
     r.deployment = m->module_id;
     r.deployed_content = m->content_hash;
@@ -122,7 +122,8 @@ int coa_know_issuers(const struct coa_coalition_file *f, const struct coa_coalit
         const struct coa_foreign_issuer *x = &f->foreign.v[i];
 
         if (x->committee.n == 0 && x->operator.some)
-            rv = mk_issuer_book_await(book, &(struct mk_issuer_source){x->root, x->operator.v}, reterr);
+            rv = mk_issuer_book_await(book, &(struct mk_issuer_source){x->root, x->operator.v},
+                                      reterr);
         if (coa_roster_of(&x->committee, &MK_ZERO_ID, &roster, &arena))
             rv = mk_issuer_book_add(book, &x->root, &roster, reterr);
         if (rv == 0)

@@ -66,7 +66,7 @@ static void changes_complete(struct coa_part *p, enum mk_component_kind kind,
                                        .stable_id = r->stable_id,
                                        .content_hash = p->content,
                                        .deployment = {r->has_version0, r->deployment},
-                                       .operator= r->operator_ };
+                                       .operator = r->operator_};
     changes_read_notes(p, p->notes, arena);
     if (p->component.organism != NULL)
         changes_read_notes(p, &p->component.organism->notes, arena);

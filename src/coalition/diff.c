@@ -171,7 +171,7 @@ static void diff_member_notes(struct diff *d, const struct coa_change *c)
 
     if (d->old->f->serialised || d->new->f->serialised)
         return;
-    if (!diff_same_operator(&a->operator, & b->operator))
+    if (!diff_same_operator(&a->operator, &b->operator))
         diff_part_rotation(d, "member-operator-changed", c);
     if (a->organism != NULL && b->organism != NULL && !coa_change_moves_content(c))
         edited = diff_roster_edited(coa_notes_resolve(a, NULL).committee,
@@ -276,7 +276,7 @@ static void diff_anchors(struct diff *d, const char *what, const struct coa_note
 {
     if (d->old->f->serialised || d->new->f->serialised)
         return;
-    if (!diff_same_operator(&a->operator, & b->operator))
+    if (!diff_same_operator(&a->operator, &b->operator))
         diff_rotation(d, "operator-changed", what, (struct mk_str){0});
     if (diff_trust(d, a->trust, b->trust,
                    a->committee.n > 0 && a != &d->old->f->issuer &&
@@ -369,7 +369,7 @@ static void diff_rest(struct diff *d)
         diff_rotation(d, "policy-changed", "coalition", (struct mk_str){0});
     if (a->serialised || b->serialised)
         return;
-    if (!diff_same_operator(&a->operator, & b->operator)) {
+    if (!diff_same_operator(&a->operator, &b->operator)) {
         diff_rotation(d, "operator-changed", "coalition", (struct mk_str){0});
         d->anchors = true;
     }

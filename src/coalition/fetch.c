@@ -165,7 +165,7 @@ static struct coa_organism_file *fetch_take(struct wanted *w)
     if (file == NULL)
         return NULL;
     coa_organism_file_ids(file, &ids);
-    file->notes.operator= w->reference.operator_;
+    file->notes.operator = w->reference.operator_;
     file->notes.trust = w->reference.trust;
     if (mk_bond_record(w->bond, &d) == 0 && mk_id_eq(&d.deployment, &ids.organism_id))
         file->notes.committee = fetch_committee(&d, &file->arena);

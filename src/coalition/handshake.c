@@ -501,7 +501,7 @@ static void handshake_coalition_module(struct handshake *h, const struct coa_coa
                      .notes = f->modules[kind],
                      .owner = f->operator.some ? &f->operator.v : NULL,
                      .needs = NEED_OPERATOR | NEED_COMMITTEE | NEED_DESCRIPTION |
-                              NEED_STATE_MACHINE | NEED_FAILURE_POLICY };
+                              NEED_STATE_MACHINE | NEED_FAILURE_POLICY};
 
     json_array_append_new(json_object_get(h->facts, "modules"), p.o);
     if (body == NULL)
@@ -525,7 +525,7 @@ static void handshake_coalition_issuer(struct handshake *h, const struct coa_coa
                      .role = "ticket issuer",
                      .notes = f->issuer,
                      .owner = f->operator.some ? &f->operator.v : NULL,
-                     .needs = NEED_OPERATOR | NEED_COMMITTEE };
+                     .needs = NEED_OPERATOR | NEED_COMMITTEE};
 
     json_object_set_new(h->facts, "ticket_issuer", p.o);
     if (t == NULL)

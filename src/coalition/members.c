@@ -11,7 +11,7 @@ void coa_lattice_binding(const struct coa_coalition_file *f, size_t i, unsigned 
     static const struct coa_notes none;
     const struct coa_notes *stated = f->lattices != NULL ? &f->lattices[i] : &none;
     const struct mk_str lattice = f->config.lattices.v[i].name;
-    struct coa_notes notes = {.operator= stated->operator,
+    struct coa_notes notes = {.operator = stated->operator,
                               .trust = stated->trust,
                               .unreadable = stated->unreadable,
                               .unreadable_cause = stated->unreadable_cause};

@@ -16,14 +16,8 @@ struct acl_input {
 };
 
 #define ACL_AT(member) offsetof(struct acl_input, clause.u.member)
-#define REQUIRE                             \
-    {                                       \
-        "require", coa_read_ignore, 0, true \
-    }
-#define REGISTER(of, name)                                           \
-    {                                                                \
-#name, coa_read_opt_b48, ACL_AT(of.measurements.name), false \
-    }
+#define REQUIRE {"require", coa_read_ignore, 0, true}
+#define REGISTER(of, name) {#name, coa_read_opt_b48, ACL_AT(of.measurements.name), false}
 #define TDX(of)                                                                            \
     REQUIRE, {"mr_td", coa_read_b48, ACL_AT(of.measurements.mr_td), true},                 \
         REGISTER(of, mr_config_id), REGISTER(of, mr_owner), REGISTER(of, mr_owner_config), \
@@ -209,7 +203,7 @@ static int acl_read_clause(struct reader *r, const struct coa_tree *n, struct mk
     own = coa_own_clause_rule(&in.clause, r->own);
     if (own != NULL)
         return coa_reader_fail(r, n->at, "%s: %s", what, own);
-    if (in.foreign.operator.some || in.foreign.committee.n> 0 ||
+    if (in.foreign.operator.some || in.foreign.committee.n > 0 ||
         in.foreign.trust.rule != MK_TRUST_ALL) {
         in.foreign.root = in.clause.u.recognise_issuer.root;
         mk_buf_put(&r->foreign, &in.foreign, sizeof in.foreign);

@@ -6,10 +6,8 @@
 
 #define PUBLISHED_FILES_MAX 64u
 
-#define ATTEST_TEXT(name, member)                                                \
-    {                                                                            \
-        name, coa_read_text, offsetof(struct coa_attest, member), false, 1, 4096 \
-    }
+#define ATTEST_TEXT(name, member) \
+    {name, coa_read_text, offsetof(struct coa_attest, member), false, 1, 4096}
 
 static int attest_read_texts(struct reader *r, const struct coa_tree *n, const struct field *f,
                              const struct mk_str **ret, size_t *ret_n)

@@ -171,11 +171,14 @@ static int coalition_read_names(struct reader *r, const struct coa_tree *n, cons
     return rv;
 }
 
-#define MODULE(kind, name)                                                                       \
-    {                                                                                            \
-        name, coalition_read_one_module, offsetof(struct coalition_input, modules[kind]), false, \
-            kind, kind                                                                           \
-    }
+#define MODULE(kind, name)                               \
+    {                                                    \
+        name,                                            \
+        coalition_read_one_module,                       \
+        offsetof(struct coalition_input, modules[kind]), \
+        false,                                           \
+        kind,                                            \
+        kind}
 
 /* Early texts of the design use these words. */
 static int coalition_refuse_old_word(struct reader *r, const struct coa_tree *root)
@@ -330,7 +333,7 @@ static int coalition_take_all(struct reader *r, const struct coalition_input *in
     f->config.seed = COA_ROOT_SEED;
     f->config.instance_name = in->instance_name;
     f->config.retirement_policy = in->policy;
-    f->operator= in->operator;
+    f->operator = in->operator;
     f->peers = in->peers;
     f->publish = in->publish;
     f->spent_names = in->spent_names;
@@ -490,7 +493,7 @@ bool coa_first_roster(const struct coa_coalition_file *f, const struct coa_coali
 struct mk_id coa_file_anchors_digest(const struct coa_coalition_file *f,
                                      const struct coa_coalition_ids *ids, struct coa_explain *x)
 {
-    struct coa_anchors anchors = {.operator= f->operator};
+    struct coa_anchors anchors = {.operator = f->operator};
     struct mk_roster rosters[COA_ANCHORS];
     struct mk_arena arena = {0};
     struct mk_id digest;

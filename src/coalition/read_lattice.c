@@ -28,10 +28,8 @@ static int lattice_read_path(struct reader *r, const struct coa_tree *n, const s
     return coa_read_text(r, n, f, &p->path);
 }
 
-#define ORGANISM(i, name)                                                                \
-    {                                                                                    \
-        name, lattice_read_path, offsetof(struct lattice_input, paths[i]), true, 1, 4096 \
-    }
+#define ORGANISM(i, name) \
+    {name, lattice_read_path, offsetof(struct lattice_input, paths[i]), true, 1, 4096}
 
 static const struct field lattice_top_fields[] = {
     {"schema_version", coa_read_schema_version, 0, true},

@@ -13,10 +13,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#define TEXT(S, name, member, required)                             \
-    {                                                               \
-        name, coa_read_text, offsetof(S, member), required, 1, 4096 \
-    }
+#define TEXT(S, name, member, required) \
+    {name, coa_read_text, offsetof(S, member), required, 1, 4096}
 
 /* A port alone may be written as a number. */
 static int node_read_http(struct reader *r, const struct coa_tree *n, const struct field *f,

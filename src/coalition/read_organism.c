@@ -255,8 +255,8 @@ static int organism_take_native(struct reader *r, const struct organism_input *i
     if (neutral == MK_ENOTFOUND && !known && r->for_pins && coa_neutral_take_content(f) == 0)
         return 0;
     /* A file with an operator was usually composed, and then had the line. */
-    if (neutral == MK_ENOTFOUND && !known &&
-        in->notes.operator.some && coa_code_hint(in->content.table)[0] == '\0')
+    if (neutral == MK_ENOTFOUND && !known && in->notes.operator.some &&
+        coa_code_hint(in->content.table)[0] == '\0')
         return coa_reader_fail_for(r, in->content.table->at, MK_CAUSE_UNKNOWN_CONTENT,
                                    "unknown content type \"%s\", and the line `# neutral-form:` is "
                                    "missing; if a tool has dropped the file's comments, get the "

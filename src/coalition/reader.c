@@ -532,10 +532,8 @@ int coa_read_opt_b48(struct reader *r, const struct coa_tree *n, const struct fi
     return coa_read_b48(r, n, f, &b->v);
 }
 
-#define READER_REGISTER(name)                                                  \
-    {                                                                          \
-#name, coa_read_opt_b48, offsetof(struct mk_measurements, name), false \
-    }
+#define READER_REGISTER(name) \
+    {#name, coa_read_opt_b48, offsetof(struct mk_measurements, name), false}
 const struct field coa_measurements_fields[] = {
     {"mr_td", coa_read_b48, offsetof(struct mk_measurements, mr_td), true},
     READER_REGISTER(mr_config_id),

@@ -155,9 +155,7 @@ void coa_reader_warn_unverified(struct reader *r, struct toml_place at,
         {"ticket_root", coa_read_opt_id, offsetof(S, notes.ticket_root), false},               \
         {"operator_name", coa_read_text, offsetof(S, notes.operator_name), false, 1, 2048},    \
         {"failure_policy", coa_read_text, offsetof(S, notes.failure_policy), false, 1, 65536}, \
-    {                                                                                          \
-        "retention", coa_read_text, offsetof(S, notes.retention), false, 1, 65536              \
-    }
+        {"retention", coa_read_text, offsetof(S, notes.retention), false, 1, 65536}
 
 extern const struct field coa_measurements_fields[];
 #define MEASUREMENTS_FIELDS 8u

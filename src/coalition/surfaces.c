@@ -24,10 +24,7 @@ const char COA_PRICE_TICK_LAYOUT[] =
 const char COA_ORACLE_LATEST_LAYOUT[] =
     "Source{member:[20]u8,pair:u16}>Observed{evidence:" EVIDENCE ",mantissa:i128,timestamp_ms:u64}";
 
-#define SURFACE(kind, name, layout)                               \
-    {                                                             \
-        MK_STR_INIT(kind), MK_STR_INIT(name), MK_STR_INIT(layout) \
-    }
+#define SURFACE(kind, name, layout) {MK_STR_INIT(kind), MK_STR_INIT(name), MK_STR_INIT(layout)}
 
 static const struct coa_surface atlas[] = {
     SURFACE("map", "cards",
@@ -70,10 +67,7 @@ static const struct coa_surface surfaces_of_randomness[] = {
     SURFACE("map", "providers", PROVIDER_CARD),
 };
 
-#define LIST(a)                     \
-    {                               \
-        a, sizeof(a) / sizeof(a)[0] \
-    }
+#define LIST(a) {a, sizeof(a) / sizeof(a)[0]}
 
 struct coa_surfaces coa_module_surfaces(enum coa_module_kind kind)
 {

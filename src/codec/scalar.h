@@ -8,10 +8,10 @@
 /** Bits of an integer kind; 0 for a kind that is not an integer. */
 static inline unsigned mk_scalar_bits(enum mk_kind kind)
 {
-    static const unsigned bits[] = {
-        [MK_KIND_U8] = 8,     [MK_KIND_U16] = 16,  [MK_KIND_U32] = 32, [MK_KIND_U64] = 64,
-        [MK_KIND_U128] = 128, [MK_KIND_I8] = 8,    [MK_KIND_I16] = 16, [MK_KIND_I32] = 32,
-        [MK_KIND_I64] = 64,   [MK_KIND_I128] = 128};
+    static const unsigned bits[] = {[MK_KIND_U8] = 8,    [MK_KIND_U16] = 16,   [MK_KIND_U32] = 32,
+                                    [MK_KIND_U64] = 64,  [MK_KIND_U128] = 128, [MK_KIND_I8] = 8,
+                                    [MK_KIND_I16] = 16,  [MK_KIND_I32] = 32,   [MK_KIND_I64] = 64,
+                                    [MK_KIND_I128] = 128};
 
     return (unsigned)kind < sizeof bits / sizeof bits[0] ? bits[kind] : 0;
 }

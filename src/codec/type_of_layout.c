@@ -225,12 +225,9 @@ static struct built layout_scan_variants(struct scan *s, const char *name)
 
 static struct built layout_plain(struct scan *s, struct mk_str word)
 {
-#define PLAIN(text, T, least)                    \
-    {                                            \
-        text,                                    \
-        {                                        \
-            &T##_type, _Alignof(T##_d), least, 0 \
-        }                                        \
+#define PLAIN(text, T, least)                        \
+    {                                                \
+        text, {&T##_type, _Alignof(T##_d), least, 0} \
     }
     static const struct {
         const char *name;

@@ -73,7 +73,7 @@ static struct mk_trie_node **ordered_descend(struct mk_trie *t, struct mk_trie_n
     const unsigned side = ordered_bit(sort, b->node.bit);
 
     *ordered_count_of(b) = *ordered_count_of(shared) + (size_t)more;
-    b->node.hashed &= (uint16_t) ~(1u << side);
+    b->node.hashed &= (uint16_t)~(1u << side);
     return &b->child[side];
 }
 

@@ -128,7 +128,7 @@ static struct mk_trie_node **trie_descend(struct mk_trie_pool *p, struct mk_trie
     struct branch *b = trie_own_branch(p, slot);
     unsigned side = bit_at(path, b->node.bit);
 
-    b->node.hashed &= (uint16_t) ~(1u << side);
+    b->node.hashed &= (uint16_t)~(1u << side);
     __builtin_prefetch(b->hash, /* write= */ 1); /* the next root needs the other side's */
     return &b->child[side];
 }

@@ -131,7 +131,7 @@ static struct tls_roots_file {
     struct tls_roots_file *next;
     bool loaded;
     char path[];
-} * tls_roots_files; /* until the process ends */
+} *tls_roots_files; /* until the process ends */
 static CRYPTO_RWLOCK *tls_roots_lock;
 
 static void tls_make_roots_lock(void)

@@ -78,7 +78,7 @@ struct mk_steps {
     struct mk_step {
         uint64_t from; /* state << 32 | 1 + operation; 0: empty */
         uint64_t to;   /* UINT64_MAX: refused */
-    } * v;
+    } *v;
     size_t n, cap;
 };
 

@@ -56,7 +56,7 @@ struct mk_host {
     struct inner_dial {
         struct mk_dial dial;
         bool is;
-    } * dials;      /* on it, as wanted; NULL without */
+    } *dials;       /* on it, as wanted; NULL without */
     uint64_t epoch; /* seen last */
     enum mk_group_state state;
 

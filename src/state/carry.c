@@ -105,7 +105,7 @@ struct mk_retirement_marker mk_carry_marker(const struct mk_reference *next)
         .content_hash = {true, next->deployed_content},
         .deployment = {true, next->deployment},
         .coalition = {true, carry_tag(&next->deployment, &next->roster.peers, next->trust.rule)},
-        .operator= next->operator_ };
+        .operator = next->operator_};
 
     return (struct mk_retirement_marker){.effective_at.tag = mk_retirement_instant_AtSequence,
                                          .reason.tag = mk_retirement_reason_Rotation,

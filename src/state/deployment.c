@@ -18,7 +18,7 @@ void mk_deployment_sign(struct mk_deployment *d, const struct mk_key *key)
 {
     struct mk_buf message = {0};
 
-    d->operator= key->peer;
+    d->operator = key->peer;
     mk_deployment_message(&message, d);
     mk_sign(key, mk_buf_bytes(&message), &d->signature);
     mk_buf_done(&message);

@@ -78,7 +78,7 @@ int mk_handover_check(const struct mk_state *s, const struct mk_handover *h,
     if (!handover_continues(s, &h->successor))
         return mk_fault(reterr, MK_EREFUSED,
                         "handover: the new operator's Deployment is not of this committee");
-    rv = handover_check_keys(s, &h->statement.operator, & h->successor.operator, reterr);
+    rv = handover_check_keys(s, &h->statement.operator, &h->successor.operator, reterr);
     if (rv != 0)
         return rv;
     if (s->n_handovers == MK_HANDOVERS_MAX)

@@ -28,7 +28,7 @@ const struct mk_peer *mk_handover_next(const struct mk_deployment *d, const stru
 struct mk_roster_change mk_handover_entry(const struct mk_deployment *statement,
                                           struct mk_arena *arena)
 {
-    const struct mk_peer_signature by = {statement->operator, statement->signature };
+    const struct mk_peer_signature by = {statement->operator, statement->signature};
     const struct mk_peer *next = mk_arena_copy(arena, statement->roster.peers.v, sizeof *next);
 
     return (struct mk_roster_change){.roster.peers = {next, 1},
@@ -40,7 +40,7 @@ static bool handover_entry_is_valid(const struct mk_roster_change *entry,
 {
     struct mk_deployment statement = mk_handover_statement(stable_id, entry->roster.peers.v);
 
-    statement.operator= entry->old.v[0].peer;
+    statement.operator = entry->old.v[0].peer;
     statement.signature = entry->old.v[0].signature;
     return mk_deployment_verify(&statement) == 0;
 }

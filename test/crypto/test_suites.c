@@ -165,10 +165,7 @@ static void test_what_is_no_point(void **state)
     assert_int_equal(mk_point_decode(&mk_secp256k1, &p, b), MK_EMALFORMED);
 }
 
-#define OF(test, group)                                         \
-    {                                                           \
-#test "_" #group, test, .initial_state = (void *)&group \
-    }
+#define OF(test, group) {#test "_" #group, test, .initial_state = (void *)&group}
 #define OF_ALL(test) \
     OF(test, ristretto255), OF(test, ed25519), OF(test, secp256k1), OF(test, g1), OF(test, g2)
 

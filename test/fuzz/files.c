@@ -86,7 +86,7 @@ bool fuzz_node_file(const uint8_t *p, size_t n)
 static void put_id(struct fuzz_random *r, struct mk_buf *out)
 {
     for (unsigned i = 0; i < 64; i++)
-        mk_buf_put_u8(out, (uint8_t) "0123456789abcdef"[fuzz_below(r, 16)]);
+        mk_buf_put_u8(out, (uint8_t)"0123456789abcdef"[fuzz_below(r, 16)]);
 }
 
 static void put_contacts(struct fuzz_random *r, struct mk_buf *out, const char *key, unsigned n)

@@ -148,7 +148,7 @@ void fuzz_make_address(struct fuzz_random *r, struct mk_buf *out)
                                         "10.1.2.3:7701"};
 
     for (unsigned i = 0; i < 64; i++)
-        mk_buf_put_u8(out, (uint8_t) "0123456789abcdefABCDEF"[fuzz_below(r, 22)]);
+        mk_buf_put_u8(out, (uint8_t)"0123456789abcdefABCDEF"[fuzz_below(r, 22)]);
     mk_buf_put_u8(out, '@');
     mk_buf_put_str(out, hosts[fuzz_below(r, 4)]);
 }

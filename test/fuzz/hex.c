@@ -25,5 +25,5 @@ bool fuzz_hex(const uint8_t *p, size_t n)
 void fuzz_make_hex(struct fuzz_random *r, struct mk_buf *out)
 {
     for (unsigned i = 0; i < 64; i++)
-        mk_buf_put_u8(out, (uint8_t) "0123456789abcdefABCDEF"[fuzz_below(r, 22)]);
+        mk_buf_put_u8(out, (uint8_t)"0123456789abcdefABCDEF"[fuzz_below(r, 22)]);
 }

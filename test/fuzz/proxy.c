@@ -54,7 +54,7 @@ bool fuzz_proxy_socks(const uint8_t *p, size_t n)
 
 void fuzz_make_proxy_socks(struct fuzz_random *r, struct mk_buf *out)
 {
-    uint8_t type = (uint8_t) "\1\3\4"[fuzz_below(r, 3)], name = (uint8_t)fuzz_below(r, 256);
+    uint8_t type = (uint8_t)"\1\3\4"[fuzz_below(r, 3)], name = (uint8_t)fuzz_below(r, 256);
     bool login = fuzz_below(r, 2) == 0;
 
     mk_buf_put(out, login ? "\5\2\1\0" : "\5\0", login ? 4 : 2);

@@ -224,8 +224,8 @@ static void sealed_put_lawful(struct fuzz_random *r, struct mk_buf *out)
                                             {.version = 1, .roster = *roster}}},
     };
 
-    all[MK_COUNT(all) - 1].u.handover.statement.operator= k[SEALED_MEMBERS];
-    all[MK_COUNT(all) - 1].u.handover.successor.operator= * writer;
+    all[MK_COUNT(all) - 1].u.handover.statement.operator = k[SEALED_MEMBERS];
+    all[MK_COUNT(all) - 1].u.handover.successor.operator = *writer;
     for (size_t i = 0; i < MK_COUNT(all); i++) {
         struct mk_buf entry = {0};
 

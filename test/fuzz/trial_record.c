@@ -19,8 +19,8 @@
 enum trial_party { TRIAL_CANDIDATE, TRIAL_AGENT, TRIAL_JUDGE, TRIAL_PARTIES };
 
 static const uint16_t trial_bps[][2] = {{9000, 1000}, {4000, 6000}};
-static const struct voice_probabilities trial_forecasts[] = {
-    [TRIAL_CANDIDATE] = {trial_bps[0], 2}, [TRIAL_AGENT] = {trial_bps[1], 2}};
+static const struct voice_probabilities trial_forecasts[] = {[TRIAL_CANDIDATE] = {trial_bps[0], 2},
+                                                             [TRIAL_AGENT] = {trial_bps[1], 2}};
 
 struct trial_bed {
     struct proof_bed keys;

@@ -179,7 +179,7 @@ static void test_an_inquiry_takes_its_roster_only_from_the_operator(void **state
     assert_int_equal(inquire(&p, &b.by_operator), 0);
     mk_deployment_sign(&p.record.v, &b.members[0]);
     assert_refused(inquire(&p, &b.by_operator), fault, "names no committee");
-    p.record.v.operator= b.operator_.peer;
+    p.record.v.operator = b.operator_.peer;
     assert_refused(inquire(&p, &b.by_operator), fault, "names no committee");
     proof_bed_close(&b);
 }

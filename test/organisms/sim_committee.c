@@ -150,7 +150,7 @@ static void committee_complete_file(struct sim_committee *c)
     struct coa_coalition_file *f = &c->example.coalition;
     enum coa_module_kind kind;
 
-    f->operator= c->reference.operator_;
+    f->operator = c->reference.operator_;
     for (const struct sim_committee *k = c; k != NULL; k = k->options.after) {
         if (coa_module_kind_of(&kind, k->reference.label) == 0)
             f->modules[kind].committee = (struct coa_contacts){k->contacts, k->members};

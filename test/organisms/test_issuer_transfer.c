@@ -508,7 +508,7 @@ static void test_transfers_leave_half_of_the_list_to_the_operator(void **state)
 /* Each request is cut off after 0, 1, 2, 4 ... ms, and must then work. */
 static void test_a_power_cut_at_any_moment_leaves_one_holder(void **state)
 {
-    for (uint32_t ms = 0; ms<2000; ms = ms> 0 ? 2 * ms : 1) {
+    for (uint32_t ms = 0; ms < 2000; ms = ms > 0 ? 2 * ms : 1) {
         const struct mk_bytes first = ticket_by(SIGNERS, ANN);
         const struct mk_transfer_request accept = {.offer = offer(ANN, NONE, SECOND)};
         struct mk_transfer_request reissue = {.ticket = first};

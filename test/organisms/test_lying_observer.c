@@ -657,7 +657,7 @@ int main(void)
 #define BOTH(f)                                 \
     {#f " (0.5.0)", f, at_released, tear_down}, \
     {                                           \
-#f, f, at_newest, tear_down             \
+        #f, f, at_newest, tear_down             \
     }
     const struct CMUnitTest tests[] = {
         BOTH(test_an_early_end_suppresses_no_price),

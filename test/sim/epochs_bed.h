@@ -14,7 +14,7 @@
 /** Runs the statement for each member i whose bit is set. */
 #define EACH_MEMBER(i, bits)                                \
     for (unsigned(i) = 0; (i) < CLUSTER_MEMBERS_MAX; (i)++) \
-        if (((bits) >> (i)&1) != 0)
+        if (((bits) >> (i) & 1) != 0)
 
 struct epochs {
     struct cluster *c;

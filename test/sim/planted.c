@@ -34,7 +34,7 @@ static void skip_vote_sync(struct world *w, unsigned i)
 
 static void skip_snapshot_sync(struct world *w, unsigned i)
 {
-    world_skip_sync(w, i, world_path_contains, (void *)(uintptr_t) "snap/");
+    world_skip_sync(w, i, world_path_contains, (void *)(uintptr_t)"snap/");
 }
 
 /* Member 0's disk turns a bit of each snapshot that it takes. */

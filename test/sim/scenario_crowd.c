@@ -92,7 +92,7 @@ static struct scene *scene_new(uint64_t seed)
 
         for (unsigned h = 0; h < HINTS; h++)
             hints[h] = (unsigned)crowd_draw(s->c, i > 0 ? i : 1);
-        crowd_start(s->c, i, i<PUBLISHERS, hints, i> 0 ? HINTS : 0);
+        crowd_start(s->c, i, i < PUBLISHERS, hints, i > 0 ? HINTS : 0);
     }
     s->size = PUBLISHERS;
     assert_true(crowd_until(s->c, all_know, s, 60000));

@@ -415,7 +415,7 @@ static void test_no_member_starts_without_the_map(void **state)
 #define BOTH_TRUSTS(f)                              \
     {#f, f, NULL, NULL, &trusts[0]},                \
     {                                               \
-#f " (majority)", f, NULL, NULL, &trusts[1] \
+        #f " (majority)", f, NULL, NULL, &trusts[1] \
     }
 
 int main(void)

@@ -185,11 +185,17 @@ static void toy_free(struct mk_machine *m)
     mk_free(m);
 }
 
-#define TOY_OPS(v)                                                                                \
-    {                                                                                             \
-        .name = "toy", .version = v, .surfaces = cluster_surfaces, .n_surfaces = 2,               \
-        .apply = toy_apply, .query = toy_query, .snapshot = toy_snapshot, .restore = toy_restore, \
-        .free = toy_free,                                                                         \
+#define TOY_OPS(v)                    \
+    {                                 \
+        .name = "toy",                \
+        .version = v,                 \
+        .surfaces = cluster_surfaces, \
+        .n_surfaces = 2,              \
+        .apply = toy_apply,           \
+        .query = toy_query,           \
+        .snapshot = toy_snapshot,     \
+        .restore = toy_restore,       \
+        .free = toy_free,             \
     }
 
 static const struct mk_machine_ops toy_ops[] = {TOY_OPS(1), TOY_OPS(2)};

@@ -164,7 +164,7 @@ void bed_deployment(struct mk_buf *out, const char *name, const struct mk_key *o
                               .deployment = mk_id_of_text(mk_str_of(content)),
                               .content_hash = mk_id_of_text(mk_str_of(content)),
                               .version = version,
-                              .operator= operator_->peer };
+                              .operator = operator_->peer};
     struct mk_buf message = {0};
 
     d.roster = (struct mk_roster){.deployment = d.deployment, .epoch = 1, .peers = {peers, 1}};

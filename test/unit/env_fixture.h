@@ -86,14 +86,8 @@ static inline int fixture_close_sim(void **state)
 }
 
 /* Entries for cmocka's table. */
-#define REAL(test)                                                        \
-    {                                                                     \
-        "real: " #test, test, fixture_open_real, fixture_close_real, NULL \
-    }
-#define SIMULATED(test)                                                      \
-    {                                                                        \
-        "simulated: " #test, test, fixture_open_sim, fixture_close_sim, NULL \
-    }
+#define REAL(test) {"real: " #test, test, fixture_open_real, fixture_close_real, NULL}
+#define SIMULATED(test) {"simulated: " #test, test, fixture_open_sim, fixture_close_sim, NULL}
 #define BOTH(test) REAL(test), SIMULATED(test)
 
 #endif

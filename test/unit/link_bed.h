@@ -58,12 +58,12 @@ static enum bed_kind kinds[] = {BED_VOUCHED, BED_SIM_TLS, BED_LIVE};
 #define IN_SIMULATION(f)                              \
     {#f " vouched", f, NULL, NULL, &kinds[0]},        \
     {                                                 \
-#f " TLS simulated", f, NULL, NULL, &kinds[1] \
+        #f " TLS simulated", f, NULL, NULL, &kinds[1] \
     }
 #define IN_WORLDS(f)                                 \
     IN_SIMULATION(f),                                \
     {                                                \
-#f " TLS loopback", f, NULL, NULL, &kinds[2] \
+        #f " TLS loopback", f, NULL, NULL, &kinds[2] \
     }
 
 #endif

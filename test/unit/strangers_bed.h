@@ -29,17 +29,14 @@ extern enum bed_kind kinds[];
 #define IN_TLS(f)                                    \
     {#f " TLS simulated", f, NULL, NULL, &kinds[1]}, \
     {                                                \
-#f " TLS loopback", f, NULL, NULL, &kinds[2] \
+        #f " TLS loopback", f, NULL, NULL, &kinds[2] \
     }
 /* Where the other world would show the same, in the time of real clocks. */
-#define VOUCHED(f)                              \
-    {                                           \
-#f " vouched", f, NULL, NULL, &kinds[0] \
-    }
+#define VOUCHED(f) {#f " vouched", f, NULL, NULL, &kinds[0]}
 #define SIMULATED(f)                                  \
     VOUCHED(f),                                       \
     {                                                 \
-#f " TLS simulated", f, NULL, NULL, &kinds[1] \
+        #f " TLS simulated", f, NULL, NULL, &kinds[1] \
     }
 #define IN_WORLDS(f) {#f " vouched", f, NULL, NULL, &kinds[0]}, IN_TLS(f)
 

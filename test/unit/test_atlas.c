@@ -227,7 +227,7 @@ static void test_operators(void **state)
 {
     struct bed *b = *state;
     struct atlas_set_operator s = {
-        .member = b->members[0].stable_id, .operator= b->other.peer, .version = 1};
+        .member = b->members[0].stable_id, .operator = b->other.peer, .version = 1};
     struct atlas_command command = {.tag = atlas_command_SetOperator};
     struct atlas_card c = card(b, 0, 1);
 

@@ -114,7 +114,7 @@ static struct bed *bed_new(void)
                                        .content_hash = mk_id_of_text(MK_STR("content")),
                                        .version = 1,
                                        .roster = b->first,
-                                       .operator= b->operator_.peer };
+                                       .operator = b->operator_.peer};
     sign_record(b);
     b->anchor = (struct mk_evidence_anchor){.stable_id = b->stable_id,
                                             .operator_ = {true, b->operator_.peer},
@@ -340,7 +340,7 @@ static void test_unresolved(void **state)
     assert_refused(b, &x, "without its member's Deployment");
     x = e, x.record.v.signature.b[0] ^= 1;
     assert_refused(b, &x, "not signed by that operator");
-    b->record.operator= b->peers[0];
+    b->record.operator = b->peers[0];
     x = e, x.record.v = b->record;
     assert_refused(b, &x, "another operator");
     b->record = good;

@@ -4,11 +4,14 @@
 
 #include "node/host/freeing.h"
 
-#define WORKING                                                                           \
-    {                                                                                     \
-        .is_here = true, .is_founded = true, .has_leader = true, .relies_on_state = true, \
-        .has_snapshot = true, .has_files = true, .has_all_members = true                  \
-    }
+#define WORKING               \
+    {.is_here = true,         \
+     .is_founded = true,      \
+     .has_leader = true,      \
+     .relies_on_state = true, \
+     .has_snapshot = true,    \
+     .has_files = true,       \
+     .has_all_members = true}
 
 static struct mk_freeing_facts f;
 

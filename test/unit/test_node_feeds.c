@@ -48,7 +48,7 @@ static void deploy_board(struct bed *b, const struct mk_key *by)
                               .content_hash = id,
                               .version = 1,
                               .roster = {.deployment = id, .epoch = 1, .peers = {&b->key.peer, 1}},
-                              .operator= by->peer };
+                              .operator = by->peer};
     struct mk_buf message = {0}, record = {0};
     struct mk_fault fault = {{0}};
 

@@ -92,7 +92,7 @@ static void test_the_record_is_the_present_operators(void **state)
     hand_over(*state, &ann, &ben);
     bond = bond_by(*state, &ann);
     assert_int_equal(mk_bond_record(bond, &d), 0);
-    assert_true(mk_peer_eq(&d.operator, & ben.peer));
+    assert_true(mk_peer_eq(&d.operator, &ben.peer));
     mk_bond_close(bond);
 }
 

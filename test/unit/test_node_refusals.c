@@ -294,7 +294,7 @@ static void test_a_loop_with_a_node_is_not_freed(void **state)
         _exit(0);
     }
     close(out[1]);
-    for (ssize_t n = 1, at = 0; n > 0 && at<(ssize_t)sizeof said - 1; at += n> 0 ? n : 0)
+    for (ssize_t n = 1, at = 0; n > 0 && at < (ssize_t)sizeof said - 1; at += n > 0 ? n : 0)
         n = read(out[0], said + at, sizeof said - 1 - (size_t)at);
     close(out[0]);
     assert_true(waitpid(child, &status, 0) == child);

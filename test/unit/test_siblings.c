@@ -283,7 +283,7 @@ static uint8_t key_bytes[] = {1, 2};
 #define BOTH_WAYS(f)                                   \
     {#f " with key 1", f, begin, end, &key_bytes[0]},  \
     {                                                  \
-#f " with key 2", f, begin, end, &key_bytes[1] \
+        #f " with key 2", f, begin, end, &key_bytes[1] \
     }
 
 int main(void)

@@ -33,7 +33,7 @@ static int signer_list(struct run *r, const struct mk_key *operator_)
 {
     const struct mk_id peer = run_fresh_id(r);
     struct signer_command c = {signer_command_Card,
-                               .u.card = {.operator= operator_->peer,
+                               .u.card = {.operator = operator_->peer,
                                           .address = MK_STR("n9:7000"),
                                           .refreshed_ms = run_machine_ms(r),
                                           .until_ms = run_now_ms(r) + COA_DAY_MS}};

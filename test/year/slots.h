@@ -14,7 +14,7 @@
 
 /** The fields of a workload whose edit() calls slots_file(). */
 #define SLOTS_WORKLOAD(name, fills) \
-#name, name##_use, name##_careless, fills, .edit = name##_edit, .sourceless = true
+    #name, name##_use, name##_careless, fills, .edit = name##_edit, .sourceless = true
 
 /** One lattice for all runs, on the chain 1. */
 const struct lattice_plan *slots_plan(void);

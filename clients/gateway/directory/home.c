@@ -108,7 +108,7 @@ static void home_put_deployment(struct mk_buf *out, const struct coa_organism_fi
                                 struct mk_peer peer, const struct mk_key *operator_)
 {
     struct mk_deployment record = {
-        .stable_id = coa_organism_stable_id(&f->config), .version = 1, .operator= operator_->peer };
+        .stable_id = coa_organism_stable_id(&f->config), .version = 1, .operator = operator_->peer};
     struct coa_organism_ids ids;
 
     coa_organism_file_ids(f, &ids);

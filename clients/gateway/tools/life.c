@@ -141,12 +141,12 @@ static struct mk_retirement_marker life_marker(const struct door *d, const json_
         return coa_retired(coa_at_sequence(0));
     if (k != NULL) {
         next.role = k->reference.label;
-        next.operator= k->reference.operator_;
+        next.operator = k->reference.operator_;
     }
     if (web_has(successor, "name")) {
         next.role = web_get_str(successor, "name");
         next.operator.some =
-                mk_peer_unhex(&next.operator.v, web_get_str(successor, "operator")) == 0;
+            mk_peer_unhex(&next.operator.v, web_get_str(successor, "operator")) == 0;
     }
     return coa_rotation(coa_at_sequence(0), next);
 }

@@ -23,8 +23,12 @@ bool hosted_code_of(struct host_io *io, struct hosted_code *ret, const char *con
     coa_organism_file_ids(f, &ids);
     (void)later_hosts_read(io, &later, io_folder_of(a, config), a, NULL); /* the node warns of it */
     *ret = (struct hosted_code){
-        io, config, path != NULL ? mk_arena_str(a, mk_str_of(path)).p : NULL,
-        mk_display_text(a, f->config.name).p, subject, ids.organism_id,
+        io,
+        config,
+        path != NULL ? mk_arena_str(a, mk_str_of(path)).p : NULL,
+        mk_display_text(a, f->config.name).p,
+        subject,
+        ids.organism_id,
         .committee = coa_contacts_merge(f->notes.committee, (struct coa_contacts){0}, a),
         .hosts = coa_contacts_merge(later, coa_contacts_merge(f->peers, f->notes.committee, a), a),
         .operator_ = f->notes.operator};

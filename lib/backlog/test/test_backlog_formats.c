@@ -155,8 +155,7 @@ static void test_backlog_md(void **state)
 
 static void test_utf16_in_both_byte_orders_with_and_without_a_mark(void **state)
 {
-    static const uint_least16_t text[] =
-        u"\ufeff---\r\nid: 1\r\ntitle: é🙂\r\n---\r\na\r\nb\r\n";
+    static const uint_least16_t text[] = u"\ufeff---\r\nid: 1\r\ntitle: é🙂\r\n---\r\na\r\nb\r\n";
 
     (void)state;
     for (unsigned form = 0; form < 4; form++) {

@@ -11,7 +11,7 @@
 #define BLOCKS_MAX 4096u
 #define FINAL_DEPTH 8u
 #define BLOCK_MS 12000u
-#define GWEI(n) ((evm_wei)(n)*EVM_GWEI)
+#define GWEI(n) ((evm_wei)(n) * EVM_GWEI)
 #define JOURNAL "/a.journal/5-0100000000000000000000000000000000000000"
 
 /* A payment is known by its value; a cancellation has 0. */

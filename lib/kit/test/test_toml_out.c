@@ -5,9 +5,8 @@
 
 #include <mosaik/text.h>
 
-static const char *const odd[] = {
-    "say \"hi\"",       "it's",   "C:\\new\\",           "a\nb = 1\r\n",
-    "tab\t\x01\x7f %s", "\"\"\"", "Zürich 東京 🙂", ""};
+static const char *const odd[] = {"say \"hi\"",       "it's",   "C:\\new\\",      "a\nb = 1\r\n",
+                                  "tab\t\x01\x7f %s", "\"\"\"", "Zürich 東京 🙂", ""};
 
 #define ROW_TABLE(F, S) \
     F(S, mk_text, text) \

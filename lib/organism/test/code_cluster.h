@@ -18,7 +18,7 @@
 #define QUIET_MS 5000u /* in which something must not happen */
 #define FOR_EACH(i, bits)                    \
     for (unsigned(i) = 0; (i) < c->n; (i)++) \
-        if (((bits) >> (i)&1) != 0)
+        if (((bits) >> (i) & 1) != 0)
 #define CODE_TEST(name) cmocka_unit_test_teardown(name, forget_cluster)
 
 extern struct cluster *c;

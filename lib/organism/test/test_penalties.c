@@ -62,10 +62,7 @@ static int penalties_timer(struct coa_context *c, const void *name)
     return penalties_act(c, &(struct number){is_good ? 0 : BAD});
 }
 
-#define ACT(name)                               \
-    {                                           \
-        name, &number_type, NULL, penalties_act \
-    }
+#define ACT(name) {name, &number_type, NULL, penalties_act}
 static const struct mk_surface_spec surfaces[] = {
     {MK_SURFACE_MAP, "map", &mk_u64_type, &mk_u64_type}};
 static const struct coa_handler commands[COMMANDS + 1] = {

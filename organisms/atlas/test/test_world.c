@@ -153,9 +153,9 @@ static void test_a_dishonest_majority_misleads_but_cannot_sign_as_an_operator(vo
         sim_committee_host(c, i)->machine->ops = &lawless;
     assert_int_equal(sim_committee_send(c, &atlas_command_type, &card), 0);
     assert_int_equal(download(c, &d), 0);
-    assert_false(mk_peer_eq(&d.cards.v[0].operator, & c->operator_.peer));
+    assert_false(mk_peer_eq(&d.cards.v[0].operator, &c->operator_.peer));
 
-    card.u.publish.operator= c->operator_.peer;
+    card.u.publish.operator = c->operator_.peer;
     assert_int_equal(sim_committee_send(c, &atlas_command_type, &card), 0);
     assert_int_equal(download(c, &d), MK_ESIGNATURE);
     assert_non_null(strstr(c->fault.text, "operator did not sign"));

@@ -112,7 +112,7 @@ static void test_a_blocker_of_an_open_task_stays_longer(void **state)
     const struct mk_id blocker = done(0), other = done(0);
 
     (void)state;
-    import(board_stage_Open, (struct board_fields){.after = { &blocker, 1 }});
+    import(board_stage_Open, (struct board_fields){.after = {&blocker, 1}});
     archive_all();
     assert_true(is_on_board(blocker) && !is_on_board(other));
 }

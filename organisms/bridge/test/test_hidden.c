@@ -140,10 +140,10 @@ static void hidden_make_file(void)
                                         .content = &shuffle->plan.zipnet};
     for (size_t i = 0; i < MK_COUNT(notes); i++) {
         listed[i] = file.config.organisms.v[i];
-        notes[i] = (struct coa_notes){file.operator, .organism = & bed.bridge->example.organism };
+        notes[i] = (struct coa_notes){file.operator, .organism = &bed.bridge->example.organism};
         if (!mk_str_is(listed[i].role, "bridge")) {
             listed[i].role = MK_STR(COMPUTE_SHUFFLE_ROLE);
-            notes[i] = (struct coa_notes){file.organisms[i].operator, .organism = & zipnet };
+            notes[i] = (struct coa_notes){file.organisms[i].operator, .organism = &zipnet};
         }
     }
     file.config.organisms.v = listed;

@@ -88,7 +88,7 @@ int signer_session_retire(struct signer_session *s, const struct signer_session 
     const struct signer_key *next = &replacement->key;
     struct mk_component_ref ref = {MK_COMPONENT_ORGANISM, mk_str_of(next->name), next->stable_id,
                                    .deployment = {true, next->deployment},
-                                   .operator= replacement->file.notes.operator};
+                                   .operator = replacement->file.notes.operator};
     struct mk_retirement_marker marker = {.reason = {mk_retirement_reason_Rotation},
                                           .replacement = {true, ref}};
     struct mk_signers by = {signer_session_operator(s), 1};

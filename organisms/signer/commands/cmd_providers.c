@@ -157,7 +157,7 @@ static int providers_send_card(struct signer_session *s, const struct signer_ter
         if (status != 0)
             return status;
         c.u.card = signer_card_of(&s->key, terms, peer, s->view.time_ms);
-        c.u.card.operator= operator_->peer;
+        c.u.card.operator = operator_->peer;
         mk_sign_value(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &s->key.deployment, operator_);
         rv = mk_validate(&signer_command_type, &c, &fault);
         if (rv == 0)

@@ -20,8 +20,9 @@ static int open_session(struct coa_tool *t, struct signer_session **ret, const c
         members[i] = (struct coa_contact){f->notes.committee.v[i].peer,
                                           mk_arena_str(&t->arena, f->notes.committee.v[i].address)};
     *s = (struct signer_session){
-        t, path,
-        {.service = f->service, .notes = {f->notes.operator, {members, f->notes.committee.n} } } };
+        t,
+        path,
+        {.service = f->service, .notes = {f->notes.operator, {members, f->notes.committee.n}}}};
     s->step_ms = coa_tool_left_ms(t);
     s->file.notes.trust = f->notes.trust;
     config->name = mk_arena_str(&t->arena, f->config.name);

@@ -51,7 +51,7 @@ static void offer_publish(struct mk_quoting *q, int status, struct mk_bytes quot
 
     (void)fault; /* a card is valid without a quote */
     c.u.card.quote = (struct signer_opt_quote){status == 0, quote};
-    c.u.card.operator= d->offer.operator_.peer;
+    c.u.card.operator = d->offer.operator_.peer;
     mk_sign_value(&signer_card_type, &c.u.card, SIGNER_TAG_CARD, &d->key->deployment,
                   &d->offer.operator_);
     status = mk_host_execute_value(d->host, &d->offer.exec, &signer_command_type, &c);

@@ -17,23 +17,20 @@ static const char *const chain_forms[SIGNER_FORM_UNKNOWN] = {
 
 /* Machines judge by these rows, so they are rules of revision 1, and only a revision may change
  * one. A later fork comes by an order. */
-#define CHAIN_FORK(name, version, epoch)                                                           \
-    {                                                                                              \
-        MK_STR_INIT(name),                                                                         \
-            {{(version) >> 24, (version) >> 16 & 255, (version) >> 8 & 255, (version)&255}}, epoch \
-    }
-#define CHAIN_FORKS(genesis, first, step, altair, bellatrix, capella, deneb, electra, fulu)      \
-    {                                                                                            \
-        (const struct signer_fork[]){CHAIN_FORK("phase0", genesis, 0),                           \
-                                     CHAIN_FORK("altair", first, altair),                        \
-                                     CHAIN_FORK("bellatrix", (first) + (step), bellatrix),       \
-                                     CHAIN_FORK("capella", (first) + 2 * (step), capella),       \
-                                     CHAIN_FORK("deneb", (first) + 3 * (step), deneb),           \
-                                     CHAIN_FORK("electra", (first) + 4 * (step), electra),       \
-                                     CHAIN_FORK("fulu", (first) + 5 * (step), fulu),             \
-                                     CHAIN_FORK("gloas", (first) + 6 * (step), SIGNER_UNDATED)}, \
-            SIGNER_FORM_UNKNOWN                                                                  \
-    }
+#define CHAIN_FORK(name, version, epoch)                                                \
+    {MK_STR_INIT(name),                                                                 \
+     {{(version) >> 24, (version) >> 16 & 255, (version) >> 8 & 255, (version) & 255}}, \
+     epoch}
+#define CHAIN_FORKS(genesis, first, step, altair, bellatrix, capella, deneb, electra, fulu)   \
+    {(const struct signer_fork[]){CHAIN_FORK("phase0", genesis, 0),                           \
+                                  CHAIN_FORK("altair", first, altair),                        \
+                                  CHAIN_FORK("bellatrix", (first) + (step), bellatrix),       \
+                                  CHAIN_FORK("capella", (first) + 2 * (step), capella),       \
+                                  CHAIN_FORK("deneb", (first) + 3 * (step), deneb),           \
+                                  CHAIN_FORK("electra", (first) + 4 * (step), electra),       \
+                                  CHAIN_FORK("fulu", (first) + 5 * (step), fulu),             \
+                                  CHAIN_FORK("gloas", (first) + 6 * (step), SIGNER_UNDATED)}, \
+     SIGNER_FORM_UNKNOWN}
 
 static const struct {
     const char *root;

@@ -8,35 +8,14 @@
 
 /* --- the tables ------------------------------------------------------------------------------- */
 
-#define NUMBER(name)     \
-    {                    \
-        name, SCHEMA_U64 \
-    }
-#define ROOT(name)             \
-    {                          \
-        name, SCHEMA_BYTES, 32 \
-    }
-#define ADDRESS(name)          \
-    {                          \
-        name, SCHEMA_BYTES, 20 \
-    }
-#define KEY(name)                          \
-    {                                      \
-        name, SCHEMA_BYTES, CHAINS_KEY_LEN \
-    }
-#define SIGNATURE(name)                          \
-    {                                            \
-        name, SCHEMA_BYTES, CHAINS_SIGNATURE_LEN \
-    }
+#define NUMBER(name) {name, SCHEMA_U64}
+#define ROOT(name) {name, SCHEMA_BYTES, 32}
+#define ADDRESS(name) {name, SCHEMA_BYTES, 20}
+#define KEY(name) {name, SCHEMA_BYTES, CHAINS_KEY_LEN}
+#define SIGNATURE(name) {name, SCHEMA_BYTES, CHAINS_SIGNATURE_LEN}
 #define FIELDS(...) ((const struct signer_schema[]){__VA_ARGS__, {0}})
-#define CONTAINER(name, ...)                              \
-    {                                                     \
-        name, SCHEMA_CONTAINER, .of = FIELDS(__VA_ARGS__) \
-    }
-#define LIST(name, ...)                                               \
-    {                                                                 \
-        name, SCHEMA_LIST, .of = FIELDS(CONTAINER(name, __VA_ARGS__)) \
-    }
+#define CONTAINER(name, ...) {name, SCHEMA_CONTAINER, .of = FIELDS(__VA_ARGS__)}
+#define LIST(name, ...) {name, SCHEMA_LIST, .of = FIELDS(CONTAINER(name, __VA_ARGS__))}
 
 const struct signer_schema signer_schema_exit[] = {NUMBER("epoch"), NUMBER("validator_index"), {0}};
 const struct signer_schema signer_schema_sync_selection[] = {

@@ -124,7 +124,7 @@ const char *signer_market_card(struct signer_machine *m, const struct signer_car
     const struct signer_listing *stored = coa_table_find(&m->listings, &listing.id);
     bool by_peer = signer_is_sender(m, &card->peer);
     bool takes_over =
-        stored != NULL && !mk_peer_eq(&stored->provider.card.operator, & card->operator);
+        stored != NULL && !mk_peer_eq(&stored->provider.card.operator, &card->operator);
 
     if (mk_verify_value(&signer_card_type, card, SIGNER_TAG_CARD, &m->key.deployment,
                         &card->operator) != 0)

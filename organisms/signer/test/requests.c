@@ -176,7 +176,7 @@ static int offer_card(const struct mk_peer *peer, const struct mk_key *operator_
     struct signer_terms terms = {.level = signer_level_TdxRemote};
     struct signer_card card = signer_card_of(&bed.key, &terms, peer, bed_machine(1)->state.time_ms);
 
-    card.operator= operator_->peer;
+    card.operator = operator_->peer;
     mk_sign_value(&signer_card_type, &card, SIGNER_TAG_CARD, &bed.key.deployment, operator_);
     return bed_send((struct signer_command){signer_command_Card, .u.card = card});
 }
@@ -223,7 +223,7 @@ static int send_card_of(struct mk_peer peer, struct signer_terms terms, uint64_t
     struct mk_key operator_;
 
     mk_key_from_seed(&operator_, peer.b);
-    card.operator= operator_.peer;
+    card.operator = operator_.peer;
     mk_sign_value(&signer_card_type, &card, SIGNER_TAG_CARD, &bed.key.deployment, &operator_);
     return bed_send((struct signer_command){signer_command_Card, .u.card = card});
 }

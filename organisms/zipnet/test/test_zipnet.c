@@ -364,7 +364,7 @@ static size_t game_likeness(const uint8_t *cell, const uint8_t *mask, const uint
     size_t same = 0;
 
     for (size_t i = 0; i < PAYLOAD; i++)
-        same += (size_t)__builtin_popcount((uint8_t) ~(cell[i] ^ mask[i] ^ message[i]));
+        same += (size_t)__builtin_popcount((uint8_t)~(cell[i] ^ mask[i] ^ message[i]));
     return same;
 }
 

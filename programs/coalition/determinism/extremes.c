@@ -22,22 +22,11 @@ struct extremes_text {
     size_t times;
     bool binary;
 };
-#define ONCE(text)                              \
-    {                                           \
-        .middle = MK_STR_INIT(text), .times = 1 \
-    }
-#define MANY(text, n)                   \
-    {                                   \
-        MK_STR_INIT(text), .times = (n) \
-    }
-#define NESTED(opens, middle, closes, n)                                  \
-    {                                                                     \
-        MK_STR_INIT(opens), MK_STR_INIT(middle), MK_STR_INIT(closes), (n) \
-    }
-#define BINARY(text, n)                                 \
-    {                                                   \
-        MK_STR_INIT(text), .times = (n), .binary = true \
-    }
+#define ONCE(text) {.middle = MK_STR_INIT(text), .times = 1}
+#define MANY(text, n) {MK_STR_INIT(text), .times = (n)}
+#define NESTED(opens, middle, closes, n) \
+    {MK_STR_INIT(opens), MK_STR_INIT(middle), MK_STR_INIT(closes), (n)}
+#define BINARY(text, n) {MK_STR_INIT(text), .times = (n), .binary = true}
 
 static const struct extremes_text extremes_texts[] = {
     ONCE(""),

@@ -192,7 +192,7 @@ static struct mk_deployment deploy_unsigned(const struct target *t, uint64_t ver
         .version = version,
         .roster = t->roster,
         .addresses = {addresses, t->committee.n},
-        .operator= t->owner.v,
+        .operator = t->owner.v,
     };
 
     for (size_t i = 0; i < t->committee.n; i++)

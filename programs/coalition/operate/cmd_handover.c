@@ -82,7 +82,7 @@ static int handover_sign(const struct signing *s, struct mk_deployment *io)
         mk_deployment_sign(io, &s->keys[0]);
         return STATUS_DONE;
     }
-    io->operator= s->made[0].peer;
+    io->operator = s->made[0].peer;
     io->signature = s->made[0].signature;
     if (mk_deployment_verify(io) == 0)
         return STATUS_DONE;
@@ -159,8 +159,8 @@ static int handover_run(const struct handover_input *in, struct agent *a)
     handover_warn_of_acl(in, a, &c, &h.successor.operator);
     h.statement = mk_handover_statement(&c.reference.stable_id, &h.successor.operator);
     if (in->signing.message) {
-        h.statement.operator= in->signing.by.n_keys> 0 ? in->signing.keys[0].peer
-                                                       : c.reference.operator_.v;
+        h.statement.operator =
+            in->signing.by.n_keys > 0 ? in->signing.keys[0].peer : c.reference.operator_.v;
         mk_deployment_message(&message, &h.statement);
         return signing_print(&in->signing, &message, in->words.json);
     }

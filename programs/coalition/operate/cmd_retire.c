@@ -155,7 +155,7 @@ static int retire_name_component(struct mk_component_ref *ret, struct agent *of,
             .content_hash = c.reference.content_hash,
             .deployment = {c.reference.has_version0, c.reference.deployment},
             .coalition = {c.is_module, of->ids.coalition_id},
-            .operator= c.reference.operator_ };
+            .operator = c.reference.operator_};
     return status;
 }
 

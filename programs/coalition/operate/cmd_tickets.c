@@ -318,7 +318,7 @@ static int tickets_request(const struct tickets_input *in, const struct issuer *
 static bool tickets_by_operator(const struct tickets_input *in, const struct issuer *i)
 {
     const struct mk_opt_peer *stated =
-        i->f.issuer.operator.some ? &i->f.issuer.operator: & i->f.operator;
+        i->f.issuer.operator.some ? &i->f.issuer.operator : &i->f.operator;
     struct mk_key key;
     bool is;
 

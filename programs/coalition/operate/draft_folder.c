@@ -101,7 +101,7 @@ static const char *draft_stale_member(struct rotate_draft *d, const struct rotat
     present_read(&p, o->before, NULL);
     if (coa_file_open(&new, target_openable(o->after), disk_loader(), NULL) == 0 &&
         new.alone == NULL) {
-        for (size_t i = 0; advice == NULL && new.organisms != NULL &&i < new.config.organisms.n;
+        for (size_t i = 0; advice == NULL && new.organisms != NULL && i < new.config.organisms.n;
              i++) {
             struct mk_reference listed;
             const char *file;

@@ -21,10 +21,7 @@ struct mk_inquiry {
     struct mk_arena mem;
 };
 
-#define ARRAY(type, buf)                                            \
-    {                                                               \
-        (const type *)(const void *)(buf).p, (buf).n / sizeof(type) \
-    }
+#define ARRAY(type, buf) {(const type *)(const void *)(buf).p, (buf).n / sizeof(type)}
 
 struct mk_inquiry *mk_inquiry_new(void)
 {

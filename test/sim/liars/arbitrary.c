@@ -190,8 +190,8 @@ static bool aim(struct arbitrary *a, struct mk_logged *e, struct mk_buf *m)
         aim_admission(a, &e->u.admit);
         return true;
     case mk_logged_Handover:
-        e->u.handover.statement.operator= mk_state_operator(s).v;
-        e->u.handover.successor.operator= a->key->peer;
+        e->u.handover.statement.operator = mk_state_operator(s).v;
+        e->u.handover.successor.operator = a->key->peer;
         return true;
     case mk_logged_Carried:
         e->u.carried.carry.founding = s->founding;

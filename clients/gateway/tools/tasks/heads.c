@@ -34,7 +34,7 @@ static uint64_t *heads_field(struct board_heads_v5 *heads, const struct door_sur
 {
 #define HEAD(S, type, field)               \
     if (strcmp(s->spec.name, #field) == 0) \
-        return _Generic(&heads->field, uint64_t * : &heads->field, default : NULL);
+        return _Generic(&heads->field, uint64_t *: &heads->field, default: NULL);
     BOARD_HEADS_V5_TABLE(HEAD, board_heads_v5)
 #undef HEAD
     return NULL;

@@ -117,8 +117,8 @@ static void model_kill(struct model *m, struct actor *killer)
 
 static void model_step(struct model *m)
 {
-    static void (*const steps[])(struct model * m, struct actor * a) = {model_look, model_claim,
-                                                                        model_finish, model_kill};
+    static void (*const steps[])(struct model *m, struct actor *a) = {model_look, model_claim,
+                                                                      model_finish, model_kill};
     struct actor *next = m->actors;
 
     for (struct actor *a = m->actors; a <= &m->actors[KILLER]; a++)
