@@ -13,11 +13,9 @@ from rows.clients import CERTIFIED, KEYS, MANY, WATCHED_KEYS, WATCHERS, Load, fi
 from rows.idle import at_rest
 from servers import Committee
 
-VERSION = os.environ.get('BENCH_RELEASE', '0.6.0')
-COMMITS = {'0.4.0': '12b695db', '0.5.0': '40b40474', '0.6.0': '95eec5b0'}
-LAST_ON_RAFT = '0.5.0'  # with majority trust
+VERSION = os.environ.get('BENCH_RELEASE', '0.7.0')
+COMMITS = {'0.7.0': '2ab77541c'}
 NEEDED = '>= 0.95'  # what is closer to 1 is noise
-NEEDED_AGAINST_RAFT = '>= 0.8'  # Simplex takes one more round
 IDLE_GROUPS = 1000
 WARM_S = 0.3
 READER_TRIES = 6
@@ -46,9 +44,9 @@ TRUST = Setup([Load('certified with trust, 1 client', 'load', 1, env=CERTIFIED),
                Load('certified with trust, 64 clients', 'load', 64, clients=64, env=CERTIFIED)], members=4, env={'KV_TRUST': '1'})
 
 
-def released_build(version: str = VERSION) -> Path:
+def released_build() -> Path:
     """Builds the release from git, once."""
-    commit = COMMITS.get(version, version)
+    commit = COMMITS.get(VERSION, VERSION)
     tree = ROOT / 'build-deps' / 'released' / f'{commit}-bench'
     build, targets = tree / 'build-release', ['bench/kv_node', 'bench/kv_load']
     if not all((build / target).exists() for target in targets):
@@ -57,9 +55,7 @@ def released_build(version: str = VERSION) -> Path:
             raise Skip(f'needs a clone with the commit {commit}')
         tree.mkdir(parents=True, exist_ok=True)
         subprocess.run(['tar', '-xC', tree], input=source.stdout, check=True)
-        subprocess.run([tree / 'tools/build', build.name, '--buildtype=release', '-Dwerror=false',
-                        f'--native-file={ROOT}/test/released/meson.ini', *targets],
-                       stdout=sys.stderr, check=True)
+        subprocess.run([tree / 'tools/build', build.name, '--buildtype=release', '-Dwerror=false', *targets], stdout=sys.stderr, check=True)
     return build
 
 
@@ -76,34 +72,26 @@ def rates(b: Bench, setup: Setup) -> Figures:
         return {load.name: rate(b, committee, setup, load) for load in setup.loads}
 
 
-def compare(b: Bench, setup: Setup, needed: str, version: str = VERSION, needed_certified: str = '') -> None:
-    released = dataclasses.replace(b, build=released_build(version))
+def compare(b: Bench, setup: Setup) -> None:
+    released = dataclasses.replace(b, build=released_build())
     rounds = b.alternate(lambda: rates(b, setup), lambda: rates(released, setup))
     for load in setup.loads:
-        certified = (load.mode, load.env) == ('load', CERTIFIED)
-        b.compare(f'{load.name}: rate against {version}', rounds, load.name, (needed_certified or needed) if certified else needed)
+        b.compare(f'{load.name}: rate against {VERSION}', rounds, load.name, NEEDED)
 
 
 def rows_release(b: Bench) -> None:
     for setup in SETUPS:
-        compare(b, setup, NEEDED)
-
-
-def rows_fastest_release(b: Bench) -> None:
-    """Small losses against each last release would add up. Certified writes have since gained a sync of their result."""
-    for setup in SETUPS:
-        compare(b, setup, '>= 0.97', '0.4.0', needed_certified='>= 0.85')
+        compare(b, setup)
 
 
 def rows_release_trust(b: Bench) -> None:
-    for version in dict.fromkeys((VERSION, LAST_ON_RAFT)):
-        compare(b, TRUST, NEEDED_AGAINST_RAFT if version in ('0.4.0', LAST_ON_RAFT) else NEEDED, version)
+    compare(b, TRUST)
 
 
 def rows_release_idle(b: Bench) -> None:
-    """Idle groups must cost no more on Simplex than they did on Raft. It measures once."""
+    """It measures once, and so little CPU time varies too much for a limit."""
     (cpu, pss, _), (old_cpu, old_pss, _) = (at_rest(side, Committee(side, IDLE_GROUPS, TRUST.members, **TRUST.env))
-                                            for side in (b, dataclasses.replace(b, build=released_build(LAST_ON_RAFT))))
+                                            for side in (b, dataclasses.replace(b, build=released_build())))
     name = f'{IDLE_GROUPS:,} idle groups with trust, four nodes'
-    b.row(f'{name}: percent of a core against {LAST_ON_RAFT}', [(sum(cpu), sum(old_cpu))], '<= 1')
-    b.row(f'{name}: PSS against {LAST_ON_RAFT} (MiB)', [(sum(pss), sum(old_pss))], '')
+    b.row(f'{name}: percent of a core against {VERSION}', [(sum(cpu), sum(old_cpu))], '')
+    b.row(f'{name}: PSS against {VERSION} (MiB)', [(sum(pss), sum(old_pss))], '<= 1.05')

@@ -36,4 +36,3 @@ organisms_heavy += {'after_upgrade': files('test/live_after_upgrade.py')}
 organisms_heavy += {'writers_history': files('test/live_writers_history.py'), 'writers_load': files('test/live_writers_load.py')}
 organisms_heavy += {'consent': files('test/live_consent.py'), 'detach': files('test/live_detach.py'),
                     'later_hosts': files('test/live_later_hosts.py'), 'withdraw': files('test/live_withdraw.py')}
-organisms_long += {'released_clients': files('test/long_released_clients.py'), 'released_hosts': files('test/long_released_hosts.py')}

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from program import PROGRAM, Ran
+from program import PROGRAM, Ran, run
 from tap import PATIENCE
 
 SOURCE = Path(__file__).with_name('bank_of_answers.py').read_text(encoding='utf-8')
@@ -14,14 +14,8 @@ IDLE = '{"account": 5000}'  # no transfer touches it
 WAIT = '--timeout', PATIENCE
 
 
-def by(program: str, *words: object) -> Ran:
-    done = subprocess.run([program, *map(str, words)], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=2 * PATIENCE)
-    assert done.returncode >= 0 and 'Sanitizer' not in done.stderr, (words, done)
-    return Ran(done.returncode, done.stdout, done.stderr)
-
-
-def call(*words: object, program: str = PROGRAM) -> Ran:
-    return by(program, 'call', 'site', 'bank', *words, *(() if '--timeout' in words else WAIT))
+def call(*words: object) -> Ran:
+    return run('call', 'site', 'bank', *words, *(() if '--timeout' in words else WAIT))
 
 
 def transfer() -> None:

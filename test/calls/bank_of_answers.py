@@ -1,4 +1,4 @@
-"""The organism of live_answers.py and test/released/test_upgrade_answers.py. It uses only what release 0.6.0 has."""
+"""The organism of live_answers.py."""
 import os
 import time
 

@@ -30,7 +30,7 @@ test('scenario_health',
   protocol: 'tap', env: ['CMOCKA_MESSAGE_OUTPUT=TAP'], suite: 'sim', timeout: 300)
 foreach name : ['live_health', 'live_dishonest', 'live_dishonest_sizes', 'live_reports', 'live_stays_on_raft']
   test(name, python, args: [apart, files(name + '.py'), coalition_exe, dishonest_exe], protocol: 'tap',
-       env: ['PYTHONPATH=' + root / 'test/page' + ':' + root / 'test/released'],
+       env: ['PYTHONPATH=' + root / 'test/page'],
        suite: ['live', 'heavy'], timeout: 600, priority: 1)
 endforeach
 if python_loads_library

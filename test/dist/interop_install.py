@@ -1,13 +1,14 @@
 #!/usr/bin/env python3
 """An ordinary user with no compiler and no network installs each package, and runs a shared backlog. Speaks TAP."""
 import json
+import shutil
 import sys
 import time
 import tomllib
 from pathlib import Path
 
 import frame
-from dist_bed import COMPLETE, HOME, NPM, ROOT, archive, as_user, busybox, must, old_system, released, this_system, wheel
+from dist_bed import COMPLETE, HOME, NPM, ROOT, archive, as_user, busybox, old_system, released, this_system, wheel
 from tap import note
 
 sys.path.append(str(ROOT / 'test/released'))
@@ -76,30 +77,21 @@ def with_pipx_run(home):
 
 
 def old_wheel(home):
-    """Release 0.3.0 makes its own wheel, which is named `coalition`."""
-    release = Path('f1e0b37b')
-    builds.date_of(release)
-    build = Path(builds.built(release)).parents[2]
-    must('ninja', '-C', build.resolve(), 'src/ffi/libmosaik_ffi.so')
-    must(sys.executable, '-B', build.parent / 'tools/package', '--wheel-of', build, home)
-    return next(Path(home).glob('coalition-0.3.0-*.whl')).name
+    return Path(shutil.copy(builds.wheel(), home)).name
 
 
 def pip_upgrade(home):
-    """pip replaces the wheel of 0.3.0 at the same path, also if it was not uninstalled first"""
+    """pip replaces the last release's wheel, and removes all its files"""
     new, old = f'/dist/{wheel(MANYLINUX).name}', old_wheel(home)
-    works = f'python -c "{IMPORT}"; coalition agent setup --help | grep -q codex'  # 0.3.0 lacks that command
     assert COMPLETE in as_user(home, f'''python3 -m venv venv; PATH=$PWD/venv/bin:$PATH
-        pip install ./{old}; pip install {new}; {works}
-        pip uninstall -y coalition; pip install --force-reinstall {new}; {works}
-        pip uninstall -y coalition-agents; test -z "$(find venv -type f -ipath '*coalition*')"
-        pip install ./{old}
-        pip uninstall -y coalition; pip install --force-reinstall {new}; {works}
-        sh /example.sh''', *this_system())
+        pip install ./{old}; cp venv/bin/coalition before
+        pip install --force-reinstall {new}; python -c "{IMPORT}"; if cmp -s venv/bin/coalition before; then exit 1; fi
+        sh /example.sh
+        pip uninstall -y coalition-agents; test -z "$(find venv -type f -ipath '*coalition*')"''', *this_system())
 
 
 def pipx_upgrade(home):
-    """after pipx has replaced the wheel of 0.3.0, its society continues and `agent setup` updates the MCP entry"""
+    """after pipx has replaced the last release's wheel, its society continues and `agent setup` updates the MCP entry"""
     new, old = f'/dist/{wheel(MANYLINUX).name}', old_wheel(home)
     entry = json.loads(as_user(home, f'''exec 3>&1 >&2; pipx install ./{old}
         coalition society new team --at 127.0.0.1; coalition society run team &
@@ -107,7 +99,7 @@ def pipx_upgrade(home):
         coalition agent do alice post_task --text 'From before' --timeout 60''', *this_system()))['mcpServers']['coalition']
     Path(home, '.codex').mkdir()
     Path(home, '.codex/config.toml').write_text(f'[mcp_servers.coalition]\ncommand = {entry["command"]!r}\nargs = {entry["args"]}\n')
-    as_user(home, f'''pipx uninstall coalition; pipx install --force {new}
+    as_user(home, f'''pipx install --force {new}
         coalition agent setup alice codex --yes; coalition society start team''', *this_system())
     assert 'From before' in as_user(home, f'"{mcp_command(home)}" agent do alice take_task --timeout 30', *this_system())
 

@@ -14,7 +14,7 @@ from run_page import blocks
 from stock import outside
 from tap import Missing, note, skip_all
 
-RELEASE = '22289b03'  # the first with a manifest
+RELEASE = '2ab77541c'  # 0.7.0
 PODS = [f'coalition-{i}' for i in range(3)]
 KEYS, FOUND, UPGRADE, CHANGE_FILES = blocks(MANUAL)
 APPLY = 'kubectl apply --validate=strict --warnings-as-errors -f kubernetes.yml'

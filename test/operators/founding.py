@@ -1,19 +1,8 @@
-"""The first days: the owners found the coalition on release 0.6.0, and upgrade their hosts and relays."""
-import json
-import re
-
+"""The first days: the owners found the coalition on the last release, and upgrade their hosts and relays."""
 import signer
-from host import KEY, Host
+from host import KEY
 from operators import Operators
 from users import ORGANISMS
-
-
-def name_relays(ops: Operators, host: Host, file: str) -> None:
-    """Release 0.6.0 has no `--via`."""
-    relays = ', '.join(json.dumps(relay.contact) for relay in ops.relays)
-    text = (host.home / file).read_text()
-    text, n = re.subn(r'(?m)^peers *= *\[', rf'\g<0>{relays}, ', text, count=1)
-    host.write(file, (text if n else f'peers = [{relays}]\n{text}').encode())
 
 
 def compose(ops: Operators) -> None:
@@ -31,11 +20,9 @@ def compose(ops: Operators) -> None:
     ops.send(east, 'totals.toml')
     west.write('draft.toml', signer.DRAFT)
     west.coalition('compose', 'organism', 'vault', 'draft.toml', '--listed', '--admit', ops.users.teller.peer, *ours, 'vault.toml')
-    name_relays(ops, west, 'vault.toml')
     ops.send(west, 'vault.toml')
     north.coalition('compose', 'coalition', 'harbour', 'books.toml', 'visits.toml', 'totals.toml', 'vault.toml', '--module', 'atlas',
                     '--module', 'chronicle', *program, *ours, 'harbour.toml')
-    name_relays(ops, north, 'harbour.toml')
     ops.send(north, 'harbour.toml')
 
 
@@ -46,7 +33,8 @@ def found_coalition(ops: Operators) -> None:
         host.install_engine()
         host.coalition('key', 'new', KEY)
         ops.give_programs(host)
-        host.write(f'{owner}.host', host.coalition('host', 'init', host.own_address(), '--name', owner, '--dir', 'node').encode())
+        contact = host.coalition('host', 'init', *[host.address] * (not host.behind_nat), *ops.relay_options(), '--name', owner, '--dir', 'node')
+        host.write(f'{owner}.host', contact.encode())
         ops.send(host, f'{owner}.host')
         for relay in ops.relays:
             relay.coalition('relay', '--allow', host.coalition('key', 'show', 'node/node.key').strip())
@@ -56,14 +44,14 @@ def found_coalition(ops: Operators) -> None:
     north = ops.hosts['north']
     north.coalition('committee', 'node', '--wait')
     ops.users.signer_key = ops.operator_of('vault').ask('signer', 'create', 'vault.toml', '--key', KEY, '--timeout', 60)['key']
-    ops.users.office.receive(ops.operator_of('vault').home / 'vault.toml')  # a handshake of 0.6.0 lacks the key
+    ops.users.office.receive(ops.operator_of('vault').home / 'vault.toml')
     ops.publish(north)
     ops.users.get_first_handshake(north.home / 'site')
     ops.pass_days(1)
 
 
 def upgrade_hosts(ops: Operators) -> None:
-    """The writers stay on 0.6.0 until the last host has restarted."""
+    """The writers stay on the release until the last host has restarted."""
     for relay in ops.relays:
         with ops.users.writing(*ORGANISMS):
             relay.upgrade(ops.wheel)
@@ -73,7 +61,7 @@ def upgrade_hosts(ops: Operators) -> None:
     for host in ops.random.sample(ops.present(), len(ops.hosts)):
         with ops.users.writing(*ORGANISMS):
             host.upgrade(ops.wheel)
-            host.coalition('host', 'address', 'node', *ops.relay_options())
+            host.restart_node()
             ops.wait_for_hosts()
         ops.pass_days(1)
     ops.users.office.upgrade(ops.wheel)

@@ -38,9 +38,6 @@ class Host(Machine):
     def command(self, *words):
         return ['prlimit', f'--data={self.hardware.memory_mb * 10**6}', '--core=0', *super().command(*words)]
 
-    def own_address(self) -> str:
-        return self.private_address if self.behind_nat else self.address
-
     def install_engine(self):
         """What the wheel's extra `wasm` would download."""
         packages = next(self.home.glob('venv/lib/*/site-packages')).relative_to(self.home)

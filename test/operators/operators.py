@@ -15,7 +15,6 @@ from tap import PATIENCE, note, until
 from users import ORGANISMS, Users
 
 HERE = Path(__file__).parent
-RELEASE = '95eec5b0'  # 0.6.0
 MODULES = 'atlas', 'chronicle'
 ALL_PRIVATE = 'warning: every address in this handshake is private'  # which is true of the test's network
 NAMES_RETIRED = 'warning: this handshake names a deployment of'
@@ -114,11 +113,11 @@ class Operators:
         self.wait_for_hosts()
 
     def build(self, revision, fails=False):
-        """The author's own machine has the compiler, and 0.6.0 at first. Returns the module's hash, and gives its operator the file."""
+        """The author's own machine has the compiler, and the last release at first. Returns the module's hash, and gives its operator the file."""
         project = self.network.folder / f'project{next(self.numbers)}'
         project.mkdir()
         (project / 'visits.c').write_bytes(edited('visits.c', REVISION=revision, UPGRADE_FAILS=int(fails)))
-        old = {'program': builds.built(Path(RELEASE))}
+        old = {'program': builds.built()}
         built = build_bed.build(project, '-o', project / 'visits.wasm', **(old if revision == 0 else {}))
         self.operator_of('visits').receive(project / 'visits.wasm')
         return built['hash']

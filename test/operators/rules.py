@@ -1,4 +1,4 @@
-"""The native organisms of the year: `books`, and `totals`, which observes it and the module. It also runs on release 0.6.0."""
+"""The native organisms of the year: `books`, and `totals`, which observes it and the module. It also runs on the last release."""
 import os
 import time
 

@@ -1,4 +1,4 @@
-"""An application's year among four owners, from the packages of 0.6.0 and of this build. README.md describes it.
+"""An application's year among four owners, from the packages of the last release and of this build. README.md describes it.
 
   [MK_SEED=N] [YEAR_EVENTS='NAME...'] test_operators_year.py PROGRAM CLOCK_SHIFT SLOW_SYNC LIAR_LIBRARY
 """
@@ -16,7 +16,7 @@ import revisions
 import roster
 from bank import events as bank
 from host import Host
-from operators import RELEASE, Operators
+from operators import Operators
 from tap import note
 
 # The events of one row keep their order.
@@ -32,7 +32,7 @@ QUIET_DAYS = 6  # before each event
 
 
 def founded(ops: Operators) -> None:
-    """four owners, three of them behind NAT, found a coalition with a signer on 0.6.0, and clients in Python, HTTP and Node follow it"""
+    """four owners, three of them behind NAT, found a coalition with a signer on the last release, and clients in Python, HTTP and Node follow it"""
     founding.found_coalition(ops)
     ops.users.check_data()
 
@@ -85,4 +85,4 @@ def found_again(ops: Operators) -> None:
     note(f'seed {SEED}, {ops.day} days, {spent()}: {ops.users.summary()}')
 
 
-main((founded, upgraded, year, kept, found_again), Operators, RELEASE)
+main((founded, upgraded, year, kept, found_again), Operators)

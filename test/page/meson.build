@@ -5,7 +5,6 @@ test('check_page', python, args: [apart, files('check_page.py'), coalition_exe],
 # The operators' page: its data, the page in Chromium, and the dashboard and alerts in Prometheus.
 foreach name, stage : {'data': [], 'browser': ['heavy'], 'prometheus': ['heavy']}
   test('monitor_' + name, python, args: [apart, files('test_' + name + '.py'), coalition_exe],
-       env: ['PYTHONPATH=' + root / 'test/released'],
        protocol: 'tap', suite: ['page'] + stage, timeout: 600)
 endforeach
 test('monitor_unit', executable('test_page', 'test_page.c', dependencies: [mosaik_dep, cmocka_dep]),

@@ -1,10 +1,9 @@
 #!/usr/bin/env python3
-"""What the operators' page fetches from real nodes, and what scrapers still get. Speaks TAP."""
+"""What the operators' page fetches from real nodes. Speaks TAP."""
 import contextlib
 import json
 import socket
 
-from endpoints import RELEASES, check_served
 from live_bed import checked
 from monitor_bed import FEEDS, MARKUP, fetch, play_on_scene
 from tap import until
@@ -56,13 +55,6 @@ def evidence(scene, a):
         until(lambda: cites_east(*where), f'evidence in {where}')
 
 
-def scrapers(scene, a):
-    """without a token, the node serves every series and key that a released node did"""
-    assert RELEASES
-    for release in RELEASES:
-        until(lambda: check_served(release, [node.url for node in scene.values()], a.address), release.name)
-
-
 def retired(scene, a):
     """a retired component shows its marker, and needs no majority for the node to be ready"""
     checked('retire', scene.file, 'oracle', '--reason', 'retired', '--key', scene.key, '--timeout', '50')
@@ -82,4 +74,4 @@ def anonymous(scene, a):
         assert secret not in text, secret
 
 
-play_on_scene([login, counts, evidence, scrapers, retired, anonymous], lambda scene: contextlib.nullcontext(scene['a']))
+play_on_scene([login, counts, evidence, retired, anonymous], lambda scene: contextlib.nullcontext(scene['a']))

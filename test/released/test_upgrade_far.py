@@ -1,16 +1,15 @@
 #!/usr/bin/env python3
-"""A rolling upgrade from a release while the members are far apart, and one is behind NAT. Speaks TAP.
+"""A rolling upgrade from the last release while the members are far apart, and one is behind NAT. Speaks TAP.
 
-  test_upgrade_far.py PROGRAM WIRE COMMIT
+  test_upgrade_far.py PROGRAM WIRE
 
-The round trip is one at which the fixed timeouts of 0.2.0 still work. Clients of both builds write at every step.
+Clients of both builds write at every step.
 """
 import itertools
 import json
 import sys
-from pathlib import Path
 
-from builds import built, date_of
+from builds import built
 from program import PROGRAM
 from tap import PATIENCE, play, until
 from wan import Wan
@@ -41,10 +40,7 @@ class Upgrade:
     def replace(self, host):
         self.committee.stop(host)
         self.committee.start(host)
-        # Only a new member passes on a question for an old one behind NAT. It must be asked although it answers last.
-        self.wan.path('desk', public := 'gateway' if host == 'c' else host, 2 * RTT_MS)
         self.must(PROGRAM, 'committee', '--wait')
-        self.wan.path('desk', public, RTT_MS)
         self.write()
 
     def levels(self):
@@ -53,8 +49,7 @@ class Upgrade:
 
 def upgrade():
     """members of both builds form one committee, each build leads the other, and no write is lost"""
-    date_of(release := Path(sys.argv[3]))
-    old = built(release)
+    old = built()
     with Wan(sys.argv[2], 'a b gateway desk', RTT_MS) as wan:
         u = Upgrade(wan, old)
         before = max(u.levels())

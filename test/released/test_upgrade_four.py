@@ -1,6 +1,6 @@
-"""Four hosts that already run Simplex are upgraded under load, while one of them is down at times. Speaks TAP.
+"""Four hosts on Simplex are upgraded from the last release under load, while one of them is down at times. Speaks TAP.
 
-  test_upgrade_four.py PROGRAM COMMIT
+  test_upgrade_four.py PROGRAM
 
 They run a map, and the release's examples/counter.py. A client of each build writes to both throughout. The cases build on each other.
 """
@@ -14,11 +14,10 @@ import tempfile
 import threading
 from pathlib import Path
 
-from builds import built, date_of, library, must
+from builds import TREE, built, library, must
 from program import PROGRAM, ROOT
 from tap import PATIENCE, free_port, note, play, until
 
-RELEASE = Path(sys.argv[2])
 WAIT = '--timeout', str(PATIENCE)
 HOSTS, FILES = 'abcd', ('notes.toml', 'counter.toml')
 COUNTER = 'site', 'counter'
@@ -109,10 +108,9 @@ class Hosts:
 
 def founded(h):
     """the release founds both committees on Simplex"""
-    date_of(RELEASE)
-    old, tree = built(RELEASE), library(RELEASE).parents[3]
-    h.builds = {'old': (tree / 'python', library(RELEASE)), 'new': (Path(ROOT, 'python'), Path(os.environ['MOSAIK_LIBRARY']))}
-    shutil.copy(tree / 'examples/counter.py', '.')
+    old = built()
+    h.builds = {'old': (TREE / 'python', library()), 'new': (Path(ROOT, 'python'), Path(os.environ['MOSAIK_LIBRARY']))}
+    shutil.copy(TREE / 'examples/counter.py', '.')
     operator, *peers = (must(old, 'key', 'new', f'{name}.key', text=True).strip() for name in ('operator', *HOSTS))
     addresses = [f'127.0.0.1:{free_port()}' for _ in HOSTS]
     shared = (f'schema_version = 1\nkind = "organism"\nacl = []\ntrust = "majority"\noperator = "{operator}"\n'

@@ -1,6 +1,6 @@
-"""The three hosts of a society of a release are upgraded one by one, and then one of its two gateways. Speaks TAP.
+"""The three hosts of a society of the last release are upgraded one by one, and then one of its two gateways. Speaks TAP.
 
-  test_upgrade_hosts.py PROGRAM COMMIT
+  test_upgrade_hosts.py PROGRAM
 
 Both agents work after every step. Bob's gateway stays at the release, and keeps running.
 """
@@ -11,12 +11,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from builds import built, date_of, must
+from builds import built, must
 from program import PROGRAM as NEW
 from program import run
 from tap import PATIENCE, free_port, note, play, until
 
-RELEASE = Path(sys.argv[2])
 WAIT = '--timeout', str(PATIENCE)
 HOSTS = 'carol', 'team', 'dave'  # in the order of their upgrade
 
@@ -65,8 +64,7 @@ class Society:
 
 def founded(s):
     """the release makes a society with three hosts, and a named worker begins a task"""
-    date_of(RELEASE)
-    old = built(RELEASE)
+    old = built()
     must(old, 'society', 'new', 'team', '--at', f'127.0.0.1:{free_port()}')
     s.start(old, 'team')
     for name in 'carol', 'dave':
@@ -90,7 +88,7 @@ def seats(s):
     def sizes():
         return {len(c['roster']) for c in s.components()}
 
-    old = built(RELEASE)
+    old = built()
     s.start(NEW, 'carol')
     must(old, 'society', 'add-host', 'team', '--name', 'erin')
     must(NEW, 'society', 'host', 'erin.invite', '--at', f'127.0.0.1:{free_port()}', '-o', 'erin', '--yes', *WAIT)
@@ -108,13 +106,12 @@ def seats(s):
 
 
 def hosts(s):
-    """work continues after each host's upgrade, after the first one goes back to the release, and on Simplex"""
-    for step, (name, program) in enumerate([(HOSTS[0], NEW), (HOSTS[0], built(RELEASE)), *((name, NEW) for name in HOSTS)]):
+    """work continues after each host's upgrade, and after the first one goes back to the release"""
+    for step, (name, program) in enumerate([(HOSTS[0], NEW), (HOSTS[0], built()), *((name, NEW) for name in HOSTS)]):
         s.start(program, name)
         must(NEW, 'committee', 'team/coalition.toml', '--wait', *WAIT)
         s.work(f'Step {step}')
-    until(lambda: {c.get('ordering') for c in s.components()} == {'simplex'}, 'the switch')
-    s.work('After the switch')
+    assert {c.get('ordering') for c in s.components()} == {'simplex'}
     must(NEW, 'agent', 'join', 'late.invite', '--yes', *WAIT)
 
 

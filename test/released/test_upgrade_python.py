@@ -1,6 +1,6 @@
-"""A Python organism of a release gets this build's package and library, one member at a time. Speaks TAP.
+"""A Python organism of the last release gets this build's package and library, one member at a time. Speaks TAP.
 
-  test_upgrade_python.py PROGRAM COMMIT
+  test_upgrade_python.py PROGRAM
 
 The class is the release's examples/counter.py, and does not change. Clients of both builds write at every step.
 """
@@ -10,12 +10,11 @@ import sys
 import tempfile
 from pathlib import Path
 
-from builds import built, date_of, library, must
+from builds import TREE, built, library, must
 from program import PROGRAM, ROOT, Up, unharmed, use_program
 from tap import PATIENCE, play
 from versions_bed import restart
 
-RELEASE = Path(sys.argv[2])
 WAIT = '--timeout', str(PATIENCE)
 
 
@@ -39,16 +38,15 @@ def use(up, clients, total):
 
 def upgrade(folder):
     """no write fails, a member can go back to the release, and the new build replays the whole log"""
-    date_of(RELEASE)
-    tree, clients = library(RELEASE).parents[3], (built(RELEASE), PROGRAM)
-    old, new = (tree / 'python', library(RELEASE)), (Path(ROOT, 'python'), Path(os.environ['MOSAIK_LIBRARY']))
+    clients = built(), PROGRAM
+    old, new = (TREE / 'python', library()), (Path(ROOT, 'python'), Path(os.environ['MOSAIK_LIBRARY']))
     script = folder / 'counter.py'
-    script.write_text(f'#!{sys.executable}\n' + (tree / 'examples/counter.py').read_text())
+    script.write_text(f'#!{sys.executable}\n' + (TREE / 'examples/counter.py').read_text())
     script.chmod(0o755)
     env = os.environ | {'PYTHONPATH': str(folder / 'python'), 'MOSAIK_LIBRARY': str(folder / 'libmosaik_ffi.so')}
     install(folder, *old)
     use_program(str(script))
-    with Up(folder, tree / 'examples/counter.toml', env=env) as up:
+    with Up(folder, TREE / 'examples/counter.toml', env=env) as up:
         total = use(up, clients, 0)
         first, second, last = sorted(up.members)
         for member, build in (first, new), (first, old), (first, new), (second, new), (last, new):

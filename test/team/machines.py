@@ -2,6 +2,7 @@
 
 The caller must have its own PID, mount and network namespaces, so every process that is signalled here is one of its own."""
 import contextlib
+import ensurepip
 import errno
 import itertools
 import json
@@ -10,6 +11,7 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import zipfile
 from pathlib import Path
@@ -19,7 +21,7 @@ from clocks import HOUR, set_clock
 from program import Ran
 from tap import PATIENCE
 
-PIP = next(Path('/usr/share/python-wheels').glob('pip-*.whl'), None)
+PIP = next(itertools.chain(Path(ensurepip.__file__).parent.glob('_bundled/pip-*.whl'), Path('/usr/share/python-wheels').glob('pip-*.whl')))
 NAT = b'table ip nat { chain out { type nat hook postrouting priority srcnat; oifname eth0 masquerade; }; }'
 
 
@@ -34,9 +36,10 @@ class Network:
         self.pip = self.folder / 'pip'
         with zipfile.ZipFile(PIP) as wheel:  # from its wheel, each run would compile all of pip
             wheel.extractall(self.pip)
-        must('env', '-i', 'PATH=/usr/bin:/bin', 'python3', self.pip / 'pip', 'install', '--help')
+        must('env', '-i', sys.executable, self.pip / 'pip', 'install', '--help')
         self.programs = self.folder / 'bin'
         self.programs.mkdir()
+        (self.programs / 'python3').symlink_to(Path(sys.executable).resolve())
         for name in filter(shutil.which, ('node', 'npm')):  # Debian's may be too old for the client
             (self.programs / name).symlink_to(Path(shutil.which(name)).resolve())
         self.machines, self.numbers, self.hours = [], itertools.count(1), 0
@@ -79,11 +82,11 @@ class Machine:
         self.pip('install', '--no-index', '--no-compile', wheel)
 
     def connect_to_router(self):
-        router, self.private_address = (f'192.168.{len(self.network.machines)}.{n}' for n in (1, 2))
+        router, own = (f'192.168.{len(self.network.machines)}.{n}' for n in (1, 2))
         must('ip', '-n', self.outside, 'link', 'add', 'home', 'up', 'type', 'veth', 'peer', 'eth0', 'netns', self.name)
         must('ip', '-n', self.outside, 'address', 'add', f'{router}/24', 'dev', 'home')
         must('ip', '-n', self.name, 'link', 'set', 'eth0', 'up')
-        must('ip', '-n', self.name, 'address', 'add', f'{self.private_address}/24', 'dev', 'eth0')
+        must('ip', '-n', self.name, 'address', 'add', f'{own}/24', 'dev', 'eth0')
         must('ip', '-n', self.name, 'route', 'add', 'default', 'via', router)
         must('nsenter', f'--net=/run/netns/{self.outside}', 'sh', '-ec', 'echo 1 >/proc/sys/net/ipv4/ip_forward; nft -f -', input=NAT)
 

@@ -16,10 +16,7 @@ class Owner(Machine):
     def __init__(self, network, name, wheel, is_laptop):
         super().__init__(network, name, wheel)
         self.is_laptop, self.seat, self.agent = is_laptop, f'{name}-host', Agent(self, name)
-        self.gateway = self.old_host = None
-
-    def start_old_host(self):
-        self.old_host = self.start('old-host.log', 'society', 'run', 'team')
+        self.gateway = None
 
     def start_host(self):
         ran = self.run('coalition', 'society', 'start', 'team')
@@ -59,8 +56,7 @@ class Team:
 
     def pass_days(self, days):
         for _ in range(days):
-            # Release 0.3.0 loses the time when it is suspended, so a laptop stays open until it is upgraded.
-            laptops = [owner for owner in self.present() if owner.is_laptop and not owner.old_host]
+            laptops = [owner for owner in self.present() if owner.is_laptop]
             self.network.pass_hours(24 - NIGHT_HOURS)
             for laptop in laptops:
                 laptop.sleep()
@@ -97,13 +93,13 @@ class Team:
             self.promises.check_tasks(owner.agent)
             self.promises.work(owner.agent)
 
-    def add_host(self, owner, voters, start):
+    def add_host(self, owner, voters):
         invitation = voters[0].invite(owner, 'add-host', owner.seat)
         owner.coalition('society', 'host', invitation, '--at', owner.address, '-o', 'team', '--yes')
         for voter in voters[1:]:
             until(lambda: owner.seat in voter.hosts(), 'the proposal')
             voter.coalition('society', 'add-host', 'team', '--name', owner.seat)
-        start()
+        owner.start_host()
         until(lambda: owner.hosts()[owner.seat]['state'] == 'seated', f'a seat for {owner.name}')
 
     # --- the first days ---
@@ -111,12 +107,12 @@ class Team:
     def found(self):
         founder = self.founder
         founder.coalition('society', 'new', 'team', '--at', founder.address)
-        founder.start_old_host()
+        founder.start_host()
         founder.coalition('agent', 'join', 'team', '--name', founder.name)
         for i, owner in enumerate(self.owners[1:], 1):
             if i == 3:
                 until(lambda: all(o.ask('society', 'members', 'team')['trust'] == 'majority' for o in self.owners[:i]), 'majority trust')
-            self.add_host(owner, self.owners[:2 if i == 3 else 1], owner.start_old_host)
+            self.add_host(owner, self.owners[:2 if i == 3 else 1])
             owner.coalition('agent', 'join', founder.invite(owner, 'invite', owner.name, '--days', 0), '--yes')
         self.wait_for_hosts()
         for owner in self.owners:
@@ -125,12 +121,10 @@ class Team:
                 work(owner.agent)
 
     def upgrade(self, owner):
-        for process in owner.gateway, owner.old_host:
-            process.terminate()
-            assert process.wait(PATIENCE) == 0
-        owner.old_host = None
-        owner.pip('uninstall', '--yes', 'coalition')
-        owner.pip('install', '--no-index', '--no-compile', self.wheel)
+        owner.gateway.terminate()
+        assert owner.gateway.wait(PATIENCE) == 0
+        owner.coalition('host', 'stop', 'team')
+        owner.upgrade(self.wheel)
         owner.start_host()
         owner.start_gateway()
         self.wait_for_hosts()
@@ -190,7 +184,7 @@ class Team:
         self.wait_for_hosts()
         self.pass_days(2)
         newcomer = Owner(self.network, f'owner{next(self.numbers)}', self.wheel, leaver.is_laptop)
-        self.add_host(newcomer, self.random.sample(self.owners, 2), newcomer.start_host)
+        self.add_host(newcomer, self.random.sample(self.owners, 2))
         self.owners.append(newcomer)
         self.wait_for_hosts()
         newcomer.coalition('agent', 'join', 'team', '--name', newcomer.name)

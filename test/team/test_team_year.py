@@ -1,9 +1,9 @@
-"""A team's year, from the wheels of 0.3.0 and of this build. README.md describes it.
+"""A team's year, from the wheels of the last release and of this build. README.md describes it.
 
   [MK_SEED=N] test_team_year.py PROGRAM CLOCK_SHIFT
 """
 from year import SEED, live_through, main
-from tap import note, until
+from tap import note
 from team import Team
 
 EVENTS = {Team.holiday: 3, Team.laptop_moves: 3, Team.disk_fills: 2, Team.backup_is_restored: 2, Team.host_dies: 1,
@@ -11,7 +11,7 @@ EVENTS = {Team.holiday: 3, Team.laptop_moves: 3, Team.disk_fills: 2, Team.backup
 
 
 def founded(team):
-    """four owners start a society on 0.3.0"""
+    """four owners start a society on the last release"""
     team.found()
 
 
@@ -21,7 +21,6 @@ def upgraded(team):
         note(f'{owner.name} upgrades')
         team.upgrade(owner)
         team.pass_days(1)
-    until(lambda: team.founder.orderings('team/coalition.toml') == {'simplex'}, 'the switch to Simplex')
     team.promises.import_backlog(team.anyone().agent, 300)
     for owner in team.owners:
         team.back_up(owner)
@@ -44,4 +43,4 @@ def kept(team):
     note(f'seed {SEED}: {team.promises.summary()}')
 
 
-main((founded, upgraded, year, kept), Team, 'f1e0b37b')
+main((founded, upgraded, year, kept), Team)

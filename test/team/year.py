@@ -11,7 +11,7 @@ from pathlib import Path
 sys.path.append(str(Path(__file__).resolve().parents[1] / 'released'))
 import builds  # noqa: E402
 import wheel_bed  # noqa: E402
-from machines import PIP, Network  # noqa: E402
+from machines import Network  # noqa: E402
 from program import ROOT  # noqa: E402
 from tap import Missing, note, play, skip_all  # noqa: E402
 
@@ -45,23 +45,23 @@ def show_logs(people):
                 note(f'day {people.day}, {machine.name}/{log.name}: {line}')
 
 
-def set_up(make, release):
-    if os.geteuid() != 0 or not PIP or subprocess.run([*ISOLATED, 'true'], capture_output=True).returncode != 0:
-        raise Missing('needs root, namespaces and python3-venv')
+def set_up(make):
+    if os.geteuid() != 0 or subprocess.run([*ISOLATED, 'true'], capture_output=True).returncode != 0:
+        raise Missing('needs root and namespaces')
     if not os.environ.get('YEAR_ISOLATED'):
         os.execvpe(ISOLATED[0], [*ISOLATED, sys.executable, *sys.argv], {**os.environ, 'YEAR_ISOLATED': '1'})
     os.umask(0o022)
     network = Network(sys.argv[2])
     with tempfile.TemporaryDirectory() as folder:
         given = os.environ.get('YEAR_WHEEL')
-        wheels = builds.wheel(Path(release)), Path(ROOT, given) if given else wheel_bed.of_build(folder)
+        wheels = builds.wheel(), Path(ROOT, given) if given else wheel_bed.of_build(folder)
         return make(network, random.Random(SEED), *map(network.share, wheels))
 
 
-def main(cases, make, release):
+def main(cases, make):
     """Each case gets make(network, random, the release's wheel, this build's wheel)."""
     try:
-        people = set_up(make, release)
+        people = set_up(make)
     except Missing as why:
         skip_all(cases, why)
     if failed := play(cases, people, go_on=False):

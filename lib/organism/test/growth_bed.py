@@ -1,7 +1,6 @@
 """A running bank_first.py becomes bank.py, one member at a time. The bank's observer keeps its first types."""
 import contextlib
 import json
-import os
 import subprocess
 from pathlib import Path
 from typing import NamedTuple
@@ -15,15 +14,6 @@ from versions_bed import restart
 HERE = Path(__file__).resolve().parent
 WAIT = '--timeout', str(int(PATIENCE))
 STOCK = program.PROGRAM
-
-
-class Build(NamedTuple):
-    program: str
-    package: Path
-    library: Path
-
-
-THIS = Build(STOCK, Path(program.ROOT, 'python'), Path(os.environ['MOSAIK_LIBRARY']))
 
 
 def run(*words, status=0, env=None):
@@ -40,15 +30,11 @@ class Bed:
     def __init__(self, folder):
         self.folder, self.script, self.up = Path(folder), Path(folder, 'bank'), None
 
-    def install(self, module, build):
-        """Members that start from now on have this Bank, and this package and library."""
-        for name, target in ('python', build.package), ('libmosaik_ffi.so', build.library):
-            (self.folder / 'next').symlink_to(target)
-            (self.folder / 'next').replace(self.folder / name)
+    def install(self, module):
+        """Members that start from now on have this Bank."""
         (self.folder / 'next').write_text(
-            f'#!/usr/bin/env -S {" ".join(PYTHON)}\nimport os, sys\n'
-            f'sys.path[:0] = {str(self.folder / "python")!r}, {str(HERE)!r}\n'
-            f'os.environ["MOSAIK_LIBRARY"] = {str(self.folder / "libmosaik_ffi.so")!r}\n'
+            f'#!/usr/bin/env -S {" ".join(PYTHON)}\nimport sys\n'
+            f'sys.path[:0] = {str(Path(program.ROOT, "python"))!r}, {str(HERE)!r}\n'
             f'from {module} import Bank\nfrom bank_first import Audit\nBank.main(Audit)\n')
         (self.folder / 'next').chmod(0o755)
         (self.folder / 'next').replace(self.script)
@@ -68,8 +54,8 @@ class Bed:
         return self.folder / 'coalition.toml', '--with', self.folder / 'bank.toml', '--with', self.folder / 'audit.toml'
 
     @contextlib.contextmanager
-    def running(self, build):
-        self.install('bank_first', build)
+    def running(self):
+        self.install('bank_first')
         program.use_program(str(self.script))
         try:
             with Running(self.folder, *self._files()) as self.up:

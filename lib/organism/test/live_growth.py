@@ -9,7 +9,7 @@ from pathlib import Path
 
 from door_bed import Door
 from frame import main
-from growth_bed import HERE, STOCK, THIS, WAIT, Bed, Client, payment, run
+from growth_bed import HERE, STOCK, WAIT, Bed, Client, payment, run
 from service_bed import PYTHON
 from tap import PATIENCE, free_port, until
 
@@ -131,13 +131,13 @@ def with_the_layouts_of_up(bed, up):
 def rolling_upgrade(folder):
     """members agree during the upgrade, and afterwards old and new clients and an old observer work"""
     bed = Bed(folder)
-    with bed.running(THIS) as up:
+    with bed.running() as up:
         old = Client(STOCK, bed.handshake('old'))
         assert old.call('deposit', name='ann', amount=5) == account(5, payment(5))
         shutil.copy(up.organism('bank'), bed.folder / 'first.toml')
         shutil.copy(bed.script, bed.folder / 'first')
         home = agent_home(bed, 'alice', old)
-        bed.install('bank', THIS)
+        bed.install('bank')
         new = Client(STOCK, bed.handshake('new'))
         trial = run(bed.script, 'check', 'upgrade', up.dir, '--json')
         assert json.loads(trial.stdout)['upgrades'][0]['grown'] == ['accounts', 'last_set', 'payments', 'Deposit', 'Show'], trial
@@ -167,7 +167,7 @@ def same_as_c(folder):
     def ids(*bank):
         return json.loads(run(*bank, 'organism', HERE / 'bank.toml', '--json').stdout)
     bed = Bed(folder)
-    bed.install('bank_first', THIS)
+    bed.install('bank_first')
     python = facts(*PYTHON, HERE / 'bank.py')
     assert python == facts(sys.argv[2]) and python[1] == ids(bed.script), python
 
