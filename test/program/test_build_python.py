@@ -198,6 +198,8 @@ def mistakes(folder):
             'from coalition import Agent\n': 'poll.py:1: ImportError: coalition.Agent is not available',
             'import yaml\n': 'copy it beside the script',
             'import broken\n': 'broken.py:3: SyntaxError',
+            'lazy import json\n': 'poll.py:1: SyntaxError: invalid syntax; a module runs Python 3.13, which lacks',
+            'class Tree:\n    left: Tree | None\n': "poll.py:2: NameError: name 'Tree' is not defined; a module runs Python 3.13",
             'open("node.key")\n': 'poll.py:1: PermissionError: [Errno 76] a WebAssembly module has no files',
             prying: 'ValueError: [None, None, None, None]',
             POLL.replace('    @command', '    def drive(self, io):\n        import socket\n\n    @command'): 'driver',

@@ -224,4 +224,4 @@ static int python_make(struct build *b)
 }
 
 const struct build_language build_python = {"python", ".py", python_detect, python_make,
-                                            .library_version = 2};
+                                            .library_version = 3};

@@ -86,6 +86,9 @@ def _fail(error: BaseException) -> None:
     text = str(error)
     if isinstance(error, SyntaxError):
         place, text = f'{error.filename}:{error.lineno}: ', error.msg
+    if isinstance(error, (NameError, SyntaxError)):  # the script may work natively
+        text += ('; a module runs Python {}.{}, which lacks unquoted forward references, `lazy import` and frozendict'
+                 .format(*sys.version_info))
     kind = '' if isinstance(error, _program.BuildError) else f'{type(error).__name__}: '
     raw = f'{place}{kind}{text}'.encode(errors='replace')
     host.fail(raw, len(raw))
