@@ -7,7 +7,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-from build_bed import assert_same_as_native, build, file_for, renumbered, run_build, use_engine, use_zig
+from build_bed import assert_same_as_native, build, file_for, renumbered, run_build, surfaces_hash, use_engine, use_zig
 from frame import PATIENCE, PROGRAM, ROOT, facts, main, refused, write
 
 COUNTER, BANK, SCORES, EDGES = map(os.path.abspath, sys.argv[2:6])
@@ -82,6 +82,22 @@ def failures(folder):
         assert failure(folder, PROGRAM, module, bug) == failure(folder, EDGES, native, bug)
     for bug, part in {'memory': '--memory-mib', 'stack': 'out of bounds', 'world': 'there is no world', 'assert': 'edges.c'}.items():
         assert part in (why := failure(folder, PROGRAM, module, bug)), why
+
+
+def heap(folder):
+    """a rule can allocate most of its memory at once, and reuse freed blocks for larger ones"""
+    project = new_project(folder)
+    replace(project / 'pledges.c', '#include "pledges.h"', '#include "pledges.h"\n#include <assert.h>\n#include <stdlib.h>')
+    replace(project / 'pledges.c', '    total += add->amount;', """
+    for (size_t n = 1; n <= 48; n *= n == 16 ? 3 : 4) {
+        void *volatile blocks[48];
+        for (size_t i = 0; i < 48 / n; i++)
+            assert((blocks[i] = malloc(n << 20)) != NULL);
+        for (size_t i = 0; i < 48 / n; i++)
+            free(blocks[i]);
+    }
+    total += add->amount;""")
+    surfaces_hash([PROGRAM], file_for(build(project), project / 'example.toml'), '--count', 20)
 
 
 def next_release(folder):
@@ -210,4 +226,4 @@ def without_tools(folder):
     fails(1, 'install', write(folder, 'empty.c', ''), env={**os.environ, 'COALITION_WASMTIME': '/nonexistent'})
 
 
-main(examples, edges, failures, reproducible, next_release, hostile, check, mistakes, compiler, without_tools)
+main(examples, edges, failures, heap, reproducible, next_release, hostile, check, mistakes, compiler, without_tools)
