@@ -33,7 +33,7 @@ coalition_src += files('node/host_configure.c', 'node/host_dir.c', 'node/host_in
 coalition_src += files('node/host_founding.c', 'node/host_ports.c', 'node/host_public.c', 'node/host_progress.c', 'node/host_setup.c', 'node/host_start.c')
 coalition_src += files('files/compose_hosts.c', 'files/digests.c')
 subdir('build')
-coalition_src += files('code/code_view.c', 'code/code_wait.c', 'cli/program_io.c')
+coalition_src += files('code/code_engine.c', 'code/code_view.c', 'code/code_wait.c', 'cli/program_io.c')
 subdir('determinism')
 coalition_src += files('node/change_text.c', 'node/host_additions.c', 'node/present_read.c', 'node/proposal_texts.c',
   'node/quorum_consent.c', 'node/rotation_text.c')

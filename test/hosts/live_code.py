@@ -29,6 +29,7 @@ WAIT = '--timeout', PATIENCE
 START = 'host', 'start', 'harbour.json', '--dir', 'node', '--no-systemd'
 RESTART = 'host', 'start', 'node', '--no-systemd'
 HOSTS = '--hosts', 'east.host', 'north.host', 'south.host', 'west.host'
+OLD_ENGINE = 'WARNING: your node uses Wasmtime 48'  # the pinned one lacks security fixes
 hashes = {}
 
 
@@ -121,6 +122,7 @@ def no_consent(_):
     north.send('harbour.json', south, east, west, late)
     said = south.does(*START, status=2)
     assert f'--accept-code {hashes["poll"]}' in said and '50000000 fuel' in said and 'cannot use this' in said, said
+    assert OLD_ENGINE in said and '#update-the-engine' in said, said
     assert 'add --budget' in said and 'budget for its data is 7 MiB' in south.does(*START, '--budget', 'poll=7', status=2)
     assert 'does not name all' in south.does(*START, '--accept-code', '0' * 64, status=2)
     assert 'no terminal' in south.does('host', 'configure', 'poll.toml', '--dir', 'node', status=2)
@@ -178,11 +180,11 @@ def source_named(_):
 
 
 def reports(_):
-    """status, doctor and the page name the module in force, and doctor has no warning"""
+    """status, doctor and the page name the module in force, and doctor warns only of the engine"""
     short = hashes['poll'][:16]
     assert f'runs the WebAssembly module {short}' in west.does('status', 'node')
-    until(lambda: all('security support ended' in str(f) for f in west.facts('doctor', 'node')['findings'] if f['verdict'] == 'warning'),
-          'a doctor without warnings, apart from the one that depends on the date')
+    until(lambda: ['uses Wasmtime 48' in f['what'] for f in west.facts('doctor', 'node')['findings'] if f['verdict'] == 'warning'] == [True] * 4,
+          "a warning of each host's engine, and no other")
     assert short in west.does('doctor', 'node')
     http = tomllib.loads((west.node / 'node.toml').read_text())['http']
     request = urllib.request.Request(f'http://{http}/_page/overview', headers={'Authorization': f'Bearer {west.facts("page", "node")["token"]}'})
@@ -217,7 +219,7 @@ def no_engine(_):
     west.does('host', 'stop', 'node')
     del west.env['COALITION_WASMTIME']  # as under a service manager
     said = ' '.join(west.does('doctor', 'node', '--timeout', 1, status=1).split())
-    assert 'WASMTIME' not in said and said.count('Wasmtime') == said.count('security support ended'), said
+    assert 'WASMTIME' not in said and said.count('Wasmtime') == said.count('Wasmtime 48') and 'this node uses Wasmtime 48' in said, said
     west.does(*RESTART, '--wait', *WAIT)
     west.env['COALITION_WASMTIME'] = wasm_bed.ENGINE
 
@@ -228,9 +230,9 @@ def upgraded(_):
     proposing = south.start('upgrade', 'node', 'next.wasm', '--component', 'poll', '--wait', *WAIT)
     until(lambda: 'the hash of its proposal' in north.run('host', 'agree', 'node', hashes['next'])[1], "the proposal's hash")
     for owner in north, west:
-        owner.agrees('upgrade')
+        assert OLD_ENGINE in owner.agrees('upgrade')
     said = proposing.communicate(timeout=2 * PATIENCE)[0]
-    assert proposing.returncode == 0, said
+    assert proposing.returncode == 0 and OLD_ENGINE in said, said
     until(lambda: east.run('host', 'agree', 'node', hashes['next'], '--timeout', 1)[0] == 0, "East's late consent")
     for owner in founders:
         owner.runs('poll', 'next', 1)
@@ -274,7 +276,7 @@ def added(_):
     rotating = north.start('rotate', 'node', 'next.toml', '--propose', '--window', 0, '--key', 'north.key', '-o', 'june', *WAIT)
     for owner in south, east, north:
         said = owner.agrees('rotation')
-        assert hashes['tides'] in said and '16 MiB of memory' in said, said
+        assert hashes['tides'] in said and '16 MiB of memory' in said and OLD_ENGINE in said, said
     until((north.folder / 'june/release.json').exists, "the rotation's folder")
     shutil.copytree(north.folder / 'june', west.node / 'releases/june')
     until(lambda: west.code('tides') == [('needs consent', hashes['tides'], None)], 'West to wait for consent')

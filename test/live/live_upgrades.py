@@ -290,6 +290,7 @@ def three_while_writing():
     assert must('call', 'site', 'Return', ADA, *WAIT) == '1'
 
     assert missed('west')['hash'] == hashes['r1'] and compiled('west') == before
+    assert 'WARNING: your node uses Wasmtime 48' in missed('west')['description']  # the pinned one lacks security fixes
     for host in 'west', 'north':
         status, doctor = run('status', host), run('doctor', host)
         for said in status.out + status.err, doctor.out + doctor.err:

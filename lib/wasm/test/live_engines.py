@@ -15,6 +15,8 @@ from tap import Missing
 from wasm_bed import counter, engine_of, guest, seal
 
 CLOCK_SHIFT = os.path.abspath(sys.argv[2])
+FIXED = '48.0.12'
+SUPPORTED_DAY = '2027-01-20'  # the last for both lines
 
 
 def module_in(folder: str) -> Path:
@@ -27,6 +29,16 @@ def with_engine(library: str) -> dict[str, str]:
     return {**os.environ, 'COALITION_WASMTIME': library}
 
 
+def warnings(c: Committee, day: str, engine: str) -> list[str]:
+    """What North's doctor says of Wasmtime on that day."""
+    ahead = datetime.fromisoformat(f'{day}T12:00Z').timestamp() - time.time()
+    env = with_engine(engine) | clock_variables(f'{c.folder}/clock', ahead, library=CLOCK_SHIFT)
+    findings = json.loads(run('doctor', 'north', '--json', '--timeout', 30 if c.nodes else 1, cwd=c.folder, env=env).out)['findings']
+    found = [finding for finding in findings if 'Wasmtime' in str(finding)]
+    assert all(finding['verdict'] == 'warning' for finding in found), found
+    return list(map(json.dumps, found))
+
+
 def serve_together(folder: str, libraries: dict[str, str]) -> None:
     """Two hosts have each of the two versions, so no quorum has only one."""
     first, second = libraries
@@ -36,6 +48,9 @@ def serve_together(folder: str, libraries: dict[str, str]) -> None:
             c.start(host, libraries[version], '--found')
         c.wait()
         assert {host: c.engine(host) for host in HOSTS} == versions
+        said = warnings(c, SUPPORTED_DAY, libraries[first])
+        for host, version in versions.items():
+            assert any(host in text and f'uses Wasmtime {version},' in text for text in said) == (version != FIXED), said
         for total, mistake in enumerate(('Loop', 'Recurse', 'Trap'), 1):
             assert 'failed:' in (ran := run('call', c.file, mistake, *WAIT)).err, ran
             assert c.call('Add') == total
@@ -54,10 +69,10 @@ def two_lines(folder: str) -> None:
 
 
 def two_patches(folder: str) -> None:
-    """two patch releases serve one committee and share no machine code"""
+    """two patch releases serve one committee and share no machine code, and doctor warns only of the older"""
     if not (patched := OUTSIDE / 'wasmtime-patch/libwasmtime.so').exists():
         raise Missing('run `tools/outside install wasmtime-patch`')
-    serve_together(folder, {'48.0.0': engine_of(48), '48.0.10': str(patched)})
+    serve_together(folder, {'48.0.0': engine_of(48), FIXED: str(patched)})
 
 
 def equal_fuel(folder: str) -> None:
@@ -92,23 +107,35 @@ def other_line(folder: str) -> None:
 
 def end_of_support(folder: str) -> None:
     """doctor warns from the day after a line's end of support, for running hosts and for a stopped one"""
-    def warnings(day: str, line: int = 48) -> list[str]:
-        ahead = datetime.fromisoformat(f'{day}T12:00Z').timestamp() - time.time()
-        env = with_engine(engine_of(line)) | clock_variables(f'{folder}/clock', ahead, library=CLOCK_SHIFT)
-        findings = json.loads(run('doctor', 'north', '--json', '--timeout', 30 if c.nodes else 1, cwd=folder, env=env).out)['findings']
-        found = [finding for finding in findings if 'Wasmtime' in str(finding)]
-        assert all(finding['verdict'] == 'warning' for finding in found), found
-        return list(map(json.dumps, found))
+    def ended(day: str, line: int = 48) -> list[str]:
+        return [text for text in warnings(c, day, engine_of(line)) if 'support ended' in text]
 
     with Committee(folder, module_in(folder)) as c:
         for host in HOSTS:
             c.start(host, engine_of(51 if host == 'west' else 48), '--found')
         c.wait()
-        assert not warnings('2027-01-20')
-        only, = warnings('2027-01-21')
-        assert all(part in only for part in ('west', 'Wasmtime 51', 'ended on 2027-01-20', 'wasmtime==48.*')), only
-        assert ['upgrade coalition' in text for text in warnings('2028-08-21')] == [True] * len(HOSTS)
-    assert [len(warnings('2028-08-20', line)) for line in (48, 51)] == [0, 1]
+        assert not ended(SUPPORTED_DAY)
+        only, = ended('2027-01-21')
+        assert all(part in only for part in ('west', 'Wasmtime 51', 'ended on 2027-01-20', FIXED)), only
+        assert ['upgrade coalition' in text for text in ended('2028-08-21')] == [True] * len(HOSTS)
+    assert [len(ended('2028-08-20', line)) for line in (48, 51)] == [0, 1]
 
 
-main(*([two_patches] if 'patch' in sys.argv[3:] else [two_lines, equal_fuel, other_line, end_of_support]))
+def named_library(folder: str) -> None:
+    """doctor checks the patch release of the library that a stopped node's file names, and does not load it"""
+    c = Committee(folder, module_in(folder))
+    config, library = c.folder / 'north/node.toml', c.folder / 'north/engine.so'
+    config.write_text('wasmtime = "engine.so"\n' + config.read_text())
+    library.symlink_to(engine_of(48))
+    only, = warnings(c, SUPPORTED_DAY, '')
+    assert all(part in only for part in (f'48.0.0, which lacks the security fixes of {FIXED}', '#update-the-engine')), only
+    library.unlink()
+    for version, is_old in {'48_0_11': True, '48_0_12': False, '48_0_100': False, '51_0_1': True, '51_0_2': False, '48_0': False}.items():
+        library.write_text(f'set_vmctx_memory_\0set_vmctx_memory_{version}')  # it could not be loaded
+        assert len(warnings(c, SUPPORTED_DAY, '')) == is_old, version
+    library.unlink()
+    os.mkfifo(library)
+    assert not warnings(c, SUPPORTED_DAY, '')
+
+
+main(*([two_patches] if 'patch' in sys.argv[3:] else [two_lines, equal_fuel, other_line, end_of_support, named_library]))

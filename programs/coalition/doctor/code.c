@@ -1,64 +1,42 @@
 /* code.c - the checks of organisms whose rules are a WebAssembly module. They compile nothing. */
+#include "code_engine.h"
 #include "doctor.h"
 #include "host/code/hosted_code.h"
 #include "present.h"
 
-#include "wasm/engine_version.h"
 #include "wasm/module.h"
 
 #include <internal/code_status.h>
-#include <internal/node_program.h>
+#include <mosaik/text.h>
 
-#include <string.h>
-
-static bool code_is_supported(const struct doctor *d, const struct wasm_engine_line *line)
+static void code_check_version(struct doctor *d, const char *version, const char *host)
 {
-    char now[MK_DATE_TEXT];
+    struct code_engine_warning w;
 
-    return strncmp(mk_date_text(mk_wall_ms(d->loop) / 1000, now), line->supported_until,
-                   strlen(line->supported_until)) <= 0;
-}
-
-/* A host of another release may report no version, or a line that this one does not know. */
-static void code_check_support(struct doctor *d, const char *version, const char *host)
-{
-    const struct wasm_engine_line *line = wasm_engine_line_of(version);
-
-    if (line == NULL || code_is_supported(d, line))
-        return;
-    doctor_note(d, DOCTOR_CODE, DOCTOR_WARNING,
-                code_is_supported(d, wasm_engine_line_at(0))
-                    ? "its owner should run `pip install " WASM_ENGINE_REQUIREMENT
-                      "` or name that version's library, and restart the node"
-                    : "its owner should upgrade coalition, and install the engine that it names",
-                "%s uses Wasmtime %u, whose security support ended on %s", host, line->major,
-                line->supported_until);
+    if (code_engine_warning(&w, version, &d->arena))
+        doctor_note(d, DOCTOR_CODE, DOCTOR_WARNING,
+                    mk_arena_printf(&d->arena, "its owner should %s", w.remedy), "%s uses %s", host,
+                    w.engine);
 }
 
 /* A running node reports its own engine. A library that the node file names is not loaded, since
  * the directory may have come from somebody else. */
 static void code_check_engine(struct doctor *d)
 {
-    struct coa_node_program file = {0};
     struct mk_fault why = {{0}};
-    struct mk_bytes text;
-    const char *loaded;
-    bool is_named;
 
     if (d->running)
         return;
-    is_named = load_kept(&d->arena, d->config, &text, NULL) == 0 &&
-               coa_node_program_read(&file, text, &d->arena) && file.engine != NULL;
-    if (wasm_engine_load(&loaded, &why) == 0) {
-        if (!is_named || strcmp(loaded, file.engine) == 0)
-            code_check_support(d, wasm_engine_version(), "this node");
+    code_check_version(d, code_engine_version(d->config, &d->arena), "this node");
+    if (wasm_engine_load(NULL, &why) == 0)
         return;
-    }
-    if (!is_named)
+    const char *named = code_engine_named(d->config, &d->arena);
+
+    if (named == NULL)
         doctor_note(d, DOCTOR_CODE, DOCTOR_PROBLEM, NULL, "%s", why.text);
-    else if (!path_exists(mk_files_beside(&d->arena, d->config, mk_str_of(file.engine))))
+    else if (!path_exists(named))
         doctor_note(d, DOCTOR_CODE, DOCTOR_PROBLEM, "correct `wasmtime` in the node file",
-                    "the WebAssembly engine %s does not exist", file.engine);
+                    "the WebAssembly engine %s does not exist", named);
 }
 
 /** Appends the file, or reports that the node's folder lacks it. */
@@ -132,7 +110,7 @@ void doctor_check_code_of(struct doctor *d, const json_t *node, const char *host
         const struct mk_code_problem *problem = mk_code_problem_of(entry);
         const char *why = text_at(entry, "why");
 
-        code_check_support(d, text_at(entry, "engine"), host);
+        code_check_version(d, text_at(entry, "engine"), host);
         if (problem != NULL)
             doctor_note(d, DOCTOR_CODE, problem->lasts ? DOCTOR_PROBLEM : DOCTOR_WARNING,
                         problem->advice, "%s: %s %s%s%s", shown_at(entry, "component"), host,

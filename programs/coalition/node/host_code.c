@@ -2,6 +2,7 @@
 #include "host_code.h"
 #include "code.h"
 #include "agent.h"
+#include "code_engine.h"
 #include "code_summary.h"
 #include "host.h"
 #include "present.h"
@@ -22,9 +23,6 @@
 
 #define CONSENT_GLANCE_MS 3000u /* for a module that is only to be shown */
 #define CONSENT_OFFER_MS 10000u /* for one that a proposal names */
-#define CONSENT_ABILITIES                                                                       \
-    "A module can read and change its organism's data, within its limits. It cannot use this\n" \
-    "machine's files, keys or network, and cannot change other organisms.\n"
 
 /** One organism. */
 struct consent_item {
@@ -47,6 +45,14 @@ struct consenting {
     struct agent reader; /* of a host that joins; its network is used instead */
     struct mk_arena arena;
 };
+
+static void consent_put_abilities(struct mk_buf *out, const char *config)
+{
+    mk_buf_put_str(out, "A module can read and change its organism's data, within its limits. It "
+                        "cannot use this\nmachine's files, keys or network, and cannot change "
+                        "other organisms.\n");
+    code_engine_put_warning(out, config);
+}
 
 /* --- getting a module ------------------------------------------------------------------------- */
 
@@ -100,7 +106,7 @@ int host_code_explain(struct mk_buf *out, const struct hosted_code *code,
     mk_buf_put_str(out, "  Your node would run this WebAssembly module for it:\n");
     rv = consent_get(out, code, &f, CONSENT_OFFER_MS, &why);
     budgets_explain(out, code->config, NULL, code->name);
-    mk_buf_put_str(out, CONSENT_ABILITIES);
+    consent_put_abilities(out, code->config);
     if (rv == MK_ETIMEDOUT)
         return mk_fault_from(reterr, rv, &why,
                              "%.250s; try again later, or get the module from the operator and add "
@@ -263,6 +269,7 @@ static int consent_show(struct consenting *x, const struct hosted_code *code,
 
 static int consent_show_all(struct consenting *x)
 {
+    struct mk_buf text = {0};
     int status = 0;
 
     for (const struct consent_item *o = x->v; status == 0 && o < x->v + x->n; o++) {
@@ -277,8 +284,10 @@ static int consent_show_all(struct consenting *x)
         }
     }
     if (status == 0)
-        (void)fputs(CONSENT_ABILITIES, x->out);
+        consent_put_abilities(&text, x->c->config);
+    (void)fputs(mk_buf_text(&text), x->out);
     (void)fflush(x->out);
+    mk_buf_done(&text);
     return status;
 }
 

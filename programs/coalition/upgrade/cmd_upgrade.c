@@ -2,6 +2,7 @@
  *
  * The proposal goes to one member, which passes it on. An owner puts the module into its node's
  * folder. The operator has no node, so the command serves the module until that member has it. */
+#include "code_engine.h"
 #include "confirm.h"
 #include "native.h"
 #include "target.h"
@@ -221,6 +222,7 @@ static int propose_confirm(struct proposing *p)
     upgrade_put_difference(&text, p->older, p->newer);
     if (t->owner != NULL) {
         upgrade_put_withdrawn_rules(&text, t->owner->site.config, p->history.modules, p->newer);
+        code_engine_put_warning(&text, t->owner->site.config);
         upgrade_put_withdrawal(&text, t->owner->site.config, &p->older->id.hash);
     }
     text.n--; /* the last line feed */

@@ -20,8 +20,9 @@
 void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
                             const struct wasm_module *newer);
 bool upgrade_adds_layouts(const struct wasm_module *older, const struct wasm_module *newer);
-/** Appends lines on what consent means, and how to compare the module with its source. */
-void upgrade_put_caution(struct mk_buf *out);
+/** Appends lines on what consent means, how to compare the module with its source, and whether the
+ * engine of the node with this file lacks security fixes. */
+void upgrade_put_caution(struct mk_buf *out, const char *config);
 
 /* --- missed upgrades (upgrade_missed.c) ------------------------------------------------------- */
 

@@ -75,7 +75,7 @@ static int kind_describe(const struct proposal_site *s, struct mk_buf *out,
         upgrade_put_withdrawn_rules(out, s->config, m.history, m.newer);
         if (c != NULL)
             budgets_explain(out, s->config, NULL, c->name);
-        upgrade_put_caution(out);
+        upgrade_put_caution(out, s->config);
         upgrade_put_withdrawal(out, s->config, &m.older->id.hash);
         mk_buf_printf(out, "To try it on a copy of your data:\n  %s %s\n",
                       target_fill("coalition check upgrade @", target_directory(s->config)),

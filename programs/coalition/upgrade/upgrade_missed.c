@@ -146,7 +146,7 @@ static void missed_describe(struct missed *io, struct host_owner *owner, struct 
         older = newer;
     }
     wasm_module_release(older);
-    upgrade_put_caution(&text);
+    upgrade_put_caution(&text, config);
     upgrade_put_withdrawal(&text, config, &io->history.v[io->allowed - 1]);
     missed_read_proposals(io, owner, a);
     missed_put_standing(&text, io, owner->dir);

@@ -1,5 +1,6 @@
 /* upgrade_text.c - see upgrade.h. The texts that it takes from a manifest have no line breaks, and
  * each stands at the end of a line or is a name, so none can pass for a line of this program. */
+#include "code_engine.h"
 #include "code_summary.h"
 #include "upgrade/upgrade.h"
 
@@ -135,10 +136,11 @@ void upgrade_put_difference(struct mk_buf *out, const struct wasm_module *older,
         mk_buf_printf(out, "its author describes it as: %s\n", is->definition.about.p);
 }
 
-void upgrade_put_caution(struct mk_buf *out)
+void upgrade_put_caution(struct mk_buf *out, const char *config)
 {
     mk_buf_put_str(
         out, "The new rules can change or delete all of the organism's data. They cannot "
              "reach your files,\nkeys or network. To compare the module with its source, run\n"
              "`coalition build PROJECT --check FILE`.\n");
+    code_engine_put_warning(out, config);
 }
