@@ -6,5 +6,7 @@
 void mk_assert_failed(const char *what, const char *file, int line) __attribute__((noreturn));
 
 #define MK_ASSERT(cond) ((cond) ? (void)0 : mk_assert_failed(#cond, __FILE__, __LINE__))
+/** Makes a call that returns 0 or an error, where only a mistake of ours could make it fail. */
+#define MK_MUST(call) ((call) == 0 ? (void)0 : mk_assert_failed(#call, __FILE__, __LINE__))
 
 #endif

@@ -14,6 +14,7 @@ unit_tests = {
   'judge': [],
   'client': ['reader_bed.c', 'reader_bed_client.c'],
   'clock': [],
+  'language': [],
   'collections': [],
   'store': ['store_bed.c'],
   'encryption': [],
